@@ -152,7 +152,7 @@ linters:
         text: a pure package has no clock
       # Programs, tools and the harness read their environment and print.
       - linters: [forbidigo]
-        path: ^(cmd|test|tools|protogen|crdgen|fetch-envoy|internal/crd/fetch)/
+        path: ^(cmd|test|tools|protogen|crdgen|fetch-envoy|internal/source/crd/fetch)/
         text: (environment|printing|exits)
       - linters: [forbidigo]
         path: _test\.go$
@@ -166,7 +166,7 @@ linters:
         text: cmp\.Equal
       # A test's own files, addresses and randomness are no attack surface, and it may drop errors of cleaning up.
       - linters: [gosec, noctx, unparam, bodyclose, contextcheck, errcheck, exhaustive, protogetter]
-        path: (_test\.go$|^internal/test/|^test/)
+        path: (_test\.go$|^test/framework/|^test/)
       # Children are stopped by their supervisor, gently; a context would kill them.
       - linters: [noctx]
         path: ^internal/(standalone|child|crd/fetch)/
@@ -177,7 +177,7 @@ linters:
       - linters: [gosec] # modes of directories that people may read
         text: G301
       - linters: [gosec] # files of source code and of state that people may read
-        path: ^(tools|protogen|crdgen|fetch-envoy|internal/crd/fetch)/
+        path: ^(tools|protogen|crdgen|fetch-envoy|internal/source/crd/fetch)/
         text: G306
 
 formatters:

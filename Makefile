@@ -11,8 +11,8 @@ GO    ?= go
 export GOFLAGS := $(strip $(GOFLAGS) -buildvcs=false)
 # What is fetched or built once for a machine, keyed by version.
 CACHE := $(or $(AETHER_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/aether)
-# Tools of others, at the versions of tools/go.mod. Built once: the linter takes a minute or two.
-TOOLS := $(CACHE)/tools/$(shell { $(GO) env GOVERSION; cat tools/go.mod tools/go.sum; } | sha256sum | cut -c1-16)
+# Tools of others, at the versions of tools/gen/go.mod. Built once: the linter takes a minute or two.
+TOOLS := $(CACHE)/tools/$(shell { $(GO) env GOVERSION; cat tools/gen/go.mod tools/gen/go.sum; } | sha256sum | cut -c1-16)
 # Tools of our own, built with the tree.
 OWN   := .build/tools
 
@@ -21,12 +21,12 @@ export AETHER_ENVOY ?= $(CACHE)/envoy/$(ENVOY_VERSION)/envoy
 
 VERSION  := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 REVISION := $(shell git rev-parse HEAD 2>/dev/null)
-VERSION_PKG := aether.io/aether/internal/version
+VERSION_PKG := aether.io/aether/internal/process/version
 LDFLAGS  := -s -w -X $(VERSION_PKG).number=$(VERSION) -X $(VERSION_PKG).revision=$(REVISION) -X main.envoyVersion=$(ENVOY_VERSION)
 
 COMMANDS  := $(notdir $(wildcard cmd/*))
 # The Gateway API's definitions, copied from its module: embedded, so everything that compiles needs them.
-EMBEDDED  := internal/crd/gateway-api/.from-go-mod
+EMBEDDED  := internal/source/crd/gateway-api/.from-go-mod
 PROTOS    := $(wildcard api/*/v1/*.proto)
 GENERATED := $(wildcard api/*/v1/*.pb.go api/*/v1/zz_generated.*.go charts/crds/templates/*.yaml examples/README.md docs/reference/features.md \
              docs/reference/configuration.md docs/reference/commands.md docs/reference/codes.md docs/reference/values.md)
@@ -79,7 +79,7 @@ endif
 .PHONY: lint
 lint: $(EMBEDDED) $(TOOLS) ## gofumpt, vet and the linters of .golangci.yml
 	$(TOOLS)/golangci-lint run ./...
-	cd tools && $(TOOLS)/golangci-lint run --config ../.golangci.yml ./...
+	cd tools/gen && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
 	cd test/conformance && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
 
 .PHONY: format
@@ -95,7 +95,7 @@ generate: $(TOOLS) $(OWN) ## generate code and definitions
 	  charts/crds/templates/config.aether.io_meshconfigs.yaml
 	@rm -f $(EMBEDDED)
 	@$(MAKE) $(EMBEDDED)
-	$(GO) run ./test/features/catalog
+	$(GO) run ./tools/catalog
 	$(OWN)/refgen docs/reference
 
 .PHONY: check-generate
@@ -186,21 +186,21 @@ pods-test: ## those of them that need the cluster of cluster-up
 .PHONY: spire-test
 spire-test: ## Aether with SPIRE, which the test brings to the cluster of cluster-up and takes away again
 	@$(MAKE) cluster-programs SPIRE=1
-	$(CLUSTER_TEST) ./test/spire
+	$(CLUSTER_TEST) ./test/e2e/spire
 
 # A cluster of their own, which is brought up with the release of another revision.
 PREVIOUS ?= HEAD~1
 
 .PHONY: chaos
 chaos: build envoy cluster-programs ## what Aether runs on taken away under traffic (PREVIOUS=HEAD~1); no cluster may be up
-	$(CLUSTER_TEST) -v ./test/chaos -args -previous='$(PREVIOUS)'
+	$(CLUSTER_TEST) -v ./test/e2e/chaos -args -previous='$(PREVIOUS)'
 
 RUNS   ?= 2
 REPORT ?= test/conformance/report.yaml
 
 .PHONY: conformance
 conformance: cluster-up ## the Gateway API's conformance suite on the test cluster, twice (RUNS=1, REPORT=file, TESTS=regexp)
-	@$(GO) build -o .build/conform ./test/conform
+	@$(GO) build -o .build/conform ./tools/conform
 	@.build/conform -version '$(VERSION)' -runs $(RUNS) -report $(REPORT) -run '$(TESTS)'
 
 # What needs pods, conformance among it. The report that is kept is that of a run of its own.
@@ -217,24 +217,24 @@ $(CLUSTER):
 .PHONY: clean
 clean: ## remove what was built here (the cache stays)
 	@if [ -e .build/cluster ]; then $(MAKE) cluster-down; fi
-	rm -rf bin .build internal/crd/gateway-api/*.yaml $(EMBEDDED)
+	rm -rf bin .build internal/source/crd/gateway-api/*.yaml $(EMBEDDED)
 
 # Tools. A directory appears complete or not at all.
 $(TOOLS):
 	@echo "building tools (once for these versions)"
 	@mkdir -p $(dir $(TOOLS)) && tmp=$$(mktemp -d $(dir $(TOOLS))tmp.XXXXXX) && \
-	  GOBIN=$$tmp $(GO) -C tools install -trimpath tool && chmod 755 $$tmp && \
+	  GOBIN=$$tmp $(GO) -C tools/gen install -trimpath tool && chmod 755 $$tmp && \
 	  { mv -T $$tmp $(TOOLS) 2>/dev/null || rm -rf $$tmp; }
 
 $(RUNNER):
 	@echo "building the test runner (once for this version)"
 	@mkdir -p $(dir $(RUNNER)) && tmp=$$(mktemp -d $(dir $(RUNNER))tmp.XXXXXX) && \
-	  GOBIN=$$tmp $(GO) -C tools install -trimpath gotest.tools/gotestsum && chmod 755 $$tmp && \
+	  GOBIN=$$tmp $(GO) -C tools/gen install -trimpath gotest.tools/gotestsum && chmod 755 $$tmp && \
 	  { mv -T $$tmp $(RUNNER) 2>/dev/null || rm -rf $$tmp; }
 
 .PHONY: $(OWN)
 $(OWN):
-	@mkdir -p $(OWN) && $(GO) -C tools build -o $(CURDIR)/$(OWN)/ ./...
+	@mkdir -p $(OWN) && $(GO) -C tools/gen build -o $(CURDIR)/$(OWN)/ ./...
 
 $(EMBEDDED): go.mod
-	@cd internal/crd && $(GO) generate . && touch $(notdir $(patsubst %/,%,$(dir $(EMBEDDED))))/$(notdir $(EMBEDDED))
+	@cd internal/source/crd && $(GO) generate . && touch $(notdir $(patsubst %/,%,$(dir $(EMBEDDED))))/$(notdir $(EMBEDDED))

@@ -23,21 +23,21 @@ const module = "aether.io/aether"
 // no logger, no files. Of ours they import only each other and api. (The linter forbids
 // them time.Now.)
 var purePackages = []string{
-	"internal/analyze", "internal/envoy", "internal/fleet", "internal/meshconfig", "internal/object", "internal/resource",
-	"internal/routing", "internal/scope", "internal/snapshot", "internal/spelling", "internal/spiffeid", "internal/watermark",
+	"internal/routing/analyze", "internal/envoy", "internal/model/fleet", "internal/model/meshconfig", "internal/model/object", "internal/model/resource",
+	"internal/routing", "internal/model/scope", "internal/model/snapshot", "internal/model/spelling", "internal/identity/svid", "internal/model/resource",
 }
 
 // engines do one thing each, by themselves, and know nothing of each other: only
 // programs and test rigs import them. Packages below an engine belong to it.
 var engines = []string{
-	"internal/source", "internal/world", "internal/discovery", "internal/ca", "internal/attest",
-	"internal/xds", "internal/status", "internal/provision", "internal/webhook", "internal/registry",
-	"internal/cni", "internal/console", "internal/projection", "internal/kept", "internal/proxypod", "internal/seed",
-	"internal/delivery", "internal/claim", "internal/record",
+	"internal/source", "internal/discovery/cache", "internal/discovery", "internal/identity/ca", "internal/identity/attest",
+	"internal/proxy/xds", "internal/controller/status", "internal/controller/provision", "internal/controller/webhook", "internal/registry",
+	"internal/cni", "internal/console", "internal/controller/projection", "internal/source/lastgood", "internal/controller/proxypod", "internal/controller/seed",
+	"internal/proxy/exporthealth", "internal/controller/ownership", "internal/controller/provision/filestore",
 }
 
 // wiring is where engines meet. (standalone wires processes: it writes what one reads.)
-var wiring = []string{"cmd", "internal/standalone", "internal/test", "test"}
+var wiring = []string{"cmd", "internal/cli/standalone", "test/framework", "test"}
 
 // impure names what a pure package has no use for, with everything below it.
 var impure = []string{
@@ -89,7 +89,7 @@ func forbidden(self, imported string) string {
 		return "api imports nothing but api"
 	case pure && under(other, []string{"api"}) == "" && under(other, purePackages) == "":
 		return "a pure package imports only pure packages and api"
-	case under(other, []string{"internal/test"}) != "" && under(self, wiring) == "":
+	case under(other, []string{"test/framework"}) != "" && under(self, wiring) == "":
 		return "only tests import what is for tests"
 	case engine != "" && under(self, []string{engine}) == "" && under(self, wiring) == "":
 		return "engines meet in cmd, through interfaces of the one that needs them"
@@ -150,12 +150,12 @@ func TestImportsKeepTheArchitecture(t *testing.T) {
 // A rule that finds nothing may be a rule that does not work: the fixture breaks each.
 func TestImportRulesFindWhatBreaksThem(t *testing.T) {
 	want := []string{
-		"api/config/v1 imports internal/object: api imports nothing but api",
-		"internal/discovery/server imports internal/world: engines meet in cmd, through interfaces of the one that needs them",
-		"internal/journal imports cmd/aetherctl: programs are at the top",
-		"internal/journal imports internal/ca: engines meet in cmd, through interfaces of the one that needs them",
-		"internal/journal imports internal/test/rig: only tests import what is for tests",
-		"internal/routing imports internal/journal: a pure package imports only pure packages and api",
+		"api/config/v1 imports internal/model/object: api imports nothing but api",
+		"internal/discovery/server imports internal/discovery/cache: engines meet in cmd, through interfaces of the one that needs them",
+		"internal/process/journal imports cmd/aetherctl: programs are at the top",
+		"internal/process/journal imports internal/identity/ca: engines meet in cmd, through interfaces of the one that needs them",
+		"internal/process/journal imports test/framework/rig: only tests import what is for tests",
+		"internal/routing imports internal/process/journal: a pure package imports only pure packages and api",
 		"internal/routing imports k8s.io/client-go/kubernetes: a pure package has no client, no logger and no files",
 		"internal/routing imports log/slog: a pure package has no client, no logger and no files",
 		"internal/routing imports os/exec: a pure package has no client, no logger and no files",

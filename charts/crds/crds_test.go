@@ -17,8 +17,8 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/charts/crds"
-	"aether.io/aether/internal/crd"
-	"aether.io/aether/internal/meshconfig"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/source/crd"
 )
 
 // An API server refuses a definition whose rules are wrong or may cost too much.

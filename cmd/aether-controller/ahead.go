@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"aether.io/aether/internal/journal"
+	"aether.io/aether/internal/process/journal"
 	"aether.io/aether/internal/source"
 )
 

@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
-	"aether.io/aether/internal/claim"
+	"aether.io/aether/internal/controller/ownership"
 )
 
 const (
@@ -20,13 +20,13 @@ const (
 // makeClaim makes what keeps this release and others apart. While another has what this one is to
 // serve this one is not Ready, so that no proxy comes to it, and nobody leads.
 func (c *controller) makeClaim(client *rest.Config) error {
-	api, err := claim.NewAPI(client, deployment)
+	api, err := ownership.NewAPI(client, deployment)
 	if err != nil {
 		return err
 	}
-	c.claim, err = claim.New(claim.Config{
-		Store: api, Namespace: c.f.releaseNamespace, Release: c.f.releaseName, Watches: claim.Watches{Class: c.f.gatewayClass, Namespaces: c.f.watched()},
-		Able: func(ctx context.Context, namespace string, right claim.Right) (bool, error) {
+	c.claim, err = ownership.New(ownership.Config{
+		Store: api, Namespace: c.f.releaseNamespace, Release: c.f.releaseName, Watches: ownership.Watches{Class: c.f.gatewayClass, Namespaces: c.f.watched()},
+		Able: func(ctx context.Context, namespace string, right ownership.Right) (bool, error) {
 			return api.Able(ctx, namespace, account, right)
 		},
 		OnLoss:  c.overlap,

@@ -11,24 +11,23 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/attest/owner"
-	cakube "aether.io/aether/internal/ca/kube"
-	"aether.io/aether/internal/event"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/pipeline"
-	"aether.io/aether/internal/provision/pod"
+	"aether.io/aether/internal/controller/pipeline"
+	"aether.io/aether/internal/controller/podowner"
+	"aether.io/aether/internal/controller/provision/workload"
+	cakube "aether.io/aether/internal/identity/ca/kube"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/front"
+	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/svid"
 )
 
 // accounts answers the bootstrap allow list from the pipeline, and, where there are pods,
 // from the API.
 type accounts struct {
 	p      *pipeline.Pipeline
-	owners *owner.Checker // nil: there are no pods
+	owners *podowner.Checker // nil: there are no pods
 }
 
 // HasAccount reports whether a live dedicated Gateway of the namespace runs under the account.
@@ -41,7 +40,7 @@ func (a accounts) HasAccount(namespace, account string) bool {
 func (a accounts) Owned(ctx context.Context, w svid.Workload) error {
 	err := fmt.Errorf("%w: no live dedicated Gateway", svid.ErrNotAllowed)
 	for _, gw := range a.of(w.Namespace, w.ServiceAccount) {
-		err = a.owners.Check(ctx, w, owner.Gateway{
+		err = a.owners.Check(ctx, w, podowner.Gateway{
 			Name: key.Name{Namespace: gw.Namespace, Name: gw.Name}, Class: string(gw.Spec.GatewayClassName), UID: gw.UID,
 		})
 		if err == nil {
@@ -55,14 +54,14 @@ func (a accounts) Owned(ctx context.Context, w svid.Workload) error {
 // collide.
 func (a accounts) of(namespace, account string) []*gatewayv1.Gateway {
 	return slices.DeleteFunc(a.p.DedicatedIn(namespace), func(gw *gatewayv1.Gateway) bool {
-		own, err := spiffeid.DedicatedAccount(gw.Name, string(gw.Spec.GatewayClassName))
+		own, err := svid.DedicatedAccount(gw.Name, string(gw.Spec.GatewayClassName))
 		return err != nil || own != account
 	})
 }
 
 // proxyTemplate reads the pod of shared proxies, from which those of dedicated Gateways are
 // made; nil without one.
-func (f *flags) readTemplate() (*pod.Template, error) {
+func (f *flags) readTemplate() (*workload.Template, error) {
 	if f.proxyTemplate == "" {
 		return nil, nil //nolint:nilnil // that there is none is no error
 	}
@@ -70,7 +69,7 @@ func (f *flags) readTemplate() (*pod.Template, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--proxy-template: %w", err)
 	}
-	template, err := pod.Parse(text)
+	template, err := workload.ParseTemplate(text)
 	if err != nil {
 		return nil, fmt.Errorf("--proxy-template %s: %w", f.proxyTemplate, err)
 	}
@@ -100,7 +99,7 @@ func (b *bundles) observe(changes []object.Change) {
 			continue
 		}
 		m, there := c.Object.(*corev1.ConfigMap)
-		if there && m.Labels[front.ManagedByLabel] == front.FieldManager {
+		if there && m.Labels[infra.ManagedByLabel] == infra.FieldManager {
 			b.in[c.Key.Namespace] = true
 		} else {
 			delete(b.in, c.Key.Namespace)

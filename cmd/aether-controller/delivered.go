@@ -2,24 +2,24 @@ package main
 
 import (
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/delivery/verdict"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/pipeline"
+	"aether.io/aether/internal/controller/pipeline"
+	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/controller/status/exporthealth"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/status"
 )
 
 // makeDelivery makes what tells, in the statuses of MeshConfigs, whether what they have proxies
 // export arrives at the collector.
 func (c *controller) makeDelivery() error {
-	to := verdict.Collector{Address: c.f.otlp.Endpoint, Metrics: c.f.system.OTelEnabled && c.f.otlp.Endpoint != "" && c.f.otlp.Authorities == ""}
+	to := exporthealth.Collector{Address: c.f.otlp.Endpoint, Metrics: c.f.system.OTelEnabled && c.f.otlp.Endpoint != "" && c.f.otlp.Authorities == ""}
 	if c.f.otlp.Authorities != "" {
 		to.CA = object.Key{Kind: object.ConfigMap, Namespace: c.f.releaseNamespace, Name: c.f.otlp.Authorities}
 	}
 	var err error
-	c.delivery, err = verdict.New(verdict.Config{
+	c.delivery, err = exporthealth.New(exporthealth.Config{
 		Collector: to, ReleaseNamespace: c.f.releaseNamespace, Proxies: c.world,
-		Tell: func(t verdict.Told) {
+		Tell: func(t exporthealth.Told) {
 			c.statuses.Add(t.Key, status.Addition{UID: t.UID, Generation: t.Generation, Condition: t.Condition, Absent: t.Absent, Minor: true})
 		},
 		Forget:     func(k object.Key) { c.statuses.Withdraw(k, configv1.MeshConfigTelemetryDelivered) },
@@ -35,7 +35,7 @@ func (c *controller) judged() pipeline.Statuses { return judged{c.statuses, c.de
 
 type judged struct {
 	*status.Engine
-	delivery *verdict.Engine
+	delivery *exporthealth.Engine
 }
 
 // Update implements pipeline.Statuses.

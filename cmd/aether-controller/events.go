@@ -9,12 +9,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
-	"aether.io/aether/internal/changelog"
+	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/discovery/bootstrap"
-	"aether.io/aether/internal/event"
-	"aether.io/aether/internal/journal"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/process/journal"
 )
 
 const (
@@ -65,14 +65,16 @@ func (r rejections) BootstrapRejected(principal string, e bootstrap.Entry) {
 
 // verdicts records changes, and has the leader tell objects that they are quarantined.
 type verdicts struct {
-	*changelog.Log
+	*propagation.Log
 	wake chan struct{} // capacity 1: the quarantined differ
 
 	mu          sync.Mutex // guards quarantined
 	quarantined map[object.Key]string
 }
 
-func newVerdicts(l *changelog.Log) *verdicts { return &verdicts{Log: l, wake: make(chan struct{}, 1)} }
+func newVerdicts(l *propagation.Log) *verdicts {
+	return &verdicts{Log: l, wake: make(chan struct{}, 1)}
+}
 
 // Judged implements pipeline.Recorder.
 func (v *verdicts) Judged(quarantined map[object.Key]string, refused map[resource.Name]bool) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/process/run"
 )
 
 func TestTheExitStatusTellsAWrongFlagFromWorkThatFails(t *testing.T) {

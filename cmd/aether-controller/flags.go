@@ -14,15 +14,15 @@ import (
 	"k8s.io/apimachinery/pkg/api/validation"
 	"k8s.io/apimachinery/pkg/labels"
 
-	cakube "aether.io/aether/internal/ca/kube"
-	"aether.io/aether/internal/meshconfig"
-	"aether.io/aether/internal/otlpflag"
-	"aether.io/aether/internal/port"
-	"aether.io/aether/internal/provision"
+	"aether.io/aether/internal/controller/provision"
+	"aether.io/aether/internal/controller/webhook"
+	cakube "aether.io/aether/internal/identity/ca/kube"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/process/healthz"
+	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/routing"
 	sourcekube "aether.io/aether/internal/source/kube"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/webhook"
 )
 
 // flags are the settings of one controller.
@@ -189,7 +189,7 @@ func (f *flags) check() error {
 	refuse(f.discoveryBind != "" && net.ParseIP(f.discoveryBind) == nil, "--discovery-bind %q is not an IP address", f.discoveryBind)
 	for name, address := range map[string]string{"metrics-bind-address": f.metricsBind, "health-probe-bind-address": f.healthBind, "webhook-bind-address": f.webhookBind} {
 		if address != "" {
-			err := port.Check(address)
+			err := healthz.ValidateAddress(address)
 			refuse(err != nil, "--%s: %w", name, err)
 		}
 	}
@@ -203,10 +203,10 @@ func (f *flags) check() error {
 	memory, err := resource.ParseQuantity(f.sharedMemory)
 	refuse(err != nil || memory.Sign() < 0, "--shared-proxy-memory %q is no quantity of memory", f.sharedMemory)
 	f.sharedBytes = memory.Value()
-	domain, err := spiffeid.ParseTrustDomain(f.trustDomain)
+	domain, err := svid.ParseTrustDomain(f.trustDomain)
 	refuse(err != nil, "--discovery-trust-domain: %w", err)
 	if err == nil {
-		_, err = spiffeid.Controller(domain, f.releaseNamespace)
+		_, err = svid.Controller(domain, f.releaseNamespace)
 		refuse(err != nil, "--release-namespace: %w", err)
 	}
 	_, err = labels.ConvertSelectorToLabelsMap(f.proxySelector)

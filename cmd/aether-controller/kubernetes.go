@@ -11,25 +11,25 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"aether.io/aether/internal/attest/owner"
-	"aether.io/aether/internal/attest/review"
-	cakube "aether.io/aether/internal/ca/kube"
-	"aether.io/aether/internal/election"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/pipeline"
-	"aether.io/aether/internal/projection"
-	"aether.io/aether/internal/provision"
-	"aether.io/aether/internal/provision/hold"
-	"aether.io/aether/internal/provision/pod"
-	"aether.io/aether/internal/proxypod"
-	"aether.io/aether/internal/routing/front"
+	"aether.io/aether/internal/controller/pipeline"
+	"aether.io/aether/internal/controller/podowner"
+	"aether.io/aether/internal/controller/projection"
+	"aether.io/aether/internal/controller/provision"
+	"aether.io/aether/internal/controller/provision/finalizer"
+	"aether.io/aether/internal/controller/provision/workload"
+	"aether.io/aether/internal/controller/proxypod"
+	"aether.io/aether/internal/controller/status"
+	statuskube "aether.io/aether/internal/controller/status/kube"
+	"aether.io/aether/internal/identity/attest/tokenreview"
+	cakube "aether.io/aether/internal/identity/ca/kube"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/kube/election"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/run"
 	sourcekube "aether.io/aether/internal/source/kube"
-	"aether.io/aether/internal/status"
-	statuskube "aether.io/aether/internal/status/kube"
-	"aether.io/aether/internal/svid"
 )
 
 // clientQPS and clientBurst are how fast the API may be called: never the bottleneck, which
@@ -116,16 +116,16 @@ func (c *controller) kubernetes() (platform, error) {
 	if err != nil {
 		return platform{}, err
 	}
-	reviewer, err := review.New(review.Config{Client: config})
+	reviewer, err := tokenreview.New(tokenreview.Config{Client: config})
 	if err != nil {
 		return platform{}, err
 	}
-	owners, err := owner.New(config)
+	owners, err := podowner.New(config)
 	if err != nil {
 		return platform{}, err
 	}
 	pods, err := proxypod.New(proxypod.Config{
-		Client: config, Namespace: c.f.releaseNamespace, Shared: c.f.proxySelector, Dedicated: pod.Every, Namespaces: c.f.watched(),
+		Client: config, Namespace: c.f.releaseNamespace, Shared: c.f.proxySelector, Dedicated: workload.Every, Namespaces: c.f.watched(),
 		Owned:   func(ctx context.Context, w svid.Workload) error { return accounts{c.pipeline, owners}.Owned(ctx, w) },
 		Changed: func() { c.statuses.Pulse() }, Log: c.log,
 	})
@@ -139,7 +139,7 @@ func (c *controller) kubernetes() (platform, error) {
 	if err := c.makeEvents(config); err != nil {
 		return platform{}, err
 	}
-	classes, err := hold.New(hold.Config{Client: config, ControllerName: controllerName, Log: c.log})
+	classes, err := finalizer.New(finalizer.Config{Client: config, ControllerName: controllerName, Log: c.log})
 	if err != nil {
 		return platform{}, err
 	}
@@ -201,12 +201,12 @@ func (c *controller) kubernetes() (platform, error) {
 // observed has others see what fronts see.
 type observed struct {
 	pipeline.Fronts
-	classes   *hold.Engine
+	classes   *finalizer.Engine
 	projected *projection.Engine
 }
 
 // Update implements pipeline.Fronts.
-func (o observed) Update(changes []object.Change, wanted map[key.Name]*front.Front, complete bool) {
+func (o observed) Update(changes []object.Change, wanted map[key.Name]*infra.Front, complete bool) {
 	o.classes.Observe(changes, complete)
 	o.projected.Observe(changes, complete)
 	o.Fronts.Update(changes, wanted, complete)

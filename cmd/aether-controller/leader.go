@@ -10,13 +10,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"aether.io/aether/internal/ca"
-	"aether.io/aether/internal/election"
-	"aether.io/aether/internal/journal"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/run"
-	"aether.io/aether/internal/status"
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/kube/election"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/run"
 )
 
 const (

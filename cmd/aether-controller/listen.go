@@ -8,8 +8,8 @@ import (
 	"time"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/journal"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/process/journal"
 )
 
 // trustName is the trust bundle's name in every scope.

@@ -14,9 +14,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/run"
-	"aether.io/aether/internal/telemetry"
-	"aether.io/aether/internal/version"
+	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/process/telemetry"
+	"aether.io/aether/internal/process/version"
 )
 
 // gcPercent is GOGC if the environment has none: what is configured is most of the heap and

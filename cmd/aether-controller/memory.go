@@ -6,14 +6,14 @@ import (
 	"k8s.io/client-go/rest"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/configmap"
-	"aether.io/aether/internal/election"
-	"aether.io/aether/internal/kept"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/pipeline"
-	"aether.io/aether/internal/quarantine"
-	"aether.io/aether/internal/quarantine/docket"
+	"aether.io/aether/internal/controller/pipeline"
+	"aether.io/aether/internal/controller/quarantine"
+	"aether.io/aether/internal/controller/quarantine/store"
+	"aether.io/aether/internal/kube/configmap"
+	"aether.io/aether/internal/kube/election"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source"
+	"aether.io/aether/internal/source/lastgood"
 )
 
 // The ConfigMaps of the release namespace in which a controller leaves to the next what
@@ -26,14 +26,14 @@ const (
 // makeKeeper makes what keeps the last good versions of objects that are not admitted as they
 // are. They are sealed with a key of the CA's, which every replica has, so that no right to write
 // Secrets is needed.
-func (c *controller) makeKeeper(client *rest.Config) (*kept.Keeper, error) {
+func (c *controller) makeKeeper(client *rest.Config) (*lastgood.Keeper, error) {
 	place, err := configmap.New(configmap.Config{Client: client, Namespace: c.f.releaseNamespace, Name: lastGoodName, Log: c.log})
 	if err != nil {
 		return nil, err
 	}
-	return kept.New(kept.Config{
+	return lastgood.New(lastgood.Config{
 		Place:   place,
-		Key:     func() ([]byte, error) { return c.ca.Derive(kept.Purpose) },
+		Key:     func() ([]byte, error) { return c.ca.Derive(lastgood.Purpose) },
 		Await:   c.awaitCA,
 		Used:    c.used,
 		Synced:  func() bool { return c.pipeline.Synced() },
@@ -51,12 +51,12 @@ func (c *controller) used(keys []object.Key) map[object.Key]bool {
 }
 
 // makeDocket keeps convictions.
-func (c *controller) makeDocket(client *rest.Config) (docket.Map, error) {
+func (c *controller) makeDocket(client *rest.Config) (store.Map, error) {
 	place, err := configmap.New(configmap.Config{Client: client, Namespace: c.f.releaseNamespace, Name: quarantineName, Log: c.log})
 	if err != nil {
-		return docket.Map{}, err
+		return store.Map{}, err
 	}
-	return docket.Map{Place: place, OnFault: func(err error) { c.problems.setMemory(place.String(), err) }}, nil
+	return store.Map{Place: place, OnFault: func(err error) { c.problems.setMemory(place.String(), err) }}, nil
 }
 
 // leaderDocket has convictions saved in the leader's term only, at whose beginning all are.
@@ -72,7 +72,7 @@ func (d leaderDocket) Save(ctx context.Context, convicted map[object.Key]quarant
 }
 
 // looking has it looked after each batch whether what is used is kept.
-func looking(follow func(context.Context, func(context.Context, source.Batch) error) error, keeper *kept.Keeper) func(context.Context, func(context.Context, source.Batch) error) error {
+func looking(follow func(context.Context, func(context.Context, source.Batch) error) error, keeper *lastgood.Keeper) func(context.Context, func(context.Context, source.Batch) error) error {
 	return func(ctx context.Context, sink func(context.Context, source.Batch) error) error {
 		return follow(ctx, func(ctx context.Context, b source.Batch) error {
 			defer keeper.Look()
@@ -82,7 +82,7 @@ func looking(follow func(context.Context, func(context.Context, source.Batch) er
 }
 
 // watchKey has last good versions sealed anew when the CA's key is another.
-func (c *controller) watchKey(ctx context.Context, keeper *kept.Keeper) error {
+func (c *controller) watchKey(ctx context.Context, keeper *lastgood.Keeper) error {
 	// Exits: ctx is done.
 	for {
 		changed := c.ca.Changed()

@@ -7,10 +7,9 @@ import (
 	"net/http"
 	"sync/atomic"
 
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/port"
-	"aether.io/aether/internal/readiness"
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/process/healthz"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/run"
 )
 
 // alivePath is 200 while the controller's parts answer.
@@ -27,12 +26,12 @@ func (c *controller) ports() []run.Part {
 		for path, h := range pages {
 			mux.Handle("GET "+path, h)
 		}
-		parts = append(parts, run.Part{Name: name, Run: func(ctx context.Context) error { return port.Serve(ctx, c.log, address, mux) }})
+		parts = append(parts, run.Part{Name: name, Run: func(ctx context.Context) error { return healthz.Serve(ctx, c.log, address, mux) }})
 	}
 	serve("metrics port", c.f.metricsBind, map[string]http.Handler{inspect.MetricsPath: inspect.Metrics(c.metrics)})
 	serve("health port", c.f.healthBind, map[string]http.Handler{
 		alivePath:         http.HandlerFunc(c.alive),
-		inspect.ReadyPath: readiness.Handler(c.needs()...),
+		inspect.ReadyPath: healthz.Handler(c.needs()...),
 	})
 	return parts
 }
@@ -40,7 +39,7 @@ func (c *controller) ports() []run.Part {
 // needs is what a controller needs to serve proxies, and API servers. Whether it leads is not
 // among it, as all replicas serve; nor is the webhook's certificate, without which API servers
 // go on as well.
-func (c *controller) needs() []readiness.Part {
+func (c *controller) needs() []healthz.Part {
 	until := func(done *atomic.Bool, text string) func() error {
 		return func() error {
 			if done.Load() {
@@ -49,17 +48,17 @@ func (c *controller) needs() []readiness.Part {
 			return errors.New(text)
 		}
 	}
-	parts := []readiness.Part{
+	parts := []healthz.Part{
 		{Name: "ca", Lacks: func() error { return c.ca.Usable() }},
 		{Name: "source", Lacks: c.unlisted},
 		{Name: "bootstrap listener", Lacks: until(&c.bootstrap, "it is not open yet")},
 		{Name: "stream listener", Lacks: until(&c.stream, "it is not open yet")},
 	}
 	if c.claim != nil {
-		parts = append(parts, readiness.Part{Name: "releases", Lacks: c.claim.Lacks})
+		parts = append(parts, healthz.Part{Name: "releases", Lacks: c.claim.Lacks})
 	}
 	if c.f.webhookBind != "" {
-		parts = append(parts, readiness.Part{Name: "webhook listener", Lacks: func() error { return c.webhook.Lacks() }})
+		parts = append(parts, healthz.Part{Name: "webhook listener", Lacks: func() error { return c.webhook.Lacks() }})
 	}
 	return parts
 }

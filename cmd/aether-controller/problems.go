@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	cakube "aether.io/aether/internal/ca/kube"
-	"aether.io/aether/internal/journal"
-	"aether.io/aether/internal/logkey"
+	cakube "aether.io/aether/internal/identity/ca/kube"
+	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/source"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/journal"
+	"aether.io/aether/internal/process/journal"
 	"aether.io/aether/internal/source"
 )
 

@@ -4,12 +4,12 @@ import (
 	"k8s.io/client-go/rest"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/configmap"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/projection"
-	"aether.io/aether/internal/run"
-	"aether.io/aether/internal/seed"
-	"aether.io/aether/internal/status"
+	"aether.io/aether/internal/controller/projection"
+	"aether.io/aether/internal/controller/seed"
+	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/kube/configmap"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/run"
 )
 
 // makeProjection makes what has MeshConfigs in the ConfigMap that agents mount. What became of

@@ -8,8 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/event"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/model/object"
 )
 
 // The reasons of Events about our own objects.

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/event"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/model/object"
 )
 
 // written takes Events as they are written.

@@ -7,7 +7,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/utils/ptr"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // replicas is which other controllers proxies can be connected to: the pods that are ready behind

@@ -7,7 +7,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // Other controllers are the pods that are ready behind the discovery Service, but for oneself.

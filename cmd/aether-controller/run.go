@@ -11,30 +11,29 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
-	"aether.io/aether/internal/attest/owner"
-	"aether.io/aether/internal/ca"
-	"aether.io/aether/internal/changelog"
-	"aether.io/aether/internal/claim"
-	"aether.io/aether/internal/delivery/verdict"
-	"aether.io/aether/internal/discovery/ahead"
+	"aether.io/aether/internal/controller/ownership"
+	"aether.io/aether/internal/controller/pipeline"
+	"aether.io/aether/internal/controller/podowner"
+	"aether.io/aether/internal/controller/propagation"
+	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/controller/status/exporthealth"
+	"aether.io/aether/internal/controller/webhook"
 	"aether.io/aether/internal/discovery/bootstrap"
+	"aether.io/aether/internal/discovery/cache"
 	"aether.io/aether/internal/discovery/server"
-	"aether.io/aether/internal/event"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/journal"
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/pipeline"
+	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/run"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
 	"aether.io/aether/internal/source"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/status"
-	"aether.io/aether/internal/telemetry"
-	"aether.io/aether/internal/webhook"
-	"aether.io/aether/internal/world"
 )
 
 const (
@@ -51,25 +50,25 @@ type controller struct {
 	metrics *prometheus.Registry
 	exports *telemetry.Telemetry
 	moments *journal.Journal
-	id      spiffeid.ID
+	id      svid.ID
 
 	platform platform
 	pipeline *pipeline.Pipeline
-	changes  *changelog.Log
+	changes  *propagation.Log
 	verdicts *verdicts
 	refused  *refused
 	events   *event.Recorder // nil: there are none
 	statuses *status.Engine
-	delivery *verdict.Engine
-	world    *world.World
+	delivery *exporthealth.Engine
+	world    *cache.World
 	ca       *ca.Authority
 	issuer   *bootstrap.Server
 	streams  *server.Server
-	ahead    *ahead.Watch
+	ahead    *server.RevisionMonitor
 	problems *problems
 	bundles  bundles
 	replicas *replicas
-	claim    *claim.Claim // nil: there are no other releases
+	claim    *ownership.Claim // nil: there are no other releases
 	release  releaseConfig
 	webhook  *webhook.Server // nil: there is none
 	bundle   *webhook.Bundle // nil: whom API servers trust is not ours to say
@@ -86,7 +85,7 @@ type platform struct {
 	store     ca.Store
 	publisher ca.Publisher
 	attester  bootstrap.Attester
-	owners    *owner.Checker // nil: there are no pods
+	owners    *podowner.Checker // nil: there are no pods
 	sink      status.Sink
 	pods      status.Pods                               // nil: there are none
 	sweep     func(context.Context, []object.Key) error // nil: what an earlier process left is seen
@@ -153,11 +152,11 @@ func (c *controller) makePlatform() error {
 }
 
 func (c *controller) makeIdentity() error {
-	domain, err := spiffeid.ParseTrustDomain(c.f.trustDomain)
+	domain, err := svid.ParseTrustDomain(c.f.trustDomain)
 	if err != nil {
 		return fmt.Errorf("--discovery-trust-domain: %w", err)
 	}
-	if c.id, err = spiffeid.Controller(domain, c.f.releaseNamespace); err != nil {
+	if c.id, err = svid.Controller(domain, c.f.releaseNamespace); err != nil {
 		return fmt.Errorf("--release-namespace: %w", err)
 	}
 	c.ca, err = ca.New(ca.Config{
@@ -178,8 +177,8 @@ func (c *controller) makeRouting() error {
 	if err != nil {
 		return err
 	}
-	c.world = world.New(world.Config{AckDeadline: c.f.ackDeadline, Log: c.log})
-	c.changes = changelog.New(c.world, c.moments, time.Now)
+	c.world = cache.New(cache.Config{AckDeadline: c.f.ackDeadline, Log: c.log})
+	c.changes = propagation.New(c.world, c.moments, time.Now)
 	c.verdicts = newVerdicts(c.changes)
 	if c.statuses, err = status.New(status.Config{
 		Observer: c.world, Sink: c.platform.sink, Pods: c.platform.pods, Grace: c.f.ackDeadline, ReleaseNamespace: c.f.releaseNamespace, Elsewhere: c.replicas.others, Sweep: c.platform.sweep, Log: c.log, Registerer: c.metrics,
@@ -191,7 +190,7 @@ func (c *controller) makeRouting() error {
 	}
 	if c.pipeline, err = pipeline.New(pipeline.Config{
 		Graph: graph, World: c.world, Statuses: c.judged(), Recorder: c.verdicts, Store: c.platform.docket, Fronts: c.platform.fronts,
-		Tracer: c.exports.Tracer("aether.io/aether/internal/pipeline"), Log: c.log,
+		Tracer: c.exports.Tracer("aether.io/aether/internal/controller/pipeline"), Log: c.log,
 	}); err != nil {
 		return err
 	}
@@ -215,7 +214,7 @@ func (c *controller) makeDiscovery() error {
 	if err != nil {
 		return err
 	}
-	if c.ahead, err = ahead.New(ahead.Config{OnChange: c.problems.setAhead, Help: c.problems.aheadHelp(), Log: c.log, Registerer: c.metrics}); err != nil {
+	if c.ahead, err = server.NewRevisionMonitor(server.RevisionMonitorConfig{OnChange: c.problems.setAhead, Help: c.problems.aheadHelp(), Log: c.log, Registerer: c.metrics}); err != nil {
 		return err
 	}
 	c.streams, err = server.New(server.Config{

@@ -5,17 +5,18 @@ import (
 	"fmt"
 	"time"
 
-	"aether.io/aether/internal/attest"
-	"aether.io/aether/internal/ca"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/journal"
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/quarantine/docket"
-	"aether.io/aether/internal/record"
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/controller/provision/filestore"
+	"aether.io/aether/internal/controller/quarantine/store"
+	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/identity/attest"
+	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/process/statedir"
 	"aether.io/aether/internal/source"
-	"aether.io/aether/internal/statedir"
-	"aether.io/aether/internal/status"
+	"aether.io/aether/internal/source/file"
 )
 
 // standalone is a controller without Kubernetes: manifests in a directory, and a state
@@ -25,7 +26,7 @@ func (c *controller) standalone() (platform, error) {
 	if err != nil {
 		return platform{}, err
 	}
-	files, err := source.NewDirectory(source.DirectoryConfig{
+	files, err := file.NewDirectory(file.DirectoryConfig{
 		Dir: c.f.directory, StateDir: state.Root(), Log: c.log,
 		Progress: func(done, of int) {
 			c.moments.Add(time.Now(), journal.Progress, fmt.Sprintf("%d of %d files are read", done, of), nil)
@@ -34,7 +35,7 @@ func (c *controller) standalone() (platform, error) {
 	if err != nil {
 		return platform{}, err
 	}
-	served, err := record.New(record.Config{Path: state.Served(), OnFault: func(err error) { c.problems.setMemory(state.Served(), err) }})
+	served, err := filestore.New(filestore.Config{Path: state.Served(), OnFault: func(err error) { c.problems.setMemory(state.Served(), err) }})
 	if err != nil {
 		return platform{}, err
 	}
@@ -47,7 +48,7 @@ func (c *controller) standalone() (platform, error) {
 		attester:  attest.NewTokenFile(state.Tokens()),
 		sink:      statuses,
 		sweep:     statuses.KeepOnly,
-		docket:    docket.File{Path: state.Convictions()},
+		docket:    store.File{Path: state.Convictions()},
 		fronts:    served,
 		pooled:    true,
 		follow: func(ctx context.Context, take func(context.Context, source.Batch) error) error {
@@ -73,7 +74,7 @@ func (c *controller) standalone() (platform, error) {
 const lookAtState = time.Second
 
 // watchState has all that is in the state directory written again when it was made anew.
-func (c *controller) watchState(ctx context.Context, state statedir.Dir, files *source.Directory, served *record.Record) error {
+func (c *controller) watchState(ctx context.Context, state statedir.Dir, files *file.Directory, served *filestore.Record) error {
 	made, err := state.Made()
 	if err != nil {
 		c.log.Warn("the state directory is nobody's", logkey.Error, err)

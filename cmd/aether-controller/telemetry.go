@@ -7,8 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/routing/trust"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/certs"
 )
 
 // collectorAuthorities are those of the ConfigMap that proxies are given as well. The source
@@ -16,7 +16,7 @@ import (
 func (c *controller) collectorAuthorities() (*x509.CertPool, error) {
 	name := c.f.otlp.Authorities
 	configMap, _ := c.pipeline.Object(object.Key{Kind: object.ConfigMap, Namespace: c.f.releaseNamespace, Name: name}).(*corev1.ConfigMap)
-	b := trust.ReadConfigMap(configMap)
+	b := certs.BundleFromConfigMap(configMap)
 	if b.Authorities == nil {
 		return nil, fmt.Errorf("ConfigMap %s/%s %s", c.f.releaseNamespace, name, b.Problem)
 	}

@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/run"
-	"aether.io/aether/internal/webhook"
-	"aether.io/aether/internal/webhook/spire"
+	"aether.io/aether/internal/controller/webhook"
+	"aether.io/aether/internal/controller/webhook/spire"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/run"
 )
 
 // makeWebhook makes the admission of MeshConfigs, if there is to be one. Where its certificate

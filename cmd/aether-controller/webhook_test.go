@@ -6,7 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // What reviews are judged by is the release namespace's MeshConfig, and no other.

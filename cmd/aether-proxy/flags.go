@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/cobra"
 	gospiffeid "github.com/spiffe/go-spiffe/v2/spiffeid"
 
-	"aether.io/aether/internal/drain"
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/otlpflag"
-	"aether.io/aether/internal/port"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/spiffeid"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/process/healthz"
+	"aether.io/aether/internal/process/otlpflag"
+	"aether.io/aether/internal/proxy/drain"
 )
 
 // flags are the settings of one proxy. Where it finds the controller, and who that must
@@ -81,7 +81,7 @@ func (f *flags) check() error {
 		if address == "" {
 			continue
 		}
-		if err := port.Check(address); err != nil {
+		if err := healthz.ValidateAddress(address); err != nil {
 			errs = append(errs, fmt.Errorf("--%s: %w", name, err))
 		}
 	}
@@ -94,7 +94,7 @@ func (f *flags) check() error {
 	if _, err := f.subscription(); err != nil {
 		errs = append(errs, err)
 	}
-	if _, err := spiffeid.ParseTrustDomain(f.trustDomain); err != nil {
+	if _, err := svid.ParseTrustDomain(f.trustDomain); err != nil {
 		errs = append(errs, fmt.Errorf("--discovery-trust-domain: %w", err))
 	}
 	if _, err := gospiffeid.FromString(f.serverID); err != nil {

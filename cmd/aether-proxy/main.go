@@ -15,10 +15,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/drain"
-	"aether.io/aether/internal/run"
-	"aether.io/aether/internal/telemetry"
-	"aether.io/aether/internal/version"
+	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/process/telemetry"
+	"aether.io/aether/internal/process/version"
+	"aether.io/aether/internal/proxy/drain"
 )
 
 func main() {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/drain"
-	"aether.io/aether/internal/inspect"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/proxy/drain"
 )
 
 // The paths of the health port.

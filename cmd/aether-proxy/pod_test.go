@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"aether.io/aether/internal/drain"
+	"aether.io/aether/internal/proxy/drain"
 )
 
 const patience = 30 * time.Second

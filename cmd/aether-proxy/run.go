@@ -14,26 +14,26 @@ import (
 	gospiffeid "github.com/spiffe/go-spiffe/v2/spiffeid"
 	"go.opentelemetry.io/otel/trace"
 
-	"aether.io/aether/internal/atomicfile"
-	"aether.io/aether/internal/delivery"
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/discovery/identity"
-	"aether.io/aether/internal/drain"
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
-	"aether.io/aether/internal/envoyadmin"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/journal"
-	"aether.io/aether/internal/port"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/run"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/scrape"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/telemetry"
-	"aether.io/aether/internal/version"
-	"aether.io/aether/internal/xds"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/process/atomicfile"
+	"aether.io/aether/internal/process/healthz"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/process/telemetry"
+	"aether.io/aether/internal/process/version"
+	"aether.io/aether/internal/proxy/drain"
+	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/proxy/exporthealth"
+	"aether.io/aether/internal/proxy/metrics"
+	"aether.io/aether/internal/proxy/xds"
 )
 
 // grace is how long the parts may take to stop.
@@ -48,7 +48,7 @@ type proxy struct {
 	moments   *journal.Journal
 
 	admin    *envoyadmin.Client
-	delivery *delivery.Watch
+	delivery *exporthealth.Watch
 	xds      *xds.Server
 	identity *identity.Source
 	stream   *client.Client
@@ -78,7 +78,7 @@ func serve(ctx context.Context, f flags, log *slog.Logger, metrics *prometheus.R
 	if p.identity, err = p.newIdentity(); err != nil {
 		return err
 	}
-	if p.delivery, err = delivery.New(delivery.Config{Envoy: p.admin, Exporting: p.exports, Log: log, Registerer: p.metrics}); err != nil {
+	if p.delivery, err = exporthealth.New(exporthealth.Config{Envoy: p.admin, Exporting: p.exports, Log: log, Registerer: p.metrics}); err != nil {
 		return err
 	}
 	if err := p.makeStream(subscription); err != nil {
@@ -134,7 +134,7 @@ func (p *proxy) makeStream(subscription scope.Scope) error {
 
 // ports are where the proxy answers: people, the kubelet, scrapers, and who may drain it.
 func (p *proxy) ports() ([]run.Part, error) {
-	page, err := scrape.New(p.metrics, p.admin, p.log)
+	page, err := metrics.New(p.metrics, p.admin, p.log)
 	if err != nil {
 		return nil, err
 	}
@@ -157,14 +157,14 @@ func (p *proxy) ports() ([]run.Part, error) {
 	}
 	if p.f.healthBind != "" {
 		parts = append(parts, run.Part{Name: "health port", Run: func(ctx context.Context) error {
-			return port.Serve(ctx, p.log, p.f.healthBind, p.health())
+			return healthz.Serve(ctx, p.log, p.f.healthBind, p.health())
 		}})
 	}
 	if p.f.metricsBind != "" {
 		mux := http.NewServeMux()
 		mux.Handle("GET "+inspect.MetricsPath, page)
 		parts = append(parts, run.Part{Name: "metrics port", Run: func(ctx context.Context) error {
-			return port.Serve(ctx, p.log, p.f.metricsBind, mux)
+			return healthz.Serve(ctx, p.log, p.f.metricsBind, mux)
 		}})
 	}
 	return parts, nil
@@ -191,7 +191,7 @@ func writeBootstrap(f flags) error {
 
 func (p *proxy) newIdentity() (*identity.Source, error) {
 	f := p.f
-	domain, err := spiffeid.ParseTrustDomain(f.trustDomain)
+	domain, err := svid.ParseTrustDomain(f.trustDomain)
 	if err != nil {
 		return nil, fmt.Errorf("--discovery-trust-domain: %w", err)
 	}

@@ -8,7 +8,7 @@ import (
 	gospiffeid "github.com/spiffe/go-spiffe/v2/spiffeid"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/spiffeid"
+	"aether.io/aether/internal/identity/svid"
 )
 
 // releaseNamespace is of the release whose controller the proxy obeys, wherever it runs; empty: the
@@ -18,7 +18,7 @@ func (f *flags) releaseNamespace() string {
 	if err != nil {
 		return ""
 	}
-	namespace, _, _ := spiffeid.Parse(id)
+	namespace, _, _ := svid.Parse(id)
 	return namespace
 }
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/standalone"
-	"aether.io/aether/internal/statedir"
+	"aether.io/aether/internal/cli/standalone"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/statedir"
 )
 
 func TestStatusPicksObjectsAsPeopleNameThem(t *testing.T) {

@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/analyze"
-	"aether.io/aether/internal/analyze/code"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/otlpflag"
-	"aether.io/aether/internal/remote"
-	"aether.io/aether/internal/source/dossier"
-	"aether.io/aether/internal/standalone/view"
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/otlpflag"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/analyze/code"
+	"aether.io/aether/internal/source/loader"
 )
 
 // controllerName is whose GatewayClasses are ours.
@@ -81,7 +81,7 @@ manifests could not be analyzed.`,
 			if err := a.checkSystem(); err != nil {
 				return err
 			}
-			reader, err := dossier.New(cmd.InOrStdin())
+			reader, err := loader.New(cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
@@ -132,7 +132,7 @@ func (a *analysis) checkSystem() error {
 }
 
 // cluster reads the objects of a cluster. What else there is to know is said on the side.
-func (a *analysis) cluster(ctx context.Context, reader *dossier.Reader, side io.Writer) ([]analyze.Document, error) {
+func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, side io.Writer) ([]analyze.Document, error) {
 	a.at.release = a.c.ReleaseNamespace
 	i, err := a.at.dialCluster()
 	if err != nil {
@@ -141,7 +141,7 @@ func (a *analysis) cluster(ctx context.Context, reader *dossier.Reader, side io.
 	defer i.controller.Close()
 	a.c.Live, a.c.Unlisted = true, map[object.Kind]string{}
 	var out []analyze.Document
-	for _, c := range dossier.Collections() {
+	for _, c := range loader.Collections() {
 		items, err := i.cluster.List(ctx, c.Path, c.Selector)
 		if why, is := errors.AsType[*remote.NotListedError](err); is {
 			a.c.Unlisted[c.Kind] = why.Error()
@@ -199,14 +199,14 @@ func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 		}
 	} else {
 		for _, f := range list {
-			fmt.Fprintln(out, view.OneLine(line(f)))
+			fmt.Fprintln(out, printer.OneLine(line(f)))
 		}
 		fmt.Fprintln(out, summary(list, len(documents)))
 	}
 	if n := len(keep(list, func(f analyze.Finding) bool {
 		return a.failOn != "never" && f.Severity.AtLeast(code.Severity(a.failOn))
 	})); n > 0 {
-		return found{fmt.Errorf("%s as bad as --fail-on %s", view.Plural(n, "finding"), a.failOn)}
+		return found{fmt.Errorf("%s as bad as --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
 	}
 	return nil
 }
@@ -235,6 +235,6 @@ func summary(list []analyze.Finding, documents int) string {
 	for _, f := range list {
 		count[f.Severity]++
 	}
-	return fmt.Sprintf("%s analyzed: %s, %s, %d info", view.Plural(documents, "document"),
-		view.Plural(count[code.Error], "error"), view.Plural(count[code.Warning], "warning"), count[code.Info])
+	return fmt.Sprintf("%s analyzed: %s, %s, %d info", printer.Plural(documents, "document"),
+		printer.Plural(count[code.Error], "error"), printer.Plural(count[code.Warning], "warning"), count[code.Info])
 }

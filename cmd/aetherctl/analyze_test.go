@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/analyze"
-	"aether.io/aether/internal/analyze/code"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/analyze/code"
 )
 
 // try runs a command as main does, and returns what it prints and its exit status.

@@ -12,9 +12,9 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/remote"
+	"aether.io/aether/internal/process/inspect"
 )
 
 // errNoCluster says that nothing tells which cluster to ask.

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/remote"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/process/inspect"
 )
 
 func TestWhoIsAskedIsSaidByFlagsOrByWhatThereIs(t *testing.T) {

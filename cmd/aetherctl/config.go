@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/meshconfig"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/process/inspect"
 )
 
 func configCommand() *cobra.Command {

@@ -12,10 +12,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/journal"
-	"aether.io/aether/internal/statedir"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/statedir"
 )
 
 // answering is a state directory in which a controller answers as this one: the release

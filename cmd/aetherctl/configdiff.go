@@ -13,13 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/analyze"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/meshconfig"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/source/dossier"
-	"aether.io/aether/internal/standalone/view"
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/source/loader"
 )
 
 func configDiffCommand() *cobra.Command {
@@ -57,7 +57,7 @@ Exit status: 0 if nothing would change, 1 if something would, 2 if it could not 
 				err = d.print(cmd.OutOrStdout())
 			}
 			if err == nil && len(d.Changes) > 0 {
-				err = found{fmt.Errorf("%s", view.Plural(len(d.Changes), "difference"))}
+				err = found{fmt.Errorf("%s", printer.Plural(len(d.Changes), "difference"))}
 			}
 			return err
 		},
@@ -69,7 +69,7 @@ Exit status: 0 if nothing would change, 1 if something would, 2 if it could not 
 // readMeshConfigs reads the MeshConfigs in files. What has no effect is told, what would be
 // refused is an error.
 func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.MeshConfig, error) {
-	reader, err := dossier.New(cmd.InOrStdin())
+	reader, err := loader.New(cmd.InOrStdin())
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.M
 			case w.Refused:
 				bad = append(bad, errors.New(text))
 			case !w.Ignored:
-				fmt.Fprintln(cmd.ErrOrStderr(), "aetherctl: "+view.OneLine(text))
+				fmt.Fprintln(cmd.ErrOrStderr(), "aetherctl: "+printer.OneLine(text))
 			}
 		}
 		o, is := d.Object.(*configv1.MeshConfig)

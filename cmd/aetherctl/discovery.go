@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	cakube "aether.io/aether/internal/ca/kube"
-	"aether.io/aether/internal/remote"
+	"aether.io/aether/internal/cli/remote"
+	cakube "aether.io/aether/internal/identity/ca/kube"
 	sourcekube "aether.io/aether/internal/source/kube"
 )
 

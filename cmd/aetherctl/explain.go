@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/analyze/code"
+	"aether.io/aether/internal/routing/analyze/code"
 )
 
 // explanation is a code as programs read it.

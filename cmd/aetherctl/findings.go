@@ -10,11 +10,11 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/validation"
 
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/spelling"
-	"aether.io/aether/internal/standalone/view"
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/spelling"
+	"aether.io/aether/internal/process/inspect"
 )
 
 // findings is what is known of objects and of the manifests.
@@ -64,18 +64,18 @@ func (i *instance) findings(ctx context.Context) (findings, error) {
 func (f findings) toLookAt() []string {
 	var list []string
 	for _, d := range f.docs {
-		trouble := view.Trouble(d)
+		trouble := printer.Trouble(d)
 		if f.cluster {
-			trouble = append(trouble, view.UnknownFields(d)...)
+			trouble = append(trouble, printer.UnknownFields(d)...)
 		}
 		for _, t := range trouble {
-			list = append(list, view.ObjectName(d)+": "+t)
+			list = append(list, printer.ObjectName(d)+": "+t)
 		}
 	}
 	for _, o := range f.idle {
 		why := "has no status yet"
 		if f.settled {
-			why = view.WhyIdle(o)
+			why = printer.WhyIdle(o)
 		}
 		list = append(list, o+": "+why)
 	}
@@ -160,7 +160,7 @@ func parts(object string) (kind, namespace, name string) {
 func (f findings) objects() []string {
 	list := slices.Clone(f.idle)
 	for _, d := range f.docs {
-		list = append(list, view.ObjectName(d))
+		list = append(list, printer.ObjectName(d))
 	}
 	for _, p := range f.problems {
 		if p.Object != "" && p.Severity != ignored {
@@ -184,7 +184,7 @@ func (f findings) pick(q query) (findings, error) {
 	return findings{
 		settled:  f.settled,
 		cluster:  f.cluster,
-		docs:     keep(f.docs, func(d inspect.StatusDocument) bool { return q.has(view.ObjectName(d)) }),
+		docs:     keep(f.docs, func(d inspect.StatusDocument) bool { return q.has(printer.ObjectName(d)) }),
 		idle:     keep(f.idle, q.has),
 		problems: keep(f.problems, func(p problem) bool { return p.Severity != ignored && (p.Object == "" || q.has(p.Object)) }),
 	}, nil

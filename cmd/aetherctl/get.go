@@ -15,9 +15,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/inspect"
 )
 
 func getCommand() *cobra.Command {

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/remote"
-	"aether.io/aether/internal/standalone"
-	"aether.io/aether/internal/statedir"
+	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/standalone"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/statedir"
 )
 
 // target is which instance or installation a command asks, and how it answers.

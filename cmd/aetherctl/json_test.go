@@ -12,15 +12,15 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"aether.io/aether/internal/analyze"
-	"aether.io/aether/internal/analyze/code"
-	"aether.io/aether/internal/changelog"
+	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/meshconfig"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/source"
 )
 
@@ -63,9 +63,9 @@ func outputs() map[string]any {
 			TrustDomain: "cluster.local", CA: inspect.CA{KeyID: "0c", Subject: "CN=Aether", NotAfter: at}, Roots: []string{"0d"},
 			Issued: []inspect.Issuance{{At: at, Identity: "spiffe://x", Pod: "proxy", Node: "node", Serial: "0a", NotAfter: at, Result: "issued", Reason: "none"}},
 		},
-		"standalone-change": changelog.Entry{
+		"standalone-change": propagation.Entry{
 			At: at, Cause: []string{"a.yaml"}, Objects: []string{"HTTPRoute/default/shop"}, Quarantined: []string{"HTTPRoute/default/shop"}, Refused: []string{"Cluster default/shop/80"},
-			Start: true, Changed: 1, Removed: 2, Statuses: 3, Compile: time.Millisecond, LiveAfter: time.Second, State: changelog.Quarantined, Proxies: 1,
+			Start: true, Changed: 1, Removed: 2, Statuses: 3, Compile: time.Millisecond, LiveAfter: time.Second, State: propagation.Quarantined, Proxies: 1,
 		},
 		"standalone-problem": source.Problem{Severity: source.Refused, File: "a.yaml", Document: 2, Object: "Secret/default/s", Path: "data", Message: "is required", Since: at},
 		"standalone-state":   health.State{State: health.Degraded, Reason: health.Disconnected, Since: at, Version: "0b", Checks: []fleet.Check{}},

@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/version"
+	"aether.io/aether/internal/process/version"
 )
 
 func main() {

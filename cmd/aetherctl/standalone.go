@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/source/disk"
-	"aether.io/aether/internal/standalone"
-	"aether.io/aether/internal/statedir"
+	"aether.io/aether/internal/cli/standalone"
+	"aether.io/aether/internal/process/statedir"
+	"aether.io/aether/internal/source/file/timeout"
 )
 
 // envoyVersion is the version that the build obtained. Set by the linker (-X); empty in
@@ -105,9 +105,9 @@ stops it at once.`,
 // answers refuses a directory that would keep whoever looks at it waiting for ever, as one on
 // a mount does whose server is gone. Whether it is there is another question.
 func answers(dir string) error {
-	d := disk.New(disk.Config{})
+	d := timeout.New(timeout.Config{})
 	defer d.Close()
-	if _, err := disk.Ask(d, dir, disk.Follow, func() (os.FileInfo, error) { return os.Stat(dir) }); errors.Is(err, disk.ErrNoAnswer) {
+	if _, err := timeout.Ask(d, dir, timeout.Follow, func() (os.FileInfo, error) { return os.Stat(dir) }); errors.Is(err, timeout.ErrNoAnswer) {
 		return fmt.Errorf("manifest directory %s: %w: is it on a mount whose server is gone?", dir, err)
 	}
 	return nil

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
-	"aether.io/aether/internal/inspect"
-	"aether.io/aether/internal/standalone/view"
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/process/inspect"
 )
 
 func statusCommand() *cobra.Command {
@@ -125,7 +125,7 @@ func (f findings) printStatuses(w io.Writer, q query) {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	row(t, "OBJECT", "GENERATION", "CONDITIONS")
 	for _, d := range f.docs {
-		row(t, view.ObjectName(d), strconv.FormatInt(d.Generation, 10), conditions(d))
+		row(t, printer.ObjectName(d), strconv.FormatInt(d.Generation, 10), conditions(d))
 	}
 	for _, o := range f.idle {
 		row(t, o, "", "none")
@@ -135,7 +135,7 @@ func (f findings) printStatuses(w io.Writer, q query) {
 
 // conditions is the object's own conditions, or those of each of its parents.
 func conditions(d inspect.StatusDocument) string {
-	parts, err := view.Parts(d)
+	parts, err := printer.Parts(d)
 	if err != nil {
 		return err.Error()
 	}
@@ -145,9 +145,9 @@ func conditions(d inspect.StatusDocument) string {
 		switch kind {
 		case "listener": // what is wrong with it is told below the table
 		case "":
-			out = append(out, view.Conditions(p.Conditions))
+			out = append(out, printer.Conditions(p.Conditions))
 		default:
-			out = append(out, name+": "+view.Conditions(p.Conditions))
+			out = append(out, name+": "+printer.Conditions(p.Conditions))
 		}
 	}
 	return strings.Join(out, "; ")
@@ -174,7 +174,7 @@ func printList(w io.Writer, mark, what string, list []string) {
 	}
 	fmt.Fprintf(w, "\n%s%d %s:\n", mark, len(list), what)
 	for _, l := range list {
-		fmt.Fprintf(w, "%s  %s\n", mark, view.OneLine(l))
+		fmt.Fprintf(w, "%s  %s\n", mark, printer.OneLine(l))
 	}
 }
 

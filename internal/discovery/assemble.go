@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/snapshot"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/snapshot"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/snapshot"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/snapshot"
 )
 
 const (

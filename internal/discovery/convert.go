@@ -9,11 +9,10 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/watermark"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
 )
 
 // ScopeToProto gives the message for s, nil for the zero Scope.
@@ -39,13 +38,13 @@ func ScopeFromProto(m *discoveryv1.Scope) (scope.Scope, error) {
 }
 
 // MarkToProto gives the message for m. It does not share the map.
-func MarkToProto(m watermark.Mark) *discoveryv1.Watermark {
+func MarkToProto(m resource.Watermark) *discoveryv1.Watermark {
 	return &discoveryv1.Watermark{Epoch: m.Epoch, Positions: maps.Clone(m.Positions)}
 }
 
 // MarkFromProto gives the mark for m, the zero one if m is absent.
-func MarkFromProto(m *discoveryv1.Watermark) watermark.Mark {
-	return watermark.Mark{Epoch: m.GetEpoch(), Positions: maps.Clone(m.GetPositions())}
+func MarkFromProto(m *discoveryv1.Watermark) resource.Watermark {
+	return resource.Watermark{Epoch: m.GetEpoch(), Positions: maps.Clone(m.GetPositions())}
 }
 
 // NameToProto gives the message for n.

@@ -17,12 +17,11 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/watermark"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
 )
 
 func res(t testing.TB, name string, size int, origin ...object.Key) *resource.Resource {
@@ -87,7 +86,7 @@ func TestWhatIsCutIsAssembled(t *testing.T) {
 	for i := range 40_000 {
 		removed = append(removed, resource.Name{TypeURL: "type.googleapis.com/x.Y", Name: fmt.Sprintf("gone-%06d", i)})
 	}
-	mark := watermark.Mark{Epoch: 3, Positions: map[string]uint64{"gateways": 17}}
+	mark := resource.Watermark{Epoch: 3, Positions: map[string]uint64{"gateways": 17}}
 	tests := map[string]resource.Update{
 		"nothing":                                {Version: "v", Mark: mark},
 		"a full world of many sizes":             {Version: "v", Mark: mark, Full: true, Changed: many},
@@ -124,8 +123,8 @@ func around(t *testing.T, size int) []*resource.Resource {
 	return out
 }
 
-func long() watermark.Mark {
-	m := watermark.Mark{Positions: map[string]uint64{}}
+func long() resource.Watermark {
+	m := resource.Watermark{Positions: map[string]uint64{}}
 	for i := range 1000 {
 		m.Positions[fmt.Sprintf("kind-%d", i)] = 1 << 60
 	}

@@ -11,7 +11,7 @@ import (
 	discoveryv3 "github.com/envoyproxy/go-control-plane/envoy/service/discovery/v3"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/resource"
 )
 
 // adsServer is the least delta ADS server that feeds one Envoy: it answers every

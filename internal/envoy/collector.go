@@ -15,7 +15,7 @@ import (
 
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/wire"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/resource"
 )
 
 // CollectorName is the name of the Collector's cluster, and that of the Trust by which it

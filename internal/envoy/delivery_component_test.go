@@ -11,11 +11,11 @@ import (
 
 	"google.golang.org/grpc"
 
-	"aether.io/aether/internal/delivery"
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
-	"aether.io/aether/internal/envoyadmin"
-	"aether.io/aether/internal/test/collector"
+	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/proxy/exporthealth"
+	"aether.io/aether/test/framework/collector"
 )
 
 // Whatever is wrong with a collector, Envoy's own statistics tell what it is.
@@ -113,7 +113,7 @@ func TestWhatIsWrongWithACollectorIsToldByEnvoysStatistics(t *testing.T) {
 			})
 			admin := envoyadmin.New(r.dir + "/admin.sock")
 			defer admin.Close()
-			w, err := delivery.New(delivery.Config{
+			w, err := exporthealth.New(exporthealth.Config{
 				Envoy: admin, Exporting: func() bool { return true }, Every: 100 * time.Millisecond, Confirm: 300 * time.Millisecond,
 			})
 			if err != nil {

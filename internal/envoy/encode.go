@@ -2,8 +2,8 @@ package envoy
 
 import (
 	"aether.io/aether/internal/envoy/wire"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 )
 
 // The types of the resources that this package makes, as they go over the wire.

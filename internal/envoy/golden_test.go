@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 )
 
 var update = flag.Bool("update", false, "rewrite the goldens and delete those no test has")

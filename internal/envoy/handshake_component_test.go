@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/test/keypair"
+	"aether.io/aether/test/framework/keypair"
 )
 
 // authority signs certificates.

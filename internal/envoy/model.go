@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy/route"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // Listener is one bound port of one Gateway.

@@ -9,7 +9,7 @@ import (
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/resource"
 )
 
 // RuntimeName is the name of the one runtime layer, and of its resource.

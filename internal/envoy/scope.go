@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/wire"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/resource"
 )
 
 // anyHost is the host of the scope that holds what has no scope of its own: all hosts, or

@@ -5,7 +5,7 @@ import (
 
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/wire"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/resource"
 )
 
 // Validate tells whether Envoy will take the secret. Errors are *InvalidError and hold

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // newSecret is a secret with a self-signed certificate for hosts.

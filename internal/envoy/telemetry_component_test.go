@@ -17,7 +17,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
-	"aether.io/aether/internal/test/collector"
+	"aether.io/aether/test/framework/collector"
 )
 
 const telemetryTable = "shop/web/80"

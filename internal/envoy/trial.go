@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"aether.io/aether/internal/envoy/hcm"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/resource"
 )
 
 // Trial is a copy of a scope for Envoy to take or to refuse beside the scope itself: all

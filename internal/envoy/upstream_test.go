@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 func TestATLSClusterThatWouldBelieveAnyoneIsRefused(t *testing.T) {

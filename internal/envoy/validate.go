@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"aether.io/aether/internal/envoy/check"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // InvalidError says that a model cannot be served by Envoy.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 func hostWith(routes ...envoy.Route) envoy.Scope {

@@ -16,11 +16,11 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/routing/front"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/scope"
 )
 
 // newFronted is a replica whose Gateways are reached through Services.
@@ -94,12 +94,12 @@ func routeTo(n key.Name) object.Change {
 // with annotations in pairs.
 func serviceOf(n key.Name, class string, own bool, port int32, address string, annotations ...string) object.Change {
 	m := metav1.ObjectMeta{
-		Namespace: "aether-system", Name: front.SharedName(n, class), Generation: 1,
-		Labels:      map[string]string{front.ManagedByLabel: front.FieldManager},
-		Annotations: map[string]string{front.OfAnnotation: n.String()},
+		Namespace: "aether-system", Name: infra.SharedName(n, class), Generation: 1,
+		Labels:      map[string]string{infra.ManagedByLabel: infra.FieldManager},
+		Annotations: map[string]string{infra.OfAnnotation: n.String()},
 	}
 	if own {
-		m.Namespace, m.Name = n.Namespace, front.OwnName(n, class)
+		m.Namespace, m.Name = n.Namespace, infra.OwnName(n, class)
 	}
 	for i := 0; i < len(annotations); i += 2 {
 		m.Annotations[annotations[i]] = annotations[i+1]
@@ -164,12 +164,12 @@ func TestAChangeOfProxiesServesBothUntilTheOldServiceGoes(t *testing.T) {
 		{"it is to be dedicated", toOwn, []string{shared}, []string{"192.0.2.1"}, shared},
 		{"its own Service comes", serviceOf(web, "coxswain", true, 10007, ""), []string{own, shared}, []string{"192.0.2.1"}, shared},
 		{"and has an address", serviceOf(web, "coxswain", true, 10007, "192.0.2.2"), []string{own, shared}, []string{"192.0.2.1"}, shared},
-		{"it is ready", serviceOf(web, "coxswain", false, 10001, "192.0.2.1", front.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.2", "192.0.2.1"}, own},
-		{"the shared one is retired", serviceOf(web, "coxswain", false, 10001, "192.0.2.1", front.SupersededAnnotation, "x", front.RetiredAnnotation, "y"), []string{own, shared}, []string{"192.0.2.2"}, own},
+		{"it is ready", serviceOf(web, "coxswain", false, 10001, "192.0.2.1", infra.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.2", "192.0.2.1"}, own},
+		{"the shared one is retired", serviceOf(web, "coxswain", false, 10001, "192.0.2.1", infra.SupersededAnnotation, "x", infra.RetiredAnnotation, "y"), []string{own, shared}, []string{"192.0.2.2"}, own},
 		{"and gone", gone(false), []string{own}, []string{"192.0.2.2"}, own},
 		{"it is to be shared again", toShared, []string{own}, []string{"192.0.2.2"}, own},
 		{"the shared Service comes", serviceOf(web, "coxswain", false, 10002, "192.0.2.3"), []string{own, shared}, []string{"192.0.2.2"}, own},
-		{"it is ready too", serviceOf(web, "coxswain", true, 10007, "192.0.2.2", front.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
+		{"it is ready too", serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
 		{"the wish changes meanwhile", toOwn, []string{own, shared}, []string{"192.0.2.3"}, shared},
 		{"and once more", toShared, []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
 		{"its own is gone", gone(true), []string{shared}, []string{"192.0.2.3"}, shared},
@@ -208,7 +208,7 @@ func TestParametersThatAreGoneLeaveTheGatewayAsItWas(t *testing.T) {
 	if f == nil || !f.Dedicated || f.Keep || f.UID != "uid-1" || f.Proxies.DrainSeconds != 600 || *f.Proxies.Replicas != 2 {
 		t.Fatalf("wanted in front: %+v", f)
 	}
-	r.apply(serviceOf(web, "coxswain", true, 10007, "192.0.2.2", front.ParametersAnnotation, f.Parameters))
+	r.apply(serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.ParametersAnnotation, f.Parameters))
 	listener := func() *resource.Resource {
 		for n, res := range r.worlds[ownScope(t, web)] {
 			if n.TypeURL == "type.googleapis.com/envoy.config.listener.v3.Listener" {
@@ -238,7 +238,7 @@ func TestParametersThatAreGoneLeaveTheGatewayAsItWas(t *testing.T) {
 		t.Errorf("addresses %v", status.Addresses)
 	}
 	// A record that nobody can read is none.
-	r.apply(serviceOf(web, "coxswain", true, 10007, "192.0.2.2", front.ParametersAnnotation, "{"))
+	r.apply(serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.ParametersAnnotation, "{"))
 	if now := listener(); now != nil {
 		t.Error("the Gateway is served by defaults")
 	}
@@ -265,7 +265,7 @@ func TestAGatewayIsServedOnWhenItsClassGoes(t *testing.T) {
 			objects := []object.Change{routeTo(web), parametersOf("shop", "p", spec), gatewayOf(web, "coxswain", "p", 1)}
 			r := newFronted(t)
 			f := r.apply(append(objects, class)...).Fronts[web]
-			service := serviceOf(web, "coxswain", dedicated, 10007, "192.0.2.2", front.ParametersAnnotation, f.Parameters)
+			service := serviceOf(web, "coxswain", dedicated, 10007, "192.0.2.2", infra.ParametersAnnotation, f.Parameters)
 			r.apply(service)
 			listeners := func(of *replica) (n int) {
 				for name := range of.worlds[world] {
@@ -279,7 +279,7 @@ func TestAGatewayIsServedOnWhenItsClassGoes(t *testing.T) {
 				t.Fatal("it is not served")
 			}
 			late := newFronted(t)
-			fronts := map[string]*front.Front{
+			fronts := map[string]*infra.Front{
 				"that was there":       r.apply(object.Change{Key: class.Key}).Fronts[web],
 				"that starts after it": late.apply(append(objects, service)...).Fronts[web],
 			}
@@ -324,7 +324,7 @@ func TestOfTwoGatewaysWithOneNameTheOlderHasIt(t *testing.T) {
 				r := newFronted(t)
 				r.apply(classOf("x"), classOf("b-x"), parametersOf("shop", "p", dedicated), parametersOf("aether-system", "p", dedicated))
 				changes := []object.Change{gatewayOf(tt.older, tt.classes[0], tt.parameters[0], 1), gatewayOf(tt.younger, tt.classes[1], tt.parameters[1], 2)}
-				fronts := map[key.Name]*front.Front{}
+				fronts := map[key.Name]*infra.Front{}
 				for _, i := range order {
 					maps.Copy(fronts, r.apply(changes[i]).Fronts)
 				}
@@ -346,13 +346,13 @@ func TestOfTwoGatewaysWithOneNameTheOlderHasIt(t *testing.T) {
 func (g *generator) fronted() object.Change {
 	n := key.Name{Namespace: g.namespace(), Name: pick(g, "one", "two", "three")}
 	var annotations []string
-	for _, name := range []string{front.SupersededAnnotation, front.RetiredAnnotation} {
+	for _, name := range []string{infra.SupersededAnnotation, infra.RetiredAnnotation} {
 		if g.IntN(3) == 0 {
 			annotations = append(annotations, name, "x")
 		}
 	}
 	if g.IntN(2) == 0 {
-		annotations = append(annotations, front.ParametersAnnotation, pick(g, "{}", "{", `{"mode":"Dedicated"}`, `{"clients":{"trustedHops":1}}`))
+		annotations = append(annotations, infra.ParametersAnnotation, pick(g, "{}", "{", `{"mode":"Dedicated"}`, `{"clients":{"trustedHops":1}}`))
 	}
 	c := serviceOf(n, pick(g, "ours", "other-ours"), g.IntN(2) == 0, int32(10000+g.IntN(3)), pick(g, "", "127.0.0.1", "192.0.2.1"), annotations...)
 	if g.IntN(4) == 0 {
@@ -366,8 +366,8 @@ func TestAnySequenceOfChangesBehindServicesEndsInWhatAFreshGraphGives(t *testing
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 2))}
 			all := map[object.Key]object.Object{}
-			r, fronts := newFronted(t), map[key.Name]*front.Front{}
-			follow := func(d Delta, into map[key.Name]*front.Front) {
+			r, fronts := newFronted(t), map[key.Name]*infra.Front{}
+			follow := func(d Delta, into map[key.Name]*infra.Front) {
 				for n, f := range d.Fronts {
 					if into[n] = f; f == nil {
 						delete(into, n)
@@ -384,7 +384,7 @@ func TestAnySequenceOfChangesBehindServicesEndsInWhatAFreshGraphGives(t *testing
 				}
 				follow(r.apply(c), fronts)
 			}
-			fresh, anew := newFronted(t), map[key.Name]*front.Front{}
+			fresh, anew := newFronted(t), map[key.Name]*infra.Front{}
 			var changes []object.Change
 			for _, k := range shuffled(g, key.Sorted(all, object.Key.Compare)) {
 				changes = append(changes, object.Change{Key: k, Object: copyOf(all[k])})

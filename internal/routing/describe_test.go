@@ -21,7 +21,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/resource"
 )
 
 func newReader(data []byte) *bufio.Reader { return bufio.NewReader(bytes.NewReader(data)) }

@@ -9,11 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/routing/front"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/scope"
 )
 
 func gatewayStatus(t *testing.T, r *replica, k object.Key) *gatewayv1.GatewayStatus {
@@ -84,7 +84,7 @@ func TestAGatewayBehindAServiceIsBoundWhereThatMapsItsPorts(t *testing.T) {
 
 	// Somebody else's Service of that name maps nothing.
 	service := &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "aether-system", Name: front.SharedName(n, "coxswain"), Generation: 1},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "aether-system", Name: infra.SharedName(n, "coxswain"), Generation: 1},
 		Spec: corev1.ServiceSpec{
 			Type:  corev1.ServiceTypeLoadBalancer,
 			Ports: []corev1.ServicePort{{Port: 80, TargetPort: intstr.FromInt32(12345)}},
@@ -98,7 +98,7 @@ func TestAGatewayBehindAServiceIsBoundWhereThatMapsItsPorts(t *testing.T) {
 
 	// Ours does, as far as it goes.
 	ours := service.DeepCopy()
-	ours.Labels, ours.Annotations = map[string]string{front.ManagedByLabel: front.FieldManager}, map[string]string{front.OfAnnotation: n.String()}
+	ours.Labels, ours.Annotations = map[string]string{infra.ManagedByLabel: infra.FieldManager}, map[string]string{infra.OfAnnotation: n.String()}
 	if d := r.apply(change(ours, object.Service)); len(d.Fronts) > 0 {
 		t.Errorf("what is wanted in front changed with what is there: %v", d.Fronts)
 	}

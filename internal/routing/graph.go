@@ -18,17 +18,17 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"aether.io/aether/internal/meshconfig"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/routing/entry"
-	"aether.io/aether/internal/routing/front"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/layer"
 	"aether.io/aether/internal/routing/report"
-	"aether.io/aether/internal/routing/unit"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/routing/rtds"
+	"aether.io/aether/internal/routing/store"
+	"aether.io/aether/internal/routing/translate"
 )
 
 // Config is what the graph must know beside the objects.
@@ -60,7 +60,7 @@ type Config struct {
 const DefaultSharedMemory = 384 << 20
 
 // Collector is what proxies export to. The zero Collector is none.
-type Collector = layer.Collector
+type Collector = rtds.Collector
 
 // Status is what is to be said of one object, as far as objects decide it.
 type Status = report.Status
@@ -72,12 +72,12 @@ type Requirement = report.Requirement
 type Delta struct {
 	Worlds   map[scope.Scope]resource.Delta // only scopes in which something differs, be it only an origin
 	Statuses []Status                       // sorted by key; only those that differ from what was last handed out
-	Fronts   map[key.Name]*front.Front      // by Gateway, only those that differ; nil: none is wanted any more
+	Fronts   map[key.Name]*infra.Front      // by Gateway, only those that differ; nil: none is wanted any more
 }
 
 // Graph holds the objects and all that was made of them. It has one user at a time.
 type Graph struct {
-	units  *unit.Units
+	units  *translate.Units
 	newest map[object.Key]object.Object // as they came in
 	// refused is why what is written now of an object did not come in, which may then be
 	// in newest as it was before or not at all.
@@ -118,7 +118,7 @@ func New(c Config) (*Graph, error) {
 		newest:  map[object.Key]object.Object{},
 		refused: map[object.Key]refusal{},
 		held:    map[object.Key]object.Object{},
-		units: unit.New(unit.Config{
+		units: translate.New(translate.Config{
 			ControllerName:   c.ControllerName,
 			ReleaseNamespace: c.ReleaseNamespace,
 			Address:          ip.String(),
@@ -199,10 +199,10 @@ func (g *Graph) enter(k object.Key) {
 		g.units.Delete(k)
 		return
 	case newest == nil:
-		g.units.Set(k, entry.Entry{Refused: refused.why, RefusedAt: refused.generation, Generation: refused.generation, UID: refused.uid})
+		g.units.Set(k, store.Entry{Refused: refused.why, RefusedAt: refused.generation, Generation: refused.generation, UID: refused.uid})
 		return
 	}
-	e := entry.Entry{Object: newest, Generation: newest.GetGeneration(), UID: newest.GetUID(), Refused: refused.why}
+	e := store.Entry{Object: newest, Generation: newest.GetGeneration(), UID: newest.GetUID(), Refused: refused.why}
 	if refused.generation > 0 {
 		e.Generation, e.RefusedAt, e.UID = refused.generation, refused.generation, refused.uid
 	}
@@ -245,7 +245,7 @@ func (g *Graph) settle() Delta {
 	slices.SortFunc(d.Statuses, func(a, b Status) int { return a.Key.Compare(b.Key) })
 	for _, c := range changed.Fronts {
 		if d.Fronts == nil {
-			d.Fronts = map[key.Name]*front.Front{}
+			d.Fronts = map[key.Name]*infra.Front{}
 		}
 		if d.Fronts[c.Key] = &c.Value; c.Gone {
 			d.Fronts[c.Key] = nil

@@ -11,10 +11,10 @@ import (
 	"k8s.io/utils/ptr"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/meshconfig"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/scope"
 )
 
 // levels is what MeshConfigs there are, and what they mean by the contract, said another way

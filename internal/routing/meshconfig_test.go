@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 )
 

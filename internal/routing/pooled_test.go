@@ -7,11 +7,11 @@ import (
 	"k8s.io/utils/ptr"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/routing/front"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/scope"
 )
 
 // newPooled is a replica where one proxy serves every Gateway.
@@ -63,7 +63,7 @@ func TestWithoutServicesAGatewayIsServedAsItWasWhenItsParametersGo(t *testing.T)
 	if f == nil || f.Keep || before == nil {
 		t.Fatalf("wanted %+v, listener %v", f, before)
 	}
-	kept, err := front.Keep(web, "coxswain", f.Parameters)
+	kept, err := infra.Keep(web, "coxswain", f.Parameters)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,8 +14,8 @@ import (
 	gatewayv1beta1 "sigs.k8s.io/gateway-api/apis/v1beta1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/routing/trust"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/certs"
 )
 
 // generator makes random objects out of few names, so that they refer to each other,
@@ -105,7 +105,7 @@ func (g *generator) object(k object.Key) object.Object {
 		return g.slice(m)
 	case object.Secret:
 		p := pairs()
-		data := map[string][]byte{trust.Key: p[0].cert, corev1.TLSCertKey: pick(g, p[0].cert, p[1].cert), corev1.TLSPrivateKeyKey: pick(g, p[0].key, p[0].key, p[1].key, []byte("garbage"))}
+		data := map[string][]byte{certs.BundleKey: p[0].cert, corev1.TLSCertKey: pick(g, p[0].cert, p[1].cert), corev1.TLSPrivateKeyKey: pick(g, p[0].key, p[0].key, p[1].key, []byte("garbage"))}
 		return &corev1.Secret{ObjectMeta: m, Type: pick(g, corev1.SecretTypeTLS, corev1.SecretTypeTLS, corev1.SecretTypeOpaque), Data: data}
 	case object.MeshConfig:
 		o := &configv1.MeshConfig{ObjectMeta: m, Spec: &configv1.MeshConfigSpec{Proxy: &configv1.ProxyConfig{
@@ -126,7 +126,7 @@ func (g *generator) object(k object.Key) object.Object {
 	case object.ConfigMap:
 	}
 	p := pairs()
-	return &corev1.ConfigMap{ObjectMeta: m, Data: map[string]string{pick(g, trust.Key, trust.Key, "other"): pick(g, string(p[0].cert), string(p[1].cert), "garbage")}}
+	return &corev1.ConfigMap{ObjectMeta: m, Data: map[string]string{pick(g, certs.BundleKey, certs.BundleKey, "other"): pick(g, string(p[0].cert), string(p[1].cert), "garbage")}}
 }
 
 func (g *generator) clients() configv1.ClientPolicy {

@@ -13,9 +13,9 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/report"
-	"aether.io/aether/internal/scope"
 )
 
 // tenant is a route of a namespace for one host, with as many regular expressions as it says.

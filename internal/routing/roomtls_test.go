@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // townAuthorities is certificates, each another one, of some 350 bytes of PEM.

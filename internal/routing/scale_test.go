@@ -12,8 +12,8 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/scope"
 )
 
 // town is a Gateway with an HTTP and an HTTPS listener and n hosts, each with a route, a

@@ -19,8 +19,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/routing/trust"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/certs"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/*.out.yaml and delete the stale")
@@ -156,8 +156,8 @@ func fillSecret(s *corev1.Secret) {
 	s.Data = map[string][]byte{}
 	for k, v := range s.StringData {
 		pick := map[string]map[string][]byte{
-			"@one":   {trust.Key: p[0].cert, corev1.TLSCertKey: p[0].cert, corev1.TLSPrivateKeyKey: p[0].key},
-			"@other": {trust.Key: p[1].cert, corev1.TLSCertKey: p[1].cert, corev1.TLSPrivateKeyKey: p[1].key},
+			"@one":   {certs.BundleKey: p[0].cert, corev1.TLSCertKey: p[0].cert, corev1.TLSPrivateKeyKey: p[0].key},
+			"@other": {certs.BundleKey: p[1].cert, corev1.TLSCertKey: p[1].cert, corev1.TLSPrivateKeyKey: p[1].key},
 		}
 		if s.Data[k] = pick[v][k]; s.Data[k] == nil {
 			s.Data[k] = []byte(v)

@@ -2,10 +2,10 @@ package routing
 
 import (
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/routing/unit"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/translate"
 )
 
 // Try is a copy, which no request finds (envoy.Trial), of a scope of routes as it would be
@@ -15,7 +15,7 @@ func (g *Graph) Try(s scope.Scope, of resource.Name, held map[object.Key]object.
 	before := g.held
 	g.hold(held)
 	g.units.Settle()
-	r := g.units.Resource(unit.Resource{Scope: s, Of: of})
+	r := g.units.Resource(translate.Resource{Scope: s, Of: of})
 	g.hold(before)
 	g.units.Settle()
 	if r == nil {

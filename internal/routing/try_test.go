@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // Whatever is tried, the deltas before and after add up as if it were not, and what is

@@ -8,25 +8,23 @@
 package source
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/source/manifest"
-	"aether.io/aether/internal/watermark"
 )
 
 // Batch is what changed since the batch before. It is immutable.
 type Batch struct {
-	Changes  []object.Change // at most one a key, in the order of object.Kinds, then namespace and name
-	Mark     watermark.Mark  // position after these changes
-	Synced   bool            // the initial list is complete with this batch; true from then on
-	Problems []Problem       // everything that is wrong at present, sorted, not only what is new
-	Files    []string        // those whose content or existence caused the batch, sorted
-	Noticed  time.Time       // when the first of what caused it was noticed
+	Changes  []object.Change    // at most one a key, in the order of object.Kinds, then namespace and name
+	Mark     resource.Watermark // position after these changes
+	Synced   bool               // the initial list is complete with this batch; true from then on
+	Problems []Problem          // everything that is wrong at present, sorted, not only what is new
+	Files    []string           // those whose content or existence caused the batch, sorted
+	Noticed  time.Time          // when the first of what caused it was noticed
 }
 
 // Severity is what a problem means for what is in effect.
@@ -66,33 +64,4 @@ func (p Problem) String() string {
 		s += ": " + p.Path
 	}
 	return s + ": " + p.Message
-}
-
-func compareProblems(a, b Problem) int {
-	return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Document, b.Document), cmp.Compare(a.Object, b.Object),
-		cmp.Compare(a.Path, b.Path), cmp.Compare(a.Message, b.Message))
-}
-
-// compareChanges orders what is referred to before what refers to it.
-func compareChanges(rank map[object.Kind]int) func(a, b object.Change) int {
-	return func(a, b object.Change) int {
-		return cmp.Or(cmp.Compare(rank[a.Key.Kind], rank[b.Key.Kind]), a.Key.Compare(b.Key))
-	}
-}
-
-func ranks() map[object.Kind]int {
-	out := map[object.Kind]int{}
-	for i, k := range object.Kinds() {
-		out[k] = i
-	}
-	return out
-}
-
-func sortedProblems(byFile map[string][]Problem) []Problem {
-	var out []Problem
-	for _, problems := range byFile {
-		out = append(out, problems...)
-	}
-	slices.SortFunc(out, compareProblems)
-	return out
 }

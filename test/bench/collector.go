@@ -16,8 +16,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/test/instance"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/instance"
 )
 
 const (

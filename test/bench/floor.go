@@ -13,9 +13,9 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/test/instance"
-	"aether.io/aether/internal/xds"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/proxy/xds"
+	"aether.io/aether/test/framework/instance"
 )
 
 const table = "bench/web/8080"

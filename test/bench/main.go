@@ -20,7 +20,7 @@ import (
 	"syscall"
 	"time"
 
-	"aether.io/aether/internal/test/instance"
+	"aether.io/aether/test/framework/instance"
 )
 
 const (

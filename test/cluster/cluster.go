@@ -23,7 +23,7 @@ import (
 	"syscall"
 	"time"
 
-	"aether.io/aether/internal/atomicfile"
+	"aether.io/aether/internal/process/atomicfile"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/controlplane"
 	"aether.io/aether/test/cluster/machine"

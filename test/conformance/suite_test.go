@@ -1,6 +1,6 @@
 // Package conformance_test is the Gateway API's own conformance suite with what is to be said
 // of Aether. It is a module of its own: nothing else needs what the suite needs. It is built
-// and run by test/conform, which has a cluster for it.
+// and run by tools/conform, which has a cluster for it.
 package conformance_test
 
 import (

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"aether.io/aether/internal/test/instance"
+	"aether.io/aether/test/framework/instance"
 )
 
 func main() {

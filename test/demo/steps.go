@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"aether.io/aether/internal/test/instance"
+	"aether.io/aether/test/framework/instance"
 )
 
 // listenerPorts are the ports of the demo's listeners, as the manifests name them.

@@ -4,8 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/svid"
 )
 
 // Gateways knows the dedicated Gateways.
@@ -38,9 +37,9 @@ type AllowList struct {
 func (l AllowList) Allow(ctx context.Context, w svid.Workload) error {
 	release := w.Namespace == l.ReleaseNamespace
 	switch {
-	case release && w.ServiceAccount == spiffeid.ControllerAccount:
+	case release && w.ServiceAccount == svid.ControllerAccount:
 		return fmt.Errorf("%w: it is the controller's", svid.ErrNotAllowed)
-	case release && w.ServiceAccount == spiffeid.SharedProxyAccount:
+	case release && w.ServiceAccount == svid.SharedProxyAccount:
 		return nil
 	case l.Gateways != nil && l.Gateways.HasAccount(w.Namespace, w.ServiceAccount):
 		if l.Owners == nil {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"aether.io/aether/internal/logkey"
+	"aether.io/aether/internal/process/logkey"
 )
 
 // keep is how many issuances, and how many refusals, are remembered.

@@ -26,29 +26,28 @@ import (
 	"google.golang.org/grpc/status"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/attest"
-	"aether.io/aether/internal/ca"
 	"aether.io/aether/internal/discovery/bootstrap"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/attest"
+	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/identity/svid"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const release = "aether-system"
 
-func domain(t testing.TB) spiffeid.TrustDomain {
+func domain(t testing.TB) svid.TrustDomain {
 	t.Helper()
-	td, err := spiffeid.ParseTrustDomain("cluster.local")
+	td, err := svid.ParseTrustDomain("cluster.local")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return td
 }
 
-func controller(t testing.TB) spiffeid.ID {
+func controller(t testing.TB) svid.ID {
 	t.Helper()
-	id, err := spiffeid.Controller(domain(t), release)
+	id, err := svid.Controller(domain(t), release)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,11 +150,11 @@ func newRig(t testing.TB, change func(*bootstrap.Config), entries ...attest.Entr
 func entry(namespace, account, pod string) attest.Entry {
 	return attest.Entry{Token: attest.NewToken(), Identity: attest.Identity{
 		Namespace: namespace, ServiceAccount: account,
-		Pod: spiffeid.Pod{Name: pod, UID: "uid-of-" + pod, Node: "node-1"},
+		Pod: svid.Pod{Name: pod, UID: "uid-of-" + pod, Node: "node-1"},
 	}}
 }
 
-func proxy() attest.Entry { return entry(release, spiffeid.SharedProxyAccount, "proxy-1") }
+func proxy() attest.Entry { return entry(release, svid.SharedProxyAccount, "proxy-1") }
 
 // clientTLS trusts the roots of a and accepts the controller's ID only, as proxies do.
 func clientTLS(t testing.TB, a *ca.Authority) *tls.Config {

@@ -15,8 +15,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/connlimit"
 	"aether.io/aether/internal/discovery/listen"
+	"aether.io/aether/internal/process/connlimit"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery/bootstrap"
-	"aether.io/aether/internal/spiffeid"
+	"aether.io/aether/internal/identity/svid"
 )
 
 func dialTCP(t testing.TB, addr string) net.Conn {
@@ -138,7 +138,7 @@ func TestClientsThatMustNotConnect(t *testing.T) {
 	otherRoot := newCA(t)
 	old := clientTLS(t, r.ca)
 	old.MinVersion, old.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
-	other, err := spiffeid.ForServiceAccount(domain(t), release, "other")
+	other, err := svid.ForServiceAccount(domain(t), release, "other")
 	if err != nil {
 		t.Fatal(err)
 	}

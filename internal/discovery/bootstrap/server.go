@@ -24,8 +24,7 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/svid"
 )
 
 // Attester tells who a token stands for.
@@ -62,7 +61,7 @@ type Config struct {
 	Attester    Attester              // required
 	Allow       Allower               // required
 	CA          Authority             // required
-	TrustDomain spiffeid.TrustDomain  // required
+	TrustDomain svid.TrustDomain      // required
 	Limits      Limits                // zero: defaults
 	Events      Events                // nil: none
 	Calls       stats.Handler         // is told of requests; nil: none

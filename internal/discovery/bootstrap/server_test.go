@@ -31,16 +31,15 @@ import (
 	"google.golang.org/grpc/status"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/attest"
-	"aether.io/aether/internal/ca"
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/bootstrap"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/attest"
+	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/identity/svid"
 )
 
 // verify checks what a client received as a client does, and returns its leaf.
-func verify(t testing.TB, resp *discoveryv1.BootstrapResponse) (*x509.Certificate, spiffeid.Identity) {
+func verify(t testing.TB, resp *discoveryv1.BootstrapResponse) (*x509.Certificate, svid.Identity) {
 	t.Helper()
 	roots, inter := x509.NewCertPool(), x509.NewCertPool()
 	for _, der := range resp.GetTrustBundleDer() {
@@ -68,7 +67,7 @@ func verify(t testing.TB, resp *discoveryv1.BootstrapResponse) (*x509.Certificat
 	if !leaf.NotAfter.Equal(resp.GetNotAfter().AsTime()) {
 		t.Errorf("not after %s in the answer, %s in the leaf", resp.GetNotAfter().AsTime(), leaf.NotAfter)
 	}
-	peer, err := spiffeid.PeerFromCertificate(domain(t), leaf)
+	peer, err := svid.PeerFromCertificate(domain(t), leaf)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +111,7 @@ func TestAProxyObtainsItsSVIDWhateverItsWireVersion(t *testing.T) {
 func TestNothingIsTakenFromTheRequestButItsKey(t *testing.T) {
 	mine, other := proxy(), entry("shop", "edge-coxswain", "edge-1")
 	r := newRig(t, nil, mine, other)
-	pod, err := spiffeid.MarshalPod(other.Identity.Pod)
+	pod, err := svid.MarshalPod(other.Identity.Pod)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -400,7 +399,7 @@ type reviewer struct{ bootstrap.Attester }
 
 // On one machine every caller is 127.0.0.1.
 func TestAStrangerAtTheSameAddressUsesUpNothingOfWhoIsKnown(t *testing.T) {
-	a, b := proxy(), entry(release, spiffeid.SharedProxyAccount, "proxy-2")
+	a, b := proxy(), entry(release, svid.SharedProxyAccount, "proxy-2")
 	r := newRig(t, func(c *bootstrap.Config) {
 		c.Limits = bootstrap.Limits{SourceRate: 0.001, SourceBurst: 3, GlobalRate: 0.001, GlobalBurst: 4}
 	}, a, b)

@@ -20,9 +20,9 @@ import (
 	"aether.io/aether/internal/discovery/dial"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/discovery/identity"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
 )
 
 // Applier is the local xDS server.

@@ -19,10 +19,10 @@ import (
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/test/controller"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/test/framework/controller"
 )
 
 func unavailable() error { return status.Error(codes.Unavailable, "going away") }

@@ -11,17 +11,16 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/svid"
-	"aether.io/aether/internal/watermark"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/logkey"
 )
 
 // content is what was sent to us and what became of it.
 type content struct {
 	holding  *snapshot.Holding  // what was sent, refused or not; changed only by work
-	mark     watermark.Mark     // the highest seen
+	mark     resource.Watermark // the highest seen
 	refused  []resource.Refusal // resources for ourselves that we could not use, sorted
 	observed resource.Observed
 	applying bool   // the Applier works on a snapshot
@@ -210,7 +209,7 @@ func parseTrust(payload []byte) ([]*x509.Certificate, error) {
 }
 
 // highest is the higher of both positions, in every source type that either has.
-func highest(a, b watermark.Mark) watermark.Mark {
+func highest(a, b resource.Watermark) resource.Watermark {
 	switch {
 	case a.Epoch > b.Epoch:
 		return a

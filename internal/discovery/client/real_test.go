@@ -13,22 +13,21 @@ import (
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/attest"
-	"aether.io/aether/internal/ca"
 	"aether.io/aether/internal/discovery/bootstrap"
+	"aether.io/aether/internal/discovery/cache"
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/discovery/server"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
-	aetherid "aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/svid"
-	"aether.io/aether/internal/test/controller"
-	"aether.io/aether/internal/watermark"
-	"aether.io/aether/internal/world"
+	"aether.io/aether/internal/identity/attest"
+	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/identity/svid"
+	aetherid "aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/test/framework/controller"
 )
 
 const release = "aether-system"
@@ -39,7 +38,7 @@ type real struct {
 	td     spiffeid.TrustDomain
 	id     spiffeid.ID
 	ca     *ca.Authority
-	world  *world.World
+	world  *cache.World
 	token  string // path
 	bundle string
 	dir    string
@@ -50,7 +49,7 @@ func newReal(t *testing.T) *real {
 	r := &real{
 		t: t, td: spiffeid.RequireTrustDomainFromString("cluster.local"),
 		id:  spiffeid.RequireFromString("spiffe://cluster.local/ns/" + release + "/sa/aether-controller"),
-		dir: t.TempDir(), world: world.New(world.Config{}),
+		dir: t.TempDir(), world: cache.New(cache.Config{}),
 	}
 	r.token, r.bundle = filepath.Join(r.dir, "token"), filepath.Join(r.dir, "ca.crt")
 	var err error
@@ -146,7 +145,7 @@ func (r *real) mutual() *tls.Config { return r.ca.MutualTLS(r.id) }
 // publish makes the shared pool's world differ.
 func (r *real) publish(position uint64, removed []resource.Name, changed ...*resource.Resource) {
 	r.world.Publish(map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: changed, Removed: removed}},
-		watermark.Mark{Positions: map[string]uint64{"files": position}})
+		resource.Watermark{Positions: map[string]uint64{"files": position}})
 }
 
 // until waits for the proxy to be seen by the world as it should be.
@@ -237,7 +236,7 @@ func TestAgainstTheRealController(t *testing.T) {
 			<-e.applied
 		}
 		old := r.world
-		r.world = world.New(world.Config{})
+		r.world = cache.New(cache.Config{})
 		r.publish(5, nil, old.Resources(scope.SharedPool())...)
 		r.publish(6, nil, a)
 		r.world.SetSynced()

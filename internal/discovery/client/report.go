@@ -8,8 +8,8 @@ import (
 
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/logkey"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/process/logkey"
 )
 
 // reportEvery spaces the reports of one stream: what changes meanwhile goes with the next.

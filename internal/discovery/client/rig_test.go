@@ -20,11 +20,10 @@ import (
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/discovery/identity"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/test/controller"
-	"aether.io/aether/internal/watermark"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/test/framework/controller"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -37,7 +36,7 @@ type envoy struct {
 
 	mu      sync.Mutex // guards what follows
 	holding *snapshot.Holding
-	mark    watermark.Mark
+	mark    resource.Watermark
 	says    resource.Outcome
 	gate    chan struct{} // if not nil, Apply waits for it to be closed
 	broken  error         // if not nil, Apply's answer
@@ -269,7 +268,7 @@ func version(rs ...*resource.Resource) string {
 // whole is a snapshot of everything.
 func whole(nonce uint64, rs ...*resource.Resource) snapshot.Snapshot {
 	return snapshot.Snapshot{Nonce: nonce, Update: resource.Update{
-		Version: version(rs...), Full: true, Changed: rs, Mark: watermark.Mark{Positions: map[string]uint64{"pods": nonce}},
+		Version: version(rs...), Full: true, Changed: rs, Mark: resource.Watermark{Positions: map[string]uint64{"pods": nonce}},
 	}}
 }
 

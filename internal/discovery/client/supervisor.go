@@ -9,12 +9,11 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
-	"aether.io/aether/internal/discovery/backoff"
 	"aether.io/aether/internal/discovery/dial"
 	"aether.io/aether/internal/discovery/identity"
-	"aether.io/aether/internal/discovery/session"
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/snapshot"
+	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/backoff"
+	"aether.io/aether/internal/process/logkey"
 )
 
 // supervisor decides. It belongs to the goroutine of Client.Run alone.
@@ -45,7 +44,7 @@ type supervisor struct {
 
 // link is a session and what the supervisor knows of it.
 type link struct {
-	*session.Session
+	*Session
 	svid *identity.SVID
 	stop context.CancelFunc
 
@@ -140,7 +139,7 @@ func (v *supervisor) open(ctx context.Context, now time.Time) {
 	ctx, stop := context.WithCancel(ctx)
 	id := v.cfg.Identity.Current()
 	s := &link{
-		Session: session.New(v.endpoint, v.cfg.Identity.ClientTLS(id), v.cfg.Calls),
+		Session: NewSession(v.endpoint, v.cfg.Identity.ClientTLS(id), v.cfg.Calls),
 		svid:    id, stop: stop, deadline: now.Add(v.cfg.FirstWord),
 	}
 	v.next = s
@@ -168,10 +167,10 @@ func (v *supervisor) handle(e event) {
 		return // dropped
 	}
 	switch what := e.what.(type) {
-	case session.Connected:
+	case Connected:
 		s.subscribed = true
 		s.Subscribe(v.subscribe())
-	case session.Begun:
+	case Begun:
 		s.heard = true
 		if s == v.next {
 			v.promote()
@@ -182,15 +181,15 @@ func (v *supervisor) handle(e event) {
 			return
 		}
 		s.queued = &what
-	case session.Inventory:
+	case Inventory:
 		s.List(v.refs())
-	case session.Renew:
+	case Renew:
 		v.cfg.Log.Info("controller asks for a new SVID", logkey.Reason, what.Reason)
 		v.cfg.Identity.Renew()
-	case session.Goodbye:
+	case Goodbye:
 		v.cfg.Log.Info("controller says goodbye", logkey.Reason, what.Reason, logkey.Wait, what.After)
 		v.leave(s, what.After)
-	case session.Ended:
+	case Ended:
 		v.lost(s, what.Err)
 	}
 }

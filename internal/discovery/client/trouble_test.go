@@ -14,8 +14,8 @@ import (
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/dial"
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/test/controller"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/test/framework/controller"
 )
 
 func TestRenewalOverlapsWithoutResendOrGap(t *testing.T) {

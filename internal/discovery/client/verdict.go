@@ -7,9 +7,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"aether.io/aether/internal/discovery/backoff"
 	"aether.io/aether/internal/discovery/dial"
 	"aether.io/aether/internal/discovery/identity"
+	"aether.io/aether/internal/process/backoff"
 )
 
 // verdict is what follows from the end of a stream.

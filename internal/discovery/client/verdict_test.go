@@ -13,10 +13,9 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"aether.io/aether/internal/discovery"
-	"aether.io/aether/internal/discovery/backoff"
 	"aether.io/aether/internal/discovery/dial"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/watermark"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/process/backoff"
 )
 
 func TestVerdicts(t *testing.T) {
@@ -76,8 +75,8 @@ func TestAnswersFitIntoAMessage(t *testing.T) {
 }
 
 func TestHighestMark(t *testing.T) {
-	mark := func(epoch uint64, pods, nodes uint64) watermark.Mark {
-		m := watermark.Mark{Epoch: epoch, Positions: map[string]uint64{}}
+	mark := func(epoch uint64, pods, nodes uint64) resource.Watermark {
+		m := resource.Watermark{Epoch: epoch, Positions: map[string]uint64{}}
 		if pods > 0 {
 			m.Positions["pods"] = pods
 		}
@@ -86,12 +85,12 @@ func TestHighestMark(t *testing.T) {
 		}
 		return m
 	}
-	cases := map[string]struct{ a, b, want watermark.Mark }{
+	cases := map[string]struct{ a, b, want resource.Watermark }{
 		"types are taken together":   {mark(1, 5, 0), mark(1, 0, 7), mark(1, 5, 7)},
 		"the higher position counts": {mark(1, 5, 7), mark(1, 6, 3), mark(1, 6, 7)},
 		"a higher epoch supersedes":  {mark(1, 5, 7), mark(2, 1, 0), mark(2, 1, 0)},
 		"a lower epoch is not taken": {mark(2, 1, 0), mark(1, 5, 7), mark(2, 1, 0)},
-		"from the beginning":         {watermark.Mark{}, mark(0, 5, 7), mark(0, 5, 7)},
+		"from the beginning":         {resource.Watermark{}, mark(0, 5, 7), mark(0, 5, 7)},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {

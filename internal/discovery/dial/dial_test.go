@@ -12,7 +12,7 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery/dial"
-	"aether.io/aether/internal/test/controller"
+	"aether.io/aether/test/framework/controller"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"aether.io/aether/internal/fleet"
+	"aether.io/aether/internal/model/fleet"
 )
 
 // The states of a proxy.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/fleet"
+	"aether.io/aether/internal/model/fleet"
 )
 
 func healthy() health.Facts {

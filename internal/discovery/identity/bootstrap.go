@@ -18,7 +18,7 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery/dial"
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/svid"
 )
 
 var errNoToken = errors.New("the token file is empty")

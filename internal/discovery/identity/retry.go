@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"aether.io/aether/internal/discovery/backoff"
+	"aether.io/aether/internal/process/backoff"
 )
 
 const (

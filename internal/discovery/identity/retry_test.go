@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"aether.io/aether/internal/discovery/backoff"
+	"aether.io/aether/internal/process/backoff"
 )
 
 func TestRetryWaits(t *testing.T) {

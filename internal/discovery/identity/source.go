@@ -20,10 +20,10 @@ import (
 	"google.golang.org/grpc/stats"
 
 	"aether.io/aether/internal/discovery"
-	"aether.io/aether/internal/discovery/backoff"
 	"aether.io/aether/internal/discovery/dial"
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/process/backoff"
+	"aether.io/aether/internal/process/logkey"
 )
 
 // Config says where the identity comes from. Endpoint, TokenPath, BundlePath,

@@ -28,8 +28,8 @@ import (
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery/dial"
 	"aether.io/aether/internal/discovery/identity"
-	"aether.io/aether/internal/svid"
-	"aether.io/aether/internal/test/controller"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/test/framework/controller"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -10,7 +10,7 @@ import (
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
 	"github.com/spiffe/go-spiffe/v2/svid/x509svid"
 
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/svid"
 )
 
 // SVID is an identity with its private key. It is immutable, and it cannot be printed,

@@ -10,7 +10,7 @@ import (
 	"github.com/spiffe/go-spiffe/v2/bundle/x509bundle"
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
 
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/svid"
 )
 
 // maxFile bounds what is read of a mounted file, in bytes: a ConfigMap's limit.

@@ -3,9 +3,9 @@ package server
 import (
 	"fmt"
 
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/spiffeid"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/scope"
 )
 
 // Gateways knows the live Gateways of ours that have proxies of their own.
@@ -18,7 +18,7 @@ type Gateways interface {
 // Rule says whose identity a scope requires: the shared pool's is the shared proxy of
 // the release, a dedicated Gateway's the account {gateway}-{class} in its namespace.
 type Rule struct {
-	TrustDomain      spiffeid.TrustDomain
+	TrustDomain      svid.TrustDomain
 	ReleaseNamespace string
 	Gateways         Gateways // nil: there are no dedicated Gateways
 }
@@ -35,28 +35,28 @@ func (r Rule) Authorize(p fleet.Peer, s scope.Scope) error {
 	return nil
 }
 
-func (r Rule) required(s scope.Scope) (spiffeid.ID, error) {
+func (r Rule) required(s scope.Scope) (svid.ID, error) {
 	if s.IsSharedPool() {
-		return spiffeid.ForServiceAccount(r.TrustDomain, r.ReleaseNamespace, spiffeid.SharedProxyAccount)
+		return svid.ForServiceAccount(r.TrustDomain, r.ReleaseNamespace, svid.SharedProxyAccount)
 	}
 	namespace, name, ok := s.GatewayName()
 	if !ok {
-		return spiffeid.ID{}, scope.ErrInvalid
+		return svid.ID{}, scope.ErrInvalid
 	}
 	class, ok := "", false
 	if r.Gateways != nil {
 		class, ok = r.Gateways.Dedicated(namespace, name)
 	}
 	if !ok {
-		return spiffeid.ID{}, fmt.Errorf("%s is no live dedicated Gateway of ours", s)
+		return svid.ID{}, fmt.Errorf("%s is no live dedicated Gateway of ours", s)
 	}
-	account, err := spiffeid.DedicatedAccount(name, class)
+	account, err := svid.DedicatedAccount(name, class)
 	if err != nil {
-		return spiffeid.ID{}, err
+		return svid.ID{}, err
 	}
 	// A Gateway whose name and class happen to give one of our own accounts has no proxies.
-	if namespace == r.ReleaseNamespace && (account == spiffeid.SharedProxyAccount || account == spiffeid.ControllerAccount) {
-		return spiffeid.ID{}, fmt.Errorf("%s would run as %s", s, account)
+	if namespace == r.ReleaseNamespace && (account == svid.SharedProxyAccount || account == svid.ControllerAccount) {
+		return svid.ID{}, fmt.Errorf("%s would run as %s", s, account)
 	}
-	return spiffeid.ForServiceAccount(r.TrustDomain, namespace, account)
+	return svid.ForServiceAccount(r.TrustDomain, namespace, account)
 }

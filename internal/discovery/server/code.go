@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"aether.io/aether/internal/discovery"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
 )
 
 // ErrDenied says that the peer may not have what it asks for.

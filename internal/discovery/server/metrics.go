@@ -6,9 +6,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
 )
 
 type metrics struct {

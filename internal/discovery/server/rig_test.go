@@ -27,14 +27,13 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
+	"aether.io/aether/internal/discovery/cache"
 	"aether.io/aether/internal/discovery/server"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/watermark"
-	"aether.io/aether/internal/world"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -105,7 +104,7 @@ func (a *authority) leaf(id, pod string, change ...func(*x509.Certificate)) tls.
 		NotBefore:   time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(time.Hour),
 	}
 	if pod != "" {
-		ext, err := spiffeid.MarshalPod(spiffeid.Pod{Name: pod, UID: pod + "-uid", Node: "node-1"})
+		ext, err := svid.MarshalPod(svid.Pod{Name: pod, UID: pod + "-uid", Node: "node-1"})
 		if err != nil {
 			a.t.Fatal(err)
 		}
@@ -164,7 +163,7 @@ func (g *gateways) set(key, class string) {
 type rig struct {
 	t     testing.TB
 	ca    *authority
-	world *world.World
+	world *cache.World
 	gws   *gateways
 	s     *server.Server
 	addr  string
@@ -216,15 +215,15 @@ func (r *records) wait(t testing.TB, parts ...string) {
 
 func newRig(t testing.TB, change ...func(*server.Config)) *rig {
 	t.Helper()
-	td, err := spiffeid.ParseTrustDomain("cluster.local")
+	td, err := svid.ParseTrustDomain("cluster.local")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &rig{
 		t: t, ca: newAuthority(t), gws: &gateways{classes: map[string]string{"infra/edge": "coxswain"}},
-		world: world.New(world.Config{}), log: &records{news: make(chan struct{})},
+		world: cache.New(cache.Config{}), log: &records{news: make(chan struct{})},
 	}
-	r.world.Publish(map[scope.Scope]resource.Delta{pool: {Changed: []*resource.Resource{res(t, "a", "1"), res(t, "b", "1")}}, edge(t): {}}, watermark.Mark{})
+	r.world.Publish(map[scope.Scope]resource.Delta{pool: {Changed: []*resource.Resource{res(t, "a", "1"), res(t, "b", "1")}}, edge(t): {}}, resource.Watermark{})
 	r.world.SetSynced()
 	cfg := server.Config{
 		TrustDomain: td,

@@ -13,9 +13,9 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/connlimit"
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/listen"
+	"aether.io/aether/internal/process/connlimit"
 )
 
 const (

@@ -24,11 +24,11 @@ import (
 	"google.golang.org/grpc/stats"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/spiffeid"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/logkey"
 )
 
 // Subscription is one stream's view of its scope, as the world gives it. All methods
@@ -51,7 +51,7 @@ type Authorizer interface {
 
 // Config configures a Server. TrustDomain, Subscribe and Authorizer are required.
 type Config struct {
-	TrustDomain spiffeid.TrustDomain
+	TrustDomain svid.TrustDomain
 	Authorizer  Authorizer
 	// Subscribe opens a subscription. While the world is not ready for it, it waits
 	// until ctx ends, and returns then snapshot.ErrNotSynced or snapshot.ErrBehind. It

@@ -22,16 +22,15 @@ import (
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/server"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/watermark"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
 )
 
 func publish(r *rig, rs ...*resource.Resource) {
-	r.world.Publish(map[scope.Scope]resource.Delta{pool: {Changed: rs}}, watermark.Mark{})
+	r.world.Publish(map[scope.Scope]resource.Delta{pool: {Changed: rs}}, resource.Watermark{})
 }
 
 func TestAStream(t *testing.T) {
@@ -161,7 +160,7 @@ func TestStatusCodes(t *testing.T) {
 			c.URIs = append(c.URIs, &url.URL{Scheme: "spiffe", Host: "cluster.local", Path: "/x"})
 		})}, with: own, code: codes.Unauthenticated},
 		"an ID of another trust domain":                {certs: []tls.Certificate{r.ca.leaf(strings.Replace(poolID, "cluster.local", "evil.example", 1), "p")}, with: own, code: codes.Unauthenticated},
-		"a pod extension that is not one":              {certs: []tls.Certificate{r.ca.leaf(poolID, "", withExtension(spiffeid.PodExtensionOID(), []byte("junk")))}, with: own, code: codes.Unauthenticated},
+		"a pod extension that is not one":              {certs: []tls.Certificate{r.ca.leaf(poolID, "", withExtension(svid.PodExtensionOID(), []byte("junk")))}, with: own, code: codes.Unauthenticated},
 		"the controller's identity":                    {certs: []tls.Certificate{r.ca.leaf(controllerID, "p")}, with: own, code: codes.PermissionDenied},
 		"the Gateway's proxy wants the pool":           {certs: []tls.Certificate{r.ca.leaf(edgeID, "p")}, with: own, code: codes.PermissionDenied, text: "permission denied"},
 		"the shared proxy wants the Gateway":           {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: dedicated, code: codes.PermissionDenied, text: "permission denied"},
@@ -477,7 +476,7 @@ func TestServeInsistsOnMutualTLS(t *testing.T) {
 }
 
 func TestRule(t *testing.T) {
-	td, err := spiffeid.ParseTrustDomain("cluster.local")
+	td, err := svid.ParseTrustDomain("cluster.local")
 	if err != nil {
 		t.Fatal(err)
 	}

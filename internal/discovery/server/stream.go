@@ -19,12 +19,11 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
-	"aether.io/aether/internal/fleet"
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/snapshot"
-	"aether.io/aether/internal/spiffeid"
-	"aether.io/aether/internal/svid"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/logkey"
 )
 
 // stream is one RPC. Its fields are set by the handler before the sender starts.
@@ -114,7 +113,7 @@ func (st *stream) identify(ctx context.Context) error {
 		return errNoPeer
 	}
 	leaf := info.State.PeerCertificates[0]
-	id, err := spiffeid.PeerFromCertificate(st.s.cfg.TrustDomain, leaf)
+	id, err := svid.PeerFromCertificate(st.s.cfg.TrustDomain, leaf)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoPeer, err)
 	}

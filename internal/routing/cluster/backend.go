@@ -5,23 +5,23 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/entry"
+	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/sheet"
+	"aether.io/aether/internal/routing/store"
 )
 
 // computePort stands between a Service and what uses it, which only the port concerns.
-func (t *Clusters) computePort(c *sheet.Cell, k key.Service) backend.Port {
-	o, _ := entry.Get[*corev1.Service](t.entries, c, k.Service.Object(object.Service))
+func (t *Clusters) computePort(c *incremental.Cell, k key.Service) backend.Port {
+	o, _ := store.Get[*corev1.Service](t.entries, c, k.Service.Object(object.Service))
 	return backend.ReadPort(k, o)
 }
 
 // computeBackend adds how the port is spoken to. How the policy says so in detail
 // concerns the cluster, not routes.
-func (t *Clusters) computeBackend(c *sheet.Cell, k key.Service) backend.Port {
+func (t *Clusters) computeBackend(c *incremental.Cell, k key.Service) backend.Port {
 	port := t.port.Get(c, k)
 	by := t.policyOf(c, k.Service, port.Name)
 	var invalid condition.Problem
@@ -33,7 +33,7 @@ func (t *Clusters) computeBackend(c *sheet.Cell, k key.Service) backend.Port {
 
 // Resolve finds what a backendRef of a route in that namespace means. Whether
 // that can be a backend is not looked at.
-func (t *Clusters) Resolve(c *sheet.Cell, namespace string, ref *gatewayv1.BackendRef) (key.Service, condition.Problem) {
+func (t *Clusters) Resolve(c *incremental.Cell, namespace string, ref *gatewayv1.BackendRef) (key.Service, condition.Problem) {
 	n := key.In(namespace, ref.Namespace, ref.Name)
 	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Service")
 	switch {

@@ -7,76 +7,82 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/backendtls"
 	"aether.io/aether/internal/routing/credential"
-	"aether.io/aether/internal/routing/entry"
+	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/policy"
-	"aether.io/aether/internal/routing/sheet"
+	"aether.io/aether/internal/routing/store"
 )
 
 // Clusters is every cluster that can be asked for.
 type Clusters struct {
-	entries     *entry.Entries
+	entries     *store.Entries
 	credentials *credential.Credentials
 	trustFile   string
 
-	slices   sheet.Group[key.Name, string, *discoveryv1.EndpointSlice] // by Service
-	policies sheet.Group[policy.Target, key.Name, int64]               // who wants it, and its age
+	slices   incremental.Group[key.Name, string, *discoveryv1.EndpointSlice] // by Service
+	policies incremental.Group[backendtls.Target, key.Name, int64]           // who wants it, and its age
 
-	policy    *sheet.Formula[key.Name, policy.Policy]
-	footprint *sheet.Formula[key.Name, int64] // of a policy
-	chain     *sheet.Formula[key.Name, int64] // of a Secret
-	secured   *sheet.Formula[policy.Target, key.Name]
-	target    *sheet.Formula[policy.Target, policy.Attachment]
-	port      *sheet.Formula[key.Service, backend.Port]
-	backend   *sheet.Formula[key.Service, backend.Port]
-	cluster   *sheet.Formula[key.Service, Cluster]
+	policy    *incremental.Formula[key.Name, backendtls.Policy]
+	footprint *incremental.Formula[key.Name, int64] // of a policy
+	chain     *incremental.Formula[key.Name, int64] // of a Secret
+	secured   *incremental.Formula[backendtls.Target, key.Name]
+	target    *incremental.Formula[backendtls.Target, backendtls.Attachment]
+	port      *incremental.Formula[key.Service, backend.Port]
+	backend   *incremental.Formula[key.Service, backend.Port]
+	cluster   *incremental.Formula[key.Service, Cluster]
 }
 
 // New adds the formulas of clusters to a sheet, above those of entries and credentials.
 // trustFile is the system's authorities beside each proxy; empty: there are none.
-func New(s *sheet.Sheet, entries *entry.Entries, credentials *credential.Credentials, trustFile string) *Clusters {
+func New(s *incremental.Sheet, entries *store.Entries, credentials *credential.Credentials, trustFile string) *Clusters {
 	t := &Clusters{entries: entries, credentials: credentials, trustFile: trustFile}
-	slice := sheet.NewFormula(s, t.computeSlice)
-	t.policy = sheet.NewFormula(s, t.computePolicy)
-	t.footprint = sheet.NewFormula(s, t.computeFootprint)
-	t.chain = sheet.NewFormula(s, t.computeChain)
-	t.secured = sheet.NewFormula(s, t.computeSecured)
-	t.target = sheet.NewFormula(s, t.computeTarget)
-	t.port = sheet.NewFormula(s, t.computePort)
-	t.backend = sheet.NewFormula(s, t.computeBackend)
-	t.cluster = sheet.NewFormula(s, t.computeCluster)
+	slice := incremental.NewFormula(s, t.computeSlice)
+	t.policy = incremental.NewFormula(s, t.computePolicy)
+	t.footprint = incremental.NewFormula(s, t.computeFootprint)
+	t.chain = incremental.NewFormula(s, t.computeChain)
+	t.secured = incremental.NewFormula(s, t.computeSecured)
+	t.target = incremental.NewFormula(s, t.computeTarget)
+	t.port = incremental.NewFormula(s, t.computePort)
+	t.backend = incremental.NewFormula(s, t.computeBackend)
+	t.cluster = incremental.NewFormula(s, t.computeCluster)
 	entries.Root(object.EndpointSlice, slice)
 	entries.Root(object.BackendTLSPolicy, t.policy)
 	return t
 }
 
 // Policy is a BackendTLSPolicy, whether anything is spoken to by it or not.
-func (t *Clusters) Policy(c *sheet.Cell, n key.Name) policy.Policy { return t.policy.Get(c, n) }
+func (t *Clusters) Policy(c *incremental.Cell, n key.Name) backendtls.Policy {
+	return t.policy.Get(c, n)
+}
 
 // Holder is the policy that has the target, of several that want it.
-func (t *Clusters) Holder(c *sheet.Cell, k policy.Target) key.Name { return t.secured.Get(c, k) }
+func (t *Clusters) Holder(c *incremental.Cell, k backendtls.Target) key.Name {
+	return t.secured.Get(c, k)
+}
 
 // Target is what a policy's target is in its Service.
-func (t *Clusters) Target(c *sheet.Cell, k policy.Target) policy.Attachment {
+func (t *Clusters) Target(c *incremental.Cell, k backendtls.Target) backendtls.Attachment {
 	return t.target.Get(c, k)
 }
 
 // Port is a Service's port, apart from how a policy says that it is spoken to.
-func (t *Clusters) Port(c *sheet.Cell, k key.Service) backend.Port { return t.port.Get(c, k) }
+func (t *Clusters) Port(c *incremental.Cell, k key.Service) backend.Port { return t.port.Get(c, k) }
 
 // Backend is a Service's port as routes may send requests to it.
-func (t *Clusters) Backend(c *sheet.Cell, k key.Service) backend.Port { return t.backend.Get(c, k) }
+func (t *Clusters) Backend(c *incremental.Cell, k key.Service) backend.Port {
+	return t.backend.Get(c, k)
+}
 
 // Get is the cluster of a Service's port.
-func (t *Clusters) Get(c *sheet.Cell, k key.Service) Cluster { return t.cluster.Get(c, k) }
+func (t *Clusters) Get(c *incremental.Cell, k key.Service) Cluster { return t.cluster.Get(c, k) }
 
 // Resources is what proxies must have for requests to the cluster to arrive; any may be
 // nil.
-func (t *Clusters) Resources(c *sheet.Cell, k key.Service) []*resource.Resource {
+func (t *Clusters) Resources(c *incremental.Cell, k key.Service) []*resource.Resource {
 	of := t.cluster.Get(c, k)
 	list := []*resource.Resource{of.Cluster, of.Endpoints}
 	if of.Policy != (key.Name{}) {
@@ -97,7 +103,7 @@ type Cluster struct {
 	Lack               string   // why it has no endpoint; empty if it has one
 }
 
-func (t *Clusters) computeCluster(c *sheet.Cell, k key.Service) Cluster {
+func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
 	port := t.backend.Get(c, k.Anonymous())
 	if !port.Invalid.IsZero() {
 		return Cluster{}
@@ -142,8 +148,8 @@ func (t *Clusters) computeCluster(c *sheet.Cell, k key.Service) Cluster {
 }
 
 // computeSlice files an EndpointSlice under its Service.
-func (t *Clusters) computeSlice(c *sheet.Cell, n key.Name) struct{} {
-	if o, there := entry.Get[*discoveryv1.EndpointSlice](t.entries, c, n.Object(object.EndpointSlice)); there {
+func (t *Clusters) computeSlice(c *incremental.Cell, n key.Name) struct{} {
+	if o, there := store.Get[*discoveryv1.EndpointSlice](t.entries, c, n.Object(object.EndpointSlice)); there {
 		if service := o.Labels[discoveryv1.LabelServiceName]; service != "" {
 			t.slices.Put(c, key.Name{Namespace: n.Namespace, Name: service}, n.Name, o)
 		}

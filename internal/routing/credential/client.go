@@ -7,11 +7,11 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/sheet"
 )
 
 // Clients is how those of a port's HTTPS sections are verified. The zero value asks for
@@ -27,7 +27,7 @@ type Clients struct {
 
 // computeClients: authorities that are not good are left out, which refuses more clients
 // and never serves one that should not be.
-func (m *Credentials) computeClients(c *sheet.Cell, k key.Port) Clients {
+func (m *Credentials) computeClients(c *incremental.Cell, k key.Port) Clients {
 	v := m.validation(c, k)
 	if v == nil {
 		return Clients{}
@@ -65,7 +65,7 @@ func (m *Credentials) computeClients(c *sheet.Cell, k key.Port) Clients {
 
 // authorities resolves one caCertificateRef: what it is good for, if anything, and what is
 // wrong.
-func (m *Credentials) authorities(c *sheet.Cell, from string, n key.Name, ref *gatewayv1.ObjectReference) ([]byte, condition.Problem) {
+func (m *Credentials) authorities(c *incremental.Cell, from string, n key.Name, ref *gatewayv1.ObjectReference) ([]byte, condition.Problem) {
 	switch {
 	case ref.Group != "" || ref.Kind != "ConfigMap":
 		return nil, condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateKind, "caCertificateRef %s: %s of group %q is not supported, want ConfigMap", n, ref.Kind, ref.Group)

@@ -4,11 +4,11 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/entry"
+	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/sheet"
+	"aether.io/aether/internal/routing/store"
 )
 
 // Identity is what a Gateway shows to backends that are spoken to by TLS. The zero
@@ -25,8 +25,8 @@ func (i Identity) Wanted() bool { return i.Shown() || !i.Problem.IsZero() }
 func (i Identity) Shown() bool { return i.Secret != key.Name{} }
 
 // computeIdentity resolves a Gateway's clientCertificateRef.
-func (m *Credentials) computeIdentity(c *sheet.Cell, n key.Name) Identity {
-	o, _ := entry.Get[*gatewayv1.Gateway](m.entries, c, n.Object(object.Gateway))
+func (m *Credentials) computeIdentity(c *incremental.Cell, n key.Name) Identity {
+	o, _ := store.Get[*gatewayv1.Gateway](m.entries, c, n.Object(object.Gateway))
 	if o == nil || o.Spec.TLS == nil || o.Spec.TLS.Backend == nil || o.Spec.TLS.Backend.ClientCertificateRef == nil {
 		return Identity{}
 	}

@@ -8,24 +8,24 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/routing/certificate"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/certs"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/entry"
+	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/sheet"
+	"aether.io/aether/internal/routing/store"
 )
 
-func (m *Credentials) computeSecret(c *sheet.Cell, n key.Name) certificate.Certificate {
+func (m *Credentials) computeSecret(c *incremental.Cell, n key.Name) certs.Certificate {
 	k := n.Object(object.Secret)
-	o, _ := entry.Get[*corev1.Secret](m.entries, c, k)
-	return certificate.Read(n, o).Behind(m.entries.Refused(c, k))
+	o, _ := store.Get[*corev1.Secret](m.entries, c, k)
+	return certs.Read(n, o).Behind(m.entries.Refused(c, k))
 }
 
 // Certificates resolves the certificateRefs of one section. Those that are good are
 // served while there is one; the problem is the first of what is not as it is written, and
 // names all.
-func (m *Credentials) Certificates(c *sheet.Cell, of key.Parent, refs []gatewayv1.SecretObjectReference) ([]key.Name, condition.Problem) {
+func (m *Credentials) Certificates(c *incremental.Cell, of key.Parent, refs []gatewayv1.SecretObjectReference) ([]key.Name, condition.Problem) {
 	invalid := gatewayv1.ListenerReasonInvalidCertificateRef
 	if len(refs) == 0 {
 		return nil, condition.Problemf(invalid, "no certificateRefs are given")
@@ -61,7 +61,7 @@ func (m *Credentials) Certificates(c *sheet.Cell, of key.Parent, refs []gatewayv
 
 // certificate resolves one certificateRef: whether there is something to serve, and what
 // is wrong.
-func (m *Credentials) certificate(c *sheet.Cell, of key.Parent, n key.Name, ref *gatewayv1.SecretObjectReference) (there bool, why condition.Problem) {
+func (m *Credentials) certificate(c *incremental.Cell, of key.Parent, n key.Name, ref *gatewayv1.SecretObjectReference) (there bool, why condition.Problem) {
 	invalid := gatewayv1.ListenerReasonInvalidCertificateRef
 	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Secret")
 	switch {

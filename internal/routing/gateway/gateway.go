@@ -13,10 +13,10 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/front"
+	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/scope"
 )
 
 // Gateway is a Gateway of ours. The zero Gateway is one that does not exist or is
@@ -41,7 +41,7 @@ type Gateway struct {
 	Idle         []string                     // what is asked for and has no effect
 	Addresses    []string                     // at which it is reached
 	Unreachable  condition.Problem            // it has no address yet, and may get one: what is there is served
-	Front        front.Front                  // what is wanted in front of it, if its site maps ports
+	Front        infra.Front                  // what is wanted in front of it, if its site maps ports
 }
 
 // Read reads a Gateway whose class is ours with the ListenerSets that it allows, in the
@@ -71,7 +71,7 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 	}
 	g.settle(g.Wants, own, site)
 	if slices.ContainsFunc(g.Places, func(p Place) bool { return p.Scope == own }) {
-		g.Account = key.Name{Namespace: gw.Namespace, Name: front.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))}
+		g.Account = key.Name{Namespace: gw.Namespace, Name: infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))}
 	}
 	if from, selector := allowedSets(gw); from == gatewayv1.NamespacesFromSelector {
 		if _, err := metav1.LabelSelectorAsSelector(selector); err != nil {
@@ -132,7 +132,7 @@ const maxAccountName = 253
 // ownWorld is the world of a Gateway whose proxies run as {gateway}-{class}, or why it
 // cannot have one.
 func ownWorld(gw *gatewayv1.Gateway) (scope.Scope, condition.Problem) {
-	account := front.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))
+	account := infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))
 	own, err := scope.Gateway(gw.Namespace, gw.Name)
 	if err != nil || len(account) > maxAccountName {
 		return scope.Scope{}, condition.Problemf(gatewayv1.GatewayReasonInvalid, "its proxies' ServiceAccount would have the name %s of %d characters, at most %d can be had", account, len(account), maxAccountName)

@@ -10,9 +10,8 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/routing/front"
+	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/podtemplate"
 )
 
 // Parameters is GatewayParameters before defaults.
@@ -44,7 +43,7 @@ func (p Parameters) record() string {
 // recall is the parameters by which the Gateway was served last, if that is on record: that
 // of the Service that counts.
 func (s Site) recall() (p Parameters, known bool) {
-	list := []front.State{s.Shared, s.Own}
+	list := []infra.State{s.Shared, s.Own}
 	if s.Shared.Superseded {
 		slices.Reverse(list)
 	}
@@ -98,9 +97,9 @@ func (p Parameters) set(g *Gateway) (dedicated bool) {
 }
 
 // front is what is wanted in front of a Gateway, whatever is there.
-func (p Parameters) front(gw *gatewayv1.Gateway, g Gateway) front.Front {
+func (p Parameters) front(gw *gatewayv1.Gateway, g Gateway) infra.Front {
 	e := configv1.EffectiveGatewayParameters(nil, &p.spec)
-	out := front.Front{
+	out := infra.Front{
 		Gateway: key.Name{Namespace: gw.Namespace, Name: gw.Name}, Class: string(gw.Spec.GatewayClassName), UID: gw.UID,
 		Dedicated: *e.Mode == configv1.GatewayModeDedicated, Parameters: p.record(),
 		Type: corev1.ServiceType(*e.Service.Type), ExternalTrafficPolicy: corev1.ServiceExternalTrafficPolicy(*e.Service.ExternalTrafficPolicy),
@@ -134,9 +133,9 @@ func (p Parameters) front(gw *gatewayv1.Gateway, g Gateway) front.Front {
 }
 
 // proxies is how a Gateway's own are run.
-func proxies(e *configv1.GatewayParametersSpec) front.Proxies {
-	pod, dropped := podtemplate.Allow(*e.Dedicated.PodTemplate)
-	return front.Proxies{
+func proxies(e *configv1.GatewayParametersSpec) infra.Proxies {
+	pod, dropped := infra.FilterPodTemplate(*e.Dedicated.PodTemplate)
+	return infra.Proxies{
 		Replicas: e.Dedicated.Replicas, Autoscaling: e.Dedicated.Autoscaling, Pod: pod,
 		DrainSeconds: max(*e.DrainSeconds, 0), Dropped: dropped,
 	}

@@ -3,8 +3,8 @@ package gateway
 import (
 	"slices"
 
-	"aether.io/aether/internal/routing/front"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/infra"
 )
 
 // Site is where Gateways are reached, or one of them.
@@ -15,8 +15,8 @@ type Site struct {
 	// not map cannot be bound yet.
 	Mapped bool
 	Pooled bool        // no Gateway can have proxies of its own
-	Shared front.State // the Service in front of the shared proxies
-	Own    front.State // the Service in front of the Gateway's own
+	Shared infra.State // the Service in front of the shared proxies
+	Own    infra.State // the Service in front of the Gateway's own
 }
 
 // plain is the port that is bound for a Gateway's where nothing maps it.

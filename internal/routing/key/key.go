@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/scope"
 )
 
 // Name is the namespace and name of an object whose kind is clear from where it stands.

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/key"

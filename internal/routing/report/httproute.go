@@ -6,7 +6,7 @@ import (
 
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
-	"aether.io/aether/internal/routing/rule"
+	"aether.io/aether/internal/routing/httprule"
 )
 
 // The condition of a route's parent that tells of Services to which requests are sent and
@@ -27,7 +27,7 @@ const ReasonTooMuch gatewayv1.RouteConditionReason = "TooMuchForSharedProxies"
 type Route struct {
 	Generation int64
 	gateway.Attachment
-	Rules   rule.Set
+	Rules   httprule.Set
 	Lacking []condition.Problem // Services without an endpoint that requests are sent to, rules that send none
 }
 

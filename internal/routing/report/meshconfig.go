@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/meshconfig"
+	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/routing/condition"
 )
 

@@ -6,9 +6,9 @@ package report
 import (
 	"k8s.io/apimachinery/pkg/types"
 
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
 )
 
 // Status is what is to be said of one object.

@@ -5,12 +5,12 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/hostname"
+	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/sheet"
-	"aether.io/aether/internal/scope"
 )
 
 // cut is how a table that can be reached is served.
@@ -20,7 +20,7 @@ type cut struct {
 	Scopes  []scope.Scope
 }
 
-func (t *Tables) computeCut(c *sheet.Cell, k key.Table) cut {
+func (t *Tables) computeCut(c *incremental.Cell, k key.Table) cut {
 	r := t.reach(c, k)
 	if !r.Live {
 		return cut{}
@@ -38,7 +38,7 @@ func (t *Tables) computeCut(c *sheet.Cell, k key.Table) cut {
 
 // computeStar makes the scope of every host that has none of its own. It exists whenever
 // the table can be reached, so that a listener never waits for it.
-func (t *Tables) computeStar(c *sheet.Cell, k key.Table) []resource.Name {
+func (t *Tables) computeStar(c *incremental.Cell, k key.Table) []resource.Name {
 	how := t.cut.Get(c, k)
 	if !how.Live {
 		return nil
@@ -63,7 +63,7 @@ func (t *Tables) computeStar(c *sheet.Cell, k key.Table) []resource.Name {
 }
 
 // computeScope finds the scope that a host is in, and makes it if it is the host's own.
-func (t *Tables) computeScope(c *sheet.Cell, k key.Host) []resource.Name {
+func (t *Tables) computeScope(c *incremental.Cell, k key.Host) []resource.Name {
 	how := t.cut.Get(c, k.Table)
 	switch {
 	case !how.Live:
@@ -82,7 +82,7 @@ func (t *Tables) computeScope(c *sheet.Cell, k key.Host) []resource.Name {
 
 // serve hands a scope out. What is in it was validated where it was made; should the
 // whole be refused even so, it alone is missing and its requests get 404.
-func (t *Tables) serve(c *sheet.Cell, in []scope.Scope, m envoy.Scope) []resource.Name {
+func (t *Tables) serve(c *incremental.Cell, in []scope.Scope, m envoy.Scope) []resource.Name {
 	r, err := m.Resource()
 	if err != nil {
 		return nil

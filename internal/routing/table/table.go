@@ -9,13 +9,13 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/resource"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/hostname"
+	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/rule"
-	"aether.io/aether/internal/routing/sheet"
-	"aether.io/aether/internal/scope"
 )
 
 // maxSingleHosts is the number of hosts up to which a table is one scope, unless the
@@ -27,7 +27,7 @@ const maxSingleHosts = 200
 // Contribution is what one object adds to one host of one table. A Gateway's own has no
 // matches and makes the host exist.
 type Contribution struct {
-	Matches []rule.Match
+	Matches []httprule.Match
 	Origin  object.Key
 }
 
@@ -41,33 +41,33 @@ type Reach struct {
 // Tables is every route table.
 type Tables struct {
 	// Routes is what objects contribute to each host.
-	Routes sheet.Group[key.Host, key.Name, Contribution]
+	Routes incremental.Group[key.Host, key.Name, Contribution]
 	// Sections is the sections that share each table, which exists as long as it has one.
-	Sections sheet.Group[key.Table, string, struct{}]
+	Sections incremental.Group[key.Table, string, struct{}]
 	// Elsewhere is the hosts of each table's port that other tables have, sorted, as one
 	// member. What no object contributes to is answered as misdirected.
-	Elsewhere sheet.Group[key.Table, struct{}, []string]
+	Elsewhere incremental.Group[key.Table, struct{}, []string]
 
-	reach func(*sheet.Cell, key.Table) Reach
-	put   func(*sheet.Cell, scope.Scope, *resource.Resource)
+	reach func(*incremental.Cell, key.Table) Reach
+	put   func(*incremental.Cell, scope.Scope, *resource.Resource)
 
-	hosts     sheet.Group[key.Table, string, struct{}]
-	wildcards sheet.Group[key.Table, string, struct{}]
+	hosts     incremental.Group[key.Table, string, struct{}]
+	wildcards incremental.Group[key.Table, string, struct{}]
 
-	host  *sheet.Formula[key.Host, host]
-	cut   *sheet.Formula[key.Table, cut]
-	star  *sheet.Formula[key.Table, []resource.Name]
-	scope *sheet.Formula[key.Host, []resource.Name]
+	host  *incremental.Formula[key.Host, host]
+	cut   *incremental.Formula[key.Table, cut]
+	star  *incremental.Formula[key.Table, []resource.Name]
+	scope *incremental.Formula[key.Host, []resource.Name]
 }
 
 // New adds the formulas of tables to a sheet. reach must read only what is below them,
 // and what contributes must be below them too; put takes what is to be served.
-func New(s *sheet.Sheet, reach func(*sheet.Cell, key.Table) Reach, put func(*sheet.Cell, scope.Scope, *resource.Resource)) *Tables {
+func New(s *incremental.Sheet, reach func(*incremental.Cell, key.Table) Reach, put func(*incremental.Cell, scope.Scope, *resource.Resource)) *Tables {
 	t := &Tables{reach: reach, put: put}
-	t.host = sheet.NewFormula(s, t.computeHost)
-	t.cut = sheet.NewFormula(s, t.computeCut)
-	t.star = sheet.NewFormula(s, t.computeStar)
-	t.scope = sheet.NewFormula(s, t.computeScope)
+	t.host = incremental.NewFormula(s, t.computeHost)
+	t.cut = incremental.NewFormula(s, t.computeCut)
+	t.star = incremental.NewFormula(s, t.computeStar)
+	t.scope = incremental.NewFormula(s, t.computeScope)
 	t.Sections.Want(t.star)
 	t.Routes.Want(t.host)
 	t.Routes.Want(t.scope)
@@ -75,14 +75,14 @@ func New(s *sheet.Sheet, reach func(*sheet.Cell, key.Table) Reach, put func(*she
 }
 
 // PerHost reports whether the table has a scope for each host.
-func (t *Tables) PerHost(c *sheet.Cell, k key.Table) bool { return t.cut.Get(c, k).PerHost }
+func (t *Tables) PerHost(c *incremental.Cell, k key.Table) bool { return t.cut.Get(c, k).PerHost }
 
 // Star is the name of the scope that holds every host without one of its own; none if
 // the table cannot be reached.
-func (t *Tables) Star(c *sheet.Cell, k key.Table) []resource.Name { return t.star.Get(c, k) }
+func (t *Tables) Star(c *incremental.Cell, k key.Table) []resource.Name { return t.star.Get(c, k) }
 
 // Scope is the name of the scope that a host is in; none if its table cannot be reached.
-func (t *Tables) Scope(c *sheet.Cell, k key.Host) []resource.Name { return t.scope.Get(c, k) }
+func (t *Tables) Scope(c *incremental.Cell, k key.Host) []resource.Name { return t.scope.Get(c, k) }
 
 // host is one virtual host and what it was made of; the zero host is none.
 type host struct {
@@ -92,7 +92,7 @@ type host struct {
 
 // placed is a match at a host.
 type placed struct {
-	rule.Match
+	httprule.Match
 	own string // what its route calls the host: *.example.com, where the listener makes it shop.example.com; empty: nothing
 }
 
@@ -101,7 +101,7 @@ func (p placed) compare(o placed) int {
 	return cmp.Or(hostname.ComparePrecedence(p.own, o.own), p.Match.Compare(o.Match))
 }
 
-func (t *Tables) computeHost(c *sheet.Cell, k key.Host) host {
+func (t *Tables) computeHost(c *incremental.Cell, k key.Host) host {
 	all := t.Routes.All(c, k)
 	if len(all) == 0 {
 		return host{}

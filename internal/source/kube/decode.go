@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/crd"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/source/crd"
 )
 
 // Our own objects are read one by one. Their definitions may be of another version, or may

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // own is one of our objects as it comes.

@@ -11,8 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/run"
 )
 
 // askTimeout is for one question about a definition.

@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/source"
 )
 

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/source"
-	"aether.io/aether/internal/watermark"
 )
 
 // intake gathers what all mirrors saw until it is collected. It is bounded by the number
@@ -20,7 +20,7 @@ type intake struct {
 
 	mu        sync.Mutex // guards what follows
 	history   history
-	last      watermark.Mark // as it was handed out
+	last      resource.Watermark // as it was handed out
 	positions map[string]uint64
 	fresh     map[feed]time.Time // when each kind was last heard of
 	followed  map[feed]bool      // exist
@@ -179,7 +179,7 @@ func (in *intake) collect() *source.Batch {
 	b := &source.Batch{Synced: complete || in.synced, Noticed: in.noticed, Mark: in.last}
 	b.Problems = slices.SortedFunc(maps.Values(in.problems), func(a, b source.Problem) int { return strings.Compare(a.String(), b.String()) })
 	if complete {
-		b.Mark = watermark.Mark{Epoch: in.history.epoch, Positions: maps.Clone(in.positions)}
+		b.Mark = resource.Watermark{Epoch: in.history.epoch, Positions: maps.Clone(in.positions)}
 		in.last = b.Mark
 		b.Changes = slices.SortedFunc(maps.Values(in.changes), func(a, b object.Change) int { return a.Key.Compare(b.Key) })
 		clear(in.changes)

@@ -12,10 +12,10 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/crd"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/routing/front"
-	"aether.io/aether/internal/routing/trust"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/certs"
+	"aether.io/aether/internal/routing/infra"
+	"aether.io/aether/internal/source/crd"
 )
 
 // kind is how objects of one kind are read.
@@ -179,7 +179,7 @@ func trimHTTPRoute(o object.Object) { o.(*gatewayv1.HTTPRoute).Status = gatewayv
 func trimService(o object.Object) {
 	s := o.(*corev1.Service)
 	keep := corev1.ServiceStatus{}
-	if s.Labels[front.ManagedByLabel] == front.FieldManager {
+	if s.Labels[infra.ManagedByLabel] == infra.FieldManager {
 		keep.LoadBalancer = s.Status.LoadBalancer
 	}
 	s.Status = keep
@@ -199,7 +199,7 @@ func trimEndpointSlice(o object.Object) {
 }
 
 // authorities is the key under which Secrets and ConfigMaps hold certificate authorities.
-const authorities = trust.Key
+const authorities = certs.BundleKey
 
 // trimSecret leaves certificates, their keys and authorities: other secrets are none of
 // our business and are not kept. The one that is withheld has nothing left.

@@ -21,9 +21,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"aether.io/aether/internal/crd"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source"
+	"aether.io/aether/internal/source/crd"
 )
 
 // DefaultStale is how long a kind may not be heard of before that is told: the API server

@@ -14,10 +14,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/kube"
-	"aether.io/aether/internal/watermark"
 	"aether.io/aether/test/cluster/apiserver"
 )
 
@@ -35,7 +35,7 @@ type follower struct {
 	changes  map[object.Key]int
 	problems []source.Problem
 	synced   bool
-	mark     watermark.Mark
+	mark     resource.Watermark
 }
 
 func follow(t *testing.T, s *kube.Source) *follower {

@@ -9,9 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/tools/cache"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source"
-	"aether.io/aether/internal/source/material"
+	"aether.io/aether/internal/source/validate"
 )
 
 // mirror is the last known objects of one kind. A reflector fills it; what differs goes
@@ -157,7 +157,7 @@ func (m *mirror) set(changes []object.Change, o object.Object, why string) []obj
 	}
 	m.objects[k] = o
 	if why == "" {
-		why = material.Problem(o)
+		why = validate.Problem(o)
 	}
 	if m.kind.custom() {
 		m.intake.report(k.String(), source.Refused, why)

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"aether.io/aether/internal/crd"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/source/crd"
 )
 
 // reader is an intake and the mirror of one kind.

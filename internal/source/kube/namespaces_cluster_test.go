@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source/kube"
 	"aether.io/aether/test/cluster/apiserver"
 )

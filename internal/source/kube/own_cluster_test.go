@@ -16,8 +16,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/meshconfig"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source/kube"
 )
 

@@ -5,9 +5,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source"
-	"aether.io/aether/internal/source/material"
+	"aether.io/aether/internal/source/validate"
 )
 
 // Memory keeps, from one process to the next, what is in effect of objects that are not
@@ -45,7 +45,7 @@ func (p *past) recall(ctx context.Context, in *intake) error {
 // object of the same name, or if it would not be admitted today.
 func (p *past) of(k object.Key, uid types.UID) object.Object {
 	o := p.left[k]
-	if o == nil || o.GetUID() != uid || material.Problem(o) != "" {
+	if o == nil || o.GetUID() != uid || validate.Problem(o) != "" {
 		return nil
 	}
 	return o

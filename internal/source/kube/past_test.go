@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source"
 )
 

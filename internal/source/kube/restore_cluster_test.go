@@ -9,9 +9,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/source/kube"
-	"aether.io/aether/internal/watermark"
 	"aether.io/aether/test/cluster/apiserver"
 )
 
@@ -55,7 +55,7 @@ func TestARestoreFromABackupBeginsAnEpoch(t *testing.T) {
 	r.kubectl("", "delete", "gateway", "web")
 	f.wait("the route that is in no backup", f.has(later))
 	f.wait("the Gateway's end", f.hasNot(web))
-	var seen watermark.Mark
+	var seen resource.Watermark
 	f.wait("a position", func() bool { seen = f.mark; return seen.Epoch == 0 && len(seen.Positions) > 0 })
 
 	halted(func() {

@@ -36,7 +36,7 @@ func (r rig) define() {
 	if err != nil {
 		r.Fatal(err)
 	}
-	r.kubectl("", "apply", "--server-side", "-f", root+"/internal/crd/gateway-api", "-f", root+"/charts/crds/templates")
+	r.kubectl("", "apply", "--server-side", "-f", root+"/internal/source/crd/gateway-api", "-f", root+"/charts/crds/templates")
 	r.kubectl("", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")
 }
 

@@ -18,8 +18,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"aether.io/aether/internal/logkey"
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/source"
 )
 

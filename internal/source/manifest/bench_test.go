@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"aether.io/aether/internal/crd"
+	"aether.io/aether/internal/source/crd"
 )
 
 func simpleRoute(i int) []byte {

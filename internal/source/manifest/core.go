@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // What follows is the part of the API server's defaults and validation of core types that

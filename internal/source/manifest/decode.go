@@ -19,10 +19,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	kjson "sigs.k8s.io/json"
 
-	"aether.io/aether/internal/crd"
-	"aether.io/aether/internal/meshconfig"
-	"aether.io/aether/internal/object"
-	"aether.io/aether/internal/spelling"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/spelling"
+	"aether.io/aether/internal/source/crd"
 )
 
 // Decoder turns documents into objects. It is safe for concurrent use.

@@ -19,7 +19,7 @@ import (
 	"strconv"
 	"strings"
 
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
 )
 
 // Severity says what a finding means for the object.

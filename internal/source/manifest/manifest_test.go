@@ -11,8 +11,8 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/crd"
-	"aether.io/aether/internal/object"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/source/crd"
 )
 
 func decoder(t testing.TB) *Decoder {

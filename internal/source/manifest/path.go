@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"aether.io/aether/internal/spelling"
+	"aether.io/aether/internal/model/spelling"
 )
 
 // steps takes the path of a field apart: spec.rules[0].name is spec, rules, 0, name. A key

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/process/run"
 )
 
 // client asks a Gateway.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/test/bench/rig"
 )
 

@@ -18,8 +18,8 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/test/bench/rig"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/watch"
 
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/test/bench/rig"
 )
 

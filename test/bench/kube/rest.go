@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"aether.io/aether/internal/run"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/test/bench/rig"
 )
 

@@ -71,7 +71,7 @@ func (r *Rig) define(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := r.server.Kubectl(ctx, "", "apply", "--server-side", "-f", root+"/internal/crd/gateway-api", "-f", root+"/charts/crds/templates"); err != nil {
+	if _, err := r.server.Kubectl(ctx, "", "apply", "--server-side", "-f", root+"/internal/source/crd/gateway-api", "-f", root+"/charts/crds/templates"); err != nil {
 		return err
 	}
 	_, err = r.server.Kubectl(ctx, "", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")

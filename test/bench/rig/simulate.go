@@ -17,9 +17,9 @@ import (
 
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/identity"
-	"aether.io/aether/internal/resource"
-	"aether.io/aether/internal/scope"
-	"aether.io/aether/internal/spiffeid"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
 )
 
 // simulated is what is behind a proxy that has no Envoy: it takes what comes.
@@ -127,11 +127,11 @@ func (r *Rig) Simulate(ctx context.Context, n int, seen func(i int, u resource.U
 
 // proxyOf is what runs a proxy of the shared pool.
 func (r *Rig) proxyOf(name, token string, applier client.Applier) ([]func(context.Context) error, error) {
-	domain, err := spiffeid.ParseTrustDomain("cluster.local")
+	domain, err := svid.ParseTrustDomain("cluster.local")
 	if err != nil {
 		return nil, err
 	}
-	server, err := spiffeid.Controller(domain, release)
+	server, err := svid.Controller(domain, release)
 	if err != nil {
 		return nil, err
 	}

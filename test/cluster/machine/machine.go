@@ -28,7 +28,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"aether.io/aether/internal/atomicfile"
+	"aether.io/aether/internal/process/atomicfile"
 	"aether.io/aether/test/cluster/process"
 	"aether.io/aether/test/cluster/supervise"
 )

@@ -25,7 +25,7 @@ import (
 	"slices"
 	"time"
 
-	"aether.io/aether/internal/atomicfile"
+	"aether.io/aether/internal/process/atomicfile"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"aether.io/aether/internal/test/echo"
+	"aether.io/aether/test/framework/echo"
 )
 
 func main() {

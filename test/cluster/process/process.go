@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"aether.io/aether/internal/atomicfile"
+	"aether.io/aether/internal/process/atomicfile"
 )
 
 // Process names one process of this machine, forever. The zero value is none.

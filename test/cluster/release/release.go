@@ -83,7 +83,7 @@ func (r Release) Up(ctx context.Context) error {
 
 // GatewayAPI applies the definitions that the build copied from the Gateway API's module.
 func (r Release) GatewayAPI(ctx context.Context) error {
-	_, err := r.Cluster.Kubectl(ctx, "", "apply", "--server-side", "--force-conflicts", "-f", filepath.Join(r.Root, "internal/crd/gateway-api"))
+	_, err := r.Cluster.Kubectl(ctx, "", "apply", "--server-side", "--force-conflicts", "-f", filepath.Join(r.Root, "internal/source/crd/gateway-api"))
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func New(c Config) (*SPIRE, error) {
 	if _, err := io.Copy(h, f); err != nil {
 		return nil, err
 	}
-	return &SPIRE{Config: c, image: "aether.test/spire:" + hex.EncodeToString(h.Sum(nil)[:6])}, nil
+	return &SPIRE{Config: c, image: "aether.test/e2e/spire:" + hex.EncodeToString(h.Sum(nil)[:6])}, nil
 }
 
 // Up puts it on the cluster, or changes what is there, and returns when each node has an agent

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"aether.io/aether/internal/child"
+	"aether.io/aether/internal/process/child"
 	"aether.io/aether/test/cluster/process"
 )
 
