@@ -54,7 +54,7 @@ func describeStatus(s Status) any {
 	var live []any
 	for _, r := range s.Live {
 		of := fmt.Sprintf("%s, port %d", r.Section, r.Port)
-		if _, is := s.Value.(*gatewayv1.HTTPRouteStatus); is {
+		if _, is := s.Value.(*gatewayv1.RouteStatus); is {
 			of = fmt.Sprintf("parent %d", r.Parent)
 		}
 		var names []string
@@ -91,7 +91,7 @@ func describeStatus(s Status) any {
 			listeners[string(l.Name)] = describeListener(s.Generation, gatewayv1.ListenerStatus(l))
 		}
 		out["listeners"] = listeners
-	case *gatewayv1.HTTPRouteStatus:
+	case *gatewayv1.RouteStatus:
 		parents := map[string]any{}
 		for i, p := range v.Parents {
 			to := fmt.Sprintf("%d to %s", i, p.ParentRef.Name)

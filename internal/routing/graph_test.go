@@ -69,7 +69,7 @@ func TestHoldKeepsAnOlderRouteInEffect(t *testing.T) {
 		if s.Generation != generation {
 			t.Errorf("%s: status of generation %d, want %d", when, s.Generation, generation)
 		}
-		for _, c := range s.Value.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions {
+		for _, c := range s.Value.(*gatewayv1.RouteStatus).Parents[0].Conditions {
 			if c.ObservedGeneration != observed {
 				t.Errorf("%s: %s observed generation %d, want %d", when, c.Type, c.ObservedGeneration, observed)
 			}

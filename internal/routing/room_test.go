@@ -37,7 +37,7 @@ func tenant(namespace string, i, patterns int) *gatewayv1.HTTPRoute {
 func leftOut(t *testing.T, r *replica) (out []string) {
 	t.Helper()
 	for k, s := range r.statuses {
-		v, is := s.Value.(*gatewayv1.HTTPRouteStatus)
+		v, is := s.Value.(*gatewayv1.RouteStatus)
 		if !is {
 			continue
 		}
@@ -197,7 +197,7 @@ func TestRoutesOfUnsupportedRulesNeedRoomToo(t *testing.T) {
 	r.apply(routes...)
 	served := 0
 	for i, c := range routes {
-		for _, cond := range r.statuses[c.Key].Value.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions {
+		for _, cond := range r.statuses[c.Key].Value.(*gatewayv1.RouteStatus).Parents[0].Conditions {
 			if cond.Type == "Accepted" && (cond.Status != metav1.ConditionFalse || cond.Reason != string(gatewayv1.RouteReasonUnsupportedValue)) {
 				t.Errorf("route %d: %+v", i, cond)
 			}

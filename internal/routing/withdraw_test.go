@@ -47,7 +47,7 @@ func TestWhatIsWithdrawnFromAListenerSetIsGone(t *testing.T) {
 		t.Errorf("its listeners have statuses: %v", set.Listeners)
 	}
 	route := r.statuses[key(object.HTTPRoute, "to-the-set")]
-	if c := route.Value.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions[0]; c.Status != metav1.ConditionFalse || c.Reason != string(gatewayv1.RouteReasonNoMatchingParent) || len(route.Live) > 0 {
+	if c := route.Value.(*gatewayv1.RouteStatus).Parents[0].Conditions[0]; c.Status != metav1.ConditionFalse || c.Reason != string(gatewayv1.RouteReasonNoMatchingParent) || len(route.Live) > 0 {
 		t.Errorf("the route's Accepted is %s %s, live: %v", c.Status, c.Reason, route.Live)
 	}
 	// What lost to it takes its place: the younger set has the host now.

@@ -145,7 +145,7 @@ func (a *api) set(change func()) {
 func uidOf(k object.Key) types.UID { return types.UID("uid of " + k.String()) }
 
 func accepted(d status.Document) string {
-	return d.Status.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions[0].Message
+	return d.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].Message
 }
 
 func equal(a, b status.Document) bool {
@@ -159,9 +159,9 @@ func routeNamed(i int) object.Key {
 func saying(k object.Key, generation int64, message string) routing.Status {
 	return routing.Status{
 		Key: k, Generation: generation, UID: uidOf(k),
-		Value: &gatewayv1.HTTPRouteStatus{RouteStatus: gatewayv1.RouteStatus{Parents: []gatewayv1.RouteParentStatus{{
+		Value: &gatewayv1.RouteStatus{Parents: []gatewayv1.RouteParentStatus{{
 			Conditions: []metav1.Condition{{Type: "Accepted", Status: metav1.ConditionTrue, Reason: "Accepted", Message: message}},
-		}}}},
+		}}},
 	}
 }
 
@@ -322,7 +322,7 @@ func TestWhatTakesAnObjectsPlaceIsToldOf(t *testing.T) {
 		k := routeNamed(0)
 		en.Update([]routing.Status{saying(k, 1, "the same")})
 		lull()
-		first := a.shown[k].Status.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions[0].LastTransitionTime
+		first := a.shown[k].Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].LastTransitionTime
 		pass(time.Minute)
 		a.set(func() { delete(a.shown, k) })
 		next := saying(k, 1, "the same")
@@ -333,7 +333,7 @@ func TestWhatTakesAnObjectsPlaceIsToldOf(t *testing.T) {
 		if !there || got.UID != "another" || a.count(k) != 2 {
 			t.Fatalf("shown is %+v, after %d writes", got, a.count(k))
 		}
-		if at := got.Status.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions[0].LastTransitionTime; !at.After(first.Time) {
+		if at := got.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].LastTransitionTime; !at.After(first.Time) {
 			t.Errorf("its condition changed at %s, when there was no such object", at)
 		}
 	})

@@ -80,7 +80,7 @@ func observe(wanted routing.Status, of seen, held string, before *Document) (any
 		}
 		observeListeners(&next.Conditions, listeners, wanted, verdicts, before, note)
 		return next, open
-	case *gatewayv1.HTTPRouteStatus:
+	case *gatewayv1.RouteStatus:
 		next := v.DeepCopy()
 		for i, r := range wanted.Live {
 			if r.Parent >= len(next.Parents) {
@@ -257,7 +257,7 @@ func conditions(status any) map[string][]metav1.Condition {
 		for i := range v.Listeners {
 			out[listenerPath(string(v.Listeners[i].Name))] = v.Listeners[i].Conditions
 		}
-	case *gatewayv1.HTTPRouteStatus:
+	case *gatewayv1.RouteStatus:
 		for i := range v.Parents {
 			out[routePath(i)] = v.Parents[i].Conditions
 		}

@@ -107,10 +107,10 @@ func (e *edge) last(t *testing.T) status.Document {
 func routeStatus(generation int64) routing.Status {
 	return routing.Status{
 		Key: routeKey, Generation: generation,
-		Value: &gatewayv1.HTTPRouteStatus{RouteStatus: gatewayv1.RouteStatus{Parents: []gatewayv1.RouteParentStatus{{
+		Value: &gatewayv1.RouteStatus{Parents: []gatewayv1.RouteParentStatus{{
 			ParentRef:  gatewayv1.ParentReference{Name: "gw"},
 			Conditions: []metav1.Condition{{Type: "Accepted", Status: metav1.ConditionTrue, Reason: "Accepted", ObservedGeneration: generation}},
-		}}}},
+		}}},
 		Live: []routing.Requirement{{Scope: scope.SharedPool(), Resources: []resource.Name{scopeName}}},
 	}
 }
@@ -139,7 +139,7 @@ func programmed(t *testing.T, list []metav1.Condition) metav1.Condition {
 
 func routeCondition(t *testing.T, d status.Document) metav1.Condition {
 	t.Helper()
-	return programmed(t, d.Status.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions)
+	return programmed(t, d.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions)
 }
 
 // play runs an engine in a bubble of its own time.

@@ -47,7 +47,7 @@ func (a *analysis) alone(k object.Key, route *gatewayv1.HTTPRoute, rule gatewayv
 	other.Spec.Rules = []gatewayv1.HTTPRouteRule{rule}
 	a.apply([]object.Change{{Key: k, Object: other}})
 	defer a.apply([]object.Change{{Key: k, Object: route}}) // as it was
-	v, is := a.statuses[k].Value.(*gatewayv1.HTTPRouteStatus)
+	v, is := a.statuses[k].Value.(*gatewayv1.RouteStatus)
 	if !is {
 		return nil
 	}

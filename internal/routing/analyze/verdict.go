@@ -38,7 +38,7 @@ func (a *analysis) translate(s routing.Status) {
 				a.condition(k, "spec.parentRef", c)
 			}
 		}
-	case *gatewayv1.HTTPRouteStatus:
+	case *gatewayv1.RouteStatus:
 		a.parents(k, v)
 	case *gatewayv1.PolicyStatus:
 		if len(v.Ancestors) > 0 { // each says the same
@@ -146,7 +146,7 @@ func (a *analysis) mentioned(k object.Key, below, message, other string) string 
 
 // parents tells what is wrong with a route at each of its parents, and once what is with it
 // whoever they are.
-func (a *analysis) parents(k object.Key, v *gatewayv1.HTTPRouteStatus) {
+func (a *analysis) parents(k object.Key, v *gatewayv1.RouteStatus) {
 	route, is := a.objects[k].(*gatewayv1.HTTPRoute)
 	if !is {
 		return

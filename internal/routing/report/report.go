@@ -18,7 +18,7 @@ type Status struct {
 	// UID is the newest object's: what is said of it must not be taken for what is said of
 	// another of the same name. Empty of one that is gone, and where the source gives none.
 	UID types.UID
-	// Value is *gatewayv1.GatewayClassStatus, *gatewayv1.GatewayStatus, *gatewayv1.ListenerSetStatus, *gatewayv1.HTTPRouteStatus
+	// Value is *gatewayv1.GatewayClassStatus, *gatewayv1.GatewayStatus, *gatewayv1.ListenerSetStatus, *gatewayv1.RouteStatus
 	// (only the parents that are ours), *gatewayv1.PolicyStatus (only the ancestors that are
 	// ours) or *configv1.MeshConfigStatus. It is immutable and
 	// no condition in it has a lastTransitionTime. Nil: the object is gone, or no longer ours.

@@ -138,7 +138,7 @@ func (u *Units) reportRoute(c *incremental.Cell, n key.Name) none {
 	if !there || len(r.Parents) == 0 {
 		return none{}
 	}
-	value := &gatewayv1.HTTPRouteStatus{}
+	value := &gatewayv1.RouteStatus{}
 	s := report.Status{Key: n.Object(object.HTTPRoute), Generation: e.Generation, UID: e.UID, Value: value}
 	for i, p := range r.Parents {
 		known := report.Route{Generation: r.Generation, Attachment: p.Attachment, Rules: p.Rules, Lacking: u.lacking(c, p)}

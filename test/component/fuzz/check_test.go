@@ -177,9 +177,9 @@ func answered(objects []object.Object, statuses map[object.Key]routing.Status) e
 				want++
 			}
 		}
-		s, _ := statuses[admit.Key(r)].Value.(*gatewayv1.HTTPRouteStatus)
+		s, _ := statuses[admit.Key(r)].Value.(*gatewayv1.RouteStatus)
 		if s == nil {
-			s = &gatewayv1.HTTPRouteStatus{}
+			s = &gatewayv1.RouteStatus{}
 		}
 		if len(s.Parents) < want {
 			say(r, "%d parents, want at least %d", len(s.Parents), want)

@@ -402,7 +402,7 @@ func (r *rig) programmed(name string) string {
 	r.statuses.mu.Lock()
 	defer r.statuses.mu.Unlock()
 	d := r.statuses.docs[object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: name}]
-	s, ok := d.Status.(*gatewayv1.HTTPRouteStatus)
+	s, ok := d.Status.(*gatewayv1.RouteStatus)
 	if !ok || len(s.Parents) == 0 {
 		return "no status"
 	}

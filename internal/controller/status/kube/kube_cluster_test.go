@@ -122,9 +122,7 @@ func entry(controller, parent, message string) gatewayv1.RouteParentStatus {
 }
 
 func document(message string) status.Document {
-	return status.Document{Key: shop(), Generation: 1, Status: &gatewayv1.HTTPRouteStatus{
-		RouteStatus: gatewayv1.RouteStatus{Parents: []gatewayv1.RouteParentStatus{entry(ours, "web", message)}},
-	}}
+	return status.Document{Key: shop(), Generation: 1, Status: &gatewayv1.RouteStatus{Parents: []gatewayv1.RouteParentStatus{entry(ours, "web", message)}}}
 }
 
 func (r rig) messages() map[string]string {
@@ -149,7 +147,7 @@ func TestOnlyOurEntriesAreWritten(t *testing.T) {
 	// The same again is not written, also by a process that does not know since when it is so.
 	before := r.route()
 	later := document("good")
-	later.Status.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions[0].LastTransitionTime = metav1.NewTime(time.Now().Add(time.Hour))
+	later.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].LastTransitionTime = metav1.NewTime(time.Now().Add(time.Hour))
 	if wrote, err := r.sink.Write(t.Context(), later); err != nil || wrote {
 		t.Fatalf("written %t, %v", wrote, err)
 	}
@@ -203,7 +201,7 @@ func TestAStatusIsOfOneObjectAndOneGeneration(t *testing.T) {
 	}
 	newest := document("newest")
 	newest.UID, newest.Generation = d.UID, 2
-	newest.Status.(*gatewayv1.HTTPRouteStatus).Parents[0].Conditions[0].ObservedGeneration = 2
+	newest.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].ObservedGeneration = 2
 	for _, of := range []status.Document{newest, d} { // the second comes late
 		if _, err := r.sink.Write(t.Context(), of); err != nil {
 			t.Fatal(err)

@@ -83,7 +83,7 @@ func (s *Sink) merge(o object.Object, d status.Document) error {
 			return l.Name, l.Conditions
 		})
 		o.Status = *next
-	case *gatewayv1.HTTPRouteStatus:
+	case *gatewayv1.RouteStatus:
 		o := o.(*gatewayv1.HTTPRoute)
 		o.Status.Parents = mergeEntries(s, o.Status.Parents, v.Parents, maxParents, parent)
 	case *gatewayv1.PolicyStatus:

@@ -1,0 +1,61 @@
+package routing
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/object"
+)
+
+// descriptors is never modified after initialization.
+var descriptors = describeKinds()
+
+// Kinds returns every kind that Aether reads. Referenced kinds come before the kinds that
+// reference them, which is the best order in which to apply changes.
+func Kinds() []object.Descriptor { return slices.Clone(descriptors) }
+
+// Describe returns the descriptor of a kind, or the zero Descriptor and false if Aether does not
+// read that kind.
+func Describe(kind object.Kind) (object.Descriptor, bool) {
+	for _, d := range descriptors {
+		if d.Kind == kind {
+			return d, true
+		}
+	}
+	return object.Descriptor{}, false
+}
+
+func describeKinds() []object.Descriptor {
+	core, own := corev1.SchemeGroupVersion.WithResource, configv1.GroupVersion().WithResource
+	tls := describe[gatewayv1.BackendTLSPolicy](object.BackendTLSPolicy, object.GatewayResource("backendtlspolicies"))
+	tls.PolicyStatus = func(o object.Object) *gatewayv1.PolicyStatus { return &o.(*gatewayv1.BackendTLSPolicy).Status }
+	http := describe[gatewayv1.HTTPRoute](object.HTTPRoute, object.GatewayResource("httproutes"))
+	http.RouteStatus = func(o object.Object) *gatewayv1.RouteStatus { return &o.(*gatewayv1.HTTPRoute).Status.RouteStatus }
+	return []object.Descriptor{
+		describe[corev1.Namespace](object.Namespace, core("namespaces")),
+		describe[gatewayv1.GatewayClass](object.GatewayClass, object.GatewayResource("gatewayclasses")),
+		describe[configv1.GatewayParameters](object.GatewayParameters, own("gatewayparameters")),
+		describe[configv1.MeshConfig](object.MeshConfig, own("meshconfigs")),
+		describe[gatewayv1.ReferenceGrant](object.ReferenceGrant, object.GatewayResource("referencegrants")),
+		describe[corev1.Secret](object.Secret, core("secrets")),
+		describe[corev1.ConfigMap](object.ConfigMap, core("configmaps")),
+		tls,
+		describe[corev1.Service](object.Service, core("services")),
+		describe[discoveryv1.EndpointSlice](object.EndpointSlice, discoveryv1.SchemeGroupVersion.WithResource("endpointslices")),
+		describe[gatewayv1.Gateway](object.Gateway, object.GatewayResource("gateways")),
+		describe[gatewayv1.ListenerSet](object.ListenerSet, object.GatewayResource("listenersets")),
+		http,
+	}
+}
+
+func describe[T any, P interface {
+	*T
+	object.Object
+}](kind object.Kind, resource schema.GroupVersionResource) object.Descriptor {
+	return object.Descriptor{Kind: kind, Resource: resource, New: func() object.Object { return P(new(T)) }}
+}
