@@ -1,6 +1,6 @@
 apiVersion: v2
 name: aether
-description: A Kubernetes gateway on stock Envoy. Needs the Gateway API's definitions and chart aether-crds.
+description: A Kubernetes gateway on stock Envoy. Requires the Gateway API CRDs and the aether-crds chart.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,228 +1,231 @@
-# The values of the whole system. docs/reference/values.md is made from the comments, values.schema.json
-# refuses what is not here.
+# Helm values for Aether. docs/reference/values.md is generated from these comments, and values.schema.json
+# rejects unknown values.
 
-# The images. A digest, if set, is what is pulled, and the tag is not looked at.
+# Container images.
 images:
-  # The control plane.
+  # The aether-controller image.
   controller:
-    # Where it is pulled from.
+    # Image repository.
     repository: aether.io/aether-controller
-    # Empty: the chart's appVersion.
+    # Image tag. Defaults to the chart's appVersion.
     tag: ""
-    # sha256:…
+    # Image digest (sha256:…). Overrides the tag.
     digest: ""
-  # The discovery client beside each Envoy.
+  # The aether-proxy image, which runs next to each Envoy.
   proxy:
-    # Where it is pulled from.
+    # Image repository.
     repository: aether.io/aether-proxy
-    # Empty: the chart's appVersion.
+    # Image tag. Defaults to the chart's appVersion.
     tag: ""
-    # sha256:…
+    # Image digest (sha256:…). Overrides the tag.
     digest: ""
-  # Envoy, the official image, unmodified.
+  # The official, unmodified Envoy image.
   envoy:
-    # Where it is pulled from.
+    # Image repository.
     repository: docker.io/envoyproxy/envoy
-    # The version that this release was tested with.
+    # Image tag. The default is the version that this release was tested with.
     tag: v1.40.0
-    # sha256:…
+    # Image digest (sha256:…). Overrides the tag.
     digest: ""
-# Of all containers: Always, IfNotPresent or Never.
+# Pull policy for all containers: Always, IfNotPresent or Never.
 imagePullPolicy: IfNotPresent
-# Names of Secrets of the release's namespace, each as {name: …}. Dedicated Gateways have their pods in
-# other namespaces, which need Secrets of the same names.
+# Pull Secrets in the release namespace, each as {name: …}. Namespaces with dedicated Gateways need Secrets
+# with the same names.
 imagePullSecrets: []
 
-# Telemetry by OpenTelemetry's protocol, OTLP over gRPC, and what a MeshConfig inherits of it.
+# Telemetry export using OTLP over gRPC. MeshConfigs inherit their defaults from these values.
 otel:
-  # The metrics of controller, aether-proxy and its Envoy by OTLP, when there is an endpoint. Prometheus can
-  # always scrape them, and alone does for Envoy's where tls.caConfigMap is set.
+  # Export the metrics of the controller, aether-proxy and Envoy to the endpoint. Required for logs and
+  # traceExport. Envoy's metrics are not exported if tls.caConfigMap is set. Prometheus scraping always works.
   enabled: false
-  # The collector, host:port. Empty: nothing is exported, and access logs are lines on Envoy's standard output.
+  # Collector address as host:port. If empty, nothing is exported and access logs go to Envoy's standard
+  # output.
   endpoint: ""
-  # The logs of controller and aether-proxy by OTLP, beside standard error; and what access logs inherit.
+  # Export the logs of the controller and aether-proxy, in addition to standard error. Also enables access
+  # logs by default.
   logs: false
-  # The fraction of requests that are traced, 0 to 1; and of what controller and aether-proxy do.
+  # Fraction of requests, and of controller and aether-proxy operations, to trace (0 to 1).
   traceSampleRate: 0.1
-  # Traces by OTLP, of requests and of what controller and aether-proxy do.
+  # Export traces of the controller and aether-proxy. Also enables request tracing by default.
   traceExport: false
-  # TLS to the collector. Without it what is exported can be read and changed on the way. The collector is
-  # not a part of Aether, so that is for you to say; between Aether's own processes there is always TLS.
+  # TLS to the collector. Without it, telemetry can be read or modified in transit. The controller and proxies
+  # always use TLS with each other.
   tls:
-    # TLS is used. A collector that cannot be verified then gets nothing.
+    # Use TLS. Nothing is sent to a collector that fails verification.
     enabled: false
-    # ConfigMap of the release's namespace with the collector's authorities, key ca.crt. Empty: the system's.
+    # ConfigMap in the release namespace with the collector's CA certificates in ca.crt. If empty, the system
+    # CAs are used.
     caConfigMap: ""
-    # The name that the collector's certificate must have. Empty: the endpoint's host.
+    # Name to verify in the collector's certificate. Defaults to the endpoint's host.
     serverName: ""
-# SPIRE as the authority of workloads. What it is for proxies and the mesh comes with the mesh.
+# SPIRE integration. It applies only to the webhook certificate.
 spire:
-  # The webhook's certificate is the SVID that SPIRE gives the controller. The nodes need SPIFFE's driver
-  # csi.spiffe.io, and the controller an entry whose DNS name is that of the webhook's Service.
+  # Use the controller's SPIRE SVID as the webhook certificate. Requires the csi.spiffe.io driver and a
+  # registration entry with the DNS name of the webhook Service.
   enabled: false
-# The domain of the mesh's names, SERVICE.NAMESPACE.meshDomain. It has no effect before the mesh is there.
+# Reserved for mesh service names (SERVICE.NAMESPACE.meshDomain). Currently has no effect.
 meshDomain: aether.internal
 
-# The namespaces whose objects this release reads and writes, beside its own; at most 64, which must be there. Empty:
-# all. Of several releases in a cluster each needs its own, and a GatewayClass of another name: of two that
-# have one in common the younger is not Ready. The controller has no rights in other namespaces, does not see what is in
-# them, and of GatewayClasses sees gatewayClass.name only.
+# Up to 64 existing namespaces to manage in addition to the release namespace. Empty means all. If set, the
+# controller cannot read objects in other namespaces and sees only the GatewayClass in gatewayClass.name.
+# Releases in one cluster must not share a namespace or a GatewayClass; if two do, one is not Ready.
 watchNamespaces: []
 
-# The channel between controller and proxies, and its certificate authority.
+# The discovery channel between the controller and the proxies.
 discovery:
-  # The certificate authority of the channel.
+  # The CA that issues controller and proxy certificates.
   ca:
-    # auto: the controller makes the Secret. external: it waits for one that others make, and has no right
-    # to write any Secret.
+    # auto: the controller creates the CA Secret. external: you provide the Secret, and the controller has no
+    # permission to write Secrets.
     mode: auto
-    # The Secret of the release's namespace, with tls.crt and tls.key.
+    # Secret in the release namespace that holds the CA in tls.crt and tls.key.
     secretName: coxswain-discovery-ca
-    # How long a CA lives that the controller makes.
+    # Validity period of a CA that the controller creates. The CA is not rotated automatically.
     lifetime: 87600h
-  # How long SVIDs and server certificates live; renewed at about half.
+  # Validity period of proxy and server certificates. They are renewed about halfway through.
   svidTtl: 24h
-  # The trust domain of all identities. A change of it is a change of everybody's.
+  # SPIFFE trust domain. Changing it changes the identity of the controller and every proxy.
   trustDomain: cluster.local
-  # Of the stream listener, mutual TLS.
+  # Controller port for configuration streams (mutual TLS).
   port: 50051
-  # Of the bootstrap listener, TLS.
+  # Controller port for certificate requests (TLS).
   bootstrapPort: 50052
 
-# MeshConfig "default" of the release's namespace, which every other inherits.
+# The MeshConfig "default" in the release namespace, from which all namespaces inherit.
 meshConfig:
-  # An empty one is made when the release is installed and there is none. It is never changed afterwards,
-  # and stays when the release is uninstalled.
+  # Create an empty MeshConfig at installation if none exists. Upgrading and uninstalling leave it unchanged.
   createDefault: true
-  # Who makes it. helm: it is rendered when the release is installed, and always where templates are only
-  # rendered (helm template). controller: the leader, once; ConfigMap <release>-seeded remembers it, so one that is deleted
-  # stays deleted. Right for tools that render templates, such as Argo CD, which prune what is not rendered any more.
+  # The component that creates it. helm: the chart, on helm install and in all helm template output.
+  # controller: the controller, once, recorded in ConfigMap RELEASE-seeded so that a deletion is permanent.
+  # Use controller with tools that render and prune, such as Argo CD.
   seeder: helm
 
-# Admission of MeshConfigs: wrong ones are refused when they are written, with the path of each field that is
-# wrong, and what has no effect is warned of. API servers call port 9443 of the controller.
+# The admission webhook, which rejects invalid MeshConfigs and warns about settings with no effect. API
+# servers must be able to reach port 9443 of the controller.
 webhook:
-  # There is one. While no replica of it runs, MeshConfigs can be written all the same.
+  # Enable the webhook. It fails open, so MeshConfigs stay writable while the controller is down.
   enabled: true
-  # Where its certificate comes from. helm: made when the release is installed, for 10 years, and kept by
-  # upgrades, in Secret RELEASE-controller-webhook. self: made by the controller, in memory, from the CA of the
-  # discovery channel; whom API servers trust is then written by the controller. Right where templates are only
-  # rendered, as each rendering would make another.
+  # Source of the serving certificate. helm: generated at installation in Secret RELEASE-controller-webhook,
+  # valid for 10 years and preserved by upgrades. self: issued in memory from the discovery CA by the
+  # controller, which also maintains caBundle. Use self with tools that only render the chart, because each
+  # rendering would generate a new certificate.
   certificate: helm
 
-# The GatewayClass by which Gateways ask for Aether.
+# The GatewayClass that selects Aether.
 gatewayClass:
-  # Off: make your own, with controllerName config.aether.io/gateway-controller, and with watchNamespaces of this name.
+  # Create the GatewayClass. If false, create your own with controllerName
+  # config.aether.io/gateway-controller. With watchNamespaces, its name must equal gatewayClass.name.
   create: true
-  # Its name, which is a part of the names of all that is made for a Gateway.
+  # Name of the GatewayClass. It is part of the names of the objects created for each Gateway.
   name: coxswain
-  # The GatewayParameters whose fields are the defaults of all Gateways of the class:
-  # {name: …, namespace: …}. Empty: none.
+  # Optional GatewayParameters with defaults for all Gateways of the class, as {name: …, namespace: …}.
   parameters: {}
 
-# The control plane.
+# The controller Deployment.
 controller:
-  # One, until several are supported.
+  # Number of replicas. Only 1 is supported.
   replicas: 1
-  # After which a proxy that has not answered is a laggard.
+  # Time that a proxy has to acknowledge an update before it is reported as lagging.
   ackDeadline: 30s
-  # For how long both addresses of a Gateway are published after it changed between shared and
-  # dedicated proxies. The old one is served for a fifth of that more.
+  # How long a Gateway publishes both addresses after switching between shared and dedicated proxies. The old
+  # address keeps working for a further fifth of this time.
   proxyOverlap: 5m
-  # Where SPIRE's agent has its socket in the volume that the driver mounts for it, with spire.enabled. Only
-  # the file's name is the agent's.
+  # SPIRE agent socket, used with spire.enabled. The CSI volume is mounted at its directory, so only the file
+  # name must match the agent's.
   spireWorkloadSocket: unix:///spiffe-workload-api/spire-agent.sock
-  # Log what is of use only to a developer.
+  # Enable debug logging.
   debug: false
-  # Of its container.
+  # Resources of the controller container.
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 1Gi}
-  # How pods are disrupted that somebody wants to evict.
+  # PodDisruptionBudget for the controller.
   podDisruptionBudget:
-    # There is one.
+    # Create the PodDisruptionBudget.
     enabled: true
-    # A number, or a percentage.
+    # Maximum number or percentage of unavailable pods.
     maxUnavailable: 1
-  # More labels of its pods.
+  # Additional pod labels.
   podLabels: {}
-  # Annotations of its pods.
+  # Additional pod annotations.
   podAnnotations: {}
-  # As in a pod.
+  # Pod node selector.
   nodeSelector: {}
-  # As in a pod.
+  # Pod tolerations.
   tolerations: []
-  # As in a pod.
+  # Pod affinity rules.
   affinity: {}
-  # As in a pod, without labelSelector. Empty: spread over nodes where that is possible.
+  # Topology spread constraints, without labelSelector. If empty, pods spread across nodes where possible.
   topologySpreadConstraints: []
-  # The PriorityClass of its pods.
+  # Pod PriorityClass.
   priorityClassName: ""
 
-# What every proxy has, shared and dedicated.
+# Settings for all proxies, shared and dedicated.
 proxy:
-  # Log what is of use only to a developer.
+  # Enable debug logging.
   debug: false
-  # Of the container aether-proxy. What runs last is kept in memory, and counts.
+  # Resources of the aether-proxy container. The last known good configuration is stored in memory and counts
+  # toward the limit.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
-  # Envoy beside it.
+  # The Envoy container.
   envoy:
-    # trace, debug, info, warning, error, critical or off.
+    # Log level: trace, debug, info, warning, error, critical or off.
     logLevel: warning
-    # Worker threads. 0: as many as Envoy sees processors.
+    # Number of worker threads. 0 means one per CPU that Envoy detects.
     concurrency: 0
-    # Of the container envoy.
+    # Resources of the Envoy container.
     resources:
       requests: {cpu: 100m, memory: 128Mi}
       limits: {memory: 1Gi}
 
-# The proxies that all Gateways share which are not dedicated.
+# The proxies that serve all Gateways without dedicated proxies.
 sharedProxy:
-  # How many.
+  # Number of replicas.
   replicas: 2
-  # How much of the memory of each of their Envoys the routes of one namespace may take, by estimate; what is
-  # above it is not accepted, the newest first. 0: any. Well below proxy.envoy.resources.limits.memory.
+  # Quota for the estimated memory that one namespace's routes use in each shared Envoy. Routes over the quota
+  # are rejected, newest first. 0 disables the quota. Keep it well below proxy.envoy.resources.limits.memory.
   memoryPerNamespace: 384Mi
-  # How a proxy ends.
+  # Connection draining when a proxy shuts down.
   drain:
-    # For how long it takes connections as ever after it is no longer Ready: those who send traffic learn it
-    # in that time.
+    # Seconds to keep serving normally after becoming unready, so that load balancers can stop sending
+    # traffic.
     delaySeconds: 5
-    # After which it ends whatever is still connected, the delay included. The pod's grace period is 15 s more.
+    # Seconds until remaining connections are closed, including the delay. The pod's grace period is 15 s
+    # longer.
     timeoutSeconds: 45
-  # How pods are disrupted that somebody wants to evict.
+  # PodDisruptionBudget for the shared proxies.
   podDisruptionBudget:
-    # There is one.
+    # Create the PodDisruptionBudget.
     enabled: true
-    # A number, or a percentage.
+    # Maximum number or percentage of unavailable pods.
     maxUnavailable: 1
-  # More labels of their pods.
+  # Additional pod labels.
   podLabels: {}
-  # Annotations of their pods.
+  # Additional pod annotations.
   podAnnotations: {}
-  # As in a pod.
+  # Pod node selector.
   nodeSelector: {}
-  # As in a pod.
+  # Pod tolerations.
   tolerations: []
-  # As in a pod.
+  # Pod affinity rules.
   affinity: {}
-  # As in a pod, without labelSelector. Empty: spread over nodes where that is possible.
+  # Topology spread constraints, without labelSelector. If empty, pods spread across nodes where possible.
   topologySpreadConstraints: []
-  # The PriorityClass of their pods.
+  # Pod PriorityClass.
   priorityClassName: ""
 
-# NetworkPolicies for controller and shared proxies, of what comes in. What goes out is not restricted:
-# a proxy's backends are anywhere.
+# Ingress NetworkPolicies for the controller and the shared proxies. Egress is unrestricted, because backends
+# can be anywhere.
 networkPolicy:
-  # There are some.
+  # Create the NetworkPolicies.
   enabled: false
-  # Who may scrape metrics (port 8080), as the from of a NetworkPolicy has it. Empty: everybody.
+  # NetworkPolicy peers that may scrape metrics (port 8080). Empty allows all.
   metricsFrom: []
-  # Who may ask the discovery listeners, likewise. It must not leave out the proxies of dedicated Gateways.
+  # Peers that may reach the discovery ports. Must include shared and dedicated proxies. Empty allows all.
   discoveryFrom: []
-  # Who may ask the admission webhook, likewise. API servers must not be left out.
+  # Peers that may reach the webhook. Must include the API servers. Empty allows all.
   webhookFrom: []
-  # Who may send traffic to the shared proxies, likewise.
+  # Peers that may send traffic to the shared proxies. Empty allows all.
   trafficFrom: []

@@ -1,4 +1,4 @@
-{{/* Labels of everything that the chart makes. Takes (dict "root" $ "component" NAME); the component may be empty. */}}
+{{/* Labels for every object in the chart. Takes (dict "root" $ "component" NAME); the component may be empty. */}}
 {{- define "aether.labels" -}}
 helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version | replace "+" "_" }}
 app.kubernetes.io/version: {{ .root.Chart.AppVersion | quote }}
@@ -10,14 +10,14 @@ app.kubernetes.io/component: {{ . }}
 {{- end }}
 {{- end }}
 
-{{/* What finds the pods of a component: it never changes. Takes the same. */}}
+{{/* Immutable selector labels for a component's pods. Takes the same argument as aether.labels. */}}
 {{- define "aether.selector" -}}
 app.kubernetes.io/name: aether
 app.kubernetes.io/instance: {{ .root.Release.Name }}
 app.kubernetes.io/component: {{ .component }}
 {{- end }}
 
-{{/* The reference of an image. Takes (dict "root" $ "image" VALUES). */}}
+{{/* An image reference. Takes (dict "root" $ "image" VALUES). */}}
 {{- define "aether.image" -}}
 {{- if .image.digest -}}
 {{ .image.repository }}@{{ .image.digest }}
@@ -26,17 +26,17 @@ app.kubernetes.io/component: {{ .component }}
 {{- end -}}
 {{- end }}
 
-{{/* The controller's SPIFFE ID, which proxies insist on. */}}
+{{/* The controller's SPIFFE ID, which proxies verify. */}}
 {{- define "aether.controllerID" -}}
 spiffe://{{ .Values.discovery.trustDomain }}/ns/{{ .Release.Namespace }}/sa/aether-controller
 {{- end }}
 
-{{/* The host of the discovery listeners. */}}
+{{/* The DNS name of the discovery Service. */}}
 {{- define "aether.discoveryHost" -}}
 coxswain-controller-discovery.{{ .Release.Namespace }}.svc
 {{- end }}
 
-{{/* The webhook's Service, its host as API servers call it, and the configuration that has them call. */}}
+{{/* The webhook's Service name, DNS name and ValidatingWebhookConfiguration name. */}}
 {{- define "aether.webhook" -}}
 {{ .Release.Name }}-controller-webhook
 {{- end }}
@@ -47,19 +47,19 @@ coxswain-controller-discovery.{{ .Release.Namespace }}.svc
 {{ include "aether.webhook" . }}.{{ .Release.Namespace }}
 {{- end }}
 
-{{/* Where the webhook's certificate comes from: helm, self or spire; empty: there is no webhook. */}}
+{{/* The source of the webhook certificate: helm, self or spire. Empty if the webhook is disabled. */}}
 {{- define "aether.webhookCertificate" -}}
 {{- if .Values.webhook.enabled }}
 {{- ternary "spire" .Values.webhook.certificate .Values.spire.enabled }}
 {{- end }}
 {{- end }}
 
-{{/* The name of what is the release's and has no namespace. Takes (dict "root" $ "name" NAME). */}}
+{{/* A name for a cluster-scoped object, unique to this release. Takes (dict "root" $ "name" NAME). */}}
 {{- define "aether.clusterName" -}}
 {{ .name }}:{{ .root.Release.Namespace }}
 {{- end }}
 
-{{/* What is watched, the release's own namespace with it, as JSON; [] is all. */}}
+{{/* The watched namespaces as JSON, including the release namespace. [] means all. */}}
 {{- define "aether.watched" -}}
 {{- if .Values.watchNamespaces }}
 {{- append .Values.watchNamespaces .Release.Namespace | uniq | sortAlpha | toJson }}
@@ -68,7 +68,7 @@ coxswain-controller-discovery.{{ .Release.Namespace }}.svc
 {{- end }}
 {{- end }}
 
-{{/* What a component exports and where to, but for the collector's authorities: flags, one a line. */}}
+{{/* Telemetry export flags, one per line. Callers add the flag for the collector's CA. */}}
 {{- define "aether.otelFlags" -}}
 {{- with .Values.otel }}
 {{- if .enabled }}
@@ -93,7 +93,7 @@ coxswain-controller-discovery.{{ .Release.Namespace }}.svc
 {{- end }}
 {{- end }}
 
-{{/* Which pod it is, as the container's own variables. Said in full, or two who apply it differ. */}}
+{{/* Environment variables that identify the pod. apiVersion is explicit so that server-side apply sees no difference from the defaulted value. */}}
 {{- define "aether.podEnvironment" -}}
 - name: POD_NAME
   valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -103,7 +103,7 @@ coxswain-controller-discovery.{{ .Release.Namespace }}.svc
 - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
 {{- end }}
 
-{{/* What every pod of ours has: the pod security standard "restricted". */}}
+{{/* The pod security context, which meets the "restricted" Pod Security Standard. */}}
 {{- define "aether.podSecurity" -}}
 runAsNonRoot: true
 runAsUser: 65532
@@ -112,7 +112,7 @@ fsGroup: 65532
 seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
-{{/* The same of every container. */}}
+{{/* The container security context, which meets the same standard. */}}
 {{- define "aether.containerSecurity" -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
@@ -120,9 +120,9 @@ capabilities: {drop: [ALL]}
 {{- end }}
 
 {{/*
-Where pods of a component may run. Takes (dict "root" $ "component" NAME "at" VALUES). Without
-constraints of the user's they are spread over nodes where that is possible, those of one version among
-themselves. Not over zones: nodes that have no label of the key would not be spread over at all.
+Scheduling settings for a component. Takes (dict "root" $ "component" NAME "at" VALUES). By default,
+the pods of each revision spread across nodes where possible. There is no zone constraint, because
+it would disable spreading on nodes that have no zone label.
 */}}
 {{- define "aether.scheduling" -}}
 {{- with .at.nodeSelector }}
@@ -149,51 +149,51 @@ topologySpreadConstraints:
   {{- end }}
 {{- end }}
 
-{{/* What the schema cannot say of values: how they relate. */}}
+{{/* Validates relationships between values that the schema cannot express. */}}
 {{- define "aether.check" -}}
 {{- with .Values.otel }}
 {{- if not .enabled }}
 {{- range $name := list "logs" "traceExport" }}
 {{- if index $.Values.otel $name }}
-{{- fail (printf "otel.%s has no effect while otel.enabled is false: set both, or have a MeshConfig turn on what it should" $name) }}
+{{- fail (printf "otel.%s has no effect while otel.enabled is false: set otel.enabled=true, or enable access logs or tracing in a MeshConfig instead" $name) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- if and .traceExport (not .endpoint) }}
-{{- fail "otel.traceExport needs otel.endpoint: there is nowhere else that traces could go" }}
+{{- fail "otel.traceExport needs otel.endpoint: set it to the collector's host:port" }}
 {{- end }}
 {{- if and .tls.enabled (not .endpoint) }}
-{{- fail "otel.tls.enabled needs otel.endpoint: it is TLS to the collector" }}
+{{- fail "otel.tls.enabled needs otel.endpoint: set it to the collector's host:port" }}
 {{- end }}
 {{- if and (not .tls.enabled) (or .tls.caConfigMap .tls.serverName) }}
-{{- fail "otel.tls.caConfigMap and otel.tls.serverName are for TLS to the collector, and otel.tls.enabled is false: without it they would protect nothing" }}
+{{- fail "otel.tls.caConfigMap or otel.tls.serverName is set and otel.tls.enabled is false: enable TLS or remove these values" }}
 {{- end }}
 {{- if and .tls.enabled (not .tls.serverName) (regexMatch "^([0-9.]+|\\[.*\\]):[0-9]+$" .endpoint) }}
-{{- fail (printf "otel.endpoint %s is an address, which no certificate's name is compared with: set otel.tls.serverName" .endpoint) }}
+{{- fail (printf "otel.endpoint %s is an IP address, but verifying the collector's certificate needs a host name: set otel.tls.serverName" .endpoint) }}
 {{- end }}
 {{- end }}
 {{- with .Values.gatewayClass.parameters }}
 {{- $watched := include "aether.watched" $ | fromJsonArray }}
 {{- if and .namespace $watched (not (has .namespace $watched)) }}
-{{- fail (printf "gatewayClass.parameters.namespace %s is not among watchNamespaces, so nothing that is in it would be seen" .namespace) }}
+{{- fail (printf "gatewayClass.parameters.namespace %s is not among watchNamespaces: add it, or move the GatewayParameters to a watched namespace" .namespace) }}
 {{- end }}
 {{- end }}
 {{- with .Values.sharedProxy.drain }}
 {{- if le (int .timeoutSeconds) (int .delaySeconds) }}
-{{- fail (printf "sharedProxy.drain.timeoutSeconds %v is not longer than delaySeconds %v, which it includes" .timeoutSeconds .delaySeconds) }}
+{{- fail (printf "sharedProxy.drain.timeoutSeconds %v is not longer than delaySeconds %v: raise the timeout, which includes the delay" .timeoutSeconds .delaySeconds) }}
 {{- end }}
 {{- end }}
 {{- with .Values.discovery }}
 {{- if eq (int .port) (int .bootstrapPort) }}
-{{- fail (printf "discovery.port and discovery.bootstrapPort are both %v" .port) }}
+{{- fail (printf "discovery.port and discovery.bootstrapPort are both %v: use different ports" .port) }}
 {{- end }}
 {{- range $name, $port := dict "port" .port "bootstrapPort" .bootstrapPort }}
 {{- if has (int $port) (list 8080 8082 8083 9443) }}
-{{- fail (printf "discovery.%s %v is a port that the controller has for something else" $name $port) }}
+{{- fail (printf "discovery.%s %v is already used by the controller: choose a port other than 8080, 8082, 8083 and 9443" $name $port) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- if and .Values.webhook.enabled (gt (len (include "aether.webhook" .)) 63) }}
-{{- fail (printf "a release that is named %s has no room for its Service %s, as 63 characters are the most: name it otherwise, or set webhook.enabled=false" .Release.Name (include "aether.webhook" .)) }}
+{{- fail (printf "release name %s makes the webhook Service name %s longer than 63 characters: use a shorter release name, or set webhook.enabled=false" .Release.Name (include "aether.webhook" .)) }}
 {{- end }}
 {{- end }}

@@ -1,11 +1,11 @@
 {{/*
-The pod of a proxy, a PodTemplateSpec. Takes (dict "root" $ "shared" VALUES): with the values of the
-shared proxies it is theirs; without any it is what the controller makes dedicated Gateways' from, with
-a scope, an account, labels and a drain time of its own in the place of these.
+The proxy PodTemplateSpec. Takes (dict "root" $ "shared" VALUES). With "shared", it renders the shared
+proxy pod. Without it, it renders the template for dedicated proxies, in which the controller replaces
+the scope, ServiceAccount, labels and drain time.
 
-aether-proxy is a native sidecar: Envoy starts when it has written the bootstrap, and is ended before
-it. Both wait in preStop until the connections are drained, so Envoy, which ends at once when it is
-told to, is told to last. Nobody on the network can start a drain: /drained only waits.
+aether-proxy is a native sidecar: it writes the bootstrap before Envoy starts and stops after Envoy.
+Envoy exits immediately on SIGTERM, so both containers wait in preStop until connections are drained.
+/drained only waits, so a network client cannot start a drain.
 */}}
 {{- define "aether.proxyPod" -}}
 {{- $shared := .shared }}

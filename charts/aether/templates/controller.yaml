@@ -8,7 +8,7 @@ metadata:
   labels: {{- include "aether.labels" $c | nindent 4 }}
 spec:
   replicas: {{ .Values.controller.replicas }}
-  # The next is there before the last goes: bootstraps and streams find one at any time.
+  # Start the new pod before stopping the old one, so that proxies can always reach a controller.
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
     matchLabels: {{- include "aether.selector" $c | nindent 6 }}
@@ -20,7 +20,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        # It reads the template once.
+        # Restart the controller when the template changes, because it is read only at startup.
         checksum/proxy-template: {{ include "aether.proxyPod" (dict "root" .) | sha256sum }}
         {{- with .Values.controller.podAnnotations }}
         {{- toYaml . | nindent 8 }}
@@ -53,7 +53,7 @@ spec:
             - --bind=0.0.0.0
             - --access-log=/dev/stdout
             - --ack-deadline={{ .Values.controller.ackDeadline }}
-            {{- /* Values that an older chart left (helm upgrade --reuse-values) have none: the default. */}}
+            {{- /* helm upgrade --reuse-values from an older chart omits this value, so the flag's default applies. */}}
             {{- if not (kindIs "invalid" .Values.sharedProxy.memoryPerNamespace) }}
             - --shared-proxy-memory={{ .Values.sharedProxy.memoryPerNamespace }}
             {{- end }}

@@ -1,4 +1,4 @@
-{{- /* Gateways that use it outlive the release, and it has a finalizer as long as they are there. */ -}}
+{{- /* Kept on uninstall: Gateways outlive the release, and a finalizer blocks deletion while they use the class. */ -}}
 {{- if .Values.gatewayClass.create }}
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-{{- /* Once, and never touched again: not by an upgrade, which does not render it, nor by an uninstallation. */ -}}
+{{- /* Rendered only on install. The keep policy stops upgrades and uninstalls from deleting it. */ -}}
 {{- if and .Values.meshConfig.createDefault (eq .Values.meshConfig.seeder "helm") .Release.IsInstall }}
 {{- if not (lookup "config.aether.io/v1" "MeshConfig" .Release.Namespace "default") }}
 apiVersion: config.aether.io/v1

@@ -21,13 +21,13 @@ spec:
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
     {{- if .Values.webhook.enabled }}
-    # API servers, which no selector finds.
+    # Webhook calls come from API servers, which pod selectors cannot match.
     - ports: [{port: webhook, protocol: TCP}]
       {{- with .Values.networkPolicy.webhookFrom }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
     {{- end }}
-    # Probes, where a network takes the kubelet for anybody.
+    # Allow probes on networks that apply policies to the kubelet.
     - ports: [{port: health, protocol: TCP}]
 ---
 apiVersion: networking.k8s.io/v1

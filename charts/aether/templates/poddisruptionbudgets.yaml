@@ -11,7 +11,7 @@ metadata:
   labels: {{- include "aether.labels" $c | nindent 4 }}
 spec:
   maxUnavailable: {{ .maxUnavailable }}
-  # One that is not Ready keeps nobody waiting.
+  # An unready pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "aether.selector" $c | nindent 6 }}

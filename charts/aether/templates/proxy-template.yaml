@@ -1,4 +1,4 @@
-# The pod of a dedicated Gateway's proxies, before the controller has put in what is the Gateway's.
+# The pod template for dedicated proxies. The controller adds each Gateway's settings.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-# Each is an identity of the discovery channel. The proxies' has no right at all.
+# Each ServiceAccount is an identity on the discovery channel. The proxies have no RBAC permissions.
 {{- range $name, $component := dict "aether-controller" "controller" "coxswain-shared-proxy" "shared-proxy" }}
 ---
 apiVersion: v1

@@ -1,6 +1,6 @@
 {{- /*
-Admission of MeshConfigs. With certificate helm, the Secret's content is made once: what is there is rendered
-again, so that an upgrade changes neither it nor caBundle.
+The MeshConfig admission webhook. With webhook.certificate=helm, an existing Secret is reused, so that
+upgrades change neither the certificate nor caBundle.
 */ -}}
 {{- if .Values.webhook.enabled }}
 {{- $labels := include "aether.labels" (dict "root" . "component" "controller") }}
@@ -44,7 +44,7 @@ metadata:
   name: {{ include "aether.webhookConfiguration" . }}
   labels: {{- $labels | nindent 4 }}
   {{- if ne (include "aether.webhookCertificate" .) "helm" }}
-  # The controller writes caBundle, and nothing else of it.
+  # This annotation lets the controller maintain caBundle. It changes no other field.
   annotations: {config.aether.io/ca-bundle: controller}
   {{- end }}
 webhooks:
@@ -66,7 +66,7 @@ webhooks:
         - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}
     {{- end }}
     matchPolicy: Equivalent
-    # While no replica runs MeshConfigs can be written, within the ranges of their definition.
+    # Keep MeshConfigs writable while the controller is down. The CRD still validates ranges.
     failurePolicy: Ignore
     sideEffects: None
     timeoutSeconds: 5

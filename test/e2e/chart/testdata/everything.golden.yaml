@@ -28,12 +28,12 @@ spec:
         - namespaceSelector:
             matchLabels:
               kubernetes.io/metadata.name: monitoring
-    # API servers, which no selector finds.
+    # Webhook calls come from API servers, which pod selectors cannot match.
     - ports: [{port: webhook, protocol: TCP}]
       from:
         - ipBlock:
             cidr: 192.0.2.0/28
-    # Probes, where a network takes the kubelet for anybody.
+    # Allow probes on networks that apply policies to the kubelet.
     - ports: [{port: health, protocol: TCP}]
 
 ---
@@ -86,7 +86,7 @@ metadata:
     app.kubernetes.io/component: controller
 spec:
   maxUnavailable: 50%
-  # One that is not Ready keeps nobody waiting.
+  # An unready pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -110,7 +110,7 @@ metadata:
     app.kubernetes.io/component: shared-proxy
 spec:
   maxUnavailable: 2
-  # One that is not Ready keeps nobody waiting.
+  # An unready pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -152,7 +152,7 @@ automountServiceAccountToken: false
 
 ---
 # Source: aether/templates/proxy-template.yaml
-# The pod of a dedicated Gateway's proxies, before the controller has put in what is the Gateway's.
+# The pod template for dedicated proxies. The controller adds each Gateway's settings.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -584,7 +584,7 @@ metadata:
     app.kubernetes.io/component: controller
 spec:
   replicas: 2
-  # The next is there before the last goes: bootstraps and streams find one at any time.
+  # Start the new pod before stopping the old one, so that proxies can always reach a controller.
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
     matchLabels:
@@ -599,7 +599,7 @@ spec:
         app.kubernetes.io/component: controller
         team: edge
       annotations:
-        # It reads the template once.
+        # Restart the controller when the template changes, because it is read only at startup.
         checksum/proxy-template: 1c664948d5ffe010eda6eb8ee4eb5fd9c6a13ce047f2f1820a1cc69567f2835a
         example.com/scrape: "true"
     spec:
@@ -918,7 +918,7 @@ metadata:
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
-  # The controller writes caBundle, and nothing else of it.
+  # This annotation lets the controller maintain caBundle. It changes no other field.
   annotations: {config.aether.io/ca-bundle: controller}
 webhooks:
   - name: meshconfig.config.aether.io
@@ -931,7 +931,7 @@ webhooks:
         resources: [meshconfigs]
         scope: Namespaced
     matchPolicy: Equivalent
-    # While no replica runs MeshConfigs can be written, within the ranges of their definition.
+    # Keep MeshConfigs writable while the controller is down. The CRD still validates ranges.
     failurePolicy: Ignore
     sideEffects: None
     timeoutSeconds: 5
@@ -939,7 +939,7 @@ webhooks:
 
 ---
 # Source: aether/templates/serviceaccounts.yaml
-# Each is an identity of the discovery channel. The proxies' has no right at all.
+# Each ServiceAccount is an identity on the discovery channel. The proxies have no RBAC permissions.
 
 ---
 # Source: aether/templates/gatewayclass.yaml

@@ -32,7 +32,7 @@ automountServiceAccountToken: false
 
 ---
 # Source: aether/templates/proxy-template.yaml
-# The pod of a dedicated Gateway's proxies, before the controller has put in what is the Gateway's.
+# The pod template for dedicated proxies. The controller adds each Gateway's settings.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -378,7 +378,7 @@ metadata:
     app.kubernetes.io/component: controller
 spec:
   replicas: 1
-  # The next is there before the last goes: bootstraps and streams find one at any time.
+  # Start the new pod before stopping the old one, so that proxies can always reach a controller.
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
     matchLabels:
@@ -392,7 +392,7 @@ spec:
         app.kubernetes.io/instance: aether
         app.kubernetes.io/component: controller
       annotations:
-        # It reads the template once.
+        # Restart the controller when the template changes, because it is read only at startup.
         checksum/proxy-template: 5a940ae0bf58ce25c29b9ba305d09da0fb80007177ffaa32e6c6bd2055b18475
     spec:
       serviceAccountName: aether-controller
@@ -644,4 +644,4 @@ spec:
 
 ---
 # Source: aether/templates/serviceaccounts.yaml
-# Each is an identity of the discovery channel. The proxies' has no right at all.
+# Each ServiceAccount is an identity on the discovery channel. The proxies have no RBAC permissions.

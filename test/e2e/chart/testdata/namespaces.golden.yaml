@@ -14,7 +14,7 @@ metadata:
     app.kubernetes.io/component: controller
 spec:
   maxUnavailable: 1
-  # One that is not Ready keeps nobody waiting.
+  # An unready pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -38,7 +38,7 @@ metadata:
     app.kubernetes.io/component: shared-proxy
 spec:
   maxUnavailable: 1
-  # One that is not Ready keeps nobody waiting.
+  # An unready pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -80,7 +80,7 @@ automountServiceAccountToken: false
 
 ---
 # Source: aether/templates/proxy-template.yaml
-# The pod of a dedicated Gateway's proxies, before the controller has put in what is the Gateway's.
+# The pod template for dedicated proxies. The controller adds each Gateway's settings.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -563,7 +563,7 @@ metadata:
     app.kubernetes.io/component: controller
 spec:
   replicas: 1
-  # The next is there before the last goes: bootstraps and streams find one at any time.
+  # Start the new pod before stopping the old one, so that proxies can always reach a controller.
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
     matchLabels:
@@ -577,7 +577,7 @@ spec:
         app.kubernetes.io/instance: aether
         app.kubernetes.io/component: controller
       annotations:
-        # It reads the template once.
+        # Restart the controller when the template changes, because it is read only at startup.
         checksum/proxy-template: c2a93e0cf601c09295f902a730eb5360670ddd9920cd9c3c6169d04f737272db
     spec:
       serviceAccountName: aether-controller
@@ -845,7 +845,7 @@ metadata:
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
-  # The controller writes caBundle, and nothing else of it.
+  # This annotation lets the controller maintain caBundle. It changes no other field.
   annotations: {config.aether.io/ca-bundle: controller}
 webhooks:
   - name: meshconfig.config.aether.io
@@ -861,7 +861,7 @@ webhooks:
       matchExpressions:
         - {key: kubernetes.io/metadata.name, operator: In, values: ["aether-system","billing","shop"]}
     matchPolicy: Equivalent
-    # While no replica runs MeshConfigs can be written, within the ranges of their definition.
+    # Keep MeshConfigs writable while the controller is down. The CRD still validates ranges.
     failurePolicy: Ignore
     sideEffects: None
     timeoutSeconds: 5
@@ -869,7 +869,7 @@ webhooks:
 
 ---
 # Source: aether/templates/serviceaccounts.yaml
-# Each is an identity of the discovery channel. The proxies' has no right at all.
+# Each ServiceAccount is an identity on the discovery channel. The proxies have no RBAC permissions.
 
 ---
 # Source: aether/templates/gatewayclass.yaml
