@@ -1,5 +1,5 @@
-# A server that says its pod's name. The image is one that make cluster-up puts on the test
-# cluster; elsewhere take any HTTP server.
+# A server that responds with its pod name. make cluster-up loads this image into the test cluster. On
+# other clusters, use any HTTP server.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,4 @@
-# A Gateway of the class that the chart makes. A load balancer gives it an address.
+# A Gateway of the class that the chart creates. A load balancer assigns its address.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata:

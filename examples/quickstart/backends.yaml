@@ -1,6 +1,5 @@
-# A Service's endpoints are its EndpointSlices; standalone, an address of this machine
-# is a fine endpoint, and a selector selects nothing.
-# Here the backends are to listen on ports 18081 and 18082: the README says how to start them.
+# In standalone mode, selectors have no effect, so each Service needs an EndpointSlice. These backends
+# use local ports 18081 and 18082. See docs/guides/getting-started.md to start them.
 apiVersion: v1
 kind: Service
 metadata:

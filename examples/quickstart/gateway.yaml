@@ -1,5 +1,5 @@
-# One Gateway with one HTTP listener. On Kubernetes it would get an address of its own;
-# standalone, it is bound on this machine.
+# A Gateway with one HTTP listener. On Kubernetes, it gets its own address. In standalone mode, it
+# listens on this machine.
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata:

@@ -1,6 +1,6 @@
-# What proxies may be told at run time. Set accessLogsEnabled to true and watch
-# logs/access.log in the state directory. This one, in the namespace of the release, is
-# inherited by every Gateway; one in a Gateway's own namespace overrides it field by field.
+# Runtime proxy settings. Set accessLogsEnabled to true and watch logs/access.log in the state
+# directory. All Gateways inherit this MeshConfig, because it is in the release namespace. A
+# MeshConfig in a Gateway's namespace overrides it per field.
 apiVersion: config.aether.io/v1
 kind: MeshConfig
 metadata:

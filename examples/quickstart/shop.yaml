@@ -1,4 +1,4 @@
-# Nine of ten requests go to shop-v1, the tenth to shop-v2.
+# 90% of requests go to shop-v1 and 10% to shop-v2.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:

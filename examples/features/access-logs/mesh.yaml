@@ -1,5 +1,5 @@
-# A MeshConfig is named default. One in the namespace of the release is inherited by every
-# Gateway; one in a Gateway's own namespace overrides it field by field.
+# A MeshConfig must be named default. All Gateways inherit the one in the release namespace. A
+# MeshConfig in a Gateway's namespace overrides it per field.
 apiVersion: config.aether.io/v1
 kind: MeshConfig
 metadata:

@@ -1,13 +1,13 @@
-# MeshConfig turns access logs on, for all requests or for a share of the successful ones.
+# MeshConfig enables access logs and can sample successful requests.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:
-- name: a request has a line
+- name: a request is logged
   send: GET http://shop.example.com/a?secret=1
   expect:
     backend: shop
     accessLog: {method: GET, path: /a, status: "200", protocol: HTTP/1.1, route: "/^default/shop/.*$/"}
-- name: one that no backend answers has one too
+- name: an unrouted request is logged
   send: GET http://nobody.example.com/b
   expect:
     status: 404

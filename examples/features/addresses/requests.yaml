@@ -1,8 +1,8 @@
-# A Gateway has the addresses that it is given: an entry without a value asks for any.
+# An address entry without a value lets Aether assign the Gateway's address.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [GatewayAddressEmpty]
 requests:
-- name: it is served
+- name: the Gateway serves requests
   send: GET http://shop.example.com/
   expect: {backend: shop}

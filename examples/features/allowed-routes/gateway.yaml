@@ -12,7 +12,7 @@ metadata:
 spec:
   gatewayClassName: coxswain
   listeners:
-  # From: Same is the default.
+  # By default, only routes in the same namespace can attach.
   - {name: same, protocol: HTTP, port: 8080}
   - name: all
     protocol: HTTP

@@ -1,4 +1,4 @@
-# A listener says from which namespaces routes may come: its own (the default), all, or those with certain labels; and of which kind.
+# A listener restricts routes by kind and by namespace: its own (the default), all, or those matching a label selector.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [Gateway, HTTPRoute]
@@ -14,11 +14,11 @@ requests:
   send: GET http://team.example.com/selected
   port: 8082
   expect: {backend: team}
-- name: a namespace without it
+- name: a namespace without the label
   send: GET http://same.example.com/
   port: 8082
   expect: {status: 404, backend: none}
-- name: a route of another namespace is not taken by a listener that takes its own
+- name: a Same listener rejects routes from other namespaces
   send: GET http://team.example.com/same
   expect: {status: 404, backend: none}
 - name: a namespace that has lost its label
@@ -26,7 +26,7 @@ requests:
   port: 8082
   without: [Namespace/team]
   expect: {status: 404, backend: none}
-- name: is still any namespace
+- name: an All listener still accepts the unlabeled namespace
   send: GET http://team.example.com/all
   port: 8081
   without: [Namespace/team]

@@ -1,4 +1,4 @@
-# A Gateway may show a certificate of its own to backends that it speaks TLS to.
+# A Gateway can present a client certificate to TLS backends.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [GatewayBackendClientCertificate]
@@ -8,9 +8,9 @@ authorities:
 certificates:
 - {secret: default/gateway, hosts: [gateway.internal]}
 backends:
-  # It refuses whoever shows no certificate of this authority.
+  # The backend requires a client certificate from this CA.
   safe: {hosts: [safe.internal], clients: internal}
 requests:
-- name: the backend sees it
+- name: the backend receives the client certificate
   send: GET http://shop.example.com/
   expect: {backend: safe, seen: {tls: true, client: gateway.internal}}

@@ -1,4 +1,4 @@
-# The appProtocol kubernetes.io/h2c of a Service port has its backends spoken to in HTTP/2, in plain text.
+# A Service port with appProtocol kubernetes.io/h2c receives cleartext HTTP/2.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteBackendProtocolH2C]
@@ -6,10 +6,10 @@ requests:
 - name: with the appProtocol the backend sees HTTP/2
   send: GET http://shop.example.com/h2c
   expect: {backend: modern, seen: {protocol: HTTP/2.0}}
-- name: without it HTTP/1.1
+- name: without the appProtocol the backend sees HTTP/1.1
   send: GET http://shop.example.com/plain
   expect: {backend: plain, seen: {protocol: HTTP/1.1}}
-- name: whatever the client speaks
+- name: the client's protocol does not affect the backend's
   send: GET http://shop.example.com/plain
   protocol: HTTP/2
   expect: {backend: plain, protocol: HTTP/2.0, seen: {protocol: HTTP/1.1}}

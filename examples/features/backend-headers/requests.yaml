@@ -1,4 +1,4 @@
-# Header filters on a single backend apply to its share of the requests, after those of the rule.
+# A backend's header filters apply only to its requests, after the rule's filters.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteBackendRequestHeaderModification]
@@ -9,13 +9,13 @@ requests:
     backend: v1
     headers: {x-served-by: v1}
     seen: {headers: {x-track: stable, x-rule: "yes"}}
-- name: those of the second
+- name: the filters of the second backend
   send: GET http://shop.example.com/second
   expect:
     backend: v2
     headers: {x-served-by: null}
     seen: {headers: {x-track: canary, x-rule: "yes"}}
-- name: with shares every backend keeps its own
+- name: weighted backends each use their own filters
   send: GET http://shop.example.com/shared
   times: 20
   expect:

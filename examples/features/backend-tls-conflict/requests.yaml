@@ -1,4 +1,4 @@
-# Of several BackendTLSPolicies for one Service one counts: that for the port, then the oldest, then the first by name. The others say so.
+# When BackendTLSPolicies conflict, a port-specific policy wins, then the oldest, then the first by name. The others report the conflict.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [BackendTLSPolicy]
@@ -8,10 +8,10 @@ authorities:
 backends:
   safe: {hosts: [safe.internal]}
 requests:
-- name: the first by name counts, as they are of one age
+- name: the first policy by name wins when ages are equal
   send: GET http://shop.example.com/
   expect: {backend: safe, seen: {tls: true, serverName: safe.internal}}
-- name: without it the other does
+- name: the other policy applies after the winner is deleted
   send: GET http://shop.example.com/
   without: [BackendTLSPolicy/default/a-first]
   expect: {status: 503, backend: none}

@@ -1,4 +1,4 @@
-# A BackendTLSPolicy may trust the authorities of the machine instead of a ConfigMap.
+# A BackendTLSPolicy can trust the system CA certificates instead of a ConfigMap.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [BackendTLSPolicy]
@@ -7,6 +7,6 @@ authorities:
 backends:
   safe: {hosts: [safe.internal]}
 requests:
-- name: a certificate of an authority that the machine does not know
+- name: a certificate from an unknown CA is rejected
   send: GET http://shop.example.com/
   expect: {status: 503, backend: none}

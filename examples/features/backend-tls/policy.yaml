@@ -1,5 +1,5 @@
-# The Service safe must show a certificate for safe.internal, of the authority in the ConfigMap.
-# The name is also sent as SNI; the Host header stays what it is.
+# Service safe must present a certificate for safe.internal, issued by the CA in the ConfigMap. The
+# name is also sent as SNI. The Host header is unchanged.
 apiVersion: gateway.networking.k8s.io/v1
 kind: BackendTLSPolicy
 metadata:
@@ -79,7 +79,7 @@ spec:
     - group: ""
       kind: ConfigMap
       name: internal-ca
-    # Where these are given the hostname is for SNI only, and one of them must be in the certificate.
+    # The certificate must contain one of these names. The hostname is then used only for SNI.
     subjectAltNames:
     - type: Hostname
       hostname: else.internal

@@ -1,4 +1,4 @@
-# A BackendTLSPolicy has a Service spoken to over TLS: whose certificate it must show, and for what name.
+# A BackendTLSPolicy enables TLS to a Service and sets the CA and name to verify.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [BackendTLSPolicy, BackendTLSPolicySANValidation]
@@ -21,16 +21,16 @@ requests:
 - name: the certificate is for another name
   send: GET http://shop.example.com/other-name
   expect: {status: 503, backend: none}
-- name: the certificate is of another authority
+- name: the certificate is from another CA
   send: GET http://shop.example.com/other-authority
   expect: {status: 503, backend: none}
-- name: the policy names an authority that is missing, so nothing is sent
+- name: nothing is sent when the policy's CA is missing
   send: GET http://shop.example.com/no-authority
   expect: {status: 500, backend: none}
 - name: one name in the list of subjectAltNames is enough
   send: GET http://shop.example.com/names
   expect: {backend: names, seen: {tls: true, serverName: anything.internal}}
-- name: without the policy the backend is spoken to in plain text
+- name: without the policy the proxy uses plaintext
   send: GET http://shop.example.com/safe
   without: [BackendTLSPolicy/default/safe]
   expect: {backend: safe, seen: {tls: false}}

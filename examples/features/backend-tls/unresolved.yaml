@@ -8,6 +8,6 @@ spec:
   hostnames:
   - shop.example.com
   rules:
-  # Its policy cannot be followed, so it is not used at all: not even in plain text.
+  # This backend's policy is invalid, so it gets no requests. There is no fallback to plaintext.
   - matches: [{path: {value: /no-authority}}]
     backendRefs: [{name: no-authority, port: 80}]

@@ -1,4 +1,4 @@
-# With mode AllowInsecureFallback a client without a good certificate is served too.
+# AllowInsecureFallback also serves clients without a valid certificate.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [GatewayFrontendClientCertificateValidationInsecureFallback]
@@ -13,14 +13,14 @@ clients:
 - {name: ann, authority: staff}
 - {name: eve, authority: stranger}
 requests:
-- name: a client with a good certificate
+- name: a client with a valid certificate
   send: GET https://shop.example.com/
   client: ann
   expect: {backend: shop}
-- name: a client without one
+- name: a client without a certificate
   send: GET https://shop.example.com/
   expect: {backend: shop}
-- name: a client with one of another authority
+- name: a client with a certificate from another CA
   send: GET https://shop.example.com/
   client: eve
   expect: {backend: shop}

@@ -1,4 +1,4 @@
-# What is asked of clients may differ by port.
+# Client certificate requirements can differ by port.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [GatewayFrontendClientCertificateValidation]
@@ -13,14 +13,14 @@ clients:
 - {name: ann, authority: staff}
 - {name: eve, authority: stranger}
 requests:
-- name: one port asks for nothing
+- name: the first port requires no certificate
   send: GET https://shop.example.com/
   expect: {backend: shop}
-- name: the other wants a certificate
+- name: the second port requires a certificate
   send: GET https://shop.example.com/
   port: 8444
   expect: {fails: request}
-- name: and takes a good one
+- name: the second port accepts a valid certificate
   send: GET https://shop.example.com/
   port: 8444
   client: ann

@@ -1,4 +1,4 @@
-# A Gateway may want a certificate from clients, signed by whom a ConfigMap says.
+# A Gateway can require client certificates issued by a CA in a ConfigMap.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [GatewayFrontendClientCertificateValidation]
@@ -13,14 +13,14 @@ clients:
 - {name: ann, authority: staff}
 - {name: eve, authority: stranger}
 requests:
-- name: a client with a good certificate
+- name: a client with a valid certificate
   send: GET https://shop.example.com/
   client: ann
   expect: {backend: shop}
-- name: a client without one
+- name: a client without a certificate
   send: GET https://shop.example.com/
   expect: {fails: request}
-- name: a client with one of another authority
+- name: a client with a certificate from another CA
   send: GET https://shop.example.com/
   client: eve
   expect: {fails: request}

@@ -1,4 +1,4 @@
-# Wildcards of the filter CORS: with credentials a client is told what it asked for, never a wildcard.
+# CORS supports wildcards. With credentials, responses echo the requested values instead of a wildcard.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteCORS]
@@ -19,7 +19,7 @@ requests:
   expect:
     backend: shop
     headers: {access-control-allow-origin: "https://any.where:8443", access-control-allow-credentials: "true"}
-- name: without credentials a wildcard may stand in the answer
+- name: without credentials the response may use a wildcard
   send: OPTIONS http://shop.example.com/open
   headers: {origin: "http://any.where", access-control-request-method: PATCH, access-control-request-headers: x-a}
   expect:
@@ -29,25 +29,25 @@ requests:
       access-control-allow-credentials: null
       access-control-allow-methods: '/^(\*|PATCH)$/'
       access-control-allow-headers: '/^(\*|x-a)$/'
-- name: where no age is given it is 5 seconds
+- name: maxAge defaults to 5 seconds
   send: OPTIONS http://shop.example.com/open
   headers: {origin: "http://any.where", access-control-request-method: GET}
   expect:
     status: 200
     headers: {access-control-max-age: "5"}
-- name: a wildcard stands for labels to its left, of one scheme
+- name: a wildcard origin matches subdomains
   send: GET http://shop.example.com/domain
   headers: {origin: "https://a.b.example.org"}
   expect: {backend: shop, headers: {access-control-allow-origin: "https://a.b.example.org"}}
-- name: another scheme is not meant
+- name: another scheme does not match
   send: GET http://shop.example.com/domain
   headers: {origin: "http://a.example.org"}
   expect: {backend: shop, headers: {access-control-allow-origin: null}}
-- name: nor is a name that only ends alike
+- name: a partial label does not match
   send: GET http://shop.example.com/domain
   headers: {origin: "https://evilexample.org"}
   expect: {backend: shop, headers: {access-control-allow-origin: null}}
-- name: nor one that goes on
+- name: an origin with an extra suffix does not match
   send: GET http://shop.example.com/domain
   headers: {origin: "https://a.example.org.evil.com"}
   expect: {backend: shop, headers: {access-control-allow-origin: null}}

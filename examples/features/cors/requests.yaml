@@ -1,4 +1,4 @@
-# The filter CORS answers preflights in the place of the backend, and marks answers for the origins it allows.
+# The CORS filter answers preflight requests and adds response headers for allowed origins.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteCORS]
@@ -15,13 +15,13 @@ requests:
       access-control-allow-methods: "/^GET, ?OPTIONS, ?PUT$/"
       access-control-allow-headers: "/^x-header-1, ?x-header-2$/"
       access-control-max-age: "3600"
-- name: an origin that a wildcard takes
+- name: an origin that matches a wildcard
   send: OPTIONS http://shop.example.com/
   headers: {origin: "https://a.b.bar.com", access-control-request-method: GET}
   expect:
     status: 200
     headers: {access-control-allow-origin: "https://a.b.bar.com"}
-- name: the wildcard does not take the domain itself
+- name: the wildcard does not match the bare domain
   send: GET http://shop.example.com/
   headers: {origin: "https://bar.com"}
   expect:
@@ -36,13 +36,13 @@ requests:
       access-control-allow-origin: https://www.foo.com
       access-control-allow-credentials: "true"
       access-control-expose-headers: "/^x-shown, ?x-also$/"
-- name: a request from any other origin is not marked
+- name: other origins get no CORS headers
   send: GET http://shop.example.com/
   headers: {origin: "https://evil.com"}
   expect:
     backend: shop
     headers: {access-control-allow-origin: null, access-control-allow-credentials: null}
-- name: an origin in another scheme is another
+- name: an origin with another scheme does not match
   send: GET http://shop.example.com/
   headers: {origin: "http://www.foo.com"}
   expect:
@@ -52,7 +52,7 @@ requests:
   send: OPTIONS http://shop.example.com/
   headers: {origin: "https://evil.com", access-control-request-method: PUT}
   expect:
-    # 200 without the headers would do as well, says the specification.
+    # The specification also allows 200 without the CORS headers.
     status: 403
     headers: {access-control-allow-origin: null, access-control-allow-methods: null}
 - name: every origin, without credentials
@@ -61,7 +61,7 @@ requests:
   expect:
     backend: shop
     headers: {access-control-allow-origin: "/^(\\*|https://any.where)$/", access-control-allow-credentials: null}
-- name: a rule without the filter hands preflights on
+- name: a rule without the filter forwards preflights
   send: OPTIONS http://shop.example.com/plain
   headers: {origin: "https://www.foo.com", access-control-request-method: PUT}
   expect:

@@ -13,7 +13,7 @@ spec:
       cors:
         allowOrigins:
         - https://www.foo.com
-        # Any number of labels, but at least one.
+        # The wildcard matches one or more labels.
         - https://*.bar.com
         allowMethods: [GET, OPTIONS, PUT]
         allowHeaders: [x-header-1, x-header-2]

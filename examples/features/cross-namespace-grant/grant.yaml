@@ -1,4 +1,4 @@
-# Whoever owns the namespace warehouse says who may use what is in it.
+# The owner of namespace warehouse grants access to its objects.
 apiVersion: gateway.networking.k8s.io/v1
 kind: ReferenceGrant
 metadata:

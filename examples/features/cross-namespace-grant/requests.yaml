@@ -1,12 +1,12 @@
-# A route may use a Service of another namespace if a ReferenceGrant there allows it, and only so long.
+# A route can use a Service in another namespace only while a ReferenceGrant there allows it.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [ReferenceGrant, HTTPRoute]
 requests:
-- name: the grant allows it
+- name: the grant allows the reference
   send: GET http://shop.example.com/
   expect: {backend: stock}
-- name: a grant for one Service says nothing of another
+- name: a grant for one Service does not cover another
   send: GET http://shop.example.com/secret
   expect: {status: 500, backend: none}
 - name: without the grant the route answers 500

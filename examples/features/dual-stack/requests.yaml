@@ -1,8 +1,8 @@
-# A Service has slices of IPv4 and of IPv6 addresses; the endpoints of both are used.
+# A dual-stack Service receives requests on both its IPv4 and IPv6 endpoints.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:
-- name: both are used
+- name: both address families are used
   send: GET http://shop.example.com/
   times: 40
   expect:

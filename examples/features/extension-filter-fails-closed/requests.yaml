@@ -1,17 +1,17 @@
-# A filter of a kind that is not known must not be skipped: the rule answers 500 until somebody provides it.
+# An unknown extension filter fails closed: its requests get 500.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
 requests:
-- name: on a rule
+- name: an unknown filter on a rule
   send: GET http://shop.example.com/rule
   expect: {status: 500, backend: none}
-- name: on one of two backends, for its share
+- name: an unknown filter on a backend fails only its share
   send: GET http://shop.example.com/share
   times: 60
   expect:
     shares: {shop: 10-50, "500": 10-50}
-- name: another rule is not disturbed
+- name: other rules are unaffected
   send: GET http://shop.example.com/
   expect: {backend: shop}
 statuses:

@@ -1,8 +1,8 @@
-# A Service of type ExternalName is no backend: it would let a route reach what its author may not.
+# ExternalName Services are rejected as backends, because they could expose any address that the proxy can reach.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:
-- name: its share fails
+- name: requests to the ExternalName Service fail
   send: GET http://shop.example.com/
   expect: {status: 500, backend: none}
 statuses:

@@ -1,4 +1,4 @@
-# Backends learn who the client is; what a client says of itself is not believed.
+# The proxy sets forwarding headers for backends and discards those sent by the client.
 apiVersion: features.aether.io/v1
 kind: Requests
 authorities:
@@ -14,7 +14,7 @@ requests:
       headers:
         x-forwarded-for: 127.0.0.1
         x-forwarded-proto: http
-- name: what the client claims is replaced or follows behind
+- name: the client's forwarding headers are replaced or dropped
   send: GET https://shop.example.com/
   headers: {x-forwarded-proto: http, x-envoy-external-address: 1.2.3.4, x-envoy-original-path: /evil}
   expect:

@@ -1,4 +1,4 @@
-# gRPC goes through an HTTPRoute as it is: HTTP/2 to the backend, trailers back.
+# An HTTPRoute can carry gRPC, including trailers, to an HTTP/2 backend.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteBackendProtocolH2C]
@@ -13,7 +13,7 @@ requests:
     headers: {content-type: application/grpc}
     trailers: {grpc-status: "0"}
     seen: {protocol: HTTP/2.0, path: /echo.Echo/Say, headers: {te: trailers}}
-- name: an error is told in trailers too, and those of a request arrive
+- name: error trailers and request trailers are forwarded
   send: POST http://grpc.example.com/echo.Echo/Say
   protocol: HTTP/2
   headers: {te: trailers, echo-trailer: ["grpc-status: 5", "grpc-message: no such thing"]}
@@ -25,7 +25,7 @@ requests:
     protocol: HTTP/2.0
     trailers: {grpc-status: "5", grpc-message: no such thing}
     seen: {protocol: HTTP/2.0, body: "12345", trailers: {x-sum: "15"}}
-- name: a service that no route has
+- name: a service without a route
   send: POST http://grpc.example.com/other.Other/Say
   protocol: HTTP/2
   headers: {content-type: application/grpc, te: trailers}

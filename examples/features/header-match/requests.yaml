@@ -1,4 +1,4 @@
-# All headers of a match must be there with their values; names in any letter case.
+# A request must have all headers of a match. Header names are case-insensitive.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -11,7 +11,7 @@ requests:
   send: GET http://shop.example.com/
   headers: {X-VERSION: "2"}
   expect: {backend: v2}
-- name: the letter case of the value does
+- name: header values are case-sensitive
   send: GET http://shop.example.com/
   headers: {x-version: beta}
   expect: {backend: v1}
@@ -23,7 +23,7 @@ requests:
   send: GET http://shop.example.com/
   headers: {x-version: BETA, x-user: ann}
   expect: {backend: beta}
-- name: one of them is not enough
+- name: one of two headers is not enough
   send: GET http://shop.example.com/
   headers: {x-version: BETA}
   expect: {backend: v1}

@@ -1,4 +1,4 @@
-# A headless Service (clusterIP: None) is routed to through its endpoints, as any other.
+# A headless Service (clusterIP: None) works like any other backend.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:

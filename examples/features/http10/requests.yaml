@@ -1,4 +1,4 @@
-# HTTP/1.0 is served, to clients that name their host.
+# HTTP/1.0 requests are served if they have a Host header.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:

@@ -1,4 +1,4 @@
-# A listener of protocol HTTP speaks HTTP/2 too, to clients that begin with it (h2c with prior knowledge).
+# An HTTP listener also accepts cleartext HTTP/2 (h2c with prior knowledge).
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:

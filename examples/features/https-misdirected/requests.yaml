@@ -1,11 +1,11 @@
-# A request on a connection that was made for another listener is answered 421, so that the client makes a new one.
+# A request for another listener's host gets 421, which tells the client to open a new connection.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [GatewayHTTPSListenerDetectMisdirectedRequests]
 authorities:
 - name: public
 certificates:
-# Of one certificate for both names, as browsers reuse connections with it.
+# One certificate covers both names, so a browser would reuse the connection.
 - {secret: default/both, hosts: [shop.example.com, blog.example.com]}
 requests:
 - name: the host of the connection
@@ -17,11 +17,11 @@ requests:
   sni: shop.example.com
   protocol: HTTP/2
   expect: {status: 421, backend: none}
-- name: the same over HTTP/1.1
+- name: another listener's host over HTTP/1.1
   send: GET https://blog.example.com/
   sni: shop.example.com
   expect: {status: 421, backend: none}
-- name: the same with a dot at the end
+- name: another listener's host with a trailing dot
   send: GET https://blog.example.com./
   sni: shop.example.com
   expect: {status: 421, backend: none}
@@ -29,7 +29,7 @@ requests:
   send: GET https://Shop.example.com./
   sni: shop.example.com
   expect: {backend: shop, seen: {host: Shop.example.com.}}
-- name: a host of no listener
+- name: a host that matches no listener
   send: GET https://nobody.example.com/
   sni: shop.example.com
   expect: {status: 404, backend: none}

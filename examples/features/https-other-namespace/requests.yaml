@@ -1,4 +1,4 @@
-# A listener may use a certificate of another namespace if a ReferenceGrant there allows it.
+# A listener can use a certificate in another namespace if a ReferenceGrant there allows it.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [ReferenceGrant]
@@ -10,7 +10,7 @@ requests:
 - name: with the grant
   send: GET https://shop.example.com/
   expect: {backend: shop, certificate: shop.example.com}
-- name: without it the listener serves nothing
+- name: without the grant the listener serves nothing
   send: GET https://shop.example.com/
   without: [ReferenceGrant/vault/gateways]
   expect: {fails: connect}

@@ -31,5 +31,5 @@ spec:
     hostname: "*.example.net"
     protocol: HTTPS
     port: 8443
-    # Several certificates: the one that fits the name is shown.
+    # The proxy presents the certificate that matches the SNI name.
     tls: {certificateRefs: [{name: a}, {name: b}]}

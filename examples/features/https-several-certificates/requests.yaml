@@ -1,4 +1,4 @@
-# The name that a client asks for (SNI) chooses the certificate; a client that asks for none gets the first.
+# SNI selects the listener and its certificate.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -14,16 +14,16 @@ requests:
 - name: the first host
   send: GET https://shop.example.com/
   expect: {backend: shop, certificate: shop.example.com}
-- name: the second, on a listener of its own
+- name: the second host has its own listener
   send: GET https://blog.example.com/
   expect: {backend: blog, certificate: blog.example.com}
-- name: a wildcard listener takes what has no listener of its own
+- name: a wildcard listener serves the remaining hosts
   send: GET https://any.example.com/
   expect: {backend: any, certificate: "*.example.com"}
-- name: a listener with two certificates shows the one for the name
+- name: SNI selects the first of two certificates
   send: GET https://a.example.net/
   expect: {backend: net, certificate: a.example.net}
-- name: and the other for the other name
+- name: SNI selects the second of two certificates
   send: GET https://b.example.net/
   expect: {backend: net, certificate: b.example.net}
 - name: a name that no listener has is refused

@@ -16,6 +16,6 @@ spec:
     protocol: HTTPS
     port: 8443
     tls:
-      # A Secret of type kubernetes.io/tls; the chain in it is sent whole.
+      # A kubernetes.io/tls Secret. Clients receive its full certificate chain.
       certificateRefs:
       - name: shop

@@ -1,4 +1,4 @@
-# A listener of protocol HTTPS ends TLS with a certificate from a Secret.
+# An HTTPS listener terminates TLS with a certificate from a Secret.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute, Gateway]
@@ -14,11 +14,11 @@ requests:
     backend: shop
     certificate: shop.example.com
     seen: {path: /a, headers: {x-forwarded-proto: https}, tls: false}
-- name: HTTP/2 is agreed upon in the handshake
+- name: ALPN negotiates HTTP/2
   send: GET https://shop.example.com/a
   protocol: HTTP/2
   expect: {backend: shop, protocol: HTTP/2.0, certificate: shop.example.com}
-- name: plain text at this port is no request
+- name: plaintext on the HTTPS port fails
   send: GET http://shop.example.com/
   port: 8443
   expect: {fails: request}

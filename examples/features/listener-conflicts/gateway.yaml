@@ -12,13 +12,13 @@ metadata:
 spec:
   gatewayClassName: coxswain
   listeners:
-  # Two protocols at one port. (Two listeners with the same port, protocol and hostname
-  # are not even admitted.)
+  # Two protocols on one port conflict. The CRD itself rejects listeners with the same port, protocol
+  # and hostname.
   - {name: plain, protocol: HTTP, port: 8080}
   - name: secure
     protocol: HTTPS
     port: 8080
     tls: {certificateRefs: [{name: shop}]}
   - {name: fine, protocol: HTTP, port: 8081}
-  # A protocol that is not served.
+  # This protocol is not supported.
   - {name: unknown, protocol: example.com/fax, port: 8085}

@@ -1,4 +1,4 @@
-# Listeners that cannot live together are all refused, none wins; whatever else the Gateway has is served.
+# Conflicting listeners are all rejected. The Gateway's other listeners still work.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [Gateway]
@@ -7,10 +7,10 @@ authorities:
 certificates:
 - {secret: default/shop, hosts: [shop.example.com]}
 requests:
-- name: neither of the two is served
+- name: neither conflicting listener is served
   send: GET http://shop.example.com/
   expect: {fails: connect}
-- name: the one that does not conflict is
+- name: the listener without a conflict is served
   send: GET http://shop.example.com/
   port: 8081
   expect: {backend: shop}

@@ -1,21 +1,21 @@
-# Listeners of one port do not share routes: a request goes to the most specific listener of its host, and sees that one's routes only.
+# A request uses only the routes of the most specific listener for its host.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [GatewayHTTPListenerIsolation]
 requests:
-- name: the listener of the host itself
+- name: an exact host uses its own listener
   send: GET http://abc.foo.example.com/exact
   expect: {backend: web}
-- name: the routes of less specific listeners are not its
+- name: an exact host ignores the wildcard listener's routes
   send: GET http://abc.foo.example.com/wildcard
   expect: {status: 404, backend: none}
-- name: nor those of the one without a hostname
+- name: an exact host ignores the catch-all listener's routes
   send: GET http://abc.foo.example.com/empty
   expect: {status: 404, backend: none}
 - name: the more specific wildcard
   send: GET http://bar.foo.example.com/foo
   expect: {backend: web}
-- name: not the less specific one
+- name: the less specific wildcard's routes are ignored
   send: GET http://bar.foo.example.com/wildcard
   expect: {status: 404, backend: none}
 - name: the less specific wildcard
@@ -24,6 +24,6 @@ requests:
 - name: a host that no listener names
   send: GET http://bar.com/empty
   expect: {backend: web}
-- name: has only what is left
+- name: an unlisted host uses only the catch-all listener's routes
   send: GET http://bar.com/wildcard
   expect: {status: 404, backend: none}

@@ -5,7 +5,7 @@ metadata:
 spec:
   controllerName: config.aether.io/gateway-controller
 ---
-# A Gateway must have a listener. This one is of no use to itself: its protocol is not supported.
+# A Gateway must declare a listener. This one has an unsupported protocol.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata:

@@ -1,4 +1,4 @@
-# A Gateway whose own listeners cannot be served has those of its ListenerSets, and says so.
+# A Gateway with no valid listeners of its own still serves its ListenerSets.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [ListenerSet]
@@ -6,7 +6,7 @@ requests:
 - name: the set's listener is served
   send: GET http://shop.example.com/
   expect: {backend: shop}
-- name: without the set there is none
+- name: deleting the ListenerSet removes its listener
   send: GET http://shop.example.com/
   without: [ListenerSet/default/shop, HTTPRoute/default/shop]
   expect: {fails: connect}

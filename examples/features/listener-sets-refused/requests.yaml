@@ -1,4 +1,4 @@
-# A ListenerSet that the Gateway does not allow, or whose listener is taken already, says so.
+# A ListenerSet is rejected if the Gateway does not allow it or its listeners conflict.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [ListenerSet]

@@ -8,7 +8,7 @@ spec:
   listeners:
   - {name: team, protocol: HTTP, port: 8081}
 ---
-# Allowed, but the Gateway has a listener of this port and hostname, and comes first.
+# This ListenerSet is allowed, but the Gateway's listener with the same port and hostname wins.
 apiVersion: gateway.networking.k8s.io/v1
 kind: ListenerSet
 metadata:

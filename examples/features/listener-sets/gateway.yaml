@@ -16,7 +16,7 @@ metadata:
   name: web
 spec:
   gatewayClassName: coxswain
-  # Without this no ListenerSet may attach.
+  # ListenerSets cannot attach unless the Gateway allows them.
   allowedListeners:
     namespaces: {from: All}
   listeners:

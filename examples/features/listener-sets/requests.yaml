@@ -1,4 +1,4 @@
-# A ListenerSet adds listeners to a Gateway of somebody else, if that allows it.
+# A ListenerSet adds listeners to another team's Gateway, if the Gateway allows it.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [ListenerSet]
@@ -10,12 +10,12 @@ requests:
   send: GET http://team.example.com/
   port: 8081
   expect: {backend: team}
-- name: without the set nobody listens there
+- name: deleting the ListenerSet removes its listener
   send: GET http://team.example.com/
   port: 8081
   without: [ListenerSet/team/more, HTTPRoute/team/team]
   expect: {fails: connect}
-- name: and the Gateway's own are not disturbed
+- name: the Gateway's own listeners are unaffected
   send: GET http://shop.example.com/
   without: [ListenerSet/team/more, HTTPRoute/team/team]
   expect: {backend: shop}

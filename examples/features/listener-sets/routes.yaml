@@ -17,7 +17,7 @@ metadata:
   namespace: team
 spec:
   parentRefs:
-  # Routes attach to the set, as they would to a Gateway.
+  # Routes attach to a ListenerSet in the same way as to a Gateway.
   - {group: gateway.networking.k8s.io, kind: ListenerSet, name: more}
   hostnames:
   - team.example.com

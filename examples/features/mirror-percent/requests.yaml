@@ -1,4 +1,4 @@
-# A RequestMirror may copy a part of the requests: a percentage or a fraction.
+# RequestMirror can copy a percentage or fraction of requests.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteRequestPercentageMirror]
@@ -15,13 +15,13 @@ requests:
   expect:
     shares: {shop: 200}
     copies: {shop: 200, shadow: 20-80}
-- name: nothing
+- name: no requests are mirrored
   send: GET http://shop.example.com/none
   times: 20
   expect:
     shares: {shop: 20}
     copies: {shop: 20}
-- name: all
+- name: all requests are mirrored
   send: GET http://shop.example.com/all
   times: 20
   expect:

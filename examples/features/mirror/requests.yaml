@@ -1,17 +1,17 @@
-# The filter RequestMirror sends a copy to another backend, and ignores its answer.
+# RequestMirror copies requests to another backend and ignores its responses.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteRequestMirror, HTTPRouteRequestMultipleMirrors]
 backends:
   dead: {absent: true}
 requests:
-- name: the copy is a request like the other
+- name: the mirror receives the same request
   send: POST http://shop.example.com/a?b=c
   body: hello
   expect:
     backend: shop
     copies: {shop: 1, shadow: 1}
-- name: what the mirror answers does not matter
+- name: the mirror's response is ignored
   send: GET http://shop.example.com/broken
   expect:
     backend: shop

@@ -1,4 +1,4 @@
-# A backend that is missing, of an unknown kind, or without that port answers 500 for its share; the others go on.
+# A backend with a missing Service, a missing port or an unknown kind returns 500 for its share of requests.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -9,7 +9,7 @@ requests:
 - name: the only backend does not have the port
   send: GET http://shop.example.com/port
   expect: {status: 500, backend: none}
-- name: the only backend is of a kind that is none
+- name: the only backend has an unknown kind
   send: GET http://shop.example.com/kind
   expect: {status: 500, backend: none}
 - name: one of two is missing, and its share fails
@@ -17,12 +17,12 @@ requests:
   times: 100
   expect:
     shares: {shop: 30-70, "500": 30-70}
-- name: beside one that is missing, one without endpoints is still no mistake
+- name: a missing backend combined with one without endpoints
   send: GET http://shop.example.com/both
   times: 200
   expect:
     shares: {shop: 30-70, "500": 30-70, "503": 65-135}
-- name: a rule with nothing wrong is not disturbed
+- name: other rules are unaffected
   send: GET http://shop.example.com/
   expect: {backend: shop}
 statuses:

@@ -1,4 +1,4 @@
-# Rules may have names; the access log tells them.
+# Rule names appear in the access log.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteNamedRouteRule]
@@ -6,6 +6,6 @@ requests:
 - name: a rule that has a name
   send: GET http://shop.example.com/cart
   expect: {backend: cart}
-- name: a rule that has none
+- name: a rule without a name
   send: GET http://shop.example.com/
   expect: {backend: shop}

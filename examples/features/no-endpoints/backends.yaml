@@ -36,7 +36,7 @@ ports:
 endpoints:
 - addresses: [127.0.0.1]
 ---
-# No endpoints yet, or no longer.
+# This Service has no endpoints.
 apiVersion: v1
 kind: Service
 metadata:
@@ -84,7 +84,7 @@ endpoints:
 - addresses: [127.0.0.1]
   conditions: {ready: false}
 ---
-# One of its two endpoints is ready. The slices of a Service count together.
+# One of the two endpoints is ready. A Service's EndpointSlices are merged.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# A Service without ready endpoints answers 503; it is no mistake of the route.
+# Requests to a Service without ready endpoints get 503. The route remains valid.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -11,7 +11,7 @@ requests:
 - name: the Service has no EndpointSlice
   send: GET http://shop.example.com/none
   expect: {status: 503, backend: none}
-- name: nobody listens at the endpoint
+- name: the endpoint refuses connections
   send: GET http://shop.example.com/dead
   expect: {status: 503, backend: none}
 - name: no endpoint is ready

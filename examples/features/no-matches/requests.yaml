@@ -1,4 +1,4 @@
-# A rule without matches takes every request of its hosts; a route without rules takes every request too, and has nothing to answer with.
+# A rule without matches applies to every request for the route's hosts.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]

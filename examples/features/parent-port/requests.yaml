@@ -1,13 +1,13 @@
-# A route may attach to the listeners of one port, or to one of them by its name.
+# A route can select listeners by port or by name.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteParentRefPort]
 requests:
-- name: the route of that port
+- name: a route attached by port
   send: GET http://shop.example.com/
   port: 8081
   expect: {backend: second}
-- name: the route of that name
+- name: a route attached by listener name
   send: GET http://shop.example.com/
   expect: {backend: first}
 statuses:

@@ -1,12 +1,12 @@
-# A path of type Exact is taken as it is: no more, no less, letter case and slash included.
+# An Exact path must match completely, including letter case and any trailing slash.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
 requests:
-- name: the path itself is taken
+- name: the exact path matches
   send: GET http://shop.example.com/login
   expect: {backend: login}
-- name: the query is no part of the path
+- name: the query is ignored
   send: GET http://shop.example.com/login?next=%2F
   expect: {backend: login, seen: {path: "/login?next=%2F"}}
 - name: with a slash at the end it is another path

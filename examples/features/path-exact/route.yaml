@@ -13,6 +13,6 @@ spec:
     - path: {type: Exact, value: /login}
     backendRefs:
     - {name: login, port: 80}
-  # A rule without matches takes every path.
+  # A rule without matches applies to every path.
   - backendRefs:
     - {name: shop, port: 80}

@@ -1,18 +1,18 @@
-# A path of type PathPrefix is matched by whole segments; the longest prefix wins.
+# PathPrefix matches whole path segments, and the longest prefix wins.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
 requests:
-- name: the prefix itself is taken
+- name: the prefix itself matches
   send: GET http://shop.example.com/cart
   expect: {backend: cart}
 - name: a slash at the end makes no difference
   send: GET http://shop.example.com/cart/
   expect: {backend: cart}
-- name: what is below it is taken
+- name: a subpath matches
   send: GET http://shop.example.com/cart/items/3
   expect: {backend: cart, seen: {path: /cart/items/3}}
-- name: a segment that only begins alike is not
+- name: a partial segment does not match
   send: GET http://shop.example.com/carts
   expect: {backend: shop}
 - name: letter case matters
@@ -21,12 +21,12 @@ requests:
 - name: the longer prefix wins, though it comes last
   send: GET http://shop.example.com/cart/checkout/2
   expect: {backend: checkout}
-- name: a prefix written with a slash at the end takes the path without it
+- name: a trailing slash in the prefix is ignored
   send: GET http://shop.example.com/help
   expect: {backend: checkout}
-- name: and what is below it
+- name: a prefix with a trailing slash matches subpaths
   send: GET http://shop.example.com/help/me
   expect: {backend: checkout}
-- name: the root takes the rest
+- name: the root prefix matches everything else
   send: GET http://shop.example.com/
   expect: {backend: shop}

@@ -17,10 +17,10 @@ spec:
     - path: {type: PathPrefix, value: /cart}
     backendRefs:
     - {name: cart, port: 80}
-  # Longer than /cart: it wins wherever it stands.
+  # This prefix is longer than /cart, so it wins regardless of rule order.
   - matches:
     - path: {type: PathPrefix, value: /cart/checkout}
-    # The slash at the end is ignored.
+    # The trailing slash is ignored.
     - path: {type: PathPrefix, value: /help/}
     backendRefs:
     - {name: checkout, port: 80}

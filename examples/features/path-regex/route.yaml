@@ -12,8 +12,8 @@ spec:
     - path: {type: PathPrefix, value: /}
     backendRefs:
     - {name: shop, port: 80}
-  # Support of expressions is up to the implementation: Aether takes RE2, and tries
-  # expressions after exact paths and before prefixes.
+  # Regular expression support is implementation-specific. Aether uses RE2, and tries expressions
+  # after exact paths and before prefixes.
   - matches:
     - path: {type: RegularExpression, value: "/items/[0-9]+"}
     backendRefs:

@@ -8,7 +8,7 @@ spec:
   hostnames:
   - shop.example.com
   rules:
-  # As old as m-shop, with the same match: m-shop wins by its name.
+  # This route has the same age and match as m-shop, which wins because its name sorts first.
   - matches:
     - path: {value: /tie}
     backendRefs:

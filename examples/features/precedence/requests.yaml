@@ -1,4 +1,4 @@
-# Which of several matches wins: exact path, longest prefix, method, headers, query, age and name of the route, order of rules.
+# Match precedence is: exact path, longest prefix, method, headers, query, route age, route name, rule order.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -26,9 +26,9 @@ requests:
 - name: a query parameter wins against none
   send: GET http://shop.example.com/a/x?q=1
   expect: {backend: query}
-- name: of equal matches in one route the first wins
+- name: the first of two identical rules wins
   send: GET http://shop.example.com/a/x
   expect: {backend: first}
-- name: of equal matches in routes of one age the route wins whose name comes first
+- name: the route name breaks a tie between routes of equal age
   send: GET http://shop.example.com/tie
   expect: {backend: first}

@@ -8,12 +8,12 @@ spec:
   hostnames:
   - shop.example.com
   rules:
-  # From the least to the most specific: the order does not matter.
+  # The rules are listed from least to most specific, to show that specificity overrides order.
   - matches:
     - path: {value: /a}
     backendRefs:
     - {name: first, port: 80}
-  # The same match once more: the first one wins.
+  # This match is a duplicate, so the earlier rule wins.
   - matches:
     - path: {value: /a}
     backendRefs:

@@ -1,4 +1,4 @@
-# The filter RequestRedirect may change the host; all else stays, the listener's port included.
+# RequestRedirect can change the host and preserve the rest of the URL, including the listener's port.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -6,6 +6,6 @@ requests:
 - name: another host
   send: GET http://shop.example.com/a/b?c=d
   expect: {status: 302, backend: none, headers: {location: "http://www.example.com:8080/a/b?c=d"}}
-- name: for good
+- name: a permanent redirect
   send: GET http://shop.example.com/gone
   expect: {status: 301, backend: none, headers: {location: "http://www.example.com:8080/gone"}}

@@ -8,7 +8,7 @@ spec:
   hostnames:
   - shop.example.com
   rules:
-  # Without a scheme and a port the port is the listener's, 8080.
+  # With no scheme or port, the redirect uses the listener's port, 8080.
   - filters:
     - type: RequestRedirect
       requestRedirect: {hostname: www.example.com}

@@ -1,4 +1,4 @@
-# The filter RequestRedirect may replace the whole path, or the prefix that was matched.
+# RequestRedirect can replace the whole path or the matched prefix.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoutePathRedirect]
@@ -15,9 +15,9 @@ requests:
 - name: the prefix with a slash
   send: GET http://shop.example.com/old/
   expect: {status: 302, backend: none, headers: {location: "http://shop.example.com:8080/new/"}}
-- name: the prefix is taken away
+- name: the prefix is removed
   send: GET http://shop.example.com/strip/a
   expect: {status: 302, backend: none, headers: {location: "http://shop.example.com:8080/a"}}
-- name: so that nothing is left but the root
+- name: removing the whole path leaves the root
   send: GET http://shop.example.com/strip
   expect: {status: 302, backend: none, headers: {location: "http://shop.example.com:8080/"}}

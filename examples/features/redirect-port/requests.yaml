@@ -1,4 +1,4 @@
-# The filter RequestRedirect may change the port; that of the scheme is not written.
+# RequestRedirect can change the port. The scheme's default port is omitted.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoutePortRedirect]
@@ -9,6 +9,6 @@ requests:
 - name: the port of the scheme is left out
   send: GET http://shop.example.com/default
   expect: {status: 302, backend: none, headers: {location: "http://shop.example.com/default"}}
-- name: the port in the request's Host is not the one that counts
+- name: the port in the request's Host is ignored
   send: GET http://shop.example.com:9999/a
   expect: {status: 302, backend: none, headers: {location: "http://shop.example.com:8083/a"}}

@@ -5,7 +5,7 @@ metadata:
 spec:
   controllerName: config.aether.io/gateway-controller
 ---
-# Ports below 1024 are root's: by hand, add --port-offset 10000 and ask port 10080.
+# Ports below 1024 need root. To run this example, add --port-offset 10000 and use port 10080.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata:

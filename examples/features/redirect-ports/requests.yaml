@@ -1,4 +1,4 @@
-# Which port a redirect names: its own, else its scheme's, else the listener's; the one that its scheme implies is left out.
+# A redirect uses the filter's port, then the default port of the filter's scheme, then the listener's port.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoutePathRedirect, HTTPRouteSchemeRedirect, HTTPRoutePortRedirect]
@@ -72,8 +72,8 @@ requests:
   send: GET https://shop.example.com:8443/443
   port: 8443
   expect: {status: 302, backend: none, headers: {location: "https://shop.example.com/443"}}
-# A host that a wildcard takes: the location is the same, but where the request's Host has a port
-# and no port is needed, Envoy writes the one that is not.
+# Wildcard hosts get the same Location, except that Envoy includes the scheme's default port if the
+# request's Host has a port.
 - name: a wildcard, no port in the Host
   send: GET http://a.wild.example.com/moved
   port: 80

@@ -9,13 +9,13 @@ spec:
   - shop.example.com
   - "*.wild.example.com"
   rules:
-  # Neither a scheme nor a port: the port is the listener's.
+  # With no scheme or port, the redirect uses the listener's port.
   - matches: [{path: {value: /moved}}]
     filters:
     - type: RequestRedirect
       requestRedirect:
         path: {type: ReplaceFullPath, replaceFullPath: /new}
-  # A scheme and no port: the port is the scheme's.
+  # With only a scheme, the redirect uses that scheme's default port.
   - matches: [{path: {value: /secure}}]
     filters:
     - type: RequestRedirect
@@ -24,7 +24,7 @@ spec:
     filters:
     - type: RequestRedirect
       requestRedirect: {scheme: http, statusCode: 307}
-  # A port that is the scheme's own is not written.
+  # The scheme's default port is omitted from Location.
   - matches: [{path: {value: /443}}]
     filters:
     - type: RequestRedirect

@@ -1,14 +1,14 @@
-# The filter RequestRedirect may change the scheme; the port follows it.
+# RequestRedirect can change the scheme, which also selects that scheme's default port.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteSchemeRedirect]
 requests:
-- name: to https, whose port is not written
+- name: a redirect to https omits the default port
   send: GET http://shop.example.com/a/b?c=d
   expect: {status: 302, backend: none, headers: {location: "https://shop.example.com/a/b?c=d"}}
-- name: to http, whose port is the listener's nowhere but here
+- name: a redirect to http uses the scheme's port
   send: GET http://shop.example.com/plain
   expect: {status: 301, backend: none, headers: {location: "http://shop.example.com/plain"}}
-- name: a port of its own is written
+- name: an explicit port is included
   send: GET http://shop.example.com/port
   expect: {status: 302, backend: none, headers: {location: "https://shop.example.com:8443/port"}}

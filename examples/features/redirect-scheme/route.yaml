@@ -8,7 +8,7 @@ spec:
   hostnames:
   - shop.example.com
   rules:
-  # With a scheme and no port the port is the scheme's own: 443.
+  # With only a scheme, the redirect uses that scheme's default port, 443.
   - filters:
     - type: RequestRedirect
       requestRedirect: {scheme: https}

@@ -1,4 +1,4 @@
-# The filter RequestRedirect may say which status: 301, 302 (the default), 303, 307, 308.
+# RequestRedirect supports the status codes 301, 302 (the default), 303, 307 and 308.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute303RedirectStatusCode, HTTPRoute307RedirectStatusCode, HTTPRoute308RedirectStatusCode]

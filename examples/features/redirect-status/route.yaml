@@ -28,7 +28,7 @@ spec:
     filters:
     - type: RequestRedirect
       requestRedirect: {hostname: www.example.com, statusCode: 308}
-  # The same with another scheme.
+  # The same status codes, combined with a scheme change.
   - matches: [{path: {value: /s301}}]
     filters:
     - type: RequestRedirect

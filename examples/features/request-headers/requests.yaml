@@ -1,4 +1,4 @@
-# The filter RequestHeaderModifier sets, adds and removes headers on the way to the backend.
+# RequestHeaderModifier sets, adds and removes request headers.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -10,7 +10,7 @@ requests:
     backend: shop
     seen:
       headers: {x-set: theirs, x-add: "/^mine, ?theirs$/", x-remove: null, x-keep: mine}
-- name: names are the same in any letter case
+- name: header names are case-insensitive
   send: GET http://shop.example.com/
   headers: {X-SET: mine, X-Remove: mine}
   expect:

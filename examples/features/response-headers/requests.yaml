@@ -1,4 +1,4 @@
-# The filter ResponseHeaderModifier sets, adds and removes headers on the way to the client.
+# ResponseHeaderModifier sets, adds and removes response headers.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteResponseHeaderModification]
@@ -9,7 +9,7 @@ requests:
   expect:
     backend: shop
     headers: {x-set: theirs, x-add: "/^mine, ?theirs$/", x-remove: null, x-keep: mine}
-- name: what the backend does not send is set and added too
+- name: set and add create missing headers
   send: GET http://shop.example.com/
   expect:
     headers: {x-set: theirs, x-add: theirs}
@@ -18,7 +18,7 @@ requests:
   headers: {echo-header: ["x-set: mine", "x-remove: mine"]}
   expect:
     headers: {x-set: mine, x-add: null, x-remove: mine}
-- name: an answer that is an error gets them too
+- name: error responses are also modified
   send: GET http://shop.example.com/
   headers: {echo-status: "503"}
   expect: {status: 503, backend: shop, headers: {x-set: theirs}}

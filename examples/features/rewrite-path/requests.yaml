@@ -1,4 +1,4 @@
-# The filter URLRewrite may replace the whole path; the query stays.
+# URLRewrite can replace the whole path and preserves the query.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoutePathRewrite]
@@ -12,6 +12,6 @@ requests:
 - name: together with the host
   send: GET http://shop.example.com/both/a
   expect: {backend: shop, seen: {path: /one, host: internal.example.com}}
-- name: of an exact path
+- name: with an exact path match
   send: GET http://shop.example.com/exact
   expect: {backend: shop, seen: {path: /two}}

@@ -1,4 +1,4 @@
-# The filter URLRewrite may replace the prefix that was matched: the table of the specification, row by row.
+# URLRewrite can replace the matched prefix. This example covers each case in the specification's table.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoutePathRewrite]

@@ -1,4 +1,4 @@
-# The table stands at HTTPPathModifier.replacePrefixMatch. Each row has a host here.
+# Each host tests one row of the table in the documentation of HTTPPathModifier.replacePrefixMatch.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:

@@ -1,24 +1,24 @@
-# A route is served for the hostnames that it and its listener share.
+# A route serves only the hostnames that match both the route and its listener.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
 requests:
-- name: a host of the route that the wildcard of the listener takes
+- name: a route hostname that matches the listener
   send: GET http://very.specific.com/a
   expect: {backend: web}
 - name: a host of the route that no listener has
   send: GET http://non.matching.com/a
   expect: {status: 404, backend: none}
-- name: the listener's host, of a route's wildcard
+- name: a listener hostname that matches the route's wildcard
   send: GET http://shop.example.com/b
   expect: {backend: web}
 - name: another host of the route's wildcard
   send: GET http://other.example.com/b
   expect: {status: 404, backend: none}
-- name: the narrower of two wildcards is the route's
+- name: the route's narrower wildcard matches
   send: GET http://a.foo.wild.net/c
   expect: {backend: web}
-- name: and not the listener's
+- name: a host that matches only the listener's wildcard is not served
   send: GET http://a.wild.net/c
   expect: {status: 404, backend: none}
 - name: a route without hostnames has those of the listener

@@ -1,9 +1,9 @@
-# A listener that allows a kind that it cannot serve says so, and serves the kinds that it can.
+# A listener reports unsupported route kinds in its status and still serves the supported ones.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [Gateway, GatewayPort8080]
 requests:
-- name: the kind that it can serve
+- name: the supported kind is served
   send: GET http://shop.example.com/
   expect: {backend: shop}
 statuses:

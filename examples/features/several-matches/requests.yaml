@@ -1,4 +1,4 @@
-# A rule with several matches takes a request if one of them does; within one, all must hold.
+# A rule applies if any of its matches does. All conditions within that match must hold.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -13,6 +13,6 @@ requests:
 - name: a part of the second match
   send: GET http://shop.example.com/new
   expect: {status: 404, backend: none}
-- name: nothing of either
+- name: neither match
   send: GET http://shop.example.com/
   expect: {status: 404, backend: none}

@@ -1,4 +1,4 @@
-# A route may have several parents; its status speaks of each.
+# A route can have several parents and reports status for each.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]

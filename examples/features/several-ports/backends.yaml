@@ -7,7 +7,7 @@ spec:
   - {name: http, port: 80, targetPort: web}
   - {name: admin, port: 9000, targetPort: admin}
 ---
-# A slice may have some of a Service's ports, or all of them.
+# An EndpointSlice can list some or all of the Service's ports.
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata:

@@ -1,4 +1,4 @@
-# A Service may have several ports; a name connects a port with those of its EndpointSlices.
+# Service ports are matched to EndpointSlice ports by name.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:

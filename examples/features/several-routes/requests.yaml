@@ -1,4 +1,4 @@
-# Routes of one host are merged: each adds its matches, whoever wrote it.
+# Routes for the same host are merged.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -6,14 +6,14 @@ requests:
 - name: a path of the first route
   send: GET http://shop.example.com/cart
   expect: {backend: cart}
-- name: a path of the second
+- name: a path of the second route
   send: GET http://shop.example.com/
   expect: {backend: shop}
-- name: without the second route its paths have no answer
+- name: deleting the second route removes its paths
   send: GET http://shop.example.com/
   without: [HTTPRoute/default/shop]
   expect: {status: 404, backend: none}
-- name: and those of the first still have
+- name: the first route is unaffected
   send: GET http://shop.example.com/cart
   without: [HTTPRoute/default/shop]
   expect: {backend: cart}

@@ -23,7 +23,7 @@ metadata:
 spec:
   gatewayClassName: coxswain
   addresses:
-  - {type: IPAddress, value: 192.0.2.1} # nobody's
+  - {type: IPAddress, value: 192.0.2.1} # not an address of this machine
   listeners:
   - {name: http, protocol: HTTP, port: 8081}
 ---

@@ -1,12 +1,12 @@
-# A Gateway that asks for an address is only served at that; one that it cannot have is told in its status.
+# A Gateway that requests an address is served only there. Its status reports an unusable address.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [GatewayStaticAddresses]
 requests:
-- name: the one whose address there is, is served
+- name: a Gateway with a usable address is served
   send: GET http://shop.example.com/
   expect: {backend: shop}
-- name: the one whose address there is not, is served nowhere
+- name: a Gateway with an unusable address is not served
   send: GET http://shop.example.com/
   port: 8081
   expect: {fails: connect}

@@ -1,14 +1,14 @@
-# An endpoint that is terminating gets nothing while others are ready; where none is, those that still serve are used.
+# Terminating endpoints get requests only if they are still serving and no endpoint is ready.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:
-- name: the ready one gets everything
+- name: the ready endpoint gets all requests
   send: GET http://shop.example.com/
   times: 20
   expect: {shares: {shop-ready: 20}}
-- name: while a Service goes away those that serve are used
+- name: serving endpoints are used when all are terminating
   send: GET http://shop.example.com/last
   expect: {backend: last-serving}
-- name: one that does not serve any more is not
+- name: an endpoint that stopped serving is not used
   send: GET http://shop.example.com/gone
   expect: {status: 503, backend: none}

@@ -1,9 +1,9 @@
-# A rule may bound the time of a request, and of each try at a backend; 0 means no bound.
+# A rule can set request and backend timeouts. Zero disables a timeout.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteRequestTimeout, HTTPRouteBackendTimeout]
 requests:
-- name: in time
+- name: a response within the timeout
   send: GET http://shop.example.com/request
   expect: {backend: shop}
 - name: the request takes too long
@@ -14,11 +14,11 @@ requests:
   send: GET http://shop.example.com/backend
   headers: {echo-delay: 20s}
   expect: {status: 504, backend: none}
-- name: no bound
+- name: zero disables the timeout
   send: GET http://shop.example.com/none
   headers: {echo-delay: 1s}
   expect: {backend: shop}
-- name: a rule that says nothing has no bound that is shorter
+- name: a rule without timeouts allows a slow response
   send: GET http://shop.example.com/
   headers: {echo-delay: 1s}
   expect: {backend: shop}

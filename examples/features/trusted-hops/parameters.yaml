@@ -4,6 +4,6 @@ metadata:
   name: behind-a-proxy
 spec:
   clients:
-    # One proxy of ours stands in front of this Gateway. The default is 0: what a client
-    # says of itself is not believed.
+    # One trusted proxy is in front of this Gateway. With the default, 0, incoming forwarding headers
+    # are discarded.
     trustedHops: 1

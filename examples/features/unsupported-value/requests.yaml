@@ -1,14 +1,14 @@
-# A rule that asks for what cannot be done answers 500 and is told in the status; the other rules go on.
+# A rule with an unsupported value returns 500 and is reported in status. Other rules still work.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:
-- name: the rule's requests must not end up at a rule that was not meant for them
+- name: requests to an invalid rule do not fall through
   send: GET http://shop.example.com/private
   expect: {status: 500, backend: none}
-- name: a match that is not understood takes nothing
+- name: an invalid match matches nothing
   send: GET http://shop.example.com/secret
   expect: {backend: shop}
-- name: where no other match is there, it is as if the rule were not
+- name: a rule with only an invalid match is ignored
   send: GET http://vault.example.com/secret
   expect: {status: 404, backend: none}
 statuses:

@@ -38,7 +38,7 @@ ports:
 endpoints:
 - addresses: [127.0.0.1]
 ---
-# The same, without a policy.
+# This Service has the same appProtocol but no BackendTLSPolicy.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# kubernetes.io/wss says that the Service is spoken to over TLS; whom to believe, this says.
+# appProtocol kubernetes.io/wss requires TLS. This policy sets how the backend is verified.
 apiVersion: gateway.networking.k8s.io/v1
 kind: BackendTLSPolicy
 metadata:

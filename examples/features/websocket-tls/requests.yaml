@@ -1,4 +1,4 @@
-# WebSockets over TLS: wss from clients to an HTTPS listener, and to backends of appProtocol kubernetes.io/wss.
+# WebSockets work over TLS, both on HTTPS listeners and to backends with appProtocol kubernetes.io/wss.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteBackendProtocolWebSocket, BackendTLSPolicy]
@@ -33,10 +33,10 @@ requests:
   expect:
     backend: safe
     seen: {tls: true, serverName: safe.internal}
-- name: a request that asks for no WebSocket is answered as any
+- name: an ordinary request is served normally
   send: GET https://shop.example.com/safe
   expect: {backend: safe, seen: {tls: true}}
-- name: wss without a BackendTLSPolicy is not spoken in plain text instead
+- name: wss without a BackendTLSPolicy does not fall back to plaintext
   send: GET https://shop.example.com/unsaid
   expect: {status: 500, backend: none}
 statuses:

@@ -1,4 +1,4 @@
-# WebSockets are carried to any backend; the appProtocols kubernetes.io/ws and wss say that a Service expects them.
+# WebSockets work with HTTP/1.1 backends, with or without appProtocol kubernetes.io/ws.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRouteBackendProtocolWebSocket]
@@ -11,6 +11,6 @@ requests:
   send: GET http://shop.example.com/live?x=1
   socket: [hello]
   expect: {backend: live, body: '/^.*"path":"/live\?x=1".*$/'}
-- name: a request that asks for no WebSocket is answered as any
+- name: an ordinary request is served normally
   send: GET http://shop.example.com/live
   expect: {backend: live}

@@ -8,7 +8,7 @@ spec:
   hostnames:
   - shop.example.com
   rules:
-  # 4 of 5 go to v1. Weights need not add up to 100.
+  # Four in five requests go to v1. Weights need not add up to 100.
   - backendRefs:
     - {name: v1, port: 80, weight: 4}
     - {name: v2, port: 80, weight: 1}

@@ -1,4 +1,4 @@
-# A hostname with a wildcard takes any number of labels in its place, but not none; the most specific hostname wins.
+# A hostname wildcard matches one or more labels. The most specific hostname wins.
 apiVersion: features.aether.io/v1
 kind: Requests
 features: [HTTPRoute]
@@ -9,7 +9,7 @@ requests:
 - name: several labels
   send: GET http://a.b.c.example.com/
   expect: {backend: wild}
-- name: none
+- name: the bare domain does not match
   send: GET http://example.com/
   expect: {status: 404, backend: none}
 - name: a longer wildcard wins
@@ -21,18 +21,18 @@ requests:
 - name: letter case makes no difference
   send: GET http://SHOP.Deep.Example.COM/
   expect: {backend: shop}
-- name: nor does a port
+- name: the port is ignored
   send: GET http://shop.deep.example.com:1234/
   expect: {backend: shop}
-- name: nor a dot at the end; the backend sees the host as it was sent
+- name: a trailing dot is ignored for matching and forwarded to the backend
   send: GET http://Shop.deep.example.com.:1234/
   expect: {backend: shop, seen: {host: Shop.deep.example.com.:1234}}
-- name: nor a dot after a name that a wildcard takes
+- name: a trailing dot is ignored for wildcard matches
   send: GET http://a.deep.example.com./
   expect: {backend: deep, seen: {host: a.deep.example.com.}}
-- name: two dots are no name
+- name: two trailing dots do not match
   send: GET http://shop.deep.example.com../
   expect: {status: 404, backend: none}
-- name: where the host has no such path there is nothing less specific to try
+- name: an unmatched path does not fall back to a wildcard host
   send: GET http://narrow.example.com/wide
   expect: {status: 404, backend: none}
