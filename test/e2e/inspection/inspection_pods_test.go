@@ -91,7 +91,7 @@ subjects: [{kind: ServiceAccount, name: %[4]s, namespace: %[5]s}]
 // guidesRules is what the guide tells to be granted.
 func guidesRules(r *pods.Rig) string {
 	r.Helper()
-	text, err := os.ReadFile(filepath.Join(r.Root, "docs/guides/look-into-a-cluster.md"))
+	text, err := os.ReadFile(filepath.Join(r.Root, "docs/guides/troubleshooting.md"))
 	if err != nil {
 		r.Fatal(err)
 	}
