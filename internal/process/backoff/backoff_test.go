@@ -1,7 +1,11 @@
 package backoff_test
 
 import (
+	"context"
+	"errors"
+	"math"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"aether.io/aether/internal/process/backoff"
@@ -26,11 +30,11 @@ func TestNextGrowsFromFloorToCeilingWithinItsJitter(t *testing.T) {
 	}
 }
 
-func TestNextNeverPassesTheCeilingHoweverManyFailures(t *testing.T) {
+func TestNextNeverExceedsCeiling(t *testing.T) {
 	var b backoff.Backoff
 	for range 10_000 {
 		if d := b.Next(); d > backoff.Ceiling {
-			t.Fatalf("wait %s passes the ceiling", d)
+			t.Fatalf("wait %s exceeds the ceiling", d)
 		}
 	}
 	if b.Failures() != 10_000 {
@@ -38,7 +42,7 @@ func TestNextNeverPassesTheCeilingHoweverManyFailures(t *testing.T) {
 	}
 }
 
-func TestAtCeilingWaitsAboutTheCeilingAtOnce(t *testing.T) {
+func TestAtCeilingSkipsToMaximumDelay(t *testing.T) {
 	for range 200 {
 		var b backoff.Backoff
 		if d := b.AtCeiling(); d < backoff.Ceiling/2 || d > backoff.Ceiling {
@@ -59,4 +63,41 @@ func TestSpreadStaysWithinItsFraction(t *testing.T) {
 	if len(differ) < 100 {
 		t.Fatalf("only %d different values of 200", len(differ))
 	}
+}
+
+func TestDelayDoublesUpToLimit(t *testing.T) {
+	for n, want := range map[int]time.Duration{-1: 3, 0: 3, 1: 6, 2: 12, 3: 20, math.MaxInt: 20} {
+		if got := backoff.Delay(3, 20, n); got != want {
+			t.Errorf("Delay(3, 20, %d) = %d, want %d", n, got, want)
+		}
+	}
+	if got := backoff.Delay(30, 20, 0); got != 20 {
+		t.Errorf("Delay(30, 20, 0) = %d, want 20", got)
+	}
+}
+
+func TestJitteredUsesItsOwnBounds(t *testing.T) {
+	b := backoff.Jittered(time.Hour, 3*time.Hour)
+	for _, limit := range []time.Duration{time.Hour, 2 * time.Hour, 3 * time.Hour, 3 * time.Hour} {
+		if d := b.Next(); d < limit/2 || d > limit {
+			t.Errorf("Next() = %s, want between %s and %s", d, limit/2, limit)
+		}
+	}
+}
+
+func TestWaitSleepsUntilContextIsDone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
+		defer cancel()
+		b := backoff.Exact(time.Second, 3*time.Second)
+		for _, want := range []time.Duration{time.Second, 2 * time.Second, 3 * time.Second} {
+			start := time.Now()
+			if err := b.Wait(ctx); err != nil || time.Since(start) != want {
+				t.Fatalf("Wait() = %v after %s, want nil after %s", err, time.Since(start), want)
+			}
+		}
+		if err := b.Wait(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Wait() = %v, want the context's error", err)
+		}
+	})
 }
