@@ -23,6 +23,9 @@ type Route struct {
 	Filters
 	Timeout  time.Duration // from the end of the request to the end of the answer; 0: none
 	Backends []Backend     // empty: answered with 500, unless it is redirected
+	// GRPC marks a gRPC route. It responds with 503 wherever other routes respond with 500.
+	// Envoy converts a local 503 to the gRPC status UNAVAILABLE, which the Gateway API requires.
+	GRPC bool
 }
 
 // PathMatch says which paths match. The zero PathMatch is every path.

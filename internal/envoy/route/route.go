@@ -136,7 +136,7 @@ func (s share) answers(at Host) ([]*routev3.Route, error) {
 		return []*routev3.Route{m}, s.mark(m)
 	}
 	var list []*routev3.Route
-	local := []*routev3.Route{{Name: s.Name, Match: s.match(method...), Action: Respond(500)}}
+	local := []*routev3.Route{{Name: s.Name, Match: s.match(method...), Action: Respond(s.noBackendStatus())}}
 	if s.Redirect != nil {
 		local = s.redirects(at, method)
 	}
@@ -150,4 +150,12 @@ func (s share) answers(at Host) ([]*routev3.Route, error) {
 // Respond is an empty answer of the proxy itself.
 func Respond(status uint32) *routev3.Route_DirectResponse {
 	return &routev3.Route_DirectResponse{DirectResponse: &routev3.DirectResponseAction{Status: status}}
+}
+
+// noBackendStatus returns the HTTP status for requests that have no valid backend.
+func (r Route) noBackendStatus() uint32 {
+	if r.GRPC {
+		return 503
+	}
+	return 500
 }

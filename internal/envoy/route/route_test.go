@@ -370,3 +370,30 @@ func TestWhatIsOddAndGoodIsTaken(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusWithoutValidBackend(t *testing.T) {
+	for name, backends := range map[string][]Backend{
+		"no backends":                nil,
+		"an invalid backend":         to(""),
+		"valid and invalid backends": to("a/b/80", ""),
+		"all weights are zero":       {{Cluster: "a/b/80"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for grpc, want := range map[bool]uint32{false: 500, true: 503} {
+				list, err := Route{Name: "r", Backends: backends, GRPC: grpc}.Encode(Host{Name: "*"})
+				if err != nil {
+					t.Fatal(err)
+				}
+				var got []uint32
+				for _, m := range list {
+					if response := m.GetDirectResponse(); response != nil {
+						got = append(got, response.GetStatus())
+					}
+				}
+				if !slices.Equal(got, []uint32{want}) {
+					t.Errorf("GRPC=%t: got direct responses %v, want [%d]", grpc, got, want)
+				}
+			}
+		})
+	}
+}
