@@ -8,10 +8,9 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-// Recall takes up the convictions that an earlier process left in the store. It comes
-// before the first Apply. What can be used of them is used also with an error, which is
-// for people: its price is that what was convicted is searched for once more, and left
-// out where no earlier version of it is known.
+// Restore loads the quarantine entries that a previous process saved. Call it before the first Apply.
+// An error is not fatal: readable entries are still used, and the other routes are bisected again and
+// omitted if no earlier version is known.
 func (p *Pipeline) Recall(ctx context.Context) error {
 	if p.c.Store == nil {
 		return nil
@@ -24,8 +23,8 @@ func (p *Pipeline) Recall(ctx context.Context) error {
 	return err
 }
 
-// Save has who is convicted saved, whether it has changed or not: what is in the store is
-// somebody else's. Before what is there was read it does nothing.
+// Save schedules a write of the quarantine entries even if they are unchanged, because another replica
+// may have written the store. It does nothing before Restore.
 func (p *Pipeline) Save() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -34,12 +33,11 @@ func (p *Pipeline) Save() {
 	}
 	select {
 	case p.unsaved <- struct{}{}:
-	default: // it will be
+	default: // a write is already pending
 	}
 }
 
-// keep saves who is convicted whenever that has changed, until ctx is done. Nothing waits
-// for it.
+// persist saves the quarantine entries in the background whenever they change, until ctx is done.
 func (p *Pipeline) keep(ctx context.Context) {
 	if p.c.Store == nil {
 		return
@@ -47,7 +45,6 @@ func (p *Pipeline) keep(ctx context.Context) {
 	retry := time.NewTimer(time.Hour)
 	defer retry.Stop()
 	var fault run.Fault
-	// Exits: ctx is done.
 	for {
 		select {
 		case <-ctx.Done():
@@ -67,7 +64,7 @@ func (p *Pipeline) keep(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case news:
-			p.c.Log.Error("save which objects are quarantined; will retry", logkey.Error, err, logkey.Wait, p.c.Retry)
+			p.c.Log.Error("cannot save quarantine entries; will retry", logkey.Error, err, logkey.Wait, p.c.Retry)
 		}
 		retry.Reset(p.c.Retry)
 	}

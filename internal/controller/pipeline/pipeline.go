@@ -1,7 +1,7 @@
-// Package pipeline is the one writer of the routing graph: it takes batches of changes
-// to the graph, what comes out to the world and to the statuses, and what proxies refuse
-// to the court, whose convictions go back to the graph as objects to hold. It owns the
-// order of these steps and nothing else.
+// Package pipeline is the only writer of the routing graph. It applies batches of object changes to
+// the graph, and passes the results to the snapshot cache and the status engine. It also passes
+// rejections from proxies to the quarantine bisector, and the resulting fallback versions back to the
+// graph. Its only responsibility is the order of these steps.
 package pipeline
 
 import (
@@ -30,26 +30,27 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Graph turns changes of objects into changes of resources and statuses.
+// Graph translates object changes into resource and status changes.
 type Graph interface {
-	// Update takes objects in, and what is held of all there are.
+	// Update applies changes. held lists the fallback version of every quarantined object.
 	Update(changes []object.Change, held map[object.Key]object.Object) routing.Delta
-	// Try is a copy of a resource, under another name and found by no request, as it would
-	// be if other objects were held; nil if there would be none. It changes nothing.
+	// Try builds a probe: a renamed copy of a resource that receives no traffic, with the held
+	// versions substituted. It returns nil if the resource would not exist, and does not modify the
+	// graph.
 	Try(s scope.Scope, of resource.Name, held map[object.Key]object.Object) *resource.Resource
 }
 
-// World receives resources and knows which of them proxies refuse.
+// Cache is the snapshot cache. It distributes resources and tracks which ones proxies reject.
 type World interface {
 	Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark)
 	SetSynced()
 	Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict
-	// Reported costs next to nothing while nobody refuses anything.
+	// Reported is cheap while no proxy rejects anything.
 	Reported() fleet.Reported
 	Observe() (events <-chan struct{}, stop func())
 }
 
-// Statuses receives statuses, and is told when to look at proxies again.
+// Statuses receives object statuses and notifications that proxy state has changed.
 type Statuses interface {
 	Update(statuses []routing.Status)
 	Hold(held map[object.Key]string)
@@ -58,27 +59,26 @@ type Statuses interface {
 	Rebound()
 }
 
-// Recorder remembers what each batch did.
+// Recorder records the effect of each batch.
 type Recorder interface {
 	Record(b Batch, d routing.Delta)
-	// Judged says which objects are quarantined, and why, and which resources are refused
-	// without a search under way that could find out why. It comes before what is done
-	// about it. The maps are not changed any more.
+	// SetRejected receives the quarantined objects with their reasons, and the rejected resources that
+	// are not being bisected. It is called before fallbacks are published. The maps are not modified
+	// afterwards.
 	Judged(quarantined map[object.Key]string, refused map[resource.Name]bool)
 }
 
-// Fronts are the Services in front of Gateways.
+// Provisioner manages Gateway infrastructure, such as Services.
 type Fronts interface {
-	// Update takes changes of objects, of which some may be such Services, and what is wanted in
-	// front of Gateways, where it differs; nil: nothing any more. One without the other would
-	// be Services that are in front of nothing, or Gateways that have none. Before the
-	// source's initial list is complete, neither is all there is.
+	// Update receives object changes together with changes to the desired infrastructure, where nil
+	// means removal. They arrive in one call so that Services and Gateways stay consistent. Both are
+	// partial until complete reports that the initial sync is done.
 	Update(changes []object.Change, wanted map[key.Name]*infra.Front, complete bool)
 }
 
-// Store keeps convictions from one process to the next.
+// Store persists quarantine entries across restarts.
 type Store interface {
-	// Load returns what was saved last, and what there is of it with an error too.
+	// Load returns the saved entries. On error it still returns the readable ones.
 	Load(ctx context.Context) (map[object.Key]quarantine.Conviction, error)
 	Save(ctx context.Context, convicted map[object.Key]quarantine.Conviction) error
 }
@@ -87,21 +87,21 @@ type Store interface {
 type Batch struct {
 	Changes []object.Change
 	Mark    resource.Watermark
-	Synced  bool     // the source's initial list is complete with this batch
-	Cause   []string // where the changes came from, for people: files, or nothing
+	Synced  bool     // this batch completes the source's initial list
+	Cause   []string // changed files, if any, for display
 	Noticed time.Time
 }
 
-// Config is what a Pipeline is made from. Graph, World, Statuses and Recorder are required.
+// Config configures a Pipeline. Graph, Cache, Statuses and Recorder are required.
 type Config struct {
 	Graph    Graph
 	World    World
 	Statuses Statuses
 	Recorder Recorder
-	Fronts   Fronts        // nil: nothing is in front of Gateways
-	Store    Store         // nil: convictions last as long as the process
-	Retry    time.Duration // before what could not be saved is saved again; 0: 1 s
-	Tracer   trace.Tracer  // of batches; nil: none
+	Fronts   Fronts        // optional
+	Store    Store         // nil keeps quarantine entries in memory only
+	Retry    time.Duration // delay before retrying a failed save; defaults to 1s
+	Tracer   trace.Tracer  // traces batches; optional
 	Log      *slog.Logger
 }
 
@@ -109,28 +109,28 @@ type Config struct {
 type Pipeline struct {
 	c Config
 
-	unsaved chan struct{} // capacity 1: convictions differ from what is in the store; taken by keep
+	unsaved chan struct{} // capacity 1; tells persist to write the store
 
-	mu      sync.Mutex // serialises everything that reaches the graph; guards what follows
+	mu      sync.Mutex // serializes access to the graph and guards the fields below
 	court   *quarantine.Court
-	held    map[object.Key]object.Object // as the graph was told
+	held    map[object.Key]object.Object // fallbacks last passed to the graph
 	objects map[object.Key]object.Object
 	mark    resource.Watermark
 	current map[scope.Scope]map[resource.Name]*resource.Resource
-	copies  map[scope.Scope]*resource.Resource   // of the resource on trial; in no other map
-	refused map[resource.Name]bool               // for good, as of the last pulse
-	bound   uint64                               // the World's bindings, as of the last pulse
-	guilty  map[object.Key]string                // what is in quarantine, and why
-	kept    map[object.Key]quarantine.Conviction // what the store has, or is about to be given
-	known   bool                                 // what the store had is in kept
-	shared  *resource.Resource                   // what every scope has beside its own; nil: nothing
+	copies  map[scope.Scope]*resource.Resource   // published probes; not included in current
+	refused map[resource.Name]bool               // rejected and not being bisected, as of the last observe
+	bound   uint64                               // the cache's listener binding counter, as of the last observe
+	guilty  map[object.Key]string                // status message of each quarantined object
+	kept    map[object.Key]quarantine.Conviction // entries that are saved or about to be
+	known   bool                                 // Restore has run
+	shared  *resource.Resource                   // added to every scope; may be nil
 	synced  bool
 }
 
-// New checks c.
+// New validates c and returns a Pipeline.
 func New(c Config) (*Pipeline, error) {
 	if c.Graph == nil || c.World == nil || c.Statuses == nil || c.Recorder == nil {
-		return nil, errors.New("pipeline needs a graph, a world, statuses and a recorder")
+		return nil, errors.New("pipeline needs a graph, a snapshot cache, a status engine and a recorder")
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -149,8 +149,8 @@ func New(c Config) (*Pipeline, error) {
 	return p, nil
 }
 
-// Apply takes one batch through. It returns when its resources are published; what
-// proxies make of them comes back later.
+// Apply processes one batch. It returns once the resources are published, without waiting for proxies
+// to respond.
 func (p *Pipeline) Apply(b Batch) {
 	_, span := p.c.Tracer.Start(context.Background(), "apply changes", trace.WithAttributes(
 		attribute.Int("aether.changes", len(b.Changes)), attribute.Bool("aether.synced", b.Synced)))
@@ -198,7 +198,7 @@ func rebuilt(d routing.Delta) []*resource.Resource {
 	return out
 }
 
-// Share makes r a resource of every scope, in the place of the one that was shared before.
+// Share adds r to every scope, replacing the previously shared resource.
 func (p *Pipeline) Share(r *resource.Resource) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -210,14 +210,14 @@ func (p *Pipeline) Share(r *resource.Resource) {
 	p.c.World.Publish(worlds, p.mark)
 }
 
-// Object returns the object of a key as it was handed in last, nil if there is none.
+// Object returns the latest version of an object, or nil if it does not exist.
 func (p *Pipeline) Object(k object.Key) object.Object {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.objects[k]
 }
 
-// Objects returns the objects of a kind as they were handed in last, sorted by key.
+// Objects returns the latest versions of all objects of a kind, sorted by key.
 func (p *Pipeline) Objects(kind object.Kind) []object.Object {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -235,7 +235,7 @@ func (p *Pipeline) Objects(kind object.Kind) []object.Object {
 	return out
 }
 
-// Dedicated returns the class of a Gateway that has a scope of its own, if there is one.
+// Dedicated returns the class of a dedicated Gateway. ok is false if there is no such Gateway.
 func (p *Pipeline) Dedicated(namespace, name string) (class string, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -279,15 +279,14 @@ func (p *Pipeline) DedicatedIn(namespace string) []*gatewayv1.Gateway {
 	return out
 }
 
-// Synced reports whether the source's initial list has come in.
+// Synced reports whether the source's initial list has been applied.
 func (p *Pipeline) Synced() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.synced
 }
 
-// publish hands out the resources that differ, and in the same step the copies that are
-// to be tried, or takes them back.
+// publish sends changed resources and probes to the snapshot cache in one step.
 func (p *Pipeline) publish(d routing.Delta) {
 	worlds := make(map[scope.Scope]resource.Delta, len(d.Worlds)+1)
 	for s, delta := range d.Worlds {
@@ -316,8 +315,8 @@ func (p *Pipeline) publish(d routing.Delta) {
 	p.c.World.Publish(worlds, p.mark)
 }
 
-// exhibit adds to worlds what differs in the copies: there is one beside each resource
-// that is on trial, and no other.
+// updateProbes adds probe changes to deltas, so that a scope has a probe exactly when it contains the
+// resource being bisected.
 func (p *Pipeline) exhibit(worlds map[scope.Scope]resource.Delta) {
 	about, held, running := p.court.Trial()
 	now := map[scope.Scope]*resource.Resource{}
@@ -350,16 +349,15 @@ func change(worlds map[scope.Scope]resource.Delta, s scope.Scope, r *resource.Re
 	worlds[s] = w
 }
 
-// Run follows what proxies report, and keeps what comes of that, until ctx is done.
+// Run processes reports from proxies and persists quarantine entries until ctx is done.
 func (p *Pipeline) Run(ctx context.Context) error {
 	events, stop := p.c.World.Observe()
 	defer stop()
 	kept := make(chan struct{})
-	go func() { // ends with ctx
+	go func() {
 		defer close(kept)
 		p.keep(ctx)
 	}()
-	// Exits: ctx is done.
 	for {
 		select {
 		case <-ctx.Done():
@@ -371,8 +369,7 @@ func (p *Pipeline) Run(ctx context.Context) error {
 	}
 }
 
-// observe passes on what proxies report, and moves the search for culprits on for as long
-// as that needs no new answer.
+// observe forwards proxy reports and advances the bisection until it needs a new response.
 func (p *Pipeline) observe() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -395,7 +392,7 @@ func (p *Pipeline) observe() {
 	p.c.Statuses.Pulse()
 }
 
-// noteRefused tells the court of what is refused.
+// noteRejected passes currently rejected resources to the bisector.
 func (p *Pipeline) noteRefused() {
 	for _, r := range p.c.World.Reported().Refused {
 		if cur := p.current[r.Scope][r.Name]; cur != nil && cur.Hash == r.Hash {
@@ -404,8 +401,8 @@ func (p *Pipeline) noteRefused() {
 	}
 }
 
-// judge takes over who is convicted, and tells of each object once when it enters
-// quarantine, and when it leaves it.
+// syncQuarantine copies the bisector's entries, and reports each object once when it enters or leaves
+// quarantine.
 func (p *Pipeline) judge() {
 	convicted := p.court.Convicted()
 	p.held = make(map[object.Key]object.Object, len(convicted))
@@ -414,7 +411,7 @@ func (p *Pipeline) judge() {
 		p.held[k] = v.Instead
 		guilty[k] = sentence(v)
 		if _, known := p.guilty[k]; !known {
-			p.c.Log.Warn("object quarantined: Envoy refuses what it makes", logkey.Object, k.String(), logkey.Resource, v.Resource.String(), logkey.Reason, v.Detail)
+			p.c.Log.Warn("object quarantined: Envoy rejected its configuration", logkey.Object, k.String(), logkey.Resource, v.Resource.String(), logkey.Reason, v.Detail)
 		}
 	}
 	if !maps.Equal(guilty, p.guilty) {
@@ -426,27 +423,27 @@ func (p *Pipeline) judge() {
 		p.kept = convicted
 		select {
 		case p.unsaved <- struct{}{}:
-		default: // keep has not come to the last one yet, and will see this too
+		default: // the pending write will include this change
 		}
 	}
 }
 
-// sentence is a conviction as its object's status tells it.
+// quarantineMessage returns the status message for a quarantined object.
 func sentence(v quarantine.Conviction) string {
 	effect := "an earlier version, which Envoy accepts, stays in effect"
 	if v.Instead == nil {
 		effect = "it is left out, because no earlier version that Envoy accepts is known"
 	}
-	return effect + "; it refused this one: " + v.Detail
+	return effect + "; Envoy rejected this version: " + v.Detail
 }
 
-// noteProxies compares proxies with the last pulse and tells what differs. What is
-// refused while its cause is searched for is not told: of most that is in it, it is not true.
+// noteProxies reports changes in proxy state since the last call. It skips resources that are being
+// bisected, because most of their routes are not at fault.
 func (p *Pipeline) noteProxies() {
 	reported, refused := p.c.World.Reported(), map[resource.Name]bool{}
 	for _, r := range reported.Refused {
 		cur := p.current[r.Scope][r.Name]
-		if cur != nil && cur.Hash == r.Hash && !p.court.Searches(r.Name) { // else it has been superseded
+		if cur != nil && cur.Hash == r.Hash && !p.court.Searches(r.Name) { // ignore rejections of superseded content
 			refused[r.Name] = true
 		}
 	}
@@ -472,12 +469,12 @@ func (p *Pipeline) noteProxies() {
 	}
 }
 
-// ofOriginal is what the proxies of every scope that has the resource say of it.
+// askOriginal returns the proxies' answer for a resource across all scopes that contain it.
 func (p *Pipeline) ofOriginal(n resource.Name) (quarantine.Answer, string) {
 	return p.ask(func(s scope.Scope) (resource.Name, bool) { return n, p.current[s][n] != nil })
 }
 
-// ofCopy is what they say of its copies. Where the copy would be nothing, nobody refuses it.
+// askProbe returns the proxies' answer for a resource's probes. An empty probe counts as accepted.
 func (p *Pipeline) ofCopy(n resource.Name) (quarantine.Answer, string) {
 	answer, detail := p.ask(func(s scope.Scope) (resource.Name, bool) {
 		if r := p.copies[s]; r != nil {
@@ -485,15 +482,15 @@ func (p *Pipeline) ofCopy(n resource.Name) (quarantine.Answer, string) {
 		}
 		return resource.Name{}, false
 	})
-	for _, r := range p.copies { // people know the resource by its own name
+	for _, r := range p.copies { // users know the resource by its original name
 		detail = strings.ReplaceAll(detail, r.Name.Name, n.Name)
 	}
 	return answer, detail
 }
 
-// ask collects the answers about one resource of each scope. A resource that one proxy
-// runs is not at fault, whatever others say of it: what is live is never taken away
-// because a proxy is broken, of another version, or hostile.
+// ask combines the answers for one resource per scope. A resource counts as rejected only if every
+// proxy of a scope rejects it, so that one broken, outdated or hostile proxy cannot take live routes
+// away.
 func (p *Pipeline) ask(in func(scope.Scope) (resource.Name, bool)) (quarantine.Answer, string) {
 	answer, detail := quarantine.Accepted, ""
 	for s := range p.current {

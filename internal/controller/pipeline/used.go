@@ -2,8 +2,7 @@ package pipeline
 
 import "aether.io/aether/internal/model/object"
 
-// Used is which of the objects something that proxies are given is made from. It looks at
-// every resource.
+// Used returns which of the given objects contribute to a published resource. It scans every resource.
 func (p *Pipeline) Used(of []object.Key) map[object.Key]bool {
 	asked := make(map[object.Key]bool, len(of))
 	for _, k := range of {

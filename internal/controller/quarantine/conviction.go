@@ -8,20 +8,19 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Conviction is why an object is in quarantine. It stands for exactly the content that
-// was convicted.
+// Entry records why an object is quarantined. It applies only while the object's content is unchanged.
 type Conviction struct {
 	Content  Content
-	Instead  object.Object // the version to use in its place; nil: leave it out
-	Resource resource.Name // what was refused because of it
-	Detail   string        // what Envoy said
+	Instead  object.Object // version served in its place; nil omits the object
+	Resource resource.Name // resource that Envoy rejected because of the object
+	Detail   string        // Envoy's error message
 }
 
-// Content tells apart what objects ask for: the SHA-256 of all of an object but its
-// metadata and its status. The zero Content is that of no object.
+// Content is the SHA-256 hash of an object without its metadata and status. The zero value stands for
+// a missing object.
 type Content [sha256.Size]byte
 
-// ContentOf is the content of o, which may be nil.
+// ContentOf returns the content hash of o, which may be nil.
 func ContentOf(o object.Object) Content {
 	if o == nil {
 		return Content{}
@@ -34,7 +33,7 @@ func ContentOf(o object.Object) Content {
 	if err := json.Unmarshal(text, &fields); err != nil {
 		return Content{}
 	}
-	for _, name := range []string{"apiVersion", "kind", "metadata", "status"} { // who it is, and what others say of it
+	for _, name := range []string{"apiVersion", "kind", "metadata", "status"} {
 		delete(fields, name)
 	}
 	text, err = json.Marshal(fields)

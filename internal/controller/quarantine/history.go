@@ -6,20 +6,21 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// history is what a resource was made of before an object's present version, oldest
-// first; nil: of nothing. Several changes can come before the first of them is answered
-// for: what is before them all was accepted, unless the court is new and does not know
-// of anything before; the others may have been or not. The zero history knows nothing.
+// history lists an object's earlier versions, oldest first. A nil element means that the object did
+// not exist.
+//
+// An object can change several times before proxies respond to the first change. The oldest version is
+// known to be accepted, except after a restart. Later versions may not be.
 type history []object.Object
 
-// Of a history that gets long the ends are kept: a new court's second version is as good
-// as another's first.
+// A long history retains its newest and its two oldest versions. After a restart the oldest is nil, so
+// the second is the one that proxies most likely run.
 const (
 	mostVersions = 8
 	oldestKept   = 2
 )
 
-// then is the history after another change, before which the object was old.
+// with returns a copy of h with old appended.
 func (h history) then(old object.Object) history {
 	out := append(slices.Clone(h), old)
 	if len(out) > mostVersions {
@@ -28,7 +29,7 @@ func (h history) then(old object.Object) history {
 	return out
 }
 
-// versions are those at which the object can be held.
+// versions returns the versions that can serve as a fallback.
 func (h history) versions() history {
 	return slices.DeleteFunc(slices.Clone(h), func(o object.Object) bool { return o == nil })
 }

@@ -1,9 +1,13 @@
-// Package quarantine finds the object that makes Envoy refuse a resource which several
-// objects share, so that one bad object does not hold back its neighbours. It watches
-// what changed and what was refused, and answers with two things: the objects that are
-// convicted, to be held at an earlier version; and, while it searches, what to try in a
-// copy of the resource that no request reaches. The caller builds both: what is not
-// convicted is never taken out of anything but a copy. It does no IO and has no clock.
+// Package quarantine finds the route that makes Envoy reject a resource shared by several routes, so
+// that one bad route does not block updates to the others.
+//
+// A [Bisector] receives object changes and rejections. It produces quarantine entries, which pin
+// routes to an earlier version, and probes, which describe a copy of the resource that receives no
+// traffic. The caller builds and publishes both. A route that is not quarantined is only ever removed
+// from a probe. The package uses no I/O and no clock.
+//
+// Policies are not quarantined. A cluster depends on at most one BackendTLSPolicy, so there is nothing
+// to bisect, and omitting that policy would send traffic in plaintext.
 package quarantine
 
 import (
@@ -14,62 +18,61 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Answer is what proxies say of a resource's current content.
+// Answer summarizes how proxies responded to a resource's current content.
 type Answer uint8
 
-// The answers.
+// Answer values.
 const (
 	Awaited  Answer = iota
-	Accepted        // by all
-	Refused         // by all: it is the resource's fault
-	Disputed        // some run it, some refuse it: it is the fault of these, who keep what they had
+	Accepted        // all proxies accepted it
+	Refused         // all proxies rejected it, so the resource is at fault
+	Disputed        // some accepted it, so the proxies that rejected it are at fault
 )
 
-// Ask is how the proxies' answer about a resource is asked for, with what Envoy said if
-// it is refused. A resource that is not there is accepted.
+// Ask returns the proxies' answer for a resource and, after a rejection, Envoy's error message. A
+// resource that does not exist counts as accepted.
 type Ask func(resource.Name) (Answer, string)
 
-// Edit is what a change made of an object; nil: there is none.
+// Edit holds an object before and after a change. Nil means that it does not exist.
 type Edit struct{ Before, After object.Object }
 
-// Court decides which objects are held. It is not safe for concurrent use: it belongs
-// to the one writer of the graph.
+// Bisector decides which routes to quarantine. It is not safe for concurrent use.
 type Court struct {
 	newest func(object.Key) object.Object
 
-	// open holds, per shared resource that is not known to be accepted yet, the
-	// objects that changed since it last was.
+	// unconfirmed holds, for each shared resource awaiting acceptance, the routes that changed since
+	// the resource was last accepted.
 	open      map[resource.Name]map[object.Key]history
 	convicted map[object.Key]Conviction
-	queue     []*resource.Resource // refused resources whose turn has not come
+	queue     []*resource.Resource // rejected resources waiting to be bisected
 	trial     *trial
-	// elsewhere holds the content of resources for whose refusal no object is to blame:
-	// no second search would find more.
+	// unexplained holds the hashes of rejected resources in which bisection found no bad route. The
+	// same content is not bisected again.
 	elsewhere map[resource.Name]resource.Hash
 }
 
-// New returns a Court that has convicted nobody. newest tells the present version of an
-// object, whether it is held or not; nil: there is none.
+// New returns a Bisector with no entries. newest returns the latest version of an object, even a
+// quarantined one, or nil if the object does not exist.
 func New(newest func(object.Key) object.Object) *Court {
 	return &Court{
 		newest: newest, open: map[resource.Name]map[object.Key]history{}, convicted: map[object.Key]Conviction{}, elsewhere: map[resource.Name]resource.Hash{},
 	}
 }
 
-// Recall takes up convictions of an earlier process. It comes before the first Changed,
-// by which they stand for the objects that have the same content still.
+// Restore adds the entries that a previous process saved. Call it before the first Changed, which
+// drops the entries of objects whose content has changed since.
 func (c *Court) Recall(convicted map[object.Key]Conviction) { maps.Copy(c.convicted, convicted) }
 
-// Forget drops the convictions of objects that there are not, once all are known.
+// Prune drops the entries of objects that no longer exist. Call it after the initial sync.
 func (c *Court) Forget() {
 	maps.DeleteFunc(c.convicted, func(k object.Key, _ Conviction) bool { return c.newest(k) == nil })
 }
 
-// Convicted returns what is in quarantine.
+// Entries returns a copy of the quarantine entries.
 func (c *Court) Convicted() map[object.Key]Conviction { return maps.Clone(c.convicted) }
 
-// Trial is what is to be tried: a copy of the resource about, as it were if exactly these
-// objects were held, at these versions. ok is false if nothing is to be tried.
+// Probe returns the resource being bisected and the object versions to substitute in its probe copy.
+// ok is false if no bisection is running.
 func (c *Court) Trial() (about resource.Name, held map[object.Key]object.Object, ok bool) {
 	if c.trial == nil {
 		return resource.Name{}, nil, false
@@ -82,14 +85,13 @@ func (c *Court) Trial() (about resource.Name, held map[object.Key]object.Object,
 	return c.trial.about, held, true
 }
 
-// Searches reports whether it is still to be found out why the resource is refused.
+// Bisecting reports whether a bisection of the resource is running or queued.
 func (c *Court) Searches(n resource.Name) bool {
 	return c.trial != nil && (c.trial.about == n || c.queued(n) >= 0)
 }
 
-// Changed notes that objects changed. A conviction stands for as long as the object's
-// content is what was convicted; else the object is free of suspicion until it is refused
-// again. It returns what resources were made of before: that is for Rebuilt.
+// Changed records object changes and releases quarantined objects whose content changed. It returns
+// the versions that were in effect before, to be passed to Rebuilt.
 func (c *Court) Changed(edits map[object.Key]Edit) (before map[object.Key]object.Object) {
 	before = make(map[object.Key]object.Object, len(edits))
 	for k, e := range edits {
@@ -106,17 +108,17 @@ func (c *Court) Changed(edits map[object.Key]Edit) (before map[object.Key]object
 	return before
 }
 
-// Rebuilt notes which resources were made anew because of what Changed was told.
+// Rebuilt records the resources that were rebuilt for the edits passed to Changed.
 func (c *Court) Rebuilt(rebuilt []*resource.Resource, before map[object.Key]object.Object) {
 	for _, r := range rebuilt {
 		if c.trial != nil && c.trial.about == r.Name {
-			c.trial = nil // proxies are about to answer for another content
+			c.trial = nil // the content being bisected is obsolete
 		}
 		c.suspect(r, before)
 	}
 }
 
-// suspect notes which of a rebuilt resource's objects have changed.
+// suspect records which routes of a rebuilt resource changed.
 func (c *Court) suspect(r *resource.Resource, before map[object.Key]object.Object) {
 	routes := sharers(r)
 	if len(routes) < 2 {
@@ -134,14 +136,14 @@ func (c *Court) suspect(r *resource.Resource, before map[object.Key]object.Objec
 		c.open[r.Name][k] = c.open[r.Name][k].then(old)
 		delete(c.elsewhere, r.Name)
 	}
-	for k := range before { // what no longer takes part in r must not come back by being held
+	for k := range before { // a fallback must not bring back a route that has left r
 		if !slices.Contains(routes, k) {
 			delete(c.open[r.Name], k)
 		}
 	}
 }
 
-// sharers are the routes that make up r. One can hold back another if there are several.
+// routesOf returns the routes of any kind that contribute to r.
 func sharers(r *resource.Resource) []object.Key {
 	var routes []object.Key
 	for _, k := range r.Origin {
@@ -152,7 +154,7 @@ func sharers(r *resource.Resource) []object.Key {
 	return routes
 }
 
-// Refused notes that proxies refuse r's current content. Step takes it from there.
+// NoteRejected queues r for bisection after proxies rejected its current content.
 func (c *Court) Refused(r *resource.Resource) {
 	if content, known := c.elsewhere[r.Name]; known && content == r.Hash {
 		return
@@ -170,9 +172,9 @@ func (c *Court) queued(n resource.Name) int {
 	return slices.IndexFunc(c.queue, func(q *resource.Resource) bool { return q.Name == n })
 }
 
-// Step goes on with what proxies answer about originals and about the copy on trial,
-// which is asked for by the original's name. It reports whether what is convicted or
-// what is to be tried may have changed; call it again then, once the copy is there.
+// Step advances the bisection using the proxies' answers for the original resources and for the probe,
+// which is looked up by the original's name. It reports whether the entries or the probe may have
+// changed. If so, publish them and call Step again.
 func (c *Court) Step(original, copied Ask) bool {
 	for n := range c.open {
 		if a, _ := original(n); a == Accepted {
@@ -181,7 +183,7 @@ func (c *Court) Step(original, copied Ask) bool {
 	}
 	if c.trial != nil {
 		if a, _ := original(c.trial.about); a == Accepted || a == Disputed {
-			c.trial = nil // somebody runs it after all
+			c.trial = nil // a proxy has accepted the original
 			return true
 		}
 		return c.try(copied)
@@ -196,7 +198,7 @@ func (c *Court) Step(original, copied Ask) bool {
 	return false
 }
 
-// try moves the running trial on by one answer.
+// try advances the running bisection by one answer.
 func (c *Court) try(copied Ask) bool {
 	t := c.trial
 	a, detail := copied(t.about)
@@ -223,7 +225,7 @@ func (c *Court) try(copied Ask) bool {
 			return true
 		}
 		c.convict(t, nil)
-	default: // they are innocent: somebody runs them. Should the search begin anew, they are known to be.
+	default: // a proxy accepted these routes, so a restarted bisection can skip them too
 		for _, k := range t.probation {
 			delete(t.suspects, k)
 			delete(c.open[t.about], k)
@@ -234,13 +236,13 @@ func (c *Court) try(copied Ask) bool {
 		c.close(t)
 		return true
 	}
-	// A lone last group is the culprit by exclusion only if it was split off a bad
-	// one whose other half was innocent; trying it costs one answer and proves it.
+	// Probe even the last remaining group. Elimination identifies it as bad only in some cases, and
+	// proof costs a single round trip.
 	t.probation, t.groups = t.groups[0], t.groups[1:]
 	return true
 }
 
-// convict ends the probation of a culprit.
+// quarantine adds an entry for the one route being probed.
 func (c *Court) convict(t *trial, instead object.Object) {
 	k := t.probation[0]
 	c.convicted[k] = Conviction{Content: ContentOf(c.newest(k)), Instead: instead, Resource: t.about, Detail: t.detail}
@@ -248,7 +250,7 @@ func (c *Court) convict(t *trial, instead object.Object) {
 	t.earlier, t.convicted = nil, true
 }
 
-// close ends a trial that has found what there is to be found.
+// close ends a completed bisection.
 func (c *Court) close(t *trial) {
 	c.trial = nil
 	delete(c.open, t.about)

@@ -16,18 +16,18 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// bench is a graph and an Envoy in one: one shared resource, and while the court wants
-// one a copy of it, refused as long as it holds a bad version of an object.
+// bench simulates the routing graph and Envoy for one shared resource and its probe. Either is
+// rejected while it contains a bad version of a route.
 type bench struct {
 	t       *testing.T
 	name    resource.Name
 	objects map[object.Key]*gatewayv1.HTTPRoute
 	court   *quarantine.Court
-	running map[object.Key]*gatewayv1.HTTPRoute // what Envoy runs of the original
-	tries   int                                 // contents of the copy that were answered for
+	running map[object.Key]*gatewayv1.HTTPRoute // last accepted content of the original
+	tries   int                                 // number of probes answered
 }
 
-// route tells its version by a host name, and again by its generation, for reading.
+// route encodes the version in the hostname, and in the generation for easy access.
 func route(i, version int) *gatewayv1.HTTPRoute {
 	return &gatewayv1.HTTPRoute{
 		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("r%03d", i), Generation: int64(version)},
@@ -39,10 +39,10 @@ func key(i int) object.Key {
 	return object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: fmt.Sprintf("r%03d", i)}
 }
 
-// bad versions are the odd ones.
+// bad reports whether r has an odd version, which the simulated Envoy rejects.
 func bad(r *gatewayv1.HTTPRoute) bool { return r != nil && r.Generation%2 == 1 }
 
-// gone is the version of an object that is deleted.
+// gone is the version of a deleted object.
 const gone = -1
 
 func newBench(t *testing.T, n int) *bench {
@@ -63,7 +63,7 @@ func (b *bench) newest(k object.Key) object.Object {
 	return nil
 }
 
-// held is what the graph holds: what is convicted.
+// held returns the fallback of each quarantined route.
 func (b *bench) held() map[object.Key]object.Object {
 	out := map[object.Key]object.Object{}
 	for k, v := range b.court.Convicted() {
@@ -72,7 +72,7 @@ func (b *bench) held() map[object.Key]object.Object {
 	return out
 }
 
-// content is what the resource is made of when these are held.
+// content returns the resource's routes with the held versions substituted.
 func (b *bench) content(held map[object.Key]object.Object) map[object.Key]*gatewayv1.HTTPRoute {
 	out := maps.Clone(b.objects)
 	for k, o := range held {
@@ -139,23 +139,23 @@ func (b *bench) ofOriginal(resource.Name) (quarantine.Answer, string) {
 func (b *bench) ofCopy(resource.Name) (quarantine.Answer, string) {
 	_, held, ok := b.court.Trial()
 	if !ok {
-		b.t.Fatal("asked about a copy though nothing is tried")
+		b.t.Fatal("asked about a probe while no bisection is running")
 	}
 	b.tries++
 	return b.answer(b.content(held))
 }
 
-// requireInnocence is what the search must never break: no working route is taken away.
+// requireNoRouteLost checks the invariant that bisection never removes a working route.
 func (b *bench) requireInnocence() {
 	b.t.Helper()
 	for k, v := range b.court.Convicted() {
 		instead, _ := v.Instead.(*gatewayv1.HTTPRoute)
 		switch {
-		case b.objects[k] == nil: // it is remembered and may come
+		case b.objects[k] == nil: // restored entry whose object may still arrive
 		case !bad(b.objects[k]):
-			b.t.Fatalf("%s is good and held", k)
+			b.t.Fatalf("%s is valid but quarantined", k)
 		case bad(instead):
-			b.t.Fatalf("%s is held at a version that is refused too", k)
+			b.t.Fatalf("the fallback of %s is rejected too", k)
 		case instead == nil && b.running[k] != nil:
 			b.t.Fatalf("%s is left out though Envoy runs an earlier version of it", k)
 		}
@@ -177,12 +177,12 @@ func (b *bench) settle() {
 	for range 10_000 {
 		if !b.step() {
 			if a, _ := b.ofOriginal(b.name); a != quarantine.Accepted {
-				b.t.Fatal("the court has settled and the resource is refused")
+				b.t.Fatal("bisection ended but the resource is still rejected")
 			}
 			return
 		}
 	}
-	b.t.Fatal("the court does not settle")
+	b.t.Fatal("bisection does not end")
 }
 
 func (b *bench) convicted() []string {
@@ -194,7 +194,7 @@ func (b *bench) convicted() []string {
 	return out
 }
 
-// guilty is who ought to be convicted.
+// badRoutes returns the routes that should be quarantined.
 func (b *bench) guilty() []string {
 	out := []string{}
 	for k, o := range b.objects {
@@ -209,16 +209,17 @@ func (b *bench) guilty() []string {
 func (b *bench) requireJustice(context string) {
 	b.t.Helper()
 	if got, want := b.convicted(), b.guilty(); !slices.Equal(got, want) {
-		b.t.Fatalf("%s: convicted %v, want %v", context, got, want)
+		b.t.Fatalf("%s: quarantined %v, want %v", context, got, want)
 	}
 }
 
-// requireInstead wants i convicted and held at a version; gone: left out.
+// requireFallback checks that route i is quarantined and pinned to version, or omitted if version is
+// gone.
 func (b *bench) requireInstead(i int, version int64) {
 	b.t.Helper()
 	v, ok := b.court.Convicted()[key(i)]
 	if !ok {
-		b.t.Fatalf("%s is not convicted; convicted %v", key(i), b.convicted())
+		b.t.Fatalf("%s is not quarantined; quarantined: %v", key(i), b.convicted())
 	}
 	got := int64(gone)
 	if instead, ok := v.Instead.(*gatewayv1.HTTPRoute); ok {
@@ -229,28 +230,28 @@ func (b *bench) requireInstead(i int, version int64) {
 	}
 }
 
-func TestACulpritAmongUnchangedNeighboursIsHeldAtItsLastGoodVersion(t *testing.T) {
+func TestBadRouteFallsBackToLastGoodVersion(t *testing.T) {
 	b := newBench(t, 5)
 	b.change(map[int]int{3: 1})
 	b.settle()
 	b.requireJustice("after the edit")
 	b.requireInstead(3, 0)
 	if v := b.court.Convicted()[key(3)]; v.Detail != "bad r003" || v.Resource != b.name {
-		t.Fatalf("convicted for %s: %q", v.Resource, v.Detail)
+		t.Fatalf("quarantined for %s: %q", v.Resource, v.Detail)
 	}
 }
 
-func TestAChangeToTheCulpritFreesIt(t *testing.T) {
+func TestFixReleasesRoute(t *testing.T) {
 	b := newBench(t, 3)
 	b.change(map[int]int{1: 1})
 	b.settle()
 	b.change(map[int]int{1: 2})
 	b.settle()
-	b.requireJustice("after it was mended")
+	b.requireJustice("after the fix")
 }
 
-// What runs is the version that it is held at, not the refused one that the edit replaces.
-func TestACulpritThatIsEditedForTheWorseStaysWhereItWas(t *testing.T) {
+// The fallback must remain the running version, not the rejected one that the edit replaces.
+func TestFurtherBadEditsKeepFallback(t *testing.T) {
 	b := newBench(t, 3)
 	for _, version := range []int{1, 3, 5} {
 		b.change(map[int]int{1: version})
@@ -259,7 +260,7 @@ func TestACulpritThatIsEditedForTheWorseStaysWhereItWas(t *testing.T) {
 	}
 }
 
-func TestAConvictionStandsWhileTheContentIsTheSame(t *testing.T) {
+func TestEntryLastsWhileContentIsUnchanged(t *testing.T) {
 	b := newBench(t, 3)
 	b.change(map[int]int{1: 1})
 	b.settle()
@@ -272,19 +273,19 @@ func TestAConvictionStandsWhileTheContentIsTheSame(t *testing.T) {
 	b.settle()
 	b.requireInstead(1, 0)
 	if b.tries != tries {
-		t.Errorf("it was tried again, %d times, though only its labels have changed", b.tries-tries)
+		t.Errorf("%d more probes after a label-only change", b.tries-tries)
 	}
 }
 
-func TestANewObjectThatIsRefusedIsLeftOut(t *testing.T) {
+func TestRejectedNewRouteIsOmitted(t *testing.T) {
 	b := newBench(t, 2)
 	b.change(map[int]int{7: 1, 8: 2})
 	b.settle()
-	b.requireJustice("after they came")
+	b.requireJustice("after adding routes")
 	b.requireInstead(7, gone)
 }
 
-func TestAnObjectThatIsDeletedIsConvictedNoMore(t *testing.T) {
+func TestDeletionDropsEntry(t *testing.T) {
 	b := newBench(t, 3)
 	b.change(map[int]int{1: 1})
 	b.settle()
@@ -293,9 +294,8 @@ func TestAnObjectThatIsDeletedIsConvictedNoMore(t *testing.T) {
 	b.requireJustice("after it was deleted")
 }
 
-// Proxies answer later than edits come: the version before the bad one need not have
-// been answered for to be the one to fall back to.
-func TestALongHistoryOfBadEditsEndsAtTheVersionBeforeThem(t *testing.T) {
+// Edits can arrive faster than proxies respond. The fallback must survive a long run of them.
+func TestManyBadEditsFallBackToVersionBeforeThem(t *testing.T) {
 	b := newBench(t, 3)
 	for i := range 40 {
 		b.change(map[int]int{1: 1 + 2*i})
@@ -304,8 +304,8 @@ func TestALongHistoryOfBadEditsEndsAtTheVersionBeforeThem(t *testing.T) {
 	b.requireInstead(1, 0)
 }
 
-// The first version that a new controller sees is likely the one that runs, if not all are.
-func TestAfterARestartTheFirstVersionIsNotForgotten(t *testing.T) {
+// The first version that a restarted controller sees is probably the one that proxies run.
+func TestHistoryRetainsFirstVersionAfterRestart(t *testing.T) {
 	b := newBench(t, 0)
 	b.change(map[int]int{0: 2, 1: 2, 2: 2})
 	for i := range 40 {
@@ -316,13 +316,13 @@ func TestAfterARestartTheFirstVersionIsNotForgotten(t *testing.T) {
 	b.requireInstead(1, 2)
 }
 
-func TestTheFallbackIsTheNewestVersionThatIsAccepted(t *testing.T) {
+func TestFallbackIsNewestAcceptedVersion(t *testing.T) {
 	cases := map[string]struct {
 		edits []int
 		want  int64
 	}{
-		"the one before, though nobody had answered for it": {[]int{2, 3}, 2},
-		"an older one, if the one before is bad as well":    {[]int{1, 3}, 0},
+		"previous version, although unconfirmed":       {[]int{2, 3}, 2},
+		"older version if the previous one is bad too": {[]int{1, 3}, 0},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -337,12 +337,12 @@ func TestTheFallbackIsTheNewestVersionThatIsAccepted(t *testing.T) {
 }
 
 // A controller that has just started knows no earlier version: every route is a suspect.
-func TestWithoutHistoryExactlyTheBadOnesAreFound(t *testing.T) {
+func TestFindsBadRoutesWithoutHistory(t *testing.T) {
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		n := 2 + random.IntN(100)
 		b := newBench(t, n)
-		b.running = nil // as far as a new process can know
+		b.running = nil // a new process does not know what Envoy runs
 		for i := range n {
 			if random.IntN(20) == 0 {
 				b.objects[key(i)] = route(i, 1)
@@ -353,9 +353,9 @@ func TestWithoutHistoryExactlyTheBadOnesAreFound(t *testing.T) {
 	}
 }
 
-// One that changed and one that did not are both bad, as when Envoy is replaced by
-// another version: what is known of the first is not lost in the search for the second.
-func TestASearchThatHasToBeWidenedForgetsNoVersion(t *testing.T) {
+// A changed and an unchanged route are both bad, as after an Envoy upgrade. Searching for the second
+// must not lose the history of the first.
+func TestWideningPreservesHistory(t *testing.T) {
 	b := newBench(t, 6)
 	b.change(map[int]int{1: 1})
 	b.objects[key(4)] = route(4, 1)
@@ -366,7 +366,7 @@ func TestASearchThatHasToBeWidenedForgetsNoVersion(t *testing.T) {
 	b.requireInstead(4, gone)
 }
 
-func TestRandomChangesEndWithExactlyTheBadOnesConvicted(t *testing.T) {
+func TestRandomChangesQuarantineExactlyTheBadRoutes(t *testing.T) {
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 2))
 		n := 2 + random.IntN(40)
@@ -392,7 +392,7 @@ func TestRandomChangesEndWithExactlyTheBadOnesConvicted(t *testing.T) {
 	}
 }
 
-func TestWhatWasFoundInnocentIsNotTriedAgainWhenTheSearchBeginsAnew(t *testing.T) {
+func TestRestartedBisectionSkipsAcceptedRoutes(t *testing.T) {
 	edit := map[int]int{}
 	for i := range 32 {
 		edit[i] = 2
@@ -400,7 +400,7 @@ func TestWhatWasFoundInnocentIsNotTriedAgainWhenTheSearchBeginsAnew(t *testing.T
 	edit[31] = 3
 	b := newBench(t, 40)
 	b.change(edit)
-	for range 3 { // it begins, all are held, the first 16 are released
+	for range 3 { // start, omit all suspects, add back the first 16
 		b.step()
 	}
 	b.change(map[int]int{35: 2})
@@ -412,8 +412,8 @@ func TestWhatWasFoundInnocentIsNotTriedAgainWhenTheSearchBeginsAnew(t *testing.T
 	b.requireJustice("in the end")
 }
 
-// A proxy that refuses everything must not have a search run for ever.
-func TestARefusalThatNoObjectCausesIsLookedIntoOnce(t *testing.T) {
+// A proxy that rejects everything must not cause endless bisection.
+func TestUnexplainedRejectionIsBisectedOnce(t *testing.T) {
 	b := newBench(t, 5)
 	steps := 0
 	refuse := func(resource.Name) (quarantine.Answer, string) { return quarantine.Refused, "whatever" }
@@ -424,15 +424,15 @@ func TestARefusalThatNoObjectCausesIsLookedIntoOnce(t *testing.T) {
 		}
 	}
 	if steps > 10 || len(b.convicted()) > 0 || b.court.Searches(b.name) {
-		t.Fatalf("%d steps, convicted %v; want an end and nobody", steps, b.convicted())
+		t.Fatalf("%d steps, quarantined %v; want bisection to end with no entries", steps, b.convicted())
 	}
 	b.change(map[int]int{3: 1})
 	b.settle()
 	b.requireJustice("after a change")
 }
 
-// Envoys that refuse the resource and no copy of it have nothing to be found.
-func TestASearchThatConvictsNobodyIsNotRepeated(t *testing.T) {
+// If Envoy rejects the resource but accepts every probe, there is no bad route to find.
+func TestBisectionWithoutResultIsNotRepeated(t *testing.T) {
 	b := newBench(t, 5)
 	steps := 0
 	refuse := func(resource.Name) (quarantine.Answer, string) { return quarantine.Refused, "whatever" }
@@ -444,40 +444,40 @@ func TestASearchThatConvictsNobodyIsNotRepeated(t *testing.T) {
 		}
 	}
 	if steps > 10 || len(b.convicted()) > 0 {
-		t.Fatalf("%d steps, convicted %v; want an end and nobody", steps, b.convicted())
+		t.Fatalf("%d steps, quarantined %v; want bisection to end with no entries", steps, b.convicted())
 	}
 }
 
-func TestASearchEndsWhenAProxyRunsTheResource(t *testing.T) {
+func TestBisectionEndsWhenProxyAcceptsResource(t *testing.T) {
 	for name, says := range map[string]quarantine.Answer{"all do": quarantine.Accepted, "one does": quarantine.Disputed} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, 5)
 			b.change(map[int]int{3: 1})
 			if !b.step() || !b.court.Searches(b.name) {
-				t.Fatal("no search has begun")
+				t.Fatal("bisection did not start")
 			}
 			now := func(resource.Name) (quarantine.Answer, string) { return says, "" }
 			if !b.court.Step(now, b.ofCopy) {
-				t.Error("the end of the search is not told")
+				t.Error("Step did not report the end of the bisection")
 			}
 			if _, _, ok := b.court.Trial(); ok || b.court.Searches(b.name) || len(b.convicted()) > 0 {
-				t.Errorf("still searching; convicted %v", b.convicted())
+				t.Errorf("still bisecting; quarantined %v", b.convicted())
 			}
 		})
 	}
 }
 
-func TestASearchEndsWhenTheResourceIsGoneOrSharedNoMore(t *testing.T) {
+func TestBisectionEndsWhenResourceIsDeletedOrUnshared(t *testing.T) {
 	b := newBench(t, 2)
 	b.change(map[int]int{1: 1})
 	b.step()
 	b.change(map[int]int{0: gone})
 	if _, _, ok := b.court.Trial(); ok {
-		t.Error("a resource of one route is on trial")
+		t.Error("a resource with one route is still being bisected")
 	}
 	b.court.Refused(b.original())
 	if b.court.Step(func(resource.Name) (quarantine.Answer, string) { return quarantine.Refused, "" }, b.ofCopy) {
-		t.Error("a search in a resource of one route has begun")
+		t.Error("bisection started on a resource with one route")
 	}
 
 	b = newBench(t, 3)
@@ -485,11 +485,11 @@ func TestASearchEndsWhenTheResourceIsGoneOrSharedNoMore(t *testing.T) {
 	b.step()
 	nowhere := func(resource.Name) (quarantine.Answer, string) { return quarantine.Accepted, "" }
 	if !b.court.Step(nowhere, b.ofCopy) || b.court.Searches(b.name) {
-		t.Error("the search goes on in a resource that is gone")
+		t.Error("bisection continues on a deleted resource")
 	}
 }
 
-func TestWhatWasConvictedBeforeARestartStandsForThatContentOnly(t *testing.T) {
+func TestRestoredEntryAppliesOnlyToSameContent(t *testing.T) {
 	of := func(instead object.Object) map[object.Key]quarantine.Conviction {
 		return map[object.Key]quarantine.Conviction{key(1): {Content: quarantine.ContentOf(route(1, 1)), Instead: instead, Detail: "bad r001"}}
 	}
@@ -498,10 +498,10 @@ func TestWhatWasConvictedBeforeARestartStandsForThatContentOnly(t *testing.T) {
 		want  []string
 		tried bool
 	}{
-		"it is as it was": {map[int]int{0: 0, 1: 1, 2: 0}, []string{"r001"}, false},
-		"it was mended":   {map[int]int{0: 0, 1: 2, 2: 0}, []string{}, false},
-		"it was deleted":  {map[int]int{0: 0, 2: 0}, []string{}, false},
-		// It is found again, and what it was held at is not forgotten.
+		"route unchanged": {map[int]int{0: 0, 1: 1, 2: 0}, []string{"r001"}, false},
+		"route fixed":     {map[int]int{0: 0, 1: 2, 2: 0}, []string{}, false},
+		"route deleted":   {map[int]int{0: 0, 2: 0}, []string{}, false},
+		// The route is quarantined again with the same fallback.
 		"it is bad in another way": {map[int]int{0: 0, 1: 3, 2: 0}, []string{"r001"}, true},
 	}
 	for name, c := range cases {
@@ -512,13 +512,13 @@ func TestWhatWasConvictedBeforeARestartStandsForThatContentOnly(t *testing.T) {
 			b.court.Forget()
 			b.settle()
 			if got := b.convicted(); !slices.Equal(got, c.want) {
-				t.Errorf("convicted %v, want %v", got, c.want)
+				t.Errorf("quarantined %v, want %v", got, c.want)
 			}
 			if len(c.want) > 0 {
 				b.requireInstead(1, 0)
 			}
 			if tried := b.tries > 0; tried != c.tried {
-				t.Errorf("a search was made: %t, want %t", tried, c.tried)
+				t.Errorf("bisected: %t, want %t", tried, c.tried)
 			}
 		})
 	}

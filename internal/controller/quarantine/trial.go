@@ -8,23 +8,23 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// trial is the search in one resource. First all suspects are left out: in a copy that
-// does no harm. When that is accepted, they are released in halves, each of which is
-// answered for. Of one that is refused alone, earlier versions are tried, the last first.
+// bisection is the search for bad routes in one resource. The first probe omits all suspects. Once it
+// is accepted, the suspects are added back in halves, one probe each. When a single route is rejected,
+// its earlier versions are probed, newest first.
 type trial struct {
 	about     resource.Name
-	content   resource.Hash // of the resource as it was refused
-	routes    []object.Key  // that make it up and were not convicted before; sorted
+	content   resource.Hash // hash of the rejected resource
+	routes    []object.Key  // its routes that were not already quarantined, sorted
 	suspects  map[object.Key]history
-	groups    [][]object.Key // still to be tried, each known to be bad as a whole or unknown
-	probation []object.Key   // released, the answer is awaited; nil before all are left out
-	detail    string         // what Envoy said of the one on probation
-	earlier   history        // of the one on probation, which is the culprit: what is still to be tried
-	convicted bool           // somebody was
+	groups    [][]object.Key // groups of suspects still to probe
+	probation []object.Key   // suspects added back in the current probe; nil in the first
+	detail    string         // Envoy's error message for the bad route
+	earlier   history        // earlier versions of the bad route still to probe
+	convicted bool           // at least one route was quarantined
 }
 
-// begin opens the trial of a refused resource, unless there is nobody to suspect: those
-// whose change is not known to be accepted, or if there are none, all.
+// start begins bisecting a rejected resource and reports whether it has any suspects. The suspects are
+// the routes with unconfirmed changes, or all routes if none changed.
 func (c *Court) begin(r *resource.Resource) bool {
 	t := &trial{about: r.Name, content: r.Hash, suspects: map[object.Key]history{}}
 	for _, k := range sharers(r) {
@@ -44,8 +44,8 @@ func (c *Court) begin(r *resource.Resource) bool {
 	return true
 }
 
-// widen makes every route a suspect, and reports whether they were not yet. Of an earlier
-// version of those that did not change nothing is known.
+// widen makes every route a suspect and reports whether that added any. The added routes have no known
+// earlier version.
 func (t *trial) widen() bool {
 	if len(t.suspects) == len(t.routes) {
 		return false
@@ -63,7 +63,7 @@ func (t *trial) regroup() {
 	t.groups = halves(slices.SortedFunc(maps.Keys(t.suspects), object.Key.Compare))
 }
 
-// held is how suspects are held.
+// held returns the version of each suspect to substitute in the probe. Nil omits the route.
 func (t *trial) held() map[object.Key]object.Object {
 	out := make(map[object.Key]object.Object, len(t.suspects))
 	for k := range t.suspects {
@@ -78,7 +78,7 @@ func (t *trial) held() map[object.Key]object.Object {
 	return out
 }
 
-// halves splits a group that is known to be bad; a group of one is kept, it is the culprit.
+// halves splits a group in two. A group of one is returned as is.
 func halves(keys []object.Key) [][]object.Key {
 	if len(keys) < 2 {
 		return [][]object.Key{keys}

@@ -11,32 +11,33 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Key is the ConfigMap's.
+// Key is the ConfigMap data key that holds the entries.
 const Key = "convictions.json"
 
-// mostBytes is how much is kept: a ConfigMap holds little more.
+// maxBytes limits the stored size to a little less than a ConfigMap can hold.
 const mostBytes = 900 << 10
 
-// Place is a ConfigMap.
+// Storage reads and writes one ConfigMap.
 type Place interface {
 	Await(ctx context.Context) (configmap.Content, error)
 	Save(ctx context.Context, c configmap.Content) error
 	String() string
 }
 
-// Map is a docket in a ConfigMap, which is there while somebody is convicted.
+// ConfigMap stores quarantine entries in a ConfigMap, which exists only while there are entries.
 type Map struct {
 	Place Place
-	// OnFault is called with what is not kept, as there is no room; nil: everything is. Required.
+	// OnFault is called after each save with an error naming the objects that did not fit, or nil if
+	// all did. Required.
 	OnFault func(error)
 }
 
-// Load returns the convictions that were saved last, when the API answers. What can be
-// read is returned also with an error.
+// Load waits for the API server and returns the saved entries. On error it still returns the readable
+// ones.
 func (m Map) Load(ctx context.Context) (map[object.Key]quarantine.Conviction, error) {
 	content, err := m.Place.Await(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("read convictions: %w", err)
+		return nil, fmt.Errorf("read quarantine entries: %w", err)
 	}
 	text := content.Text[Key]
 	if text == "" {
@@ -45,10 +46,9 @@ func (m Map) Load(ctx context.Context) (map[object.Key]quarantine.Conviction, er
 	return decode([]byte(text), m.Place.String())
 }
 
-// Save replaces what is saved. Of what does not fit first the versions in the objects'
-// places are left out, the longest first: where one is not known the object is left out
-// after a restart, and its neighbors are not. Then whole convictions are, which would
-// have to be found anew.
+// Save replaces the saved entries. If they do not fit, it first drops fallback versions, largest
+// first: after a restart such a route is omitted, and other routes are unaffected. It then drops whole
+// entries, which a restarted controller must bisect again.
 func (m Map) Save(ctx context.Context, convicted map[object.Key]quarantine.Conviction) error {
 	entries, err := encode(convicted)
 	if err != nil {
@@ -75,14 +75,15 @@ func (m Map) Save(ctx context.Context, convicted map[object.Key]quarantine.Convi
 		left = append(left, dropped)
 	}
 	if len(left) > 0 {
-		m.OnFault(errors.New("there is no room for the last good versions of quarantined objects, which a restart leaves out: " + strings.Join(left[:min(len(left), 5)], ", ")))
+		m.OnFault(errors.New("the last known good versions of these quarantined objects do not fit in the ConfigMap; fix the objects, or they will not be served after a restart: " + strings.Join(left[:min(len(left), 5)], ", ")))
 	} else {
 		m.OnFault(nil)
 	}
 	return nil
 }
 
-// shorten leaves out the longest version, or else the last entry; there is at least one.
+// shorten drops the largest fallback, or the last entry if none has a fallback, and returns the key of
+// the affected object. entries must not be empty.
 func shorten(entries []entry) (rest []entry, of string) {
 	longest := 0
 	for i := range entries {

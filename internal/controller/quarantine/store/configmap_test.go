@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// place is a ConfigMap that an API server would take.
+// fakeStorage is an in-memory ConfigMap with the API server's size limit.
 type place struct{ content configmap.Content }
 
 func (p *place) String() string { return "ConfigMap here" }
@@ -30,13 +30,13 @@ func (p *place) Save(_ context.Context, c configmap.Content) error {
 	return nil
 }
 
-// book is a docket in a ConfigMap, and what it told last.
+// newStore returns a store, its storage and the last error passed to OnFault.
 func book() (m store.Map, at *place, told *error) {
 	at, told = &place{}, new(error)
 	return store.Map{Place: at, OnFault: func(err error) { *told = err }}, at, told
 }
 
-func TestWhatIsSavedInAConfigMapIsLoaded(t *testing.T) {
+func TestConfigMapRoundTrip(t *testing.T) {
 	m, at, told := book()
 	if got, err := m.Load(t.Context()); err != nil || len(got) > 0 {
 		t.Fatalf("before anything was saved: %v, %v", got, err)
@@ -53,14 +53,14 @@ func TestWhatIsSavedInAConfigMapIsLoaded(t *testing.T) {
 	}
 	at.content.Text[store.Key] = strings.ReplaceAll(at.content.Text[store.Key], "HTTPRoute/default/out", "out")
 	if got, err := m.Load(t.Context()); err == nil || !strings.Contains(err.Error(), "ConfigMap here") || len(got) != 1 {
-		t.Errorf("of a damaged one: %v, %v", got, err)
+		t.Errorf("Load with a corrupt entry: %v, %v", got, err)
 	}
 	if err := m.Save(t.Context(), nil); err != nil || !at.content.IsZero() {
-		t.Errorf("with nobody convicted there is %v, %v", at.content, err)
+		t.Errorf("content after saving no entries: %v, %v", at.content, err)
 	}
 }
 
-func TestWhatDoesNotFitIsToldAndTheRestIsSaved(t *testing.T) {
+func TestOversizedEntriesAreReportedAndOthersSaved(t *testing.T) {
 	m, _, told := book()
 	all := convictions()
 	n := resource.Name{TypeURL: "type.googleapis.com/t", Name: "ns/web/80|*"}
@@ -77,7 +77,7 @@ func TestWhatDoesNotFitIsToldAndTheRestIsSaved(t *testing.T) {
 		t.Fatal(err)
 	}
 	if *told == nil || !strings.Contains((*told).Error(), "HTTPRoute/default/bigger") || strings.Contains((*told).Error(), "HTTPRoute/default/big,") {
-		t.Errorf("told %v, want the longest", *told)
+		t.Errorf("reported %v, want only the largest object", *told)
 	}
 	less := all[key("bigger")]
 	less.Instead = nil
@@ -87,7 +87,7 @@ func TestWhatDoesNotFitIsToldAndTheRestIsSaved(t *testing.T) {
 	}
 	delete(all, key("bigger"))
 	if err := m.Save(t.Context(), all); err != nil || *told != nil {
-		t.Errorf("when there is room: %v, told %v", err, *told)
+		t.Errorf("Save of entries that fit: %v, reported %v", err, *told)
 	}
 	// Reasons can be long too.
 	all = map[object.Key]quarantine.Conviction{}
@@ -95,7 +95,7 @@ func TestWhatDoesNotFitIsToldAndTheRestIsSaved(t *testing.T) {
 		all[key(fmt.Sprintf("r%d", i))] = quarantine.Conviction{Resource: n, Detail: strings.Repeat("x", 400<<10)}
 	}
 	if err := m.Save(t.Context(), all); err != nil || *told == nil {
-		t.Fatalf("%v, told %v", err, *told)
+		t.Fatalf("%v, reported %v", err, *told)
 	}
 	if got, err := m.Load(t.Context()); err != nil || len(got) != 2 {
 		t.Errorf("%d are left, %v", len(got), err)

@@ -1,6 +1,5 @@
-// Package store keeps the convictions of a court, in a file or in a ConfigMap, so that a
-// controller that starts again does not have to search for what it had found, and still
-// knows which version of a convicted object Envoy accepted.
+// Package store persists quarantine entries in a file or a ConfigMap. A restarted controller then need
+// not bisect again, and still knows which version of each route Envoy accepted.
 package store
 
 import (
@@ -22,33 +21,33 @@ import (
 	"aether.io/aether/internal/process/atomicfile"
 )
 
-// File is a docket on disk, readable by its owner only. Its directory must exist.
+// File stores quarantine entries in a file with mode 0600. The directory must exist.
 type File struct{ Path string }
 
-// entry is a conviction as it is written.
+// entry is the stored form of a quarantine entry.
 type entry struct {
 	Object   string          `json:"object"`            // Kind/namespace/name
-	Content  string          `json:"content"`           // that was convicted: hash, hexadecimal
-	Instead  json.RawMessage `json:"instead,omitempty"` // the object in its place; absent: it is left out
-	TypeURL  string          `json:"typeURL"`           // of the resource that was refused
-	Resource string          `json:"resource"`          // its name
-	Detail   string          `json:"detail"`            // what Envoy said
+	Content  string          `json:"content"`           // hex hash of the rejected content
+	Instead  json.RawMessage `json:"instead,omitempty"` // fallback version; absent if the object is omitted
+	TypeURL  string          `json:"typeURL"`           // type of the rejected resource
+	Resource string          `json:"resource"`          // name of the rejected resource
+	Detail   string          `json:"detail"`            // Envoy's error message
 }
 
-// Load returns the convictions that were saved last; none were if there is no file. What
-// can be read is returned also with an error.
+// Load returns the saved entries, or none if the file does not exist. On error it still returns the
+// readable ones.
 func (f File) Load(context.Context) (map[object.Key]quarantine.Conviction, error) {
 	text, err := os.ReadFile(f.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // a nil map is an empty one
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read convictions: %w", err)
+		return nil, fmt.Errorf("read quarantine entries: %w", err)
 	}
 	return decode(text, f.Path)
 }
 
-// Save replaces what is saved.
+// Save replaces the saved entries.
 func (f File) Save(_ context.Context, convicted map[object.Key]quarantine.Conviction) error {
 	entries, err := encode(convicted)
 	if err != nil {
@@ -61,7 +60,7 @@ func (f File) Save(_ context.Context, convicted map[object.Key]quarantine.Convic
 	return atomicfile.Write(f.Path, text, 0o600)
 }
 
-// encode lists convictions, sorted.
+// encode returns the entries in stored form, sorted by object key.
 func encode(convicted map[object.Key]quarantine.Conviction) ([]entry, error) {
 	entries := make([]entry, 0, len(convicted))
 	for k, v := range convicted {
@@ -69,7 +68,7 @@ func encode(convicted map[object.Key]quarantine.Conviction) ([]entry, error) {
 		if v.Instead != nil {
 			text, err := json.Marshal(v.Instead)
 			if err != nil {
-				return nil, fmt.Errorf("encode conviction of %s: %w", k, err)
+				return nil, fmt.Errorf("encode quarantine entry for %s: %w", k, err)
 			}
 			e.Instead = text
 		}
@@ -82,23 +81,23 @@ func encode(convicted map[object.Key]quarantine.Conviction) ([]entry, error) {
 func format(entries []entry) ([]byte, error) {
 	text, err := json.MarshalIndent(entries, "", " ")
 	if err != nil {
-		return nil, fmt.Errorf("encode convictions: %w", err)
+		return nil, fmt.Errorf("encode quarantine entries: %w", err)
 	}
 	return append(text, '\n'), nil
 }
 
-// decode reads convictions from a place; what can be read is returned also with an error.
+// decode parses stored entries. On error it still returns the readable ones.
 func decode(text []byte, place string) (map[object.Key]quarantine.Conviction, error) {
 	var entries []entry
 	if err := json.Unmarshal(text, &entries); err != nil {
-		return nil, fmt.Errorf("read convictions in %s: %w", place, err)
+		return nil, fmt.Errorf("read quarantine entries in %s: %w", place, err)
 	}
 	out := make(map[object.Key]quarantine.Conviction, len(entries))
 	var bad []error
 	for _, e := range entries {
 		k, v, err := e.decode()
 		if err != nil {
-			bad = append(bad, fmt.Errorf("read convictions in %s: %w", place, err))
+			bad = append(bad, fmt.Errorf("read quarantine entries in %s: %w", place, err))
 			continue
 		}
 		out[k] = v
@@ -108,7 +107,7 @@ func decode(text []byte, place string) (map[object.Key]quarantine.Conviction, er
 
 func (e entry) decode() (object.Key, quarantine.Conviction, error) {
 	fail := func(err error) (object.Key, quarantine.Conviction, error) {
-		return object.Key{}, quarantine.Conviction{}, fmt.Errorf("conviction of %q: %w", e.Object, err)
+		return object.Key{}, quarantine.Conviction{}, fmt.Errorf("entry for %q: %w", e.Object, err)
 	}
 	k, err := object.ParseKey(e.Object)
 	if err != nil {
@@ -124,14 +123,14 @@ func (e entry) decode() (object.Key, quarantine.Conviction, error) {
 		return k, v, nil
 	}
 	if k.Kind != object.HTTPRoute {
-		return fail(errors.New("only routes are ever convicted"))
+		return fail(errors.New("only routes can be quarantined"))
 	}
 	var o gatewayv1.HTTPRoute
 	if err := json.Unmarshal(e.Instead, &o); err != nil {
-		return fail(fmt.Errorf("the version in its place: %w", err))
+		return fail(fmt.Errorf("decode fallback version: %w", err))
 	}
 	if o.Namespace != k.Namespace || o.Name != k.Name {
-		return fail(fmt.Errorf("the version in its place is of %s/%s", o.Namespace, o.Name))
+		return fail(fmt.Errorf("fallback version belongs to another object, %s/%s", o.Namespace, o.Name))
 	}
 	v.Instead = &o
 	return k, v, nil

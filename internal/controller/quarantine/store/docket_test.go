@@ -36,7 +36,7 @@ func convictions() map[object.Key]quarantine.Conviction {
 	}
 }
 
-func TestWhatIsSavedIsLoaded(t *testing.T) {
+func TestFileRoundTrip(t *testing.T) {
 	f := store.File{Path: filepath.Join(t.TempDir(), "convictions.json")}
 	if got, err := f.Load(t.Context()); err != nil || len(got) > 0 {
 		t.Fatalf("before anything was saved: %v, %v", got, err)
@@ -55,11 +55,11 @@ func TestWhatIsSavedIsLoaded(t *testing.T) {
 	}
 	info, err := os.Stat(f.Path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v; want that nobody else can read it", info.Mode(), err)
+		t.Errorf("mode %v, %v; want 0600", info.Mode(), err)
 	}
 }
 
-func TestOneEntryThatCannotBeReadCostsNoOther(t *testing.T) {
+func TestCorruptEntryDoesNotAffectOthers(t *testing.T) {
 	f := store.File{Path: filepath.Join(t.TempDir(), "convictions.json")}
 	if err := f.Save(t.Context(), convictions()); err != nil {
 		t.Fatal(err)
@@ -72,12 +72,12 @@ func TestOneEntryThatCannotBeReadCostsNoOther(t *testing.T) {
 		old, with string
 		left      int
 	}{
-		"a key that is none":           {"HTTPRoute/default/out", "out", 1},
-		"a hash that is cut short":     {`"content": "`, `"content": "0`, 0},
-		"a version of another object":  {`"name": "held"`, `"name": "other"`, 1},
-		"a kind that is not convicted": {"HTTPRoute/default/held", "Secret/default/held", 1},
-		"a file that is cut short":     {"]\n", "", 0},
-		"a file of something else":     {"[", "{[", 0},
+		"invalid key":                 {"HTTPRoute/default/out", "out", 1},
+		"a hash that is cut short":    {`"content": "`, `"content": "0`, 0},
+		"a version of another object": {`"name": "held"`, `"name": "other"`, 1},
+		"kind is not a route":         {"HTTPRoute/default/held", "Secret/default/held", 1},
+		"a file that is cut short":    {"]\n", "", 0},
+		"invalid JSON":                {"[", "{[", 0},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
