@@ -16,6 +16,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing"
 )
 
 // Answer summarizes how proxies responded to a resource's current content.
@@ -147,7 +148,7 @@ func (c *Court) suspect(r *resource.Resource, before map[object.Key]object.Objec
 func sharers(r *resource.Resource) []object.Key {
 	var routes []object.Key
 	for _, k := range r.Origin {
-		if k.Kind == object.HTTPRoute {
+		if kind, _ := routing.Describe(k.Kind); kind.IsRoute() {
 			routes = append(routes, k)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/controller/quarantine"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing"
 )
 
 // bench simulates the routing graph and Envoy for one shared resource and its probe. Either is
@@ -521,5 +522,26 @@ func TestRestoredEntryAppliesOnlyToSameContent(t *testing.T) {
 				t.Errorf("bisected: %t, want %t", tried, c.tried)
 			}
 		})
+	}
+}
+
+// All objects share a name. Policies must never be suspects, because omitting a BackendTLSPolicy
+// would turn TLS off.
+func TestExactlyTheRouteKindsAreSuspects(t *testing.T) {
+	r := &resource.Resource{Origin: []object.Key{key(0)}}
+	want := map[object.Key]object.Object{key(0): nil}
+	for _, kind := range routing.Kinds() {
+		k := object.Key{Kind: kind.Kind, Namespace: "default", Name: "web"}
+		r.Origin = append(r.Origin, k)
+		if kind.IsRoute() {
+			want[k] = nil
+		}
+	}
+	b := quarantine.New(func(object.Key) object.Object { return nil })
+	b.Refused(r)
+	reject := func(resource.Name) (quarantine.Answer, string) { return quarantine.Refused, "" }
+	b.Step(reject, reject)
+	if _, got, _ := b.Trial(); !maps.Equal(got, want) {
+		t.Errorf("the first probe omits %v, want %v", got, want)
 	}
 }

@@ -13,12 +13,11 @@ import (
 	"os"
 	"slices"
 
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
-
 	"aether.io/aether/internal/controller/quarantine"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/atomicfile"
+	"aether.io/aether/internal/routing"
 )
 
 // File stores quarantine entries in a file with mode 0600. The directory must exist.
@@ -122,16 +121,17 @@ func (e entry) decode() (object.Key, quarantine.Conviction, error) {
 	if e.Instead == nil {
 		return k, v, nil
 	}
-	if k.Kind != object.HTTPRoute {
+	kind, _ := routing.Describe(k.Kind)
+	if !kind.IsRoute() {
 		return fail(errors.New("only routes can be quarantined"))
 	}
-	var o gatewayv1.HTTPRoute
-	if err := json.Unmarshal(e.Instead, &o); err != nil {
+	o := kind.New()
+	if err := json.Unmarshal(e.Instead, o); err != nil {
 		return fail(fmt.Errorf("decode fallback version: %w", err))
 	}
-	if o.Namespace != k.Namespace || o.Name != k.Name {
-		return fail(fmt.Errorf("fallback version belongs to another object, %s/%s", o.Namespace, o.Name))
+	if o.GetNamespace() != k.Namespace || o.GetName() != k.Name {
+		return fail(fmt.Errorf("fallback version belongs to another object, %s/%s", o.GetNamespace(), o.GetName()))
 	}
-	v.Instead = &o
+	v.Instead = o
 	return k, v, nil
 }

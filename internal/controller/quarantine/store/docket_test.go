@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/controller/quarantine/store"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing"
 )
 
 func key(name string) object.Key {
@@ -96,5 +97,28 @@ func TestCorruptEntryDoesNotAffectOthers(t *testing.T) {
 				t.Errorf("loaded %v, want %d", got, c.left)
 			}
 		})
+	}
+}
+
+func TestRoutesOfEveryKindCanShareAName(t *testing.T) {
+	want := map[object.Key]quarantine.Conviction{}
+	for _, kind := range routing.Kinds() {
+		if kind.IsRoute() {
+			o := kind.New()
+			o.SetNamespace("default")
+			o.SetName("web")
+			want[object.Key{Kind: kind.Kind, Namespace: "default", Name: "web"}] = quarantine.Conviction{Instead: o, Detail: string(kind.Kind)}
+		}
+	}
+	f := store.File{Path: filepath.Join(t.TempDir(), "convictions.json")}
+	if err := f.Save(t.Context(), want); err != nil {
+		t.Fatal(err)
+	}
+	got, err := f.Load(t.Context())
+	if err != nil || len(got) == 0 {
+		t.Fatalf("Load = %v, %v", got, err)
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
