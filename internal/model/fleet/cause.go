@@ -7,20 +7,20 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// Cause is why what is sent does not arrive. The zero Cause is none.
+// Cause explains why exported telemetry does not reach the collector. The zero value means no failure.
 type Cause struct {
-	Reason string // one of the reasons of the condition TelemetryDelivered
-	Text   string // of the collector, in the third person
+	Reason string // a reason of the TelemetryDelivered condition
+	Text   string // describes the collector's failure
 }
 
-// String is the cause as a check carries it.
+// String encodes the cause for the Reason field of a [Check].
 func (c Cause) String() string { return c.Reason + ": " + c.Text }
 
-// MaxCauseText bounds what is believed of a cause's text, in bytes: it is a proxy that says it.
+// MaxCauseText limits the length of a cause's text in bytes, because it comes from a proxy.
 const MaxCauseText = 200
 
-// CauseOf reads the reason of a failed check. Of one that is not made here only the text
-// is taken, as that of a collector that refuses.
+// CauseOf parses the Reason field of a failed [Check]. A string without a known reason prefix becomes
+// the text of a CollectorRefuses cause.
 func CauseOf(reason string) Cause {
 	known := []string{
 		configv1.MeshConfigReasonCollectorCAMissing, configv1.MeshConfigReasonCollectorNotVerified, configv1.MeshConfigReasonCollectorUnreachable,

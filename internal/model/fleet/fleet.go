@@ -1,6 +1,5 @@
-// Package fleet describes what proxies are observed to run. It is the vocabulary in
-// which the discovery side reports and status, console and command line read; it
-// observes nothing itself.
+// Package fleet defines value types for the observed state of proxies. The discovery server produces
+// them; the status engine, the admin API and the CLI read them.
 package fleet
 
 import (
@@ -10,29 +9,29 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// Peer is who subscribes, as proved by its SVID and said in its Subscribe.
+// Peer identifies a subscribing proxy, from its SVID and its Subscribe message.
 type Peer struct {
 	ID           string    `json:"id"` // pod name
 	PodUID       string    `json:"podUid,omitempty"`
 	Node         string    `json:"node,omitempty"`
 	Identity     string    `json:"identity"`     // SPIFFE ID
 	Addr         string    `json:"addr"`         // remote address
-	Serial       string    `json:"serial"`       // of its SVID, lower-case hexadecimal
-	NotAfter     time.Time `json:"notAfter"`     // of its SVID
+	Serial       string    `json:"serial"`       // SVID serial number in lower-case hexadecimal
+	NotAfter     time.Time `json:"notAfter"`     // SVID expiry
 	EnvoyVersion string    `json:"envoyVersion"` // empty until an Envoy has connected
-	BuildVersion string    `json:"buildVersion"` // of the proxy
+	BuildVersion string    `json:"buildVersion"` // version of aether-proxy
 }
 
-// Proxy is one proxy as observed.
+// Proxy is the observed state of one proxy.
 type Proxy struct {
 	Peer
 	Scope       scope.Scope        `json:"-"`
 	ScopeName   string             `json:"scope"` // Scope as text
 	Connected   bool               `json:"connected"`
-	Since       time.Time          `json:"since"`             // of the last change of Connected
-	Version     string             `json:"version,omitempty"` // acknowledged; empty before the first Ack
+	Since       time.Time          `json:"since"`             // when Connected last changed
+	Version     string             `json:"version,omitempty"` // last acknowledged version; empty before the first Ack
 	Current     bool               `json:"current"`           // Version is the scope's current one and nothing is pending
-	Laggard     string             `json:"laggard,omitempty"` // reason why it counts as a laggard, empty if it does not
+	Laggard     string             `json:"laggard,omitempty"` // a Lag constant; empty if the proxy is not lagging
 	LaggardFrom time.Time          `json:"laggardFrom,omitzero"`
 	Pending     []resource.Name    `json:"pending,omitempty"`
 	Refused     []resource.Refusal `json:"refused,omitempty"`
@@ -40,7 +39,7 @@ type Proxy struct {
 	Status      Status             `json:"status"`
 }
 
-// Status is what a proxy last reported of itself.
+// Status is the latest self-report of a proxy.
 type Status struct {
 	EnvoyVersion string    `json:"envoyVersion"` // empty until an Envoy has connected
 	SVIDSerial   string    `json:"svidSerial"`
@@ -65,52 +64,52 @@ const (
 	CheckFailed = "failed"
 )
 
-// CheckTelemetry is the Check of whether what a proxy's Envoy exports arrives at the
-// collector. It is there only once something of that is known.
+// CheckTelemetry names the Check that reports whether Envoy's telemetry reaches the collector. A proxy
+// omits the check until it has a result.
 const CheckTelemetry = "telemetry"
 
-// The reasons for which a proxy is a laggard.
+// Reasons why a proxy is lagging.
 const (
 	LagNotConnected = "Disconnected"
 	LagNoAck        = "NotAcknowledged" // past the Ack deadline
 	LagPending      = "Pending"         // accepted, still warming past the Ack deadline
-	LagRejected     = "Rejected"        // refused by its Envoy; of a Member only
+	LagRejected     = "Rejected"        // rejected by Envoy; used only in Member
 )
 
-// Verdict is whether a set of resources is live where it should be.
+// Verdict reports whether the proxies of a scope serve a set of resources.
 type Verdict struct {
-	Total    int       // proxies of the scope that count: connected and no laggards
-	Live     int       // of those, how many run all of the resources
-	Refusing int       // of those, how many refuse one of the resources
-	Refused  []Refused // who refused what, sorted, at most 10
-	Laggards []Laggard // who does not count, sorted, at most 10
-	Unbound  []Laggard // who runs the resources but has not bound the port, at most 10
-	At       time.Time // when it was observed
+	Total    int       // responsive proxies: connected and not lagging
+	Live     int       // responsive proxies that serve all the resources
+	Refusing int       // responsive proxies that reject one of the resources
+	Refused  []Refused // rejections, sorted, at most 10
+	Laggards []Laggard // proxies excluded from Total, sorted, at most 10
+	Unbound  []Laggard // proxies that have the resources but have not bound the port, at most 10
+	At       time.Time // time of the observation
 }
 
-// IsLive reports whether at least one proxy counts and every one that counts runs
-// all of the resources with the port bound.
+// IsLive reports whether there is at least one responsive proxy, and all responsive proxies serve the
+// resources with the port bound.
 func (v Verdict) IsLive() bool { return v.Total > 0 && v.Live == v.Total }
 
-// Refused is one proxy's refusal.
+// Refused is the rejection of a resource by one proxy.
 type Refused struct {
 	Proxy string
 	resource.Refusal
 }
 
-// Reported is what all proxies together have told, boiled down to what is done about it.
+// Reported aggregates the proxy reports that the controller has to act on.
 type Reported struct {
-	Refused  []Objection // each resource once however many proxies refuse it, sorted by scope and name
-	Bindings uint64      // grows whenever a proxy has bound other ports than it had
+	Refused  []Objection // one entry per rejected resource, sorted by scope and name
+	Bindings uint64      // increases whenever a proxy's set of bound ports changes
 }
 
-// Objection is what a proxy of a scope refuses of what the scope has now.
+// Objection is a rejection of the current version of a resource by any proxy of a scope.
 type Objection struct {
 	Scope scope.Scope
 	resource.Refusal
 }
 
-// Laggard is a proxy that is behind, and since when.
+// Laggard names a lagging proxy, with the reason and the time the lag started.
 type Laggard struct {
 	Proxy  string
 	Reason string

@@ -2,20 +2,20 @@ package fleet
 
 import "time"
 
-// Member is one proxy of a scope, and how it stands to what was published for the scope up
-// to a position that was asked about.
+// Member is the progress of one proxy toward a queried position in its scope's sequence of published
+// changes.
 type Member struct {
-	Name      string // of the pod
-	UID       string // of the pod; empty: not known
+	Name      string // pod name
+	UID       string // pod UID; empty if unknown
 	Connected bool
-	Reached   uint64    // position up to which it has answered, at most the one asked about; 0: it never has
-	Lag       string    // why it does not run all up to there, one of the reasons of laggards; empty: it does
-	Since     time.Time // of Lag; zero: it is about to be sent something
-	Detail    string    // of LagRejected: what its Envoy says
+	Reached   uint64    // last acknowledged position, capped at the queried one; 0 before the first Ack
+	Lag       string    // a Lag constant; empty if the proxy has applied the queried position
+	Since     time.Time // when the lag started; zero if the update has not been sent yet
+	Detail    string    // Envoy's error, for LagRejected
 }
 
-// Behind reports whether it does not run what was published up to a position: it has not
-// answered for it, or what was asked about is refused or still warming.
+// Behind reports whether the proxy has yet to apply the changes up to position: it has not
+// acknowledged them, or the queried resources are rejected or still warming.
 func (m Member) Behind(position uint64) bool {
 	return m.Reached < position || m.Lag == LagRejected || m.Lag == LagPending
 }
@@ -24,6 +24,6 @@ func (m Member) Behind(position uint64) bool {
 type Pod struct {
 	Name    string
 	UID     string
-	Since   time.Time // it runs since
-	Leaving bool      // it is being deleted
+	Since   time.Time // when the pod started running
+	Leaving bool      // the pod is terminating
 }

@@ -6,12 +6,12 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Standing is how far the connected proxies of a scope have come with a change.
+// Standing is the rollout progress of one change across the connected proxies of a scope.
 type Standing struct {
-	Connected int             // proxies
-	Reached   int             // of those, how many have answered for everything up to the change, with nothing pending
-	Running   int             // of those that have reached it, how many run the present content of what was asked about
-	Refused   []resource.Name // of what was asked about, what some proxy refuses in its present content; sorted
-	Differed  int             // resources by which the world differed most from what a proxy held when it connected
-	At        time.Time       // when the newest answer came of those that were looked at; zero: there was none
+	Connected int             // connected proxies
+	Reached   int             // connected proxies that acknowledged everything up to the change, with nothing pending
+	Running   int             // proxies in Reached that run the current version of the queried resources
+	Refused   []resource.Name // queried resources whose current version a proxy rejects; sorted
+	Differed  int             // largest number of resources that were out of date on a proxy when it connected
+	At        time.Time       // time of the latest acknowledgment considered; zero if there was none
 }
