@@ -27,16 +27,16 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// nobody is a fleet without proxies: what is written here needs none.
-type nobody struct{}
+// noProxies is an Observer without any proxies.
+type noProxies struct{}
 
-func (nobody) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict { return fleet.Verdict{} }
+func (noProxies) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict { return fleet.Verdict{} }
 
-func (nobody) Position(scope.Scope) uint64 { return 0 }
+func (noProxies) Position(scope.Scope) uint64 { return 0 }
 
-func (nobody) Roll(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
+func (noProxies) Roll(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
 
-// faulty is a way to the API server on which requests fail.
+// faulty returns a client configuration for a reverse proxy in which fault can intercept requests.
 func faulty(t *testing.T, config *rest.Config, fault func(http.ResponseWriter, *http.Request) bool) *rest.Config {
 	t.Helper()
 	target, err := url.Parse(config.Host)
@@ -57,9 +57,9 @@ func faulty(t *testing.T, config *rest.Config, fault func(http.ResponseWriter, *
 	return &rest.Config{Host: server.URL, QPS: -1}
 }
 
-// The API server asks for fewer requests, fails, and does not answer about one object: what
-// can be written is, and the rest when it can be.
-func TestStatusesAreWrittenByAnAPIServerInTrouble(t *testing.T) {
+// The API server throttles some requests, fails others and hangs on one object. All other statuses are
+// written, and the last one follows when the server responds.
+func TestWritesSurviveAPIServerFaults(t *testing.T) {
 	r := newRig(t)
 	const routes = 60
 	var list strings.Builder
@@ -99,7 +99,7 @@ func TestStatusesAreWrittenByAnAPIServerInTrouble(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	engine, err := status.New(status.Config{Observer: nobody{}, Sink: sink})
+	engine, err := status.New(status.Config{Observer: noProxies{}, Sink: sink})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,11 +144,11 @@ func TestStatusesAreWrittenByAnAPIServerInTrouble(t *testing.T) {
 	}
 	wait(routes - 1)
 	if engine.Settled() {
-		t.Error("settled, though one is not written")
+		t.Error("Settled = true while a write hangs")
 	}
 	close(release)
 	wait(routes)
 	if refused.Load() == 0 || failed.Load() == 0 {
-		t.Errorf("%d requests were refused and %d failed: nothing was tried", refused.Load(), failed.Load())
+		t.Errorf("%d requests were throttled and %d failed, want at least one of each", refused.Load(), failed.Load())
 	}
 }

@@ -1,6 +1,7 @@
-// Package kube writes statuses to the Kubernetes API. It touches only what is ours: the
-// entries of our controller, conditions of the types that we know, and of a Gateway that is
-// ours no more what nobody wrote but us. An object that is already as it should be is read and not written.
+// Package kube writes statuses to the Kubernetes API. It changes only the parts that Aether owns:
+// parent and ancestor entries with its controller name, and the condition types it sets. When a
+// Gateway moves to another controller, it removes the fields that only Aether wrote. A status that is
+// already up to date is not written.
 package kube
 
 import (
@@ -24,23 +25,23 @@ import (
 )
 
 const (
-	callTimeout   = 10 * time.Second // of one request
-	changeTimeout = 30 * time.Second // of all requests of one write, and what the API server has us wait in between
-	maxConflicts  = 10               // tries of one write that another writer is ahead of
+	callTimeout   = 10 * time.Second // per request
+	changeTimeout = 30 * time.Second // per status write, including conflict retries and server-side throttling
+	maxConflicts  = 10               // attempts per status write
 )
 
-// Config is what a Sink is made from. All but Former is required.
+// Config configures a Sink. All fields except Former are required.
 type Config struct {
-	Client         *rest.Config // its rights: get on the kinds that have a status, update on their status
-	ControllerName string       // whose entries are ours
-	FieldManager   string       // as whom we write, up to 128 characters: no other program and no other release does
-	Former         string       // as whom earlier versions wrote: what they did is ours too; empty: as nobody else
+	Client         *rest.Config // needs get on each kind that has a status, and update on its status subresource
+	ControllerName string       // identifies Aether's parent and ancestor entries
+	FieldManager   string       // unique to this release, at most 128 characters
+	Former         string       // field manager of earlier versions, whose fields this release also owns
 }
 
 // Sink writes statuses to the API. It is safe for concurrent use.
 type Sink struct {
 	controller gatewayv1.GatewayController
-	managers   []string // as whom we write, and as whom we did
+	managers   []string // the current field manager, then the former one
 	kinds      map[object.Kind]kind
 	clients    map[object.Kind]rest.Interface
 }
@@ -66,16 +67,16 @@ func described() map[object.Kind]kind {
 	}
 }
 
-// Has reports whether objects of a kind have a status of which something is ours.
+// Has reports whether Aether writes the status of a kind.
 func (s *Sink) Has(k object.Kind) bool {
 	_, ok := s.kinds[k]
 	return ok
 }
 
-// New checks c. It does not call the API.
+// New returns a Sink. It does not call the API, so the CRD of a kind need not be installed.
 func New(c Config) (*Sink, error) {
 	if c.Client == nil || c.ControllerName == "" || c.FieldManager == "" {
-		return nil, errors.New("a sink of statuses needs a client configuration, a controller name and a field manager")
+		return nil, errors.New("the status sink requires a client configuration, a controller name and a field manager")
 	}
 	scheme := runtime.NewScheme()
 	if err := errors.Join(gatewayv1.Install(scheme), configv1.AddToScheme(scheme)); err != nil {
@@ -93,28 +94,26 @@ func New(c Config) (*Sink, error) {
 		one.Timeout = callTimeout
 		client, err := rest.RESTClientFor(one)
 		if err != nil {
-			return nil, fmt.Errorf("client of %s: %w", at.resource.GroupResource(), err)
+			return nil, fmt.Errorf("create client for %s: %w", at.resource.GroupResource(), err)
 		}
 		s.clients[kind] = client
 	}
 	return s, nil
 }
 
-// Write brings what is ours of the object's status to what d says, and reports whether that
-// took a write. An object that is gone is no error, as what is said of it is gone with it; nor
-// is one that took its place, of which something else will be said, or one of whose newer
-// generation something has been said already.
+// Write merges d into the object's status and reports whether an update was needed. It does nothing if
+// the object was deleted or recreated, or if its status already describes a newer generation.
 func (s *Sink) Write(ctx context.Context, d status.Document) (wrote bool, err error) {
 	return s.change(ctx, d.Key, d.UID, func(o object.Object) error {
-		if d.UID != "" && o.GetUID() != d.UID || s.told(o) > d.Generation && o.GetGeneration() > d.Generation {
+		if d.UID != "" && o.GetUID() != d.UID || s.observedGeneration(o) > d.Generation && o.GetGeneration() > d.Generation {
 			return nil
 		}
 		return s.merge(o, d)
 	})
 }
 
-// Remove takes what is ours out of the object's status. Without a UID the object is gone,
-// and its status with it.
+// Remove removes Aether's part of the object's status. An empty UID means that the object was deleted,
+// so there is nothing to do.
 func (s *Sink) Remove(ctx context.Context, k object.Key, uid types.UID) error {
 	if uid == "" {
 		return nil
@@ -128,13 +127,12 @@ func (s *Sink) Remove(ctx context.Context, k object.Key, uid types.UID) error {
 	return err
 }
 
-// change reads an object, expected to have that UID, edits it and writes its status if that
-// made a difference, which it reports. A write that another is ahead of is done again with
-// what the other wrote.
+// change reads the object with the expected UID, applies edit, and updates the status if the edit
+// changed it. It starts over after a conflict.
 func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, edit func(object.Object) error) (wrote bool, err error) {
 	client, known := s.clients[k.Kind]
 	if !known {
-		return false, fmt.Errorf("write status of %s: its kind has none", k)
+		return false, fmt.Errorf("write status of %s: Aether writes no status for this kind", k)
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
@@ -142,16 +140,15 @@ func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, edit fun
 	request := func(r *rest.Request) *rest.Request {
 		return r.NamespaceIfScoped(k.Namespace, k.Kind.Namespaced()).Resource(at.resource.Resource).Name(k.Name)
 	}
-	// What the API server has in memory costs it least. If it is old, a write conflicts, and
-	// whoever watches sees what is not as it should be.
+	// Read from the API server's cache first, which is cheapest. A stale read either causes a conflict
+	// or is corrected when the watch delivers the newer object.
 	version := "0"
-	// Exits: gone; as it should be already; written; another error than a conflict; too many conflicts.
 	for try := 1; ; try++ {
 		now := at.empty()
 		err := read(request(client.Get()).VersionedParams(&metav1.GetOptions{ResourceVersion: version}, metav1.ParameterCodec).Do(ctx), now)
 		missing := apierrors.IsNotFound(err)
 		if version == "0" && (missing || err == nil && uid != "" && now.GetUID() != uid) {
-			version = "" // that may be old
+			version = "" // the cache may be stale
 			continue
 		}
 		if missing {
@@ -180,8 +177,8 @@ func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, edit fun
 	}
 }
 
-// read takes in an object, a MeshConfig without its spec: that may be one that cannot be read, and
-// a write of the status leaves it as it is.
+// read decodes a response. It drops the spec of a MeshConfig, which may be undecodable and which a
+// status update ignores.
 func read(from rest.Result, into object.Object) error {
 	c, is := into.(*configv1.MeshConfig)
 	if !is {

@@ -92,7 +92,7 @@ func (r rig) route() *gatewayv1.HTTPRoute {
 	return &out
 }
 
-// foreign writes an entry of another controller, whatever else is there.
+// foreign sets another controller's parent entry and preserves the rest.
 func (r rig) foreign(message string) {
 	r.Helper()
 	for {
@@ -144,7 +144,7 @@ func TestOnlyOurEntriesAreWritten(t *testing.T) {
 		t.Fatalf("entries %v", got)
 	}
 
-	// The same again is not written, also by a process that does not know since when it is so.
+	// An unchanged status is not rewritten, even with a different transition time.
 	before := r.route()
 	later := document("good")
 	later.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].LastTransitionTime = metav1.NewTime(time.Now().Add(time.Hour))
@@ -152,13 +152,13 @@ func TestOnlyOurEntriesAreWritten(t *testing.T) {
 		t.Fatalf("written %t, %v", wrote, err)
 	}
 	if after := r.route(); after.ResourceVersion != before.ResourceVersion {
-		t.Errorf("the same was written again: version %s became %s", before.ResourceVersion, after.ResourceVersion)
+		t.Errorf("an unchanged status was rewritten: version %s became %s", before.ResourceVersion, after.ResourceVersion)
 	}
 	if !r.sink.HasOurs(before) || !r.sink.Shows(before, later) || r.sink.Shows(before, document("other")) {
-		t.Errorf("ours %t, shows it %t, shows something else %t", r.sink.HasOurs(before), r.sink.Shows(before, later), r.sink.Shows(before, document("other")))
+		t.Errorf("HasOurs = %t, Shows(same) = %t, Shows(other) = %t", r.sink.HasOurs(before), r.sink.Shows(before, later), r.sink.Shows(before, document("other")))
 	}
 
-	// What is ours of a route goes, theirs stays.
+	// Remove preserves the other controller's entry.
 	if err := r.sink.Remove(t.Context(), shop(), before.UID); err != nil {
 		t.Fatal(err)
 	}
@@ -167,9 +167,7 @@ func TestOnlyOurEntriesAreWritten(t *testing.T) {
 	}
 }
 
-// What is said of a route is not said of one that took its name, nor of what it was before
-// where it has been said of what it is now.
-func TestAStatusIsOfOneObjectAndOneGeneration(t *testing.T) {
+func TestWriteSkipsRecreatedObjectAndOlderGeneration(t *testing.T) {
 	r := newRig(t)
 	old := r.route()
 	d := document("old")
@@ -186,14 +184,14 @@ func TestAStatusIsOfOneObjectAndOneGeneration(t *testing.T) {
 		t.Fatal(err)
 	}
 	if wrote, err := r.sink.Write(t.Context(), d); err != nil || wrote {
-		t.Errorf("written %t (%v) to the route that took its name", wrote, err)
+		t.Errorf("wrote = %t (%v) for a recreated route", wrote, err)
 	}
 	d.UID = r.route().UID
 	if wrote, err := r.sink.Write(t.Context(), d); err != nil || !wrote {
 		t.Errorf("written %t (%v) to the route itself", wrote, err)
 	}
 	if err := r.sink.Remove(t.Context(), shop(), old.UID); err != nil || r.messages()[ours] != "old" {
-		t.Errorf("what is said of the new route went with the old one: %v, %v", r.messages(), err)
+		t.Errorf("removing the old route's status changed the new route: %v, %v", r.messages(), err)
 	}
 
 	if _, err := r.server.Kubectl(t.Context(), "", "patch", "httproute", "shop", "--type=merge", "-p", `{"spec":{"hostnames":["a.example.com"]}}`); err != nil {
@@ -202,21 +200,20 @@ func TestAStatusIsOfOneObjectAndOneGeneration(t *testing.T) {
 	newest := document("newest")
 	newest.UID, newest.Generation = d.UID, 2
 	newest.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].ObservedGeneration = 2
-	for _, of := range []status.Document{newest, d} { // the second comes late
+	for _, of := range []status.Document{newest, d} { // the older generation arrives last
 		if _, err := r.sink.Write(t.Context(), of); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if got := r.messages()[ours]; got != "newest" {
-		t.Errorf("the status says %q of an older generation", got)
+		t.Errorf("an older generation overwrote the status with %q", got)
 	}
 }
 
 func last(_ bool, err error) error { return err }
 
-// Two controllers write the same list, which the API does not merge: neither may lose what
-// the other wrote.
-func TestTwoWritersOfOneListLoseNothing(t *testing.T) {
+// The API server does not merge status.parents, so each writer must preserve the other's entries.
+func TestConcurrentWritersPreserveEachOthersEntries(t *testing.T) {
 	r := newRig(t)
 	const rounds = 30
 	var both sync.WaitGroup
@@ -227,7 +224,7 @@ func TestTwoWritersOfOneListLoseNothing(t *testing.T) {
 	})
 	both.Go(func() {
 		for i := range rounds {
-			for { // whoever uses a sink tries again what failed
+			for { // the caller of a sink retries failed writes
 				_, err := r.sink.Write(t.Context(), document(fmt.Sprint(i)))
 				if err == nil {
 					break
@@ -246,9 +243,9 @@ func TestTwoWritersOfOneListLoseNothing(t *testing.T) {
 	}
 }
 
-// A Gateway that has gone over to another controller keeps what that one has said of it, and
-// nothing of what we had. What is left is nothing of ours, so it is not written again.
-func TestAGatewayThatIsOursNoMoreKeepsOnlyWhatOthersWrote(t *testing.T) {
+// When a Gateway moves to another controller, only that controller's fields remain. HasOurs is then
+// false, so the removal is not repeated.
+func TestRemoveFromGatewayOfAnotherController(t *testing.T) {
 	r := newRig(t)
 	const gateway = `
 apiVersion: gateway.networking.k8s.io/v1
@@ -282,16 +279,16 @@ spec: {gatewayClassName: ours, listeners: [{name: http, port: 80, protocol: HTTP
 	}
 	uid := get().UID
 	if r.sink.HasOurs(get()) {
-		t.Error("of a new Gateway something is ours")
+		t.Error("HasOurs = true for a new Gateway")
 	}
 	if wrote, err := r.sink.Write(t.Context(), status.Document{Key: web, UID: uid, Generation: 1, Status: said}); err != nil || !wrote {
 		t.Fatalf("written %t, %v", wrote, err)
 	}
 	if !r.sink.HasOurs(get()) {
-		t.Fatal("of what we wrote nothing is ours")
+		t.Fatal("HasOurs = false after Write")
 	}
 
-	// The other has described one condition and one listener so far.
+	// The other controller updates one condition and one listener.
 	moved := get()
 	moved.Spec.GatewayClassName = "theirs"
 	put := func(subresource ...string) {
@@ -308,13 +305,13 @@ spec: {gatewayClassName: ours, listeners: [{name: http, port: 80, protocol: HTTP
 	}
 	now := get()
 	if len(now.Status.Conditions) != 1 || now.Status.Conditions[0].Type != "Accepted" || len(now.Status.Listeners) != 1 || now.Status.Listeners[0].Name != "http" || len(now.Status.Addresses) != 0 {
-		t.Errorf("left is %+v", now.Status)
+		t.Errorf("status after Remove: %+v", now.Status)
 	}
 	if r.sink.HasOurs(now) {
-		t.Errorf("something is still ours: %+v", now.ManagedFields)
+		t.Errorf("HasOurs = true after Remove: %+v", now.ManagedFields)
 	}
 
-	// Nobody else describes the next: the API server says again that a controller is waited for.
+	// Without another writer, the API server restores its "Waiting for controller" defaults.
 	if wrote, err := r.sink.Write(t.Context(), status.Document{Key: web, UID: uid, Generation: 2, Status: said}); err != nil || !wrote {
 		t.Fatalf("written %t, %v", wrote, err)
 	}
@@ -333,6 +330,6 @@ spec: {gatewayClassName: ours, listeners: [{name: http, port: 80, protocol: HTTP
 	}
 	now = get()
 	if len(now.Status.Conditions) != 2 || now.Status.Conditions[0].Reason != "Pending" || now.Status.Listeners != nil || now.Status.Addresses != nil || r.sink.HasOurs(now) {
-		t.Errorf("left is %+v, ours %t", now.Status, r.sink.HasOurs(now))
+		t.Errorf("status after Remove: %+v, HasOurs = %t", now.Status, r.sink.HasOurs(now))
 	}
 }

@@ -13,14 +13,13 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Shows reports whether what is ours of an object's status is as d says. The object is not changed.
+// Shows reports whether Aether's part of the object's status matches d. It does not modify o.
 func (s *Sink) Shows(o object.Object, d status.Document) bool {
 	now, ok := o.DeepCopyObject().(object.Object)
 	return ok && s.merge(now, d) == nil && object.Alike(o, now)
 }
 
-// HasOurs reports whether an object's status has anything of ours that is to go when there is
-// nothing to be said of it any more. The object is not changed.
+// HasOurs reports whether Remove would change the object's status. It does not modify o.
 func (s *Sink) HasOurs(o object.Object) bool {
 	switch o := o.(type) {
 	case *gatewayv1.Gateway:
@@ -35,10 +34,10 @@ func (s *Sink) HasOurs(o object.Object) bool {
 	return false
 }
 
-// told is the newest generation of which our part of an object's status speaks; 0: none.
-func (s *Sink) told(o object.Object) int64 {
+// observedGeneration returns the newest generation in Aether's parent or ancestor entries, or 0.
+func (s *Sink) observedGeneration(o object.Object) int64 {
 	newest := int64(0)
-	look := func(conditions []metav1.Condition) {
+	visit := func(conditions []metav1.Condition) {
 		for _, c := range conditions {
 			newest = max(newest, c.ObservedGeneration)
 		}
@@ -47,20 +46,20 @@ func (s *Sink) told(o object.Object) int64 {
 	case *gatewayv1.HTTPRoute:
 		for _, p := range o.Status.Parents {
 			if p.ControllerName == s.controller {
-				look(p.Conditions)
+				visit(p.Conditions)
 			}
 		}
 	case *gatewayv1.BackendTLSPolicy:
 		for _, p := range o.Status.Ancestors {
 			if p.ControllerName == s.controller {
-				look(p.Conditions)
+				visit(p.Conditions)
 			}
 		}
 	}
 	return newest
 }
 
-// merge puts what is wanted in the place of what is ours.
+// merge replaces Aether's part of the object's status with d.
 func (s *Sink) merge(o object.Object, d status.Document) error {
 	switch v := d.Status.(type) {
 	case *gatewayv1.GatewayClassStatus:
@@ -95,13 +94,13 @@ func (s *Sink) merge(o object.Object, d status.Document) error {
 		next.Conditions = slices.DeleteFunc(mergeConditions(o.Status.Conditions, v.Conditions), func(c metav1.Condition) bool { return slices.Contains(d.Absent, c.Type) })
 		o.Status = *next
 	default:
-		return fmt.Errorf("a status of type %T is not known", d.Status)
+		return fmt.Errorf("unsupported status type %T", d.Status)
 	}
 	return nil
 }
 
-// clear takes what is ours out of a status that other controllers write too, be it that a
-// Gateway is of another class now.
+// clear removes Aether's part of a status that other controllers may also write. That includes a
+// Gateway that moved to another GatewayClass.
 func (s *Sink) clear(o object.Object) {
 	switch o := o.(type) {
 	case *gatewayv1.Gateway:
@@ -115,10 +114,10 @@ func (s *Sink) clear(o object.Object) {
 	}
 }
 
-// entry is what routes and policies have of each parent: who wrote it, about what.
+// entry is a common view of a route's parent status and a policy's ancestor status.
 type entry struct {
 	controller gatewayv1.GatewayController
-	about      *gatewayv1.ParentReference
+	ref        *gatewayv1.ParentReference
 	conditions *[]metav1.Condition
 }
 
@@ -130,16 +129,16 @@ func ancestor(p *gatewayv1.PolicyAncestorStatus) entry {
 	return entry{p.ControllerName, &p.AncestorRef, &p.Conditions}
 }
 
-// The most entries that the API takes.
+// List size limits of the Gateway API.
 const (
 	maxParents   = 32
 	maxAncestors = 16
 )
 
-// mergeEntries returns those of other controllers as they are, in front, and ours as they
-// are wanted, as far as there is room: others' are not ours to push out.
+// mergeEntries returns the entries of other controllers unchanged, followed by as many wanted entries
+// as fit within limit.
 func mergeEntries[T any](s *Sink, now, wanted []T, limit int, of func(*T) entry) []T {
-	out := make([]T, 0, len(now)+len(wanted)) // never nil: the API wants a list
+	out := make([]T, 0, len(now)+len(wanted)) // never nil: the field is required
 	for i := range now {
 		if of(&now[i]).controller != s.controller {
 			out = append(out, now[i])
@@ -149,14 +148,14 @@ func mergeEntries[T any](s *Sink, now, wanted []T, limit int, of func(*T) entry)
 		next := wanted[i]
 		e := of(&next)
 		*e.conditions = append([]metav1.Condition(nil), *e.conditions...)
-		if e.about.Group == nil { // the API server's defaults, or every look would find a difference
-			e.about.Group = ptr.To(gatewayv1.Group(gatewayv1.GroupName))
+		if e.ref.Group == nil { // apply the API server's defaults, or the entry would never compare equal
+			e.ref.Group = ptr.To(gatewayv1.Group(gatewayv1.GroupName))
 		}
-		if e.about.Kind == nil {
-			e.about.Kind = ptr.To(gatewayv1.Kind("Gateway"))
+		if e.ref.Kind == nil {
+			e.ref.Kind = ptr.To(gatewayv1.Kind("Gateway"))
 		}
 		for j := range now {
-			if old := of(&now[j]); old.controller == s.controller && object.Alike(old.about, e.about) {
+			if old := of(&now[j]); old.controller == s.controller && object.Alike(old.ref, e.ref) {
 				keepTransitions(*old.conditions, *e.conditions)
 			}
 		}
@@ -165,7 +164,7 @@ func mergeEntries[T any](s *Sink, now, wanted []T, limit int, of func(*T) entry)
 	return out
 }
 
-// mergeConditions is what there is with the wanted ones in it; those of other types stay.
+// mergeConditions sets the wanted conditions in a copy of now, preserving other types.
 func mergeConditions(now, wanted []metav1.Condition) []metav1.Condition {
 	wanted = slices.Clone(wanted)
 	keepTransitions(now, wanted)
@@ -180,9 +179,8 @@ func mergeConditions(now, wanted []metav1.Condition) []metav1.Condition {
 	return out
 }
 
-// keepTransitions keeps the time of a condition whose status is what it was, which an
-// earlier process or replica wrote. Of one whose status another has changed meanwhile, the time is
-// not before that.
+// keepTransitions copies the stored transition time of each condition whose status is unchanged,
+// because another process or replica may have set it. A transition time never moves backward.
 func keepTransitions(now, next []metav1.Condition) {
 	for i := range next {
 		for _, old := range now {
@@ -193,13 +191,13 @@ func keepTransitions(now, next []metav1.Condition) {
 	}
 }
 
-// keepListeners keeps the times of the conditions of listeners of the same name.
+// keepListeners applies keepTransitions to listeners with the same name.
 func keepListeners[T any](now, next []T, of func(T) (gatewayv1.SectionName, []metav1.Condition)) {
 	for _, wanted := range next {
 		name, conditions := of(wanted)
 		for _, old := range now {
-			if called, its := of(old); called == name {
-				keepTransitions(its, conditions)
+			if oldName, oldConditions := of(old); oldName == name {
+				keepTransitions(oldConditions, conditions)
 			}
 		}
 	}

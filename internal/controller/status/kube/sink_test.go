@@ -19,9 +19,8 @@ import (
 
 const manager = "aether-controller/aether-system"
 
-// What is wrong with an object is told in its status above all when it is what it is written as that
-// cannot be read.
-func TestAMeshConfigThatCannotBeReadHasAStatus(t *testing.T) {
+// The status is where a user learns that the spec cannot be decoded.
+func TestWriteStatusOfUndecodableMeshConfig(t *testing.T) {
 	var put configv1.MeshConfigStatus
 	puts := 0
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -54,21 +53,20 @@ func TestAMeshConfigThatCannotBeReadHasAStatus(t *testing.T) {
 		t.Fatalf("wrote %t in %d requests: %v", wrote, puts, err)
 	}
 	if len(put.Conditions) != 1 || put.Conditions[0].Reason != want.Reason {
-		t.Errorf("it has %+v", put)
+		t.Errorf("written status: %+v", put)
 	}
 }
 
-// What another has changed since is put back later than that, whatever the time that is known here.
-func TestAConditionIsNotPutBackBeforeItWasChanged(t *testing.T) {
+func TestTransitionTimeNeverMovesBackward(t *testing.T) {
 	at := func(hour int) metav1.Time { return metav1.Date(2026, 1, 2, hour, 0, 0, 0, time.UTC) }
 	applied := func(s metav1.ConditionStatus, hour int) []metav1.Condition {
 		return []metav1.Condition{{Type: "Applied", Status: s, LastTransitionTime: at(hour)}}
 	}
 	for name, tt := range map[string]struct{ now, wanted, want []metav1.Condition }{
-		"another has changed it":      {applied("False", 3), applied("True", 2), applied("True", 3)},
-		"nobody has, since":           {applied("False", 3), applied("True", 4), applied("True", 4)},
-		"it is as it was":             {applied("True", 1), applied("True", 2), applied("True", 1)},
-		"it is as it was, seen later": {applied("True", 3), applied("True", 2), applied("True", 3)},
+		"stored transition is newer":     {applied("False", 3), applied("True", 2), applied("True", 3)},
+		"stored transition is older":     {applied("False", 3), applied("True", 4), applied("True", 4)},
+		"same status, older stored time": {applied("True", 1), applied("True", 2), applied("True", 1)},
+		"same status, newer stored time": {applied("True", 3), applied("True", 2), applied("True", 3)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			sink, err := kube.New(kube.Config{Client: &rest.Config{Host: "http://localhost"}, ControllerName: "config.aether.io/gateway-controller", FieldManager: manager})
@@ -79,7 +77,7 @@ func TestAConditionIsNotPutBackBeforeItWasChanged(t *testing.T) {
 			o.Status.Conditions = tt.now
 			d := status.Document{Key: object.Key{Kind: object.MeshConfig, Namespace: "team", Name: "default"}, Status: &configv1.MeshConfigStatus{Conditions: tt.wanted}}
 			if got, want := sink.Shows(o, d), tt.now[0].Status == tt.wanted[0].Status; got != want {
-				t.Errorf("it is shown: %t", got)
+				t.Errorf("Shows = %t", got)
 			}
 			o.Status.Conditions = tt.want
 			if !sink.Shows(o, d) {
@@ -89,8 +87,8 @@ func TestAConditionIsNotPutBackBeforeItWasChanged(t *testing.T) {
 	}
 }
 
-// Of what is to be absent it does not matter who wrote it, and others' conditions stay.
-func TestAConditionThatIsToBeAbsentIsTakenOut(t *testing.T) {
+// A condition listed in Absent is removed regardless of its writer. Other conditions stay.
+func TestWriteRemovesAbsentConditions(t *testing.T) {
 	var put configv1.MeshConfigStatus
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -118,12 +116,12 @@ func TestAConditionThatIsToBeAbsentIsTakenOut(t *testing.T) {
 	now := &configv1.MeshConfig{}
 	now.Status.Conditions = []metav1.Condition{{Type: configv1.MeshConfigTelemetryDelivered}}
 	if sink.Shows(now, d) {
-		t.Error("an object that has it is said to be as it should")
+		t.Error("Shows = true for an object that still has the condition")
 	}
 	if wrote, err := sink.Write(t.Context(), d); err != nil || !wrote {
 		t.Fatalf("wrote %t: %v", wrote, err)
 	}
 	if len(put.Conditions) != 1 || put.Conditions[0].Type != "Foreign" {
-		t.Errorf("it has %+v", put.Conditions)
+		t.Errorf("written conditions: %+v", put.Conditions)
 	}
 }

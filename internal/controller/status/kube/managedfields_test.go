@@ -14,10 +14,10 @@ import (
 
 const (
 	manager = "aether-controller/aether-system"
-	former  = "aether-controller" // of earlier versions
+	former  = "aether-controller" // field manager of earlier versions
 )
 
-// conditionsBy is who wrote a list of conditions, as an API server keeps it.
+// conditionsBy returns the managedFields JSON for conditions of the given types.
 func conditionsBy(types ...string) string {
 	var out []string
 	for _, t := range types {
@@ -33,8 +33,7 @@ func writtenBy(manager, subresource, fields string) metav1.ManagedFieldsEntry {
 	}
 }
 
-// Of a Gateway that is ours no more goes what nobody wrote but us.
-func TestOfAGatewayGoesWhatOnlyWeWrote(t *testing.T) {
+func TestClearGatewayRemovesOnlyOwnedFields(t *testing.T) {
 	const status = `
 addresses: [{type: IPAddress, value: 192.0.2.1}]
 attachedListenerSets: 1
@@ -55,27 +54,27 @@ listeners:
 		`,"f:listeners":{"k:{\"name\":\"http\"}":{".":{},"f:name":{},"f:attachedRoutes":{},` + conditionsBy("Accepted", "Programmed") + `},"k:{\"name\":\"https\"}":{".":{},"f:name":{}}}`
 	for name, test := range map[string]struct {
 		fields []metav1.ManagedFieldsEntry
-		want   string // what is left, as a path each
+		want   string // paths of the remaining fields
 	}{
-		"all of it, where nobody else wrote":            {[]metav1.ManagedFieldsEntry{writtenBy(manager, "status", all)}, ""},
-		"all of what an earlier version wrote":          {[]metav1.ManagedFieldsEntry{writtenBy(former, "status", all)}, ""},
-		"all of what it wrote and we have since":        {[]metav1.ManagedFieldsEntry{writtenBy(former, "status", all), writtenBy(manager, "status", conditionsBy("Accepted"))}, ""},
-		"nothing of what it wrote into the spec":        {[]metav1.ManagedFieldsEntry{writtenBy(former, "", all)}, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
-		"nothing of what another release wrote":         {[]metav1.ManagedFieldsEntry{writtenBy("aether-controller/other", "status", all)}, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
-		"nothing of what we wrote into the spec":        {[]metav1.ManagedFieldsEntry{writtenBy(manager, "", all)}, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
-		"nothing where it is not on record who wrote":   {nil, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
-		"nothing of what another has taken over wholly": {[]metav1.ManagedFieldsEntry{writtenBy(manager, "status", all), writtenBy("other", "status", all)}, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
-		"not what another has changed a part of": {
+		"only this release wrote":                    {[]metav1.ManagedFieldsEntry{writtenBy(manager, "status", all)}, ""},
+		"only an earlier version wrote":              {[]metav1.ManagedFieldsEntry{writtenBy(former, "status", all)}, ""},
+		"an earlier version and this release wrote":  {[]metav1.ManagedFieldsEntry{writtenBy(former, "status", all), writtenBy(manager, "status", conditionsBy("Accepted"))}, ""},
+		"an earlier version wrote the main resource": {[]metav1.ManagedFieldsEntry{writtenBy(former, "", all)}, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
+		"another release wrote":                      {[]metav1.ManagedFieldsEntry{writtenBy("aether-controller/other", "status", all)}, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
+		"this release wrote the main resource":       {[]metav1.ManagedFieldsEntry{writtenBy(manager, "", all)}, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
+		"no managed fields":                          {nil, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
+		"another manager shares every field":         {[]metav1.ManagedFieldsEntry{writtenBy(manager, "status", all), writtenBy("other", "status", all)}, "addresses sets Accepted Programmed http/Accepted http/Programmed https"},
+		"another manager shares some fields": {
 			[]metav1.ManagedFieldsEntry{
 				writtenBy(manager, "status", all),
 				writtenBy("other", "status", conditionsBy("Accepted")+`,"f:listeners":{"k:{\"name\":\"http\"}":{`+conditionsBy("Programmed")+`}}`),
 			},
 			"Accepted http/Programmed",
 		},
-		"not the addresses that another wrote": {
+		"another manager shares the addresses": {
 			[]metav1.ManagedFieldsEntry{writtenBy(manager, "status", all), writtenBy("other", "status", `"f:addresses":{}`)}, "addresses",
 		},
-		"nothing by a record that cannot be read": {
+		"unparsable managed fields": {
 			[]metav1.ManagedFieldsEntry{{Manager: manager, Subresource: "status", FieldsV1: metav1.NewFieldsV1("{")}, {Manager: manager, Subresource: "status"}},
 			"addresses sets Accepted Programmed http/Accepted http/Programmed https",
 		},
@@ -90,21 +89,21 @@ listeners:
 			before := gw.DeepCopy()
 			had := s.HasOurs(gw)
 			if !object.Alike(before, gw) {
-				t.Errorf("a look has changed it: %s", cmp.Diff(before, gw))
+				t.Errorf("HasOurs modified the object: %s", cmp.Diff(before, gw))
 			}
 			s.clear(gw)
 			if changed := !object.Alike(before, gw); changed != had {
-				t.Errorf("has ours: %t, and something went: %t", had, changed)
+				t.Errorf("HasOurs = %t, but clear changed the object = %t", had, changed)
 			}
 			if got := left(gw.Status); got != test.want {
-				t.Errorf("left is %q, want %q", got, test.want)
+				t.Errorf("remaining fields = %q, want %q", got, test.want)
 			}
 			if s.HasOurs(gw) {
-				t.Error("there is still something of ours")
+				t.Error("HasOurs = true after clear")
 			}
 			for _, l := range gw.Status.Listeners {
 				if l.Conditions == nil {
-					t.Errorf("listener %s has no list of conditions: no API server takes that", l.Name)
+					t.Errorf("listener %s has nil conditions, which the API server rejects", l.Name)
 				}
 			}
 		})
@@ -133,19 +132,18 @@ func left(s gatewayv1.GatewayStatus) string {
 	return strings.Join(out, " ")
 }
 
-// The API server's own conditions of an object that nobody describes stand in our name, as it was
-// our write that it put them in by. They are no reason for another.
-func TestWhatTheAPIServerSaysOfAWaitingGatewayIsNobodys(t *testing.T) {
+// The API server attributes its default conditions to the write that emptied the list. They must not
+// trigger another removal.
+func TestDefaultConditionsAreNotOwned(t *testing.T) {
 	gw := &gatewayv1.Gateway{}
 	gw.ManagedFields = []metav1.ManagedFieldsEntry{writtenBy(manager, "status", conditionsBy("Accepted"))}
 	gw.Status.Conditions = []metav1.Condition{{Type: "Accepted", Status: metav1.ConditionUnknown, Reason: "Pending", Message: "Waiting for controller", LastTransitionTime: metav1.Unix(0, 0)}}
 	if (&Sink{managers: []string{manager, former}}).HasOurs(gw) {
-		t.Error("that is ours")
+		t.Error("HasOurs = true, want false")
 	}
 }
 
-// A ListenerSet whose Gateway is ours no more is as its Gateway.
-func TestOfAListenerSetGoesWhatOnlyWeWrote(t *testing.T) {
+func TestClearListenerSetRemovesOnlyOwnedFields(t *testing.T) {
 	set := &gatewayv1.ListenerSet{}
 	set.Status.Conditions = []metav1.Condition{{Type: "Accepted", Status: metav1.ConditionTrue}, {Type: "Theirs", Status: metav1.ConditionTrue}}
 	set.Status.Listeners = []gatewayv1.ListenerEntryStatus{{Name: "http", Conditions: []metav1.Condition{{Type: "Accepted"}}}}
@@ -154,10 +152,10 @@ func TestOfAListenerSetGoesWhatOnlyWeWrote(t *testing.T) {
 	}
 	s := &Sink{managers: []string{manager, former}}
 	if !s.HasOurs(set) {
-		t.Fatal("nothing is ours")
+		t.Fatal("HasOurs = false, want true")
 	}
 	s.clear(set)
 	if len(set.Status.Conditions) != 1 || set.Status.Conditions[0].Type != "Theirs" || len(set.Status.Listeners) != 0 || s.HasOurs(set) {
-		t.Errorf("left is %+v", set.Status)
+		t.Errorf("status after clear: %+v", set.Status)
 	}
 }

@@ -11,15 +11,16 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// A status of a Gateway or a ListenerSet names no controller, so what is ours of it is what the
-// API server has on record as written by us, and by nobody since.
+// The status of a Gateway or ListenerSet has no controller name, so ownership comes from
+// managedFields: Aether owns a field if it is the field's only manager.
 
-// fields are who wrote what of an object's status.
+// fields holds the status fields managed by Aether and by other writers.
 type fields struct {
 	ours, others *fieldpath.Set
 }
 
-// fieldsOf reads who wrote an object's status. Managers are ours. What cannot be read is nobody's.
+// fieldsOf splits an object's managed status fields into those of managers and the rest. It ignores
+// entries that it cannot parse.
 func fieldsOf(o object.Object, managers []string) fields {
 	f := fields{&fieldpath.Set{}, &fieldpath.Set{}}
 	for _, m := range o.GetManagedFields() {
@@ -41,7 +42,7 @@ func (f fields) below(e fieldpath.PathElement) fields {
 	return fields{f.ours.WithPrefix(e), f.others.WithPrefix(e)}
 }
 
-// onlyOurs reports whether we wrote something of a field, and nobody else anything.
+// onlyOurs reports whether Aether manages part of a field and no other writer does.
 func (f fields) onlyOurs(e fieldpath.PathElement) bool {
 	return touches(f.ours, e) && !touches(f.others, e)
 }
@@ -52,12 +53,12 @@ func touches(s *fieldpath.Set, e fieldpath.PathElement) bool {
 
 func field(name string) fieldpath.PathElement { return fieldpath.PathElement{FieldName: &name} }
 
-// keyed is the element of a list whose key field has that value.
+// keyed returns the path element of the list item with the given key value.
 func keyed(key, is string) fieldpath.PathElement {
 	return fieldpath.PathElement{Key: &value.FieldList{{Name: key, Value: value.NewValueInterface(is)}}}
 }
 
-// clearGateway takes what is ours out of a Gateway's status, and reports whether there was anything.
+// clearGateway removes Aether's fields from a Gateway status and reports whether there were any.
 func clearGateway(s *gatewayv1.GatewayStatus, f fields) bool {
 	cleared := clearConditions(&s.Conditions, f)
 	cleared = clearListeners(&s.Listeners, f, func(l *gatewayv1.ListenerStatus) (gatewayv1.SectionName, *[]metav1.Condition) {
@@ -72,7 +73,7 @@ func clearGateway(s *gatewayv1.GatewayStatus, f fields) bool {
 	return cleared
 }
 
-// clearSet takes what is ours out of a ListenerSet's status, and reports whether there was anything.
+// clearSet removes Aether's fields from a ListenerSet status and reports whether there were any.
 func clearSet(s *gatewayv1.ListenerSetStatus, f fields) bool {
 	cleared := clearConditions(&s.Conditions, f)
 	return clearListeners(&s.Listeners, f, func(l *gatewayv1.ListenerEntryStatus) (gatewayv1.SectionName, *[]metav1.Condition) {
@@ -95,14 +96,14 @@ func clearListeners[T any](list *[]T, f fields, of func(*T) (gatewayv1.SectionNa
 	return cleared
 }
 
-// clearConditions leaves those that say that a controller is waited for: the API server puts
-// them where there are none, and has whoever took the last one on record for that.
+// clearConditions removes Aether's conditions, except the "Waiting for controller" defaults. The API
+// server adds those to an empty list and attributes them to the writer that emptied it.
 func clearConditions(list *[]metav1.Condition, f fields) bool {
 	f = f.below(field("conditions"))
 	before := len(*list)
 	*list = slices.DeleteFunc(*list, func(c metav1.Condition) bool {
-		waits := c.Status == metav1.ConditionUnknown && c.Reason == string(gatewayv1.GatewayReasonPending) && c.LastTransitionTime.Unix() == 0
-		return !waits && f.onlyOurs(keyed("type", c.Type))
+		isDefault := c.Status == metav1.ConditionUnknown && c.Reason == string(gatewayv1.GatewayReasonPending) && c.LastTransitionTime.Unix() == 0
+		return !isDefault && f.onlyOurs(keyed("type", c.Type))
 	})
 	return len(*list) != before
 }
