@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 )
 
 // The queues of those whose turn comes. One is served when those before it are empty or may not
@@ -48,8 +49,8 @@ func (r *ration) give() { r.full = r.full.Add(-r.every) }
 // rank is which queue an object's turn is in. What an edit brings, be it only that proxies answer, does
 // not wait for those that nobody edited. The caller holds mu.
 func (e *Engine) rank(k object.Key, en *entry, now time.Time) int {
-	switch {
-	case k.Kind == object.HTTPRoute, k.Kind == object.BackendTLSPolicy:
+	switch kind, _ := routing.Describe(k.Kind); {
+	case kind.IsRoute(), kind.IsPolicy():
 		return manyRank
 	case k.Kind == object.MeshConfig && (en.edited.IsZero() || now.Sub(en.edited) > e.c.Grace):
 		return followRank

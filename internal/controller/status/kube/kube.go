@@ -8,12 +8,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
@@ -22,6 +23,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 )
 
 const (
@@ -42,34 +44,21 @@ type Config struct {
 type Sink struct {
 	controller gatewayv1.GatewayController
 	managers   []string // the current field manager, then the former one
-	kinds      map[object.Kind]kind
+	kinds      map[reflect.Type]object.Descriptor
 	clients    map[object.Kind]rest.Interface
 }
 
-// kind is where the status of a kind is.
-type kind struct {
-	resource schema.GroupVersionResource
-	empty    func() object.Object
+// hasStatus reports whether Aether writes the status of a kind.
+func hasStatus(d object.Descriptor) bool {
+	return d.IsRoute() || d.IsPolicy() || slices.Contains([]object.Kind{object.GatewayClass, object.Gateway, object.ListenerSet, object.MeshConfig}, d.Kind)
 }
 
-// described is every kind whose status we write.
-func described() map[object.Kind]kind {
-	gateway := func(resource string) schema.GroupVersionResource {
-		return schema.GroupVersion(gatewayv1.GroupVersion).WithResource(resource)
-	}
-	return map[object.Kind]kind{
-		object.GatewayClass:     {gateway("gatewayclasses"), func() object.Object { return &gatewayv1.GatewayClass{} }},
-		object.Gateway:          {gateway("gateways"), func() object.Object { return &gatewayv1.Gateway{} }},
-		object.ListenerSet:      {gateway("listenersets"), func() object.Object { return &gatewayv1.ListenerSet{} }},
-		object.HTTPRoute:        {gateway("httproutes"), func() object.Object { return &gatewayv1.HTTPRoute{} }},
-		object.BackendTLSPolicy: {gateway("backendtlspolicies"), func() object.Object { return &gatewayv1.BackendTLSPolicy{} }},
-		object.MeshConfig:       {configv1.GroupVersion().WithResource("meshconfigs"), func() object.Object { return &configv1.MeshConfig{} }},
-	}
-}
+// describe finds a descriptor by Go type, because decoded objects have an empty TypeMeta.
+func (s *Sink) describe(o object.Object) object.Descriptor { return s.kinds[reflect.TypeOf(o)] }
 
 // Has reports whether Aether writes the status of a kind.
 func (s *Sink) Has(k object.Kind) bool {
-	_, ok := s.kinds[k]
+	_, ok := s.clients[k]
 	return ok
 }
 
@@ -82,21 +71,24 @@ func New(c Config) (*Sink, error) {
 	if err := errors.Join(gatewayv1.Install(scheme), configv1.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
-	s := &Sink{controller: gatewayv1.GatewayController(c.ControllerName), managers: []string{c.FieldManager}, kinds: described(), clients: map[object.Kind]rest.Interface{}}
+	s := &Sink{controller: gatewayv1.GatewayController(c.ControllerName), managers: []string{c.FieldManager}, kinds: map[reflect.Type]object.Descriptor{}, clients: map[object.Kind]rest.Interface{}}
 	if c.Former != "" {
 		s.managers = append(s.managers, c.Former)
 	}
-	for kind, at := range s.kinds {
-		gv := at.resource.GroupVersion()
+	for _, kind := range routing.Kinds() {
+		if !hasStatus(kind) {
+			continue
+		}
+		gv := kind.Resource.GroupVersion()
 		one := rest.CopyConfig(c.Client)
 		one.APIPath, one.GroupVersion = "/apis", &gv
 		one.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 		one.Timeout = callTimeout
 		client, err := rest.RESTClientFor(one)
 		if err != nil {
-			return nil, fmt.Errorf("create client for %s: %w", at.resource.GroupResource(), err)
+			return nil, fmt.Errorf("create client for %s: %w", kind.Resource.GroupResource(), err)
 		}
-		s.clients[kind] = client
+		s.clients[kind.Kind], s.kinds[reflect.TypeOf(kind.New())] = client, kind
 	}
 	return s, nil
 }
@@ -136,15 +128,15 @@ func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, edit fun
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	at := s.kinds[k.Kind]
+	kind, _ := routing.Describe(k.Kind)
 	request := func(r *rest.Request) *rest.Request {
-		return r.NamespaceIfScoped(k.Namespace, k.Kind.Namespaced()).Resource(at.resource.Resource).Name(k.Name)
+		return r.NamespaceIfScoped(k.Namespace, k.Kind.Namespaced()).Resource(kind.Resource.Resource).Name(k.Name)
 	}
 	// Read from the API server's cache first, which is cheapest. A stale read either causes a conflict
 	// or is corrected when the watch delivers the newer object.
 	version := "0"
 	for try := 1; ; try++ {
-		now := at.empty()
+		now := kind.New()
 		err := read(request(client.Get()).VersionedParams(&metav1.GetOptions{ResourceVersion: version}, metav1.ParameterCodec).Do(ctx), now)
 		missing := apierrors.IsNotFound(err)
 		if version == "0" && (missing || err == nil && uid != "" && now.GetUID() != uid) {

@@ -26,34 +26,34 @@ func (s *Sink) HasOurs(o object.Object) bool {
 		return clearGateway(o.Status.DeepCopy(), fieldsOf(o, s.managers))
 	case *gatewayv1.ListenerSet:
 		return clearSet(o.Status.DeepCopy(), fieldsOf(o, s.managers))
-	case *gatewayv1.HTTPRoute:
-		return slices.ContainsFunc(o.Status.Parents, func(p gatewayv1.RouteParentStatus) bool { return p.ControllerName == s.controller })
-	case *gatewayv1.BackendTLSPolicy:
-		return slices.ContainsFunc(o.Status.Ancestors, func(p gatewayv1.PolicyAncestorStatus) bool { return p.ControllerName == s.controller })
 	}
-	return false
+	return len(s.ownEntries(o)) > 0
+}
+
+// ownEntries returns Aether's parent entries of a route, or its ancestor entries of a policy.
+func (s *Sink) ownEntries(o object.Object) []entry {
+	var all []entry
+	switch kind := s.describe(o); {
+	case kind.IsRoute():
+		parents := kind.RouteStatus(o).Parents
+		for i := range parents {
+			all = append(all, parent(&parents[i]))
+		}
+	case kind.IsPolicy():
+		ancestors := kind.PolicyStatus(o).Ancestors
+		for i := range ancestors {
+			all = append(all, ancestor(&ancestors[i]))
+		}
+	}
+	return slices.DeleteFunc(all, func(e entry) bool { return e.controller != s.controller })
 }
 
 // observedGeneration returns the newest generation in Aether's parent or ancestor entries, or 0.
 func (s *Sink) observedGeneration(o object.Object) int64 {
 	newest := int64(0)
-	visit := func(conditions []metav1.Condition) {
-		for _, c := range conditions {
+	for _, e := range s.ownEntries(o) {
+		for _, c := range *e.conditions {
 			newest = max(newest, c.ObservedGeneration)
-		}
-	}
-	switch o := o.(type) {
-	case *gatewayv1.HTTPRoute:
-		for _, p := range o.Status.Parents {
-			if p.ControllerName == s.controller {
-				visit(p.Conditions)
-			}
-		}
-	case *gatewayv1.BackendTLSPolicy:
-		for _, p := range o.Status.Ancestors {
-			if p.ControllerName == s.controller {
-				visit(p.Conditions)
-			}
 		}
 	}
 	return newest
@@ -83,11 +83,11 @@ func (s *Sink) merge(o object.Object, d status.Document) error {
 		})
 		o.Status = *next
 	case *gatewayv1.RouteStatus:
-		o := o.(*gatewayv1.HTTPRoute)
-		o.Status.Parents = mergeEntries(s, o.Status.Parents, v.Parents, maxParents, parent)
+		stored := s.describe(o).RouteStatus(o)
+		stored.Parents = mergeEntries(s, stored.Parents, v.Parents, maxParents, parent)
 	case *gatewayv1.PolicyStatus:
-		o := o.(*gatewayv1.BackendTLSPolicy)
-		o.Status.Ancestors = mergeEntries(s, o.Status.Ancestors, v.Ancestors, maxAncestors, ancestor)
+		stored := s.describe(o).PolicyStatus(o)
+		stored.Ancestors = mergeEntries(s, stored.Ancestors, v.Ancestors, maxAncestors, ancestor)
 	case *configv1.MeshConfigStatus:
 		o := o.(*configv1.MeshConfig)
 		next := v.DeepCopy()
@@ -107,10 +107,14 @@ func (s *Sink) clear(o object.Object) {
 		clearGateway(&o.Status, fieldsOf(o, s.managers))
 	case *gatewayv1.ListenerSet:
 		clearSet(&o.Status, fieldsOf(o, s.managers))
-	case *gatewayv1.HTTPRoute:
-		o.Status.Parents = mergeEntries(s, o.Status.Parents, nil, maxParents, parent)
-	case *gatewayv1.BackendTLSPolicy:
-		o.Status.Ancestors = mergeEntries(s, o.Status.Ancestors, nil, maxAncestors, ancestor)
+	}
+	switch kind := s.describe(o); {
+	case kind.IsRoute():
+		stored := kind.RouteStatus(o)
+		stored.Parents = mergeEntries(s, stored.Parents, nil, maxParents, parent)
+	case kind.IsPolicy():
+		stored := kind.PolicyStatus(o)
+		stored.Ancestors = mergeEntries(s, stored.Ancestors, nil, maxAncestors, ancestor)
 	}
 }
 

@@ -1,0 +1,45 @@
+package kube
+
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/routing"
+)
+
+func TestEveryRouteAndPolicyKindIsMergedAndCleared(t *testing.T) {
+	const controller = "example.com/controller"
+	s, err := New(Config{Client: &rest.Config{}, ControllerName: controller, FieldManager: manager})
+	if err != nil {
+		t.Fatal(err)
+	}
+	conditions := []metav1.Condition{{Type: "Accepted", ObservedGeneration: 3}}
+	for _, kind := range routing.Kinds() {
+		var d status.Document
+		switch {
+		case kind.IsRoute():
+			d.Status = &gatewayv1.RouteStatus{Parents: []gatewayv1.RouteParentStatus{{ControllerName: controller, Conditions: conditions}}}
+		case kind.IsPolicy():
+			d.Status = &gatewayv1.PolicyStatus{Ancestors: []gatewayv1.PolicyAncestorStatus{{ControllerName: controller, Conditions: conditions}}}
+		default:
+			continue
+		}
+		t.Run(string(kind.Kind), func(t *testing.T) {
+			o := kind.New()
+			if err := s.merge(o, d); err != nil {
+				t.Fatal(err)
+			}
+			if !s.Has(kind.Kind) || !s.HasOurs(o) || !s.Shows(o, d) || s.observedGeneration(o) != 3 {
+				t.Errorf("the merged status is not recognized: %+v", o)
+			}
+			s.clear(o)
+			if s.HasOurs(o) || s.Shows(o, d) {
+				t.Errorf("the status remains after clear: %+v", o)
+			}
+		})
+	}
+}
