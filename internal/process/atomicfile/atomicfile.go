@@ -1,5 +1,5 @@
-// Package atomicfile replaces a file so that every reader, and a machine that stops at
-// any moment, sees the old content or the new, never a part.
+// Package atomicfile replaces files atomically. Readers see either the old or the new content, never a
+// partial write, even after a crash.
 package atomicfile
 
 import (
@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 )
 
-// Write replaces the file at path, or makes it, with exactly the mode given. The new
-// content has a private name until it is complete and on disk. The directory must exist.
+// Write creates or replaces the file at path with exactly the given mode. It writes and syncs a
+// temporary file, then renames it. The directory must exist.
 func Write(path string, data []byte, mode os.FileMode) (err error) {
 	dir := filepath.Dir(path)
 	tmp, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*") // mode 0600
@@ -42,7 +42,7 @@ func Write(path string, data []byte, mode os.FileMode) (err error) {
 	return SyncDir(dir)
 }
 
-// cause is an error without the private name, which is another one each time.
+// cause strips the random temporary file name from err, so that repeated failures have the same text.
 func cause(err error) error {
 	if p, ok := errors.AsType[*os.PathError](err); ok {
 		return p.Err
@@ -53,7 +53,7 @@ func cause(err error) error {
 	return err
 }
 
-// SyncDir puts a directory's entries on disk, so that a rename in it outlives a crash.
+// SyncDir flushes a directory's entries to disk, so that a rename in it survives a crash.
 func SyncDir(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {

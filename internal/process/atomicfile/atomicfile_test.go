@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/internal/process/atomicfile"
 )
 
-func TestReadersNeverSeeAPart(t *testing.T) {
+func TestReadersNeverSeePartialWrites(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
 	var writers sync.WaitGroup
@@ -25,7 +25,7 @@ func TestReadersNeverSeeAPart(t *testing.T) {
 	}
 	done := make(chan struct{})
 	go func() { writers.Wait(); close(done) }()
-	for reading := true; reading; { // until the writers have ended
+	for reading := true; reading; { // until the writers finish
 		select {
 		case <-done:
 			reading = false
@@ -48,7 +48,7 @@ func TestReadersNeverSeeAPart(t *testing.T) {
 	}
 }
 
-func TestAFailedWriteLeavesTheOld(t *testing.T) {
+func TestFailedWriteLeavesNoTemporaryFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "taken")
 	if err := os.MkdirAll(filepath.Join(path, "by-a-directory"), 0o700); err != nil {

@@ -1,6 +1,5 @@
-// Package child keeps one child process running: started, restarted with back-off when
-// it ends, stopped when asked, and gone when its parent is gone, however that ended.
-// It knows nothing of what the child does. Linux only.
+// Package child supervises one child process. It restarts the child with backoff, stops it on request,
+// and has the kernel kill it if the parent dies. Linux only.
 package child
 
 import (
@@ -19,7 +18,7 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// The defaults of a Config.
+// Defaults for Config.
 const (
 	DefaultMinWait = 100 * time.Millisecond
 	DefaultMaxWait = 10 * time.Second
@@ -27,43 +26,43 @@ const (
 	DefaultGrace   = 10 * time.Second
 )
 
-// ErrUsage says that the child's first run ended with Config.Usage.
-var ErrUsage = errors.New("it was started wrongly")
+// ErrUsage means that the child's first run exited with the code in Config.Usage.
+var ErrUsage = errors.New("invalid flags or environment")
 
-// Config is what a Process is made from.
+// Config configures a Process.
 type Config struct {
 	Name string // for logs and errors; required
-	// Command makes a command that has not been started; called for each start. Required.
+	// Command returns a new, unstarted command. It is called for each start. Required.
 	Command func() *exec.Cmd
-	PIDFile string        // written while the child runs; empty: none
-	MinWait time.Duration // before the first restart; doubles each time
-	MaxWait time.Duration // the most that it waits
-	Healthy time.Duration // a child that ran that long starts over at MinWait
+	PIDFile string        // optional; exists while the child runs
+	MinWait time.Duration // delay before the first restart; doubles each time
+	MaxWait time.Duration // maximum delay before a restart
+	Healthy time.Duration // a run of at least this length resets the delay to MinWait
 	Grace   time.Duration // between SIGTERM and SIGKILL when stopping
-	// Usage is the exit code by which the child says that it was started wrongly: if that is how
-	// its first run ends, another would end alike. 0: it has none.
+	// Usage is the child's exit code for invalid flags or environment, or 0 if it has none. If the
+	// first run exits with it, the child is not restarted, because it would fail again.
 	Usage   int
 	OnStart func(pid int) // called after each start, from Run's goroutine
-	OnExit  func(Exit)    // called after each end but that of an orderly stop, from Run's goroutine
+	OnExit  func(Exit)    // called after each unexpected exit, from Run's goroutine
 	Log     *slog.Logger
 }
 
-// Exit is the end of one run of the child, or that it could not be started.
+// Exit describes an exit of the child, or a failure to start it.
 type Exit struct {
-	State    string        // how it ended, as the operating system has it; empty if Err is set
-	Signaled bool          // it was ended by a signal
-	Err      error         // it could not be started
-	InARow   int           // how many ends there were, this one included, since it last ran for Healthy
-	Wait     time.Duration // until it is started again
+	State    string        // such as "exit status 3"; empty if Err is set
+	Signaled bool          // whether a signal killed the child
+	Err      error         // set if the child could not be started
+	InARow   int           // exits since the child last ran for Config.Healthy, including this one
+	Wait     time.Duration // delay before the restart
 }
 
 // Process keeps one child running.
 type Process struct{ c Config }
 
-// New checks c and fills in its defaults.
+// New validates c, applies defaults and returns a Process.
 func New(c Config) (*Process, error) {
 	if c.Name == "" || c.Command == nil {
-		return nil, errors.New("child needs a name and a command")
+		return nil, errors.New("child process needs a name and a command")
 	}
 	def := func(d *time.Duration, v time.Duration) {
 		if *d == 0 {
@@ -86,20 +85,19 @@ func New(c Config) (*Process, error) {
 	return &Process{c: c}, nil
 }
 
-// Run starts the child and restarts it until ctx is done, then stops it. It returns
-// nil after an orderly stop, and an error if the child cannot be started at all the
-// first time (a missing binary is not cured by waiting), or ErrUsage.
+// Run starts the child and restarts it until ctx is done, then stops it and returns nil. It returns an
+// error if the first start fails, since waiting does not fix a missing binary, and ErrUsage if the
+// first run exits with Config.Usage.
 func (p *Process) Run(ctx context.Context) error {
-	// The kernel sends the parent-death signal when the *thread* that started the
-	// child ends, so that thread is kept for as long as there may be a child.
+	// The kernel sends the parent-death signal when the thread that started the child exits, so that
+	// thread must outlive the child.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
 	wait, inARow := p.c.MinWait, 0
-	// Exits: ctx is done; the very first start fails; the first run ends as started wrongly.
 	for first := true; ; first = false {
-		began := time.Now()
-		state, err := p.once(ctx)
+		started := time.Now()
+		state, err := p.runOnce(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -109,11 +107,11 @@ func (p *Process) Run(ctx context.Context) error {
 		if first && p.c.Usage != 0 && state.ExitCode() == p.c.Usage {
 			return fmt.Errorf("start %s: %w", p.c.Name, ErrUsage)
 		}
-		if time.Since(began) >= p.c.Healthy {
+		if time.Since(started) >= p.c.Healthy {
 			wait, inARow = p.c.MinWait, 0
 		}
 		inARow++
-		p.ended(Exit{InARow: inARow, Wait: wait, Err: err}, state)
+		p.reportExit(Exit{InARow: inARow, Wait: wait, Err: err}, state)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -123,38 +121,38 @@ func (p *Process) Run(ctx context.Context) error {
 	}
 }
 
-// ended tells of an end. state is nil if the child could not be started.
-func (p *Process) ended(e Exit, state *os.ProcessState) {
+// reportExit logs an exit and calls OnExit. state is nil if the child could not be started.
+func (p *Process) reportExit(e Exit, state *os.ProcessState) {
 	if state != nil {
 		e.State = state.String()
 		if s, ok := state.Sys().(syscall.WaitStatus); ok {
 			e.Signaled = s.Signaled()
 		}
 	}
-	about := []any{logkey.Process, p.c.Name, logkey.Count, e.InARow, logkey.Wait, e.Wait}
+	attrs := []any{logkey.Process, p.c.Name, logkey.Count, e.InARow, logkey.Wait, e.Wait}
 	if e.Err != nil {
-		p.c.Log.Warn("child process cannot be started; will try again", append(about, logkey.Error, e.Err)...)
+		p.c.Log.Warn("cannot start child process; will retry", append(attrs, logkey.Error, e.Err)...)
 	} else {
-		p.c.Log.Info("child process ended; will start it again", append(about, logkey.State, e.State)...)
+		p.c.Log.Info("child process exited; will restart it", append(attrs, logkey.State, e.State)...)
 	}
 	p.c.OnExit(e)
 }
 
-// once runs the child to its end. The error says that it could not be started.
-func (p *Process) once(ctx context.Context) (*os.ProcessState, error) {
+// runOnce runs the child until it exits. It returns an error only if the child cannot be started.
+func (p *Process) runOnce(ctx context.Context) (*os.ProcessState, error) {
 	cmd := p.c.Command()
 	attr := cmd.SysProcAttr
 	if attr == nil {
 		attr = &syscall.SysProcAttr{}
 	}
 	attr.Pdeathsig = syscall.SIGKILL
-	attr.Setpgid = true // a terminal's Ctrl-C is for the parent, which stops its children in order
+	attr.Setpgid = true // Ctrl-C must reach only the parent, which stops its children in order
 	cmd.SysProcAttr = attr
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
 	if err := p.writePID(cmd.Process.Pid); err != nil {
-		p.c.Log.Error("write pid file", logkey.Process, p.c.Name, logkey.Error, err)
+		p.c.Log.Error("cannot write PID file", logkey.Process, p.c.Name, logkey.Error, err)
 	}
 	p.c.OnStart(cmd.Process.Pid)
 
@@ -169,9 +167,9 @@ func (p *Process) once(ctx context.Context) (*os.ProcessState, error) {
 	return cmd.ProcessState, nil
 }
 
-// stop asks, waits, and then insists. It returns when the child has been reaped.
+// stop sends SIGTERM, then SIGKILL after the grace period. It returns once the child is reaped.
 func (p *Process) stop(proc *os.Process, exited <-chan struct{}) {
-	_ = proc.Signal(syscall.SIGTERM) // already gone is as good
+	_ = proc.Signal(syscall.SIGTERM) // the child may have exited already
 	timer := time.NewTimer(p.c.Grace)
 	defer timer.Stop()
 	select {
@@ -197,13 +195,13 @@ func (p *Process) writePID(pid int) error {
 		err = os.Rename(tmp, p.c.PIDFile)
 	}
 	if err != nil {
-		_ = os.Remove(tmp) // a part of it helps nobody
+		_ = os.Remove(tmp) // do not leave a partial file
 	}
 	return err
 }
 
 func (p *Process) removePID() {
 	if p.c.PIDFile != "" {
-		_ = os.Remove(p.c.PIDFile) // gone is what is wanted
+		_ = os.Remove(p.c.PIDFile) // best effort
 	}
 }

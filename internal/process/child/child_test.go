@@ -20,7 +20,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// The test binary is also the parent that TestNoOrphan kills.
+	// The test binary doubles as the parent process in TestNoOrphanWhenTheParentIsKilled.
 	if os.Getenv("AETHER_TEST_PARENT") != "" {
 		parent(os.Getenv("AETHER_TEST_PARENT"))
 		return
@@ -134,7 +134,7 @@ func TestRunReportsACommandThatCannotStart(t *testing.T) {
 	}
 }
 
-func TestEachEndIsToldWithHowOftenAndWhatComesNext(t *testing.T) {
+func TestOnExitReportsCountAndRestartDelay(t *testing.T) {
 	dir := t.TempDir()
 	script := filepath.Join(dir, "script")
 	if err := os.WriteFile(script, []byte("#!/bin/sh\nexit 3\n"), 0o700); err != nil {
@@ -156,7 +156,7 @@ func TestEachEndIsToldWithHowOftenAndWhatComesNext(t *testing.T) {
 	for i, wait := range []time.Duration{1, 2, 4, 4} {
 		e := <-ends
 		if want := (child.Exit{State: "exit status 3", InARow: i + 1, Wait: wait * time.Millisecond}); e != want {
-			t.Errorf("told %+v, want %+v", e, want)
+			t.Errorf("OnExit got %+v, want %+v", e, want)
 		}
 	}
 	if err := os.Remove(script); err != nil {
@@ -165,7 +165,7 @@ func TestEachEndIsToldWithHowOftenAndWhatComesNext(t *testing.T) {
 	for {
 		if e := <-ends; e.Err != nil {
 			if !errors.Is(e.Err, os.ErrNotExist) || e.State != "" {
-				t.Errorf("told %+v of a program that is gone", e)
+				t.Errorf("OnExit got %+v, want ErrNotExist for a deleted program", e)
 			}
 			break
 		}
@@ -183,7 +183,7 @@ func TestEachEndIsToldWithHowOftenAndWhatComesNext(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Contains(log.String(), "<nil>") {
-		t.Errorf("the log tells of an error that is none:\n%s", log.String())
+		t.Errorf("the log contains a nil error:\n%s", log.String())
 	}
 }
 
@@ -208,21 +208,21 @@ func TestNoOrphanWhenTheParentIsKilled(t *testing.T) {
 		return err == nil
 	})
 	if !alive(pid) {
-		t.Fatal("the child does not run")
+		t.Fatal("the child is not running")
 	}
 	_ = par.Process.Kill()
 	_ = par.Wait()
 	eventually(t, "the child is gone", func() bool { return !alive(pid) })
 }
 
-// What refuses its flags is not started again; what comes to refuse them is, as the one that runs
-// so far may have served somebody.
-func TestAChildThatWasStartedWronglyEndsIt(t *testing.T) {
+// A usage error is fatal only on the first run. After that, the instance may already be serving
+// traffic, so the child is restarted.
+func TestUsageErrorIsFatalOnlyOnFirstRun(t *testing.T) {
 	for name, test := range map[string]struct {
-		script string // each line is a run
+		script string // one line per run
 		want   bool
 	}{
-		"at once":           {"exit 64", true},
+		"on the first run":  {"exit 64", true},
 		"with another code": {"exit 1", false},
 		"after another run": {"exit 1\nexit 64", false},
 	} {

@@ -1,8 +1,9 @@
-// Package connlimit bounds how many connections a listener has open, in all and from one
-// address. What is past the bound of its address is closed as it comes. When all are taken,
-// one that comes displaces the oldest of the address that has the most, so that many who
-// hold a lot cannot keep out one who asks for little, as the kubelet does. A stranger costs
-// no more memory than the bounds allow.
+// Package connlimit limits a listener's open connections, in total and per IP address, which bounds
+// the memory that unauthenticated peers can use.
+//
+// A connection over the per-address limit is closed immediately. At the total limit, a new connection
+// evicts the oldest connection of the busiest address. Heavy users therefore cannot lock out a light
+// one, such as the kubelet.
 package connlimit
 
 import (
@@ -11,24 +12,24 @@ import (
 	"sync"
 )
 
-// New is l with at most all connections open, at most ofPeer of them from one IP address. It
-// closes l when it is closed.
-func New(l net.Listener, all, ofPeer int) net.Listener {
-	return &bounded{Listener: l, all: all, ofPeer: ofPeer, of: map[string][]*counted{}}
+// New wraps l so that at most total connections are open, and at most perPeer from one IP address.
+// Closing the returned listener closes l.
+func New(l net.Listener, total, perPeer int) net.Listener {
+	return &listener{Listener: l, total: total, perPeer: perPeer, byPeer: map[string][]*trackedConn{}}
 }
 
-type bounded struct {
+type listener struct {
 	net.Listener
 
-	all, ofPeer int
+	total, perPeer int
 
-	mu   sync.Mutex // guards what follows
-	open int
-	of   map[string][]*counted // by the peer's address, the oldest first
+	mu     sync.Mutex // guards the fields below
+	open   int
+	byPeer map[string][]*trackedConn // keyed by IP address, oldest first
 }
 
-// Accept implements net.Listener. Exits: a connection within the bounds, or the listener's end.
-func (b *bounded) Accept() (net.Conn, error) {
+// Accept implements net.Listener. It skips connections that exceed the limits.
+func (b *listener) Accept() (net.Conn, error) {
 	for {
 		c, err := b.Listener.Accept()
 		if err != nil {
@@ -38,77 +39,77 @@ func (b *bounded) Accept() (net.Conn, error) {
 		if host, _, err := net.SplitHostPort(peer); err == nil {
 			peer = host
 		}
-		one := &counted{Conn: c}
-		one.release = sync.OnceFunc(func() { b.release(peer, one) })
-		if b.admit(peer, one) {
-			return one, nil
+		conn := &trackedConn{Conn: c}
+		conn.release = sync.OnceFunc(func() { b.release(peer, conn) })
+		if b.admit(peer, conn) {
+			return conn, nil
 		}
 		_ = c.Close()
 	}
 }
 
-// admit takes a connection in, and reports whether it may stay.
-func (b *bounded) admit(peer string, c *counted) bool {
-	// Exits: it is in, or nobody is to make room. Each turn ends a connection.
+// admit registers c, evicting another connection if necessary. It reports whether c may stay open.
+func (b *listener) admit(peer string, c *trackedConn) bool {
+	// The loop terminates because each iteration returns or closes a connection.
 	for {
-		in, instead := b.take(peer, c)
-		if instead == nil {
-			return in
+		admitted, evict := b.tryAdmit(peer, c)
+		if evict == nil {
+			return admitted
 		}
-		_ = instead.Close()
+		_ = evict.Close()
 	}
 }
 
-// take takes a connection in if it is within the bounds. If all are taken, it is not, and
-// instead is the one to close first; nil: there is none.
-func (b *bounded) take(peer string, c *counted) (in bool, instead *counted) {
+// tryAdmit registers c if the limits allow. At the total limit it instead returns the connection to evict
+// first, or nil if none qualifies.
+func (b *listener) tryAdmit(peer string, c *trackedConn) (admitted bool, evict *trackedConn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
-	case len(b.of[peer]) >= b.ofPeer:
+	case len(b.byPeer[peer]) >= b.perPeer:
 		return false, nil
-	case b.open >= b.all:
-		return false, b.displaced(len(b.of[peer]) + 1)
+	case b.open >= b.total:
+		return false, b.evictionCandidate(len(b.byPeer[peer]) + 1)
 	}
 	b.open++
-	b.of[peer] = append(b.of[peer], c)
+	b.byPeer[peer] = append(b.byPeer[peer], c)
 	return true, nil
 }
 
-// displaced is the oldest connection of the address that has the most, if those are more than
-// so many. The caller holds mu.
-func (b *bounded) displaced(than int) *counted {
-	var oldest *counted
-	for _, list := range b.of {
-		if len(list) > than {
-			oldest, than = list[0], len(list)
+// evictionCandidate returns the oldest connection of the busiest address, or nil if no address has more than
+// threshold connections. The caller must hold mu.
+func (b *listener) evictionCandidate(threshold int) *trackedConn {
+	var oldest *trackedConn
+	for _, list := range b.byPeer {
+		if len(list) > threshold {
+			oldest, threshold = list[0], len(list)
 		}
 	}
 	return oldest
 }
 
-func (b *bounded) release(peer string, c *counted) {
+func (b *listener) release(peer string, c *trackedConn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	list := b.of[peer]
+	list := b.byPeer[peer]
 	i := slices.Index(list, c)
-	if i < 0 { // it was not taken in
+	if i < 0 { // never admitted
 		return
 	}
 	b.open--
-	if b.of[peer] = slices.Delete(list, i, i+1); len(b.of[peer]) == 0 {
-		delete(b.of, peer)
+	if b.byPeer[peer] = slices.Delete(list, i, i+1); len(b.byPeer[peer]) == 0 {
+		delete(b.byPeer, peer)
 	}
 }
 
-// counted is a connection that counts until it is closed.
-type counted struct {
+// trackedConn is a connection that counts toward the limits until it is closed.
+type trackedConn struct {
 	net.Conn
 	release func()
 }
 
 // Close implements net.Conn.
-func (c *counted) Close() error {
+func (c *trackedConn) Close() error {
 	defer c.release()
 	return c.Conn.Close()
 }

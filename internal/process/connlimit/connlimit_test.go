@@ -12,13 +12,13 @@ import (
 	"aether.io/aether/internal/process/connlimit"
 )
 
-// patience is for what is to happen at once.
-const patience = 10 * time.Second
+// testTimeout bounds operations that should complete immediately.
+const testTimeout = 10 * time.Second
 
-// dial connects from an address of loopback.
+// dial connects from the given loopback address.
 func dial(t *testing.T, l net.Listener, from string) net.Conn {
 	t.Helper()
-	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}, Timeout: patience}
+	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}, Timeout: testTimeout}
 	c, err := d.DialContext(t.Context(), "tcp", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
@@ -27,10 +27,11 @@ func dial(t *testing.T, l net.Listener, from string) net.Conn {
 	return c
 }
 
-// served reports whether the peer has kept a connection: it says hello on all that it accepts.
+// served reports whether the server accepted c. The server writes "hello" to every connection it
+// accepts.
 func served(t *testing.T, c net.Conn) bool {
 	t.Helper()
-	if err := c.SetReadDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.SetReadDeadline(time.Now().Add(testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	_, err := io.ReadFull(c, make([]byte, 5))
@@ -40,7 +41,7 @@ func served(t *testing.T, c net.Conn) bool {
 	return err == nil
 }
 
-func TestConnectionsPastABoundAreClosedAndCountUntilTheyEnd(t *testing.T) {
+func TestConnectionsOverLimitAreClosed(t *testing.T) {
 	inner, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +49,7 @@ func TestConnectionsPastABoundAreClosedAndCountUntilTheyEnd(t *testing.T) {
 	l := connlimit.New(inner, 3, 2)
 	accepted := make(chan net.Conn, 8)
 	done := make(chan struct{})
-	go func() { // ends with the listener
+	go func() { // exits when the listener closes
 		defer close(done)
 		for {
 			c, err := l.Accept()
@@ -63,35 +64,35 @@ func TestConnectionsPastABoundAreClosedAndCountUntilTheyEnd(t *testing.T) {
 
 	for range 2 {
 		if !served(t, dial(t, inner, "127.0.0.1")) {
-			t.Fatal("within the bounds it is not served")
+			t.Fatal("a connection within the limits was closed")
 		}
 	}
 	if served(t, dial(t, inner, "127.0.0.1")) {
-		t.Error("a third of one address is served")
+		t.Error("a third connection from one address was accepted")
 	}
 	if !served(t, dial(t, inner, "127.0.0.2")) {
-		t.Error("another address is not served")
+		t.Error("a connection from another address was closed")
 	}
 	if served(t, dial(t, inner, "127.0.0.2")) {
-		t.Error("a fourth in all is served to one that would have as many as any")
+		t.Error("a connection over the total limit was accepted although no other address would have more")
 	}
 	first := <-accepted
-	for range 2 { // closed twice, it counts once
+	for range 2 { // closing twice must free only one slot
 		_ = first.Close()
 	}
 	if !served(t, dial(t, inner, "127.0.0.3")) {
-		t.Error("one has ended, and the next is not served")
+		t.Error("closing a connection did not free its slot")
 	}
 	if served(t, dial(t, inner, "127.0.0.4")) {
-		t.Error("closing twice made room for two")
+		t.Error("closing a connection twice freed two slots")
 	}
 	for range 3 {
 		_ = (<-accepted).Close()
 	}
 }
 
-// Those who hold many connections do not keep out one who asks for one.
-func TestWhenAllAreTakenTheOldestOfWhoHasTheMostGoes(t *testing.T) {
+// Peers with many connections must not lock out a peer that needs only one.
+func TestTotalLimitEvictsOldestConnectionOfBusiestPeer(t *testing.T) {
 	inner, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +100,7 @@ func TestWhenAllAreTakenTheOldestOfWhoHasTheMostGoes(t *testing.T) {
 	l := connlimit.New(inner, 5, 3)
 	done := make(chan struct{})
 	var accepted []net.Conn
-	go func() { // ends with the listener
+	go func() { // exits when the listener closes
 		defer close(done)
 		for {
 			c, err := l.Accept()
@@ -119,17 +120,17 @@ func TestWhenAllAreTakenTheOldestOfWhoHasTheMostGoes(t *testing.T) {
 	for _, from := range []string{"127.0.0.1", "127.0.0.2", "127.0.0.2", "127.0.0.2", "127.0.0.1"} {
 		c := dial(t, inner, from)
 		if !served(t, c) {
-			t.Fatal("within the bounds it is not served")
+			t.Fatal("a connection within the limits was closed")
 		}
 		held[from] = append(held[from], c)
 	}
 	if !served(t, dial(t, inner, "127.0.0.3")) {
-		t.Error("it is kept out by those who hold many")
+		t.Error("a new peer was locked out by busier peers")
 	}
 	if _, err := held["127.0.0.2"][0].Read(make([]byte, 1)); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("the oldest of who has the most: %v, want its end", err)
+		t.Errorf("read from the busiest peer's oldest connection: %v, want it closed", err)
 	}
 	if served(t, dial(t, inner, "127.0.0.2")) {
-		t.Error("who has as many as any displaces another's")
+		t.Error("one of the busiest peers evicted another peer's connection")
 	}
 }

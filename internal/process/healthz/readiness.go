@@ -1,5 +1,3 @@
-// Package healthz says whether a process can do its work, and which of its parts cannot.
-// It looks at nothing itself: each part answers for itself when it is asked.
 package healthz
 
 import (
@@ -7,34 +5,35 @@ import (
 	"net/http"
 )
 
-// Part is one thing that a process needs to do its work.
+// Part is a component that must be ready for the process to be ready.
 type Part struct {
 	Name string
-	// Lacks returns why the part is not ready, nil if it is. It must not block.
+	// Lacks returns nil if the component is ready, or an error that explains why not. It must not
+	// block.
 	Lacks func() error
 }
 
-// The states of a check.
+// Values of Check.State.
 const (
 	OK     = "ok"
 	Failed = "failed"
 )
 
-// Report is what is answered.
+// Report is the JSON body of a readiness response.
 type Report struct {
 	Ready  bool    `json:"ready"`
 	Checks []Check `json:"checks"`
 }
 
-// Check is what one part says.
+// Check is the readiness of one component.
 type Check struct {
 	Name   string `json:"name"`
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"`
 }
 
-// Of asks each part.
-func Of(parts []Part) Report {
+// evaluate checks every component and combines the results.
+func evaluate(parts []Part) Report {
 	r := Report{Ready: true, Checks: make([]Check, 0, len(parts))}
 	for _, p := range parts {
 		c := Check{Name: p.Name, State: OK}
@@ -46,15 +45,15 @@ func Of(parts []Part) Report {
 	return r
 }
 
-// Handler answers with a Report as JSON, and with 503 while a part is not ready.
+// Handler serves a Report as JSON. The status is 503 if any component is not ready.
 func Handler(parts ...Part) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		r := Of(parts)
+		r := evaluate(parts)
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
 		if !r.Ready {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
-		_ = json.NewEncoder(w).Encode(r) // who is gone needs no answer
+		_ = json.NewEncoder(w).Encode(r) // fails only if the client has disconnected
 	})
 }

@@ -12,13 +12,13 @@ import (
 	"aether.io/aether/internal/process/healthz"
 )
 
-func TestWhatIsNotReadyIsSaid(t *testing.T) {
+func TestHandlerReportsUnreadyComponents(t *testing.T) {
 	var source error
 	h := healthz.Handler(
 		healthz.Part{Name: "ca", Lacks: func() error { return nil }},
 		healthz.Part{Name: "source", Lacks: func() error { return source }},
 	)
-	ask := func() (int, healthz.Report) {
+	send := func() (int, healthz.Report) {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", http.NoBody))
 		var r healthz.Report
@@ -28,7 +28,7 @@ func TestWhatIsNotReadyIsSaid(t *testing.T) {
 		return w.Code, r
 	}
 	source = errors.New("Gateways are not listed yet")
-	code, got := ask()
+	code, got := send()
 	want := healthz.Report{Checks: []healthz.Check{
 		{Name: "ca", State: healthz.OK},
 		{Name: "source", State: healthz.Failed, Reason: "Gateways are not listed yet"},
@@ -37,7 +37,7 @@ func TestWhatIsNotReadyIsSaid(t *testing.T) {
 		t.Errorf("%d (-want +got):\n%s", code, diff)
 	}
 	source = nil
-	if code, got := ask(); code != http.StatusOK || !got.Ready {
+	if code, got := send(); code != http.StatusOK || !got.Ready {
 		t.Errorf("%d %+v, want it ready", code, got)
 	}
 }

@@ -14,28 +14,28 @@ import (
 	"time"
 )
 
-// What bounds one question: beside the process, and where there is a way to it.
+// Request timeouts for a local and a remote process.
 const (
-	timeout    = 5 * time.Second
-	farTimeout = 15 * time.Second
+	timeout       = 5 * time.Second
+	remoteTimeout = 15 * time.Second
 )
 
-// Client asks the process behind one socket.
+// Client queries the inspection API of one process.
 type Client struct {
 	http    *http.Client
-	timeout time.Duration // of one question
+	timeout time.Duration // per request
 }
 
-// NewClient asks at socket.
+// NewClient returns a Client for the process that listens on a Unix socket.
 func NewClient(socket string) *Client {
 	var d net.Dialer
 	return newClient(timeout, func(ctx context.Context) (net.Conn, error) { return d.DialContext(ctx, "unix", socket) })
 }
 
-// NewClientOver asks a process that is elsewhere, through the connections that dial makes.
+// NewClientOver returns a Client for a remote process, using dial to connect.
 func NewClientOver(dial func(context.Context) (net.Conn, error)) *Client {
-	return newClient(farTimeout, func(ctx context.Context) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, farTimeout) // that of a transport has no end of its own
+	return newClient(remoteTimeout, func(ctx context.Context) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, remoteTimeout) // http.Transport dials without the request's deadline
 		defer cancel()
 		return dial(ctx)
 	})
@@ -47,10 +47,10 @@ func newClient(timeout time.Duration, dial func(context.Context) (net.Conn, erro
 	}}}
 }
 
-// Close gives up idle connections.
+// Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Get decodes the answer to path into v.
+// Get fetches path and decodes the JSON response into v.
 func (c *Client) Get(ctx context.Context, path string, v any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -65,7 +65,7 @@ func (c *Client) Get(ctx context.Context, path string, v any) error {
 	return nil
 }
 
-// Event is a journal.Event as read from outside.
+// Event is a journal.Event as a client receives it, with Detail left undecoded.
 type Event struct {
 	Seq     uint64          `json:"seq"`
 	At      time.Time       `json:"at"`
@@ -74,7 +74,8 @@ type Event struct {
 	Detail  json.RawMessage `json:"detail,omitempty"`
 }
 
-// Follow calls each for the events after since, until ctx is done or the process ends.
+// Follow calls each for every event with a sequence number above since, until ctx is done or the
+// process exits.
 func (c *Client) Follow(ctx context.Context, since uint64, each func(Event)) error {
 	body, err := c.open(ctx, EventsPath+"?since="+strconv.FormatUint(since, 10))
 	if err != nil {
@@ -82,11 +83,10 @@ func (c *Client) Follow(ctx context.Context, since uint64, each func(Event)) err
 	}
 	defer body.Close()
 	dec := json.NewDecoder(body)
-	// Exits: the stream ends, for whatever reason.
 	for {
 		var e Event
 		if err := dec.Decode(&e); err != nil {
-			return fmt.Errorf("follow events: %w", err)
+			return fmt.Errorf("watch events: %w", err)
 		}
 		each(e)
 	}
@@ -99,15 +99,15 @@ func (c *Client) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
-		if of, is := errors.AsType[*url.Error](err); is {
-			err = of.Err // its address is nobody's
+		if urlErr, ok := errors.AsType[*url.Error](err); ok {
+			err = urlErr.Err // omit the URL, whose host is a placeholder
 		}
 		return nil, err
 	}
-	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusServiceUnavailable { // 503 is a /readyz answer
+	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusServiceUnavailable { // /readyz returns a valid body with 503
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 4096))
 		_ = resp.Body.Close()
-		return nil, fmt.Errorf("ask %s: %s: %s", path, resp.Status, strings.TrimSpace(string(text)))
+		return nil, fmt.Errorf("get %s: %s: %s", path, resp.Status, strings.TrimSpace(string(text)))
 	}
 	return resp.Body, nil
 }

@@ -6,15 +6,16 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 )
 
-// Config is the mesh configuration that a controller goes by: enough to work out what is in
-// effect in any namespace.
+// Config is the controller's current mesh configuration. It is enough to compute the effective
+// configuration of any namespace.
 type Config struct {
-	ReleaseNamespace string       `json:"releaseNamespace"` // whose MeshConfig every other inherits
+	ReleaseNamespace string       `json:"releaseNamespace"` // other namespaces inherit this namespace's MeshConfig
 	System           System       `json:"system"`
 	MeshConfigs      []MeshConfig `json:"meshConfigs"` // sorted by namespace
 }
 
-// System is the system config that a MeshConfig may override, named as the chart's values are.
+// System holds the installation-wide settings that a MeshConfig may override. Field names follow the
+// chart's values.
 type System struct {
 	OTelEnabled     bool    `json:"otelEnabled"`
 	OTelEndpoint    string  `json:"otelEndpoint"`
@@ -23,19 +24,20 @@ type System struct {
 	TraceExport     bool    `json:"traceExport"`
 }
 
-// MeshConfig is one object as it is in effect: of one that is refused, its last good version.
+// MeshConfig is the version of a MeshConfig that is in effect. If the current version was rejected,
+// this is the last known good one.
 type MeshConfig struct {
 	Namespace  string          `json:"namespace"`
 	Generation int64           `json:"generation"`
-	Spec       json.RawMessage `json:"spec"` // as meshconfig.Parse reads it
+	Spec       json.RawMessage `json:"spec"` // input for meshconfig.Parse
 }
 
-// SystemOf is s as it is shown.
+// SystemOf converts s to its JSON form.
 func SystemOf(s meshconfig.System) System {
 	return System{OTelEnabled: s.OTelEnabled, OTelEndpoint: s.OTelEndpoint, OTelLogs: s.OTelLogs, TraceSampleRate: s.TraceSampleRate, TraceExport: s.TraceExport}
 }
 
-// Inherited is what is shown as it is used.
+// Inherited converts s back from its JSON form.
 func (s System) Inherited() meshconfig.System {
 	return meshconfig.System{OTelEnabled: s.OTelEnabled, OTelEndpoint: s.OTelEndpoint, OTelLogs: s.OTelLogs, TraceSampleRate: s.TraceSampleRate, TraceExport: s.TraceExport}
 }

@@ -1,6 +1,7 @@
-// Package inspect answers read-only questions about a running process as JSON over a
-// Unix socket whose mode says who may ask, and asks them. What it shows holds no
-// secrets: that is the duty of each page.
+// Package inspect implements the server and client of a process's read-only JSON API.
+//
+// The API is served on a Unix socket, protected by its file mode, or on a loopback port. Pages must
+// not expose secrets.
 package inspect
 
 import (
@@ -20,14 +21,14 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// Page answers one path with a value that encodes as JSON.
+// Page handles one path. Its result is encoded as JSON.
 type Page func(r *http.Request) (any, error)
 
-// EventsPath is where a process's journal is followed: one JSON event a line, those
-// after ?since=SEQ, then new ones as they come until the client goes.
+// EventsPath streams the process's journal, one JSON event per line. It sends the events after
+// ?since=SEQ, then new events until the client disconnects.
 const EventsPath = "/v1/events"
 
-// Handler serves pages by path, and j at EventsPath. raw adds handlers of their own kind.
+// Handler serves pages by path and j at EventsPath. The handlers in raw write their own responses.
 func Handler(log *slog.Logger, j *journal.Journal, pages map[string]Page, raw map[string]http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	for path, page := range pages {
@@ -39,22 +40,22 @@ func Handler(log *slog.Logger, j *journal.Journal, pages map[string]Page, raw ma
 			}
 			w.Header().Set("Content-Type", "application/json")
 			if err := json.NewEncoder(w).Encode(v); err != nil {
-				log.Debug("answer inspection", logkey.Path, path, logkey.Error, err)
+				log.Debug("cannot write inspection response", logkey.Path, path, logkey.Error, err)
 			}
 		})
 	}
 	for path, h := range raw {
 		mux.Handle("GET "+path, h)
 	}
-	mux.HandleFunc("GET "+EventsPath, func(w http.ResponseWriter, r *http.Request) { follow(w, r, j) })
+	mux.HandleFunc("GET "+EventsPath, func(w http.ResponseWriter, r *http.Request) { streamEvents(w, r, j) })
 	return mux
 }
 
-// lull is how long an event waits for company before it is told: those who watch can wait
-// longer than what they watch.
-const lull = 20 * time.Millisecond
+// batchDelay is how long events are collected before they are sent, so that streaming them does not compete
+// with the work they describe.
+const batchDelay = 20 * time.Millisecond
 
-func follow(w http.ResponseWriter, r *http.Request, j *journal.Journal) {
+func streamEvents(w http.ResponseWriter, r *http.Request, j *journal.Journal) {
 	since, err := strconv.ParseUint(cmpOr(r.URL.Query().Get("since"), "0"), 10, 64)
 	if err != nil {
 		http.Error(w, "since: "+err.Error(), http.StatusBadRequest)
@@ -63,7 +64,7 @@ func follow(w http.ResponseWriter, r *http.Request, j *journal.Journal) {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	enc, flush := json.NewEncoder(w), http.NewResponseController(w)
 	_ = flush.Flush()
-	// Exits: the client has gone, or the server closes.
+	// Runs until the client disconnects or the server closes.
 	for {
 		if _, err := j.Wait(r.Context(), since); err != nil {
 			return
@@ -71,7 +72,7 @@ func follow(w http.ResponseWriter, r *http.Request, j *journal.Journal) {
 		select {
 		case <-r.Context().Done():
 			return
-		case <-time.After(lull):
+		case <-time.After(batchDelay):
 		}
 		for _, e := range j.Since(since) {
 			if enc.Encode(e) != nil {
@@ -92,23 +93,22 @@ func cmpOr(s, def string) string {
 	return s
 }
 
-// lookEvery is how often Serve looks whether its socket is still there, and tries to open it.
-const lookEvery = time.Second
+// checkInterval is how often Serve checks that its socket still exists, or retries opening it.
+const checkInterval = time.Second
 
-// Serve answers on a Unix socket of mode 0600 until ctx is done. A socket that a dead
-// process left behind is replaced, and one that is removed is made again. One that cannot be
-// opened is no reason to end: nobody depends on being watched. It is logged and tried again.
+// Serve serves h on a Unix socket with mode 0600 until ctx is done. It replaces a stale socket and
+// recreates a deleted one. A failure to listen is logged and retried, because inspection is not
+// essential to the process.
 func Serve(ctx context.Context, log *slog.Logger, socket string, h http.Handler) error {
-	told := ""
-	// Exits: ctx is done.
+	lastLogged := ""
 	for {
 		err := serve(ctx, socket, h)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if text := fmt.Sprint(err); text != told {
-			told = text
-			log.Warn("inspection is not possible now; will try again", logkey.Path, socket, logkey.Error, err)
+		if text := fmt.Sprint(err); text != lastLogged {
+			lastLogged = text
+			log.Warn("cannot serve on the Unix socket; will retry", logkey.Path, socket, logkey.Error, err)
 		}
 		if errors.Is(err, errRemoved) {
 			continue
@@ -116,13 +116,13 @@ func Serve(ctx context.Context, log *slog.Logger, socket string, h http.Handler)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(lookEvery):
+		case <-time.After(checkInterval):
 		}
 	}
 }
 
-// ServeLoopback answers on a port of loopback until ctx is done. Who may reach that of a pod
-// is Kubernetes' to say: its RBAC on forwarding ports.
+// ServeLoopback serves h on a loopback port until ctx is done. In a pod, access is controlled by the
+// RBAC permission for port forwarding.
 func ServeLoopback(ctx context.Context, port uint16, h http.Handler) error {
 	var lc net.ListenConfig
 	l, err := lc.Listen(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port))))
@@ -131,7 +131,6 @@ func ServeLoopback(ctx context.Context, port uint16, h http.Handler) error {
 	}
 	ended, stop := start(ctx, l, h)
 	defer stop()
-	// Exits: serving ended, ctx is done.
 	select {
 	case err := <-ended:
 		return fmt.Errorf("serve %s: %w", l.Addr(), err)
@@ -140,8 +139,8 @@ func ServeLoopback(ctx context.Context, port uint16, h http.Handler) error {
 	}
 }
 
-// start begins to answer on l. What ends it by itself comes out of ended; stop ends it, and
-// every answer under way with it, for readers of the journal have no end of their own.
+// start serves h on l in the background and sends the server's final error on ended. stop aborts
+// in-flight requests instead of waiting for them, because journal streams never finish.
 func start(ctx context.Context, l net.Listener, h http.Handler) (ended <-chan error, stop func()) {
 	srv := &http.Server{Handler: h, ReadHeaderTimeout: 5 * time.Second, BaseContext: func(net.Listener) context.Context { return ctx }}
 	served, done := make(chan error, 1), make(chan struct{})
@@ -155,42 +154,42 @@ func start(ctx context.Context, l net.Listener, h http.Handler) (ended <-chan er
 	}
 }
 
-// errRemoved says that the socket is not there any more.
+// errRemoved means that the socket file was deleted or replaced.
 var errRemoved = errors.New("the socket was removed")
 
-// serve answers until ctx is done or the socket is removed.
+// serve serves h until ctx is done, the server fails, or the socket is deleted or replaced.
 func serve(ctx context.Context, socket string, h http.Handler) error {
 	l, err := Listen(ctx, socket)
 	if err != nil {
 		return err
 	}
-	ours, err := os.Lstat(socket)
+	original, err := os.Lstat(socket)
 	if err != nil {
 		_ = l.Close()
 		return err
 	}
 	ended, stop := start(ctx, l, h)
 	defer stop()
-	look := time.NewTicker(lookEvery)
-	defer look.Stop()
-	// Exits: serving ended, ctx is done, or what is at the path is not ours.
+	ticker := time.NewTicker(checkInterval)
+	defer ticker.Stop()
 	for {
 		select {
 		case err := <-ended:
 			return fmt.Errorf("serve %s: %w", socket, err)
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-look.C:
-			if now, err := os.Lstat(socket); err == nil && os.SameFile(ours, now) {
+		case <-ticker.C:
+			if now, err := os.Lstat(socket); err == nil && os.SameFile(original, now) {
 				continue
 			}
-			l.SetUnlinkOnClose(false) // what is there now is somebody else's
+			l.SetUnlinkOnClose(false) // the path may now belong to another process
 			return errRemoved
 		}
 	}
 }
 
-// Listen opens a Unix socket of mode 0600, in the place of one that nobody serves.
+// Listen opens a Unix socket with mode 0600. It replaces an existing socket only if no process is
+// listening on it.
 func Listen(ctx context.Context, socket string) (*net.UnixListener, error) {
 	if err := os.MkdirAll(filepath.Dir(socket), 0o700); err != nil {
 		return nil, err
@@ -198,7 +197,7 @@ func Listen(ctx context.Context, socket string) (*net.UnixListener, error) {
 	d := net.Dialer{Timeout: time.Second}
 	if c, err := d.DialContext(ctx, "unix", socket); err == nil {
 		_ = c.Close()
-		return nil, fmt.Errorf("listen on %s: another process serves it", socket)
+		return nil, fmt.Errorf("listen on %s: the socket is in use by another process", socket)
 	}
 	if err := os.Remove(socket); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err

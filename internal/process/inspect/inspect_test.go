@@ -43,7 +43,7 @@ func start(t *testing.T, j *journal.Journal, pages map[string]inspect.Page) stri
 	}
 }
 
-func TestAPageIsAnsweredAndAnErrorIsTold(t *testing.T) {
+func TestGetReturnsPageOrItsError(t *testing.T) {
 	socket := start(t, &journal.Journal{}, map[string]inspect.Page{
 		"/v1/good": func(*http.Request) (any, error) { return map[string]int{"n": 3}, nil },
 		"/v1/bad":  func(*http.Request) (any, error) { return nil, errors.New("no such scope") },
@@ -62,7 +62,7 @@ func TestAPageIsAnsweredAndAnErrorIsTold(t *testing.T) {
 	}
 }
 
-func TestEventsAreFollowedAsTheyCome(t *testing.T) {
+func TestEventsAreStreamed(t *testing.T) {
 	var j journal.Journal
 	j.Add(time.Unix(1, 0), journal.CAReady, "before", nil)
 	socket := start(t, &j, nil)
@@ -86,14 +86,14 @@ func TestEventsAreFollowedAsTheyCome(t *testing.T) {
 	}
 }
 
-func TestASocketThatIsServedIsNotTaken(t *testing.T) {
+func TestListenFailsIfSocketIsInUse(t *testing.T) {
 	socket := start(t, &journal.Journal{}, nil)
 	if _, err := inspect.Listen(t.Context(), socket); err == nil {
 		t.Fatal("a second process took the socket")
 	}
 }
 
-func TestASocketThatIsRemovedIsMadeAgain(t *testing.T) {
+func TestDeletedSocketIsRecreated(t *testing.T) {
 	socket := start(t, &journal.Journal{}, map[string]inspect.Page{
 		"/v1/good": func(*http.Request) (any, error) { return 1, nil },
 	})
@@ -101,21 +101,21 @@ func TestASocketThatIsRemovedIsMadeAgain(t *testing.T) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(dir, nil, 0o600); err != nil { // as on a disk that has no room for it
+	if err := os.WriteFile(dir, nil, 0o600); err != nil { // makes listening fail, as a full disk would
 		t.Fatal(err)
 	}
 	c := inspect.NewClient(socket)
 	defer c.Close()
 	answers := func() bool { return c.Get(t.Context(), "/v1/good", new(int)) == nil }
 	deadline := time.After(20 * time.Second)
-	for mended := false; !answers() || !mended; {
+	for unblocked := false; !answers() || !unblocked; {
 		select {
 		case <-deadline:
-			t.Fatal("nobody answers")
+			t.Fatal("the socket was not recreated")
 		case <-time.After(10 * time.Millisecond):
 		}
-		if !mended && !answers() {
-			mended = true
+		if !unblocked && !answers() {
+			unblocked = true
 			if err := os.Remove(dir); err != nil {
 				t.Fatal(err)
 			}

@@ -12,9 +12,9 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// The pages that the processes serve.
+// Paths of the inspection API, with the process that serves each and its response type.
 const (
-	ReadyPath     = "/readyz"       // proxy: its state
+	ReadyPath     = "/readyz"       // proxy: health.State
 	ResourcesPath = "/v1/resources" // both: []Resource; ?scope= at the controller
 	ProxiesPath   = "/v1/proxies"   // controller: []fleet.Proxy
 	IdentityPath  = "/v1/identity"  // controller: Identity
@@ -26,9 +26,9 @@ const (
 
 // Statuses is the status of every object that has one, sorted by kind, namespace, name.
 type Statuses struct {
-	Settled   bool             `json:"settled"` // false: some is still being worked out
+	Settled   bool             `json:"settled"` // false while any status is still being computed
 	Documents []StatusDocument `json:"documents"`
-	Idle      []string         `json:"idle,omitempty"` // objects that would have a status if they led to a GatewayClass of ours, and have none, as Kind/namespace/name
+	Idle      []string         `json:"idle,omitempty"` // Kind/namespace/name of objects without a status because they are not attached to an Aether GatewayClass
 }
 
 // StatusDocument is one object's status.
@@ -40,17 +40,17 @@ type StatusDocument struct {
 	Status     json.RawMessage `json:"status"`
 }
 
-// Resource is one resource without what is in it.
+// Resource describes an xDS resource without its payload.
 type Resource struct {
 	Scope  string   `json:"scope,omitempty"`
-	Type   string   `json:"type"` // the message's short name
+	Type   string   `json:"type"` // unqualified protobuf message name
 	Name   string   `json:"name"`
 	Hash   string   `json:"hash"` // SHA-256, lower-case hexadecimal
 	Bytes  int      `json:"bytes"`
 	Origin []string `json:"origin,omitempty"`
 }
 
-// Resources describes resources of a scope.
+// Resources describes the given resources of a scope.
 func Resources(scope string, list []*resource.Resource) []Resource {
 	out := make([]Resource, 0, len(list))
 	for _, r := range list {
@@ -63,12 +63,12 @@ func Resources(scope string, list []*resource.Resource) []Resource {
 	return out
 }
 
-// Metrics serves what was registered.
+// Metrics serves the metrics in r in Prometheus format.
 func Metrics(r prometheus.Gatherer) http.Handler {
 	return promhttp.HandlerFor(r, promhttp.HandlerOpts{})
 }
 
-// Identity is who signs and for whom it did.
+// Identity describes the CA and the SVID requests it has handled.
 type Identity struct {
 	TrustDomain string     `json:"trustDomain"`
 	CA          CA         `json:"ca"`
@@ -83,7 +83,7 @@ type CA struct {
 	NotAfter time.Time `json:"notAfter"`
 }
 
-// Issuance is one answered request for an SVID, granted or refused.
+// Issuance records one SVID request and whether it was granted.
 type Issuance struct {
 	At       time.Time `json:"at"`
 	Identity string    `json:"identity"`

@@ -1,6 +1,5 @@
-// Package journal remembers the last notable moments of a process, and lets others
-// follow them as they come: what a person watching would be told. It is not a log:
-// it is bounded, it is in memory, and it holds no secrets.
+// Package journal holds a process's recent notable events in memory and lets callers watch for new
+// ones. The events are shown to users as progress, so they must not contain secrets.
 package journal
 
 import (
@@ -9,29 +8,29 @@ import (
 	"time"
 )
 
-// Size is how many events are kept.
+// Size is the number of events retained.
 const Size = 512
 
-// Kind is what an event is about.
+// Kind classifies an event.
 type Kind string
 
-// The kinds of events.
+// Event kinds. The values appear in JSON output and must not change.
 const (
 	CAReady        Kind = "ca-ready"
 	SVIDIssued     Kind = "svid-issued"
 	EnvoyConnected Kind = "envoy-connected"
 	SnapshotLive   Kind = "snapshot-live"
-	State          Kind = "state"   // of a proxy
-	Change         Kind = "change"  // of configuration, Detail is a changelog.Entry
-	Problem        Kind = "problem" // with an input
-	Unread         Kind = "unread"  // input that is none of ours
+	State          Kind = "state"   // a proxy changed state
+	Change         Kind = "change"  // the configuration changed; Detail is a propagation.Entry
+	Problem        Kind = "problem" // an input has an error
+	Unread         Kind = "unread"  // an input was ignored because Aether does not handle it
 	Progress       Kind = "progress"
-	Mended         Kind = "mended" // what was a Problem is none any more
+	Mended         Kind = "mended" // an earlier Problem was resolved
 )
 
-// Event is one moment.
+// Event is one journal entry.
 type Event struct {
-	Seq     uint64    `json:"seq"` // from 1, without gaps, per process
+	Seq     uint64    `json:"seq"` // starts at 1 in each process and has no gaps
 	At      time.Time `json:"at"`
 	Kind    Kind      `json:"kind"`
 	Message string    `json:"message"`
@@ -42,11 +41,11 @@ type Event struct {
 type Journal struct {
 	mu     sync.Mutex
 	events []Event       // at most Size, oldest first
-	last   uint64        // Seq of the newest
-	grown  chan struct{} // closed and replaced when an event is added; nil: nobody waits
+	last   uint64        // Seq of the newest event
+	grown  chan struct{} // closed when an event is added; nil if there are no waiters
 }
 
-// Add appends an event; At and Kind are the caller's.
+// Add appends an event. If the journal is full, the oldest event is dropped.
 func (j *Journal) Add(at time.Time, kind Kind, message string, detail any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -61,7 +60,7 @@ func (j *Journal) Add(at time.Time, kind Kind, message string, detail any) {
 	}
 }
 
-// Since returns the kept events after seq, oldest first.
+// Since returns the retained events after seq, oldest first.
 func (j *Journal) Since(seq uint64) []Event {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -77,9 +76,8 @@ func (j *Journal) since(seq uint64) []Event {
 	return nil
 }
 
-// Wait returns the kept events after seq as soon as there is one. Its error is ctx's.
+// Wait is like Since, but blocks until there is at least one event or ctx is done.
 func (j *Journal) Wait(ctx context.Context, seq uint64) ([]Event, error) {
-	// Exits: there is an event, or ctx is done.
 	for {
 		j.mu.Lock()
 		if found := j.since(seq); len(found) > 0 {

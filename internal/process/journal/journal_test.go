@@ -23,7 +23,7 @@ func TestTheNewestEventsAreKeptInOrder(t *testing.T) {
 	}
 }
 
-func TestWaitReturnsWhatIsAddedAndEndsWithItsContext(t *testing.T) {
+func TestWaitReturnsNewEventsOrContextError(t *testing.T) {
 	var j journal.Journal
 	got := make(chan []journal.Event)
 	go func() {

@@ -1,5 +1,5 @@
-// Package logkey holds the attribute keys of structured logs, so that one thing has
-// one key everywhere.
+// Package logkey defines the attribute keys of structured logs, so that all components use the same
+// names.
 package logkey
 
 // The keys, in alphabetical order.

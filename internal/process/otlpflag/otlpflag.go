@@ -1,5 +1,5 @@
-// Package otlpflag is the flags by which every component is told what it exports to the
-// OpenTelemetry Collector, where that is and how it is reached. It exports nothing.
+// Package otlpflag defines the flags, shared by all components, that configure export to an
+// OpenTelemetry Collector. Package telemetry does the exporting.
 package otlpflag
 
 import (
@@ -15,28 +15,28 @@ import (
 	"aether.io/aether/internal/envoy/check"
 )
 
-// DefaultSampleRate is that of traces.
+// DefaultSampleRate is the default fraction of traces that are exported.
 const DefaultSampleRate = 0.1
 
-// Flags are the collector as flags say it, and what goes there.
+// Flags holds the collector's connection settings and the signals to export.
 type Flags struct {
-	Enabled     bool // anything goes there at all, metrics if nothing else
+	Enabled     bool // exports metrics; also required for logs and traces
 	Logs        bool
 	TraceExport bool
-	SampleRate  float64 // of traces, 0..1
+	SampleRate  float64 // fraction of traces, 0..1
 
-	Endpoint    string // host:port; empty: there is none
+	Endpoint    string // host:port; empty disables export
 	TLS         bool
-	ServerName  string // empty: the endpoint's host
-	Authorities string // where the authorities are, of a flag of the program's own; empty: the system's
+	ServerName  string // defaults to the endpoint's host
+	Authorities string // source of the CA certificates, set by a program-specific flag; empty uses the system roots
 }
 
-// Help is what a program says of those flags that mean more in it than what it exports itself.
+// Help holds extra help text for flags that have additional effects in a program.
 type Help struct {
-	Enabled, Logs, SampleRate, TraceExport string // follow ". "; empty: nothing more
+	Enabled, Logs, SampleRate, TraceExport string // appended as a further sentence; optional
 }
 
-// Register adds the flags.
+// Register adds the flags to s.
 func (f *Flags) Register(s *pflag.FlagSet, more Help) {
 	also := func(text, more string) string {
 		if more == "" {
@@ -44,21 +44,21 @@ func (f *Flags) Register(s *pflag.FlagSet, more Help) {
 		}
 		return text + ". " + more
 	}
-	s.BoolVar(&f.Enabled, "otel-enabled", false, also("export this process's metrics by OTLP, beside /metrics, if there is an --otlp-endpoint", more.Enabled))
-	s.BoolVar(&f.Logs, "logs-enabled", false, also("with --otel-enabled: its logs too, beside standard error", more.Logs))
-	s.BoolVar(&f.TraceExport, "trace-export", false, also("with --otel-enabled: its traces too", more.TraceExport))
-	s.Float64Var(&f.SampleRate, "trace-sample-rate", DefaultSampleRate, also("fraction of its traces that are exported, 0..1", more.SampleRate))
-	s.StringVar(&f.Endpoint, "otlp-endpoint", "", "OpenTelemetry Collector, OTLP over gRPC, host:port; empty: nothing is exported")
-	s.BoolVar(&f.TLS, "otlp-tls", false, "speak to the collector by TLS")
-	s.StringVar(&f.ServerName, "otlp-server-name", "", "with --otlp-tls: the name that the collector's certificate must be for; empty: the endpoint's host")
+	s.BoolVar(&f.Enabled, "otel-enabled", false, also("export this process's metrics to --otlp-endpoint, in addition to serving /metrics", more.Enabled))
+	s.BoolVar(&f.Logs, "logs-enabled", false, also("export this process's logs, in addition to writing them to standard error (requires --otel-enabled)", more.Logs))
+	s.BoolVar(&f.TraceExport, "trace-export", false, also("export this process's traces (requires --otel-enabled)", more.TraceExport))
+	s.Float64Var(&f.SampleRate, "trace-sample-rate", DefaultSampleRate, also("fraction of this process's traces to export, from 0 to 1", more.SampleRate))
+	s.StringVar(&f.Endpoint, "otlp-endpoint", "", "host:port of the OpenTelemetry Collector (OTLP over gRPC); if empty, nothing is exported")
+	s.BoolVar(&f.TLS, "otlp-tls", false, "connect to the collector over TLS")
+	s.StringVar(&f.ServerName, "otlp-server-name", "", "name to verify in the collector's certificate (requires --otlp-tls); defaults to the endpoint's host")
 }
 
-// Check tells what is wrong with them, flag by flag.
+// Check validates the flags and returns the errors joined.
 func (f *Flags) Check() error {
 	errs := []error{CheckSampleRate(f.SampleRate)}
 	if f.Endpoint == "" {
 		if f.TLS || f.ServerName != "" || f.Authorities != "" {
-			errs = append(errs, errors.New("--otlp-tls and what goes with it are for an --otlp-endpoint, and there is none"))
+			errs = append(errs, errors.New("--otlp-tls, --otlp-server-name and the collector CA flag require --otlp-endpoint"))
 		}
 		return errors.Join(errs...)
 	}
@@ -67,15 +67,15 @@ func (f *Flags) Check() error {
 	}
 	host, _ := f.Target()
 	if !f.TLS && (f.ServerName != "" || f.Authorities != "") {
-		errs = append(errs, errors.New("a server name or authorities of the collector are given without --otlp-tls, which they are for"))
+		errs = append(errs, errors.New("--otlp-server-name and the collector CA flag cannot be used without --otlp-tls"))
 	}
 	if _, err := netip.ParseAddr(host); err == nil && f.TLS && f.ServerName == "" {
-		errs = append(errs, fmt.Errorf("--otlp-endpoint %q is an address, which no certificate's name is compared with: give --otlp-server-name", f.Endpoint))
+		errs = append(errs, fmt.Errorf("--otlp-endpoint %q is an IP address; set --otlp-server-name to the name in the collector's certificate", f.Endpoint))
 	}
 	return errors.Join(errs...)
 }
 
-// CheckEndpoint tells what is wrong with an --otlp-endpoint that is given.
+// CheckEndpoint validates a non-empty --otlp-endpoint.
 func CheckEndpoint(endpoint string) error {
 	host, port, err := net.SplitHostPort(endpoint)
 	number, bad := strconv.ParseUint(port, 10, 16)
@@ -87,23 +87,24 @@ func CheckEndpoint(endpoint string) error {
 	}
 	err = check.Host(host)
 	if err == nil && strings.Contains(host, "*") {
-		err = errors.New("it is a pattern")
+		err = errors.New("wildcards are not allowed")
 	}
 	if err != nil {
-		return fmt.Errorf("--otlp-endpoint %q: the host is neither a name nor an address: %w", endpoint, err)
+		return fmt.Errorf("--otlp-endpoint %q: the host is not a DNS name or IP address: %w", endpoint, err)
 	}
 	return nil
 }
 
-// CheckSampleRate tells what is wrong with a --trace-sample-rate.
+// CheckSampleRate validates --trace-sample-rate.
 func CheckSampleRate(rate float64) error {
-	if rate >= 0 && rate <= 1 { // so that what is no number is refused
+	if rate >= 0 && rate <= 1 { // false for NaN
 		return nil
 	}
 	return fmt.Errorf("--trace-sample-rate %g is not in 0..1", rate)
 }
 
-// Target is the endpoint's host and port; empty: there is none. The flags are checked.
+// Target returns the endpoint's host and port, or zero values if it is unset. The flags must have
+// passed Check.
 func (f *Flags) Target() (host string, port uint32) {
 	host, text, _ := net.SplitHostPort(f.Endpoint)
 	number, _ := strconv.ParseUint(text, 10, 16)

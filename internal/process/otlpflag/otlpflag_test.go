@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-func TestFlagsThatMeanNothingAreRefused(t *testing.T) {
+func TestCheckRejectsInvalidFlags(t *testing.T) {
 	for args, want := range map[string]string{
 		"":                                      "",
 		"--otlp-endpoint=collector:4317":        "",
@@ -18,17 +18,17 @@ func TestFlagsThatMeanNothingAreRefused(t *testing.T) {
 		"--otlp-endpoint=:4317":                 "is not host:port",
 		"--otlp-endpoint=https://c:4317":        "is not host:port",
 		"--otlp-endpoint=my_collector:4317":     `label "my_collector": want lower-case`,
-		"--otlp-endpoint=*.c:4317":              "it is a pattern",
-		"--otlp-endpoint=[fe80::1%eth0]:4317":   "neither a name nor an address",
+		"--otlp-endpoint=*.c:4317":              "wildcards are not allowed",
+		"--otlp-endpoint=[fe80::1%eth0]:4317":   "not a DNS name or IP address",
 		"--trace-sample-rate=1":                 "",
 		"--trace-sample-rate=1.1":               "--trace-sample-rate 1.1 is not in 0..1",
 		"--trace-sample-rate=-0.1":              "is not in 0..1",
 		"--trace-sample-rate=NaN":               "is not in 0..1",
-		"--otlp-tls":                            "there is none",
-		"--otlp-server-name=x":                  "there is none",
+		"--otlp-tls":                            "require --otlp-endpoint",
+		"--otlp-server-name=x":                  "require --otlp-endpoint",
 		"--otlp-endpoint=c:1 --otlp-tls":        "",
 		"--otlp-endpoint=10.0.0.1:1":            "",
-		"--otlp-endpoint=10.0.0.1:1 --otlp-tls": "give --otlp-server-name",
+		"--otlp-endpoint=10.0.0.1:1 --otlp-tls": "set --otlp-server-name",
 		"--otlp-endpoint=[fd00::1]:1 --otlp-tls --otlp-server-name=c": "",
 		"--otlp-endpoint=c:1 --otlp-server-name=c":                    "without --otlp-tls",
 	} {
@@ -47,7 +47,7 @@ func TestFlagsThatMeanNothingAreRefused(t *testing.T) {
 	}
 }
 
-func TestAProxyExportsWhatItsControllerDoes(t *testing.T) {
+func TestForProxyForwardsTelemetryFlags(t *testing.T) {
 	for controller, want := range map[string]string{
 		"":                  "",
 		"--ack-deadline=1s": "",

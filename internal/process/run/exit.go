@@ -2,17 +2,17 @@ package run
 
 import "errors"
 
-// ExitUsage is the exit code of a process that was started wrongly and will do no better if it is
-// started again: EX_USAGE of sysexits.h. A panic of Go's has 2.
+// ExitUsage is the exit code for invalid flags or environment, which a restart will not fix. It is
+// EX_USAGE from sysexits.h; the more common 2 is also the exit code of a Go panic.
 const ExitUsage = 64
 
-// failure is what ended a process that was started rightly.
+// failure marks a runtime error, as opposed to a usage error.
 type failure struct{ error }
 
-// Unwrap has the error itself found.
+// Unwrap returns the underlying error.
 func (f failure) Unwrap() error { return f.error }
 
-// Failed marks err as what ended a process whose flags and environment are right: nil stays nil.
+// Failed marks err as a runtime error for ExitCode. It returns nil if err is nil.
 func Failed(err error) error {
 	if err == nil {
 		return nil
@@ -20,8 +20,8 @@ func Failed(err error) error {
 	return failure{err}
 }
 
-// ExitCode is that of a program of ours that ended with err: 0 without one, 1 for what is marked
-// by Failed. Anything else is found before there is a process to speak of, by who reads flags.
+// ExitCode returns 0 for nil and 1 for an error marked by Failed. Any other error comes from parsing
+// or validating flags and yields ExitUsage.
 func ExitCode(err error) int {
 	if err == nil {
 		return 0

@@ -5,13 +5,11 @@ import (
 	"time"
 )
 
-// Loop calls step at once, and then whenever there is something in wake, and at the time at which
-// step wants to be called even so; zero: there is none. It returns ctx's error when ctx is done,
-// which step finds out by itself.
+// Loop calls step immediately, on every receive from wake, and at the time that step last returned,
+// unless that is zero. It returns ctx.Err() once ctx is done. step must honor cancellation itself.
 func Loop(ctx context.Context, wake <-chan struct{}, step func(context.Context) (again time.Time)) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	// Exits: ctx is done.
 	for {
 		select {
 		case <-ctx.Done():

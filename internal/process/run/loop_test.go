@@ -11,19 +11,19 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-func TestLoopStepsAtOnceWhenWakedAndWhenItIsTime(t *testing.T) {
+func TestLoopStepsAtStartOnWakeAndOnTimer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		began := time.Now()
-		at := began.Add
-		// What each step wants next: a time, none, one that is past, and one that a wake-up replaces.
+		start := time.Now()
+		at := start.Add
+		// The steps return a future time, zero, a past time, and a time that a wake-up overrides.
 		wants := []time.Time{at(time.Minute), {}, at(time.Hour), at(2 * time.Hour), {}}
 		var steps []time.Duration
 		wake := make(chan struct{}, 1)
 		done := make(chan error, 1)
 		go func() {
 			done <- run.Loop(ctx, wake, func(context.Context) time.Time {
-				steps = append(steps, time.Since(began))
+				steps = append(steps, time.Since(start))
 				return wants[len(steps)-1]
 			})
 		}()
@@ -34,7 +34,7 @@ func TestLoopStepsAtOnceWhenWakedAndWhenItIsTime(t *testing.T) {
 		<-time.After(time.Hour)
 		cancel()
 		if err := <-done; !errors.Is(err, context.Canceled) {
-			t.Errorf("it ended with %v", err)
+			t.Errorf("Loop returned %v", err)
 		}
 		want := []time.Duration{0, time.Minute, 90 * time.Minute, 90 * time.Minute, 100 * time.Minute}
 		if !slices.Equal(steps, want) {
@@ -43,8 +43,8 @@ func TestLoopStepsAtOnceWhenWakedAndWhenItIsTime(t *testing.T) {
 	})
 }
 
-func TestLoopEndsWithAStepThatIsCutShort(t *testing.T) {
-	for range 50 { // if it went on, one way or the other would be chosen by chance
+func TestLoopStopsAfterCanceledStep(t *testing.T) {
+	for range 50 { // select picks randomly, so a single run could miss an extra step
 		ctx, cancel := context.WithCancel(t.Context())
 		wake, steps := make(chan struct{}, 1), 0
 		err := run.Loop(ctx, wake, func(context.Context) time.Time {
@@ -54,7 +54,7 @@ func TestLoopEndsWithAStepThatIsCutShort(t *testing.T) {
 			return time.Time{}
 		})
 		if !errors.Is(err, context.Canceled) || steps != 1 {
-			t.Fatalf("it ended with %v after %d steps", err, steps)
+			t.Fatalf("Loop returned %v after %d steps", err, steps)
 		}
 	}
 }

@@ -1,6 +1,5 @@
-// Package run starts the parts of a process together and stops them together, and has the loop
-// that most of them are. It is not a framework: a part is a name and a blocking function, and
-// what the parts take from and give to each other is wired where they are listed.
+// Package run starts and stops the long-running parts of a process together. It also provides their
+// common event loop and the process's exit codes. Callers wire the parts to each other.
 package run
 
 import (
@@ -18,16 +17,16 @@ import (
 // Part is one long-lived activity of a process.
 type Part struct {
 	Name string
-	// Run blocks until ctx is done, then returns nil or ctx's error. Returning
-	// earlier ends the whole process: with its error, or as unexpected if nil.
+	// Run blocks until ctx is done, then returns nil or ctx.Err(). Returning earlier, even with nil,
+	// stops the whole process with an error.
 	Run func(ctx context.Context) error
 }
 
-// ErrStopTimeout says that a part was still running when the time to stop was over.
-var ErrStopTimeout = errors.New("parts did not stop in time")
+// ErrStopTimeout means that a part was still running at the end of the grace period.
+var ErrStopTimeout = errors.New("components did not stop within the shutdown grace period")
 
-// All runs the parts until ctx is done or one of them returns, then stops the rest and
-// waits for them for at most grace. It returns nil if ctx ended it and every part stopped.
+// All runs the parts until ctx is done or one of them returns. It then cancels the rest and waits up
+// to grace for them. It returns nil only if ctx caused the stop and every part stopped cleanly.
 func All(ctx context.Context, log *slog.Logger, grace time.Duration, parts ...Part) error {
 	group, running := errgroup.WithContext(ctx)
 	for _, p := range parts {
@@ -37,7 +36,7 @@ func All(ctx context.Context, log *slog.Logger, grace time.Duration, parts ...Pa
 			case running.Err() != nil && (err == nil || errors.Is(err, context.Canceled)):
 				return nil
 			case err == nil:
-				return fmt.Errorf("%s ended by itself", p.Name)
+				return fmt.Errorf("%s stopped unexpectedly", p.Name)
 			default:
 				return fmt.Errorf("%s: %w", p.Name, err)
 			}
@@ -46,7 +45,6 @@ func All(ctx context.Context, log *slog.Logger, grace time.Duration, parts ...Pa
 	done := make(chan error, 1)
 	go func() { done <- group.Wait() }()
 
-	// Exits: every part has returned, or the grace is over after the stop began.
 	select {
 	case err := <-done:
 		return err

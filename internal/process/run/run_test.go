@@ -27,8 +27,8 @@ func TestAllStopsEveryPartWhenOneEnds(t *testing.T) {
 		end  func(context.Context) error
 		want string
 	}{
-		"an error ends the process with its name":   {func(context.Context) error { return boom }, "broken: boom"},
-		"an early return without error is an error": {func(context.Context) error { return nil }, "broken ended by itself"},
+		"an error is prefixed with the part's name": {func(context.Context) error { return boom }, "broken: boom"},
+		"an early return without error is an error": {func(context.Context) error { return nil }, "broken stopped unexpectedly"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

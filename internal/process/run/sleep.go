@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Sleep waits for d, or less if ctx is done, which it returns as an error.
+// Sleep waits for d. It returns ctx.Err() if ctx is done first.
 func Sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -1,5 +1,5 @@
-// Package statedir is the layout of a standalone instance's state directory: where its
-// processes meet, and where a person looks. It is the one place that knows these paths.
+// Package statedir defines the paths in a standalone instance's state directory, which holds the files
+// and sockets that its processes share.
 package statedir
 
 import (
@@ -13,13 +13,13 @@ import (
 	"syscall"
 )
 
-// ErrInUse says that another instance runs on the directory.
+// ErrInUse means that another instance has locked the directory.
 var ErrInUse = errors.New("another instance runs on this state directory")
 
-// ErrExposed says that others than this user could change what is in the directory.
-var ErrExposed = errors.New("others may write to it, or it belongs to somebody else")
+// ErrExposed means that another user could modify the directory's contents.
+var ErrExposed = errors.New("must be owned by the current user and not writable by group or others")
 
-// maxSocketPath is what fits in a sockaddr_un, without its final zero.
+// maxSocketPath is the longest path that fits in a sockaddr_un, excluding the terminating NUL.
 const maxSocketPath = 107
 
 // Dir is a state directory. Paths are absolute.
@@ -34,8 +34,8 @@ func Of(path string) (Dir, error) {
 	return Dir{root: abs}, nil
 }
 
-// For returns the default state directory for the manifests in dir: below base (the
-// user's state directory), named after dir and told apart by its full path.
+// For returns the default state directory for the manifests in dir. It is under base, the user's state
+// directory, and its name combines dir's name with a hash of dir's full path.
 func For(base, dir string) (Dir, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -48,29 +48,29 @@ func For(base, dir string) (Dir, error) {
 	return Dir{root: filepath.Join(base, "aether", filepath.Base(abs)+"-"+hex.EncodeToString(sum[:4]))}, nil
 }
 
-// The places, for people first.
-func (d Dir) Root() string               { return d.root }                          // all of it
-func (d Dir) Ready() string              { return filepath.Join(d.root, "ready") }  // exists while Ready
+// Paths within the state directory.
+func (d Dir) Root() string               { return d.root }
+func (d Dir) Ready() string              { return filepath.Join(d.root, "ready") }  // exists while the instance is ready
 func (d Dir) Status() string             { return filepath.Join(d.root, "status") } // <kind>/<ns>/<name>.yaml
 func (d Dir) PIDFile(name string) string { return filepath.Join(d.root, "pids", name) }
 func (d Dir) Log(name string) string     { return filepath.Join(d.root, "logs", name+".log") }
 func (d Dir) CA() string                 { return filepath.Join(d.root, "ca") } // tls.crt, tls.key
 func (d Dir) TrustBundle() string        { return filepath.Join(d.root, "trust-bundle", "ca.crt") }
-func (d Dir) Tokens() string             { return filepath.Join(d.root, "tokens.json") } // what the controller accepts
+func (d Dir) Tokens() string             { return filepath.Join(d.root, "tokens.json") } // tokens that the controller accepts
 func (d Dir) Token() string              { return filepath.Join(d.root, "discovery-token", "token") }
-func (d Dir) Convictions() string        { return filepath.Join(d.root, "convictions.json") } // what the controller has quarantined
-func (d Dir) Served() string             { return filepath.Join(d.root, "served.json") }      // by what parameters each Gateway was last
+func (d Dir) Convictions() string        { return filepath.Join(d.root, "convictions.json") } // quarantine entries
+func (d Dir) Served() string             { return filepath.Join(d.root, "served.json") }      // parameters that each Gateway was last served with
 func (d Dir) LastGood() string           { return filepath.Join(d.root, "last-good-proxy") }
 func (d Dir) Bootstrap() string          { return filepath.Join(d.root, "envoy", "bootstrap.json") }
-func (d Dir) Settings() string           { return filepath.Join(d.root, "settings.json") } // of the running instance
+func (d Dir) Settings() string           { return filepath.Join(d.root, "settings.json") } // settings of the running instance
 
-// The sockets, at paths that fit a Unix socket's address once the directory is open.
+// Socket paths. After Open, they are short enough for a Unix socket address.
 func (d Dir) ControllerSocket() string { return filepath.Join(d.sockets(), "controller.sock") }
 func (d Dir) ProxySocket() string      { return filepath.Join(d.sockets(), "proxy.sock") }
 func (d Dir) XDSSocket() string        { return filepath.Join(d.sockets(), "xds.sock") }
 func (d Dir) AdminSocket() string      { return filepath.Join(d.sockets(), "admin.sock") }
 
-// run is the directory of the sockets, or a link to one with a shorter path.
+// run returns the socket directory, which may be a symlink to a shorter path.
 func (d Dir) run() string { return filepath.Join(d.root, "run") }
 
 func (d Dir) sockets() string {
@@ -80,9 +80,8 @@ func (d Dir) sockets() string {
 	return d.run()
 }
 
-// Open makes the directory and takes it for this process until release is called. Its
-// error is ErrInUse if another process has it, and ErrExposed if somebody else could put
-// a token, a CA or a link of theirs into it.
+// Open creates the directory and locks it until release is called. It returns ErrInUse if another
+// process holds the lock, and ErrExposed if another user could plant a token, CA or symlink in it.
 func (d Dir) Open() (release func(), err error) {
 	for _, sub := range []string{"", "pids", "logs", "trust-bundle", "discovery-token", "envoy"} {
 		if err := os.MkdirAll(filepath.Join(d.root, sub), 0o700); err != nil {
@@ -100,7 +99,7 @@ func (d Dir) Open() (release func(), err error) {
 		_ = lock.Close()
 		return nil, fmt.Errorf("%s: %w", d.root, ErrInUse)
 	}
-	clean, err := d.makeRun()
+	clean, err := d.prepareSocketDir()
 	if err != nil {
 		_ = lock.Close()
 		return nil, err
@@ -108,36 +107,35 @@ func (d Dir) Open() (release func(), err error) {
 	return func() { clean(); _ = lock.Close() }, nil
 }
 
-// Made is which directory this is: not another one of that name. It is an error if there is
-// none that an instance has taken.
+// Made returns the directory's identity. It fails if the directory does not exist or was never opened.
 func (d Dir) Made() (Made, error) {
 	info, err := os.Stat(filepath.Join(d.root, "lock"))
 	return Made{info}, err
 }
 
-// Made tells a state directory from one that was made later in its place.
+// Made distinguishes a state directory from one created later at the same path.
 type Made struct{ lock os.FileInfo }
 
-// Same reports whether both are of one directory. Nobody writes to the lock, so that its
-// time tells it from another one with its number.
+// Same reports whether m and o identify the same directory. The lock file is never written, so its
+// modification time detects a reused inode number.
 func (m Made) Same(o Made) bool {
 	return os.SameFile(m.lock, o.lock) && m.lock.ModTime().Equal(o.lock.ModTime())
 }
 
-// Apart says whether the manifests in dir and the state can be told apart: state below
-// dir would be read as manifests, unless what it is in is hidden.
+// Apart returns an error if the state directory is inside the manifest directory dir, where its files
+// would be read as manifests. Hidden subdirectories are not read, so they are allowed.
 func (d Dir) Apart(dir string) error {
 	inside, err := filepath.Rel(resolve(dir), resolve(d.root))
 	if err != nil {
 		return fmt.Errorf("state directory: %w", err)
 	}
 	if inside == "." || (!strings.HasPrefix(inside, ".") && !strings.Contains(inside, string(filepath.Separator)+".")) {
-		return fmt.Errorf("state directory %s is among the manifests in %s; name another with --state-dir", d.root, dir)
+		return fmt.Errorf("state directory %s is inside the manifest directory %s; choose another with --state-dir", d.root, dir)
 	}
 	return nil
 }
 
-// resolve follows the links in path as far as it exists.
+// resolve resolves symlinks in the longest prefix of path that exists.
 func resolve(path string) string {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		return real
@@ -149,7 +147,7 @@ func resolve(path string) string {
 	return filepath.Join(resolve(up), filepath.Base(path))
 }
 
-// private reports whether path is a directory that is this user's, and that nobody else may write to.
+// private reports whether path is a directory that the current user owns and no one else can write to.
 func private(path string) bool {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -159,25 +157,26 @@ func private(path string) bool {
 	return ok && info.IsDir() && int64(owner.Uid) == int64(os.Geteuid()) && info.Mode().Perm()&0o022 == 0
 }
 
-// shortPrefix begins the names of the sockets' directories that are made elsewhere.
+// shortPrefix is the name prefix of temporary socket directories, used when the state directory's path
+// is too long.
 const shortPrefix = "aether-run-"
 
-// makeRun makes the sockets' directory, or empties it: what an earlier instance left is
-// dead. One that is there is used again, because a disk that is full has no room for another.
-func (d Dir) makeRun() (clean func(), err error) {
-	if target, err := os.Readlink(d.run()); err == nil && ours(target) {
+// prepareSocketDir prepares an empty socket directory, removing stale sockets. It reuses an existing directory,
+// because creating one fails on a full disk.
+func (d Dir) prepareSocketDir() (clean func(), err error) {
+	if target, err := os.Readlink(d.run()); err == nil && isTempSocketDir(target) {
 		_ = os.RemoveAll(target)
 	}
 	if info, err := os.Lstat(d.run()); err != nil || !info.IsDir() || !private(d.run()) {
 		if err := os.RemoveAll(d.run()); err != nil {
-			return nil, fmt.Errorf("directory for sockets: %w", err)
+			return nil, fmt.Errorf("prepare socket directory: %w", err)
 		}
 	}
 	if len(d.ControllerSocket()) <= maxSocketPath {
-		return func() { _ = empty(d.run()) }, empty(d.run())
+		return func() { _ = ensureEmpty(d.run()) }, ensureEmpty(d.run())
 	}
 	if err := os.RemoveAll(d.run()); err != nil {
-		return nil, fmt.Errorf("directory for sockets: %w", err)
+		return nil, fmt.Errorf("prepare socket directory: %w", err)
 	}
 	base := os.TempDir()
 	if len(filepath.Join(base, shortPrefix+"4294967295", filepath.Base(d.ControllerSocket()))) > maxSocketPath {
@@ -185,13 +184,13 @@ func (d Dir) makeRun() (clean func(), err error) {
 	}
 	short, err := os.MkdirTemp(base, shortPrefix)
 	if err != nil {
-		return nil, fmt.Errorf("directory for sockets: %w", err)
+		return nil, fmt.Errorf("create socket directory: %w", err)
 	}
 	return func() { _ = os.RemoveAll(short); _ = os.Remove(d.run()) }, os.Symlink(short, d.run())
 }
 
-// empty makes a directory with nothing in it.
-func empty(dir string) error {
+// ensureEmpty creates dir, or removes its contents if it exists.
+func ensureEmpty(dir string) error {
 	err := os.Mkdir(dir, 0o700)
 	if err == nil || !errors.Is(err, os.ErrExist) {
 		return err
@@ -203,9 +202,9 @@ func empty(dir string) error {
 	return err
 }
 
-// ours reports whether a directory elsewhere is one that makeRun made: wherever else the
-// link leads, what is there is none of our business.
-func ours(target string) bool {
+// isTempSocketDir reports whether a symlink target is a temporary directory from prepareSocketDir. Any other
+// target must not be deleted.
+func isTempSocketDir(target string) bool {
 	info, err := os.Lstat(target)
 	return err == nil && info.IsDir() && strings.HasPrefix(filepath.Base(target), shortPrefix) && private(target)
 }

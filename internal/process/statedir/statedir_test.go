@@ -24,7 +24,7 @@ func open(t *testing.T, path string) (statedir.Dir, func()) {
 	return d, release
 }
 
-func TestOneInstanceHasTheDirectory(t *testing.T) {
+func TestOpenLocksDirectory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "d")
 	d, release := open(t, path)
 	if _, err := d.Open(); !errors.Is(err, statedir.ErrInUse) {
@@ -35,7 +35,7 @@ func TestOneInstanceHasTheDirectory(t *testing.T) {
 	again()
 }
 
-func TestSocketsFitWhereverTheDirectoryIs(t *testing.T) {
+func TestSocketPathsFitWithLongStateDir(t *testing.T) {
 	for name, path := range map[string]string{
 		"a short path": filepath.Join(t.TempDir(), "d"),
 		"a long path":  filepath.Join(t.TempDir(), strings.Repeat("long-", 30)),
@@ -65,14 +65,14 @@ func TestSocketsFitWhereverTheDirectoryIs(t *testing.T) {
 	}
 }
 
-func TestTheSocketsDirectoryOfBeforeIsUsedAgain(t *testing.T) {
+func TestSocketDirectoryIsReused(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "d")
 	d, release := open(t, path)
 	before, err := os.Stat(filepath.Dir(d.ControllerSocket()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(d.XDSSocket(), nil, 0o600); err != nil { // of a process that was killed
+	if err := os.WriteFile(d.XDSSocket(), nil, 0o600); err != nil { // a stale socket of a killed process
 		t.Fatal(err)
 	}
 	release()
@@ -80,14 +80,14 @@ func TestTheSocketsDirectoryOfBeforeIsUsedAgain(t *testing.T) {
 	defer again()
 	after, err := os.Stat(filepath.Dir(d.ControllerSocket()))
 	if err != nil || !os.SameFile(before, after) {
-		t.Errorf("it was made anew, which a full disk has no room for (%v)", err)
+		t.Errorf("the socket directory was recreated, which would fail on a full disk (%v)", err)
 	}
 	if _, err := os.Lstat(d.XDSSocket()); !os.IsNotExist(err) {
-		t.Errorf("a dead socket is left in it (%v)", err)
+		t.Errorf("the stale socket was not removed (%v)", err)
 	}
 }
 
-func TestADirectoryThatWasMadeAgainIsAnother(t *testing.T) {
+func TestRecreatedDirectoryHasNewIdentity(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "d")
 	d, release := open(t, path)
 	defer release()
@@ -96,22 +96,22 @@ func TestADirectoryThatWasMadeAgainIsAnother(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, err := d.Made(); err != nil || !again.Same(first) {
-		t.Errorf("it is another one, %v", err)
+		t.Errorf("the identity of an unchanged directory changed (%v)", err)
 	}
 	if err := os.RemoveAll(path); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := d.Made(); err == nil {
-		t.Error("one that is removed is there")
+		t.Error("a deleted directory still has an identity")
 	}
-	_, release = open(t, path) // although this process has the lock of before
+	_, release = open(t, path) // succeeds although the deleted lock file is still locked
 	defer release()
 	if again, err := d.Made(); err != nil || again.Same(first) {
-		t.Errorf("it is the same as before it was removed, %v", err)
+		t.Errorf("the recreated directory has the old identity (%v)", err)
 	}
 }
 
-func TestTwoManifestDirectoriesOfOneNameAreToldApart(t *testing.T) {
+func TestManifestDirectoriesWithSameNameGetSeparateState(t *testing.T) {
 	base := t.TempDir()
 	a, err := statedir.For(base, filepath.Join(base, "x", "app"))
 	if err != nil {
@@ -126,8 +126,8 @@ func TestTwoManifestDirectoriesOfOneNameAreToldApart(t *testing.T) {
 	}
 }
 
-func TestADirectoryThatOthersMayWriteToIsRefused(t *testing.T) {
-	for name, sub := range map[string]string{"the directory itself": "", "what holds the token": "discovery-token"} {
+func TestOpenRejectsWorldWritableDirectory(t *testing.T) {
+	for name, sub := range map[string]string{"the directory itself": "", "the token directory": "discovery-token"} {
 		t.Run(name, func(t *testing.T) {
 			root := filepath.Join(t.TempDir(), "d")
 			exposed := filepath.Join(root, sub)
@@ -148,7 +148,7 @@ func TestADirectoryThatOthersMayWriteToIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhereALinkThatIsNotOursLeadsNothingIsRemoved(t *testing.T) {
+func TestOpenPreservesUnknownSymlinkTarget(t *testing.T) {
 	root, elsewhere := filepath.Join(t.TempDir(), "d"), t.TempDir()
 	precious := filepath.Join(elsewhere, "precious")
 	if err := os.WriteFile(precious, nil, 0o600); err != nil {
@@ -167,7 +167,7 @@ func TestWhereALinkThatIsNotOursLeadsNothingIsRemoved(t *testing.T) {
 	}
 }
 
-func TestSocketsFitWhereverTemporaryFilesAre(t *testing.T) {
+func TestSocketPathsFitWithLongTempDir(t *testing.T) {
 	temp := filepath.Join(t.TempDir(), strings.Repeat("long-", 30))
 	if err := os.MkdirAll(temp, 0o700); err != nil {
 		t.Fatal(err)
@@ -182,7 +182,7 @@ func TestSocketsFitWhereverTemporaryFilesAre(t *testing.T) {
 	_ = l.Close()
 }
 
-func TestStateAmongTheManifestsIsRefused(t *testing.T) {
+func TestStateInsideManifestDirectoryIsRejected(t *testing.T) {
 	base := t.TempDir()
 	manifests := filepath.Join(base, "m")
 	if err := os.Mkdir(manifests, 0o700); err != nil {

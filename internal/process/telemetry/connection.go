@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-// retryConfig is what the three exporters' are converted from.
+// retryConfig converts to the RetryConfig type of each of the three exporters.
 type retryConfig struct {
 	Enabled         bool
 	InitialInterval time.Duration
@@ -26,7 +26,7 @@ type retryConfig struct {
 	MaxElapsedTime  time.Duration
 }
 
-// retry is within one export.
+// retry returns the retry policy within a single export.
 func (t *Telemetry) retry() retryConfig {
 	return retryConfig{Enabled: true, InitialInterval: t.c.Timeout / 10, MaxInterval: t.c.Timeout / 2, MaxElapsedTime: t.c.Timeout}
 }
@@ -34,50 +34,52 @@ func (t *Telemetry) retry() retryConfig {
 const (
 	connectTimeout = 5 * time.Second
 	maxBackoff     = 10 * time.Second
-	// Without a keepalive a peer that is gone without a word would be found after a quarter of an
-	// hour; with one, the kernel ends a connection on which nothing is acknowledged for silent.
-	// Pings themselves are seldom: servers end connections of clients that send them more often.
-	keepaliveTime = 5 * time.Minute
-	silent        = 20 * time.Second
+	// Without keepalive, detecting a dead peer takes about 15 minutes. With it, the kernel closes a
+	// connection whose data is unacknowledged for keepaliveTimeout. Pings are infrequent because gRPC
+	// servers disconnect clients that ping more often.
+	keepaliveTime    = 5 * time.Minute
+	keepaliveTimeout = 20 * time.Second
 )
 
-var errNoAuthorities = errors.New("the authorities of the collector are not known yet")
+var errNoCA = errors.New("the collector's CA certificates are not available yet")
 
-// Authorities are whose signature the collector's certificate must have. They are asked in each
-// handshake, by any goroutine; an error says why they are not known now.
+// Authorities returns the CA certificates that verify the collector, or an error if they are
+// unavailable. It is called for each handshake and must be safe for concurrent use.
 type Authorities func() (*x509.CertPool, error)
 
-// trust is a set of authorities that is told later.
-type trust struct{ is atomic.Pointer[Authorities] }
+// deferredCA holds a source of CA certificates that is set after construction.
+type deferredCA struct{ source atomic.Pointer[Authorities] }
 
-// TrustTo says where the authorities are asked for from now on, if Config.Trust. Before, nothing is sent.
-func (t *Telemetry) TrustTo(a Authorities) { t.trust.is.Store(&a) }
+// TrustTo sets the source of the collector's CA certificates. If Config.CustomCA is set, nothing is
+// exported until it is called.
+func (t *Telemetry) TrustTo(a Authorities) { t.ca.source.Store(&a) }
 
-func (t *trust) pool() (*x509.CertPool, error) {
-	ask := t.is.Load()
-	if ask == nil {
-		return nil, errNoAuthorities
+func (t *deferredCA) pool() (*x509.CertPool, error) {
+	source := t.source.Load()
+	if source == nil {
+		return nil, errNoCA
 	}
-	return (*ask)()
+	return (*source)()
 }
 
 func (t *Telemetry) dial() (*grpc.ClientConn, error) {
-	as, err := t.credentials()
+	creds, err := t.credentials()
 	if err != nil {
 		return nil, err
 	}
 	return grpc.NewClient("dns:///"+t.c.Endpoint,
-		grpc.WithTransportCredentials(as),
+		grpc.WithTransportCredentials(creds),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: time.Second, Multiplier: 1.6, Jitter: 0.2, MaxDelay: maxBackoff},
 			MinConnectTimeout: connectTimeout,
 		}),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: silent}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}),
 		grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(), grpc.WithNoProxy(), grpc.WithUserAgent(t.c.Service+"/"+cmp.Or(t.c.Version, "0")),
 	)
 }
 
-// credentials are plaintext only where that was asked for: a collector that cannot be verified gets nothing.
+// credentials returns plaintext credentials only if TLS is off. There is no fallback when verification
+// fails.
 func (t *Telemetry) credentials() (credentials.TransportCredentials, error) {
 	if !t.c.TLS {
 		return insecure.NewCredentials(), nil
@@ -87,23 +89,22 @@ func (t *Telemetry) credentials() (credentials.TransportCredentials, error) {
 		return nil, err
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: cmp.Or(t.c.ServerName, host)}
-	if !t.c.Trust {
+	if !t.c.CustomCA {
 		return credentials.NewTLS(config), nil
 	}
-	return &trusting{TransportCredentials: credentials.NewTLS(config), config: config, trust: t.trust}, nil
+	return &reloadingTLS{TransportCredentials: credentials.NewTLS(config), config: config, ca: t.ca}, nil
 }
 
-// trusting is TLS whose authorities are asked for in each handshake, so that a change of them
-// needs no restart.
-type trusting struct {
+// reloadingTLS loads the CA certificates for each TLS handshake, so they can rotate without a restart.
+type reloadingTLS struct {
 	credentials.TransportCredentials
 	config *tls.Config
-	trust  *trust
+	ca     *deferredCA
 }
 
 // ClientHandshake implements credentials.TransportCredentials.
-func (c *trusting) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	pool, err := c.trust.pool()
+func (c *reloadingTLS) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	pool, err := c.ca.pool()
 	if err != nil {
 		return nil, nil, fmt.Errorf("verify the collector: %w", err)
 	}
@@ -113,6 +114,6 @@ func (c *trusting) ClientHandshake(ctx context.Context, authority string, raw ne
 }
 
 // Clone implements credentials.TransportCredentials.
-func (c *trusting) Clone() credentials.TransportCredentials {
-	return &trusting{TransportCredentials: c.TransportCredentials.Clone(), config: c.config, trust: c.trust}
+func (c *reloadingTLS) Clone() credentials.TransportCredentials {
+	return &reloadingTLS{TransportCredentials: c.TransportCredentials.Clone(), config: c.config, ca: c.ca}
 }

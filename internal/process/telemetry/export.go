@@ -9,58 +9,58 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 )
 
-// The exporters of the SDK, with what became of each export told to us and not to the SDK: it
-// would hand each failure to a handler of the whole process, without saying when that is over.
+// These wrappers report each export's result to this package and hide it from the SDK. The SDK would
+// pass failures to a process-wide handler and never report recovery.
 
-// attempt makes one export: it ends with its context, and when the process waits for it no more.
-// The SDK would otherwise go on with all that waits, after it was shut down.
+// attempt runs an export and cancels it once Shutdown stops waiting. The SDK would otherwise keep
+// draining its queue after shutdown.
 type attempt struct {
-	over <-chan struct{}
-	tell func(error)
+	stopped <-chan struct{}
+	report  func(error)
 }
 
-func (a attempt) make(ctx context.Context, export func(context.Context) error) {
+func (a attempt) run(ctx context.Context, export func(context.Context) error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() { // ends with the export
+	go func() { // exits when the export returns
 		select {
-		case <-a.over:
+		case <-a.stopped:
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
-	a.tell(export(ctx))
+	a.report(export(ctx))
 }
 
-type spans struct {
+type spanExporter struct {
 	sdktrace.SpanExporter
 	attempt
 }
 
 // ExportSpans implements sdktrace.SpanExporter.
-func (e spans) ExportSpans(ctx context.Context, list []sdktrace.ReadOnlySpan) error {
-	e.make(ctx, func(ctx context.Context) error { return e.SpanExporter.ExportSpans(ctx, list) })
+func (e spanExporter) ExportSpans(ctx context.Context, list []sdktrace.ReadOnlySpan) error {
+	e.run(ctx, func(ctx context.Context) error { return e.SpanExporter.ExportSpans(ctx, list) })
 	return nil
 }
 
-type records struct {
+type logExporter struct {
 	sdklog.Exporter
 	attempt
 }
 
 // Export implements sdklog.Exporter.
-func (e records) Export(ctx context.Context, list []sdklog.Record) error {
-	e.make(ctx, func(ctx context.Context) error { return e.Exporter.Export(ctx, list) })
+func (e logExporter) Export(ctx context.Context, list []sdklog.Record) error {
+	e.run(ctx, func(ctx context.Context) error { return e.Exporter.Export(ctx, list) })
 	return nil
 }
 
-type points struct {
+type metricExporter struct {
 	sdkmetric.Exporter
 	attempt
 }
 
 // Export implements sdkmetric.Exporter.
-func (e points) Export(ctx context.Context, all *metricdata.ResourceMetrics) error {
-	e.make(ctx, func(ctx context.Context) error { return e.Exporter.Export(ctx, all) })
+func (e metricExporter) Export(ctx context.Context, all *metricdata.ResourceMetrics) error {
+	e.run(ctx, func(ctx context.Context) error { return e.Exporter.Export(ctx, all) })
 	return nil
 }

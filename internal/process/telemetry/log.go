@@ -9,44 +9,44 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// LogHandler is one that hands records to beside, and exports them as well if logs are. A record
-// that is logged with the context of a span has its ids. level bounds what is exported.
-func (t *Telemetry) LogHandler(beside slog.Handler, level slog.Leveler) slog.Handler {
+// LogHandler returns a handler that writes to local and, if log export is on, also exports records at
+// or above level. A record logged with a span's context carries its trace and span IDs.
+func (t *Telemetry) LogHandler(local slog.Handler, level slog.Leveler) slog.Handler {
 	if t.logs == nil {
-		return beside
+		return local
 	}
-	return slog.NewMultiHandler(beside, t.exportHandler(level))
+	return slog.NewMultiHandler(local, t.exportHandler(level))
 }
 
-// logLast exports one record that is not written anywhere else: why the process ends, which it
-// says on its standard error in words of its own.
-func (t *Telemetry) logLast(ctx context.Context, why error) {
+// logExitError exports the error that ends the process. It skips the local log, because main prints the
+// error to standard error.
+func (t *Telemetry) logExitError(ctx context.Context, why error) {
 	if t.logs != nil {
-		slog.New(t.exportHandler(slog.LevelError)).ErrorContext(ctx, "the process ends", logkey.Error, why)
+		slog.New(t.exportHandler(slog.LevelError)).ErrorContext(ctx, "process is exiting with an error", logkey.Error, why)
 	}
 }
 
 func (t *Telemetry) exportHandler(level slog.Leveler) slog.Handler {
-	return leveled{otelslog.NewHandler(t.c.Service, otelslog.WithLoggerProvider(t.logs), otelslog.WithVersion(t.c.Version)), level}
+	return levelFilter{otelslog.NewHandler(t.c.Service, otelslog.WithLoggerProvider(t.logs), otelslog.WithVersion(t.c.Version)), level}
 }
 
-// leveled hands on what has at least a level.
-type leveled struct {
+// levelFilter drops records below a minimum level.
+type levelFilter struct {
 	slog.Handler
 	level slog.Leveler
 }
 
 // Enabled implements slog.Handler.
-func (h leveled) Enabled(ctx context.Context, l slog.Level) bool {
+func (h levelFilter) Enabled(ctx context.Context, l slog.Level) bool {
 	return l >= h.level.Level() && h.Handler.Enabled(ctx, l)
 }
 
 // WithAttrs implements slog.Handler.
-func (h leveled) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return leveled{h.Handler.WithAttrs(attrs), h.level}
+func (h levelFilter) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return levelFilter{h.Handler.WithAttrs(attrs), h.level}
 }
 
 // WithGroup implements slog.Handler.
-func (h leveled) WithGroup(name string) slog.Handler {
-	return leveled{h.Handler.WithGroup(name), h.level}
+func (h levelFilter) WithGroup(name string) slog.Handler {
+	return levelFilter{h.Handler.WithGroup(name), h.level}
 }

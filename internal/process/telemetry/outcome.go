@@ -13,27 +13,27 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// What is exported.
+// Values of the signal label.
 const (
 	signalTraces  = "traces"
 	signalLogs    = "logs"
 	signalMetrics = "metrics"
 )
 
-// metrics tell what became of exports.
+// metrics records export results.
 type metrics struct {
-	exports *prometheus.CounterVec
-	failing *prometheus.GaugeVec
-	ending  atomic.Bool // what is not sent now is lost, and nobody is told: that is no news of the collector
+	exports      *prometheus.CounterVec
+	failing      *prometheus.GaugeVec
+	shuttingDown atomic.Bool // set during shutdown, when failures are not logged because they say nothing about the collector
 }
 
 func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		exports: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "aether_otlp_exports_total", Help: "Requests to the OpenTelemetry Collector by what they carried and how they ended; what a failed one carried is lost.",
+			Name: "aether_otlp_exports_total", Help: "Export requests to the OpenTelemetry Collector, by signal and result. The data in a failed request is lost.",
 		}, []string{"signal", "result"}),
 		failing: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "aether_otlp_failing", Help: "1 while the newest export to the OpenTelemetry Collector has failed.",
+			Name: "aether_otlp_failing", Help: "1 if the most recent export to the OpenTelemetry Collector failed, otherwise 0.",
 		}, []string{"signal"}),
 	}
 	if reg == nil {
@@ -41,15 +41,15 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 	}
 	for _, c := range []prometheus.Collector{m.exports, m.failing} {
 		if err := reg.Register(c); err != nil {
-			return nil, fmt.Errorf("register metrics of telemetry: %w", err)
+			return nil, fmt.Errorf("register telemetry metrics: %w", err)
 		}
 	}
 	return m, nil
 }
 
-// outcome returns what is told how each export of a signal ended. It logs when failures begin and
-// when they end, to a log that is not exported: a failure would otherwise make the next export.
-func (t *Telemetry) outcome(signal string) func(error) {
+// resultRecorder returns a function that records the result of each export of a signal. It logs when failures
+// start and stop. These log records are not exported, or each failure would trigger another export.
+func (t *Telemetry) resultRecorder(signal string) func(error) {
 	t.metrics.failing.WithLabelValues(signal).Set(0)
 	var mu sync.Mutex // guards failing
 	failing := false
@@ -62,7 +62,7 @@ func (t *Telemetry) outcome(signal string) func(error) {
 		}
 		t.metrics.exports.WithLabelValues(signal, result).Inc()
 		t.metrics.failing.WithLabelValues(signal).Set(now)
-		if (err != nil) == failing || t.metrics.ending.Load() {
+		if (err != nil) == failing || t.metrics.shuttingDown.Load() {
 			return
 		}
 		failing = err != nil
@@ -74,14 +74,14 @@ func (t *Telemetry) outcome(signal string) func(error) {
 	}
 }
 
-// tellEvery bounds how often the SDK's own troubles are told.
-const tellEvery = time.Minute
+// sdkErrorInterval is the minimum interval between log records for SDK errors.
+const sdkErrorInterval = time.Minute
 
-// catch has what else befalls the SDK, as that a collector took a part of a request, told in our log.
-// There is one handler in a process.
-func (t *Telemetry) catch() {
-	seldom := &rate.Sometimes{First: 1, Interval: tellEvery}
+// logSDKErrors logs other SDK errors, such as a collector accepting only part of a request. It replaces the
+// process-wide error handler.
+func (t *Telemetry) logSDKErrors() {
+	throttle := &rate.Sometimes{First: 1, Interval: sdkErrorInterval}
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {
-		seldom.Do(func() { t.c.Log.Warn("telemetry has a problem", logkey.Error, err) })
+		throttle.Do(func() { t.c.Log.Warn("OpenTelemetry SDK reported an error", logkey.Error, err) })
 	}))
 }

@@ -6,9 +6,9 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 )
 
-// resource is what everything that is exported is of, by OpenTelemetry's semantic conventions.
-// The SDK adds what the variable OTEL_RESOURCE_ATTRIBUTES says, which in a pod are its name
-// and its namespace; what is said here counts for more.
+// resource describes this process using OpenTelemetry's semantic conventions. The SDK merges in
+// OTEL_RESOURCE_ATTRIBUTES, which in a pod holds the pod's name and namespace. Attributes set here
+// take precedence.
 func (t *Telemetry) resource() *sdkresource.Resource {
 	attributes := []attribute.KeyValue{
 		semconv.ServiceName(t.c.Service),
@@ -23,8 +23,8 @@ func (t *Telemetry) resource() *sdkresource.Resource {
 	return sdkresource.NewWithAttributes(semconv.SchemaURL, attributes...)
 }
 
-// instance tells this process from any other of the service: in a pod by what it is known by,
-// as the conventions have it, elsewhere by nothing that means something.
+// instance returns service.instance.id: namespace.pod.service in a pod, following the semantic
+// conventions, and a random ID elsewhere.
 func (t *Telemetry) instance() string {
 	set := sdkresource.Environment().Set()
 	namespace, _ := set.Value(semconv.K8SNamespaceNameKey)

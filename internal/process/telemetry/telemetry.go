@@ -1,12 +1,10 @@
-// Package telemetry exports what one of our processes says of itself, its metrics, spans and
-// log records, to an OpenTelemetry Collector: OTLP over gRPC, over one connection. Metrics are
-// those of the Prometheus registry, so that each has one place; log records are those of the
-// process's slog.Logger, which writes them where it always does as well; spans are of calls
-// between processes and of work that a Tracer is asked for.
+// Package telemetry exports a process's own metrics, spans and logs to an OpenTelemetry Collector over
+// one OTLP/gRPC connection. Metrics come from the Prometheus registry, so each is defined once. Logs
+// come from the slog.Logger, which also still writes them locally. Spans cover calls between processes
+// and work instrumented with a Tracer.
 //
-// A collector that is away, slow, or not one costs telemetry and nothing else: what waits for
-// it is bounded, each export has a deadline, and what does not fit is dropped. That an export
-// fails is logged when it begins and when it ends, and is never exported itself.
+// An unreachable, slow or broken collector affects only telemetry: queues are bounded, each export has
+// a deadline, and excess data is dropped. Export failures are logged locally when they start and stop.
 package telemetry
 
 import (
@@ -31,63 +29,63 @@ import (
 	"google.golang.org/grpc"
 )
 
-// The bounds of what waits for a collector: some megabytes at most, as a record has a few
-// short attributes.
+// Export limits. Records have a few short attributes, so full queues use only a few megabytes.
 const (
-	maxSpans      = 2048 // that wait; newer ones are dropped
-	maxRecords    = 2048 // that wait; they push out older ones
-	maxBatch      = 512  // of either in one request, which a collector takes up to 4 MiB of
-	maxAttributes = 32   // of one
-	maxValue      = 2048 // bytes of one value
-	// defaultTimeout is for one export with all its attempts, after which what it was to send is lost.
+	maxSpans      = 2048 // queue size; new spans are dropped when it is full
+	maxRecords    = 2048 // queue size; the oldest records are dropped when it is full
+	maxBatch      = 512  // spans or records per request; collectors accept up to 4 MiB
+	maxAttributes = 32   // per span or record
+	maxValue      = 2048 // bytes per attribute value
+	// defaultTimeout bounds one export, including retries. Its data is then dropped.
 	defaultTimeout = 10 * time.Second
-	// defaultInterval is between two exports of metrics, spansAndRecords between those of the others.
+	// defaultInterval separates metric exports, and batchInterval span and log exports.
 	defaultInterval = 10 * time.Second
-	spansAndRecords = 2 * time.Second
+	batchInterval   = 2 * time.Second
 )
 
-// Config is what a Telemetry is made from.
+// Config configures a Telemetry.
 type Config struct {
 	Service   string // required: the program's name
-	Namespace string // of the release, which tells several in a cluster apart; empty: not said
-	Version   string // of the program
+	Namespace string // release namespace, which distinguishes releases in a cluster; optional
+	Version   string // the program's version
 
-	Endpoint   string // of the collector, host:port; empty: nothing is exported, whatever else is set
-	TLS        bool   // else what is exported can be read and changed on the way
-	ServerName string // with TLS: the name that the collector's certificate must have; empty: the endpoint's host
-	// Trust says that the collector's authorities are told by TrustTo later; else they are the system's.
-	Trust bool
+	Endpoint   string // collector's host:port; empty disables all export
+	TLS        bool   // if false, telemetry is sent in plaintext
+	ServerName string // name to verify in the collector's certificate; defaults to the endpoint's host
+	// CustomCA verifies the collector with the CA certificates from [Telemetry.SetCASource] instead of
+	// the system roots.
+	CustomCA bool
 
-	Metrics    prometheus.Gatherer // nil: none
+	Metrics    prometheus.Gatherer // nil disables metric export
 	Logs       bool                // whether LogHandler exports
 	Traces     bool
-	SampleRate float64       // of traces that begin here, 0..1
-	Interval   time.Duration // between exports of metrics; 0: 10 s
-	Timeout    time.Duration // of one export with all its attempts; 0: 10 s
+	SampleRate float64       // fraction of locally started traces to export, 0..1
+	Interval   time.Duration // between metric exports; defaults to 10s
+	Timeout    time.Duration // per export, including retries; defaults to 10s
 
-	Log        *slog.Logger          // of what befalls exports: it must not be one that exports; nil: none
-	Registerer prometheus.Registerer // nil: no metrics of exports
+	Log        *slog.Logger          // logs export failures and must not itself export; optional
+	Registerer prometheus.Registerer // registers metrics about exports; optional
 }
 
-// Telemetry is one process's. Its methods are safe for concurrent use.
+// Telemetry holds the exporters of one process. It is safe for concurrent use.
 type Telemetry struct {
 	c       Config
-	conn    *grpc.ClientConn // nil: nothing is exported
-	trust   *trust
+	conn    *grpc.ClientConn // nil if export is disabled
+	ca      *deferredCA
 	metrics *metrics
-	random  string // this process, where nothing else names it
+	random  string // instance ID outside a pod
 	tracer  trace.TracerProvider
-	logs    *sdklog.LoggerProvider // nil: none
+	logs    *sdklog.LoggerProvider // nil if log export is disabled
 	stops   []func(context.Context) error
-	over    chan struct{} // closed when nothing is waited for any more
-	closing sync.Once     // closes it
+	stopped chan struct{} // closed when Shutdown stops waiting for exports
+	closing sync.Once     // closes stopped
 }
 
-// New makes what exports, and starts what gathers: Shutdown ends it. Nothing is connected before
-// there is something to send, and nothing waits for that.
+// New creates the exporters and starts their goroutines, which run until Shutdown. It connects in the
+// background once there is something to send.
 func New(c Config) (*Telemetry, error) {
 	if c.Service == "" {
-		return nil, errors.New("telemetry: the name of the service is required")
+		return nil, errors.New("telemetry: service name is required")
 	}
 	if c.SampleRate < 0 || c.SampleRate > 1 {
 		return nil, fmt.Errorf("telemetry: the sample rate %g is not in 0..1", c.SampleRate)
@@ -101,7 +99,7 @@ func New(c Config) (*Telemetry, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	t := &Telemetry{c: c, trust: &trust{}, random: rand.Text(), over: make(chan struct{}), tracer: noop.NewTracerProvider()}
+	t := &Telemetry{c: c, ca: &deferredCA{}, random: rand.Text(), stopped: make(chan struct{}), tracer: noop.NewTracerProvider()}
 	if c.Endpoint == "" || c.Metrics == nil && !c.Logs && !c.Traces {
 		return t, nil
 	}
@@ -112,9 +110,9 @@ func New(c Config) (*Telemetry, error) {
 	if t.conn, err = t.dial(); err != nil {
 		return nil, fmt.Errorf("telemetry: endpoint %s: %w", c.Endpoint, err)
 	}
-	t.catch()
-	for _, make := range []func(context.Context) error{t.exportTraces, t.exportLogs, t.exportMetrics} {
-		if err := make(context.Background()); err != nil {
+	t.logSDKErrors()
+	for _, setup := range []func(context.Context) error{t.exportTraces, t.exportLogs, t.exportMetrics} {
+		if err := setup(context.Background()); err != nil {
 			return nil, errors.Join(fmt.Errorf("telemetry: %w", err), t.Shutdown(context.Background()))
 		}
 	}
@@ -134,8 +132,8 @@ func (t *Telemetry) exportTraces(ctx context.Context) error {
 	limits.AttributeCountLimit, limits.AttributeValueLengthLimit, limits.EventCountLimit, limits.LinkCountLimit = maxAttributes, maxValue, 8, 8
 	provider := sdktrace.NewTracerProvider(
 		sdktrace.WithResource(t.resource()), sdktrace.WithRawSpanLimits(limits), sdktrace.WithSampler(sampler(t.c.SampleRate)),
-		sdktrace.WithBatcher(spans{exporter, attempt{t.over, t.outcome(signalTraces)}}, sdktrace.WithMaxQueueSize(maxSpans), sdktrace.WithMaxExportBatchSize(maxBatch),
-			sdktrace.WithBatchTimeout(spansAndRecords), sdktrace.WithExportTimeout(t.c.Timeout)),
+		sdktrace.WithBatcher(spanExporter{exporter, attempt{t.stopped, t.resultRecorder(signalTraces)}}, sdktrace.WithMaxQueueSize(maxSpans), sdktrace.WithMaxExportBatchSize(maxBatch),
+			sdktrace.WithBatchTimeout(batchInterval), sdktrace.WithExportTimeout(t.c.Timeout)),
 	)
 	t.tracer = provider
 	t.stops = append(t.stops, provider.Shutdown)
@@ -153,8 +151,8 @@ func (t *Telemetry) exportLogs(ctx context.Context) error {
 	}
 	t.logs = sdklog.NewLoggerProvider(
 		sdklog.WithResource(t.resource()), sdklog.WithAttributeCountLimit(maxAttributes), sdklog.WithAttributeValueLengthLimit(maxValue),
-		sdklog.WithProcessor(sdklog.NewBatchProcessor(records{exporter, attempt{t.over, t.outcome(signalLogs)}}, sdklog.WithMaxQueueSize(maxRecords),
-			sdklog.WithExportMaxBatchSize(maxBatch), sdklog.WithExportInterval(spansAndRecords), sdklog.WithExportTimeout(t.c.Timeout))),
+		sdklog.WithProcessor(sdklog.NewBatchProcessor(logExporter{exporter, attempt{t.stopped, t.resultRecorder(signalLogs)}}, sdklog.WithMaxQueueSize(maxRecords),
+			sdklog.WithExportMaxBatchSize(maxBatch), sdklog.WithExportInterval(batchInterval), sdklog.WithExportTimeout(t.c.Timeout))),
 	)
 	t.stops = append(t.stops, t.logs.Shutdown)
 	return nil
@@ -171,27 +169,27 @@ func (t *Telemetry) exportMetrics(ctx context.Context) error {
 	}
 	provider := sdkmetric.NewMeterProvider(
 		sdkmetric.WithResource(t.resource()),
-		sdkmetric.WithReader(sdkmetric.NewPeriodicReader(points{exporter, attempt{t.over, t.outcome(signalMetrics)}}, sdkmetric.WithInterval(t.c.Interval),
+		sdkmetric.WithReader(sdkmetric.NewPeriodicReader(metricExporter{exporter, attempt{t.stopped, t.resultRecorder(signalMetrics)}}, sdkmetric.WithInterval(t.c.Interval),
 			sdkmetric.WithTimeout(t.c.Timeout), sdkmetric.WithProducer(promotel.NewMetricProducer(promotel.WithGatherer(t.c.Metrics))))),
 	)
 	t.stops = append(t.stops, provider.Shutdown)
 	return nil
 }
 
-// Shutdown sends what waits, until ctx is done at the latest; what is left then is lost. Nothing is
-// exported afterwards, and what is handed in is dropped.
+// Shutdown flushes queued telemetry until ctx is done and drops the rest. Telemetry recorded
+// afterwards is also dropped.
 func (t *Telemetry) Shutdown(ctx context.Context) error {
 	if t.conn == nil {
 		return nil
 	}
-	t.metrics.ending.Store(true)
+	t.metrics.shuttingDown.Store(true)
 	errs := make([]error, len(t.stops)+1)
 	var all sync.WaitGroup
-	for i, stop := range t.stops { // together: the connection is one, and so is the deadline
+	for i, stop := range t.stops { // in parallel, because they share one connection and one deadline
 		all.Go(func() { errs[i] = stop(ctx) })
 	}
 	all.Wait()
-	t.closing.Do(func() { close(t.over) })
+	t.closing.Do(func() { close(t.stopped) })
 	errs[len(t.stops)] = t.conn.Close()
 	return errors.Join(errs...)
 }

@@ -19,8 +19,8 @@ import (
 	"aether.io/aether/test/framework/controller"
 )
 
-// everything exports all there is to an endpoint.
-func everything(endpoint string, to io.Writer) (Config, *prometheus.Registry) {
+// allSignals returns a Config that exports every signal to endpoint.
+func allSignals(endpoint string, to io.Writer) (Config, *prometheus.Registry) {
 	r := prometheus.NewRegistry()
 	return Config{
 		Service: "aether-test", Namespace: "aether-system", Version: "1.2.3", Endpoint: endpoint, Metrics: r, Registerer: r,
@@ -37,18 +37,18 @@ func start(t *testing.T, c Config) *Telemetry {
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		_ = tel.Shutdown(ctx) // where nobody listens what is left is lost
+		_ = tel.Shutdown(ctx) // fails in tests without a working collector
 	})
 	return tel
 }
 
-func TestEverythingArrivesWithItsResource(t *testing.T) {
+func TestAllSignalsAreExportedWithResourceAttributes(t *testing.T) {
 	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "k8s.pod.name=pod-1,k8s.namespace.name=ns-1,service.name=not-this")
 	s := newSink(t, "127.0.0.1:0", nil)
-	c, _ := everything(s.addr, io.Discard)
+	c, _ := allSignals(s.addr, io.Discard)
 	tel := start(t, c)
-	beside := &lines{}
-	log := slog.New(tel.LogHandler(slog.NewTextHandler(beside, nil), slog.LevelInfo))
+	local := &lines{}
+	log := slog.New(tel.LogHandler(slog.NewTextHandler(local, nil), slog.LevelInfo))
 	ctx, span := tel.Tracer("test").Start(t.Context(), "work")
 	log.DebugContext(ctx, "for developers")
 	log.WarnContext(ctx, "look at this", "error", errors.New("it is broken"))
@@ -61,8 +61,8 @@ func TestEverythingArrivesWithItsResource(t *testing.T) {
 		string(got[0].GetTraceId()) != string(ids(span)) || !strings.Contains(got[0].String(), "it is broken") {
 		t.Errorf("records: %v, want one warning of trace %x with its error", got, ids(span))
 	}
-	if !strings.Contains(beside.String(), "look at this") {
-		t.Errorf("where it always logs there is %q", beside.String())
+	if !strings.Contains(local.String(), "look at this") {
+		t.Errorf("the local log is missing the record: %q", local.String())
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -82,15 +82,15 @@ func TestEverythingArrivesWithItsResource(t *testing.T) {
 
 func ids(s trace.Span) []byte { id := s.SpanContext().TraceID(); return id[:] }
 
-func TestNothingIsExportedThatNobodyAskedFor(t *testing.T) {
+func TestDisabledSignalsAreNotExported(t *testing.T) {
 	s := newSink(t, "127.0.0.1:0", nil)
-	c, _ := everything(s.addr, io.Discard)
+	c, _ := allSignals(s.addr, io.Discard)
 	c.Traces, c.Metrics = false, nil
 	tel := start(t, c)
 	_, span := tel.Tracer("test").Start(t.Context(), "work")
 	span.End()
 	if span.IsRecording() || span.SpanContext().IsValid() {
-		t.Error("a span is kept though no traces are exported")
+		t.Error("a span is recorded although trace export is off")
 	}
 	slog.New(tel.LogHandler(slog.DiscardHandler, slog.LevelInfo)).Info("hello")
 	if err := tel.Shutdown(t.Context()); err != nil {
@@ -105,7 +105,7 @@ func TestNothingIsExportedThatNobodyAskedFor(t *testing.T) {
 	}
 }
 
-func TestAnAbsentCollectorIsToldOfOnceAndComesBack(t *testing.T) {
+func TestCollectorOutageIsLoggedOnceAndRecovers(t *testing.T) {
 	var lc net.ListenConfig
 	l, err := lc.Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -113,27 +113,27 @@ func TestAnAbsentCollectorIsToldOfOnceAndComesBack(t *testing.T) {
 	}
 	addr := l.Addr().String()
 	_ = l.Close()
-	told := &lines{}
-	c, r := everything(addr, told)
+	logged := &lines{}
+	c, r := allSignals(addr, logged)
 	c.Traces, c.Logs = false, false
 	start(t, c)
-	until(t, "two failed exports", func() bool { return value(t, r, "aether_otlp_exports_total", "failed") >= 2 }, func() any { return told.String() })
-	if n := strings.Count(told.String(), "telemetry cannot be exported"); n != 1 {
-		t.Errorf("told %d times:\n%s", n, told)
+	until(t, "two failed exports", func() bool { return value(t, r, "aether_otlp_exports_total", "failed") >= 2 }, func() any { return logged.String() })
+	if n := strings.Count(logged.String(), "telemetry cannot be exported"); n != 1 {
+		t.Errorf("the failure was logged %d times, want once:\n%s", n, logged)
 	}
 	s := newSink(t, addr, nil)
-	until(t, "metrics", func() bool { return slices.Contains(s.metricNames(), "aether_otlp_failing") }, func() any { return told.String() })
-	until(t, "the good news", func() bool { return strings.Contains(told.String(), "telemetry is exported again") }, func() any { return told.String() })
+	until(t, "metrics", func() bool { return slices.Contains(s.metricNames(), "aether_otlp_failing") }, func() any { return logged.String() })
+	until(t, "the recovery log record", func() bool { return strings.Contains(logged.String(), "telemetry is exported again") }, func() any { return logged.String() })
 }
 
-func TestACollectorThatHangsHoldsNobodyUp(t *testing.T) {
+func TestHungCollectorDoesNotBlockProcess(t *testing.T) {
 	var lc net.ListenConfig
-	l, err := lc.Listen(t.Context(), "tcp", "127.0.0.1:0") // accepts by the kernel, and says nothing
+	l, err := lc.Listen(t.Context(), "tcp", "127.0.0.1:0") // the kernel accepts connections, but nothing responds
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	c, _ := everything(l.Addr().String(), io.Discard)
+	c, _ := allSignals(l.Addr().String(), io.Discard)
 	tel := start(t, c)
 	log := slog.New(tel.LogHandler(slog.DiscardHandler, slog.LevelInfo))
 	done := make(chan struct{})
@@ -147,8 +147,8 @@ func TestACollectorThatHangsHoldsNobodyUp(t *testing.T) {
 	}()
 	select {
 	case <-done:
-	case <-time.After(patience):
-		t.Fatal("logging waits for the collector")
+	case <-time.After(testTimeout):
+		t.Fatal("logging blocked on the collector")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
@@ -156,32 +156,32 @@ func TestACollectorThatHangsHoldsNobodyUp(t *testing.T) {
 	go func() { defer close(ended); _ = tel.Shutdown(ctx) }()
 	select {
 	case <-ended:
-	case <-time.After(patience):
-		t.Fatal("the end waits for the collector")
+	case <-time.After(testTimeout):
+		t.Fatal("Shutdown blocked on the collector")
 	}
 }
 
-func TestACollectorThatCannotBeVerifiedGetsNothing(t *testing.T) {
+func TestUnverifiedCollectorReceivesNothing(t *testing.T) {
 	ca, other := controller.NewCA(t), controller.NewCA(t)
 	cert := ca.Server(t, controller.ServerID)
 	s := newSink(t, "127.0.0.1:0", cert)
-	told := &lines{}
-	c, r := everything(s.addr, told)
-	c.TLS, c.Trust, c.ServerName = true, true, "collector.example"
+	logged := &lines{}
+	c, r := allSignals(s.addr, logged)
+	c.TLS, c.CustomCA, c.ServerName = true, true, "collector.example"
 	c.Traces, c.Logs = false, false
 	tel := start(t, c)
 	for name, a := range map[string]Authorities{
-		"before it is known whom to believe": nil,
-		"of a stranger":                      func() (*x509.CertPool, error) { return pool(other), nil },
-		"without the name":                   func() (*x509.CertPool, error) { return pool(ca), nil },
+		"without CA certificates":    nil,
+		"with the wrong CA":          func() (*x509.CertPool, error) { return pool(other), nil },
+		"with the wrong server name": func() (*x509.CertPool, error) { return pool(ca), nil },
 	} {
 		if a != nil {
 			tel.TrustTo(a)
 		}
 		before := value(t, r, "aether_otlp_exports_total", "failed")
-		until(t, "a failed export "+name, func() bool { return value(t, r, "aether_otlp_exports_total", "failed") > before }, func() any { return told.String() })
+		until(t, "a failed export "+name, func() bool { return value(t, r, "aether_otlp_exports_total", "failed") > before }, func() any { return logged.String() })
 		if got := s.metricNames(); len(got) > 0 {
-			t.Errorf("%s it got %v", name, got)
+			t.Errorf("%s: the collector received %v", name, got)
 		}
 	}
 }
@@ -192,7 +192,7 @@ func pool(ca *controller.CA) *x509.CertPool {
 	return p
 }
 
-// value adds up a metric, of one result.
+// value sums the counters of a metric that have the given result label.
 func value(t *testing.T, r *prometheus.Registry, name, result string) float64 {
 	t.Helper()
 	families, err := r.Gather()
@@ -213,9 +213,9 @@ func value(t *testing.T, r *prometheus.Registry, name, result string) float64 {
 	return sum
 }
 
-func TestPeersHaveABoundedNumberOfTracesContinued(t *testing.T) {
+func TestRemotelySampledTracesAreRateLimited(t *testing.T) {
 	s := newSink(t, "127.0.0.1:0", nil)
-	c, _ := everything(s.addr, io.Discard)
+	c, _ := allSignals(s.addr, io.Discard)
 	c.Logs, c.Metrics, c.SampleRate = false, nil, 0
 	tel := start(t, c)
 	remote := func() context.Context {
@@ -224,7 +224,7 @@ func TestPeersHaveABoundedNumberOfTracesContinued(t *testing.T) {
 		}))
 	}
 	sampled := 0
-	const asked = 20 * continuedAtOnce
+	const asked = 20 * remoteSampleBurst
 	for range asked {
 		_, span := tel.Tracer("test").Start(remote(), "asked for")
 		if span.SpanContext().IsSampled() {
@@ -232,10 +232,10 @@ func TestPeersHaveABoundedNumberOfTracesContinued(t *testing.T) {
 		}
 		span.End()
 	}
-	if sampled < continuedAtOnce || sampled == asked {
-		t.Errorf("%d of %d are sampled, want at least %d and not all", sampled, asked, continuedAtOnce)
+	if sampled < remoteSampleBurst || sampled == asked {
+		t.Errorf("%d of %d are sampled, want at least %d and not all", sampled, asked, remoteSampleBurst)
 	}
 	if _, span := tel.Tracer("test").Start(t.Context(), "ours"); span.SpanContext().IsSampled() {
-		t.Error("a trace that begins here is sampled at a rate of 0")
+		t.Error("a locally started trace was sampled although the rate is 0")
 	}
 }

@@ -13,14 +13,13 @@ import (
 	"google.golang.org/grpc/stats"
 )
 
-// propagator carries which trace a call is of, and nothing else: baggage would be whatever a
-// peer likes.
+// propagator carries only the trace context. Baggage is excluded because peers control its content.
 var propagator = propagation.TraceContext{}
 
-// Tracer makes spans in the name of a part of the process; they are exported if traces are.
+// Tracer returns a tracer for the named component. It does nothing if trace export is off.
 func (t *Telemetry) Tracer(part string) trace.Tracer { return t.tracer.Tracer(part) }
 
-// Calls has each call that a server answers, or a client makes, be a span.
+// Calls returns a gRPC stats handler that records a client or server span for each call.
 func (t *Telemetry) Calls(kind trace.SpanKind) stats.Handler {
 	options := []otelgrpc.Option{
 		otelgrpc.WithTracerProvider(t.tracer), otelgrpc.WithPropagators(propagator), otelgrpc.WithMeterProvider(metricnoop.NewMeterProvider()),
@@ -31,7 +30,7 @@ func (t *Telemetry) Calls(kind trace.SpanKind) stats.Handler {
 	return otelgrpc.NewClientHandler(options...)
 }
 
-// HTTP has each request to a handler be a span of a name.
+// HTTP returns middleware that records a span with the given name for each request.
 func (t *Telemetry) HTTP(name string) func(http.Handler) http.Handler {
 	return func(h http.Handler) http.Handler {
 		return otelhttp.NewHandler(h, name, otelhttp.WithTracerProvider(t.tracer), otelhttp.WithPropagators(propagator),
@@ -40,25 +39,25 @@ func (t *Telemetry) HTTP(name string) func(http.Handler) http.Handler {
 	}
 }
 
-// The most traces that peers may have continued here, a second and at once. Who calls may not be
-// known by then, and is not to fill the queue.
+// Rate limit for traces sampled at a peer's request. The peer may not be authenticated yet and must
+// not be able to fill the span queue.
 const (
-	continuedPerSecond = 100
-	continuedAtOnce    = 200
+	remoteSampleRate  = 100
+	remoteSampleBurst = 200
 )
 
-// sampler has a trace that begins here be sampled at a rate, and the rest of a trace be as it is
-// where it began, within bounds.
+// sampler samples the fraction r of locally started traces. Other spans follow their parent's
+// decision, subject to a rate limit if the parent is remote.
 func sampler(r float64) sdktrace.Sampler {
 	return sdktrace.ParentBased(sdktrace.TraceIDRatioBased(r),
-		sdktrace.WithRemoteParentSampled(bounded{rate.NewLimiter(continuedPerSecond, continuedAtOnce)}))
+		sdktrace.WithRemoteParentSampled(rateLimitedSampler{rate.NewLimiter(remoteSampleRate, remoteSampleBurst)}))
 }
 
-// bounded samples within a limit.
-type bounded struct{ limit *rate.Limiter }
+// rateLimitedSampler samples every span that its rate limit allows.
+type rateLimitedSampler struct{ limit *rate.Limiter }
 
 // ShouldSample implements sdktrace.Sampler.
-func (b bounded) ShouldSample(p sdktrace.SamplingParameters) sdktrace.SamplingResult {
+func (b rateLimitedSampler) ShouldSample(p sdktrace.SamplingParameters) sdktrace.SamplingResult {
 	if !b.limit.Allow() {
 		return sdktrace.NeverSample().ShouldSample(p)
 	}
@@ -66,4 +65,4 @@ func (b bounded) ShouldSample(p sdktrace.SamplingParameters) sdktrace.SamplingRe
 }
 
 // Description implements sdktrace.Sampler.
-func (b bounded) Description() string { return "Bounded" }
+func (b rateLimitedSampler) Description() string { return "Bounded" }

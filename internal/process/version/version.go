@@ -1,25 +1,25 @@
-// Package version says which build of Aether this binary is.
+// Package version identifies the build of the running binary.
 package version
 
 import (
 	"runtime/debug"
 )
 
-// Set by the linker (-X), which can set nothing but variables, and by nothing else.
-// Empty in a plain go build and in tests.
+// These are variables only so that the linker can set them with -X. They are empty in a plain go build
+// and in tests.
 var (
 	number   string
 	revision string
 )
 
-// Build is what is known of a build. Zero fields are unknown.
+// Build describes a build. Unknown fields are empty.
 type Build struct {
 	Version  string `json:"version"`            // v1.2.3, v1.2.3-4-gabc, or dev
-	Revision string `json:"revision,omitempty"` // of the source, 40 hex digits; -dirty if it was changed
+	Revision string `json:"revision,omitempty"` // 40-digit Git commit, with -dirty for a modified tree
 	Go       string `json:"go,omitempty"`       // the toolchain: go1.26.8
 }
 
-// Get describes this binary: what the linker was told, else what the go command stamped.
+// Get describes this binary. Linker values take precedence over the go command's build information.
 func Get() Build {
 	b := Build{Version: number, Revision: revision}
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -50,7 +50,7 @@ func stamped(settings []debug.BuildSetting) string {
 	return rev + suffix
 }
 
-// String is the version and, in brackets, the revision and the toolchain.
+// String returns the version, followed by the revision and toolchain in parentheses.
 func (b Build) String() string {
 	out := b.Version
 	if b.Revision != "" {

@@ -17,13 +17,13 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// net/http lets a connection that it refused linger for half a second by itself.
+	// After rejecting a request, net/http keeps the connection's goroutine for half a second.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }
 
-const patience = 20 * time.Second
+const testTimeout = 20 * time.Second
 
-// start serves h until the test ends, and returns where.
+// start serves h until the test ends and returns the address.
 func start(t *testing.T, h http.Handler) string {
 	t.Helper()
 	var lc net.ListenConfig
@@ -43,23 +43,23 @@ func start(t *testing.T, h http.Handler) string {
 	return l.Addr().String()
 }
 
-// dial is a connection of the test's, with a deadline for all that is done with it.
+// dial opens a connection with a deadline. It is closed when the test ends.
 func dial(t *testing.T, address string) net.Conn {
 	t.Helper()
-	d := net.Dialer{Timeout: patience}
+	d := net.Dialer{Timeout: testTimeout}
 	c, err := d.DialContext(t.Context(), "tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	if err := c.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	return c
 }
 
-// ask sends a request and returns its answer's status, 0 if the connection was closed.
-func ask(t *testing.T, c net.Conn, request string) int {
+// send sends a request and returns the response status, or 0 if the connection was closed.
+func send(t *testing.T, c net.Conn, request string) int {
 	t.Helper()
 	if _, err := io.WriteString(c, request); err != nil {
 		return 0
@@ -74,43 +74,43 @@ func ask(t *testing.T, c net.Conn, request string) int {
 
 var ok = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "ok") })
 
-func TestOnePeerHasSoManyConnectionsAndNoMore(t *testing.T) {
+func TestConnectionsPerAddressAreLimited(t *testing.T) {
 	address := start(t, ok)
 	const request = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
-	var kept []net.Conn
-	for range maxOfAddress {
+	var conns []net.Conn
+	for range maxPerAddress {
 		c := dial(t, address)
-		if code := ask(t, c, request); code != http.StatusOK {
-			t.Fatalf("connection %d: %d", len(kept), code)
+		if code := send(t, c, request); code != http.StatusOK {
+			t.Fatalf("connection %d: %d", len(conns), code)
 		}
-		kept = append(kept, c)
+		conns = append(conns, c)
 	}
-	if code := ask(t, dial(t, address), request); code != 0 {
-		t.Fatalf("one connection too many is answered %d", code)
+	if code := send(t, dial(t, address), request); code != 0 {
+		t.Fatalf("a connection over the limit got status %d, want it closed", code)
 	}
-	_ = kept[0].Close()
-	deadline := time.Now().Add(patience)
-	for ask(t, dial(t, address), request) != http.StatusOK { // the server learns of it by itself
+	_ = conns[0].Close()
+	deadline := time.Now().Add(testTimeout)
+	for send(t, dial(t, address), request) != http.StatusOK { // the server notices the close asynchronously
 		if time.Now().After(deadline) {
-			t.Fatal("the place of a closed connection is not given to another")
+			t.Fatal("closing a connection did not free its slot")
 		}
 	}
 }
 
-func TestARequestWithABodyIsRefused(t *testing.T) {
+func TestRequestBodyAndOversizedHeaderAreRejected(t *testing.T) {
 	address := start(t, ok)
 	for name, request := range map[string]string{
-		"a length":   "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello",
-		"in chunks":  "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-		"big header": "GET / HTTP/1.1\r\nHost: x\r\nX: " + strings.Repeat("x", 2*maxHeader) + "\r\n\r\n",
+		"fixed-length body": "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello",
+		"chunked body":      "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
+		"big header":        "GET / HTTP/1.1\r\nHost: x\r\nX: " + strings.Repeat("x", 2*maxHeader) + "\r\n\r\n",
 	} {
-		if code := ask(t, dial(t, address), request); code < 400 {
+		if code := send(t, dial(t, address), request); code < 400 {
 			t.Errorf("%s: %d", name, code)
 		}
 	}
 }
 
-func TestAnAnswerThatTakesLongEndsWithTheServer(t *testing.T) {
+func TestShutdownCancelsInFlightRequests(t *testing.T) {
 	entered, ended := make(chan struct{}), make(chan struct{})
 	t.Run("serving", func(t *testing.T) {
 		address := start(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -125,12 +125,12 @@ func TestAnAnswerThatTakesLongEndsWithTheServer(t *testing.T) {
 	})
 	select {
 	case <-ended:
-	case <-time.After(patience):
-		t.Fatal("the request goes on")
+	case <-time.After(testTimeout):
+		t.Fatal("the request was not canceled")
 	}
 }
 
-func TestAddresses(t *testing.T) {
+func TestValidateAddress(t *testing.T) {
 	for address, good := range map[string]bool{
 		":8080": true, "0.0.0.0:8082": true, "[::]:8080": true, "127.0.0.1:0": true,
 		"8080": false, "": false, "localhost:8080": false, ":x": false, ":70000": false, "::1:80": false,

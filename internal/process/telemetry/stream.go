@@ -12,20 +12,20 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Openings has the beginning of each stream be a span: from the call to the first message that
-// the server sends, or to the end if that is before. A span of a stream as a whole would be told
-// of after hours, when nobody asks any more.
+// Openings returns a gRPC stats handler that traces stream setup. The span runs from the call to the
+// server's first message, or to the end of the stream if that comes first. A span for the whole stream
+// would be exported hours too late to be useful.
 func (t *Telemetry) Openings(kind trace.SpanKind) stats.Handler {
-	return openings{t.Tracer("google.golang.org/grpc"), kind}
+	return streamSetupHandler{t.Tracer("google.golang.org/grpc"), kind}
 }
 
-type openings struct {
+type streamSetupHandler struct {
 	tracer trace.Tracer
 	kind   trace.SpanKind
 }
 
 // TagRPC implements stats.Handler.
-func (o openings) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
+func (o streamSetupHandler) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
 	if o.kind == trace.SpanKindServer {
 		in, _ := metadata.FromIncomingContext(ctx)
 		ctx = propagator.Extract(ctx, carrier(in))
@@ -33,7 +33,7 @@ func (o openings) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Co
 	method := strings.TrimPrefix(info.FullMethodName, "/")
 	ctx, span := o.tracer.Start(ctx, "open "+method, trace.WithSpanKind(o.kind),
 		trace.WithAttributes(semconv.RPCSystemNameGRPC, semconv.RPCMethod(method)))
-	ctx = context.WithValue(ctx, openingKey{}, span)
+	ctx = context.WithValue(ctx, setupSpanKey{}, span)
 	if o.kind == trace.SpanKindServer {
 		return ctx
 	}
@@ -43,18 +43,18 @@ func (o openings) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Co
 	return metadata.NewOutgoingContext(ctx, out)
 }
 
-type openingKey struct{}
+type setupSpanKey struct{}
 
 // HandleRPC implements stats.Handler.
-func (o openings) HandleRPC(ctx context.Context, s stats.RPCStats) {
-	span, is := ctx.Value(openingKey{}).(trace.Span)
+func (o streamSetupHandler) HandleRPC(ctx context.Context, s stats.RPCStats) {
+	span, is := ctx.Value(setupSpanKey{}).(trace.Span)
 	if !is {
 		return
 	}
 	switch s := s.(type) {
 	case *stats.InPayload:
 		if o.kind == trace.SpanKindClient {
-			span.End() // what comes later changes nothing any more
+			span.End() // later calls to End have no effect
 		}
 	case *stats.OutPayload:
 		if o.kind == trace.SpanKindServer {
@@ -71,12 +71,14 @@ func (o openings) HandleRPC(ctx context.Context, s stats.RPCStats) {
 }
 
 // TagConn implements stats.Handler.
-func (openings) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
+func (streamSetupHandler) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
+	return ctx
+}
 
 // HandleConn implements stats.Handler.
-func (openings) HandleConn(context.Context, stats.ConnStats) {}
+func (streamSetupHandler) HandleConn(context.Context, stats.ConnStats) {}
 
-// carrier is headers as a propagator writes and reads them.
+// carrier adapts gRPC metadata for a trace propagator.
 type carrier metadata.MD
 
 // Get implements propagation.TextMapCarrier.

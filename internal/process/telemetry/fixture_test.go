@@ -22,20 +22,20 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const patience = 30 * time.Second
+const testTimeout = 30 * time.Second
 
-// sink takes what is exported. The tests with a real Collector are in test/component/telemetry.
+// sink is a fake collector. Tests with a real one are in test/component/telemetry.
 type sink struct {
 	addr   string
 	server *grpc.Server
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	spans   []*tracev1.ResourceSpans
 	logs    []*logsv1.ResourceLogs
 	metrics []*metricsv1.ResourceMetrics
 }
 
-// newSink listens at addr, by TLS with a certificate if there is one.
+// newSink listens on addr, with TLS if cert is not nil.
 func newSink(t *testing.T, addr string, cert *tls.Certificate) *sink {
 	t.Helper()
 	var lc net.ListenConfig
@@ -52,7 +52,7 @@ func newSink(t *testing.T, addr string, cert *tls.Certificate) *sink {
 	collogs.RegisterLogsServiceServer(s.server, &logs{s: s})
 	colmetrics.RegisterMetricsServiceServer(s.server, &measures{s: s})
 	done := make(chan struct{})
-	go func() { // ends with the server
+	go func() { // exits when the server stops
 		defer close(done)
 		_ = s.server.Serve(l)
 	}()
@@ -136,7 +136,7 @@ func (s *sink) metricNames() []string {
 	return out
 }
 
-// lines is a log's output.
+// lines is a log buffer that is safe for concurrent use.
 type lines struct {
 	mu   sync.Mutex // guards text
 	text bytes.Buffer
@@ -154,18 +154,18 @@ func (l *lines) String() string {
 	return l.text.String()
 }
 
-// until waits for something, and says what was there when it did not come.
+// until polls a condition. On timeout it fails the test with the output of dump.
 func until(t *testing.T, what string, is func() bool, dump func() any) {
 	t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(testTimeout)
 	defer deadline.Stop()
-	look := time.NewTicker(10 * time.Millisecond)
-	defer look.Stop()
+	ticker := time.NewTicker(10 * time.Millisecond)
+	defer ticker.Stop()
 	for !is() {
 		select {
 		case <-deadline.C:
-			t.Fatalf("waited for %s: %v", what, dump())
-		case <-look.C:
+			t.Fatalf("timed out waiting for %s: %v", what, dump())
+		case <-ticker.C:
 		}
 	}
 }

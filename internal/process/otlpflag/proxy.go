@@ -7,9 +7,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// ForProxy are a proxy's flags that go with a controller's: what that exports, its proxy does,
-// too. Flags that are not of this package are left out, and so are those that cannot be read,
-// of which the controller says what is wrong.
+// ForProxy derives a proxy's telemetry flags from a controller's arguments, so that both export the
+// same signals. It skips unrelated flags, and malformed ones, which the controller reports.
 func ForProxy(controller []string) []string {
 	var f Flags
 	var configMap string
@@ -33,7 +32,7 @@ func ForProxy(controller []string) []string {
 	return out
 }
 
-// The flags of each program that say where the collector's authorities are.
+// Names of the flags that select the collector's CA certificates in each program.
 const (
 	ControllerAuthorities = "otlp-ca-config-map"
 	ProxyAuthorities      = "otlp-ca-discovered"

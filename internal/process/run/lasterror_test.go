@@ -7,11 +7,11 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-func TestAFaultBecomesAnotherWhenItSaysSomethingElse(t *testing.T) {
+func TestRepeatedErrorIsReportedOnce(t *testing.T) {
 	var f run.Fault
 	for i, step := range []struct {
-		err  error
-		news bool
+		err     error
+		changed bool
 	}{
 		{nil, false},
 		{errors.New("away"), true},
@@ -21,8 +21,8 @@ func TestAFaultBecomesAnotherWhenItSaysSomethingElse(t *testing.T) {
 		{nil, false},
 		{errors.New("refused"), true},
 	} {
-		if news := f.Becomes(step.err); news != step.news {
-			t.Errorf("step %d, %v: news %t, want %t", i, step.err, news, step.news)
+		if changed := f.Becomes(step.err); changed != step.changed {
+			t.Errorf("step %d, %v: changed = %t, want %t", i, step.err, changed, step.changed)
 		}
 	}
 }

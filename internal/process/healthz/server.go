@@ -1,6 +1,7 @@
-// Package healthz serves HTTP on a TCP port of a pod, for the kubelet and for who scrapes
-// metrics. Anybody on the network may be on the other side: connections are bounded, as a
-// whole and of each address, a request that is slow to come is given up, and none has a body.
+// Package healthz serves a pod's health and metrics ports, and aggregates readiness checks.
+//
+// Anyone on the network can reach these ports. The server therefore limits connections in total and
+// per address, times out slow requests, and rejects request bodies.
 package healthz
 
 import (
@@ -16,16 +17,16 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// The bounds of one port.
+// Limits for each port.
 const (
 	maxConnections = 512
-	maxOfAddress   = 32 // of which the kubelet, who has few, is never kept out (package connlimit)
+	maxPerAddress  = 32 // package connlimit keeps other peers from locking out the kubelet
 	maxHeader      = 16 << 10
 	headerTimeout  = 5 * time.Second
 	idleTimeout    = time.Minute
 )
 
-// Check reports whether an address can be bound: host:port, host empty or an IP address.
+// ValidateAddress returns an error unless address is host:port, where host is empty or an IP address.
 func ValidateAddress(address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -40,8 +41,8 @@ func ValidateAddress(address string) error {
 	return nil
 }
 
-// Serve answers on address until ctx is done. Requests that are under way then have their
-// context ended, and are cut off.
+// Serve serves h on address until ctx is done. It then cancels in-flight requests and closes their
+// connections.
 func Serve(ctx context.Context, log *slog.Logger, address string, h http.Handler) error {
 	var lc net.ListenConfig
 	l, err := lc.Listen(ctx, "tcp", address)
@@ -53,14 +54,13 @@ func Serve(ctx context.Context, log *slog.Logger, address string, h http.Handler
 
 func serve(ctx context.Context, log *slog.Logger, l net.Listener, h http.Handler) error {
 	srv := &http.Server{
-		Handler: bodiless(h), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader,
+		Handler: rejectBodies(h), ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader,
 		BaseContext: func(net.Listener) context.Context { return ctx },
-		ErrorLog:    slog.NewLogLogger(log.Handler(), slog.LevelDebug), // peers are not to fill the log
+		ErrorLog:    slog.NewLogLogger(log.Handler(), slog.LevelDebug), // peers must not be able to flood the log
 	}
 	served := make(chan error, 1)
-	go func() { served <- srv.Serve(connlimit.New(l, maxConnections, maxOfAddress)) }()
+	go func() { served <- srv.Serve(connlimit.New(l, maxConnections, maxPerAddress)) }()
 	log.Debug("listening", logkey.Addr, l.Addr().String())
-	// Exits: serving ended, ctx is done.
 	select {
 	case err := <-served:
 		return fmt.Errorf("serve %s: %w", l.Addr(), err)
@@ -73,12 +73,12 @@ func serve(ctx context.Context, log *slog.Logger, l net.Listener, h http.Handler
 	}
 }
 
-// bodiless refuses requests that have a body: nothing here reads one.
-func bodiless(h http.Handler) http.Handler {
+// rejectBodies rejects requests with a body, which no handler on these ports needs.
+func rejectBodies(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
 			w.Header().Set("Connection", "close")
-			http.Error(w, "requests have no body here", http.StatusRequestEntityTooLarge)
+			http.Error(w, "request body not allowed", http.StatusRequestEntityTooLarge)
 			return
 		}
 		h.ServeHTTP(w, r)
