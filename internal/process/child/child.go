@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 )
 
@@ -94,7 +95,7 @@ func (p *Process) Run(ctx context.Context) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
-	wait, inARow := p.c.MinWait, 0
+	restarts := backoff.Exact(p.c.MinWait, p.c.MaxWait)
 	for first := true; ; first = false {
 		started := time.Now()
 		state, err := p.runOnce(ctx)
@@ -108,16 +109,15 @@ func (p *Process) Run(ctx context.Context) error {
 			return fmt.Errorf("start %s: %w", p.c.Name, ErrUsage)
 		}
 		if time.Since(started) >= p.c.Healthy {
-			wait, inARow = p.c.MinWait, 0
+			restarts.Reset()
 		}
-		inARow++
-		p.reportExit(Exit{InARow: inARow, Wait: wait, Err: err}, state)
+		wait := restarts.Next()
+		p.reportExit(Exit{InARow: restarts.Failures(), Wait: wait, Err: err}, state)
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(wait):
 		}
-		wait = min(2*wait, p.c.MaxWait)
 	}
 }
 

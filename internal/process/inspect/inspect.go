@@ -5,6 +5,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -56,7 +57,7 @@ func Handler(log *slog.Logger, j *journal.Journal, pages map[string]Page, raw ma
 const batchDelay = 20 * time.Millisecond
 
 func streamEvents(w http.ResponseWriter, r *http.Request, j *journal.Journal) {
-	since, err := strconv.ParseUint(cmpOr(r.URL.Query().Get("since"), "0"), 10, 64)
+	since, err := strconv.ParseUint(cmp.Or(r.URL.Query().Get("since"), "0"), 10, 64)
 	if err != nil {
 		http.Error(w, "since: "+err.Error(), http.StatusBadRequest)
 		return
@@ -84,13 +85,6 @@ func streamEvents(w http.ResponseWriter, r *http.Request, j *journal.Journal) {
 			return
 		}
 	}
-}
-
-func cmpOr(s, def string) string {
-	if s == "" {
-		return def
-	}
-	return s
 }
 
 // checkInterval is how often Serve checks that its socket still exists, or retries opening it.
