@@ -16,8 +16,10 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/otlpflag"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/analyze/code"
+	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/loader"
 )
 
@@ -144,7 +146,9 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, side io.W
 	for _, c := range loader.Collections() {
 		items, err := i.cluster.List(ctx, c.Path, c.Selector)
 		if why, is := errors.AsType[*remote.NotListedError](err); is {
-			a.c.Unlisted[c.Kind] = why.Error()
+			if !c.Optional || !why.NotInstalled {
+				a.c.Unlisted[c.Kind] = why.Error()
+			}
 			continue
 		}
 		if err != nil {
@@ -203,12 +207,19 @@ func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 		}
 		fmt.Fprintln(out, summary(list, len(documents)))
 	}
-	if n := len(keep(list, func(f analyze.Finding) bool {
-		return a.failOn != "never" && f.Severity.AtLeast(code.Severity(a.failOn))
-	})); n > 0 {
+	if n := len(keep(list, a.fails)); n > 0 {
 		return found{fmt.Errorf("%s as bad as --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
 	}
 	return nil
+}
+
+// fails reports whether a finding makes the command exit with status 1. Missing permission to list
+// an optional kind never does: the user's RBAC role may predate support for that kind.
+func (a *analysis) fails(f analyze.Finding) bool {
+	if d, _ := routing.Describe(object.Kind(f.Object)); f.Code == code.Unlisted && source.Optional(d) {
+		return false
+	}
+	return a.failOn != "never" && f.Severity.AtLeast(code.Severity(a.failOn))
 }
 
 // line is a finding as compilers write them, so that editors find the place.

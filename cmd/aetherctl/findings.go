@@ -12,9 +12,9 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/model/fleet"
-	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/spelling"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/routing"
 )
 
 // findings is what is known of objects and of the manifests.
@@ -226,8 +226,8 @@ func (q query) nothing(objects []string) error {
 func (q query) noKind(kinds []string) error {
 	some := strings.Join(kinds, ", ")
 	var known []string
-	for _, k := range object.Kinds() {
-		if known = append(known, string(k)); sameKind(string(k), q.kind) {
+	for _, k := range routing.Kinds() {
+		if known = append(known, string(k.Kind)); sameKind(string(k.Kind), q.kind) {
 			return fmt.Errorf("no object of kind %s has a status; of these some have: %s", q.kind, some)
 		}
 	}

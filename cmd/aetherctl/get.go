@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/routing"
 )
 
 func getCommand() *cobra.Command {
@@ -76,7 +77,7 @@ content, ORIGIN the objects that it comes from.`,
 func whatInstead(typed string) error {
 	text := fmt.Sprintf("get %s? There are %s", typed, strings.Join(getable(), ", "))
 	kind, _, _ := strings.Cut(typed, "/")
-	if slices.ContainsFunc(object.Kinds(), func(k object.Kind) bool { return sameKind(string(k), kind) }) {
+	if slices.ContainsFunc(routing.Kinds(), func(d object.Descriptor) bool { return sameKind(string(d.Kind), kind) }) {
 		text += "; of objects there is \"aetherctl status " + typed + "\""
 	}
 	return errors.New(text)

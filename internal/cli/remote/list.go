@@ -14,7 +14,10 @@ const pageSize = 500
 
 // NotListedError says that a kind cannot be listed, though the API server answers: the right is
 // missing, or the kind is not defined.
-type NotListedError struct{ Reason string }
+type NotListedError struct {
+	Reason       string
+	NotInstalled bool // the API server does not serve the kind
+}
 
 func (e *NotListedError) Error() string { return e.Reason }
 
@@ -36,9 +39,9 @@ func (i *Installation) List(ctx context.Context, path, selector string) ([]json.
 		text, err := request.Do(ctx).Raw()
 		switch {
 		case apierrors.IsForbidden(err):
-			return nil, &NotListedError{"you lack the right to list it in all namespaces"}
+			return nil, &NotListedError{Reason: "you lack the right to list it in all namespaces"}
 		case apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err):
-			return nil, &NotListedError{"its definition is not installed"}
+			return nil, &NotListedError{Reason: "its definition is not installed", NotInstalled: true}
 		case err != nil:
 			return nil, i.Explain(err, "list", path, "")
 		}

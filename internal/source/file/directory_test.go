@@ -23,6 +23,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/crd"
 	"aether.io/aether/internal/source/file/timeout"
@@ -769,7 +770,7 @@ func TestTheMarkNeverGoesBack(t *testing.T) {
 	r.write("a.yaml", configMap("a", "1"))
 	r.start()
 	first := r.last.Mark
-	if len(first.Positions) != len(object.Kinds()) {
+	if len(first.Positions) != len(routing.Kinds()) {
 		t.Errorf("positions %v, want one a kind", first.Positions)
 	}
 	r.write("a.yaml", configMap("a", "2"))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/source"
 )
 
@@ -22,8 +23,8 @@ func compareChanges(rank map[object.Kind]int) func(a, b object.Change) int {
 
 func ranks() map[object.Kind]int {
 	out := map[object.Kind]int{}
-	for i, k := range object.Kinds() {
-		out[k] = i
+	for i, k := range routing.Kinds() {
+		out[k.Kind] = i
 	}
 	return out
 }

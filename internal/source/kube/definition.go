@@ -114,6 +114,11 @@ func (d *definitions) gone(k kind, why string) {
 	for _, one := range d.kinds[k.definition()] {
 		d.intake.forget(one.feed())
 	}
+	if k.Optional && !d.stale[k.definition()] {
+		// No object of the kind is in use, so this is information and not a fault.
+		d.intake.report(about(k.definition()), source.Ignored, why)
+		return
+	}
 	d.intake.fault(about(k.definition()), source.Refused, why)
 }
 

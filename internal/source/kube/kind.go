@@ -13,8 +13,10 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/certs"
 	"aether.io/aether/internal/routing/infra"
+	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/crd"
 )
 
@@ -27,6 +29,8 @@ type kind struct {
 	Selector fields.Selector
 	// Cluster says that its objects are in no namespace.
 	Cluster bool
+	// Optional is true if a cluster without the kind's CRD is healthy.
+	Optional bool
 	// Namespace is the only one that is followed; empty: all are.
 	Namespace string
 	// Trim takes from an object of which we are the only owner what nothing reads, so that
@@ -101,40 +105,29 @@ func within(all []kind, namespaces []string, class string) []kind {
 // definition is the name of the kind's CustomResourceDefinition.
 func (k kind) definition() string { return k.Resource.GroupResource().String() }
 
-// kinds is every kind that is read, in the order of object.Kinds. Of the Secret that is
-// withheld nothing is kept but that it is there.
+// kinds returns every kind in the order of [routing.Kinds]. The content of the withheld Secret is
+// discarded.
 func kinds(withheld types.NamespacedName, crds *crd.Validator) []kind {
-	gateway := func(resource string) schema.GroupVersionResource {
-		return schema.GroupVersion(gatewayv1.GroupVersion).WithResource(resource)
+	var out []kind
+	for _, d := range routing.Kinds() {
+		out = append(out, newKind(d, withheld, crds))
 	}
-	own := func(resource string) schema.GroupVersionResource {
-		return configv1.GroupVersion().WithResource(resource)
+	return out
+}
+
+func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Validator) kind {
+	k := kind{
+		Name: d.Kind, Resource: d.Resource, New: d.New, Cluster: !d.Kind.Namespaced(),
+		Optional: source.Optional(d), Selector: source.FieldSelector(d.Kind), Trim: trimmer(d, withheld),
 	}
-	core := func(resource string) schema.GroupVersionResource {
-		return corev1.SchemeGroupVersion.WithResource(resource)
+	switch d.Kind {
+	case object.GatewayParameters:
+		k.New, k.Decoder = anything, parameters{crds}
+	case object.MeshConfig:
+		k.New, k.Decoder = anything, meshConfigs{}
+	default:
 	}
-	return []kind{
-		{Name: object.Namespace, Cluster: true, Resource: core("namespaces"), New: func() object.Object { return &corev1.Namespace{} }, Trim: trimNamespace},
-		{Name: object.GatewayClass, Cluster: true, Resource: gateway("gatewayclasses"), New: func() object.Object { return &gatewayv1.GatewayClass{} }, Trim: trimGatewayClass},
-		{Name: object.GatewayParameters, Resource: own("gatewayparameters"), New: anything, Decoder: parameters{crds}},
-		{Name: object.MeshConfig, Resource: own("meshconfigs"), New: anything, Trim: trimMeshConfig, Decoder: meshConfigs{}},
-		{Name: object.ReferenceGrant, Resource: gateway("referencegrants"), New: func() object.Object { return &gatewayv1.ReferenceGrant{} }},
-		{
-			Name: object.Secret, Resource: core("secrets"), New: func() object.Object { return &corev1.Secret{} }, Trim: trimSecret(withheld),
-			// Neither holds a certificate, and both can be many and large.
-			Selector: fields.AndSelectors(
-				fields.OneTermNotEqualSelector("type", string(corev1.SecretTypeServiceAccountToken)),
-				fields.OneTermNotEqualSelector("type", "helm.sh/release.v1"),
-			),
-		},
-		{Name: object.ConfigMap, Resource: core("configmaps"), New: func() object.Object { return &corev1.ConfigMap{} }, Trim: trimConfigMap},
-		{Name: object.BackendTLSPolicy, Resource: gateway("backendtlspolicies"), New: func() object.Object { return &gatewayv1.BackendTLSPolicy{} }, Trim: trimBackendTLSPolicy},
-		{Name: object.Service, Resource: core("services"), New: func() object.Object { return &corev1.Service{} }, Trim: trimService},
-		{Name: object.EndpointSlice, Resource: discoveryv1.SchemeGroupVersion.WithResource("endpointslices"), New: func() object.Object { return &discoveryv1.EndpointSlice{} }, Trim: trimEndpointSlice},
-		{Name: object.Gateway, Resource: gateway("gateways"), New: func() object.Object { return &gatewayv1.Gateway{} }, Trim: trimGateway},
-		{Name: object.ListenerSet, Resource: gateway("listenersets"), New: func() object.Object { return &gatewayv1.ListenerSet{} }, Trim: trimListenerSet},
-		{Name: object.HTTPRoute, Resource: gateway("httproutes"), New: func() object.Object { return &gatewayv1.HTTPRoute{} }, Trim: trimHTTPRoute},
-	}
+	return k
 }
 
 // anything is an object before it is read.
@@ -149,8 +142,27 @@ func newScheme() *runtime.Scheme {
 	return s
 }
 
-// Statuses are written by us or by others, and read by whoever writes them, from the
-// API: what proxies serve does not depend on them.
+// trimmer returns the function that removes unused fields from objects of a kind, or nil if there
+// are none. Status is removed because proxy configuration does not depend on it.
+func trimmer(d object.Descriptor, withheld types.NamespacedName) func(object.Object) {
+	switch {
+	case d.IsRoute():
+		return func(o object.Object) { *d.RouteStatus(o) = gatewayv1.RouteStatus{} }
+	case d.IsPolicy():
+		return func(o object.Object) { *d.PolicyStatus(o) = gatewayv1.PolicyStatus{} }
+	}
+	return map[object.Kind]func(object.Object){
+		object.Namespace:     trimNamespace,
+		object.GatewayClass:  trimGatewayClass,
+		object.MeshConfig:    trimMeshConfig,
+		object.Secret:        trimSecret(withheld),
+		object.ConfigMap:     trimConfigMap,
+		object.Service:       trimService,
+		object.EndpointSlice: trimEndpointSlice,
+		object.Gateway:       trimGateway,
+		object.ListenerSet:   trimListenerSet,
+	}[d.Kind]
+}
 
 func trimNamespace(o object.Object) {
 	n := o.(*corev1.Namespace)
@@ -163,17 +175,11 @@ func trimGatewayClass(o object.Object) {
 
 func trimMeshConfig(o object.Object) { o.(*configv1.MeshConfig).Status = configv1.MeshConfigStatus{} }
 
-func trimBackendTLSPolicy(o object.Object) {
-	o.(*gatewayv1.BackendTLSPolicy).Status = gatewayv1.PolicyStatus{}
-}
-
 func trimGateway(o object.Object) { o.(*gatewayv1.Gateway).Status = gatewayv1.GatewayStatus{} }
 
 func trimListenerSet(o object.Object) {
 	o.(*gatewayv1.ListenerSet).Status = gatewayv1.ListenerSetStatus{}
 }
-
-func trimHTTPRoute(o object.Object) { o.(*gatewayv1.HTTPRoute).Status = gatewayv1.HTTPRouteStatus{} }
 
 // trimService leaves the addresses of Services that are in front of Gateways.
 func trimService(o object.Object) {

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/source/crd"
 )
 
@@ -180,7 +181,7 @@ func TestEveryKindThatIsReadIsFollowed(t *testing.T) {
 			t.Errorf("%s is of group %q", k.Name, k.Resource.Group)
 		}
 	}
-	if !slices.Equal(got, object.Kinds()) {
-		t.Errorf("kinds %v, want %v", got, object.Kinds())
+	if !slices.EqualFunc(got, routing.Kinds(), func(k object.Kind, d object.Descriptor) bool { return k == d.Kind }) {
+		t.Errorf("kinds %v, want %v", got, routing.Kinds())
 	}
 }

@@ -4,13 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"path"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/manifest"
 )
 
@@ -19,27 +22,25 @@ type Collection struct {
 	Kind     object.Kind
 	Path     string // of all namespaces
 	Selector string // of fields: leaves out what can never be meant
+	Optional bool   // see [source.Optional]
 }
 
-// Collections is every kind that is read, in the order of object.Kinds.
+// Collections returns the collection of every kind, in the order of [routing.Kinds].
 func Collections() []Collection {
-	const gateway, own = "/apis/gateway.networking.k8s.io/v1/", "/apis/config.aether.io/v1/"
-	return []Collection{
-		{Kind: object.Namespace, Path: "/api/v1/namespaces"},
-		{Kind: object.GatewayClass, Path: gateway + "gatewayclasses"},
-		{Kind: object.GatewayParameters, Path: own + "gatewayparameters"},
-		{Kind: object.MeshConfig, Path: own + "meshconfigs"},
-		{Kind: object.ReferenceGrant, Path: gateway + "referencegrants"},
-		// Neither holds a certificate, and both can be many and large.
-		{Kind: object.Secret, Path: "/api/v1/secrets", Selector: "type!=kubernetes.io/service-account-token,type!=helm.sh/release.v1"},
-		{Kind: object.ConfigMap, Path: "/api/v1/configmaps"},
-		{Kind: object.BackendTLSPolicy, Path: gateway + "backendtlspolicies"},
-		{Kind: object.Service, Path: "/api/v1/services"},
-		{Kind: object.EndpointSlice, Path: "/apis/discovery.k8s.io/v1/endpointslices"},
-		{Kind: object.Gateway, Path: gateway + "gateways"},
-		{Kind: object.ListenerSet, Path: gateway + "listenersets"},
-		{Kind: object.HTTPRoute, Path: gateway + "httproutes"},
+	var out []Collection
+	for _, d := range routing.Kinds() {
+		root := "/apis"
+		if d.Resource.Group == corev1.GroupName {
+			root = "/api"
+		}
+		out = append(out, Collection{
+			Kind:     d.Kind,
+			Path:     path.Join(root, d.Resource.Group, d.Resource.Version, d.Resource.Resource),
+			Selector: source.FieldSelector(d.Kind).String(),
+			Optional: source.Optional(d),
+		})
 	}
+	return out
 }
 
 // Live reads objects as an API server lists them. Core objects were judged by it, it may know
@@ -84,19 +85,11 @@ func (r *Reader) live(ctx context.Context, kind object.Kind, item json.RawMessag
 
 // core is an empty object of a kind that an API server has by itself; nil of any other.
 func core(kind object.Kind) object.Object {
-	switch kind { //nolint:exhaustive // the rest is custom
-	case object.Namespace:
-		return &corev1.Namespace{}
-	case object.Secret:
-		return &corev1.Secret{}
-	case object.ConfigMap:
-		return &corev1.ConfigMap{}
-	case object.Service:
-		return &corev1.Service{}
-	case object.EndpointSlice:
-		return &discoveryv1.EndpointSlice{}
+	d, ok := routing.Describe(kind)
+	if !ok || d.Resource.Group != corev1.GroupName && d.Resource.Group != discoveryv1.GroupName {
+		return nil
 	}
-	return nil
+	return d.New()
 }
 
 // known gives an object what a server sets and a manifest cannot: which of two is older decides

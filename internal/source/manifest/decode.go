@@ -54,7 +54,7 @@ func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admi
 	delete(doc.content, "metadata")
 	delete(doc.content, "status")
 	switch {
-	case k.name == object.MeshConfig:
+	case k.Kind == object.MeshConfig:
 		r.meshConfig()
 	case k.admit == nil:
 		r.custom(ctx, old)
@@ -126,7 +126,7 @@ func (r *reading) unknown(s Severity, path string) {
 	if s == Warning {
 		message += " and has no effect"
 	}
-	if field := meant(reflect.TypeOf(r.kind.make()), path); field != "" {
+	if field := meant(reflect.TypeOf(r.kind.New()), path); field != "" {
 		message += "; did you mean " + field
 		if value, is := valueAt(r.doc.content, steps(field)); is && !r.refused() && show(value) != "" {
 			message += ", which is " + show(value) + " now"
@@ -161,13 +161,13 @@ func (r *reading) metadata() *metav1.ObjectMeta {
 	}
 	meta.Name, meta.Namespace = r.doc.Key.Name, r.doc.Key.Namespace
 	name := apivalidation.NameIsDNSSubdomain
-	switch r.kind.name { //nolint:exhaustive // the rest are subdomains
+	switch r.kind.Kind { //nolint:exhaustive // the rest are subdomains
 	case object.Namespace:
 		name = apivalidation.NameIsDNSLabel
 	case object.Service:
 		name = apivalidation.NameIsDNS1035Label
 	}
-	r.addErrors(apivalidation.ValidateObjectMeta(meta, r.kind.name.Namespaced(), name, field.NewPath("metadata")))
+	r.addErrors(apivalidation.ValidateObjectMeta(meta, r.kind.Kind.Namespaced(), name, field.NewPath("metadata")))
 	return meta
 }
 
@@ -214,7 +214,7 @@ func (r *reading) custom(ctx context.Context, old *Document) {
 	unknown, errs := r.decoder.crds.Admit(ctx, u, before)
 	delete(u.Object, "metadata")
 	severity := Warning
-	if r.kind.name == object.GatewayParameters { // a typo there would change how a proxy is run
+	if r.kind.Kind == object.GatewayParameters { // a typo there would change how a proxy is run
 		severity = Refused
 	}
 	r.addErrors(errs)
@@ -224,7 +224,7 @@ func (r *reading) custom(ctx context.Context, old *Document) {
 	if r.refused() {
 		return
 	}
-	r.Object = r.kind.make()
+	r.Object = r.kind.New()
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, r.Object); err != nil {
 		r.refuse("", err.Error())
 	}
@@ -291,13 +291,13 @@ func (r *reading) core() {
 		r.refuse("apiVersion", fmt.Sprintf("%q is not served; use v1", v))
 		return
 	}
-	if r.kind.name == object.Secret {
+	if r.kind.Kind == object.Secret {
 		r.base64()
 	}
 	if r.refused() {
 		return
 	}
-	r.Object = r.kind.make()
+	r.Object = r.kind.New()
 	r.into(r.doc.content, r.Object, Refused, "")
 	if !r.refused() {
 		r.Object.SetName(r.doc.Key.Name)
@@ -335,7 +335,7 @@ func (r *reading) into(fields map[string]any, out any, unknown Severity, at stri
 
 // finish puts the parts together and hashes them.
 func (r *reading) finish(meta *metav1.ObjectMeta) {
-	if r.kind.name == object.Namespace {
+	if r.kind.Kind == object.Namespace {
 		metav1.SetMetaDataLabel(meta, corev1.LabelMetadataName, meta.Name)
 	}
 	// The served version may be older than the type that comes out; they differ in name only.

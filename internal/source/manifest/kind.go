@@ -5,52 +5,48 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/spelling"
+	"aether.io/aether/internal/routing"
 )
 
 // kind is how one kind is read.
 type kind struct {
-	name  object.Kind
-	group string
-	make  func() object.Object // an empty object of the type that comes out
+	object.Descriptor
 	// defaults and validates a core type after decoding; nil for a custom resource,
 	// which its definition defaults and validates.
 	admit func(object.Object) []Finding
 }
 
-func kinds() []kind {
-	const gateway = gatewayv1.GroupName
-	return []kind{
-		{object.Namespace, "", func() object.Object { return &corev1.Namespace{} }, admitNamespace},
-		{object.Service, "", func() object.Object { return &corev1.Service{} }, admitService},
-		{object.Secret, "", func() object.Object { return &corev1.Secret{} }, admitSecret},
-		{object.ConfigMap, "", func() object.Object { return &corev1.ConfigMap{} }, admitConfigMap},
-		{object.EndpointSlice, discoveryv1.GroupName, func() object.Object { return &discoveryv1.EndpointSlice{} }, admitEndpointSlice},
-		{object.GatewayClass, gateway, func() object.Object { return &gatewayv1.GatewayClass{} }, nil},
-		{object.Gateway, gateway, func() object.Object { return &gatewayv1.Gateway{} }, nil},
-		{object.ListenerSet, gateway, func() object.Object { return &gatewayv1.ListenerSet{} }, nil},
-		{object.HTTPRoute, gateway, func() object.Object { return &gatewayv1.HTTPRoute{} }, nil},
-		{object.ReferenceGrant, gateway, func() object.Object { return &gatewayv1.ReferenceGrant{} }, nil},
-		{object.BackendTLSPolicy, gateway, func() object.Object { return &gatewayv1.BackendTLSPolicy{} }, nil},
-		{object.MeshConfig, configv1.GroupName, func() object.Object { return &configv1.MeshConfig{} }, nil},
-		{object.GatewayParameters, configv1.GroupName, func() object.Object { return &configv1.GatewayParameters{} }, nil},
+// lookup returns the supported kind with the given API group and name.
+func lookup(group, name string) (kind, bool) {
+	d, ok := routing.Describe(object.Kind(name))
+	if !ok || d.Resource.Group != group {
+		return kind{}, false
 	}
+	return kind{Descriptor: d, admit: builtinAdmitter(d.Kind)}, true
 }
 
-// lookup finds how a kind of an API group is read.
-func lookup(group, name string) (kind, bool) {
-	for _, k := range kinds() {
-		if k.group == group && string(k.name) == name {
-			return k, true
-		}
+// builtinAdmitter returns the admission function of a built-in kind, or nil for a custom resource.
+func builtinAdmitter(k object.Kind) func(object.Object) []Finding {
+	switch k {
+	case object.Namespace:
+		return admitNamespace
+	case object.Service:
+		return admitService
+	case object.Secret:
+		return admitSecret
+	case object.ConfigMap:
+		return admitConfigMap
+	case object.EndpointSlice:
+		return admitEndpointSlice
+	default:
+		return nil
 	}
-	return kind{}, false
 }
 
 // groupOf is the API group of an apiVersion; the core group has no name.
@@ -89,7 +85,7 @@ func identify(d Document) Document {
 	if !ok {
 		return refuse("metadata", "is required and is an object")
 	}
-	key := object.Key{Kind: k.name}
+	key := object.Key{Kind: k.Kind}
 	if key.Name, ok = meta["name"].(string); !ok || key.Name == "" {
 		return refuse("metadata.name", "is required and is a string (generateName is not for files)")
 	}
@@ -97,10 +93,10 @@ func identify(d Document) Document {
 		return refuse("metadata.namespace", "is a string")
 	}
 	switch {
-	case !k.name.Namespaced() && key.Namespace != "":
-		d.Findings = append(d.Findings, Finding{Severity: Warning, Path: "metadata.namespace", Message: fmt.Sprintf("is dropped: a %s is not in a namespace", k.name)})
+	case !k.Kind.Namespaced() && key.Namespace != "":
+		d.Findings = append(d.Findings, Finding{Severity: Warning, Path: "metadata.namespace", Message: fmt.Sprintf("is dropped: a %s is not in a namespace", k.Kind)})
 		key.Namespace = ""
-	case k.name.Namespaced() && key.Namespace == "":
+	case k.Kind.Namespaced() && key.Namespace == "":
 		key.Namespace = corev1.NamespaceDefault
 	}
 	d.Key = key
@@ -116,17 +112,17 @@ const maxGroupDistance = 4
 // would otherwise be taken for an object that is gone. Names of kinds may differ by a letter,
 // and by letter case: TCPRoute is no misspelt HTTPRoute.
 func misnamed(group, name string) (path, message string) {
-	for _, k := range kinds() {
-		if k.group != gatewayv1.GroupName && k.group != configv1.GroupName {
+	for _, k := range routing.Kinds() {
+		if k.Resource.Group != gatewayv1.GroupName && k.Resource.Group != configv1.GroupName {
 			continue // so many things are called like a Service
 		}
-		sameKind := string(k.name) == name
-		nearGroup := spelling.Distance(group, k.group) <= maxGroupDistance
+		sameKind := string(k.Kind) == name
+		nearGroup := spelling.Distance(group, k.Resource.Group) <= maxGroupDistance
 		switch {
-		case k.group == group && spelling.Distance(string(k.name), name) <= 1:
-			return "kind", fmt.Sprintf("%s has no kind %q; did you mean %s?", group, name, k.name)
+		case k.Resource.Group == group && spelling.Distance(string(k.Kind), name) <= 1:
+			return "kind", fmt.Sprintf("%s has no kind %q; did you mean %s?", group, name, k.Kind)
 		case sameKind && nearGroup:
-			return "apiVersion", fmt.Sprintf("group %q has no kind %s; did you mean %s/v1?", group, name, k.group)
+			return "apiVersion", fmt.Sprintf("group %q has no kind %s; did you mean %s/v1?", group, name, k.Resource.Group)
 		}
 	}
 	return "", ""
@@ -134,5 +130,5 @@ func misnamed(group, name string) (path, message string) {
 
 // gvk is the type that comes out, whichever served version came in.
 func (k kind) gvk() schema.GroupVersionKind {
-	return schema.GroupVersionKind{Group: k.group, Version: "v1", Kind: string(k.name)}
+	return k.Resource.GroupVersion().WithKind(string(k.Kind))
 }

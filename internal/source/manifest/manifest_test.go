@@ -12,6 +12,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/source/crd"
 )
 
@@ -133,7 +134,7 @@ func TestDocumentsThatAreNoObject(t *testing.T) {
 		"a misspelt kind of ours":      {"apiVersion: config.aether.io/v1\nkind: Meshconfig\nmetadata: {name: default}", `Refused kind: config.aether.io has no kind "Meshconfig"; did you mean MeshConfig?`},
 		"a misspelt kind of a route":   {"apiVersion: gateway.networking.k8s.io/v1\nkind: HttpRoutes\nmetadata: {name: x}", `Refused kind: gateway.networking.k8s.io has no kind "HttpRoutes"; did you mean HTTPRoute?`},
 		"a misspelt group":             {"apiVersion: gateway.networking.io/v1\nkind: HTTPRoute\nmetadata: {name: x}", `Refused apiVersion: group "gateway.networking.io" has no kind HTTPRoute; did you mean gateway.networking.k8s.io/v1?`},
-		"a route that is not read":     {"apiVersion: gateway.networking.k8s.io/v1alpha2\nkind: TCPRoute\nmetadata: {name: x}", "Ignored : gateway.networking.k8s.io/v1alpha2 TCPRoute is not a kind that is read"},
+		"a route that is not read":     {"apiVersion: gateway.networking.k8s.io/v1alpha2\nkind: SCTPRoute\nmetadata: {name: x}", "Ignored : gateway.networking.k8s.io/v1alpha2 SCTPRoute is not a kind that is read"},
 		"another program's kind":       {"apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: x}", "Ignored : apps/v1 Deployment is not a kind that is read"},
 		"another group's Gateway":      {"apiVersion: networking.istio.io/v1\nkind: Gateway\nmetadata: {name: x}", "Ignored : networking.istio.io/v1 Gateway is not a kind that is read"},
 		"a List of unknown things":     {"apiVersion: x.io/v1\nkind: ThingList", "Ignored : x.io/v1 ThingList is not a kind that is read"},
@@ -427,15 +428,17 @@ func TestDecodeComparesWithTheOldObject(t *testing.T) {
 	}
 }
 
-func TestEveryKindIsRead(t *testing.T) {
-	for _, want := range object.Kinds() {
-		if !slices.ContainsFunc(kinds(), func(k kind) bool { return k.name == want }) {
-			t.Errorf("%s is not read", want)
+func TestEveryKindHasAnEmbeddedCRDOrBuiltinAdmission(t *testing.T) {
+	validator := decoder(t).crds
+	for _, d := range routing.Kinds() {
+		k, ok := lookup(d.Resource.Group, string(d.Kind))
+		if !ok || k.New() == nil {
+			t.Errorf("%s cannot be decoded", d.Kind)
+			continue
 		}
-	}
-	for _, k := range kinds() {
-		if k.make() == nil || !slices.Contains(object.Kinds(), k.name) {
-			t.Errorf("%s is not among the kinds of package object", k.name)
+		hasCRD := slices.Contains(validator.Served(k.gvk().GroupKind()), d.Resource.Version)
+		if builtin := k.admit != nil; hasCRD == builtin {
+			t.Errorf("%s: embedded CRD = %t, built-in admission = %t; want exactly one", d.Kind, hasCRD, builtin)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/atomicfile"
+	"aether.io/aether/internal/routing"
 )
 
 // reserve is how many positions are claimed at a time. A position is on disk before it is
@@ -91,8 +92,8 @@ func (p *Position) open(now time.Time) (opened *Position, lost, err error) {
 		p.Ceiling = p.next
 	}
 	p.mark = resource.Watermark{Epoch: p.Epoch, Positions: map[string]uint64{}}
-	for _, k := range object.Kinds() {
-		p.mark.Positions[string(k)] = p.next
+	for _, k := range routing.Kinds() {
+		p.mark.Positions[string(k.Kind)] = p.next
 	}
 	return p, lost, nil
 }
