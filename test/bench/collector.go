@@ -21,12 +21,13 @@ import (
 )
 
 const (
-	clients  = 4    // that ask one request after the other, each on a connection that it keeps
-	requests = 1000 // of each client and round
-	rounds   = 3    // of each kind in turn, so that what else the machine does meets all
+	clients  = 4    // each sends sequential requests on one connection
+	requests = 1000 // per client and round
+	rounds   = 3    // collectors alternate, so background load affects all equally
 )
 
-// collectors are kinds of collectors, the good one first. Each returns its port, and a function that ends it.
+// collectors lists the collector behaviors to compare, the healthy one first. start returns the port
+// and a stop function.
 var collectors = []struct {
 	name  string
 	start func() (int, func(), error)
@@ -34,8 +35,8 @@ var collectors = []struct {
 	{"up", answering}, {"down", absent}, {"hung", silent},
 }
 
-// withCollectors measures requests that are all logged and traced, with a collector that
-// takes it, one that is not there, and one that never answers.
+// withCollectors measures the latency of logged and traced requests while the collector is healthy,
+// down or hung.
 func withCollectors(ctx context.Context, envoyPath string) error {
 	backend, err := instance.StartBackend("ok", 0)
 	if err != nil {
@@ -52,7 +53,7 @@ func withCollectors(ctx context.Context, envoyPath string) error {
 			took[i] = append(took[i], list...)
 		}
 	}
-	fmt.Println("a request, logged and traced       p50       p99    p50/up    p99/up")
+	fmt.Println("logged and traced request        p50       p99    p50/up    p99/up")
 	var up sample
 	for i, c := range collectors {
 		slices.Sort(took[i])
@@ -66,7 +67,7 @@ func withCollectors(ctx context.Context, envoyPath string) error {
 	return nil
 }
 
-// withCollector is how long each request took in one round, with an Envoy of its own.
+// withCollector runs one round on a new Envoy and returns the request latencies.
 func withCollector(ctx context.Context, envoyPath string, backend int, start func() (int, func(), error)) ([]time.Duration, error) {
 	to, end, err := start()
 	if err != nil {
@@ -110,12 +111,12 @@ func withCollector(ctx context.Context, envoyPath string, backend int, start fun
 		set.Add(r.Name, r.Hash)
 	}
 	if o, err := server.Apply(ctx, resource.Update{Version: set.Version(), Full: true, Changed: all}); err != nil || len(o.Refused) > 0 {
-		return nil, errors.Join(err, fmt.Errorf("refused: %v", o.Refused))
+		return nil, errors.Join(err, fmt.Errorf("rejected resources: %v", o.Refused))
 	}
 	return load(ctx, port)
 }
 
-// load has the clients ask, and returns how long each answer took.
+// load sends requests from all clients and returns their latencies.
 func load(ctx context.Context, port int) ([]time.Duration, error) {
 	var mu sync.Mutex // guards all and bad
 	var all []time.Duration
@@ -126,7 +127,7 @@ func load(ctx context.Context, port int) ([]time.Duration, error) {
 			c := &http.Client{Timeout: patience, Transport: &http.Transport{}}
 			defer c.CloseIdleConnections()
 			if _, err := await(ctx, c, port, host(0), time.Now(), map[int]int{}); err != nil {
-				return // the count tells
+				return // detected by the response count below
 			}
 			own := make([]time.Duration, 0, requests)
 			for range requests {
@@ -145,12 +146,12 @@ func load(ctx context.Context, port int) ([]time.Duration, error) {
 	}
 	work.Wait()
 	if len(all) != clients*requests || len(bad) > 0 {
-		return nil, fmt.Errorf("%d answers of %d, of which other than 200: %v", len(all), clients*requests, bad)
+		return nil, fmt.Errorf("got %d of %d responses; status codes other than 200: %v", len(all), clients*requests, bad)
 	}
 	return all, nil
 }
 
-// answering takes all that is sent and says so.
+// answering starts a collector that accepts every export.
 func answering() (int, func(), error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -166,13 +167,13 @@ func answering() (int, func(), error) {
 	return l.Addr().(*net.TCPAddr).Port, s.Stop, nil
 }
 
-// absent is a port at which nobody listens.
+// absent returns a port with no listener.
 func absent() (int, func(), error) {
 	port, err := instance.FreeOffset(0)
 	return port, func() {}, err
 }
 
-// silent takes connections, reads all, and never answers.
+// silent starts a collector that reads requests but never responds.
 func silent() (int, func(), error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -184,7 +185,7 @@ func silent() (int, func(), error) {
 			if err != nil {
 				return
 			}
-			go func() { // ends with the connection, which Envoy closes when it ends
+			go func() { // exits when Envoy closes the connection
 				defer c.Close()
 				_, _ = io.Copy(io.Discard, c)
 			}()

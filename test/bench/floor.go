@@ -20,7 +20,7 @@ import (
 
 const table = "bench/web/8080"
 
-// floor gives the same routes straight to a local xDS server, with nothing before it.
+// floor measures the lower bound: it applies routes directly to the xDS server, without a controller.
 func floor(ctx context.Context, envoyPath string, backend, n, edits int) (sample, error) {
 	work, err := os.MkdirTemp("", "aether-floor-")
 	if err != nil {
@@ -58,7 +58,7 @@ func floor(ctx context.Context, envoyPath string, backend, n, edits int) (sample
 		}
 		set.Add(r.Name, r.Hash)
 		at := time.Now()
-		go func() { // the first 200 may come before the answer
+		go func() { // the route may serve before Apply returns
 			_, err := server.Apply(ctx, resource.Update{Version: set.Version(), Changed: []*resource.Resource{r}})
 			applied <- err
 		}()
@@ -92,7 +92,8 @@ func startEnvoy(ctx context.Context, work, path string) (*xds.Server, func(), er
 	return server, func() { _ = cmd.Process.Kill(); _ = cmd.Wait(); cancel(); <-served }, nil
 }
 
-// world is a listener, which exports to a collector or not, the clusters with their endpoints, and n scopes.
+// world returns a listener, the clusters with their endpoints, and n route scopes. If collector is
+// true, the listener exports telemetry.
 func world(port, backend, n int, collector bool) ([]*resource.Resource, error) {
 	models := []interface {
 		Resource() (*resource.Resource, error)

@@ -10,15 +10,15 @@ import (
 	"aether.io/aether/test/bench/rig"
 )
 
-// What is measured on Kubernetes.
+// Sizes of the Kubernetes benchmarks.
 const (
-	existing = 3000 // routes there when a new one comes
+	existing = 3000 // routes that exist before a new one is added
 	atOnce   = 1000 // routes created at once
 	atRest   = 5000 // routes and Services
 	resting  = time.Minute
 
-	simulated = 200 // proxies without an Envoy that run a MeshConfig
-	perSecond = 100 // edits of it in a storm
+	simulated = 200 // simulated proxies in the MeshConfig benchmark
+	perSecond = 100 // MeshConfig edits per second in a storm
 	storm     = time.Minute
 )
 
@@ -41,10 +41,11 @@ func onKubernetes(ctx context.Context, what, cluster, programs, envoy string, ed
 	case "rest":
 		return kube.AtRest(ctx, r, os.Stdout, atRest, resting)
 	}
-	return fmt.Errorf("there is no such measurement")
+	return fmt.Errorf("unknown benchmark: see -help for the values of -only")
 }
 
-// system is the cluster in a folder, or one that lasts as long as the measurement.
+// system attaches to the test cluster in the given directory. If cluster is empty, it starts a
+// temporary API server, controller and proxy.
 func system(ctx context.Context, cluster, programs, envoy string) (*rig.Rig, func(), error) {
 	if cluster != "" {
 		r, err := rig.Attach(ctx, cluster)

@@ -1,8 +1,6 @@
-// Command bench measures how long a new route takes from its file being renamed into
-// place to the first 200 on its new host, at several numbers of routes, beside the floor:
-// the same update given straight to the local xDS server. Then it measures the same, and what
-// many routes cost, on Kubernetes. It reports; it judges nothing but that no status other
-// than 404 before and 200 after was seen.
+// Command bench measures route propagation, request latency and resource use, in standalone mode and
+// on Kubernetes. With -baseline it compares this tree with another revision. It applies no time limits
+// to the results, but fails if a new route returns a status other than 404 or 200.
 package main
 
 import (
@@ -25,7 +23,7 @@ import (
 
 const (
 	listenerPort = 8080
-	services     = 10 // all are used from the start at every size: a new route is nothing but that
+	services     = 10 // all in use from the start, so a new route adds no Envoy cluster
 	patience     = 20 * time.Second
 )
 
@@ -56,7 +54,8 @@ func main() {
 	}
 }
 
-// run measures every size, whole path and floor in turn, and prints a table.
+// run prints standalone propagation times for several route counts, next to the lower bound that floor
+// measures.
 func run(ctx context.Context, aetherctl, envoy string, edits int) error {
 	backend, err := instance.StartBackend("ok", 0)
 	if err != nil {
@@ -92,7 +91,7 @@ func run(ctx context.Context, aetherctl, envoy string, edits int) error {
 	return nil
 }
 
-// sample is what one size gave.
+// sample holds the results of one measurement.
 type sample struct {
 	took  []time.Duration // sorted
 	codes map[int]int
@@ -121,7 +120,7 @@ func round(d time.Duration) time.Duration { return d.Round(10 * time.Microsecond
 
 func host(i int) string { return fmt.Sprintf("r%d.example.com", i) }
 
-// await asks for host until it answers 200, and returns how long that took since at.
+// await polls host until it returns 200, and returns the time elapsed since at.
 func await(ctx context.Context, c *http.Client, port int, host string, at time.Time, codes map[int]int) (time.Duration, error) {
 	for {
 		code := get(ctx, c, port, host)
@@ -133,11 +132,11 @@ func await(ctx context.Context, c *http.Client, port int, host string, at time.T
 		if took > patience {
 			return 0, fmt.Errorf("%s does not answer 200: %v", host, codes)
 		}
-		time.Sleep(200 * time.Microsecond) // what asks must not take the processor from what is asked
+		time.Sleep(200 * time.Microsecond) // leave CPU time for the system being measured
 	}
 }
 
-// get returns the status code, 0 if there was no answer.
+// get returns the response's status code, or 0 if the request failed.
 func get(ctx context.Context, c *http.Client, port int, host string) int {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/", port), http.NoBody)
 	if err != nil {
@@ -157,13 +156,13 @@ func get(ctx context.Context, c *http.Client, port int, host string) int {
 func measure(ctx context.Context, port, n, edits int, add func(i int) (time.Time, error)) (sample, error) {
 	c := &http.Client{Timeout: 5 * time.Second}
 	defer c.CloseIdleConnections()
-	// The last of the first n must be there, whatever was seen until then.
+	// Wait for the initial routes. Status codes during startup are not counted.
 	if _, err := await(ctx, c, port, host(n-1), time.Now(), map[int]int{}); err != nil {
 		return sample{}, err
 	}
 	s := sample{codes: map[int]int{}}
 	for i := n; i < n+edits; i++ {
-		time.Sleep(20 * time.Millisecond) // a system at rest, as it mostly is
+		time.Sleep(20 * time.Millisecond) // let the system become idle
 		at, err := add(i)
 		if err != nil {
 			return s, err
@@ -208,12 +207,12 @@ func wholePath(ctx context.Context, aetherctl, envoy string, backend, n, edits i
 	return s, errors.Join(err, in.Stop())
 }
 
-// settle returns when the statuses of n routes are written: after its start an instance is
-// not at rest before, and what is measured is an edit, not a start.
+// settle waits until n route statuses are written, so that startup work does not affect the
+// measurement.
 func settle(ctx context.Context, dir string, n int) error {
 	deadline := time.Now().Add(patience)
 	for {
-		written, _ := os.ReadDir(dir) // that it is not there yet is as good as empty
+		written, _ := os.ReadDir(dir) // a missing directory counts as empty
 		if len(written) >= n {
 			return nil
 		}
@@ -228,7 +227,7 @@ func settle(ctx context.Context, dir string, n int) error {
 	}
 }
 
-// manifests writes a Gateway, the services, and n routes, a file each.
+// manifests writes a Gateway, the Services, and n routes in one file each.
 func manifests(dir string, backend, n int) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err

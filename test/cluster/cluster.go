@@ -1,16 +1,15 @@
-// Package cluster makes a real Kubernetes cluster on this computer: stock programs built
-// from their Go modules, one or more nodes with stock containerd, pods with addresses, DNS,
-// Services of all types. It is for tests; it needs root, and nothing that is left after
-// Down tells that it was there but the packages it installed and the cache.
+// Package cluster runs a Kubernetes cluster on the local host for tests. It has one or more containerd
+// nodes, pod networking, DNS and all Service types. It needs root. After Down, only the installed
+// Debian packages and the cache remain.
 //
-// Each node is a machine of package machine. The control plane and the balancer run on the
-// first. The folder of a cluster has:
+// Each node is a machine.Machine. The first also runs the control plane and the load balancer
+// controller. The cluster's directory contains:
 //
-//	kubeconfig   the administrator's
-//	kubectl      a command
+//	kubeconfig   administrator credentials
+//	kubectl      link to the binary
 //	pki/         certificates
 //	control/     etcd's data, the audit log
-//	node-N/      a machine, with logs/ of its programs
+//	node-N/      the node's files, including logs/
 package cluster
 
 import (
@@ -38,18 +37,18 @@ const (
 	etcdPort = 2379
 )
 
-// Config is what a cluster is made from.
+// Config configures Up.
 type Config struct {
-	Root  string    // the repository
-	Dir   string    // the cluster's folder
+	Root  string    // repository root
+	Dir   string    // cluster directory
 	Nodes int       // 1 to network.MaxNodes
-	Out   io.Writer // what is being done
+	Out   io.Writer // receives progress messages
 }
 
-// Cluster is a cluster by its folder.
+// Cluster identifies a cluster by its directory.
 type Cluster struct{ dir string }
 
-// In returns the cluster whose folder is dir, running or not.
+// In returns the cluster in dir, which need not be running.
 func In(dir string) (Cluster, error) {
 	abs, err := filepath.Abs(dir)
 	return Cluster{abs}, err
@@ -57,17 +56,17 @@ func In(dir string) (Cluster, error) {
 
 func (c Cluster) path(name string) string { return filepath.Join(c.dir, name) }
 
-// Kubeconfig is the file of the administrator's kubeconfig.
+// Kubeconfig returns the path of the administrator's kubeconfig.
 func (c Cluster) Kubeconfig() string { return c.path("kubeconfig") }
 
-// AuditLog is the file in which the API server notes who wrote what.
+// AuditLog returns the path of the API server's audit log.
 func (c Cluster) AuditLog() string { return c.path("control/audit.log") }
 
-// Node is the machine of a node. The first also has the control plane, whose programs have
-// their usual names.
+// Node returns the machine of node n. The first node also runs the control plane programs, under their
+// usual names.
 func (c Cluster) Node(n network.Node) machine.Machine { return machine.In(c.path(n.Name())) }
 
-// nodes are the machines that there are, by the folders.
+// nodes returns the nodes that have a directory.
 func (c Cluster) nodes() (out []network.Node) {
 	for n := network.Node(1); n <= network.MaxNodes; n++ {
 		if _, err := os.Stat(c.path(n.Name())); err == nil {
@@ -77,9 +76,9 @@ func (c Cluster) nodes() (out []network.Node) {
 	return out
 }
 
-// Up makes the cluster, or what is missing of it, and returns when its nodes and its name
-// server are ready. What runs and is as it should be is left alone. An error has the
-// state of things. The caller is a program that begins with Main.
+// Up creates the cluster, or its missing parts, and waits until the nodes and DNS are ready. It does
+// not restart nodes that are up to date. Errors include diagnostics. The calling program must call
+// Main first.
 func Up(ctx context.Context, config Config) error {
 	c, err := In(config.Dir)
 	if err != nil {
@@ -100,12 +99,12 @@ func Up(ctx context.Context, config Config) error {
 	}{
 		{"install Debian packages", u.install},
 		{"build programs", u.build},
-		{"lay the network", u.network},
+		{"create the network", u.network},
 		{"start machines", u.machines},
 		{"wait for the API server", u.apiServer},
 		{"import images", u.images},
-		{"start the name server", u.dns},
-		{"wait for nodes and the name server", u.ready},
+		{"start DNS", u.dns},
+		{"wait for nodes and DNS", u.ready},
 	} {
 		began := time.Now()
 		if err := step.do(ctx); err != nil {
@@ -118,7 +117,7 @@ func Up(ctx context.Context, config Config) error {
 	return nil
 }
 
-// up is one call of Up.
+// up holds the state of one call to Up.
 type up struct {
 	Config
 	Cluster
@@ -140,7 +139,7 @@ func (u *up) build(ctx context.Context) error {
 	return err
 }
 
-// network takes it from a cluster that is no more.
+// network creates the bridge, first removing one that a stopped cluster left behind.
 func (u *up) network(ctx context.Context) error {
 	owner, err := network.Owner(ctx)
 	if err != nil {
@@ -154,7 +153,7 @@ func (u *up) network(ctx context.Context) error {
 	return network.Create(ctx, u.dir)
 }
 
-// runs reports whether any machine of the cluster runs.
+// runs reports whether any node is running.
 func (c Cluster) runs() bool {
 	for _, n := range c.nodes() {
 		if p, err := c.Node(n).Process(); err != nil || p.PID != 0 {
@@ -208,7 +207,7 @@ func (u *up) machines(ctx context.Context) error {
 	return u.publish(plane.Admin)
 }
 
-// publish puts what people use where they look for it.
+// publish puts the kubeconfig and kubectl in the cluster's directory.
 func (u *up) publish(admin string) error {
 	text, err := os.ReadFile(admin)
 	if err != nil {
@@ -220,7 +219,7 @@ func (u *up) publish(admin string) error {
 	return u.Offer("kubectl", u.kubernetes)
 }
 
-// Offer puts a program, by a name, beside the kubeconfig, where people have it in their PATH.
+// Offer links a program into the cluster's directory, which users add to their PATH.
 func (c Cluster) Offer(name, program string) error {
 	link := c.path(name)
 	if now, err := os.Readlink(link); err == nil && now == program {
@@ -229,7 +228,7 @@ func (c Cluster) Offer(name, program string) error {
 	return errors.Join(os.RemoveAll(link), os.Symlink(program, link))
 }
 
-// Down removes the cluster with everything in it. It is no error if there is none.
+// Down removes the cluster and its files. It succeeds if the cluster does not exist.
 func (c Cluster) Down(ctx context.Context) error {
 	unlock, err := c.lock()
 	if err != nil {
@@ -247,8 +246,8 @@ func (c Cluster) Down(ctx context.Context) error {
 	return errors.Join(os.RemoveAll(c.dir), os.Remove(c.dir+".lock"))
 }
 
-// lock waits until nobody else makes or removes the cluster. The file is beside its
-// folder, which comes and goes.
+// lock serializes Up and Down. The lock file is next to the cluster's directory because Down removes
+// the directory.
 func (c Cluster) lock() (unlock func(), err error) {
 	if err := os.MkdirAll(c.dir, 0o755); err != nil {
 		return nil, err
@@ -261,7 +260,7 @@ func (c Cluster) lock() (unlock func(), err error) {
 		if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
 			return nil, errors.Join(fmt.Errorf("lock the cluster: %w", err), f.Close())
 		}
-		// Down may have removed the file while we waited: then that was no lock.
+		// Down may have removed the file during the wait. In that case, lock the new file.
 		held, err := f.Stat()
 		if now, statErr := os.Stat(c.dir + ".lock"); err == nil && statErr == nil && os.SameFile(held, now) {
 			return func() { _ = f.Close() }, nil

@@ -64,7 +64,7 @@ spec:
     - {name: client, image: "example.test/probe:1", imagePullPolicy: IfNotPresent, args: [get, "http://answer.default.svc.cluster.local/"]}
 `
 
-// rig is a cluster that the test makes, removes and looks at. Not while another is up.
+// rig is a cluster owned by one test. No other test cluster may be running.
 type rig struct {
 	testing.TB
 	cluster.Cluster
@@ -106,7 +106,7 @@ func (r *rig) kubectl(input string, args ...string) string {
 	return out
 }
 
-// answers asks the Service at its LoadBalancer address, from this computer, until it answers.
+// answers polls the Service's LoadBalancer address from the host and returns the first response.
 func (r *rig) answers() string {
 	r.Helper()
 	r.kubectl("", "rollout", "status", "deployment/answer", "--timeout=120s")
@@ -129,7 +129,7 @@ func (r *rig) answers() string {
 	}
 }
 
-// footprint is what the cluster could leave on this computer.
+// footprint describes the host state that a cluster could leave changed.
 func (r *rig) footprint(t *testing.T) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -148,7 +148,7 @@ func (r *rig) footprint(t *testing.T) string {
 	return out.String()
 }
 
-func TestACluster(t *testing.T) {
+func TestClusterLifecycle(t *testing.T) {
 	r := newRig(t)
 	before := r.footprint(t)
 	r.up()
@@ -175,20 +175,20 @@ func TestACluster(t *testing.T) {
 	r.kubectl(client, "apply", "-f", "-")
 	r.kubectl("", "wait", "--for=jsonpath={.status.phase}=Succeeded", "pod/client", "--timeout=120s")
 	if got := r.kubectl("", "logs", "client"); !strings.HasPrefix(got, "answer-") {
-		t.Errorf("by its name, from a pod, it answers %q", got)
+		t.Errorf("a request from a pod to the Service's DNS name returned %q", got)
 	}
 
-	t.Run("that is up stays as it is", func(t *testing.T) {
+	t.Run("Up leaves a running cluster alone", func(t *testing.T) {
 		was, err := r.Node(1).Process()
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.up()
 		if now, err := r.Node(1).Process(); err != nil || now != was {
-			t.Errorf("the first node is another: %v, %v", now, err)
+			t.Errorf("the first node was restarted: %v, %v", now, err)
 		}
 	})
-	t.Run("outlives its programs", func(t *testing.T) {
+	t.Run("recovers when its processes are killed", func(t *testing.T) {
 		for _, name := range []string{"etcd", "kube-apiserver", "kubelet", "kube-proxy", "containerd"} {
 			if err := r.Node(1).KillProgram(t.Context(), name); err != nil {
 				t.Fatal(err)
@@ -196,7 +196,7 @@ func TestACluster(t *testing.T) {
 		}
 		r.up()
 		if got := r.answers(); !strings.HasPrefix(got, "answer-") {
-			t.Errorf("it answers %q", got)
+			t.Errorf("unexpected response %q", got)
 		}
 	})
 	t.Run("comes up again after its machine was killed", func(t *testing.T) {
@@ -215,10 +215,10 @@ func TestACluster(t *testing.T) {
 		r.kubectl(client, "apply", "-f", "-")
 		r.kubectl("", "wait", "--for=jsonpath={.status.phase}=Succeeded", "pod/client", "--timeout=180s")
 		if got := r.answers(); !strings.HasPrefix(got, "answer-") {
-			t.Errorf("it answers %q", got)
+			t.Errorf("unexpected response %q", got)
 		}
 	})
-	t.Run("gets a second node and loses it", func(t *testing.T) {
+	t.Run("adds and removes a second node", func(t *testing.T) {
 		was, err := r.Node(1).Process()
 		if err != nil {
 			t.Fatal(err)
@@ -237,16 +237,16 @@ func TestACluster(t *testing.T) {
 			t.Errorf("nodes are %s", got)
 		}
 		if now, err := r.Node(1).Process(); err != nil || now != was {
-			t.Errorf("the first node is another: %v, %v", now, err)
+			t.Errorf("the first node was restarted: %v, %v", now, err)
 		}
 	})
 	if err := r.Down(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if now := r.footprint(t); now != before {
-		t.Errorf("left:\n%s\nwas:\n%s", now, before)
+		t.Errorf("host state after Down:\n%s\nbefore Up:\n%s", now, before)
 	}
 	if err := r.Down(t.Context()); err != nil {
-		t.Errorf("a second time: %v", err)
+		t.Errorf("second Down: %v", err)
 	}
 }

@@ -16,12 +16,11 @@ import (
 	"aether.io/aether/test/cluster/network"
 )
 
-// balancerName is the program that gives LoadBalancer Services their addresses, in a group with those
-// of the control plane.
+// balancerName is the program name of the load balancer controller, which runs with the control plane.
 const balancerName = "balancer"
 
-// Main is the whole program if it was started as a process of a cluster, and does nothing
-// otherwise.
+// Main runs a cluster process and exits, if the binary was re-executed as one. Otherwise it returns
+// immediately.
 func Main() {
 	machine.Main()
 	if len(os.Args) != 3 || os.Args[1] != balancerName {
@@ -37,7 +36,7 @@ func Main() {
 	os.Exit(0)
 }
 
-// balance works until ctx is done. The log is text, for people.
+// balance runs the load balancer controller until ctx is done.
 func balance(ctx context.Context, kubeconfig string, log io.Writer) error {
 	config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// packages are what Debian has that the cluster needs, by a file of each.
+// packages maps each required file to the Debian package that provides it.
 var packages = map[string]string{
 	"/usr/bin/containerd": "containerd",
 	"/usr/sbin/runc":      "runc",
@@ -23,7 +23,7 @@ var packages = map[string]string{
 	"/usr/bin/mount":      "mount",
 }
 
-// missing is the packages, sorted, whose files stat does not find.
+// missing returns the sorted names of the packages whose files do not exist.
 func missing(stat func(string) (fs.FileInfo, error)) ([]string, error) {
 	names := map[string]bool{}
 	for file, name := range packages {
@@ -36,8 +36,8 @@ func missing(stat func(string) (fs.FileInfo, error)) ([]string, error) {
 	return slices.Sorted(maps.Keys(names)), nil
 }
 
-// aptGet is the arguments of the calls of apt-get that install packages, which ask nothing.
-// Another that is at work, as on a machine that has just started, is waited for.
+// aptGet returns the apt-get invocations that install packages without prompting. They wait for the
+// dpkg lock, which a newly booted host may still hold.
 func aptGet(names []string) [][]string {
 	wait := []string{"-o", "DPkg::Lock::Timeout=300", "-qq"}
 	return [][]string{
@@ -46,7 +46,7 @@ func aptGet(names []string) [][]string {
 	}
 }
 
-// install gets the packages that are missing.
+// install installs the missing Debian packages.
 func (u *up) install(ctx context.Context) error {
 	names, err := missing(os.Stat)
 	if err != nil || len(names) == 0 {
@@ -64,7 +64,7 @@ func (u *up) install(ctx context.Context) error {
 		}
 	}
 	if names, err := missing(os.Stat); err != nil || len(names) > 0 {
-		return errors.Join(fmt.Errorf("installed, and their files are not where they are looked for: %s", strings.Join(names, ", ")), err)
+		return errors.Join(fmt.Errorf("packages were installed but their expected files are missing: %s", strings.Join(names, ", ")), err)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestPackagesAreInstalledByWhatIsMissing(t *testing.T) {
+func TestOnlyMissingPackagesAreInstalled(t *testing.T) {
 	nothing := func(string) (fs.FileInfo, error) { return nil, fs.ErrNotExist }
 	all, err := missing(nothing)
 	if err != nil || len(all) != len(packages) || !slices.IsSorted(all) {
@@ -33,20 +33,20 @@ func TestPackagesAreInstalledByWhatIsMissing(t *testing.T) {
 	if diff := cmp.Diff(want, aptGet(names)); diff != "" {
 		t.Error(diff)
 	}
-	broken := errors.New("no such luck")
+	broken := errors.New("disk failure")
 	if _, err := missing(func(string) (fs.FileInfo, error) { return nil, broken }); !errors.Is(err, broken) {
 		t.Errorf("a disk that can't be read gives %v", err)
 	}
 }
 
-// The real apt-get is asked what it would do, where there is one: a word that it does not know
-// would show only on a machine that lacks something.
-func TestAptGetUnderstandsTheInstallation(t *testing.T) {
+// An invalid apt-get option would otherwise fail only on a host that lacks a package, so simulate an
+// installation.
+func TestAptGetAcceptsArguments(t *testing.T) {
 	if _, err := exec.LookPath("apt-get"); err != nil {
-		t.Log("there is no apt-get here: what it understands is not checked")
+		t.Log("apt-get is not installed, so its arguments were not checked")
 		return
 	}
-	args := append([]string{"--simulate"}, aptGet([]string{"mount"})[1]...) // it is on every Debian, whatever the lists have
+	args := append([]string{"--simulate"}, aptGet([]string{"mount"})[1]...) // always installed, so no package lists are needed
 	if out, err := exec.CommandContext(t.Context(), "apt-get", args...).CombinedOutput(); err != nil {
 		t.Errorf("apt-get %v: %v\n%s", args, err, out)
 	}

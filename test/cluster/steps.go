@@ -20,8 +20,7 @@ import (
 	"aether.io/aether/test/cluster/node"
 )
 
-// patience is for each thing that is waited for. On two busy cores, a cold start takes a
-// minute in all.
+// patience limits each wait. A whole cold start takes about a minute on two busy cores.
 const patience = 3 * time.Minute
 
 //go:embed files/dns.yaml
@@ -36,7 +35,7 @@ func (u *up) apiServer(ctx context.Context) error {
 	})
 }
 
-// images gives the nodes what the cluster itself runs.
+// images imports the pause and DNS images.
 func (u *up) images(ctx context.Context) error {
 	for _, img := range []image.Image{
 		{Name: node.SandboxImage, Entrypoint: []string{"/pause"}, User: "65535:65535", Files: map[string]string{"/pause": u.pause}},
@@ -49,8 +48,8 @@ func (u *up) images(ctx context.Context) error {
 	return nil
 }
 
-// Give makes an image and imports it into the nodes that have none of that name. Pods that
-// name it need the image pull policy IfNotPresent.
+// Give builds an image and imports it into each node that has no image of that name. Pods must use
+// imagePullPolicy IfNotPresent.
 func (c Cluster) Give(ctx context.Context, img image.Image) error {
 	archive := c.path("image-" + strconv.Itoa(os.Getpid()) + ".tar")
 	defer os.Remove(archive)
@@ -80,8 +79,8 @@ func (c Cluster) Give(ctx context.Context, img image.Image) error {
 	return nil
 }
 
-// Pin gives an image that the nodes have, by its full reference, the name that it has by
-// digest, and returns the digest: as if it had been pulled by that.
+// Pin adds a repository@digest reference to an imported image, as a pull by digest would, and returns
+// the digest.
 func (c Cluster) Pin(ctx context.Context, name string) (digest string, err error) {
 	repository, _, _ := strings.Cut(name, ":")
 	for _, n := range c.nodes() {
@@ -89,21 +88,20 @@ func (c Cluster) Pin(ctx context.Context, name string) (digest string, err error
 		if err != nil {
 			return "", err
 		}
-		_, row, _ := strings.Cut(list, "\n") // below the heads of the columns
+		_, row, _ := strings.Cut(list, "\n") // skip the header
 		if fields := strings.Fields(row); len(fields) > 2 && strings.HasPrefix(fields[2], "sha256:") {
-			digest = fields[2] // the same on all: what is given to one is given to all
+			digest = fields[2] // the same on every node
 		} else {
 			return "", fmt.Errorf("%s has no image %s: %q", n.Name(), name, list)
 		}
 		if _, err := c.ctr(ctx, n, nil, "images", "tag", "--force", name, repository+"@"+digest); err != nil {
-			return "", fmt.Errorf("name image %s of %s by its digest: %w", name, n.Name(), err)
+			return "", fmt.Errorf("tag image %s on %s with its digest: %w", name, n.Name(), err)
 		}
 	}
 	return digest, nil
 }
 
-// Load imports OCI archives into all nodes. Pods that name them need the image pull policy
-// IfNotPresent.
+// Load imports image archives into all nodes. Pods must use imagePullPolicy IfNotPresent.
 func (c Cluster) Load(ctx context.Context, archives ...string) error {
 	nodes := c.nodes()
 	if len(nodes) == 0 {
@@ -143,8 +141,8 @@ func (c Cluster) ctr(ctx context.Context, n network.Node, stdin *os.File, args .
 	return output(cmd)
 }
 
-// Kubectl runs kubectl as the administrator with the input and returns what it printed;
-// the error has what it complained of.
+// Kubectl runs kubectl as the administrator with input on stdin and returns stdout. The error includes
+// stderr.
 func (c Cluster) Kubectl(ctx context.Context, input string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, c.path("kubectl"), append([]string{"--kubeconfig", c.Kubeconfig()}, args...)...)
 	cmd.Stdin = strings.NewReader(input)
@@ -160,8 +158,8 @@ func output(cmd *exec.Cmd) (string, error) {
 	return stdout.String(), nil
 }
 
-// dns applies the name server's manifest; roles and priorities that it needs are made by
-// the API server soon after it is ready.
+// dns applies the CoreDNS manifest. It retries because the API server creates the built-in roles and
+// PriorityClasses shortly after it becomes ready.
 func (u *up) dns(ctx context.Context) error {
 	manifest := strings.NewReplacer("IMAGE", dnsImage, "ADDRESS", network.DNS.String()).Replace(dnsManifest)
 	return await(ctx, func(ctx context.Context) error {
@@ -191,15 +189,15 @@ func (u *up) ready(ctx context.Context) error {
 	if _, err := u.Kubectl(ctx, "", "rollout", "status", "--namespace=kube-system", "deployment/coredns", timeout); err != nil {
 		return err
 	}
-	// After a start anew, statuses may be those of before. A name that is answered at the
-	// Service's address has passed through everything that there is.
+	// Statuses can be stale after a restart. A DNS lookup through the Service address checks the API
+	// server, kube-proxy and pod networking together.
 	return await(ctx, func(ctx context.Context) error {
 		_, err := resolver.LookupNetIP(ctx, "ip4", "kubernetes.default.svc.cluster.local.")
 		return err
 	})
 }
 
-// resolver asks the cluster's name server.
+// resolver queries the cluster's DNS Service.
 var resolver = &net.Resolver{
 	PreferGo: true,
 	Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -209,7 +207,7 @@ var resolver = &net.Resolver{
 	},
 }
 
-// await tries until there is no error, which it returns when patience is over.
+// await polls try until it succeeds. On timeout it returns the last error.
 func await(ctx context.Context, try func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -228,7 +226,7 @@ func await(ctx context.Context, try func(context.Context) error) error {
 	}
 }
 
-// state is what a person would look at when the cluster does not come up.
+// state returns diagnostics for a cluster that failed to start.
 func (u *up) state() string {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -259,7 +257,7 @@ func (u *up) state() string {
 	return out.String()
 }
 
-// tail is the last lines of a file.
+// tail returns the last n lines of a file.
 func tail(path string, n int) string {
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -1,6 +1,5 @@
-// Package conformance_test is the Gateway API's own conformance suite with what is to be said
-// of Aether. It is a module of its own: nothing else needs what the suite needs. It is built
-// and run by tools/conform, which has a cluster for it.
+// Package conformance_test configures the Gateway API conformance suite for Aether. It is a separate
+// module to keep the suite's dependencies out of the product. tools/conform builds and runs it.
 package conformance_test
 
 import (
@@ -12,9 +11,8 @@ import (
 	"sigs.k8s.io/gateway-api/conformance/utils/suite"
 )
 
-// TestConformance runs the tests of all that the GatewayClass says is supported: no list of
-// features or of tests is given, so nothing is left out that is claimed. Timeouts are
-// the suite's own. What differs from run to run is in the suite's flags.
+// TestConformance tests every feature in the GatewayClass's status.supportedFeatures, with the suite's
+// default timeouts. Settings that vary between runs come from the suite's flags.
 func TestConformance(t *testing.T) {
 	options := conformance.DefaultOptions(t)
 	options.GatewayClassName = "coxswain"
@@ -26,7 +24,7 @@ func TestConformance(t *testing.T) {
 		Version:      options.Implementation.Version,
 		Contact:      []string{"https://aether.io/aether"},
 	}
-	// The testing package tells how a test ended when all have.
+	// Print each result immediately. The testing package prints subtest results only at the end.
 	options.Hook = func(t *testing.T, test suite.ConformanceTest, _ *suite.ConformanceTestSuite) {
 		ended := "PASS"
 		switch {

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// selfSigned makes a certificate for host: as a Secret's manifest, and as the pool that trusts it.
+// selfSigned creates a certificate for host. It returns a Secret manifest and a pool that trusts it.
 func selfSigned(host string) (manifest string, pool *x509.CertPool, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -1,6 +1,5 @@
-// Command demo shows Aether doing its main job on this machine: manifests in a directory
-// become live routing in a real Envoy. It prints what it does, what it saw and how long
-// that took, exits with 1 if anything is not as promised, and leaves nothing behind.
+// Command demo runs Aether in standalone mode, edits its manifests, and prints how Envoy responds and
+// how long each change takes. It exits with status 1 if a step fails, and always removes its files.
 package main
 
 import (
@@ -17,7 +16,7 @@ import (
 )
 
 func main() {
-	aetherctl := flag.String("aetherctl", "bin/aetherctl", "path of the command")
+	aetherctl := flag.String("aetherctl", "bin/aetherctl", "path of aetherctl")
 	envoy := flag.String("envoy", os.Getenv("AETHER_ENVOY"), "path of Envoy")
 	examples := flag.String("examples", "examples/quickstart", "manifests to start from")
 	keep := flag.Bool("keep", false, "keep running at the end")
@@ -33,8 +32,8 @@ func main() {
 	}
 }
 
-// prepare copies the examples to a directory of its own, with the ports on which the
-// backends really listen.
+// prepare starts the backends and copies the example manifests to a temporary directory, substituting
+// the backends' actual ports.
 func (d *demo) prepare(examples string) error {
 	for _, b := range []struct {
 		name string

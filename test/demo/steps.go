@@ -19,26 +19,26 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-// listenerPorts are the ports of the demo's listeners, as the manifests name them.
+// Listener ports in the manifests, before the port offset is added.
 const (
 	httpPort  = 8080
 	httpsPort = 8443
 )
 
-// patience bounds every wait.
+// patience limits each wait.
 const patience = 20 * time.Second
 
 type demo struct {
 	keep     bool
 	work     string
 	backends []*instance.Backend
-	ports    []string // replacements in manifests
+	ports    []string // old and new port strings to replace in manifests
 	in       *instance.Instance
 	client   *http.Client
 	offset   int
 }
 
-// run is the whole demo, a step a line.
+// run executes the demo's steps in order.
 func (d *demo) run(ctx context.Context, aetherctl, envoy, examples string) error {
 	if err := d.prepare(examples); err != nil {
 		return err
@@ -72,18 +72,17 @@ func (d *demo) run(ctx context.Context, aetherctl, envoy, examples string) error
 	return nil
 }
 
-// What the command tells of a step comes a little later than what the step saw itself.
+// aetherctl reports a change slightly after it takes effect, so each step waits for its output.
 const (
-	lull    = 300 * time.Millisecond // no line for that long: it has told all
+	lull    = 300 * time.Millisecond // the output is complete after this much silence
 	longest = 10 * lull
 )
 
-// listen waits until the command has told what the step did, or for a while.
+// listen waits for a limited time until aetherctl stops printing.
 func (d *demo) listen(ctx context.Context) {
 	told := len(d.in.Output())
 	tick := time.NewTicker(lull / 10)
 	defer tick.Stop()
-	// Exits: it has told all, or is waited for no longer.
 	for began, since := time.Now(), time.Now(); time.Since(since) < lull && time.Since(began) < longest; {
 		select {
 		case <-ctx.Done():
@@ -111,11 +110,11 @@ func (d *demo) start(ctx context.Context, aetherctl, envoy string) error {
 	if err != nil {
 		return err
 	}
-	say("ready %s after the command was started", time.Since(began).Round(time.Millisecond))
+	say("ready after %s", time.Since(began).Round(time.Millisecond))
 	return nil
 }
 
-// prefixed prints the command's own output as such.
+// prefixed prints aetherctl's output with a prefix that sets it apart from the demo's.
 type prefixed struct{}
 
 func (prefixed) Write(p []byte) (int, error) {
@@ -138,12 +137,12 @@ func (d *demo) weights(ctx context.Context) error {
 	}
 	say("shop-v1 answered %d, shop-v2 %d", count["shop-v1"], count["shop-v2"])
 	if count["shop-v1"] < 140 || count["shop-v2"] == 0 {
-		return errors.New("the weights are not respected")
+		return errors.New("traffic was not split according to the weights")
 	}
 	return nil
 }
 
-// edit changes one manifest of the demo and returns when it was renamed into place.
+// edit changes a manifest and returns the time at which the file was replaced.
 func (d *demo) edit(name string, replace ...string) (time.Time, error) {
 	text, err := os.ReadFile(filepath.Join(d.in.Dir, name))
 	if err != nil {
@@ -161,7 +160,7 @@ func (d *demo) shift(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Seen when 20 requests in a row go to shop-v2.
+	// The edit counts as applied once 20 consecutive requests reach shop-v2.
 	var first time.Time
 	for run := 0; run < 20; {
 		code, body := d.get(ctx, "shop.example.com")
@@ -177,10 +176,10 @@ func (d *demo) shift(ctx context.Context) error {
 			run++
 		}
 		if time.Since(at) > patience {
-			return errors.New("traffic does not shift")
+			return errors.New("traffic did not shift to shop-v2")
 		}
 	}
-	say("all requests go to shop-v2; the first of them %s after the edit", first.Sub(at).Round(100*time.Microsecond))
+	say("all requests reach shop-v2, starting %s after the edit", first.Sub(at).Round(100*time.Microsecond))
 	return nil
 }
 
@@ -202,11 +201,11 @@ func (d *demo) addHost(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	say("blog.example.com answered 200 %s after the file was renamed into place; answers until then: %s", took.Round(100*time.Microsecond), codes)
+	say("blog.example.com was live %s after the file was written; responses: %s", took.Round(100*time.Microsecond), codes)
 	return nil
 }
 
-// answers counts answers by their status.
+// answers counts responses by status code.
 type answers map[int]int
 
 func (a answers) String() string {
@@ -216,12 +215,12 @@ func (a answers) String() string {
 		if a[code] == 1 {
 			times = "time"
 		}
-		list = append(list, fmt.Sprintf("%d %d %s", code, a[code], times))
+		list = append(list, fmt.Sprintf("HTTP %d (%d %s)", code, a[code], times))
 	}
 	return strings.Join(list, ", ")
 }
 
-// newHost writes a manifest and asks until its host answers 200.
+// newHost writes a manifest and polls host until it returns 200.
 func (d *demo) newHost(ctx context.Context, file, host, text string) (time.Duration, answers, error) {
 	at, err := d.in.Write(file, text)
 	if err != nil {
@@ -259,7 +258,7 @@ func (d *demo) accessLogs(ctx context.Context) error {
 			return nil
 		}
 		if time.Since(at) > patience {
-			return errors.New("no access log appears")
+			return errors.New("no access log entry was written")
 		}
 	}
 }
@@ -311,7 +310,6 @@ func (d *demo) kill(ctx context.Context) error {
 	codes := answers{}
 	var load sync.WaitGroup
 	load.Go(func() {
-		// Exits: stop is closed.
 		for {
 			select {
 			case <-stop:
@@ -328,14 +326,14 @@ func (d *demo) kill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	say("requests all the while, by status: %s", codes)
+	say("responses during the restarts: %s", codes)
 	if len(codes) != 1 || codes[http.StatusOK] == 0 {
 		return errors.New("requests were lost")
 	}
 	return nil
 }
 
-// killOne kills a process, waits for its successor, and shows that a new route works.
+// killOne kills a process and checks that it restarts and that a new route works.
 func (d *demo) killOne(ctx context.Context, name string) error {
 	began := time.Now()
 	old, err := d.in.Signal(name, syscall.SIGKILL)
@@ -358,11 +356,11 @@ func (d *demo) killOne(ctx context.Context, name string) error {
 
 func (d *demo) play(ctx context.Context) {
 	say("")
-	fmt.Printf("It keeps running. Try:\n")
+	fmt.Printf("Aether is still running. Try:\n")
 	say("curl -H 'Host: shop.example.com' http://127.0.0.1:%d/", httpPort+d.offset)
 	say("edit the files in %s", d.in.Dir)
 	say("bin/aetherctl status --state-dir %s", d.in.State.Root())
 	say("bin/aetherctl get proxies --state-dir %s", d.in.State.Root())
-	fmt.Printf("Ctrl-C ends it and removes everything.\n")
+	fmt.Printf("Press Ctrl-C to stop Aether and remove the demo's files.\n")
 	<-ctx.Done()
 }

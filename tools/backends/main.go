@@ -1,6 +1,6 @@
-// Command backends runs what an example needs beside Aether: the backends at the ports
-// that its manifests name, and the certificates that requests.yaml asks for, as a file
-// in the folder. It ends, and takes the file away again, with Ctrl-C.
+// Command backends runs an example's backends on the ports in its manifests. It also writes the
+// certificates that requests.yaml declares to a manifest in the example's directory. Ctrl-C stops the
+// backends and removes that file.
 //
 //	go run ./tools/backends examples/features/weights
 package main
@@ -24,9 +24,9 @@ import (
 
 const usage = `usage: backends FOLDER
 
-Runs what the manifests in FOLDER send requests to, until Ctrl-C: a backend, which answers
-with what it saw, at the address of each EndpointSlice. If there is a requests.yaml, its
-certificates are made, and requests to try are printed, with what comes of them.
+Runs an echo backend at the address of each EndpointSlice in FOLDER, until Ctrl-C.
+If FOLDER has a requests.yaml, also creates its certificates and prints sample
+requests with their expected results.
 `
 
 func main() {
@@ -83,11 +83,10 @@ func run(folder string) error {
 	return nil
 }
 
-// read reads the folder of an example, or of manifests alone: then nothing is made for
-// them, and there is nothing to try.
+// read loads an example. A directory without requests.yaml yields an example that has only manifests.
 func read(folder string) (*example.Example, error) {
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("%s is no folder", folder)
+		return nil, fmt.Errorf("%s is not a directory", folder)
 	}
 	if _, err := os.Stat(filepath.Join(folder, example.File)); err == nil {
 		return example.Read(folder)
@@ -111,7 +110,7 @@ func read(folder string) (*example.Example, error) {
 	return e, err
 }
 
-// start starts the backends; those that did start are returned with an error too.
+// start starts the backends. On error it also returns those that started, for the caller to close.
 func start(ctx context.Context, e *example.Example, made *stage.Certificates) ([]*echo.Server, error) {
 	objects, err := stage.Objects(e)
 	if err != nil {
@@ -128,7 +127,7 @@ func start(ctx context.Context, e *example.Example, made *stage.Certificates) ([
 		}
 		s, err := echo.Start(ctx, echo.Config{Name: p.Slice, Address: p.Address, Port: p.Port, TLS: config})
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return servers, fmt.Errorf("%w: do the backends of another folder still run?", err)
+			return servers, fmt.Errorf("%w: stop the backends of any other example", err)
 		}
 		if err != nil {
 			return servers, err
@@ -139,7 +138,7 @@ func start(ctx context.Context, e *example.Example, made *stage.Certificates) ([
 	return servers, nil
 }
 
-// share writes certificates where the controller reads them.
+// share writes the certificates as a manifest for the controller to read.
 func share(made *stage.Certificates, path string) error {
 	text, err := stage.Text(nil, made.Objects, stage.Change{})
 	if err != nil {

@@ -16,16 +16,16 @@ import (
 	"aether.io/aether/test/component/features/example"
 )
 
-// maxSuggestions is how many requests are printed: a person tries a few and reads the rest.
+// maxSuggestions limits the number of sample requests printed.
 const maxSuggestions = 6
 
-// suggest prints requests to try, with what comes of each. Certificates of clients are in
-// the directory named.
+// suggest prints sample curl commands with their expected results. clients is the directory of the
+// client certificates.
 func suggest(w io.Writer, e *example.Example, folder, clients string) {
 	if len(e.Requests) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n%s\nTry, when \"bin/aetherctl standalone %s\" says ready:\n", e.Title, folder)
+	fmt.Fprintf(w, "\n%s\nRun \"bin/aetherctl standalone %s\", wait until it prints \"ready\", then try:\n", e.Title, folder)
 	shown := 0
 	for i := range e.Requests {
 		r := &e.Requests[i]
@@ -44,12 +44,12 @@ func suggest(w io.Writer, e *example.Example, folder, clients string) {
 	}
 }
 
-// sendable reports whether curl has words for the request.
+// sendable reports whether the request can be expressed as a curl command.
 func sendable(r *example.Request) bool {
 	return r.Socket == nil && len(r.Trailers) == 0 && r.SNI == ""
 }
 
-// outcome is what comes of a request, in a few words.
+// outcome summarizes a request's expected result.
 func outcome(r *example.Request) string {
 	switch x := r.Expect; {
 	case x.Fails == example.FailsConnect:
@@ -71,7 +71,7 @@ func outcome(r *example.Request) string {
 	}
 }
 
-// curl is a command line that sends the request.
+// curl returns a command line that sends the request.
 func curl(r *example.Request, clients string) string {
 	method, scheme, authority, path := r.Target()
 	host, _, _ := strings.Cut(authority, ":")
@@ -105,10 +105,10 @@ func curl(r *example.Request, clients string) string {
 	return strings.Join(append(words, quote(scheme+"://"+authority+path)), " ")
 }
 
-// quote makes one word of s for a shell.
+// quote quotes s for a POSIX shell.
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
-// clientFile is where a client's certificate is, its key with it.
+// clientFile returns the path of the PEM file with a client's certificate and key.
 func clientFile(dir, name string) string { return filepath.Join(dir, name+".pem") }
 
 // writeClients writes each client's certificate and key for curl.

@@ -14,9 +14,7 @@ import (
 
 const examples = "../../examples"
 
-// A person who types what is printed must be able to tell the lines apart, and be told
-// what to expect of each.
-func TestEveryRequestToTryDiffersAndSaysWhatComesOfIt(t *testing.T) {
+func TestSuggestionsAreDistinctAndShowResults(t *testing.T) {
 	all, err := example.ReadAll(filepath.Join(examples, "features"))
 	if err != nil {
 		t.Fatal(err)
@@ -31,14 +29,14 @@ func TestEveryRequestToTryDiffersAndSaysWhatComesOfIt(t *testing.T) {
 			}
 			said, command, _ := strings.Cut(part, "  curl ")
 			if seen[part] || !strings.Contains(said, ": ") {
-				t.Errorf("%s: %q was there before, or says nothing of what comes: %q", e.Name, command, said)
+				t.Errorf("%s: %q is a duplicate or has no expected result: %q", e.Name, command, said)
 			}
 			seen[part] = true
 		}
 	}
 }
 
-func TestARequestToTrySaysAllThatItNeeds(t *testing.T) {
+func TestSuggestionsIncludePrerequisites(t *testing.T) {
 	for name, want := range map[string][]string{
 		"client-certificates":   {"200 from shop", "--cert clients/ann.pem", "--cert clients/eve.pem", "closed without an answer"},
 		"cross-namespace-grant": {"first take ReferenceGrant/warehouse/shop out of the manifests", ": 500\n"},
@@ -59,7 +57,7 @@ func TestARequestToTrySaysAllThatItNeeds(t *testing.T) {
 	}
 }
 
-func TestClientCertificatesAreWrittenAsCurlReadsThem(t *testing.T) {
+func TestClientFileHoldsCertificateAndKey(t *testing.T) {
 	e, err := example.Read(filepath.Join(examples, "features", "client-certificates"))
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +90,7 @@ func TestManifestsWithoutRequestsHaveBackendsToo(t *testing.T) {
 	}
 }
 
-func TestAFolderWithNothingToStartIsRefused(t *testing.T) {
+func TestDirectoryWithoutBackendsIsRejected(t *testing.T) {
 	empty := t.TempDir()
 	file := filepath.Join(empty, "a.yaml")
 	if err := os.WriteFile(file, []byte("kind: Service\n"), 0o600); err != nil {
@@ -100,8 +98,8 @@ func TestAFolderWithNothingToStartIsRefused(t *testing.T) {
 	}
 	for folder, want := range map[string]string{
 		empty:                        "no .yaml file",
-		file:                         "is no folder",
-		filepath.Join(empty, "nope"): "is no folder",
+		file:                         "is not a directory",
+		filepath.Join(empty, "nope"): "is not a directory",
 	} {
 		if _, err := read(folder); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", folder, err, want)

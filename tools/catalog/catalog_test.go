@@ -33,7 +33,7 @@ func TestEverySupportedFeatureHasAnExample(t *testing.T) {
 	}
 }
 
-func TestDocumentsAreThoseOfTheExamplesAndTheFeatures(t *testing.T) {
+func TestGeneratedPagesAreUpToDate(t *testing.T) {
 	for path, want := range files(read(t), report.SupportedFeatures()) {
 		got, err := os.ReadFile(filepath.Join(root, path))
 		if err != nil {
@@ -52,7 +52,7 @@ func TestExamplesHaveManifestsWithoutPrivateKeys(t *testing.T) {
 		}
 		for name, text := range e.Manifests {
 			if strings.Contains(text, "tls.key") || strings.Contains(text, "PRIVATE KEY") {
-				t.Errorf("%s/%s has a private key: let the runner make it", e.Name, name)
+				t.Errorf("%s/%s contains a private key: declare the certificate in requests.yaml instead", e.Name, name)
 			}
 		}
 	}
@@ -62,7 +62,7 @@ func TestGapsAreFound(t *testing.T) {
 	all := []*example.Example{{Name: "a", Document: example.Document{Features: []string{"HTTPRoute", "HTTPRouteTelepathy"}}}}
 	want := []string{
 		"Gateway is supported and has no example",
-		"a shows HTTPRouteTelepathy, which is no feature of the Gateway API",
+		"a lists HTTPRouteTelepathy, which is not a Gateway API feature",
 	}
 	if diff := cmp.Diff(want, gaps(all, []gatewayv1.SupportedFeature{{Name: "Gateway"}, {Name: "HTTPRoute"}})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -1,5 +1,5 @@
-// Command catalog writes the documents that are made of the feature examples: the list
-// of examples and the table of features. It is run in the repository's root.
+// Command catalog generates the list of examples and the table of Gateway API features. Run it from
+// the repository root.
 package main
 
 import (

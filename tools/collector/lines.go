@@ -13,18 +13,18 @@ import (
 	"go.opentelemetry.io/collector/pdata/ptrace"
 )
 
-// config of exporter "lines".
+// config configures the "lines" exporter.
 type config struct {
 	Path string `mapstructure:"path"` // the file that lines are appended to
 }
 
-// lines appends each request of OTLP to a file, as one line of OTLP/JSON, before the request
-// is answered: what a client was told to have arrived can be read.
+// lines appends each OTLP request to a file as one line of JSON. It writes before responding, so
+// acknowledged data is always in the file.
 type lines struct {
 	component.StartFunc
 	component.ShutdownFunc
 
-	mu   sync.Mutex // one line at a time
+	mu   sync.Mutex // serializes writes
 	file *os.File
 }
 
@@ -61,7 +61,7 @@ func (l *lines) write(line []byte, err error) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, err = l.file.Write(append(line, '\n')) // one write: three signals may share a file
+	_, err = l.file.Write(append(line, '\n')) // a single write, because signals may share a file
 	return err
 }
 

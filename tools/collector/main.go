@@ -1,6 +1,5 @@
-// Command collector is the OpenTelemetry Collector that tests export to: its OTLP receiver,
-// and an exporter that writes what came in as lines of OTLP/JSON. It is a module of its own,
-// because its dependencies are not the product's.
+// Command collector is a minimal OpenTelemetry Collector for tests. It receives OTLP and writes it to
+// a file as JSON lines. It is a separate module to keep its dependencies out of the product.
 package main
 
 import (

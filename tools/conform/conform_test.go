@@ -12,14 +12,14 @@ import (
 	"aether.io/aether/internal/routing/report"
 )
 
-func TestImagesAreThoseOfTheManifests(t *testing.T) {
+func TestBackendImagesAreFoundInManifests(t *testing.T) {
 	file := func(text string) *fstest.MapFile { return &fstest.MapFile{Data: []byte(text)} }
 	for name, test := range map[string]struct {
 		files fstest.MapFS
 		want  map[string]string
 		err   string
 	}{
-		"a backend has a name for each tag": {
+		"every tag of a known image": {
 			fstest.MapFS{
 				"base/manifests.yaml": file("      - image: " + echo + ":v1\n        image: '" + coreDNS + ":v3'\n"),
 				"tests/a.yaml":        file("image: " + echo + ":v2"), "tests/b.yaml": file("image: example.test/other:v1"),
@@ -28,8 +28,8 @@ func TestImagesAreThoseOfTheManifests(t *testing.T) {
 			map[string]string{echo + ":v1": echo, echo + ":v2": echo, coreDNS + ":v3": coreDNS},
 			"",
 		},
-		"what every run needs must be known": {fstest.MapFS{"base/manifests.yaml": file("image: example.test/other:v1")}, nil, "base/manifests.yaml needs image example.test/other:v1"},
-		"no image is no suite":               {fstest.MapFS{"base/manifests.yaml": file("kind: Namespace")}, nil, "have no image"},
+		"unknown image in the base manifests": {fstest.MapFS{"base/manifests.yaml": file("image: example.test/other:v1")}, nil, "base/manifests.yaml needs image example.test/other:v1"},
+		"no known image":                      {fstest.MapFS{"base/manifests.yaml": file("kind: Namespace")}, nil, "have no image"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := backends(test.files)
@@ -43,20 +43,20 @@ func TestImagesAreThoseOfTheManifests(t *testing.T) {
 	}
 }
 
-func TestWhatTheSuitePrintsIsFollowed(t *testing.T) {
+func TestSuiteOutputIsParsed(t *testing.T) {
 	failed, passed, err := follow(strings.NewReader("=== RUN   TestConformance\nconformance: PASS A\n    conformance: PASS no\nconformance: SKIP B\nconformance: FAIL C\n"))
 	if err != nil || passed != 1 || !cmp.Equal(failed, []string{"C"}) {
 		t.Errorf("failed %v, %d passed, %v", failed, passed, err)
 	}
 }
 
-func TestStaticAddressesAreInsideAndOutsideOfThePool(t *testing.T) {
+func TestUsableAddressIsLastInPool(t *testing.T) {
 	if got := usable.String(); got != "198.19.64.255" {
 		t.Errorf("usable is %s", got)
 	}
 }
 
-// reported is a report of a profile with one feature that nobody has.
+// reported returns a passing report with one unsupported feature, modified by change.
 func reported(change func(core, extended map[string]any)) []byte {
 	var supported []string
 	for _, f := range report.SupportedFeatures() {
@@ -72,15 +72,15 @@ func reported(change func(core, extended map[string]any)) []byte {
 	change(core, extended)
 	text, err := yaml.Marshal(map[string]any{"profiles": []any{map[string]any{"name": "P", "core": core, "extended": extended}}})
 	if err != nil {
-		panic(err) // maps of strings can be written
+		panic(err) // marshaling these maps cannot fail
 	}
 	return text
 }
 
-func TestAReportIsWhatIsClaimed(t *testing.T) {
+func TestReportMustMatchClaimedFeatures(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(core, extended map[string]any)
-		want   string // empty: good
+		want   string // expected error; empty means none
 	}{
 		"good": {func(_, _ map[string]any) {}, ""},
 		"a failure": {func(core, _ map[string]any) {
@@ -94,7 +94,7 @@ func TestAReportIsWhatIsClaimed(t *testing.T) {
 			list := extended["supportedFeatures"].([]string)
 			extended["supportedFeatures"], extended["unsupportedFeatures"] = list[1:], list[:1]
 		}, "claimed and not tested: [" + string(first()) + "]"},
-		"a test of what is not claimed": {func(_, extended map[string]any) {
+		"a tested feature that is not claimed": {func(_, extended map[string]any) {
 			extended["supportedFeatures"] = append(extended["supportedFeatures"].([]string), "Telepathy")
 		}, "tested and not claimed: [Telepathy]"},
 	} {
@@ -106,9 +106,9 @@ func TestAReportIsWhatIsClaimed(t *testing.T) {
 		})
 	}
 	if err := check([]byte("profiles: []")); err == nil {
-		t.Error("a report without a profile is good")
+		t.Error("a report without profiles was accepted")
 	}
 }
 
-// first is the first feature of the table that is no core one of a profile.
+// first returns the first supported feature, which is an extended one.
 func first() gatewayv1.FeatureName { return report.SupportedFeatures()[0].Name }

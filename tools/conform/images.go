@@ -18,8 +18,8 @@ import (
 	"aether.io/aether/test/cluster/image"
 )
 
-// What the suite's backends are, by the images' names without their tags: the suite's own,
-// and CoreDNS, which answers by UDP.
+// The suite's backend images, without tags. echo-basic serves HTTP and gRPC, and CoreDNS is the UDP
+// backend.
 const (
 	echo        = "registry.k8s.io/gateway-api/echo-basic"
 	echoPackage = suite + "/echo-basic"
@@ -28,8 +28,8 @@ const (
 
 var imageLine = regexp.MustCompile(`(?m)^\s*(?:- )?image:\s*["']?([^\s"']+)`)
 
-// load builds the suite's backends and loads them into the cluster under every name that
-// the suite's manifests have for them: nothing can be pulled.
+// load builds the suite's backends and imports them under every name that its manifests use, because
+// the test cluster cannot pull images.
 func load(ctx context.Context, c cluster.Cluster, out string) error {
 	var dir strings.Builder
 	if err := goTool(ctx, &dir, "list", "-m", "-f", "{{.Dir}}", suite); err != nil {
@@ -59,8 +59,7 @@ func load(ctx context.Context, c cluster.Cluster, out string) error {
 	return nil
 }
 
-// programs builds the backends, or finds them: that of the test cluster's name server will
-// do for CoreDNS.
+// programs returns the path of the binary for each backend image. It reuses the cluster's CoreDNS.
 func programs(ctx context.Context, out string) (map[string]string, error) {
 	program := filepath.Join(out, "echo-basic")
 	if err := goTool(ctx, nil, "build", "-trimpath", "-ldflags=-s -w", "-o", program, echoPackage); err != nil {
@@ -74,9 +73,9 @@ func programs(ctx context.Context, out string) (map[string]string, error) {
 	return map[string]string{echo: program, coreDNS: dns}, err
 }
 
-// backends is the images that the suite's manifests name, and which backend each is: those
-// that every run applies, and those of the tests. Other images are of tests of what is not
-// claimed; in what every run applies there may be none.
+// backends maps each known image reference in the suite's manifests to its untagged name. An unknown
+// image is an error in the base manifests. Elsewhere it belongs to a test of an unsupported feature
+// and is ignored.
 func backends(manifests fs.FS) (map[string]string, error) {
 	images := map[string]string{}
 	for _, folder := range []string{"base", "tests"} {
@@ -95,7 +94,7 @@ func backends(manifests fs.FS) (map[string]string, error) {
 				case name == echo, name == coreDNS:
 					images[full] = name
 				case folder == "base":
-					return nil, fmt.Errorf("%s needs image %s, of which nothing is known", file, full)
+					return nil, fmt.Errorf("%s needs image %s, which this tool cannot build", file, full)
 				}
 			}
 		}
@@ -106,7 +105,7 @@ func backends(manifests fs.FS) (map[string]string, error) {
 	return images, nil
 }
 
-// goTool runs the go command in the suite's module, for programs that need no libraries.
+// goTool runs the go command in the suite's module, with cgo disabled so that binaries are static.
 func goTool(ctx context.Context, stdout *strings.Builder, args ...string) error {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = module

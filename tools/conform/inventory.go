@@ -10,12 +10,11 @@ import (
 	"aether.io/aether/test/cluster"
 )
 
-// patience is how long what a run deleted may take to be gone: pods end in their own time,
-// and their namespaces after them.
+// patience limits the wait for a run's pods and namespaces to finish terminating.
 const patience = 3 * time.Minute
 
-// kinds are what a run could leave. Pods are there with how often their containers were
-// started: a proxy that crashed under the suite is not as it was.
+// kinds lists the resources that a run could leak. Pods are listed separately with their restart
+// counts, so that a crash during the run is detected.
 const kinds = "namespaces,services,deployments,replicasets,daemonsets,serviceaccounts,configmaps,secrets," +
 	"poddisruptionbudgets,horizontalpodautoscalers,gatewayclasses,gateways,listenersets,httproutes,grpcroutes,backendtlspolicies,referencegrants"
 
@@ -24,7 +23,7 @@ const (
 	eachPod    = `jsonpath={range .items[*]}{.kind} {.metadata.namespace}/{.metadata.name} starts {.status.initContainerStatuses[*].restartCount} {.status.containerStatuses[*].restartCount}{"\n"}{end}`
 )
 
-// inventory is every object of the cluster that a run could leave, sorted.
+// inventory returns a sorted list of the objects that a run could leak or change.
 func inventory(ctx context.Context, c cluster.Cluster) ([]string, error) {
 	var out []string
 	for _, ask := range [][]string{{kinds, eachObject}, {"pods", eachPod}} {
@@ -38,17 +37,16 @@ func inventory(ctx context.Context, c cluster.Cluster) ([]string, error) {
 	return out, nil
 }
 
-// awaitInventory waits until the cluster has what it had before, no more and no less.
+// awaitInventory waits until the cluster's inventory equals before.
 func awaitInventory(ctx context.Context, c cluster.Cluster, before []string) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	// Exits: it is as it was; the API cannot be asked; ctx is done.
 	for {
 		now, err := inventory(ctx, c)
 		if err != nil {
-			return fmt.Errorf("look at what was left: %w", err)
+			return fmt.Errorf("list remaining objects: %w", err)
 		}
 		added, missing := without(now, before), without(before, now)
 		if len(added) == 0 && len(missing) == 0 {
@@ -56,13 +54,13 @@ func awaitInventory(ctx context.Context, c cluster.Cluster, before []string) err
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("the cluster is not what it was\nleft:\n  %s\nmissing:\n  %s", strings.Join(added, "\n  "), strings.Join(missing, "\n  "))
+			return fmt.Errorf("the run changed the cluster\nleaked:\n  %s\nmissing:\n  %s", strings.Join(added, "\n  "), strings.Join(missing, "\n  "))
 		case <-tick.C:
 		}
 	}
 }
 
-// without is what of list is not in other.
+// without returns the elements of list that are not in other.
 func without(list, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(s string) bool { return slices.Contains(other, s) })
 }

@@ -1,7 +1,6 @@
-// Command conform runs the Gateway API's own conformance suite, which is the module
-// test/conformance, on the test cluster: once or several times, on the same cluster, each of
-// which must leave it as it was. What the suite reports must be what is claimed. It is to be
-// run in the repository's root.
+// Command conform runs the Gateway API conformance suite (test/conformance) on the test cluster. It
+// fails if a test fails, if a run leaks objects, or if the report does not match the features that
+// Aether claims. Run it from the repository root.
 package main
 
 import (
@@ -19,42 +18,42 @@ import (
 	"aether.io/aether/test/cluster"
 )
 
-// module is where the suite is built from, and its module's name there.
+// module is the directory of the local test module, and suite is the upstream module that it runs.
 const (
 	module = "test/conformance"
 	suite  = "sigs.k8s.io/gateway-api/conformance"
 )
 
-// settings are what one call does.
+// settings holds the command's flags.
 type settings struct {
-	dir     string // the cluster's folder
-	out     string // what is made on the way: programs, images, logs
-	report  string // where the last run's report is kept
-	only    string // the tests to run, as go test takes them; then there is no report
+	dir     string // cluster directory
+	out     string // directory for binaries, images and logs
+	report  string // path for the last run's report
+	only    string // regular expression that selects tests; disables the report
 	version string
 	runs    int
 }
 
 func main() {
 	s := settings{}
-	flag.StringVar(&s.dir, "dir", ".build/cluster", "the cluster's folder")
-	flag.StringVar(&s.out, "out", ".build/conformance", "folder for programs, images and logs")
+	flag.StringVar(&s.dir, "dir", ".build/cluster", "cluster directory")
+	flag.StringVar(&s.out, "out", ".build/conformance", "directory for binaries, images and logs")
 	flag.StringVar(&s.report, "report", module+"/report.yaml", "file for the report of the last run")
-	flag.StringVar(&s.only, "run", "", "the tests to run, a regular expression; empty: all, with a report")
-	flag.StringVar(&s.version, "version", "dev", "the version that the report is about")
-	flag.IntVar(&s.runs, "runs", 2, "how often, in a row")
+	flag.StringVar(&s.only, "run", "", "regular expression that selects tests (default: run all tests and write a report)")
+	flag.StringVar(&s.version, "version", "dev", "Aether version to put in the report")
+	flag.IntVar(&s.runs, "runs", 2, "number of consecutive runs")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := conform(ctx, s); err != nil {
 		fmt.Fprintln(os.Stderr, "conformance:", err)
-		os.Exit(1) //nolint:gocritic // the context has no use any more
+		os.Exit(1) //nolint:gocritic // the deferred call only releases signal handlers
 	}
 }
 
 func conform(ctx context.Context, s settings) error {
 	if s.runs < 1 {
-		return fmt.Errorf("-runs %d: want one at least", s.runs)
+		return fmt.Errorf("-runs %d: must be at least 1", s.runs)
 	}
 	c, err := cluster.In(s.dir)
 	if err != nil {
@@ -88,7 +87,7 @@ func conform(ctx context.Context, s settings) error {
 		if err := errors.Join(failed, awaitInventory(ctx, c, before)); err != nil {
 			return fmt.Errorf("run %d: %w", n, err)
 		}
-		fmt.Printf("run %d passed and left nothing, after %s\n", n, time.Since(began).Round(time.Second))
+		fmt.Printf("run %d passed in %s and leaked no objects\n", n, time.Since(began).Round(time.Second))
 	}
 	if s.only != "" {
 		return nil
@@ -98,7 +97,7 @@ func conform(ctx context.Context, s settings) error {
 		return err
 	}
 	if err := check(text); err != nil {
-		return fmt.Errorf("the report: %w", err)
+		return fmt.Errorf("check the report: %w", err)
 	}
 	return atomicfile.Write(s.report, text, 0o644)
 }

@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/routing/report"
 )
 
-// result is what the suite says of the core or the extended tests of a profile.
+// result is the outcome of a profile's core or extended tests.
 type result struct {
 	Result     string `json:"result"`
 	Statistics struct {
@@ -24,8 +24,8 @@ type result struct {
 	UnsupportedFeatures []string `json:"unsupportedFeatures"`
 }
 
-// check judges a report: every test of what is claimed passed, none was skipped, and what
-// the suite took for claimed, from the GatewayClass, is what our table has of the profile.
+// check verifies that a report has no failed or skipped test, and that each profile tested exactly the
+// features that Aether claims.
 func check(text []byte) error {
 	var r struct {
 		Profiles []struct {
@@ -38,7 +38,7 @@ func check(text []byte) error {
 		return err
 	}
 	if len(r.Profiles) == 0 {
-		return errors.New("it has no profile")
+		return errors.New("no profiles")
 	}
 	var errs []error
 	for _, p := range r.Profiles {
@@ -59,7 +59,7 @@ func (r result) check(what string) error {
 	return nil
 }
 
-// compare holds what was tested against the table, as far as the profile has it.
+// compare checks the tested features against table, ignoring features outside the profile.
 func (r result) compare(profile string, table []gatewayv1.SupportedFeature) error {
 	var claimed []string
 	for _, f := range table {

@@ -16,14 +16,14 @@ import (
 	"aether.io/aether/test/cluster/network"
 )
 
-// limit is how long one run may take; it takes a fifth of that on two busy cores.
+// limit is the timeout of one run. A run takes up to about 12 minutes on two busy cores.
 const limit = time.Hour
 
-// The addresses that Gateways ask for: the last of what the cluster has for LoadBalancer
-// Services, which are given from the first on, and one that it does not have.
+// Addresses for the static address tests. The usable one is the last in the pool, because the load
+// balancer controller allocates from the start.
 var (
 	usable   = last(network.Pool)
-	unusable = netip.MustParseAddr("192.0.2.1") // nobody's: for documents (RFC 5737)
+	unusable = netip.MustParseAddr("192.0.2.1") // reserved for documentation (RFC 5737)
 )
 
 func last(p netip.Prefix) netip.Addr {
@@ -38,13 +38,13 @@ func last(p netip.Prefix) netip.Addr {
 type run struct {
 	program, kubeconfig string
 	only, version       string
-	log, report         string // report may be empty: none
+	log, report         string // file paths; an empty report disables it
 }
 
-// verdict is what the suite prints of a test, by its hook.
+// verdict matches the line that the suite's hook prints after each test.
 var verdict = regexp.MustCompile(`^conformance: (PASS|FAIL) (\S+)$`)
 
-// do runs the suite and tells of each test when it is over. The error names those that failed.
+// do runs the suite and prints each result as it arrives. The error lists the failed tests.
 func (r run) do(ctx context.Context) error {
 	log, err := os.Create(r.log)
 	if err != nil {
@@ -87,10 +87,10 @@ func (r run) do(ctx context.Context) error {
 	return nil
 }
 
-// follow reads what the suite prints until it ends.
+// follow prints and collects the test results in the suite's output.
 func follow(out io.Reader) (failed []string, passed int, err error) {
 	lines := bufio.NewScanner(out)
-	lines.Buffer(nil, 16<<20) // with an object in it, a line is long
+	lines.Buffer(nil, 16<<20) // lines can contain whole objects
 	for lines.Scan() {
 		m := verdict.FindStringSubmatch(lines.Text())
 		switch {

@@ -24,7 +24,7 @@ type write struct {
 	} `json:"responseStatus"`
 }
 
-// size is where the log ends.
+// size returns the log's current length in bytes.
 func size(log string) (int64, error) {
 	info, err := os.Stat(log)
 	if err != nil {
@@ -33,7 +33,7 @@ func size(log string) (int64, error) {
 	return info.Size(), nil
 }
 
-// writesSince reads what was logged after a place.
+// writesSince returns the audit entries after byte offset at.
 func writesSince(log string, at int64) ([]write, error) {
 	f, err := os.Open(log)
 	if err != nil {

@@ -15,33 +15,33 @@ import (
 )
 
 const (
-	burst   = "burst"   // the Gateway that routes are attached to at once
-	foreign = "foreign" // one of another controller, and its class
-	theirs  = 50        // routes of its
+	burst   = "burst"   // name of the Gateway that receives the routes
+	foreign = "foreign" // name of another controller's Gateway and GatewayClass
+	theirs  = 50        // number of routes on the foreign Gateway
 )
 
-// Burst is what came of many routes that were created at once.
+// Burst is the result of creating many routes at once.
 type Burst struct {
-	Creating      time.Duration // all of them
-	Right         time.Duration // from the last creation until the Gateway says how many are attached
+	Creating      time.Duration // time to create all routes
+	Right         time.Duration // from the last creation until attachedRoutes is correct
 	Settled       time.Duration // from the last creation until every status is written
-	GatewayWrites int           // of the Gateway's status by the controller
-	RouteWrites   int           // of the routes'
-	Conflicts     int           // writes of either that another was ahead of
-	Foreign       int           // writes by the controller to what another controller writes
+	GatewayWrites int           // Gateway status writes by the controller
+	RouteWrites   int           // route status writes by the controller
+	Conflicts     int           // status writes rejected with 409 Conflict
+	Foreign       int           // status writes to another controller's objects
 }
 
-// CreateAtOnce creates so many routes of a new Gateway, several at a time, and counts from
-// the audit log what the controller wrote.
+// CreateAtOnce concurrently creates routes on a new Gateway and counts the controller's writes in the
+// audit log.
 func CreateAtOnce(ctx context.Context, r *rig.Rig, routes int) (b Burst, err error) {
 	if r.AuditLog == "" {
-		return b, fmt.Errorf("writes are counted from the API server's audit log, whose place is not known")
+		return b, fmt.Errorf("cannot count writes: the path of the API server's audit log is unknown")
 	}
 	class := &gatewayv1.GatewayClass{ObjectMeta: metav1.ObjectMeta{Name: foreign}, Spec: gatewayv1.GatewayClassSpec{ControllerName: "example.com/controller"}}
 	if err := r.API.Create(ctx, class); err != nil {
 		return b, err
 	}
-	defer func() { err = errors.Join(err, r.API.Delete(context.WithoutCancel(ctx), class)) }() // it is in no namespace
+	defer func() { err = errors.Join(err, r.API.Delete(context.WithoutCancel(ctx), class)) }() // cluster-scoped, so not deleted with the namespace
 	if err := others(ctx, r, class); err != nil {
 		return b, err
 	}
@@ -100,7 +100,8 @@ func CreateAtOnce(ctx context.Context, r *rig.Rig, routes int) (b Burst, err err
 	return b, err
 }
 
-// others makes what another controller serves, and says of it what that would.
+// others creates a Gateway and routes that belong to another controller, with that controller's
+// statuses.
 func others(ctx context.Context, r *rig.Rig, class *gatewayv1.GatewayClass) error {
 	gw := &gatewayv1.Gateway{ObjectMeta: meta(foreign), Spec: gatewayv1.GatewaySpec{
 		GatewayClassName: foreign, Listeners: []gatewayv1.Listener{{Name: "http", Port: 80, Protocol: gatewayv1.HTTPProtocolType}},
@@ -150,15 +151,15 @@ func (b *Burst) count(r *rig.Rig, from int64) error {
 	return nil
 }
 
-// AtOnce measures that and tells of it.
+// AtOnce runs CreateAtOnce and prints the result.
 func AtOnce(ctx context.Context, r *rig.Rig, out io.Writer, routes int) error {
 	b, err := CreateAtOnce(ctx, r, routes)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "%d routes created at once, in %s\n", routes, b.Creating.Round(time.Millisecond))
-	fmt.Fprintf(out, "  attachedRoutes right after the last one   %s\n", b.Right.Round(time.Millisecond))
-	fmt.Fprintf(out, "  every status written                      %s\n", b.Settled.Round(time.Millisecond))
+	fmt.Fprintf(out, "  attachedRoutes correct after              %s\n", b.Right.Round(time.Millisecond))
+	fmt.Fprintf(out, "  all statuses written after                %s\n", b.Settled.Round(time.Millisecond))
 	fmt.Fprintf(out, "  status writes: Gateway %d, routes %d, conflicts %d, foreign %d\n", b.GatewayWrites, b.RouteWrites, b.Conflicts, b.Foreign)
 	return nil
 }

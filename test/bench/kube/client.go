@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-// client asks a Gateway.
+// client sends requests to a Gateway.
 type client struct {
 	http.Client
 	at string // host:port
@@ -20,7 +20,7 @@ func newClient(at string) *client {
 	return &client{Client: http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{}}, at: at}
 }
 
-// get returns the status code, 0 if there was no answer.
+// get returns the response's status code and headers. The code is 0 if the request failed.
 func (c *client) get(ctx context.Context, host string) (code int, header http.Header) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.at+"/", http.NoBody)
 	if err != nil {
@@ -36,7 +36,7 @@ func (c *client) get(ctx context.Context, host string) (code int, header http.He
 	return resp.StatusCode, resp.Header
 }
 
-// until asks for host until it answers 200, and returns when it did.
+// until polls host and returns the time of the first 200. It counts every status in codes.
 func (c *client) until(ctx context.Context, host string, codes map[int]int) (time.Time, error) {
 	deadline := time.Now().Add(patience)
 	for {
@@ -49,7 +49,7 @@ func (c *client) until(ctx context.Context, host string, codes map[int]int) (tim
 		case now.After(deadline):
 			return now, fmt.Errorf("%s does not answer 200: %v", host, codes)
 		}
-		// Who asks must not take the processor from who is asked.
+		// Leave CPU time for the system being measured.
 		if err := run.Sleep(ctx, 500*time.Microsecond); err != nil {
 			return now, err
 		}

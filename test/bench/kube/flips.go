@@ -12,11 +12,11 @@ import (
 	"aether.io/aether/test/bench/rig"
 )
 
-// marker is the response header by which a flip is seen.
+// marker is the response header that identifies the version of the route.
 const marker = "X-Flip"
 
-// Flips changes a route under constant traffic, so many times at an interval, and reports
-// what was answered and how long each change took to be seen. NewRoute must have run.
+// Flips edits a route repeatedly under constant traffic, and prints the status codes and how long the
+// edits took to apply. NewRoute must run first.
 func Flips(ctx context.Context, r *rig.Rig, out io.Writer, flips int, every time.Duration) error {
 	at, err := r.Reach(ctx, gateway)
 	if err != nil {
@@ -28,7 +28,7 @@ func Flips(ctx context.Context, r *rig.Rig, out io.Writer, flips int, every time
 		traffic sync.WaitGroup
 		mu      sync.Mutex // guards what follows
 		codes   = map[int]int{}
-		first   = map[string]time.Time{} // when each flip was seen first
+		first   = map[string]time.Time{} // time of the first response from each version
 	)
 	load, stop := context.WithCancel(ctx)
 	defer stop()
@@ -59,7 +59,7 @@ func Flips(ctx context.Context, r *rig.Rig, out io.Writer, flips int, every time
 			return err
 		}
 	}
-	if err := run.Sleep(ctx, time.Second); err != nil { // the last one has its time too
+	if err := run.Sleep(ctx, time.Second); err != nil { // let the last edit take effect
 		return err
 	}
 	stop()
@@ -71,11 +71,11 @@ func Flips(ctx context.Context, r *rig.Rig, out io.Writer, flips int, every time
 		}
 	}
 	fmt.Fprintf(out, "a route changed %d times, every %s, under traffic: %d seen, mean, p50, max %s\n", flips, every, len(took), took)
-	fmt.Fprintf(out, "  answers meanwhile, by status: %v\n", codes)
+	fmt.Fprintf(out, "  responses by status code: %v\n", codes)
 	return only(codes, http.StatusOK)
 }
 
-// flipped is a change of the route: to another service, with another header.
+// flipped returns a merge patch that changes a route's backend and marker header.
 func flipped(flip string, service int) string {
 	return fmt.Sprintf(`{"spec":{"rules":[{"matches":[{"path":{"type":"PathPrefix","value":"/"}}],
 "filters":[{"type":"ResponseHeaderModifier","responseHeaderModifier":{"set":[{"name":%q,"value":%q}]}}],

@@ -24,23 +24,23 @@ import (
 )
 
 const (
-	second   = "proxy-2" // with an Envoy, beside the rig's own
-	rateKey  = "/web/80" // what the runtime key of the Gateway's rate ends in
+	second   = "proxy-2" // name of the second proxy with a real Envoy
+	rateKey  = "/web/80" // suffix of the runtime key for the Gateway's sample rate
 	settling = time.Minute
 
-	// How long after one look at the real Envoys comes the next: while each edit is timed, and in
-	// a storm, where only the last is, and where looking is to take no part of the machine.
+	// Intervals for polling the real Envoys. Timing single edits needs precision. In a storm only the
+	// last edit is timed, and polling must use little CPU.
 	closely = 2 * time.Millisecond
 	widely  = 20 * time.Millisecond
 )
 
-// fleet is what proxies were seen to run, by the rate of the edit.
+// fleet tracks the access log sample rate on each proxy. The rate identifies the edit.
 type fleet struct {
-	names []string // of those with an Envoy, last
+	names []string // proxies with a real Envoy; they come last in rate and seen
 
 	mu   sync.Mutex // guards what follows
 	more chan struct{}
-	rate []int // of each proxy; -1: none yet
+	rate []int // per proxy; -1 until first seen
 	seen []time.Time
 }
 
@@ -52,7 +52,7 @@ func newFleet(simulated int) *fleet {
 	return f
 }
 
-// set notes what proxy i runs.
+// set records that proxy i has applied rate.
 func (f *fleet) set(i, rate int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -63,7 +63,7 @@ func (f *fleet) set(i, rate int) {
 	}
 }
 
-// take notes what a simulated proxy is sent.
+// take records the rate in an update to simulated proxy i.
 func (f *fleet) take(i int, u resource.Update) {
 	for _, r := range u.Changed {
 		var layer runtimev3.Runtime
@@ -78,7 +78,7 @@ func (f *fleet) take(i int, u resource.Update) {
 	}
 }
 
-// watched calls do while the real Envoys are asked again and again.
+// watched calls do while polling the real Envoys.
 func (f *fleet) watched(ctx context.Context, r *rig.Rig, every time.Duration, do func() error) error {
 	watching, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
@@ -88,7 +88,7 @@ func (f *fleet) watched(ctx context.Context, r *rig.Rig, every time.Duration, do
 	return do()
 }
 
-// watch asks the real Envoys until ctx is done.
+// watch polls the real Envoys until ctx is done.
 func (f *fleet) watch(ctx context.Context, r *rig.Rig, every time.Duration) {
 	for ctx.Err() == nil {
 		for i, name := range f.names {
@@ -114,7 +114,7 @@ func (f *fleet) watch(ctx context.Context, r *rig.Rig, every time.Duration) {
 	}
 }
 
-// await returns, for each proxy, how long after at it ran the rate, when all do.
+// await waits until all proxies have applied rate, and returns each proxy's delay since at.
 func (f *fleet) await(ctx context.Context, rate int, at time.Time) ([]time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, settling)
 	defer cancel()
@@ -126,7 +126,7 @@ func (f *fleet) await(ctx context.Context, rate int, at time.Time) ([]time.Durat
 			if f.rate[i] != rate {
 				behind++
 			}
-			took[i] = max(0, f.seen[i].Sub(at)) // it may be there before the API server has answered
+			took[i] = max(0, f.seen[i].Sub(at)) // an edit can apply before the API server responds
 		}
 		f.mu.Unlock()
 		if behind == 0 {
@@ -135,20 +135,20 @@ func (f *fleet) await(ctx context.Context, rate int, at time.Time) ([]time.Durat
 		select {
 		case <-more:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%d of %d proxies do not run the rate %d after %s", behind, len(took), rate, settling)
+			return nil, fmt.Errorf("%d of %d proxies have not applied sample rate %d after %s", behind, len(took), rate, settling)
 		}
 	}
 }
 
-// Storm is many edits of one object.
+// Storm describes a period of rapid edits to one object.
 type Storm struct {
 	PerSecond int
-	Writers   int // edits under way at a time, each of which waits for its answer; many are in each other's way
+	Writers   int // number of concurrent edits; a high number causes conflicts
 	Lasts     time.Duration
 }
 
-// MeshConfigs edits a MeshConfig that so many simulated proxies and two real ones run, one
-// edit at a time and then in a storm, and reports how long it took to be run and to be told.
+// MeshConfigs edits a MeshConfig that applies to two real proxies and some simulated ones, first
+// slowly and then in a storm. It prints how long edits take to reach the proxies and the status.
 func MeshConfigs(ctx context.Context, r *rig.Rig, out io.Writer, simulated, edits int, storm Storm) error {
 	if err := r.API.Create(ctx, &gatewayv1.Gateway{ObjectMeta: metav1.ObjectMeta{Namespace: rig.Namespace, Name: "web"}, Spec: gatewayv1.GatewaySpec{
 		GatewayClassName: "coxswain", Listeners: []gatewayv1.Listener{{Name: "http", Port: 80, Protocol: gatewayv1.HTTPProtocolType}},
@@ -194,7 +194,7 @@ func edit(ctx context.Context, r *rig.Rig, rate int) error {
 	return r.API.Patch(ctx, meshConfig(0), fmt.Sprintf(`{"spec":{"proxy":{"accessLogSuccessSampleRate":%d}}}`, rate))
 }
 
-// told returns when the status says that all proxies run the object as it is, and since when.
+// told waits until the status shows the current generation on all proxies, and returns that time.
 func told(ctx context.Context, r *rig.Rig, proxies int) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, settling)
 	defer cancel()
@@ -205,7 +205,7 @@ func told(ctx context.Context, r *rig.Rig, proxies int) (time.Time, error) {
 			return time.Now(), nil
 		}
 		if run.Sleep(ctx, 5*time.Millisecond) != nil {
-			return time.Time{}, fmt.Errorf("the status does not say that %d proxies run it: %+v (%w)", proxies, now.Status.Proxies, errors.Join(err, ctx.Err()))
+			return time.Time{}, fmt.Errorf("the MeshConfig status does not show %d proxies as applied: %+v (%w)", proxies, now.Status.Proxies, errors.Join(err, ctx.Err()))
 		}
 	}
 }
@@ -217,7 +217,7 @@ func oneByOne(ctx context.Context, r *rig.Rig, out io.Writer, f *fleet, edits in
 		return err
 	}
 	for i := range edits {
-		if err := run.Sleep(ctx, time.Second); err != nil { // a system at rest, as it mostly is
+		if err := run.Sleep(ctx, time.Second); err != nil { // let the system become idle
 			return err
 		}
 		if err := edit(ctx, r, i%100); err != nil {
@@ -238,17 +238,16 @@ func oneByOne(ctx context.Context, r *rig.Rig, out io.Writer, f *fleet, edits in
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%d edits of a MeshConfig, %d proxies of which 2 have an Envoy, after the API server's answer\n", edits, len(f.rate))
-	for name, list := range map[string][]time.Duration{"a proxy runs it": each, "all run it": last, "status says so": status} {
+	fmt.Fprintf(out, "%d MeshConfig edits on %d proxies (2 with Envoy), timed from the API server's response\n", edits, len(f.rate))
+	for name, list := range map[string][]time.Duration{"each proxy": each, "all proxies": last, "status updated": status} {
 		slices.Sort(list)
 		fmt.Fprintf(out, "  %-16s p50 %8s  max %8s\n", name, list[len(list)/2].Round(time.Millisecond), list[len(list)-1].Round(time.Millisecond))
 	}
-	fmt.Fprintf(out, "  status writes an edit: %.1f\n", (after-writes)/float64(edits))
+	fmt.Fprintf(out, "  status writes per edit: %.1f\n", (after-writes)/float64(edits))
 	return nil
 }
 
-// inAStorm edits so many times a second, and once more when all of these have been answered: that
-// is the last.
+// inAStorm edits at the storm's rate, waits for those edits to finish, and then times one final edit.
 func inAStorm(ctx context.Context, r *rig.Rig, out io.Writer, f *fleet, storm Storm) error {
 	before, err := r.Usage(ctx)
 	if err != nil {
@@ -280,7 +279,7 @@ func inAStorm(ctx context.Context, r *rig.Rig, out io.Writer, f *fleet, storm St
 	}
 	began := time.Now()
 	var half rig.Usage
-	// An edit that is late is made up for, so that the rate is reached if it can be.
+	// Catch up after delays, to reach the target rate if possible.
 	for i := 0; time.Since(began) < storm.Lasts && ctx.Err() == nil; i++ {
 		if wait := time.Until(began.Add(time.Duration(i) * time.Second / time.Duration(storm.PerSecond))); wait > 0 && run.Sleep(ctx, wait) != nil {
 			break
@@ -296,7 +295,7 @@ func inAStorm(ctx context.Context, r *rig.Rig, out io.Writer, f *fleet, storm St
 	editors.Wait()
 	took := time.Since(began)
 	if done == 0 {
-		return errors.Join(errors.New("no edit of the storm was taken"), failed)
+		return errors.Join(errors.New("every edit in the storm failed"), failed)
 	}
 	if err := edit(ctx, r, 100); err != nil {
 		return err
@@ -318,11 +317,11 @@ func inAStorm(ctx context.Context, r *rig.Rig, out io.Writer, f *fleet, storm St
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%d edits in %s (%.0f a second; asked for %d a second, by %d writers), then one more\n", done, took.Round(time.Second), float64(done)/took.Seconds(), storm.PerSecond, storm.Writers)
+	fmt.Fprintf(out, "%d edits in %s (%.0f/s; target %d/s with %d writers), then a final edit\n", done, took.Round(time.Second), float64(done)/took.Seconds(), storm.PerSecond, storm.Writers)
 	if refused > 0 {
-		fmt.Fprintf(out, "  beside these %d were not taken, the last: %v\n", refused, failed)
+		fmt.Fprintf(out, "  %d more edits failed; last error: %v\n", refused, failed)
 	}
-	fmt.Fprintf(out, "  all run the last after %s, status says so after %s\n", slices.Max(each).Round(time.Millisecond), when.Sub(at).Round(time.Millisecond))
+	fmt.Fprintf(out, "  final edit applied on all proxies after %s, status updated after %s\n", slices.Max(each).Round(time.Millisecond), when.Sub(at).Round(time.Millisecond))
 	fmt.Fprintf(out, "  status writes %.0f, snapshots to each proxy %.0f; controller: CPU %s, RSS %d MiB before, %d at half, %d after\n",
 		wrote-writes, (after.Snapshots-before.Snapshots)/float64(len(f.rate)), (after.CPU - before.CPU).Round(10*time.Millisecond), before.RSS>>20, half.RSS>>20, after.RSS>>20)
 	return nil

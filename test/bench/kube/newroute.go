@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	services = 10 // all are used from the start: a new route is nothing but that
+	services = 10 // all in use from the start, so a new route adds no Envoy cluster
 	patience = 30 * time.Second
 )
 
-// NewRoute measures how long a new route takes from before it is written to the API to the
-// first 200 on its host, beside what a bare watch of the same object takes.
+// NewRoute measures the time from creating a route to its first 200 response. For comparison, it also
+// measures how long a plain watch takes to see the route.
 func NewRoute(ctx context.Context, r *rig.Rig, out io.Writer, routes, edits int) error {
 	at, err := prepare(ctx, r)
 	if err != nil {
@@ -44,7 +44,7 @@ func NewRoute(ctx context.Context, r *rig.Rig, out io.Writer, routes, edits int)
 	var whole, bare, beyond times
 	codes := map[int]int{}
 	for i := routes; i < routes+edits; i++ {
-		if err := run.Sleep(ctx, 50*time.Millisecond); err != nil { // a system at rest, as it mostly is
+		if err := run.Sleep(ctx, 50*time.Millisecond); err != nil { // let the system become idle
 			return err
 		}
 		o := route(i, services)
@@ -64,18 +64,18 @@ func NewRoute(ctx context.Context, r *rig.Rig, out io.Writer, routes, edits int)
 		}
 		whole, bare, beyond = append(whole, first.Sub(began)), append(bare, watched.Sub(began)), append(beyond, first.Sub(watched))
 	}
-	fmt.Fprintf(out, "new route, %d routes there            mean       p50       max\n", routes)
+	fmt.Fprintf(out, "new route, %d existing routes         mean       p50       max\n", routes)
 	for _, line := range []struct {
 		name string
 		took times
-	}{{"a bare watch of the object", bare}, {"the first 200 on its host", whole}, {"beyond the watch", beyond}} {
+	}{{"watch event", bare}, {"first 200 response", whole}, {"watch event to first 200", beyond}} {
 		fmt.Fprintf(out, "  %-28s  %s\n", line.name, line.took)
 	}
-	fmt.Fprintf(out, "  answers meanwhile, by status: %v\n", codes)
+	fmt.Fprintf(out, "  responses by status code: %v\n", codes)
 	return only(codes, http.StatusOK, http.StatusNotFound)
 }
 
-// added is an object that a watch told of, and when.
+// added records when a watch reported a new object.
 type added struct {
 	name string
 	at   time.Time
@@ -91,7 +91,7 @@ func arrivals(w watch.Interface, seen chan<- added) {
 	}
 }
 
-// await is when the watch told of an object. Those that were there already are passed over.
+// await returns the time at which the watch reported the named object. It skips other objects.
 func await(ctx context.Context, seen <-chan added, name string) (time.Time, error) {
 	late := time.NewTimer(patience)
 	defer late.Stop()
@@ -99,20 +99,20 @@ func await(ctx context.Context, seen <-chan added, name string) (time.Time, erro
 		select {
 		case a, open := <-seen:
 			if !open {
-				return time.Time{}, fmt.Errorf("the watch ended before it told of %s", name)
+				return time.Time{}, fmt.Errorf("the watch closed before reporting %s", name)
 			}
 			if a.name == name {
 				return a.at, nil
 			}
 		case <-late.C:
-			return time.Time{}, fmt.Errorf("the watch does not tell of %s", name)
+			return time.Time{}, fmt.Errorf("timed out waiting for the watch to report %s", name)
 		case <-ctx.Done():
 			return time.Time{}, ctx.Err()
 		}
 	}
 }
 
-// times is durations of the same thing.
+// times is a series of measurements. It prints as mean, median and maximum.
 type times []time.Duration
 
 func (t times) String() string {
@@ -129,7 +129,7 @@ func (t times) String() string {
 	return fmt.Sprintf("%9s %9s %9s", round(sum/time.Duration(n)), round(sorted[n/2]), round(sorted[n-1]))
 }
 
-// only fails if there are status codes but these.
+// only returns an error if codes contains an unexpected status code.
 func only(codes map[int]int, expected ...int) error {
 	for code := range codes {
 		if !slices.Contains(expected, code) {

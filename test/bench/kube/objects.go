@@ -1,5 +1,5 @@
-// Package kube measures Aether on Kubernetes: from an object written to the API to what
-// comes of it, and what it costs. It reports numbers and judges none of them.
+// Package kube measures Aether's propagation latency and resource use on Kubernetes. It prints the
+// results and applies no thresholds.
 package kube
 
 import (
@@ -16,7 +16,7 @@ import (
 	"aether.io/aether/test/bench/rig"
 )
 
-// gateway is the one that all routes but foreign ones are attached to.
+// gateway is the name of the Gateway that routes attach to by default.
 const gateway = "web"
 
 func meta(name string) metav1.ObjectMeta {
@@ -25,8 +25,8 @@ func meta(name string) metav1.ObjectMeta {
 
 func host(i int) string { return fmt.Sprintf("r%d.example.com", i) }
 
-// prepare makes a Gateway whose hosts have a scope each, as those of one with thousands of
-// routes have anyway, and returns where it answers.
+// prepare creates a Gateway and returns its address. It uses one route scope per host, as any Gateway
+// with thousands of routes does.
 func prepare(ctx context.Context, r *rig.Rig) (string, error) {
 	scopes := configv1.RouteScopesPerHost
 	for _, o := range []rig.Object{
@@ -60,7 +60,7 @@ func slice(r *rig.Rig, i int) *discoveryv1.EndpointSlice {
 	}
 }
 
-// route is the i-th, to the i-th of so many services.
+// route returns route number i, whose backend is Service number i modulo services.
 func route(i, services int) *gatewayv1.HTTPRoute {
 	return routeTo(i, fmt.Sprintf("s%d", i%services), gateway)
 }
@@ -78,8 +78,8 @@ func routeTo(i int, service, parent string) *gatewayv1.HTTPRoute {
 	}}
 }
 
-// populate makes services with an endpoint each, and routes, and returns when all are told
-// of in statuses.
+// populate creates Services with one endpoint each, and routes. It waits until all statuses are
+// written.
 func populate(ctx context.Context, r *rig.Rig, services, routes int) error {
 	if err := r.API.CreateAll(ctx, services, service); err != nil {
 		return err

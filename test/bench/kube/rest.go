@@ -13,8 +13,8 @@ import (
 	"aether.io/aether/test/bench/rig"
 )
 
-// AtRest measures what the controller uses with so many routes, each to a Service of its
-// own, while one route and one endpoint change every second.
+// AtRest measures the controller's resource use with one Service per route: first idle, then while one
+// route and one endpoint change every second.
 func AtRest(ctx context.Context, r *rig.Rig, out io.Writer, routes int, during time.Duration) error {
 	if _, err := prepare(ctx, r); err != nil {
 		return err
@@ -27,9 +27,9 @@ func AtRest(ctx context.Context, r *rig.Rig, out io.Writer, routes int, during t
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%d routes and Services\n  created and told of in %s: CPU %s, memory now %d MiB, at most %d MiB, sent %.1f MB\n", routes,
+	fmt.Fprintf(out, "%d routes and Services\n  created, with statuses, in %s: CPU %s, memory %d MiB (peak %d MiB), sent %.1f MB\n", routes,
 		time.Since(began).Round(time.Second), filled.CPU, filled.RSS>>20, filled.Peak>>20, filled.Sent/1e6)
-	if err := run.Sleep(ctx, 10*time.Second); err != nil { // until what the filling left is done
+	if err := run.Sleep(ctx, 10*time.Second); err != nil { // let the remaining startup work finish
 		return err
 	}
 	quiet, err := r.Usage(ctx)

@@ -22,7 +22,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// Namespace is where everything is that a measurement makes.
+// Namespace holds the objects that benchmarks create.
 const Namespace = "bench"
 
 // atOnce is how many objects are created at a time.
@@ -36,7 +36,7 @@ type API struct {
 	own       rest.Interface
 }
 
-// Object is what the API takes.
+// Object is a Kubernetes API object.
 type Object interface {
 	metav1.Object
 	runtime.Object
@@ -78,7 +78,7 @@ func (a *API) at(o Object) (client rest.Interface, resource string, namespaced b
 	return nil, "", false
 }
 
-// Create writes an object that is not there yet.
+// Create creates an object.
 func (a *API) Create(ctx context.Context, o Object) error {
 	var err error
 	switch o := o.(type) {
@@ -89,7 +89,7 @@ func (a *API) Create(ctx context.Context, o Object) error {
 	default:
 		client, resource, namespaced := a.at(o)
 		if client == nil {
-			return fmt.Errorf("create %T: not known", o)
+			return fmt.Errorf("create %T: unsupported type", o)
 		}
 		err = client.Post().NamespaceIfScoped(o.GetNamespace(), namespaced).Resource(resource).Body(o).Do(ctx).Error()
 	}
@@ -99,7 +99,7 @@ func (a *API) Create(ctx context.Context, o Object) error {
 	return nil
 }
 
-// CreateAll writes n objects, several at a time.
+// CreateAll creates n objects concurrently.
 func (a *API) CreateAll(ctx context.Context, n int, object func(i int) Object) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -122,20 +122,20 @@ func (a *API) CreateAll(ctx context.Context, n int, object func(i int) Object) e
 	return context.Cause(ctx)
 }
 
-// Get reads an object of the Gateway API or our own.
+// Get reads a Gateway API or Aether object.
 func (a *API) Get(ctx context.Context, namespace, name string, into Object) error {
 	client, resource, namespaced := a.at(into)
 	return client.Get().NamespaceIfScoped(namespace, namespaced).Resource(resource).Name(name).Do(ctx).Into(into)
 }
 
-// Patch merges a text into an object of the Gateway API.
+// Patch applies a JSON merge patch to a Gateway API or Aether object.
 func (a *API) Patch(ctx context.Context, o Object, body string) error {
 	client, resource, namespaced := a.at(o)
 	return client.Patch("application/merge-patch+json").NamespaceIfScoped(o.GetNamespace(), namespaced).
 		Resource(resource).Name(o.GetName()).Body([]byte(body)).Do(ctx).Error()
 }
 
-// Delete takes away an object of the Gateway API or our own.
+// Delete deletes a Gateway API or Aether object.
 func (a *API) Delete(ctx context.Context, o Object) error {
 	client, resource, namespaced := a.at(o)
 	return client.Delete().NamespaceIfScoped(o.GetNamespace(), namespaced).Resource(resource).Name(o.GetName()).Do(ctx).Error()
@@ -148,8 +148,7 @@ func (a *API) PutStatus(ctx context.Context, o Object) error {
 		SubResource("status").Body(o).Do(ctx).Error()
 }
 
-// Watch follows what happens to the objects of a kind of the Gateway API from now on. What
-// is there already is not told.
+// Watch watches one kind of object in Namespace. It sends no initial events for existing objects.
 func (a *API) Watch(ctx context.Context, of Object) (watch.Interface, error) {
 	client, resource, _ := a.at(of)
 	request := func(o metav1.ListOptions) *rest.Request {

@@ -20,15 +20,15 @@ import (
 )
 
 const (
-	// metricsPort is the controller's in its pod.
+	// metricsPort is the controller pod's metrics port.
 	metricsPort = "8080"
-	// away is how long what was measured on a cluster may take to go.
+	// away limits the wait for the benchmark's namespace to be deleted.
 	away = 5 * time.Minute
 )
 
-// Attach uses the test cluster in a folder, on which Aether is installed and nobody else is at
-// work: the audit log and the controller's process are this machine's. What is made there goes
-// with Close.
+// Attach uses the test cluster in dir, which must have Aether installed and be otherwise idle. It must
+// run on this host, because the Rig reads its audit log and /proc. Close deletes the benchmark's
+// objects.
 func Attach(ctx context.Context, dir string) (*Rig, error) {
 	c, err := cluster.In(dir)
 	if err != nil {
@@ -60,11 +60,11 @@ func (r *Rig) join(ctx context.Context, config *rest.Config) error {
 		return err
 	}
 	if len(pods.Items) != 1 {
-		return fmt.Errorf("namespace %s has %d pods of the controller: want one", release, len(pods.Items))
+		return fmt.Errorf("namespace %s has %d controller pods, want 1", release, len(pods.Items))
 	}
 	pod := pods.Items[0]
 	if len(pod.Status.ContainerStatuses) != 1 {
-		return fmt.Errorf("pod %s has %d containers that run: want one", pod.Name, len(pod.Status.ContainerStatuses))
+		return fmt.Errorf("pod %s has %d containers, want 1", pod.Name, len(pod.Status.ContainerStatuses))
 	}
 	_, container, _ := strings.Cut(pod.Status.ContainerStatuses[0].ContainerID, "://")
 	pid, err := processIn(container, controller)
@@ -72,9 +72,9 @@ func (r *Rig) join(ctx context.Context, config *rest.Config) error {
 	return err
 }
 
-// leave deletes what was made, and waits until it is gone: the next measurement begins anew.
+// leave deletes the benchmark's namespace and waits, so that the next benchmark starts clean.
 func (r *Rig) leave() {
-	ctx, cancel := context.WithTimeout(context.Background(), away) // also when what asked for the measurement has ended
+	ctx, cancel := context.WithTimeout(context.Background(), away) // clean up even if the benchmark was canceled
 	defer cancel()
 	err := r.API.Core.Namespaces().Delete(ctx, Namespace, metav1.DeleteOptions{})
 	if err == nil {
@@ -84,11 +84,11 @@ func (r *Rig) leave() {
 		})
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "bench: what was measured is not all gone:", err)
+		fmt.Fprintln(os.Stderr, "bench: cleanup failed:", err)
 	}
 }
 
-// processIn finds the process of a container that runs a program.
+// processIn returns the host PID of program in the given container.
 func processIn(container, program string) (pid int, err error) {
 	groups, err := filepath.Glob("/proc/[0-9]*/cgroup")
 	if err != nil {
@@ -98,7 +98,7 @@ func processIn(container, program string) (pid int, err error) {
 		dir := filepath.Dir(file)
 		group, err1 := os.ReadFile(file)
 		command, err2 := os.ReadFile(filepath.Join(dir, "cmdline"))
-		if err1 != nil || err2 != nil { // it has ended
+		if err1 != nil || err2 != nil { // the process has exited
 			continue
 		}
 		name, _, _ := bytes.Cut(command, []byte{0})
@@ -106,5 +106,5 @@ func processIn(container, program string) (pid int, err error) {
 			return strconv.Atoi(filepath.Base(dir))
 		}
 	}
-	return 0, fmt.Errorf("no process %s of container %q is on this machine", program, container)
+	return 0, fmt.Errorf("process %s of container %q not found on this host", program, container)
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Backend answers at an address of this machine that is not loopback: the API takes no
-// endpoint there.
+// Backend is an HTTP server on a non-loopback address of this host. The API server rejects loopback
+// addresses in EndpointSlices.
 type Backend struct {
 	IP   string
 	Port int32
@@ -37,7 +37,7 @@ func startBackend() (*Backend, error) {
 		go func() { _ = b.srv.Serve(l) }() // ends with close
 		return b, nil
 	}
-	return nil, errors.New("this machine has no IPv4 address but loopback's, where the API takes no endpoint")
+	return nil, errors.New("the backend needs a non-loopback IPv4 address, and this host has none")
 }
 
 func (b *Backend) close() { _ = b.srv.Close() }

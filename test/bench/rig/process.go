@@ -19,16 +19,16 @@ import (
 	"aether.io/aether/test/cluster/build"
 )
 
-// pod is the proxy's.
+// pod is the name of the first proxy's pod.
 const pod = "proxy-1"
 
-// program is a process of ours.
+// program is a child process.
 type program struct {
 	cmd *exec.Cmd
 	log string
 }
 
-// run starts a program until Close.
+// run starts a program that runs until Close.
 func (r *Rig) run(name string, args ...string) (*program, error) {
 	p := &program{cmd: exec.Command(name, args...), log: filepath.Join(r.c.Dir, filepath.Base(name)+".log")}
 	out, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -38,13 +38,13 @@ func (r *Rig) run(name string, args ...string) (*program, error) {
 	p.cmd.Stdout, p.cmd.Stderr = out, out
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	err = p.cmd.Start()
-	_ = out.Close() // the process has its own
+	_ = out.Close() // the child has its own descriptor
 	if err != nil {
 		return nil, err
 	}
 	r.programs[filepath.Base(name)] = p
 	r.stop = append(r.stop, func() {
-		_ = p.cmd.Process.Signal(syscall.SIGCONT) // one that is halted does not end
+		_ = p.cmd.Process.Signal(syscall.SIGCONT) // a paused process cannot handle SIGTERM
 		_ = p.cmd.Process.Signal(syscall.SIGTERM)
 		force := time.AfterFunc(20*time.Second, func() { _ = p.cmd.Process.Kill() })
 		_ = p.cmd.Wait()
@@ -53,7 +53,7 @@ func (r *Rig) run(name string, args ...string) (*program, error) {
 	return p, nil
 }
 
-// logs is the ends of what programs said.
+// logs returns the end of each program's log.
 func (r *Rig) logs() string {
 	var out strings.Builder
 	files, _ := filepath.Glob(filepath.Join(r.c.Dir, "*.log"))
@@ -78,7 +78,7 @@ func (r *Rig) define(ctx context.Context) error {
 	return err
 }
 
-// identities makes what the chart would: the namespace, the account, and a pod of it.
+// identities creates the release namespace and the proxy's ServiceAccount and pod, as the chart would.
 func (r *Rig) identities(ctx context.Context) error {
 	if err := r.namespace(ctx, release); err != nil {
 		return err
@@ -129,8 +129,8 @@ func (r *Rig) processes(ctx context.Context) error {
 	return r.proxy(ctx, pod, r.c.Dir)
 }
 
-// AddProxy starts another proxy with its Envoy, whose admin interface EnvoyOf asks. Signals
-// go to it from then on.
+// AddProxy starts another proxy and Envoy. EnvoyOf queries that Envoy, and later calls to Signal go to
+// the new processes.
 func (r *Rig) AddProxy(ctx context.Context, name string) error {
 	dir := filepath.Join(r.c.Dir, name)
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -139,7 +139,7 @@ func (r *Rig) AddProxy(ctx context.Context, name string) error {
 	return r.proxy(ctx, name, dir)
 }
 
-// proxy starts a proxy and an Envoy, with all files in a folder.
+// proxy starts a proxy and an Envoy with their files in dir.
 func (r *Rig) proxy(ctx context.Context, name, dir string) error {
 	token, err := r.token(ctx, name, name != pod)
 	if err != nil {
@@ -176,10 +176,10 @@ func (r *Rig) bundle(ctx context.Context) (text string, err error) {
 	return text, err
 }
 
-// freePorts are ports of loopback that nobody has at the moment.
+// freePorts returns n loopback ports that are currently unused.
 func freePorts(n int) ([]int, error) {
 	var out []int
-	var held []net.Listener // until all are found, so that they differ
+	var held []net.Listener // kept open until the end, so that the ports differ
 	defer func() {
 		for _, l := range held {
 			_ = l.Close()

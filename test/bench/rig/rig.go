@@ -1,6 +1,5 @@
-// Package rig is what a measurement on Kubernetes runs against: an API server with Aether,
-// and a backend. Start brings an API server of its own, with the controller, a proxy and an
-// Envoy as processes of this machine; Attach uses a cluster that has Aether.
+// Package rig provides the environment for Kubernetes benchmarks: an API server, Aether and a backend.
+// Start runs them all as local processes. Attach uses the test cluster instead.
 package rig
 
 import (
@@ -28,25 +27,25 @@ const (
 	account    = "coxswain-shared-proxy"
 	class      = "coxswain"
 	patience   = 5 * time.Minute
-	controller = "aether-controller" // who it is to the API server
+	controller = "aether-controller" // the controller's user name in the API server
 )
 
-// Config is what a Rig of its own is made from.
+// Config configures Start.
 type Config struct {
-	Programs string // folder of aether-controller and aether-proxy
+	Programs string // directory of aether-controller and aether-proxy
 	Envoy    string
-	Dir      string // for all files; its path must be short, as sockets are in it
+	Dir      string // working directory; must be short because it holds Unix sockets
 }
 
-// Rig is a running system.
+// Rig is a running benchmark environment.
 type Rig struct {
 	API      *API
 	Backend  *Backend
-	AuditLog string // empty: not known
-	User     string // as which the controller writes; empty: not known
+	AuditLog string // path of the audit log; empty if unknown
+	User     string // the controller's user name; empty if unknown
 
 	c          Config
-	server     *apiserver.Server // nil: it is another's
+	server     *apiserver.Server // nil after Attach
 	controller process
 	stream     string // ports of the controller
 	boot       string
@@ -54,13 +53,13 @@ type Rig struct {
 	stop       []func()
 }
 
-// process is where a controller is looked at.
+// process locates the controller for resource measurements.
 type process struct {
-	pid     int    // 0: not known
+	pid     int    // 0 if unknown
 	metrics string // host:port
 }
 
-// Start runs everything. What has started is stopped if it fails.
+// Start starts the API server, controller, proxy and Envoy. On failure it stops them again.
 func Start(ctx context.Context, c Config) (*Rig, error) {
 	r := &Rig{c: c, User: controller, programs: map[string]*program{}}
 	if err := r.start(ctx); err != nil {
@@ -116,7 +115,7 @@ func (r *Rig) attach(config *rest.Config) error {
 // Kubectl runs kubectl as the administrator of an API server that the rig has started.
 func (r *Rig) Kubectl(ctx context.Context, input string, args ...string) (string, error) {
 	if r.server == nil {
-		return "", errors.New("the cluster is another's: use its own kubectl")
+		return "", errors.New("the rig is attached to a test cluster: use that cluster's kubectl")
 	}
 	return r.server.Kubectl(ctx, input, args...)
 }
@@ -131,12 +130,12 @@ func (r *Rig) Signal(name string, sig os.Signal) error {
 	return p.cmd.Process.Signal(sig)
 }
 
-// Envoy asks the admin interface of the Envoy that the rig has started.
+// Envoy fetches path from the first Envoy's admin interface.
 func (r *Rig) Envoy(ctx context.Context, path string) (string, error) {
 	return r.EnvoyOf(ctx, "", path)
 }
 
-// EnvoyOf asks the Envoy of a proxy that was added.
+// EnvoyOf is like Envoy for a proxy started by AddProxy.
 func (r *Rig) EnvoyOf(ctx context.Context, proxy, path string) (string, error) {
 	c := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -157,7 +156,7 @@ func (r *Rig) EnvoyOf(ctx context.Context, proxy, path string) (string, error) {
 	return string(body), err
 }
 
-// Close ends what Start or Attach has started.
+// Close undoes Start or Attach.
 func (r *Rig) Close() {
 	for len(r.stop) > 0 {
 		last := len(r.stop) - 1
@@ -166,7 +165,7 @@ func (r *Rig) Close() {
 	}
 }
 
-// Reach returns where the Gateway answers, host:port, when it does.
+// Reach waits until the Gateway responds and returns its host:port.
 func (r *Rig) Reach(ctx context.Context, gateway string) (string, error) {
 	if r.server != nil {
 		return r.reachInternal(ctx, gateway)
@@ -183,8 +182,8 @@ func (r *Rig) Reach(ctx context.Context, gateway string) (string, error) {
 	return at, err
 }
 
-// Settled returns when the Gateway says that so many routes are attached, and, as far as the
-// controller can be asked, nothing more is to be said of anything.
+// Settled waits until the Gateway reports the given number of attached routes and the controller has
+// no pending status writes.
 func (r *Rig) Settled(ctx context.Context, gateway string, routes int) error {
 	return await(ctx, fmt.Sprintf("%d routes are attached to Gateway %s", routes, gateway), func(ctx context.Context) bool {
 		var gw gatewayv1.Gateway
@@ -196,8 +195,8 @@ func (r *Rig) Settled(ctx context.Context, gateway string, routes int) error {
 	})
 }
 
-// reachInternal gives the Service in front of a Gateway an address, which nobody else does
-// here, and returns the port behind it.
+// reachInternal assigns an address to the Gateway's Service, since there is no load balancer
+// controller, and returns the loopback address of its target port.
 func (r *Rig) reachInternal(ctx context.Context, gateway string) (string, error) {
 	name, at := Namespace+"-"+gateway+"-"+class, ""
 	err := await(ctx, "Service "+name, func(ctx context.Context) bool {
@@ -228,7 +227,7 @@ func answers(ctx context.Context, at string) bool {
 	return true
 }
 
-// await asks now and then until is holds.
+// await polls a condition until it holds or the wait times out.
 func await(ctx context.Context, what string, is func(context.Context) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -237,7 +236,7 @@ func await(ctx context.Context, what string, is func(context.Context) bool) erro
 	for !is(ctx) {
 		select {
 		case <-ctx.Done():
-			return errors.Join(fmt.Errorf("%s: not after %s", what, patience), ctx.Err())
+			return errors.Join(fmt.Errorf("wait for %s: timed out after %s", what, patience), ctx.Err())
 		case <-tick.C:
 		}
 	}

@@ -22,7 +22,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// simulated is what is behind a proxy that has no Envoy: it takes what comes.
+// simulated replaces Envoy in a simulated proxy. It accepts every update.
 type simulated struct {
 	seen func(resource.Update) // called with each update
 
@@ -68,9 +68,8 @@ func (s *simulated) Observed() resource.Observed {
 	return resource.Observed{Version: s.held.Version, EnvoyConnected: true, EnvoyVersion: "simulated", Configured: s.held.Version != ""}
 }
 
-// Simulate connects n proxies without Envoys, each with an identity of its own, until the
-// rig is closed, and returns when each has been sent something. seen is called with what
-// proxy i is sent, by a goroutine of that proxy.
+// Simulate starts n proxies without Envoy, each with its own SVID, and waits until all have received
+// an update. They run until Close. Proxy i calls seen from its own goroutine for each update.
 func (r *Rig) Simulate(ctx context.Context, n int, seen func(i int, u resource.Update)) error {
 	dir := filepath.Join(r.c.Dir, "simulated")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -112,7 +111,7 @@ func (r *Rig) Simulate(ctx context.Context, n int, seen func(i int, u resource.U
 		}
 	}
 	all := make(chan struct{})
-	go func() { started.Wait(); close(all) }() // ends with the process if they never come
+	go func() { started.Wait(); close(all) }() // leaks until exit if a proxy never connects
 	return await(ctx, "simulated proxies", func(context.Context) bool {
 		select {
 		case <-all:
@@ -125,7 +124,7 @@ func (r *Rig) Simulate(ctx context.Context, n int, seen func(i int, u resource.U
 	})
 }
 
-// proxyOf is what runs a proxy of the shared pool.
+// proxyOf returns the functions that run one simulated shared proxy.
 func (r *Rig) proxyOf(name, token string, applier client.Applier) ([]func(context.Context) error, error) {
 	domain, err := svid.ParseTrustDomain("cluster.local")
 	if err != nil {
@@ -148,7 +147,8 @@ func (r *Rig) proxyOf(name, token string, applier client.Applier) ([]func(contex
 	return []func(context.Context) error{id.Run, stream.Run}, nil
 }
 
-// token is that of a pod of the shared pool, which is made first if asked for.
+// token returns a ServiceAccount token bound to the named pod. If create is true, it creates the pod
+// first.
 func (r *Rig) token(ctx context.Context, name string, create bool) (string, error) {
 	pods := r.API.Core.Pods(release)
 	if create {

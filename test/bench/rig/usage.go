@@ -14,24 +14,24 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// Usage is what the controller has used so far, and what it has sent.
+// Usage is the controller's resource use since it started.
 type Usage struct {
 	CPU  time.Duration
-	RSS  int64   // bytes, now
-	Peak int64   // bytes, at most
-	Sent float64 // bytes of snapshots, to all proxies
+	RSS  int64   // current resident memory, in bytes
+	Peak int64   // peak resident memory, in bytes
+	Sent float64 // snapshot bytes sent to all proxies
 
-	Snapshots float64 // to all proxies
+	Snapshots float64 // snapshots sent to all proxies
 }
 
-// Usage looks at the controller.
+// Usage reads the controller's current resource use.
 func (r *Rig) Usage(ctx context.Context) (Usage, error) {
 	proc := fmt.Sprintf("/proc/%d/", r.controller.pid)
 	stat, err := os.ReadFile(proc + "stat")
 	if err != nil {
 		return Usage{}, err
 	}
-	// After the name, which may have anything in it, come fields from the third on.
+	// The command name may contain any character. Field 3 follows its closing parenthesis.
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 	if len(fields) < 13 {
 		return Usage{}, fmt.Errorf("%sstat has %d fields", proc, len(fields))
@@ -65,7 +65,7 @@ func statusField(proc, name string) (bytes int64, err error) {
 	return 0, fmt.Errorf("%sstatus has no %s", proc, name)
 }
 
-// metric is the sum of a counter or a gauge of the controller's.
+// metric returns the sum of all series of a controller counter or gauge.
 func (r *Rig) metric(ctx context.Context, name string) (float64, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.controller.metrics+"/metrics", http.NoBody)
 	if err != nil {

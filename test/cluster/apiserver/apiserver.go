@@ -1,6 +1,6 @@
-// Package apiserver runs a real etcd and a real Kubernetes API server for a test, on
-// loopback: no node, no controller, no scheduler. The programs must have been built
-// (make cluster-programs); they end with the test, and if the test is killed.
+// Package apiserver runs etcd and a Kubernetes API server on loopback for a test, without nodes,
+// controllers or a scheduler. The binaries must be in the cache (make cluster-programs). Both
+// processes stop when the test ends or is killed.
 package apiserver
 
 import (
@@ -30,31 +30,31 @@ import (
 	"aether.io/aether/test/cluster/supervise"
 )
 
-// deadline is for the server to become ready. On a busy machine it takes some ten seconds.
+// deadline limits the wait for readiness, which takes about ten seconds on a busy machine.
 const deadline = 3 * time.Minute
 
-// Names of the programs, for the methods of Group.
+// Program names to pass to the methods of Group.
 const (
 	Etcd      = "etcd"
 	APIServer = "kube-apiserver"
 )
 
-// Server is an API server with its etcd. The Group stops, kills, halts and starts the two.
+// Server is an API server and its etcd. Use Group to stop, kill, pause or restart either.
 type Server struct {
 	*supervise.Group
-	Config     *rest.Config // the administrator's
-	Kubeconfig string       // the file with the same
-	Dir        string       // with all that it keeps, the audit log and etcd's data among it
-	AuditLog   string       // of all writes, but of Leases and Events, one JSON object a line
+	Config     *rest.Config // administrator credentials
+	Kubeconfig string       // path of the administrator's kubeconfig
+	Dir        string       // holds all files, including the audit log and etcd's data
+	AuditLog   string       // path of a JSON-lines log of all writes except Leases and Events
 
 	program   string
 	url       string
 	authority *pki.Authority
-	release   func() // the ports
+	release   func() // releases the reserved ports
 }
 
-// Start starts the two for the test and returns when they are ready. It fails the test if
-// they are not built or do not get ready.
+// Start starts etcd and the API server and waits until they are ready. It fails the test if the
+// binaries are missing or the wait times out.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	s, err := start(t)
@@ -73,11 +73,11 @@ func start(t testing.TB) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.Cleanup(s.Close) // before the folder goes
+	t.Cleanup(s.Close) // runs before the directory is removed
 	return s, nil
 }
 
-// Open starts the two with all their files in a folder. They need not be ready when it returns.
+// Open starts etcd and the API server with their files in dir. It does not wait for readiness.
 func Open(dir string) (*Server, error) {
 	program, err := find()
 	if err != nil {
@@ -111,13 +111,13 @@ func (s *Server) start(ports []uint16) error {
 	if s.Config, err = clientcmd.BuildConfigFromFlags("", plane.Admin); err != nil {
 		return err
 	}
-	s.Config.QPS = -1 // a test is not to be slowed down
+	s.Config.QPS = -1 // disable client-side rate limiting
 	s.Kubeconfig, s.url = plane.Admin, plane.Server
 	s.Group = supervise.New(s.Dir, slog.New(slog.DiscardHandler), plane.Etcd, plane.APIServer)
 	return s.StartAll()
 }
 
-// Close ends the two. The folder stays.
+// Close stops both processes and leaves the directory in place.
 func (s *Server) Close() {
 	if s.Group != nil {
 		s.StopAll()
@@ -125,8 +125,8 @@ func (s *Server) Close() {
 	s.release()
 }
 
-// As makes a kubeconfig of an administrator who goes by a name of their own, so that the
-// audit log tells what they did from what others did.
+// As writes a kubeconfig for an administrator with the given user name, so that the user's writes can
+// be identified in the audit log.
 func (s *Server) As(name string) (file string, err error) {
 	file = s.Dir + "/conf/" + name + ".kubeconfig"
 	return file, s.authority.Kubeconfig(file, name, s.url, pki.Subject{CommonName: name, Organizations: []string{"system:masters"}})
@@ -144,8 +144,7 @@ func find() (string, error) {
 	return build.Kubernetes(root).Find(cache)
 }
 
-// Ready returns when the server says that it is. If it does not in time, the error has
-// the ends of the logs.
+// Ready waits until /readyz succeeds. On timeout, the error includes the end of both logs.
 func (s *Server) Ready(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, deadline)
 	defer cancel()
@@ -163,7 +162,7 @@ func (s *Server) Ready(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("the API server does not get ready: %w%s", err, s.logs())
+			return fmt.Errorf("the API server did not become ready: %w%s", err, s.logs())
 		case <-tick.C:
 		}
 	}
@@ -188,7 +187,7 @@ func ask(ctx context.Context, client *http.Client, url string) error {
 	return nil
 }
 
-// logs are the last lines of what the programs wrote.
+// logs returns the last lines of both logs.
 func (s *Server) logs() string {
 	var out strings.Builder
 	for _, name := range []string{Etcd, APIServer} {
@@ -199,8 +198,8 @@ func (s *Server) logs() string {
 	return out.String()
 }
 
-// Kubectl runs kubectl as the administrator with the input and returns what it printed;
-// the error has what it complained of.
+// Kubectl runs kubectl as the administrator with input on stdin and returns stdout. The error includes
+// stderr.
 func (s *Server) Kubectl(ctx context.Context, input string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, s.program, append([]string{"kubectl", "--kubeconfig", s.Kubeconfig}, args...)...)
 	cmd.Stdin = strings.NewReader(input)
@@ -212,8 +211,8 @@ func (s *Server) Kubectl(ctx context.Context, input string, args ...string) (str
 	return stdout.String(), nil
 }
 
-// reserve finds free ports of loopback and keeps them until release: sockets are bound to
-// them that do not listen, and that those who do may share the port with (SO_REUSEPORT).
+// reserve holds n free loopback ports until release is called. It binds sockets with SO_REUSEPORT but
+// does not listen, so the servers can still bind the same ports.
 func reserve(n int) (ports []uint16, release func(), err error) {
 	var held []int
 	release = func() {

@@ -36,7 +36,7 @@ metadata: {name: privileged, namespace: restricted}
 spec: {containers: [{name: c, image: i, securityContext: {privileged: true}}]}
 `
 
-func TestTheRealServerHoldsObjectsAndDeniesBadOnes(t *testing.T) {
+func TestServerValidatesAndPersistsObjects(t *testing.T) {
 	s := apiserver.Start(t)
 	kubectl := func(input string, args ...string) (string, error) {
 		t.Helper()
@@ -58,7 +58,7 @@ func TestTheRealServerHoldsObjectsAndDeniesBadOnes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := kubectl(gateway, "create", "-f", "-"); err == nil || !strings.Contains(err.Error(), "Listener name must be unique within the Gateway") {
-		t.Errorf("a Gateway that breaks a rule: %v", err)
+		t.Errorf("creating an invalid Gateway returned %v, want a validation error", err)
 	}
 	if _, err := kubectl(strings.Replace(gateway, "name: web, port: 81", "name: other, port: 81", 1), "create", "-f", "-"); err != nil {
 		t.Error(err)
@@ -67,10 +67,10 @@ func TestTheRealServerHoldsObjectsAndDeniesBadOnes(t *testing.T) {
 		t.Errorf("a privileged pod in a restricted namespace: %v", err)
 	}
 	if out, err := kubectl("", "auth", "can-i", "create", "pods", "--as", "nobody"); err == nil {
-		t.Errorf("who has no role may create pods: %s", out)
+		t.Errorf("a user without a role can create pods: %s", out)
 	}
 
-	// What was written outlives both programs.
+	// Objects survive a restart of both processes.
 	for _, program := range []string{apiserver.APIServer, apiserver.Etcd} {
 		if err := s.Stop(program); err != nil {
 			t.Fatal(err)

@@ -1,6 +1,6 @@
-// Package balancer gives Services of type LoadBalancer their addresses, as a cloud would.
-// The addresses are of a pool that is routed to a node; each node's kube-proxy does the
-// rest. Services of another load-balancer class are somebody else's.
+// Package balancer assigns addresses to LoadBalancer Services, as a cloud provider would. The address
+// pool is routed to a node, where kube-proxy forwards the traffic. Services with a loadBalancerClass
+// are ignored.
 package balancer
 
 import (
@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// settle is how long the balancer waits before it tries again.
+// settle is the pause between two reconciliations.
 const settle = 200 * time.Millisecond
 
 // Balancer writes addresses into the statuses of Services.
@@ -29,20 +29,20 @@ type Balancer struct {
 	log    *slog.Logger
 }
 
-// New makes a balancer that gives out the addresses of the pool but its first.
+// New returns a Balancer that assigns every address in pool except the first.
 func New(config *rest.Config, pool netip.Prefix, log *slog.Logger) (*Balancer, error) {
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
-		return nil, fmt.Errorf("make a client: %w", err)
+		return nil, fmt.Errorf("create Kubernetes client: %w", err)
 	}
 	return &Balancer{client: client, pool: pool, log: log}, nil
 }
 
-// Run works until ctx is done. It needs no memory: all that it knows is in the statuses.
+// Run reconciles Services until ctx is done. All state is in the Services' statuses.
 func (b *Balancer) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := b.pass(ctx); err != nil && ctx.Err() == nil {
-			b.log.Warn("addresses not given; trying again", "error", err)
+			b.log.Warn("could not assign addresses; retrying", "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -52,7 +52,7 @@ func (b *Balancer) Run(ctx context.Context) error {
 	return nil
 }
 
-// pass gives what is missing and waits for the next change.
+// pass assigns missing addresses, then waits for the next relevant change.
 func (b *Balancer) pass(ctx context.Context) error {
 	services := b.client.CoreV1().Services(metav1.NamespaceAll)
 	list, err := services.List(ctx, metav1.ListOptions{})
@@ -62,9 +62,9 @@ func (b *Balancer) pass(ctx context.Context) error {
 	for _, s := range assign(list.Items, b.pool) {
 		_, err := b.client.CoreV1().Services(s.Namespace).UpdateStatus(ctx, &s, metav1.UpdateOptions{})
 		if err != nil {
-			return err // what others changed meanwhile comes with the next list
+			return err // after a conflict, the next list returns the current version
 		}
-		b.log.Info("address given", "service", s.Namespace+"/"+s.Name, "ingress", addresses(s))
+		b.log.Info("assigned address", "service", s.Namespace+"/"+s.Name, "ingress", addresses(s))
 	}
 	changes, err := services.Watch(ctx, metav1.ListOptions{ResourceVersion: list.ResourceVersion})
 	if err != nil {
@@ -83,21 +83,21 @@ func (b *Balancer) pass(ctx context.Context) error {
 	}
 }
 
-// matters reports whether a change of the Service may leave one without its address. That
-// of our own status does not.
+// matters reports whether a watch event may require an assignment. The balancer's own status updates
+// do not.
 func matters(kind watch.EventType, s corev1.Service) bool {
 	have := addresses(s)
 	return kind == watch.Deleted || ours(s) != (len(have) > 0) || len(have) > 0 && wantsOther(s, have[0])
 }
 
-// ours reports whether the Service gets an address from us.
+// ours reports whether this balancer is responsible for the Service.
 func ours(s corev1.Service) bool {
 	return s.Spec.Type == corev1.ServiceTypeLoadBalancer && s.Spec.LoadBalancerClass == nil
 }
 
-// assign returns, with their new statuses, the Services whose status is not what it should
-// be. A Service keeps what it has, gets what it asks for if that is free, or else the lowest
-// free address; if there is none, it waits. Of two with the same address the older keeps it.
+// assign returns the Services whose status must change, with the new status set. A Service keeps its
+// address, or gets the one it requests, or gets the lowest free one. It stays pending if that address
+// is not available. If two Services have the same address, the older one keeps it.
 func assign(services []corev1.Service, pool netip.Prefix) []corev1.Service {
 	services = slices.Clone(services)
 	slices.SortFunc(services, func(a, b corev1.Service) int {
@@ -133,9 +133,9 @@ func assign(services []corev1.Service, pool netip.Prefix) []corev1.Service {
 	return changed
 }
 
-// asked is the address that a Service asks for, if any.
+// asked returns the static address that a Service requests, if any.
 func asked(s corev1.Service) netip.Addr {
-	addr, _ := netip.ParseAddr(s.Spec.LoadBalancerIP) // deprecated, and what static addresses are asked with
+	addr, _ := netip.ParseAddr(s.Spec.LoadBalancerIP) // deprecated, but still used for static addresses
 	return addr
 }
 
@@ -144,7 +144,7 @@ func wantsOther(s corev1.Service, have netip.Addr) bool {
 	return want.IsValid() && want != have
 }
 
-// choose returns an address that is not taken, or none.
+// choose returns a free address for s, or the zero Addr if there is none.
 func choose(s corev1.Service, pool netip.Prefix, taken map[netip.Addr]bool) netip.Addr {
 	if want := asked(s); want.IsValid() {
 		if pool.Contains(want) && !taken[want] {
@@ -162,7 +162,7 @@ func choose(s corev1.Service, pool netip.Prefix, taken map[netip.Addr]bool) neti
 
 func addresses(s corev1.Service) (out []netip.Addr) {
 	for _, i := range s.Status.LoadBalancer.Ingress {
-		addr, _ := netip.ParseAddr(i.IP) // invalid is none of the pool
+		addr, _ := netip.ParseAddr(i.IP) // an invalid address counts as outside the pool
 		out = append(out, addr)
 	}
 	return out

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// service is one of type LoadBalancer that was made so many seconds after the first.
+// service returns a LoadBalancer Service created age seconds after the Unix epoch.
 func service(name string, age int, has, wants string) corev1.Service {
 	s := corev1.Service{}
 	s.Name, s.CreationTimestamp = name, metav1.NewTime(time.Unix(int64(age), 0))
@@ -32,19 +32,19 @@ func TestServicesGetAddresses(t *testing.T) {
 		services []corev1.Service
 		want     map[string]string
 	}{
-		"each the lowest that is free": {
+		"each Service gets the lowest free address": {
 			[]corev1.Service{service("b", 2, "", ""), service("a", 1, "", ""), service("c", 0, "192.0.2.1", "")},
 			map[string]string{"a": "192.0.2.2", "b": "192.0.2.3"},
 		},
-		"the older keeps an address that two have": {
+		"the older Service keeps a duplicate address": {
 			[]corev1.Service{service("younger", 2, "192.0.2.1", ""), service("older", 1, "192.0.2.1", "")},
 			map[string]string{"younger": "192.0.2.2"},
 		},
-		"what is asked for, if it is free": {
+		"a requested address is assigned if it is free": {
 			[]corev1.Service{service("a", 1, "", "192.0.2.3"), service("b", 2, "", "192.0.2.3"), service("c", 3, "", "198.51.100.1")},
 			map[string]string{"a": "192.0.2.3"},
 		},
-		"what is asked for now, not what was": {
+		"a changed request replaces the address": {
 			[]corev1.Service{service("a", 1, "192.0.2.1", "192.0.2.2")},
 			map[string]string{"a": "192.0.2.2"},
 		},
@@ -52,11 +52,11 @@ func TestServicesGetAddresses(t *testing.T) {
 			[]corev1.Service{service("a", 1, "198.51.100.1", "")},
 			map[string]string{"a": "192.0.2.1"},
 		},
-		"those of another class and of another type get none": {
+		"other classes and types get no address": {
 			[]corev1.Service{foreign, was},
 			map[string]string{"was": ""},
 		},
-		"when there are no more, the youngest waits": {
+		"the newest Service waits when the pool is exhausted": {
 			[]corev1.Service{service("a", 1, "", ""), service("b", 2, "", ""), service("c", 3, "", ""), service("d", 4, "", "")},
 			map[string]string{"a": "192.0.2.1", "b": "192.0.2.2", "c": "192.0.2.3"},
 		},

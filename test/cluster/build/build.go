@@ -1,11 +1,11 @@
-// Package build makes the programs of the test cluster. Each is a Go module of its own,
-// in a folder of this repository, because what it is made of can't share the product's
-// go.mod. A program is built once for what it is made of and kept in the cache:
+// Package build provides the binaries that tests need: third-party programs and earlier revisions of
+// Aether. A third-party program is installed from conda-forge where possible (see conda.go). Otherwise
+// it is built from a separate Go module, which keeps its dependencies out of the product's go.mod, and
+// cached at
 //
 //	<cache>/cluster/<name>-<key>/<name>
 //
 // where key is a hash of the module's files, the flags, the Go version and the platform.
-// The package knows nothing of what the programs do.
 package build
 
 import (
@@ -25,20 +25,19 @@ import (
 	"syscall"
 )
 
-// ErrNotBuilt says that a program is not in the cache.
+// ErrNotBuilt means that a program is not in the cache.
 var ErrNotBuilt = errors.New("not built: run `make cluster-programs`")
 
-// Program is what is built.
+// Program describes how to obtain a third-party binary.
 type Program struct {
-	Name    string // of the program and of its file
-	Dir     string // the folder of its module, with go.mod, go.sum and its own code, if any
-	Package string // of the module or one that it requires; empty: the module's own
-	LDFlags string // besides -s -w
-	C       bool   // it has code in C, for which a C compiler and its static libraries are needed
+	Name    string // file name of the binary
+	Dir     string // directory of the Go module that builds it
+	Package string // main package; empty means the module's root package
+	LDFlags string // added to -s -w
+	C       bool   // uses cgo, so it needs a C compiler and static C libraries
 }
 
-// kubernetesVersion is told by every program of Kubernetes; clients ask for it. It is
-// the version that go.mod of the module requires, which a test holds it to.
+// kubernetesVersion is stamped into the source build. A test checks that it matches go.mod.
 const kubernetesVersion = "1.37.2"
 
 // Kubernetes is the programs of Kubernetes and etcd in one; root is the repository's.
@@ -58,16 +57,15 @@ func Kubernetes(root string) Program {
 	}
 }
 
-// CoreDNS is the cluster's name server; root is the repository's.
+// CoreDNS returns the cluster's DNS server. root is the repository root.
 func CoreDNS(root string) Program {
 	return Program{Name: "coredns", Dir: filepath.Join(root, "test/cluster/coredns")}
 }
 
-// helmVersion is told by Helm, and is what go.mod of its module requires: a test holds it to
-// that.
+// helmVersion is stamped into the source build. A test checks that it matches go.mod.
 const helmVersion = "4.3.2"
 
-// Helm installs the charts; root is the repository's.
+// Helm returns the Helm CLI. root is the repository root.
 func Helm(root string) Program {
 	const module = "helm.sh/helm/v4"
 	return Program{
@@ -76,18 +74,18 @@ func Helm(root string) Program {
 	}
 }
 
-// SPIRE is its server, its agent and SPIFFE's driver of volumes in one; root is the repository's.
-// Its database is written in C.
+// SPIRE returns a binary that combines the SPIRE server, the agent and the SPIFFE CSI driver. It needs
+// cgo for SQLite. root is the repository root.
 func SPIRE(root string) Program {
 	return Program{Name: "spire", Dir: filepath.Join(root, "test/cluster/spire/program"), C: true}
 }
 
-// Collector is the OpenTelemetry Collector that tests export to; root is the repository's.
+// Collector returns the OpenTelemetry Collector that tests export to. root is the repository root.
 func Collector(root string) Program {
 	return Program{Name: "collector", Dir: filepath.Join(root, "tools/collector")}
 }
 
-// Root finds the repository from a folder in it: tests run in that of their package.
+// Root returns the root of the repository that contains dir.
 func Root(dir string) (string, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -103,7 +101,7 @@ func Root(dir string) (string, error) {
 	}
 }
 
-// Cache is where fetched and built things are kept on this machine.
+// Cache returns the directory for downloaded and built tools.
 func Cache() (string, error) {
 	if dir := os.Getenv("AETHER_CACHE"); dir != "" {
 		return filepath.Abs(dir)
@@ -115,8 +113,8 @@ func Cache() (string, error) {
 	return filepath.Join(dir, "aether"), nil
 }
 
-// Tool is the file of a small command in a folder of test/cluster, which is built anew by each make
-// that needs it, or ErrNotBuilt; root is the repository's.
+// Tool returns the path of a helper command from test/cluster that the Makefile builds, or
+// ErrNotBuilt. root is the repository root.
 func Tool(root, name string) (string, error) {
 	path := filepath.Join(root, ".build/cluster-tools", name)
 	if _, err := os.Stat(path); err != nil {
@@ -137,9 +135,9 @@ func (p Program) Find(cache string) (string, error) {
 	return path, nil
 }
 
-// Make returns the program's path and builds it first if it is not in the cache, telling
-// out how far it is. Several at a time wait for the first. A build that is stopped leaves
-// the compiled packages in Go's own cache, so the next one goes on from there.
+// Make returns the program's path. If the program is not cached, Make installs or builds it and writes
+// progress to out. Concurrent callers wait for the first. An interrupted build resumes from Go's build
+// cache.
 func (p Program) Make(ctx context.Context, cache string, out io.Writer) (string, error) {
 	path, err := p.path(cache)
 	if err != nil {
@@ -157,7 +155,7 @@ func (p Program) Make(ctx context.Context, cache string, out io.Writer) (string,
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
-	tmp := path + ".new" // ours alone, by the lock
+	tmp := path + ".new" // protected by the lock
 	defer os.Remove(tmp)
 	if err := p.compile(ctx, out, p.flags(), tmp); err != nil {
 		return "", fmt.Errorf("build %s: %w", p.Name, err)
@@ -165,8 +163,8 @@ func (p Program) Make(ctx context.Context, cache string, out io.Writer) (string,
 	return path, os.Rename(tmp, path)
 }
 
-// flags are those of the go command. What is in C is linked statically as well, which leaves out
-// what asks the C library for names: it would load more of itself.
+// flags returns the go build flags. Programs with cgo are linked statically, so they must avoid libc's
+// name lookups, which load shared libraries at run time.
 func (p Program) flags() []string {
 	ld := strings.TrimSpace("-s -w " + p.LDFlags)
 	if !p.C {
@@ -175,7 +173,7 @@ func (p Program) flags() []string {
 	return []string{"-trimpath", "-tags", "netgo,osusergo,sqlite_omit_load_extension", "-ldflags", ld + " -linkmode external -extldflags -static"}
 }
 
-// compile runs the go command and follows what it says.
+// compile runs go build and reports its progress.
 func (p Program) compile(ctx context.Context, out io.Writer, flags []string, target string) error {
 	stale := p.goCommand(ctx, append([]string{"list", "-deps", "-f", "{{if .Stale}}{{.ImportPath}}{{end}}"}, append(flags, p.target())...)...)
 	var stderr bytes.Buffer
@@ -196,8 +194,8 @@ func (p Program) compile(ctx context.Context, out io.Writer, flags []string, tar
 
 func (p Program) target() string { return cmp.Or(p.Package, ".") }
 
-// goCommand runs in the module, whatever workspace or flags the caller has. The program
-// is static: images are made of it.
+// goCommand returns a go command that runs in the program's module and ignores the caller's workspace
+// and GOFLAGS. The binary must be static because it goes into container images.
 func (p Program) goCommand(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = p.Dir
@@ -206,11 +204,11 @@ func (p Program) goCommand(ctx context.Context, args ...string) *exec.Cmd {
 		cgo = "CGO_ENABLED=1"
 	}
 	cmd.Env = append(os.Environ(), cgo, "GOFLAGS=-buildvcs=false", "GOWORK=off")
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it removes its temporary files
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // lets go remove its temporary files
 	return cmd
 }
 
-// path says where the program is or would be.
+// path returns the cache location of the source build, which may not exist yet.
 func (p Program) path(cache string) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, runtime.Version(), runtime.GOOS, runtime.GOARCH, p.LDFlags)
@@ -244,7 +242,7 @@ func (p Program) path(cache string) (string, error) {
 	return filepath.Join(cache, "cluster", p.Name+"-"+key, p.Name), nil
 }
 
-// lock waits until no other process holds the file, and holds it until unlock.
+// lock takes an exclusive lock on the file at path, waiting if necessary.
 func lock(path string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// module makes a program of one file.
+// module returns a Program whose main.go is text.
 func module(t *testing.T, text string) Program {
 	t.Helper()
 	dir := t.TempDir()
@@ -22,7 +22,7 @@ func module(t *testing.T, text string) Program {
 	return Program{Name: "hello", Dir: dir}
 }
 
-func TestAProgramIsBuiltOnceForWhatItIsMadeOf(t *testing.T) {
+func TestProgramIsCachedBySource(t *testing.T) {
 	cache := t.TempDir()
 	p := module(t, "package main\n\nfunc main() {}\n")
 	if _, err := p.Find(cache); !errors.Is(err, ErrNotBuilt) {
@@ -34,11 +34,11 @@ func TestAProgramIsBuiltOnceForWhatItIsMadeOf(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out.String())
 	}
 	if !strings.Contains(out.String(), "building hello: ") {
-		t.Errorf("the build told nothing: %q", out.String())
+		t.Errorf("the build reported no progress: %q", out.String())
 	}
 	out.Reset()
 	if again, err := p.Make(t.Context(), cache, &out); err != nil || again != path || out.Len() > 0 {
-		t.Errorf("the second time: %s, %v, and it said %q", again, err, out.String())
+		t.Errorf("second Make returned %s, %v and printed %q", again, err, out.String())
 	}
 	if found, err := p.Find(cache); err != nil || found != path {
 		t.Errorf("found %s, %v", found, err)
@@ -51,7 +51,7 @@ func TestAProgramIsBuiltOnceForWhatItIsMadeOf(t *testing.T) {
 	}
 }
 
-func TestAProgramThatDoesNotCompileSaysWhyAndLeavesNothing(t *testing.T) {
+func TestFailedBuildReportsErrorAndLeavesNoFile(t *testing.T) {
 	cache := t.TempDir()
 	_, err := module(t, "package main\n\nfunc main() { nonsense() }\n").Make(t.Context(), cache, &bytes.Buffer{})
 	if err == nil || !strings.Contains(err.Error(), "undefined: nonsense") {
@@ -63,8 +63,8 @@ func TestAProgramThatDoesNotCompileSaysWhyAndLeavesNothing(t *testing.T) {
 	}
 }
 
-// Images are made of programs and nothing else, so no loader may be needed.
-func TestAProgramWithCodeInCIsStatic(t *testing.T) {
+// Images contain only the binary, so it must not need a dynamic loader.
+func TestCgoProgramIsStatic(t *testing.T) {
 	p := module(t, "package main\n\n// #include <stdlib.h>\nimport \"C\"\n\nfunc main() { println(int(C.abs(-4))) }\n")
 	cache := t.TempDir()
 	p.C = true
@@ -79,7 +79,7 @@ func TestAProgramWithCodeInCIsStatic(t *testing.T) {
 	defer f.Close()
 	for _, prog := range f.Progs {
 		if prog.Type == elf.PT_INTERP {
-			t.Error("it asks for a loader")
+			t.Error("the binary needs a dynamic loader")
 		}
 	}
 	p.C = false
@@ -88,7 +88,7 @@ func TestAProgramWithCodeInCIsStatic(t *testing.T) {
 	}
 }
 
-func TestTheVersionToldIsTheVersionRequired(t *testing.T) {
+func TestStampedVersionsMatchGoMod(t *testing.T) {
 	root, err := Root(".")
 	if err != nil {
 		t.Fatal(err)

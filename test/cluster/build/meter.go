@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// meter reads what `go build -v` writes, one package a line as each begins, and says now
-// and then how many those are.
+// meter counts the package names that `go build -v` prints and periodically reports progress.
 type meter struct {
 	out   io.Writer
 	name  string
@@ -18,16 +17,16 @@ type meter struct {
 	done  chan struct{}
 	ended chan struct{}
 
-	mu      sync.Mutex // of all below
+	mu      sync.Mutex // guards the fields below
 	begun   int
-	partial []byte   // of a line
-	other   []string // lines that name no package
+	partial []byte   // incomplete last line
+	other   []string // lines that are not package names
 }
 
-// newMeter starts to report to out; total is how many packages are to be expected.
+// newMeter starts reporting to out. total is the expected number of packages.
 func newMeter(out io.Writer, name string, total int) *meter {
 	m := &meter{out: out, name: name, total: total, done: make(chan struct{}), ended: make(chan struct{})}
-	fmt.Fprintf(out, "building %s: %d packages, once for this version\n", name, total)
+	fmt.Fprintf(out, "building %s: %d packages (cached for later runs)\n", name, total)
 	go m.report(time.Now())
 	return m
 }
@@ -39,7 +38,7 @@ func (m *meter) report(start time.Time) {
 	for {
 		select {
 		case <-m.done:
-			fmt.Fprintf(m.out, "building %s: ended after %s\n", m.name, time.Since(start).Round(time.Second))
+			fmt.Fprintf(m.out, "building %s: finished after %s\n", m.name, time.Since(start).Round(time.Second))
 			return
 		case <-tick.C:
 			m.mu.Lock()
@@ -50,13 +49,13 @@ func (m *meter) report(start time.Time) {
 	}
 }
 
-// stop ends the reports; nothing is written to out after it.
+// stop ends reporting. Nothing is written to out after it returns.
 func (m *meter) stop() {
 	close(m.done)
 	<-m.ended
 }
 
-// Write takes the go command's output.
+// Write consumes the go command's output.
 func (m *meter) Write(p []byte) (int, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -75,7 +74,7 @@ func (m *meter) Write(p []byte) (int, error) {
 	}
 }
 
-// complaints is what the go command said besides the names of packages.
+// complaints returns the go command's output without the package names.
 func (m *meter) complaints() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -1,6 +1,5 @@
-// Package controlplane knows how etcd and Kubernetes' API server, controller manager and
-// scheduler are started, each once and on one machine. It makes their certificates and
-// says their command lines; it starts nothing.
+// Package controlplane creates the certificates and command lines for a single-node control plane:
+// etcd, the API server, the controller manager and the scheduler. It starts no process.
 package controlplane
 
 import (
@@ -14,32 +13,32 @@ import (
 	"aether.io/aether/test/cluster/supervise"
 )
 
-// Config is what a control plane is made from.
+// Config configures a control plane.
 type Config struct {
 	Program   string // the file with all programs of Kubernetes
 	Dir       string // for etcd's data and the audit log
 	Authority *pki.Authority
 
-	Address  netip.Addr // where the API server listens, for everybody
-	Port     uint16     // of the API server
-	EtcdPort uint16     // of etcd, on loopback
-	// SharePorts lets the programs listen at ports that another process has bound for
-	// them without listening (SO_REUSEPORT): so no one else can take them.
+	Address  netip.Addr // API server listen address
+	Port     uint16     // API server port
+	EtcdPort uint16     // etcd client port, on loopback
+	// SharePorts sets SO_REUSEPORT, so that the programs can listen on ports that the caller has
+	// reserved by binding them.
 	SharePorts bool
-	Services   netip.Prefix // of the addresses of Services; the first is the API server's
-	// Nodes says that there are some: the API server calls their kubelets, and its address
-	// is that of the Service `kubernetes`.
+	Services   netip.Prefix // Service CIDR; the first address is the API server's
+	// Nodes is true if the cluster has nodes. The API server then gets kubelet credentials and
+	// publishes its address in the `kubernetes` Service.
 	Nodes bool
 }
 
-// ControlPlane is the command lines and what a person needs.
+// ControlPlane holds the commands to run and the details needed to connect.
 type ControlPlane struct {
 	Etcd, APIServer, ControllerManager, Scheduler supervise.Command
 	Server                                        string // the API server's URL
-	Admin                                         string // the file of the administrator's kubeconfig
+	Admin                                         string // path of the administrator's kubeconfig
 }
 
-// New writes the files that the programs read.
+// New writes the control plane's certificates and configuration files.
 func New(c Config) (*ControlPlane, error) {
 	for _, dir := range []string{c.path("etcd"), c.path("conf")} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -82,14 +81,14 @@ func (c Config) etcd(cp *ControlPlane) error {
 		"--client-cert-auth",
 		"--trusted-ca-file=" + c.Authority.Pair().CertFile,
 		"--socket-reuse-port=" + strconv.FormatBool(c.SharePorts),
-		// Data need to outlive a process, not the machine.
+		// Data must survive a process crash, but not a host crash.
 		"--unsafe-no-fsync",
 		"--log-level=warn",
 	}}
 	return nil
 }
 
-// apiServer keeps Kubernetes' defaults but for what a cluster must say.
+// apiServer configures kube-apiserver, keeping the defaults where possible.
 func (c Config) apiServer(cp *ControlPlane) error {
 	serving, err := c.Authority.Issue("kube-apiserver", pki.Subject{CommonName: "kube-apiserver", Hosts: []string{
 		"localhost", "127.0.0.1", c.Address.String(), c.Services.Masked().Addr().Next().String(),
@@ -130,7 +129,7 @@ func (c Config) apiServer(cp *ControlPlane) error {
 		"--service-account-key-file=" + accounts,
 		"--service-account-signing-key-file=" + accounts,
 		"--authorization-mode=Node,RBAC",
-		"--enable-admission-plugins=NodeRestriction", // besides the default ones, PodSecurity among them
+		"--enable-admission-plugins=NodeRestriction", // added to the defaults, which include PodSecurity
 		"--allow-privileged",
 		"--audit-policy-file=" + policy,
 		"--audit-log-path=" + c.path("audit.log"),
@@ -151,13 +150,13 @@ func (c Config) apiServer(cp *ControlPlane) error {
 			"--kubelet-preferred-address-types=InternalIP",
 		)
 	} else {
-		args = append(args, "--endpoint-reconciler-type=none") // a Service can't be at a loopback address
+		args = append(args, "--endpoint-reconciler-type=none") // endpoints cannot be loopback addresses
 	}
 	cp.APIServer = supervise.Command{Name: "kube-apiserver", Args: args}
 	return nil
 }
 
-// auditPolicy notes who wrote what, without the objects: writes are counted from it.
+// auditPolicy logs the metadata of writes, so that tests can count them.
 const auditPolicy = `apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]
@@ -190,8 +189,8 @@ func (c Config) controllerManager(cp *ControlPlane) error {
 		"--root-ca-file=" + ca.CertFile,
 		"--cluster-signing-cert-file=" + ca.CertFile,
 		"--cluster-signing-key-file=" + ca.KeyFile,
-		"--allocate-node-cidrs=false", // each node is given its range
-		"--leader-elect=false",        // there is one
+		"--allocate-node-cidrs=false", // set in each node's CNI configuration
+		"--leader-elect=false",        // single replica
 	}}
 	return nil
 }

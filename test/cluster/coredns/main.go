@@ -1,7 +1,5 @@
-// Command coredns is the test cluster's name server: CoreDNS with the plugins that the
-// cluster's Corefile names, and that of the Gateway API's conformance suite, which has it for
-// a backend, and no others. It is a module of its own, as is the rest of the cluster that is
-// not ours.
+// Command coredns is CoreDNS with only the plugins that the test cluster and the Gateway API
+// conformance suite use. It is a separate module to keep its dependencies out of the product.
 package main
 
 import (
@@ -19,7 +17,7 @@ import (
 )
 
 func main() {
-	// The order in which a query passes through them, that of CoreDNS' plugin.cfg.
+	// Plugins run in this order, which matches CoreDNS's plugin.cfg.
 	dnsserver.Directives = []string{"health", "ready", "log", "errors", "loadbalance", "cache", "kubernetes", "forward", "whoami"}
 	coremain.Run()
 }

@@ -1,12 +1,13 @@
-// Command ctl makes and removes the test cluster:
+// Command ctl creates and removes the test cluster:
 //
-//	ctl [-dir DIR] [-spire] programs                     build what a cluster is made of
-//	ctl [-dir DIR] [-spire] [-nodes N] up                a cluster, with SPIRE
-//	ctl [-dir DIR] [-spire] [-envoy FILE] [-values FILE] install Aether on it, of the programs in bin
+//	ctl [-dir DIR] [-spire] programs                     download or build the cluster's binaries
+//	ctl [-dir DIR] [-spire] [-nodes N] up                start the cluster
+//	ctl [-dir DIR] [-spire] [-envoy FILE] [-values FILE] install
 //	ctl [-dir DIR] load ARCHIVE…
 //	ctl [-dir DIR] down
 //
-// It is to be run in the repository's root, and by make, which builds commands pause and probe too.
+// The install command installs Aether from bin/. Run ctl through make from the repository root,
+// because make also builds the pause and probe commands.
 package main
 
 import (
@@ -31,17 +32,17 @@ func main() {
 	defer stop()
 	if err := run(ctx, os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "cluster:", err)
-		os.Exit(1) //nolint:gocritic // the context has no use any more
+		os.Exit(1) //nolint:gocritic // the deferred call only releases signal handlers
 	}
 }
 
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("ctl", flag.ContinueOnError)
-	dir := flags.String("dir", ".build/cluster", "the cluster's folder")
-	nodes := flags.Int("nodes", 1, "how many nodes")
+	dir := flags.String("dir", ".build/cluster", "cluster directory")
+	nodes := flags.Int("nodes", 1, "number of nodes")
 	envoy := flags.String("envoy", "", "install: the Envoy binary")
-	values := flags.String("values", "", "install: a file of values for the chart")
-	withSPIRE := flags.Bool("spire", false, "SPIRE, too, which Aether uses")
+	values := flags.String("values", "", "install: Helm values file")
+	withSPIRE := flags.Bool("spire", false, "include SPIRE and configure Aether to use it")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -100,7 +101,7 @@ func programs(ctx context.Context, withSPIRE bool) error {
 	return nil
 }
 
-// install puts Aether on the cluster and says how to use it.
+// install installs Aether and prints an example of how to use it.
 func install(ctx context.Context, c cluster.Cluster, envoy string, values []string) error {
 	cache, err := build.Cache()
 	if err != nil {
@@ -133,7 +134,7 @@ func install(ctx context.Context, c cluster.Cluster, envoy string, values []stri
 	return nil
 }
 
-// upSPIRE puts SPIRE on the cluster, which knows Aether's controller.
+// upSPIRE installs SPIRE and registers Aether's controller with it.
 func upSPIRE(ctx context.Context, c cluster.Cluster) error {
 	cache, err := build.Cache()
 	if err != nil {

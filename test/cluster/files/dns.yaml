@@ -1,4 +1,4 @@
-# The cluster's name server, as Kubernetes' own add-on has it, smaller.
+# A reduced version of the Kubernetes CoreDNS add-on.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: coredns, namespace: kube-system}

@@ -11,14 +11,13 @@ import (
 	"strings"
 )
 
-// libraryDirs is where the loader of this machine looks, in its order.
+// libraryDirs lists the dynamic loader's search path, in order.
 var libraryDirs = []string{
 	"/lib/x86_64-linux-gnu", "/usr/lib/x86_64-linux-gnu", "/lib/aarch64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/lib64", "/usr/lib64", "/lib", "/usr/lib",
 }
 
-// Libraries returns the files that a program needs besides itself: its loader and the
-// shared libraries, by the paths at which the loader looks for them. A static program
-// needs none.
+// Libraries returns the dynamic loader and the shared libraries that a program needs, in the form of
+// Image.Files. The result is empty for a static program.
 func Libraries(program string) (map[string]string, error) {
 	files := map[string]string{}
 	for todo := []string{program}; len(todo) > 0; todo = todo[1:] {
@@ -36,7 +35,7 @@ func Libraries(program string) (map[string]string, error) {
 	return files, nil
 }
 
-// needed lists what a file names: its loader by path, libraries by where they are found.
+// needed returns the paths of an ELF file's loader and direct library dependencies.
 func needed(file string) ([]string, error) {
 	f, err := elf.Open(file)
 	if err != nil {
@@ -76,5 +75,5 @@ func findLibrary(name string) (string, error) {
 			return "", err
 		}
 	}
-	return "", fmt.Errorf("%s is in none of %s", name, strings.Join(libraryDirs, ", "))
+	return "", fmt.Errorf("%s not found in %s", name, strings.Join(libraryDirs, ", "))
 }

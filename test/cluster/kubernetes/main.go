@@ -1,12 +1,9 @@
-// Command kubernetes is the programs of a Kubernetes cluster in one: the tests' real
-// cluster is made of it. What they share, which is most of them, is compiled and linked
-// once. The first argument, or the name under which it is called, says which program it
-// is:
+// Command kubernetes combines the Kubernetes programs and etcd in one binary, so that their shared
+// code is linked once. The name it is called by, or its first argument, selects the program:
 //
 //	kubernetes kube-apiserver --etcd-servers …
 //
-// It is a module of its own, because Kubernetes' own module can only be used by naming
-// the version of each of its parts.
+// It is a separate module because k8s.io/kubernetes needs a replace directive for each staging module.
 package main
 
 import (
@@ -34,8 +31,8 @@ import (
 	kubelet "k8s.io/kubernetes/cmd/kubelet/app"
 )
 
-// programs makes the command of each program. Only one is ever made in a process: they
-// register flags and features of the same names.
+// programs maps names to command constructors. A process may call only one, because they register
+// flags and feature gates with the same names.
 var programs = map[string]func() *cobra.Command{
 	"kube-apiserver":          apiserver.NewAPIServerCommand,
 	"kube-controller-manager": controllermanager.NewControllerManagerCommand,
@@ -52,14 +49,14 @@ func main() {
 		args = args[1:]
 		name = args[0]
 	}
-	os.Args = args // what a program reads is its own name and arguments
+	os.Args = args // the selected program parses os.Args
 	if name == "etcd" {
 		etcdmain.Main(args)
 		return
 	}
 	make := programs[name]
 	if make == nil {
-		fmt.Fprintf(os.Stderr, "kubernetes: %q is none of etcd, %s\n", name, strings.Join(slices.Sorted(maps.Keys(programs)), ", "))
+		fmt.Fprintf(os.Stderr, "kubernetes: unknown program %q, want etcd, %s\n", name, strings.Join(slices.Sorted(maps.Keys(programs)), ", "))
 		os.Exit(2)
 	}
 	os.Exit(cli.Run(make()))

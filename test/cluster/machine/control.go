@@ -17,7 +17,7 @@ import (
 	"aether.io/aether/test/cluster/supervise"
 )
 
-// actions are what can be done to a program, by the last part of the path.
+// actions maps the last element of the request path to an operation on a program.
 var actions = map[string]func(*supervise.Group, string) error{
 	"start":  (*supervise.Group).Start,
 	"stop":   (*supervise.Group).Stop,
@@ -28,8 +28,8 @@ var actions = map[string]func(*supervise.Group, string) error{
 
 func (m Machine) socket() string { return m.path("control.sock") }
 
-// serveControl answers GET /programs and POST /programs/{name}/{action} until ctx is done.
-// Only root may connect, by the socket's mode.
+// serveControl serves GET /programs and POST /programs/{name}/{action} until ctx is done. The socket's
+// mode restricts it to root.
 func (m Machine) serveControl(ctx context.Context, group *supervise.Group) error {
 	if err := os.Remove(m.socket()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -43,7 +43,7 @@ func (m Machine) serveControl(ctx context.Context, group *supervise.Group) error
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /programs", func(w http.ResponseWriter, _ *http.Request) {
-		_ = json.NewEncoder(w).Encode(group.Status()) // the client sees that it is cut off
+		_ = json.NewEncoder(w).Encode(group.Status()) // the client detects a truncated response
 	})
 	mux.HandleFunc("POST /programs/{name}/{action}", func(w http.ResponseWriter, r *http.Request) {
 		act := actions[r.PathValue("action")]
@@ -67,16 +67,16 @@ func (m Machine) StartProgram(ctx context.Context, name string) error {
 	return m.act(ctx, name, "start")
 }
 
-// StopProgram ends a program in order; it stays so until StartProgram.
+// StopProgram stops a program gracefully. It stays stopped until StartProgram.
 func (m Machine) StopProgram(ctx context.Context, name string) error { return m.act(ctx, name, "stop") }
 
-// KillProgram ends a program at once; it is started again.
+// KillProgram kills a program. The supervisor restarts it.
 func (m Machine) KillProgram(ctx context.Context, name string) error { return m.act(ctx, name, "kill") }
 
-// HaltProgram makes a program stand still until ResumeProgram.
+// HaltProgram pauses a program with SIGSTOP until ResumeProgram.
 func (m Machine) HaltProgram(ctx context.Context, name string) error { return m.act(ctx, name, "halt") }
 
-// ResumeProgram lets a halted program go on.
+// ResumeProgram resumes a paused program.
 func (m Machine) ResumeProgram(ctx context.Context, name string) error {
 	return m.act(ctx, name, "resume")
 }
@@ -86,7 +86,7 @@ func (m Machine) act(ctx context.Context, name, action string) error {
 	return err
 }
 
-// Programs tells of the machine's programs.
+// Programs returns the status of the machine's programs.
 func (m Machine) Programs(ctx context.Context) ([]supervise.Status, error) {
 	text, err := m.call(ctx, http.MethodGet, "/programs")
 	if err != nil {
@@ -110,7 +110,7 @@ func (m Machine) call(ctx context.Context, method, path string) ([]byte, error) 
 	}
 	resp, err := (&http.Client{Transport: transport}).Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("ask the machine in %s: %w", m.dir, err)
+		return nil, fmt.Errorf("call the control socket in %s: %w", m.dir, err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)

@@ -15,18 +15,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A machine's programs and pods are in control groups below one of the machine's own,
-// which is all that they see: a control group namespace. Its first process is not: that
-// stays in the groups of whoever started it, and can be ended with them.
+// A machine's programs and pods run under one cgroup, which is the root of their cgroup namespace. The
+// init process stays in the caller's cgroups, so killing those also stops the machine.
 
-// hierarchy is a file system of control groups.
+// hierarchy is a mounted cgroup file system.
 type hierarchy struct {
-	path string // where it is mounted
+	path string // mount point
 	kind string // cgroup or cgroup2
-	data string // the controllers of a cgroup, as mount wants them
+	data string // cgroup v1 controllers, as mount options
 }
 
-// hierarchies lists those that are mounted. It is an error if there are none.
+// hierarchies returns the mounted cgroup hierarchies, or an error if there are none.
 func hierarchies() ([]hierarchy, error) {
 	f, err := os.Open("/proc/self/mountinfo")
 	if err != nil {
@@ -39,7 +38,7 @@ func hierarchies() ([]hierarchy, error) {
 		mount, super, ok := strings.Cut(lines.Text(), " - ")
 		fields, rest := strings.Fields(mount), strings.Fields(super)
 		if !ok || len(fields) < 5 || len(rest) < 3 {
-			return nil, fmt.Errorf("mountinfo has %q", lines.Text())
+			return nil, fmt.Errorf("malformed mountinfo line %q", lines.Text())
 		}
 		if kind := rest[0]; kind == "cgroup" || kind == "cgroup2" {
 			h := hierarchy{path: fields[4], kind: kind}
@@ -56,7 +55,7 @@ func hierarchies() ([]hierarchy, error) {
 	return out, nil
 }
 
-// enterGroup moves this process into the group, made if need be, of each hierarchy.
+// enterGroup moves this process into group in every hierarchy, creating the group if needed.
 func enterGroup(group string) error {
 	all, err := hierarchies()
 	if err != nil {
@@ -67,11 +66,11 @@ func enterGroup(group string) error {
 		if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}
-		// Nothing can be in a group of the controller cpuset that has no processors.
+		// A v1 cpuset cgroup accepts no process until it has CPUs and memory nodes.
 		for _, name := range []string{"cpuset.cpus", "cpuset.mems"} {
 			value, err := os.ReadFile(filepath.Join(h.path, name))
 			if err != nil || h.kind != "cgroup" {
-				continue // it is not that controller
+				continue // not a v1 cpuset hierarchy
 			}
 			if err := os.WriteFile(filepath.Join(dir, name), value, 0o644); err != nil {
 				return err
@@ -84,8 +83,7 @@ func enterGroup(group string) error {
 	return nil
 }
 
-// mountGroups mounts the hierarchies anew, so that they are seen from within the caller's
-// control group namespace.
+// mountGroups remounts the hierarchies so that they are rooted at the caller's cgroup namespace.
 func mountGroups() error {
 	all, err := hierarchies()
 	if err != nil {
@@ -102,8 +100,8 @@ func mountGroups() error {
 	return nil
 }
 
-// removeGroups removes a control group with those in it from all hierarchies. The kernel
-// may take a moment to notice that the last process has gone.
+// removeGroups removes a cgroup and its children from all hierarchies. It retries because a cgroup can
+// stay busy briefly after its last process exits.
 func removeGroups(ctx context.Context, group string) error {
 	all, err := hierarchies()
 	if err != nil {
@@ -129,7 +127,7 @@ func removeGroups(ctx context.Context, group string) error {
 	return nil
 }
 
-// removeGroup removes the deepest first; the files in a group are not there to be removed.
+// removeGroup removes cgroup directories depth first. Their control files cannot be unlinked.
 func removeGroup(path string) error {
 	entries, err := os.ReadDir(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -1,15 +1,13 @@
-// Package machine makes a machine for a node of the test cluster: not a virtual one, but
-// processes in namespaces of their own for mounts, process numbers, network, host name,
-// IPC and control groups. Its first process is this package's, too; when that ends, however it ends,
-// the kernel ends all others, pods included, and with them go all their mounts,
-// interfaces, rules and network settings. So a machine leaves nothing behind but the
-// folder with its files and its control groups, which Remove takes away.
+// Package machine isolates a test cluster node in its own mount, PID, network, UTS, IPC and cgroup
+// namespaces. When the machine's init process exits, the kernel kills its other processes, including
+// pods, and drops its mounts, interfaces and firewall rules. Only its directory and cgroups remain,
+// and Remove deletes those.
 //
-// The machine sees this computer's files, with folders of its own laid over those that a
-// node writes to (see mounts.go). Its programs are kept running by package supervise and
-// controlled through a socket (see control.go).
+// A machine sees the host's files, with private directories mounted over the paths that a node writes
+// to (see mounts.go). Package supervise runs its programs, and a Unix socket controls them (see
+// control.go).
 //
-// A program that uses this package must call Main first of all. Linux only, as root.
+// A program that uses this package must call Main first. It needs Linux and root.
 package machine
 
 import (
@@ -33,38 +31,38 @@ import (
 	"aether.io/aether/test/cluster/supervise"
 )
 
-// Spec says what a machine is. Another spec is another machine.
+// Spec describes a machine. Start restarts the machine if its Spec has changed.
 type Spec struct {
-	Name     string              `json:"name"`     // of the host
-	Commands []supervise.Command `json:"commands"` // kept running, all started at once
-	// Files are written before the machine starts: texts by path, see Overlay and Host.
+	Name     string              `json:"name"`     // hostname
+	Commands []supervise.Command `json:"commands"` // started together, and restarted when they exit
+	// Files maps host paths to contents that are written before the start. See Overlay and Host.
 	Files map[string]string `json:"files"`
 }
 
-// Machine is a machine by its folder, running or not.
+// Machine identifies a machine by its directory. It need not be running.
 type Machine struct{ dir string }
 
-// In returns the machine whose folder is dir. A folder whose name is long can't hold the
-// control socket: about 90 bytes are the most.
+// In returns the machine in dir. The path is limited to about 90 bytes because the directory holds a
+// Unix socket.
 func In(dir string) Machine { return Machine{dir} }
 
-// Dir is the machine's folder.
+// Dir returns the machine's directory.
 func (m Machine) Dir() string { return m.dir }
 
 func (m Machine) path(name string) string { return filepath.Join(m.dir, name) }
 
-// Overlay is where this computer has what the machine adds to its files, or has changed of
-// them, at path below /etc and /opt. They can be put there while it does not run.
+// Overlay returns the host path of a file that the machine sees at path, under /etc or /opt. Write
+// such files only while the machine is stopped.
 func (m Machine) Overlay(path string) string { return m.path("over" + path) }
 
-// Host is where this computer sees a file that the machine sees at path below /run,
-// /var/lib or /var/log.
+// Host returns the host path of a file that the machine sees at path, under /run, /var/lib or
+// /var/log.
 func (m Machine) Host(path string) string { return m.path("own" + path) }
 
-// Log is the file with what the program of the name writes.
+// Log returns the path of the named program's log.
 func (m Machine) Log(name string) string { return filepath.Join(m.path("logs"), name+".log") }
 
-// Process is the machine's first process; none if it does not run.
+// Process returns the machine's init process, or the zero value if the machine is stopped.
 func (m Machine) Process() (process.Process, error) {
 	p, err := process.Read(m.path("pid"))
 	if err != nil || !p.Alive() {
@@ -73,9 +71,8 @@ func (m Machine) Process() (process.Process, error) {
 	return p, nil
 }
 
-// Start starts the machine, unless it runs and is as the spec says. If it runs and is
-// not, it is ended first. connect is called with the number of its first process before
-// any of its programs is started: it gives the machine its network.
+// Start starts the machine, or restarts it if it is running with a different spec. Before any program
+// starts, it calls connect with the init process's PID to set up the network.
 func (m Machine) Start(ctx context.Context, spec Spec, connect func(pid int) error) error {
 	text, err := json.MarshalIndent(spec, "", "  ")
 	if err != nil {
@@ -93,7 +90,7 @@ func (m Machine) Start(ctx context.Context, spec Spec, connect func(pid int) err
 			return err
 		}
 	}
-	// Groups of pods that are no more would be taken for pods.
+	// The kubelet would mistake leftover cgroups for running pods.
 	if err := errors.Join(removeGroups(ctx, m.group()), m.prepare()); err != nil {
 		return fmt.Errorf("prepare machine %s: %w", spec.Name, err)
 	}
@@ -111,8 +108,8 @@ func (m Machine) Start(ctx context.Context, spec Spec, connect func(pid int) err
 	return nil
 }
 
-// launch starts the first process, which waits for a line before it does anything: if
-// this program ends before it has written who it started, what it started ends, too.
+// launch starts the init process, which first waits for a line on stdin. If the caller dies before it
+// has saved the PID, the pipe closes and init exits.
 func (m Machine) launch(connect func(pid int) error) error {
 	read, write, err := os.Pipe()
 	if err != nil {
@@ -125,7 +122,7 @@ func (m Machine) launch(connect func(pid int) error) error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.CommandContext(context.Background(), "/proc/self/exe") // it outlives this program
+	cmd := exec.CommandContext(context.Background(), "/proc/self/exe") // must outlive the caller
 	cmd.Args = []string{initName, m.dir}
 	cmd.Dir = "/"
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = read, log, log
@@ -136,7 +133,7 @@ func (m Machine) launch(connect func(pid int) error) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	// A zombie of ours would not count as ended for who asks its handle.
+	// Reap the child so that it does not stay a zombie.
 	go func() { _ = cmd.Wait() }()
 	p, err := process.Of(cmd.Process.Pid)
 	if err != nil {
@@ -152,7 +149,7 @@ func (m Machine) launch(connect func(pid int) error) error {
 	return err
 }
 
-// Stop ends the machine with all that runs in it, at once, as when the power fails.
+// Stop kills every process in the machine, like a power failure.
 func (m Machine) Stop(ctx context.Context) error {
 	p, err := m.Process()
 	if err != nil {
@@ -161,13 +158,13 @@ func (m Machine) Stop(ctx context.Context) error {
 	if err := p.Signal(unix.SIGKILL); err != nil {
 		return err
 	}
-	// It has ended when the last of its processes has been reaped.
+	// Init finishes exiting only after all other processes in its PID namespace are reaped.
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	return p.Wait(ctx)
 }
 
-// Remove ends the machine and removes all that there is of it.
+// Remove stops the machine and deletes its cgroups and directory.
 func (m Machine) Remove(ctx context.Context) error {
 	if err := m.Stop(ctx); err != nil {
 		return err
@@ -178,20 +175,20 @@ func (m Machine) Remove(ctx context.Context) error {
 	return os.RemoveAll(m.dir)
 }
 
-// Exec runs a command in the machine and waits for it. The caller sets its files.
+// Exec returns an unstarted command that runs in the machine's namespaces.
 func (m Machine) Exec(ctx context.Context, args ...string) (*exec.Cmd, error) {
 	p, err := m.Process()
 	if err != nil {
 		return nil, err
 	}
 	if p.PID == 0 {
-		return nil, fmt.Errorf("the machine in %s does not run", m.dir)
+		return nil, fmt.Errorf("the machine in %s is not running", m.dir)
 	}
 	return exec.CommandContext(ctx, "nsenter", append([]string{"--all", "--target", strconv.Itoa(p.PID), "--"}, args...)...), nil
 }
 
-// group is the control group, in each hierarchy, that the machine's are below. Two of one
-// name may run at once, in folders and networks of their own.
+// group returns the machine's root cgroup. It includes a hash of the directory because nodes of
+// different clusters can have the same name.
 func (m Machine) group() string {
 	sum := sha256.Sum256([]byte(m.dir))
 	return "/aether-" + filepath.Base(m.dir) + "-" + hex.EncodeToString(sum[:4])

@@ -21,8 +21,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// messy is a program as a container runtime is one: it leaves processes without a parent,
-// mounts, interfaces, files of its own and control groups.
+// messy imitates a container runtime: it leaves orphan processes, mounts, interfaces, files and
+// cgroups.
 const messy = `
 set -e
 mount -t tmpfs messy /run/lock
@@ -56,7 +56,7 @@ func read(path string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// sleepers are the numbers of the processes that a messy program leaves.
+// sleepers returns the PIDs of the processes that messy leaves.
 func sleepers() (pids []int) {
 	all, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, f := range all {
@@ -81,7 +81,7 @@ func start(t *testing.T, m Machine, name string) {
 	})
 }
 
-func TestAMachineLeavesNothingBehind(t *testing.T) {
+func TestMachineLeavesNothingBehind(t *testing.T) {
 	m := In(filepath.Join(t.TempDir(), "m"))
 	t.Cleanup(func() {
 		if err := m.Remove(context.Background()); err != nil {
@@ -113,14 +113,14 @@ func TestAMachineLeavesNothingBehind(t *testing.T) {
 		t.Errorf("in the machine: %v\n%s", err, out)
 	}
 
-	// Whoever ends its first process, and however: here as an OOM killer would.
+	// Kill init, as the OOM killer would.
 	if err := p.Signal(9); err != nil {
 		t.Fatal(err)
 	}
 	if err := p.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the kernel has ended all others", func() bool { return len(sleepers()) == 0 })
+	await(t, "the kernel has killed the other processes", func() bool { return len(sleepers()) == 0 })
 	if err := os.Remove(m.Host("/var/lib/ready")); err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestAMachineLeavesNothingBehind(t *testing.T) {
 	if err := os.Remove(m.Host("/var/lib/ready")); err != nil {
 		t.Fatal(err)
 	}
-	start(t, m, "second") // another machine: not the one that runs
+	start(t, m, "second") // a different spec restarts the machine
 
 	if err := m.Remove(t.Context()); err != nil {
 		t.Fatal(err)
@@ -152,7 +152,7 @@ func TestAMachineLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestAProgramOfAMachineIsEndedHaltedAndStarted(t *testing.T) {
+func TestKillStopAndStartProgram(t *testing.T) {
 	m := In(filepath.Join(t.TempDir(), "m"))
 	t.Cleanup(func() { _ = m.Remove(context.Background()) })
 	start(t, m, "controlled")
@@ -178,21 +178,21 @@ func TestAProgramOfAMachineIsEndedHaltedAndStarted(t *testing.T) {
 	}
 	await(t, "it runs", func() bool { return status().PID != 0 })
 	if err := m.StopProgram(t.Context(), "other"); err == nil {
-		t.Error("a program that is not there was stopped")
+		t.Error("stopping an unknown program succeeded")
 	}
 }
 
-func TestAMachineThatCannotBeConnectedDoesNotRun(t *testing.T) {
+func TestMachineStopsIfConnectFails(t *testing.T) {
 	m := In(filepath.Join(t.TempDir(), "m"))
 	t.Cleanup(func() { _ = m.Remove(context.Background()) })
 	err := m.Start(t.Context(), Spec{Name: "lonely"}, func(int) error { return os.ErrPermission })
 	if err == nil {
-		t.Fatal("it started")
+		t.Fatal("Start succeeded, want an error")
 	}
 	if p, err := m.Process(); err != nil || p.PID != 0 {
-		t.Errorf("it runs: %v, %v", p, err)
+		t.Errorf("the machine is still running: %v, %v", p, err)
 	}
 	if slices.Contains(strings.Fields(read(m.Log("machine"))), "mount") {
-		t.Error("it did something before it was connected")
+		t.Error("init mounted file systems before the network was connected")
 	}
 }

@@ -19,18 +19,18 @@ import (
 	"aether.io/aether/test/cluster/supervise"
 )
 
-// The names by which a program calls itself to be a process of a machine.
+// Values of argv[0] with which the binary re-executes itself as a process of a machine.
 const (
 	initName       = "aether-machine-init"
 	entryName      = "aether-machine-entry"
 	supervisorName = "aether-machine-supervisor"
 )
 
-// proceed tells the first process that its network is there.
+// proceed is sent to init once its network is set up.
 const proceed = "go\n"
 
-// Main is the whole program if it was started as a process of a machine, and does nothing
-// otherwise.
+// Main runs a machine process and exits, if the binary was re-executed as one. Otherwise it returns
+// immediately.
 func Main() {
 	if len(os.Args) != 2 {
 		return
@@ -53,11 +53,11 @@ func Main() {
 	os.Exit(0)
 }
 
-// initialize is the first process. It becomes the parent of every process that loses its
-// own, which must be reaped; so it has no child but one that it waits for.
+// initialize runs as PID 1 and reaps orphans. The supervisor is a separate process, so that the
+// reaping does not take the exit statuses of its children.
 func initialize(m Machine) error {
 	if line, _ := bufio.NewReader(os.Stdin).ReadString('\n'); line != proceed {
-		return errors.New("what started the machine has gone")
+		return errors.New("the parent process exited before setting up the machine")
 	}
 	if err := m.mount(); err != nil {
 		return err
@@ -69,7 +69,7 @@ func initialize(m Machine) error {
 	if err := unix.Sethostname([]byte(spec.Name)); err != nil {
 		return fmt.Errorf("set the host name: %w", err)
 	}
-	// Of the machine's own network: pods' packets pass through it.
+	// Forward pod traffic. This affects only the machine's network namespace.
 	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0); err != nil {
 		return err
 	}
@@ -92,15 +92,15 @@ func initialize(m Machine) error {
 	}
 }
 
-// enter becomes the supervisor, in the machine's control groups and a namespace of them.
+// enter joins the machine's cgroups, creates a cgroup namespace and executes the supervisor.
 func enter(m Machine) error {
 	if err := enterGroup(m.group()); err != nil {
 		return err
 	}
-	// The namespace is the thread's: that becomes the next program's first.
+	// Unshare affects only the calling thread, so the same thread must call Exec.
 	runtime.LockOSThread()
 	if err := unix.Unshare(unix.CLONE_NEWCGROUP); err != nil {
-		return fmt.Errorf("make a control group namespace: %w", err)
+		return fmt.Errorf("create cgroup namespace: %w", err)
 	}
 	return unix.Exec("/proc/self/exe", []string{supervisorName, m.dir}, os.Environ())
 }

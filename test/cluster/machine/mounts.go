@@ -8,15 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// own are the folders that a machine has for itself; /run is empty when it starts, as
-// after any start of a computer.
+// own lists the directories that are private to a machine. /run is emptied on every start.
 var own = []string{"/run", "/var/lib", "/var/log"}
 
-// over are the folders to which a machine adds files of its own.
+// over lists the host directories that a machine extends with an overlay mount.
 var over = []string{"/etc", "/opt"}
 
-// tunables are the kernel's settings that a kubelet insists on and that are this
-// computer's, not the machine's: it reads and writes files instead.
+// tunables lists the host-wide sysctls that the kubelet requires. Regular files are mounted over them,
+// so the host's values do not change.
 var tunables = map[string]string{
 	"kernel/keys/root_maxbytes": "25000000",
 	"kernel/keys/root_maxkeys":  "1000000",
@@ -26,7 +25,7 @@ var tunables = map[string]string{
 	"vm/panic_on_oom":           "0",
 }
 
-// prepare makes the folders.
+// prepare creates the directories and files that mount needs.
 func (m Machine) prepare() error {
 	if err := os.RemoveAll(m.Host("/run")); err != nil {
 		return err
@@ -55,7 +54,7 @@ func (m Machine) prepare() error {
 	return nil
 }
 
-// mount lays the machine's files over the computer's, in the namespace of the caller.
+// mount mounts the machine's files over the host's, in the caller's mount namespace.
 func (m Machine) mount() error {
 	type step struct {
 		source, target, kind string
@@ -63,7 +62,7 @@ func (m Machine) mount() error {
 		data                 string
 	}
 	steps := []step{
-		// Nothing that is mounted here is ever seen outside; within, pods may share mounts.
+		// Stop mounts from propagating to the host, then allow propagation inside the machine.
 		{"", "/", "", unix.MS_REC | unix.MS_PRIVATE, ""},
 		{"", "/", "", unix.MS_REC | unix.MS_SHARED, ""},
 		{"proc", "/proc", "proc", unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC, ""},
@@ -77,7 +76,7 @@ func (m Machine) mount() error {
 	}
 	for _, d := range own {
 		steps = append(steps, step{m.Host(d), d, "", unix.MS_BIND, ""},
-			// What is mounted there is not to appear at the folder's other path as well.
+			// Stop mounts under d from propagating to the source of the bind mount.
 			step{"", d, "", unix.MS_PRIVATE, ""}, step{"", d, "", unix.MS_SHARED, ""})
 	}
 	for _, s := range steps {

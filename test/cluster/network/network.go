@@ -1,10 +1,8 @@
-// Package network lays the test cluster's network on this machine: a bridge, and a cable
-// from it into the network namespace of each node. Nothing else of the machine's own
-// network is touched: no address, rule, route or setting that is not the bridge's. What
-// is behind the cables goes with the namespaces; Remove takes away the rest.
+// Package network creates the test cluster's network: a bridge on the host, and a veth pair into each
+// node's network namespace. It changes only the bridge and the routes through it. Remove deletes them;
+// the rest disappears with the nodes' namespaces.
 //
-// The addresses are from 198.18.0.0/15, which is for tests of networks (RFC 2544) and so
-// is nobody's.
+// All addresses are in 198.18.0.0/15, which RFC 2544 reserves for testing.
 package network
 
 import (
@@ -19,26 +17,26 @@ import (
 	"strings"
 )
 
-// bridge is the name of the bridge. The cables' have a number for the nought.
+// bridge is the bridge's name. Each veth replaces the 0 with its node's number.
 const bridge = "aether-test0"
 
-// The ranges of addresses, each apart from the others.
+// The cluster's addresses. The ranges do not overlap.
 var (
 	Pods     = netip.MustParsePrefix("198.18.0.0/16")
 	Nodes    = netip.MustParsePrefix("198.19.0.0/24")
-	Pool     = netip.MustParsePrefix("198.19.64.0/24")  // of Services of type LoadBalancer
-	Services = netip.MustParsePrefix("198.19.128.0/17") // of all Services
-	Host     = netip.MustParseAddr("198.19.0.1")        // this machine, as the nodes see it
-	DNS      = netip.MustParseAddr("198.19.128.10")     // the cluster's name server
+	Pool     = netip.MustParsePrefix("198.19.64.0/24")  // LoadBalancer addresses
+	Services = netip.MustParsePrefix("198.19.128.0/17") // cluster IPs
+	Host     = netip.MustParseAddr("198.19.0.1")        // the host, as the nodes see it
+	DNS      = netip.MustParseAddr("198.19.128.10")     // the cluster's DNS Service
 )
 
-// MaxNodes is how many nodes have addresses.
+// MaxNodes is the maximum number of nodes.
 const MaxNodes = 9
 
-// ErrInUse says that the bridge belongs to another.
-var ErrInUse = errors.New("another cluster has the network")
+// ErrInUse means that another cluster owns the bridge.
+var ErrInUse = errors.New("the network is in use by another cluster")
 
-// Node is a node by its number, from 1.
+// Node is a node number, starting at 1.
 type Node int
 
 // Name is the node's name.
@@ -51,7 +49,7 @@ func (n Node) Address() netip.Addr {
 	return netip.AddrFrom4(a)
 }
 
-// Pods is the range of the node's pods.
+// Pods returns the node's pod CIDR.
 func (n Node) Pods() netip.Prefix {
 	a := Pods.Addr().As4()
 	a[2] = byte(n)
@@ -60,8 +58,8 @@ func (n Node) Pods() netip.Prefix {
 
 func (n Node) cable() string { return strings.TrimSuffix(bridge, "0") + strconv.Itoa(int(n)) }
 
-// links are the aliases of the network interfaces, by name. They are asked of the kernel and
-// not read from /sys, which may show those of another network namespace.
+// links maps interface names to their aliases. It does not read /sys, which may show a different
+// network namespace.
 func links(ctx context.Context) (map[string]string, error) {
 	out, err := exec.CommandContext(ctx, "ip", "-json", "link").Output()
 	if err != nil {
@@ -81,14 +79,14 @@ func links(ctx context.Context) (map[string]string, error) {
 	return aliases, nil
 }
 
-// Owner is who the bridge was made for; empty: nobody, or there is none.
+// Owner returns the owner that was passed to Create, or "" if the bridge is missing or unowned.
 func Owner(ctx context.Context) (string, error) {
 	there, err := links(ctx)
 	return there[bridge], err
 }
 
-// Create makes the bridge for the owner, or what is missing of it. Services and the pool
-// are reached through the first node: its kube-proxy knows them as well as any.
+// Create creates or repairs the bridge for owner. It routes cluster IPs and LoadBalancer addresses
+// through the first node, whose kube-proxy handles every Service.
 func Create(ctx context.Context, owner string) error {
 	there, err := links(ctx)
 	if err != nil {
@@ -96,7 +94,7 @@ func Create(ctx context.Context, owner string) error {
 	}
 	now, exists := there[bridge]
 	if now != owner && now != "" {
-		return fmt.Errorf("%w: that of %s", ErrInUse, now)
+		return fmt.Errorf("%w in %s", ErrInUse, now)
 	}
 	if !exists {
 		if err := run(ctx, "ip", "link", "add", bridge, "type", "bridge"); err != nil {
@@ -112,11 +110,10 @@ func Create(ctx context.Context, owner string) error {
 	})
 }
 
-// Attach connects the node, whose network namespace is that of the process. It has a route to
-// the pods of every other that there may be. A node that is attached again has a new
-// namespace; what is left of the old cable is taken away first.
+// Attach connects the network namespace of process pid to the bridge as node n, with routes to the
+// pods of every possible node. It replaces any veth from the node's previous run.
 func (n Node) Attach(ctx context.Context, pid int) error {
-	_ = run(ctx, "ip", "link", "delete", n.cable()) // there may be none
+	_ = run(ctx, "ip", "link", "delete", n.cable()) // may not exist
 	if err := ip(ctx, [][]string{
 		{"link", "add", n.cable(), "type", "veth", "peer", "name", "eth0", "netns", strconv.Itoa(pid)},
 		{"link", "set", n.cable(), "master", bridge, "up"},
@@ -129,9 +126,8 @@ func (n Node) Attach(ctx context.Context, pid int) error {
 		{"address", "add", netip.PrefixFrom(n.Address(), Nodes.Bits()).String(), "dev", "eth0"},
 		{"link", "set", "eth0", "up"},
 		{"route", "add", "default", "via", Host.String()},
-		// Kube-proxy translates an address of the pool before it is routed. One that it does not
-		// know yet is refused: a connection that went nowhere would go on going there, as
-		// connections are tracked.
+		// kube-proxy translates known LoadBalancer addresses before routing. Reject the others, or
+		// conntrack would keep an early connection untranslated after the Service appears.
 		{"route", "add", "unreachable", Pool.String()},
 	}
 	for other := Node(1); other <= MaxNodes; other++ {
@@ -147,7 +143,7 @@ func (n Node) Attach(ctx context.Context, pid int) error {
 	return nil
 }
 
-// Remove takes away the bridge and the cables, if they are the owner's.
+// Remove deletes the bridge and the veths if they belong to owner.
 func Remove(ctx context.Context, owner string) error {
 	there, err := links(ctx)
 	if now, exists := there[bridge]; err != nil || !exists || now != owner {
@@ -155,7 +151,7 @@ func Remove(ctx context.Context, owner string) error {
 	}
 	for n := Node(1); n <= MaxNodes; n++ {
 		if _, exists := there[n.cable()]; exists {
-			_ = run(ctx, "ip", "link", "delete", n.cable()) // it goes by itself, too, with its other end
+			_ = run(ctx, "ip", "link", "delete", n.cable()) // may already be gone with its peer
 		}
 	}
 	return run(ctx, "ip", "link", "delete", bridge)

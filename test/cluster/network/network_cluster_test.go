@@ -30,8 +30,8 @@ func command(t *testing.T, name string, args ...string) string {
 	return string(out)
 }
 
-// Not while a cluster is up: there is one network.
-func TestNodesReachEachOtherAndTheComputerAndNothingIsLeft(t *testing.T) {
+// This test needs the bridge, so no test cluster may be running.
+func TestConnectivityAndCleanup(t *testing.T) {
 	state := func() string {
 		return command(t, "ip", "-brief", "link") + command(t, "ip", "route") + command(t, "sysctl", "net.ipv4.ip_forward", "net.ipv4.conf.all.forwarding")
 	}
@@ -41,7 +41,7 @@ func TestNodesReachEachOtherAndTheComputerAndNothingIsLeft(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = network.Remove(context.Background(), owner) })
 	if err := network.Create(t.Context(), "/another"); !errors.Is(err, network.ErrInUse) {
-		t.Errorf("another took the network: %v", err)
+		t.Errorf("Create for a second owner returned %v, want ErrInUse", err)
 	}
 	var machines []machine.Machine
 	for n := network.Node(1); n <= 2; n++ {
@@ -52,7 +52,7 @@ func TestNodesReachEachOtherAndTheComputerAndNothingIsLeft(t *testing.T) {
 		if err := m.Start(t.Context(), spec, attach); err != nil {
 			t.Fatal(err)
 		}
-		// Again, as after a kill.
+		// Attach again, as after a crash.
 		if err := errors.Join(m.Stop(t.Context()), m.Start(t.Context(), spec, attach)); err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +64,7 @@ func TestNodesReachEachOtherAndTheComputerAndNothingIsLeft(t *testing.T) {
 			t.Fatal(err)
 		}
 		if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), "Connection refused") {
-			t.Errorf("from the first node to %s, where nobody listens: %s", to, out)
+			t.Errorf("connecting from the first node to a closed port on %s: %s", to, out)
 		}
 	}
 	if got := command(t, "ip", "route", "get", network.Node(2).Pods().Addr().Next().String()); !strings.Contains(got, "via "+network.Node(2).Address().String()) {
@@ -79,6 +79,6 @@ func TestNodesReachEachOtherAndTheComputerAndNothingIsLeft(t *testing.T) {
 		t.Fatal(err)
 	}
 	if now := state(); now != before {
-		t.Errorf("left:\n%s\nwas:\n%s", now, before)
+		t.Errorf("host network after Remove:\n%s\nbefore Create:\n%s", now, before)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestRangesOfAddressesAreApart(t *testing.T) {
+func TestAddressRangesDoNotOverlap(t *testing.T) {
 	ranges := []netip.Prefix{Pods, Nodes, Pool, Services}
 	reserved := netip.MustParsePrefix("198.18.0.0/15")
 	for i, a := range ranges {

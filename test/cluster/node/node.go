@@ -1,8 +1,7 @@
-// Package node knows how containerd, kubelet and kube-proxy are started in a machine to
-// make it a node of the cluster: their files and their command lines. It starts nothing.
+// Package node creates the configuration files and command lines for containerd, the kubelet and
+// kube-proxy. It starts no process.
 //
-// The settings are those of a small machine without systemd and without the privilege to
-// lower a process's OOM score: see the comments.
+// The settings in files/ suit a small host without systemd and without permission to lower OOM scores.
 package node
 
 import (
@@ -20,10 +19,10 @@ import (
 	"aether.io/aether/test/cluster/supervise"
 )
 
-// SandboxImage is the image of what holds a pod's namespaces; it must be imported.
+// SandboxImage is the pause image. It must be imported into each node.
 const SandboxImage = "aether.test/pause:1"
 
-// plugins are the CNI plugins that pods' networks are made with, and where Debian has them.
+// plugins lists the CNI plugins that pods need. Debian installs them in pluginDir.
 var plugins = []string{"loopback", "ptp", "host-local"}
 
 const pluginDir = "/usr/lib/cni"
@@ -31,7 +30,7 @@ const pluginDir = "/usr/lib/cni"
 //go:embed files
 var files embed.FS
 
-// Config is what a node is made from.
+// Config configures a node.
 type Config struct {
 	Machine   machine.Machine
 	Program   string // the file with all programs of Kubernetes
@@ -40,18 +39,18 @@ type Config struct {
 
 	Name    string
 	Address netip.Addr
-	Pods    netip.Prefix // the addresses of its pods
-	AllPods netip.Prefix // those of all nodes' pods
-	DNS     netip.Addr   // the cluster's name server
+	Pods    netip.Prefix // this node's pod CIDR
+	AllPods netip.Prefix // the cluster's pod CIDR
+	DNS     netip.Addr   // the cluster's DNS Service
 }
 
-// values is what the files name.
+// values is the data for the templates in files/.
 type values struct {
 	Config
 	CA, Cert, Key, SandboxImage string
 }
 
-// Configure adds to the machine's spec what makes it a node.
+// Configure adds the node's files and programs to spec.
 func (c Config) Configure(spec *machine.Spec) error {
 	if err := c.configure(spec); err != nil {
 		return fmt.Errorf("prepare node %s: %w", c.Name, err)
@@ -60,7 +59,7 @@ func (c Config) Configure(spec *machine.Spec) error {
 }
 
 func (c Config) configure(spec *machine.Spec) error {
-	// Who the kubelet is decides what the API server lets it read and write.
+	// The Node authorizer derives the kubelet's permissions from this subject.
 	subject := pki.Subject{CommonName: "system:node:" + c.Name, Organizations: []string{"system:nodes"}, Hosts: []string{c.Name, c.Address.String()}}
 	pair, err := c.Authority.Issue(c.Name, subject)
 	if err != nil {
@@ -95,7 +94,7 @@ func (c Config) configure(spec *machine.Spec) error {
 			return err
 		}
 	}
-	// They run runc, mount, nft and the like, whatever the caller's path is.
+	// The programs must find runc, mount and nft regardless of the caller's PATH.
 	env := []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 	spec.Commands = append(spec.Commands,
 		supervise.Command{Name: "containerd", Env: env, Args: []string{"containerd", "--config", filepath.Join(conf, "containerd.toml")}},
@@ -111,7 +110,7 @@ func (c Config) configure(spec *machine.Spec) error {
 	return nil
 }
 
-// render fills in one of the embedded files.
+// render executes one of the embedded templates.
 func render(name string, v values) (string, error) {
 	t, err := template.New(name).Option("missingkey=error").ParseFS(files, "files/"+name)
 	if err != nil {
@@ -122,7 +121,7 @@ func render(name string, v values) (string, error) {
 	return text.String(), err
 }
 
-// copyProgram copies a file that is not there yet.
+// copyProgram copies an executable unless the destination exists.
 func copyProgram(from, to string) error {
 	if _, err := os.Stat(to); err == nil {
 		return nil

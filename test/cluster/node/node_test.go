@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/test/cluster/machine"
 )
 
-func TestFilesAreWhatTheirReadersParse(t *testing.T) {
+func TestRenderedFilesParse(t *testing.T) {
 	v := values{
 		Config: Config{
 			Machine: machine.In("/node-1"), Name: "node-1", Address: netip.MustParseAddr("192.0.2.1"),

@@ -1,6 +1,5 @@
-// Command pause holds the namespaces of a pod: it is what its sandbox runs. It does
-// nothing until it is told to end. As the first process of a pod that shares process
-// numbers it reaps what loses its parent.
+// Command pause is the sandbox process that keeps a pod's namespaces alive until it is signaled. It
+// also reaps orphans in pods that share a PID namespace.
 package main
 
 import (

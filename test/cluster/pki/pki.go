@@ -1,7 +1,5 @@
-// Package pki makes the certificates of a test cluster: one authority, a certificate for
-// each of its programs and people, the key of its service accounts, and kubeconfigs. All
-// are files in one folder. What is there and still good is used again, so that a cluster
-// that is started again is the same one.
+// Package pki creates a test cluster's CA, certificates, ServiceAccount signing key and kubeconfigs.
+// It reuses files that are still valid, so a restarted cluster keeps its identity.
 package pki
 
 import (
@@ -30,11 +28,11 @@ import (
 
 const (
 	lifetime = 365 * 24 * time.Hour
-	// margin is how much lifetime a certificate must have left to be used again.
+	// margin is the remaining lifetime that a certificate needs to be reused.
 	margin = 30 * 24 * time.Hour
 )
 
-// Authority signs everything in a cluster.
+// Authority is the cluster's CA.
 type Authority struct {
 	dir  string
 	cert *x509.Certificate
@@ -42,18 +40,18 @@ type Authority struct {
 	key  crypto.Signer
 }
 
-// Pair is a certificate and its key, PEM files.
+// Pair holds the paths of a PEM certificate and its key.
 type Pair struct{ CertFile, KeyFile string }
 
-// Subject is who a certificate is for. It is good for both ends of a connection: most of
-// a cluster's programs are both.
+// Subject is the identity in a certificate. Certificates are valid for both client and server
+// authentication, because most cluster programs need both.
 type Subject struct {
 	CommonName    string   // the user's name
 	Organizations []string // the user's groups
 	Hosts         []string // DNS names and addresses
 }
 
-// Open reads the authority in dir, or makes dir and an authority in it.
+// Open loads the CA in dir, or creates one.
 func Open(dir string) (*Authority, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -71,7 +69,7 @@ func Open(dir string) (*Authority, error) {
 		a.pem = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the authority in %s: %w", dir, err)
+		return nil, fmt.Errorf("open the CA in %s: %w", dir, err)
 	}
 	return a, nil
 }
@@ -97,17 +95,17 @@ func (a *Authority) create(pair Pair) error {
 	return atomicfile.Write(pair.CertFile, a.pem, 0o644)
 }
 
-// Pair is the authority's own.
+// Pair returns the paths of the CA's certificate and key.
 func (a *Authority) Pair() Pair { return a.pair("ca") }
 
-// PEM is the authority's certificate.
+// PEM returns the CA certificate.
 func (a *Authority) PEM() []byte { return slices.Clone(a.pem) }
 
 func (a *Authority) pair(name string) Pair {
 	return Pair{filepath.Join(a.dir, name+".crt"), filepath.Join(a.dir, name+".key")}
 }
 
-// Issue returns a certificate for the subject, in files of the name.
+// Issue returns a certificate for s, stored in <name>.crt and <name>.key.
 func (a *Authority) Issue(name string, s Subject) (Pair, error) {
 	pair := a.pair(name)
 	if a.good(pair, s) {
@@ -125,7 +123,7 @@ func (a *Authority) Issue(name string, s Subject) (Pair, error) {
 	return pair, atomicfile.Write(pair.CertFile, text, 0o644)
 }
 
-// good reports whether the pair is there, for the subject, from this authority, and will last.
+// good reports whether pair exists, matches s, was signed by this CA and is not about to expire.
 func (a *Authority) good(pair Pair, s Subject) bool {
 	loaded, err := tls.LoadX509KeyPair(pair.CertFile, pair.KeyFile)
 	if err != nil || loaded.Leaf.CheckSignatureFrom(a.cert) != nil || time.Until(loaded.Leaf.NotAfter) < margin {
@@ -144,7 +142,7 @@ func template(s Subject) *x509.Certificate {
 	c := &x509.Certificate{
 		SerialNumber: new(big.Int).SetBytes(serial),
 		Subject:      pkix.Name{CommonName: s.CommonName, Organization: s.Organizations},
-		NotBefore:    time.Now().Add(-time.Hour), // a clock may be behind
+		NotBefore:    time.Now().Add(-time.Hour), // allow for clock skew
 		NotAfter:     time.Now().Add(lifetime),
 		KeyUsage:     x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
@@ -159,8 +157,8 @@ func template(s Subject) *x509.Certificate {
 	return c
 }
 
-// Key returns the file of a key without a certificate, as service accounts' tokens are
-// signed with. It is made once.
+// Key returns the path of a private key without a certificate, such as the ServiceAccount signing key.
+// It creates the key on first use.
 func (a *Authority) Key(name string) (string, error) {
 	path := a.pair(name).KeyFile
 	if _, err := os.Stat(path); err == nil {
@@ -170,7 +168,7 @@ func (a *Authority) Key(name string) (string, error) {
 	return path, err
 }
 
-// newKey writes a new key, in the form that Kubernetes also takes for service accounts.
+// newKey writes a new key in a format that Kubernetes also accepts for signing tokens.
 func newKey(path string) (*ecdsa.PrivateKey, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -183,8 +181,8 @@ func newKey(path string) (*ecdsa.PrivateKey, error) {
 	return key, atomicfile.Write(path, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), 0o600)
 }
 
-// Kubeconfig issues a certificate of the name for the user and writes a kubeconfig to path
-// that has all it needs within: it may be copied anywhere. server is the API server's URL.
+// Kubeconfig issues a certificate for user and writes a self-contained kubeconfig to path. server is
+// the API server's URL.
 func (a *Authority) Kubeconfig(path, name, server string, user Subject) error {
 	pair, err := a.Issue(name, user)
 	if err != nil {

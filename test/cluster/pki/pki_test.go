@@ -38,12 +38,12 @@ func issue(t *testing.T, a *Authority, name string, s Subject) []byte {
 	return loaded.Leaf.Raw
 }
 
-func TestWhatIsStillGoodIsUsedAgain(t *testing.T) {
+func TestValidCertificatesAreReused(t *testing.T) {
 	dir := t.TempDir()
 	node := Subject{CommonName: "system:node:a", Organizations: []string{"system:nodes"}, Hosts: []string{"a", "192.0.2.1"}}
 	first := issue(t, open(t, dir), "node", node)
 	if again := issue(t, open(t, dir), "node", node); string(again) != string(first) {
-		t.Error("the certificate is another one though nothing changed")
+		t.Error("the certificate was reissued although nothing changed")
 	}
 	moved := node
 	moved.Hosts = []string{"a", "192.0.2.2"}
@@ -59,11 +59,11 @@ func TestWhatIsStillGoodIsUsedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	if third := issue(t, open(t, dir), "node", moved); string(third) == string(second) {
-		t.Error("the certificate of another authority was used again")
+		t.Error("a certificate from the previous CA was reused")
 	}
 }
 
-func TestAKubeconfigHasAllItNeedsWithin(t *testing.T) {
+func TestKubeconfigIsSelfContained(t *testing.T) {
 	dir := t.TempDir()
 	a := open(t, filepath.Join(dir, "pki"))
 	path := filepath.Join(dir, "kubeconfig")

@@ -1,5 +1,5 @@
-// Command probe is what tests put into pods: an HTTP server that says its host name, one that
-// says all that it saw (package echo), or a client that prints an answer.
+// Command probe runs in test pods. It serves its hostname over HTTP, echoes requests (see package
+// echo), or fetches a URL.
 //
 //	probe serve ADDRESS
 //	probe echo PORT
@@ -50,8 +50,8 @@ func serve(address string) error {
 	return server.ListenAndServe()
 }
 
-// reply serves until it is told to end, and then what is under way for a while: endpoints
-// are taken out of use only after a pod was told.
+// reply runs the echo server. It keeps serving for five seconds after SIGTERM, because a pod's
+// endpoints are removed only after it starts terminating.
 func reply(port string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()

@@ -1,6 +1,5 @@
-// Package process remembers a process across runs of a program, and ends that process
-// and no other: process numbers are used again, so a number alone is not a name. Linux
-// only.
+// Package process identifies a process in a way that can be saved to a file and is safe against PID
+// reuse. It works only on Linux.
 package process
 
 import (
@@ -17,33 +16,33 @@ import (
 	"aether.io/aether/internal/process/atomicfile"
 )
 
-// Process names one process of this machine, forever. The zero value is none.
+// Process identifies one process on this host. The zero value means no process.
 type Process struct {
 	PID   int
-	start string // when it started, in clock ticks since the machine did
-	boot  string // which of the machine's starts
+	start string // start time, in clock ticks since boot
+	boot  string // boot ID
 }
 
-// Of names the running process with the number.
+// Of identifies the running process with the given PID.
 func Of(pid int) (Process, error) {
 	p := Process{PID: pid}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		return Process{}, fmt.Errorf("name process %d: %w", pid, err)
+		return Process{}, fmt.Errorf("identify process %d: %w", pid, err)
 	}
-	// Its name, in parentheses, may have anything in it.
+	// The command name, in parentheses, may contain any character.
 	_, rest, ok := cutLast(string(stat), ") ")
 	fields := strings.Fields(rest)
 	if !ok || len(fields) < 20 {
-		return Process{}, fmt.Errorf("name process %d: stat is %q", pid, stat)
+		return Process{}, fmt.Errorf("identify process %d: malformed stat %q", pid, stat)
 	}
 	if fields[0] == "Z" {
-		return Process{}, fmt.Errorf("name process %d: it has ended: %w", pid, fs.ErrNotExist)
+		return Process{}, fmt.Errorf("identify process %d: already exited: %w", pid, fs.ErrNotExist)
 	}
 	p.start = fields[19] // field 22 of proc_pid_stat(5), counted from field 3
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
-		return Process{}, fmt.Errorf("name process %d: %w", pid, err)
+		return Process{}, fmt.Errorf("identify process %d: %w", pid, err)
 	}
 	p.boot = strings.TrimSpace(string(boot))
 	return p, nil
@@ -56,7 +55,7 @@ func cutLast(s, sep string) (before, after string, found bool) {
 	return s, "", false
 }
 
-// Read returns the process that was written to the file; none if there is no file.
+// Read loads a Process saved by Write. It returns the zero value if the file does not exist.
 func Read(path string) (Process, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -85,7 +84,7 @@ func (p Process) Alive() bool {
 	return err == nil && now == p
 }
 
-// Signal sends a signal. A process that has ended is as good as one that got it.
+// Signal sends sig. It succeeds if the process has already exited.
 func (p Process) Signal(sig unix.Signal) error {
 	fd, err := p.open()
 	if fd < 0 {
@@ -98,7 +97,7 @@ func (p Process) Signal(sig unix.Signal) error {
 	return nil
 }
 
-// Wait returns when the process has ended, or with ctx's error. It need not be a child.
+// Wait blocks until the process exits or ctx is done. The process need not be a child.
 func (p Process) Wait(ctx context.Context) error {
 	fd, err := p.open()
 	if fd < 0 {
@@ -117,7 +116,7 @@ func (p Process) Wait(ctx context.Context) error {
 	return fmt.Errorf("wait for process %d to end: %w", p.PID, context.Cause(ctx))
 }
 
-// open returns a handle that stays with the process, or -1 and no error if it has ended.
+// open returns a pidfd, or -1 and no error if the process has exited.
 func (p Process) open() (int, error) {
 	if p.PID == 0 {
 		return -1, nil
@@ -128,7 +127,7 @@ func (p Process) open() (int, error) {
 	} else if err != nil {
 		return -1, fmt.Errorf("open process %d: %w", p.PID, err)
 	}
-	// Only now can the number not become another's.
+	// Check the identity after opening the pidfd, since the PID could be reused until then.
 	if !p.Alive() {
 		_ = unix.Close(fd)
 		return -1, nil

@@ -24,7 +24,7 @@ func sleeper(t *testing.T) (*exec.Cmd, Process) {
 	return cmd, p
 }
 
-func TestAProcessIsKnownAgainAndEnded(t *testing.T) {
+func TestSavedProcessCanBeKilled(t *testing.T) {
 	_, p := sleeper(t)
 	file := filepath.Join(t.TempDir(), "pid")
 	if err := p.Write(file); err != nil {
@@ -41,18 +41,18 @@ func TestAProcessIsKnownAgainAndEnded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again.Alive() {
-		t.Error("it has ended and counts as alive") // though nobody has reaped it
+		t.Error("a zombie is reported as alive")
 	}
 	if err := again.Signal(unix.SIGKILL); err != nil {
-		t.Errorf("a signal to what has ended: %v", err)
+		t.Errorf("signaling an exited process: %v", err)
 	}
 }
 
-func TestAnotherProcessWithTheSameNumberIsLeftAlone(t *testing.T) {
+func TestReusedPIDIsNotSignaled(t *testing.T) {
 	cmd, p := sleeper(t)
 	p.start += "0"
 	if p.Alive() {
-		t.Error("another process counts as the one that was remembered")
+		t.Error("a different process with the same PID is reported as alive")
 	}
 	if err := p.Signal(unix.SIGKILL); err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestWaitEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestNoFileIsNoProcess(t *testing.T) {
+func TestMissingFileYieldsZeroProcess(t *testing.T) {
 	p, err := Read(filepath.Join(t.TempDir(), "pid"))
 	if err != nil || p.Alive() || p.Signal(unix.SIGKILL) != nil || p.Wait(t.Context()) != nil {
 		t.Errorf("got %+v, %v", p, err)

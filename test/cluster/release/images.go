@@ -14,16 +14,17 @@ import (
 	"aether.io/aether/test/cluster/image"
 )
 
-// EnvoyImage is the official image's name, with the tag that the chart has.
+// EnvoyImage is the official Envoy image that the chart uses.
 const EnvoyImage = "docker.io/envoyproxy/envoy:v1.40.0"
 
-// ProbeImage is the backend of examples and tests: command probe. Another program wants another tag.
+// ProbeImage contains the probe command, the backend for examples and tests. Change the tag when the
+// command changes.
 const ProbeImage = "aether.test/probe:2"
 
-// systemCAs is where the official image of Envoy has the authorities of its Debian package.
+// systemCAs is the path of the system CA bundle in the official Envoy image.
 const systemCAs = "/etc/ssl/certs/ca-certificates.crt"
 
-// Load gives the nodes the images that the chart names, and the probe.
+// Load imports the chart's images and ProbeImage into the nodes.
 func (r Release) Load(ctx context.Context) error {
 	images := []image.Image{{
 		Name: ProbeImage, Entrypoint: []string{"/usr/local/bin/probe"}, User: "65532:65532",
@@ -53,10 +54,10 @@ func (r Release) Load(ctx context.Context) error {
 	return nil
 }
 
-// programs have images of their own, aether.io/<name>.
+// programs lists the binaries that have an image named aether.io/<name>.
 var programs = []string{"aether-controller", "aether-proxy"}
 
-// program is the image of a program of ours.
+// program returns the image for one of Aether's binaries.
 func (r Release) program(name string) (image.Image, error) {
 	tag, err := r.tag(name)
 	target := "/usr/local/bin/" + name
@@ -66,8 +67,7 @@ func (r Release) program(name string) (image.Image, error) {
 	}, err
 }
 
-// tag is made of what is in a program: another program is another image, and the same is
-// no reason to start pods anew.
+// tag derives an image tag from the binary's contents, so pods restart only if the binary changes.
 func (r Release) tag(name string) (string, error) {
 	f, err := os.Open(filepath.Join(r.Programs, name))
 	if err != nil {
@@ -81,8 +81,8 @@ func (r Release) tag(name string) (string, error) {
 	return "dev-" + hex.EncodeToString(h.Sum(nil)[:6]), nil
 }
 
-// Images are the arguments by which Helm has the chart name the images of Load: the
-// controller's by digest, the proxy's by tag, so that pods run by both.
+// Images returns the Helm arguments that select the images from Load. The controller is selected by
+// digest and the proxy by tag, so that tests cover both forms.
 func (r Release) Images(ctx context.Context) ([]string, error) {
 	proxy, err := r.tag("aether-proxy")
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package release puts Aether on the test cluster, as its users do: images, definitions, and
-// the charts by Helm, in a namespace that takes no pod but restricted ones.
+// Package release installs Aether on the test cluster as a user would, with Helm. The namespace
+// enforces the restricted Pod Security Standard.
 package release
 
 import (
@@ -16,52 +16,51 @@ import (
 	"aether.io/aether/test/cluster"
 )
 
-// Names of the release, as the documentation recommends them.
+// The names that the installation guide recommends.
 const (
 	Namespace   = "aether-system"
 	Name        = "aether"
-	Definitions = "aether-crds" // the release of chart crds
+	Definitions = "aether-crds" // Helm release of the CRD chart
 )
 
-// Patience is for what Helm waits for.
+// Patience limits how long Helm waits for resources.
 const Patience = 3 * time.Minute
 
-// Config is what a Release is made from.
+// Config configures a Release.
 type Config struct {
 	Cluster  cluster.Cluster
-	Root     string    // the repository
-	Programs string    // the folder with the built programs
-	Probe    string    // the binary of command probe
-	Envoy    string    // the binary
-	Helm     string    // the binary
-	Values   []string  // files of values for chart aether, later ones win
-	TakeOver bool      // objects of the chart that Helm did not make become the release's
-	Out      io.Writer // what is being done
+	Root     string    // source tree that contains the charts
+	Programs string    // directory of Aether's binaries
+	Probe    string    // path of the probe binary
+	Envoy    string    // path of the Envoy binary
+	Helm     string    // path of the Helm binary
+	Values   []string  // values files for the aether chart; later files take precedence
+	TakeOver bool      // adopt existing objects that Helm did not create
+	Out      io.Writer // receives progress messages
 }
 
-// Release is Aether on a cluster.
+// Release is an installation of Aether.
 type Release struct{ Config }
 
-// New checks c.
+// New returns a Release after checking that the binaries in c exist.
 func New(c Config) (Release, error) {
 	for what, path := range map[string]string{"program": filepath.Join(c.Programs, "aether-controller"), "probe": c.Probe, "Envoy": c.Envoy, "Helm": c.Helm} {
 		if info, err := os.Stat(path); err != nil || info.IsDir() {
-			return Release{}, fmt.Errorf("%s %q is not there: run make build envoy cluster-programs", what, path)
+			return Release{}, fmt.Errorf("%s %q not found: run make build envoy cluster-programs", what, path)
 		}
 	}
 	return Release{c}, nil
 }
 
-// Up installs Aether, or upgrades what there is, and returns when it is ready. Before an error it
-// prints the state of its pods.
+// Up installs or upgrades Aether and waits until it is ready. On failure it writes diagnostics to Out.
 func (r Release) Up(ctx context.Context) error {
 	for _, step := range []struct {
 		name string
 		do   func(context.Context) error
 	}{
 		{"load images", r.Load},
-		{"apply the Gateway API's definitions", r.GatewayAPI},
-		{"make the namespace", r.namespace},
+		{"apply the Gateway API CRDs", r.GatewayAPI},
+		{"create the namespace", r.namespace},
 		{"install chart crds", func(ctx context.Context) error {
 			return r.Install(ctx, Definitions, filepath.Join(r.Root, "charts/crds"))
 		}},
@@ -71,7 +70,7 @@ func (r Release) Up(ctx context.Context) error {
 	} {
 		began := time.Now()
 		if err := step.do(ctx); err != nil {
-			fmt.Fprintln(r.Out, r.State(ctx)) // long, so what it was comes last
+			fmt.Fprintln(r.Out, r.State(ctx)) // printed first, so that the error is the last line
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
 		if took := time.Since(began); took > time.Second {
@@ -81,7 +80,7 @@ func (r Release) Up(ctx context.Context) error {
 	return nil
 }
 
-// GatewayAPI applies the definitions that the build copied from the Gateway API's module.
+// GatewayAPI applies the CRDs that the build copied from the Gateway API module.
 func (r Release) GatewayAPI(ctx context.Context) error {
 	_, err := r.Cluster.Kubectl(ctx, "", "apply", "--server-side", "--force-conflicts", "-f", filepath.Join(r.Root, "internal/source/crd/gateway-api"))
 	if err != nil {
@@ -122,8 +121,8 @@ func (r Release) Install(ctx context.Context, name, chart string, args ...string
 	return err
 }
 
-// Helm runs helm in the namespace, or in another that args name, and returns what it printed; the
-// error has what it complained of. It keeps its files in the cluster's folder.
+// Helm runs helm and returns stdout. The error includes stderr. The namespace is Namespace unless args
+// override it, and Helm's own files go in the cluster's directory.
 func (r Release) Helm(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, r.Config.Helm, append([]string{"--kubeconfig", r.Cluster.Kubeconfig(), "--namespace", Namespace}, args...)...)
 	home := filepath.Join(filepath.Dir(r.Cluster.Kubeconfig()), "helm-home")
@@ -135,10 +134,10 @@ func (r Release) Helm(ctx context.Context, args ...string) (string, error) {
 	return string(out), err
 }
 
-// State is what a person would look at when it does not become ready.
+// State returns diagnostics: pods, Services, warning Events, Gateways and logs.
 func (r Release) State(ctx context.Context) string { return r.StateIn(ctx, Namespace) }
 
-// StateIn is the same of a release in a namespace.
+// StateIn is like State for a release in another namespace.
 func (r Release) StateIn(ctx context.Context, namespace string) string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
 	defer cancel()

@@ -6,12 +6,12 @@ import (
 	"fmt"
 )
 
-// authority is one of the server's, as its commands print it.
+// authority is an X.509 authority in the JSON output of the SPIRE CLI.
 type authority struct {
 	AuthorityID string `json:"authority_id"`
 }
 
-// Prepare makes another authority. It is in the bundle from then on and signs nothing yet.
+// Prepare creates a new X.509 authority. It joins the trust bundle but does not sign yet.
 func (s *SPIRE) Prepare(ctx context.Context) (id string, err error) {
 	text, err := s.Server(ctx, "localauthority", "x509", "prepare", "-output", "json")
 	if err != nil {
@@ -26,13 +26,13 @@ func (s *SPIRE) Prepare(ctx context.Context) (id string, err error) {
 	return answer.Prepared.AuthorityID, nil
 }
 
-// Activate has the prepared authority sign from then on.
+// Activate makes a prepared authority the signer.
 func (s *SPIRE) Activate(ctx context.Context, id string) error {
 	_, err := s.Server(ctx, "localauthority", "x509", "activate", "-authorityID", id)
 	return err
 }
 
-// Bundle is the trust domain's authorities, PEM.
+// Bundle returns the trust domain's CA certificates as PEM.
 func (s *SPIRE) Bundle(ctx context.Context) (string, error) {
 	return s.Server(ctx, "bundle", "show")
 }

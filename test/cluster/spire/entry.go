@@ -6,13 +6,13 @@ import (
 	"fmt"
 )
 
-// Entry says what a workload is, by what the agent sees of its pod.
+// Entry is a SPIRE registration entry that selects pods by namespace and ServiceAccount.
 type Entry struct {
 	Namespace, ServiceAccount string
-	DNSNames                  []string // in its certificate besides the SPIFFE ID
+	DNSNames                  []string // added to the SVID as DNS SANs
 }
 
-// Controller is the entry of a release's controller, whose certificate is that of its webhook.
+// Controller returns the entry for a release's controller, which serves its webhook with the SVID.
 func Controller(namespace, release string) Entry {
 	return Entry{
 		Namespace: namespace, ServiceAccount: "aether-controller",
@@ -20,7 +20,7 @@ func Controller(namespace, release string) Entry {
 	}
 }
 
-// nodes is what every agent is besides itself, so that entries are for all nodes.
+// nodes is a node alias for all agents, so that one entry applies on every node.
 const nodes = "spiffe://" + TrustDomain + "/nodes"
 
 // ID is the SPIFFE ID that workloads of the entry get.
@@ -28,8 +28,7 @@ func (e Entry) ID() string {
 	return fmt.Sprintf("spiffe://%s/ns/%s/sa/%s", TrustDomain, e.Namespace, e.ServiceAccount)
 }
 
-// Register has workloads of the entry get SVIDs; another entry for the same workloads is
-// changed to this one. Agents learn of it in some 5 seconds.
+// Register creates or updates the entry. Agents receive it within about five seconds.
 func (s *SPIRE) Register(ctx context.Context, e Entry) error {
 	args := []string{"-parentID", nodes, "-selector", "k8s:ns:" + e.Namespace, "-selector", "k8s:sa:" + e.ServiceAccount}
 	for _, name := range e.DNSNames {
@@ -38,7 +37,7 @@ func (s *SPIRE) Register(ctx context.Context, e Entry) error {
 	return s.put(ctx, e.ID(), args...)
 }
 
-// Forget has workloads of the entry get no more SVIDs.
+// Forget deletes the entry, so its workloads get no more SVIDs.
 func (s *SPIRE) Forget(ctx context.Context, e Entry) error {
 	ids, err := s.entries(ctx, e.ID())
 	if err != nil {
@@ -56,7 +55,7 @@ func (s *SPIRE) registerNodes(ctx context.Context) error {
 	return s.put(ctx, nodes, "-parentID", "spiffe://"+TrustDomain+"/spire/server", "-selector", "k8s_psat:cluster:test")
 }
 
-// put makes the entry of a SPIFFE ID, or changes the one that there is.
+// put creates or updates the entry for a SPIFFE ID.
 func (s *SPIRE) put(ctx context.Context, id string, args ...string) error {
 	ids, err := s.entries(ctx, id)
 	if err != nil {
@@ -70,7 +69,7 @@ func (s *SPIRE) put(ctx context.Context, id string, args ...string) error {
 	return err
 }
 
-// entries is the names of the entries of a SPIFFE ID.
+// entries returns the IDs of the entries for a SPIFFE ID.
 func (s *SPIRE) entries(ctx context.Context, id string) ([]string, error) {
 	text, err := s.Server(ctx, "entry", "show", "-spiffeID", id, "-output", "json")
 	if err != nil {
@@ -91,7 +90,7 @@ func (s *SPIRE) entries(ctx context.Context, id string) ([]string, error) {
 	return ids, nil
 }
 
-// Server runs a command of the server's, in its pod, and returns what it printed.
+// Server runs a SPIRE server command in the server's pod and returns stdout.
 func (s *SPIRE) Server(ctx context.Context, args ...string) (string, error) {
 	return s.Cluster.Kubectl(ctx, "", append([]string{"--namespace=" + Namespace, "exec", "deployment/spire-server", "--", "/usr/local/bin/spire", "server"}, args...)...)
 }

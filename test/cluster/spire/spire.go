@@ -1,5 +1,5 @@
-// Package spire puts SPIRE on the test cluster, as its users have it: server, an agent on each
-// node, SPIFFE's driver of volumes. What workloads are, Register tells the server.
+// Package spire installs SPIRE on the test cluster: a server, an agent on each node and the SPIFFE CSI
+// driver. Use Register to give workloads an identity.
 package spire
 
 import (
@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	// TrustDomain is that of SPIRE on the test cluster.
+	// TrustDomain is SPIRE's trust domain.
 	TrustDomain = "spire.test"
-	// Namespace is where it runs.
+	// Namespace is the namespace of SPIRE's pods.
 	Namespace = "spire"
-	// Values is the file of values by which chart aether uses it, in the repository.
+	// Values is the Helm values file that makes Aether use SPIRE, relative to the repository root.
 	Values = "test/cluster/spire/values.yaml"
-	// patience is for each thing that is waited for.
+	// patience limits each wait.
 	patience = 2 * time.Minute
 )
 
@@ -35,31 +35,31 @@ var serverManifest string
 //go:embed files/agent.yaml
 var agentManifest string
 
-// Config is what a SPIRE is made from.
+// Config configures the installation.
 type Config struct {
 	Cluster cluster.Cluster
-	Program string        // the binary that build.SPIRE makes
-	SVIDTTL time.Duration // how long workloads' SVIDs live; renewed at half. Zero: an hour
-	Out     io.Writer     // what is being done
+	Program string        // path of the build.SPIRE binary
+	SVIDTTL time.Duration // lifetime of workload SVIDs, renewed halfway; default one hour
+	Out     io.Writer     // receives progress messages
 }
 
-// SPIRE is SPIRE on a cluster.
+// SPIRE is an installation of SPIRE.
 type SPIRE struct {
 	Config
 	image string
 }
 
-// New checks c.
+// New validates c and applies defaults. It installs nothing.
 func New(c Config) (*SPIRE, error) {
 	if c.SVIDTTL == 0 {
 		c.SVIDTTL = time.Hour
 	}
 	if c.SVIDTTL < time.Second {
-		return nil, fmt.Errorf("SVIDs that live %s: SPIRE counts in seconds", c.SVIDTTL)
+		return nil, fmt.Errorf("SVID lifetime %s: must be at least one second", c.SVIDTTL)
 	}
 	f, err := os.Open(c.Program)
 	if err != nil {
-		return nil, fmt.Errorf("SPIRE's program: %w", err)
+		return nil, fmt.Errorf("open the SPIRE binary: %w", err)
 	}
 	defer f.Close()
 	h := sha256.New()
@@ -69,8 +69,8 @@ func New(c Config) (*SPIRE, error) {
 	return &SPIRE{Config: c, image: "aether.test/e2e/spire:" + hex.EncodeToString(h.Sum(nil)[:6])}, nil
 }
 
-// Up puts it on the cluster, or changes what is there, and returns when each node has an agent
-// that the server knows and the driver. An error has the state of its pods.
+// Up installs or updates SPIRE and waits until every node has an attested agent and the CSI driver.
+// Errors include diagnostics.
 func (s *SPIRE) Up(ctx context.Context) error {
 	timeout := "--timeout=" + patience.String()
 	for _, step := range []struct {
@@ -80,12 +80,12 @@ func (s *SPIRE) Up(ctx context.Context) error {
 		{"load SPIRE's image", s.load},
 		{"apply SPIRE's server", s.apply(serverManifest)},
 		{"wait for SPIRE's server", s.kubectl("rollout", "status", "deployment/spire-server", timeout)},
-		{"wait for its bundle", s.published},
+		{"wait for the trust bundle", s.published},
 		{"apply SPIRE's agent", s.apply(agentManifest)},
 		{"wait for SPIRE's agents", s.kubectl("rollout", "status", "daemonset/spire-agent", timeout)},
 		{"wait for SPIFFE's driver", s.kubectl("rollout", "status", "daemonset/spiffe-csi-driver", timeout)},
-		{"wait for the kubelets to have it", s.kubectl("wait", "csinode", "--all", "--for=jsonpath={.spec.drivers[*].name}=csi.spiffe.io", timeout)},
-		{"tell it what nodes are", s.registerNodes},
+		{"wait for CSI driver registration", s.kubectl("wait", "csinode", "--all", "--for=jsonpath={.spec.drivers[*].name}=csi.spiffe.io", timeout)},
+		{"register the node alias", s.registerNodes},
 	} {
 		began := time.Now()
 		if err := step.do(ctx); err != nil {
@@ -98,8 +98,8 @@ func (s *SPIRE) Up(ctx context.Context) error {
 	return nil
 }
 
-// Agents ends the agents, or has them run again, and returns when they are gone or ready. The
-// driver stays, so pods with its volumes start.
+// Agents starts or stops the agents and waits for the result. The CSI driver keeps running, so pods
+// that use its volumes can still start.
 func (s *SPIRE) Agents(ctx context.Context, run bool) error {
 	selector, wait := `{"spire.test/agents": "none"}`, []string{"wait", "--for=delete", "pods", "--selector=app=spire-agent"}
 	if run {
@@ -112,7 +112,7 @@ func (s *SPIRE) Agents(ctx context.Context, run bool) error {
 	return s.kubectl(append(wait, "--timeout="+patience.String())...)(ctx)
 }
 
-// Down removes it. Pods that still have its volumes would not end any more: they go first.
+// Down uninstalls SPIRE. First delete the pods that use its volumes, or they cannot terminate.
 func (s *SPIRE) Down(ctx context.Context) error {
 	var errs []error
 	for _, manifest := range []string{agentManifest, serverManifest} {
@@ -127,8 +127,8 @@ func (s *SPIRE) load(ctx context.Context) error {
 	return s.Cluster.Give(ctx, image.Image{Name: s.image, Entrypoint: []string{target}, Files: map[string]string{target: s.Program}})
 }
 
-// fill gives a manifest its settings. Pods of other settings are other pods: SPIRE reads its
-// file once.
+// fill substitutes the settings into a manifest. They also go into a pod annotation to force a
+// restart, because SPIRE reads its configuration only at startup.
 func (s *SPIRE) fill(manifest string) string {
 	settings := TrustDomain + " " + s.SVIDTTL.String()
 	return strings.NewReplacer("IMAGE", s.image, "TRUST_DOMAIN", TrustDomain, "SVID_TTL", s.SVIDTTL.String(), "SETTINGS", settings).Replace(manifest)
@@ -148,8 +148,8 @@ func (s *SPIRE) kubectl(args ...string) func(context.Context) error {
 	}
 }
 
-// published waits until what agents will trust is the server's authorities, and not those of
-// one before it.
+// published waits until the bundle ConfigMap holds the current server's CA certificates rather than
+// those of a previous server.
 func (s *SPIRE) published(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -170,7 +170,7 @@ func (s *SPIRE) published(ctx context.Context) error {
 	}
 }
 
-// State is what a person would look at when it does not work.
+// State returns diagnostics: pods, warning Events and logs.
 func (s *SPIRE) State(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
 	defer cancel()

@@ -1,2 +1,2 @@
-# Aether with SPIRE of the test cluster.
+# Makes Aether use the test cluster's SPIRE.
 spire: {enabled: true}

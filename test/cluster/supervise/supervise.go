@@ -1,7 +1,6 @@
-// Package supervise keeps the programs of a test cluster running, each with a log file of
-// its own, and lets a test end, halt and start them one by one. Programs that need each
-// other are all started at once: those whose need is not there yet end and are started
-// again. Linux only.
+// Package supervise keeps a test cluster's programs running, each with its own log file, and lets
+// tests stop, pause and restart them. There is no start order: a program whose dependency is not ready
+// exits and is restarted. It works only on Linux.
 package supervise
 
 import (
@@ -21,20 +20,20 @@ import (
 	"aether.io/aether/test/cluster/process"
 )
 
-// ErrUnknown says that a group has no program of that name.
+// ErrUnknown means that the group has no program with the given name.
 var ErrUnknown = errors.New("no such program")
 
-// maxLog is how large a log may be when its program starts and still be added to.
+// maxLog is the size above which a log is truncated when its program starts.
 const maxLog = 64 << 20 // bytes
 
-// Command says how a program is started.
+// Command describes how to start a program.
 type Command struct {
-	Name string   `json:"name"` // of the program in its group, and of its log
-	Args []string `json:"args"` // the first is the file
+	Name string   `json:"name"` // identifies the program and names its log
+	Args []string `json:"args"` // the executable and its arguments
 	Env  []string `json:"env,omitempty"`
 }
 
-// Group is programs that run together. All its methods may be called concurrently.
+// Group supervises a set of programs. It is safe for concurrent use.
 type Group struct {
 	logs     string
 	log      *slog.Logger
@@ -48,24 +47,23 @@ type running struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 	// Both are guarded by the group's mu.
-	latest process.Process // that was started, and may have ended
+	latest process.Process // most recently started process; may have exited
 	starts int
 }
 
-// Status is what is known of a program.
+// Status is the state of a program.
 type Status struct {
 	Name   string `json:"name"`
-	PID    int    `json:"pid"`    // 0: it does not run
-	Starts int    `json:"starts"` // since it was started on purpose
+	PID    int    `json:"pid"`    // 0 if not running
+	Starts int    `json:"starts"` // number of launches since Start
 }
 
-// New makes a group that writes NAME.log for each program into the folder logs. Nothing
-// is started.
+// New returns a Group that writes each program's output to <logs>/<name>.log. It starts nothing.
 func New(logs string, log *slog.Logger, commands ...Command) *Group {
 	return &Group{logs: logs, log: log, commands: commands, running: map[string]*running{}}
 }
 
-// StartAll starts what does not run.
+// StartAll starts every program that is not running.
 func (g *Group) StartAll() error {
 	for _, c := range g.commands {
 		if err := g.Start(c.Name); err != nil {
@@ -75,8 +73,7 @@ func (g *Group) StartAll() error {
 	return nil
 }
 
-// Start starts a program, and again each time that it ends. It does not wait for it to do
-// anything.
+// Start starts a program and restarts it whenever it exits. It does not wait for readiness.
 func (g *Group) Start(name string) error {
 	c, err := g.command(name)
 	if err != nil {
@@ -118,14 +115,14 @@ func (g *Group) Start(name string) error {
 }
 
 func (g *Group) started(r *running, pid int) {
-	p, _ := process.Of(pid) // none, if it has ended already
+	p, _ := process.Of(pid) // zero if the process has already exited
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	r.latest = p
 	r.starts++
 }
 
-// Stop ends a program in order and returns when it has ended. It stays so until Start.
+// Stop stops a program gracefully and waits for it to exit. It stays stopped until Start.
 func (g *Group) Stop(name string) error {
 	if _, err := g.command(name); err != nil {
 		return err
@@ -144,15 +141,14 @@ func (g *Group) Stop(name string) error {
 	return nil
 }
 
-// StopAll ends all programs, the last first.
+// StopAll stops all programs in reverse order.
 func (g *Group) StopAll() {
 	for _, c := range slices.Backward(g.commands) {
-		_ = g.Stop(c.Name) // it is known
+		_ = g.Stop(c.Name) // fails only for unknown names
 	}
 }
 
-// Signal sends a signal: SIGKILL to see the program start again, SIGSTOP and SIGCONT to
-// halt it for a while.
+// Signal sends sig to a program. Use SIGKILL to force a restart, or SIGSTOP and SIGCONT to pause it.
 func (g *Group) Signal(name string, sig syscall.Signal) error {
 	if _, err := g.command(name); err != nil {
 		return err
@@ -161,12 +157,12 @@ func (g *Group) Signal(name string, sig syscall.Signal) error {
 	defer g.mu.Unlock()
 	r := g.running[name]
 	if r == nil || !r.latest.Alive() {
-		return fmt.Errorf("signal %s: it does not run", name)
+		return fmt.Errorf("signal %s: not running", name)
 	}
 	return r.latest.Signal(sig)
 }
 
-// Status tells of all programs, in the order given.
+// Status returns the state of each program, in the order passed to New.
 func (g *Group) Status() []Status {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -184,7 +180,7 @@ func (g *Group) Status() []Status {
 	return out
 }
 
-// Log is the file that a program writes to.
+// Log returns the path of a program's log.
 func (g *Group) Log(name string) string { return filepath.Join(g.logs, name+".log") }
 
 func (g *Group) command(name string) (Command, error) {
@@ -196,22 +192,21 @@ func (g *Group) command(name string) (Command, error) {
 	return Command{}, fmt.Errorf("%s: %w", name, ErrUnknown)
 }
 
-// output is the log of one program. A program that is started again adds to it, until it
-// is large: then it begins anew.
+// output is a program's log file. Restarts append to it until it exceeds maxLog.
 type output struct {
 	path string
 	file *os.File
 }
 
-// attach makes the command with the log as its output. Without a log there is none: a
-// program is worth more than what it says.
+// attach returns a command that writes to the log. If the log cannot be opened, the program still runs
+// and its output is discarded.
 func (o *output) attach(c Command) *exec.Cmd {
 	o.close()
 	flags := os.O_CREATE | os.O_WRONLY | os.O_APPEND
 	if info, err := os.Stat(o.path); err == nil && info.Size() > maxLog {
 		flags |= os.O_TRUNC
 	}
-	cmd := exec.CommandContext(context.Background(), c.Args[0], c.Args[1:]...) // its keeper stops it, gently
+	cmd := exec.CommandContext(context.Background(), c.Args[0], c.Args[1:]...) // the supervisor stops it gracefully
 	cmd.Env = append(os.Environ(), c.Env...)
 	if f, err := os.OpenFile(o.path, flags, 0o644); err == nil {
 		o.file, cmd.Stdout, cmd.Stderr = f, f, f

@@ -28,7 +28,7 @@ func await(t *testing.T, g *Group, what string, ok func([]Status) bool) {
 	}
 }
 
-func TestAProgramIsKeptRunningUntilItIsStopped(t *testing.T) {
+func TestProgramRestartsUntilStopped(t *testing.T) {
 	g := New(t.TempDir(), slog.New(slog.DiscardHandler), Command{
 		Name: "talker", Args: []string{"sh", "-c", "echo $WORD; exec sleep 300"}, Env: []string{"WORD=hello"},
 	})
@@ -36,7 +36,7 @@ func TestAProgramIsKeptRunningUntilItIsStopped(t *testing.T) {
 	if err := g.StartAll(); err != nil {
 		t.Fatal(err)
 	}
-	// It has said its word when it has become another program, which the signal must not precede.
+	// Wait for the output, so that the signal does not kill the shell before it prints.
 	said := func(times int) func([]Status) bool {
 		return func(s []Status) bool {
 			text, _ := os.ReadFile(g.Log("talker"))
@@ -60,7 +60,7 @@ func TestAProgramIsKeptRunningUntilItIsStopped(t *testing.T) {
 	await(t, g, "running once more", func(s []Status) bool { return s[0].PID != 0 })
 }
 
-func TestAProgramThatIsNotThereIsAnErrorAtOnce(t *testing.T) {
+func TestMissingProgramFailsImmediately(t *testing.T) {
 	g := New(t.TempDir(), slog.New(slog.DiscardHandler), Command{Name: "none", Args: []string{"/nonexistent"}})
 	if err := g.StartAll(); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("got %v", err)

@@ -1,11 +1,9 @@
-// Command crdgen writes the schema of a protobuf message, with the ranges that its
-// buf.validate rules give, into the spec of a CustomResourceDefinition. Unknown fields
-// stay preserved on every level, so a newer field needs no newer CRD.
+// Command crdgen sets the spec schema of a CRD from a protobuf message and its buf.validate rules. The
+// schema preserves unknown fields at every level, so a new field works with an older CRD.
 //
 //	crdgen -proto FILE.proto -message full.Name CRD.yaml
 //
-// It must run at the repository's root. A rule that has no word in a schema is an
-// error, so that no rule is lost in silence.
+// Run it from the repository root. It fails on any rule that it cannot express in the schema.
 package main
 
 import (
@@ -61,7 +59,7 @@ func run(ctx context.Context, file, message, crd string) error {
 	return os.WriteFile(crd, append([]byte("---\n"), out...), 0o644)
 }
 
-// setSpec replaces the schema of spec in each version of the definition.
+// setSpec replaces the spec schema in each version of the CRD.
 func setSpec(doc, spec map[string]any) error {
 	top, _ := doc["spec"].(map[string]any)
 	versions, _ := top["versions"].([]any)

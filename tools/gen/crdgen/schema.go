@@ -28,7 +28,7 @@ func messageSchema(md protoreflect.MessageDescriptor, description string) (map[s
 
 func fieldSchema(field protoreflect.FieldDescriptor) (map[string]any, error) {
 	if field.IsList() || field.IsMap() {
-		return nil, fmt.Errorf("lists and maps have no schema here yet")
+		return nil, fmt.Errorf("repeated and map fields are not supported")
 	}
 	if field.Message() != nil {
 		return messageSchema(field.Message(), comment(field))
@@ -45,10 +45,10 @@ func fieldSchema(field protoreflect.FieldDescriptor) (map[string]any, error) {
 		out["type"], out["format"] = "integer", "int32"
 	case protoreflect.DoubleKind:
 		out["type"], out["format"] = "number", "double"
-	case protoreflect.StringKind, protoreflect.EnumKind: // a newer name of an enum value must pass
+	case protoreflect.StringKind, protoreflect.EnumKind: // enums are open, so that newer values validate
 		out["type"] = "string"
 	default:
-		return nil, fmt.Errorf("a %s has no schema here yet", field.Kind())
+		return nil, fmt.Errorf("fields of type %s are not supported", field.Kind())
 	}
 	return out, addRules(out, field)
 }
@@ -62,7 +62,7 @@ func addRules(out map[string]any, field protoreflect.FieldDescriptor) error {
 	var bad error
 	rules.ProtoReflect().Range(func(kind protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		if kind.Message() == nil || kind.IsList() {
-			bad = fmt.Errorf("rule %s has no schema", kind.Name())
+			bad = fmt.Errorf("rule %s is not supported", kind.Name())
 			return false
 		}
 		v.Message().Range(func(rule protoreflect.FieldDescriptor, v protoreflect.Value) bool {
@@ -84,7 +84,7 @@ func addRule(out map[string]any, rule protoreflect.Name, value any) error {
 		out["minimum"], out["exclusiveMinimum"] = value, true
 	case "gte":
 		out["minimum"] = value
-	case "finite": // JSON has no other numbers
+	case "finite": // JSON numbers are always finite
 	case "min_len":
 		out["minLength"] = value
 	case "max_len":
@@ -92,13 +92,14 @@ func addRule(out map[string]any, rule protoreflect.Name, value any) error {
 	case "pattern":
 		out["pattern"] = value
 	default:
-		return fmt.Errorf("rule %s has no schema", rule)
+		return fmt.Errorf("rule %s is not supported", rule)
 	}
 	return nil
 }
 
 func rulesOf(field protoreflect.FieldDescriptor) (*validate.FieldRules, error) {
-	// The compiler may hold the extension in a form of its own; its bytes are the same.
+	// The compiler may store the extension as a dynamic message. Re-parse it to get the generated
+	// type.
 	data, err := proto.Marshal(field.Options())
 	if err != nil {
 		return nil, err
@@ -108,11 +109,11 @@ func rulesOf(field protoreflect.FieldDescriptor) (*validate.FieldRules, error) {
 		return nil, err
 	}
 	if !proto.HasExtension(options, validate.E_Field) {
-		return nil, nil //nolint:nilnil // no rules is no error
+		return nil, nil //nolint:nilnil // a field need not have rules
 	}
 	rules, ok := proto.GetExtension(options, validate.E_Field).(*validate.FieldRules)
 	if !ok {
-		return nil, fmt.Errorf("buf.validate.field is no FieldRules")
+		return nil, fmt.Errorf("buf.validate.field is not a FieldRules message")
 	}
 	return rules, nil
 }

@@ -1,9 +1,8 @@
-// Command protogen compiles the .proto files named on its command line and hands
-// them to the Go generators.
+// Command protogen compiles .proto files and runs the Go protobuf and gRPC plugins on them.
 //
 //	protogen -plugins DIR FILE.proto…
 //
-// It must run at the repository's root; each file's output is written beside it.
+// Run it from the repository root. Generated code is written next to each input file.
 package main
 
 import (
@@ -51,7 +50,7 @@ func run(ctx context.Context, plugins string, files []string) error {
 	return nil
 }
 
-// appendFile adds f after everything it imports, as the plugin protocol wants it.
+// appendFile adds f after its imports, as the plugin protocol requires.
 func appendFile(req *pluginpb.CodeGeneratorRequest, f protoreflect.FileDescriptor, seen map[string]bool) {
 	if seen[f.Path()] {
 		return

@@ -1,10 +1,9 @@
-// Command refgen writes the reference pages that follow from code: the fields of our own
-// objects, from their definitions, the commands, from what their --help says, the values of
-// the chart, from their comments, and the codes of an analysis, from what explains them.
+// Command refgen generates the reference pages for CRD fields, commands, Helm values and analysis
+// codes.
 //
 //	refgen docs/reference
 //
-// It must run at the repository's root, with definitions that are up to date.
+// Run it from the repository root, after generating the CRDs.
 package main
 
 import (

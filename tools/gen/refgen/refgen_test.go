@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-func TestAFieldSaysItsRangeAndItsRules(t *testing.T) {
+func TestFieldRowsShowRangesAndRules(t *testing.T) {
 	var s schema
 	if err := yaml.Unmarshal([]byte(`
 properties:
@@ -38,7 +38,7 @@ properties:
 	}
 }
 
-func TestCommandsAreThoseOfTheHelp(t *testing.T) {
+func TestSubcommandsAreParsedFromHelp(t *testing.T) {
 	text := "Usage:\n  x [command]\n\nAvailable Commands:\n  completion  Generate\n  get         Show\n  help        Help\n  status      Tell\n\nFlags:\n  -h\n"
 	if got := subcommands(text); !slices.Equal(got, []string{"get", "status"}) {
 		t.Errorf("got %v", got)
@@ -48,9 +48,9 @@ func TestCommandsAreThoseOfTheHelp(t *testing.T) {
 	}
 }
 
-func TestACodeHasTheHeadingThatTheTableLinksTo(t *testing.T) {
-	page := codesPage([]explanation{{Code: "AET0001", Severity: "error", Title: "a | b", Meaning: "It is so.", Mend: "Mend it.", Scope: "with -A", Example: "a: 1\n", Mended: "a: 2\n"}})
-	for _, want := range []string{"| [AET0001](#aet0001) | error | a \\| b |\n", "\n## AET0001\n\n*error*: a | b.\n", "Found only with -A.", "```yaml\na: 1\n```\n\nMended:\n\n```yaml\na: 2\n```"} {
+func TestCodeTableLinksToHeadings(t *testing.T) {
+	page := codesPage([]explanation{{Code: "AET0001", Severity: "error", Title: "a | b", Meaning: "It is so.", Mend: "Fix it.", Scope: "with -A", Example: "a: 1\n", Mended: "a: 2\n"}})
+	for _, want := range []string{"| [AET0001](#aet0001) | error | a \\| b |\n", "\n## AET0001\n\n*error*: a | b.\n", "Reported only with -A.", "```yaml\na: 1\n```\n\nFixed:\n\n```yaml\na: 2\n```"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestValuesAreToldWithTheirDefaults(t *testing.T) {
+func TestValuesPageShowsDefaults(t *testing.T) {
 	const schema = `{"properties": {"global": {}, "a": {"$ref": "#/$defs/a"}, "d": {}}, "$defs": {"a": {"properties": {"b": {}, "c": {}}}}}`
 	page, err := valuesPage([]byte(`# A page.
 

@@ -8,5 +8,5 @@ clusterCIDR: {{.AllPods}}
 healthzBindAddress: 127.0.0.1:10256
 metricsBindAddress: 127.0.0.1:10249
 oomScoreAdj: 0
-# These are the computer's, not the machine's.
+# Conntrack settings affect the whole host, so leave them unchanged.
 conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}

@@ -11,7 +11,7 @@ authentication:
 authorization: {mode: Webhook}
 tlsCertFile: {{.Cert}}
 tlsPrivateKeyFile: {{.Key}}
-# Control groups without systemd, of either version. Pods' are where containerd puts them.
+# Support cgroup v1 and v2 without systemd. containerd chooses the pods' cgroups.
 cgroupDriver: cgroupfs
 cgroupsPerQOS: false
 enforceNodeAllocatable: []
@@ -19,7 +19,7 @@ failCgroupV1: false
 failSwapOn: false
 localStorageCapacityIsolation: false
 oomScoreAdj: 0
-# Nothing is evicted and no image removed: none could be fetched again.
+# Disable eviction and image garbage collection, because images cannot be pulled again.
 evictionHard: {}
 imageGCHighThresholdPercent: 100
 imageMinimumGCAge: 8760h

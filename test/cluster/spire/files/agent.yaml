@@ -1,5 +1,5 @@
-# SPIRE's agent on each node, and SPIFFE's driver, by which pods have its socket in a volume that the
-# pod security standard "restricted" allows.
+# The SPIRE agent and the SPIFFE CSI driver. The driver gives pods the agent's socket in a volume
+# that the restricted Pod Security Standard allows.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: spire-agent, namespace: spire}
@@ -8,7 +8,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: spire-agent}
 rules:
-  # It asks the kubelet for the node's pods.
+  # The agent lists the node's pods through the kubelet.
   - {apiGroups: [""], resources: [nodes/proxy, nodes/pods], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -58,7 +58,7 @@ spec:
     spec:
       serviceAccountName: spire-agent
       enableServiceLinks: false
-      hostPID: true # it looks at the processes that ask it
+      hostPID: true # needed to attest calling processes
       containers:
         - name: spire-agent
           image: IMAGE
@@ -80,7 +80,7 @@ spec:
         - {name: config, configMap: {name: spire-agent}}
         - {name: bundle, configMap: {name: spire-bundle}}
         - {name: data, emptyDir: {}}
-        # The node's, so that another pod of the agent is reached by those that had the one before.
+        # A hostPath, so that workloads can still reach the socket after the agent's pod is replaced.
         - {name: sockets, hostPath: {path: /run/spire/sockets, type: DirectoryOrCreate}}
         - name: token
           projected:
@@ -109,7 +109,7 @@ spec:
           env:
             - name: NODE_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: spec.nodeName}}
-          securityContext: {privileged: true, readOnlyRootFilesystem: true} # its mounts are to be seen on the node
+          securityContext: {privileged: true, readOnlyRootFilesystem: true} # needed for bidirectional mount propagation
           volumeMounts:
             - {name: sockets, mountPath: /run/spire/sockets, readOnly: true}
             - {name: csi, mountPath: /csi}

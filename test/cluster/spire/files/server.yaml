@@ -1,6 +1,6 @@
-# SPIRE's server, as its examples for Kubernetes have it: nodes prove themselves by a token of the
-# agent's account, and the bundle by which agents trust the server is in a ConfigMap. Its data are
-# the pod's: another pod is another authority, whose agents start anew.
+# The SPIRE server, configured as in SPIRE's Kubernetes examples. Agents attest with a ServiceAccount
+# token and read the trust bundle from a ConfigMap. Data is in an emptyDir, so a new server pod has a
+# new CA and agents must attest again.
 apiVersion: v1
 kind: Namespace
 metadata: {name: spire, labels: {pod-security.kubernetes.io/enforce: privileged}}
@@ -99,7 +99,7 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /run/spire/config, readOnly: true}
             - {name: data, mountPath: /run/spire/data}
-            - {name: tmp, mountPath: /tmp} # the socket of its commands
+            - {name: tmp, mountPath: /tmp} # holds the admin API socket
       volumes:
         - {name: config, configMap: {name: spire-server}}
         - {name: data, emptyDir: {}}

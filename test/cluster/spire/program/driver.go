@@ -11,16 +11,16 @@ import (
 	"github.com/spiffe/spiffe-csi/pkg/server"
 )
 
-// driverName is what pods name in their volumes.
+// driverName is the CSI driver name that pod volumes refer to.
 const driverName = "csi.spiffe.io"
 
-// drive is SPIFFE's driver: it mounts the folder with the agent's socket where pods have it.
-// Its own command does the same, and takes logger libraries besides.
+// drive runs the SPIFFE CSI driver, which mounts the agent's socket directory into pods. It replaces
+// the upstream command to avoid that command's logging dependencies.
 func drive(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("driver", flag.ContinueOnError)
 	node := flags.String("node-id", "", "the node's name")
 	sockets := flags.String("workload-api-socket-dir", "", "folder of the agent's socket")
-	socket := flags.String("csi-socket-path", "/csi/csi.sock", "where the kubelet calls it")
+	socket := flags.String("csi-socket-path", "/csi/csi.sock", "path of the CSI socket for the kubelet")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func drive(ctx context.Context, args []string) error {
 	select {
 	case err := <-failed:
 		return err
-	case <-ctx.Done(): // it has no other end than the process's
+	case <-ctx.Done(): // the server cannot be stopped; it ends with the process
 		return nil
 	}
 }

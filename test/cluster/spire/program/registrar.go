@@ -14,9 +14,8 @@ import (
 	registration "k8s.io/kubelet/pkg/apis/pluginregistration/v1"
 )
 
-// register answers the kubelet, which finds its socket and asks what is there, that it is the
-// driver and where that is called. This is the part of Kubernetes' node-driver-registrar that
-// a driver of volumes without a controller needs.
+// register serves the kubelet's plugin registration API for the CSI driver. It implements the part of
+// node-driver-registrar that a node-only driver needs.
 func register(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("registrar", flag.ContinueOnError)
 	dir := flags.String("dir", "/registration", "where the kubelet looks for sockets")
@@ -25,7 +24,7 @@ func register(ctx context.Context, args []string) error {
 		return err
 	}
 	socket := filepath.Join(*dir, driverName+"-reg.sock")
-	// One that another has left is nobody's.
+	// Remove the socket of a previous run.
 	if err := os.Remove(socket); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -38,22 +37,22 @@ func register(ctx context.Context, args []string) error {
 	registration.RegisterRegistrationServer(s, r)
 	failed := make(chan error, 1)
 	go func() { failed <- s.Serve(l) }()
-	defer s.Stop() // it removes the socket
+	defer s.Stop() // also removes the socket
 	select {
 	case <-ctx.Done():
 		return nil
 	case err := <-failed:
 		return err
-	case err := <-r.refused: // started anew, it is asked again
+	case err := <-r.refused: // the kubelet tries again after the container restarts
 		return err
 	}
 }
 
-// registrar is the answers.
+// registrar implements the plugin registration service.
 type registrar struct {
 	registration.UnsafeRegistrationServer
 	endpoint string
-	refused  chan error // capacity 1: the first one ends the program
+	refused  chan error // capacity 1; the first rejection stops the program
 }
 
 // GetInfo implements registration.RegistrationServer.
@@ -67,7 +66,7 @@ func (r *registrar) GetInfo(context.Context, *registration.InfoRequest) (*regist
 func (r *registrar) NotifyRegistrationStatus(_ context.Context, s *registration.RegistrationStatus) (*registration.RegistrationStatusResponse, error) {
 	if !s.PluginRegistered {
 		select {
-		case r.refused <- fmt.Errorf("the kubelet does not take the driver: %s", s.Error):
+		case r.refused <- fmt.Errorf("the kubelet rejected the driver: %s", s.Error):
 		default:
 		}
 	}

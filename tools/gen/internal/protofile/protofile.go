@@ -1,5 +1,5 @@
-// Package protofile compiles .proto files. Imports that no file of ours satisfies come
-// from the descriptors that Go packages register, so no schema registry is needed.
+// Package protofile compiles .proto files. Imports that are not in the repository resolve to
+// descriptors registered by Go packages, so no schema registry is needed.
 package protofile
 
 import (
@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// Compile reads the files named, by paths relative to the working directory, with their comments.
+// Compile compiles files and keeps their comments. Paths are relative to the working directory.
 func Compile(ctx context.Context, files ...string) (linker.Files, error) {
 	compiler := protocompile.Compiler{
 		Resolver: protocompile.WithStandardImports(protocompile.CompositeResolver{
