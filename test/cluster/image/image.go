@@ -1,14 +1,10 @@
-// Package image makes container images of programs that are on this machine: an OCI
-// archive with one layer, as `ctr images import` and its like take it. The same files
-// give the same archive.
+// Package image builds single-layer container images from local files. It writes archives in the
+// format of `docker save`, which `ctr images import` accepts. The output is reproducible.
 package image
 
 import (
 	"archive/tar"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
-	"errors"
+	"bytes"
 	"fmt"
 	"io"
 	"maps"
@@ -18,54 +14,58 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/static"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// Image says what is in an image.
+// Image describes the contents of an image.
 type Image struct {
 	// Name is the full reference: registry, repository and tag. Required.
 	Name       string
 	Entrypoint []string
 	Env        []string // NAME=value
-	User       string   // number, or number:number; empty: root
-	// Files are the files of this machine by their absolute path in the image. The folders
-	// above them are made; so is /tmp.
+	User       string   // UID or UID:GID; empty means root
+	// Files maps absolute paths in the image to local files. Parent directories and /tmp are added.
 	Files map[string]string
 }
 
-// descriptor points to a blob, as the OCI image specification has it.
-type descriptor struct {
-	MediaType   string            `json:"mediaType"`
-	Digest      string            `json:"digest"`
-	Size        int64             `json:"size"`
-	Annotations map[string]string `json:"annotations,omitempty"`
+// Write writes the image archive to file. On failure it leaves no partial file.
+func (i Image) Write(file string) error {
+	tag, err := name.NewTag(i.Name)
+	if err != nil {
+		return err
+	}
+	img, err := i.build()
+	if err != nil {
+		return fmt.Errorf("build image %s: %w", i.Name, err)
+	}
+	if err := tarball.WriteToFile(file, tag, img); err != nil {
+		_ = os.Remove(file)
+		return fmt.Errorf("write image %s: %w", i.Name, err)
+	}
+	return nil
 }
 
-// Write writes the archive to the file, complete or not at all.
-func (i Image) Write(file string) (err error) {
-	layer, err := os.CreateTemp(filepath.Dir(file), ".layer-")
+func (i Image) build() (v1.Image, error) {
+	var layer bytes.Buffer
+	if err := i.writeLayer(&layer); err != nil {
+		return nil, err
+	}
+	base, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{
+		Architecture: runtime.GOARCH, OS: "linux", RootFS: v1.RootFS{Type: "layers"},
+		Config: v1.Config{Entrypoint: i.Entrypoint, User: i.User, Env: append([]string{"PATH=/usr/local/bin:/usr/bin:/bin"}, i.Env...)},
+	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer os.Remove(layer.Name())
-	defer layer.Close()
-	tmp, err := os.CreateTemp(filepath.Dir(file), ".image-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(tmp.Name())
-	defer tmp.Close()
-
-	h := sha256.New()
-	if err := i.writeLayer(io.MultiWriter(layer, h)); err != nil {
-		return fmt.Errorf("make image %s: %w", i.Name, err)
-	}
-	if err := i.writeArchive(tmp, layer, "sha256:"+hex.EncodeToString(h.Sum(nil))); err != nil {
-		return fmt.Errorf("make image %s: %w", i.Name, err)
-	}
-	if err := errors.Join(tmp.Chmod(0o644), tmp.Close()); err != nil {
-		return err
-	}
-	return os.Rename(tmp.Name(), file)
+	// The archive never leaves this host, so compression would only cost time.
+	return mutate.AppendLayers(base, static.NewLayer(layer.Bytes(), types.DockerUncompressedLayer))
 }
 
 func (i Image) writeLayer(w io.Writer) error {
@@ -110,74 +110,7 @@ func addFile(t *tar.Writer, name, from string) error {
 	return err
 }
 
-// writeArchive writes the blobs, which name each other by digest, and the index at the root.
-func (i Image) writeArchive(w io.Writer, layer *os.File, digest string) error {
-	size, err := layer.Seek(0, io.SeekEnd)
-	if err != nil {
-		return err
-	}
-	if _, err := layer.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	t := tar.NewWriter(w)
-	put := func(name string, size int64, r io.Reader) error {
-		if err := t.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o644, Size: size}); err != nil {
-			return err
-		}
-		_, err := io.Copy(t, r)
-		return err
-	}
-	blob := func(kind string, content any) (descriptor, error) {
-		text, err := json.Marshal(content)
-		if err != nil {
-			return descriptor{}, err
-		}
-		sum := sha256.Sum256(text)
-		d := descriptor{MediaType: kind, Digest: "sha256:" + hex.EncodeToString(sum[:]), Size: int64(len(text))}
-		return d, put(blobPath(d.Digest), d.Size, strings.NewReader(string(text)))
-	}
-	if err := put(blobPath(digest), size, layer); err != nil {
-		return err
-	}
-	type object = map[string]any
-	config, err := blob("application/vnd.oci.image.config.v1+json", object{
-		"architecture": runtime.GOARCH,
-		"os":           "linux",
-		"config":       object{"Entrypoint": i.Entrypoint, "Env": append([]string{"PATH=/usr/local/bin:/usr/bin:/bin"}, i.Env...), "User": i.User},
-		"rootfs":       object{"type": "layers", "diff_ids": []string{digest}},
-	})
-	if err != nil {
-		return err
-	}
-	const manifestType = "application/vnd.oci.image.manifest.v1+json"
-	manifest, err := blob(manifestType, object{
-		"schemaVersion": 2,
-		"mediaType":     manifestType,
-		"config":        config,
-		"layers":        []descriptor{{MediaType: "application/vnd.oci.image.layer.v1.tar", Digest: digest, Size: size}},
-	})
-	if err != nil {
-		return err
-	}
-	manifest.Annotations = map[string]string{"io.containerd.image.name": i.Name, "org.opencontainers.image.ref.name": i.Name}
-	index, err := json.Marshal(object{"schemaVersion": 2, "manifests": []descriptor{manifest}})
-	if err != nil {
-		return err
-	}
-	layout := `{"imageLayoutVersion":"1.0.0"}`
-	if err := put("oci-layout", int64(len(layout)), strings.NewReader(layout)); err != nil {
-		return err
-	}
-	if err := put("index.json", int64(len(index)), strings.NewReader(string(index))); err != nil {
-		return err
-	}
-	return t.Close()
-}
-
-func blobPath(digest string) string { return "blobs/" + strings.Replace(digest, ":", "/", 1) }
-
-// Of is the image of one program, in /usr/local/bin, with the libraries that it needs. Envoy's
-// is made so, under the official image's name.
+// Of returns an image that runs program from /usr/local/bin and includes its shared libraries.
 func Of(name, program string) (Image, error) {
 	files, err := Libraries(program)
 	if err != nil {

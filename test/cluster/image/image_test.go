@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -14,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
 // contents reads a tar archive.
@@ -35,7 +36,7 @@ func contents(t *testing.T, data []byte) (files map[string]string, modes map[str
 	}
 }
 
-func TestAnArchiveHoldsWhatItsIndexNames(t *testing.T) {
+func TestArchiveIsCompleteAndReproducible(t *testing.T) {
 	dir := t.TempDir()
 	program := filepath.Join(dir, "program")
 	if err := os.WriteFile(program, []byte("the program"), 0o700); err != nil {
@@ -53,44 +54,28 @@ func TestAnArchiveHoldsWhatItsIndexNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	tag, err := name.NewTag(i.Name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	img, err := tarball.ImageFromPath(archive, &tag)
+	if err != nil {
+		t.Fatal(err)
+	}
+	config, err := img.ConfigFile()
+	if err != nil {
+		t.Fatal(err)
+	}
 	files, _ := contents(t, data)
-	blob := func(digest string) []byte {
-		text, ok := files["blobs/"+strings.Replace(digest, ":", "/", 1)]
-		sum := sha256.Sum256([]byte(text))
-		if !ok || digest != "sha256:"+hex.EncodeToString(sum[:]) {
-			t.Fatalf("blob %s is not there, or is another", digest)
-		}
-		return []byte(text)
+	digest := config.RootFS.DiffIDs[0].Hex
+	blob := []byte(files[digest+".tar.gz"])
+	if sum := sha256.Sum256(blob); hex.EncodeToString(sum[:]) != digest {
+		t.Errorf("the archive has no layer with digest %s", digest)
 	}
-	decode := func(text []byte, into any) {
-		if err := json.Unmarshal(text, into); err != nil {
-			t.Fatal(err)
-		}
+	if config.Config.Entrypoint[0] != "/bin/program" || config.Config.User != "65532" {
+		t.Errorf("unexpected image configuration %+v", config)
 	}
-	var index struct{ Manifests []descriptor }
-	decode([]byte(files["index.json"]), &index)
-	if got := index.Manifests[0].Annotations["io.containerd.image.name"]; got != i.Name {
-		t.Errorf("the image is named %q", got)
-	}
-	var manifest struct {
-		Config descriptor
-		Layers []descriptor
-	}
-	decode(blob(index.Manifests[0].Digest), &manifest)
-	var config struct {
-		Config struct {
-			Entrypoint []string
-			User       string
-		}
-		RootFS struct {
-			DiffIDs []string `json:"diff_ids"`
-		}
-	}
-	decode(blob(manifest.Config.Digest), &config)
-	if config.Config.Entrypoint[0] != "/bin/program" || config.Config.User != "65532" || config.RootFS.DiffIDs[0] != manifest.Layers[0].Digest {
-		t.Errorf("the configuration is %+v", config)
-	}
-	layer, modes := contents(t, blob(manifest.Layers[0].Digest))
+	layer, modes := contents(t, blob)
 	if diff := cmp.Diff(map[string]string{"bin/": "", "tmp/": "", "bin/program": "the program"}, layer); diff != "" {
 		t.Error(diff)
 	}
@@ -105,11 +90,11 @@ func TestAnArchiveHoldsWhatItsIndexNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, err := os.ReadFile(archive); err != nil || !bytes.Equal(again, data) {
-		t.Errorf("the same files gave another archive (%v)", err)
+		t.Errorf("the same files gave a different archive (%v)", err)
 	}
 }
 
-func TestAProgramsLibrariesAreFound(t *testing.T) {
+func TestImageIncludesSharedLibraries(t *testing.T) {
 	i, err := Of("example.test/sh:1", "/bin/sh")
 	if err != nil {
 		t.Fatal(err)
