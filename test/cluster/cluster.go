@@ -121,7 +121,8 @@ func Up(ctx context.Context, config Config) error {
 type up struct {
 	Config
 	Cluster
-	kubernetes, coreDNS, pause string // files
+	kubernetes     build.Kubernetes
+	coreDNS, pause string // paths of binaries
 }
 
 func (u *up) build(ctx context.Context) error {
@@ -129,7 +130,7 @@ func (u *up) build(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if u.kubernetes, err = build.Kubernetes(u.Root).Make(ctx, cache, u.Out); err != nil {
+	if u.kubernetes, err = build.MakeKubernetes(ctx, u.Root, cache, u.Out); err != nil {
 		return err
 	}
 	if u.coreDNS, err = build.CoreDNS(u.Root).Make(ctx, cache, u.Out); err != nil {
@@ -169,7 +170,7 @@ func (u *up) machines(ctx context.Context) error {
 		return err
 	}
 	plane, err := controlplane.New(controlplane.Config{
-		Program: u.kubernetes, Dir: u.path("control"), Authority: authority,
+		Kubernetes: u.kubernetes, Dir: u.path("control"), Authority: authority,
 		Address: network.Node(1).Address(), Port: apiPort, EtcdPort: etcdPort, Services: network.Services, Nodes: true,
 	})
 	if err != nil {
@@ -193,7 +194,7 @@ func (u *up) machines(ctx context.Context) error {
 			spec.Commands = []supervise.Command{plane.Etcd, plane.APIServer, plane.ControllerManager, plane.Scheduler, lb}
 		}
 		err := node.Config{
-			Machine: u.Node(n), Program: u.kubernetes, Authority: authority, Server: plane.Server,
+			Machine: u.Node(n), Kubernetes: u.kubernetes, Authority: authority, Server: plane.Server,
 			Name: n.Name(), Address: n.Address(), Pods: n.Pods(), AllPods: network.Pods, DNS: network.DNS,
 		}.Configure(&spec)
 		if err != nil {
@@ -216,7 +217,7 @@ func (u *up) publish(admin string) error {
 	if err := atomicfile.Write(u.Kubeconfig(), text, 0o600); err != nil {
 		return err
 	}
-	return u.Offer("kubectl", u.kubernetes)
+	return u.Offer("kubectl", u.kubernetes.Path("kubectl"))
 }
 
 // Offer links a program into the cluster's directory, which users add to their PATH.

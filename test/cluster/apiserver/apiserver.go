@@ -42,12 +42,12 @@ const (
 // Server is an API server and its etcd. Use Group to stop, kill, pause or restart either.
 type Server struct {
 	*supervise.Group
-	Config     *rest.Config // administrator credentials
-	Kubeconfig string       // path of the administrator's kubeconfig
-	Dir        string       // holds all files, including the audit log and etcd's data
-	AuditLog   string       // path of a JSON-lines log of all writes except Leases and Events
+	Config     *rest.Config     // administrator credentials
+	Kubeconfig string           // path of the administrator's kubeconfig
+	Dir        string           // holds all files, including the audit log and etcd's data
+	AuditLog   string           // path of a JSON-lines log of all writes except Leases and Events
+	Kubernetes build.Kubernetes // the binaries in use
 
-	program   string
 	url       string
 	authority *pki.Authority
 	release   func() // releases the reserved ports
@@ -79,7 +79,7 @@ func start(t testing.TB) (*Server, error) {
 
 // Open starts etcd and the API server with their files in dir. It does not wait for readiness.
 func Open(dir string) (*Server, error) {
-	program, err := find()
+	kubernetes, err := find()
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func Open(dir string) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{Dir: dir, AuditLog: dir + "/audit.log", program: program, authority: authority, release: release}
+	s := &Server{Dir: dir, AuditLog: dir + "/audit.log", Kubernetes: kubernetes, authority: authority, release: release}
 	if err := s.start(ports); err != nil {
 		s.Close()
 		return nil, err
@@ -101,7 +101,7 @@ func Open(dir string) (*Server, error) {
 
 func (s *Server) start(ports []uint16) error {
 	plane, err := controlplane.New(controlplane.Config{
-		Program: s.program, Dir: s.Dir, Authority: s.authority,
+		Kubernetes: s.Kubernetes, Dir: s.Dir, Authority: s.authority,
 		Address: netip.MustParseAddr("127.0.0.1"), Port: ports[0], EtcdPort: ports[1], SharePorts: true,
 		Services: netip.MustParsePrefix("198.19.128.0/18"),
 	})
@@ -132,16 +132,16 @@ func (s *Server) As(name string) (file string, err error) {
 	return file, s.authority.Kubeconfig(file, name, s.url, pki.Subject{CommonName: name, Organizations: []string{"system:masters"}})
 }
 
-func find() (string, error) {
+func find() (build.Kubernetes, error) {
 	root, err := build.Root(".")
 	if err != nil {
-		return "", err
+		return build.Kubernetes{}, err
 	}
 	cache, err := build.Cache()
 	if err != nil {
-		return "", err
+		return build.Kubernetes{}, err
 	}
-	return build.Kubernetes(root).Find(cache)
+	return build.FindKubernetes(root, cache)
 }
 
 // Ready waits until /readyz succeeds. On timeout, the error includes the end of both logs.
@@ -201,7 +201,7 @@ func (s *Server) logs() string {
 // Kubectl runs kubectl as the administrator with input on stdin and returns stdout. The error includes
 // stderr.
 func (s *Server) Kubectl(ctx context.Context, input string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, s.program, append([]string{"kubectl", "--kubeconfig", s.Kubeconfig}, args...)...)
+	cmd := exec.CommandContext(ctx, s.Kubernetes.Path("kubectl"), append([]string{"--kubeconfig", s.Kubeconfig}, args...)...)
 	cmd.Stdin = strings.NewReader(input)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr

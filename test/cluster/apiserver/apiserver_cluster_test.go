@@ -46,7 +46,7 @@ func TestServerValidatesAndPersistsObjects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out, err := kubectl("", "version"); err != nil || !strings.Contains(out, "Server Version: v1.37.2") {
+	if out, err := kubectl("", "version"); err != nil || !strings.Contains(out, "Server Version: v"+s.Kubernetes.Version) {
 		t.Errorf("%v\n%s", err, out)
 	}
 	for _, dir := range []string{"/internal/source/crd/gateway-api", "/charts/crds/templates"} {

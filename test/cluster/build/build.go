@@ -35,31 +35,13 @@ type Program struct {
 	Package string // main package; empty means the module's root package
 	LDFlags string // added to -s -w
 	C       bool   // uses cgo, so it needs a C compiler and static C libraries
-}
 
-// kubernetesVersion is stamped into the source build. A test checks that it matches go.mod.
-const kubernetesVersion = "1.37.2"
-
-// Kubernetes is the programs of Kubernetes and etcd in one; root is the repository's.
-func Kubernetes(root string) Program {
-	const pkg = "k8s.io/component-base/version."
-	major, minor, _ := strings.Cut(kubernetesVersion, ".")
-	minor, _, _ = strings.Cut(minor, ".")
-	return Program{
-		Name: "kubernetes",
-		Dir:  filepath.Join(root, "test/cluster/kubernetes"),
-		LDFlags: strings.Join([]string{
-			"-X " + pkg + "gitVersion=v" + kubernetesVersion,
-			"-X " + pkg + "gitMajor=" + major,
-			"-X " + pkg + "gitMinor=" + minor,
-			"-X " + pkg + "gitTreeState=clean",
-		}, " "),
-	}
+	prebuilt condaPackages // preferred to the source build, if set
 }
 
 // CoreDNS returns the cluster's DNS server. root is the repository root.
 func CoreDNS(root string) Program {
-	return Program{Name: "coredns", Dir: filepath.Join(root, "test/cluster/coredns")}
+	return Program{Name: "coredns", Dir: filepath.Join(root, "test/cluster/coredns"), prebuilt: condaCoreDNS}
 }
 
 // helmVersion is stamped into the source build. A test checks that it matches go.mod.
@@ -70,7 +52,7 @@ func Helm(root string) Program {
 	const module = "helm.sh/helm/v4"
 	return Program{
 		Name: "helm", Dir: filepath.Join(root, "tools/helm"), Package: module + "/cmd/helm",
-		LDFlags: "-X " + module + "/internal/process/version.version=v" + helmVersion,
+		LDFlags: "-X " + module + "/internal/process/version.version=v" + helmVersion, prebuilt: condaHelm,
 	}
 }
 
@@ -125,6 +107,9 @@ func Tool(root, name string) (string, error) {
 
 // Find returns the program's path, or ErrNotBuilt.
 func (p Program) Find(cache string) (string, error) {
+	if p.prebuilt.enabled() {
+		return p.prebuilt.find(cache, p.Name)
+	}
 	path, err := p.path(cache)
 	if err != nil {
 		return "", err
@@ -139,6 +124,12 @@ func (p Program) Find(cache string) (string, error) {
 // progress to out. Concurrent callers wait for the first. An interrupted build resumes from Go's build
 // cache.
 func (p Program) Make(ctx context.Context, cache string, out io.Writer) (string, error) {
+	if p.prebuilt.enabled() {
+		if err := p.prebuilt.install(ctx, cache, out); err != nil {
+			return "", err
+		}
+		return p.Find(cache)
+	}
 	path, err := p.path(cache)
 	if err != nil {
 		return "", err

@@ -94,7 +94,7 @@ func TestStampedVersionsMatchGoMod(t *testing.T) {
 		t.Fatal(err)
 	}
 	for required, p := range map[string]Program{
-		"k8s.io/kubernetes v" + kubernetesVersion: Kubernetes(root),
+		"k8s.io/kubernetes v" + kubernetesVersion: kubernetesSource(root),
 		"helm.sh/helm/v4 v" + helmVersion:         Helm(root),
 	} {
 		mod, err := os.ReadFile(filepath.Join(p.Dir, "go.mod"))

@@ -9,15 +9,16 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/pki"
 	"aether.io/aether/test/cluster/supervise"
 )
 
 // Config configures a control plane.
 type Config struct {
-	Program   string // the file with all programs of Kubernetes
-	Dir       string // for etcd's data and the audit log
-	Authority *pki.Authority
+	Kubernetes build.Kubernetes
+	Dir        string // for etcd's data and the audit log
+	Authority  *pki.Authority
 
 	Address  netip.Addr // API server listen address
 	Port     uint16     // API server port
@@ -70,7 +71,7 @@ func (c Config) etcd(cp *ControlPlane) error {
 		return err
 	}
 	cp.Etcd = supervise.Command{Name: "etcd", Args: []string{
-		c.Program, "etcd",
+		c.Kubernetes.Etcd,
 		"--name=etcd",
 		"--data-dir=" + c.path("etcd"),
 		"--listen-client-urls=" + c.etcdURL(),
@@ -111,7 +112,7 @@ func (c Config) apiServer(cp *ControlPlane) error {
 	}
 	ca := c.Authority.Pair().CertFile
 	args := []string{
-		c.Program, "kube-apiserver",
+		c.Kubernetes.Path("kube-apiserver"),
 		"--bind-address=" + c.Address.String(),
 		"--advertise-address=" + c.Address.String(),
 		"--secure-port=" + port(c.Port),
@@ -179,7 +180,7 @@ func (c Config) controllerManager(cp *ControlPlane) error {
 	}
 	ca := c.Authority.Pair()
 	cp.ControllerManager = supervise.Command{Name: "kube-controller-manager", Args: []string{
-		c.Program, "kube-controller-manager",
+		c.Kubernetes.Path("kube-controller-manager"),
 		"--kubeconfig=" + config,
 		"--authentication-kubeconfig=" + config,
 		"--authorization-kubeconfig=" + config,
@@ -201,7 +202,7 @@ func (c Config) scheduler(cp *ControlPlane) error {
 		return err
 	}
 	cp.Scheduler = supervise.Command{Name: "kube-scheduler", Args: []string{
-		c.Program, "kube-scheduler",
+		c.Kubernetes.Path("kube-scheduler"),
 		"--kubeconfig=" + config,
 		"--authentication-kubeconfig=" + config,
 		"--authorization-kubeconfig=" + config,

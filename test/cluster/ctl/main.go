@@ -1,6 +1,7 @@
 // Command ctl creates and removes the test cluster:
 //
 //	ctl [-dir DIR] [-spire] programs                     download or build the cluster's binaries
+//	ctl component-programs                               build the binaries that component tests need
 //	ctl [-dir DIR] [-spire] [-nodes N] up                start the cluster
 //	ctl [-dir DIR] [-spire] [-envoy FILE] [-values FILE] install
 //	ctl [-dir DIR] load ARCHIVE…
@@ -53,6 +54,8 @@ func run(ctx context.Context, args []string) error {
 	switch flags.Arg(0) {
 	case "programs":
 		return programs(ctx, *withSPIRE)
+	case "component-programs":
+		return componentPrograms(ctx)
 	case "up":
 		if err := cluster.Up(ctx, cluster.Config{Root: ".", Dir: *dir, Nodes: *nodes, Out: os.Stderr}); err != nil {
 			return err
@@ -78,7 +81,7 @@ func run(ctx context.Context, args []string) error {
 	case "down":
 		return c.Down(ctx)
 	default:
-		return errors.New("want programs, up, install, load or down")
+		return errors.New("want programs, component-programs, up, install, load or down")
 	}
 }
 
@@ -87,7 +90,10 @@ func programs(ctx context.Context, withSPIRE bool) error {
 	if err != nil {
 		return err
 	}
-	list := []build.Program{build.Kubernetes("."), build.CoreDNS("."), build.Helm("."), build.Collector(".")}
+	if _, err := build.MakeKubernetes(ctx, ".", cache, os.Stderr); err != nil {
+		return err
+	}
+	list := []build.Program{build.CoreDNS("."), build.Helm("."), build.Collector(".")}
 	if withSPIRE {
 		list = append(list, build.SPIRE("."))
 	}
@@ -99,6 +105,20 @@ func programs(ctx context.Context, withSPIRE bool) error {
 		fmt.Println(path)
 	}
 	return nil
+}
+
+// componentPrograms builds the collector and the released revision ahead of the component tests, so
+// that the builds do not count toward test timeouts.
+func componentPrograms(ctx context.Context) error {
+	cache, err := build.Cache()
+	if err != nil {
+		return err
+	}
+	if _, err := build.Collector(".").Make(ctx, cache, os.Stderr); err != nil {
+		return err
+	}
+	_, err = build.Revision(ctx, ".", build.Released, os.Stderr)
+	return err
 }
 
 // install installs Aether and prints an example of how to use it.

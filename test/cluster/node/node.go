@@ -14,6 +14,7 @@ import (
 	"strings"
 	"text/template"
 
+	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/machine"
 	"aether.io/aether/test/cluster/pki"
 	"aether.io/aether/test/cluster/supervise"
@@ -32,10 +33,10 @@ var files embed.FS
 
 // Config configures a node.
 type Config struct {
-	Machine   machine.Machine
-	Program   string // the file with all programs of Kubernetes
-	Authority *pki.Authority
-	Server    string // the API server's URL
+	Machine    machine.Machine
+	Kubernetes build.Kubernetes
+	Authority  *pki.Authority
+	Server     string // the API server's URL
 
 	Name    string
 	Address netip.Addr
@@ -99,13 +100,13 @@ func (c Config) configure(spec *machine.Spec) error {
 	spec.Commands = append(spec.Commands,
 		supervise.Command{Name: "containerd", Env: env, Args: []string{"containerd", "--config", filepath.Join(conf, "containerd.toml")}},
 		supervise.Command{Name: "kubelet", Env: env, Args: []string{
-			c.Program, "kubelet",
+			c.Kubernetes.Path("kubelet"),
 			"--config=" + filepath.Join(conf, "kubelet.yaml"),
 			"--kubeconfig=" + kubelet,
 			"--hostname-override=" + c.Name,
 			"--node-ip=" + c.Address.String(),
 		}},
-		supervise.Command{Name: "kube-proxy", Env: env, Args: []string{c.Program, "kube-proxy", "--config=" + filepath.Join(conf, "kube-proxy.yaml")}},
+		supervise.Command{Name: "kube-proxy", Env: env, Args: []string{c.Kubernetes.Path("kube-proxy"), "--config=" + filepath.Join(conf, "kube-proxy.yaml")}},
 	)
 	return nil
 }

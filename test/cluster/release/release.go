@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"aether.io/aether/test/cluster"
+	"aether.io/aether/test/cluster/build"
 )
 
 // The names that the installation guide recommends.
@@ -82,7 +83,12 @@ func (r Release) Up(ctx context.Context) error {
 
 // GatewayAPI applies the CRDs that the build copied from the Gateway API module.
 func (r Release) GatewayAPI(ctx context.Context) error {
-	_, err := r.Cluster.Kubectl(ctx, "", "apply", "--server-side", "--force-conflicts", "-f", filepath.Join(r.Root, "internal/source/crd/gateway-api"))
+	// The CRDs come from the working tree, because Root may be a revision with another layout.
+	root, err := build.Root(".")
+	if err != nil {
+		return err
+	}
+	_, err = r.Cluster.Kubectl(ctx, "", "apply", "--server-side", "--force-conflicts", "-f", filepath.Join(root, "internal/source/crd/gateway-api"))
 	if err != nil {
 		return err
 	}
