@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -27,31 +28,64 @@ const (
 	patience     = 20 * time.Second
 )
 
+// options holds the command's flags.
+type options struct {
+	aetherctl, envoy, cluster, only, baseline string
+	edits, writers, routes, rounds            int
+}
+
 func main() {
-	aetherctl := flag.String("aetherctl", "bin/aetherctl", "path of the command; the other programs are beside it")
-	envoy := flag.String("envoy", os.Getenv("AETHER_ENVOY"), "path of Envoy")
-	edits := flag.Int("edits", 40, "routes added at each size")
-	what := flag.String("only", "standalone,collector,routes,burst,rest,meshconfig", "what to measure: standalone, requests while a collector is up, down or hung, and on Kubernetes a new route, many at once, many at rest, and edits of a MeshConfig (never on a cluster: its proxies are simulated)")
-	cluster := flag.String("cluster", "", "folder of the test cluster to measure on, with Aether on it; empty: an API server of its own, with processes of this machine")
-	writers := flag.Int("writers", 4, "edits of a MeshConfig that are under way at a time in a storm")
+	var o options
+	flag.StringVar(&o.aetherctl, "aetherctl", "bin/aetherctl", "path of aetherctl; the other binaries must be in the same directory")
+	flag.StringVar(&o.envoy, "envoy", os.Getenv("AETHER_ENVOY"), "path of Envoy")
+	flag.IntVar(&o.edits, "edits", 40, "number of timed changes in each measurement")
+	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all; with -baseline: standalone,routes)
+  standalone  propagation of a new route in standalone mode
+  collector   request latency while the telemetry collector is up, down or hung
+  routes      propagation of a new route on Kubernetes
+  burst       status writes when many routes are created at once
+  rest        the controller's CPU and memory use with many routes
+  meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)`)
+	flag.StringVar(&o.cluster, "cluster", "", "directory of a test cluster with Aether installed (default: start an API server and local processes)")
+	flag.IntVar(&o.writers, "writers", 4, "number of concurrent MeshConfig edits in a storm")
+	flag.StringVar(&o.baseline, "baseline", "", "git revision to compare route propagation with, in alternating rounds")
+	flag.IntVar(&o.routes, "routes", existing, "with -baseline: number of existing routes")
+	flag.IntVar(&o.rounds, "rounds", 4, "with -baseline: number of rounds for each revision")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	var err error
-	for one := range strings.SplitSeq(*what, ",") {
-		switch one {
-		case "standalone":
-			err = run(ctx, *aetherctl, *envoy, *edits)
-		case "collector":
-			err = withCollectors(ctx, *envoy)
+	err := runAll(ctx, o)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "bench:", err)
+		os.Exit(1)
+	}
+}
+
+func runAll(ctx context.Context, o options) error {
+	if min(o.edits, o.writers, o.routes, o.rounds) < 1 {
+		return errors.New("-edits, -writers, -routes and -rounds must be at least 1")
+	}
+	all := "standalone,collector,routes,burst,rest,meshconfig"
+	if o.baseline != "" {
+		all = "standalone,routes"
+	}
+	for name := range strings.SplitSeq(cmp.Or(o.only, all), ",") {
+		var err error
+		switch {
+		case o.baseline != "":
+			err = paired(ctx, name, o)
+		case name == "standalone":
+			err = run(ctx, o.aetherctl, o.envoy, o.edits)
+		case name == "collector":
+			err = withCollectors(ctx, o.envoy)
 		default:
-			err = onKubernetes(ctx, one, *cluster, filepath.Dir(*aetherctl), *envoy, *edits, *writers)
+			err = onKubernetes(ctx, name, o.cluster, filepath.Dir(o.aetherctl), o.envoy, o.edits, o.writers)
 		}
 		if err != nil {
-			fmt.Fprintf(os.Stderr, "bench %s: %v\n", one, err)
-			os.Exit(1) //nolint:gocritic // nothing is deferred but the signals
+			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
+	return nil
 }
 
 // run prints standalone propagation times for several route counts, next to the lower bound that floor

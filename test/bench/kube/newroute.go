@@ -2,6 +2,7 @@ package kube
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -22,57 +23,86 @@ const (
 // NewRoute measures the time from creating a route to its first 200 response. For comparison, it also
 // measures how long a plain watch takes to see the route.
 func NewRoute(ctx context.Context, r *rig.Rig, out io.Writer, routes, edits int) error {
-	at, err := prepare(ctx, r)
+	p, err := NewPropagation(ctx, r, routes)
 	if err != nil {
 		return err
 	}
-	if err := populate(ctx, r, services, routes); err != nil {
-		return err
-	}
-	c := newClient(at)
-	defer c.CloseIdleConnections()
-	if _, err := c.until(ctx, host(routes-1), map[int]int{}); err != nil {
-		return err
-	}
-	w, err := r.API.Watch(ctx, route(0, services))
+	result, err := p.AddRoutes(ctx, edits)
 	if err != nil {
 		return err
-	}
-	defer w.Stop()
-	seen := make(chan added, edits)
-	go arrivals(w, seen) // ends with the watch
-	var whole, bare, beyond times
-	codes := map[int]int{}
-	for i := routes; i < routes+edits; i++ {
-		if err := run.Sleep(ctx, 50*time.Millisecond); err != nil { // let the system become idle
-			return err
-		}
-		o := route(i, services)
-		began := time.Now()
-		created := make(chan error, 1)
-		go func() { created <- r.API.Create(ctx, o) }()
-		first, err := c.until(ctx, host(i), codes)
-		if err := <-created; err != nil {
-			return err
-		}
-		if err != nil {
-			return err
-		}
-		watched, err := await(ctx, seen, o.Name)
-		if err != nil {
-			return err
-		}
-		whole, bare, beyond = append(whole, first.Sub(began)), append(bare, watched.Sub(began)), append(beyond, first.Sub(watched))
 	}
 	fmt.Fprintf(out, "new route, %d existing routes         mean       p50       max\n", routes)
 	for _, line := range []struct {
 		name string
 		took times
-	}{{"watch event", bare}, {"first 200 response", whole}, {"watch event to first 200", beyond}} {
+	}{{"watch event", result.watchEvent}, {"first 200 response", result.FirstResponse}, {"watch event to first 200", result.afterWatch}} {
 		fmt.Fprintf(out, "  %-28s  %s\n", line.name, line.took)
 	}
-	fmt.Fprintf(out, "  responses by status code: %v\n", codes)
-	return only(codes, http.StatusOK, http.StatusNotFound)
+	fmt.Fprintf(out, "  responses by status code: %v\n", result.codes)
+	return nil
+}
+
+// Propagation times new routes on a Gateway that already has many.
+type Propagation struct {
+	rig     *rig.Rig
+	address string
+	routes  int // created so far
+}
+
+// NewPropagation creates a Gateway with the given number of routes.
+func NewPropagation(ctx context.Context, r *rig.Rig, routes int) (*Propagation, error) {
+	address, err := prepare(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return &Propagation{rig: r, address: address, routes: routes}, populate(ctx, r, services, routes)
+}
+
+// Latencies holds one measurement for each new route.
+type Latencies struct {
+	FirstResponse []time.Duration // from the create request to the first 200
+	watchEvent    []time.Duration // from the create request to the watch event
+	afterWatch    []time.Duration // from the watch event to the first 200
+	codes         map[int]int
+}
+
+// AddRoutes creates and times n routes, one at a time. It returns once their statuses are written.
+func (p *Propagation) AddRoutes(ctx context.Context, n int) (Latencies, error) {
+	l := Latencies{codes: map[int]int{}}
+	c := newClient(p.address)
+	defer c.CloseIdleConnections()
+	if _, err := c.until(ctx, host(p.routes-1), map[int]int{}); err != nil {
+		return l, err
+	}
+	w, err := p.rig.API.Watch(ctx, route(0, services))
+	if err != nil {
+		return l, err
+	}
+	defer w.Stop()
+	seen := make(chan added, n)
+	go arrivals(w, seen) // ends with the watch
+	for range n {
+		if err := run.Sleep(ctx, 50*time.Millisecond); err != nil { // let the system become idle
+			return l, err
+		}
+		o := route(p.routes, services)
+		began := time.Now()
+		created := make(chan error, 1)
+		go func() { created <- p.rig.API.Create(ctx, o) }()
+		first, err := c.until(ctx, host(p.routes), l.codes)
+		if err := errors.Join(<-created, err); err != nil {
+			return l, err
+		}
+		p.routes++
+		watched, err := await(ctx, seen, o.Name)
+		if err != nil {
+			return l, err
+		}
+		l.FirstResponse = append(l.FirstResponse, first.Sub(began))
+		l.watchEvent = append(l.watchEvent, watched.Sub(began))
+		l.afterWatch = append(l.afterWatch, first.Sub(watched))
+	}
+	return l, errors.Join(only(l.codes, http.StatusOK, http.StatusNotFound), p.rig.Settled(ctx, gateway, p.routes))
 }
 
 // added records when a watch reported a new object.
