@@ -1,4 +1,4 @@
-# Aether's build. `make help` lists what there is.
+# Aether's build. `make help` lists the targets.
 
 SHELL       := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -7,13 +7,15 @@ SHELL       := bash
 MAKEFLAGS   += --no-builtin-rules --no-print-directory
 
 GO    ?= go
-# The version is stamped below; the go command need not ask the repository, and can't always.
-export GOFLAGS := $(strip $(GOFLAGS) -buildvcs=false)
-# What is fetched or built once for a machine, keyed by version.
+# All compiles use the same flags, so dependencies are compiled only twice: with and without the race
+# detector. The version comes from LDFLAGS, so builds also work outside a git checkout.
+export GOFLAGS := $(strip $(filter-out -trimpath -buildvcs=false,$(GOFLAGS)) -trimpath -buildvcs=false)
+export CGO_ENABLED := 0
+# Downloaded and built tools, keyed by version and shared between checkouts.
 CACHE := $(or $(AETHER_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/aether)
-# Tools of others, at the versions of tools/gen/go.mod. Built once: the linter takes a minute or two.
+# Third-party tools, at the versions in tools/gen/go.mod.
 TOOLS := $(CACHE)/tools/$(shell { $(GO) env GOVERSION; cat tools/gen/go.mod tools/gen/go.sum; } | sha256sum | cut -c1-16)
-# Tools of our own, built with the tree.
+# Aether's own code generators.
 OWN   := .build/tools
 
 include tools/versions.env
@@ -25,59 +27,82 @@ VERSION_PKG := aether.io/aether/internal/process/version
 LDFLAGS  := -s -w -X $(VERSION_PKG).number=$(VERSION) -X $(VERSION_PKG).revision=$(REVISION) -X main.envoyVersion=$(ENVOY_VERSION)
 
 COMMANDS  := $(notdir $(wildcard cmd/*))
-# The Gateway API's definitions, copied from its module: embedded, so everything that compiles needs them.
+# The Gateway API CRDs, copied from its module. They are embedded, so every compile needs them.
 EMBEDDED  := internal/source/crd/gateway-api/.from-go-mod
 PROTOS    := $(wildcard api/*/v1/*.proto)
 GENERATED := $(wildcard api/*/v1/*.pb.go api/*/v1/zz_generated.*.go charts/crds/templates/*.yaml examples/README.md docs/reference/features.md \
              docs/reference/configuration.md docs/reference/commands.md docs/reference/codes.md docs/reference/values.md)
-# The tests that need a real Envoy, by name: those of the files named so.
+# Files with tests that need a real Envoy.
 COMPONENT_FILES := $(shell find . -name '*_component_test.go' -not -path './.build/*' -not -path './tools/*')
-# The test runner has a directory of its own: tests need none of the other tools.
+# The test runner is cached separately, so that running tests does not build the other tools.
 RUNNER    := $(CACHE)/runner/$(notdir $(TOOLS))
 GOTESTSUM := $(RUNNER)/gotestsum --format pkgname --format-hide-empty-pkg --
 TESTFLAGS ?=
+# The race detector needs cgo. -exec turns cgo off again for the binaries that tests build, and strips
+# them so that they link faster. Vet is off because lint runs it.
+RACE_TEST := CGO_ENABLED=1 $(GOTESTSUM) -race -vet=off -timeout 20m -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
+
+# The command that manages the test cluster and the cache of test binaries.
+CLUSTER := .build/cluster-tools/ctl
+# KUBERNETES=source builds Kubernetes 1.37, Helm and CoreDNS from source even if micromamba is installed.
+export AETHER_KUBERNETES ?= $(KUBERNETES)
+ifneq ($(filter-out source,$(AETHER_KUBERNETES)),)
+$(error KUBERNETES must be "source" or empty)
+endif
 
 .PHONY: help
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 18
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## /\1\t/' | expand -t 19
 
 .PHONY: build
 build: $(EMBEDDED) ## build the programs into bin/
 	@mkdir -p bin && echo "building $(addprefix bin/,$(COMMANDS))"
-	@CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ $(addprefix ./cmd/,$(COMMANDS))
+	@$(GO) build -ldflags '$(LDFLAGS)' -o bin/ $(addprefix ./cmd/,$(COMMANDS))
 
 .PHONY: demo
-demo: build envoy ## show the product doing its job (KEEP=1 keeps it running)
+demo: build envoy ## run a guided demo in standalone mode (KEEP=1 keeps it running)
 	@$(GO) build -o .build/demo ./test/demo
 	@.build/demo $(if $(KEEP),-keep)
 
 .PHONY: test
-test: lint check-generate demo apiserver-test $(RUNNER) ## everything, as root: lint, generated code, the demo, Kubernetes, all tests with a real Envoy
-	@mkdir -p .build/test
-	@nice $(MAKE) unit-and-component >.build/test/all.log 2>&1 & beside=$$!; trap 'kill $$beside 2>/dev/null' EXIT; \
-	  pods=0; $(MAKE) on-cluster || pods=$$?; \
-	  rest=0; wait $$beside || rest=$$?; trap - EXIT; cat .build/test/all.log; exit $$((pods | rest))
+test: lint check-generate demo generator-test unit-and-component ## run lint, the generated-code check, the demo, and unit and component tests (no root)
+
+.PHONY: e2e
+e2e: cluster-self-test apiserver-test upgrade-test installed-test ## run the Kubernetes tests, including conformance (needs root and Debian)
+
+.PHONY: e2e-full
+e2e-full: e2e ## run e2e and the long scenarios: SPIRE and chaos
+	@$(call on-new-cluster,spire-test)
+	@$(MAKE) chaos
 
 .PHONY: unit
-unit: $(EMBEDDED) $(RUNNER) ## the tests that need nothing but Go
-	$(GOTESTSUM) -race $(TESTFLAGS) ./...
+unit: $(EMBEDDED) $(RUNNER) ## run the unit tests
+	$(RACE_TEST) $(TESTFLAGS) ./...
 
 .PHONY: unit-and-component
-unit-and-component: $(EMBEDDED) $(RUNNER) # both at once
-	$(GOTESTSUM) -race -tags component $(TESTFLAGS) ./...
+unit-and-component: component-programs $(RUNNER)
+	$(RACE_TEST) -tags component $(TESTFLAGS) ./...
 
 .PHONY: component
-component: build envoy $(RUNNER) ## the tests that need a real Envoy
-ifeq ($(COMPONENT_FILES),)
-	@echo "no component tests"
-else
-	$(GOTESTSUM) -race -tags component $(TESTFLAGS) \
+component: component-programs $(RUNNER) ## run the tests that need a real Envoy
+	@$(RACE_TEST) -tags component \
 	  -run '^($(shell grep -hoE '^func Test[A-Za-z0-9_]+' $(COMPONENT_FILES) | grep -v TestMain | sed 's/^func //' | paste -sd'|'))$$' \
-	  $(sort $(dir $(COMPONENT_FILES)))
-endif
+	  $(TESTFLAGS) $(sort $(dir $(COMPONENT_FILES)))
+
+.PHONY: component-programs
+component-programs: build envoy $(CLUSTER)
+	@$(CLUSTER) component-programs
+
+.PHONY: compat-test
+compat-test: build envoy ## check compatibility with the released revision (RECORD=1 records its names again)
+	$(GO) test -count=1 -vet=off -tags component $(TESTFLAGS) ./test/compat $(if $(RECORD),-run TestReleasedNames -record)
+
+.PHONY: generator-test
+generator-test:
+	$(GO) -C tools/gen test -vet=off ./...
 
 .PHONY: lint
-lint: $(EMBEDDED) $(TOOLS) ## gofumpt, vet and the linters of .golangci.yml
+lint: $(EMBEDDED) $(TOOLS) ## run gofumpt, vet and the linters in .golangci.yml
 	$(TOOLS)/golangci-lint run ./...
 	cd tools/gen && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
 	cd test/conformance && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
@@ -87,7 +112,7 @@ format: $(TOOLS) ## format the Go code
 	$(TOOLS)/golangci-lint fmt ./...
 
 .PHONY: generate
-generate: $(TOOLS) $(OWN) ## generate code and definitions
+generate: $(TOOLS) $(OWN) ## generate code, CRDs and reference pages
 	$(OWN)/protogen -plugins $(TOOLS) $(PROTOS)
 	$(TOOLS)/controller-gen object paths=./api/config/v1
 	$(TOOLS)/controller-gen crd:allowDangerousTypes=true paths=./api/config/v1 output:crd:dir=charts/crds/templates
@@ -99,17 +124,17 @@ generate: $(TOOLS) $(OWN) ## generate code and definitions
 	$(OWN)/refgen docs/reference
 
 .PHONY: check-generate
-check-generate: ## fail if generated code is not what its sources give (and correct it)
+check-generate: ## regenerate, and fail if any generated file changed
 	@mkdir -p .build && sha256sum $(GENERATED) > .build/generated.before
 	@$(MAKE) generate
 	@$(MAKE) compare-generated
 
-# A call of its own: the list of generated files is read anew.
+# Runs in a separate make, so that GENERATED includes newly created files.
 .PHONY: compare-generated
 compare-generated:
 	@sha256sum $(GENERATED) > .build/generated.after
 	@diff .build/generated.before .build/generated.after || \
-	  { echo "generated files were not up to date; they are now: commit them" >&2; exit 1; }
+	  { echo "generated files were out of date and have been regenerated: commit them" >&2; exit 1; }
 
 FUZZTIME ?= 30s
 .PHONY: fuzz
@@ -122,114 +147,110 @@ fuzz: $(EMBEDDED) ## run every fuzz test for FUZZTIME (30s)
 	done
 
 .PHONY: bench
-bench: build envoy cluster-programs ## measure, never a pass or a fail (BENCHFLAGS="-only routes"; on the test cluster: "-cluster .build/cluster -only routes,burst,rest")
+bench: build envoy cluster-programs ## run benchmarks (BASELINE=revision compares route propagation; BENCHFLAGS=-help lists options)
 	@$(GO) build -o .build/bench ./test/bench
-	@.build/bench $(BENCHFLAGS)
+	@.build/bench -baseline '$(BASELINE)' $(BENCHFLAGS)
 
 .PHONY: envoy
-envoy: $(AETHER_ENVOY) ## get the pinned Envoy into the cache
+envoy: $(AETHER_ENVOY) ## download the pinned Envoy into the cache
 	@:
 
 $(CACHE)/envoy/$(ENVOY_VERSION)/envoy:
 	@$(MAKE) $(OWN)
 	@AETHER_CACHE='$(CACHE)' $(OWN)/fetch-envoy >/dev/null
 
-# The test cluster: test/cluster. What it is made of is built once for a machine.
-CLUSTER := .build/cluster-tools/ctl
+# The test cluster. See test/cluster/README.md.
 WITH_SPIRE := $(if $(SPIRE),-spire)
 
 .PHONY: cluster-up
-cluster-up: $(CLUSTER) $(if $(filter none,$(CHART)),,build envoy) ## a real Kubernetes with Aether (CHART=none: without; NODES=2; VALUES=file; SPIRE=1)
+cluster-up: $(CLUSTER) $(if $(filter none,$(CHART)),,build envoy) ## start the test cluster and install Aether (CHART=none, NODES=2, VALUES=file, SPIRE=1)
 	@$(CLUSTER) $(WITH_SPIRE) $(if $(NODES),-nodes $(NODES)) up
 	@$(if $(filter none,$(CHART)),,$(CLUSTER) $(WITH_SPIRE) -envoy $(AETHER_ENVOY) -values '$(VALUES)' install)
 
 .PHONY: cluster-down
-cluster-down: $(CLUSTER) ## remove it with all that is in it
+cluster-down: $(CLUSTER) ## remove the test cluster
 	@$(CLUSTER) down
 
 .PHONY: cluster-load
-cluster-load: $(CLUSTER) ## load images into it (IMAGES="OCI archives")
+cluster-load: $(CLUSTER) ## load image archives into the test cluster (IMAGES="a.tar b.tar")
 	@$(CLUSTER) load $(IMAGES)
 
 .PHONY: cluster-programs
-cluster-programs: $(CLUSTER) ## build what it is made of into the cache (SPIRE=1: that, too)
+cluster-programs: $(CLUSTER) ## download or build the cluster's binaries (KUBERNETES=source, SPIRE=1)
 	@$(CLUSTER) $(WITH_SPIRE) programs >/dev/null
 
-# The tests that need Kubernetes are in files named so: those that make what they need of it, and
-# those that need Aether on the cluster of cluster-up. They share one network.
+# Tests in *_cluster_test.go start their own API server or cluster. Tests in *_pods_test.go use the
+# cluster from cluster-up. Only one cluster can run at a time.
 CLUSTER_FILES := $(shell find . -name '*_cluster_test.go' -not -path './.build/*')
 PODS_FILES    := $(shell find . -name '*_pods_test.go' -not -path './.build/*')
-CLUSTER_TEST  := $(GO) test -count=1 -timeout 30m -tags cluster $(TESTFLAGS)
-# Those of the cluster itself see that nothing is left on the machine: nothing may be beside them.
-ALONE         := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
+CLUSTER_TEST  := GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -vet=off -timeout 30m -tags cluster
+# These packages check that a cluster leaves nothing on the host, so they run one at a time.
+SELF_TESTS    := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
 
-.PHONY: cluster-test
-cluster-test: apiserver-test pods-and-spire-test ## the tests that need Kubernetes; no cluster may be up
+# Runs the given targets on a new cluster with Aether installed, and removes it even if they fail.
+on-new-cluster = trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down cluster-up $(1)
+
+.PHONY: cluster-self-test
+cluster-self-test: cluster-programs cluster-down ## e2e stage: test the test cluster itself (removes a running one)
+	$(CLUSTER_TEST) -p 1 $(TESTFLAGS) $(SELF_TESTS)
 
 .PHONY: apiserver-test
-apiserver-test: cluster-programs envoy $(EMBEDDED) ## those of them that make what they need of it; no cluster may be up
-	$(CLUSTER_TEST) -p 1 $(ALONE)
-	$(CLUSTER_TEST) -p 2 -parallel 3 -skip '^TestPods' $(filter-out $(ALONE),$(sort $(dir $(CLUSTER_FILES))))
+apiserver-test: cluster-programs envoy $(EMBEDDED) ## e2e stage: run the tests that start their own API server
+	$(CLUSTER_TEST) -p 2 -parallel 3 -skip '^TestPods' $(TESTFLAGS) $(filter-out $(SELF_TESTS),$(sort $(dir $(CLUSTER_FILES))))
 
-.PHONY: pods-and-spire-test
-pods-and-spire-test:
-	@$(MAKE) cluster-up
-	@$(MAKE) pods-test
-	@$(MAKE) spire-test
-	@$(MAKE) cluster-down
+.PHONY: upgrade-test
+upgrade-test: build envoy cluster-programs cluster-down ## e2e stage: upgrade from the released revision (removes a running test cluster)
+	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/upgrade
+
+.PHONY: installed-test
+installed-test: ## e2e stage: run conformance and pods-test on one new test cluster
+	@$(call on-new-cluster,conformance pods-test RUNS=1 REPORT=.build/conformance/report.yaml)
 
 .PHONY: pods-test
-pods-test: ## those of them that need the cluster of cluster-up
-	$(CLUSTER_TEST) -p 1 -run '^TestPods' $(sort $(dir $(PODS_FILES)))
+pods-test: cluster-programs ## run the tests that need Aether's pods (after cluster-up)
+	$(CLUSTER_TEST) -p 1 -run '^TestPods' $(TESTFLAGS) $(sort $(dir $(PODS_FILES)))
 
-# A target of its own: who runs the others need not build SPIRE.
 .PHONY: spire-test
-spire-test: ## Aether with SPIRE, which the test brings to the cluster of cluster-up and takes away again
+spire-test: ## install SPIRE, test Aether with it, and uninstall it (after cluster-up)
 	@$(MAKE) cluster-programs SPIRE=1
-	$(CLUSTER_TEST) ./test/e2e/spire
+	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/spire
 
-# A cluster of their own, which is brought up with the release of another revision.
+# The revision that the chaos test installs first and upgrades from.
 PREVIOUS ?= HEAD~1
 
 .PHONY: chaos
-chaos: build envoy cluster-programs ## what Aether runs on taken away under traffic (PREVIOUS=HEAD~1); no cluster may be up
-	$(CLUSTER_TEST) -v ./test/e2e/chaos -args -previous='$(PREVIOUS)'
+chaos: build envoy cluster-programs cluster-down ## inject faults under traffic (PREVIOUS=revision; removes a running test cluster)
+	$(CLUSTER_TEST) -v $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)'
 
 RUNS   ?= 2
 REPORT ?= test/conformance/report.yaml
 
 .PHONY: conformance
-conformance: cluster-up ## the Gateway API's conformance suite on the test cluster, twice (RUNS=1, REPORT=file, TESTS=regexp)
+conformance: cluster-up ## run the Gateway API conformance suite twice (RUNS=1, REPORT=file, TESTS=regexp)
 	@$(GO) build -o .build/conform ./tools/conform
 	@.build/conform -version '$(VERSION)' -runs $(RUNS) -report $(REPORT) -run '$(TESTS)'
-
-# What needs pods, conformance among it. The report that is kept is that of a run of its own.
-.PHONY: on-cluster
-on-cluster: pods-and-spire-test
-	@$(MAKE) conformance RUNS=1 REPORT=.build/conformance/report.yaml
-	@$(MAKE) cluster-down
 
 .PHONY: $(CLUSTER)
 $(CLUSTER):
 	@mkdir -p $(dir $(CLUSTER)) && $(GO) build -o $(CLUSTER) ./test/cluster/ctl
-	@CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w' -o $(dir $(CLUSTER)) ./test/cluster/pause ./test/cluster/probe
+	@$(GO) build -ldflags '-s -w' -o $(dir $(CLUSTER)) ./test/cluster/pause ./test/cluster/probe
 
 .PHONY: clean
-clean: ## remove what was built here (the cache stays)
+clean: ## remove build output and the test cluster, but keep the cache
 	@if [ -e .build/cluster ]; then $(MAKE) cluster-down; fi
 	rm -rf bin .build internal/source/crd/gateway-api/*.yaml $(EMBEDDED)
 
-# Tools. A directory appears complete or not at all.
+# Tools are built in a temporary directory and renamed, so an interrupted build is never used.
 $(TOOLS):
-	@echo "building tools (once for these versions)"
+	@echo "building tools (cached for later runs)"
 	@mkdir -p $(dir $(TOOLS)) && tmp=$$(mktemp -d $(dir $(TOOLS))tmp.XXXXXX) && \
-	  GOBIN=$$tmp $(GO) -C tools/gen install -trimpath tool && chmod 755 $$tmp && \
+	  GOBIN=$$tmp $(GO) -C tools/gen install tool && chmod 755 $$tmp && \
 	  { mv -T $$tmp $(TOOLS) 2>/dev/null || rm -rf $$tmp; }
 
 $(RUNNER):
-	@echo "building the test runner (once for this version)"
+	@echo "building the test runner (cached for later runs)"
 	@mkdir -p $(dir $(RUNNER)) && tmp=$$(mktemp -d $(dir $(RUNNER))tmp.XXXXXX) && \
-	  GOBIN=$$tmp $(GO) -C tools/gen install -trimpath gotest.tools/gotestsum && chmod 755 $$tmp && \
+	  GOBIN=$$tmp $(GO) -C tools/gen install gotest.tools/gotestsum && chmod 755 $$tmp && \
 	  { mv -T $$tmp $(RUNNER) 2>/dev/null || rm -rf $$tmp; }
 
 .PHONY: $(OWN)
