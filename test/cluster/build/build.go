@@ -52,7 +52,7 @@ func Helm(root string) Program {
 	const module = "helm.sh/helm/v4"
 	return Program{
 		Name: "helm", Dir: filepath.Join(root, "tools/helm"), Package: module + "/cmd/helm",
-		LDFlags: "-X " + module + "/internal/process/version.version=v" + helmVersion, prebuilt: condaHelm,
+		LDFlags: "-X " + module + "/internal/version.version=v" + helmVersion, prebuilt: condaHelm,
 	}
 }
 

@@ -66,7 +66,7 @@ func New(c Config) (*SPIRE, error) {
 	if _, err := io.Copy(h, f); err != nil {
 		return nil, err
 	}
-	return &SPIRE{Config: c, image: "aether.test/e2e/spire:" + hex.EncodeToString(h.Sum(nil)[:6])}, nil
+	return &SPIRE{Config: c, image: "aether.test/spire:" + hex.EncodeToString(h.Sum(nil)[:6])}, nil
 }
 
 // Up installs or updates SPIRE and waits until every node has an attested agent and the CSI driver.
