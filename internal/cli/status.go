@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"encoding/json"
@@ -16,8 +16,8 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-func statusCommand() *cobra.Command {
-	var t target
+func statusCommand(env Environment) *cobra.Command {
+	t := target{env: env}
 	var namespace string
 	var check bool
 	cmd := &cobra.Command{

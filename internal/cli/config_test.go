@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"context"
@@ -170,7 +170,7 @@ func TestConfigDiffReadsFilesAndTellsUnknownFields(t *testing.T) {
 		t.Fatal(err)
 	}
 	var complaints strings.Builder
-	cmd := root()
+	cmd := NewCommand(isolatedEnvironment(t))
 	cmd.SetArgs([]string{"config", "diff", file, "--state-dir", dir, "-o", "json"})
 	var out strings.Builder
 	cmd.SetOut(&out)

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"context"
@@ -21,8 +21,8 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-func getCommand() *cobra.Command {
-	var t target
+func getCommand(env Environment) *cobra.Command {
+	t := target{env: env}
 	cmd := &cobra.Command{
 		Use:   "get processes|proxies|resources|identity",
 		Short: "Show what a running Aether is made of",

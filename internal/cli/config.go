@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"context"
@@ -20,12 +20,12 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-func configCommand() *cobra.Command {
-	return group("config", "Show mesh configuration as it is in effect, and what a change of it would do", configGetCommand(), configDiffCommand())
+func configCommand(env Environment) *cobra.Command {
+	return group("config", "Show mesh configuration as it is in effect, and what a change of it would do", configGetCommand(env), configDiffCommand(env))
 }
 
-func configGetCommand() *cobra.Command {
-	var t target
+func configGetCommand(env Environment) *cobra.Command {
+	t := target{env: env}
 	var effective bool
 	cmd := &cobra.Command{
 		Use:   "get [NAMESPACE]",

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"bytes"
@@ -64,7 +64,6 @@ func TestStatusPicksObjectsAsPeopleNameThem(t *testing.T) {
 }
 
 func TestUsageErrorsSayWhatToDo(t *testing.T) {
-	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	empty := t.TempDir()
 	for args, want := range map[string]string{
 		"standalone":                           "aetherctl standalone DIR",
@@ -100,7 +99,6 @@ func refused(t *testing.T, args, want string) {
 // A pid file outlives a supervisor that was killed, and its pid may be another process's.
 func TestAPidAloneIsNoInstance(t *testing.T) {
 	base := t.TempDir()
-	t.Setenv("XDG_STATE_HOME", base)
 	state := filepath.Join(base, "aether", "x")
 	if err := os.MkdirAll(state, 0o700); err != nil {
 		t.Fatal(err)
@@ -112,7 +110,7 @@ func TestAPidAloneIsNoInstance(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(state, "settings.json"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if d, err := theOneThatRuns(); err == nil {
+	if d, err := theOneThatRuns(Environment{StateHome: base}); err == nil {
 		t.Fatalf("found %s, which this test is not", d.Root())
 	}
 }
@@ -196,7 +194,7 @@ func TestAnEmptyTableSaysSo(t *testing.T) {
 
 func TestTheVersionIsACommandToo(t *testing.T) {
 	var b bytes.Buffer
-	cmd := root()
+	cmd := NewCommand(isolatedEnvironment(t))
 	cmd.SetArgs([]string{"version"})
 	cmd.SetOut(&b)
 	if err := cmd.ExecuteContext(t.Context()); err != nil || strings.TrimSpace(b.String()) != cmd.Version {
@@ -214,12 +212,12 @@ func TestTablesHaveNoEmptyCells(t *testing.T) {
 
 func TestAMisspeltSubcommandIsNoCheckThatFoundNothing(t *testing.T) {
 	for _, args := range []string{"config dif mesh.yaml", "discovery reset"} {
-		cmd := root()
+		cmd := NewCommand(isolatedEnvironment(t))
 		cmd.SetArgs(strings.Fields(args))
 		cmd.SetOut(new(bytes.Buffer))
 		ran, err := cmd.ExecuteContextC(t.Context())
-		if err == nil || exitStatus(ran, err) != 2 {
-			t.Errorf("%s: got %v and status %d, want an error and 2", args, err, exitStatus(ran, err))
+		if err == nil || ExitStatus(ran, err) != 2 {
+			t.Errorf("%s: got %v and status %d, want an error and 2", args, err, ExitStatus(ran, err))
 		}
 	}
 }

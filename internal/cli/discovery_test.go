@@ -1,12 +1,10 @@
-package main
+package cli
 
 import (
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -65,11 +63,7 @@ func TestTheEpochIsRaisedWhenThatIsMeant(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			server := httptest.NewServer(&test.release)
 			defer server.Close()
-			file := filepath.Join(t.TempDir(), "kubeconfig")
-			text := fmt.Sprintf(`{apiVersion: v1, kind: Config, current-context: c, clusters: [{name: c, cluster: {server: %q}}], contexts: [{name: c, context: {cluster: c, user: u}}], users: [{name: u, user: {}}]}`, server.URL)
-			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			file := kubeconfig(t, server)
 			out, _, err := try(t, "", append([]string{"discovery", "reset-epoch", "--kubeconfig", file}, strings.Fields(test.args)...)...)
 			if said := fmt.Sprint(out, err); !strings.Contains(said, test.words) {
 				t.Errorf("it says %s, want %q", said, test.words)

@@ -1,26 +1,19 @@
-package main
+package cli
 
 import (
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"aether.io/aether/internal/cli/standalone"
-	"aether.io/aether/internal/process/statedir"
 	"aether.io/aether/internal/source/file/timeout"
 )
 
-// envoyVersion is the version that the build obtained. Set by the linker (-X); empty in
-// a plain go build, which then knows of no cached Envoy.
-var envoyVersion string
-
-func standaloneCommand() *cobra.Command {
+func standaloneCommand(env Environment) *cobra.Command {
 	var (
 		state, bind, envoy, output string
 		offset                     int
@@ -55,7 +48,7 @@ stops it at once.`,
 			if err := answers(args[0]); err != nil {
 				return err
 			}
-			dir, err := stateDir(state, args[0])
+			dir, err := env.stateDir(state, args[0])
 			if err != nil {
 				return err
 			}
@@ -68,7 +61,7 @@ stops it at once.`,
 			if drain == 0 {
 				drain = -1 // not the default
 			}
-			if envoy, err = findEnvoy(envoy); err != nil {
+			if envoy, err = env.findEnvoy(envoy); err != nil {
 				return err
 			}
 			controller, proxy, err := standalone.Binaries()
@@ -111,57 +104,4 @@ func answers(dir string) error {
 		return fmt.Errorf("manifest directory %s: %w: is it on a mount whose server is gone?", dir, err)
 	}
 	return nil
-}
-
-// stateDir is the state directory that was named, or the default for dir.
-func stateDir(named, dir string) (statedir.Dir, error) {
-	if named != "" {
-		return statedir.Of(named)
-	}
-	base, err := stateBase()
-	if err != nil {
-		return statedir.Dir{}, err
-	}
-	return statedir.For(base, dir)
-}
-
-// stateBase is where state directories are by default.
-func stateBase() (string, error) {
-	if base := os.Getenv("XDG_STATE_HOME"); base != "" {
-		return base, nil
-	}
-	home, err := os.UserHomeDir()
-	if err != nil {
-		return "", fmt.Errorf("state directory: %w", err)
-	}
-	return filepath.Join(home, ".local", "state"), nil
-}
-
-// findEnvoy returns the Envoy to run: the one that was named, or the first of the usual places.
-func findEnvoy(named string) (string, error) {
-	if named == "" {
-		named = os.Getenv("AETHER_ENVOY")
-	}
-	if named != "" {
-		return named, nil
-	}
-	cache := os.Getenv("AETHER_CACHE")
-	if cache == "" {
-		if user, err := os.UserCacheDir(); err == nil {
-			cache = filepath.Join(user, "aether")
-		}
-	}
-	looked := "the cache is known to what \"make build\" builds"
-	if envoyVersion != "" {
-		cached := filepath.Join(cache, "envoy", envoyVersion, "envoy")
-		if _, err := os.Stat(cached); err == nil {
-			return cached, nil
-		}
-		looked = "not at " + cached + ": \"make envoy\" gets it, as this user and with this AETHER_CACHE"
-	}
-	path, err := exec.LookPath("envoy")
-	if err != nil {
-		return "", fmt.Errorf("no Envoy: none on PATH, and %s; or name one with --envoy", looked)
-	}
-	return path, nil
 }

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"context"
@@ -22,8 +22,8 @@ import (
 	"aether.io/aether/internal/source/loader"
 )
 
-func configDiffCommand() *cobra.Command {
-	var t target
+func configDiffCommand(env Environment) *cobra.Command {
+	t := target{env: env}
 	cmd := &cobra.Command{
 		Use:   "diff FILE|DIR|-...",
 		Short: "Show what MeshConfigs in files would change, and which proxies that would touch",

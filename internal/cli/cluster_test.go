@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"bytes"
@@ -15,9 +15,6 @@ import (
 )
 
 func TestWhoIsAskedIsSaidByFlagsOrByWhatThereIs(t *testing.T) {
-	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	t.Setenv("HOME", t.TempDir())
-	t.Setenv("KUBECONFIG", "")
 	for args, want := range map[string]string{
 		"status":                                   "no kubeconfig says which cluster to ask: start one with",
 		"status --release-namespace a":             "no kubeconfig says which cluster to ask: give --kubeconfig",

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"bytes"
@@ -21,6 +21,8 @@ import (
 
 // target is which instance or installation a command asks, and how it answers.
 type target struct {
+	env Environment
+
 	state, dir                   string
 	kubeconfig, context, release string
 	output                       string
@@ -93,9 +95,9 @@ func (t *target) dialLocal() (*instance, error) {
 	case t.state != "" && t.dir != "":
 		return nil, errors.New("--state-dir and --dir both name the instance: give one")
 	case t.state == "" && t.dir == "":
-		i.dir, err = theOneThatRuns()
+		i.dir, err = theOneThatRuns(t.env)
 	default:
-		i.dir, err = stateDir(t.state, t.dir)
+		i.dir, err = t.env.stateDir(t.state, t.dir)
 	}
 	if err != nil {
 		return nil, err
@@ -112,8 +114,8 @@ func (t *target) dialLocal() (*instance, error) {
 var errNoInstance = errors.New("no instance runs")
 
 // theOneThatRuns finds the instance to ask when none is named.
-func theOneThatRuns() (statedir.Dir, error) {
-	base, err := stateBase()
+func theOneThatRuns(env Environment) (statedir.Dir, error) {
+	base, err := env.stateBase()
 	if err != nil {
 		return statedir.Dir{}, err
 	}

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"bytes"
@@ -14,13 +14,13 @@ import (
 func try(t *testing.T, in string, args ...string) (out string, status int, err error) {
 	t.Helper()
 	var text bytes.Buffer
-	cmd := root()
+	cmd := NewCommand(isolatedEnvironment(t))
 	cmd.SetArgs(args)
 	cmd.SetIn(strings.NewReader(in))
 	cmd.SetOut(&text)
 	ran, err := cmd.ExecuteContextC(t.Context())
 	if err != nil {
-		status = exitStatus(ran, err)
+		status = ExitStatus(ran, err)
 	}
 	return text.String(), status, err
 }

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"fmt"
@@ -33,6 +33,12 @@ func apiServer(t *testing.T, lists map[string][]string) string {
 		fmt.Fprintf(w, `{"kind":"List","apiVersion":"v1","metadata":{"continue":%q},"items":[%s]}`, more, page)
 	}))
 	t.Cleanup(server.Close)
+	return kubeconfig(t, server)
+}
+
+// kubeconfig writes a kubeconfig for server and returns its path.
+func kubeconfig(t *testing.T, server *httptest.Server) string {
+	t.Helper()
 	file := filepath.Join(t.TempDir(), "kubeconfig")
 	text := fmt.Sprintf(`{apiVersion: v1, kind: Config, current-context: c, clusters: [{name: c, cluster: {server: %q}}], contexts: [{name: c, context: {cluster: c, user: u}}], users: [{name: u, user: {}}]}`, server.URL)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -86,12 +92,11 @@ func TestAClusterIsAnalyzedWithTheRightsThatThereAre(t *testing.T) {
 }
 
 func TestAClusterThatDoesNotAnswerCannotBeAnalyzed(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "kubeconfig")
-	if err := os.WriteFile(file, []byte(`{apiVersion: v1, kind: Config, current-context: c, clusters: [{name: c, cluster: {server: "http://127.0.0.1:1"}}], contexts: [{name: c, context: {cluster: c, user: u}}], users: [{name: u, user: {}}]}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	server := httptest.NewServer(http.NotFoundHandler())
+	server.Close()
+	file := kubeconfig(t, server)
 	for args, want := range map[string]string{
-		"analyze -A --kubeconfig " + file:            "the API server does not answer at http://127.0.0.1:1",
+		"analyze -A --kubeconfig " + file:            "the API server does not answer at " + server.URL,
 		"analyze -A a.yaml --kubeconfig " + file:     "name no files",
 		"analyze -A --complete --kubeconfig " + file: "if any flags in the group",
 	} {

@@ -1,0 +1,80 @@
+// Package cli implements the aetherctl commands. A command that inspects a running Aether talks to
+// a standalone instance over its Unix socket, or to a cluster installation through package remote.
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aether.io/aether/internal/process/version"
+)
+
+// trouble is, in a command's annotations, the exit status of all errors that are not what the
+// command is there to find: of a command whose status 1 has a meaning, they have another.
+const trouble = "exit-status-of-errors"
+
+// found is an error that says what a command was asked to find; its exit status is 1.
+type found struct{ error }
+
+// ExitStatus returns the process exit status for an error from the command that ran.
+func ExitStatus(ran *cobra.Command, err error) int {
+	if _, is := errors.AsType[found](err); is || ran == nil {
+		return 1
+	}
+	if status, convErr := strconv.Atoi(ran.Annotations[trouble]); convErr == nil {
+		return status
+	}
+	return 1
+}
+
+// NewCommand returns the root command of aetherctl.
+func NewCommand(env Environment) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:           "aetherctl",
+		Short:         "Run and look into Aether, a Kubernetes gateway and service mesh on stock Envoy",
+		Version:       version.Get().String(),
+		SilenceUsage:  true,
+		SilenceErrors: true,
+	}
+	cmd.AddCommand(standaloneCommand(env), statusCommand(env), getCommand(env), configCommand(env), discoveryCommand(), analyzeCommand(), explainCommand(), versionCommand())
+	return cmd
+}
+
+// group is a command that is there for its subcommands. One that is misspelt is an error: with help
+// and status 0 a pipeline would take it for a check that found nothing.
+func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: use, Short: short,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			text := fmt.Sprintf("unknown command %q for %q", args[0], cmd.CommandPath())
+			if like := cmd.SuggestionsFor(args[0]); len(like) > 0 {
+				text += "; did you mean " + strings.Join(like, " or ") + "?"
+			}
+			return errors.New(text)
+		},
+		RunE:                       func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		SuggestionsMinimumDistance: 2,
+		Annotations:                map[string]string{trouble: "2"},
+	}
+	cmd.AddCommand(subcommands...)
+	return cmd
+}
+
+func versionCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "version",
+		Short: "Show which version this is",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), version.Get())
+			return err
+		},
+	}
+}
