@@ -9,6 +9,7 @@ import (
 
 	"aether.io/aether/internal/cli/standalone/progress"
 	"aether.io/aether/internal/process/atomicfile"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 )
 
@@ -94,22 +95,21 @@ const (
 // keep writes a file of the supervisor's own. A disk that is full is no reason to stop
 // serving: it is told, and tried again until ctx is done.
 func keep(ctx context.Context, n *progress.Narrator, path string, text []byte) {
+	retry := backoff.Exact(firstRetry, lastRetry)
 	// Exits: it is written, or ctx is done.
-	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+	for {
 		err := atomicfile.Write(path, text, 0o600)
-		if err == nil && wait > firstRetry {
+		if err == nil && retry.Failures() > 0 {
 			n.Say("state", "%s is written now", path)
 		}
 		if err == nil {
 			return
 		}
-		if wait == firstRetry {
+		if retry.Failures() == 0 {
 			n.Say("state", "! %v; it is tried again", err)
 		}
-		select {
-		case <-ctx.Done():
+		if retry.Wait(ctx) != nil {
 			return
-		case <-time.After(wait):
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/process/backoff"
 )
 
 // askTimeout is for one question about a definition.
@@ -25,7 +25,7 @@ const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=
 // were seen, that the definition is in order. Those of a definition that goes stay in doubt:
 // when it comes back a list says what is there.
 func (m *mirror) confirm(ctx context.Context, intact func(context.Context) (bool, error)) {
-	pause := minBackoff
+	retry := backoff.Exact(minBackoff, maxBackoff)
 	// Exits: ctx is done.
 	for {
 		select {
@@ -39,14 +39,13 @@ func (m *mirror) confirm(ctx context.Context, intact func(context.Context) (bool
 		}
 		ok, err := intact(ctx)
 		if err != nil {
-			if run.Sleep(ctx, pause) != nil {
+			if retry.Wait(ctx) != nil {
 				return
 			}
-			pause = min(2*pause, maxBackoff)
 			m.doubt()
 			continue
 		}
-		pause = minBackoff
+		retry.Reset()
 		if ok {
 			m.settle(doubted)
 		}

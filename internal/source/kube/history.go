@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
-	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/source"
 )
 
@@ -112,18 +112,17 @@ func (in *intake) presentEpoch() (epoch uint64, known bool) {
 func (s *Source) keepEpoch(ctx context.Context) {
 	tick := time.NewTicker(epochEvery)
 	defer tick.Stop()
-	pause := minBackoff
+	retry := backoff.Exact(minBackoff, maxBackoff)
 	// Exits: ctx is done.
 	for {
 		if err := s.agreeOnEpoch(ctx); err != nil {
 			s.intake.fault("epoch", source.Warning, fmt.Sprintf("which history of the API this is cannot be kept: %v", err))
-			if run.Sleep(ctx, pause) != nil {
+			if retry.Wait(ctx) != nil {
 				return
 			}
-			pause = min(2*pause, maxBackoff)
 			continue
 		}
-		pause = minBackoff
+		retry.Reset()
 		s.intake.fault("epoch", source.Warning, "")
 		select {
 		case <-ctx.Done():

@@ -3,7 +3,6 @@ package kube
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -18,8 +17,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
-	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/source"
 )
 
@@ -55,7 +54,7 @@ func (s *Source) follow(ctx context.Context, k kind, into *mirror) error {
 func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Object, into cache.ReflectorStore) error {
 	var reflector *cache.Reflector
 	var since uint64 // the turn to which reflector belongs
-	pause := minBackoff
+	retry := backoff.Jittered(minBackoff, maxBackoff)
 	// Exits: ctx is done.
 	for {
 		turn, ends := s.intake.present()
@@ -78,12 +77,11 @@ func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Ob
 		_ = reflector.ListAndWatchWithContext(one)
 		cancel()
 		if time.Since(started) > maxBackoff {
-			pause = minBackoff
+			retry.Reset()
 		}
-		if err := run.Sleep(ctx, pause/2+rand.N(pause/2)); err != nil {
+		if err := retry.Wait(ctx); err != nil {
 			return err
 		}
-		pause = min(2*pause, maxBackoff)
 	}
 }
 

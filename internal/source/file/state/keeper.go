@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 )
 
@@ -138,7 +139,7 @@ func (k *Keeper) Close() {
 func (k *Keeper) Run() {
 	defer close(k.done)
 	var retry <-chan time.Time // nil: all that was pending is written
-	wait := firstRetry
+	delays := backoff.Exact(firstRetry, lastRetry)
 	// Exits: stopped, with nothing pending.
 	for stopped := false; !stopped; {
 		select {
@@ -156,11 +157,11 @@ func (k *Keeper) Run() {
 			}
 		}
 		if k.tell(k.write()); k.Fault() == nil {
-			retry, wait = nil, firstRetry
+			retry = nil
+			delays.Reset()
 			continue
 		}
-		retry = time.After(wait)
-		wait = min(2*wait, lastRetry)
+		retry = time.After(delays.Next())
 	}
 }
 

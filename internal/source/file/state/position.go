@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/atomicfile"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/routing"
 )
 
@@ -51,7 +52,7 @@ type Position struct {
 
 	fault   error // why nothing can be claimed; nil: nothing is wrong
 	retryAt time.Time
-	wait    time.Duration
+	delays  backoff.Backoff
 	now     func() time.Time                                       // time.Now, but in tests
 	write   func(path string, data []byte, mode os.FileMode) error // atomicfile.Write, but in tests
 }
@@ -65,6 +66,7 @@ func OpenPosition(path string, now time.Time) (p *Position, lost, err error) {
 }
 
 func (p *Position) open(now time.Time) (opened *Position, lost, err error) {
+	p.delays = backoff.Exact(firstRetry, lastRetry)
 	data, unread := os.ReadFile(p.path)
 	err = unread
 	if err == nil {
@@ -109,11 +111,11 @@ func (p *Position) Claim() {
 		ceiling = p.next + reserve
 	}
 	if p.fault = p.record(ceiling); p.fault != nil {
-		p.wait = min(max(2*p.wait, firstRetry), lastRetry)
-		p.retryAt = p.now().Add(p.wait)
+		p.retryAt = p.now().Add(p.delays.Next())
 		return
 	}
-	p.Ceiling, p.wait, p.retryAt = ceiling, 0, time.Time{}
+	p.Ceiling, p.retryAt = ceiling, time.Time{}
+	p.delays.Reset()
 }
 
 // Rewrite writes the claim again, where the file of the last one may be gone.

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"aether.io/aether/internal/process/backoff"
 )
 
 // The defaults of a Config.
@@ -171,15 +173,16 @@ type call struct {
 // reports false if the disk was closed meanwhile.
 func (c *call) persist(do func() error) bool {
 	d := c.disk
+	retry := backoff.Exact(d.cfg.Retry, retryMost)
 	// Exits: the operation returned, or the disk is closed.
-	for wait := d.cfg.Retry; ; wait = min(2*wait, retryMost) {
+	for {
 		if d.cfg.Before != nil {
 			d.cfg.Before(c.path)
 		}
 		if err := do(); !errors.Is(err, os.ErrDeadlineExceeded) {
 			return true
 		}
-		timer := time.NewTimer(wait)
+		timer := time.NewTimer(retry.Next())
 		select {
 		case <-d.stop:
 			timer.Stop()
