@@ -1,0 +1,144 @@
+//go:build component
+
+package compat_test
+
+import (
+	"context"
+	"encoding/json"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"aether.io/aether/test/compat/fixture"
+)
+
+var programs = []string{"aetherctl", "aether-controller", "aether-proxy"}
+
+// result is the outcome of a command.
+type result struct {
+	stdout, stderr string
+	code           int
+}
+
+// run runs a command line in dir, which is also its home directory. The command inherits no
+// environment, so it cannot find the user's cluster or standalone instances.
+func (tr tree) run(t *testing.T, dir, line string, env ...string) result {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	args := strings.Fields(line)
+	cmd := exec.CommandContext(ctx, filepath.Join(tr.bin, args[0]), args[1:]...)
+	var stdout, stderr strings.Builder
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, append([]string{"HOME=" + dir}, env...), &stdout, &stderr
+	if err := cmd.Run(); cmd.ProcessState == nil || ctx.Err() != nil {
+		t.Fatalf("%s: %v\n%s", line, err, stderr.String())
+	}
+	return result{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
+}
+
+var flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+)( \S+)?  `)
+
+// commands extracts commands, aliases and flags from the output of --help.
+func commands(t *testing.T, tr tree) names {
+	found, dir := names{}, t.TempDir()
+	var visit func(command string)
+	visit = func(command string) {
+		found[command] = true
+		help := tr.run(t, dir, command+" --help").stdout
+		section := func(title string) string {
+			_, rest, _ := strings.Cut(help, "\n"+title+":\n")
+			body, _, _ := strings.Cut(rest, "\n\n")
+			return body
+		}
+		for alias := range strings.FieldsSeq(strings.ReplaceAll(section("Aliases"), ",", "")) {
+			found.addf("%s (alias %s)", command, alias)
+		}
+		for _, m := range flagLine.FindAllStringSubmatch(section("Flags")+"\n"+section("Global Flags"), -1) {
+			found.addf("%s %s%s", command, m[2], m[3])
+			if m[1] != "" {
+				found.addf("%s %s (short %s)", command, m[2], m[1])
+			}
+		}
+		for line := range strings.Lines(section("Available Commands")) {
+			visit(command + " " + strings.Fields(line)[0])
+		}
+	}
+	for _, program := range programs {
+		visit(program)
+	}
+	return found
+}
+
+// exitCodes extracts the exit codes of commands that need no running instance.
+func exitCodes(t *testing.T, tr tree) names {
+	found, dir := names{}, t.TempDir()
+	write(t, filepath.Join(dir, "valid.yaml"), fixture.Route("shop", fixture.ValidMatch))
+	write(t, filepath.Join(dir, "invalid.yaml"), fixture.Route("shop", fixture.InvalidMatch))
+	for _, line := range []string{
+		"aetherctl version",
+		"aetherctl unknown",
+		"aetherctl config unknown",
+		"aetherctl discovery unknown",
+		"aetherctl analyze valid.yaml",
+		"aetherctl analyze valid.yaml --complete",
+		"aetherctl analyze invalid.yaml",
+		"aetherctl analyze invalid.yaml --fail-on never",
+		"aetherctl analyze absent.yaml",
+		"aetherctl analyze --unknown",
+		"aetherctl config diff absent.yaml --state-dir absent",
+		"aetherctl explain AET4001",
+		"aetherctl explain unknown",
+		"aetherctl status --state-dir absent",
+		"aetherctl standalone absent",
+		"aether-controller --unknown",
+		"aether-controller --kubeconfig absent",
+		"aether-controller --version",
+		"aether-proxy",
+		"aether-proxy --unknown",
+		"aether-proxy --version",
+		"aether-proxy drain",
+		"aether-proxy drain --drain-socket absent --timeout 1s",
+	} {
+		found.addf("%s: exit %d", line, tr.run(t, dir, line).code)
+	}
+	return found
+}
+
+var variableName = regexp.MustCompile(`^((AETHER|COXSWAIN|XDG)_[A-Z_]+|GOGC)$`)
+
+// environment extracts the environment variables that the source names. It also sets each to an
+// invalid value and records which commands then fail differently, which shows that they read it.
+func environment(t *testing.T, tr tree) names {
+	found, dir := names{}, t.TempDir()
+	write(t, filepath.Join(dir, "manifests/gateway.yaml"), fixture.Gateway)
+	const invalid = "/dev/null/invalid value"
+	for name := range stringLiterals(tr.sources(t)...) {
+		if !variableName.MatchString(name) {
+			continue
+		}
+		found[name] = true
+		if code := tr.run(t, dir, "aether-controller --kubeconfig absent", name+"="+invalid).code; code != 1 {
+			found.addf("%s: aether-controller exits %d if it is invalid", name, code)
+		}
+		if strings.Contains(tr.run(t, dir, "aetherctl standalone manifests", "AETHER_ENVOY=/dev/null/envoy", name+"="+invalid).stderr, invalid) {
+			found.addf("%s: aetherctl standalone reports an invalid value", name)
+		}
+	}
+	return found
+}
+
+// analysisCodes extracts the finding codes and their severities from aetherctl explain.
+func analysisCodes(t *testing.T, tr tree) names {
+	var codes []struct{ Code, Severity string }
+	if err := json.Unmarshal([]byte(tr.run(t, t.TempDir(), "aetherctl explain -o json").stdout), &codes); err != nil {
+		t.Fatal(err)
+	}
+	found := names{}
+	for _, c := range codes {
+		found.addf("%s %s", c.Code, c.Severity)
+	}
+	return found
+}

@@ -1,0 +1,135 @@
+//go:build component
+
+package compat_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/instance"
+)
+
+// runtimeNames extracts JSON fields, enum values, exit codes and metrics from a running instance.
+func runtimeNames(t *testing.T, tr tree) names {
+	s := newStandalone(t)
+	in := s.start(t, tr.bin)
+	s.degrade(t, in)
+	s.awaitState(t, "logs/access.log", "after-degrade")
+	s.awaitState(t, "status/httproute/default/after-degrade.yaml", "reason: Programmed")
+	write(t, filepath.Join(s.dir, "changed.yaml"), meshConfig(5))
+	if *record {
+		return s.observe(t, tr, in)
+	}
+	// Statuses and metrics are updated asynchronously, so wait for the recorded names to appear.
+	var found names
+	fixture.Await(t, func() error {
+		found = s.observe(t, tr, in)
+		if gone := missing(t, "runtime", found); len(gone) > 0 {
+			return fmt.Errorf("the instance does not expose these released names:\n%s", strings.Join(gone, "\n"))
+		}
+		return nil
+	})
+	return found
+}
+
+func (s standalone) observe(t *testing.T, tr tree, in *instance.Instance) names {
+	t.Helper()
+	found := names{}
+	command := func(name, flags string) {
+		r := tr.run(t, s.dir, name+" -o json "+flags)
+		found.addf("%s: exit %d", name, r.code)
+		found.addJSON(name+": ", []byte(r.stdout))
+	}
+	command("aetherctl analyze manifests", "")
+	command("aetherctl explain AET4001", "")
+	for _, name := range []string{
+		"status --check", "get processes", "get proxies", "get resources", "get identity",
+		"config get --effective", "config diff changed.yaml", "config diff manifests/mesh.yaml",
+	} {
+		command("aetherctl "+name, "--state-dir state")
+	}
+	for socket, paths := range map[string][]string{
+		in.State.ControllerSocket(): {"/v1/proxies", "/v1/resources", "/v1/identity", "/v1/status", "/v1/problems", "/v1/config"},
+		in.State.ProxySocket():      {"/readyz", "/v1/resources"},
+	} {
+		for _, path := range paths {
+			found.addJSON(filepath.Base(socket)+" "+path+": ", get(t, socket, path))
+		}
+		found.addMetrics(t, filepath.Base(socket)+" /metrics: ", get(t, socket, "/metrics"))
+	}
+	line, _, _ := bytes.Cut(must(os.ReadFile(filepath.Join(s.config.StateDir, "logs/access.log")))(t), []byte("\n"))
+	found.addJSON("access.log: ", line)
+	return found
+}
+
+func get(t *testing.T, socket, path string) []byte {
+	t.Helper()
+	client := http.Client{Timeout: time.Minute, Transport: &http.Transport{
+		DisableKeepAlives: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
+		},
+	}}
+	resp := must(client.Get("http://aether" + path))(t)
+	defer resp.Body.Close()
+	return must(io.ReadAll(resp.Body))(t)
+}
+
+var (
+	enumField = regexp.MustCompile(`\.(kind|type|reason|state|severity|result|scope|from)$`)
+	enumValue = regexp.MustCompile(`^"[\w./]+"$`)
+)
+
+// addJSON adds the path of every field in a JSON document, and the values of enum-like fields.
+func (n names) addJSON(path string, document json.RawMessage) {
+	var object map[string]json.RawMessage
+	var array []json.RawMessage
+	switch {
+	case json.Unmarshal(document, &object) == nil:
+		for key, value := range object {
+			n[path+"."+key] = true
+			n.addJSON(path+"."+key, value)
+		}
+	case json.Unmarshal(document, &array) == nil:
+		for _, value := range array {
+			n.addJSON(path+"[]", value)
+		}
+	case enumField.MatchString(path) && enumValue.Match(document):
+		n.addf("%s = %s", path, document)
+	}
+}
+
+// addMetrics adds the name, type and labels of Aether's metrics, and the values of enum-like labels.
+func (n names) addMetrics(t *testing.T, prefix string, page []byte) {
+	t.Helper()
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	for name, family := range must(parser.TextToMetricFamilies(bytes.NewReader(page)))(t) {
+		if !metricName.MatchString(name) {
+			continue
+		}
+		n.addf("%s%s %s", prefix, name, family.GetType())
+		for _, metric := range family.GetMetric() {
+			for _, label := range metric.GetLabel() {
+				n.addf("%s%s{%s}", prefix, name, label.GetName())
+				if enumField.MatchString("." + label.GetName()) {
+					n.addf("%s%s{%s=%q}", prefix, name, label.GetName(), label.GetValue())
+				}
+			}
+		}
+	}
+}

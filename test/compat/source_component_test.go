@@ -1,0 +1,158 @@
+//go:build component
+
+package compat_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// Some names appear at run time only on a cluster or after a rare failure. This file extracts them
+// from the packages that the binaries link, wherever those packages are.
+
+const module = "aether.io/aether/"
+
+type goPackage struct {
+	ImportPath, Dir, Export string
+	GoFiles                 []string
+}
+
+// goList runs go list and returns the packages that belong to this module.
+func (tr tree) goList(t *testing.T, args ...string) (packages []goPackage) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-json=ImportPath,Dir,Export,GoFiles"}, args...)...)
+	cmd.Dir, cmd.Stderr = tr.root, t.Output()
+	for decoder := json.NewDecoder(bytes.NewReader(must(cmd.Output())(t))); decoder.More(); {
+		var p goPackage
+		if err := decoder.Decode(&p); err != nil {
+			t.Fatal(err)
+		}
+		if strings.HasPrefix(p.ImportPath, module) {
+			packages = append(packages, p)
+		}
+	}
+	return packages
+}
+
+// sources parses the files of this module that are compiled into the binaries.
+func (tr tree) sources(t *testing.T) (files []ast.Node) {
+	t.Helper()
+	for _, p := range tr.goList(t, "-deps", "./cmd/...") {
+		for _, name := range p.GoFiles {
+			files = append(files, must(parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution))(t))
+		}
+	}
+	return files
+}
+
+// stringValue returns the value of a string literal, or "" for any other node.
+func stringValue(node ast.Node) (value string) {
+	if literal, ok := node.(*ast.BasicLit); ok && literal.Kind == token.STRING {
+		value, _ = strconv.Unquote(literal.Value) // the parser has validated it
+	}
+	return value
+}
+
+func stringLiterals(roots ...ast.Node) names {
+	found := names{}
+	for _, root := range roots {
+		for node := range ast.Preorder(root) {
+			found[stringValue(node)] = true
+		}
+	}
+	return found
+}
+
+var (
+	camelCase        = regexp.MustCompile(`^(config\.aether\.io/)?[A-Z]+[a-z][A-Za-z]+$`)
+	gatewayAPIReason = regexp.MustCompile(`^(?:Gateway|GatewayClass|Listener|ListenerSet|ListenerEntry|Route|Policy|BackendTLSPolicy)(?:Reason|ConditionStatus|Condition)([A-Z]\w+)$`)
+)
+
+// reasons extracts condition types, condition and Event reasons, and similar CamelCase values. Only
+// declared constants are recorded, but any string literal satisfies the check.
+func reasons(t *testing.T, tr tree) names {
+	found := names{}
+	for _, file := range tr.sources(t) {
+		for node := range ast.Preorder(file) {
+			switch node := node.(type) {
+			case *ast.GenDecl:
+				if node.Tok == token.CONST {
+					maps.Copy(found, stringLiterals(node))
+				}
+			case *ast.SelectorExpr:
+				if m := gatewayAPIReason.FindStringSubmatch(node.Sel.Name); m != nil && m[1] != "Type" && m[1] != "Reason" {
+					found[m[1]] = true
+				}
+			}
+		}
+		if !*record {
+			maps.Copy(found, stringLiterals(file))
+		}
+	}
+	maps.DeleteFunc(found, func(name string, _ bool) bool { return !camelCase.MatchString(name) })
+	return found
+}
+
+var metricName = regexp.MustCompile(`^(aether|coxswain)_[a-z_]*[a-z]$`)
+
+// metricNames extracts metric names. It also resolves names that a helper function in the same file
+// builds as "prefix_" + argument, with an optional "_total".
+func metricNames(t *testing.T, tr tree) names {
+	found := names{}
+	for _, file := range tr.sources(t) {
+		literals := stringLiterals(file)
+		maps.Copy(found, literals)
+		suffix := ""
+		if literals["_total"] {
+			suffix = "_total"
+		}
+		for prefix := range literals {
+			if stem, ok := strings.CutSuffix(prefix, "_"); ok && metricName.MatchString(stem) {
+				for _, argument := range helperArguments(file) {
+					found[prefix+argument+suffix] = true
+				}
+			}
+		}
+	}
+	maps.DeleteFunc(found, func(name string, _ bool) bool { return !metricName.MatchString(name) })
+	return found
+}
+
+// helperArguments returns the string literals passed as the first argument of unqualified calls.
+func helperArguments(file ast.Node) (arguments []string) {
+	for node := range ast.Preorder(file) {
+		if call, ok := node.(*ast.CallExpr); ok && len(call.Args) > 0 && stringValue(call.Args[0]) != "" {
+			if _, ok := call.Fun.(*ast.Ident); ok {
+				arguments = append(arguments, stringValue(call.Args[0]))
+			}
+		}
+	}
+	return arguments
+}
+
+var goldenOutput = regexp.MustCompile(`^(analyze|explain|status|(config|get|standalone)-\w+)\.json$`)
+
+// jsonOutput extracts fields from the golden files of aetherctl's own tests, which set every
+// optional field of its JSON output.
+func jsonOutput(t *testing.T, tr tree) names {
+	found := names{}
+	for _, p := range tr.goList(t, "-deps", "./cmd/aetherctl") {
+		for _, file := range must(filepath.Glob(filepath.Join(p.Dir, "testdata", "*.json")))(t) {
+			if name := filepath.Base(file); goldenOutput.MatchString(name) {
+				found.addJSON(name+" ", must(os.ReadFile(file))(t))
+			}
+		}
+	}
+	return found
+}

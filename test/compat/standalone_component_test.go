@@ -1,0 +1,130 @@
+//go:build component
+
+package compat_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/instance"
+)
+
+const standaloneObjects = `
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata: {name: coxswain}
+spec: {controllerName: config.aether.io/gateway-controller}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: shop}
+spec: {ports: [{port: 80}]}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: shop, labels: {kubernetes.io/service-name: shop}}
+addressType: IPv4
+ports: [{port: %d}]
+endpoints: [{addresses: [127.0.0.1]}]
+`
+
+func meshConfig(sampleRate int) string {
+	return fmt.Sprintf(`apiVersion: config.aether.io/v1
+kind: MeshConfig
+metadata: {name: default, namespace: aether-system}
+spec: {proxy: {accessLogsEnabled: true, accessLogSuccessSampleRate: %d}}
+`, sampleRate)
+}
+
+// routes are the HTTPRoutes of a standalone instance, named for their state after degrade.
+var routes = []string{"healthy", "invalid", "quarantined"}
+
+// standalone is a manifest directory and a state directory that either revision can serve.
+type standalone struct {
+	dir         string // parent of manifests/ and state/
+	config      instance.Config
+	certificate fixture.Certificate
+}
+
+func newStandalone(t *testing.T) standalone {
+	t.Helper()
+	backend := must(instance.StartBackend("shop", 0))(t)
+	t.Cleanup(backend.Close)
+	dir := t.TempDir()
+	s := standalone{dir: dir, certificate: fixture.NewCertificate(t), config: instance.Config{
+		Envoy: fixture.StrictEnvoy(t, os.Getenv("AETHER_ENVOY")), Args: []string{"--drain=0"},
+		Dir: filepath.Join(dir, "manifests"), StateDir: filepath.Join(dir, "state"),
+		Offset: must(instance.FreeOffset(fixture.HTTPPort, fixture.HTTPSPort))(t),
+	}}
+	write(t, filepath.Join(s.config.Dir, "gateway.yaml"), fmt.Sprintf(standaloneObjects, backend.Port)+fixture.Gateway)
+	write(t, filepath.Join(s.config.Dir, "secret.yaml"), s.certificate.Secret)
+	write(t, filepath.Join(s.config.Dir, "mesh.yaml"), meshConfig(100))
+	for _, name := range routes {
+		write(t, filepath.Join(s.config.Dir, name+".yaml"), fixture.Route(name, fixture.ValidMatch))
+	}
+	return s
+}
+
+// start runs the binaries in bin and waits until all routes respond on both listeners.
+func (s standalone) start(t *testing.T, bin string) *instance.Instance {
+	t.Helper()
+	s.config.Aetherctl = filepath.Join(bin, "aetherctl")
+	in := must(instance.Start(t.Context(), s.config))(t)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(in.Dump())
+		}
+		stop(t, in)
+	})
+	s.awaitRoutes(t, routes...)
+	return in
+}
+
+func stop(t *testing.T, in *instance.Instance) {
+	t.Helper()
+	if err := in.Stop(); err != nil {
+		t.Error(err)
+	}
+}
+
+func (s standalone) awaitRoutes(t *testing.T, routes ...string) {
+	t.Helper()
+	fixture.Await(t, func() error { return s.certificate.CheckRoutes(t.Context(), "127.0.0.1", s.config.Offset, routes...) })
+}
+
+// awaitState waits until a file in the state directory contains text.
+func (s standalone) awaitState(t *testing.T, name, text string) {
+	t.Helper()
+	fixture.Await(t, func() error {
+		content, err := os.ReadFile(filepath.Join(s.config.StateDir, name))
+		if err == nil && !strings.Contains(string(content), text) {
+			return fmt.Errorf("%s does not contain %q:\n%s", name, text, content)
+		}
+		return err
+	})
+}
+
+// degrade breaks the Secret and two routes. Their working versions then exist only in the state
+// directory: two as last known good objects, and one in a quarantine entry.
+func (s standalone) degrade(t *testing.T, in *instance.Instance) {
+	t.Helper()
+	s.awaitState(t, "status/meshconfig/aether-system/default.yaml", "applied: 1")
+	must(in.Write("secret.yaml", s.certificate.BrokenSecret))(t)
+	must(in.Write("invalid.yaml", fixture.Route("invalid", fixture.InvalidMatch)))(t)
+	must(in.Write("quarantined.yaml", fixture.Route("quarantined", fixture.RejectedMatch)))(t)
+	s.awaitState(t, "convictions.json", `"instead"`)
+	s.awaitState(t, "status/httproute/default/quarantined.yaml", "RefusedByProxy")
+	s.addRoute(t, in, "after-degrade")
+}
+
+// addRoute adds a route and waits until it responds, which shows that Envoy runs the controller's
+// current configuration.
+func (s standalone) addRoute(t *testing.T, in *instance.Instance, name string) {
+	t.Helper()
+	must(in.Write(name+".yaml", fixture.Route(name, fixture.ValidMatch)))(t)
+	s.awaitRoutes(t, name)
+}

@@ -1,0 +1,68 @@
+//go:build component
+
+package compat_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"aether.io/aether/test/compat/fixture"
+)
+
+// releasedState returns a stopped, degraded instance whose state the released revision wrote.
+func releasedState(t *testing.T) standalone {
+	t.Helper()
+	bin := released(t).bin
+	s := newStandalone(t)
+	in := s.start(t, bin)
+	s.degrade(t, in)
+	stop(t, in)
+	return s
+}
+
+func TestStandaloneUpgradeKeepsState(t *testing.T) {
+	s := releasedState(t)
+	stored := func() map[string]string {
+		files := map[string]string{}
+		for _, name := range []string{"ca/tls.crt", "ca/tls.key", "trust-bundle/ca.crt", "convictions.json"} {
+			files[name] = string(must(os.ReadFile(filepath.Join(s.config.StateDir, name)))(t))
+		}
+		return files
+	}
+	before := stored()
+
+	in := s.start(t, current.bin)
+	s.addRoute(t, in, "after-upgrade")
+	// These requests use the same address and ports. They succeed only if the controller restored
+	// the last known good Secret and route, and the quarantine entry.
+	if err := s.certificate.CheckRoutes(t.Context(), "127.0.0.1", s.config.Offset, routes...); err != nil {
+		t.Error(err)
+	}
+	if metrics := string(get(t, in.State.ControllerSocket(), "/metrics")); strings.Contains(metrics, "\ncoxswain_discovery_nacks_total{") {
+		t.Errorf("the quarantined route was sent to Envoy again:\n%s", metrics)
+	}
+	if diff := cmp.Diff(before, stored()); diff != "" {
+		t.Errorf("the upgrade changed stored state (-before +after):\n%s", diff)
+	}
+
+	must(in.Write("quarantined.yaml", fixture.Route("quarantined", fixture.ValidMatch)))(t)
+	s.awaitState(t, "status/httproute/default/quarantined.yaml", "reason: Programmed")
+}
+
+func TestProxyServesReleasedLastGoodStore(t *testing.T) {
+	s := releasedState(t)
+	// With a controller that never responds, the store is the proxy's only source of configuration.
+	bin := t.TempDir()
+	if out, err := exec.Command("cp", filepath.Join(current.bin, "aetherctl"), filepath.Join(current.bin, "aether-proxy"), bin).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if err := os.WriteFile(filepath.Join(bin, "aether-controller"), []byte("#!/bin/sh\nexec tail -f /dev/null\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	s.start(t, bin)
+}
