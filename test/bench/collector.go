@@ -83,7 +83,7 @@ func withCollector(ctx context.Context, envoyPath string, backend int, start fun
 	if err != nil {
 		return nil, err
 	}
-	all, err := world(port, backend, 1, true)
+	all, err := envoyResources(port, backend, 1, true)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func load(ctx context.Context, port int) ([]time.Duration, error) {
 	var work sync.WaitGroup
 	for range clients {
 		work.Go(func() {
-			c := &http.Client{Timeout: patience, Transport: &http.Transport{}}
+			c := &http.Client{Timeout: waitTimeout, Transport: &http.Transport{}}
 			defer c.CloseIdleConnections()
 			if _, err := await(ctx, c, port, host(0), time.Now(), map[int]int{}); err != nil {
 				return // detected by the response count below

@@ -31,7 +31,7 @@ func floor(ctx context.Context, envoyPath string, backend, n, edits int) (sample
 	if err != nil {
 		return sample{}, err
 	}
-	all, err := world(port, backend, n, false)
+	all, err := envoyResources(port, backend, n, false)
 	if err != nil {
 		return sample{}, err
 	}
@@ -92,9 +92,9 @@ func startEnvoy(ctx context.Context, work, path string) (*xds.Server, func(), er
 	return server, func() { _ = cmd.Process.Kill(); _ = cmd.Wait(); cancel(); <-served }, nil
 }
 
-// world returns a listener, the clusters with their endpoints, and n route scopes. If collector is
+// envoyResources returns a listener, the clusters with their endpoints, and n route scopes. If collector is
 // true, the listener exports telemetry.
-func world(port, backend, n int, collector bool) ([]*resource.Resource, error) {
+func envoyResources(port, backend, n int, collector bool) ([]*resource.Resource, error) {
 	models := []interface {
 		Resource() (*resource.Resource, error)
 	}{

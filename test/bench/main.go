@@ -25,7 +25,7 @@ import (
 const (
 	listenerPort = 8080
 	services     = 10 // all in use from the start, so a new route adds no Envoy cluster
-	patience     = 20 * time.Second
+	waitTimeout  = 20 * time.Second
 )
 
 // options holds the command's flags.
@@ -117,7 +117,7 @@ func run(ctx context.Context, aetherctl, envoy string, edits int) error {
 			}
 			fmt.Printf("%-12s %6d routes  %8s  %8s  %8s  %7.2f  %v\n", what.name, n, round(s.mean()), round(s.quantile(0.5)), round(s.quantile(1)),
 				float64(s.mean())/float64(first[what.name]), s.codes)
-			if err := s.clean(); err != nil {
+			if err := s.checkCodes(); err != nil {
 				return fmt.Errorf("%s at %d routes: %w", what.name, n, err)
 			}
 		}
@@ -141,7 +141,7 @@ func (s sample) mean() time.Duration {
 
 func (s sample) quantile(q float64) time.Duration { return s.took[int(q*float64(len(s.took)-1))] }
 
-func (s sample) clean() error {
+func (s sample) checkCodes() error {
 	for code := range s.codes {
 		if code != http.StatusOK && code != http.StatusNotFound {
 			return fmt.Errorf("status codes other than 404 and 200 were seen: %v", s.codes)
@@ -163,7 +163,7 @@ func await(ctx context.Context, c *http.Client, port int, host string, at time.T
 		if code == http.StatusOK {
 			return took, nil
 		}
-		if took > patience {
+		if took > waitTimeout {
 			return 0, fmt.Errorf("%s does not answer 200: %v", host, codes)
 		}
 		time.Sleep(200 * time.Microsecond) // leave CPU time for the system being measured
@@ -244,14 +244,14 @@ func wholePath(ctx context.Context, aetherctl, envoy string, backend, n, edits i
 // settle waits until n route statuses are written, so that startup work does not affect the
 // measurement.
 func settle(ctx context.Context, dir string, n int) error {
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		written, _ := os.ReadDir(dir) // a missing directory counts as empty
 		if len(written) >= n {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("%d of %d statuses are written after %s", len(written), n, patience)
+			return fmt.Errorf("%d of %d statuses are written after %s", len(written), n, waitTimeout)
 		}
 		select {
 		case <-ctx.Done():

@@ -82,7 +82,7 @@ func standaloneContender(ctx context.Context, bin string, o options) (c contende
 	}
 	return func() ([]time.Duration, error) {
 		s, err := wholePath(ctx, filepath.Join(bin, "aetherctl"), o.envoy, backend.Port, o.routes, o.edits)
-		return s.took, errors.Join(err, s.clean())
+		return s.took, errors.Join(err, s.checkCodes())
 	}, backend.Close, nil
 }
 

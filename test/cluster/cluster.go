@@ -146,7 +146,7 @@ func (u *up) network(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if owner != "" && owner != u.dir && !(Cluster{owner}).runs() {
+	if owner != "" && owner != u.dir && !(Cluster{owner}).running() {
 		if err := network.Remove(ctx, owner); err != nil {
 			return err
 		}
@@ -154,8 +154,8 @@ func (u *up) network(ctx context.Context) error {
 	return network.Create(ctx, u.dir)
 }
 
-// runs reports whether any node is running.
-func (c Cluster) runs() bool {
+// running reports whether any node is running.
+func (c Cluster) running() bool {
 	for _, n := range c.nodes() {
 		if p, err := c.Node(n).Process(); err != nil || p.PID != 0 {
 			return true

@@ -20,8 +20,8 @@ import (
 	"aether.io/aether/test/cluster/node"
 )
 
-// patience limits each wait. A whole cold start takes about a minute on two busy cores.
-const patience = 3 * time.Minute
+// waitTimeout limits each wait. A whole cold start takes about a minute on two busy cores.
+const waitTimeout = 3 * time.Minute
 
 //go:embed files/dns.yaml
 var dnsManifest string
@@ -178,7 +178,7 @@ func (u *up) ready(ctx context.Context) error {
 			return err
 		}
 	}
-	timeout := "--timeout=" + patience.String()
+	timeout := "--timeout=" + waitTimeout.String()
 	for n := network.Node(1); int(n) <= u.Nodes; n++ {
 		for _, condition := range []string{"create", "condition=Ready"} {
 			if _, err := u.Kubectl(ctx, "", "wait", "--for="+condition, "node/"+n.Name(), timeout); err != nil {
@@ -209,7 +209,7 @@ var resolver = &net.Resolver{
 
 // await polls try until it succeeds. On timeout it returns the last error.
 func await(ctx context.Context, try func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()

@@ -25,8 +25,8 @@ const (
 	httpsPort = 8443
 )
 
-// patience limits each wait.
-const patience = 20 * time.Second
+// waitTimeout limits each wait.
+const waitTimeout = 20 * time.Second
 
 type demo struct {
 	keep     bool
@@ -64,38 +64,38 @@ func (d *demo) run(ctx context.Context, aetherctl, envoy, examples string) error
 			}
 			return fmt.Errorf("step %d: %w", i+1, err)
 		}
-		d.listen(ctx)
+		d.awaitOutput(ctx)
 	}
 	if d.keep {
-		d.play(ctx)
+		d.keepRunning(ctx)
 	}
 	return nil
 }
 
 // aetherctl reports a change slightly after it takes effect, so each step waits for its output.
 const (
-	lull    = 300 * time.Millisecond // the output is complete after this much silence
-	longest = 10 * lull
+	quietPeriod   = 300 * time.Millisecond // the output is complete after this much silence
+	maxOutputWait = 10 * quietPeriod
 )
 
-// listen waits for a limited time until aetherctl stops printing.
-func (d *demo) listen(ctx context.Context) {
-	told := len(d.in.Output())
-	tick := time.NewTicker(lull / 10)
+// awaitOutput waits for a limited time until aetherctl stops printing.
+func (d *demo) awaitOutput(ctx context.Context) {
+	printed := len(d.in.Output())
+	tick := time.NewTicker(quietPeriod / 10)
 	defer tick.Stop()
-	for began, since := time.Now(), time.Now(); time.Since(since) < lull && time.Since(began) < longest; {
+	for began, since := time.Now(), time.Now(); time.Since(since) < quietPeriod && time.Since(began) < maxOutputWait; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		if now := len(d.in.Output()); now != told {
-			told, since = now, time.Now()
+		if now := len(d.in.Output()); now != printed {
+			printed, since = now, time.Now()
 		}
 	}
 }
 
-func say(format string, args ...any) { fmt.Printf("   "+format+"\n", args...) }
+func printf(format string, args ...any) { fmt.Printf("   "+format+"\n", args...) }
 
 func (d *demo) start(ctx context.Context, aetherctl, envoy string) error {
 	var err error
@@ -110,7 +110,7 @@ func (d *demo) start(ctx context.Context, aetherctl, envoy string) error {
 	if err != nil {
 		return err
 	}
-	say("ready after %s", time.Since(began).Round(time.Millisecond))
+	printf("ready after %s", time.Since(began).Round(time.Millisecond))
 	return nil
 }
 
@@ -135,7 +135,7 @@ func (d *demo) weights(ctx context.Context) error {
 		}
 		count[body]++
 	}
-	say("shop-v1 answered %d, shop-v2 %d", count["shop-v1"], count["shop-v2"])
+	printf("shop-v1 answered %d, shop-v2 %d", count["shop-v1"], count["shop-v2"])
 	if count["shop-v1"] < 140 || count["shop-v2"] == 0 {
 		return errors.New("traffic was not split according to the weights")
 	}
@@ -175,11 +175,11 @@ func (d *demo) shift(ctx context.Context) error {
 		default:
 			run++
 		}
-		if time.Since(at) > patience {
+		if time.Since(at) > waitTimeout {
 			return errors.New("traffic did not shift to shop-v2")
 		}
 	}
-	say("all requests reach shop-v2, starting %s after the edit", first.Sub(at).Round(100*time.Microsecond))
+	printf("all requests reach shop-v2, starting %s after the edit", first.Sub(at).Round(100*time.Microsecond))
 	return nil
 }
 
@@ -201,14 +201,14 @@ func (d *demo) addHost(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	say("blog.example.com was live %s after the file was written; responses: %s", took.Round(100*time.Microsecond), codes)
+	printf("blog.example.com was live %s after the file was written; responses: %s", took.Round(100*time.Microsecond), codes)
 	return nil
 }
 
-// answers counts responses by status code.
-type answers map[int]int
+// statusCounts counts responses by status code.
+type statusCounts map[int]int
 
-func (a answers) String() string {
+func (a statusCounts) String() string {
 	var list []string
 	for _, code := range slices.Sorted(maps.Keys(a)) {
 		times := "times"
@@ -221,12 +221,12 @@ func (a answers) String() string {
 }
 
 // newHost writes a manifest and polls host until it returns 200.
-func (d *demo) newHost(ctx context.Context, file, host, text string) (time.Duration, answers, error) {
+func (d *demo) newHost(ctx context.Context, file, host, text string) (time.Duration, statusCounts, error) {
 	at, err := d.in.Write(file, text)
 	if err != nil {
 		return 0, nil, err
 	}
-	codes := answers{}
+	codes := statusCounts{}
 	for {
 		code, _ := d.get(ctx, host)
 		took := time.Since(at)
@@ -237,7 +237,7 @@ func (d *demo) newHost(ctx context.Context, file, host, text string) (time.Durat
 		if code != http.StatusNotFound {
 			return 0, codes, fmt.Errorf("%s answered %d, want only 404 and then 200", host, code)
 		}
-		if took > patience {
+		if took > waitTimeout {
 			return 0, codes, fmt.Errorf("%s does not answer 200: %s", host, codes)
 		}
 	}
@@ -253,11 +253,11 @@ func (d *demo) accessLogs(ctx context.Context) error {
 		d.get(ctx, "shop.example.com")
 		if text, err := os.ReadFile(path); err == nil && len(text) > 0 {
 			line, _, _ := bytes.Cut(text, []byte("\n"))
-			say("first line in logs/access.log %s after the edit, %d requests later, without a listener update:", time.Since(at).Round(time.Millisecond), n+1)
-			say("%s", line)
+			printf("first line in logs/access.log %s after the edit, %d requests later, without a listener update:", time.Since(at).Round(time.Millisecond), n+1)
+			printf("%s", line)
 			return nil
 		}
-		if time.Since(at) > patience {
+		if time.Since(at) > waitTimeout {
 			return errors.New("no access log entry was written")
 		}
 	}
@@ -295,11 +295,11 @@ func (d *demo) https(ctx context.Context) error {
 		if err == nil {
 			_ = resp.Body.Close()
 			if resp.StatusCode == http.StatusOK {
-				say("%s over %s with a verified certificate, %s after the edit", resp.Status, resp.Proto, time.Since(at).Round(time.Millisecond))
+				printf("%s over %s with a verified certificate, %s after the edit", resp.Status, resp.Proto, time.Since(at).Round(time.Millisecond))
 				return nil
 			}
 		}
-		if time.Since(at) > patience {
+		if time.Since(at) > waitTimeout {
 			return fmt.Errorf("HTTPS is not served: %w", err)
 		}
 	}
@@ -307,7 +307,7 @@ func (d *demo) https(ctx context.Context) error {
 
 func (d *demo) kill(ctx context.Context) error {
 	stop := make(chan struct{})
-	codes := answers{}
+	codes := statusCounts{}
 	var load sync.WaitGroup
 	load.Go(func() {
 		for {
@@ -326,7 +326,7 @@ func (d *demo) kill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	say("responses during the restarts: %s", codes)
+	printf("responses during the restarts: %s", codes)
 	if len(codes) != 1 || codes[http.StatusOK] == 0 {
 		return errors.New("requests were lost")
 	}
@@ -349,18 +349,18 @@ func (d *demo) killOne(ctx context.Context, name string) error {
 	if err != nil || pid == old {
 		return fmt.Errorf("%s was not restarted (%w)", name, err)
 	}
-	say("%s killed (pid %d) and restarted (pid %d); a route written meanwhile answered 200 after %s (%s after the kill)",
+	printf("%s killed (pid %d) and restarted (pid %d); a route written meanwhile answered 200 after %s (%s after the kill)",
 		name, old, pid, took.Round(time.Millisecond), time.Since(began).Round(time.Millisecond))
 	return nil
 }
 
-func (d *demo) play(ctx context.Context) {
-	say("")
+func (d *demo) keepRunning(ctx context.Context) {
+	printf("")
 	fmt.Printf("Aether is still running. Try:\n")
-	say("curl -H 'Host: shop.example.com' http://127.0.0.1:%d/", httpPort+d.offset)
-	say("edit the files in %s", d.in.Dir)
-	say("bin/aetherctl status --state-dir %s", d.in.State.Root())
-	say("bin/aetherctl get proxies --state-dir %s", d.in.State.Root())
+	printf("curl -H 'Host: shop.example.com' http://127.0.0.1:%d/", httpPort+d.offset)
+	printf("edit the files in %s", d.in.Dir)
+	printf("bin/aetherctl status --state-dir %s", d.in.State.Root())
+	printf("bin/aetherctl get proxies --state-dir %s", d.in.State.Root())
 	fmt.Printf("Press Ctrl-C to stop Aether and remove the demo's files.\n")
 	<-ctx.Done()
 }

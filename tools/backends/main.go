@@ -49,11 +49,11 @@ func run(folder string) error {
 	if err != nil {
 		return err
 	}
-	made, err := stage.Make(e)
+	certificates, err := stage.Make(e)
 	if err != nil {
 		return err
 	}
-	servers, err := start(ctx, e, made)
+	servers, err := start(ctx, e, certificates)
 	defer func() {
 		for _, s := range servers {
 			s.Close()
@@ -62,9 +62,9 @@ func run(folder string) error {
 	if err != nil {
 		return err
 	}
-	if len(made.Objects) > 0 {
+	if len(certificates.Objects) > 0 {
 		path := filepath.Join(folder, example.MadeFile)
-		if err := share(made, path); err != nil {
+		if err := writeCertificates(certificates, path); err != nil {
 			return err
 		}
 		defer os.Remove(path)
@@ -74,7 +74,7 @@ func run(folder string) error {
 		return err
 	}
 	defer os.RemoveAll(clients)
-	if err := writeClients(made.Clients, clients); err != nil {
+	if err := writeClients(certificates.Clients, clients); err != nil {
 		return err
 	}
 	suggest(os.Stdout, e, folder, clients)
@@ -111,7 +111,7 @@ func read(folder string) (*example.Example, error) {
 }
 
 // start starts the backends. On error it also returns those that started, for the caller to close.
-func start(ctx context.Context, e *example.Example, made *stage.Certificates) ([]*echo.Server, error) {
+func start(ctx context.Context, e *example.Example, certificates *stage.Certificates) ([]*echo.Server, error) {
 	objects, err := stage.Objects(e)
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func start(ctx context.Context, e *example.Example, made *stage.Certificates) ([
 		if e.Backends[p.Slice].Absent {
 			continue
 		}
-		config, err := made.Backend(e, p.Slice)
+		config, err := certificates.Backend(e, p.Slice)
 		if err != nil {
 			return servers, err
 		}
@@ -138,9 +138,9 @@ func start(ctx context.Context, e *example.Example, made *stage.Certificates) ([
 	return servers, nil
 }
 
-// share writes the certificates as a manifest for the controller to read.
-func share(made *stage.Certificates, path string) error {
-	text, err := stage.Text(nil, made.Objects, stage.Change{})
+// writeCertificates writes the certificates as a manifest for the controller to read.
+func writeCertificates(certificates *stage.Certificates, path string) error {
+	text, err := stage.Text(nil, certificates.Objects, stage.Change{})
 	if err != nil {
 		return err
 	}

@@ -62,12 +62,12 @@ func TestClientFileHoldsCertificateAndKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stage.Make(e)
+	certificates, err := stage.Make(e)
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	if err := writeClients(made.Clients, dir); err != nil {
+	if err := writeClients(certificates.Clients, dir); err != nil {
 		t.Fatal(err)
 	}
 	file := clientFile(dir, "ann")

@@ -44,7 +44,7 @@ func TestBackendImagesAreFoundInManifests(t *testing.T) {
 }
 
 func TestSuiteOutputIsParsed(t *testing.T) {
-	failed, passed, err := follow(strings.NewReader("=== RUN   TestConformance\nconformance: PASS A\n    conformance: PASS no\nconformance: SKIP B\nconformance: FAIL C\n"))
+	failed, passed, err := readResults(strings.NewReader("=== RUN   TestConformance\nconformance: PASS A\n    conformance: PASS no\nconformance: SKIP B\nconformance: FAIL C\n"))
 	if err != nil || passed != 1 || !cmp.Equal(failed, []string{"C"}) {
 		t.Errorf("failed %v, %d passed, %v", failed, passed, err)
 	}

@@ -10,8 +10,8 @@ import (
 	"aether.io/aether/test/cluster"
 )
 
-// patience limits the wait for a run's pods and namespaces to finish terminating.
-const patience = 3 * time.Minute
+// cleanupTimeout limits the wait for a run's pods and namespaces to finish terminating.
+const cleanupTimeout = 3 * time.Minute
 
 // kinds lists the resources that a run could leak. Pods are listed separately with their restart
 // counts, so that a crash during the run is detected.
@@ -39,7 +39,7 @@ func inventory(ctx context.Context, c cluster.Cluster) ([]string, error) {
 
 // awaitInventory waits until the cluster's inventory equals before.
 func awaitInventory(ctx context.Context, c cluster.Cluster, before []string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()

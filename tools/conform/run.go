@@ -41,8 +41,8 @@ type run struct {
 	log, report         string // file paths; an empty report disables it
 }
 
-// verdict matches the line that the suite's hook prints after each test.
-var verdict = regexp.MustCompile(`^conformance: (PASS|FAIL) (\S+)$`)
+// resultLine matches the line that the suite's hook prints after each test.
+var resultLine = regexp.MustCompile(`^conformance: (PASS|FAIL) (\S+)$`)
 
 // do runs the suite and prints each result as it arrives. The error lists the failed tests.
 func (r run) do(ctx context.Context) error {
@@ -77,7 +77,7 @@ func (r run) do(ctx context.Context) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	failed, passed, err := follow(io.TeeReader(out, log))
+	failed, passed, err := readResults(io.TeeReader(out, log))
 	if err := errors.Join(err, cmd.Wait()); err != nil {
 		return fmt.Errorf("%w; failed: %s; log in %s", err, strings.Join(failed, ", "), r.log)
 	}
@@ -87,12 +87,12 @@ func (r run) do(ctx context.Context) error {
 	return nil
 }
 
-// follow prints and collects the test results in the suite's output.
-func follow(out io.Reader) (failed []string, passed int, err error) {
+// readResults prints and collects the test results in the suite's output.
+func readResults(out io.Reader) (failed []string, passed int, err error) {
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, 16<<20) // lines can contain whole objects
 	for lines.Scan() {
-		m := verdict.FindStringSubmatch(lines.Text())
+		m := resultLine.FindStringSubmatch(lines.Text())
 		switch {
 		case m == nil:
 			continue

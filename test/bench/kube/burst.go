@@ -15,15 +15,15 @@ import (
 )
 
 const (
-	burst   = "burst"   // name of the Gateway that receives the routes
-	foreign = "foreign" // name of another controller's Gateway and GatewayClass
-	theirs  = 50        // number of routes on the foreign Gateway
+	burst         = "burst"   // name of the Gateway that receives the routes
+	foreign       = "foreign" // name of another controller's Gateway and GatewayClass
+	foreignRoutes = 50        // number of routes on the foreign Gateway
 )
 
 // Burst is the result of creating many routes at once.
 type Burst struct {
 	Creating      time.Duration // time to create all routes
-	Right         time.Duration // from the last creation until attachedRoutes is correct
+	Attached      time.Duration // from the last creation until attachedRoutes is correct
 	Settled       time.Duration // from the last creation until every status is written
 	GatewayWrites int           // Gateway status writes by the controller
 	RouteWrites   int           // route status writes by the controller
@@ -42,7 +42,7 @@ func CreateAtOnce(ctx context.Context, r *rig.Rig, routes int) (b Burst, err err
 		return b, err
 	}
 	defer func() { err = errors.Join(err, r.API.Delete(context.WithoutCancel(ctx), class)) }() // cluster-scoped, so not deleted with the namespace
-	if err := others(ctx, r, class); err != nil {
+	if err := createForeign(ctx, r, class); err != nil {
 		return b, err
 	}
 	if err := r.API.Create(ctx, &gatewayv1.Gateway{ObjectMeta: meta(burst), Spec: gatewayv1.GatewaySpec{
@@ -86,9 +86,9 @@ func CreateAtOnce(ctx context.Context, r *rig.Rig, routes int) (b Burst, err err
 		if !ok {
 			return b, fmt.Errorf("the watch ended before %d routes were attached", routes)
 		}
-		b.Right = at.Sub(last)
-	case <-time.After(patience):
-		return b, fmt.Errorf("%d routes are not attached after %s", routes, patience)
+		b.Attached = at.Sub(last)
+	case <-time.After(waitTimeout):
+		return b, fmt.Errorf("%d routes are not attached after %s", routes, waitTimeout)
 	case <-ctx.Done():
 		return b, ctx.Err()
 	}
@@ -100,16 +100,16 @@ func CreateAtOnce(ctx context.Context, r *rig.Rig, routes int) (b Burst, err err
 	return b, err
 }
 
-// others creates a Gateway and routes that belong to another controller, with that controller's
+// createForeign creates a Gateway and routes that belong to another controller, with that controller's
 // statuses.
-func others(ctx context.Context, r *rig.Rig, class *gatewayv1.GatewayClass) error {
+func createForeign(ctx context.Context, r *rig.Rig, class *gatewayv1.GatewayClass) error {
 	gw := &gatewayv1.Gateway{ObjectMeta: meta(foreign), Spec: gatewayv1.GatewaySpec{
 		GatewayClassName: foreign, Listeners: []gatewayv1.Listener{{Name: "http", Port: 80, Protocol: gatewayv1.HTTPProtocolType}},
 	}}
 	if err := r.API.Create(ctx, gw); err != nil {
 		return err
 	}
-	for i := range theirs {
+	for i := range foreignRoutes {
 		o := routeTo(i, "none", foreign)
 		if err := r.API.Create(ctx, o); err != nil {
 			return err
@@ -158,7 +158,7 @@ func AtOnce(ctx context.Context, r *rig.Rig, out io.Writer, routes int) error {
 		return err
 	}
 	fmt.Fprintf(out, "%d routes created at once, in %s\n", routes, b.Creating.Round(time.Millisecond))
-	fmt.Fprintf(out, "  attachedRoutes correct after              %s\n", b.Right.Round(time.Millisecond))
+	fmt.Fprintf(out, "  attachedRoutes correct after              %s\n", b.Attached.Round(time.Millisecond))
 	fmt.Fprintf(out, "  all statuses written after                %s\n", b.Settled.Round(time.Millisecond))
 	fmt.Fprintf(out, "  status writes: Gateway %d, routes %d, conflicts %d, foreign %d\n", b.GatewayWrites, b.RouteWrites, b.Conflicts, b.Foreign)
 	return nil

@@ -38,7 +38,7 @@ func (c *client) get(ctx context.Context, host string) (code int, header http.He
 
 // until polls host and returns the time of the first 200. It counts every status in codes.
 func (c *client) until(ctx context.Context, host string, codes map[int]int) (time.Time, error) {
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		code, _ := c.get(ctx, host)
 		now := time.Now()

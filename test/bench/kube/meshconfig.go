@@ -30,8 +30,8 @@ const (
 
 	// Intervals for polling the real Envoys. Timing single edits needs precision. In a storm only the
 	// last edit is timed, and polling must use little CPU.
-	closely = 2 * time.Millisecond
-	widely  = 20 * time.Millisecond
+	fastPoll = 2 * time.Millisecond
+	slowPoll = 20 * time.Millisecond
 )
 
 // fleet tracks the access log sample rate on each proxy. The rate identifies the edit.
@@ -168,18 +168,18 @@ func MeshConfigs(ctx context.Context, r *rig.Rig, out io.Writer, simulated, edit
 	if err := r.Simulate(ctx, simulated, f.take); err != nil {
 		return err
 	}
-	if err := f.watched(ctx, r, closely, func() error {
+	if err := f.watched(ctx, r, fastPoll, func() error {
 		if _, err := f.await(ctx, 100, time.Now()); err != nil {
 			return err
 		}
-		if _, err := told(ctx, r, simulated+2); err != nil {
+		if _, err := awaitStatus(ctx, r, simulated+2); err != nil {
 			return err
 		}
 		return oneByOne(ctx, r, out, f, edits)
 	}); err != nil {
 		return err
 	}
-	return f.watched(ctx, r, widely, func() error { return inAStorm(ctx, r, out, f, storm) })
+	return f.watched(ctx, r, slowPoll, func() error { return inAStorm(ctx, r, out, f, storm) })
 }
 
 func meshConfig(rate uint32) *configv1.MeshConfig {
@@ -194,8 +194,8 @@ func edit(ctx context.Context, r *rig.Rig, rate int) error {
 	return r.API.Patch(ctx, meshConfig(0), fmt.Sprintf(`{"spec":{"proxy":{"accessLogSuccessSampleRate":%d}}}`, rate))
 }
 
-// told waits until the status shows the current generation on all proxies, and returns that time.
-func told(ctx context.Context, r *rig.Rig, proxies int) (time.Time, error) {
+// awaitStatus waits until the status shows the current generation on all proxies, and returns that time.
+func awaitStatus(ctx context.Context, r *rig.Rig, proxies int) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, settling)
 	defer cancel()
 	for {
@@ -228,7 +228,7 @@ func oneByOne(ctx context.Context, r *rig.Rig, out io.Writer, f *fleet, edits in
 		if err != nil {
 			return err
 		}
-		when, err := told(ctx, r, len(took))
+		when, err := awaitStatus(ctx, r, len(took))
 		if err != nil {
 			return err
 		}
@@ -305,7 +305,7 @@ func inAStorm(ctx context.Context, r *rig.Rig, out io.Writer, f *fleet, storm St
 	if err != nil {
 		return err
 	}
-	when, err := told(ctx, r, len(each))
+	when, err := awaitStatus(ctx, r, len(each))
 	if err != nil {
 		return err
 	}

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	services = 10 // all in use from the start, so a new route adds no Envoy cluster
-	patience = 30 * time.Second
+	services    = 10 // all in use from the start, so a new route adds no Envoy cluster
+	waitTimeout = 30 * time.Second
 )
 
 // NewRoute measures the time from creating a route to its first 200 response. For comparison, it also
@@ -123,7 +123,7 @@ func arrivals(w watch.Interface, seen chan<- added) {
 
 // await returns the time at which the watch reported the named object. It skips other objects.
 func await(ctx context.Context, seen <-chan added, name string) (time.Time, error) {
-	late := time.NewTimer(patience)
+	late := time.NewTimer(waitTimeout)
 	defer late.Stop()
 	for {
 		select {

@@ -43,7 +43,7 @@ func AtRest(ctx context.Context, r *rig.Rig, out io.Writer, routes int, during t
 	if err != nil {
 		return err
 	}
-	tell(out, "nothing changes", quiet, before, during/2)
+	printUsage(out, "nothing changes", quiet, before, during/2)
 	started := time.Now()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -61,7 +61,7 @@ func AtRest(ctx context.Context, r *rig.Rig, out io.Writer, routes int, during t
 	if err != nil {
 		return err
 	}
-	tell(out, "a route and an endpoint change each second", before, after, time.Since(started))
+	printUsage(out, "a route and an endpoint change each second", before, after, time.Since(started))
 	return nil
 }
 
@@ -76,7 +76,7 @@ func change(ctx context.Context, r *rig.Rig, i, round int) error {
 	return err
 }
 
-func tell(out io.Writer, what string, before, after rig.Usage, took time.Duration) {
+func printUsage(out io.Writer, what string, before, after rig.Usage, took time.Duration) {
 	fmt.Fprintf(out, "  %s, %s: %.4f cores, memory %d MiB (at most %d), %.2f kB/s to the proxy\n", what, took.Round(time.Second),
 		(after.CPU-before.CPU).Seconds()/took.Seconds(), after.RSS>>20, after.Peak>>20, (after.Sent-before.Sent)/1000/took.Seconds())
 }

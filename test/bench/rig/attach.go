@@ -22,8 +22,8 @@ import (
 const (
 	// metricsPort is the controller pod's metrics port.
 	metricsPort = "8080"
-	// away limits the wait for the benchmark's namespace to be deleted.
-	away = 5 * time.Minute
+	// cleanupTimeout limits the wait for the benchmark's namespace to be deleted.
+	cleanupTimeout = 5 * time.Minute
 )
 
 // Attach uses the test cluster in dir, which must have Aether installed and be otherwise idle. It must
@@ -54,7 +54,7 @@ func (r *Rig) join(ctx context.Context, config *rest.Config) error {
 	if err := r.namespace(ctx, Namespace); err != nil {
 		return err
 	}
-	r.stop = append(r.stop, r.leave)
+	r.stop = append(r.stop, r.deleteNamespace)
 	pods, err := r.API.Core.Pods(release).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/component=controller"})
 	if err != nil {
 		return err
@@ -72,9 +72,9 @@ func (r *Rig) join(ctx context.Context, config *rest.Config) error {
 	return err
 }
 
-// leave deletes the benchmark's namespace and waits, so that the next benchmark starts clean.
-func (r *Rig) leave() {
-	ctx, cancel := context.WithTimeout(context.Background(), away) // clean up even if the benchmark was canceled
+// deleteNamespace deletes the benchmark's namespace and waits, so that the next benchmark starts clean.
+func (r *Rig) deleteNamespace() {
+	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout) // clean up even if the benchmark was canceled
 	defer cancel()
 	err := r.API.Core.Namespaces().Delete(ctx, Namespace, metav1.DeleteOptions{})
 	if err == nil {

@@ -66,7 +66,7 @@ func (r *Rig) logs() string {
 	return out.String()
 }
 
-func (r *Rig) define(ctx context.Context) error {
+func (r *Rig) installCRDs(ctx context.Context) error {
 	root, err := build.Root(".")
 	if err != nil {
 		return err

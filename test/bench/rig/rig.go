@@ -23,11 +23,11 @@ import (
 )
 
 const (
-	release    = "aether-system"
-	account    = "coxswain-shared-proxy"
-	class      = "coxswain"
-	patience   = 5 * time.Minute
-	controller = "aether-controller" // the controller's user name in the API server
+	release     = "aether-system"
+	account     = "coxswain-shared-proxy"
+	class       = "coxswain"
+	waitTimeout = 5 * time.Minute
+	controller  = "aether-controller" // the controller's user name in the API server
 )
 
 // Config configures Start.
@@ -80,7 +80,7 @@ func (r *Rig) start(ctx context.Context) error {
 	if err := r.server.Ready(ctx); err != nil {
 		return err
 	}
-	if err := r.define(ctx); err != nil {
+	if err := r.installCRDs(ctx); err != nil {
 		return err
 	}
 	if err := r.attach(r.server.Config); err != nil {
@@ -229,14 +229,14 @@ func answers(ctx context.Context, at string) bool {
 
 // await polls a condition until it holds or the wait times out.
 func await(ctx context.Context, what string, is func(context.Context) bool) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !is(ctx) {
 		select {
 		case <-ctx.Done():
-			return errors.Join(fmt.Errorf("wait for %s: timed out after %s", what, patience), ctx.Err())
+			return errors.Join(fmt.Errorf("wait for %s: timed out after %s", what, waitTimeout), ctx.Err())
 		case <-tick.C:
 		}
 	}

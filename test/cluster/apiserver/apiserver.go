@@ -156,7 +156,7 @@ func (s *Server) Ready(ctx context.Context) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		err := ask(ctx, client, s.Config.Host+"/readyz")
+		err := checkReady(ctx, client, s.Config.Host+"/readyz")
 		if err == nil {
 			return nil
 		}
@@ -168,7 +168,7 @@ func (s *Server) Ready(ctx context.Context) error {
 	}
 }
 
-func ask(ctx context.Context, client *http.Client, url string) error {
+func checkReady(ctx context.Context, client *http.Client, url string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)

@@ -19,8 +19,8 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// settle is the pause between two reconciliations.
-const settle = 200 * time.Millisecond
+// reconcileDelay is the pause between two reconciliations.
+const reconcileDelay = 200 * time.Millisecond
 
 // Balancer writes addresses into the statuses of Services.
 type Balancer struct {
@@ -41,19 +41,19 @@ func New(config *rest.Config, pool netip.Prefix, log *slog.Logger) (*Balancer, e
 // Run reconciles Services until ctx is done. All state is in the Services' statuses.
 func (b *Balancer) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		if err := b.pass(ctx); err != nil && ctx.Err() == nil {
+		if err := b.reconcile(ctx); err != nil && ctx.Err() == nil {
 			b.log.Warn("could not assign addresses; retrying", "error", err)
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(settle):
+		case <-time.After(reconcileDelay):
 		}
 	}
 	return nil
 }
 
-// pass assigns missing addresses, then waits for the next relevant change.
-func (b *Balancer) pass(ctx context.Context) error {
+// reconcile assigns missing addresses, then waits for the next relevant change.
+func (b *Balancer) reconcile(ctx context.Context) error {
 	services := b.client.CoreV1().Services(metav1.NamespaceAll)
 	list, err := services.List(ctx, metav1.ListOptions{})
 	if err != nil {
@@ -76,22 +76,22 @@ func (b *Balancer) pass(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case change, ok := <-changes.ResultChan():
-			if s, is := change.Object.(*corev1.Service); !ok || !is || matters(change.Type, *s) {
+			if s, is := change.Object.(*corev1.Service); !ok || !is || needsReconcile(change.Type, *s) {
 				return nil
 			}
 		}
 	}
 }
 
-// matters reports whether a watch event may require an assignment. The balancer's own status updates
+// needsReconcile reports whether a watch event may require an assignment. The balancer's own status updates
 // do not.
-func matters(kind watch.EventType, s corev1.Service) bool {
+func needsReconcile(kind watch.EventType, s corev1.Service) bool {
 	have := addresses(s)
-	return kind == watch.Deleted || ours(s) != (len(have) > 0) || len(have) > 0 && wantsOther(s, have[0])
+	return kind == watch.Deleted || managed(s) != (len(have) > 0) || len(have) > 0 && wantsOther(s, have[0])
 }
 
-// ours reports whether this balancer is responsible for the Service.
-func ours(s corev1.Service) bool {
+// managed reports whether this balancer is responsible for the Service.
+func managed(s corev1.Service) bool {
 	return s.Spec.Type == corev1.ServiceTypeLoadBalancer && s.Spec.LoadBalancerClass == nil
 }
 
@@ -108,8 +108,8 @@ func assign(services []corev1.Service, pool netip.Prefix) []corev1.Service {
 	for _, s := range services {
 		have := addresses(s)
 		switch {
-		case !ours(s) && len(have) == 0:
-		case !ours(s):
+		case !managed(s) && len(have) == 0:
+		case !managed(s):
 			if s.Spec.LoadBalancerClass == nil {
 				s.Status.LoadBalancer = corev1.LoadBalancerStatus{}
 				changed = append(changed, s)
@@ -133,20 +133,20 @@ func assign(services []corev1.Service, pool netip.Prefix) []corev1.Service {
 	return changed
 }
 
-// asked returns the static address that a Service requests, if any.
-func asked(s corev1.Service) netip.Addr {
+// requestedAddress returns the static address that a Service requests, if any.
+func requestedAddress(s corev1.Service) netip.Addr {
 	addr, _ := netip.ParseAddr(s.Spec.LoadBalancerIP) // deprecated, but still used for static addresses
 	return addr
 }
 
 func wantsOther(s corev1.Service, have netip.Addr) bool {
-	want := asked(s)
+	want := requestedAddress(s)
 	return want.IsValid() && want != have
 }
 
 // choose returns a free address for s, or the zero Addr if there is none.
 func choose(s corev1.Service, pool netip.Prefix, taken map[netip.Addr]bool) netip.Addr {
-	if want := asked(s); want.IsValid() {
+	if want := requestedAddress(s); want.IsValid() {
 		if pool.Contains(want) && !taken[want] {
 			return want
 		}

@@ -178,7 +178,7 @@ func (p Program) compile(ctx context.Context, out io.Writer, flags []string, tar
 	cmd := p.goCommand(ctx, append([]string{"build", "-v", "-o", target}, append(flags, p.target())...)...)
 	cmd.Stderr = m
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("go build: %w\n%s", err, m.complaints())
+		return fmt.Errorf("go build: %w\n%s", err, m.diagnostics())
 	}
 	return nil
 }

@@ -74,8 +74,8 @@ func (m *meter) Write(p []byte) (int, error) {
 	}
 }
 
-// complaints returns the go command's output without the package names.
-func (m *meter) complaints() string {
+// diagnostics returns the go command's output without the package names.
+func (m *meter) diagnostics() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return strings.Join(append(m.other, string(m.partial)), "\n")

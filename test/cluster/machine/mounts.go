@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// own lists the directories that are private to a machine. /run is emptied on every start.
-var own = []string{"/run", "/var/lib", "/var/log"}
+// privateDirs lists the directories that are private to a machine. /run is emptied on every start.
+var privateDirs = []string{"/run", "/var/lib", "/var/log"}
 
-// over lists the host directories that a machine extends with an overlay mount.
-var over = []string{"/etc", "/opt"}
+// overlayDirs lists the host directories that a machine extends with an overlay mount.
+var overlayDirs = []string{"/etc", "/opt"}
 
 // tunables lists the host-wide sysctls that the kubelet requires. Regular files are mounted over them,
 // so the host's values do not change.
@@ -31,10 +31,10 @@ func (m Machine) prepare() error {
 		return err
 	}
 	dirs := []string{m.path("logs"), m.Host("/run/lock"), m.Host("/var/log/pods"), m.Host("/var/log/containers")}
-	for _, d := range own {
+	for _, d := range privateDirs {
 		dirs = append(dirs, m.Host(d))
 	}
-	for _, d := range over {
+	for _, d := range overlayDirs {
 		dirs = append(dirs, m.Overlay(d), m.path("work"+d))
 	}
 	for _, d := range dirs {
@@ -67,14 +67,14 @@ func (m Machine) mount() error {
 		{"", "/", "", unix.MS_REC | unix.MS_SHARED, ""},
 		{"proc", "/proc", "proc", unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC, ""},
 	}
-	for _, d := range over {
+	for _, d := range overlayDirs {
 		data := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", d, m.Overlay(d), m.path("work"+d))
 		steps = append(steps, step{"overlay", d, "overlay", 0, data})
 	}
 	for name := range tunables {
 		steps = append(steps, step{m.path("tunables/" + name), "/proc/sys/" + name, "", unix.MS_BIND, ""})
 	}
-	for _, d := range own {
+	for _, d := range privateDirs {
 		steps = append(steps, step{m.Host(d), d, "", unix.MS_BIND, ""},
 			// Stop mounts under d from propagating to the source of the bind mount.
 			step{"", d, "", unix.MS_PRIVATE, ""}, step{"", d, "", unix.MS_SHARED, ""})

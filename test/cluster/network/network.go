@@ -56,7 +56,7 @@ func (n Node) Pods() netip.Prefix {
 	return netip.PrefixFrom(netip.AddrFrom4(a), 24)
 }
 
-func (n Node) cable() string { return strings.TrimSuffix(bridge, "0") + strconv.Itoa(int(n)) }
+func (n Node) veth() string { return strings.TrimSuffix(bridge, "0") + strconv.Itoa(int(n)) }
 
 // links maps interface names to their aliases. It does not read /sys, which may show a different
 // network namespace.
@@ -113,10 +113,10 @@ func Create(ctx context.Context, owner string) error {
 // Attach connects the network namespace of process pid to the bridge as node n, with routes to the
 // pods of every possible node. It replaces any veth from the node's previous run.
 func (n Node) Attach(ctx context.Context, pid int) error {
-	_ = run(ctx, "ip", "link", "delete", n.cable()) // may not exist
+	_ = run(ctx, "ip", "link", "delete", n.veth()) // may not exist
 	if err := ip(ctx, [][]string{
-		{"link", "add", n.cable(), "type", "veth", "peer", "name", "eth0", "netns", strconv.Itoa(pid)},
-		{"link", "set", n.cable(), "master", bridge, "up"},
+		{"link", "add", n.veth(), "type", "veth", "peer", "name", "eth0", "netns", strconv.Itoa(pid)},
+		{"link", "set", n.veth(), "master", bridge, "up"},
 		{"route", "replace", n.Pods().String(), "via", n.Address().String(), "dev", bridge},
 	}); err != nil {
 		return err
@@ -150,8 +150,8 @@ func Remove(ctx context.Context, owner string) error {
 		return err
 	}
 	for n := Node(1); n <= MaxNodes; n++ {
-		if _, exists := there[n.cable()]; exists {
-			_ = run(ctx, "ip", "link", "delete", n.cable()) // may already be gone with its peer
+		if _, exists := there[n.veth()]; exists {
+			_ = run(ctx, "ip", "link", "delete", n.veth()) // may already be gone with its peer
 		}
 	}
 	return run(ctx, "ip", "link", "delete", bridge)

@@ -108,7 +108,7 @@ func (a *Authority) pair(name string) Pair {
 // Issue returns a certificate for s, stored in <name>.crt and <name>.key.
 func (a *Authority) Issue(name string, s Subject) (Pair, error) {
 	pair := a.pair(name)
-	if a.good(pair, s) {
+	if a.reusable(pair, s) {
 		return pair, nil
 	}
 	key, err := newKey(pair.KeyFile)
@@ -123,8 +123,8 @@ func (a *Authority) Issue(name string, s Subject) (Pair, error) {
 	return pair, atomicfile.Write(pair.CertFile, text, 0o644)
 }
 
-// good reports whether pair exists, matches s, was signed by this CA and is not about to expire.
-func (a *Authority) good(pair Pair, s Subject) bool {
+// reusable reports whether pair exists, matches s, was signed by this CA and is not about to expire.
+func (a *Authority) reusable(pair Pair, s Subject) bool {
 	loaded, err := tls.LoadX509KeyPair(pair.CertFile, pair.KeyFile)
 	if err != nil || loaded.Leaf.CheckSignatureFrom(a.cert) != nil || time.Until(loaded.Leaf.NotAfter) < margin {
 		return false

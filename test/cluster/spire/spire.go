@@ -25,8 +25,8 @@ const (
 	Namespace = "spire"
 	// Values is the Helm values file that makes Aether use SPIRE, relative to the repository root.
 	Values = "test/cluster/spire/values.yaml"
-	// patience limits each wait.
-	patience = 2 * time.Minute
+	// waitTimeout limits each wait.
+	waitTimeout = 2 * time.Minute
 )
 
 //go:embed files/server.yaml
@@ -72,7 +72,7 @@ func New(c Config) (*SPIRE, error) {
 // Up installs or updates SPIRE and waits until every node has an attested agent and the CSI driver.
 // Errors include diagnostics.
 func (s *SPIRE) Up(ctx context.Context) error {
-	timeout := "--timeout=" + patience.String()
+	timeout := "--timeout=" + waitTimeout.String()
 	for _, step := range []struct {
 		name string
 		do   func(context.Context) error
@@ -109,14 +109,14 @@ func (s *SPIRE) Agents(ctx context.Context, run bool) error {
 	if err := s.kubectl("patch", "daemonset/spire-agent", "--type=merge", "--patch="+patch)(ctx); err != nil {
 		return err
 	}
-	return s.kubectl(append(wait, "--timeout="+patience.String())...)(ctx)
+	return s.kubectl(append(wait, "--timeout="+waitTimeout.String())...)(ctx)
 }
 
 // Down uninstalls SPIRE. First delete the pods that use its volumes, or they cannot terminate.
 func (s *SPIRE) Down(ctx context.Context) error {
 	var errs []error
 	for _, manifest := range []string{agentManifest, serverManifest} {
-		_, err := s.Cluster.Kubectl(ctx, s.fill(manifest), "delete", "--ignore-not-found", "--timeout="+patience.String(), "-f", "-")
+		_, err := s.Cluster.Kubectl(ctx, s.fill(manifest), "delete", "--ignore-not-found", "--timeout="+waitTimeout.String(), "-f", "-")
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
@@ -151,7 +151,7 @@ func (s *SPIRE) kubectl(args ...string) func(context.Context) error {
 // published waits until the bundle ConfigMap holds the current server's CA certificates rather than
 // those of a previous server.
 func (s *SPIRE) published(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()

@@ -90,7 +90,7 @@ func (g *Group) Start(name string) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	r := &running{cancel: cancel, done: make(chan struct{})}
 	output := &output{path: g.Log(name)}
-	keeper, err := child.New(child.Config{
+	supervisor, err := child.New(child.Config{
 		Name:    name,
 		Command: func() *exec.Cmd { return output.attach(c) },
 		MinWait: 100 * time.Millisecond,
@@ -107,7 +107,7 @@ func (g *Group) Start(name string) error {
 	go func() {
 		defer close(r.done)
 		defer output.close()
-		if err := keeper.Run(ctx); err != nil {
+		if err := supervisor.Run(ctx); err != nil {
 			g.log.Error("program can't be started", "process", name, "error", err)
 		}
 	}()

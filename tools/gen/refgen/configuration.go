@@ -28,8 +28,8 @@ type schema struct {
 	} `json:"x-kubernetes-validations"`
 }
 
-// definition is the part of a CRD that the page shows.
-type definition struct {
+// crd is the part of a CRD that the page shows.
+type crd struct {
 	Spec struct {
 		Names    struct{ Kind string }
 		Versions []struct {
@@ -58,19 +58,19 @@ The [README](../../README.md#limits) lists the current limits. In standalone mod
 A Gateway's proxies use the MeshConfig in the Gateway's namespace.
 `
 
-// definitions lists the CRD files in page order.
-var definitions = []string{"charts/crds/templates/config.aether.io_meshconfigs.yaml", "charts/crds/templates/config.aether.io_gatewayparameters.yaml"}
+// crdFiles lists the CRD files in page order.
+var crdFiles = []string{"charts/crds/templates/config.aether.io_meshconfigs.yaml", "charts/crds/templates/config.aether.io_gatewayparameters.yaml"}
 
 // configuration renders the page of CRD fields.
 func configuration() (string, error) {
 	var b strings.Builder
 	b.WriteString(head)
-	for _, path := range definitions {
+	for _, path := range crdFiles {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return "", err
 		}
-		var d definition
+		var d crd
 		if err := yaml.Unmarshal(text, &d); err != nil {
 			return "", fmt.Errorf("read %s: %w", path, err)
 		}
