@@ -1,6 +1,6 @@
 apiVersion: v2
 name: aether-crds
-description: The definitions of Aether's own objects. Uninstalling it leaves them, and every object, in place.
+description: Aether's CustomResourceDefinitions. Uninstalling this chart keeps the CRDs and all custom resources.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,14 +1,15 @@
-// Package crds holds the CustomResourceDefinitions of config.aether.io, generated from
-// api/config/v1 (make generate), as the chart in this folder installs them and as standalone
-// validates with them.
+// Package crds embeds the CustomResourceDefinitions of config.aether.io. `make generate` generates
+// them from api/config/v1. The chart in this directory installs them, and standalone mode validates
+// objects against them.
 package crds
 
 import "embed"
 
-// Dir is where FS has the definitions: a chart's templates, with nothing in them to fill in.
+// Dir is the directory in FS that contains the CRDs. The files are plain YAML without Helm template
+// actions.
 const Dir = "templates"
 
-// FS holds one YAML file a CustomResourceDefinition, in Dir.
+// FS holds one YAML file per CustomResourceDefinition, in Dir.
 //
 //go:embed templates/*.yaml
 var FS embed.FS

@@ -21,11 +21,11 @@ import (
 	"aether.io/aether/internal/source/crd"
 )
 
-// An API server refuses a definition whose rules are wrong or may cost too much.
-func TestDefinitionsAreValid(t *testing.T) {
+// The API server rejects a CRD whose CEL rules are invalid or exceed the cost budget.
+func TestCRDsAreValid(t *testing.T) {
 	names, err := fs.Glob(crds.FS, crds.Dir+"/*.yaml")
 	if err != nil || len(names) != 2 {
-		t.Fatalf("definitions: %q, %v", names, err)
+		t.Fatalf("CRD files: %q, %v", names, err)
 	}
 	for _, name := range names {
 		data, err := fs.ReadFile(crds.FS, name)
@@ -40,7 +40,7 @@ func TestDefinitionsAreValid(t *testing.T) {
 			t.Errorf("%s: uninstalling the chart would delete every object", name)
 		}
 		if strings.Contains(string(data), "{{") {
-			t.Errorf("%s: Helm would take a part of it for a template", name)
+			t.Errorf("%s contains {{, which Helm would parse as a template action", name)
 		}
 		apiextensionsv1.SetDefaults_CustomResourceDefinition(external)
 		apiextensionsv1.SetDefaults_CustomResourceDefinitionSpec(&external.Spec)
@@ -57,7 +57,7 @@ func TestDefinitionsAreValid(t *testing.T) {
 
 var validator = sync.OnceValues(crd.New)
 
-func admit(t *testing.T, manifest string) (unknown []string, refusal string) {
+func admit(t *testing.T, manifest string) (unknown []string, rejection string) {
 	t.Helper()
 	v, err := validator()
 	if err != nil {
@@ -73,13 +73,13 @@ func admit(t *testing.T, manifest string) (unknown []string, refusal string) {
 	}
 	unknown, errs := v.Admit(t.Context(), u, nil)
 	if err := errs.ToAggregate(); err != nil {
-		refusal = err.Error()
+		rejection = err.Error()
 	}
-	return unknown, refusal
+	return unknown, rejection
 }
 
 func TestGatewayParametersAdmission(t *testing.T) {
-	for name, tc := range map[string]struct{ spec, refusal string }{
+	for name, tc := range map[string]struct{ spec, rejection string }{
 		"everything set": {`
 mode: Shared
 service: {type: LoadBalancer, annotations: {}, externalTrafficPolicy: Cluster, loadBalancerClass: ""}
@@ -94,35 +94,35 @@ dedicated:
 clients: {trustedHops: 0, proxyProtocol: {mode: "Off", trustedCIDRs: [10.0.0.0/8, "fd00::/8"]}, connectionLimit: 0, tls: {minVersion: "1.2"}}
 drainSeconds: 600
 routeScopes: Auto`, ""},
-		"nothing set":                     {"{}", ""},
-		"an unknown mode":                 {"mode: Both", "spec.mode"},
-		"replicas and autoscaling":        {"dedicated: {replicas: 2, autoscaling: {}}", "exclude each other"},
-		"min over max":                    {"dedicated: {autoscaling: {minReplicas: 3, maxReplicas: 2}}", "must not exceed"},
-		"a class without a load balancer": {"service: {type: ClusterIP, loadBalancerClass: x}", "needs type LoadBalancer"},
-		"a label of ours":                 {"dedicated: {podTemplate: {labels: {app.kubernetes.io/name: x}}}", "are Aether's"},
-		"an environment variable of ours": {"dedicated: {podTemplate: {env: [{name: COXSWAIN_DISCOVERY_PORT}]}}", "reserved"},
-		"a preloaded library":             {"dedicated: {podTemplate: {env: [{name: LD_PRELOAD, value: /x}]}}", "reserved"},
-		"an environment variable twice":   {"dedicated: {podTemplate: {env: [{name: A}, {name: A}]}}", "Duplicate"},
-		"what is no CIDR":                 {"clients: {proxyProtocol: {trustedCIDRs: [10.0.0.1]}}", "trustedCIDRs"},
-		"an Off that YAML calls false":    {"clients: {proxyProtocol: {mode: Off}}", "clients.proxyProtocol.mode"},
-		"TLS 1.1":                         {`clients: {tls: {minVersion: "1.1"}}`, "minVersion"},
-		"a negative drain time":           {"drainSeconds: -1", "drainSeconds"},
+		"nothing set":                      {"{}", ""},
+		"an unknown mode":                  {"mode: Both", "spec.mode"},
+		"replicas and autoscaling":         {"dedicated: {replicas: 2, autoscaling: {}}", "mutually exclusive"},
+		"min over max":                     {"dedicated: {autoscaling: {minReplicas: 3, maxReplicas: 2}}", "must not exceed"},
+		"a class without a load balancer":  {"service: {type: ClusterIP, loadBalancerClass: x}", "requires type LoadBalancer"},
+		"a reserved label":                 {"dedicated: {podTemplate: {labels: {app.kubernetes.io/name: x}}}", "are reserved for Aether"},
+		"a reserved environment variable":  {"dedicated: {podTemplate: {env: [{name: COXSWAIN_DISCOVERY_PORT}]}}", "reserved"},
+		"a preloaded library":              {"dedicated: {podTemplate: {env: [{name: LD_PRELOAD, value: /x}]}}", "reserved"},
+		"a duplicate environment variable": {"dedicated: {podTemplate: {env: [{name: A}, {name: A}]}}", "Duplicate"},
+		"an invalid CIDR":                  {"clients: {proxyProtocol: {trustedCIDRs: [10.0.0.1]}}", "trustedCIDRs"},
+		"unquoted Off is a YAML boolean":   {"clients: {proxyProtocol: {mode: Off}}", "clients.proxyProtocol.mode"},
+		"TLS 1.1":                          {`clients: {tls: {minVersion: "1.1"}}`, "minVersion"},
+		"a negative drain time":            {"drainSeconds: -1", "drainSeconds"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			manifest := "apiVersion: config.aether.io/v1\nkind: GatewayParameters\nmetadata: {name: x, namespace: x}\nspec:\n  " +
 				strings.ReplaceAll(strings.TrimSpace(tc.spec), "\n", "\n  ")
-			unknown, refusal := admit(t, manifest)
+			unknown, rejection := admit(t, manifest)
 			if len(unknown) > 0 {
 				t.Errorf("unknown: %q", unknown)
 			}
-			if (tc.refusal == "") != (refusal == "") || !strings.Contains(refusal, tc.refusal) {
-				t.Errorf("got %q, want %q", refusal, tc.refusal)
+			if (tc.rejection == "") != (rejection == "") || !strings.Contains(rejection, tc.rejection) {
+				t.Errorf("got %q, want %q", rejection, tc.rejection)
 			}
 		})
 	}
 }
 
-func TestGatewayParametersCannotTakeASecret(t *testing.T) {
+func TestGatewayParametersCannotReferenceSecrets(t *testing.T) {
 	unknown, _ := admit(t, `{apiVersion: config.aether.io/v1, kind: GatewayParameters, metadata: {name: x},
 		spec: {dedicated: {podTemplate: {volumes: [], serviceAccountName: admin, env: [{name: A, valueFrom: {secretKeyRef: {name: s, key: k}}}]}}}}`)
 	want := "[spec.dedicated.podTemplate.env[0].valueFrom spec.dedicated.podTemplate.serviceAccountName spec.dedicated.podTemplate.volumes]"
@@ -131,40 +131,40 @@ func TestGatewayParametersCannotTakeASecret(t *testing.T) {
 	}
 }
 
-// The definition refuses what the webhook would refuse, and nothing else.
-func TestMeshConfigDefinitionAgreesWithValidate(t *testing.T) {
+// The CRD schema and the webhook must reject the same specs.
+func TestMeshConfigCRDAgreesWithValidate(t *testing.T) {
 	for _, rate := range []float64{-1, -1e-9, 0, 0.5, 1, 1.0000001, 7} {
 		spec := &configv1.MeshConfigSpec{Proxy: &configv1.ProxyConfig{TraceSampleRate: proto.Float64(rate)}}
-		_, refusal := admit(t, meshConfig(fmt.Sprintf("{proxy: {traceSampleRate: %v}}", rate)))
-		if valid := len(meshconfig.Validate(spec)) == 0; valid != (refusal == "") {
-			t.Errorf("traceSampleRate %v: valid %v, definition says %q", rate, valid, refusal)
+		_, rejection := admit(t, meshConfig(fmt.Sprintf("{proxy: {traceSampleRate: %v}}", rate)))
+		if valid := len(meshconfig.Validate(spec)) == 0; valid != (rejection == "") {
+			t.Errorf("traceSampleRate %v: valid = %v, but CRD error = %q", rate, valid, rejection)
 		}
 	}
 	for _, percent := range []uint32{0, 1, 100, 101, 1 << 31} {
 		spec := &configv1.MeshConfigSpec{Proxy: &configv1.ProxyConfig{AccessLogSuccessSampleRate: &percent}}
-		_, refusal := admit(t, meshConfig(fmt.Sprintf("{proxy: {accessLogSuccessSampleRate: %d}}", percent)))
-		if valid := len(meshconfig.Validate(spec)) == 0; valid != (refusal == "") {
-			t.Errorf("accessLogSuccessSampleRate %d: valid %v, definition says %q", percent, valid, refusal)
+		_, rejection := admit(t, meshConfig(fmt.Sprintf("{proxy: {accessLogSuccessSampleRate: %d}}", percent)))
+		if valid := len(meshconfig.Validate(spec)) == 0; valid != (rejection == "") {
+			t.Errorf("accessLogSuccessSampleRate %d: valid = %v, but CRD error = %q", percent, valid, rejection)
 		}
 	}
 	for _, spec := range []string{"{proxy: {emitStatsPod: yes please}}", "{proxy: []}", "{proxy: {accessLogSuccessSampleRate: -1}}", "{proxy: {accessLogSuccessSampleRate: 0.5}}"} {
-		_, refusal := admit(t, meshConfig(spec))
-		if _, _, err := meshconfig.Parse([]byte(spec)); err == nil || refusal == "" {
-			t.Errorf("%s: parser says %v, definition says %q", spec, err, refusal)
+		_, rejection := admit(t, meshConfig(spec))
+		if _, _, err := meshconfig.Parse([]byte(spec)); err == nil || rejection == "" {
+			t.Errorf("%s: Parse error = %v, CRD error = %q, want both to fail", spec, err, rejection)
 		}
 	}
 }
 
-func TestMeshConfigDefinitionKeepsUnknownFields(t *testing.T) {
-	if unknown, refusal := admit(t, meshConfig("{mesh: {mtls: STRICT}, proxy: {retries: 3}}")); len(unknown) > 0 || refusal != "" {
-		t.Errorf("dropped %q, refused %q", unknown, refusal)
+func TestMeshConfigCRDPreservesUnknownFields(t *testing.T) {
+	if unknown, rejection := admit(t, meshConfig("{mesh: {mtls: STRICT}, proxy: {retries: 3}}")); len(unknown) > 0 || rejection != "" {
+		t.Errorf("dropped %q, rejected %q", unknown, rejection)
 	}
 }
 
 func TestMeshConfigIsNamedDefault(t *testing.T) {
-	_, refusal := admit(t, strings.Replace(meshConfig("{}"), "name: default", "name: mine", 1))
-	if !strings.Contains(refusal, "named default") {
-		t.Errorf("got %q", refusal)
+	_, rejection := admit(t, strings.Replace(meshConfig("{}"), "name: default", "name: mine", 1))
+	if !strings.Contains(rejection, "named default") {
+		t.Errorf("got %q", rejection)
 	}
 }
 

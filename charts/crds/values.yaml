@@ -1,1 +1,1 @@
-# There is nothing to choose.
+# This chart has no configurable values.

@@ -1,7 +1,6 @@
-// Package configv1 holds Aether's own API objects, config.aether.io/v1: MeshConfig and
-// GatewayParameters, and the proto that is the spec of a MeshConfig. It is their shape,
-// their bytes and their copies; what they mean is in internal/model/meshconfig and in the
-// engines that read them. Objects enter as JSON (an API server, a file) and leave the same way.
+// Package configv1 defines the config.aether.io/v1 API: MeshConfig, whose spec is a protobuf message,
+// and GatewayParameters. It provides the types, their JSON encoding and deep copies. MeshConfig
+// validation and inheritance are implemented in internal/model/meshconfig.
 //
 // +groupName=config.aether.io
 // +versionName=v1

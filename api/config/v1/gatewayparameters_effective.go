@@ -15,13 +15,13 @@ const (
 	DefaultProxyProtocol       = ProxyProtocolOff
 )
 
-// EffectiveGatewayParameters merges what the GatewayClass and the Gateway refer to, each
-// of which may be nil, and fills in the defaults. Each field is taken whole, lists and
-// maps too: the Gateway's if it is set, else the GatewayClass's, else the default.
-// Replicas and autoscaling are one choice: the Gateway's replaces the GatewayClass's other.
+// EffectiveGatewayParameters merges the parameters of a GatewayClass and a Gateway, and applies
+// defaults. Either argument may be nil. Each field comes from the Gateway if set, then from the
+// GatewayClass, then from the default. Lists and maps are replaced, not merged. Replicas and
+// Autoscaling are alternatives: setting either on the Gateway discards the other on the GatewayClass.
 //
-// In the result every pointer is set but for Replicas and Autoscaling, of which one is,
-// and for the fields of PodTemplate, which have no defaults. It shares nothing.
+// Exactly one of Replicas and Autoscaling is set in the result. All other pointers are non-nil, except
+// the fields of PodTemplate, which have no defaults. The result shares no memory with the arguments.
 func EffectiveGatewayParameters(class, gateway *GatewayParametersSpec) *GatewayParametersSpec {
 	c, g := orZero(class).DeepCopy(), orZero(gateway).DeepCopy()
 	return &GatewayParametersSpec{
@@ -99,7 +99,7 @@ func effectiveClients(c, g *ClientPolicy) *ClientPolicy {
 	}
 }
 
-// pick returns the first that is set, else the default.
+// pick returns the first non-nil pointer, or a pointer to def if all are nil.
 func pick[T any](def T, first ...*T) *T {
 	for _, p := range first {
 		if p != nil {

@@ -31,18 +31,18 @@ drainSeconds: 600
 routeScopes: Auto
 `
 	for name, tc := range map[string]struct{ class, gateway, want string }{
-		"without either every field has its default": {"", "", "{}"},
-		"a field that the Gateway leaves unset is the GatewayClass's": {
+		"no parameters yield the defaults": {"", "", "{}"},
+		"unset Gateway fields come from the GatewayClass": {
 			"{mode: Dedicated, drainSeconds: 30, service: {type: ClusterIP}}",
 			"{routeScopes: PerHost, service: {annotations: {a: b}}}",
 			"{mode: Dedicated, drainSeconds: 30, routeScopes: PerHost, service: {type: ClusterIP, annotations: {a: b}}}",
 		},
-		"the Gateway wins, an explicit zero too": {
+		"an explicit zero on the Gateway overrides the GatewayClass": {
 			"{drainSeconds: 30, clients: {trustedHops: 2, proxyProtocol: {mode: Accept, trustedCIDRs: [10.0.0.0/8]}}}",
 			`{drainSeconds: 0, clients: {trustedHops: 0, proxyProtocol: {mode: "Off"}}}`,
 			`{drainSeconds: 0, clients: {trustedHops: 0, proxyProtocol: {mode: "Off", trustedCIDRs: [10.0.0.0/8]}}}`,
 		},
-		"a map is taken whole, an empty one too": {
+		"maps are replaced, even by an empty map": {
 			"{service: {annotations: {a: b}}, dedicated: {podTemplate: {labels: {a: b}}}}",
 			"{service: {annotations: {c: d}}, dedicated: {podTemplate: {labels: {}}}}",
 			"{service: {annotations: {c: d}}, dedicated: {podTemplate: {labels: {}}}}",
@@ -61,7 +61,7 @@ routeScopes: Auto
 	} {
 		t.Run(name, func(t *testing.T) {
 			want := params(t, defaults)
-			if err := yaml.UnmarshalStrict([]byte(tc.want), want); err != nil { // over the defaults
+			if err := yaml.UnmarshalStrict([]byte(tc.want), want); err != nil { // overlays the defaults
 				t.Fatal(err)
 			}
 			got := configv1.EffectiveGatewayParameters(params(t, tc.class), params(t, tc.gateway))
@@ -72,7 +72,7 @@ routeScopes: Auto
 	}
 }
 
-func TestEffectiveGatewayParametersSharesNothing(t *testing.T) {
+func TestEffectiveGatewayParametersReturnsDeepCopy(t *testing.T) {
 	class := params(t, "{service: {annotations: {a: b}}, clients: {proxyProtocol: {trustedCIDRs: [10.0.0.0/8]}}}")
 	got := configv1.EffectiveGatewayParameters(class, nil)
 	got.Service.Annotations["a"] = "changed"

@@ -5,10 +5,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// GatewayParameters says how a Gateway's proxies are run. Gateway.spec.infrastructure.parametersRef
-// and, as default, GatewayClass.spec.parametersRef refer to it; the two are merged per
-// field and the Gateway's wins, so an unset field is left unset by the API server and
-// gets its default only after the merge.
+// GatewayParameters configures the proxies that serve a Gateway. Reference it from
+// Gateway.spec.infrastructure.parametersRef, or from GatewayClass.spec.parametersRef to set defaults
+// for a class. The two are merged field by field, and the Gateway's values take precedence. Aether
+// applies defaults after the merge, so the API server leaves unset fields unset.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=gatewayparameters,scope=Namespaced,singular=gatewayparameters
@@ -32,23 +32,24 @@ type GatewayParametersList struct {
 	Items           []GatewayParameters `json:"items"`
 }
 
-// GatewayMode says whose proxies serve a Gateway.
+// GatewayMode selects shared or dedicated proxies for a Gateway.
 //
 // +kubebuilder:validation:Enum=Shared;Dedicated
 type GatewayMode string
 
-// The modes.
+// Values of GatewayMode.
 const (
 	GatewayModeShared    GatewayMode = "Shared"
 	GatewayModeDedicated GatewayMode = "Dedicated"
 )
 
-// RouteScopes says how a listener's routes are cut into scopes.
+// RouteScopes selects how a listener's routes are split into Envoy route scopes.
 //
 // +kubebuilder:validation:Enum=Auto;Single;PerHost
 type RouteScopes string
 
-// The ways to cut: by the number of hosts, all in one, one a host.
+// Values of RouteScopes. Single puts all hosts in one scope, PerHost creates a scope for each host,
+// and Auto chooses based on the number of hosts.
 const (
 	RouteScopesAuto    RouteScopes = "Auto"
 	RouteScopesSingle  RouteScopes = "Single"
@@ -60,29 +61,29 @@ const (
 // +kubebuilder:validation:Enum=LoadBalancer;ClusterIP
 type ServiceType string
 
-// The types.
+// Values of ServiceType.
 const (
 	ServiceTypeLoadBalancer ServiceType = "LoadBalancer"
 	ServiceTypeClusterIP    ServiceType = "ClusterIP"
 )
 
-// TrafficPolicy says whether a node sends external traffic to pods of other nodes.
+// TrafficPolicy controls whether a node forwards external traffic to pods on other nodes.
 //
 // +kubebuilder:validation:Enum=Cluster;Local
 type TrafficPolicy string
 
-// The policies.
+// Values of TrafficPolicy.
 const (
 	TrafficPolicyCluster TrafficPolicy = "Cluster"
 	TrafficPolicyLocal   TrafficPolicy = "Local"
 )
 
-// ProxyProtocolMode says whether connections begin with a PROXY header.
+// ProxyProtocolMode controls whether connections start with a PROXY protocol header.
 //
 // +kubebuilder:validation:Enum=Off;Accept;Require
 type ProxyProtocolMode string
 
-// The modes: never, if there is one, always.
+// Values of ProxyProtocolMode: the header is forbidden, optional or required.
 const (
 	ProxyProtocolOff     ProxyProtocolMode = "Off"
 	ProxyProtocolAccept  ProxyProtocolMode = "Accept"
@@ -94,7 +95,7 @@ const (
 // +kubebuilder:validation:Enum="1.2";"1.3"
 type TLSVersion string
 
-// The versions.
+// Values of TLSVersion.
 const (
 	TLS12 TLSVersion = "1.2"
 	TLS13 TLSVersion = "1.3"
@@ -106,121 +107,125 @@ const (
 // +kubebuilder:validation:MaxLength=64
 type CIDR string
 
-// GatewayParametersSpec is the wish. Defaults in the comments are those after the merge.
+// GatewayParametersSpec is the desired configuration. The documented defaults apply to fields that
+// neither the Gateway's nor the GatewayClass's parameters set.
 //
 // +kubebuilder:object:generate=true
 type GatewayParametersSpec struct {
-	// Shared: the release's shared pool. Dedicated: proxies of its own. Default Shared.
+	// Selects the proxies that serve the Gateway. Shared uses the installation's shared proxy pool.
+	// Dedicated deploys proxies for this Gateway only. Default Shared.
 	// +optional
 	Mode *GatewayMode `json:"mode,omitempty"`
 
-	// The Service in front of the Gateway.
+	// Settings for the Service that exposes the Gateway.
 	// +optional
 	Service *GatewayService `json:"service,omitempty"`
 
-	// Proxies of a dedicated Gateway; without effect on a shared one.
+	// Settings for the Gateway's dedicated proxies. Ignored in Shared mode.
 	// +optional
 	Dedicated *DedicatedProxies `json:"dedicated,omitempty"`
 
-	// What is expected of clients.
+	// Settings for client connections.
 	// +optional
 	Clients *ClientPolicy `json:"clients,omitempty"`
 
-	// Seconds that connections have to end when a proxy of a dedicated Gateway stops or
-	// replaces a filter chain; without effect on a shared one, as Envoy has one such time
-	// for all of its listeners. Default 600.
+	// Seconds that open connections are given to finish when a dedicated proxy stops or replaces a
+	// filter chain. Ignored in Shared mode, because Envoy has a single drain time for all listeners.
+	// Default 600.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=86400
 	DrainSeconds *int32 `json:"drainSeconds,omitempty"`
 
-	// Auto: one scope up to 200 hosts a listener, above that a scope for each host.
-	// Single and PerHost pin it. Default Auto.
+	// How a listener's routes are split into Envoy route scopes, which are updated independently.
+	// Single uses one scope for all hosts. PerHost uses one scope per host. Auto uses Single for up to
+	// 200 hosts per listener and PerHost above that. Default Auto.
 	// +optional
 	RouteScopes *RouteScopes `json:"routeScopes,omitempty"`
 }
 
-// GatewayService is the Service in front of a Gateway.
+// GatewayService configures the Service that exposes a Gateway.
 //
 // +kubebuilder:object:generate=true
-// +kubebuilder:validation:XValidation:rule="!has(self.type) || self.type != 'ClusterIP' || !has(self.loadBalancerClass) || size(self.loadBalancerClass) == 0",message="loadBalancerClass needs type LoadBalancer"
+// +kubebuilder:validation:XValidation:rule="!has(self.type) || self.type != 'ClusterIP' || !has(self.loadBalancerClass) || size(self.loadBalancerClass) == 0",message="loadBalancerClass requires type LoadBalancer"
 type GatewayService struct {
-	// Default LoadBalancer.
+	// Type of the Service. Default LoadBalancer.
 	// +optional
 	Type *ServiceType `json:"type,omitempty"`
 
-	// Annotations of the Service. Default none.
+	// Annotations to add to the Service. Default none.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	Annotations map[string]string `json:"annotations,omitempty"`
 
-	// Default Cluster.
+	// External traffic policy of the Service. Default Cluster.
 	// +optional
 	ExternalTrafficPolicy *TrafficPolicy `json:"externalTrafficPolicy,omitempty"`
 
-	// Default empty: the cluster's own.
+	// Load balancer class of the Service. If empty or unset, the cluster's default load balancer is
+	// used.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	LoadBalancerClass *string `json:"loadBalancerClass,omitempty"`
 }
 
-// DedicatedProxies are the proxies of one Gateway.
+// DedicatedProxies configures the proxies that serve a single Gateway.
 //
 // +kubebuilder:object:generate=true
-// +kubebuilder:validation:XValidation:rule="!(has(self.replicas) && has(self.autoscaling))",message="replicas and autoscaling exclude each other"
+// +kubebuilder:validation:XValidation:rule="!(has(self.replicas) && has(self.autoscaling))",message="replicas and autoscaling are mutually exclusive"
 type DedicatedProxies struct {
-	// A fixed number of proxies. Default 2, unless autoscaling is set.
+	// Fixed number of proxy pods. Default 2, unless autoscaling is set.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
 	Replicas *int32 `json:"replicas,omitempty"`
 
-	// A number of proxies that follows their load.
+	// Scales the number of proxy pods based on CPU utilization.
 	// +optional
 	Autoscaling *Autoscaling `json:"autoscaling,omitempty"`
 
-	// Additions to the proxies' pods.
+	// Additional settings for the proxy pods.
 	// +optional
 	PodTemplate *PodTemplate `json:"podTemplate,omitempty"`
 }
 
-// Autoscaling follows the CPU use of the proxies.
+// Autoscaling scales dedicated proxies based on their CPU utilization.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="!has(self.minReplicas) || !has(self.maxReplicas) || self.minReplicas <= self.maxReplicas",message="minReplicas must not exceed maxReplicas"
 type Autoscaling struct {
-	// Default 2.
+	// Minimum number of proxy pods. Default 2.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
 	MinReplicas *int32 `json:"minReplicas,omitempty"`
 
-	// Default 10.
+	// Maximum number of proxy pods. Default 10.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
 	MaxReplicas *int32 `json:"maxReplicas,omitempty"`
 
-	// Percent of the requested CPU. Default 70.
+	// Target CPU utilization, as a percentage of the CPU request. Default 70.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
 	TargetCPUUtilizationPercentage *int32 `json:"targetCPUUtilizationPercentage,omitempty"`
 }
 
-// PodTemplate lists all that may be added to a proxy's pod: nothing in it can give the
-// pod a Secret, a host path or another identity.
+// PodTemplate holds the proxy pod settings that users may customize. It deliberately offers no way to
+// give the pod a Secret, a host path or a different identity.
 //
 // +kubebuilder:object:generate=true
 type PodTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('config.aether.io/') && !k.startsWith('gateway.networking.k8s.io/') && !k.startsWith('app.kubernetes.io/'))",message="labels of config.aether.io, gateway.networking.k8s.io and app.kubernetes.io are Aether's"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('config.aether.io/') && !k.startsWith('gateway.networking.k8s.io/') && !k.startsWith('app.kubernetes.io/'))",message="the label prefixes config.aether.io, gateway.networking.k8s.io and app.kubernetes.io are reserved for Aether"
 	Labels map[string]string `json:"labels,omitempty"`
 
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('config.aether.io/'))",message="annotations of config.aether.io are Aether's"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('config.aether.io/'))",message="the annotation prefix config.aether.io is reserved for Aether"
 	Annotations map[string]string `json:"annotations,omitempty"`
 
 	// +optional
@@ -248,7 +253,7 @@ type PodTemplate struct {
 	// +optional
 	Resources *PodResources `json:"resources,omitempty"`
 
-	// Environment added to both containers.
+	// Environment variables to add to both containers of the proxy pod.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -266,7 +271,7 @@ type PodResources struct {
 	Limits corev1.ResourceList `json:"limits,omitempty"`
 }
 
-// EnvVar is a literal environment variable.
+// EnvVar is an environment variable with a literal value.
 //
 // +kubebuilder:object:generate=true
 type EnvVar struct {
@@ -280,51 +285,54 @@ type EnvVar struct {
 	Value string `json:"value,omitempty"`
 }
 
-// ClientPolicy is what a Gateway expects of its clients.
+// ClientPolicy configures how a Gateway handles client connections.
 //
 // +kubebuilder:object:generate=true
 type ClientPolicy struct {
-	// Number of proxies in front whose X-Forwarded-For entries are believed. Default 0.
+	// Number of proxies in front of the Gateway whose X-Forwarded-For entries are trusted. Default 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=100
 	TrustedHops *int32 `json:"trustedHops,omitempty"`
 
-	// The PROXY protocol in front of each connection.
+	// PROXY protocol settings for incoming connections.
 	// +optional
 	ProxyProtocol *ProxyProtocol `json:"proxyProtocol,omitempty"`
 
-	// Connections that a listener of one proxy holds at a time; 0 is no limit. Default 0.
+	// Maximum number of concurrent connections per listener on each proxy. 0 means no limit. Default
+	// 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	ConnectionLimit *int32 `json:"connectionLimit,omitempty"`
 
-	// TLS of HTTPS and TLS listeners.
+	// TLS settings for listeners that terminate TLS.
 	// +optional
 	TLS *ClientTLS `json:"tls,omitempty"`
 }
 
-// ProxyProtocol is the PROXY protocol, versions 1 and 2.
+// ProxyProtocol configures support for PROXY protocol versions 1 and 2.
 //
 // +kubebuilder:object:generate=true
 type ProxyProtocol struct {
-	// Off: a PROXY header is an error of the client. Accept: read if present.
-	// Require: a connection without one is closed. Default Off (in YAML write "Off", quoted).
+	// Off treats a PROXY header as a client error. Accept reads the header if present. Require closes
+	// connections that have no header. Default Off. In YAML, quote "Off" so that it is not parsed as a
+	// boolean.
 	// +optional
 	Mode *ProxyProtocolMode `json:"mode,omitempty"`
 
-	// Addresses whose header is believed. Default none, which believes every peer.
+	// Address ranges of the peers whose PROXY header is trusted. If empty or unset, all peers are
+	// trusted.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=64
 	TrustedCIDRs []CIDR `json:"trustedCIDRs,omitempty"`
 }
 
-// ClientTLS is what is asked of a client's TLS.
+// ClientTLS holds the TLS requirements for clients.
 //
 // +kubebuilder:object:generate=true
 type ClientTLS struct {
-	// Default 1.2.
+	// Minimum TLS version that clients must use. Default 1.2.
 	// +optional
 	MinVersion *TLSVersion `json:"minVersion,omitempty"`
 }

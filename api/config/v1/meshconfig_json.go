@@ -13,7 +13,8 @@ import (
 	kjson "sigs.k8s.io/json"
 )
 
-// meshConfigJSON is a MeshConfig as bytes: all but the spec is encoding/json's business.
+// meshConfigJSON is the JSON form of a MeshConfig. The spec is encoded by protojson and the rest by
+// encoding/json.
 type meshConfigJSON struct {
 	metav1.TypeMeta `json:",inline"`
 	Metadata        metav1.ObjectMeta `json:"metadata,omitzero"`
@@ -21,8 +22,8 @@ type meshConfigJSON struct {
 	Status          json.RawMessage   `json:"status,omitempty"`
 }
 
-// MarshalJSON writes the spec with its presence: nil is no spec, empty is {}, and an
-// explicit 0 or false is written. The bytes of one object are always the same.
+// MarshalJSON encodes c deterministically and preserves field presence. A nil spec is omitted, an
+// empty spec becomes {}, and an explicit 0 or false is written.
 func (c MeshConfig) MarshalJSON() ([]byte, error) {
 	out := meshConfigJSON{TypeMeta: c.TypeMeta, Metadata: c.ObjectMeta}
 	if c.Spec != nil {
@@ -42,7 +43,7 @@ func (c MeshConfig) MarshalJSON() ([]byte, error) {
 	return json.Marshal(out)
 }
 
-// UnmarshalJSON is DecodeMeshConfig; on an error c stays as it was.
+// UnmarshalJSON decodes data with DecodeMeshConfig. On error, c is unchanged.
 func (c *MeshConfig) UnmarshalJSON(data []byte) error {
 	next, err := DecodeMeshConfig(data)
 	if err != nil {
@@ -52,13 +53,15 @@ func (c *MeshConfig) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// DecodeMeshConfig reads an object, leaves the spec's unknown fields out and lists them in
-// UnknownFields. A known field of the wrong type is a *FieldError, with which there is
-// everything but the spec; with any other error there is nothing. A status that cannot be read is
-// none: its definition takes whatever is written there, which is no reason to refuse an object.
+// DecodeMeshConfig decodes a MeshConfig from JSON. Unknown spec fields are dropped and listed in
+// UnknownFields. If a known spec field has the wrong type, it returns the object without its spec,
+// along with a *FieldError. For any other error the object is nil.
+//
+// A malformed status is treated as empty. The CRD accepts arbitrary status content, which must not
+// make the object unusable.
 func DecodeMeshConfig(data []byte) (*MeshConfig, error) {
 	var in meshConfigJSON
-	// In the letter case of the API: another one is another field, which an API server drops.
+	// Match field names case-sensitively, as the API server does.
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(data, &in); err != nil {
 		return nil, err
 	}
@@ -74,7 +77,7 @@ func DecodeMeshConfig(data []byte) (*MeshConfig, error) {
 	return c, err
 }
 
-// DeepCopyInto copies c into out, sharing nothing.
+// DeepCopyInto deep-copies c into out.
 func (c *MeshConfig) DeepCopyInto(out *MeshConfig) {
 	*out = MeshConfig{TypeMeta: c.TypeMeta, UnknownFields: slices.Clone(c.UnknownFields)}
 	c.ObjectMeta.DeepCopyInto(&out.ObjectMeta)
@@ -84,7 +87,7 @@ func (c *MeshConfig) DeepCopyInto(out *MeshConfig) {
 	c.Status.DeepCopyInto(&out.Status)
 }
 
-// DeepCopy copies c, sharing nothing.
+// DeepCopy returns a deep copy of c.
 func (c *MeshConfig) DeepCopy() *MeshConfig {
 	if c == nil {
 		return nil
@@ -94,7 +97,7 @@ func (c *MeshConfig) DeepCopy() *MeshConfig {
 	return out
 }
 
-// DeepCopyObject is DeepCopy as a runtime.Object needs it.
+// DeepCopyObject implements runtime.Object.
 func (c *MeshConfig) DeepCopyObject() runtime.Object {
 	if c == nil {
 		return nil

@@ -103,11 +103,11 @@ func TestMeshConfigListsUnknownFields(t *testing.T) {
 		t.Errorf("unknown fields: got %q, want %q", c.UnknownFields, want)
 	}
 	if !c.Spec.GetProxy().GetEmitStatsPod() {
-		t.Error("the known field beside them was lost")
+		t.Error("the known field emitStatsPod was lost")
 	}
 }
 
-func TestMeshConfigWrongTypesAreNamed(t *testing.T) {
+func TestMeshConfigTypeErrorsIncludeFieldPath(t *testing.T) {
 	c := &configv1.MeshConfig{Spec: &configv1.MeshConfigSpec{}, ObjectMeta: metav1.ObjectMeta{Name: "before"}}
 	err := json.Unmarshal([]byte(`{"spec": {"proxy": {"accessLogsEnabled": "yes", "accessLogSuccessSampleRate": -1, "traceSampleRate": [1]}}}`), c)
 	want := `spec.proxy.accessLogSuccessSampleRate: want a whole number that is not negative, got -1
@@ -121,14 +121,14 @@ spec.proxy.traceSampleRate: want a number, got [1]`
 		t.Errorf("got field error %+v", field)
 	}
 	if c.Name != "before" {
-		t.Error("a refused object changed what was there")
+		t.Error("a failed Unmarshal modified its target")
 	}
 	if _, _, err := configv1.DecodeSpec([]byte(`{"proxy": 7}`)); err == nil || err.Error() != "spec.proxy: want an object, got 7" {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestMeshConfigCopySharesNothing(t *testing.T) {
+func TestMeshConfigDeepCopy(t *testing.T) {
 	c := read(t, manifest)
 	c.UnknownFields = []string{"a"}
 	d, ok := c.DeepCopyObject().(*configv1.MeshConfig)
@@ -146,7 +146,7 @@ func TestMeshConfigCopySharesNothing(t *testing.T) {
 	}
 }
 
-// Server-side apply and controller clients go through these two.
+// Server-side apply and controller clients rely on the scheme and on unstructured conversion.
 func TestMeshConfigThroughSchemeAndUnstructured(t *testing.T) {
 	s := runtime.NewScheme()
 	if err := configv1.AddToScheme(s); err != nil {
@@ -166,12 +166,12 @@ func TestMeshConfigThroughSchemeAndUnstructured(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(c, back, protocmp.Transform()); diff != "" {
-		t.Errorf("after the way through a map (-want +got):\n%s", diff)
+		t.Errorf("after a round trip through unstructured (-want +got):\n%s", diff)
 	}
 }
 
-// Who writes the status of an object whose spec cannot be read needs the rest of it.
-func TestWhatCannotBeReadHidesNothingElse(t *testing.T) {
+// The status writer needs an object's metadata and status even if its spec is malformed.
+func TestDecodeMeshConfigReturnsValidParts(t *testing.T) {
 	c, err := configv1.DecodeMeshConfig([]byte(`{"metadata":{"name":"default","generation":3},"spec":{"proxy":{"tracingEnabled":"x"}},"status":{"observedGeneration":2}}`))
 	if _, is := errors.AsType[*configv1.FieldError](err); !is || c == nil || c.Generation != 3 || c.Spec != nil || c.Status.ObservedGeneration != 2 {
 		t.Errorf("with a wrong spec: %+v, %v", c, err)

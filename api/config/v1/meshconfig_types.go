@@ -4,16 +4,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// MeshConfig is what the data plane of one namespace may override at run time. Its
-// name is always default. A namespace without one, and each field that it leaves
-// unset, inherits from the release namespace's MeshConfig, then from system config.
+// MeshConfig overrides data plane settings for one namespace at run time. It must be named "default".
+// Settings that a namespace does not override are inherited from the MeshConfig in the release
+// namespace, then from system config (the Helm values).
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:object:generate=false
 // +kubebuilder:resource:path=meshconfigs,scope=Namespaced,shortName=mc
 // +kubebuilder:subresource:status
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
-// +kubebuilder:validation:XValidation:rule="self.metadata.name == 'default'",message="a MeshConfig is named default"
+// +kubebuilder:validation:XValidation:rule="self.metadata.name == 'default'",message="a MeshConfig must be named default"
 // +kubebuilder:printcolumn:name="Projected",type=string,JSONPath=`.status.conditions[?(@.type=="Projected")].status`
 // +kubebuilder:printcolumn:name="Applied",type=integer,JSONPath=`.status.proxies.applied`
 // +kubebuilder:printcolumn:name="Of",type=integer,JSONPath=`.status.proxies.total`
@@ -22,8 +22,8 @@ type MeshConfig struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// Spec is nil when the object has none, which inherits everything.
-	// In the CRD its fields are generated from the proto.
+	// Spec holds the overrides. If it is nil, all settings are inherited. Its CRD schema is generated
+	// from meshconfig.proto.
 	//
 	// +optional
 	// +kubebuilder:validation:Schemaless
@@ -31,9 +31,9 @@ type MeshConfig struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Spec *MeshConfigSpec `json:"spec,omitempty"`
 
-	// UnknownFields lists the dotted paths under spec, sorted, of the fields that this
-	// binary does not know (proxy.accessLogEnabled). Their values are dropped: an
-	// object that is written back loses them, so write status or patches, never the whole.
+	// UnknownFields lists the spec fields that this binary does not recognize, as sorted dotted paths
+	// such as proxy.accessLogEnabled. Decoding drops their values, so updating the whole object would
+	// delete them. Use a patch or a status update instead.
 	UnknownFields []string `json:"-"`
 
 	// +optional
@@ -52,18 +52,20 @@ type MeshConfigList struct {
 
 // The condition types of a MeshConfig.
 const (
-	// MeshConfigProjected says whether the spec is valid and in the projected ConfigMap.
+	// MeshConfigProjected reports whether the spec is valid and was written to the projected
+	// ConfigMap.
 	MeshConfigProjected = "Projected"
-	// MeshConfigApplied says whether every proxy it concerns runs it.
+	// MeshConfigApplied reports whether all affected proxies have applied the spec.
 	MeshConfigApplied = "Applied"
-	// MeshConfigUnknownFields is true while the spec has fields that the controller does not know.
+	// MeshConfigUnknownFields is true while the spec has fields that the controller does not
+	// recognize.
 	MeshConfigUnknownFields = "UnknownFields"
-	// MeshConfigTelemetryDelivered says whether what it has proxies send to the collector arrives
-	// there. It is there only while it has them send something.
+	// MeshConfigTelemetryDelivered reports whether the proxies' telemetry reaches the collector. The
+	// condition is present only while the MeshConfig causes telemetry to be exported.
 	MeshConfigTelemetryDelivered = "TelemetryDelivered"
 )
 
-// The reasons of those conditions.
+// The condition reasons of a MeshConfig.
 const (
 	MeshConfigReasonProjected     = "Projected"
 	MeshConfigReasonInvalidConfig = "InvalidConfig"
@@ -86,38 +88,40 @@ const (
 	MeshConfigReasonCollectorCAExpired    = "CollectorCAExpired"
 )
 
-// MeshConfigStatus is what was observed of a MeshConfig.
+// MeshConfigStatus is the observed state of a MeshConfig.
 //
 // +kubebuilder:object:generate=true
 type MeshConfigStatus struct {
-	// Generation of the spec that the rest of the status is about.
+	// Generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// Projected, Applied and UnknownFields.
+	// Current conditions. The types are Projected, Applied, UnknownFields and TelemetryDelivered.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// The running proxy pods that this object concerns.
+	// Rollout progress across the running proxy pods that this MeshConfig affects.
 	// +optional
 	Proxies *MeshConfigProxies `json:"proxies,omitempty"`
 
-	// Every field of the spec with its value in effect and where that came from.
+	// Effective value and source of every spec field.
 	// +optional
 	Effective *MeshConfigEffective `json:"effective,omitempty"`
 }
 
-// MeshConfigProxies counts the proxies that a MeshConfig concerns.
+// MeshConfigProxies counts the proxies that a MeshConfig affects.
 //
 // +kubebuilder:object:generate=true
 type MeshConfigProxies struct {
-	// Running proxy pods, connected or not; in standalone mode the proxies that are connected.
+	// Number of running proxy pods, including disconnected ones. In standalone mode, the number of
+	// connected proxies.
 	Total int32 `json:"total"`
-	// Those whose Envoy accepted the observed generation, and what it inherits.
+	// Number of proxies whose Envoy accepted the observed generation and its inherited settings.
 	Applied int32 `json:"applied"`
-	// Those that have not, the longest first.
+	// Proxies that have not applied the observed generation, ordered by when they fell behind,
+	// earliest first.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -125,29 +129,29 @@ type MeshConfigProxies struct {
 	Laggards []MeshConfigLaggard `json:"laggards,omitempty"`
 }
 
-// MeshConfigLaggard is a proxy that does not run the observed generation.
+// MeshConfigLaggard is a proxy that has not applied the observed generation.
 //
 // +kubebuilder:object:generate=true
 type MeshConfigLaggard struct {
 	// Name of the pod.
 	Name string `json:"name"`
-	// Generation that it runs, 0 if none or if that is not known.
+	// Generation that the proxy runs, or 0 if none or unknown.
 	Generation int64 `json:"generation"`
-	// When it fell behind.
+	// Time at which the proxy fell behind.
 	Since metav1.Time `json:"since"`
-	// Why, as one word: Disconnected; NotAcknowledged, its Envoy has not answered; Pending,
-	// it warms up; Rejected, its Envoy refuses it, or it is not valid.
+	// Why the proxy is behind: Disconnected, NotAcknowledged (Envoy has not responded), Pending (the
+	// configuration is still warming) or Rejected (the configuration is invalid or Envoy rejected it).
 	Reason string `json:"reason"`
 }
 
-// MeshConfigEffective mirrors the spec.
+// MeshConfigEffective holds the effective settings, in the same structure as the spec.
 //
 // +kubebuilder:object:generate=true
 type MeshConfigEffective struct {
 	Proxy MeshConfigEffectiveProxy `json:"proxy"`
 }
 
-// MeshConfigEffectiveProxy mirrors the spec's proxy.
+// MeshConfigEffectiveProxy holds the effective values of spec.proxy.
 //
 // +kubebuilder:object:generate=true
 type MeshConfigEffectiveProxy struct {
@@ -158,8 +162,8 @@ type MeshConfigEffectiveProxy struct {
 	EmitStatsPod               EffectiveBool   `json:"emitStatsPod"`
 }
 
-// EffectiveBool is a value in effect and its origin: namespace/name of a MeshConfig,
-// system, or default.
+// EffectiveBool is an effective boolean setting and its source. The source is the namespace/name of a
+// MeshConfig, "system" or "default".
 //
 // +kubebuilder:object:generate=true
 type EffectiveBool struct {
@@ -167,7 +171,8 @@ type EffectiveBool struct {
 	From  string `json:"from"`
 }
 
-// EffectiveUint32 is like EffectiveBool.
+// EffectiveUint32 is an effective integer setting and its source. The source is the namespace/name of
+// a MeshConfig, "system" or "default".
 //
 // +kubebuilder:object:generate=true
 type EffectiveUint32 struct {
@@ -175,7 +180,8 @@ type EffectiveUint32 struct {
 	From  string `json:"from"`
 }
 
-// EffectiveDouble is like EffectiveBool.
+// EffectiveDouble is an effective floating-point setting and its source. The source is the
+// namespace/name of a MeshConfig, "system" or "default".
 //
 // +kubebuilder:object:generate=true
 type EffectiveDouble struct {

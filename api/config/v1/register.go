@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// GroupName is the API group of Aether's own objects.
+// GroupName is the API group of Aether's custom resources.
 const GroupName = "config.aether.io"
 
 // The kinds of this group.
@@ -15,10 +15,10 @@ const (
 	KindGatewayParameters = "GatewayParameters"
 )
 
-// MeshConfigName is the only name that a MeshConfig may have: one a namespace.
+// MeshConfigName is the required name of a MeshConfig, which limits each namespace to one.
 const MeshConfigName = "default"
 
-// GroupVersion is config.aether.io/v1.
+// GroupVersion returns config.aether.io/v1.
 func GroupVersion() schema.GroupVersion {
 	return schema.GroupVersion{Group: GroupName, Version: "v1"}
 }

@@ -11,10 +11,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// FieldError is a field of a spec whose value cannot be read.
+// FieldError describes an invalid value in a spec field.
 type FieldError struct {
-	Path   string // dotted, from the spec: proxy.traceSampleRate; empty for the spec itself
-	Detail string // what is wrong, lower case
+	Path   string // dotted path below spec, such as proxy.traceSampleRate; empty for the spec itself
+	Detail string // description of the error, in lower case
 }
 
 func (e *FieldError) Error() string {
@@ -24,10 +24,10 @@ func (e *FieldError) Error() string {
 	return "spec." + e.Path + ": " + e.Detail
 }
 
-// DecodeSpec reads a spec from JSON, with presence. Unknown fields, and unknown names of
-// enum values, are left out and listed as sorted dotted paths: what a newer version wrote
-// must stay readable. A known field of the wrong type is an error (one *FieldError for
-// each such field, joined). The empty object is a spec that sets nothing.
+// DecodeSpec decodes a spec from JSON and preserves field presence. Unknown fields and unknown enum
+// values are dropped and returned as sorted dotted paths, so that specs written for a newer version
+// remain readable. Each known field of the wrong type produces a *FieldError, and the errors are
+// joined. An empty object is a valid spec.
 func DecodeSpec(data []byte) (spec *MeshConfigSpec, unknown []string, err error) {
 	spec = &MeshConfigSpec{}
 	d := decoder{}
@@ -35,8 +35,8 @@ func DecodeSpec(data []byte) (spec *MeshConfigSpec, unknown []string, err error)
 	if len(d.errs) > 0 {
 		return nil, nil, errors.Join(d.errs...)
 	}
-	// The pieces were read one by one; the whole must be readable too, which also
-	// refuses one field written twice.
+	// The fields were checked one at a time above. Decoding the whole spec also detects duplicate
+	// fields.
 	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(data, spec); err != nil {
 		return nil, nil, &FieldError{Detail: reason(err)}
 	}
@@ -44,8 +44,8 @@ func DecodeSpec(data []byte) (spec *MeshConfigSpec, unknown []string, err error)
 	return spec, d.unknown, nil
 }
 
-// decoder walks JSON beside a message's descriptor, so that what is unknown and what
-// is wrong can be named by its path. protojson alone knows neither.
+// decoder walks a JSON value together with its message descriptor to collect the paths of unknown and
+// invalid fields. protojson does not report those paths.
 type decoder struct {
 	unknown []string
 	errs    []error
@@ -68,7 +68,7 @@ func (d *decoder) message(path string, data []byte, msg protoreflect.Message) {
 		switch raw := fields[name]; {
 		case field == nil:
 			d.unknown = append(d.unknown, at)
-		case string(raw) == "null": // protobuf's JSON: the same as unset
+		case string(raw) == "null": // protojson treats null as unset
 		case field.Message() != nil && !field.IsList() && !field.IsMap():
 			d.message(at, raw, msg.NewField(field).Message())
 		default:
@@ -83,7 +83,7 @@ func (d *decoder) leaf(path string, raw json.RawMessage, field protoreflect.Fiel
 		d.errs = append(d.errs, &FieldError{Path: path, Detail: err.Error()})
 		return
 	}
-	if isNumber(field) && raw[0] == '"' { // protobuf's JSON would take it, an API server does not
+	if isNumber(field) && raw[0] == '"' { // protojson accepts quoted numbers, but the API server does not
 		d.errs = append(d.errs, &FieldError{Path: path, Detail: fmt.Sprintf("want %s, got %s", kindName(field), describe(raw))})
 		return
 	}
@@ -97,7 +97,7 @@ func (d *decoder) leaf(path string, raw json.RawMessage, field protoreflect.Fiel
 	}
 }
 
-// fieldByName finds a field by either name that protobuf's JSON allows.
+// fieldByName finds a field by its JSON name or its proto name. protojson accepts both.
 func fieldByName(md protoreflect.MessageDescriptor, name string) protoreflect.FieldDescriptor {
 	if f := md.Fields().ByJSONName(name); f != nil {
 		return f
@@ -112,16 +112,16 @@ func join(path, name string) string {
 	return path + "." + name
 }
 
-// isNumber reports whether JSON has the field as a number, by the definition that is made of the proto.
+// isNumber reports whether the generated CRD schema declares the field as a JSON number.
 func isNumber(field protoreflect.FieldDescriptor) bool {
-	switch field.Kind() { //nolint:exhaustive // integers of 64 bits are strings in protobuf's JSON
+	switch field.Kind() { //nolint:exhaustive // protojson encodes 64-bit integers as strings
 	case protoreflect.DoubleKind, protoreflect.FloatKind, protoreflect.Uint32Kind, protoreflect.Int32Kind:
 		return !field.IsList() && !field.IsMap()
 	}
 	return false
 }
 
-// kindName is the kind of a field in the words of its JSON.
+// kindName describes the field's expected JSON type, for error messages.
 func kindName(field protoreflect.FieldDescriptor) string {
 	switch {
 	case field.IsList():
@@ -129,7 +129,7 @@ func kindName(field protoreflect.FieldDescriptor) string {
 	case field.IsMap():
 		return "a map"
 	}
-	switch field.Kind() { //nolint:exhaustive // the rest goes by its own name
+	switch field.Kind() { //nolint:exhaustive // other kinds use their protobuf name
 	case protoreflect.BoolKind:
 		return "true or false"
 	case protoreflect.DoubleKind, protoreflect.FloatKind:
@@ -142,7 +142,7 @@ func kindName(field protoreflect.FieldDescriptor) string {
 	return field.Kind().String()
 }
 
-// describe shows a JSON value in an error, cut to a bounded length.
+// describe formats a JSON value for an error message, truncated to 64 bytes.
 func describe(raw []byte) string {
 	const limit = 64
 	s := strings.ToValidUTF8(strings.TrimSpace(string(raw)), "?")
@@ -152,7 +152,8 @@ func describe(raw []byte) string {
 	return s
 }
 
-// reason is a protojson error without its prefix, whose spaces vary on purpose.
+// reason returns the text of a protojson error without the "proto:" prefix, whose spacing the library
+// deliberately randomizes.
 func reason(err error) string {
 	s := strings.ReplaceAll(err.Error(), "\u00a0", " ")
 	return strings.TrimPrefix(s, "proto: ")

@@ -26,10 +26,10 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          GatewayParameters says how a Gateway's proxies are run. Gateway.spec.infrastructure.parametersRef
-          and, as default, GatewayClass.spec.parametersRef refer to it; the two are merged per
-          field and the Gateway's wins, so an unset field is left unset by the API server and
-          gets its default only after the merge.
+          GatewayParameters configures the proxies that serve a Gateway. Reference it from
+          Gateway.spec.infrastructure.parametersRef, or from GatewayClass.spec.parametersRef to set defaults
+          for a class. The two are merged field by field, and the Gateway's values take precedence. Aether
+          applies defaults after the merge, so the API server leaves unset fields unset.
         properties:
           apiVersion:
             description: |-
@@ -49,33 +49,37 @@ spec:
           metadata:
             type: object
           spec:
-            description: GatewayParametersSpec is the wish. Defaults in the comments
-              are those after the merge.
+            description: |-
+              GatewayParametersSpec is the desired configuration. The documented defaults apply to fields that
+              neither the Gateway's nor the GatewayClass's parameters set.
             properties:
               clients:
-                description: What is expected of clients.
+                description: Settings for client connections.
                 properties:
                   connectionLimit:
-                    description: Connections that a listener of one proxy holds at
-                      a time; 0 is no limit. Default 0.
+                    description: |-
+                      Maximum number of concurrent connections per listener on each proxy. 0 means no limit. Default
+                      0.
                     format: int32
                     minimum: 0
                     type: integer
                   proxyProtocol:
-                    description: The PROXY protocol in front of each connection.
+                    description: PROXY protocol settings for incoming connections.
                     properties:
                       mode:
                         description: |-
-                          Off: a PROXY header is an error of the client. Accept: read if present.
-                          Require: a connection without one is closed. Default Off (in YAML write "Off", quoted).
+                          Off treats a PROXY header as a client error. Accept reads the header if present. Require closes
+                          connections that have no header. Default Off. In YAML, quote "Off" so that it is not parsed as a
+                          boolean.
                         enum:
                         - "Off"
                         - Accept
                         - Require
                         type: string
                       trustedCIDRs:
-                        description: Addresses whose header is believed. Default none,
-                          which believes every peer.
+                        description: |-
+                          Address ranges of the peers whose PROXY header is trusted. If empty or unset, all peers are
+                          trusted.
                         items:
                           description: CIDR is a range of IPv4 or IPv6 addresses.
                           format: cidr
@@ -86,44 +90,46 @@ spec:
                         x-kubernetes-list-type: set
                     type: object
                   tls:
-                    description: TLS of HTTPS and TLS listeners.
+                    description: TLS settings for listeners that terminate TLS.
                     properties:
                       minVersion:
-                        description: Default 1.2.
+                        description: Minimum TLS version that clients must use. Default
+                          1.2.
                         enum:
                         - "1.2"
                         - "1.3"
                         type: string
                     type: object
                   trustedHops:
-                    description: Number of proxies in front whose X-Forwarded-For
-                      entries are believed. Default 0.
+                    description: Number of proxies in front of the Gateway whose X-Forwarded-For
+                      entries are trusted. Default 0.
                     format: int32
                     maximum: 100
                     minimum: 0
                     type: integer
                 type: object
               dedicated:
-                description: Proxies of a dedicated Gateway; without effect on a shared
-                  one.
+                description: Settings for the Gateway's dedicated proxies. Ignored
+                  in Shared mode.
                 properties:
                   autoscaling:
-                    description: A number of proxies that follows their load.
+                    description: Scales the number of proxy pods based on CPU utilization.
                     properties:
                       maxReplicas:
-                        description: Default 10.
+                        description: Maximum number of proxy pods. Default 10.
                         format: int32
                         maximum: 1000
                         minimum: 1
                         type: integer
                       minReplicas:
-                        description: Default 2.
+                        description: Minimum number of proxy pods. Default 2.
                         format: int32
                         maximum: 1000
                         minimum: 1
                         type: integer
                       targetCPUUtilizationPercentage:
-                        description: Percent of the requested CPU. Default 70.
+                        description: Target CPU utilization, as a percentage of the
+                          CPU request. Default 70.
                         format: int32
                         maximum: 1000
                         minimum: 1
@@ -134,7 +140,7 @@ spec:
                       rule: '!has(self.minReplicas) || !has(self.maxReplicas) || self.minReplicas
                         <= self.maxReplicas'
                   podTemplate:
-                    description: Additions to the proxies' pods.
+                    description: Additional settings for the proxy pods.
                     properties:
                       affinity:
                         description: Affinity is a group of affinity scheduling rules.
@@ -1066,12 +1072,15 @@ spec:
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
-                        - message: annotations of config.aether.io are Aether's
+                        - message: the annotation prefix config.aether.io is reserved
+                            for Aether
                           rule: self.all(k, !k.startsWith('config.aether.io/'))
                       env:
-                        description: Environment added to both containers.
+                        description: Environment variables to add to both containers
+                          of the proxy pod.
                         items:
-                          description: EnvVar is a literal environment variable.
+                          description: EnvVar is an environment variable with a literal
+                            value.
                           properties:
                             name:
                               maxLength: 253
@@ -1098,8 +1107,8 @@ spec:
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
-                        - message: labels of config.aether.io, gateway.networking.k8s.io
-                            and app.kubernetes.io are Aether's
+                        - message: the label prefixes config.aether.io, gateway.networking.k8s.io
+                            and app.kubernetes.io are reserved for Aether
                           rule: self.all(k, !k.startsWith('config.aether.io/') &&
                             !k.startsWith('gateway.networking.k8s.io/') && !k.startsWith('app.kubernetes.io/'))
                       nodeSelector:
@@ -1352,7 +1361,7 @@ spec:
                         x-kubernetes-list-type: atomic
                     type: object
                   replicas:
-                    description: A fixed number of proxies. Default 2, unless autoscaling
+                    description: Fixed number of proxy pods. Default 2, unless autoscaling
                       is set.
                     format: int32
                     maximum: 1000
@@ -1360,61 +1369,65 @@ spec:
                     type: integer
                 type: object
                 x-kubernetes-validations:
-                - message: replicas and autoscaling exclude each other
+                - message: replicas and autoscaling are mutually exclusive
                   rule: '!(has(self.replicas) && has(self.autoscaling))'
               drainSeconds:
                 description: |-
-                  Seconds that connections have to end when a proxy of a dedicated Gateway stops or
-                  replaces a filter chain; without effect on a shared one, as Envoy has one such time
-                  for all of its listeners. Default 600.
+                  Seconds that open connections are given to finish when a dedicated proxy stops or replaces a
+                  filter chain. Ignored in Shared mode, because Envoy has a single drain time for all listeners.
+                  Default 600.
                 format: int32
                 maximum: 86400
                 minimum: 0
                 type: integer
               mode:
-                description: 'Shared: the release''s shared pool. Dedicated: proxies
-                  of its own. Default Shared.'
+                description: |-
+                  Selects the proxies that serve the Gateway. Shared uses the installation's shared proxy pool.
+                  Dedicated deploys proxies for this Gateway only. Default Shared.
                 enum:
                 - Shared
                 - Dedicated
                 type: string
               routeScopes:
                 description: |-
-                  Auto: one scope up to 200 hosts a listener, above that a scope for each host.
-                  Single and PerHost pin it. Default Auto.
+                  How a listener's routes are split into Envoy route scopes, which are updated independently.
+                  Single uses one scope for all hosts. PerHost uses one scope per host. Auto uses Single for up to
+                  200 hosts per listener and PerHost above that. Default Auto.
                 enum:
                 - Auto
                 - Single
                 - PerHost
                 type: string
               service:
-                description: The Service in front of the Gateway.
+                description: Settings for the Service that exposes the Gateway.
                 properties:
                   annotations:
                     additionalProperties:
                       type: string
-                    description: Annotations of the Service. Default none.
+                    description: Annotations to add to the Service. Default none.
                     maxProperties: 64
                     type: object
                   externalTrafficPolicy:
-                    description: Default Cluster.
+                    description: External traffic policy of the Service. Default Cluster.
                     enum:
                     - Cluster
                     - Local
                     type: string
                   loadBalancerClass:
-                    description: 'Default empty: the cluster''s own.'
+                    description: |-
+                      Load balancer class of the Service. If empty or unset, the cluster's default load balancer is
+                      used.
                     maxLength: 253
                     type: string
                   type:
-                    description: Default LoadBalancer.
+                    description: Type of the Service. Default LoadBalancer.
                     enum:
                     - LoadBalancer
                     - ClusterIP
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: loadBalancerClass needs type LoadBalancer
+                - message: loadBalancerClass requires type LoadBalancer
                   rule: '!has(self.type) || self.type != ''ClusterIP'' || !has(self.loadBalancerClass)
                     || size(self.loadBalancerClass) == 0'
             type: object

@@ -34,9 +34,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          MeshConfig is what the data plane of one namespace may override at run time. Its
-          name is always default. A namespace without one, and each field that it leaves
-          unset, inherits from the release namespace's MeshConfig, then from system config.
+          MeshConfig overrides data plane settings for one namespace at run time. It must be named "default".
+          Settings that a namespace does not override are inherited from the MeshConfig in the release
+          namespace, then from system config (the Helm values).
         properties:
           apiVersion:
             description: |-
@@ -57,48 +57,51 @@ spec:
             type: object
           spec:
             description: |-
-              MeshConfigSpec is the spec of a MeshConfig. Every field has presence: an unset
-              field inherits from the next level (the release namespace's MeshConfig, system
-              config, default), an explicit 0 or false counts.
+              MeshConfigSpec is the spec of a MeshConfig. An unset field is inherited from the MeshConfig in the
+              release namespace, then from system config (the Helm values), then from the built-in default. An
+              explicit 0 or false overrides the inherited value.
             properties:
               proxy:
-                description: Telemetry of the proxies that serve this namespace.
+                description: Telemetry settings for the proxies that serve this namespace.
                 properties:
                   accessLogSuccessSampleRate:
-                    description: Percent of successful requests that are logged; failures
-                      always are. Default 100.
+                    description: Percentage of successful requests to log. Failed
+                      requests are always logged. Default 100.
                     format: int64
                     maximum: 100
                     minimum: 0
                     type: integer
                   accessLogsEnabled:
-                    description: 'Whether access logs are written. Default: the system''s
-                      otel.enabled and otel.logs.'
+                    description: |-
+                      Whether access logs are written. Defaults to true if system config enables both otel.enabled
+                      and otel.logs.
                     type: boolean
                   emitStatsPod:
-                    description: Whether metrics carry source and destination pod.
-                      Default false.
+                    description: Whether to emit metrics labeled with the source and
+                      destination pod. Default false.
                     type: boolean
                   traceSampleRate:
-                    description: 'Fraction of requests that are traced. Default: the
-                      system''s otel.traceSampleRate.'
+                    description: Fraction of requests to trace. Defaults to otel.traceSampleRate
+                      in system config.
                     format: double
                     maximum: 1
                     minimum: 0
                     type: number
                   tracingEnabled:
-                    description: 'Whether spans are exported. Default: the system''s
-                      otel.enabled and otel.traceExport.'
+                    description: |-
+                      Whether spans are exported. Defaults to true if system config enables both otel.enabled and
+                      otel.traceExport.
                     type: boolean
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
             type: object
             x-kubernetes-preserve-unknown-fields: true
           status:
-            description: MeshConfigStatus is what was observed of a MeshConfig.
+            description: MeshConfigStatus is the observed state of a MeshConfig.
             properties:
               conditions:
-                description: Projected, Applied and UnknownFields.
+                description: Current conditions. The types are Projected, Applied,
+                  UnknownFields and TelemetryDelivered.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -158,14 +161,16 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               effective:
-                description: Every field of the spec with its value in effect and
-                  where that came from.
+                description: Effective value and source of every spec field.
                 properties:
                   proxy:
-                    description: MeshConfigEffectiveProxy mirrors the spec's proxy.
+                    description: MeshConfigEffectiveProxy holds the effective values
+                      of spec.proxy.
                     properties:
                       accessLogSuccessSampleRate:
-                        description: EffectiveUint32 is like EffectiveBool.
+                        description: |-
+                          EffectiveUint32 is an effective integer setting and its source. The source is the namespace/name of
+                          a MeshConfig, "system" or "default".
                         properties:
                           from:
                             type: string
@@ -178,8 +183,8 @@ spec:
                         type: object
                       accessLogsEnabled:
                         description: |-
-                          EffectiveBool is a value in effect and its origin: namespace/name of a MeshConfig,
-                          system, or default.
+                          EffectiveBool is an effective boolean setting and its source. The source is the namespace/name of a
+                          MeshConfig, "system" or "default".
                         properties:
                           from:
                             type: string
@@ -191,8 +196,8 @@ spec:
                         type: object
                       emitStatsPod:
                         description: |-
-                          EffectiveBool is a value in effect and its origin: namespace/name of a MeshConfig,
-                          system, or default.
+                          EffectiveBool is an effective boolean setting and its source. The source is the namespace/name of a
+                          MeshConfig, "system" or "default".
                         properties:
                           from:
                             type: string
@@ -203,7 +208,9 @@ spec:
                         - value
                         type: object
                       traceSampleRate:
-                        description: EffectiveDouble is like EffectiveBool.
+                        description: |-
+                          EffectiveDouble is an effective floating-point setting and its source. The source is the
+                          namespace/name of a MeshConfig, "system" or "default".
                         properties:
                           from:
                             type: string
@@ -215,8 +222,8 @@ spec:
                         type: object
                       tracingEnabled:
                         description: |-
-                          EffectiveBool is a value in effect and its origin: namespace/name of a MeshConfig,
-                          system, or default.
+                          EffectiveBool is an effective boolean setting and its source. The source is the namespace/name of a
+                          MeshConfig, "system" or "default".
                         properties:
                           from:
                             type: string
@@ -237,27 +244,29 @@ spec:
                 - proxy
                 type: object
               observedGeneration:
-                description: Generation of the spec that the rest of the status is
-                  about.
+                description: Generation of the spec that this status describes.
                 format: int64
                 type: integer
               proxies:
-                description: The running proxy pods that this object concerns.
+                description: Rollout progress across the running proxy pods that this
+                  MeshConfig affects.
                 properties:
                   applied:
-                    description: Those whose Envoy accepted the observed generation,
-                      and what it inherits.
+                    description: Number of proxies whose Envoy accepted the observed
+                      generation and its inherited settings.
                     format: int32
                     type: integer
                   laggards:
-                    description: Those that have not, the longest first.
+                    description: |-
+                      Proxies that have not applied the observed generation, ordered by when they fell behind,
+                      earliest first.
                     items:
-                      description: MeshConfigLaggard is a proxy that does not run
+                      description: MeshConfigLaggard is a proxy that has not applied
                         the observed generation.
                       properties:
                         generation:
-                          description: Generation that it runs, 0 if none or if that
-                            is not known.
+                          description: Generation that the proxy runs, or 0 if none
+                            or unknown.
                           format: int64
                           type: integer
                         name:
@@ -265,11 +274,11 @@ spec:
                           type: string
                         reason:
                           description: |-
-                            Why, as one word: Disconnected; NotAcknowledged, its Envoy has not answered; Pending,
-                            it warms up; Rejected, its Envoy refuses it, or it is not valid.
+                            Why the proxy is behind: Disconnected, NotAcknowledged (Envoy has not responded), Pending (the
+                            configuration is still warming) or Rejected (the configuration is invalid or Envoy rejected it).
                           type: string
                         since:
-                          description: When it fell behind.
+                          description: Time at which the proxy fell behind.
                           format: date-time
                           type: string
                       required:
@@ -284,8 +293,9 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   total:
-                    description: Running proxy pods, connected or not; in standalone
-                      mode the proxies that are connected.
+                    description: |-
+                      Number of running proxy pods, including disconnected ones. In standalone mode, the number of
+                      connected proxies.
                     format: int32
                     type: integer
                 required:
@@ -296,7 +306,7 @@ spec:
             x-kubernetes-preserve-unknown-fields: true
         type: object
         x-kubernetes-validations:
-        - message: a MeshConfig is named default
+        - message: a MeshConfig must be named default
           rule: self.metadata.name == 'default'
     served: true
     storage: true
