@@ -9,24 +9,24 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// decode reads and validates a spec from JSON. It says everything that is wrong with it, by
-// path: a field of the wrong type does not keep the range of another from being looked at.
-func decode(js []byte) (spec *configv1.MeshConfigSpec, unknown []string, wrong []configv1.FieldError) {
+// decode decodes and validates a JSON spec. It returns all field errors, sorted by path. A type error
+// in one field does not hide range errors in the others.
+func decode(js []byte) (spec *configv1.MeshConfigSpec, unknown []string, problems []configv1.FieldError) {
 	spec, unknown, err := configv1.DecodeSpec(js)
 	if err == nil {
 		return spec, unknown, Validate(spec)
 	}
-	wrong = fieldErrors(err)
-	if rest, ok := without(js, wrong); ok {
+	problems = fieldErrors(err)
+	if rest, ok := without(js, problems); ok {
 		if spec, _, err := configv1.DecodeSpec(rest); err == nil {
-			wrong = append(wrong, Validate(spec)...)
+			problems = append(problems, Validate(spec)...)
 		}
 	}
-	slices.SortStableFunc(wrong, func(a, b configv1.FieldError) int { return strings.Compare(a.Path, b.Path) })
-	return nil, nil, wrong
+	slices.SortStableFunc(problems, func(a, b configv1.FieldError) int { return strings.Compare(a.Path, b.Path) })
+	return nil, nil, problems
 }
 
-// fieldErrors takes the joined errors of a decode apart.
+// fieldErrors splits a joined decoding error into its field errors.
 func fieldErrors(err error) []configv1.FieldError {
 	all := []error{err}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
@@ -43,8 +43,8 @@ func fieldErrors(err error) []configv1.FieldError {
 	return out
 }
 
-// without is a spec from which fields are taken away; not ok if what is wrong is the spec
-// itself.
+// without returns the JSON spec with the given fields removed. ok is false if an error refers to the
+// whole spec instead of a field.
 func without(js []byte, fields []configv1.FieldError) (rest []byte, ok bool) {
 	var spec map[string]any
 	if err := json.Unmarshal(js, &spec); err != nil || spec == nil {
@@ -54,7 +54,7 @@ func without(js []byte, fields []configv1.FieldError) (rest []byte, ok bool) {
 		if f.Path == "" {
 			return nil, false
 		}
-		names := strings.Split(f.Path, ".") // known names, which have no dots
+		names := strings.Split(f.Path, ".") // known field names contain no dots
 		in := spec
 		for _, name := range names[:len(names)-1] {
 			next, there := in[name].(map[string]any)

@@ -4,9 +4,9 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// Where a value comes from when no MeshConfig sets it.
+// Sources of a value that no MeshConfig sets.
 const (
-	FromSystem  = "system"  // system config, which is flags
+	FromSystem  = "system"  // system config, set by controller flags
 	FromDefault = "default" // built in
 )
 
@@ -17,19 +17,19 @@ const DefaultSuccessSampleRate uint32 = 100
 type System struct {
 	OTelEnabled     bool    // otel.enabled
 	OTelLogs        bool    // otel.logs
-	OTelEndpoint    string  // otel.endpoint, host:port, or empty: no export
+	OTelEndpoint    string  // otel.endpoint as host:port; empty disables export
 	TraceSampleRate float64 // otel.traceSampleRate, 0..1
 	TraceExport     bool    // otel.traceExport
 }
 
-// Value is a value in effect. From is FromSystem, FromDefault, or namespace/name of the
-// MeshConfig that sets it.
+// Value is an effective setting and its source. From is FromSystem, FromDefault, or the namespace/name
+// of the MeshConfig that sets it.
 type Value[T any] struct {
 	Value T
 	From  string
 }
 
-// Effective is every field of a MeshConfig with its value in effect for one namespace.
+// Effective holds the effective value of every MeshConfig field for one namespace.
 type Effective struct {
 	AccessLogs                 Value[bool]
 	AccessLogSuccessSampleRate Value[uint32]  // percent, 0..100
@@ -38,9 +38,9 @@ type Effective struct {
 	EmitStatsPod               Value[bool]
 }
 
-// Resolve finds what is in effect, field by field: the namespace's MeshConfig, else the
-// release namespace's, else system config, else the default. Either object may be nil,
-// and both may be the same. Objects are taken to be valid.
+// Resolve computes the effective settings. For each field, the order of precedence is the namespace's
+// MeshConfig, the release namespace's MeshConfig, system config and the default. The two objects must
+// be valid. They may be nil or identical.
 func Resolve(sys System, release, namespace *configv1.MeshConfig) Effective {
 	e := Effective{
 		AccessLogs:                 Value[bool]{sys.OTelEnabled && sys.OTelLogs, FromSystem},
@@ -73,7 +73,7 @@ func set[T any](v *Value[T], to *T, from string) {
 	}
 }
 
-// Status is e as the status of a MeshConfig shows it.
+// Status converts e to the form used in a MeshConfig's status.
 func (e Effective) Status() *configv1.MeshConfigEffective {
 	return &configv1.MeshConfigEffective{Proxy: configv1.MeshConfigEffectiveProxy{
 		AccessLogsEnabled:          configv1.EffectiveBool(e.AccessLogs),

@@ -1,7 +1,6 @@
-// Package meshconfig is the one reader and the one judge of mesh configuration, used by
-// admission, reconciliation and files alike. Bytes or objects come in; specs, effective
-// values and errors with the path of each field go out. It watches nothing, stores
-// nothing and applies nothing.
+// Package meshconfig parses and validates MeshConfigs and computes their effective settings. The
+// admission webhook, the controller and the file source all use it, so they apply the same rules.
+// Errors include the path of the invalid field. The package is stateless and does no I/O.
 package meshconfig
 
 import (
@@ -23,9 +22,9 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// Invalid says what is wrong with a MeshConfig, field by field, in the order of the paths.
+// Invalid is an error that lists the invalid fields of a MeshConfig, sorted by path.
 type Invalid struct {
-	Fields []configv1.FieldError // at least one; paths from the spec
+	Fields []configv1.FieldError // never empty; paths are relative to spec
 }
 
 func (e *Invalid) Error() string {
@@ -36,31 +35,31 @@ func (e *Invalid) Error() string {
 	return strings.Join(lines, "; ")
 }
 
-// Load reads one whole MeshConfig, YAML or JSON, and validates its spec. Its unknown
-// fields are in UnknownFields. What is wrong with the spec is an *Invalid.
+// Load parses one MeshConfig object from YAML or JSON and validates its spec. Unknown fields are
+// listed in UnknownFields. If the spec is invalid, the error is an *Invalid.
 func Load(data []byte) (*configv1.MeshConfig, error) {
 	js, err := toJSON(data)
 	if err != nil {
 		return nil, fmt.Errorf("read MeshConfig: %w", err)
 	}
-	c, name, fields, err := read(js)
+	c, nameProblem, fields, err := read(js)
 	switch {
 	case err != nil:
 		return nil, err
-	case name != "":
-		return nil, errors.New("read MeshConfig: " + name)
+	case nameProblem != "":
+		return nil, errors.New("read MeshConfig: " + nameProblem)
 	case len(fields) > 0:
 		return nil, &Invalid{Fields: fields}
 	}
 	return c, nil
 }
 
-// Judge reads one whole MeshConfig, JSON as an API server sends it, and says all that is
-// wrong with it at once, one sentence for each field that begins with its path: the name
-// first, then the spec in the order of the paths. The MeshConfig is nil if anything is. An
-// error means that the bytes are no MeshConfig at all. Its metadata is not read, nor its status.
-func Judge(object []byte) (c *configv1.MeshConfig, wrong []string, err error) {
-	in, name, err := open(object)
+// Judge validates a MeshConfig in the JSON form that the API server sends. It returns one message per
+// invalid field, each starting with the field's path: metadata.name first, then the spec fields sorted
+// by path. c is nil if any field is invalid, and never includes metadata or status. An error means
+// that the input is not a MeshConfig.
+func Judge(object []byte) (c *configv1.MeshConfig, problems []string, err error) {
+	in, nameProblem, err := decodeHeader(object)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -69,19 +68,19 @@ func Judge(object []byte) (c *configv1.MeshConfig, wrong []string, err error) {
 	if in.hasSpec() {
 		c.Spec, c.UnknownFields, fields = decode(in.Spec)
 	}
-	if name != "" {
-		wrong = append(wrong, name)
+	if nameProblem != "" {
+		problems = append(problems, nameProblem)
 	}
 	for i := range fields {
-		wrong = append(wrong, fields[i].Error())
+		problems = append(problems, fields[i].Error())
 	}
-	if len(wrong) > 0 {
-		return nil, wrong, nil
+	if len(problems) > 0 {
+		return nil, problems, nil
 	}
 	return c, nil, nil
 }
 
-// document is what is looked at of an object before all of it is read.
+// document holds the fields that are checked before an object is fully decoded.
 type document struct {
 	metav1.TypeMeta `json:",inline"`
 	Metadata        struct {
@@ -92,8 +91,9 @@ type document struct {
 
 func (d document) hasSpec() bool { return len(d.Spec) > 0 && string(d.Spec) != "null" }
 
-// open looks at an object in JSON. What is wrong with its name is in name.
-func open(js []byte) (in document, name string, err error) {
+// decodeHeader partially decodes a JSON object and checks its type and name. The second result describes an
+// invalid name, and is empty for a valid one.
+func decodeHeader(js []byte) (in document, nameProblem string, err error) {
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(js, &in); err != nil {
 		return in, "", fmt.Errorf("read MeshConfig: %w", err)
 	}
@@ -101,33 +101,33 @@ func open(js []byte) (in document, name string, err error) {
 		return in, "", fmt.Errorf("read MeshConfig: want %s %s, got %.64q %.64q", want, configv1.KindMeshConfig, in.APIVersion, in.Kind)
 	}
 	if in.Metadata.Name != configv1.MeshConfigName {
-		name = fmt.Sprintf("metadata.name: want %q, got %.253q", configv1.MeshConfigName, in.Metadata.Name)
+		nameProblem = fmt.Sprintf("metadata.name: want %q, got %.253q", configv1.MeshConfigName, in.Metadata.Name)
 	}
-	return in, name, nil
+	return in, nameProblem, nil
 }
 
-// read reads an object from JSON. What is wrong with its name is in name, what is wrong with
-// its spec in fields; c has no spec then.
-func read(js []byte) (c *configv1.MeshConfig, name string, fields []configv1.FieldError, err error) {
-	in, name, err := open(js)
+// read decodes a MeshConfig from JSON. The second result describes an invalid name. If the spec is
+// invalid, fields lists the errors and c is nil.
+func read(js []byte) (c *configv1.MeshConfig, nameProblem string, fields []configv1.FieldError, err error) {
+	in, nameProblem, err := decodeHeader(js)
 	if err != nil {
 		return nil, "", nil, err
 	}
 	if in.hasSpec() {
 		if _, _, fields = decode(in.Spec); len(fields) > 0 {
-			return nil, name, fields, nil
+			return nil, nameProblem, fields, nil
 		}
 	}
 	c = &configv1.MeshConfig{}
 	if err := json.Unmarshal(js, c); err != nil {
 		return nil, "", nil, fmt.Errorf("read MeshConfig: %w", err)
 	}
-	return c, name, nil, nil
+	return c, nameProblem, nil, nil
 }
 
-// Parse reads a spec alone, YAML or JSON, as Format wrote it, and validates it. unknown
-// lists the paths of fields that were left out. What is wrong is an *Invalid. No content
-// is an error, so that a file that was cut short never means "inherit everything".
+// Parse parses and validates a bare spec in YAML or JSON, such as the output of Format. unknown lists
+// the paths of dropped fields. If the spec is invalid, the error is an *Invalid. Empty input is an
+// error, so that a truncated file never means "inherit everything".
 func Parse(data []byte) (spec *configv1.MeshConfigSpec, unknown []string, err error) {
 	js, err := toJSON(data)
 	if err != nil {
@@ -140,8 +140,8 @@ func Parse(data []byte) (spec *configv1.MeshConfigSpec, unknown []string, err er
 	return spec, unknown, nil
 }
 
-// Format writes a spec as YAML that Parse reads back to the same spec, presence kept. A
-// nil spec is written like an empty one. The bytes of one spec are always the same.
+// Format encodes a spec as deterministic YAML that round-trips through Parse, including field
+// presence. A nil spec is encoded as an empty spec.
 func Format(spec *configv1.MeshConfigSpec) ([]byte, error) {
 	js, err := protojson.Marshal(spec)
 	if err != nil {
@@ -150,8 +150,8 @@ func Format(spec *configv1.MeshConfigSpec) ([]byte, error) {
 	return yaml.JSONToYAML(js)
 }
 
-// Merge is base with the fields that over sets replaced, each field by itself. It is
-// associative, nil sets nothing, and neither argument is changed or shared.
+// Merge returns a deep copy of base, overridden by each field that is set in over. It is associative
+// and treats nil as an empty spec. The arguments are not modified.
 func Merge(base, over *configv1.MeshConfigSpec) *configv1.MeshConfigSpec {
 	out := &configv1.MeshConfigSpec{}
 	proto.Merge(out, base)
@@ -159,8 +159,8 @@ func Merge(base, over *configv1.MeshConfigSpec) *configv1.MeshConfigSpec {
 	return out
 }
 
-// toJSON converts the one document in data. A second document is refused: it would
-// otherwise be dropped in silence. So is a key written twice.
+// toJSON converts a single YAML document to JSON. It rejects additional documents and duplicate keys,
+// which would otherwise be silently dropped.
 func toJSON(data []byte) ([]byte, error) {
 	docs := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(data)))
 	var one []byte
@@ -177,7 +177,7 @@ func toJSON(data []byte) ([]byte, error) {
 			return nil, err
 		}
 		switch {
-		case bytes.Equal(js, []byte("null")): // nothing but comments
+		case bytes.Equal(js, []byte("null")): // the document contains only comments
 		case one != nil:
 			return nil, errors.New("more than one document")
 		default:
@@ -185,7 +185,7 @@ func toJSON(data []byte) ([]byte, error) {
 		}
 	}
 	if one == nil {
-		return nil, errors.New("no content (an empty spec is written {})")
+		return nil, errors.New("no content (use {} for an empty spec)")
 	}
 	return one, nil
 }

@@ -16,8 +16,8 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 )
 
-// anySpec makes a valid spec in which each field is unset, zero or something else.
-func anySpec(r *rand.Rand) *configv1.MeshConfigSpec {
+// randomSpec returns a random valid spec in which each field is unset, zero or non-zero.
+func randomSpec(r *rand.Rand) *configv1.MeshConfigSpec {
 	spec := &configv1.MeshConfigSpec{}
 	if r.IntN(8) == 0 {
 		return spec
@@ -33,10 +33,10 @@ func anySpec(r *rand.Rand) *configv1.MeshConfigSpec {
 	return spec
 }
 
-func TestParseReadsWhatFormatWrote(t *testing.T) {
+func TestFormatParseRoundTrip(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
-		spec := anySpec(r)
+		spec := randomSpec(r)
 		data, err := meshconfig.Format(spec)
 		if err != nil {
 			t.Fatal(err)
@@ -54,30 +54,30 @@ func TestParseReadsWhatFormatWrote(t *testing.T) {
 	}
 }
 
-func TestMergeIsAssociativeAndChangesNothing(t *testing.T) {
+func TestMergeIsAssociativeAndPreservesArguments(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 2000 {
-		a, b, c := anySpec(r), anySpec(r), anySpec(r)
-		kept := []proto.Message{proto.CloneOf(a), proto.CloneOf(b), proto.CloneOf(c)}
+		a, b, c := randomSpec(r), randomSpec(r), randomSpec(r)
+		originals := []proto.Message{proto.CloneOf(a), proto.CloneOf(b), proto.CloneOf(c)}
 		left := meshconfig.Merge(meshconfig.Merge(a, b), c)
 		right := meshconfig.Merge(a, meshconfig.Merge(b, c))
 		if diff := cmp.Diff(left, right, protocmp.Transform()); diff != "" {
 			t.Fatalf("(ab)c and a(bc) differ:\n%s", diff)
 		}
 		if diff := cmp.Diff(a, meshconfig.Merge(meshconfig.Merge(nil, a), nil), protocmp.Transform()); diff != "" {
-			t.Fatalf("merging with nothing changed a spec:\n%s", diff)
+			t.Fatalf("merging with nil changed a spec:\n%s", diff)
 		}
-		if diff := cmp.Diff(kept, []proto.Message{a, b, c}, protocmp.Transform()); diff != "" {
+		if diff := cmp.Diff(originals, []proto.Message{a, b, c}, protocmp.Transform()); diff != "" {
 			t.Fatalf("Merge changed an argument:\n%s", diff)
 		}
 	}
 }
 
-// What is in effect is the merge of the levels: two ways to say it must agree.
+// Resolving two MeshConfigs must give the same values as resolving their merged spec.
 func TestResolveAgreesWithMerge(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	object := func(namespace string) *configv1.MeshConfig {
-		c := &configv1.MeshConfig{Spec: anySpec(r)}
+		c := &configv1.MeshConfig{Spec: randomSpec(r)}
 		c.Namespace, c.Name = namespace, "default"
 		return c
 	}
@@ -94,7 +94,7 @@ func TestResolveAgreesWithMerge(t *testing.T) {
 	}
 }
 
-func TestResolveNamesTheOrigin(t *testing.T) {
+func TestResolveReportsValueSource(t *testing.T) {
 	release := load(t, "aether-system", "{proxy: {accessLogsEnabled: true, traceSampleRate: 0}}")
 	shop := load(t, "shop", "{proxy: {accessLogsEnabled: false, accessLogSuccessSampleRate: 10}}")
 	sys := meshconfig.System{OTelEnabled: true, OTelLogs: true, TraceSampleRate: 0.1, TraceExport: true}
@@ -118,12 +118,12 @@ func TestResolveNamesTheOrigin(t *testing.T) {
 		release, ns *configv1.MeshConfig
 		want        meshconfig.Effective
 	}{
-		"no object inherits everything":              {sys, nil, nil, defaults},
-		"an object without a spec sets nothing":      {sys, load(t, "aether-system", ""), load(t, "shop", "{}"), defaults},
-		"an explicit zero or false counts":           {sys, release, shop, both},
-		"access logs need both of their settings":    {meshconfig.System{OTelEnabled: true, TraceSampleRate: 0.1, TraceExport: true}, nil, nil, logsOff},
-		"export does nothing without otel.enabled":   {meshconfig.System{OTelLogs: true, TraceSampleRate: 0.1, TraceExport: true}, nil, nil, allOff},
-		"the release namespace may be the namespace": {sys, shop, shop, meshconfig.Resolve(sys, nil, shop)},
+		"everything is inherited without a MeshConfig": {sys, nil, nil, defaults},
+		"an object without a spec sets nothing":        {sys, load(t, "aether-system", ""), load(t, "shop", "{}"), defaults},
+		"an explicit zero or false overrides":          {sys, release, shop, both},
+		"access logs need both of their settings":      {meshconfig.System{OTelEnabled: true, TraceSampleRate: 0.1, TraceExport: true}, nil, nil, logsOff},
+		"export does nothing without otel.enabled":     {meshconfig.System{OTelLogs: true, TraceSampleRate: 0.1, TraceExport: true}, nil, nil, allOff},
+		"both arguments may be the same object":        {sys, shop, shop, meshconfig.Resolve(sys, nil, shop)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := meshconfig.Resolve(tc.sys, tc.release, tc.ns)
@@ -151,7 +151,7 @@ func load(t *testing.T, namespace, spec string) *configv1.MeshConfig {
 	return c
 }
 
-func TestLoadRefuses(t *testing.T) {
+func TestLoadRejectsInvalidInput(t *testing.T) {
 	const head = "apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default}\n"
 	for name, tc := range map[string]struct{ in, want string }{
 		"an empty file":                   {"", "no content"},
@@ -162,14 +162,14 @@ func TestLoadRefuses(t *testing.T) {
 		"a key written twice":             {head + "spec: {proxy: {emitStatsPod: true, emitStatsPod: false}}", "already set"},
 		"a field under two names":         {head + "spec: {proxy: {emitStatsPod: true, emit_stats_pod: false}}", "duplicate field"},
 		"a rate out of range":             {head + "spec: {proxy: {traceSampleRate: 1.5}}", "spec.proxy.traceSampleRate: must be"},
-		"a rate that is no rate":          {head + "spec: {proxy: {traceSampleRate: NaN}}", `spec.proxy.traceSampleRate: want a number, got "NaN"`},
+		"a rate that is not a number":     {head + "spec: {proxy: {traceSampleRate: NaN}}", `spec.proxy.traceSampleRate: want a number, got "NaN"`},
 		"a number in quotes":              {head + `spec: {proxy: {traceSampleRate: "0.5"}}`, `spec.proxy.traceSampleRate: want a number, got "0.5"`},
 		"a whole number in quotes":        {head + `spec: {proxy: {accessLogSuccessSampleRate: "10"}}`, `spec.proxy.accessLogSuccessSampleRate: want a whole number`},
 		"a percentage over 100":           {head + "spec: {proxy: {accessLogSuccessSampleRate: 101}}", "spec.proxy.accessLogSuccessSampleRate: must be less than or equal to 100, got 101"},
 		"a fraction of a percent":         {head + "spec: {proxy: {accessLogSuccessSampleRate: 0.5}}", "spec.proxy.accessLogSuccessSampleRate: want a whole number"},
 		"a known field of the wrong type": {head + "spec: {proxy: {tracingEnabled: maybe}}", `spec.proxy.tracingEnabled: want true or false, got "maybe"`},
 		"a spec that is a list":           {head + "spec: []", "spec: want an object, got []"},
-		"what is no YAML":                 {"\t:", "read MeshConfig"},
+		"invalid YAML":                    {"\t:", "read MeshConfig"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, err := meshconfig.Load([]byte(tc.in))
@@ -182,10 +182,10 @@ func TestLoadRefuses(t *testing.T) {
 
 func TestInvalidListsEveryField(t *testing.T) {
 	for name, in := range map[string]string{
-		"out of range": "proxy: {traceSampleRate: -1, accessLogSuccessSampleRate: 1000}",
-		"ill-typed":    "proxy: {traceSampleRate: a, accessLogSuccessSampleRate: b}",
-		"one of each":  "proxy: {traceSampleRate: 7, accessLogSuccessSampleRate: b}",
-		"by old names": "proxy: {trace_sample_rate: [], access_log_success_sample_rate: 101}",
+		"out of range":      "proxy: {traceSampleRate: -1, accessLogSuccessSampleRate: 1000}",
+		"ill-typed":         "proxy: {traceSampleRate: a, accessLogSuccessSampleRate: b}",
+		"one of each":       "proxy: {traceSampleRate: 7, accessLogSuccessSampleRate: b}",
+		"proto field names": "proxy: {trace_sample_rate: [], access_log_success_sample_rate: 101}",
 	} {
 		_, _, err := meshconfig.Parse([]byte(in))
 		bad, ok := errors.AsType[*meshconfig.Invalid](err)
@@ -203,22 +203,22 @@ func TestInvalidListsEveryField(t *testing.T) {
 	}
 }
 
-func TestJudgeSaysEverythingThatIsWrong(t *testing.T) {
+func TestAllInvalidFieldsAreReported(t *testing.T) {
 	const head = `{"apiVersion": "config.aether.io/v1", "kind": "MeshConfig", "metadata": {"name": `
 	for name, tc := range map[string]struct {
 		in   string
 		want []string
 	}{
-		"nothing": {head + `"default"}, "spec": {"new": 1}}`, nil},
-		"no spec": {head + `"default"}}`, nil},
-		"the name too": {head + `"mine"}, "spec": {"proxy": {"traceSampleRate": 2, "tracingEnabled": 1}}}`, []string{
+		"no errors": {head + `"default"}, "spec": {"new": 1}}`, nil},
+		"no spec":   {head + `"default"}}`, nil},
+		"invalid name and fields": {head + `"mine"}, "spec": {"proxy": {"traceSampleRate": 2, "tracingEnabled": 1}}}`, []string{
 			`metadata.name: want "default", got "mine"`,
 			"spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got 2",
 			"spec.proxy.tracingEnabled: want true or false, got 1",
 		}},
-		"the spec itself": {head + `"default"}, "spec": 7}`, []string{"spec: want an object, got 7"}},
-		"a part of it":    {head + `"default"}, "spec": {"proxy": "on"}}`, []string{`spec.proxy: want an object, got "on"`}},
-		"a field twice":   {head + `"default"}, "spec": {"proxy": {"emitStatsPod": true, "emit_stats_pod": true}}}`, []string{`spec: (line 1:34): duplicate field "emit_stats_pod"`}},
+		"spec is not an object":  {head + `"default"}, "spec": 7}`, []string{"spec: want an object, got 7"}},
+		"proxy is not an object": {head + `"default"}, "spec": {"proxy": "on"}}`, []string{`spec.proxy: want an object, got "on"`}},
+		"duplicate field":        {head + `"default"}, "spec": {"proxy": {"emitStatsPod": true, "emit_stats_pod": true}}}`, []string{`spec: (line 1:34): duplicate field "emit_stats_pod"`}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, wrong, err := meshconfig.Judge([]byte(tc.in))
@@ -237,7 +237,7 @@ func TestJudgeSaysEverythingThatIsWrong(t *testing.T) {
 	}
 }
 
-func TestUnknownFieldsAreReadAndNamed(t *testing.T) {
+func TestParseListsUnknownFields(t *testing.T) {
 	spec, unknown, err := meshconfig.Parse([]byte("proxy: {accessLogEnabled: true, emitStatsPod: true}\nmesh: {mtls: STRICT}"))
 	if err != nil {
 		t.Fatal(err)
@@ -246,7 +246,7 @@ func TestUnknownFieldsAreReadAndNamed(t *testing.T) {
 		t.Errorf("got %q, want %q", unknown, want)
 	}
 	if !spec.GetProxy().GetEmitStatsPod() {
-		t.Error("the known field beside them was lost")
+		t.Error("the known field emitStatsPod was lost")
 	}
 }
 
@@ -283,7 +283,7 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		if bad := meshconfig.Validate(spec); len(bad) > 0 {
-			t.Fatalf("Parse let pass %v", bad)
+			t.Fatalf("Parse accepted an invalid spec: %v", bad)
 		}
 		for _, path := range unknown {
 			meshconfig.Suggest(path)

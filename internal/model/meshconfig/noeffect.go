@@ -4,21 +4,21 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// Idle is a field that a spec sets and that changes nothing in the spec's namespace, as
-// other settings are now.
+// Idle describes a spec field that is set but has no effect in its namespace, given the other current
+// settings.
 type Idle struct {
-	Path   string // dotted, from the spec: proxy.traceSampleRate
-	Reason string // why, lower case, without the path
+	Path   string // dotted path below spec, such as proxy.traceSampleRate
+	Reason string // lower-case explanation that does not repeat the path
 }
 
 func (i Idle) String() string { return "spec." + i.Path + " has no effect: " + i.Reason }
 
-// NoEffect finds what spec sets in vain, in the order of the paths; e is what is in effect
-// in its namespace, spec among it. What the release namespace's object sets in vain for
-// itself may still be of use to a namespace that inherits it and sets the rest.
+// NoEffect returns the fields set in spec that have no effect, sorted by path. e must be the
+// namespace's effective settings, including spec. A field with no effect in the release namespace may
+// still affect namespaces that inherit it.
 //
-// It says nothing of a field that repeats what is inherited: that pins the value. Nor of a
-// rate of 0, which has nothing traced; tracing that is on is in vain then.
+// A field that repeats its inherited value is not reported, because it pins that value. If tracing is
+// enabled with a sample rate of 0, tracingEnabled is reported and the rate is not.
 func NoEffect(sys System, spec *configv1.MeshConfigSpec, e Effective) []Idle {
 	p := spec.GetProxy()
 	if p == nil {
@@ -26,29 +26,29 @@ func NoEffect(sys System, spec *configv1.MeshConfigSpec, e Effective) []Idle {
 	}
 	var out []Idle
 	if p.AccessLogSuccessSampleRate != nil && !e.AccessLogs.Value {
-		out = append(out, Idle{"proxy.accessLogSuccessSampleRate", "access logs are off, by " + by(e.AccessLogs.From)})
+		out = append(out, Idle{"proxy.accessLogSuccessSampleRate", "access logs are disabled by " + describeSource(e.AccessLogs.From)})
 	}
-	const nowhere = "there is no collector to send traces to (otel.endpoint)"
+	const noCollector = "there is no collector to send traces to (otel.endpoint)"
 	if p.TraceSampleRate != nil {
 		switch {
 		case !e.Tracing.Value:
-			out = append(out, Idle{"proxy.traceSampleRate", "tracing is off, by " + by(e.Tracing.From)})
+			out = append(out, Idle{"proxy.traceSampleRate", "tracing is disabled by " + describeSource(e.Tracing.From)})
 		case sys.OTelEndpoint == "":
-			out = append(out, Idle{"proxy.traceSampleRate", nowhere})
+			out = append(out, Idle{"proxy.traceSampleRate", noCollector})
 		}
 	}
 	switch {
 	case !p.GetTracingEnabled():
 	case sys.OTelEndpoint == "":
-		out = append(out, Idle{"proxy.tracingEnabled", nowhere})
+		out = append(out, Idle{"proxy.tracingEnabled", noCollector})
 	case e.TraceSampleRate.Value == 0:
-		out = append(out, Idle{"proxy.tracingEnabled", "the trace rate is 0, by " + by(e.TraceSampleRate.From)})
+		out = append(out, Idle{"proxy.tracingEnabled", "the trace sample rate is set to 0 by " + describeSource(e.TraceSampleRate.From)})
 	}
 	return out
 }
 
-// by names an origin in a sentence.
-func by(from string) string {
+// describeSource describes the source of a value, for use in a message.
+func describeSource(from string) string {
 	switch from {
 	case FromSystem:
 		return "system config"

@@ -12,12 +12,12 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 )
 
-func TestWhatHasNoEffectIsFound(t *testing.T) {
+func TestNoEffect(t *testing.T) {
 	const (
-		nowhere = "there is no collector to send traces to (otel.endpoint)"
-		logs    = "proxy.accessLogSuccessSampleRate"
-		rate    = "proxy.traceSampleRate"
-		tracing = "proxy.tracingEnabled"
+		noCollector = "there is no collector to send traces to (otel.endpoint)"
+		logs        = "proxy.accessLogSuccessSampleRate"
+		rate        = "proxy.traceSampleRate"
+		tracing     = "proxy.tracingEnabled"
 	)
 	type list = []meshconfig.Idle
 	off := meshconfig.System{}
@@ -30,27 +30,27 @@ func TestWhatHasNoEffectIsFound(t *testing.T) {
 	}{
 		"nothing is set":                               {sys: off, release: "{}", ns: "{}"},
 		"everything is in effect":                      {sys: exporting, release: "{}", ns: "{proxy: {accessLogsEnabled: true, accessLogSuccessSampleRate: 5, tracingEnabled: true, traceSampleRate: 0.5, emitStatsPod: true}}"},
-		"by what is inherited":                         {sys: exporting, release: "{}", ns: "{proxy: {accessLogSuccessSampleRate: 5, traceSampleRate: 0.5}}"},
-		"what is off is on purpose":                    {sys: off, release: "{}", ns: "{proxy: {accessLogsEnabled: false, tracingEnabled: false, emitStatsPod: false}}"},
-		"a rate of a log that is off by system config": {sys: off, release: "{}", ns: "{proxy: {accessLogSuccessSampleRate: 0}}", want: list{{logs, "access logs are off, by system config"}}},
-		"by the object itself": {
+		"rates apply to inherited settings":            {sys: exporting, release: "{}", ns: "{proxy: {accessLogSuccessSampleRate: 5, traceSampleRate: 0.5}}"},
+		"disabling a feature is not reported":          {sys: off, release: "{}", ns: "{proxy: {accessLogsEnabled: false, tracingEnabled: false, emitStatsPod: false}}"},
+		"log rate with logs disabled by system config": {sys: off, release: "{}", ns: "{proxy: {accessLogSuccessSampleRate: 0}}", want: list{{logs, "access logs are disabled by system config"}}},
+		"rates with features disabled by the same object": {
 			sys: exporting, release: "{}", ns: "{proxy: {accessLogsEnabled: false, accessLogSuccessSampleRate: 5, tracingEnabled: false, traceSampleRate: 1}}",
-			want: list{{logs, "access logs are off, by MeshConfig shop/default"}, {rate, "tracing is off, by MeshConfig shop/default"}},
+			want: list{{logs, "access logs are disabled by MeshConfig shop/default"}, {rate, "tracing is disabled by MeshConfig shop/default"}},
 		},
-		"by what the release's object says": {
+		"rates with features disabled in the release namespace": {
 			sys: exporting, release: "{proxy: {tracingEnabled: false, accessLogsEnabled: false}}", ns: "{proxy: {accessLogSuccessSampleRate: 5, traceSampleRate: 0}}",
-			want: list{{logs, "access logs are off, by MeshConfig aether-system/default"}, {rate, "tracing is off, by MeshConfig aether-system/default"}},
+			want: list{{logs, "access logs are disabled by MeshConfig aether-system/default"}, {rate, "tracing is disabled by MeshConfig aether-system/default"}},
 		},
-		"the namespace makes use of what the release's object sets": {
+		"a namespace uses a rate from the release namespace": {
 			sys: collector, release: "{proxy: {traceSampleRate: 0.5}}", ns: "{proxy: {tracingEnabled: true}}",
-			forRelease: list{{rate, "tracing is off, by system config"}},
+			forRelease: list{{rate, "tracing is disabled by system config"}},
 		},
-		"tracing of nothing, by the object itself": {
-			sys: collector, release: "{}", ns: "{proxy: {tracingEnabled: true, traceSampleRate: 0}}", want: list{{tracing, "the trace rate is 0, by MeshConfig shop/default"}},
+		"trace rate 0 in the same object": {
+			sys: collector, release: "{}", ns: "{proxy: {tracingEnabled: true, traceSampleRate: 0}}", want: list{{tracing, "the trace sample rate is set to 0 by MeshConfig shop/default"}},
 		},
-		"tracing of nothing, by system config":           {sys: collector, release: "{}", ns: "{proxy: {tracingEnabled: true}}", want: list{{tracing, "the trace rate is 0, by system config"}}},
-		"traces that go nowhere":                         {sys: off, release: "{}", ns: "{proxy: {tracingEnabled: true, traceSampleRate: 0.5}}", want: list{{rate, nowhere}, {tracing, nowhere}}},
-		"no traces of the system's, without a collector": {sys: meshconfig.System{OTelEnabled: true, TraceExport: true}, release: "{}", ns: "{proxy: {traceSampleRate: 0.5}}", want: list{{rate, nowhere}}},
+		"trace rate 0 in system config":         {sys: collector, release: "{}", ns: "{proxy: {tracingEnabled: true}}", want: list{{tracing, "the trace sample rate is set to 0 by system config"}}},
+		"tracing without a collector":           {sys: off, release: "{}", ns: "{proxy: {tracingEnabled: true, traceSampleRate: 0.5}}", want: list{{rate, noCollector}, {tracing, noCollector}}},
+		"inherited tracing without a collector": {sys: meshconfig.System{OTelEnabled: true, TraceExport: true}, release: "{}", ns: "{proxy: {traceSampleRate: 0.5}}", want: list{{rate, noCollector}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			release, ns := load(t, "aether-system", tc.release), load(t, "shop", tc.ns)
@@ -64,16 +64,15 @@ func TestWhatHasNoEffectIsFound(t *testing.T) {
 	}
 }
 
-// Taking away what has no effect changes nothing that anybody could see: neither what is
-// logged nor what is traced.
-func TestWhatHasNoEffectCanBeLeftOut(t *testing.T) {
+// Removing the fields that NoEffect reports must not change which requests are logged or traced.
+func TestRemovingIneffectiveFieldsChangesNothing(t *testing.T) {
 	type seen struct {
 		logs, traces bool
 		success      uint32
 		rate         float64
 		pods         bool
 	}
-	look := func(sys meshconfig.System, e meshconfig.Effective) seen {
+	observe := func(sys meshconfig.System, e meshconfig.Effective) seen {
 		s := seen{logs: e.AccessLogs.Value, traces: e.Tracing.Value && e.TraceSampleRate.Value > 0 && sys.OTelEndpoint != "", pods: e.EmitStatsPod.Value}
 		if s.logs {
 			s.success = e.AccessLogSuccessSampleRate.Value
@@ -85,7 +84,7 @@ func TestWhatHasNoEffectCanBeLeftOut(t *testing.T) {
 	}
 	r := rand.New(rand.NewPCG(7, 8))
 	object := func(namespace string) *configv1.MeshConfig {
-		c := &configv1.MeshConfig{Spec: anySpec(r)}
+		c := &configv1.MeshConfig{Spec: randomSpec(r)}
 		c.Namespace, c.Name = namespace, "default"
 		return c
 	}
@@ -111,14 +110,14 @@ func TestWhatHasNoEffectCanBeLeftOut(t *testing.T) {
 			case "proxy.tracingEnabled":
 				ns.Spec.Proxy.TracingEnabled = nil
 			default:
-				t.Fatalf("%s cannot be left out here", i.Path)
+				t.Fatalf("unexpected path %s", i.Path)
 			}
 		}
-		if diff := cmp.Diff(look(sys, before), look(sys, meshconfig.Resolve(sys, release, ns)), cmp.AllowUnexported(seen{})); diff != "" {
+		if diff := cmp.Diff(observe(sys, before), observe(sys, meshconfig.Resolve(sys, release, ns)), cmp.AllowUnexported(seen{})); diff != "" {
 			t.Fatalf("without %v (-with +without):\n%s", idle, diff)
 		}
 	}
 	if found == 0 {
-		t.Error("nothing was found to leave out")
+		t.Error("NoEffect reported no field in any iteration")
 	}
 }

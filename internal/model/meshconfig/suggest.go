@@ -10,12 +10,12 @@ import (
 	"aether.io/aether/internal/model/spelling"
 )
 
-// Suggest finds the known field that an unknown path most likely stands for
-// (proxy.accessLogEnabled → proxy.accessLogsEnabled), or nothing if none is near.
+// Suggest returns the known field path closest to an unknown one, for example proxy.accessLogsEnabled
+// for proxy.accessLogEnabled. ok is false if no field is similar.
 func Suggest(unknown string) (known string, ok bool) {
 	best := 0
 	for _, candidate := range Fields() {
-		// The path may be misspelt, or the right name in the wrong place.
+		// The path may be misspelled, or a correct name may be nested at the wrong level.
 		d := min(spelling.Distance(unknown, candidate), 1+spelling.Distance(last(unknown), last(candidate)))
 		if d > 1+len(last(candidate))/4 {
 			continue

@@ -14,20 +14,20 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// validator compiles the rules of the proto once; it is immutable and safe to share.
+// validator compiles the proto's validation rules once. The result is safe for concurrent use.
 var validator = sync.OnceValues(func() (protovalidate.Validator, error) {
 	return protovalidate.New(protovalidate.WithMessages(&configv1.MeshConfigSpec{}), protovalidate.WithDisableLazy())
 })
 
-// Validate says what is wrong with the values of a spec, ordered by path; nothing if it
-// is valid. The rules are those of the proto. A nil spec is valid.
+// Validate checks a spec against the rules in meshconfig.proto and returns the violations, sorted by
+// path. A nil spec is valid.
 func Validate(spec *configv1.MeshConfigSpec) []configv1.FieldError {
 	if spec == nil {
 		return nil
 	}
 	v, err := validator()
 	if err != nil {
-		return []configv1.FieldError{{Detail: "compile the rules: " + err.Error()}}
+		return []configv1.FieldError{{Detail: "compile validation rules: " + err.Error()}}
 	}
 	err = v.Validate(spec)
 	if err == nil {
@@ -59,7 +59,7 @@ func detail(v *protovalidate.Violation) string {
 	return msg
 }
 
-// jsonPath is a path in the names that people write, not those of the proto.
+// jsonPath converts a proto field path to the JSON names used in manifests.
 func jsonPath(md protoreflect.MessageDescriptor, path *validate.FieldPath) string {
 	var names []string
 	for _, element := range path.GetElements() {

@@ -1,13 +1,13 @@
 package meshconfig
 
-// Named is one field with its value in effect, as a person reads it.
+// Named is a field path with its effective value and source, for display.
 type Named struct {
-	Path  string `json:"field"` // dotted, from the spec: proxy.traceSampleRate
+	Path  string `json:"field"` // dotted path below spec, such as proxy.traceSampleRate
 	Value any    `json:"value"` // bool, uint32 or float64
-	From  string `json:"from"`  // as in Value
+	From  string `json:"from"`  // see Value.From
 }
 
-// Values is every field, in the order in which a MeshConfig's status has them.
+// Values returns all fields in the order used by a MeshConfig's status.
 func (e Effective) Values() []Named {
 	return []Named{
 		{"proxy.accessLogsEnabled", e.AccessLogs.Value, e.AccessLogs.From},
@@ -18,8 +18,8 @@ func (e Effective) Values() []Named {
 	}
 }
 
-// SystemValue names the system config that a field inherits in the end, as the chart calls it;
-// empty: there is none, it has a default.
+// SystemValue returns the names of the Helm values that a field inherits from. It returns "" for a
+// field that has only a built-in default.
 func SystemValue(path string) string {
 	switch path {
 	case "proxy.accessLogsEnabled":

@@ -11,8 +11,8 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 )
 
-// A field that is added to the proto must be shown by what shows them all.
-func TestValuesAreThoseOfEveryField(t *testing.T) {
+// This test fails if a field is added to the proto but not to Effective.Values.
+func TestValuesCoversEveryField(t *testing.T) {
 	own := &configv1.MeshConfig{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "default"},
 		Spec:       &configv1.MeshConfigSpec{Proxy: &configv1.ProxyConfig{TraceSampleRate: proto.Float64(0)}},
@@ -24,7 +24,7 @@ func TestValuesAreThoseOfEveryField(t *testing.T) {
 			t.Errorf("an explicit 0 is %v from %s", v.Value, v.From)
 		}
 		if v.From == meshconfig.FromSystem && meshconfig.SystemValue(v.Path) == "" {
-			t.Errorf("%s is system config's, and nobody knows by which name", v.Path)
+			t.Errorf("%s comes from system config, but SystemValue returns no name for it", v.Path)
 		}
 	}
 	for _, f := range meshconfig.Fields() {

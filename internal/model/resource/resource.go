@@ -1,6 +1,6 @@
-// Package resource is the currency between the routing graph and Envoy: named,
-// encoded, hashed resources, and the versions of sets of them. It does not know
-// what is inside a payload.
+// Package resource defines the named, encoded and hashed resources that the routing graph produces and
+// Envoy consumes. It also defines versions, which identify a set of resources, and watermarks, which
+// order those sets. Payloads are opaque to this package.
 package resource
 
 import (
@@ -29,7 +29,7 @@ func (n Name) Compare(o Name) int {
 	return cmp.Or(cmp.Compare(n.TypeURL, o.TypeURL), cmp.Compare(n.Name, o.Name))
 }
 
-// String is the type's short name and the name, as a person would say it.
+// String returns the short type name and the resource name, such as "Cluster shop/cart/80".
 func (n Name) String() string {
 	short := n.TypeURL
 	if i := lastDot(short); i >= 0 {
@@ -50,13 +50,13 @@ func lastDot(s string) int {
 // Hash is the SHA-256 of a whole payload.
 type Hash [sha256.Size]byte
 
-// String is lower-case hexadecimal.
+// String returns the hash in lower-case hexadecimal.
 func (h Hash) String() string { return hex.EncodeToString(h[:]) }
 
-// MarshalText is String, so that JSON has it too.
+// MarshalText encodes the hash in lower-case hexadecimal.
 func (h Hash) MarshalText() ([]byte, error) { return []byte(h.String()), nil }
 
-// UnmarshalText reads what MarshalText writes.
+// UnmarshalText decodes a hexadecimal hash.
 func (h *Hash) UnmarshalText(text []byte) error {
 	data, err := hex.DecodeString(string(text))
 	if err != nil || len(data) != len(h) {
@@ -66,16 +66,16 @@ func (h *Hash) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Resource is one encoded resource. It is immutable: it is shared between scopes,
-// subscribers and versions and is never encoded twice.
+// Resource is one encoded resource. It must not be modified: it is encoded once and then shared
+// between scopes, subscribers and versions.
 type Resource struct {
 	Name
 	Hash    Hash
-	Payload []byte       // the message itself, deterministically encoded
-	Origin  []object.Key // the objects it was made from, sorted
+	Payload []byte       // deterministically encoded protobuf message
+	Origin  []object.Key // objects that the resource was generated from, sorted
 }
 
-// New encodes m under name. Equal messages give equal bytes.
+// New encodes m as a resource with the given name. The encoding is deterministic.
 func New(name string, m proto.Message, origin ...object.Key) (*Resource, error) {
 	payload, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	if err != nil {
@@ -94,30 +94,30 @@ func New(name string, m proto.Message, origin ...object.Key) (*Resource, error) 
 // Any wraps the payload without copying it.
 func (r *Resource) Any() *anypb.Any { return &anypb.Any{TypeUrl: r.TypeURL, Value: r.Payload} }
 
-// Delta is what became different in one scope. Both lists are sorted by name and
-// name no resource twice.
+// Delta lists the changes to the resources of one scope. Both lists are sorted by name, and a resource
+// appears at most once.
 type Delta struct {
 	Changed []*Resource
 	Removed []Name
 }
 
-// IsZero reports whether nothing differs.
+// IsZero reports whether the delta is empty.
 func (d Delta) IsZero() bool { return len(d.Changed) == 0 && len(d.Removed) == 0 }
 
-// Refusal says that Envoy did not accept a resource, and why.
+// Refusal records that Envoy rejected a resource.
 type Refusal struct {
 	Name
-	Hash   Hash   `json:"hash"`   // of the content that was refused
-	Detail string `json:"detail"` // what Envoy said
+	Hash   Hash   `json:"hash"`   // hash of the rejected content
+	Detail string `json:"detail"` // Envoy's error message
 }
 
-// Set is the version of a set of resources: independent of order, kept incrementally.
-// The zero Set is the version of no resources.
+// Set incrementally computes the version of a set of resources, regardless of the order in which they
+// are added. The zero value represents the empty set.
 type Set struct {
 	sum [4]uint64 // sum modulo 2^256 of each member's digest, little endian limbs
 }
 
-// Add puts a member in.
+// Add adds a resource to the set.
 func (s *Set) Add(n Name, h Hash) {
 	d := digest(n, h)
 	var c uint64
@@ -126,7 +126,7 @@ func (s *Set) Add(n Name, h Hash) {
 	}
 }
 
-// Remove takes out a member that was added.
+// Remove removes a resource, which must have been added before.
 func (s *Set) Remove(n Name, h Hash) {
 	d := digest(n, h)
 	var b uint64
@@ -135,7 +135,7 @@ func (s *Set) Remove(n Name, h Hash) {
 	}
 }
 
-// Version is the set's version: 64 lower-case hexadecimal digits.
+// Version returns the set's version as 64 lower-case hexadecimal digits.
 func (s Set) Version() string {
 	return fmt.Sprintf("%016x%016x%016x%016x", s.sum[3], s.sum[2], s.sum[1], s.sum[0])
 }

@@ -1,51 +1,50 @@
 package resource
 
-// OwnTypePrefix begins the type URLs of the resources that are Aether's own, such as
-// the trust bundle. They are sent, counted in versions, held and kept as last-good like
-// any other, but are never handed to Envoy.
+// OwnTypePrefix is the type URL prefix of Aether-specific resources, such as the trust bundle. They
+// are sent, versioned and persisted like other resources, but are never passed to Envoy.
 const OwnTypePrefix = "type.googleapis.com/coxswain."
 
-// ForEnvoy reports whether the resource of that name is handed to Envoy.
+// ForEnvoy reports whether the named resource is passed to Envoy.
 func (n Name) ForEnvoy() bool {
 	return len(n.TypeURL) < len(OwnTypePrefix) || n.TypeURL[:len(OwnTypePrefix)] != OwnTypePrefix
 }
 
-// Update is one whole snapshot as a proxy receives it: what becomes different, and the
-// version that the set of resources has afterwards. It is verified before anyone sees
-// it: every hash is its payload's, and Version is the version of the resulting set.
-// Both lists are sorted by name and name no resource twice.
+// Update is a complete snapshot as received by a proxy: the changes and the resulting version. It is
+// verified before it is passed on, so every hash matches its payload and Version matches the resulting
+// set. Both lists are sorted by name, and a resource appears at most once.
 type Update struct {
-	Version string // of all resources held once this is applied, own types and refused ones included
-	// Full says that everything held and not in Changed is removed; Removed is then empty.
+	Version string // version of the resulting set, including Aether-specific and rejected resources
+	// Full means that all resources not in Changed are removed. Removed is then empty.
 	Full    bool
 	Changed []*Resource
 	Removed []Name
 	Mark    Watermark
 }
 
-// Outcome is what Envoy says of all that is held, whichever update brought it.
+// Outcome is Envoy's response to all of a proxy's current resources, not only those in the latest
+// update.
 type Outcome struct {
 	Pending []Name    // accepted, still warming; sorted
-	Refused []Refusal // not accepted; what Envoy had before stays live; sorted
+	Refused []Refusal // rejected, so the previous content stays in use; sorted
 }
 
-// Held is what a proxy holds: the set as the controller sent it, refused contents and
-// own types included, so that Version is the version of Resources.
+// Held is a proxy's resource set exactly as the controller sent it. It includes rejected and
+// Aether-specific resources, so that Version matches Resources.
 type Held struct {
-	Version   string      // empty if nothing was ever held
-	Resources []*Resource // sorted by name; not to be changed
-	Refused   []Refusal   // those of Resources whose content Envoy does not accept; sorted
+	Version   string      // empty if the proxy has never had any resources
+	Resources []*Resource // sorted by name; read-only
+	Refused   []Refusal   // the Resources that Envoy rejected; sorted
 	Mark      Watermark
 }
 
-// Observed is what the Envoy beside a proxy really runs at one moment.
+// Observed is the state of a proxy's Envoy at a point in time.
 type Observed struct {
-	Version string // the newest version for which Envoy has answered, empty if none
+	Version string // latest version that Envoy responded to; empty if none
 	Outcome
-	BoundPorts     []uint32 // TCP ports on which its listeners are really listening, sorted
+	BoundPorts     []uint32 // listener TCP ports that have a listening socket, sorted
 	EnvoyConnected bool
-	EnvoyVersion   string // as Envoy reports it, empty until it has connected once
-	// Configured says that a first full snapshot is live, received or restored from last-good,
-	// in the Envoy that is connected now.
+	EnvoyVersion   string // version reported by Envoy; empty until it first connects
+	// Configured is true once the currently connected Envoy has applied a full snapshot, either from
+	// the controller or from the last known good state.
 	Configured bool
 }

@@ -1,20 +1,20 @@
-// Package resource compares how far replicas have followed the configuration's source,
-// so that a proxy that changes replicas never goes backwards. Content hashes have no
-// order; positions have.
 package resource
 
 import "maps"
 
-// Mark is a position: an epoch and, per source resource type, the position of the
-// newest event applied. The zero Mark is the beginning. A Mark is immutable once shared.
+// Watermark is a position in the change history of the configuration source: an epoch and, for each
+// source resource type, the position of the latest applied event. Unlike content hashes, watermarks
+// are ordered, which stops a proxy from reverting to older configuration when it switches controller
+// replicas.
+//
+// The zero value is the earliest position. A Watermark must not be modified once shared.
 type Watermark struct {
 	Epoch     uint64
 	Positions map[string]uint64
 }
 
-// Behind reports whether m, a replica's own position, is behind what a client has
-// seen. A higher epoch supersedes every position; types that the replica does not
-// have are not compared.
+// Behind reports whether m, a replica's watermark, is older than the client's. If the epochs differ,
+// positions are ignored. Resource types missing from m are not compared.
 func (m Watermark) Behind(client Watermark) bool {
 	if m.Epoch != client.Epoch {
 		return m.Epoch < client.Epoch
@@ -27,7 +27,7 @@ func (m Watermark) Behind(client Watermark) bool {
 	return false
 }
 
-// Clone returns a Mark that shares nothing with m.
+// Clone returns a deep copy of m.
 func (m Watermark) Clone() Watermark {
 	return Watermark{Epoch: m.Epoch, Positions: maps.Clone(m.Positions)}
 }

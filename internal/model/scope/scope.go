@@ -1,10 +1,10 @@
-// Package scope names the audiences of configuration: who receives one world of resources.
-// A scope is an opaque value; the zero Scope is no scope and is refused wherever one is needed.
+// Package scope identifies groups of proxies that receive the same configuration. A Scope is an opaque
+// value. The zero Scope is invalid and is rejected wherever a scope is required.
 package scope
 
 import "errors"
 
-// ErrInvalid is returned where a scope is absent or incomplete.
+// ErrInvalid is returned when a scope is missing or incomplete.
 var ErrInvalid = errors.New("scope is absent or empty")
 
 type kind uint8
@@ -15,16 +15,16 @@ const (
 	gateway
 )
 
-// Scope is one audience: the shared pool of proxies, or one dedicated Gateway.
+// Scope identifies either the shared proxy pool or the proxies of one dedicated Gateway.
 type Scope struct {
 	kind            kind
 	namespace, name string
 }
 
-// SharedPool is the scope of the proxies that serve every Gateway that is not dedicated.
+// SharedPool returns the scope of the proxies that serve all non-dedicated Gateways.
 func SharedPool() Scope { return Scope{kind: sharedPool} }
 
-// Gateway is the scope of one dedicated Gateway. Both parts are required.
+// Gateway returns the scope of a dedicated Gateway. Both arguments are required.
 func Gateway(namespace, name string) (Scope, error) {
 	if namespace == "" || name == "" {
 		return Scope{}, ErrInvalid
@@ -32,7 +32,7 @@ func Gateway(namespace, name string) (Scope, error) {
 	return Scope{kind: gateway, namespace: namespace, name: name}, nil
 }
 
-// IsZero reports whether s is no scope.
+// IsZero reports whether s is the zero Scope.
 func (s Scope) IsZero() bool { return s.kind == none }
 
 // IsSharedPool reports whether s is the shared pool.
@@ -43,7 +43,7 @@ func (s Scope) GatewayName() (namespace, name string, ok bool) {
 	return s.namespace, s.name, s.kind == gateway
 }
 
-// Kind is "SharedPool", "Gateway" or "" and is fit for a metric label.
+// Kind returns "SharedPool", "Gateway" or "". It is suitable as a metric label value.
 func (s Scope) Kind() string {
 	switch s.kind {
 	case sharedPool:
@@ -55,7 +55,7 @@ func (s Scope) Kind() string {
 	return ""
 }
 
-// String is "SharedPool" or "Gateway/namespace/name".
+// String returns "SharedPool" or "Gateway/namespace/name".
 func (s Scope) String() string {
 	if s.kind == gateway {
 		return "Gateway/" + s.namespace + "/" + s.name

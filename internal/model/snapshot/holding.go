@@ -9,14 +9,14 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Holding is what a subscriber was sent. The zero Holding holds nothing. It is not
-// safe for concurrent use.
+// Holding tracks the resources that a subscriber has received. The zero value is empty and ready to
+// use. It is not safe for concurrent use.
 type Holding struct {
 	set resource.Set
 	res map[resource.Name]*resource.Resource
 }
 
-// NewHolding holds what was stored of an earlier one.
+// NewHolding returns a set that contains the given resources, typically restored from disk.
 func NewHolding(resources []*resource.Resource) *Holding {
 	h := &Holding{}
 	for _, r := range resources {
@@ -25,7 +25,7 @@ func NewHolding(resources []*resource.Resource) *Holding {
 	return h
 }
 
-// Version is the version of what is held: empty if that is nothing.
+// Version returns the version of the resource set, or "" if the set is empty.
 func (h *Holding) Version() string {
 	if len(h.res) == 0 {
 		return ""
@@ -33,13 +33,13 @@ func (h *Holding) Version() string {
 	return h.set.Version()
 }
 
-// Len is the number of resources held.
+// Len returns the number of resources.
 func (h *Holding) Len() int { return len(h.res) }
 
 // Get returns the resource of that name, or nil.
 func (h *Holding) Get(n resource.Name) *resource.Resource { return h.res[n] }
 
-// All yields the resources held, sorted by name.
+// All yields the resources sorted by name.
 func (h *Holding) All() iter.Seq[*resource.Resource] {
 	return func(yield func(*resource.Resource) bool) {
 		for _, n := range slices.SortedFunc(maps.Keys(h.res), resource.Name.Compare) {
@@ -50,12 +50,11 @@ func (h *Holding) All() iter.Seq[*resource.Resource] {
 	}
 }
 
-// Apply takes an update in and returns what it made different, sorted. It returns
-// ErrVersion, and holds what it held before, if the result is not of the version
-// that the update announces; whoever sees that should subscribe again with
-// nothing in hand.
+// Apply applies an update and returns the actual changes, sorted by name. If the result would not
+// match u.Version, it changes nothing and returns ErrVersion. The caller should then resubscribe with
+// an empty version.
 //
-// Its cost follows the update, and what is held only where Full is set.
+// The cost is proportional to the size of the update, plus the size of the set if u.Full is true.
 func (h *Holding) Apply(u resource.Update) (resource.Delta, error) {
 	var d resource.Delta
 	set := h.set
@@ -94,7 +93,7 @@ func (h *Holding) Apply(u resource.Update) (resource.Delta, error) {
 		delete(h.res, n)
 	}
 	for _, r := range d.Changed {
-		h.keep(r)
+		h.store(r)
 	}
 	h.set = set
 	slices.SortFunc(d.Changed, func(a, b *resource.Resource) int { return a.Compare(b.Name) })
@@ -107,10 +106,10 @@ func (h *Holding) put(r *resource.Resource) {
 		h.set.Remove(old.Name, old.Hash)
 	}
 	h.set.Add(r.Name, r.Hash)
-	h.keep(r)
+	h.store(r)
 }
 
-func (h *Holding) keep(r *resource.Resource) {
+func (h *Holding) store(r *resource.Resource) {
 	if h.res == nil {
 		h.res = make(map[resource.Name]*resource.Resource)
 	}

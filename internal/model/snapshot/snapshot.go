@@ -1,27 +1,22 @@
-// Package snapshot is the currency between the world of a scope and those who
-// subscribe to it: what a subscriber holds, what it is sent, and what it answers.
-// It holds values and the rule by which both ends compute versions; it sends,
-// schedules and stores nothing.
+// Package snapshot defines the values exchanged between the controller's snapshot cache and its
+// subscribers, and how both sides compute versions. It does no I/O.
 //
-// # What a version stands for
+// # Versions
 //
-// A version is resource.Set over all resources of the world, whether or not a
-// proxy's Envoy accepted them. A subscriber therefore keeps account of what it was
-// *sent* (Holding), the refused resources with the content that was refused, and
-// only internal/proxy/xds knows what Envoy *runs*. The version it computes, the
-// have_version of its Subscribe and the entries of its Inventory are all taken
-// from what it was sent. That is why nothing is ever sent again unchanged, not
-// even what was refused.
+// A version is the resource.Set of all resources in a scope, whether or not Envoy accepted them. A
+// subscriber therefore tracks every resource it received in a [Holding], including rejected content.
+// Only internal/proxy/xds tracks the resources that Envoy runs. The subscriber derives its version,
+// Subscribe.have_version and its Inventory from the received resources, so the controller never
+// resends an unchanged resource, even a rejected one.
 //
-// # What an answer stands for
+// # Responses
 //
-// An Answer describes the whole version, not the difference that led to it: it
-// lists everything of that version that is refused or still pending in this
-// Envoy. So whoever answers a snapshot repeats the refusals of earlier ones that
-// have not been superseded, and the newest answer replaces all before.
+// Each [Answer] covers the whole version, not only the latest changes. It lists every resource that is
+// rejected or still warming in Envoy, including earlier rejections that still apply. Each response
+// replaces the previous one.
 //
-// The first snapshot of every stream is sent even if it brings no difference, so
-// that its answer tells what is live now.
+// The first snapshot on a stream is sent even if it has no changes, so that the response reports
+// Envoy's current state.
 package snapshot
 
 import (
@@ -30,50 +25,50 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// The ends of a subscription, or of the attempt to make one, that a caller tells apart.
+// Errors that prevent or end a subscription.
 var (
-	// ErrNotSynced: nothing is served before the source has been read once, nor a
-	// scope of which it has said nothing yet.
-	ErrNotSynced = errors.New("the configuration's source has not been read yet")
-	// ErrBehind: the subscriber has seen a newer position of the source.
-	ErrBehind = errors.New("behind what the subscriber has already seen")
-	// ErrSuperseded: a newer stream of the same pod has taken over.
+	// ErrNotSynced means that the configuration source has not completed its initial sync, or that
+	// nothing has been published for the scope yet.
+	ErrNotSynced = errors.New("the configuration source has not been read yet")
+	// ErrBehind means that the subscriber's watermark is newer than this replica's.
+	ErrBehind = errors.New("this replica is behind the subscriber's configuration")
+	// ErrSuperseded means that a newer stream from the same pod replaced this one.
 	ErrSuperseded = errors.New("superseded by a newer stream of the same pod")
-	// ErrUnknownVersion: what the subscriber holds is not known here; it has to list it.
-	ErrUnknownVersion = errors.New("the version that the subscriber holds is not known here")
-	// ErrAnswer: an answer, or an inventory, to something that was never asked.
-	ErrAnswer = errors.New("answer to nothing that was sent")
-	// ErrClosed: the subscription has been closed.
+	// ErrUnknownVersion means that this replica does not recognize the subscriber's version. The
+	// subscriber must send an inventory.
+	ErrUnknownVersion = errors.New("the subscriber's version is unknown to this replica")
+	// ErrAnswer means that the subscriber sent an unsolicited response or inventory.
+	ErrAnswer = errors.New("response does not match any message sent on this stream")
+	// ErrClosed means that the subscription was closed.
 	ErrClosed = errors.New("subscription closed")
-	// ErrVersion: a snapshot does not lead to the version that it announces.
-	ErrVersion = errors.New("content does not give the announced version")
+	// ErrVersion means that applying a snapshot does not produce its announced version.
+	ErrVersion = errors.New("content does not match the announced version")
 )
 
-// Have is what a subscriber claims to hold when it subscribes.
+// Have is the state that a subscriber reports when it subscribes.
 type Have struct {
-	Version string             // of what it was sent, empty if it holds nothing
-	Refused []resource.Refusal // what its Envoy refuses of that; hashes set, details not
-	Mark    resource.Watermark // the highest it has seen
+	Version string             // version of the received resources; empty if there are none
+	Refused []resource.Refusal // resources that Envoy rejected; Hash is set, Detail is not
+	Mark    resource.Watermark // highest watermark that the subscriber has seen
 }
 
-// Ref is a name with the content that goes by it: one line of an inventory.
+// Ref is an inventory entry: a resource name and its content hash.
 type Ref struct {
 	resource.Name
 	Hash resource.Hash
 }
 
-// Snapshot is an update on its way: the difference between what a subscriber was
-// sent before and a version of its scope's world. It is immutable; its resources
-// are shared.
+// Snapshot is an update sent to a subscriber: the difference between the resources sent earlier and a
+// version of the subscriber's scope. It must not be modified, because its resources are shared.
 type Snapshot struct {
-	Nonce uint64 // unique and rising within a stream, from 1
+	Nonce uint64 // strictly increasing within a stream, starting at 1
 	resource.Update
 }
 
-// Answer completes a snapshot: Envoy has accepted all of its version but what is
-// refused. See the package comment for what the lists cover.
+// Answer is a subscriber's reply to a snapshot. Envoy accepted every resource of the version that is
+// not listed as rejected. See the package comment for details.
 type Answer struct {
 	Nonce            uint64
 	Version          string
-	resource.Outcome // hashes of refusals need not be set
+	resource.Outcome // hashes of rejected resources are optional
 }

@@ -29,7 +29,7 @@ func version(rs ...*resource.Resource) string {
 	return s.Version()
 }
 
-func TestHoldingApply(t *testing.T) {
+func TestApply(t *testing.T) {
 	a1, a2, b, c := res(t, "a", "1"), res(t, "a", "2"), res(t, "b", "1"), res(t, "c", "1")
 	tests := map[string]struct {
 		held   []*resource.Resource
@@ -37,21 +37,21 @@ func TestHoldingApply(t *testing.T) {
 		want   resource.Delta
 		err    error
 	}{
-		"a difference is added, replaced and removed": {
+		"a delta adds, replaces and removes resources": {
 			held:   []*resource.Resource{a1, b},
 			update: resource.Update{Version: version(a2, c), Changed: []*resource.Resource{a2, c}, Removed: []resource.Name{b.Name}},
 			want:   resource.Delta{Changed: []*resource.Resource{a2, c}, Removed: []resource.Name{b.Name}},
 		},
-		"a full update removes what it does not bring": {
+		"a full update removes unlisted resources": {
 			held:   []*resource.Resource{a1, b},
 			update: resource.Update{Version: version(a1, c), Full: true, Changed: []*resource.Resource{a1, c}},
 			want:   resource.Delta{Changed: []*resource.Resource{c}, Removed: []resource.Name{b.Name}},
 		},
-		"removing what is not held differs in nothing": {
+		"removing an unknown resource is a no-op": {
 			held:   []*resource.Resource{a1},
 			update: resource.Update{Version: version(a1), Removed: []resource.Name{c.Name}},
 		},
-		"a wrong version is refused and changes nothing": {
+		"a wrong version is rejected and changes nothing": {
 			held:   []*resource.Resource{a1},
 			update: resource.Update{Version: version(a2), Changed: []*resource.Resource{b}},
 			err:    snapshot.ErrVersion,
@@ -75,18 +75,18 @@ func TestHoldingApply(t *testing.T) {
 				t.Errorf("version %s, want %s", got, want)
 			}
 			if got := version(slices.Collect(h.All())...); got != want {
-				t.Errorf("version of what is listed is %s, want %s", got, want)
+				t.Errorf("version computed from All is %s, want %s", got, want)
 			}
 		})
 	}
 }
 
-func TestNothingHeldHasNoVersion(t *testing.T) {
+func TestEmptySetHasNoVersion(t *testing.T) {
 	var h snapshot.Holding
 	if got := h.Version(); got != "" {
-		t.Errorf("version of nothing is %q, want none", got)
+		t.Errorf("version of the empty set is %q, want none", got)
 	}
 	if _, err := h.Apply(resource.Update{Version: version(), Full: true}); err != nil {
-		t.Errorf("apply an empty world: %v", err)
+		t.Errorf("apply an empty snapshot: %v", err)
 	}
 }

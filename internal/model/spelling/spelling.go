@@ -1,15 +1,14 @@
-// Package spelling finds what somebody meant who wrote something else. It knows words, not
-// what they stand for.
+// Package spelling suggests corrections for misspelled words, based on edit distance.
 package spelling
 
 import "strings"
 
-// Nearest is the word of a list that a misspelt one most likely stands for, the first of
-// several; false if none is near: a quarter of its letters may differ, and one more.
-func Nearest(misspelt string, words []string) (nearest string, ok bool) {
+// Nearest returns the word closest to the input, preferring the earliest on a tie. A word qualifies if
+// its edit distance is at most one plus a quarter of its length. ok is false if no word qualifies.
+func Nearest(input string, words []string) (nearest string, ok bool) {
 	best := 0
 	for _, w := range words {
-		d := Distance(misspelt, w)
+		d := Distance(input, w)
 		if d > 1+len(w)/4 || d >= len(w) {
 			continue
 		}
@@ -20,8 +19,8 @@ func Nearest(misspelt string, words []string) (nearest string, ok bool) {
 	return nearest, ok
 }
 
-// Distance is the number of bytes to insert, delete or replace between a and b, letter
-// case apart. Long input is compared by its first 128 bytes.
+// Distance returns the case-insensitive Levenshtein distance between a and b, in bytes. Only the first
+// 128 bytes of each are compared.
 func Distance(a, b string) int {
 	const limit = 128
 	a, b = strings.ToLower(a[:min(len(a), limit)]), strings.ToLower(b[:min(len(b), limit)])

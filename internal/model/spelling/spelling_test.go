@@ -6,9 +6,9 @@ import (
 	"aether.io/aether/internal/model/spelling"
 )
 
-func TestTheNearestWordIsMeant(t *testing.T) {
+func TestNearest(t *testing.T) {
 	words := []string{"weight", "name", "namespace", "port", "kind", "on"}
-	for misspelt, want := range map[string]string{
+	for input, want := range map[string]string{
 		"wieght":  "weight",
 		"Weight":  "weight",
 		"names":   "name",
@@ -19,8 +19,8 @@ func TestTheNearestWordIsMeant(t *testing.T) {
 		"":        "",
 		"weightt": "weight",
 	} {
-		if got, ok := spelling.Nearest(misspelt, words); got != want || ok != (want != "") {
-			t.Errorf("%q is taken for %q, want %q", misspelt, got, want)
+		if got, ok := spelling.Nearest(input, words); got != want || ok != (want != "") {
+			t.Errorf("Nearest(%q) = %q, want %q", input, got, want)
 		}
 	}
 }
