@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -14,66 +13,40 @@ import (
 	"k8s.io/apimachinery/pkg/api/validation"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"aether.io/aether/internal/controller"
 	"aether.io/aether/internal/controller/provision"
 	"aether.io/aether/internal/controller/webhook"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
-	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/routing"
 	sourcekube "aether.io/aether/internal/source/kube"
 )
 
-// flags are the settings of one controller.
+// flags holds the command line. Most flags are bound directly to configuration fields.
 type flags struct {
-	directory, stateDir   string // standalone: both; else neither
-	kubeconfig            string
-	proxySelector         string
-	proxyTemplate         string
-	sharedMemory          string // a quantity
-	sharedBytes           int64  // the same, checked
-	proxyOverlap          time.Duration
-	caMode, caSecret      string
-	discoveryBind         string
-	streamPort            uint16
-	bootstrapPort         uint16
-	inspectPort           uint16
-	metricsBind           string
-	healthBind            string
-	webhookBind           string // empty: no webhook
-	webhookCertDir        string // empty: the certificate is made here
-	webhookConfiguration  string
-	webhookServerName     string
-	spireEnabled          bool
-	spireSocket           string
-	leaderElect           bool
-	bind                  string
-	portOffset            uint32
-	releaseNamespace      string
-	releaseName           string
-	gatewayClass          string
-	watchNamespaces       []string // empty: all
-	seed                  bool
-	accessLog             string
-	systemCAFile          string
-	streamFD, bootstrapFD int
-	caLifetime, svidTTL   time.Duration
-	trustDomain           string
-	ackDeadline           time.Duration
-	system                meshconfig.System
-	otlp                  otlpflag.Flags
-	debug                 bool
+	common     controller.Config
+	cluster    controller.ClusterConfig
+	standalone controller.StandaloneConfig
+
+	kubeconfig      string
+	proxyTemplate   string
+	sharedMemory    string
+	caMode          string
+	watchNamespaces []string
+	spireEnabled    bool
+	debug           bool
 }
 
-// The modes of the CA on a cluster.
+// Values of --discovery-ca-mode.
 const (
 	caAuto     = "auto"
 	caExternal = "external"
 )
 
-// environmentNames are the variables that set a flag which is not given, by flag.
-var environmentNames = map[string]string{ //nolint:gosec // names of variables, none is a credential
+// environmentNames maps flags to the environment variables that supply their defaults.
+var environmentNames = map[string]string{ //nolint:gosec // variable names, not credentials
 	"discovery-ca-mode":        "COXSWAIN_DISCOVERY_CA_MODE",
 	"discovery-ca-secret":      "COXSWAIN_DISCOVERY_CA_SECRET",
 	"discovery-port":           "COXSWAIN_DISCOVERY_PORT",
@@ -85,49 +58,49 @@ var environmentNames = map[string]string{ //nolint:gosec // names of variables, 
 
 func (f *flags) register(cmd *cobra.Command) {
 	s := cmd.Flags()
-	s.StringVar(&f.directory, "directory", "", "standalone: directory of manifests to serve; empty: configuration is a cluster's")
-	s.StringVar(&f.stateDir, "state-dir", "", "standalone: the instance's state directory")
-	s.StringVar(&f.kubeconfig, "kubeconfig", "", "on a cluster: how to reach its API; empty: as a pod does")
-	s.StringVar(&f.proxySelector, "shared-proxy-selector", "app.kubernetes.io/component=shared-proxy", "on a cluster: labels of the shared proxies' pods")
-	s.StringVar(&f.proxyTemplate, "proxy-template", "", "on a cluster: file of the shared proxies' pod template, from which those of dedicated Gateways are made; empty: Gateways cannot be dedicated")
-	s.StringVar(&f.sharedMemory, "shared-proxy-memory", resource.NewQuantity(routing.DefaultSharedMemory, resource.BinarySI).String(), "how much of the memory of each shared Envoy the routes of one namespace may take, by estimate, as a quantity; 0: any")
-	s.DurationVar(&f.proxyOverlap, "proxy-overlap", provision.DefaultOverlap, "on a cluster: for how long both addresses of a Gateway are published after it changed between shared and dedicated proxies; the old one is served for a fifth of that more")
-	s.StringVar(&f.caMode, "discovery-ca-mode", caAuto, "on a cluster: "+caAuto+" makes the CA's Secret, "+caExternal+" waits for it")
-	s.StringVar(&f.caSecret, "discovery-ca-secret", cakube.DefaultSecret, "on a cluster: Secret of the release namespace that holds the CA")
-	s.StringVar(&f.discoveryBind, "discovery-bind", "", "on a cluster: IP address that the discovery listeners bind; empty: all")
-	s.Uint16Var(&f.streamPort, "discovery-port", 50051, "on a cluster: port of the stream listener")
-	s.Uint16Var(&f.bootstrapPort, "discovery-bootstrap-port", 50052, "on a cluster: port of the bootstrap listener")
-	s.Uint16Var(&f.inspectPort, "inspect-port", 8083, "on a cluster: port of loopback that answers read-only questions")
-	s.StringVar(&f.metricsBind, "metrics-bind-address", "", "on a cluster: host:port of /metrics; empty: none")
-	s.StringVar(&f.healthBind, "health-probe-bind-address", "", "on a cluster: host:port of /healthz and /readyz; empty: none")
-	s.StringVar(&f.webhookBind, "webhook-bind-address", "", "on a cluster: host:port of the admission webhook; empty: none")
-	s.StringVar(&f.webhookCertDir, "webhook-certificate-dir", "", "on a cluster: directory with "+webhook.CertFile+" and "+webhook.KeyFile+", the webhook's certificate; followed when they change. Empty: it is made by the discovery CA, for --webhook-server-name")
-	s.StringVar(&f.webhookConfiguration, "webhook-configuration", "", "on a cluster: the ValidatingWebhookConfiguration whose caBundle the leader keeps right, if it is annotated "+webhook.Annotation+": "+webhook.AnnotationValue)
-	s.StringVar(&f.webhookServerName, "webhook-server-name", "", "on a cluster: DNS name by which API servers call the webhook, which a certificate must have that is not of --webhook-certificate-dir")
-	s.BoolVar(&f.spireEnabled, "spire-enabled", false, "on a cluster: the webhook's certificate is the SVID that SPIRE gives this workload")
-	s.StringVar(&f.spireSocket, "spire-workload-socket", "", "on a cluster: address of SPIRE's Workload API, unix:///path")
-	s.BoolVar(&f.leaderElect, "leader-elect", true, "on a cluster: do what only one replica may do, as writing to the API, only while holding a Lease; false: this is the only replica")
-	s.StringVar(&f.bind, "bind", "127.0.0.1", "IP address that listeners bind")
-	s.Uint32Var(&f.portOffset, "port-offset", 0, "added to the port of each listener")
-	s.StringVar(&f.releaseNamespace, "release-namespace", "aether-system", "namespace whose MeshConfig every other inherits")
-	s.StringVar(&f.releaseName, "release-name", "aether", "on a cluster: name of the release, with which the names of ConfigMaps begin that are made for others: <name>-mesh-config, <name>-seeded")
-	s.StringVar(&f.gatewayClass, "gateway-class", "coxswain", "on a cluster: name of the release's GatewayClass; with --watch-namespaces no other is seen")
-	s.StringSliceVar(&f.watchNamespaces, "watch-namespaces", nil, "on a cluster: namespaces whose objects are read and written, beside the release's; empty: all")
-	s.BoolVar(&f.seed, "seed-mesh-config", false, "on a cluster: make an empty MeshConfig default in the release namespace, once: ConfigMap <release-name>-seeded remembers it")
-	s.StringVar(&f.accessLog, "access-log", "", "file of the access log, JSON lines; empty: none")
-	s.StringVar(&f.systemCAFile, "system-ca-file", "/etc/ssl/certs/ca-certificates.crt", "PEM bundle, on the proxies' disks, of the authorities that a BackendTLSPolicy calls System; empty: such policies are refused")
-	s.IntVar(&f.streamFD, "stream-fd", 0, "standalone: inherited file descriptor of the stream listener")
-	s.IntVar(&f.bootstrapFD, "bootstrap-fd", 0, "standalone: inherited file descriptor of the bootstrap listener")
-	s.DurationVar(&f.caLifetime, "discovery-ca-lifetime", 87600*time.Hour, "lifetime of a CA that is created")
-	s.DurationVar(&f.svidTTL, "discovery-svid-ttl", 24*time.Hour, "lifetime of SVIDs and server certificates; renewed at about half")
-	s.StringVar(&f.trustDomain, "discovery-trust-domain", "cluster.local", "trust domain; must match the proxies'")
-	s.DurationVar(&f.ackDeadline, "ack-deadline", 30*time.Second, "after which a proxy that has not answered is a laggard")
-	f.otlp.Register(s, otlpflag.Help{
-		Enabled: "What a MeshConfig inherits of logs and traces needs it", Logs: "What a MeshConfig inherits: access logs",
-		TraceExport: "What a MeshConfig inherits: traces of requests", SampleRate: "What a MeshConfig inherits: fraction of requests that are traced",
+	s.StringVar(&f.standalone.Directory, "directory", "", "standalone: directory of manifests to serve; if empty, read configuration from a cluster")
+	s.StringVar(&f.standalone.StateDir, "state-dir", "", "standalone: directory for the CA, statuses and other persisted state")
+	s.StringVar(&f.kubeconfig, "kubeconfig", "", "cluster: path to a kubeconfig file; if empty, use the in-cluster configuration")
+	s.StringVar(&f.cluster.SharedProxySelector, "shared-proxy-selector", "app.kubernetes.io/component=shared-proxy", "cluster: labels of the shared proxy pods")
+	s.StringVar(&f.proxyTemplate, "proxy-template", "", "cluster: file with the shared proxies' pod template, used as the base for dedicated proxies; if empty, dedicated Gateways are disabled")
+	s.StringVar(&f.sharedMemory, "shared-proxy-memory", resource.NewQuantity(routing.DefaultSharedMemory, resource.BinarySI).String(), "per-namespace quota for the estimated memory that routes use in each shared Envoy, as a Kubernetes quantity; 0 means unlimited")
+	s.DurationVar(&f.cluster.ProxyOverlap, "proxy-overlap", provision.DefaultOverlap, "cluster: how long to publish both addresses after a Gateway moves between shared and dedicated proxies; the old address is then served for another fifth of this time")
+	s.StringVar(&f.caMode, "discovery-ca-mode", caAuto, "cluster: "+caAuto+" creates the CA Secret; "+caExternal+" waits for you to provide it")
+	s.StringVar(&f.cluster.CASecret, "discovery-ca-secret", cakube.DefaultSecret, "cluster: Secret in the release namespace that holds the CA")
+	s.StringVar(&f.cluster.DiscoveryAddress, "discovery-bind", "", "cluster: IP address for the discovery listeners; if empty, listen on all addresses")
+	s.Uint16Var(&f.cluster.StreamPort, "discovery-port", 50051, "cluster: port of the stream listener")
+	s.Uint16Var(&f.cluster.BootstrapPort, "discovery-bootstrap-port", 50052, "cluster: port of the bootstrap listener")
+	s.Uint16Var(&f.cluster.InspectPort, "inspect-port", 8083, "cluster: loopback port of the read-only admin API")
+	s.StringVar(&f.cluster.MetricsAddress, "metrics-bind-address", "", "cluster: host:port for /metrics; disabled if empty")
+	s.StringVar(&f.cluster.HealthAddress, "health-probe-bind-address", "", "cluster: host:port for /healthz and /readyz; disabled if empty")
+	s.StringVar(&f.cluster.Webhook.Address, "webhook-bind-address", "", "cluster: host:port for the admission webhook; disabled if empty")
+	s.StringVar(&f.cluster.Webhook.CertificateDir, "webhook-certificate-dir", "", "cluster: directory with "+webhook.CertFile+" and "+webhook.KeyFile+" for the webhook, reloaded on change; if empty, the discovery CA issues a certificate for --webhook-server-name")
+	s.StringVar(&f.cluster.Webhook.Configuration, "webhook-configuration", "", "cluster: ValidatingWebhookConfiguration whose caBundle the leader maintains, provided it has the annotation "+webhook.Annotation+": "+webhook.AnnotationValue)
+	s.StringVar(&f.cluster.Webhook.ServerName, "webhook-server-name", "", "cluster: DNS name that API servers use to call the webhook; required unless --webhook-certificate-dir is set")
+	s.BoolVar(&f.spireEnabled, "spire-enabled", false, "cluster: use this workload's SVID from SPIRE as the webhook certificate")
+	s.StringVar(&f.cluster.Webhook.SPIRESocket, "spire-workload-socket", "", "cluster: address of the SPIRE Workload API, as unix:///path")
+	s.BoolVar(&f.cluster.LeaderElect, "leader-elect", true, "cluster: elect one replica to write to the API server; disable only when running a single replica")
+	s.StringVar(&f.common.ListenerAddress, "bind", "127.0.0.1", "IP address that Gateway listeners bind")
+	s.Uint32Var(&f.common.PortOffset, "port-offset", 0, "offset added to every Gateway listener port")
+	s.StringVar(&f.common.ReleaseNamespace, "release-namespace", "aether-system", "namespace of this release; all other namespaces inherit from its MeshConfig")
+	s.StringVar(&f.cluster.ReleaseName, "release-name", "aether", "cluster: name of this release, used in the ConfigMap names <name>-mesh-config and <name>-seeded")
+	s.StringVar(&f.cluster.GatewayClass, "gateway-class", "coxswain", "cluster: name of this release's GatewayClass; with --watch-namespaces, other classes are ignored")
+	s.StringSliceVar(&f.watchNamespaces, "watch-namespaces", nil, "cluster: namespaces to manage in addition to the release namespace; if empty, manage all")
+	s.BoolVar(&f.cluster.SeedMeshConfig, "seed-mesh-config", false, "cluster: create an empty MeshConfig named default in the release namespace once, and record that in ConfigMap <release-name>-seeded")
+	s.StringVar(&f.common.AccessLog, "access-log", "", "file that proxies write access logs to, as JSON lines; disabled if empty")
+	s.StringVar(&f.common.SystemCAFile, "system-ca-file", "/etc/ssl/certs/ca-certificates.crt", "PEM file on the proxies with the CA certificates for BackendTLSPolicies that set wellKnownCACertificates: System; if empty, such policies are rejected")
+	s.IntVar(&f.standalone.StreamFD, "stream-fd", 0, "standalone: inherited file descriptor of the stream listener")
+	s.IntVar(&f.standalone.BootstrapFD, "bootstrap-fd", 0, "standalone: inherited file descriptor of the bootstrap listener")
+	s.DurationVar(&f.common.CALifetime, "discovery-ca-lifetime", 87600*time.Hour, "lifetime of a newly created CA")
+	s.DurationVar(&f.common.SVIDTTL, "discovery-svid-ttl", 24*time.Hour, "lifetime of SVIDs and server certificates, which are renewed about halfway through")
+	s.StringVar(&f.common.TrustDomain, "discovery-trust-domain", "cluster.local", "SPIFFE trust domain; the proxies must use the same one")
+	s.DurationVar(&f.common.AckDeadline, "ack-deadline", 30*time.Second, "how long a proxy may take to acknowledge an update before it is reported as lagging")
+	f.common.OTLP.Register(s, otlpflag.Help{
+		Enabled: "Required for the access log and tracing defaults that MeshConfigs inherit", Logs: "Also the MeshConfig default for exporting access logs",
+		TraceExport: "Also the MeshConfig default for exporting request traces", SampleRate: "Also the MeshConfig default for the fraction of requests to trace",
 	})
-	s.StringVar(&f.otlp.Authorities, otlpflag.ControllerAuthorities, "", "ConfigMap of the release namespace whose ca.crt has the authorities of the collector's certificate; empty: the system's")
-	s.BoolVar(&f.debug, "debug", false, "log what is of use only to a developer")
+	s.StringVar(&f.common.OTLP.Authorities, otlpflag.ControllerAuthorities, "", "ConfigMap in the release namespace whose ca.crt verifies the collector's certificate; if empty, use the system CA certificates")
+	s.BoolVar(&f.debug, "debug", false, "enable debug logging")
 	cmd.MarkFlagsRequiredTogether("directory", "state-dir", "stream-fd", "bootstrap-fd")
 	for _, name := range []string{
 		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
@@ -139,31 +112,17 @@ func (f *flags) register(cmd *cobra.Command) {
 	}
 }
 
-// collector is what proxies export to.
-func (f *flags) collector() routing.Collector {
-	host, port := f.otlp.Target()
-	if host == "" {
-		return routing.Collector{}
-	}
-	c := routing.Collector{Host: host, Port: port, TLS: f.otlp.TLS, ServerName: f.otlp.ServerName, Authorities: f.otlp.Authorities}
-	if c.TLS {
-		c.ServerName = cmp.Or(c.ServerName, host)
-		c.TrustFile = f.systemCAFile
-	}
-	return c
-}
-
-// watched is the namespaces whose objects are read, sorted; nil: all.
+// watched returns the watched namespaces, sorted, or nil for all.
 func (f *flags) watched() []string {
 	if len(f.watchNamespaces) == 0 {
 		return nil
 	}
-	out := append(slices.Clone(f.watchNamespaces), f.releaseNamespace)
+	out := append(slices.Clone(f.watchNamespaces), f.common.ReleaseNamespace)
 	slices.Sort(out)
 	return slices.Compact(out)
 }
 
-// environment sets the flags that have a variable and were not given.
+// environment sets flags from environment variables, unless they were given on the command line.
 func (f *flags) environment(lookup func(string) (string, bool), s *pflag.FlagSet) error {
 	for flag, name := range environmentNames {
 		value, ok := lookup(name)
@@ -177,55 +136,51 @@ func (f *flags) environment(lookup func(string) (string, bool), s *pflag.FlagSet
 	return nil
 }
 
-// check refuses values that parse but mean nothing.
+// check validates the flag values and parses the memory quota.
 func (f *flags) check() error {
 	var errs []error
-	refuse := func(bad bool, text string, args ...any) {
+	rejectIf := func(bad bool, text string, args ...any) {
 		if bad {
 			errs = append(errs, fmt.Errorf(text, args...))
 		}
 	}
-	refuse(f.caMode != caAuto && f.caMode != caExternal, "--discovery-ca-mode %q is neither %s nor %s", f.caMode, caAuto, caExternal)
-	refuse(f.discoveryBind != "" && net.ParseIP(f.discoveryBind) == nil, "--discovery-bind %q is not an IP address", f.discoveryBind)
-	for name, address := range map[string]string{"metrics-bind-address": f.metricsBind, "health-probe-bind-address": f.healthBind, "webhook-bind-address": f.webhookBind} {
+	rejectIf(f.caMode != caAuto && f.caMode != caExternal, "--discovery-ca-mode %q is neither %s nor %s", f.caMode, caAuto, caExternal)
+	rejectIf(f.cluster.DiscoveryAddress != "" && net.ParseIP(f.cluster.DiscoveryAddress) == nil, "--discovery-bind %q is not an IP address", f.cluster.DiscoveryAddress)
+	for name, address := range map[string]string{"metrics-bind-address": f.cluster.MetricsAddress, "health-probe-bind-address": f.cluster.HealthAddress, "webhook-bind-address": f.cluster.Webhook.Address} {
 		if address != "" {
 			err := healthz.ValidateAddress(address)
-			refuse(err != nil, "--%s: %w", name, err)
+			rejectIf(err != nil, "--%s: %w", name, err)
 		}
 	}
-	refuse(len(validation.NameIsDNSSubdomain(f.releaseName, false)) > 0, "--release-name %q is not a name", f.releaseName)
-	refuse(len(validation.NameIsDNSSubdomain(f.gatewayClass, false)) > 0, "--gateway-class %q is not a name", f.gatewayClass)
+	rejectIf(len(validation.NameIsDNSSubdomain(f.cluster.ReleaseName, false)) > 0, "--release-name %q is not a valid object name", f.cluster.ReleaseName)
+	rejectIf(len(validation.NameIsDNSSubdomain(f.cluster.GatewayClass, false)) > 0, "--gateway-class %q is not a valid object name", f.cluster.GatewayClass)
 	for _, n := range f.watchNamespaces {
-		refuse(len(validation.ValidateNamespaceName(n, false)) > 0, "--watch-namespaces: %q is not the name of a namespace", n)
+		rejectIf(len(validation.ValidateNamespaceName(n, false)) > 0, "--watch-namespaces: %q is not a valid namespace name", n)
 	}
-	refuse(len(f.watched()) > sourcekube.MaxNamespaces, "--watch-namespaces: %d are more than %d, the release's with them", len(f.watched()), sourcekube.MaxNamespaces)
-	refuse(f.proxyOverlap <= 0, "--proxy-overlap %s is not positive", f.proxyOverlap)
+	rejectIf(len(f.watched()) > sourcekube.MaxNamespaces, "--watch-namespaces: %d namespaces, including the release namespace, exceed the limit of %d", len(f.watched()), sourcekube.MaxNamespaces)
+	rejectIf(f.cluster.ProxyOverlap <= 0, "--proxy-overlap %s is not positive", f.cluster.ProxyOverlap)
 	memory, err := resource.ParseQuantity(f.sharedMemory)
-	refuse(err != nil || memory.Sign() < 0, "--shared-proxy-memory %q is no quantity of memory", f.sharedMemory)
-	f.sharedBytes = memory.Value()
-	domain, err := svid.ParseTrustDomain(f.trustDomain)
-	refuse(err != nil, "--discovery-trust-domain: %w", err)
+	rejectIf(err != nil || memory.Sign() < 0, "--shared-proxy-memory %q must be a non-negative quantity, such as 256Mi", f.sharedMemory)
+	f.common.SharedProxyMemory = memory.Value()
+	domain, err := svid.ParseTrustDomain(f.common.TrustDomain)
+	rejectIf(err != nil, "--discovery-trust-domain: %w", err)
 	if err == nil {
-		_, err = svid.Controller(domain, f.releaseNamespace)
-		refuse(err != nil, "--release-namespace: %w", err)
+		_, err = svid.Controller(domain, f.common.ReleaseNamespace)
+		rejectIf(err != nil, "--release-namespace: %w", err)
 	}
-	_, err = labels.ConvertSelectorToLabelsMap(f.proxySelector)
-	refuse(err != nil, "--shared-proxy-selector: %w", err)
-	refuse(net.ParseIP(f.bind) == nil, "--bind %q is not an IP address", f.bind)
-	refuse(f.portOffset > 65534, "--port-offset %d is not in 0..65534", f.portOffset)
-	refuse(f.caLifetime <= 0, "--discovery-ca-lifetime %s is not positive", f.caLifetime)
-	refuse(f.svidTTL < time.Minute, "--discovery-svid-ttl %s is shorter than a minute", f.svidTTL)
-	refuse(f.ackDeadline <= 0, "--ack-deadline %s is not positive", f.ackDeadline)
-	refuse(f.webhookBind != "" && f.webhookCertDir == "" && (f.webhookServerName == "" || f.webhookConfiguration == ""),
+	_, err = labels.ConvertSelectorToLabelsMap(f.cluster.SharedProxySelector)
+	rejectIf(err != nil, "--shared-proxy-selector: %w", err)
+	rejectIf(net.ParseIP(f.common.ListenerAddress) == nil, "--bind %q is not an IP address", f.common.ListenerAddress)
+	rejectIf(f.common.PortOffset > 65534, "--port-offset %d is not in 0..65534", f.common.PortOffset)
+	rejectIf(f.common.CALifetime <= 0, "--discovery-ca-lifetime %s is not positive", f.common.CALifetime)
+	rejectIf(f.common.SVIDTTL < time.Minute, "--discovery-svid-ttl %s is shorter than a minute", f.common.SVIDTTL)
+	rejectIf(f.common.AckDeadline <= 0, "--ack-deadline %s is not positive", f.common.AckDeadline)
+	rejectIf(f.cluster.Webhook.Address != "" && f.cluster.Webhook.CertificateDir == "" && (f.cluster.Webhook.ServerName == "" || f.cluster.Webhook.Configuration == ""),
 		"--webhook-bind-address needs --webhook-certificate-dir, or --webhook-server-name and --webhook-configuration")
-	refuse(f.spireEnabled != (f.spireSocket != ""), "--spire-enabled and --spire-workload-socket belong together")
-	refuse(f.spireEnabled && f.webhookCertDir != "", "--webhook-certificate-dir and --spire-enabled: the certificate can't be from both")
-	if err := f.otlp.Check(); err != nil {
+	rejectIf(f.spireEnabled != (f.cluster.Webhook.SPIRESocket != ""), "--spire-enabled and --spire-workload-socket must be set together")
+	rejectIf(f.spireEnabled && f.cluster.Webhook.CertificateDir != "", "--webhook-certificate-dir and --spire-enabled cannot be used together")
+	if err := f.common.OTLP.Check(); err != nil {
 		errs = append(errs, err)
-	}
-	f.system = meshconfig.System{
-		OTelEnabled: f.otlp.Enabled, OTelEndpoint: f.otlp.Endpoint, OTelLogs: f.otlp.Logs,
-		TraceSampleRate: f.otlp.SampleRate, TraceExport: f.otlp.TraceExport,
 	}
 	return errors.Join(errs...)
 }

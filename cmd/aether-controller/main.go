@@ -1,5 +1,5 @@
-// Command aether-controller compiles configuration into Envoy resources, is the CA of the
-// discovery channel, and serves both to proxies over it.
+// Command aether-controller is Aether's control plane. It compiles configuration into Envoy resources,
+// issues certificates for the discovery channel, and serves both to proxies.
 package main
 
 import (
@@ -14,14 +14,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/controller"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/process/version"
 )
 
-// gcPercent is GOGC if the environment has none: what is configured is most of the heap and
-// lives long, so a larger share of the time for the collector is cheap, and room for as much
-// again is not.
+// gcPercent is the default GOGC. Most of the heap is long-lived configuration, so collecting more
+// often costs less than letting the heap double.
 const gcPercent = 50
 
 func main() {
@@ -42,7 +42,7 @@ func root() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:           "aether-controller",
 		Short:         "Aether's control plane",
-		Long:          "Aether's control plane.\n\nExit status: 64 if flags or environment are not right, 1 if it could not do its work.",
+		Long:          "Aether's control plane.\n\nExit status: 64 for invalid flags or environment variables, 1 for any other failure.",
 		Version:       version.Get().String(),
 		Args:          cobra.NoArgs,
 		SilenceUsage:  true,
@@ -54,9 +54,14 @@ func root() *cobra.Command {
 			if err := f.check(); err != nil {
 				return err
 			}
-			p := telemetry.Program{Component: "controller", Namespace: f.releaseNamespace, Debug: f.debug, Flags: f.otlp}
+			p := telemetry.Program{Component: "controller", Namespace: f.common.ReleaseNamespace, Debug: f.debug, Flags: f.common.OTLP}
 			return run.Failed(p.Run(cmd.Context(), cmd.ErrOrStderr(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
-				return serve(ctx, f, log, metrics, exports)
+				cfg, err := f.config()
+				if err != nil {
+					return err
+				}
+				cfg.Log, cfg.Metrics, cfg.Telemetry = log, metrics, exports
+				return controller.Run(ctx, cfg)
 			}))
 		},
 	}

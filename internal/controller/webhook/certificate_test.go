@@ -80,12 +80,12 @@ func TestFilesAreFollowed(t *testing.T) {
 		return nil
 	})
 	r.serves(one)
-	if got := r.ask(review("CREATE", object("shop", "default", "{}"), nil)); !got.Allowed {
+	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)); !got.Allowed {
 		t.Error("refused")
 	}
 	write(t, dir, two)
 	r.serves(two)
-	if got := r.ask(review("CREATE", object("shop", "default", "{}"), nil)); !got.Allowed {
+	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)); !got.Allowed {
 		t.Error("refused over a connection that is older than the certificate")
 	}
 }

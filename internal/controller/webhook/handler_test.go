@@ -33,7 +33,7 @@ func body(t testing.TB, r *admissionv1.AdmissionReview) string {
 // What is no review of a MeshConfig gets an error and no verdict, and costs no more than its
 // bounds.
 func TestWhatIsNoReviewIsRefused(t *testing.T) {
-	good := review("CREATE", object("shop", "default", "{}"), nil)
+	good := review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)
 	change := func(f func(*admissionv1.AdmissionReview)) string {
 		r := good.DeepCopy()
 		f(r)
@@ -111,7 +111,7 @@ func TestALargeReviewIsJudged(t *testing.T) {
 	r := start(t, Config{System: on})
 	padding := strings.Repeat("x", 1<<20)
 	for range maxLarge + 2 { // a place is given back
-		old := object("shop", "default", "{}")
+		old := meshConfigJSON("shop", "default", "{}")
 		old = bytes.Replace(old, []byte(`"metadata":{`), fmt.Appendf(nil, `"metadata":{"padding":%q,`, padding), 1)
 		got := r.ask(review("UPDATE", bytes.Replace(old, []byte(`"spec":{}`), []byte(`"spec":{"proxy":{"traceSampleRate":2}}`), 1), old))
 		if got.Allowed || !strings.Contains(got.Result.Message, "spec.proxy.traceSampleRate") {
@@ -133,7 +133,7 @@ func TestFewReviewsAreJudgedAtATime(t *testing.T) {
 		now.Add(-1)
 		return nil
 	}})
-	text := body(t, review("CREATE", object("shop", "default", "{}"), nil))
+	text := body(t, review("CREATE", meshConfigJSON("shop", "default", "{}"), nil))
 	var asking sync.WaitGroup
 	for range 4 * maxJudged {
 		asking.Go(func() {
@@ -185,7 +185,7 @@ func TestSlowBodiesHoldUpNobody(t *testing.T) {
 		}
 		slow = append(slow, c)
 	}
-	if got := r.ask(review("CREATE", object("shop", "default", "{}"), nil)); !got.Allowed {
+	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)); !got.Allowed {
 		t.Error("refused")
 	}
 	for _, c := range slow {
@@ -198,7 +198,7 @@ func TestSlowBodiesHoldUpNobody(t *testing.T) {
 	if n := r.count(resultBusy); n == 0 {
 		t.Error("no large body waited for its place in vain")
 	}
-	if got := r.ask(review("CREATE", object("shop", "default", fmt.Sprintf(`{"padding":%q}`, strings.Repeat("x", 2*small))), nil)); !got.Allowed {
+	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", fmt.Sprintf(`{"padding":%q}`, strings.Repeat("x", 2*small))), nil)); !got.Allowed {
 		t.Error("a large review is refused afterwards")
 	}
 }
@@ -229,7 +229,7 @@ func TestOldTLSIsRefused(t *testing.T) {
 // come before who sends them has learned of it.
 func TestAnEndLosesNoReview(t *testing.T) {
 	r := startLingering(t, Config{System: on}, time.Second)
-	text := body(t, review("CREATE", object("shop", "default", "{}"), nil))
+	text := body(t, review("CREATE", meshConfigJSON("shop", "default", "{}"), nil))
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	ending := make(chan struct{})

@@ -23,7 +23,7 @@ func TestVerdicts(t *testing.T) {
 		Causes   []string // field: message
 		Warnings []string
 	}
-	invalid := object("shop", "default", `{"proxy":{"traceSampleRate":2,"tracingEnabled":"x","accessLogSuccessSampleRate":101}}`)
+	invalid := meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":2,"tracingEnabled":"x","accessLogSuccessSampleRate":101}}`)
 	refused := verdict{
 		Message: `spec.proxy.accessLogSuccessSampleRate: must be less than or equal to 100, got 101; spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got 2; spec.proxy.tracingEnabled: want true or false, got "x"`,
 		Causes: []string{
@@ -42,20 +42,20 @@ func TestVerdicts(t *testing.T) {
 		want      verdict
 		asRelease bool // the object is the release namespace's
 	}{
-		"a good one is made":                  {sys: on, op: "CREATE", obj: object("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
-		"a good one that has no spec":         {sys: on, op: "CREATE", obj: object("shop", "default", `null`), want: verdict{Allowed: true}},
+		"a good one is made":                  {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
+		"a good one that has no spec":         {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `null`), want: verdict{Allowed: true}},
 		"each violation is named":             {sys: on, op: "CREATE", obj: invalid, want: refused},
-		"in an update too":                    {sys: on, op: "UPDATE", obj: invalid, old: object("shop", "default", `{}`), want: refused},
-		"another name":                        {sys: on, op: "CREATE", obj: object("shop", "mine", `{}`), want: verdict{Message: named, Causes: []string{named}}},
-		"under the other name of a field":     {sys: on, op: "CREATE", obj: object("shop", "default", `{"proxy":{"trace_sample_rate":-1}}`), want: verdict{Message: "spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1", Causes: []string{"spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1"}}},
+		"in an update too":                    {sys: on, op: "UPDATE", obj: invalid, old: meshConfigJSON("shop", "default", `{}`), want: refused},
+		"another name":                        {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "mine", `{}`), want: verdict{Message: named, Causes: []string{named}}},
+		"under the other name of a field":     {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"trace_sample_rate":-1}}`), want: verdict{Message: "spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1", Causes: []string{"spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1"}}},
 		"a bad one may lose a finalizer":      {sys: on, op: "UPDATE", obj: invalid, old: invalid, want: verdict{Allowed: true, Warnings: refused.Causes}},
-		"a bad one may become a good one":     {sys: on, op: "UPDATE", obj: object("shop", "default", `{}`), old: invalid, want: verdict{Allowed: true}},
+		"a bad one may become a good one":     {sys: on, op: "UPDATE", obj: meshConfigJSON("shop", "default", `{}`), old: invalid, want: verdict{Allowed: true}},
 		"a deletion is nothing to judge":      {sys: on, op: "DELETE", old: invalid, want: verdict{Allowed: true}},
 		"a status is nothing to judge":        {sys: on, op: "UPDATE", sub: "status", obj: invalid, want: verdict{Allowed: true}},
-		"what is unknown is told":             {sys: on, op: "CREATE", obj: object("shop", "default", `{"proxy":{"accessLogEnabled":true},"mesh":{"mtls":1}}`), want: verdict{Allowed: true, Warnings: []string{"spec.mesh is not known here and has no effect", "spec.proxy.accessLogEnabled is not known here and has no effect; is it spec.proxy.accessLogsEnabled?"}}},
-		"what has no effect is told":          {op: "CREATE", obj: object("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by system config"}}},
-		"as the release namespace has it":     {sys: on, op: "CREATE", release: "{proxy: {tracingEnabled: false}}", obj: object("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by MeshConfig aether-system/default"}}},
-		"the release's object as it is to be": {sys: on, op: "UPDATE", release: "{proxy: {tracingEnabled: false}}", asRelease: true, obj: object("aether-system", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
+		"what is unknown is told":             {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"accessLogEnabled":true},"mesh":{"mtls":1}}`), want: verdict{Allowed: true, Warnings: []string{"spec.mesh is not known here and has no effect", "spec.proxy.accessLogEnabled is not known here and has no effect; is it spec.proxy.accessLogsEnabled?"}}},
+		"what has no effect is told":          {op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by system config"}}},
+		"as the release namespace has it":     {sys: on, op: "CREATE", release: "{proxy: {tracingEnabled: false}}", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by MeshConfig aether-system/default"}}},
+		"the release's object as it is to be": {sys: on, op: "UPDATE", release: "{proxy: {tracingEnabled: false}}", asRelease: true, obj: meshConfigJSON("aether-system", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := start(t, Config{System: tc.sys, Release: func() *configv1.MeshConfig { return load(t, tc.release) }})
@@ -115,7 +115,7 @@ func TestWarningsAreBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := start(t, Config{System: on}).ask(review("CREATE", object("shop", "default", string(spec)), nil))
+	got := start(t, Config{System: on}).ask(review("CREATE", meshConfigJSON("shop", "default", string(spec)), nil))
 	if !got.Allowed || len(got.Warnings) != maxWarnings+1 || got.Warnings[maxWarnings] != "and 87 more warnings" {
 		t.Errorf("%v, %d warnings, the last is %q", got.Allowed, len(got.Warnings), got.Warnings[len(got.Warnings)-1])
 	}
@@ -130,7 +130,7 @@ func TestWarningsAreBounded(t *testing.T) {
 func FuzzReview(f *testing.F) {
 	for _, spec := range []string{"{}", "7", `{"proxy":{"traceSampleRate":2}}`, `{"proxy":{"x":1}}`, `{"proxy":null}`} {
 		for _, op := range []admissionv1.Operation{"CREATE", "UPDATE", "DELETE", ""} {
-			body, err := json.Marshal(review(op, object("shop", "default", spec), nil))
+			body, err := json.Marshal(review(op, meshConfigJSON("shop", "default", spec), nil))
 			if err != nil {
 				f.Fatal(err)
 			}

@@ -206,7 +206,7 @@ func (r *rig) count(result string) float64 {
 }
 
 // object is a MeshConfig as an API server sends it.
-func object(namespace, name, spec string) []byte {
+func meshConfigJSON(namespace, name, spec string) []byte {
 	return fmt.Appendf(nil, `{"apiVersion":"config.aether.io/v1","kind":"MeshConfig","metadata":{"name":%q,"namespace":%q,"managedFields":[{"manager":"kubectl","fieldsV1":{"f:spec":{}}}]},"spec":%s}`, name, namespace, spec)
 }
 

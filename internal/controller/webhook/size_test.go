@@ -65,19 +65,19 @@ func TestWhatAReviewTakesIsBoundedByItsSize(t *testing.T) {
 
 // A spec of no ordinary size is refused, and one that is there already can be lived with.
 func TestASpecOfNoOrdinarySizeIsRefused(t *testing.T) {
-	large := object("shop", "default", fmt.Sprintf(`{"padding":%q}`, strings.Repeat("x", maxSpec)))
+	large := meshConfigJSON("shop", "default", fmt.Sprintf(`{"padding":%q}`, strings.Repeat("x", maxSpec)))
 	const says = "spec: has 262158 bytes, want 262144 at most"
 	r := start(t, Config{System: on})
 	if got := r.ask(review("CREATE", large, nil)); got.Allowed || got.Result.Message != says {
 		t.Errorf("made: %+v", got)
 	}
-	if got := r.ask(review("UPDATE", large, object("shop", "default", "{}"))); got.Allowed || got.Result.Message != says {
+	if got := r.ask(review("UPDATE", large, meshConfigJSON("shop", "default", "{}"))); got.Allowed || got.Result.Message != says {
 		t.Errorf("changed: %+v", got)
 	}
 	if got := r.ask(review("UPDATE", large, large)); !got.Allowed || len(got.Warnings) != 1 || got.Warnings[0] != says {
 		t.Errorf("left as it was: %+v", got)
 	}
-	if got := r.ask(review("UPDATE", object("shop", "default", "{}"), large)); !got.Allowed || len(got.Warnings) != 0 {
+	if got := r.ask(review("UPDATE", meshConfigJSON("shop", "default", "{}"), large)); !got.Allowed || len(got.Warnings) != 0 {
 		t.Errorf("mended: %+v", got)
 	}
 }

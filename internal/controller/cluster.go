@@ -1,0 +1,172 @@
+package controller
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+
+	"aether.io/aether/internal/controller/events"
+	"aether.io/aether/internal/controller/podowner"
+	"aether.io/aether/internal/controller/projection"
+	"aether.io/aether/internal/controller/provision/workload"
+	"aether.io/aether/internal/controller/proxypod"
+	"aether.io/aether/internal/controller/status"
+	statuskube "aether.io/aether/internal/controller/status/kube"
+	"aether.io/aether/internal/controller/trustbundle"
+	"aether.io/aether/internal/identity/attest/tokenreview"
+	cakube "aether.io/aether/internal/identity/ca/kube"
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/kube/election"
+	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/source"
+	sourcekube "aether.io/aether/internal/source/kube"
+	"aether.io/aether/internal/source/lastgood"
+)
+
+// Client-side rate limits, set high so that the API server's priority and fairness does the
+// throttling.
+const (
+	clientQPS   = 500
+	clientBurst = 1000
+)
+
+const (
+	// statusManager, followed by the release namespace, is the field manager for statuses. It lets
+	// managedFields distinguish the writes of different releases.
+	statusManager = "aether-controller/"
+	// legacyStatusManager is the default field manager, used by versions that did not set one.
+	legacyStatusManager = "aether-controller"
+)
+
+// cluster builds the Kubernetes platform. Every replica serves proxies, but only the leader writes
+// statuses, Gateway infrastructure and persisted state.
+type cluster struct {
+	*controller
+	client *rest.Config
+	term   *election.Term
+
+	projection *projection.Engine
+	lastGood   *lastgood.Keeper
+}
+
+func (c *controller) setupCluster() error {
+	cfg := c.cfg.Cluster
+	k := &cluster{controller: c, client: rest.CopyConfig(cfg.Client), term: &election.Term{}}
+	k.client.QPS, k.client.Burst = clientQPS, clientBurst
+	k.client.UserAgent = rest.DefaultKubernetesUserAgent() // identifies the controller in audit logs
+	c.platform.listenBootstrap = listenTCP(cfg.DiscoveryAddress, cfg.BootstrapPort)
+	c.platform.listenStream = listenTCP(cfg.DiscoveryAddress, cfg.StreamPort)
+	c.addHTTPListeners(cfg)
+	return inOrder(
+		k.setupLastGood, k.setupQuarantineStore, k.setupProjection, k.setupSource, k.setupCAStorage,
+		k.setupPods, k.setupEvents, k.setupProvisioning, k.setupSeeding, k.setupElection,
+	)
+}
+
+// setupSource creates the source and the status sink, which compares the statuses that the source
+// sees with the desired ones.
+func (k *cluster) setupSource() error {
+	cfg, namespace := k.cfg.Cluster, k.cfg.ReleaseNamespace
+	sink, err := statuskube.New(statuskube.Config{
+		Client: k.client, ControllerName: controllerName, FieldManager: statusManager + namespace, Former: legacyStatusManager,
+	})
+	if err != nil {
+		return err
+	}
+	// The epoch is stored with the trust bundle, which proxies already mount.
+	epochs, err := sourcekube.EpochIn(k.client, types.NamespacedName{Namespace: namespace, Name: cakube.BundleName})
+	if err != nil {
+		return err
+	}
+	objects, err := sourcekube.New(sourcekube.Config{
+		Client: k.client, Namespaces: cfg.Namespaces, Class: cfg.GatewayClass,
+		Withheld: types.NamespacedName{Namespace: namespace, Name: cfg.CASecret},
+		Seen: func(id object.Key, o object.Object) {
+			k.projection.Seen(id, o)
+			if sink.Has(id.Kind) {
+				k.statuses.Seen(id, o.GetUID(), sink.HasOurs(o), func(d status.Document) bool { return sink.Shows(o, d) })
+			}
+		},
+		Epochs: epochs, Memory: k.lastGood, Log: k.cfg.Log, Registerer: k.cfg.Metrics,
+	})
+	if err != nil {
+		return err
+	}
+	k.platform.statusSink = leaderSink{sink, k.term}
+	k.platform.sourceError = objects.Lacks
+	k.platform.watch = func(ctx context.Context, apply batchFunc) error {
+		return objects.Run(ctx, func(ctx context.Context, b source.Batch) error {
+			defer k.lastGood.Look() // the batch may change which last known good versions are in use
+			return apply(ctx, b)
+		})
+	}
+	return nil
+}
+
+// setupCAStorage stores the CA in a Secret and publishes its roots in ConfigMaps.
+func (k *cluster) setupCAStorage() error {
+	cfg, namespace := k.cfg.Cluster, k.cfg.ReleaseNamespace
+	secret, err := cakube.NewSecret(cakube.SecretConfig{Client: k.client, Namespace: namespace, Name: cfg.CASecret, External: cfg.ExternalCA})
+	if err != nil {
+		return err
+	}
+	bundle, err := cakube.NewBundle(cakube.BundleConfig{
+		Client: k.client, Home: namespace,
+		Namespaces: func() []string { return k.bundles.Needed() },
+		Spent:      func() []string { return k.bundles.Unneeded() },
+		OnTaken: func(namespaces []string) {
+			for _, ns := range k.problems.SetTrustConflicts(namespaces) {
+				for _, gw := range k.pipeline.DedicatedIn(ns) {
+					k.events.Warn(event.Regarding(gw), events.ReasonTrustConflict, trustbundle.ConflictMessage)
+				}
+			}
+		},
+	})
+	if err != nil {
+		return err
+	}
+	k.platform.caLocation = "Secret " + namespace + "/" + cfg.CASecret
+	k.platform.caStore = secret
+	k.platform.caPublisher = leaderPublisher{bundle, k.term}
+	return nil
+}
+
+// setupPods creates the components that authenticate and watch proxy pods.
+func (k *cluster) setupPods() (err error) {
+	if k.platform.attester, err = tokenreview.New(tokenreview.Config{Client: k.client}); err != nil {
+		return err
+	}
+	if k.platform.owners, err = podowner.New(k.client); err != nil {
+		return err
+	}
+	pods, err := proxypod.New(proxypod.Config{
+		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces,
+		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.Every,
+		Owned:   func(ctx context.Context, w svid.Workload) error { return k.accounts.Owned(ctx, w) },
+		Changed: func() { k.statuses.Pulse() },
+		Log:     k.cfg.Log,
+	})
+	if err != nil {
+		return err
+	}
+	k.platform.pods = pods
+	k.platform.add("proxy pod watch", pods.Run)
+	return nil
+}
+
+func (k *cluster) setupEvents() error {
+	api, err := event.NewAPI(k.client, controllerName, k.cfg.Hostname)
+	if err != nil {
+		return err
+	}
+	recorder, err := event.New(event.Config{Sink: api, Log: k.cfg.Log, Registerer: k.cfg.Metrics})
+	if err != nil {
+		return err
+	}
+	k.platform.recordEvent = recorder.Record
+	k.platform.add("Event recorder", recorder.Run)
+	k.platform.addLeader("object Events", func(ctx context.Context) error { return k.events.Run(ctx) })
+	return nil
+}

@@ -1,0 +1,80 @@
+package controller
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"aether.io/aether/internal/controller/events"
+	"aether.io/aether/internal/controller/pipeline"
+	"aether.io/aether/internal/controller/podowner"
+	"aether.io/aether/internal/controller/problem"
+	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/discovery/bootstrap"
+	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/healthz"
+	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/source"
+)
+
+// batchFunc receives one batch of changes from a source.
+type batchFunc = func(context.Context, source.Batch) error
+
+// platform holds everything that differs between a cluster and standalone mode.
+type platform struct {
+	watch       func(context.Context, batchFunc) error // runs the source
+	quarantine  pipeline.Store
+	provisioner pipeline.Fronts
+	statusSink  status.Sink
+
+	caLocation  string // file or Secret name, for messages
+	caStore     ca.Store
+	caPublisher ca.Publisher
+	attester    bootstrap.Attester
+
+	listenStream, listenBootstrap listenFunc
+
+	parts []run.Part // additional components to run
+
+	// Set only in a cluster.
+	owners      *podowner.Checker
+	pods        status.Pods
+	recordEvent func(event.Event)
+	sourceError func() error   // why the source has not synced yet
+	readiness   []healthz.Part // additional readiness checks
+	leaderParts []run.Part     // components that only the leader runs
+
+	// Set only in standalone mode, to delete stale status files.
+	sweepStatuses func(context.Context, []object.Key) error
+}
+
+// add registers a component that every replica runs.
+func (p *platform) add(name string, f func(context.Context) error) {
+	p.parts = append(p.parts, run.Part{Name: name, Run: f})
+}
+
+// addLeader registers a component that runs while this replica is the leader.
+func (p *platform) addLeader(name string, f func(context.Context) error) {
+	p.leaderParts = append(p.leaderParts, run.Part{Name: name, Run: f})
+}
+
+// setupPlatform creates the platform and the reporters whose output depends on it.
+func (c *controller) setupPlatform() error {
+	setup, dir := c.setupCluster, ""
+	if s := c.cfg.Standalone; s != nil {
+		setup, dir = c.setupStandalone, s.Directory
+	}
+	c.problems = problem.New(problem.Config{Directory: dir, ReleaseNamespace: c.cfg.ReleaseNamespace, Journal: c.journal, Log: c.cfg.Log})
+	if err := setup(); err != nil {
+		return err
+	}
+	c.events = events.New(events.Config{
+		Record:  c.platform.recordEvent,
+		Object:  func(k object.Key) object.Object { return c.pipeline.Object(k) },
+		Service: types.NamespacedName{Namespace: c.cfg.ReleaseNamespace, Name: discoveryService},
+		Journal: c.journal,
+	})
+	return nil
+}

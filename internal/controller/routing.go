@@ -1,0 +1,73 @@
+package controller
+
+import (
+	"time"
+
+	"aether.io/aether/internal/controller/events"
+	"aether.io/aether/internal/controller/pipeline"
+	"aether.io/aether/internal/controller/propagation"
+	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/controller/status/exporthealth"
+	"aether.io/aether/internal/discovery/cache"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing"
+)
+
+// setupRouting creates the path from objects to Envoy resources and statuses.
+func (c *controller) setupRouting() error {
+	standalone := c.cfg.Standalone != nil // one proxy serves all Gateways, without Services
+	graph, err := routing.New(routing.Config{
+		ControllerName: controllerName, ReleaseNamespace: c.cfg.ReleaseNamespace,
+		Address: c.cfg.ListenerAddress, PublishAddresses: []string{c.cfg.ListenerAddress}, PortOffset: c.cfg.PortOffset,
+		AccessLogPath: c.cfg.AccessLog, TrustFile: c.cfg.SystemCAFile, System: c.cfg.system(), Collector: c.collector(),
+		Fronts: !standalone, Pooled: standalone, SharedMemory: c.cfg.SharedProxyMemory,
+	})
+	if err != nil {
+		return err
+	}
+	c.cache = cache.New(cache.Config{AckDeadline: c.cfg.AckDeadline, Log: c.cfg.Log})
+	c.propagation = propagation.New(c.cache, c.journal, time.Now)
+	c.statuses, err = status.New(status.Config{
+		Observer: c.cache, Sink: c.platform.statusSink, Pods: c.platform.pods, Sweep: c.platform.sweepStatuses,
+		Grace: c.cfg.AckDeadline, ReleaseNamespace: c.cfg.ReleaseNamespace, Elsewhere: c.replicas.HasPeers,
+		Log: c.cfg.Log, Registerer: c.cfg.Metrics,
+	})
+	if err != nil {
+		return err
+	}
+	if err := c.setupExportHealth(); err != nil {
+		return err
+	}
+	c.pipeline, err = pipeline.New(pipeline.Config{
+		Graph: graph, World: c.cache, Store: c.platform.quarantine, Fronts: c.platform.provisioner,
+		Statuses: statusFanout{c.statuses, c.exportHealth},
+		Recorder: recorderFanout{c.propagation, c.events},
+		Tracer:   c.cfg.Telemetry.Tracer(pipelineTracer), Log: c.cfg.Log,
+	})
+	return err
+}
+
+// statusFanout also passes statuses to the export health engine.
+type statusFanout struct {
+	pipeline.Statuses
+	exportHealth *exporthealth.Engine
+}
+
+// Update implements [pipeline.Statuses].
+func (f statusFanout) Update(statuses []routing.Status) {
+	f.Statuses.Update(statuses)
+	f.exportHealth.Update(statuses)
+}
+
+// recorderFanout also passes quarantined objects to the Event reporter.
+type recorderFanout struct {
+	pipeline.Recorder
+	events *events.Reporter
+}
+
+// Judged implements [pipeline.Recorder].
+func (f recorderFanout) Judged(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
+	f.Recorder.Judged(quarantined, rejected)
+	f.events.SetQuarantined(quarantined)
+}
