@@ -1,6 +1,6 @@
-// Package code is the table of what an analysis can find: each has a code that never means
-// anything else, how bad it is, what it means, and how it is mended. The command that explains
-// them, the reference and the analysis read the same table. It finds nothing itself.
+// Package code is the catalog of diagnostic codes that `aetherctl analyze` reports. Each has a stable
+// ID, a severity, an explanation and a fix. The analyzer, `aetherctl explain` and the generated
+// reference all use this catalog. The checks themselves are in package analyze.
 package code
 
 import (
@@ -14,80 +14,79 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Severity is how bad a finding is.
+// Severity is the seriousness of a finding.
 type Severity string
 
-// The severities, the worst first.
+// Severities, from most to least severe.
 const (
-	Error   Severity = "error"   // something is not served, or not as it is written
-	Warning Severity = "warning" // it is served, but hardly as its author thinks
-	Info    Severity = "info"    // to be known; nothing need be wrong
+	Error   Severity = "error"   // the configuration is not served as written
+	Warning Severity = "warning" // the configuration is served, but probably not as intended
+	Info    Severity = "info"    // informational; may need no action
 )
 
-// AtLeast reports whether s is as bad as other, or worse.
+// AtLeast reports whether s is at least as severe as other.
 func (s Severity) AtLeast(other Severity) bool { return s.rank() <= other.rank() }
 
 func (s Severity) rank() int { return slices.Index([]Severity{Error, Warning, Info}, s) }
 
-// ID is a code, AET and four digits.
+// ID identifies a code. It is "AET" followed by four digits.
 type ID string
 
-// Scope is what must be known for a code to be found.
+// Scope describes when the analyzer can report a code.
 type Scope string
 
-// The scopes.
+// Values of Scope. They appear in JSON output and must not change.
 const (
 	Anywhere  Scope = ""                              // in files and on a cluster
-	Complete  Scope = "with --complete or -A"         // everything that there is must be given
-	Cluster   Scope = "with -A"                       // only a cluster knows
-	Instance  Scope = "with --standalone"             // only where nothing maps ports
-	Dedicated Scope = "on a Gateway with own proxies" // what shared proxies do not have
+	Complete  Scope = "with --complete or -A"         // requires the complete set of objects
+	Cluster   Scope = "with -A"                       // requires live cluster state
+	Instance  Scope = "with --standalone"             // requires standalone mode, where listeners bind their ports directly
+	Dedicated Scope = "on a Gateway with own proxies" // requires a Gateway with dedicated proxies
 )
 
-// Condition is what the controller says of an object with a fault. What is empty does not
-// matter.
+// Condition matches a status condition that the controller sets. Empty fields match any value.
 type Condition struct {
-	Kind   object.Kind // what has it
-	Type   string      // of the condition
+	Kind   object.Kind // kind of the object that has the condition
+	Type   string      // condition type
 	Reason string
 }
 
-// Code is one thing that can be found.
+// Code describes one type of finding.
 type Code struct {
 	ID       ID
-	Severity Severity // what it is mostly; a finding's own counts
+	Severity Severity // default severity; a finding may override it
 	Title    string   // one line, lower case, without a period
-	Meaning  string   // what comes of it, and why; sentences
-	Mend     string   // what to do; sentences
+	Meaning  string   // cause and effect, in full sentences
+	Mend     string   // how to resolve the finding, in full sentences
 	Scope    Scope
-	From     []Condition // conditions that are told by this code; none: it is found elsewhere
+	From     []Condition // status conditions reported under this code; empty if a separate check reports it
 }
 
 //go:embed examples
 var examples embed.FS
 
-// mended separates what is wrong in an example from what is right.
-const mended = "#### mended\n"
+// fixedMarker separates the faulty manifests in an example file from the corrected ones.
+const fixedMarker = "#### fixed\n"
 
-// Example is manifests in which the code is found, and the same mended; empty if it takes
-// more than manifests.
+// Example returns manifests that trigger the code, and a corrected version. Both are empty if
+// manifests alone cannot trigger it.
 func (c Code) Example() (wrong, right string) {
 	text, err := examples.ReadFile(path.Join("examples", string(c.ID)+".yaml"))
 	if err != nil {
 		return "", ""
 	}
-	wrong, right, _ = strings.Cut(string(text), mended)
+	wrong, right, _ = strings.Cut(string(text), fixedMarker)
 	return wrong, right
 }
 
-// All is every code, sorted.
+// All returns all codes, sorted by ID.
 func All() []Code {
 	out := slices.Concat(reading(), gateways(), routes(), policies(), meshConfigs())
 	slices.SortFunc(out, func(a, b Code) int { return cmp.Compare(a.ID, b.ID) })
 	return out
 }
 
-// Find is the code of that name, in any case.
+// Find returns the code with the given ID, ignoring case.
 func Find(name string) (Code, error) {
 	want := ID(strings.ToUpper(name))
 	for _, c := range All() {
@@ -95,17 +94,17 @@ func Find(name string) (Code, error) {
 			return c, nil
 		}
 	}
-	return Code{}, fmt.Errorf("there is no code %q", name)
+	return Code{}, fmt.Errorf("unknown code %q", name)
 }
 
-// Of finds the code by which a condition is told: the one that asks for most of it.
+// Of returns the code with the most specific match for a status condition.
 func Of(all []Code, c Condition) (Code, bool) {
 	var best Code
 	found, most := false, -1
 	for _, candidate := range all {
 		for _, from := range candidate.From {
-			fits := (from.Kind == "" || from.Kind == c.Kind) && (from.Type == "" || from.Type == c.Type) && (from.Reason == "" || from.Reason == c.Reason)
-			if n := from.asks(); fits && n > most {
+			matches := (from.Kind == "" || from.Kind == c.Kind) && (from.Type == "" || from.Type == c.Type) && (from.Reason == "" || from.Reason == c.Reason)
+			if n := from.specificity(); matches && n > most {
 				best, found, most = candidate, true, n
 			}
 		}
@@ -113,7 +112,7 @@ func Of(all []Code, c Condition) (Code, bool) {
 	return best, found
 }
 
-func (c Condition) asks() int {
+func (c Condition) specificity() int {
 	n := 0
 	for _, part := range []string{string(c.Kind), c.Type, c.Reason} {
 		if part != "" {
@@ -123,15 +122,15 @@ func (c Condition) asks() int {
 	return n
 }
 
-// String is what is explained of a code, as a person reads it.
+// String returns the explanation that `aetherctl explain` prints.
 func (c Code) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s (%s): %s\n\n%s\n\n%s\n", c.ID, c.Severity, c.Title, wrap(c.Meaning), wrap("To mend it: "+c.Mend))
+	fmt.Fprintf(&b, "%s (%s): %s\n\n%s\n\n%s\n", c.ID, c.Severity, c.Title, wrap(c.Meaning), wrap("To fix it: "+c.Mend))
 	if c.Scope != Anywhere {
-		fmt.Fprintf(&b, "\nFound only %s.\n", c.Scope)
+		fmt.Fprintf(&b, "\nReported only %s.\n", c.Scope)
 	}
 	if wrong, right := c.Example(); wrong != "" {
-		fmt.Fprintf(&b, "\nExample:\n\n%s\nMended:\n\n%s", indent(wrong), indent(right))
+		fmt.Fprintf(&b, "\nExample:\n\n%s\nFixed:\n\n%s", indent(wrong), indent(right))
 	}
 	return b.String()
 }
@@ -144,7 +143,7 @@ func indent(text string) string {
 	return b.String()
 }
 
-// width is how long a line is at most.
+// width is the maximum line length of wrapped text.
 const width = 96
 
 func wrap(text string) string {

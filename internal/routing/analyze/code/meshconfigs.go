@@ -1,6 +1,6 @@
 package code
 
-// The codes of what is found in MeshConfigs.
+// Codes for MeshConfig findings.
 const (
 	MeshUnknown ID = "AET4001"
 	MeshInvalid ID = "AET4002"
@@ -12,29 +12,29 @@ const (
 func meshConfigs() []Code {
 	return []Code{
 		{
-			ID: MeshUnknown, Severity: Error, Title: "a MeshConfig has a field that is not known",
-			Meaning: "The object is accepted, since an older version must read what a newer one wrote, and the field has no effect, which is not what its author meant. The condition UnknownFields names it, and the API server warns who writes it.",
-			Mend:    "Spell it as the message suggests, or take it out. If it is for a newer version that is yet to be installed, analyze with --ignore AET4001 until then.",
+			ID: MeshUnknown, Severity: Error, Title: "a MeshConfig has an unknown field",
+			Meaning: "The field has no effect. The object is still accepted, so that an older Aether version can read objects written for a newer one. The UnknownFields condition lists the field, and applying the object returns a warning.",
+			Mend:    "Correct the spelling as the message suggests, or remove the field. If it is meant for a newer Aether version, use --ignore AET4001 until you upgrade.",
 		},
 		{
-			ID: MeshInvalid, Severity: Error, Title: "a value of a MeshConfig is out of its range or of the wrong type",
-			Meaning: "The object is refused as a whole. The version before it stays in effect: a typing error never turns anything back to its default.",
-			Mend:    "Correct the value; ranges are in the reference, configuration.md.",
+			ID: MeshInvalid, Severity: Error, Title: "a MeshConfig value is out of range or has the wrong type",
+			Meaning: "The whole object is rejected. Its previous version stays in effect, so a typo never resets settings to their defaults.",
+			Mend:    "Correct the value. The valid ranges are listed in docs/reference/configuration.md.",
 		},
 		{
-			ID: MeshName, Severity: Error, Title: "a MeshConfig is not called default",
-			Meaning: "There is one MeshConfig in a namespace, and its name is default. Admission refuses any other, which would have no effect.",
-			Mend:    "Name it default, or move it to the namespace that it is for.",
+			ID: MeshName, Severity: Error, Title: "a MeshConfig is not named default",
+			Meaning: "A namespace can have one MeshConfig, which must be named default. An object with another name would have no effect, so it is rejected at admission.",
+			Mend:    "Rename the MeshConfig to default, and create it in the namespace that it should apply to.",
 		},
 		{
-			ID: MeshIdle, Severity: Warning, Title: "a setting of a MeshConfig has no effect",
-			Meaning: "It depends on another that is off, here or above: a rate of traces while tracing is off, traces without a collector. It takes effect when that changes.",
-			Mend:    "Turn on what it depends on, or take it out. What is inherited is shown by aetherctl config get NAMESPACE --effective.",
+			ID: MeshIdle, Severity: Warning, Title: "a MeshConfig setting has no effect",
+			Meaning: "The setting depends on another one that is disabled, either in this MeshConfig or by inheritance. For example, a trace sample rate requires tracing, and tracing requires a collector. The setting takes effect once its dependency is enabled.",
+			Mend:    "Enable the dependency, or remove the setting. To see inherited values, run aetherctl config get NAMESPACE --effective.",
 		},
 		{
 			ID: MeshAlone, Severity: Info, Title: "a MeshConfig is in a namespace without a Gateway",
-			Meaning: "Gateway proxies follow the MeshConfig of the Gateway's namespace, not of the routes' or the backends': this one concerns no proxy. That of the release namespace concerns all that inherit from it.",
-			Mend:    "Put it into the namespace of the Gateway that is meant.",
+			Meaning: "This MeshConfig affects no proxy. Proxies use the MeshConfig in the Gateway's namespace, not in the namespaces of routes or backends. The exception is the MeshConfig in the release namespace, which all namespaces inherit from.",
+			Mend:    "Move the MeshConfig to the namespace of the Gateway that it should apply to.",
 		},
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// The codes of what is found by lints of policies, grants and parameters, beside conditions.
+// Codes for unused policies, ReferenceGrants and GatewayParameters, which no status condition reports.
 const (
 	PolicyUnused     ID = "AET3005"
 	GrantUnused      ID = "AET3101"
@@ -19,45 +19,45 @@ func policies() []Code {
 	return []Code{
 		{
 			ID: "AET3001", Severity: Error, Title: "the target of a BackendTLSPolicy does not exist",
-			Meaning: "There is no such Service in its namespace, or the Service has no port of that name. The policy protects nothing.",
-			Mend:    "Correct name or sectionName of the targetRef.",
+			Meaning: "The Service does not exist in the policy's namespace, or has no port with the given name. The policy has no effect.",
+			Mend:    "Correct the name or sectionName in targetRefs.",
 			From:    []Condition{{policy, accepted, string(gatewayv1.PolicyReasonTargetNotFound)}},
 		},
 		{
 			ID: "AET3002", Severity: Error, Title: "another BackendTLSPolicy has the same target",
-			Meaning: "The older one counts, or the first by name if they are of one age.",
-			Mend:    "Take one of them out, or give each a sectionName of its own.",
+			Meaning: "Only the older policy applies. If both have the same creation time, the first by name applies.",
+			Mend:    "Remove one policy, or give each a different sectionName.",
 			From:    []Condition{{policy, accepted, string(gatewayv1.PolicyReasonConflicted)}},
 		},
 		{
-			ID: "AET3003", Severity: Error, Title: "a BackendTLSPolicy cannot be followed",
-			Meaning: "It has options, more than one target, subject names that are none, or authorities that are not known. Its target is never spoken to in plaintext instead: requests to it are answered with 500.",
-			Mend:    "Correct what is named.",
+			ID: "AET3003", Severity: Error, Title: "a BackendTLSPolicy is invalid or unsupported",
+			Meaning: "The policy sets options, has more than one target, has invalid subject alternative names, or has an unknown wellKnownCACertificates value. Aether never falls back to plaintext, so requests to the target get 500 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "Correct the field named in the message.",
 			From:    []Condition{{policy, accepted, string(gatewayv1.PolicyReasonInvalid)}, {policy, accepted, ""}},
 		},
 		{
-			ID: "AET3004", Severity: Error, Title: "the authorities of a BackendTLSPolicy cannot be used",
-			Meaning: "caCertificateRefs leads to no ConfigMap or Secret with certificates under ca.crt. Requests to its target are answered with 500 if none of the references is good.",
-			Mend:    "Name a ConfigMap of the policy's namespace whose ca.crt has PEM certificates.",
+			ID: "AET3004", Severity: Error, Title: "the CA certificates of a BackendTLSPolicy are missing or invalid",
+			Meaning: "An entry in caCertificateRefs does not resolve to a ConfigMap or Secret with certificates in ca.crt. If no reference is valid, requests to the target get 500 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "Reference a ConfigMap in the policy's namespace whose ca.crt key contains PEM certificates.",
 			From: []Condition{
 				{policy, accepted, string(gatewayv1.BackendTLSPolicyReasonNoValidCACertificate)}, {policy, resolved, ""},
 			},
 		},
 		{
-			ID: PolicyUnused, Severity: Info, Title: "no Gateway reaches the target of a BackendTLSPolicy",
-			Meaning: "No route that is attached sends requests to its target, so the policy is not looked at: it has no status, whatever is wrong with it.",
-			Mend:    "Nothing need be done, unless a route was expected to use it.",
+			ID: PolicyUnused, Severity: Info, Title: "no Gateway routes to the target of a BackendTLSPolicy",
+			Meaning: "No attached route sends requests to the target. The controller does not evaluate the policy or write its status, even if it is invalid.",
+			Mend:    "No action is needed, unless you expected a route to use the target.",
 		},
 		{
-			ID: GrantUnused, Severity: Info, Title: "nothing uses a ReferenceGrant",
-			Meaning: "No reference that it allows is there. A grant that is not needed lets others use what is in its namespace whenever they like.",
-			Mend:    "Take it out if it is not for something to come, and check its names if a reference is refused.",
+			ID: GrantUnused, Severity: Info, Title: "a ReferenceGrant is unused",
+			Meaning: "No existing reference needs this grant. It still lets other namespaces start using objects in its namespace at any time.",
+			Mend:    "Remove the grant unless you plan to use it. If a reference is being denied, check the names in the grant.",
 			Scope:   Complete,
 		},
 		{
-			ID: ParametersUnused, Severity: Info, Title: "nothing refers to GatewayParameters",
-			Meaning: "Neither a Gateway nor a GatewayClass has a parametersRef to it: it has no effect.",
-			Mend:    "Refer to it, or take it out.",
+			ID: ParametersUnused, Severity: Info, Title: "a GatewayParameters object is unused",
+			Meaning: "No Gateway or GatewayClass references the object, so it has no effect.",
+			Mend:    "Reference the object in a parametersRef, or remove it.",
 			Scope:   Complete,
 		},
 	}

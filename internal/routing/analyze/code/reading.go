@@ -1,6 +1,6 @@
 package code
 
-// The codes of what is found while reading.
+// Codes for findings from loading manifests and cluster objects.
 const (
 	Unreadable ID = "AET0001"
 	Refused    ID = "AET0002"
@@ -16,50 +16,50 @@ const (
 func reading() []Code {
 	return []Code{
 		{
-			ID: Unreadable, Severity: Error, Title: "a file cannot be read as manifests",
-			Meaning: "It is not YAML or JSON, or a document in it does not say which object it is. Nothing of the file is taken: neither kubectl nor standalone mode would take a part of it.",
-			Mend:    "Correct the text at the line that is named. Each document needs apiVersion, kind and metadata.name.",
+			ID: Unreadable, Severity: Error, Title: "a manifest file cannot be parsed",
+			Meaning: "The file is not valid YAML or JSON, or one of its documents does not identify an object. The whole file is skipped, as it would be in standalone mode.",
+			Mend:    "Correct the line named in the message. Each document needs apiVersion, kind and metadata.name.",
 		},
 		{
-			ID: Refused, Severity: Error, Title: "an object breaks the rules of its definition",
-			Meaning: "An API server would refuse it by the schema or a rule of its CustomResourceDefinition, and standalone mode does. The version before it stays in effect, if there was one.",
-			Mend:    "Correct the field that is named; the message says what may be there.",
+			ID: Refused, Severity: Error, Title: "an object fails schema validation",
+			Meaning: "The object violates the schema or a validation rule of its CustomResourceDefinition. Both the API server and standalone mode reject it. Its previous version, if any, stays in effect.",
+			Mend:    "Correct the field named in the message, which also describes the allowed values.",
 		},
 		{
-			ID: Unknown, Severity: Error, Title: "a field is not known",
-			Meaning: "The object is taken without the field, so that what was meant by it has no effect: mostly it is misspelt or in the wrong place. Core objects and GatewayParameters are refused for it.",
-			Mend:    "Spell the field as the message suggests, put it where it belongs, or take it out. A field of the Gateway API's experimental channel cannot be used.",
+			ID: Unknown, Severity: Error, Title: "an object has an unknown field",
+			Meaning: "The field is dropped and has no effect. Usually it is misspelled or nested at the wrong level. Core objects and GatewayParameters with unknown fields are rejected entirely.",
+			Mend:    "Correct the spelling as the message suggests, move the field, or remove it. Fields from the Gateway API's experimental channel are not supported.",
 		},
 		{
-			ID: NotRead, Severity: Info, Title: "a document is of a kind that Aether does not read",
-			Meaning: "Deployments and the like are not Aether's to read. If it is a route of another kind than HTTPRoute, nobody serves it.",
-			Mend:    "Nothing need be done, unless Aether was expected to serve it.",
+			ID: NotRead, Severity: Info, Title: "a document has a kind that Aether ignores",
+			Meaning: "Aether does not read unrelated kinds such as Deployment. It also does not serve route kinds other than HTTPRoute and GRPCRoute.",
+			Mend:    "No action is needed, unless you expected Aether to serve the object.",
 		},
 		{
-			ID: Twice, Severity: Error, Title: "an object is written twice",
-			Meaning: "Of two documents of one kind, namespace and name the first is taken; which one a cluster has in the end is decided by who applies last.",
-			Mend:    "Take one of them out, or give it another name or namespace.",
+			ID: Twice, Severity: Error, Title: "an object is defined twice",
+			Meaning: "Two documents have the same kind, namespace and name. The analysis uses the first. In a cluster, the one applied last would win.",
+			Mend:    "Remove one document, or change its name or namespace.",
 		},
 		{
-			ID: Absent, Severity: Info, Title: "what an object refers to is not among what is analyzed",
-			Meaning: "It may be on the cluster, or in other files: the analysis goes on as if it were there and good, together with a ReferenceGrant if it is in another namespace. With --complete nothing is taken for granted, and what is not there is an error.",
-			Mend:    "Analyze the files that have it too, or the cluster with -A. Check the name if it is nowhere.",
+			ID: Absent, Severity: Info, Title: "a referenced object is not in the analyzed input",
+			Meaning: "The object may exist in the cluster or in other files. The analysis assumes that it exists, is valid, and has a ReferenceGrant if it is in another namespace. With --complete, a missing object is an error instead.",
+			Mend:    "Include the file that defines the object, or analyze the cluster with -A. If the object exists nowhere, check the name in the reference.",
 		},
 		{
 			ID: Unlisted, Severity: Info, Title: "a kind cannot be listed on the cluster",
-			Meaning: "You lack the right to list it in all namespaces, or its definition is not installed. The analysis goes on as if what others refer to were there and good.",
-			Mend:    "Ask for the right to list that kind (Secrets mostly), or install the definitions.",
+			Meaning: "You lack permission to list this kind in all namespaces, or its CRD is not installed. The analysis assumes that referenced objects of this kind exist and are valid.",
+			Mend:    "Request RBAC permission to list the kind (usually Secrets), or install the CRD.",
 			Scope:   Cluster,
 		},
 		{
-			ID: Dropped, Severity: Warning, Title: "something of an object is dropped",
-			Meaning: "An API server would take the object without what is named, as a namespace of an object that is in none.",
-			Mend:    "Take it out.",
+			ID: Dropped, Severity: Warning, Title: "a field of an object is discarded",
+			Meaning: "The API server would accept the object but discard the field named in the message, such as the namespace of a cluster-scoped object.",
+			Mend:    "Remove the field.",
 		},
 		{
-			ID: Uncoded, Severity: Warning, Title: "the controller would report a fault that has no code of its own",
-			Meaning: "The analysis runs the controller's own routing graph; whatever that reports is told, by this code if by no other. The message is the condition as it would be in the object's status.",
-			Mend:    "The message says what is wrong. Report that it has no code.",
+			ID: Uncoded, Severity: Warning, Title: "the controller would report a problem that has no specific code",
+			Meaning: "The analysis runs the same routing logic as the controller. This code covers every problem that no other code matches. The message is the condition that would appear in the object's status.",
+			Mend:    "Fix the problem described in the message, and report the missing code as an Aether bug.",
 		},
 	}
 }

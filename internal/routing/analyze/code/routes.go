@@ -6,7 +6,7 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// The codes of what is found by lints of routes, beside conditions.
+// Route codes that the analyzer refers to by name.
 const (
 	Nowhere      ID = "AET2006"
 	Isolated     ID = "AET2007"
@@ -21,26 +21,26 @@ func routes() []Code {
 	return []Code{
 		{
 			ID: "AET2001", Severity: Error, Title: "a route names a listener that its parent does not have",
-			Meaning: "Neither sectionName nor port of the parentRef fits a listener of the Gateway or ListenerSet. The route is not served there.",
-			Mend:    "Correct sectionName or port, or leave them out to attach to every listener.",
+			Meaning: "No listener of the Gateway or ListenerSet matches the sectionName and port in the parentRef. The route is not served on that parent.",
+			Mend:    "Correct sectionName or port, or omit both to attach to every listener.",
 			From:    []Condition{{route, accepted, string(gatewayv1.RouteReasonNoMatchingParent)}},
 		},
 		{
 			ID: "AET2002", Severity: Error, Title: "no listener allows the route",
-			Meaning: "allowedRoutes of the listeners does not allow HTTPRoutes of the route's namespace; by default only routes of the Gateway's own namespace may attach.",
-			Mend:    "Allow the namespace in allowedRoutes.namespaces of a listener (from: All, or a Selector that its labels fit), or move the route.",
+			Meaning: "No listener's allowedRoutes permits this route's kind and namespace. By default, only routes in the Gateway's namespace can attach.",
+			Mend:    "Allow the namespace in a listener's allowedRoutes.namespaces (from: All, or a Selector that matches its labels), or move the route. If allowedRoutes.kinds is set, it must include the route's kind.",
 			From:    []Condition{{route, accepted, string(gatewayv1.RouteReasonNotAllowedByListeners)}},
 		},
 		{
-			ID: "AET2003", Severity: Error, Title: "no hostname of a route fits a listener",
-			Meaning: "A route is served for the hosts that it and a listener have in common; here there are none.",
+			ID: "AET2003", Severity: Error, Title: "no route hostname matches a listener",
+			Meaning: "A route is served only for the hostnames it has in common with a listener, and this route has none.",
 			Mend:    "Correct the hostnames of the route or of the listener.",
 			From:    []Condition{{route, accepted, string(gatewayv1.RouteReasonNoMatchingListenerHostname)}},
 		},
 		{
-			ID: "AET2004", Severity: Error, Title: "a rule asks for something that is not supported",
-			Meaning: "A rule that cannot be served as it is written answers 500, so that its requests do not go to a rule that was not meant for them. Of a match that is not understood nobody can say which requests those are: it matches nothing, and they go where the next match sends them, or get 404. If no rule can be served the route is not accepted.",
-			Mend:    "Take out or correct what is named.",
+			ID: "AET2004", Severity: Error, Title: "a route rule has an unsupported value",
+			Meaning: "An unsupported rule returns 500 (UNAVAILABLE for a GRPCRoute), so that its requests do not fall through to another rule. An unsupported match selects no requests, so they go to the next matching rule or get 404. If no rule can be served, the route is not accepted.",
+			Mend:    "Correct or remove the value named in the message.",
 			From: []Condition{
 				{route, accepted, string(gatewayv1.RouteReasonUnsupportedValue)},
 				{route, partially, string(gatewayv1.RouteReasonUnsupportedValue)},
@@ -49,73 +49,73 @@ func routes() []Code {
 		},
 		{
 			ID: "AET2005", Severity: Error, Title: "filters of a rule cannot be combined",
-			Meaning: "A redirect goes to no backend, so it cannot be combined with a rewrite, a mirror or backendRefs. The rule answers 500.",
-			Mend:    "Keep one of them, or make two rules.",
+			Meaning: "A redirect does not forward the request, so it cannot be combined with a rewrite, a mirror or backendRefs. The rule returns 500.",
+			Mend:    "Remove one of the conflicting settings, or split the rule in two.",
 			From: []Condition{
 				{route, accepted, string(gatewayv1.RouteReasonIncompatibleFilters)}, {route, partially, string(gatewayv1.RouteReasonIncompatibleFilters)},
 			},
 		},
 		{
-			ID: Nowhere, Severity: Warning, Title: "a route attaches to nothing of Aether's",
-			Meaning: "It has no parentRef that leads to a Gateway, or a ListenerSet on one, whose class is Aether's. Nobody writes a status of it, and nothing of it is served. Where everything that there is, is given, a parent that is not there is an error.",
-			Mend:    "Correct name, namespace and kind of the parentRef; the namespace is the route's own if it is left out.",
+			ID: Nowhere, Severity: Warning, Title: "a route is not attached to any Aether Gateway",
+			Meaning: "No parentRef resolves to a Gateway that Aether manages, or to a ListenerSet of such a Gateway. Aether does not serve the route or write its status. With --complete or -A, a missing parent is an error.",
+			Mend:    "Correct the name, namespace and kind in the parentRef. The namespace defaults to the route's namespace.",
 		},
 		{
 			ID: Isolated, Severity: Info, Title: "hosts of a route are served by a more specific listener",
-			Meaning: "Requests go to the listener of the port with the most specific hostname, and only routes of that one see them (listener isolation).",
-			Mend:    "Attach the route to the more specific listener too, if those requests are meant for it.",
+			Meaning: "Each request goes to the listener with the most specific matching hostname on its port. Only routes attached to that listener can match it (listener isolation).",
+			Mend:    "If the route should handle those requests, also attach it to the more specific listener.",
 		},
 		{
-			ID: "AET2008", Severity: Error, Title: "shared proxies have no room for a route",
-			Meaning: "The routes of a namespace may take a part of each shared proxy's memory, so that none takes the proxies from all others. With the older routes of its namespace this one takes more: it is not served, as if it were not there. What an analysis goes by is the default.",
-			Mend:    "Use fewer hostnames, matches, regular expressions, backends and authorities of backends; delete routes that are not needed; attach the route to a Gateway with proxies of its own (mode: Dedicated); or have the installation's sharedProxy.memoryPerNamespace raised.",
+			ID: "AET2008", Severity: Error, Title: "a route exceeds its namespace's memory quota on shared proxies",
+			Meaning: "Each namespace has a memory quota on shared proxies, so that it cannot starve other namespaces. This route and the older routes in its namespace together exceed the quota, so this route is ignored. The analysis assumes the default quota.",
+			Mend:    "Use fewer hostnames, matches, regular expressions, backends or backend CA certificates, or delete unused routes. Alternatively, attach the route to a Gateway with dedicated proxies (mode: Dedicated), or raise the Helm value sharedProxy.memoryPerNamespace.",
 			From:    []Condition{{route, accepted, "TooMuchForSharedProxies"}},
 		},
 		{
-			ID: Shadowed, Severity: Warning, Title: "a match gets no request, since an equal one is tried first",
-			Meaning: "Of matches that ask the same of a request for the same host the one of the older HTTPRoute is tried first, then the one of the first by namespace and name, then the first in the route. The others get no request there, though their route is accepted and programmed: no condition of the Gateway API says this.",
-			Mend:    "Take one of them out, or make them differ: by path, method, header, query parameter or hostname. To divide requests give one rule both backends, with weights.",
+			ID: Shadowed, Severity: Warning, Title: "a match is shadowed by an identical match",
+			Meaning: "When matches for the same host are identical, the oldest route wins, then the first route by namespace and name, then the first match within the route. The other matches receive no requests for that host. Their routes still appear accepted and programmed, because the Gateway API has no condition for this.",
+			Mend:    "Remove one match, or make them differ by path, method, header, query parameter or hostname. To split traffic, use one rule with weighted backends.",
 		},
 		{
 			ID: "AET2101", Severity: Error, Title: "a backend does not exist",
-			Meaning: "There is no such Service, or it has no such TCP port, or the backendRef has no port. Its share of the requests is answered with 500.",
-			Mend:    "Correct name, namespace or port of the backendRef.",
+			Meaning: "The Service does not exist, it has no such TCP port, or the backendRef has no port. The backend's share of requests gets 500 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "Correct the name, namespace or port in the backendRef.",
 			From:    []Condition{{route, resolved, string(gatewayv1.RouteReasonBackendNotFound)}},
 		},
 		{
 			ID: NoPermission, Severity: Error, Title: "a route refers to another namespace without a ReferenceGrant",
-			Meaning: "A Service of another namespace may be used only if a ReferenceGrant there allows it. Its share of the requests is answered with 500.",
-			Mend:    "Add a ReferenceGrant in the namespace of the Service, from HTTPRoute of the route's namespace to Service.",
+			Meaning: "A route can use a Service in another namespace only if a ReferenceGrant in that namespace allows it. The backend's share of requests gets 500 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "In the Service's namespace, add a ReferenceGrant from the route's kind (HTTPRoute or GRPCRoute) and namespace to kind Service.",
 			From:    []Condition{{route, resolved, string(gatewayv1.RouteReasonRefNotPermitted)}},
 		},
 		{
-			ID: "AET2103", Severity: Error, Title: "a backend or a filter is of a kind that is not supported",
-			Meaning: "Backends are Services that are not of type ExternalName; no filter by extensionRef is known. What refers to anything else is answered with 500.",
-			Mend:    "Refer to a Service, and for what is outside the cluster to one with an EndpointSlice of its own.",
+			ID: "AET2103", Severity: Error, Title: "a backend or filter has an unsupported kind",
+			Meaning: "A backend must be a Service whose type is not ExternalName. ExtensionRef filters are not supported. Affected requests get 500 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "Reference a Service, and remove any ExtensionRef filter. For a backend outside the cluster, create a Service and an EndpointSlice with its addresses.",
 			From:    []Condition{{route, resolved, string(gatewayv1.RouteReasonInvalidKind)}},
 		},
 		{
-			ID: "AET2104", Severity: Error, Title: "a backend speaks a protocol that is not supported",
-			Meaning: "The appProtocol of the Service's port is not known, or is spoken over TLS for which it has no BackendTLSPolicy. Its share of the requests is answered with 500.",
-			Mend:    "Use kubernetes.io/h2c, kubernetes.io/ws, http or none; for https and kubernetes.io/wss add a BackendTLSPolicy.",
+			ID: "AET2104", Severity: Error, Title: "a backend uses an unsupported protocol",
+			Meaning: "The Service port's appProtocol is unknown, or it requires TLS and the Service has no BackendTLSPolicy. The backend's share of requests gets 500 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "Set appProtocol to kubernetes.io/h2c, kubernetes.io/ws or http, or omit it. For https and kubernetes.io/wss, add a BackendTLSPolicy.",
 			From:    []Condition{{route, resolved, string(gatewayv1.RouteReasonUnsupportedProtocol)}},
 		},
 		{
-			ID: "AET2105", Severity: Error, Title: "the BackendTLSPolicy of a backend is not good",
-			Meaning: "What was to be protected by TLS is never sent in plaintext instead: requests to the backend are answered with 500.",
-			Mend:    "Mend the policy, which has a finding of its own.",
+			ID: "AET2105", Severity: Error, Title: "a backend has an invalid BackendTLSPolicy",
+			Meaning: "Aether never falls back to plaintext, so requests to the backend get 500 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "Fix the policy. Its error is reported as a separate finding.",
 			From:    []Condition{{route, resolved, "InvalidBackendTLSPolicy"}},
 		},
 		{
 			ID: "AET2106", Severity: Warning, Title: "a backend has no endpoint",
-			Meaning: "Nobody is behind the Service's port: what is sent to it is answered with 503.",
-			Mend:    "Look whether its pods are ready and the selector fits them. A Service without a selector needs an EndpointSlice.",
+			Meaning: "The Service port has no ready endpoints. Requests to it get 503 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "Check that the pods are ready and match the Service's selector. A Service without a selector needs an EndpointSlice.",
 			From:    []Condition{{route, "config.aether.io/Endpoints", ""}},
 		},
 		{
 			ID: NoWeight, Severity: Warning, Title: "all backends of a rule have weight 0",
-			Meaning: "Requests that the rule matches are answered with 500.",
-			Mend:    "Give one backend a weight above 0, or take the rule out.",
+			Meaning: "Requests that match the rule get 500 (UNAVAILABLE for a GRPCRoute).",
+			Mend:    "Give at least one backend a weight above 0, or remove the rule.",
 			From:    []Condition{{route, "config.aether.io/Endpoints", "NoWeight"}},
 		},
 	}

@@ -1,7 +1,7 @@
 apiVersion: v1
 kind: Service
  metadata: {name: shop}
-#### mended
+#### fixed
 apiVersion: v1
 kind: Service
 metadata: {name: shop}

@@ -5,7 +5,7 @@ spec:
   gatewayClassName: coxswain
   listeners:
   - {name: http, protocol: HTTP, port: 99999}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

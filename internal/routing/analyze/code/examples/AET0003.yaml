@@ -5,7 +5,7 @@ spec:
   parentRefs: [{name: web}]
   rulez:
   - backendRefs: [{name: shop, port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata: {name: shop}

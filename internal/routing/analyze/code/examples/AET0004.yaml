@@ -1,7 +1,7 @@
 apiVersion: gateway.networking.k8s.io/v1
 kind: TCPRoute
 metadata: {name: shop}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata: {name: shop}

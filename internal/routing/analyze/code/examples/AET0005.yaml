@@ -11,7 +11,7 @@ metadata: {name: shop}
 spec:
   selector: {app: shop}
   ports: [{port: 80}]
-#### mended
+#### fixed
 apiVersion: v1
 kind: Service
 metadata: {name: shop}

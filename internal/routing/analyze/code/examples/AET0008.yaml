@@ -3,7 +3,7 @@ kind: GatewayClass
 metadata: {name: coxswain, namespace: shop}
 spec:
   controllerName: config.aether.io/gateway-controller
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}

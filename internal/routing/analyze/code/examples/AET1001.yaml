@@ -4,7 +4,7 @@ metadata: {name: coxswain}
 spec:
   controllerName: config.aether.io/gateway-controller
   parametersRef: {group: "", kind: ConfigMap, name: own, namespace: default}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}

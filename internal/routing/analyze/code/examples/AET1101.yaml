@@ -7,7 +7,7 @@ spec:
     parametersRef: {group: "", kind: ConfigMap, name: own}
   listeners:
   - {name: http, protocol: HTTP, port: 80}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -11,7 +11,7 @@ spec:
   gatewayClassName: coxwain
   listeners:
   - {name: http, protocol: HTTP, port: 80}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}

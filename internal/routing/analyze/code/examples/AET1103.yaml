@@ -6,7 +6,7 @@ spec:
   addresses: [{type: Hostname, value: shop.example.com}]
   listeners:
   - {name: http, protocol: HTTP, port: 80}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -13,7 +13,7 @@ kind: GatewayParameters
 metadata: {name: own}
 spec:
   mode: Dedicated
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -14,7 +14,7 @@ spec:
     protocol: HTTPS
     port: 443
     tls: {certificateRefs: [{name: shop}]}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -8,7 +8,7 @@ spec:
       clientCertificateRef: {kind: ConfigMap, name: own}
   listeners:
   - {name: http, protocol: HTTP, port: 80}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -5,7 +5,7 @@ spec:
   gatewayClassName: coxswain
   listeners:
   - {name: tcp, protocol: TCP, port: 5432}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -13,7 +13,7 @@ spec:
   gatewayClassName: coxswain
   listeners:
   - {name: http, protocol: HTTP, port: 80}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

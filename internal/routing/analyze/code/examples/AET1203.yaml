@@ -8,7 +8,7 @@ spec:
     protocol: HTTPS
     port: 443
     tls: {certificateRefs: [{name: shop}], options: {example.com/ciphers: strong}}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

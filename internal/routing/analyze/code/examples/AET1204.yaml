@@ -14,7 +14,7 @@ spec:
   parentRef: {name: web}
   listeners:
   - {name: extra, protocol: HTTP, port: 80, hostname: shop.example.com}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

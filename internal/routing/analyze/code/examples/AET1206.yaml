@@ -14,7 +14,7 @@ spec:
     port: 443
     hostname: shop.example.com
     tls: {certificateRefs: [{name: shop}]}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -14,7 +14,7 @@ kind: Secret
 metadata: {name: shop}
 type: Opaque
 stringData: {password: none}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

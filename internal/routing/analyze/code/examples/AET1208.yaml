@@ -13,7 +13,7 @@ apiVersion: v1
 kind: Secret
 metadata: {name: shop, namespace: vault}
 type: Opaque
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -8,7 +8,7 @@ spec:
     protocol: HTTP
     port: 80
     allowedRoutes: {kinds: [{kind: GRPCRoute}]}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -13,7 +13,7 @@ spec:
   parentRef: {name: web}
   listeners:
   - {name: extra, protocol: HTTP, port: 8080}
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -13,7 +13,7 @@ spec:
   parentRefs: [{name: web, namespace: infra}]
   rules:
   - backendRefs: [{name: shop, port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web, namespace: infra}

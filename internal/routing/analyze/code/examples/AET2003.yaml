@@ -14,7 +14,7 @@ spec:
   hostnames: [shop.example.net]
   rules:
   - backendRefs: [{name: shop, port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -14,7 +14,7 @@ spec:
   rules:
   - matches: [{path: {type: RegularExpression, value: "/shop/["}}]
     backendRefs: [{name: shop, port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -13,7 +13,7 @@ spec:
   parentRefs: [{name: web}]
   rules:
   - filters: [{type: RequestRedirect, requestRedirect: {hostname: shop.example.com}}, {type: RequestMirror, requestMirror: {backendRef: {name: shop, port: 80}}}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -5,7 +5,7 @@ spec:
   parentRefs: [{kind: Service, group: "", name: shop}]
   rules:
   - backendRefs: [{name: shop, port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -15,7 +15,7 @@ spec:
   hostnames: [shop.example.com]
   rules:
   - backendRefs: [{name: shop, port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

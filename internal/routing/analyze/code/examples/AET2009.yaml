@@ -25,7 +25,7 @@ spec:
   rules:
   - matches: [{path: {type: PathPrefix, value: /cart}}]
     backendRefs: [{name: cart-next, port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -20,7 +20,7 @@ metadata: {name: shop}
 spec:
   selector: {app: shop}
   ports: [{port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

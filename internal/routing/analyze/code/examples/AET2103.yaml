@@ -13,7 +13,7 @@ spec:
   parentRefs: [{name: web}]
   rules:
   - backendRefs: [{group: example.com, kind: Bucket, name: shop}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

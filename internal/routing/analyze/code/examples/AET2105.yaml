@@ -22,7 +22,7 @@ spec:
   validation:
     hostname: shop.internal
     caCertificateRefs: [{group: example.com, kind: Bucket, name: ca}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

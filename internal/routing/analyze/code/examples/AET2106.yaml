@@ -19,7 +19,7 @@ kind: Service
 metadata: {name: shop}
 spec:
   ports: [{port: 80}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -29,7 +29,7 @@ metadata: {name: shop}
 spec:
   selector: {app: shop}
   ports: [{port: 80, name: http}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -31,7 +31,7 @@ spec:
   validation:
     hostname: shop.internal
     caCertificateRefs: [{group: "", kind: ConfigMap, name: ca}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

@@ -22,7 +22,7 @@ spec:
   validation:
     hostname: shop.internal
     wellKnownCACertificates: example.com/ours
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}

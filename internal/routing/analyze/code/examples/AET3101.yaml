@@ -4,7 +4,7 @@ metadata: {name: shop, namespace: warehouse}
 spec:
   from: [{group: gateway.networking.k8s.io, kind: HTTPRoute, namespace: default}]
   to: [{group: "", kind: Service, name: stock}]
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}

@@ -3,7 +3,7 @@ kind: GatewayParameters
 metadata: {name: own}
 spec:
   mode: Dedicated
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}

@@ -4,7 +4,7 @@ metadata: {name: default, namespace: shop}
 spec:
   proxy:
     accessLogEnabled: true
-#### mended
+#### fixed
 apiVersion: config.aether.io/v1
 kind: MeshConfig
 metadata: {name: default, namespace: shop}

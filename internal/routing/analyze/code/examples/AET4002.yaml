@@ -4,7 +4,7 @@ metadata: {name: default, namespace: shop}
 spec:
   proxy:
     accessLogSuccessSampleRate: 1000
-#### mended
+#### fixed
 apiVersion: config.aether.io/v1
 kind: MeshConfig
 metadata: {name: default, namespace: shop}

@@ -4,7 +4,7 @@ metadata: {name: logs, namespace: shop}
 spec:
   proxy:
     accessLogsEnabled: true
-#### mended
+#### fixed
 apiVersion: config.aether.io/v1
 kind: MeshConfig
 metadata: {name: default, namespace: shop}

@@ -5,7 +5,7 @@ spec:
   proxy:
     accessLogsEnabled: false
     accessLogSuccessSampleRate: 10
-#### mended
+#### fixed
 apiVersion: config.aether.io/v1
 kind: MeshConfig
 metadata: {name: default, namespace: shop}

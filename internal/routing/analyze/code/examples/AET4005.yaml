@@ -12,7 +12,7 @@ metadata: {name: default, namespace: shop}
 spec:
   proxy:
     accessLogsEnabled: true
-#### mended
+#### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web, namespace: infra}
