@@ -14,8 +14,7 @@ import (
 	"aether.io/aether/internal/envoy"
 )
 
-// logged returns the paths of the lines that were written, in order, each as table, path
-// and status.
+// logged returns the access log's entries in order, each as "table path status".
 func logged(t *testing.T, file string) []string {
 	t.Helper()
 	raw, err := os.ReadFile(file)
@@ -30,7 +29,7 @@ func logged(t *testing.T, file string) []string {
 			Status int
 		}
 		if !strings.HasSuffix(line, "\n") {
-			continue // being written
+			continue // Envoy is still writing this line
 		}
 		if err := json.Unmarshal([]byte(line), &l); err != nil {
 			t.Fatalf("%q: %v", line, err)
@@ -40,7 +39,7 @@ func logged(t *testing.T, file string) []string {
 	return out
 }
 
-func TestTheRuntimeLayerDecidesWhatIsLogged(t *testing.T) {
+func TestRuntimeLayerControlsAccessLogs(t *testing.T) {
 	r := newRig(t)
 	ports := []uint32{freePort(t), freePort(t)}
 	tables := []string{"ns/gw.v1/80", "ns/gw.v1.80/https"}
@@ -96,8 +95,8 @@ func TestTheRuntimeLayerDecidesWhatIsLogged(t *testing.T) {
 			get(port, fmt.Sprintf("/a/%s-answered-plainly-%d", phase, i), "Content-Type: application/grpc")
 		}
 	}
-	// Until the layer comes nothing is logged; then failures of the first table; then
-	// everything of the second.
+	// Three phases: log nothing, then only failures on the first table, then all requests on the
+	// second table.
 	all("none")
 	awaitRuntime(map[string]envoy.AccessLog{tables[0]: {Enabled: true}, tables[1]: {SuccessSample: 100}})
 	all("failures")
@@ -126,7 +125,7 @@ func TestTheRuntimeLayerDecidesWhatIsLogged(t *testing.T) {
 		t.Errorf("logged\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	if raw, _ := os.ReadFile(file); strings.Contains(string(raw), "secret") {
-		t.Errorf("the log holds a query:\n%s", raw)
+		t.Errorf("the log contains a query string:\n%s", raw)
 	} else {
 		t.Logf("a line: %s", strings.SplitN(string(raw), "\n", 2)[0])
 	}

@@ -14,12 +14,12 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// adsServer is the least delta ADS server that feeds one Envoy: it answers every
-// subscription at once, pushes what changes, and keeps what Envoy refused.
+// adsServer is a minimal delta ADS server for one Envoy. It responds to subscriptions immediately,
+// pushes changes and records NACKs.
 type adsServer struct {
 	discoveryv3.UnimplementedAggregatedDiscoveryServiceServer
 
-	mu        sync.Mutex // guards all below
+	mu        sync.Mutex // guards the fields below
 	resources map[resource.Name]*resource.Resource
 	refusals  []string
 	changed   chan struct{} // closed and replaced at each change
@@ -43,7 +43,7 @@ func (s *adsServer) refused() []string {
 	return slices.Clone(s.refusals)
 }
 
-// order is the order in which types are best sent.
+// order returns the resource types in the order in which they are sent.
 func order() []string {
 	return []string{
 		envoy.RuntimeType, envoy.ClusterType, envoy.EndpointType,
@@ -51,7 +51,7 @@ func order() []string {
 	}
 }
 
-// snapshot returns the resources, sorted, and what is closed when they change.
+// snapshot returns the sorted resources and a channel that is closed on the next change.
 func (s *adsServer) snapshot() ([]*resource.Resource, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,9 +59,9 @@ func (s *adsServer) snapshot() ([]*resource.Resource, <-chan struct{}) {
 	return all, s.changed
 }
 
-// subscription is what Envoy wants of one type and has been sent.
+// subscription tracks the requested and sent resources of one type.
 type subscription struct {
-	fresh bool // has had no answer; the first must have all there is, even if that is nothing
+	fresh bool // no response sent yet; the first is sent even if it is empty
 	all   bool
 	names map[string]bool
 	sent  map[string]resource.Hash
@@ -123,7 +123,7 @@ func (s *adsServer) request(subs map[string]*subscription, q *discoveryv3.DeltaD
 	}
 }
 
-// push sends what is wanted and not yet sent, one response a type.
+// push sends the subscribed resources that changed, in one response per type.
 func push(stream discoveryv3.AggregatedDiscoveryService_DeltaAggregatedResourcesServer, subs map[string]*subscription, resources []*resource.Resource) error {
 	for _, typ := range order() {
 		sub := subs[typ]

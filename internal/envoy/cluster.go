@@ -20,21 +20,21 @@ const (
 	// DefaultConnectTimeout is used for a Cluster whose ConnectTimeout is 0.
 	DefaultConnectTimeout = 5 * time.Second
 
-	// A cluster is shared by all of a proxy's routes, so Envoy's breakers, at 1024 by
-	// default, would fail a busy but healthy Service. These only stop what would eat
-	// the proxy itself.
+	// Circuit breaker limits. All routes on a proxy share a Service's cluster, so Envoy's default of
+	// 1024 would fail requests to a busy but healthy Service. These limits only protect the proxy from
+	// resource exhaustion.
 	maxUpstreamConnections = 65536
 	maxUpstreamRequests    = 65536
 	maxUpstreamRetries     = 1024
 
 	bufferLimit = 32 << 10 // bytes a connection buffers before it stops reading
 
-	// endpointWait bounds what a cluster whose endpoints are not answered holds back:
-	// the acceptance of the whole response it came in, and Envoy's start.
+	// endpointWait limits how long a cluster waits for its endpoints. While it waits, it delays both
+	// Envoy's startup and the acceptance of the xDS response that contained it.
 	endpointWait = 5 * time.Second
 )
 
-// Validate tells whether Envoy will take the cluster. Errors are *InvalidError.
+// Validate returns an *InvalidError if Envoy would reject the cluster.
 func (c Cluster) Validate() error { return attribute(c.Origin, within("cluster "+c.Name, c.check())) }
 
 func (c Cluster) check() error {
@@ -60,7 +60,7 @@ func checkClusterName(name string) error {
 	return check.Name(name)
 }
 
-// Resource encodes the cluster under its own name; its endpoints have the same name.
+// Resource encodes the cluster. The cluster and its EDS resource are both named c.Name.
 func (c Cluster) Resource() (*resource.Resource, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 	return encode(c.Name, m, c.Origin)
 }
 
-// protocolOptions is how endpoints are spoken to, and which requests are sent again.
+// protocolOptions returns the cluster's upstream HTTP version and retry policy.
 func (c Cluster) protocolOptions() (*anypb.Any, error) {
 	retry, err := retryPolicy()
 	if err != nil {

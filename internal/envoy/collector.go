@@ -18,29 +18,29 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// CollectorName is the name of the Collector's cluster, and that of the Trust by which it
-// is verified.
+// CollectorName is the name of the collector's cluster and of the Trust that holds its CA
+// certificates.
 const CollectorName = wire.CollectorCluster
 
 const (
 	collectorConnectTimeout = 2 * time.Second
-	// What is not answered in this time is lost, and makes room. A collector that is gone
-	// without a word is found by pings.
+	// An export that times out is dropped, which frees its request slot. Pings detect a collector that
+	// disappeared without closing the connection.
 	collectorRequestTimeout = 10 * time.Second
 	collectorPingInterval   = 10 * time.Second
 	collectorPingTimeout    = 5 * time.Second
-	// What a collector that takes connections and never answers can keep of each proxy: a
-	// request is some ten kilobytes, and what is above the limit is dropped and counted.
+	// maxCollectorRequests limits the memory used when a collector accepts connections but never
+	// responds. Each request takes roughly 10 kB. Excess requests are dropped and counted.
 	maxCollectorRequests = 64
 )
 
-// Validate tells whether Envoy will take the collector. Errors are *InvalidError.
+// Validate returns an *InvalidError if Envoy would reject the collector's cluster.
 func (c Collector) Validate() error { return within("collector", c.check()) }
 
 func (c Collector) check() error {
 	if _, err := netip.ParseAddr(c.Host); err != nil {
 		if err := check.Host(c.Host); err != nil || c.Host == anyHost {
-			return invalid("host", "%q is neither a name nor an address", c.Host)
+			return invalid("host", "%q is not a valid hostname or IP address", c.Host)
 		}
 	}
 	if err := check.Port(c.Port); err != nil {
@@ -63,8 +63,8 @@ func collectorProtocol() *upstreamv3.HttpProtocolOptions {
 	}
 }
 
-// Resource encodes the collector's cluster under CollectorName. It is looked up by name and
-// nothing waits for that: what is exported before, or while there is none, is lost.
+// Resource encodes the collector's cluster as CollectorName. Envoy does not wait for its DNS name to
+// resolve, and drops exports while the name has no address.
 func (c Collector) Resource() (*resource.Resource, error) {
 	m, err := c.Cluster(CollectorName)
 	if err != nil {
@@ -73,7 +73,7 @@ func (c Collector) Resource() (*resource.Resource, error) {
 	return encode(CollectorName, m, nil)
 }
 
-// Cluster is the collector's cluster, under a name that it is to have.
+// Cluster returns an Envoy cluster for the collector with the given name.
 func (c Collector) Cluster(name string) (*clusterv3.Cluster, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (c Collector) Cluster(name string) (*clusterv3.Cluster, error) {
 		ClusterDiscoveryType: &clusterv3.Cluster_Type{Type: clusterv3.Cluster_STRICT_DNS},
 		ConnectTimeout:       durationpb.New(collectorConnectTimeout),
 		WaitForWarmOnInit:    wrapperspb.Bool(false),
-		// Of a name with addresses of both families, that one that pods surely have.
+		// Prefer IPv4 for dual-stack names, because pods may not have IPv6 connectivity.
 		DnsLookupFamily: clusterv3.Cluster_V4_PREFERRED,
 		LoadAssignment: &endpointv3.ClusterLoadAssignment{
 			ClusterName: name,
@@ -95,7 +95,7 @@ func (c Collector) Cluster(name string) (*clusterv3.Cluster, error) {
 				HostIdentifier: &endpointv3.LbEndpoint_Endpoint{Endpoint: &endpointv3.Endpoint{Address: wire.SocketAddress(c.Host, c.Port)}},
 			}}}},
 		},
-		// The only ones that know an error of gRPC, which has the status 200, from an answer.
+		// Only per-endpoint stats distinguish gRPC errors, which have HTTP status 200, from successes.
 		TrackClusterStats: &clusterv3.TrackClusterStats{PerEndpointStats: true},
 		CircuitBreakers: &clusterv3.CircuitBreakers{Thresholds: []*clusterv3.CircuitBreakers_Thresholds{{
 			MaxPendingRequests: wrapperspb.UInt32(maxCollectorRequests),

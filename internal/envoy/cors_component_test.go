@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/internal/envoy/route"
 )
 
-// corsRoutes is what the cases below ask of.
+// corsRoutes returns the routes used by TestCORS.
 func corsRoutes() []envoy.Route {
 	some := &route.CORS{
 		Origins: []string{"https://www.foo.com", "https://*.bar.com", "http://plain.example:8080"}, Credentials: true,
@@ -43,7 +43,7 @@ func corsRoutes() []envoy.Route {
 	}
 }
 
-func TestOriginsAreAllowedAndRefused(t *testing.T) {
+func TestCORS(t *testing.T) {
 	f := serveFiltered(t, corsRoutes()...)
 	foo := "Origin: https://www.foo.com"
 	asked := []string{"Access-Control-Request-Method: PUT", "Access-Control-Request-Headers: x-1, x-2"}
@@ -68,62 +68,62 @@ func TestOriginsAreAllowedAndRefused(t *testing.T) {
 		return want
 	}
 	tests := map[string]struct {
-		preflight, get string // the path
-		origin         string // default foo
-		lacks          bool   // nothing is asked for but the method
+		preflight, get string // request path; set exactly one
+		origin         string // defaults to foo
+		noHeaders      bool   // omit Access-Control-Request-Headers
 		status         int
-		want           map[string]string // all of these headers that there are
+		want           map[string]string // the complete set of expected CORS and Vary headers
 	}{
-		"a preflight of an exact origin":                   {preflight: "/some", status: 200, want: allowed("https://www.foo.com")},
-		"a preflight of an exact origin in other case":     {preflight: "/some", origin: "Origin: HTTPS://www.Foo.com", status: 200, want: allowed("HTTPS://www.Foo.com")},
-		"a preflight with the scheme's own port":           {preflight: "/some", origin: "Origin: https://www.foo.com:443", status: 200, want: allowed("https://www.foo.com:443")},
-		"a preflight with another port":                    {preflight: "/some", origin: "Origin: https://www.foo.com:8443", status: 403, want: vary},
-		"a preflight of a wildcard":                        {preflight: "/some", origin: "Origin: https://xpto.www.bar.com", status: 200, want: allowed("https://xpto.www.bar.com")},
-		"a preflight of a wildcard's bare domain":          {preflight: "/some", origin: "Origin: https://bar.com", status: 403, want: vary},
-		"a preflight of a name that ends like a wildcard":  {preflight: "/some", origin: "Origin: https://foobar.com", status: 403, want: vary},
-		"a preflight of a name that goes on":               {preflight: "/some", origin: "Origin: https://www.foo.com.evil.example", status: 403, want: vary},
-		"a preflight of another scheme":                    {preflight: "/some", origin: "Origin: http://www.foo.com", status: 403, want: vary},
-		"a preflight of an origin with its own port":       {preflight: "/some", origin: "Origin: http://plain.example:8080", status: 200, want: allowed("http://plain.example:8080")},
-		"a preflight of that origin without the port":      {preflight: "/some", origin: "Origin: http://plain.example", status: 403, want: vary},
-		"a preflight of null":                              {preflight: "/some", origin: "Origin: null", status: 403, want: vary},
-		"a preflight of a star":                            {preflight: "/some", origin: "Origin: *", status: 403, want: vary},
-		"a request of an exact origin":                     {get: "/some", status: 200, want: read("https://www.foo.com")},
-		"a request of another origin":                      {get: "/some", origin: "Origin: https://foobar.com", status: 200, want: vary},
-		"a request of none":                                {get: "/some", origin: "X-No: origin", status: 200, want: vary},
-		"a preflight for a route that matches a method":    {preflight: "/method", status: 200, want: allowed("https://www.foo.com")},
-		"its preflight of another origin":                  {preflight: "/method", origin: "Origin: https://foobar.com", status: 403, want: vary},
-		"a preflight when anything goes":                   {preflight: "/any", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Allow-Methods": "*", "Access-Control-Allow-Headers": "*", "Access-Control-Expose-Headers": "*", "Access-Control-Max-Age": "5", "Vary": "Origin"}},
-		"a request when anything goes":                     {get: "/any", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Expose-Headers": "*", "Vary": "Origin"}},
-		"a preflight when anything goes, with credentials": {preflight: "/credentials", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Allow-Credentials": "true", "Access-Control-Allow-Methods": "PUT", "Access-Control-Allow-Headers": "x-1, x-2", "Access-Control-Max-Age": "5", "Vary": "Origin"}},
-		"it that asks for no headers":                      {preflight: "/credentials", lacks: true, status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Allow-Credentials": "true", "Access-Control-Allow-Methods": "PUT", "Access-Control-Max-Age": "5", "Vary": "Origin"}},
-		"a request when anything goes, with credentials":   {get: "/credentials", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Allow-Credentials": "true", "Vary": "Origin"}},
-		"a preflight when nobody may":                      {preflight: "/nobody", status: 403, want: vary},
-		"a request when nobody may":                        {get: "/nobody", status: 200, want: vary},
-		"a preflight for a redirect":                       {preflight: "/moved", status: 200, want: allowed("https://www.foo.com")},
-		"a redirect":                                       {get: "/moved", status: 302, want: read("https://www.foo.com")},
-		"a redirect of another origin":                     {get: "/moved", origin: "Origin: https://foobar.com", status: 302, want: vary},
-		"a preflight of any host":                          {preflight: "/hosts", origin: "Origin: http://a.b.example", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "http://a.b.example", "Vary": "Origin"}},
-		"a preflight of an IPv6 host":                      {preflight: "/hosts", origin: "Origin: http://[::1]", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "http://[::1]", "Vary": "Origin"}},
-		"a preflight of any host at another port":          {preflight: "/hosts", origin: "Origin: http://a.b.example:81", status: 403, want: vary},
-		"an origin with a fragment":                        {preflight: "/port", origin: "Origin: http://evil.com#.a.com", status: 403, want: vary},
-		"an origin with a query":                           {preflight: "/port", origin: "Origin: http://evil.com?.a.com", status: 403, want: vary},
-		"an origin with a backslash":                       {preflight: "/port", origin: `Origin: http://evil.com\.a.com`, status: 403, want: vary},
-		"an origin with an escape":                         {preflight: "/port", origin: "Origin: http://evil.com%2f.a.com", status: 403, want: vary},
-		"an origin with a space":                           {preflight: "/port", origin: "Origin: http://evil.com .a.com", status: 403, want: vary},
-		"an origin with an at":                             {preflight: "/port", origin: "Origin: http://evil.com@b.a.com", status: 403, want: vary},
-		"two origins":                                      {preflight: "/port", origin: "Origin: https://a.com https://b.com", status: 403, want: vary},
-		"an origin in brackets":                            {preflight: "/port", origin: "Origin: https://[evil.com#]", status: 403, want: vary},
-		"an origin with an underline":                      {preflight: "/port", origin: "Origin: https://x_y.example", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://x_y.example", "Vary": "Origin"}},
-		"a request whose answer has a Vary of its own":     {get: "/vary-set", status: 200, want: varied(read("https://www.foo.com"))},
-		"a request whose answer has none":                  {get: "/vary-gone", status: 200, want: read("https://www.foo.com")},
-		"a redirect that has a Vary of its own":            {get: "/vary-moved", status: 302, want: varied(read("https://www.foo.com"))},
-		"it for another origin":                            {get: "/vary-moved", origin: "Origin: https://foobar.com", status: 302, want: varied(map[string]string{})},
-		"a request whose backend has a Vary of its own":    {get: "/vary-backend", status: 200, want: varied(read("https://www.foo.com"))},
-		"a request without an endpoint":                    {get: "/empty", status: 503, want: read("https://www.foo.com")},
-		"a preflight for a share":                          {preflight: "/share", status: 200, want: allowed("https://www.foo.com")},
-		"a request for a share":                            {get: "/share", status: 200, want: read("https://www.foo.com")},
-		"a preflight for a route without CORS":             {preflight: "/plain", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://backend.example"}},
-		"a request for a route without a backend":          {get: "/broken", status: 500, want: read("https://www.foo.com")},
+		"a preflight from an exact origin":                  {preflight: "/some", status: 200, want: allowed("https://www.foo.com")},
+		"a preflight from an exact origin in other case":    {preflight: "/some", origin: "Origin: HTTPS://www.Foo.com", status: 200, want: allowed("HTTPS://www.Foo.com")},
+		"a preflight with the scheme's own port":            {preflight: "/some", origin: "Origin: https://www.foo.com:443", status: 200, want: allowed("https://www.foo.com:443")},
+		"a preflight with another port":                     {preflight: "/some", origin: "Origin: https://www.foo.com:8443", status: 403, want: vary},
+		"a preflight from a wildcard":                       {preflight: "/some", origin: "Origin: https://xpto.www.bar.com", status: 200, want: allowed("https://xpto.www.bar.com")},
+		"a preflight from a wildcard's bare domain":         {preflight: "/some", origin: "Origin: https://bar.com", status: 403, want: vary},
+		"a preflight from a name that ends like a wildcard": {preflight: "/some", origin: "Origin: https://foobar.com", status: 403, want: vary},
+		"a preflight from an allowed name with a suffix":    {preflight: "/some", origin: "Origin: https://www.foo.com.evil.example", status: 403, want: vary},
+		"a preflight from another scheme":                   {preflight: "/some", origin: "Origin: http://www.foo.com", status: 403, want: vary},
+		"a preflight from an origin with its own port":      {preflight: "/some", origin: "Origin: http://plain.example:8080", status: 200, want: allowed("http://plain.example:8080")},
+		"a preflight from that origin without the port":     {preflight: "/some", origin: "Origin: http://plain.example", status: 403, want: vary},
+		"a preflight from null":                             {preflight: "/some", origin: "Origin: null", status: 403, want: vary},
+		"a preflight from a star":                           {preflight: "/some", origin: "Origin: *", status: 403, want: vary},
+		"a request from an exact origin":                    {get: "/some", status: 200, want: read("https://www.foo.com")},
+		"a request from another origin":                     {get: "/some", origin: "Origin: https://foobar.com", status: 200, want: vary},
+		"a request without an origin":                       {get: "/some", origin: "X-No: origin", status: 200, want: vary},
+		"a preflight for a route that matches a method":     {preflight: "/method", status: 200, want: allowed("https://www.foo.com")},
+		"a disallowed preflight for a method match":         {preflight: "/method", origin: "Origin: https://foobar.com", status: 403, want: vary},
+		"a preflight with wildcards":                        {preflight: "/any", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Allow-Methods": "*", "Access-Control-Allow-Headers": "*", "Access-Control-Expose-Headers": "*", "Access-Control-Max-Age": "5", "Vary": "Origin"}},
+		"a request with wildcards":                          {get: "/any", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Expose-Headers": "*", "Vary": "Origin"}},
+		"a preflight with wildcards, with credentials":      {preflight: "/credentials", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Allow-Credentials": "true", "Access-Control-Allow-Methods": "PUT", "Access-Control-Allow-Headers": "x-1, x-2", "Access-Control-Max-Age": "5", "Vary": "Origin"}},
+		"a preflight that requests no headers":              {preflight: "/credentials", noHeaders: true, status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Allow-Credentials": "true", "Access-Control-Allow-Methods": "PUT", "Access-Control-Max-Age": "5", "Vary": "Origin"}},
+		"a request with wildcards, with credentials":        {get: "/credentials", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://www.foo.com", "Access-Control-Allow-Credentials": "true", "Vary": "Origin"}},
+		"a preflight with no allowed origins":               {preflight: "/nobody", status: 403, want: vary},
+		"a request with no allowed origins":                 {get: "/nobody", status: 200, want: vary},
+		"a preflight for a redirect":                        {preflight: "/moved", status: 200, want: allowed("https://www.foo.com")},
+		"a redirect":                                        {get: "/moved", status: 302, want: read("https://www.foo.com")},
+		"a redirect from another origin":                    {get: "/moved", origin: "Origin: https://foobar.com", status: 302, want: vary},
+		"a preflight from any host":                         {preflight: "/hosts", origin: "Origin: http://a.b.example", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "http://a.b.example", "Vary": "Origin"}},
+		"a preflight from an IPv6 host":                     {preflight: "/hosts", origin: "Origin: http://[::1]", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "http://[::1]", "Vary": "Origin"}},
+		"a preflight from any host at another port":         {preflight: "/hosts", origin: "Origin: http://a.b.example:81", status: 403, want: vary},
+		"an origin with a fragment":                         {preflight: "/port", origin: "Origin: http://evil.com#.a.com", status: 403, want: vary},
+		"an origin with a query":                            {preflight: "/port", origin: "Origin: http://evil.com?.a.com", status: 403, want: vary},
+		"an origin with a backslash":                        {preflight: "/port", origin: `Origin: http://evil.com\.a.com`, status: 403, want: vary},
+		"an origin with an escape":                          {preflight: "/port", origin: "Origin: http://evil.com%2f.a.com", status: 403, want: vary},
+		"an origin with a space":                            {preflight: "/port", origin: "Origin: http://evil.com .a.com", status: 403, want: vary},
+		"an origin with an at":                              {preflight: "/port", origin: "Origin: http://evil.com@b.a.com", status: 403, want: vary},
+		"two origins":                                       {preflight: "/port", origin: "Origin: https://a.com https://b.com", status: 403, want: vary},
+		"an origin in brackets":                             {preflight: "/port", origin: "Origin: https://[evil.com#]", status: 403, want: vary},
+		"an origin with an underline":                       {preflight: "/port", origin: "Origin: https://x_y.example", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://x_y.example", "Vary": "Origin"}},
+		"a request whose answer has a Vary of its own":      {get: "/vary-set", status: 200, want: varied(read("https://www.foo.com"))},
+		"a route that removes Vary":                         {get: "/vary-gone", status: 200, want: read("https://www.foo.com")},
+		"a redirect that has a Vary of its own":             {get: "/vary-moved", status: 302, want: varied(read("https://www.foo.com"))},
+		"a redirect with Vary for a disallowed origin":      {get: "/vary-moved", origin: "Origin: https://foobar.com", status: 302, want: varied(map[string]string{})},
+		"a request whose backend has a Vary of its own":     {get: "/vary-backend", status: 200, want: varied(read("https://www.foo.com"))},
+		"a request without an endpoint":                     {get: "/empty", status: 503, want: read("https://www.foo.com")},
+		"a preflight with a per-backend filter":             {preflight: "/share", status: 200, want: allowed("https://www.foo.com")},
+		"a request with a per-backend filter":               {get: "/share", status: 200, want: read("https://www.foo.com")},
+		"a preflight for a route without CORS":              {preflight: "/plain", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://backend.example"}},
+		"a request for a route without a backend":           {get: "/broken", status: 500, want: read("https://www.foo.com")},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -133,7 +133,7 @@ func TestOriginsAreAllowedAndRefused(t *testing.T) {
 			line, headers := "GET "+tt.get, []string{tt.origin}
 			if tt.preflight != "" {
 				line, headers = preflight(tt.preflight, tt.origin)
-				if tt.lacks {
+				if tt.noHeaders {
 					headers = headers[:2]
 				}
 			}

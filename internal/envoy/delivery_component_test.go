@@ -18,8 +18,8 @@ import (
 	"aether.io/aether/test/framework/collector"
 )
 
-// Whatever is wrong with a collector, Envoy's own statistics tell what it is.
-func TestWhatIsWrongWithACollectorIsToldByEnvoysStatistics(t *testing.T) {
+// Each kind of collector failure must be identifiable from Envoy's stats alone.
+func TestCollectorFailuresAreDiagnosedFromStats(t *testing.T) {
 	plain := func(port uint32) (envoy.Collector, []model) {
 		return envoy.Collector{Host: "127.0.0.1", Port: port}, nil
 	}
@@ -28,28 +28,28 @@ func TestWhatIsWrongWithACollectorIsToldByEnvoysStatistics(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		collector func(t *testing.T) (envoy.Collector, []model)
-		want      string // "": it arrives
+		want      string // prefix of the failure reason; empty if exports succeed
 	}{
-		"nothing": {withTLS, ""},
-		"it is down": {
+		"healthy collector": {withTLS, ""},
+		"connection refused": {
 			func(t *testing.T) (envoy.Collector, []model) { return plain(freePort(t)) }, "CollectorUnreachable: it cannot be connected to",
 		},
-		"its name does not resolve": {
+		"name does not resolve": {
 			func(*testing.T) (envoy.Collector, []model) {
 				return envoy.Collector{Host: "collector.invalid", Port: 4317}, nil
 			}, "CollectorUnreachable: its name does not resolve",
 		},
-		"it never answers": {
+		"no response": {
 			func(t *testing.T) (envoy.Collector, []model) { return plain(accept(t, func(net.Conn) {})) }, "CollectorNotAnswering: it does not answer in time",
 		},
-		"it speaks another protocol": {
+		"wrong protocol": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				return plain(accept(t, func(c net.Conn) {
 					_, _ = io.WriteString(c, "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")
 				}))
 			}, "CollectorRefuses: it does not speak OTLP",
 		},
-		"it knows nothing of logs and traces": {
+		"OTLP services not implemented": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				l, err := net.Listen("tcp", "127.0.0.1:0")
 				if err != nil {
@@ -68,35 +68,35 @@ func TestWhatIsWrongWithACollectorIsToldByEnvoysStatistics(t *testing.T) {
 				return plain(uint32(l.Addr().(*net.TCPAddr).Port))
 			}, "CollectorRefuses: it answers with errors",
 		},
-		"it wants TLS": {
+		"collector requires TLS": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, _ := withTLS(t)
 				to.TLS = nil
 				return to, nil
 			}, "CollectorRefuses: it closes connections",
 		},
-		"it has no TLS": {
+		"collector does not use TLS": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, trust := withTLS(t)
 				to.Port = uint32(collector.Start(t, collector.Config{}).Port)
 				return to, trust
 			}, "CollectorNotVerified: it does not speak TLS",
 		},
-		"its certificate is another authority's": {
+		"certificate from an untrusted CA": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, _ := withTLS(t)
 				_, others := withTLS(t)
 				return to, others
 			}, "CollectorNotVerified: its certificate is of none of the authorities",
 		},
-		"its certificate is for another name": {
+		"certificate for another name": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, trust := withTLS(t)
 				to.TLS = envoy.CollectorTLS("other.example", "")
 				return to, trust
 			}, "CollectorNotVerified: its certificate is for another name",
 		},
-		"there are no authorities": {
+		"CA bundle missing": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, _ := withTLS(t)
 				return to, nil
@@ -107,7 +107,7 @@ func TestWhatIsWrongWithACollectorIsToldByEnvoysStatistics(t *testing.T) {
 			t.Parallel()
 			to, more := c.collector(t)
 			r := newRig(t, func(b *bootstrap.Config) {
-				if to.TLS == nil { // with a ConfigMap's authorities metrics are not exported
+				if to.TLS == nil { // metric export cannot use CA certificates delivered over SDS
 					b.Collector = &to
 				}
 			})
@@ -120,7 +120,7 @@ func TestWhatIsWrongWithACollectorIsToldByEnvoysStatistics(t *testing.T) {
 				t.Fatal(err)
 			}
 			done := make(chan error, 1)
-			go func() { done <- w.Run(t.Context()) }() // ends before cleanups
+			go func() { done <- w.Run(t.Context()) }() // the context is canceled before cleanups run
 			t.Cleanup(func() { <-done })
 			port := telemetry(t, r, to, more...)
 			r.runtime(t, layer(true, 100, 1))

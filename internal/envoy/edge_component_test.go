@@ -20,7 +20,7 @@ import (
 	"aether.io/aether/internal/envoy"
 )
 
-// recorder is a backend that keeps every byte of every request it gets, as it comes.
+// recorder is a backend that records the method, URI, body and X-A header of each request.
 type recorder struct {
 	address envoy.Address
 
@@ -50,8 +50,8 @@ func (r *recorder) seen() []string {
 	return out
 }
 
-// exchange writes bytes and reads all answers until the peer closes or has nothing more
-// to say to a request that asks for the close.
+// exchange sends raw bytes and returns the status of each response until the server closes the
+// connection.
 func exchange(t *testing.T, port uint32, raw string) []int {
 	t.Helper()
 	conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -83,9 +83,9 @@ func exchange(t *testing.T, port uint32, raw string) []int {
 	}
 }
 
-// Two readers of one request must not disagree on where it ends: what is ambiguous is
-// refused, the connection is closed, and nothing of it reaches a backend.
-func TestRequestsThatTwoReadersWouldReadDifferentlyAreRefused(t *testing.T) {
+// The proxy and the backend must agree on where a request ends. An ambiguous request must be rejected
+// and its connection closed, without reaching the backend.
+func TestAmbiguousRequestsAreRejected(t *testing.T) {
 	r := newRig(t)
 	to, port := edge(t, r)
 	const smuggled = "GET /smuggled HTTP/1.1\r\nHost: a.example\r\nConnection: close\r\n\r\n"
@@ -106,7 +106,7 @@ func TestRequestsThatTwoReadersWouldReadDifferentlyAreRefused(t *testing.T) {
 		"a chunk's size with 0x":               "POST / HTTP/1.1\r\nHost: a.example\r\nTransfer-Encoding: chunked\r\n\r\n0x0\r\n\r\n" + smuggled,
 		"a chunk's size that overflows":        "POST / HTTP/1.1\r\nHost: a.example\r\nTransfer-Encoding: chunked\r\n\r\n10000000000000000\r\n\r\n" + smuggled,
 		"a chunk that is longer than its size": "POST / HTTP/1.1\r\nHost: a.example\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nab\r\n0\r\n\r\n" + smuggled,
-		"a first header that is a second line": "GET / HTTP/1.1\r\n Host: b.example\r\nHost: a.example\r\n\r\n" + smuggled,
+		"a folded first header":                "GET / HTTP/1.1\r\n Host: b.example\r\nHost: a.example\r\n\r\n" + smuggled,
 		"a NUL in a value":                     "GET / HTTP/1.1\r\nHost: a.example\r\nX-A: a\x00b\r\n\r\n" + smuggled,
 		"a NUL in a name":                      "GET / HTTP/1.1\r\nHost: a.example\r\nX\x00A: a\r\n\r\n" + smuggled,
 		"a name with a space":                  "GET / HTTP/1.1\r\nHost: a.example\r\nX A: a\r\n\r\n" + smuggled,
@@ -117,33 +117,34 @@ func TestRequestsThatTwoReadersWouldReadDifferentlyAreRefused(t *testing.T) {
 		"a control character in the path":      "GET /a\x01b HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
 		"a space in the path":                  "GET /a b HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
 		"a method that is not registered":      "FOO / HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
-		"a method that is none":                "G(T / HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
+		"an invalid method":                    "G(T / HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
 		"too many headers":                     "GET / HTTP/1.1\r\nHost: a.example\r\n" + strings.Repeat("X-A: a\r\n", 200) + "\r\n" + smuggled,
 		"headers that are too large":           "GET / HTTP/1.1\r\nHost: a.example\r\nX-A: " + strings.Repeat("a", 70<<10) + "\r\n\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
-			// A path of its own: a backend may be told of an earlier case's request, whose
-			// head was good, after that case is over.
+			// Use a unique path per case. A request with valid headers may be recorded by the backend
+			// after its case has finished.
 			own := "/" + strings.NewReplacer(" ", "-", "'", "").Replace(name)
 			statuses := exchange(t, port, strings.Replace(raw, " / HTTP", " "+own+" HTTP", 1))
 			for _, status := range statuses {
 				if status < 400 {
-					t.Errorf("answered with %v", statuses)
+					t.Errorf("got statuses %v", statuses)
 				}
 			}
 			for _, q := range to.seen() {
-				early := strings.Contains(q, "/a-chunk") // before its bad chunk had come
+				early := strings.Contains(q, "/a-chunk") // the headers may be forwarded before the invalid chunk arrives
 				if strings.Contains(q, "smuggled") || !early {
-					t.Errorf("the backend got %q; answered with %v", q, statuses)
+					t.Errorf("the backend got %q; got statuses %v", q, statuses)
 				}
 			}
 		})
 	}
-	// One of each kind that is no attack, so that what refuses is not merely a deaf server.
+	// A duplicate Host header passes Envoy's parser and is rejected by the guard filter.
 	if got := exchange(t, port, "GET / HTTP/1.1\r\nHost: a.example\r\nHost: a.example\r\nConnection: close\r\n\r\n"); len(got) != 1 || got[0] != 403 {
-		t.Errorf("two hosts: answered with %v", got)
+		t.Errorf("two hosts: got statuses %v", got)
 	}
-	// What is old-fashioned is written anew, so that a backend reads what the proxy read.
+	// Valid and legacy syntax must still work. Envoy re-encodes it, so the backend parses the same
+	// request as the proxy.
 	for name, raw := range map[string]string{
 		"a length":              "POST / HTTP/1.1\r\nHost: a.example\r\nContent-Length: 2\r\nX-A: a b\r\nConnection: close\r\n\r\nab",
 		"a header on two lines": "POST / HTTP/1.1\r\nHost: a.example\r\nContent-Length: 2\r\nX-A: a\r\n b\r\nConnection: close\r\n\r\nab",
@@ -151,22 +152,23 @@ func TestRequestsThatTwoReadersWouldReadDifferentlyAreRefused(t *testing.T) {
 		"chunks in HTTP/1.0":    "POST / HTTP/1.0\r\nHost: a.example\r\nX-A: a b\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n",
 		"chunks":                "POST / HTTP/1.1\r\nHost: a.example\r\nX-A: a b\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n2;x=y\r\nab\r\n0\r\nX-T: t\r\n\r\n",
 		"HTTP/1.0":              "POST / HTTP/1.0\r\nHost: a.example\r\nX-A: a b\r\nContent-Length: 2\r\n\r\nab",
-		// Envoy takes every version of two digits but 1.1 for 1.0, and nothing that it shows
-		// of the request tells them apart.
-		"HTTP/2 in words":               "POST / HTTP/2.0\r\nHost: a.example\r\nX-A: a b\r\nContent-Length: 2\r\n\r\nab",
+		// Envoy treats every x.y version other than 1.1 as 1.0, and exposes nothing that would let a
+		// filter tell them apart.
+		"HTTP/2.0 in the request line":  "POST / HTTP/2.0\r\nHost: a.example\r\nX-A: a b\r\nContent-Length: 2\r\n\r\nab",
 		"a version that does not exist": "POST / HTTP/9.9\r\nHost: a.example\r\nX-A: a b\r\nContent-Length: 2\r\n\r\nab",
 	} {
 		if statuses := exchange(t, port, raw); len(statuses) != 1 || statuses[0] != 200 {
-			t.Errorf("%s: answered with %v", name, statuses)
+			t.Errorf("%s: got statuses %v", name, statuses)
 		}
-		got := slices.DeleteFunc(to.seen(), func(q string) bool { return strings.Contains(q, "/a-chunk") }) // told late
+		got := slices.DeleteFunc(to.seen(), func(q string) bool { return strings.Contains(q, "/a-chunk") }) // ignore late records from the cases above
 		if len(got) != 1 || got[0] != "POST / ab a b" {
 			t.Errorf("%s: the backend got %q", name, got)
 		}
 	}
 }
 
-// edge serves a.example, and every host below b.example, from a recorder.
+// edge starts a listener that routes a.example to a recorder and returns 421 for c.example and its
+// subdomains.
 func edge(t *testing.T, r *rig) (*recorder, uint32) {
 	t.Helper()
 	rec := record(t)
@@ -185,7 +187,7 @@ func edge(t *testing.T, r *rig) (*recorder, uint32) {
 	return rec, port
 }
 
-func TestPathsAndHostsAreReadByOnePolicy(t *testing.T) {
+func TestPathAndHostNormalization(t *testing.T) {
 	r := newRig(t)
 	_, port := edge(t, r)
 	for name, tc := range map[string]struct {
@@ -193,27 +195,27 @@ func TestPathsAndHostsAreReadByOnePolicy(t *testing.T) {
 		status       int
 		path, seen   string
 	}{
-		"dot segments are resolved":         {"/x/../y/./z", "a.example", 200, "/y/z", "a.example"},
-		"and encoded ones":                  {"/x/%2e%2e/y", "a.example", 200, "/y", "a.example"},
-		"slashes are not merged":            {"//x///y", "a.example", 200, "//x///y", "a.example"},
-		"an encoded slash stays as sent":    {"/x%2Fy%2fz", "a.example", 200, "/x%2Fy%2fz", "a.example"},
-		"and an encoded backslash":          {"/x%5Cy", "a.example", 200, "/x%5Cy", "a.example"},
-		"a host with a port":                {"/", "a.example:8080", 200, "/", "a.example:8080"},
-		"a host with a port that is none":   {"/", "a.example:abc", 200, "/", "a.example:abc"},
-		"a host with a port past the last":  {"/", "a.example:65536", 200, "/", "a.example:65536"},
-		"a host in another letter case":     {"/", "A.Example", 200, "/", "A.Example"},
-		"a host with a trailing dot":        {"/", "a.example.", 200, "/", "a.example."},
-		"a trailing dot and a port":         {"/", "a.example.:80", 200, "/", "a.example.:80"},
-		"a whole URL, whose host counts":    {"http://a.example/x", "other.example", 200, "/x", "a.example"},
-		"a host that nobody has":            {"/", "other.example", 404, "", ""},
-		"another table's host":              {"/", "c.example", 421, "", ""},
-		"another table's host, with a port": {"/", "C.example:443", 421, "", ""},
-		"another table's host with a dot":   {"/", "c.example.", 421, "", ""},
-		"below another's, a dot and a port": {"/", "x.c.example.:443", 421, "", ""},
-		"a host below another table's":      {"/", "x.y.c.example", 421, "", ""},
-		"an IPv6 literal":                   {"/", "[::1]:80", 404, "", ""},
-		"a query stays as it is":            {"/x?a=/../b&c=%2F", "a.example", 200, "/x?a=/../b&c=%2F", "a.example"},
-		"they do not lead out of the root":  {"/../../x", "a.example", 200, "/x", "a.example"},
+		"dot segments are resolved":           {"/x/../y/./z", "a.example", 200, "/y/z", "a.example"},
+		"encoded dot segments are resolved":   {"/x/%2e%2e/y", "a.example", 200, "/y", "a.example"},
+		"slashes are not merged":              {"//x///y", "a.example", 200, "//x///y", "a.example"},
+		"an encoded slash stays as sent":      {"/x%2Fy%2fz", "a.example", 200, "/x%2Fy%2fz", "a.example"},
+		"an encoded backslash stays as sent":  {"/x%5Cy", "a.example", 200, "/x%5Cy", "a.example"},
+		"a host with a port":                  {"/", "a.example:8080", 200, "/", "a.example:8080"},
+		"a host with a non-numeric port":      {"/", "a.example:abc", 200, "/", "a.example:abc"},
+		"a host with a port above 65535":      {"/", "a.example:65536", 200, "/", "a.example:65536"},
+		"a host in another letter case":       {"/", "A.Example", 200, "/", "A.Example"},
+		"a host with a trailing dot":          {"/", "a.example.", 200, "/", "a.example."},
+		"a trailing dot and a port":           {"/", "a.example.:80", 200, "/", "a.example.:80"},
+		"an absolute URL overrides Host":      {"http://a.example/x", "other.example", 200, "/x", "a.example"},
+		"an unknown host":                     {"/", "other.example", 404, "", ""},
+		"another table's host":                {"/", "c.example", 421, "", ""},
+		"another table's host, with a port":   {"/", "C.example:443", 421, "", ""},
+		"another table's host with a dot":     {"/", "c.example.", 421, "", ""},
+		"misdirected subdomain, dot and port": {"/", "x.c.example.:443", 421, "", ""},
+		"a host below another table's":        {"/", "x.y.c.example", 421, "", ""},
+		"an IPv6 literal":                     {"/", "[::1]:80", 404, "", ""},
+		"a query stays as it is":              {"/x?a=/../b&c=%2F", "a.example", 200, "/x?a=/../b&c=%2F", "a.example"},
+		"dot segments stop at the root":       {"/../../x", "a.example", 200, "/x", "a.example"},
 	} {
 		a := ask(t, port, "GET "+tc.target+" HTTP/1.1", "Host: "+tc.host)
 		if a.Status != tc.status || a.Header.Get("X-Path") != tc.path || a.Header.Get("X-Host") != tc.seen {
@@ -231,7 +233,7 @@ func TestHeadersWithUnderscoresDoNotReachBackends(t *testing.T) {
 	}
 }
 
-func TestPlainListenersSpeakEveryVersion(t *testing.T) {
+func TestPlainListenersSupportAllHTTPVersions(t *testing.T) {
 	r := newRig(t)
 	port := everything(t, r, envoy.Listener{}, envoy.Chain{})
 	for raw, want := range map[string]int{
@@ -258,8 +260,8 @@ func TestPlainListenersSpeakEveryVersion(t *testing.T) {
 	}
 }
 
-// A body goes through piece by piece: each is echoed before the next is sent. Trailers of
-// both sides arrive, and a client that waits for 100 gets it.
+// Each chunk must be echoed before the next is sent, which proves that bodies are not buffered. The
+// test also covers trailers in both directions and Expect: 100-continue.
 func TestBodiesStreamBothWaysWithTrailers(t *testing.T) {
 	r := newRig(t)
 	trailer := make(chan string, 1)
@@ -316,8 +318,8 @@ func TestBodiesStreamBothWaysWithTrailers(t *testing.T) {
 	}
 }
 
-// What a backend sees that puts trailers among the headers is what the proxy lets through.
-func TestTrailersSayNothingThatOnlyHeadersMay(t *testing.T) {
+// Some backends merge trailers into headers, so trailers must not bypass header sanitization.
+func TestUnsafeRequestTrailersAreRemoved(t *testing.T) {
 	r := newRig(t)
 	seen := make(chan http.Header, 1)
 	address := listen(t, "127.0.0.1", &http.Server{ReadHeaderTimeout: patience, Handler: http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
@@ -339,7 +341,7 @@ func TestTrailersSayNothingThatOnlyHeadersMay(t *testing.T) {
 			raw += name + ": 1\r\n"
 		}
 		if got := exchange(t, port, raw+"\r\n"); len(got) != 1 || got[0] != 200 {
-			t.Fatalf("answered with %v", got)
+			t.Fatalf("got statuses %v", got)
 		}
 		if got := <-seen; len(got) != 1 || got.Get("X-Sum") != "1" {
 			t.Errorf("per host %v: the backend saw %v", perHost, got)
@@ -347,8 +349,9 @@ func TestTrailersSayNothingThatOnlyHeadersMay(t *testing.T) {
 	}
 }
 
-// Envoy has no way to have it otherwise: the reference page says so.
-func TestWhatTheProxyItselfAnswersToGRPCIsAGRPCStatus(t *testing.T) {
+// Envoy always converts local replies to gRPC requests into gRPC statuses. This is documented and
+// cannot be disabled.
+func TestLocalRepliesToGRPCUseGRPCStatus(t *testing.T) {
 	f := serveFiltered(t, envoy.Route{Name: "ns/r/0/0", Path: at("/empty"), Backends: to("ns/empty/80")})
 	for contentType, want := range map[string]int{
 		"application/grpc": 200, "application/grpc+proto": 200, "application/grpc;x=y": 503,
@@ -362,7 +365,7 @@ func TestWhatTheProxyItselfAnswersToGRPCIsAGRPCStatus(t *testing.T) {
 	}
 }
 
-func TestUpgradesToWhatIsNotKnownAreIgnored(t *testing.T) {
+func TestUnknownUpgradesAreIgnored(t *testing.T) {
 	f := serveFiltered(t, envoy.Route{Name: "ns/r/0/0", Backends: to("ns/a/80")})
 	for _, upgrade := range []string{"foo/2", "h2c", "TLS/1.0, HTTP/1.1", "websockets", "websocket/13", "Web"} {
 		f.every(t, "GET /x", []string{"Upgrade: " + upgrade, "Connection: upgrade"}, func(t *testing.T, _ string, a answer) {
@@ -380,11 +383,11 @@ func TestUpgradesToWhatIsNotKnownAreIgnored(t *testing.T) {
 	}
 }
 
-func TestAListenerHoldsNoMoreConnectionsThanItsLimit(t *testing.T) {
+func TestListenerConnectionLimit(t *testing.T) {
 	r := newRig(t)
 	port := everything(t, r, envoy.Listener{}, envoy.Chain{})
 	limited := func(limits map[string]uint32) { r.serve(t, envoy.Runtime{Connections: limits}) }
-	// held opens connections until one is refused, at most n, and returns those that live.
+	// held opens up to n connections, stops at the first rejection, and returns the open ones.
 	held := func(n int) (live []net.Conn) {
 		for range n {
 			conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -408,14 +411,14 @@ func TestAListenerHoldsNoMoreConnectionsThanItsLimit(t *testing.T) {
 	}
 	count := func(n int) int { live := held(n); defer drop(live); return len(live) }
 	if n := count(20); n != 20 {
-		t.Errorf("without a limit %d connections were held", n)
+		t.Errorf("opened %d connections without a limit, want 20", n)
 	}
 	limited(map[string]uint32{fmt.Sprintf("ns/gw/%d", port): 3, "ns/gw/1": 1})
 	await(t, "a limit of 3", func() bool { return count(6) == 3 }, func() string { return fmt.Sprint(count(6)) + r.get("/runtime") })
 	live := held(3)
 	limited(nil)
 	await(t, "no limit", func() bool { return count(9) == 9 }, func() string { return fmt.Sprint(count(9)) + r.get("/runtime") })
-	for _, c := range live { // no update of the listener: what was held lives on
+	for _, c := range live { // the listener was not updated, so existing connections must survive
 		_, _ = io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.example\r\n\r\n")
 		if _, err := http.ReadResponse(bufio.NewReader(c), nil); err != nil {
 			t.Errorf("a connection did not survive the change: %v", err)

@@ -6,7 +6,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// The types of the resources that this package makes, as they go over the wire.
+// The xDS type URLs of the resources that this package generates.
 const (
 	ClusterType     = "type.googleapis.com/envoy.config.cluster.v3.Cluster"
 	EndpointType    = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
@@ -16,8 +16,8 @@ const (
 	SecretType      = "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret"
 )
 
-// encode checks m against Envoy's own rules and makes it a resource. Messages inside
-// an Any are not reached from here: wire.Pack has checked those.
+// encode checks m against Envoy's generated validation rules and encodes it as a resource. Validation
+// does not descend into Any fields; wire.Pack has already checked those.
 func encode(name string, m wire.Message, origin []object.Key) (*resource.Resource, error) {
 	if err := m.ValidateAll(); err != nil {
 		kind := string(m.ProtoReflect().Descriptor().Name())

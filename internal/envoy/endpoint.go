@@ -16,7 +16,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Validate tells whether Envoy will take the endpoints. Errors are *InvalidError.
+// Validate returns an *InvalidError if Envoy would reject the endpoints.
 func (e Endpoints) Validate() error {
 	return attribute(e.Origin, within("endpoints "+e.Cluster, e.check()))
 }
@@ -30,7 +30,7 @@ func (e Endpoints) check() error {
 			return within("address "+a.IP, err)
 		}
 		if netip.MustParseAddr(a.IP).IsUnspecified() {
-			return invalid("address "+a.IP, "no endpoint can have it")
+			return invalid("address "+a.IP, "must not be the unspecified address")
 		}
 		if err := check.Port(a.Port); err != nil {
 			return within(fmt.Sprintf("address %s port %d", a.IP, a.Port), err)
@@ -39,8 +39,8 @@ func (e Endpoints) check() error {
 	return nil
 }
 
-// Resource encodes the endpoints under their cluster's name. No addresses is a valid
-// answer: the cluster then answers 503.
+// Resource encodes the endpoints under their cluster's name. An empty list is valid, and makes
+// requests to the cluster fail with 503.
 func (e Endpoints) Resource() (*resource.Resource, error) {
 	if err := e.Validate(); err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func (e Endpoints) Resource() (*resource.Resource, error) {
 	m := &endpointv3.ClusterLoadAssignment{ClusterName: e.Cluster}
 	if len(e.Addresses) > 0 {
 		group := &endpointv3.LocalityLbEndpoints{Locality: &corev3.Locality{}}
-		// Sorted here whatever order they come in: equal sets must give equal bytes.
+		// Sort the addresses so that the encoding does not depend on their input order.
 		for _, a := range e.each() {
 			group.LbEndpoints = append(group.LbEndpoints, &endpointv3.LbEndpoint{
 				HostIdentifier: &endpointv3.LbEndpoint_Endpoint{Endpoint: &endpointv3.Endpoint{Address: wire.SocketAddress(a.IP, a.Port)}},
@@ -60,8 +60,8 @@ func (e Endpoints) Resource() (*resource.Resource, error) {
 	return encode(e.Cluster, m, e.Origin)
 }
 
-// each is the addresses in order, each once: two slices may say different pods of one for as
-// long as it passes from the one to the other.
+// each returns the addresses sorted and deduplicated by IP and port. While an IP moves between pods,
+// two EndpointSlices may list it with different pod names.
 func (e Endpoints) each() []Address {
 	sorted := slices.SortedFunc(slices.Values(e.Addresses), Address.compare)
 	return slices.CompactFunc(sorted, func(a, b Address) bool { return a.IP == b.IP && a.Port == b.Port })
@@ -71,7 +71,7 @@ func (a Address) compare(o Address) int {
 	return cmp.Or(cmp.Compare(a.IP, o.IP), cmp.Compare(a.Port, o.Port), cmp.Compare(a.Namespace, o.Namespace), cmp.Compare(a.Pod, o.Pod))
 }
 
-// metadata names the pod for what counts by it.
+// metadata returns the endpoint metadata that identifies the pod in per-pod metrics.
 func (a Address) metadata() *corev3.Metadata {
 	if a.Pod == "" {
 		return nil

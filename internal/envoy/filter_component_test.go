@@ -19,8 +19,9 @@ import (
 	"aether.io/aether/internal/envoy/route"
 )
 
-// origin is a backend that remembers what it saw. "/hang" never answers, "/stall" answers
-// a part, "/up" upgrades and echoes; all else answers with what was seen.
+// origin is a backend that records its requests. "/hang" never responds, "/stall" sends a partial
+// response, and "/up" upgrades the connection and echoes data. All other paths return the request as
+// JSON.
 type origin struct {
 	mu   sync.Mutex
 	saw  []seen
@@ -60,11 +61,11 @@ func (o *origin) seen() []seen {
 	return slices.Clone(o.saw)
 }
 
-// filtered is one Envoy with two ports that serve the same routes, for an exact host and
-// for a wildcard, in each of the modes.
+// filtered is an Envoy with one port per scope mode. Both ports serve the same routes on an exact host
+// and a wildcard host.
 type filtered struct {
 	ports map[string]uint32
-	hosts map[string]string // as clients say them
+	hosts map[string]string // Host header values to test
 	a, m  *origin
 }
 
@@ -97,13 +98,13 @@ func serveFiltered(t *testing.T, routes ...envoy.Route) filtered {
 	return f
 }
 
-// every asks in all modes and of all hosts.
-func (f filtered) every(t *testing.T, line string, headers []string, judge func(*testing.T, string, answer)) {
+// every sends the request for each scope mode and host, and passes each response to verify.
+func (f filtered) every(t *testing.T, line string, headers []string, verify func(*testing.T, string, answer)) {
 	t.Helper()
 	for mode, port := range f.ports {
 		for kind, host := range f.hosts {
 			t.Run(mode+", "+kind, func(t *testing.T) {
-				judge(t, host, ask(t, port, append([]string{line + " HTTP/1.1", "Host: " + host}, headers...)...))
+				verify(t, host, ask(t, port, append([]string{line + " HTTP/1.1", "Host: " + host}, headers...)...))
 			})
 		}
 	}
@@ -175,7 +176,7 @@ func TestURLsAreRewritten(t *testing.T) {
 		rewrite(9, "/"+strings.Repeat(".", 1022)+"a", route.Rewrite{Path: replace(route.ReplacePrefix, "")}),
 		root,
 	)
-	// The first eleven are the table of HTTPPathModifier.replacePrefixMatch.
+	// These include the examples from the Gateway API's HTTPPathModifier.replacePrefixMatch.
 	for path, want := range map[string]string{
 		"/foo/bar": "/xyz/bar", "/foo": "/xyz", "/foo/": "/xyz/", "/foo/bar?a=b": "/xyz/bar?a=b", "/foo?a=b": "/xyz?a=b",
 		"/slash/bar": "/xyz/bar", "/slash": "/xyz",
@@ -227,8 +228,8 @@ func TestRequestsAreRedirected(t *testing.T) {
 		redirect(fmt.Sprintf("/s%d", status), route.Redirect{Host: "other.example", Status: status})
 	}
 	f := serveFiltered(t, routes...)
-	// HOST stands for the request's host as the location has it, PORT for the port that
-	// only a wildcard's request with a port gets.
+	// HOST is a placeholder for the request's host. PORT is the scheme's default port, which appears
+	// only if a request to a wildcard host included a port.
 	for path, want := range map[string]string{
 		"/https/a?b": "https://HOSTPORT/https/a?b", "/https-443": "https://HOSTPORT/https-443", "/https-8443": "https://HOST:8443/https-8443",
 		"/nothing": "http://HOSTPORT/nothing", "/80": "http://HOSTPORT/80", "/8080": "http://HOST:8080/8080",
@@ -287,7 +288,7 @@ func TestRequestsAreMirrored(t *testing.T) {
 		t.Errorf("got %d from %q, want 200 from a", a.Status, a.Seen.Backend)
 	}
 	if got := expect("/one?q", 1); got[0].Host != "F.example:99" || got[0].Header.Get("X-Set") != "v" {
-		t.Errorf("mirrored %+v, want the host as it was and the header", got[0])
+		t.Errorf("mirrored %+v, want the original host and the X-Set header", got[0])
 	}
 	ask(t, f.ports["single"], "GET /twice HTTP/1.1", "Host: f.example")
 	expect("/twice", 2)
@@ -301,7 +302,7 @@ func TestRequestsAreMirrored(t *testing.T) {
 	}
 }
 
-func TestBackendsHaveFiltersOfTheirOwn(t *testing.T) {
+func TestPerBackendFilters(t *testing.T) {
 	split := envoy.Route{
 		Name: "ns/r/0/0", Path: at("/foo"),
 		Filters: route.Filters{Rewrite: route.Rewrite{Host: "rule.example"}, Request: route.HeaderChange{Set: []route.Header{{Name: "x-rule", Value: "v"}}}},
@@ -334,12 +335,12 @@ func TestBackendsHaveFiltersOfTheirOwn(t *testing.T) {
 		within("500     ", 60, 140)
 		within("307     http://moved.example/foo/x", 100, 200)
 		if len(count) > 0 {
-			t.Errorf("%s: %v too", mode, count)
+			t.Errorf("%s: unexpected responses: %v", mode, count)
 		}
 	}
 }
 
-func TestTimeoutsEndRequestsAndNotUpgrades(t *testing.T) {
+func TestTimeoutsDoNotApplyToUpgradedConnections(t *testing.T) {
 	f := serveFiltered(t,
 		envoy.Route{Name: "ns/r/0/0", Path: at("/t"), Timeout: 200 * time.Millisecond, Backends: to("ns/a/80")},
 		envoy.Route{Name: "ns/r/1/0", Path: at("/long"), Timeout: 399_996 * time.Hour, Backends: to("ns/a/80")},
@@ -357,24 +358,25 @@ func TestTimeoutsEndRequestsAndNotUpgrades(t *testing.T) {
 		if err != nil || resp.StatusCode != 101 {
 			t.Fatalf("%s: upgrade: %v, %v", mode, resp, err)
 		}
-		// This begins after the upgrade and ends by the time limit that both have.
+		// This request starts after the upgrade and has the same timeout. Once it times out, the
+		// upgraded connection has outlived the timeout too.
 		if a := ask(t, port, "GET /t/hang HTTP/1.1", "Host: f.example"); a.Status != 504 {
-			t.Errorf("%s: an answer that does not come: got %d, want 504", mode, a.Status)
+			t.Errorf("%s: hanging backend: got %d, want 504", mode, a.Status)
 		}
 		_, _ = io.WriteString(conn, "still there\n")
 		if line, err := upgraded.ReadString('\n'); line != "still there\n" {
 			t.Errorf("%s: the upgraded connection answered %q, %v", mode, line, err)
 		}
 		if body, err := get(fmt.Sprintf("http://127.0.0.1:%d/t/stall", port)); err == nil {
-			t.Errorf("%s: an answer that stops on its way ended well: %q", mode, body)
+			t.Errorf("%s: a stalled response completed without an error: %q", mode, body)
 		}
 		if a := ask(t, port, "GET /long HTTP/1.1", "Host: f.example"); a.Status != 200 {
-			t.Errorf("%s: a time limit of years: got %d, want 200", mode, a.Status)
+			t.Errorf("%s: very long timeout: got %d, want 200", mode, a.Status)
 		}
 	}
 }
 
-// get reads a whole body as the host f.example.
+// get requests url with the host f.example and returns the response body.
 func get(url string) (string, error) {
 	q, err := http.NewRequest(http.MethodGet, url, nil)
 	if err != nil {

@@ -17,13 +17,12 @@ import (
 	"aether.io/aether/internal/envoy/route"
 )
 
-// allocated is the bytes that Envoy has allocated, once it is done with freeing and
-// allocating: the same, but for a thousandth, for a while.
+// allocated returns Envoy's allocated bytes once 100 consecutive samples each differ by at most 0.1%.
 func (r *rig) allocated(t *testing.T) int64 {
 	t.Helper()
 	var last int64
 	same := 0
-	await(t, "memory that stands still", func() bool {
+	await(t, "memory use to stabilize", func() bool {
 		var page struct{ Allocated string }
 		if err := json.Unmarshal([]byte(r.get("/memory")), &page); err != nil {
 			return false
@@ -41,9 +40,9 @@ func (r *rig) allocated(t *testing.T) int64 {
 	return last
 }
 
-// TestAFootprintIsWhatEnvoyTakes keeps the estimate, by which routes are left out, to what
-// Envoy really takes: hardly less, and not a multiple more.
-func TestAFootprintIsWhatEnvoyTakes(t *testing.T) {
+// The memory quota rejects routes based on the estimate, so it must be between 0.8 and 3 times Envoy's
+// actual use.
+func TestFootprintMatchesEnvoyMemory(t *testing.T) {
 	const table, routes = "ns/gw/80", 1000
 	regex := func(pattern string) func(*envoy.Route) {
 		return func(x *envoy.Route) { x.Path = envoy.PathMatch{Kind: envoy.PathRegex, Value: pattern} }
@@ -53,15 +52,15 @@ func TestAFootprintIsWhatEnvoyTakes(t *testing.T) {
 		wild.Origins = append(wild.Origins, fmt.Sprintf("https://*.a%d.example:444", i))
 	}
 	for name, change := range map[string]func(*envoy.Route){
-		"a prefix":                    func(*envoy.Route) {},
-		"a short regular expression":  regex("/shop/[0-9]+"),
-		"a long text":                 regex("/" + strings.Repeat("a", 900)),
-		"repetition":                  regex("/[a-z]{500}"),
-		"dots and stars":              regex("/" + strings.Repeat("a.*", 20)),
-		"alternatives":                regex("/(" + strings.Repeat("abc|", 50) + "d)"),
-		"groups":                      regex("/" + strings.Repeat("(a)", 50)),
-		"conditions on headers":       func(x *envoy.Route) { x.Headers = headers(16, "v", false) },
-		"regular expressions of them": func(x *envoy.Route) { x.Headers = headers(16, "v[0-9]+", true) },
+		"a prefix":                   func(*envoy.Route) {},
+		"a short regular expression": regex("/shop/[0-9]+"),
+		"a long literal":             regex("/" + strings.Repeat("a", 900)),
+		"repetition":                 regex("/[a-z]{500}"),
+		"dots and stars":             regex("/" + strings.Repeat("a.*", 20)),
+		"alternatives":               regex("/(" + strings.Repeat("abc|", 50) + "d)"),
+		"groups":                     regex("/" + strings.Repeat("(a)", 50)),
+		"conditions on headers":      func(x *envoy.Route) { x.Headers = headers(16, "v", false) },
+		"header regexes":             func(x *envoy.Route) { x.Headers = headers(16, "v[0-9]+", true) },
 		"many backends": func(x *envoy.Route) {
 			for i := range 15 {
 				x.Backends = append(x.Backends, envoy.WeightedBackend{Cluster: fmt.Sprintf("ns/c%d/80", i), Weight: 1})
@@ -83,7 +82,7 @@ func TestAFootprintIsWhatEnvoyTakes(t *testing.T) {
 			}
 			took := r.grows(t, table, port, host)
 			if ratio := float64(estimate) / float64(took); ratio < 0.8 || ratio > 3 {
-				t.Errorf("%d routes take %d bytes each, the estimate is %d: %.2f of it", routes, took/routes, estimate/routes, ratio)
+				t.Errorf("%d routes use %d bytes each, the estimate is %d (ratio %.2f)", routes, took/routes, estimate/routes, ratio)
 			}
 		})
 	}
@@ -105,8 +104,8 @@ func TestAFootprintIsWhatEnvoyTakes(t *testing.T) {
 	})
 }
 
-// TestEachClusterHasItsCertificates: one bundle is in Envoy as often as there are clusters of it.
-func TestEachClusterHasItsCertificates(t *testing.T) {
+// Envoy stores a separate copy of a certificate bundle for each cluster that uses it.
+func TestCertificateFootprintPerCluster(t *testing.T) {
 	for name, c := range map[string]struct {
 		clusters    int64
 		authorities int
@@ -123,7 +122,7 @@ func TestEachClusterHasItsCertificates(t *testing.T) {
 			})
 		})
 	}
-	t.Run("the system's", func(t *testing.T) {
+	t.Run("system CA bundle", func(t *testing.T) {
 		pem := authorities(t, 390)
 		file := filepath.Join(t.TempDir(), "ca.crt")
 		if err := os.WriteFile(file, pem, 0o600); err != nil {
@@ -136,7 +135,7 @@ func TestEachClusterHasItsCertificates(t *testing.T) {
 			return secured(i, envoy.UpstreamTLS{TrustFile: file})
 		})
 	})
-	t.Run("a long chain of its own", func(t *testing.T) {
+	t.Run("long client certificate chain", func(t *testing.T) {
 		by := newAuthority(t, "authority", nil)
 		shown := by.secret(t, "ns/shown", ecKey(), "a.example")
 		shown.Chain = append(shown.Chain, authorities(t, 1400)...)
@@ -163,7 +162,7 @@ func secured(i int, tls envoy.UpstreamTLS) []model {
 	return []model{envoy.Endpoints{Cluster: name}, envoy.Cluster{Name: name, ConnectTimeout: time.Second, TLS: &tls}}
 }
 
-// requireClusters is that Envoy takes for each of n clusters what the estimate says.
+// requireClusters creates n clusters and checks that the memory used by each is close to estimate.
 func requireClusters(t *testing.T, r *rig, n, estimate int64, each func(int) []model) {
 	t.Helper()
 	r.serve(t, envoy.Runtime{})
@@ -187,7 +186,8 @@ func headers(n int, value string, regex bool) []envoy.HeaderMatch {
 	return list
 }
 
-// grows is by how many bytes Envoy grows for hosts of a table, each with a scope of its own.
+// grows adds the hosts to a table in per-host mode and returns the increase in Envoy's memory, in
+// bytes.
 func (r *rig) grows(t *testing.T, table string, port uint32, hosts ...envoy.VirtualHost) int64 {
 	t.Helper()
 	r.serve(t, envoy.Runtime{}, envoy.Scope{Table: table, Host: "*", PerHost: true}, envoy.Listener{

@@ -18,7 +18,7 @@ import (
 	"aether.io/aether/internal/envoy"
 )
 
-// forwarded is the headers by which backends learn where a request came from.
+// forwarded lists the headers that tell a backend where a request came from.
 var forwarded = []string{
 	"X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Port", "X-Forwarded-Prefix",
 	"X-Forwarded-Client-Cert", "Forwarded", "X-Real-Ip", "X-Aether-Scope", "X-Envoy-External-Address",
@@ -35,8 +35,8 @@ func told(a answer) map[string]string {
 	return got
 }
 
-// everything serves every host of a chain from one backend. The chain's name, bound port
-// and address are filled in.
+// everything starts a listener whose chains route all hosts to one backend, and returns its port. It
+// fills in the names, address and port.
 func everything(t *testing.T, r *rig, l envoy.Listener, chains ...envoy.Chain) uint32 {
 	t.Helper()
 	port := freePort(t)
@@ -76,13 +76,13 @@ func TestForwardingHeadersCannotBeForged(t *testing.T) {
 			send   []string
 			want   map[string]string
 		}{
-			"nobody is trusted, nothing is said": {want: own},
-			"nobody is trusted, all is forged":   {send: forgery, want: own},
-			"one hop is trusted and says all of it": {hops: 1, send: append(forgery[8:], forgery[:4]...), want: map[string]string{
+			"no trusted hops, no headers":     {want: own},
+			"no trusted hops, forged headers": {send: forgery, want: own},
+			"a trusted hop sends forwarding headers": {hops: 1, send: append(forgery[8:], forgery[:4]...), want: map[string]string{
 				"X-Forwarded-For": "6.6.6.6, 7.7.7.7,127.0.0.1", "X-Forwarded-Proto": "https", "X-Forwarded-Host": "evil.example", "X-Forwarded-Port": "1",
 			}},
-			"one hop is trusted and says nothing": {hops: 1, want: own},
-			"headers of a peer whose PROXY header is not believed, nobody is trusted": {
+			"a trusted hop sends no headers": {hops: 1, want: own},
+			"forged headers from an untrusted PROXY peer": {
 				listen: envoy.Listener{Proxied: envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: []string{"192.0.2.0/24"}}}, send: forgery, want: own,
 			},
 		} {
@@ -97,7 +97,7 @@ func TestForwardingHeadersCannotBeForged(t *testing.T) {
 	}
 }
 
-// proxyV2 is a version 2 header that says the connection comes from that IPv4 address.
+// proxyV2 returns a PROXY protocol version 2 header with the given IPv4 source address.
 func proxyV2(client string) string {
 	var b bytes.Buffer
 	b.WriteString("\r\n\r\n\x00\r\nQUIT\n\x21\x11\x00\x0c")
@@ -107,7 +107,7 @@ func proxyV2(client string) string {
 	return b.String()
 }
 
-func TestPROXYHeadersAreTakenByModeAndPeer(t *testing.T) {
+func TestProxyProtocolModesAndTrustedPeers(t *testing.T) {
 	r := newRig(t)
 	const v1 = "PROXY TCP4 198.51.100.7 10.9.9.9 4711 80\r\n"
 	nobody, us := []string{"192.0.2.0/24"}, []string{"192.0.2.0/24", "127.0.0.0/8"}
@@ -117,26 +117,26 @@ func TestPROXYHeadersAreTakenByModeAndPeer(t *testing.T) {
 		header  string
 		want    string // X-Forwarded-For
 	}{
-		"off, none":                           {envoy.Proxied{}, "", "127.0.0.1"},
-		"off, version 1":                      {envoy.Proxied{}, v1, refused},
-		"off, version 2":                      {envoy.Proxied{}, proxyV2("198.51.100.8"), refused},
-		"accepted of everyone, none":          {envoy.Proxied{Mode: envoy.ProxyAccept}, "", "127.0.0.1"},
-		"accepted of everyone, version 1":     {envoy.Proxied{Mode: envoy.ProxyAccept}, v1, "198.51.100.7"},
-		"accepted of everyone, version 2":     {envoy.Proxied{Mode: envoy.ProxyAccept}, proxyV2("198.51.100.8"), "198.51.100.8"},
-		"accepted of us, none":                {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, "", "127.0.0.1"},
-		"accepted of us, version 1":           {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, v1, "198.51.100.7"},
-		"accepted of us, version 2":           {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, proxyV2("198.51.100.8"), "198.51.100.8"},
-		"accepted of others, none":            {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, "", "127.0.0.1"},
-		"accepted of others, version 1":       {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, v1, "127.0.0.1"},
-		"accepted of others, a trusted one":   {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, proxyV2("192.0.2.1"), "127.0.0.1"},
-		"required of everyone, none":          {envoy.Proxied{Mode: envoy.ProxyRequire}, "", refused},
-		"required of everyone, version 1":     {envoy.Proxied{Mode: envoy.ProxyRequire}, v1, "198.51.100.7"},
-		"required of us, version 2":           {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: us}, proxyV2("198.51.100.8"), "198.51.100.8"},
-		"required of us, none":                {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: us}, "", refused},
-		"required of others, none":            {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, "", refused},
-		"required of others, version 1":       {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, v1, refused},
-		"required of others, a trusted one's": {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, proxyV2("192.0.2.1"), refused},
-		"required, a header that is cut off":  {envoy.Proxied{Mode: envoy.ProxyRequire}, "PROXY TCP4 198.51.100.7 4711 80\r\n", refused},
+		"off, no header":                           {envoy.Proxied{}, "", "127.0.0.1"},
+		"off, version 1":                           {envoy.Proxied{}, v1, refused},
+		"off, version 2":                           {envoy.Proxied{}, proxyV2("198.51.100.8"), refused},
+		"accepted, all trusted, no header":         {envoy.Proxied{Mode: envoy.ProxyAccept}, "", "127.0.0.1"},
+		"accepted, all trusted, version 1":         {envoy.Proxied{Mode: envoy.ProxyAccept}, v1, "198.51.100.7"},
+		"accepted, all trusted, version 2":         {envoy.Proxied{Mode: envoy.ProxyAccept}, proxyV2("198.51.100.8"), "198.51.100.8"},
+		"accepted, trusted peer, no header":        {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, "", "127.0.0.1"},
+		"accepted, trusted peer, version 1":        {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, v1, "198.51.100.7"},
+		"accepted, trusted peer, version 2":        {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, proxyV2("198.51.100.8"), "198.51.100.8"},
+		"accepted, untrusted peer, no header":      {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, "", "127.0.0.1"},
+		"accepted, untrusted peer, version 1":      {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, v1, "127.0.0.1"},
+		"accepted, untrusted peer, spoofed source": {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, proxyV2("192.0.2.1"), "127.0.0.1"},
+		"required, all trusted, no header":         {envoy.Proxied{Mode: envoy.ProxyRequire}, "", refused},
+		"required, all trusted, version 1":         {envoy.Proxied{Mode: envoy.ProxyRequire}, v1, "198.51.100.7"},
+		"required, trusted peer, version 2":        {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: us}, proxyV2("198.51.100.8"), "198.51.100.8"},
+		"required, trusted peer, no header":        {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: us}, "", refused},
+		"required, untrusted peer, no header":      {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, "", refused},
+		"required, untrusted peer, version 1":      {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, v1, refused},
+		"required, untrusted peer, spoofed source": {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, proxyV2("192.0.2.1"), refused},
+		"required, a header that is cut off":       {envoy.Proxied{Mode: envoy.ProxyRequire}, "PROXY TCP4 198.51.100.7 4711 80\r\n", refused},
 	} {
 		t.Run(name, func(t *testing.T) {
 			port := everything(t, r, envoy.Listener{Proxied: tc.proxied}, envoy.Chain{Port: 80})
@@ -153,7 +153,7 @@ func TestPROXYHeadersAreTakenByModeAndPeer(t *testing.T) {
 				got = told(decode(t, resp))["X-Forwarded-For"]
 			}
 			if got != tc.want {
-				t.Errorf("the backend was told %q, want %q (%v)", got, tc.want, err)
+				t.Errorf("backend got X-Forwarded-For %q, want %q (%v)", got, tc.want, err)
 			}
 		})
 	}

@@ -16,9 +16,9 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-var update = flag.Bool("update", false, "rewrite the goldens and delete those no test has")
+var update = flag.Bool("update", false, "rewrite golden files and delete unused ones")
 
-// model is anything that becomes a resource.
+// model is any value that can be encoded as a resource.
 type model interface {
 	Resource() (*resource.Resource, error)
 }
@@ -110,7 +110,7 @@ func goldens() map[string]model {
 	}
 }
 
-func TestModelsBecomeTheseResources(t *testing.T) {
+func TestResourcesMatchGoldens(t *testing.T) {
 	known := map[string]bool{}
 	for name, m := range goldens() {
 		t.Run(name, func(t *testing.T) {
@@ -168,7 +168,7 @@ func golden(t *testing.T, name string, got []byte) {
 	}
 }
 
-func TestEqualModelsGiveEqualBytes(t *testing.T) {
+func TestEncodingIsDeterministic(t *testing.T) {
 	for name := range goldens() {
 		first, err := goldens()[name].Resource()
 		if err != nil {
@@ -186,7 +186,7 @@ func TestEqualModelsGiveEqualBytes(t *testing.T) {
 	}
 }
 
-func TestTheOrderOfEndpointsChangesNothing(t *testing.T) {
+func TestEndpointOrderDoesNotAffectEncoding(t *testing.T) {
 	a, b := envoy.Address{IP: "10.0.0.1", Port: 80}, envoy.Address{IP: "10.0.0.2", Port: 80}
 	first, err := envoy.Endpoints{Cluster: "ns/a/80", Addresses: []envoy.Address{a, b}}.Resource()
 	if err != nil {
@@ -201,7 +201,7 @@ func TestTheOrderOfEndpointsChangesNothing(t *testing.T) {
 	}
 }
 
-func TestResourcesHaveTheTypesThatAreExported(t *testing.T) {
+func TestResourceTypeURLs(t *testing.T) {
 	want := map[string]string{
 		"listener-http": envoy.ListenerType, "scope-single": envoy.ScopedRouteType, "cluster-http1": envoy.ClusterType,
 		"endpoints": envoy.EndpointType, "runtime": envoy.RuntimeType,

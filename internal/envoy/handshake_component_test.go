@@ -25,7 +25,7 @@ import (
 	"aether.io/aether/test/framework/keypair"
 )
 
-// authority signs certificates.
+// authority is a root or intermediate CA.
 type authority struct {
 	*keypair.Pair
 	parent *authority
@@ -39,7 +39,7 @@ func newAuthority(t *testing.T, name string, parent *authority) *authority {
 	return &authority{keypair.Authority(t, name, parent.Pair), parent}
 }
 
-// leaf is a certificate with its chain up to, and without, the root.
+// leaf issues a certificate and returns it with its intermediates, excluding the root.
 func (a *authority) leaf(t *testing.T, key crypto.Signer, usage x509.ExtKeyUsage, hosts ...string) tls.Certificate {
 	t.Helper()
 	out := tls.Certificate{PrivateKey: key, Certificate: [][]byte{a.Sign(t, &x509.Certificate{
@@ -75,7 +75,7 @@ func rsaKey() crypto.Signer {
 	return key
 }
 
-// shown is the leaf that a server shows, and how many certificates come with it.
+// shown returns the server's leaf certificate and the length of its chain.
 func shown(port uint32, config *tls.Config) (*x509.Certificate, int, error) {
 	conn, err := tls.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port), config)
 	if err != nil {
@@ -86,7 +86,7 @@ func shown(port uint32, config *tls.Config) (*x509.Certificate, int, error) {
 	return peers[0], len(peers), nil
 }
 
-func TestTheCertificateIsChosenByServerNameAndKey(t *testing.T) {
+func TestCertificateSelection(t *testing.T) {
 	r := newRig(t)
 	root := newAuthority(t, "root", nil)
 	issuing := newAuthority(t, "issuing", newAuthority(t, "intermediate", root))
@@ -99,13 +99,13 @@ func TestTheCertificateIsChosenByServerNameAndKey(t *testing.T) {
 		host string
 		key  x509.PublicKeyAlgorithm
 	}{
-		"both keys would do":                {"first.example", "first.example", x509.ECDSA},
-		"the second host's":                 {"second.example", "second.example", x509.RSA},
+		"ECDSA is preferred":                {"first.example", "first.example", x509.ECDSA},
+		"SNI selects the second host":       {"second.example", "second.example", x509.RSA},
 		"a wildcard":                        {"x.wild.example", "*.wild.example", x509.ECDSA},
-		"no server name: the first host's":  {"", "first.example", x509.ECDSA},
-		"a name that none has: the first's": {"other.example", "first.example", x509.RSA},
-		"another letter case: the first's":  {"Second.Example", "first.example", x509.RSA},
-		"a wildcard is of one label only":   {"x.y.wild.example", "first.example", x509.RSA},
+		"no SNI uses the first host":        {"", "first.example", x509.ECDSA},
+		"unknown SNI uses the first host":   {"other.example", "first.example", x509.RSA},
+		"SNI matching is case-sensitive":    {"Second.Example", "first.example", x509.RSA},
+		"a wildcard matches only one label": {"x.y.wild.example", "first.example", x509.RSA},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := &tls.Config{RootCAs: root.Pool(), ServerName: tc.sni, InsecureSkipVerify: tc.sni != "second.example"}
@@ -114,7 +114,7 @@ func TestTheCertificateIsChosenByServerNameAndKey(t *testing.T) {
 				t.Fatal(err)
 			}
 			if leaf.DNSNames[0] != tc.host || leaf.PublicKeyAlgorithm != tc.key {
-				t.Errorf("shown %v with %s", leaf.DNSNames, leaf.PublicKeyAlgorithm)
+				t.Errorf("got a certificate for %v with key type %s", leaf.DNSNames, leaf.PublicKeyAlgorithm)
 			}
 			if n != 3 {
 				t.Errorf("%d certificates were sent, want the leaf and both intermediate ones", n)
@@ -123,7 +123,7 @@ func TestTheCertificateIsChosenByServerNameAndKey(t *testing.T) {
 	}
 }
 
-func TestOnlySoundVersionsAndCiphersAreTaken(t *testing.T) {
+func TestTLSVersionsAndCipherSuites(t *testing.T) {
 	r := newRig(t)
 	root := newAuthority(t, "root", nil)
 	r.serve(t, root.secret(t, "ns/rsa", rsaKey(), "a.example"), root.secret(t, "ns/ec", ecKey(), "a.example"))
@@ -135,9 +135,9 @@ func TestOnlySoundVersionsAndCiphersAreTaken(t *testing.T) {
 		return &tls.Config{MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{id}}
 	}
 	for name, tc := range map[string]struct {
-		port   uint32
-		config *tls.Config
-		taken  bool
+		port     uint32
+		config   *tls.Config
+		accepted bool
 	}{
 		"TLS 1.3":                         {usual, &tls.Config{MinVersion: tls.VersionTLS13}, true},
 		"TLS 1.2":                         {usual, &tls.Config{MaxVersion: tls.VersionTLS12}, true},
@@ -153,13 +153,13 @@ func TestOnlySoundVersionsAndCiphersAreTaken(t *testing.T) {
 		"AES-256-GCM by ECDHE with ECDSA": {usual, suite(tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384), true},
 	} {
 		tc.config.RootCAs, tc.config.ServerName = root.Pool(), "a.example"
-		if _, _, err := shown(tc.port, tc.config); (err == nil) != tc.taken {
-			t.Errorf("%s: %v, want taken %v", name, err, tc.taken)
+		if _, _, err := shown(tc.port, tc.config); (err == nil) != tc.accepted {
+			t.Errorf("%s: %v, want accepted %v", name, err, tc.accepted)
 		}
 	}
 }
 
-func TestClientsShowCertificatesThatVerify(t *testing.T) {
+func TestClientCertificateVerification(t *testing.T) {
 	r := newRig(t)
 	root := newAuthority(t, "root", nil)
 	clients, others := newAuthority(t, "clients", nil), newAuthority(t, "others", nil)
@@ -175,20 +175,20 @@ func TestClientsShowCertificatesThatVerify(t *testing.T) {
 		NotBefore: time.Now().Add(-2 * time.Hour), NotAfter: time.Now().Add(-time.Hour), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}, clients.Pair).TLS()
 	for name, tc := range map[string]struct {
-		shows []tls.Certificate
-		taken bool
+		shows    []tls.Certificate
+		accepted bool
 	}{
-		"none":                                   {nil, false},
-		"one of the authority":                   {[]tls.Certificate{clients.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)}, true},
-		"one below an intermediate":              {[]tls.Certificate{under.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)}, true},
-		"one of another authority":               {[]tls.Certificate{others.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)}, false},
-		"one that is for servers":                {[]tls.Certificate{clients.leaf(t, ecKey(), x509.ExtKeyUsageServerAuth)}, false},
-		"one that has expired":                   {[]tls.Certificate{expired}, false},
-		"the authority's, without being its own": {[]tls.Certificate{{Certificate: [][]byte{clients.Cert.Raw}, PrivateKey: others.Key}}, false},
+		"none":                      {nil, false},
+		"issued by the trusted CA":  {[]tls.Certificate{clients.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)}, true},
+		"issued by an intermediate": {[]tls.Certificate{under.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)}, true},
+		"issued by another CA":      {[]tls.Certificate{others.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)}, false},
+		"server certificate":        {[]tls.Certificate{clients.leaf(t, ecKey(), x509.ExtKeyUsageServerAuth)}, false},
+		"expired certificate":       {[]tls.Certificate{expired}, false},
+		"wrong private key":         {[]tls.Certificate{{Certificate: [][]byte{clients.Cert.Raw}, PrivateKey: others.Key}}, false},
 	} {
-		for port, taken := range map[uint32]bool{strict: tc.taken, lenient: true} {
-			if port == lenient && name[0] == 't' { // a proof that is false is no certificate at all
-				taken = false
+		for port, accepted := range map[uint32]bool{strict: tc.accepted, lenient: true} {
+			if port == lenient && name == "wrong private key" { // an invalid signature fails the handshake in any mode
+				accepted = false
 			}
 			client := clientFor(port, &tls.Config{RootCAs: root.Pool(), Certificates: tc.shows}, true)
 			resp, err := client.Get(fmt.Sprintf("https://a.example:%d/", port))
@@ -199,16 +199,16 @@ func TestClientsShowCertificatesThatVerify(t *testing.T) {
 				}
 			}
 			client.CloseIdleConnections()
-			if (err == nil) != taken {
-				t.Errorf("%s, optional %v: %v, want taken %v", name, port == lenient, err, taken)
+			if (err == nil) != accepted {
+				t.Errorf("%s, optional %v: %v, want accepted %v", name, port == lenient, err, accepted)
 			}
 		}
 	}
 }
 
-// One client keeps its connection, another makes new ones, while certificate and client
-// authorities are replaced by discovery of secrets alone.
-func TestACertificateIsReplacedWhileConnectionsLive(t *testing.T) {
+// The server certificate and client CAs are rotated over SDS while two clients send requests. One
+// reuses its connection and the other opens new ones.
+func TestCertificateRotationDropsNoRequests(t *testing.T) {
 	r := newRig(t)
 	root, clients := newAuthority(t, "root", nil), newAuthority(t, "clients", nil)
 	mine := clients.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)
@@ -270,10 +270,10 @@ func TestACertificateIsReplacedWhileConnectionsLive(t *testing.T) {
 		return err == nil
 	}
 	if get(theirs) {
-		t.Error("a client of an authority that is not there yet was served")
+		t.Error("a client was accepted before its CA was trusted")
 	}
 	r.serve(t, envoy.Trust{Name: "ns/clients", Authorities: append(clients.CertPEM(), more.CertPEM()...)})
-	await(t, "the second authority", func() bool { return get(theirs) }, func() string { return r.get("/certs") })
+	await(t, "the second CA", func() bool { return get(theirs) }, func() string { return r.get("/certs") })
 	at := sent.Load()
 	await(t, "more requests", func() bool { return sent.Load() > at+20 }, func() string { return fmt.Sprint(sent.Load()) })
 	close(stop)
@@ -282,5 +282,5 @@ func TestACertificateIsReplacedWhileConnectionsLive(t *testing.T) {
 		t.Errorf("%d of %d requests failed", failed.Load(), sent.Load())
 	}
 	r.serve(t, envoy.Trust{Name: "ns/clients", Authorities: more.CertPEM()})
-	await(t, "the first authority to be gone", func() bool { return !get(mine) }, func() string { return r.get("/certs") })
+	await(t, "removal of the first CA", func() bool { return !get(mine) }, func() string { return r.get("/certs") })
 }

@@ -19,16 +19,16 @@ import (
 )
 
 const (
-	// handshakeTimeout bounds how long a client may take to say its server name and to
-	// finish its TLS handshake.
+	// handshakeTimeout limits how long a client may take to send its SNI and to complete the TLS
+	// handshake.
 	handshakeTimeout = 10 * time.Second
 
-	// secretWait bounds what a chain whose certificate is not answered holds back: the
-	// listener's other chains. The chain itself refuses connections without it.
+	// secretWait limits how long a missing SDS secret delays a listener's other filter chains. The
+	// affected chain rejects connections until the secret arrives.
 	secretWait = 5 * time.Second
 )
 
-// Validate tells whether Envoy will take the listener. Errors are *InvalidError.
+// Validate returns an *InvalidError if Envoy would reject the listener.
 func (l Listener) Validate() error { return attribute(l.Origin, within("listener "+l.Name, l.check())) }
 
 func (l Listener) check() error {
@@ -45,7 +45,7 @@ func (l Listener) check() error {
 		return within("PROXY protocol", err)
 	}
 	if len(l.Chains) == 0 {
-		return invalid("chains", "there are none")
+		return invalid("chains", "at least one is required")
 	}
 	var names, reached []string
 	for _, c := range l.Chains {
@@ -56,10 +56,10 @@ func (l Listener) check() error {
 		reached = append(reached, c.reach()...)
 	}
 	if name, ok := check.Duplicate(names); ok {
-		return invalid("chain "+name, "is there twice")
+		return invalid("chain "+name, "is listed more than once")
 	}
 	if by, ok := check.Duplicate(reached); ok {
-		return invalid("chains", "two are reached by %s", by)
+		return invalid("chains", "more than one chain matches %s", by)
 	}
 	return nil
 }
@@ -69,11 +69,11 @@ func (c Chain) check() error {
 		return within("name", err)
 	}
 	if len(c.SNI) > 0 && len(c.Secrets) == 0 {
-		return invalid("server names", "there is no certificate")
+		return invalid("server names", "a certificate is required")
 	}
 	for _, name := range c.SNI {
 		if name == anyHost {
-			return invalid("server names", "* is written as no name at all")
+			return invalid("server names", "use an empty list instead of * to match all names")
 		}
 		if err := check.Host(name); err != nil {
 			return within(fmt.Sprintf("server name %q", name), err)
@@ -85,25 +85,25 @@ func (c Chain) check() error {
 		}
 	}
 	if len(c.Secrets) == 0 && (c.Clients != ClientCertificates{} || c.MinTLS13) {
-		return invalid("TLS", "there is no certificate")
+		return invalid("TLS", "a certificate is required")
 	}
 	if c.Clients.Trust != "" {
 		if err := check.Name(c.Clients.Trust); err != nil {
 			return within("trust", err)
 		}
 	} else if c.Clients.Optional {
-		return invalid("trust", "there are none")
+		return invalid("trust", "CA certificates are required for optional client verification")
 	}
 	if c.Port > math.MaxUint16 {
-		return invalid("port", "%d is no port", c.Port)
+		return invalid("port", "%d is not a valid port", c.Port)
 	}
 	if strings.ContainsAny(c.AccessLog, "\x00\r\n") {
-		return invalid("access log", "path has a line break")
+		return invalid("access log", "path must not contain a line break or NUL")
 	}
 	return nil
 }
 
-// reach says how connections come to the chain. No two chains may share a way.
+// reach describes the connections that the chain matches. Each entry must be unique within a listener.
 func (c Chain) reach() []string {
 	switch {
 	case len(c.Secrets) == 0:
@@ -114,7 +114,7 @@ func (c Chain) reach() []string {
 	return c.SNI
 }
 
-// Resource encodes the listener under its own name.
+// Resource validates and encodes the listener.
 func (l Listener) Resource() (*resource.Resource, error) {
 	if err := l.Validate(); err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (l Listener) Resource() (*resource.Resource, error) {
 		Name:                          l.Name,
 		Address:                       wire.SocketAddress(l.Address, l.Port),
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
-		// With it two processes could bind the port and each get a part of the traffic.
+		// With SO_REUSEPORT, a second process could bind the port and take part of the traffic.
 		EnableReusePort: wrapperspb.Bool(false),
 	}
 	var tls bool
@@ -145,7 +145,7 @@ func (l Listener) Resource() (*resource.Resource, error) {
 	return encode(l.Name, m, l.Origin)
 }
 
-// inspect adds what looks at the first bytes of each connection.
+// inspect adds the PROXY protocol and TLS inspector listener filters, if needed.
 func (l Listener) inspect(m *listenerv3.Listener, tls bool) error {
 	if l.Proxied.Mode != ProxyOff {
 		f, err := l.Proxied.filter()
@@ -170,8 +170,8 @@ func (l Listener) inspect(m *listenerv3.Listener, tls bool) error {
 	return nil
 }
 
-// encode makes the filter chain for one way to it; inspected says that the listener looks
-// for TLS, so that plain connections can be told from it.
+// encode builds the filter chain for one group of peers. inspected means that the listener has a TLS
+// inspector, so a plaintext chain can match on the transport protocol.
 func (c Chain) encode(inspected bool, way reached) (*listenerv3.FilterChain, error) {
 	http, err := hcm.Config{
 		Table:       c.Name,

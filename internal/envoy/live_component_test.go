@@ -16,7 +16,7 @@ import (
 	"aether.io/aether/internal/envoy"
 )
 
-func TestATableThatGrowsPastOneScopeLosesNoRequest(t *testing.T) {
+func TestSwitchToPerHostScopesDropsNoRequests(t *testing.T) {
 	r := newRig(t)
 	port := freePort(t)
 	const table = "ns/gw/80"
@@ -35,7 +35,7 @@ func TestATableThatGrowsPastOneScopeLosesNoRequest(t *testing.T) {
 	var clients sync.WaitGroup
 	lost := make(chan int, 1)
 	for _, host := range []string{"a.example", "x.wild.example", "A.example:80"} {
-		clients.Go(func() { // until stop
+		clients.Go(func() { // runs until stop is closed
 			for {
 				select {
 				case <-stop:
@@ -53,11 +53,11 @@ func TestATableThatGrowsPastOneScopeLosesNoRequest(t *testing.T) {
 	}
 	r.serve(t, scopes(table, true, hosts)...)
 	r.serve(t, listener(true))
-	await(t, "the miss path", func() bool { return strings.Contains(r.get("/config_dump?resource=dynamic_listeners"), "aether.miss") },
+	await(t, "the fallback filter", func() bool { return strings.Contains(r.get("/config_dump?resource=dynamic_listeners"), "aether.miss") },
 		func() string { return r.get("/config_dump?resource=dynamic_listeners") })
 	for _, host := range []string{"a.example", "x.wild.example", "A.example:80"} {
 		if got := status(port, host); got != http.StatusOK {
-			t.Errorf("%s: %d after it grew", host, got)
+			t.Errorf("%s: got %d after the switch to per-host scopes", host, got)
 		}
 	}
 	close(stop)
@@ -69,7 +69,7 @@ func TestATableThatGrowsPastOneScopeLosesNoRequest(t *testing.T) {
 	}
 }
 
-// status is one request's status on a connection of its own, 0 if it got none.
+// status sends a request on a new connection and returns the response status, or 0 on error.
 func status(port uint32, host string) int {
 	conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
@@ -86,7 +86,7 @@ func status(port uint32, host string) int {
 	return resp.StatusCode
 }
 
-func TestAWebSocketIsUpgradedAndOutlivesAScopeUpdate(t *testing.T) {
+func TestWebSocketSurvivesScopeUpdate(t *testing.T) {
 	r := newRig(t)
 	port := freePort(t)
 	const table = "ns/gw/80"
@@ -120,7 +120,7 @@ func TestAWebSocketIsUpgradedAndOutlivesAScopeUpdate(t *testing.T) {
 	say("before")
 	hosts[0].Routes = nil
 	r.serve(t, scopes(table, true, hosts)...)
-	await(t, "the route to go", func() bool {
+	await(t, "removal of the route", func() bool {
 		return !strings.Contains(r.get("/config_dump"), "ns/a/0/0")
 	}, func() string { return r.get("/config_dump") })
 	say("after")

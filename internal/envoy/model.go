@@ -1,7 +1,7 @@
-// Package envoy turns the routing model into Envoy resources; its folder bootstrap turns
-// deploy-time flags into an Envoy bootstrap. It decides nothing: what is to be served is
-// in the model, how stock Envoy is made to serve it is here. Every model is checked
-// before it is encoded. Equal models give equal bytes.
+// Package envoy converts the routing model into xDS resources for stock Envoy. It makes no routing
+// decisions: the model describes the desired behavior, and this package expresses it as Envoy
+// configuration. Every model is validated before it is encoded, and the encoding is deterministic. The
+// bootstrap subpackage generates Envoy's startup configuration.
 package envoy
 
 import (
@@ -15,80 +15,79 @@ import (
 type Listener struct {
 	Name    string // <ns>/<gateway>/<port>
 	Address string // IP to bind
-	Port    uint32 // port to bind, offset already added
+	Port    uint32 // port to bind, including any port offset
 	Chains  []Chain
 	Proxied Proxied
 	Origin  []object.Key
 }
 
-// Proxied is what is made of PROXY protocol headers (versions 1 and 2) in front of
-// connections. The zero Proxied takes them for an error of the client.
+// Proxied configures support for PROXY protocol versions 1 and 2. The zero value treats a PROXY header
+// as a client error.
 type Proxied struct {
 	Mode ProxyMode
-	// Trusted is the CIDRs of the peers whose header is believed; empty: every peer's.
-	// Others are refused if headers are required, and else served under their own
-	// address, whatever their header says.
+	// Trusted lists the CIDRs of peers whose PROXY header is trusted. If it is empty, all peers are
+	// trusted. Untrusted peers are rejected in ProxyRequire mode. Otherwise they are served, and the
+	// address in their header is ignored.
 	Trusted []string
 }
 
-// ProxyMode says whether connections begin with a PROXY header.
+// ProxyMode controls whether connections start with a PROXY header.
 type ProxyMode uint8
 
-// The modes: never, if there is one, always.
+// Values of ProxyMode: the header is forbidden, optional or required.
 const (
 	ProxyOff ProxyMode = iota
 	ProxyAccept
 	ProxyRequire
 )
 
-// Chain is one filter chain: one route table behind one way of being reached.
+// Chain is a filter chain. It serves one route table on the connections that it matches.
 type Chain struct {
 	Name      string   // the route table's name: <ns>/<gateway>/<port> for HTTP, <ns>/<gateway>/<section> for HTTPS
-	SNI       []string // server names, "*.x" for wildcards; empty: every name. Only with Secrets
-	Secrets   []string // SDS names of the certificates; empty: plain HTTP
-	PerHost   bool     // one scope a host with the miss path, else all hosts in one scope
-	AccessLog string   // path of the JSON lines access log; empty: none
-	Collector bool     // access logs and traces go to the Collector that there is
+	SNI       []string // server names, exact or "*.x"; empty matches all; requires Secrets
+	Secrets   []string // SDS names of the certificates; empty means plain HTTP
+	PerHost   bool     // use one scope per host plus a fallback scope, instead of a single scope
+	AccessLog string   // path of the JSON Lines access log; empty disables it
+	Collector bool     // export access logs and traces to the Collector
 
-	TrustedHops uint32 // proxies in front whose X-Forwarded-* headers are believed
-	Port        uint32 // the port as clients know it, for X-Forwarded-Port
+	TrustedHops uint32 // number of proxies in front whose X-Forwarded-* headers are trusted
+	Port        uint32 // port that clients connect to, used for X-Forwarded-Port
 
-	MinTLS13 bool // refuse TLS 1.2, the oldest version that is served otherwise
+	MinTLS13 bool // require TLS 1.3; otherwise the minimum is TLS 1.2
 	Clients  ClientCertificates
 }
 
-// ClientCertificates is what a chain with Secrets asks of its clients. The zero value
-// asks for no certificate.
+// ClientCertificates configures client certificate verification on a TLS chain. The zero value
+// requests no certificate.
 type ClientCertificates struct {
-	Trust    string // SDS name of the Trust that they are verified by
-	Optional bool   // also serve clients without a certificate, or with one that does not verify
+	Trust    string // SDS name of the Trust used to verify clients
+	Optional bool   // also accept clients whose certificate is missing or invalid
 }
 
-// Scope is the routes of one (table, host), or of the whole table if Host is "*":
-// then it holds every virtual host that has no scope of its own.
+// Scope is an Envoy route scope that holds the routes for one host of a route table. If Host is "*",
+// it holds all virtual hosts of the table that have no scope of their own.
 type Scope struct {
 	Table        string
 	Host         string // exact host in lower case, or "*"
 	PerHost      bool   // the table is in scope-per-host mode
 	VirtualHosts []VirtualHost
-	Elsewhere    []string // hosts of other tables of the port, which get 421; only where Host is "*"
+	Elsewhere    []string // hosts served by other tables on the same port, which get 421; requires Host "*"
 	Origin       []object.Key
 }
 
-// VirtualHost is the routes of one host in the order in which they are tried.
-// A request that none matches gets 404.
+// VirtualHost holds the routes of one host in match order. A request that matches no route gets 404.
 type VirtualHost struct {
-	Port   uint32 // the listener's, as the Gateway says it: redirects go by it; 0: the scheme's
-	Secure bool   // the listener's protocol is HTTPS: redirects go by it
+	Port   uint32 // Gateway listener port, used for redirects; 0 means the scheme's default
+	Secure bool   // whether the listener uses HTTPS, used for redirects
 
 	Host   string // exact, "*.x" or "*"; lower case
 	Routes []Route
 }
 
-// Route is one match of one rule; what is in it is documented in its own package.
+// Route is one match of a route rule, with its filters and backends. See [route.Route].
 type Route = route.Route
 
-// PathMatch says which paths match.
+// PathMatch is a condition on the request path.
 type PathMatch = route.PathMatch
 
 // PathKind is how a path is compared.
@@ -100,7 +99,7 @@ type HeaderMatch = route.HeaderMatch
 // QueryMatch is one query parameter condition.
 type QueryMatch = route.QueryMatch
 
-// WeightedBackend is one share of a route's requests.
+// WeightedBackend receives a weighted share of a route's requests.
 type WeightedBackend = route.Backend
 
 // The ways to compare a path.
@@ -112,69 +111,69 @@ const (
 
 // Cluster is one port of one Service.
 type Cluster struct {
-	Name           string // <ns>/<service>/<port>, with @<ns>/<gateway> if that Gateway's certificate is shown
+	Name           string // <ns>/<service>/<port>, plus @<ns>/<gateway> if it presents that Gateway's client certificate
 	ConnectTimeout time.Duration
 	Protocol       Protocol
-	TLS            *UpstreamTLS // nil: plaintext
+	TLS            *UpstreamTLS // nil means plaintext
 	Origin         []object.Key
 }
 
-// Protocol is what the backend speaks.
+// Protocol is the HTTP version used to connect to a backend.
 type Protocol uint8
 
-// The protocols of backends.
+// Supported backend protocols.
 const (
 	HTTP1 Protocol = iota
 	HTTP2
 )
 
-// UpstreamTLS is how a cluster's endpoints are spoken to by TLS: whom to ask for, whom to
-// believe, and what to show. There is no TLS that believes anyone.
+// UpstreamTLS configures TLS to a cluster's endpoints. Server certificate verification cannot be
+// disabled.
 type UpstreamTLS struct {
-	ServerName  string        // asked for (SNI): exact, lower case
-	Names       []SubjectName // the certificate must bear one of them; never empty
-	Trust       string        // SDS name of a Trust; empty: TrustFile
-	TrustFile   string        // path of a PEM bundle beside the proxy; empty: Trust
-	Certificate string        // SDS name of the Secret that is shown; empty: none
+	ServerName  string        // SNI to send; lower case, no wildcard
+	Names       []SubjectName // the server certificate must have one of these names; required
+	Trust       string        // SDS name of a Trust; set either this or TrustFile
+	TrustFile   string        // path of a PEM CA bundle on the proxy's file system
+	Certificate string        // SDS name of the client certificate's Secret; optional
 }
 
-// SubjectName is a subject alternative name that a backend's certificate may bear.
+// SubjectName is an accepted subject alternative name of a backend's certificate.
 type SubjectName struct {
-	URI   bool   // Value is a whole URI, else a host in lower case
-	Value string // a host may be "*.x": every name below x
+	URI   bool   // Value is a full URI instead of a lower-case hostname
+	Value string // the hostname "*.x" matches all subdomains of x
 }
 
-// Trust is the certificates of authorities, checked before it gets here.
+// Trust is a bundle of CA certificates that the caller has already validated.
 type Trust struct {
 	Name        string // <ns>/<policy>/backend-ca
 	Authorities []byte // PEM
 	Origin      []object.Key
 }
 
-// Endpoints is the addresses of one cluster, sorted, without duplicates.
+// Endpoints holds the sorted, unique addresses of one cluster.
 type Endpoints struct {
 	Cluster   string
 	Addresses []Address
 	Origin    []object.Key
 }
 
-// Address is where one endpoint listens, and the pod that does, if it is one.
+// Address is the address of an endpoint and, if known, the pod behind it.
 type Address struct {
 	IP             string
 	Port           uint32
-	Pod, Namespace string // of the pod; empty: not known
+	Pod, Namespace string // the pod's name and namespace; empty if unknown
 }
 
-// Collector is the OpenTelemetry Collector that proxies export to by OTLP over gRPC. It is
-// no process of ours, so plaintext to it is the operator's choice.
+// Collector is the OpenTelemetry Collector that proxies export to over OTLP/gRPC. It is not part of
+// Aether, so the operator decides whether to use TLS.
 type Collector struct {
-	Host string // a name or an IP address
+	Host string // hostname or IP address
 	Port uint32
-	TLS  *UpstreamTLS // nil: plaintext
+	TLS  *UpstreamTLS // nil means plaintext
 }
 
-// CollectorTLS is TLS to a collector that has a certificate for that name. By trustFile it
-// is verified, or if that is empty by the Trust called CollectorName.
+// CollectorTLS returns the TLS settings for a collector whose certificate is issued for serverName.
+// The CA certificates come from trustFile or, if that is empty, from the Trust named CollectorName.
 func CollectorTLS(serverName, trustFile string) *UpstreamTLS {
 	t := &UpstreamTLS{ServerName: serverName, Names: []SubjectName{{Value: serverName}}, TrustFile: trustFile}
 	if trustFile == "" {
@@ -183,7 +182,7 @@ func CollectorTLS(serverName, trustFile string) *UpstreamTLS {
 	return t
 }
 
-// Secret is one certificate with its key, checked before it gets here.
+// Secret is a certificate chain and private key that the caller has already validated.
 type Secret struct {
 	Name   string // <ns>/<name>
 	Chain  []byte // PEM
@@ -191,17 +190,17 @@ type Secret struct {
 	Origin []object.Key
 }
 
-// Runtime is the runtime layer of a scope: what changes in a running Envoy without
-// an update of any other resource.
+// Runtime is Envoy's runtime layer (RTDS). It holds settings that can change without updating any
+// other resource.
 type Runtime struct {
 	AccessLogs  map[string]AccessLog // by route table
-	Traces      map[string]float64   // by route table: the share of requests that are traced, 0 to 1
-	PodStats    map[string]bool      // by route table: whether requests are counted by pod
-	Connections map[string]uint32    // by listener: how many it holds at a time; absent: no limit
+	Traces      map[string]float64   // by route table: fraction of requests to trace, 0 to 1
+	PodStats    map[string]bool      // by route table: whether per-pod metrics are enabled
+	Connections map[string]uint32    // by listener: maximum concurrent connections; unlimited if absent
 	Origin      []object.Key
 }
 
-// AccessLog is which requests of a route table are logged.
+// AccessLog selects which requests of a route table are logged.
 type AccessLog struct {
 	Enabled       bool
 	SuccessSample uint32 // percent of successful requests; failures are always logged

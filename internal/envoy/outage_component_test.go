@@ -16,7 +16,7 @@ import (
 	"aether.io/aether/internal/envoy/bootstrap"
 )
 
-// accept takes connections until the test ends and hands each to serve.
+// accept listens on a free port and passes each connection to serve until the test ends.
 func accept(t *testing.T, serve func(net.Conn)) uint32 {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -42,32 +42,32 @@ func accept(t *testing.T, serve func(net.Conn)) uint32 {
 	return uint32(l.Addr().(*net.TCPAddr).Port)
 }
 
-// Whatever becomes of the collector, every request is answered, memory stays, and a metric
-// says what is wrong.
-func TestACollectorThatIsNoneCostsNoRequest(t *testing.T) {
+// During any collector outage, all requests must succeed, memory must stay bounded, and a metric must
+// show the failure.
+func TestCollectorOutageDoesNotAffectRequests(t *testing.T) {
 	const n = 400
 	for name, c := range map[string]struct {
 		collector func(t *testing.T) envoy.Collector
-		metric    string // that says so
+		metric    string // cluster stat that shows the failure
 		wrong     func(value int) bool
 	}{
-		"it is down": {
+		"connection refused": {
 			func(t *testing.T) envoy.Collector {
 				return envoy.Collector{Host: "127.0.0.1", Port: freePort(t)}
 			},
 			"upstream_cx_connect_fail", func(v int) bool { return v > 0 },
 		},
-		"it takes connections and never answers": {
+		"no response": {
 			func(t *testing.T) envoy.Collector {
 				return envoy.Collector{Host: "127.0.0.1", Port: accept(t, func(net.Conn) {})}
 			},
 			"upstream_rq_max_duration_reached", func(v int) bool { return v > 0 },
 		},
-		"its name does not resolve": {
+		"name does not resolve": {
 			func(*testing.T) envoy.Collector { return envoy.Collector{Host: "collector.invalid", Port: 4317} },
 			"membership_total", func(v int) bool { return v == 0 },
 		},
-		"it speaks another protocol": {
+		"wrong protocol": {
 			func(t *testing.T) envoy.Collector {
 				return envoy.Collector{Host: "127.0.0.1", Port: accept(t, func(c net.Conn) {
 					_, _ = io.WriteString(c, "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")
@@ -84,7 +84,7 @@ func TestACollectorThatIsNoneCostsNoRequest(t *testing.T) {
 				t.Helper()
 				began := time.Now()
 				if got := fetch(t, port, n, "/a"); got[http.StatusOK] != n {
-					t.Fatalf("answers: %v", got)
+					t.Fatalf("responses by status: %v", got)
 				}
 				return time.Since(began)
 			}
@@ -94,19 +94,19 @@ func TestACollectorThatIsNoneCostsNoRequest(t *testing.T) {
 			with := took()
 			took()
 			after := r.stat(t, "server.memory_allocated")
-			// A worker may keep 1024 spans, and 64 requests be under way.
+			// Allow for 1024 buffered spans per worker and 64 exports in flight.
 			if grown := after - before; grown > 32<<20 {
-				t.Errorf("Envoy has %d bytes more than before", grown)
+				t.Errorf("Envoy's memory grew by %d bytes", grown)
 			}
 			metric := "cluster." + envoy.CollectorName + "." + c.metric
 			await(t, metric, func() bool { return c.wrong(r.stat(t, metric)) }, func() string { return r.get("/stats?filter=aether-otel|open_?telemetry") })
-			t.Logf("%d requests: %s while nothing is exported, %s while it is; %d bytes more", n, without, with, after-before)
+			t.Logf("%d requests took %s without export and %s with export; memory grew by %d bytes", n, without, with, after-before)
 		})
 	}
 }
 
-// streamer is a server of echoing WebSockets, whose other answers are a line for each text
-// that it is given.
+// streamer starts a backend that echoes on WebSockets. For other requests, it streams one line per
+// string sent on the returned channel.
 func streamer(t *testing.T) (envoy.Address, chan<- string) {
 	t.Helper()
 	next := make(chan string)
@@ -124,7 +124,8 @@ func streamer(t *testing.T) (envoy.Address, chan<- string) {
 	})}), next
 }
 
-// opened sends a request and returns its answer's header and what reads on.
+// opened sends a request and returns the open connection, its reader and the response with an unread
+// body.
 func opened(t *testing.T, port uint32, lines ...string) (net.Conn, *bufio.Reader, *http.Response) {
 	t.Helper()
 	conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -142,7 +143,7 @@ func opened(t *testing.T, port uint32, lines ...string) (net.Conn, *bufio.Reader
 	return conn, in, resp
 }
 
-func TestAWebSocketAndADownloadOutliveEveryEdit(t *testing.T) {
+func TestStreamsSurviveRuntimeUpdates(t *testing.T) {
 	r := newRig(t)
 	port := telemetry(t, r, envoy.Collector{Host: "127.0.0.1", Port: freePort(t)})
 	to, next := streamer(t)
@@ -155,7 +156,7 @@ func TestAWebSocketAndADownloadOutliveEveryEdit(t *testing.T) {
 	}
 	_, _, download := opened(t, port, "GET /a/download HTTP/1.1")
 	defer download.Body.Close()
-	defer close(next) // before, because closing reads on to the end
+	defer close(next) // must run first, because Body.Close reads to the end of the stream
 	lines := bufio.NewReader(download.Body)
 	for i := range 20 {
 		l := layer(i%2 == 0, uint32(i*5), float64(i%3)/2)
@@ -178,7 +179,7 @@ func TestAWebSocketAndADownloadOutliveEveryEdit(t *testing.T) {
 	}
 }
 
-// pods are endpoints that are all one server, on addresses of their own.
+// pods returns n endpoints with distinct loopback addresses that all reach the same server.
 func pods(server envoy.Address, prefix string, n int) (list []envoy.Address) {
 	for i := range n {
 		list = append(list, envoy.Address{
@@ -188,7 +189,7 @@ func pods(server envoy.Address, prefix string, n int) (list []envoy.Address) {
 	return list
 }
 
-func TestSeriesByPodGoWhenPodsGo(t *testing.T) {
+func TestPerPodSeriesAreEvicted(t *testing.T) {
 	r := newRig(t, func(c *bootstrap.Config) { c.EvictStats = time.Second })
 	port := telemetry(t, r, envoy.Collector{Host: "127.0.0.1", Port: freePort(t)})
 	server := listen(t, "0.0.0.0", &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})})
@@ -208,7 +209,7 @@ func TestSeriesByPodGoWhenPodsGo(t *testing.T) {
 	await(t, "the endpoints", func() bool { return strings.Contains(r.get("/clusters"), "127.0.1.200:") }, func() string { return r.get("/clusters") })
 	fetch(t, port, 100, "/a")
 	if n := series("old"); n != 0 {
-		t.Errorf("%d series while it is off", n)
+		t.Errorf("got %d series while per-pod metrics are disabled", n)
 	}
 	r.runtime(t, envoy.Runtime{PodStats: map[string]bool{telemetryTable: true}})
 	await(t, "series of most pods", func() bool {

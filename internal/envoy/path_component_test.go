@@ -12,7 +12,8 @@ import (
 	"aether.io/aether/internal/envoy/route"
 )
 
-// escapes has every byte escaped, in both letter cases of its digits, alone and in a word.
+// escapes returns paths with every non-zero byte percent-encoded, in both cases, alone and within a
+// segment.
 func escapes() (list []string) {
 	for c := 1; c < 256; c++ {
 		for _, form := range []string{"/%%%02x", "/%%%02X", "/a%%%02xb", "/a%%%02XB/"} {
@@ -22,7 +23,7 @@ func escapes() (list []string) {
 	return list
 }
 
-// paths is ones in which everything meets.
+// paths returns n random paths that mix slashes, dot segments, parameters and escapes.
 func paths(n int) (list []string) {
 	random := rand.New(rand.NewPCG(1, 0))
 	parts := []string{"/", "/", "/", ".", "..", "%2e", "%2E", ";", ";x", "a", "%61", "%2f", "%5C", "%c3", "%C3", "~", "%7e", "..;", "!$&'()*+,=:@"}
@@ -37,13 +38,13 @@ func paths(n int) (list []string) {
 	return list
 }
 
-func TestPathsAreReadAsWeSay(t *testing.T) {
+func TestNormalPathMatchesEnvoy(t *testing.T) {
 	r := newRig(t)
 	_, port := edge(t, r)
 	for _, path := range append(escapes(), paths(2000)...) {
 		a := ask(t, port, "GET "+path+" HTTP/1.1", "Host: a.example")
 		if got := route.NormalPath(a.Header.Get("X-Path")); a.Status != 200 || got != route.NormalPath(path) {
-			t.Errorf("%s: status %d, Envoy reads %q, we %q", path, a.Status, a.Header.Get("X-Path"), route.NormalPath(path))
+			t.Errorf("%s: status %d, Envoy normalized to %q, NormalPath to %q", path, a.Status, a.Header.Get("X-Path"), route.NormalPath(path))
 		}
 	}
 }
@@ -62,7 +63,7 @@ func TestEscapesMatchInEitherLetterCase(t *testing.T) {
 	for _, tc := range []struct {
 		target string
 		status int
-		path   string // that the backend sees, or the client is told
+		path   string // path received by the backend, or the redirect's path
 	}{
 		{"/a.b%C3%A9", 200, "/a.b%C3%A9"},
 		{"/a.b%c3%a9?q", 200, "/a.b%c3%a9?q"},

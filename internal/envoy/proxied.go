@@ -18,7 +18,7 @@ func (p Proxied) check() error {
 		return fmt.Errorf("mode %d is unknown", p.Mode)
 	}
 	if p.Mode == ProxyOff && len(p.Trusted) > 0 {
-		return errors.New("there are trusted peers, and no header is taken")
+		return errors.New("trusted peers require mode Accept or Require")
 	}
 	for _, cidr := range p.Trusted {
 		if _, err := netip.ParsePrefix(cidr); err != nil {
@@ -28,7 +28,8 @@ func (p Proxied) check() error {
 	return nil
 }
 
-// filter reads the header before anything else looks at the connection.
+// filter returns the listener filter that reads the PROXY header. It must be the first listener
+// filter.
 func (p Proxied) filter() (*listenerv3.ListenerFilter, error) {
 	config, err := wire.Pack(&proxyv3.ProxyProtocol{AllowRequestsWithoutProxyProtocol: p.Mode == ProxyAccept})
 	if err != nil {
@@ -40,9 +41,10 @@ func (p Proxied) filter() (*listenerv3.ListenerFilter, error) {
 	}, nil
 }
 
-// split says by which peers the chains of a listener are reached. The filter reads
-// everybody's header and cannot be told whose to believe, so trusted peers get a chain
-// and others another, which asks for the peer's own address, or none at all.
+// split returns the groups of peers that each need a copy of every filter chain. Envoy's PROXY
+// protocol filter cannot be limited to trusted peers, so filter chain matching enforces trust.
+// Untrusted peers get a chain that ignores the header's address in ProxyAccept mode, and no chain in
+// ProxyRequire mode.
 func (p Proxied) split() []reached {
 	if p.Mode == ProxyOff || len(p.Trusted) == 0 {
 		return []reached{{}}
@@ -54,17 +56,17 @@ func (p Proxied) split() []reached {
 	return list
 }
 
-// reached is one way to a chain.
+// reached is a set of peers that is served by its own copy of a filter chain.
 type reached struct {
-	suffix string              // of the chain's name
-	by     []*corev3.CidrRange // peers; none: every peer that has no other way
-	direct bool                // the client's address is the peer's, whatever a header said
+	suffix string              // appended to the chain's name
+	by     []*corev3.CidrRange // peer addresses; empty matches all remaining peers
+	direct bool                // use the peer's address as the client address, ignoring any PROXY header
 }
 
 func ranges(cidrs []string) []*corev3.CidrRange {
 	var list []*corev3.CidrRange
 	for _, cidr := range cidrs {
-		if p, err := netip.ParsePrefix(cidr); err == nil { // all were checked
+		if p, err := netip.ParsePrefix(cidr); err == nil { // already validated
 			p = p.Masked()
 			list = append(list, &corev3.CidrRange{AddressPrefix: p.Addr().String(), PrefixLen: wrapperspb.UInt32(uint32(p.Bits()))})
 		}

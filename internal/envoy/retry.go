@@ -9,19 +9,21 @@ import (
 )
 
 const (
-	maxTries = 3 // of a request, each at another endpoint
+	maxTries = 3 // attempts per request, each on a different endpoint
 
-	// maxChoices bounds how often an endpoint is drawn anew that was tried already. The one
-	// that failed has the fewest requests, so the choice of the least busy of two prefers
-	// it: of two endpoints it is drawn three times in four.
+	// maxChoices limits how often Envoy repeats endpoint selection to avoid an endpoint it already
+	// tried. The limit is high because least-request balancing favors the failed endpoint, which has
+	// the fewest active requests. With two endpoints, it is picked three times out of four.
 	maxChoices = 20
 )
 
-// retryPolicy has a request that reached no endpoint tried at another: one that is gone
-// and not withdrawn yet costs no request. All three conditions say that nothing of it was
-// read, so it may be one of any method. The time limit is the route's, for all tries. It
-// stands here and not with the routes because it says nothing of them, and because their
-// updates would bear it.
+// retryPolicy retries a request on another endpoint if it never reached the first one, so a dead
+// endpoint that is still listed causes no errors. All three conditions guarantee that the backend did
+// not process the request, so retrying is safe for any method. The route's timeout covers all
+// attempts.
+//
+// The policy is set on the cluster because it is the same for all routes and would otherwise enlarge
+// every route update.
 func retryPolicy() (*routev3.RetryPolicy, error) {
 	previous, err := wire.Pack(&previousv3.PreviousHostsPredicate{})
 	return &routev3.RetryPolicy{

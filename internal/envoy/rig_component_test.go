@@ -24,12 +24,13 @@ import (
 	"aether.io/aether/internal/envoy/bootstrap"
 )
 
-// patience is how long a test waits for what must come. It asserts nothing about speed.
+// patience limits how long a test waits for an expected event. It is generous because it is not a
+// performance assertion.
 const patience = time.Minute
 
-// rig is a real Envoy started from our bootstrap and fed by a delta ADS server.
+// rig is a real Envoy that uses Aether's bootstrap and a test delta ADS server.
 type rig struct {
-	layers uint32 // runtime layers that were waited for
+	layers uint32 // number of runtime layer updates so far
 	dir    string
 	ads    *adsServer
 	admin  *http.Client
@@ -45,11 +46,11 @@ func envoyBinary(t *testing.T) string {
 	return path
 }
 
-// newRig starts one; change, if any, is made to the configuration of its bootstrap.
+// newRig starts an Envoy. The change functions modify its bootstrap configuration.
 func newRig(t *testing.T, change ...func(*bootstrap.Config)) *rig {
 	t.Helper()
 	binary := envoyBinary(t)
-	dir, err := os.MkdirTemp("", "ae") //nolint:usetesting // short: a socket's path is at most 107 bytes
+	dir, err := os.MkdirTemp("", "ae") //nolint:usetesting // t.TempDir can exceed the 107-byte limit on socket paths
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +81,7 @@ func newRig(t *testing.T, change ...func(*bootstrap.Config)) *rig {
 		t.Fatal(err)
 	}
 	if out, err := exec.Command(binary, "--mode", "validate", "-c", file, "-l", "warning").CombinedOutput(); err != nil {
-		t.Fatalf("envoy refuses the bootstrap: %v\n%s", err, out)
+		t.Fatalf("envoy rejected the bootstrap: %v\n%s", err, out)
 	}
 	r.start(t, binary, file)
 	return r
@@ -104,7 +105,7 @@ func (r *rig) start(t *testing.T, binary, config string) {
 		_ = cmd.Wait()
 		_ = out.Close()
 		for _, refusal := range r.ads.refused() {
-			t.Errorf("envoy refused: %s", refusal)
+			t.Errorf("envoy rejected an update: %s", refusal)
 		}
 		if t.Failed() {
 			log, _ := os.ReadFile(r.log)
@@ -132,7 +133,7 @@ func (r *rig) serveADS(t *testing.T, socket string) {
 	})
 }
 
-// serve encodes the models and hands them to Envoy.
+// serve encodes the models and sends them to Envoy.
 func (r *rig) serve(t *testing.T, models ...model) {
 	t.Helper()
 	for _, m := range models {
@@ -144,7 +145,7 @@ func (r *rig) serve(t *testing.T, models ...model) {
 	}
 }
 
-// get reads a page of Envoy's admin interface; "" if it does not answer yet.
+// get returns a page from Envoy's admin interface, or "" if the request fails.
 func (r *rig) get(path string) string {
 	resp, err := r.admin.Get("http://admin" + path)
 	if err != nil {
@@ -155,7 +156,7 @@ func (r *rig) get(path string) string {
 	return string(body)
 }
 
-// await polls until ok, and fails with what dump says if it never comes.
+// await polls until ok returns true. On timeout it fails the test with the output of dump.
 func await(t *testing.T, what string, ok func() bool, dump func() string) {
 	t.Helper()
 	deadline := time.NewTimer(patience)
@@ -165,7 +166,7 @@ func await(t *testing.T, what string, ok func() bool, dump func() string) {
 	for !ok() {
 		select {
 		case <-deadline.C:
-			t.Fatalf("waited in vain for %s\n%s", what, dump())
+			t.Fatalf("timed out waiting for %s\n%s", what, dump())
 		case <-tick.C:
 		}
 	}
@@ -185,7 +186,7 @@ func (r *rig) awaitListener(t *testing.T, port uint32) {
 	})
 }
 
-// freePort is a port that was free a moment ago.
+// freePort returns a port that is currently unused. It does not reserve the port.
 func freePort(t *testing.T) uint32 {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -196,7 +197,7 @@ func freePort(t *testing.T) uint32 {
 	return uint32(l.Addr().(*net.TCPAddr).Port)
 }
 
-// seen is what a backend saw of a request.
+// seen is a request as received by a backend.
 type seen struct {
 	Backend string
 	Host    string
@@ -205,7 +206,7 @@ type seen struct {
 	Header  http.Header
 }
 
-// listen has a server serve a port of an address until the test ends.
+// listen runs s on a free port of ip until the test ends.
 func listen(t *testing.T, ip string, s *http.Server) envoy.Address {
 	t.Helper()
 	l, err := net.Listen("tcp", ip+":0")
@@ -224,7 +225,7 @@ func listen(t *testing.T, ip string, s *http.Server) envoy.Address {
 	return envoy.Address{IP: ip, Port: uint32(l.Addr().(*net.TCPAddr).Port)}
 }
 
-// echoUpgraded makes a request a WebSocket on which everything comes back.
+// echoUpgraded accepts a WebSocket upgrade and echoes all data.
 func echoUpgraded(w http.ResponseWriter) {
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
@@ -235,7 +236,8 @@ func echoUpgraded(w http.ResponseWriter) {
 	_, _ = io.Copy(conn, buffered)
 }
 
-// backend starts a server that answers with what it saw, or as ?status= and ?grpc= say.
+// backend starts a server that returns each request as JSON. The query parameters status and grpc set
+// the HTTP and gRPC status.
 func backend(t *testing.T, name string, h2 bool) envoy.Address {
 	t.Helper()
 	s := &http.Server{Protocols: new(http.Protocols), Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
@@ -255,15 +257,14 @@ func backend(t *testing.T, name string, h2 bool) envoy.Address {
 	return listen(t, "127.0.0.1", s)
 }
 
-// answer is a response, with what the backend saw if one answered.
+// answer is a response, along with the request that the backend received, if any.
 type answer struct {
 	Status int
 	Header http.Header
 	Seen   seen
 }
 
-// ask sends one HTTP/1 request exactly as it is written: lines are the request line and
-// the headers.
+// ask sends one raw HTTP/1 request. lines holds the request line and the headers.
 func ask(t *testing.T, port uint32, lines ...string) answer {
 	t.Helper()
 	conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -283,7 +284,7 @@ func ask(t *testing.T, port uint32, lines ...string) answer {
 	return decode(t, resp)
 }
 
-// decode reads a response to its end.
+// decode reads the whole response and parses the request echoed in its body.
 func decode(t *testing.T, resp *http.Response) answer {
 	t.Helper()
 	defer resp.Body.Close()

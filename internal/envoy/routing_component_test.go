@@ -18,7 +18,7 @@ func to(cluster string) []envoy.WeightedBackend {
 	return []envoy.WeightedBackend{{Cluster: cluster, Weight: 1}}
 }
 
-// world is the virtual hosts that both modes must serve alike.
+// world returns the virtual hosts that both scope modes must serve identically.
 func world() []envoy.VirtualHost {
 	return []envoy.VirtualHost{
 		{Host: "a.example", Routes: []envoy.Route{
@@ -55,7 +55,7 @@ func world() []envoy.VirtualHost {
 	}
 }
 
-// scopes puts virtual hosts into a table's scopes.
+// scopes groups virtual hosts into scopes for the given mode.
 func scopes(table string, perHost bool, hosts []envoy.VirtualHost) []model {
 	star := envoy.Scope{Table: table, Host: "*", PerHost: perHost}
 	var out []model
@@ -76,8 +76,8 @@ func cluster(name string, p envoy.Protocol, addresses ...envoy.Address) []model 
 	}
 }
 
-// tables are the ports of one Envoy that serve the same virtual hosts in both modes,
-// without and with a catch-all.
+// tables holds the ports that serve the test hosts in each scope mode, with and without a catch-all
+// host.
 type tables struct{ single, perHost, singleAny, perHostAny uint32 }
 
 func serveWorld(t *testing.T, r *rig) tables {
@@ -117,73 +117,73 @@ type routingCase struct {
 	headers []string
 	status  int
 	backend string
-	// what a table with a catch-all answers, where that differs
+	// Expected result on a table with a catch-all host, if different.
 	anyStatus  int
 	anyBackend string
 }
 
 func routingCases() map[string]routingCase {
 	return map[string]routingCase{
-		"an exact host":                               {host: "a.example", status: 200, backend: "a"},
-		"an exact host with a port":                   {host: "a.example:8080", status: 200, backend: "a"},
-		"an exact host in other case":                 {host: "A.Example", status: 200, backend: "a"},
-		"an exact host in other case with a port":     {host: "A.EXAMPLE:80", status: 200, backend: "a"},
-		"an exact host with a trailing dot":           {host: "a.example.", status: 200, backend: "a"},
-		"a trailing dot and a port":                   {host: "a.example.:80", status: 200, backend: "a"},
-		"a trailing dot in other case":                {host: "A.example.", status: 200, backend: "a"},
-		"a wildcard":                                  {host: "x.wild.example", status: 200, backend: "a"},
-		"a wildcard of two labels":                    {host: "x.y.wild.example", status: 200, backend: "a"},
-		"a wildcard with a port":                      {host: "x.wild.example:81", status: 200, backend: "a"},
-		"a wildcard in other case with a port":        {host: "X.Wild.Example:81", status: 200, backend: "a"},
-		"the bare domain of a wildcard":               {host: "wild.example", status: 404, anyStatus: 200, anyBackend: "b"},
-		"an unknown host":                             {host: "nope.example", status: 404, anyStatus: 200, anyBackend: "b"},
-		"an IPv4 address":                             {host: "127.0.0.1:80", status: 404, anyStatus: 200, anyBackend: "b"},
-		"an IPv6 literal":                             {host: "[::1]", status: 404, anyStatus: 200, anyBackend: "b"},
-		"an IPv6 literal with a port":                 {host: "[::1]:18080", status: 404, anyStatus: 200, anyBackend: "b"},
-		"a host with two ports":                       {host: "a.example:1:2", status: 404, anyStatus: 200, anyBackend: "b"},
-		"a star as a host":                            {host: "*", status: 404, anyStatus: 200, anyBackend: "b"},
-		"a host that is a scope key":                  {host: "ns/gw.v1/80|a.example", status: 400},
-		"a bar and a host":                            {host: "x|a.example", status: 400},
-		"a host before a bar":                         {host: "a.example|x", status: 400},
-		"an exact host does not fall to a wildcard":   {host: "b.wild.example", status: 404},
-		"nor in other case":                           {host: "B.wild.example", status: 404},
-		"an exact host below a wildcard":              {line: "GET /only HTTP/1.1", host: "b.wild.example", status: 200, backend: "b"},
-		"a prefix and a slash":                        {line: "GET /foo/ HTTP/1.1", host: "a.example", status: 200, backend: "a"},
-		"a prefix and a segment":                      {line: "GET /foo/bar HTTP/1.1", host: "a.example", status: 200, backend: "a"},
-		"a prefix and a query":                        {line: "GET /foo?x=y HTTP/1.1", host: "a.example", status: 200, backend: "a"},
-		"a prefix inside a segment":                   {line: "GET /foobar HTTP/1.1", host: "a.example", status: 404},
-		"a prefix after dot segments":                 {line: "GET /bar/../foo HTTP/1.1", host: "a.example", status: 200, backend: "a"},
-		"a prefix after escaped dot segments":         {line: "GET /bar/%2e%2e/foo HTTP/1.1", host: "a.example", status: 200, backend: "a"},
-		"two slashes are not one":                     {line: "GET //foo HTTP/1.1", host: "a.example", status: 404},
-		"an escaped slash ends no segment":            {line: "GET /foo%2Fbar HTTP/1.1", host: "a.example", status: 404},
-		"a path in other case":                        {line: "GET /FOO HTTP/1.1", host: "a.example", status: 404},
-		"an exact path":                               {line: "GET /exact HTTP/1.1", host: "a.example", status: 200, backend: "b"},
-		"an exact path and a query":                   {line: "GET /exact?x HTTP/1.1", host: "a.example", status: 200, backend: "b"},
-		"an exact path and a slash":                   {line: "GET /exact/ HTTP/1.1", host: "a.example", status: 404},
-		"a regex":                                     {line: "GET /re/12 HTTP/1.1", host: "a.example", status: 200, backend: "b"},
-		"a regex that matches a part":                 {line: "GET /re/12/x HTTP/1.1", host: "a.example", status: 404},
-		"a header":                                    {host: "a.example", headers: []string{"X-V: 2"}, status: 200, backend: "b"},
-		"another value of the header":                 {host: "a.example", headers: []string{"X-V: 22"}, status: 200, backend: "a"},
-		"a header regex":                              {host: "a.example", headers: []string{"X-V: v4"}, status: 200, backend: "b"},
-		"a header regex that matches a part":          {host: "a.example", headers: []string{"X-V: v44"}, status: 200, backend: "a"},
-		"a method":                                    {line: "POST /foo HTTP/1.1", host: "a.example", headers: []string{"Content-Length: 0"}, status: 200, backend: "b"},
-		"a query parameter":                           {line: "GET /foo?q=1 HTTP/1.1", host: "a.example", status: 200, backend: "b"},
-		"another value of the query parameter":        {line: "GET /foo?q=2 HTTP/1.1", host: "a.example", status: 200, backend: "a"},
-		"an absolute URI":                             {line: "GET http://a.example/foo HTTP/1.1", host: "other", status: 200, backend: "a"},
-		"HTTP/1.0":                                    {line: "GET /foo HTTP/1.0", host: "a.example", status: 200, backend: "a"},
-		"OPTIONS * of an exact host":                  {line: "OPTIONS * HTTP/1.1", host: "a.example", status: 404},
-		"CONNECT":                                     {line: "CONNECT a.example:80 HTTP/1.1", host: "a.example:80", status: 404},
-		"an HTTP/2 backend":                           {host: "h2.example", status: 200, backend: "h2"},
-		"weights that add up to nothing":              {host: "zero.example", status: 500},
-		"no backends":                                 {host: "none.example", status: 500},
-		"only an invalid backend":                     {host: "bad.example", status: 500},
-		"a cluster that is missing":                   {host: "missing.example", status: 503},
-		"a cluster without endpoints":                 {host: "empty.example", status: 503},
-		"a client's own scope header is not followed": {host: "nope.example", headers: []string{"X-Aether-Scope: ns/gw.v1/1|a.example"}, status: 404, anyStatus: 200, anyBackend: "b"},
+		"an exact host":                              {host: "a.example", status: 200, backend: "a"},
+		"an exact host with a port":                  {host: "a.example:8080", status: 200, backend: "a"},
+		"an exact host in other case":                {host: "A.Example", status: 200, backend: "a"},
+		"an exact host in other case with a port":    {host: "A.EXAMPLE:80", status: 200, backend: "a"},
+		"an exact host with a trailing dot":          {host: "a.example.", status: 200, backend: "a"},
+		"a trailing dot and a port":                  {host: "a.example.:80", status: 200, backend: "a"},
+		"a trailing dot in other case":               {host: "A.example.", status: 200, backend: "a"},
+		"a wildcard":                                 {host: "x.wild.example", status: 200, backend: "a"},
+		"a wildcard of two labels":                   {host: "x.y.wild.example", status: 200, backend: "a"},
+		"a wildcard with a port":                     {host: "x.wild.example:81", status: 200, backend: "a"},
+		"a wildcard in other case with a port":       {host: "X.Wild.Example:81", status: 200, backend: "a"},
+		"the bare domain of a wildcard":              {host: "wild.example", status: 404, anyStatus: 200, anyBackend: "b"},
+		"an unknown host":                            {host: "nope.example", status: 404, anyStatus: 200, anyBackend: "b"},
+		"an IPv4 address":                            {host: "127.0.0.1:80", status: 404, anyStatus: 200, anyBackend: "b"},
+		"an IPv6 literal":                            {host: "[::1]", status: 404, anyStatus: 200, anyBackend: "b"},
+		"an IPv6 literal with a port":                {host: "[::1]:18080", status: 404, anyStatus: 200, anyBackend: "b"},
+		"a host with two ports":                      {host: "a.example:1:2", status: 404, anyStatus: 200, anyBackend: "b"},
+		"a star as a host":                           {host: "*", status: 404, anyStatus: 200, anyBackend: "b"},
+		"a host that is a scope key":                 {host: "ns/gw.v1/80|a.example", status: 400},
+		"a bar and a host":                           {host: "x|a.example", status: 400},
+		"a host before a bar":                        {host: "a.example|x", status: 400},
+		"an exact host does not fall to a wildcard":  {host: "b.wild.example", status: 404},
+		"no wildcard fallback for a mixed-case host": {host: "B.wild.example", status: 404},
+		"an exact host below a wildcard":             {line: "GET /only HTTP/1.1", host: "b.wild.example", status: 200, backend: "b"},
+		"a prefix and a slash":                       {line: "GET /foo/ HTTP/1.1", host: "a.example", status: 200, backend: "a"},
+		"a prefix and a segment":                     {line: "GET /foo/bar HTTP/1.1", host: "a.example", status: 200, backend: "a"},
+		"a prefix and a query":                       {line: "GET /foo?x=y HTTP/1.1", host: "a.example", status: 200, backend: "a"},
+		"a prefix inside a segment":                  {line: "GET /foobar HTTP/1.1", host: "a.example", status: 404},
+		"a prefix after dot segments":                {line: "GET /bar/../foo HTTP/1.1", host: "a.example", status: 200, backend: "a"},
+		"a prefix after escaped dot segments":        {line: "GET /bar/%2e%2e/foo HTTP/1.1", host: "a.example", status: 200, backend: "a"},
+		"slashes are not merged":                     {line: "GET //foo HTTP/1.1", host: "a.example", status: 404},
+		"an escaped slash ends no segment":           {line: "GET /foo%2Fbar HTTP/1.1", host: "a.example", status: 404},
+		"a path in other case":                       {line: "GET /FOO HTTP/1.1", host: "a.example", status: 404},
+		"an exact path":                              {line: "GET /exact HTTP/1.1", host: "a.example", status: 200, backend: "b"},
+		"an exact path and a query":                  {line: "GET /exact?x HTTP/1.1", host: "a.example", status: 200, backend: "b"},
+		"an exact path and a slash":                  {line: "GET /exact/ HTTP/1.1", host: "a.example", status: 404},
+		"a regex":                                    {line: "GET /re/12 HTTP/1.1", host: "a.example", status: 200, backend: "b"},
+		"a regex that matches a part":                {line: "GET /re/12/x HTTP/1.1", host: "a.example", status: 404},
+		"a header":                                   {host: "a.example", headers: []string{"X-V: 2"}, status: 200, backend: "b"},
+		"another value of the header":                {host: "a.example", headers: []string{"X-V: 22"}, status: 200, backend: "a"},
+		"a header regex":                             {host: "a.example", headers: []string{"X-V: v4"}, status: 200, backend: "b"},
+		"a header regex that matches a part":         {host: "a.example", headers: []string{"X-V: v44"}, status: 200, backend: "a"},
+		"a method":                                   {line: "POST /foo HTTP/1.1", host: "a.example", headers: []string{"Content-Length: 0"}, status: 200, backend: "b"},
+		"a query parameter":                          {line: "GET /foo?q=1 HTTP/1.1", host: "a.example", status: 200, backend: "b"},
+		"another value of the query parameter":       {line: "GET /foo?q=2 HTTP/1.1", host: "a.example", status: 200, backend: "a"},
+		"an absolute URI":                            {line: "GET http://a.example/foo HTTP/1.1", host: "other", status: 200, backend: "a"},
+		"HTTP/1.0":                                   {line: "GET /foo HTTP/1.0", host: "a.example", status: 200, backend: "a"},
+		"OPTIONS * of an exact host":                 {line: "OPTIONS * HTTP/1.1", host: "a.example", status: 404},
+		"CONNECT":                                    {line: "CONNECT a.example:80 HTTP/1.1", host: "a.example:80", status: 404},
+		"an HTTP/2 backend":                          {host: "h2.example", status: 200, backend: "h2"},
+		"all weights are zero":                       {host: "zero.example", status: 500},
+		"no backends":                                {host: "none.example", status: 500},
+		"only an invalid backend":                    {host: "bad.example", status: 500},
+		"a cluster that is missing":                  {host: "missing.example", status: 503},
+		"a cluster without endpoints":                {host: "empty.example", status: 503},
+		"a client's scope header is ignored":         {host: "nope.example", headers: []string{"X-Aether-Scope: ns/gw.v1/1|a.example"}, status: 404, anyStatus: 200, anyBackend: "b"},
 	}
 }
 
-func TestRequestsFindTheirRouteInBothModes(t *testing.T) {
+func TestRoutingInBothScopeModes(t *testing.T) {
 	r := newRig(t)
 	p := serveWorld(t, r)
 	for name, c := range routingCases() {
@@ -215,7 +215,7 @@ func TestRequestsFindTheirRouteInBothModes(t *testing.T) {
 			}
 		})
 	}
-	t.Run("a share is answered by each backend", func(t *testing.T) {
+	t.Run("requests are split by weight", func(t *testing.T) {
 		for _, port := range []uint32{p.single, p.perHost} {
 			count := map[string]int{}
 			for range 200 {
@@ -226,7 +226,7 @@ func TestRequestsFindTheirRouteInBothModes(t *testing.T) {
 			}
 		}
 	})
-	t.Run("the share of an invalid backend is answered with 500, that of a missing cluster with 503", func(t *testing.T) {
+	t.Run("an invalid backend's share gets 500 and a missing cluster's gets 503", func(t *testing.T) {
 		for host, want := range map[string]map[int][2]int{
 			"half.example":   {200: {140, 260}, 500: {140, 260}},
 			"mixed.example":  {200: {60, 140}, 500: {60, 140}, 503: {140, 260}},
@@ -244,17 +244,17 @@ func TestRequestsFindTheirRouteInBothModes(t *testing.T) {
 					delete(count, status)
 				}
 				if len(count) > 0 {
-					t.Errorf("%s: %v too", host, count)
+					t.Errorf("%s: unexpected statuses: %v", host, count)
 				}
 			}
 		}
 	})
-	t.Run("what has no endpoint to go to is answered at once", func(t *testing.T) {
+	t.Run("a cluster without endpoints is not retried", func(t *testing.T) {
 		if tried := r.get("/stats?filter=ns/empty/80.upstream_rq_retry$"); !strings.HasSuffix(strings.TrimSpace(tried), ": 0") {
-			t.Errorf("Envoy counts %q", tried)
+			t.Errorf("got %q, want 0 retries", tried)
 		}
 	})
-	t.Run("what goes upstream has nothing of ours", func(t *testing.T) {
+	t.Run("internal headers do not leak", func(t *testing.T) {
 		for _, port := range []uint32{p.single, p.perHost} {
 			for _, host := range []string{"a.example", "A.example", "x.wild.example"} {
 				a := ask(t, port, "GET /foo HTTP/1.1", "Host: "+host,

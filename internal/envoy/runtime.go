@@ -12,10 +12,10 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// RuntimeName is the name of the one runtime layer, and of its resource.
+// RuntimeName is the name of the runtime layer and its RTDS resource.
 const RuntimeName = wire.RuntimeLayer
 
-// Validate tells whether Envoy will take the layer. Errors are *InvalidError.
+// Validate returns an *InvalidError if the runtime layer has an invalid name or value.
 func (r Runtime) Validate() error { return attribute(r.Origin, within("runtime", r.check())) }
 
 func (r Runtime) check() error {
@@ -24,7 +24,7 @@ func (r Runtime) check() error {
 			return within("access log "+table, err)
 		}
 		if log.SuccessSample > 100 {
-			return invalid("access log "+table+": success sample", "%d: want 0 to 100", log.SuccessSample)
+			return invalid("access log "+table+": success sample", "%d: must be between 0 and 100", log.SuccessSample)
 		}
 	}
 	for table, share := range r.Traces {
@@ -32,7 +32,7 @@ func (r Runtime) check() error {
 			return within("traces of "+table, err)
 		}
 		if !(share >= 0 && share <= 1) {
-			return invalid("traces of "+table, "%v: want 0 to 1", share)
+			return invalid("traces of "+table, "%v: must be between 0 and 1", share)
 		}
 	}
 	for table := range r.PodStats {
@@ -55,14 +55,14 @@ func onOff(on bool) *structpb.Value {
 	return structpb.NewNumberValue(0)
 }
 
-// connectionLimit is Envoy's own key; the listener's name is taken as it is, dots and
-// slashes too. A connection above the limit is closed as it comes in.
+// connectionLimit returns Envoy's runtime key for a listener's connection limit. Dots and slashes in
+// the name need no escaping. Envoy immediately closes connections above the limit.
 func connectionLimit(listener string) string {
 	return "envoy.resource_limits.listener." + listener + ".connection_limit"
 }
 
-// Resource encodes the layer under RuntimeName. A table that is not in it logs
-// nothing, traces nothing and counts nothing by pod.
+// Resource encodes the layer as RuntimeName. Tables that it does not list have access logs, tracing
+// and per-pod metrics disabled.
 func (r Runtime) Resource() (*resource.Resource, error) {
 	if err := r.Validate(); err != nil {
 		return nil, err

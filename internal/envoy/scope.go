@@ -15,11 +15,12 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// anyHost is the host of the scope that holds what has no scope of its own: all hosts, or
-// in scope-per-host mode the others.
+// anyHost is the Host of the catch-all scope. That scope holds all hosts or, in per-host mode, the
+// hosts without a scope of their own.
 const anyHost = hcm.AnyHost
 
-// name is the scope's key and the name of its resource, so keys are unique where names are.
+// name returns the scope's resource name. It is also the scope key, so unique names guarantee unique
+// keys.
 func (s Scope) name() string {
 	if s.PerHost && s.Host == anyHost {
 		return hcm.ScopeKey(s.Table, hcm.OtherHosts)
@@ -27,8 +28,8 @@ func (s Scope) name() string {
 	return hcm.ScopeKey(s.Table, s.Host)
 }
 
-// Validate tells whether Envoy will take the scope. Errors are *InvalidError; one about
-// a route carries the route's name.
+// Validate returns an *InvalidError if Envoy would reject the scope. If a route is invalid, the error
+// includes the route's name.
 func (s Scope) Validate() error { return attribute(s.Origin, s.check()) }
 
 func (s Scope) check() error {
@@ -37,13 +38,13 @@ func (s Scope) check() error {
 		return within(place+": table", err)
 	}
 	if s.Host != anyHost && (!s.PerHost || strings.HasPrefix(s.Host, "*")) {
-		return invalid(place+": host", "want * or, in scope-per-host mode, an exact host")
+		return invalid(place+": host", "must be * or, in scope-per-host mode, an exact host")
 	}
 	if s.Host != anyHost && (len(s.VirtualHosts) != 1 || s.VirtualHosts[0].Host != s.Host) {
-		return invalid(place+": virtual hosts", "want the one of the scope's host")
+		return invalid(place+": virtual hosts", "must contain exactly one virtual host, for the scope's host")
 	}
 	if s.Host != anyHost && len(s.Elsewhere) > 0 {
-		return invalid(place+": hosts elsewhere", "want them in the scope of * only")
+		return invalid(place+": misdirected hosts", "allowed only in the scope for host *")
 	}
 	hosts := make([]string, 0, len(s.VirtualHosts)+len(s.Elsewhere))
 	for _, v := range s.VirtualHosts {
@@ -55,11 +56,11 @@ func (s Scope) check() error {
 	for _, host := range s.Elsewhere {
 		hosts = append(hosts, host)
 		if err := check.Host(host); err != nil {
-			return within(fmt.Sprintf("%s: host elsewhere %q", place, host), err)
+			return within(fmt.Sprintf("%s: misdirected host %q", place, host), err)
 		}
 	}
 	if host, ok := check.Duplicate(hosts); ok {
-		return invalid(place+": virtual hosts", "%s is there twice", host)
+		return invalid(place+": virtual hosts", "%s is listed more than once", host)
 	}
 	return nil
 }
@@ -76,13 +77,13 @@ func (v VirtualHost) check() error {
 		}
 	}
 	if name, ok := check.Duplicate(names); ok {
-		return invalid("host "+v.Host, "route %s is there twice", name)
+		return invalid("host "+v.Host, "route %s is listed more than once", name)
 	}
 	return nil
 }
 
-// Resource encodes the scope with its routes inline, under its key: "<table>|<host>", or
-// "<table>|*others" for the hosts that have none where others do.
+// Resource encodes the scope with its routes inline. The resource is named "<table>|<host>", or
+// "<table>|*others" for the fallback scope in per-host mode.
 func (s Scope) Resource() (*resource.Resource, error) {
 	if err := s.Validate(); err != nil {
 		return nil, err
@@ -95,10 +96,10 @@ func (s Scope) Resource() (*resource.Resource, error) {
 		Name:                     s.name(),
 		IgnorePortInHostMatching: true,
 		RequestHeadersToRemove:   []string{hcm.ScopeHeader, hcm.ClientAddressHeader, hcm.ForceTraceHeader},
-		// A cluster may come after its route or be left out as invalid: that is a 503 on
-		// this route, and no reason to refuse the scope.
+		// A cluster may arrive after its route or be omitted as invalid. That should cause 503s on the
+		// one route, not a rejection of the whole scope.
 		ValidateClusters: wrapperspb.Bool(false),
-		// The miss path is only for requests that found no route.
+		// The fallback filter must run only for requests that matched no route.
 		TypedPerFilterConfig: map[string]*anypb.Any{hcm.MissFilter: off},
 	}
 	for _, v := range s.VirtualHosts {
@@ -120,8 +121,8 @@ func (s Scope) Resource() (*resource.Resource, error) {
 	}, s.Origin)
 }
 
-// domains is how requests say the host: with a dot at the end it is the same one. The
-// connection manager could drop the dot, but then backends would not see it either.
+// domains returns the host with and without a trailing dot. The connection manager could strip the dot
+// instead, but that would change the Host header that backends receive.
 func domains(host string) []string {
 	if host == anyHost {
 		return []string{host}
@@ -138,17 +139,18 @@ func (v VirtualHost) encode(table string) (*routev3.VirtualHost, error) {
 		}
 		m.Routes = append(m.Routes, list...)
 	}
-	// Ends the search: a host that matched never falls through to a wildcard.
+	// The final 404 route prevents a matched host from falling through to a wildcard host.
 	m.Routes = append(m.Routes, always(m.GetName(), 404))
 	return m, nil
 }
 
-// elsewhere is in the place of a host in the name of what answers for the hosts of other
-// tables; no host is called so.
+// elsewhere is the host part in the name of the virtual host that returns 421. It cannot collide with
+// a valid hostname.
 const elsewhere = "*elsewhere"
 
-// misdirected answers for all hosts of other tables at once: on a port of n tables each has
-// those of n-1 others.
+// misdirected returns one virtual host that responds with 421 for all hosts of other tables. Using
+// only one keeps the configuration small, because each of the n tables on a port lists the hosts of
+// the other n-1.
 func (s Scope) misdirected() *routev3.VirtualHost {
 	m := &routev3.VirtualHost{Name: hcm.ScopeKey(s.Table, elsewhere)}
 	for _, host := range s.Elsewhere {
@@ -158,7 +160,8 @@ func (s Scope) misdirected() *routev3.VirtualHost {
 	return m
 }
 
-// always is a route for every path (the empty prefix is any path, also the "*" of OPTIONS).
+// always returns a route that responds to every request with status. The empty prefix also matches
+// "OPTIONS *".
 func always(host string, status uint32) *routev3.Route {
 	return &routev3.Route{
 		Name:   fmt.Sprintf("%s|%d", host, status),

@@ -8,8 +8,8 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Validate tells whether Envoy will take the secret. Errors are *InvalidError and hold
-// nothing of the key.
+// Validate returns an *InvalidError if Envoy would reject the secret. The error never contains key
+// material.
 func (s Secret) Validate() error {
 	_, _, err := s.read()
 	return err
@@ -24,7 +24,7 @@ func (s Secret) read() (chain, key []byte, err error) {
 	return chain, key, attribute(s.Origin, within(place, err))
 }
 
-// Resource encodes the secret under its own name.
+// Resource validates the secret and encodes it for SDS.
 func (s Secret) Resource() (*resource.Resource, error) {
 	chain, key, err := s.read()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// newSecret is a secret with a self-signed certificate for hosts.
+// newSecret returns a secret with a self-signed certificate for hosts.
 func newSecret(t *testing.T, name string, key crypto.Signer, hosts ...string) envoy.Secret {
 	t.Helper()
 	template := &x509.Certificate{
@@ -40,7 +40,7 @@ func newSecret(t *testing.T, name string, key crypto.Signer, hosts ...string) en
 	}
 }
 
-func TestASecretIsWrittenInOneFormWhateverSurroundsIt(t *testing.T) {
+func TestSecretEncodingIsCanonical(t *testing.T) {
 	s := newSecret(t, "ns/cert", ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), "a.example")
 	clean, err := s.Resource()
 	if err != nil {
@@ -48,16 +48,16 @@ func TestASecretIsWrittenInOneFormWhateverSurroundsIt(t *testing.T) {
 	}
 	s.Chain = []byte("Bag Attributes\n  friendlyName: x\n" + strings.ReplaceAll(string(s.Chain), "\n", "\r\n") + "\n\n")
 	s.Key = []byte(strings.TrimSpace(string(s.Key)))
-	dressed, err := s.Resource()
+	reformatted, err := s.Resource()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if clean.Hash != dressed.Hash {
-		t.Error("the same pair in another dress gives another resource")
+	if clean.Hash != reformatted.Hash {
+		t.Error("PEM formatting changed the encoded secret")
 	}
 }
 
-func TestASecretThatDoesNotMatchNamesItsOriginAndNotItsKey(t *testing.T) {
+func TestMismatchedKeyErrorHasOriginAndNoKeyMaterial(t *testing.T) {
 	s := newSecret(t, "ns/cert", ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	other := newSecret(t, "ns/cert", ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", ed25519.SeedSize))))
 	s.Key = other.Key
@@ -68,11 +68,11 @@ func TestASecretThatDoesNotMatchNamesItsOriginAndNotItsKey(t *testing.T) {
 		t.Fatalf("got %#v, want an InvalidError with the secret as origin", err)
 	}
 	if !strings.HasPrefix(err.Error(), "secret ns/cert: certificate and key: ") {
-		t.Errorf("got %q, want the secret and what does not fit", err)
+		t.Errorf("got %q, want the secret's name and a key pair error", err)
 	}
 	for line := range strings.Lines(string(other.Key)) {
 		if line = strings.TrimSpace(line); strings.Contains(err.Error(), line) {
-			t.Errorf("%q holds the key", err)
+			t.Errorf("error %q contains key material", err)
 		}
 	}
 }

@@ -22,7 +22,8 @@ import (
 
 const telemetryTable = "shop/web/80"
 
-// telemetry serves one table that exports to a collector, with nothing on.
+// telemetry starts a listener that is configured with a collector. Logging and tracing are initially
+// disabled.
 func telemetry(t *testing.T, r *rig, collector envoy.Collector, more ...model) (port uint32) {
 	t.Helper()
 	port = freePort(t)
@@ -39,8 +40,8 @@ func telemetry(t *testing.T, r *rig, collector envoy.Collector, more ...model) (
 	return port
 }
 
-// runtime has Envoy take a layer and waits until it has: a limit of a listener that there is
-// not tells one from the other.
+// runtime sends a runtime layer and waits until Envoy applies it. The connection limit of a
+// nonexistent listener serves as a version marker.
 func (r *rig) runtime(t *testing.T, layer envoy.Runtime) {
 	t.Helper()
 	r.layers++
@@ -57,7 +58,7 @@ func (r *rig) runtime(t *testing.T, layer envoy.Runtime) {
 	}, func() string { return r.get("/runtime") })
 }
 
-// layer is a runtime layer of the one table.
+// layer returns a runtime layer for telemetryTable.
 func layer(log bool, success uint32, traces float64) envoy.Runtime {
 	return envoy.Runtime{
 		AccessLogs: map[string]envoy.AccessLog{telemetryTable: {Enabled: log, SuccessSample: success}},
@@ -65,7 +66,7 @@ func layer(log bool, success uint32, traces float64) envoy.Runtime {
 	}
 }
 
-// target is how a collector is exported to.
+// target returns the models needed to export to c: the Collector and, for TLS, its Trust.
 func target(c *collector.Collector) (envoy.Collector, []model) {
 	to := envoy.Collector{Host: c.Host, Port: uint32(c.Port)}
 	if c.CA == nil {
@@ -75,7 +76,8 @@ func target(c *collector.Collector) (envoy.Collector, []model) {
 	return to, []model{envoy.Trust{Name: envoy.CollectorName, Authorities: c.CA}}
 }
 
-// fetch asks n times over connections that are kept, some at a time, and counts answers by status.
+// fetch sends n requests from four goroutines over keep-alive connections, and counts the responses by
+// status.
 func fetch(t *testing.T, port uint32, n int, path string) map[int]int {
 	t.Helper()
 	client := &http.Client{Timeout: patience}
@@ -104,7 +106,7 @@ func fetch(t *testing.T, port uint32, n int, path string) map[int]int {
 	return got
 }
 
-func TestACollectorReceivesLogsAndSpansByTheConventionsNames(t *testing.T) {
+func TestExportedLogsAndSpansUseSemanticConventions(t *testing.T) {
 	c := collector.Start(t, collector.Config{TLS: true})
 	r := newRig(t)
 	to, trust := target(c)
@@ -149,10 +151,10 @@ func TestACollectorReceivesLogsAndSpansByTheConventionsNames(t *testing.T) {
 		t.Errorf("the span is %q of kind %d", spans[0].Name, spans[0].Kind)
 	}
 	if logs[0].TraceID != spans[0].TraceID || logs[0].SpanID != spans[0].SpanID {
-		t.Errorf("the record is of %s %s, the span is %s %s", logs[0].TraceID, logs[0].SpanID, spans[0].TraceID, spans[0].SpanID)
+		t.Errorf("log record has trace and span IDs %s %s, want %s %s", logs[0].TraceID, logs[0].SpanID, spans[0].TraceID, spans[0].SpanID)
 	}
 	if got, want := seen.Header.Get("Traceparent"), "00-"+spans[0].TraceID+"-"+spans[0].SpanID+"-01"; got != want {
-		t.Errorf("the backend was told of trace %s, want %s", got, want)
+		t.Errorf("the backend got traceparent %s, want %s", got, want)
 	}
 	for _, name := range []string{"X-Envoy-Force-Trace", "X-Aether-Traceparent", "X-Aether-Tracestate", "X-Aether-Scope", "Tracestate"} {
 		if seen.Header.Get(name) != "" {
@@ -162,8 +164,8 @@ func TestACollectorReceivesLogsAndSpansByTheConventionsNames(t *testing.T) {
 	t.Logf("record: %v\nspan: %v", logs[0].Attributes, spans[0].Attributes)
 }
 
-// Of a request that says it is gRPC Envoy tells the path once more, as it came.
-func TestASpanOfGRPCHasNoQuery(t *testing.T) {
+// For gRPC requests, Envoy adds a grpc.path tag that would include the query string by default.
+func TestGRPCSpanOmitsQuery(t *testing.T) {
 	c := collector.Start(t, collector.Config{})
 	r := newRig(t)
 	to, _ := target(c)
@@ -176,11 +178,11 @@ func TestASpanOfGRPCHasNoQuery(t *testing.T) {
 		return len(spans) == 1
 	}, func() string { return r.get("/stats?filter=opentelemetry") })
 	if got := spans[0].Attributes["grpc.path"]; got != "/a/b" || strings.Contains(fmt.Sprint(spans), "secret") {
-		t.Errorf("its path is %q in %+v", got, spans[0])
+		t.Errorf("got grpc.path %q in %+v", got, spans[0])
 	}
 }
 
-// among compares only the attributes that are wanted.
+// among limits a comparison to the attributes in want.
 func among(want collector.Attributes) cmp.Option {
 	return cmp.FilterPath(func(p cmp.Path) bool {
 		i, is := p.Last().(cmp.MapIndex)
@@ -192,9 +194,9 @@ func among(want collector.Attributes) cmp.Option {
 	}, cmp.Ignore())
 }
 
-// A client's trace context is the backend's business as long as the request is not traced
-// here, and never decides whether it is.
-func TestAClientsTraceContextPassesAndDecidesNothing(t *testing.T) {
+// A client's trace context must reach the backend unchanged on unsampled requests, and must never
+// affect sampling.
+func TestClientTraceContextDoesNotAffectSampling(t *testing.T) {
 	c := collector.Start(t, collector.Config{})
 	r := newRig(t)
 	to, _ := target(c)
@@ -213,9 +215,9 @@ func TestAClientsTraceContextPassesAndDecidesNothing(t *testing.T) {
 		}
 	}
 	if seen := ask(t, port, "GET /a HTTP/1.1", "Host: a.example", "X-Aether-Traceparent: "+parent).Seen; seen.Header.Get("Traceparent") != "" {
-		t.Errorf("the backend got a traceparent that the client did not send as one: %s", seen.Header.Get("Traceparent"))
+		t.Errorf("a forged internal header reached the backend as traceparent: %s", seen.Header.Get("Traceparent"))
 	}
-	// What is exported last proves that nothing was before it.
+	// Trace one final request. If its span is the only one, no earlier request was traced.
 	r.runtime(t, layer(false, 100, 1))
 	ask(t, port, "GET /a/last HTTP/1.1", "Host: a.example", "traceparent: "+strings.TrimSuffix(parent, "1")+"0")
 	var spans []collector.Span
@@ -228,13 +230,13 @@ func TestAClientsTraceContextPassesAndDecidesNothing(t *testing.T) {
 	}
 }
 
-// within says whether a count of n independent trials of share p is one that comes about
-// more often than once in a hundred million runs (6 standard deviations).
+// withinBounds reports whether count is within 6 standard deviations of the mean for n independent
+// trials with probability p. It fails by chance less than once in 100 million runs.
 func withinBounds(count, n int, p float64) bool {
 	return math.Abs(float64(count)-float64(n)*p) <= 6*math.Sqrt(float64(n)*p*(1-p))
 }
 
-func TestSharesOfRequestsAreLoggedAndTracedAndAllFailuresLogged(t *testing.T) {
+func TestLogAndTraceSampling(t *testing.T) {
 	c := collector.Start(t, collector.Config{})
 	r := newRig(t)
 	to, _ := target(c)
@@ -243,15 +245,15 @@ func TestSharesOfRequestsAreLoggedAndTracedAndAllFailuresLogged(t *testing.T) {
 	const log, trace = 30, 0.2
 	r.runtime(t, layer(true, log, trace))
 	if got := fetch(t, port, n, "/a/ok"); got[http.StatusOK] != n {
-		t.Fatalf("answers: %v", got)
+		t.Fatalf("responses by status: %v", got)
 	}
 	if got := fetch(t, port, failures, "/a/failed?status=503"); got[http.StatusServiceUnavailable] != failures {
-		t.Fatalf("answers: %v", got)
+		t.Fatalf("responses by status: %v", got)
 	}
-	// The last one comes after all others of its worker, so what is missing then is counted.
+	// Exports are batched, so poll until the expected counts have arrived.
 	r.runtime(t, layer(true, 100, 1))
 	count := map[string]int{}
-	await(t, "all failures, and the others' shares", func() bool {
+	await(t, "all failures and the sampled successes", func() bool {
 		count = map[string]int{}
 		for _, l := range c.Logs(t) {
 			count["log "+l.Attributes["url.path"]]++
@@ -264,12 +266,12 @@ func TestSharesOfRequestsAreLoggedAndTracedAndAllFailuresLogged(t *testing.T) {
 	}, func() string { return fmt.Sprint(count) + r.get("/stats?filter=open_?telemetry") })
 	sent := r.stat(t, "tracing.opentelemetry.spans_sent")
 	if spans := len(c.Spans(t)); spans != sent {
-		t.Errorf("%d spans came, %d were sent", spans, sent)
+		t.Errorf("collector received %d spans, Envoy sent %d", spans, sent)
 	}
 	t.Logf("of %d requests and %d failures: %v", n, failures, count)
 }
 
-// stat is the value of one of Envoy's counters or gauges.
+// stat returns the value of an Envoy counter or gauge.
 func (r *rig) stat(t *testing.T, name string) int {
 	t.Helper()
 	var value int
@@ -280,17 +282,17 @@ func (r *rig) stat(t *testing.T, name string) int {
 	return value
 }
 
-func TestACollectorReceivesEnvoysMetrics(t *testing.T) {
+func TestMetricsAreExported(t *testing.T) {
 	c := collector.Start(t, collector.Config{})
 	to, trust := target(c)
 	r := newRig(t, func(b *bootstrap.Config) { b.Collector, b.EvictStats = &to, time.Second })
 	port := telemetry(t, r, to, trust...)
 	if got := fetch(t, port, 40, "/a"); got[http.StatusOK] != 40 {
-		t.Fatalf("answers: %v", got)
+		t.Fatalf("responses by status: %v", got)
 	}
 	want := map[string]string{"service.name": "test", "k8s.pod.name": "pod-1", "k8s.namespace.name": "gateways"}
 	var names []string
-	await(t, "requests of the cluster, counted", func() bool {
+	await(t, "the cluster's request count", func() bool {
 		names = nil
 		for _, m := range c.Metrics(t) {
 			names = append(names, m.Name)

@@ -80,7 +80,7 @@ func TestHTTPSPicksTheChainByServerName(t *testing.T) {
 	}
 }
 
-// clientFor is an HTTP client that connects to the port whatever the host.
+// clientFor returns an HTTP client that connects to the local port regardless of the URL's host.
 func clientFor(port uint32, config *tls.Config, h2 bool) *http.Client {
 	p := new(http.Protocols)
 	p.SetHTTP1(!h2)

@@ -8,9 +8,9 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// transportSocket terminates TLS. Of several certificates Envoy takes the one with the
-// client's server name, by ECDSA if the client can, and else the first. Cipher suites
-// are Envoy's: forward secret and authenticated ones only.
+// transportSocket configures TLS termination. Given several certificates, Envoy selects by SNI,
+// prefers ECDSA if the client supports it, and falls back to the first. Envoy's default cipher suites
+// apply, which all provide forward secrecy and authenticated encryption.
 func (c Chain) transportSocket() (*corev3.TransportSocket, error) {
 	common := &tlsv3.CommonTlsContext{
 		TlsParams: &tlsv3.TlsParameters{
@@ -37,8 +37,8 @@ func (c Chain) transportSocket() (*corev3.TransportSocket, error) {
 	}, nil
 }
 
-// ask has clients show a certificate. Their verification is never off by mistake: only
-// what is merged into the bundle for Optional takes what does not verify.
+// ask configures client certificate verification on m. ACCEPT_UNTRUSTED is set only on an Optional
+// chain and never in the shared SDS secret, so it cannot accidentally disable verification elsewhere.
 func (c ClientCertificates) ask(m *tlsv3.DownstreamTlsContext) {
 	if c.Trust == "" {
 		return

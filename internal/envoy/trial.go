@@ -11,16 +11,16 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Trial is a copy of a scope for Envoy to take or to refuse beside the scope itself: all
-// of its content, under a name and a key that no request finds. Other resources have no
-// such copy: a cluster would be connected to, a listener would bind.
+// Trial returns a copy of a scope under a name and key that no request can reach. Sending it tests
+// whether Envoy accepts the content, without affecting traffic. Only scopes can be probed this way: a
+// copied cluster would open connections, and a copied listener would bind a port.
 func Trial(scope *resource.Resource) (*resource.Resource, error) {
 	if scope.TypeURL != ScopedRouteType {
-		return nil, fmt.Errorf("copy %s for a trial: %w", scope.Name, errors.New("only scopes can be copied"))
+		return nil, fmt.Errorf("create probe copy of %s: %w", scope.Name, errors.New("only scopes can be copied"))
 	}
 	var m routev3.ScopedRouteConfiguration
 	if err := proto.Unmarshal(scope.Payload, &m); err != nil {
-		return nil, fmt.Errorf("copy %s for a trial: %w", scope.Name, err)
+		return nil, fmt.Errorf("create probe copy of %s: %w", scope.Name, err)
 	}
 	name := hcm.TrialKey(m.GetName())
 	m.Name = name

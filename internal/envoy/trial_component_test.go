@@ -9,8 +9,8 @@ import (
 	"aether.io/aether/internal/envoy"
 )
 
-// The copies say something else than the scopes do, so that a request that finds one tells.
-func TestNoRequestFindsATrialCopy(t *testing.T) {
+// The probe copies route to a different backend, which reveals any request that reaches one.
+func TestRequestsCannotReachProbeCopy(t *testing.T) {
 	r := newRig(t)
 	models := append(cluster("ns/a/80", envoy.HTTP1, backend(t, "a", false)), cluster("ns/trial/80", envoy.HTTP1, backend(t, "trial", false))...)
 	hosts := func(cluster string) []envoy.VirtualHost {
@@ -49,12 +49,12 @@ func TestNoRequestFindsATrialCopy(t *testing.T) {
 			for _, own := range []string{table + "|a.example:trial", table + "|*:trial"} {
 				a := ask(t, port, "GET / HTTP/1.1", "Host: "+host, "x-aether-scope: "+own)
 				if a.Seen.Backend == "trial" {
-					t.Errorf("per host %t: a request for %q with the scope header %q found a copy", perHost, host, own)
+					t.Errorf("per host %t: a request for %q with the scope header %q reached a probe copy", perHost, host, own)
 				}
 			}
 		}
 		if a := ask(t, port, "GET / HTTP/1.1", "Host: a.example"); a.Status != 200 || a.Seen.Backend != "a" {
-			t.Errorf("per host %t: the scope itself answers %d from %q", perHost, a.Status, a.Seen.Backend)
+			t.Errorf("per host %t: the original scope returned %d from %q", perHost, a.Status, a.Seen.Backend)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func decoded(t *testing.T, r *resource.Resource, into proto.Message) {
 	}
 }
 
-func TestATrialCopyIsTheScopeUnderAnotherNameAndKey(t *testing.T) {
+func TestProbeCopyDiffersOnlyInNameAndKey(t *testing.T) {
 	original := resourceOf(t, envoy.Scope{
 		Table: "ns/web/80", Host: "*", Origin: []object.Key{{Kind: object.HTTPRoute, Namespace: "ns", Name: "a"}},
 		VirtualHosts: []envoy.VirtualHost{{Host: "a.example", Routes: []envoy.Route{{Name: "ns/a/0/0"}}}},
@@ -49,7 +49,7 @@ func TestATrialCopyIsTheScopeUnderAnotherNameAndKey(t *testing.T) {
 		t.Errorf("the copy of %s is %s, named %s, with key %s", original.Name, trial.Name, got.GetName(), key(&got))
 	}
 	if !cmp.Equal(trial.Origin, original.Origin) {
-		t.Errorf("made of %v, want %v", trial.Origin, original.Origin)
+		t.Errorf("got origin %v, want %v", trial.Origin, original.Origin)
 	}
 	got.Name, got.RouteConfiguration.Name, got.Key = want.GetName(), want.GetRouteConfiguration().GetName(), want.GetKey()
 	if diff := cmp.Diff(&want, &got, protocmp.Transform()); diff != "" {
@@ -57,15 +57,15 @@ func TestATrialCopyIsTheScopeUnderAnotherNameAndKey(t *testing.T) {
 	}
 }
 
-func TestOnlyScopesHaveTrialCopies(t *testing.T) {
+func TestProbeCopyRequiresScope(t *testing.T) {
 	if r, err := envoy.Trial(resourceOf(t, envoy.Cluster{Name: "ns/a/80"})); err == nil {
-		t.Errorf("made %s", r.Name)
+		t.Errorf("got %s, want an error", r.Name)
 	}
 }
 
-// Whatever a client sends, what Envoy looks for ends before the first colon: the key of a
-// copy has one.
-func TestNoRequestMakesTheKeyOfATrialCopy(t *testing.T) {
+// Envoy truncates a request's scope key at the first colon, so the key of a probe copy must contain
+// one.
+func TestProbeKeyContainsSeparator(t *testing.T) {
 	for _, perHost := range []bool{false, true} {
 		host := "*"
 		if perHost {
@@ -90,15 +90,15 @@ func TestNoRequestMakesTheKeyOfATrialCopy(t *testing.T) {
 		fragments := m.GetKey().GetFragments()
 		for _, b := range builders {
 			if len(b.GetFragments()) != len(fragments) {
-				t.Fatalf("requests make %d fragments, the copy has %d", len(b.GetFragments()), len(fragments))
+				t.Fatalf("request keys have %d fragments, the probe key has %d", len(b.GetFragments()), len(fragments))
 			}
 			for i, f := range b.GetFragments() {
 				by := f.GetHeaderValueExtractor()
 				if by.GetElementSeparator() == "" || by.GetIndex() != 0 {
-					t.Fatalf("the key is not what comes before a separator: %v", by)
+					t.Fatalf("the key builder does not truncate at a separator: %v", by)
 				}
 				if !strings.Contains(fragments[i].GetStringKey(), by.GetElementSeparator()) {
-					t.Errorf("the key %q is one that a request can make: it has no %q", fragments[i].GetStringKey(), by.GetElementSeparator())
+					t.Errorf("a request could produce the key %q, because it lacks %q", fragments[i].GetStringKey(), by.GetElementSeparator())
 				}
 			}
 		}

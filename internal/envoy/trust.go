@@ -11,7 +11,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Validate tells whether Envoy will take the authorities. Errors are *InvalidError.
+// Validate returns an *InvalidError if Envoy would reject the CA certificates.
 func (t Trust) Validate() error {
 	_, err := t.read()
 	return err
@@ -26,8 +26,8 @@ func (t Trust) read() ([]byte, error) {
 	return authorities, attribute(t.Origin, within(place, err))
 }
 
-// CollectorAuthorities returns the authorities, PEM, that the resource has if it is those that
-// the collector is verified by.
+// CollectorAuthorities returns the PEM certificates in r if r is the collector's CA bundle. The second
+// result is false for any other resource.
 func CollectorAuthorities(r *resource.Resource) (pem []byte, is bool, err error) {
 	if r.Name != (resource.Name{TypeURL: SecretType, Name: CollectorName}) {
 		return nil, false, nil
@@ -39,7 +39,7 @@ func CollectorAuthorities(r *resource.Resource) (pem []byte, is bool, err error)
 	return s.GetValidationContext().GetTrustedCa().GetInlineBytes(), true, nil
 }
 
-// Resource encodes the authorities as a secret under their own name.
+// Resource validates the CA certificates and encodes them as an SDS secret.
 func (t Trust) Resource() (*resource.Resource, error) {
 	authorities, err := t.read()
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// Validate tells whether Envoy will take it. Errors are *InvalidError without an origin.
+// Validate returns an *InvalidError, without an Origin, if the TLS settings are invalid.
 func (t UpstreamTLS) Validate() error { return within("TLS", t.check()) }
 
 func (t UpstreamTLS) check() error {
@@ -23,7 +23,7 @@ func (t UpstreamTLS) check() error {
 		return within(fmt.Sprintf("server name %q", t.ServerName), err)
 	}
 	if len(t.Names) == 0 {
-		return invalid("names", "any certificate would do: want at least one")
+		return invalid("names", "at least one subject alternative name is required")
 	}
 	for _, n := range t.Names {
 		if err := n.check(); err != nil {
@@ -31,7 +31,7 @@ func (t UpstreamTLS) check() error {
 		}
 	}
 	if (t.Trust == "") == (t.TrustFile == "") {
-		return invalid("trust", "want authorities or a file of them, and not both")
+		return invalid("trust", "exactly one of a CA secret and a CA file is required")
 	}
 	for _, secret := range []string{t.Trust, t.Certificate} {
 		if secret == "" {
@@ -42,15 +42,15 @@ func (t UpstreamTLS) check() error {
 		}
 	}
 	if strings.ContainsAny(t.TrustFile, "\x00\r\n") {
-		return invalid("trust file", "path has a line break")
+		return invalid("trust file", "path must not contain a line break or NUL")
 	}
 	return nil
 }
 
-// checkServerName wants what may be asked for: RFC 6066 has no addresses and no wildcards.
+// checkServerName validates an SNI value. RFC 6066 allows neither IP addresses nor wildcards.
 func checkServerName(host string) error {
 	if _, err := netip.ParseAddr(host); err == nil || strings.HasPrefix(host, anyHost) {
-		return errors.New("want a host name, neither an address nor a wildcard")
+		return errors.New("must be a hostname, not an IP address or a wildcard")
 	}
 	return check.Host(host)
 }
@@ -58,23 +58,23 @@ func checkServerName(host string) error {
 func (n SubjectName) check() error {
 	if !n.URI {
 		if n.Value == anyHost {
-			return errors.New("any name would do")
+			return errors.New("* is not allowed because it matches every name")
 		}
 		return check.Host(n.Value)
 	}
 	if u, err := url.Parse(n.Value); err != nil || u.Scheme == "" || strings.ContainsAny(n.Value, "\x00\r\n") {
-		return errors.New("want a URI with a scheme")
+		return errors.New("must be a URI with a scheme")
 	}
 	return nil
 }
 
-// transportSocket is TLS to the endpoints. Authorities and the certificate come by SDS, so
-// that they are exchanged without a new cluster and connections outlive that.
+// transportSocket configures TLS to the endpoints. The CA bundle and the client certificate are
+// delivered over SDS, so rotating them neither replaces the cluster nor closes its connections.
 func (t UpstreamTLS) transportSocket(p Protocol) (*corev3.TransportSocket, error) {
 	common := &tlsv3.CommonTlsContext{
 		TlsParams: &tlsv3.TlsParameters{
 			TlsMinimumProtocolVersion: tlsv3.TlsParameters_TLSv1_2,
-			TlsMaximumProtocolVersion: tlsv3.TlsParameters_TLSv1_3, // Envoy's default towards backends is 1.2
+			TlsMaximumProtocolVersion: tlsv3.TlsParameters_TLSv1_3, // Envoy's default maximum for upstream connections is 1.2
 		},
 		AlpnProtocols: []string{"http/1.1"},
 	}
@@ -109,8 +109,9 @@ func (t UpstreamTLS) transportSocket(p Protocol) (*corev3.TransportSocket, error
 	}, nil
 }
 
-// matcher is how Envoy looks for the name. Its exact match of a host takes a certificate's
-// own wildcard into account; a wildcard of ours it would compare as it stands.
+// matcher returns the SAN matcher for n. Envoy's exact DNS match handles a wildcard in the
+// certificate, but compares a configured wildcard literally. A configured wildcard therefore needs a
+// suffix match.
 func (n SubjectName) matcher() *tlsv3.SubjectAltNameMatcher {
 	m := &tlsv3.SubjectAltNameMatcher{SanType: tlsv3.SubjectAltNameMatcher_DNS, Matcher: wire.String(n.Value, false)}
 	suffix, wildcard := strings.CutPrefix(n.Value, anyHost)

@@ -7,15 +7,15 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// InvalidError says that a model cannot be served by Envoy.
+// InvalidError reports a model that Envoy would reject.
 type InvalidError = check.InvalidError
 
 func invalid(field, format string, args ...any) error { return check.Invalid(field, format, args...) }
 
-// within puts a place before the place an error names.
+// within prepends place to the field that err refers to.
 func within(place string, err error) error { return check.Within(place, err) }
 
-// attribute names the objects an error is about.
+// attribute sets the Origin of err if it is an *InvalidError.
 func attribute(origin []object.Key, err error) error {
 	if e, ok := errors.AsType[*InvalidError](err); ok {
 		e.Origin = origin

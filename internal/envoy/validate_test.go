@@ -22,7 +22,7 @@ func chainOf(c ...envoy.Chain) envoy.Listener {
 	return envoy.Listener{Name: "ns/gw/80", Address: "0.0.0.0", Port: 80, Chains: c}
 }
 
-func TestWhatEnvoyWouldRefuseIsRefusedInModelTerms(t *testing.T) {
+func TestInvalidModelsAreRejected(t *testing.T) {
 	route := envoy.Route{Name: "default/web/0/1"}
 	with := func(change func(*envoy.Route)) envoy.Scope {
 		r := route
@@ -32,7 +32,7 @@ func TestWhatEnvoyWouldRefuseIsRefusedInModelTerms(t *testing.T) {
 	ok := envoy.Chain{Name: "ns/gw/80"}
 	tests := map[string]struct {
 		model model
-		want  string // the beginning of the error
+		want  string // expected error prefix
 	}{
 		"a path regex that does not parse": {
 			with(func(r *envoy.Route) { r.Path = envoy.PathMatch{Kind: envoy.PathRegex, Value: "("} }),
@@ -93,7 +93,7 @@ func TestWhatEnvoyWouldRefuseIsRefusedInModelTerms(t *testing.T) {
 			envoy.Scope{Table: "t", Host: "a.example", PerHost: true, VirtualHosts: []envoy.VirtualHost{{Host: "b.example"}}}, `scope t|a.example: virtual hosts: `,
 		},
 		"a listener without chains":      {chainOf(), `listener ns/gw/80: chains: `},
-		"a listener at no IP":            {envoy.Listener{Name: "l", Address: "localhost", Port: 80, Chains: []envoy.Chain{ok}}, `listener l: address: `},
+		"a listener with an invalid IP":  {envoy.Listener{Name: "l", Address: "localhost", Port: 80, Chains: []envoy.Chain{ok}}, `listener l: address: `},
 		"a listener at port 0":           {envoy.Listener{Name: "l", Address: "::", Chains: []envoy.Chain{ok}}, `listener l: port 0: `},
 		"a port past 65535":              {envoy.Listener{Name: "l", Address: "::", Port: 65536, Chains: []envoy.Chain{ok}}, `listener l: port 65536: `},
 		"two chains of one name":         {chainOf(ok, ok), `listener ns/gw/80: chain ns/gw/80: `},
@@ -102,16 +102,16 @@ func TestWhatEnvoyWouldRefuseIsRefusedInModelTerms(t *testing.T) {
 		"a star as a server name":        {chainOf(envoy.Chain{Name: "c", SNI: []string{"*"}, Secrets: []string{"s"}}), `listener ns/gw/80: chain c: server names: `},
 		"one server name on two chains": {
 			chainOf(envoy.Chain{Name: "c", SNI: []string{"a.example"}, Secrets: []string{"s"}}, envoy.Chain{Name: "d", SNI: []string{"a.example"}, Secrets: []string{"s"}}),
-			`listener ns/gw/80: chains: two are reached by `,
+			`listener ns/gw/80: chains: more than one chain matches `,
 		},
 		"a cluster without a name":         {envoy.Cluster{}, `cluster : name: `},
-		"a cluster with the proxy's name":  {envoy.Cluster{Name: "aether-xds"}, `cluster aether-xds: name: `},
+		"a cluster with a reserved name":   {envoy.Cluster{Name: "aether-xds"}, `cluster aether-xds: name: `},
 		"a negative timeout":               {envoy.Cluster{Name: "c", ConnectTimeout: -1}, `cluster c: connect timeout: `},
 		"a timeout of years":               {envoy.Cluster{Name: "c", ConnectTimeout: 9000 * time.Hour}, `cluster c: connect timeout: `},
 		"an unknown protocol":              {envoy.Cluster{Name: "c", Protocol: 7}, `cluster c: protocol: `},
-		"an endpoint that is no IP":        {envoy.Endpoints{Cluster: "c", Addresses: []envoy.Address{{IP: "pod-1", Port: 80}}}, `endpoints c: address pod-1: `},
+		"an endpoint with an invalid IP":   {envoy.Endpoints{Cluster: "c", Addresses: []envoy.Address{{IP: "pod-1", Port: 80}}}, `endpoints c: address pod-1: `},
 		"an endpoint with a zone":          {envoy.Endpoints{Cluster: "c", Addresses: []envoy.Address{{IP: "fe80::1%eth0", Port: 80}}}, `endpoints c: address fe80::1%eth0: `},
-		"an endpoint everywhere":           {envoy.Endpoints{Cluster: "c", Addresses: []envoy.Address{{IP: "0.0.0.0", Port: 80}}}, `endpoints c: address 0.0.0.0: `},
+		"an unspecified endpoint address":  {envoy.Endpoints{Cluster: "c", Addresses: []envoy.Address{{IP: "0.0.0.0", Port: 80}}}, `endpoints c: address 0.0.0.0: `},
 		"an endpoint at port 0":            {envoy.Endpoints{Cluster: "c", Addresses: []envoy.Address{{IP: "::1"}}}, `endpoints c: address ::1 port 0: `},
 		"a sample past 100":                {envoy.Runtime{AccessLogs: map[string]envoy.AccessLog{"t": {SuccessSample: 101}}}, `runtime: access log t: success sample: `},
 		"a secret without a certificate":   {envoy.Secret{Name: "ns/s"}, `secret ns/s: certificate and key: `},
@@ -134,7 +134,7 @@ func TestWhatEnvoyWouldRefuseIsRefusedInModelTerms(t *testing.T) {
 	}
 }
 
-func TestAnErrorNamesTheObjectsAndTheRouteAtFault(t *testing.T) {
+func TestInvalidErrorIdentifiesRouteAndOrigin(t *testing.T) {
 	s := hostWith(envoy.Route{Name: "ns/good/0/0"}, envoy.Route{Name: "ns/bad/0/0", Path: envoy.PathMatch{Kind: envoy.PathRegex, Value: "("}})
 	s.Origin = []object.Key{{Kind: object.HTTPRoute, Namespace: "ns", Name: "bad"}, {Kind: object.HTTPRoute, Namespace: "ns", Name: "good"}}
 	_, err := s.Resource()
@@ -146,9 +146,9 @@ func TestAnErrorNamesTheObjectsAndTheRouteAtFault(t *testing.T) {
 		t.Errorf("got route %q and origin %v", e.Route, e.Origin)
 	}
 	if err := (envoy.Route{Name: "ns/bad/0/0", Path: envoy.PathMatch{Kind: envoy.PathRegex, Value: "("}}).Validate(); err == nil {
-		t.Error("the route alone was accepted")
+		t.Error("Route.Validate accepted an invalid route")
 	}
 	if err := (envoy.Route{Name: "ns/good/0/0"}).Validate(); err != nil {
-		t.Errorf("a good route alone: %v", err)
+		t.Errorf("Route.Validate rejected a valid route: %v", err)
 	}
 }

@@ -1,6 +1,6 @@
-// Package bootstrap makes the configuration with which an Envoy starts, from what is known
-// at deploy time: who it is, where its proxy's delta ADS server is, and the limits of the
-// process. Everything else comes over ADS.
+// Package bootstrap generates Envoy's bootstrap configuration from deploy-time settings: the node
+// identity, the socket of the local delta ADS server, and process limits. All other configuration is
+// delivered over ADS.
 package bootstrap
 
 import (
@@ -38,32 +38,31 @@ const (
 
 	statsFlush = 5 * time.Second // Envoy's own default
 
-	maxSocketPath = 107   // sun_path less its final NUL (unix(7))
-	adminMode     = 0o600 // whoever may open the admin socket may stop Envoy
+	maxSocketPath = 107   // size of sun_path without the trailing NUL; see unix(7)
+	adminMode     = 0o600 // anyone who can open the admin socket can stop Envoy
 
-	// A proxy that restarts is found again at once: it is on this machine.
+	// The xDS server is local, so Envoy can reconnect quickly after aether-proxy restarts.
 	xdsRetryBase = 50 * time.Millisecond
 	xdsRetryMax  = time.Second
 
-	// runtimeWait bounds how long an unanswered runtime layer holds back Envoy's start:
-	// traffic without access logs is better than none.
+	// runtimeWait limits how long Envoy waits for the runtime layer at startup. Serving traffic
+	// without access logs is better than not serving it.
 	runtimeWait = 5 * time.Second
 )
 
-// Config is what one Envoy has to know before it meets its proxy. All of it is
-// known at deploy time.
+// Config holds the deploy-time settings that Envoy needs before it connects to aether-proxy.
 type Config struct {
-	NodeID         string // this Envoy, in its proxy's eyes; required
-	Cluster        string // Envoy's own cluster name; required
+	NodeID         string // xDS node ID; required
+	Cluster        string // xDS node cluster name; required
 	XDSSocket      string // absolute path of the proxy's delta ADS socket; required
-	AdminSocket    string // absolute path of the admin socket Envoy makes, mode 0600; required
-	MaxConnections uint64 // downstream connections of the whole process; 0: DefaultMaxConnections
-	// EvictStats is after how long, up to twice that, series by pod go that nothing was added
-	// to; a multiple of 5 s, or less than that. 0: DefaultEvictStats.
+	AdminSocket    string // absolute path where Envoy creates its admin socket, with mode 0600; required
+	MaxConnections uint64 // process-wide limit on downstream connections; 0 means DefaultMaxConnections
+	// EvictStats is the eviction interval for per-pod metrics. An idle series is removed after one to
+	// two intervals. It must be a multiple of 5 s or less than 5 s. 0 means DefaultEvictStats.
 	EvictStats time.Duration
-	// Collector is where Envoy sends its metrics; nil: nowhere. The authorities by which it is
-	// verified are a file: a cluster of the bootstrap whose secret comes over ADS ends Envoy
-	// 1.40 with a segmentation fault.
+	// Collector receives Envoy's metrics. Nil disables metric export. Its CA certificates must come
+	// from a file, because Envoy 1.40 crashes with a segmentation fault if a bootstrap cluster gets a
+	// secret over ADS.
 	Collector *envoy.Collector
 }
 
@@ -81,25 +80,25 @@ func (c Config) check() error {
 		return fmt.Errorf("bootstrap: admin socket %q: %w", c.AdminSocket, err)
 	}
 	if c.AdminSocket == c.XDSSocket {
-		return fmt.Errorf("bootstrap: admin socket %q: is the xds socket", c.AdminSocket)
+		return fmt.Errorf("bootstrap: admin socket %q: must differ from the xds socket", c.AdminSocket)
 	}
 	if c.Collector != nil && c.Collector.TLS != nil && c.Collector.TLS.Trust != "" {
-		return errors.New("bootstrap: collector: want its authorities in a file")
+		return errors.New("bootstrap: collector: CA certificates must come from a file")
 	}
 	return nil
 }
 
 func checkSocket(path string) error {
 	if !filepath.IsAbs(path) {
-		return errors.New("want an absolute path")
+		return errors.New("must be an absolute path")
 	}
 	if len(path) > maxSocketPath {
-		return fmt.Errorf("want at most %d bytes, as a Unix socket's path may have", maxSocketPath)
+		return fmt.Errorf("a Unix socket path must be at most %d bytes", maxSocketPath)
 	}
 	return nil
 }
 
-// New makes Envoy's bootstrap as JSON. Equal configs give equal bytes.
+// New returns Envoy's bootstrap configuration as deterministic JSON.
 func New(c Config) ([]byte, error) {
 	if err := c.check(); err != nil {
 		return nil, err
@@ -125,7 +124,7 @@ func New(c Config) ([]byte, error) {
 		LayeredRuntime:  layeredRuntime(),
 		OverloadManager: overload,
 		StatsConfig:     statsConfig(),
-		// Looked at so often, and exported, if there is a collector.
+		// Each flush also exports the metrics if a collector is configured.
 		StatsFlushInterval: durationpb.New(min(statsFlush, evict)),
 		StatsEviction:      &bootstrapv3.Bootstrap_StatsEvictionInterval{StatsEvictionInterval: durationpb.New(evict)},
 	}
@@ -145,7 +144,7 @@ func New(c Config) ([]byte, error) {
 	return stableJSON(m)
 }
 
-// stableJSON undoes the white space that protojson varies from build to build.
+// stableJSON encodes m with normalized whitespace. The output of protojson varies between builds.
 func stableJSON(m *bootstrapv3.Bootstrap) ([]byte, error) {
 	raw, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(m)
 	if err != nil {
@@ -181,7 +180,7 @@ func xdsServer(socket string) (*clusterv3.Cluster, error) {
 		UpstreamProtocolOptions: &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig_{
 			ExplicitHttpConfig: &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig{
 				ProtocolConfig: &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig_Http2ProtocolOptions{
-					// A proxy that is stopped and not gone is noticed.
+					// Keepalive pings detect an aether-proxy process that is suspended or hung.
 					Http2ProtocolOptions: &corev3.Http2ProtocolOptions{ConnectionKeepalive: &corev3.KeepaliveSettings{
 						Interval: durationpb.New(10 * time.Second),
 						Timeout:  durationpb.New(5 * time.Second),
@@ -210,7 +209,7 @@ func layeredRuntime() *bootstrapv3.LayeredRuntime {
 			Fields: map[string]*structpb.Value{
 				"envoy.reloadable_features.strict_chunk_parsing": structpb.NewBoolValue(true),
 				"re2.max_program_size.error_level":               structpb.NewNumberValue(check.EnvoyMaxRegexSize),
-				// A worker sends spans when it has so many, or after so long.
+				// A worker flushes its spans when it reaches this count or this interval.
 				"tracing.opentelemetry.min_flush_spans":   structpb.NewNumberValue(100),
 				"tracing.opentelemetry.flush_interval_ms": structpb.NewNumberValue(1000),
 			},
@@ -222,8 +221,8 @@ func layeredRuntime() *bootstrapv3.LayeredRuntime {
 	}}
 }
 
-// overloadManager refuses connections past the limit, so that a flood of them ends there
-// and not at the process's file descriptors, which live connections need too.
+// overloadManager rejects connections above the limit, so that a connection flood cannot exhaust the
+// file descriptors that existing connections need.
 func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
 	limit := c.MaxConnections
 	if limit == 0 {

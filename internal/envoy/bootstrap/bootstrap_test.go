@@ -18,7 +18,7 @@ func config() bootstrap.Config {
 	return bootstrap.Config{NodeID: "proxy-1", Cluster: "shared", XDSSocket: "/run/aether/xds.sock", AdminSocket: "/run/aether/admin.sock"}
 }
 
-func TestTheBootstrapIsThis(t *testing.T) {
+func TestBootstrapMatchesGolden(t *testing.T) {
 	got, err := bootstrap.New(config())
 	if err != nil {
 		t.Fatal(err)
@@ -38,12 +38,12 @@ func TestTheBootstrapIsThis(t *testing.T) {
 	}
 	for range 20 {
 		if again, _ := bootstrap.New(config()); !bytes.Equal(again, got) {
-			t.Fatal("two bootstraps of one config differ")
+			t.Fatal("the same Config produced different output")
 		}
 	}
 }
 
-func TestAConfigThatCannotWorkIsRefused(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	tests := map[string]struct {
 		change func(*bootstrap.Config)
 		want   string

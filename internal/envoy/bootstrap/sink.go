@@ -9,11 +9,11 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// maxPoints bounds one request to the collector.
+// maxPoints is the maximum number of data points in one export request.
 const maxPoints = 2000
 
-// statsSinks has the metrics that are kept go to the collector at each flush. While nobody
-// answers they are lost; /metrics has them all the same.
+// statsSinks returns the sink that exports metrics to the collector at each flush. Exports are dropped
+// while the collector is unavailable, but /metrics still serves the values.
 func statsSinks(service string) ([]*metricsv3.StatsSink, error) {
 	static, err := wire.Pack(&detectorv3.StaticConfigResourceDetectorConfig{Attributes: map[string]string{"service.name": service}})
 	if err != nil {

@@ -8,19 +8,19 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// keptPrefixes are the metrics of the process that are kept whole.
+// keptPrefixes returns the prefixes of the metric groups that are enabled in full.
 func keptPrefixes() []string {
 	return []string{
 		"cluster_manager.", "control_plane.", "listener_manager.", "overload.", "runtime.", "server.",
 		"cluster." + wire.XDSCluster + ".",
-		// What becomes of what is exported, and what is counted by pod.
+		// Telemetry export health and per-pod metrics.
 		"cluster." + wire.CollectorCluster + ".", "cluster." + wire.MetricsCluster + ".", "access_logs.", "tracing.opentelemetry.", hcm.PodStatsPrefix + ".",
 	}
 }
 
-// keptSuffixes are the metrics kept of each listener, route table and cluster: traffic,
-// its failures, its time, and what tells that something is warming or was refused. Envoy
-// has several hundred for each, which at thousands of clusters is most of its memory.
+// keptSuffixes returns the metrics enabled for each listener, route table and cluster: traffic,
+// errors, latency, warming and rejected updates. By default Envoy creates several hundred metrics for
+// each, which would take most of its memory with thousands of clusters.
 func keptSuffixes() []string {
 	return []string{
 		// listeners and route tables
@@ -34,7 +34,7 @@ func keptSuffixes() []string {
 		".upstream_rq_active", ".upstream_rq_total", ".upstream_rq_time", ".upstream_rq_timeout",
 		".upstream_rq_pending_overflow", ".upstream_rq_retry",
 		".upstream_rq_2xx", ".upstream_rq_3xx", ".upstream_rq_4xx", ".upstream_rq_5xx",
-		// every subscription
+		// xDS subscriptions
 		".update_success", ".update_rejected", ".init_fetch_timeout", ".config_reload",
 	}
 }

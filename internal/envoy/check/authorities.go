@@ -7,21 +7,20 @@ import (
 	"fmt"
 )
 
-// Authorities reads a bundle of certificates and writes them again in the one form, each
-// once, in their order. What else is in the bundle is refused: a key has no business there,
-// and what is not understood might be the certificate that was meant.
+// Authorities parses a PEM bundle of CA certificates and re-encodes it canonically, in the same order
+// and without duplicates. It rejects all other PEM blocks: a private key does not belong in the
+// bundle, and a malformed block might be a certificate that the user needs.
 func Authorities(bundle []byte) ([]byte, error) {
 	if len(bundle) > maxPEM {
-		return nil, fmt.Errorf("more than %d bytes", maxPEM)
+		return nil, fmt.Errorf("PEM data is larger than %d bytes", maxPEM)
 	}
 	var out bytes.Buffer
 	seen := map[string]struct{}{}
 	blocks := 0
-	// Exits: no block is left, or one is bad.
 	for block, rest := pem.Decode(bundle); block != nil; block, rest = pem.Decode(rest) {
 		blocks++
 		if block.Type != "CERTIFICATE" {
-			return nil, fmt.Errorf("block %d is a %s, want certificates only", blocks, block.Type)
+			return nil, fmt.Errorf("PEM block %d is a %s, but only certificates are allowed", blocks, block.Type)
 		}
 		c, err := parseCertificate(block.Bytes)
 		if err != nil {
@@ -36,10 +35,10 @@ func Authorities(bundle []byte) ([]byte, error) {
 		}
 	}
 	switch {
-	case bytes.Count(bundle, []byte("-----BEGIN")) != blocks: // damaged ones are skipped silently
-		return nil, errors.New("a PEM block is cut off or damaged")
+	case bytes.Count(bundle, []byte("-----BEGIN")) != blocks: // pem.Decode silently skips malformed blocks
+		return nil, errors.New("a PEM block is truncated or malformed")
 	case blocks == 0:
-		return nil, errors.New("there is no PEM certificate")
+		return nil, errors.New("no PEM certificate found")
 	}
 	return out.Bytes(), nil
 }

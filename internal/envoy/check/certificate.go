@@ -11,9 +11,8 @@ import (
 	"strings"
 )
 
-// parseCertificate reads a certificate as Go does, and refuses what Go takes and BoringSSL
-// does not: Envoy would refuse it, and with it the next change of every listener that
-// refers to it.
+// parseCertificate parses a certificate and rejects encodings that Go accepts but BoringSSL does not.
+// Envoy would reject such a certificate, along with the next update of every listener that uses it.
 func parseCertificate(der []byte) (*x509.Certificate, error) {
 	c, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -22,8 +21,8 @@ func parseCertificate(der []byte) (*x509.Certificate, error) {
 	return c, checkEncoding(c.RawTBSCertificate)
 }
 
-// tbsCertificate is the part of a certificate that is signed (RFC 5280, 4.1), as far as
-// its encoding is looked at.
+// tbsCertificate is the signed part of a certificate (RFC 5280, 4.1), decoded just enough to check its
+// encoding.
 type tbsCertificate struct {
 	Version         int `asn1:"optional,explicit,default:0,tag:0"`
 	Serial          asn1.RawValue
@@ -37,7 +36,7 @@ type tbsCertificate struct {
 	Extensions      asn1.RawValue `asn1:"optional,explicit,tag:3"`
 }
 
-// The forms of a time that BoringSSL reads: to the second.
+// The time formats that BoringSSL accepts. Both have a precision of exactly one second.
 var (
 	utcTime         = regexp.MustCompile(`^[0-9]{12}(Z|[-+][0-9]{4})$`)
 	generalizedTime = regexp.MustCompile(`^[0-9]{14}Z$`)
@@ -49,14 +48,14 @@ func checkEncoding(tbs []byte) error {
 		return err
 	}
 	if c.Version < 2 && len(c.Extensions.FullBytes) > 0 {
-		return fmt.Errorf("it is of version %d and has extensions, which are of version 3", c.Version+1)
+		return fmt.Errorf("X.509 version %d does not allow extensions, which require version 3", c.Version+1)
 	}
 	if c.Version < 1 && len(c.IssuerUniqueID.FullBytes)+len(c.SubjectUniqueID.FullBytes) > 0 {
-		return errors.New("it is of version 1 and has unique identifiers, which are of version 2")
+		return errors.New("X.509 version 1 does not allow unique identifiers, which require version 2")
 	}
 	for _, t := range []asn1.RawValue{c.Validity.NotBefore, c.Validity.NotAfter} {
 		if t.Tag == asn1.TagUTCTime && !utcTime.Match(t.Bytes) || t.Tag == asn1.TagGeneralizedTime && !generalizedTime.Match(t.Bytes) {
-			return fmt.Errorf("time %q: want one to the second, in UTC", t.Bytes)
+			return fmt.Errorf("time %q: must be in UTC with a precision of one second", t.Bytes)
 		}
 	}
 	if _, err := readName(c.Issuer.FullBytes); err != nil {
@@ -68,13 +67,13 @@ func checkEncoding(tbs []byte) error {
 	return nil
 }
 
-// attribute is a part of a distinguished name.
+// attribute is one component of a distinguished name.
 type attribute struct {
 	Type  asn1.ObjectIdentifier
 	Value asn1.RawValue
 }
 
-// readName reads a distinguished name.
+// readName parses a distinguished name and rejects components that BoringSSL rejects.
 func readName(der []byte) (list []attribute, err error) {
 	var sets []asn1.RawValue
 	if _, err := asn1.Unmarshal(der, &sets); err != nil {
@@ -82,7 +81,7 @@ func readName(der []byte) (list []attribute, err error) {
 	}
 	for _, set := range sets {
 		if len(set.Bytes) == 0 {
-			return nil, errors.New("a part of the name is empty")
+			return nil, errors.New("a component of the name is empty")
 		}
 		for rest := set.Bytes; len(rest) > 0; {
 			var a attribute
@@ -90,7 +89,7 @@ func readName(der []byte) (list []attribute, err error) {
 				return nil, err
 			}
 			if a.Value.Tag == asn1.TagUTF8String && strings.ContainsFunc(string(a.Value.Bytes), isNoncharacter) {
-				return nil, errors.New("a part of the name has a code point that is no character")
+				return nil, errors.New("a component of the name contains a Unicode noncharacter")
 			}
 			list = append(list, a)
 		}
@@ -98,29 +97,29 @@ func readName(der []byte) (list []attribute, err error) {
 	return list, nil
 }
 
-// isNoncharacter is what Unicode will never make a character of.
+// isNoncharacter reports whether r is one of Unicode's permanently reserved noncharacters.
 func isNoncharacter(r rune) bool { return r&0xfffe == 0xfffe || r >= 0xfdd0 && r <= 0xfdef }
 
 var (
 	oidCommonName = asn1.ObjectIdentifier{2, 5, 4, 3}
 	oidKeyUsage   = asn1.ObjectIdentifier{2, 5, 29, 15}
-	// oidFeature is what a certificate demands of a handshake (RFC 7633).
+	// oidFeature identifies the TLS Feature extension (RFC 7633).
 	oidFeature = asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 24}
 )
 
-// staple is the feature that is an OCSP response.
+// staple is the TLS Feature value status_request, also known as OCSP Must-Staple.
 const staple = 5
 
-// checkLeaf refuses a certificate that Envoy does not show, whatever its key.
+// checkLeaf rejects a leaf certificate whose subject or extensions prevent Envoy from serving it.
 func checkLeaf(leaf *x509.Certificate) error {
 	name, err := readName(leaf.RawSubject)
 	if err != nil {
 		return err
 	}
-	for _, a := range name { // the first counts
+	for _, a := range name { // only the first common name matters
 		if a.Type.Equal(oidCommonName) {
 			if len(a.Value.Bytes) == 0 {
-				return errors.New("its common name is empty")
+				return errors.New("common name is empty")
 			}
 			break
 		}
@@ -129,11 +128,11 @@ func checkLeaf(leaf *x509.Certificate) error {
 	for _, e := range leaf.Extensions {
 		switch {
 		case e.Id.Equal(oidKeyUsage) && ec && leaf.KeyUsage&x509.KeyUsageDigitalSignature == 0:
-			return errors.New("its key usage does not have digitalSignature, which TLS needs of an ECDSA key")
+			return errors.New("key usage must include digitalSignature for an ECDSA key")
 		case e.Id.Equal(oidFeature):
 			var features []int
 			if rest, err := asn1.Unmarshal(e.Value, &features); err != nil || len(rest) > 0 || slices.Contains(features, staple) {
-				return errors.New("it demands a stapled OCSP response, which is not supported")
+				return errors.New("requires a stapled OCSP response, which is not supported")
 			}
 		}
 	}

@@ -10,13 +10,13 @@ import (
 	"testing"
 )
 
-// served is a pair that a listener serves, with what it verifies clients by; nil: it does not.
+// served is a listener's key pair, with optional CA certificates for client verification.
 type served struct {
 	name                   string
 	cert, key, authorities []byte
 }
 
-// envoyRefuses has Envoy load them all, and returns what it says against that.
+// envoyRefuses validates the certificates with Envoy and returns its error output, or "" on success.
 func envoyRefuses(t *testing.T, all ...served) string {
 	t.Helper()
 	binary := os.Getenv("AETHER_ENVOY")
@@ -56,9 +56,9 @@ func envoyRefuses(t *testing.T, all ...served) string {
 	return string(out)
 }
 
-// Envoy refuses the next change of a listener for a certificate that it does not load, so
-// one Secret could hold back everybody who shares the port.
-func TestEnvoyLoadsEveryCertificateThatPasses(t *testing.T) {
+// A certificate that Envoy cannot load makes it reject the listener's next update, so one Secret could
+// block changes for everyone who shares the port.
+func TestEnvoyLoadsAllValidatedCertificates(t *testing.T) {
 	plainCert, plainKey := oddities()[0].pair()
 	var all []served
 	for _, o := range oddities() {
@@ -66,14 +66,14 @@ func TestEnvoyLoadsEveryCertificateThatPasses(t *testing.T) {
 		if _, _, err := KeyPair(cert, key); err == nil {
 			all = append(all, served{o.name, cert, key, nil})
 		} else if o.refused != "" && envoyRefuses(t, served{o.name, cert, key, nil}) == "" {
-			t.Errorf("%s: Envoy loads it, and we refuse it: %v", o.name, err)
+			t.Errorf("%s: Envoy accepts the certificate, but KeyPair rejects it: %v", o.name, err)
 		}
 		if _, err := Authorities(cert); err == nil {
-			all = append(all, served{o.name + ", as an authority", plainCert, plainKey, cert})
+			all = append(all, served{o.name + ", as a CA", plainCert, plainKey, cert})
 		}
 	}
 	if len(all) < 60 {
-		t.Fatalf("only %d pass", len(all))
+		t.Fatalf("only %d certificates pass validation, want at least 60", len(all))
 	}
 	if envoyRefuses(t, all...) == "" {
 		return

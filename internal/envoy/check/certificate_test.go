@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// The parts of what is signed of a certificate, in their order.
+// Indexes of the fields of a TBSCertificate.
 const (
 	partVersion = iota
 	partSerial
@@ -30,15 +30,15 @@ const (
 	partExtensions
 )
 
-// oddity is a certificate that is unusual in one way.
+// oddity describes a certificate that is unusual in one way.
 type oddity struct {
 	name    string
 	key     crypto.Signer
-	extra   []pkix.Extension     // beside those of the template
-	usage   x509.KeyUsage        // 0: not said
-	change  func(parts [][]byte) // of what is signed; a nil part is left out
-	outer   func(parts [][]byte) // of the whole: what is signed, the algorithm, the signature
-	refused string               // why it is refused although Go reads it, in part; empty: it is Go's to say
+	extra   []pkix.Extension     // added to the template's extensions
+	usage   x509.KeyUsage        // 0 omits the key usage extension
+	change  func(parts [][]byte) // edits the TBSCertificate fields; a field set to nil is omitted
+	outer   func(parts [][]byte) // edits the outer fields: TBSCertificate, algorithm, signature
+	refused string               // substring of the expected error; if empty, the result must match crypto/x509
 }
 
 func der(class, tag int, compound bool, content ...[]byte) []byte {
@@ -63,7 +63,7 @@ func sequence(content ...[]byte) []byte {
 
 func text(tag int, s string) []byte { return der(asn1.ClassUniversal, tag, false, []byte(s)) }
 
-// name is a distinguished name with one common name.
+// name encodes a distinguished name with one common name.
 func name(tag int, s string) []byte {
 	cn := must(asn1.Marshal(asn1.ObjectIdentifier{2, 5, 4, 3}))
 	return sequence(der(asn1.ClassUniversal, asn1.TagSet, true, sequence(cn, text(tag, s))))
@@ -85,7 +85,7 @@ func generalName(tag int, compound bool, content ...[]byte) []byte {
 	return der(asn1.ClassContextSpecific, tag, compound, content...)
 }
 
-// parts splits a sequence.
+// parts splits a DER sequence into its elements.
 func parts(sequence []byte) [][]byte {
 	var whole asn1.RawValue
 	if _, err := asn1.Unmarshal(sequence, &whole); err != nil {
@@ -103,7 +103,7 @@ func parts(sequence []byte) [][]byte {
 	return out
 }
 
-// pair is the certificate, self-signed, with its key, as PEM.
+// pair returns the self-signed certificate and its key as PEM.
 func (o oddity) pair() (cert, key []byte) {
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "odd"}, KeyUsage: o.usage, ExtraExtensions: o.extra,
@@ -125,7 +125,7 @@ func (o oddity) pair() (cert, key []byte) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: sequence(whole...)}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8})
 }
 
-// oddities are certificates of which a parser may think this or that.
+// oddities returns certificates on which X.509 parsers may disagree.
 func oddities() []oddity {
 	p256 := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	rsa2048 := must(rsa.GenerateKey(rand.Reader, 2048))
@@ -135,19 +135,19 @@ func oddities() []oddity {
 	withNull := sequence(must(asn1.Marshal(asn1.ObjectIdentifier{1, 2, 840, 10045, 4, 3, 2})), []byte{asn1.TagNull, 0})
 	null := func(at int) func([][]byte) { return func(parts [][]byte) { parts[at] = withNull } }
 	list := []oddity{
-		{name: "nothing odd"},
+		{name: "an ordinary certificate"},
 		{name: "RSA", key: rsa2048},
 		{name: "Ed25519", key: ed},
-		{name: "of version 1", change: func(p [][]byte) { p[partVersion], p[partExtensions] = nil, nil }},
-		{name: "of version 1, with extensions", change: func(p [][]byte) { p[partVersion] = nil }, refused: "version 1"},
-		{name: "of version 2, with extensions", change: func(p [][]byte) {
+		{name: "version 1", change: func(p [][]byte) { p[partVersion], p[partExtensions] = nil, nil }},
+		{name: "version 1, with extensions", change: func(p [][]byte) { p[partVersion] = nil }, refused: "version 1"},
+		{name: "version 2, with extensions", change: func(p [][]byte) {
 			p[partVersion] = der(asn1.ClassContextSpecific, 0, true, []byte{asn1.TagInteger, 1, 1})
 		}, refused: "version 2"},
-		{name: "of version 3, without extensions", change: func(p [][]byte) { p[partExtensions] = nil }},
-		{name: "of version 1, with a unique identifier", change: func(p [][]byte) {
+		{name: "version 3, without extensions", change: func(p [][]byte) { p[partExtensions] = nil }},
+		{name: "version 1, with a unique identifier", change: func(p [][]byte) {
 			p[partVersion], p[partExtensions] = nil, der(asn1.ClassContextSpecific, 1, false, []byte{0, 1})
 		}, refused: "unique identifiers"},
-		{name: "of version 2, with a unique identifier", change: func(p [][]byte) {
+		{name: "version 2, with a unique identifier", change: func(p [][]byte) {
 			p[partVersion] = der(asn1.ClassContextSpecific, 0, true, []byte{asn1.TagInteger, 1, 1})
 			p[partExtensions] = der(asn1.ClassContextSpecific, 1, false, []byte{0, 1})
 		}},
@@ -161,20 +161,20 @@ func oddities() []oddity {
 		{name: "generalized times", change: validity(asn1.TagGeneralizedTime, "20200101000000Z", "20400101000000Z")},
 		{name: "generalized times with a zone", change: validity(asn1.TagGeneralizedTime, "20200101000000+0100", "20400101000000+0100"), refused: "time"},
 		{name: "generalized times with fractions", change: validity(asn1.TagGeneralizedTime, "20200101000000.5Z", "20400101000000.5Z")},
-		{name: "it ends before it begins", change: validity(asn1.TagUTCTime, "400101000000Z", "200101000000Z")},
+		{name: "notAfter before notBefore", change: validity(asn1.TagUTCTime, "400101000000Z", "200101000000Z")},
 		{name: "the year 9999", change: validity(asn1.TagGeneralizedTime, "20200101000000Z", "99991231235959Z")},
 		{name: "the year 0", change: validity(asn1.TagGeneralizedTime, "00000101000000Z", "20400101000000Z")},
 		{name: "no subject", change: func(p [][]byte) { p[partSubject] = sequence() }},
 		{name: "neither subject nor issuer", change: func(p [][]byte) { p[partSubject], p[partIssuer] = sequence(), sequence() }},
-		{name: "a set of nothing as subject", change: func(p [][]byte) { p[partSubject] = sequence(der(asn1.ClassUniversal, asn1.TagSet, true)) }, refused: "part of the name is empty"},
+		{name: "an empty set in the subject", change: func(p [][]byte) { p[partSubject] = sequence(der(asn1.ClassUniversal, asn1.TagSet, true)) }, refused: "component of the name is empty"},
 		{name: "a subject with NUL", change: subject(asn1.TagUTF8String, "a\x00b")},
-		{name: "a subject that is no UTF-8", change: subject(asn1.TagUTF8String, "\xff\xfe")},
+		{name: "a subject with invalid UTF-8", change: subject(asn1.TagUTF8String, "\xff\xfe")},
 		{name: "a subject with a surrogate in UTF-8", change: subject(asn1.TagUTF8String, "\xed\xa0\x80")},
-		{name: "a subject with a character that is none", change: subject(asn1.TagUTF8String, "\xef\xbf\xbe"), refused: "no character"},
-		{name: "a subject with a character that is none, beyond the first plane", change: subject(asn1.TagUTF8String, "a\U0001ffffb"), refused: "no character"},
-		{name: "a subject with a character that is kept back", change: subject(asn1.TagUTF8String, "\ufdd0"), refused: "no character"},
+		{name: "a subject with a noncharacter", change: subject(asn1.TagUTF8String, "\xef\xbf\xbe"), refused: "noncharacter"},
+		{name: "a subject with a noncharacter, beyond the first plane", change: subject(asn1.TagUTF8String, "a\U0001ffffb"), refused: "noncharacter"},
+		{name: "a subject with the noncharacter U+FDD0", change: subject(asn1.TagUTF8String, "\ufdd0"), refused: "noncharacter"},
 		{name: "a subject with a replacement character", change: subject(asn1.TagUTF8String, "\ufffd")},
-		{name: "an issuer with a character that is none", change: func(p [][]byte) { p[partIssuer] = name(asn1.TagUTF8String, "\uffff") }, refused: "no character"},
+		{name: "an issuer with a noncharacter", change: func(p [][]byte) { p[partIssuer] = name(asn1.TagUTF8String, "\uffff") }, refused: "noncharacter"},
 		{name: "a printable subject", change: subject(asn1.TagPrintableString, "Odd & co * (1)")},
 		{name: "a printable subject with @", change: subject(asn1.TagPrintableString, "a@b")},
 		{name: "a subject in T.61", change: subject(asn1.TagT61String, "\xe9\xff")},
@@ -184,7 +184,7 @@ func oddities() []oddity {
 		{name: "a subject in UCS-2 of odd length", change: subject(asn1.TagBMPString, "\x00a\x00")},
 		{name: "a subject in UCS-2 with half a surrogate", change: subject(asn1.TagBMPString, "\xd8\x00\x00a")},
 		{name: "a subject in UCS-2 with a surrogate pair", change: subject(asn1.TagBMPString, "\xd8\x00\xdc\x00")},
-		{name: "a subject in UCS-2 with a character that is none", change: subject(asn1.TagBMPString, "\xff\xfe")},
+		{name: "a subject in UCS-2 with a noncharacter", change: subject(asn1.TagBMPString, "\xff\xfe")},
 		{name: "a subject in UCS-4", change: subject(28, "\x00\x00\x00a")},
 		{name: "a visible subject", change: subject(26, "a")},
 		{name: "an empty common name", change: subject(asn1.TagUTF8String, ""), refused: "common name"},
@@ -192,13 +192,13 @@ func oddities() []oddity {
 		{name: "a very long common name", change: subject(asn1.TagUTF8String, strings.Repeat("a", 5000))},
 		{name: "an ECDSA key for agreement", usage: x509.KeyUsageKeyAgreement, refused: "digitalSignature"},
 		{name: "an ECDSA key for certificates", usage: x509.KeyUsageCertSign, refused: "digitalSignature"},
-		{name: "an ECDSA key for nothing", extra: []pkix.Extension{usage}, refused: "digitalSignature"},
+		{name: "an ECDSA key with empty key usage", extra: []pkix.Extension{usage}, refused: "digitalSignature"},
 		{name: "an ECDSA key for signatures", usage: x509.KeyUsageDigitalSignature},
 		{name: "an RSA key for encipherment", key: rsa2048, usage: x509.KeyUsageKeyEncipherment},
 		{name: "an RSA key for certificates", key: rsa2048, usage: x509.KeyUsageCertSign},
 		{name: "an Ed25519 key for certificates", key: ed, usage: x509.KeyUsageCertSign},
 		{name: "no alternative name", extra: []pkix.Extension{}},
-		{name: "a list of no alternative names", extra: san()},
+		{name: "an empty SAN list", extra: san()},
 		{name: "an empty alternative name", extra: san(generalName(2, false))},
 		{name: "an alternative name with NUL", extra: san(generalName(2, false, []byte("a\x00b.example")))},
 		{name: "an alternative name with a space", extra: san(generalName(2, false, []byte("a b")))},
@@ -208,30 +208,30 @@ func oddities() []oddity {
 		{name: "an address of five bytes", extra: san(generalName(7, false, []byte{1, 2, 3, 4, 5}))},
 		{name: "an address", extra: san(generalName(7, false, []byte{127, 0, 0, 1}))},
 		{name: "a URI", extra: san(generalName(6, false, []byte("spiffe://a/b")))},
-		{name: "a URI that is none", extra: san(generalName(6, false, []byte(":::")))},
+		{name: "an invalid URI", extra: san(generalName(6, false, []byte(":::")))},
 		{name: "a mail address", extra: san(generalName(1, false, []byte("a@b")))},
-		{name: "another name", extra: san(generalName(0, true, must(asn1.Marshal(unknown)), der(asn1.ClassContextSpecific, 0, true, text(asn1.TagUTF8String, "x"))))},
-		{name: "another name without a value", extra: san(generalName(0, true, must(asn1.Marshal(unknown))))},
+		{name: "an otherName", extra: san(generalName(0, true, must(asn1.Marshal(unknown)), der(asn1.ClassContextSpecific, 0, true, text(asn1.TagUTF8String, "x"))))},
+		{name: "an otherName without a value", extra: san(generalName(0, true, must(asn1.Marshal(unknown))))},
 		{name: "a directory name", extra: san(generalName(4, true, name(asn1.TagUTF8String, "x")))},
-		{name: "a registered number", extra: san(generalName(8, false, []byte{42, 3}))},
+		{name: "a registeredID", extra: san(generalName(8, false, []byte{42, 3}))},
 		{name: "an X.400 address", extra: san(generalName(3, true))},
-		{name: "a name of a kind that there is not", extra: san(generalName(9, false, []byte("x")))},
+		{name: "an unknown SAN type", extra: san(generalName(9, false, []byte("x")))},
 		{name: "an unknown extension", extra: []pkix.Extension{{Id: unknown, Value: []byte{}}}},
 		{name: "an unknown critical extension", extra: []pkix.Extension{{Id: unknown, Critical: true, Value: []byte("x")}}},
-		{name: "a staple is a must", extra: []pkix.Extension{{Id: oidFeature, Value: sequence([]byte{asn1.TagInteger, 1, 5})}}, refused: "OCSP"},
-		{name: "another feature is a must", extra: []pkix.Extension{{Id: oidFeature, Value: sequence([]byte{asn1.TagInteger, 1, 17})}}},
+		{name: "OCSP Must-Staple", extra: []pkix.Extension{{Id: oidFeature, Value: sequence([]byte{asn1.TagInteger, 1, 5})}}, refused: "OCSP"},
+		{name: "another required TLS feature", extra: []pkix.Extension{{Id: oidFeature, Value: sequence([]byte{asn1.TagInteger, 1, 17})}}},
 		{name: "garbage as extended usage", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 37}, Value: []byte("garbage")}}},
 		{name: "garbage as policies", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 32}, Value: []byte("garbage")}}},
-		{name: "garbage as access to information", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 1}, Value: []byte("garbage")}}},
+		{name: "garbage as authority information access", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 1}, Value: []byte("garbage")}}},
 		{name: "garbage as policy constraints", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 36}, Value: []byte("garbage")}}},
 		{name: "garbage as alternative names of the issuer", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 18}, Value: []byte("garbage")}}},
 		{name: "garbage as Netscape's type", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 16, 840, 1, 113730, 1, 1}, Value: []byte("garbage")}}},
-		{name: "a path length though it is no CA", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 19}, Value: sequence([]byte{asn1.TagInteger, 1, 3})}}},
+		{name: "a path length on a non-CA certificate", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 19}, Value: sequence([]byte{asn1.TagInteger, 1, 3})}}},
 		{name: "a signature with a part of a byte", outer: func(p [][]byte) { p[2] = der(asn1.ClassUniversal, asn1.TagBitString, false, []byte{3, 0xf8}) }},
 		{name: "no signature", outer: func(p [][]byte) { p[2] = der(asn1.ClassUniversal, asn1.TagBitString, false, []byte{0}) }},
-		{name: "an algorithm with parameters that it has not", change: null(partAlgorithm), outer: null(1)},
+		{name: "unexpected algorithm parameters", change: null(partAlgorithm), outer: null(1)},
 		{
-			name: "an algorithm that there is not", change: func(p [][]byte) { p[partAlgorithm] = sequence(must(asn1.Marshal(unknown))) },
+			name: "an unknown algorithm", change: func(p [][]byte) { p[partAlgorithm] = sequence(must(asn1.Marshal(unknown))) },
 			outer: func(p [][]byte) { p[1] = sequence(must(asn1.Marshal(unknown))) },
 		},
 	}
@@ -243,7 +243,7 @@ func oddities() []oddity {
 	return list
 }
 
-func TestWhatOnlyGoReadsIsRefused(t *testing.T) {
+func TestCertificatesUnsupportedByBoringSSLAreRejected(t *testing.T) {
 	for _, o := range oddities() {
 		chain, key := o.pair()
 		block, _ := pem.Decode(chain)
@@ -251,9 +251,9 @@ func TestWhatOnlyGoReadsIsRefused(t *testing.T) {
 		_, _, err := KeyPair(chain, key)
 		switch {
 		case o.refused == "" && (unread == nil) != (err == nil):
-			t.Errorf("%s: Go says %v, we say %v", o.name, unread, err)
+			t.Errorf("%s: crypto/x509 error = %v, KeyPair error = %v", o.name, unread, err)
 		case o.refused != "" && unread != nil:
-			t.Errorf("%s: Go does not read it: %v", o.name, unread)
+			t.Errorf("%s: crypto/x509 cannot parse the certificate: %v", o.name, unread)
 		case o.refused != "" && (err == nil || !strings.Contains(err.Error(), o.refused)):
 			t.Errorf("%s: got %v, want %q", o.name, err, o.refused)
 		}
@@ -274,7 +274,7 @@ func FuzzAuthorities(f *testing.F) {
 		}
 		again, err := Authorities(out)
 		if err != nil || !bytes.Equal(again, out) {
-			t.Errorf("the written form is not stable: %v", err)
+			t.Errorf("re-encoding is not idempotent: %v", err)
 		}
 	})
 }

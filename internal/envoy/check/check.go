@@ -1,7 +1,7 @@
-// Package check holds the rules a value must pass before it goes into an Envoy resource,
-// beyond those generated from Envoy's own protos: what would be refused later, by an
-// Envoy that names no culprit, is refused here by name. Errors say what is wanted and
-// leave the place to the caller.
+// Package check validates values before they are put into Envoy resources. It adds to the rules
+// generated from Envoy's protos, so that errors are reported for a specific field instead of as an
+// Envoy rejection that identifies no object. Errors state the requirement, and callers add the field
+// name.
 package check
 
 import (
@@ -18,21 +18,21 @@ import (
 // maxHost is the length of the longest DNS name.
 const maxHost = 253
 
-// Host wants a lower-case DNS name (RFC 1123), "*." before one, or "*".
+// Host checks that host is a lower-case DNS name (RFC 1123) with an optional "*." prefix, or "*".
 func Host(host string) error {
 	if host == "*" {
 		return nil
 	}
 	name := strings.TrimPrefix(host, "*.")
 	if name == "" || len(host) > maxHost {
-		return errors.New("want 1 to 253 characters")
+		return errors.New("must be 1 to 253 characters long")
 	}
 	for label := range strings.SplitSeq(name, ".") {
 		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' {
-			return fmt.Errorf("label %q: want 1 to 63 characters, no hyphen first or last", label)
+			return fmt.Errorf("label %q: must be 1 to 63 characters long and not start or end with a hyphen", label)
 		}
 		if i := strings.IndexFunc(label, func(r rune) bool { return !isLowerAlphanumeric(r) && r != '-' }); i >= 0 {
-			return fmt.Errorf("label %q: want lower-case letters, digits and hyphens", label)
+			return fmt.Errorf("label %q: must contain only lower-case letters, digits and hyphens", label)
 		}
 	}
 	return nil
@@ -40,8 +40,8 @@ func Host(host string) error {
 
 func isLowerAlphanumeric(r rune) bool { return r >= 'a' && r <= 'z' || r >= '0' && r <= '9' }
 
-// Table wants a name that is safe inside a scope key, where "|" and ":" separate,
-// and inside Envoy's format strings, where "%" begins a command.
+// Table checks that a route table name is safe to use in scope keys, where "|" and ":" are separators,
+// and in Envoy format strings, where "%" starts a command.
 func Table(name string) error {
 	ok := func(r rune) bool {
 		return isLowerAlphanumeric(r) || r >= 'A' && r <= 'Z' || strings.ContainsRune("-._/", r)
@@ -50,23 +50,24 @@ func Table(name string) error {
 		return errors.New("is empty")
 	}
 	if i := strings.IndexFunc(name, func(r rune) bool { return !ok(r) }); i >= 0 {
-		return errors.New(`want letters, digits and "-._/"`)
+		return errors.New(`must contain only letters, digits and "-._/"`)
 	}
 	return nil
 }
 
-// Name wants a name a person can read in a config dump or a log line.
+// Name checks that name is non-empty, printable and free of spaces, so that it is readable in config
+// dumps and logs.
 func Name(name string) error {
 	if name == "" {
 		return errors.New("is empty")
 	}
 	if strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsGraphic(r) || unicode.IsSpace(r) }) {
-		return errors.New("has a space or a character that does not print")
+		return errors.New("must not contain spaces or non-printable characters")
 	}
 	return nil
 }
 
-// Token wants an HTTP token (RFC 9110, 5.6.2).
+// Token checks that s is an HTTP token (RFC 9110, 5.6.2).
 func Token(s string) error {
 	if s == "" {
 		return errors.New("is empty")
@@ -82,38 +83,39 @@ func Token(s string) error {
 	return nil
 }
 
-// IP wants an address without a zone.
+// IP checks that s is an IP address without an IPv6 zone.
 func IP(s string) error {
 	ip, err := netip.ParseAddr(s)
 	if err != nil {
 		return err
 	}
 	if ip.Zone() != "" {
-		return errors.New("a zone is not supported")
+		return errors.New("an IPv6 zone is not supported")
 	}
 	return nil
 }
 
-// Port wants one that can be bound or connected to.
+// Port checks that p is between 1 and 65535.
 func Port(p uint32) error {
 	if p < 1 || p > math.MaxUint16 {
-		return errors.New("want 1 to 65535")
+		return errors.New("must be between 1 and 65535")
 	}
 	return nil
 }
 
-// maxDuration keeps a duration far from what Envoy refuses with the whole response.
+// maxDuration is far below Envoy's own limit. Exceeding that limit would make Envoy reject the whole
+// xDS response.
 const maxDuration = 24 * time.Hour
 
-// Duration wants one that Envoy can count with.
+// Duration checks that d is a whole number of milliseconds between 0 and 24 hours.
 func Duration(d time.Duration) error {
 	if d < 0 || d > maxDuration || d%time.Millisecond != 0 {
-		return fmt.Errorf("want whole milliseconds, 0 to %s", maxDuration)
+		return fmt.Errorf("must be a whole number of milliseconds between 0 and %s", maxDuration)
 	}
 	return nil
 }
 
-// Duplicate returns a value that is in s twice.
+// Duplicate returns a value that occurs more than once in s, if there is one.
 func Duplicate(s []string) (string, bool) {
 	sorted := slices.Sorted(slices.Values(s))
 	for i := 1; i < len(sorted); i++ {

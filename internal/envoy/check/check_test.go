@@ -46,7 +46,7 @@ func FuzzHost(f *testing.F) {
 	})
 }
 
-// certificate is a self-signed one, as PEM.
+// certificate returns a self-signed PEM certificate.
 func certificate(t testing.TB, key crypto.Signer) []byte {
 	t.Helper()
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Date(2120, 1, 1, 0, 0, 0, 0, time.UTC)}
@@ -73,8 +73,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func TestOnlyPairsThatBoringSSLServesPass(t *testing.T) {
-	t.Setenv("GODEBUG", "rsa1024min=0") // to make what is to be refused
+func TestKeyPair(t *testing.T) {
+	t.Setenv("GODEBUG", "rsa1024min=0") // allow generating the weak keys that must be rejected
 	p256 := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	other := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	rsa2048 := must(rsa.GenerateKey(rand.Reader, 2048))
@@ -84,23 +84,23 @@ func TestOnlyPairsThatBoringSSLServesPass(t *testing.T) {
 	garbage := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: []byte("garbage")})
 	tests := map[string]struct {
 		chain, key []byte
-		want       string // a part of the error, empty if there is none
+		want       string // substring of the expected error; empty if valid
 	}{
-		"ECDSA P-256":                   {certificate(t, p256), pkcs8(t, p256), ""},
-		"RSA 2048":                      {certificate(t, rsa2048), pkcs8(t, rsa2048), ""},
-		"RSA 2048 in PKCS 1":            {certificate(t, rsa2048), pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(rsa2048)}), ""},
-		"ECDSA in SEC 1":                {certificate(t, p256), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: must(x509.MarshalECPrivateKey(p256))}), ""},
-		"Ed25519":                       {certificate(t, ed), pkcs8(t, ed), ""},
-		"a chain of two":                {append(certificate(t, p256), certificate(t, other)...), pkcs8(t, p256), ""},
-		"RSA 1024":                      {certificate(t, rsa1024), pkcs8(t, rsa1024), "1024 bits"},
-		"ECDSA P-224":                   {certificate(t, p224), pkcs8(t, p224), "P-224"},
-		"another key":                   {certificate(t, p256), pkcs8(t, other), "does not match"},
-		"the leaf last":                 {append(certificate(t, other), certificate(t, p256)...), pkcs8(t, p256), "certificate 2 of the chain: the leaf must come first"},
-		"garbage after the leaf":        {append(certificate(t, p256), garbage...), pkcs8(t, p256), "certificate 2 of the chain"},
-		"no certificate":                {nil, pkcs8(t, p256), "certificate"},
-		"no key":                        {certificate(t, p256), nil, "key"},
-		"a key where a certificate was": {pkcs8(t, p256), pkcs8(t, p256), "certificate"},
-		"more than a megabyte":          {bytes.Repeat([]byte("x"), maxPEM+1), pkcs8(t, p256), "bytes"},
+		"ECDSA P-256":                    {certificate(t, p256), pkcs8(t, p256), ""},
+		"RSA 2048":                       {certificate(t, rsa2048), pkcs8(t, rsa2048), ""},
+		"RSA 2048 in PKCS 1":             {certificate(t, rsa2048), pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(rsa2048)}), ""},
+		"ECDSA in SEC 1":                 {certificate(t, p256), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: must(x509.MarshalECPrivateKey(p256))}), ""},
+		"Ed25519":                        {certificate(t, ed), pkcs8(t, ed), ""},
+		"a chain of two":                 {append(certificate(t, p256), certificate(t, other)...), pkcs8(t, p256), ""},
+		"RSA 1024":                       {certificate(t, rsa1024), pkcs8(t, rsa1024), "1024 bits"},
+		"ECDSA P-224":                    {certificate(t, p224), pkcs8(t, p224), "P-224"},
+		"another key":                    {certificate(t, p256), pkcs8(t, other), "does not match"},
+		"the leaf last":                  {append(certificate(t, other), certificate(t, p256)...), pkcs8(t, p256), "certificate 2 of the chain: the leaf must come first"},
+		"garbage after the leaf":         {append(certificate(t, p256), garbage...), pkcs8(t, p256), "certificate 2 of the chain"},
+		"no certificate":                 {nil, pkcs8(t, p256), "certificate"},
+		"no key":                         {certificate(t, p256), nil, "key"},
+		"a key instead of a certificate": {pkcs8(t, p256), pkcs8(t, p256), "certificate"},
+		"more than a megabyte":           {bytes.Repeat([]byte("x"), maxPEM+1), pkcs8(t, p256), "bytes"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestOnlyPairsThatBoringSSLServesPass(t *testing.T) {
 				t.Error(err)
 			case tt.want == "":
 				if _, err := tls.X509KeyPair(chain, key); err != nil {
-					t.Errorf("what was written again: %v", err)
+					t.Errorf("the re-encoded pair is invalid: %v", err)
 				}
 			case err == nil || !strings.Contains(err.Error(), tt.want):
 				t.Errorf("got %v, want %q in it", err, tt.want)
@@ -134,7 +134,7 @@ func FuzzKeyPair(f *testing.F) {
 		}
 		c2, k2, err := KeyPair(c, k)
 		if err != nil || !bytes.Equal(c, c2) || !bytes.Equal(k, k2) {
-			t.Errorf("the written form is not stable: %v", err)
+			t.Errorf("re-encoding is not idempotent: %v", err)
 		}
 	})
 }

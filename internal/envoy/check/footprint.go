@@ -7,26 +7,25 @@ import (
 	"strings"
 )
 
-// Footprint is about how many bytes of memory RE2 takes to keep a pattern ready, rather too
-// many than too few; what matching adds is not in it. Of what is no pattern it is that of a
-// text.
+// Footprint estimates the bytes of memory that RE2 uses for a compiled pattern, erring on the high
+// side. It excludes memory allocated during matching. An invalid pattern is sized by its length alone.
 func Footprint(pattern string) int64 {
 	const ready, character = 900, 3
 	size := int64(ready + character*len(pattern))
 	if re, err := syntax.Parse(latin1(pattern), syntax.Perl); err == nil {
 		n := program(re.Simplify())
-		if strings.Contains(pattern, "|") { // RE2 finds less that is alike
+		if strings.Contains(pattern, "|") { // RE2 merges fewer common parts of alternatives than Go does
 			n = max(n, 25*int64(len(pattern)))
 		}
 		size += n
 		if folds(re) {
-			size += 2_100 // an automaton by which it looks for the beginning
+			size += 2_100 // the automaton that RE2 builds to search for a case-insensitive prefix
 		}
 	}
 	return size
 }
 
-// program is what was measured of the parts of a program, in bytes.
+// program estimates the size in bytes of the compiled program, using measured costs per operator.
 func program(re *syntax.Regexp) int64 {
 	var n int64
 	for _, sub := range re.Sub {
@@ -55,7 +54,7 @@ func program(re *syntax.Regexp) int64 {
 	return n
 }
 
-// folds reports whether letters of a pattern stand for both cases.
+// folds reports whether re contains a case-insensitive literal.
 func folds(re *syntax.Regexp) bool {
 	return re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase != 0 || slices.ContainsFunc(re.Sub, folds)
 }

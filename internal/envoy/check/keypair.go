@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	minRSABits = 2048 // Envoy refuses smaller ones
+	minRSABits = 2048 // Envoy rejects smaller RSA keys
 	maxPEM     = 1 << 20
 )
 
-// KeyPair reads a certificate chain and its key and writes them again in the one form,
-// so that nothing of what surrounds them depends on what Envoy's parser makes of it.
-// The leaf must come first and be the key's.
+// KeyPair validates a certificate chain and its private key, and re-encodes both as canonical PEM so
+// that Envoy never has to parse surrounding text. The leaf certificate must come first and match the
+// key.
 func KeyPair(chainPEM, keyPEM []byte) (chain, key []byte, err error) {
 	if len(chainPEM) > maxPEM || len(keyPEM) > maxPEM {
-		return nil, nil, fmt.Errorf("more than %d bytes", maxPEM)
+		return nil, nil, fmt.Errorf("PEM data is larger than %d bytes", maxPEM)
 	}
 	pair, err := tls.X509KeyPair(chainPEM, keyPEM)
 	if err != nil {
@@ -48,7 +48,8 @@ func KeyPair(chainPEM, keyPEM []byte) (chain, key []byte, err error) {
 	return out.Bytes(), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}), nil
 }
 
-// describe finds the plainer reason for a common mistake.
+// describe wraps a key pair error. It gives a clearer message for a common mistake: a chain whose leaf
+// is not first.
 func describe(chainPEM, keyPEM []byte, err error) error {
 	for i, rest := 1, chainPEM; ; i++ {
 		var block *pem.Block
@@ -61,12 +62,12 @@ func describe(chainPEM, keyPEM []byte, err error) error {
 	}
 }
 
-// checkPublicKey refuses the kinds of keys that BoringSSL refuses.
+// checkPublicKey rejects key types and sizes that BoringSSL does not support.
 func checkPublicKey(leaf *x509.Certificate) error {
 	switch k := leaf.PublicKey.(type) {
 	case *rsa.PublicKey:
 		if k.N.BitLen() < minRSABits {
-			return fmt.Errorf("RSA key of %d bits: at least %d are wanted", k.N.BitLen(), minRSABits)
+			return fmt.Errorf("RSA key of %d bits is too small: at least %d bits are required", k.N.BitLen(), minRSABits)
 		}
 		return nil
 	case *ecdsa.PublicKey:
@@ -74,9 +75,9 @@ func checkPublicKey(leaf *x509.Certificate) error {
 		case elliptic.P256(), elliptic.P384(), elliptic.P521():
 			return nil
 		}
-		return fmt.Errorf("ECDSA curve %s: P-256, P-384 or P-521 is wanted", k.Curve.Params().Name)
+		return fmt.Errorf("ECDSA curve %s is not supported: use P-256, P-384 or P-521", k.Curve.Params().Name)
 	case ed25519.PublicKey:
 		return nil
 	}
-	return errors.New("want an RSA, ECDSA or Ed25519 key")
+	return errors.New("key type must be RSA, ECDSA or Ed25519")
 }

@@ -7,42 +7,42 @@ import (
 )
 
 const (
-	// maxProgram bounds a regular expression's program, by our estimate, which is never
-	// below RE2's own count. It is about what RE2 has memory for to match with its fast
-	// automaton, and as many as the longest values of matches need, written plainly.
+	// maxProgram limits the estimated instruction count of a compiled regex. The estimate is never
+	// below RE2's own count. The limit roughly matches the memory budget of RE2's DFA, and allows the
+	// longest match values written as literals.
 	maxProgram = 20_000
 
-	// maxWork bounds the instructions that matching one value may take when the fast
-	// automaton has to give up, as it must for some patterns: then each character may meet
-	// the whole program. It was a third of a second where it was measured, in which a
-	// thread of Envoy's does nothing else.
+	// maxWork limits the instructions executed to match one value. For some patterns RE2 cannot use
+	// its DFA, and may then run the whole program for each character. In measurements, this much work
+	// blocked an Envoy worker thread for a third of a second.
 	maxWork = 100_000_000
 
-	// longestValue is that of a path or a header: all headers of a request together.
+	// longestValue is the maximum length of a path or header value, in bytes. It equals the limit for
+	// all request headers combined.
 	longestValue = 60 << 10
 
-	// EnvoyMaxRegexSize is what the bootstrap has Envoy refuse. Its default of 100 is
-	// less than many honest patterns need.
+	// EnvoyMaxRegexSize is the regex program size limit set in Envoy's bootstrap. The default of 100
+	// is too low for many legitimate patterns.
 	EnvoyMaxRegexSize = 2 * maxProgram
 )
 
-// checkProgram wants a program that Envoy can have, of re simplified.
+// checkProgram checks that re is within the size and work limits. re must be simplified.
 func checkProgram(re *syntax.Regexp) error {
 	size := instructions(re) + 4
 	if size > maxProgram {
-		return fmt.Errorf("its program is too large (%d, at most %d)", size, maxProgram)
+		return fmt.Errorf("compiled program is too large (%d instructions, limit %d)", size, maxProgram)
 	}
 	if most := maxWork / longestMatch(re); size > most {
-		return fmt.Errorf("its program is too large (%d, at most %d for values as long as it matches)", size, most)
+		return fmt.Errorf("compiled program is too large (%d instructions, limit %d for the longest input it can match)", size, most)
 	}
 	return nil
 }
 
-// longestMatch is how many characters of a value are looked at, 1 at least.
+// longestMatch returns the maximum number of input characters that re can consume, and at least 1.
 func longestMatch(re *syntax.Regexp) int {
 	n := 0
 	switch re.Op {
-	case syntax.OpStar, syntax.OpPlus, syntax.OpRepeat: // simplified, a bounded repetition is none
+	case syntax.OpStar, syntax.OpPlus, syntax.OpRepeat: // Simplify has expanded all bounded repetitions
 		n = longestValue
 	case syntax.OpLiteral:
 		n = len(re.Rune)
@@ -60,7 +60,7 @@ func longestMatch(re *syntax.Regexp) int {
 	return min(max(n, 1), longestValue)
 }
 
-// instructions is an upper bound of the instructions RE2 compiles re to.
+// instructions returns an upper bound on the number of RE2 instructions that re compiles to.
 func instructions(re *syntax.Regexp) int {
 	n := 0
 	for _, sub := range re.Sub {

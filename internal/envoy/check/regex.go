@@ -11,9 +11,9 @@ import (
 	"unicode/utf8"
 )
 
-// Regex tells whether Envoy's RE2 will take the pattern. Envoy has RE2 match bytes
-// (Latin-1): so the pattern is read as the characters that its bytes are, and Go's
-// parser, which is a port of RE2's, then sees what RE2 sees.
+// Regex checks that Envoy's RE2 engine accepts the pattern. Envoy runs RE2 in Latin-1 mode, so each
+// byte of the pattern is converted to one character first. Go's parser, a port of RE2's, then sees the
+// same input as RE2.
 func Regex(pattern string) error {
 	if pattern == "" {
 		return errors.New("regex is empty")
@@ -26,7 +26,7 @@ func Regex(pattern string) error {
 		return fmt.Errorf("regex %q: %w", pattern, err)
 	}
 	if escape, ok := unknownEscape(pattern); ok {
-		return fmt.Errorf("regex %q: RE2 has no %s", pattern, escape)
+		return fmt.Errorf("regex %q: RE2 does not support %s", pattern, escape)
 	}
 	if err := checkProgram(re.Simplify()); err != nil {
 		return fmt.Errorf("regex of %d characters: %w", len(pattern), err)
@@ -42,8 +42,8 @@ func latin1(s string) string {
 	return string(runes)
 }
 
-// unknownEscape returns the first escape that Go knows and RE2 does not: names of Unicode
-// classes, and characters that are no byte.
+// unknownEscape returns the first escape sequence that Go accepts but RE2 does not: certain Unicode
+// class names, and code points above 0xFF.
 func unknownEscape(pattern string) (string, bool) {
 	for i := 0; i+1 < len(pattern); i++ {
 		if pattern[i] != '\\' {
@@ -63,7 +63,7 @@ func unknownEscape(pattern string) (string, bool) {
 				return pattern[i-1 : i+1+width], true
 			}
 			i += width
-		case '4', '5', '6', '7': // in octal, \377 is the last byte
+		case '4', '5', '6', '7': // octal escapes above \377 do not fit in a byte
 			if len(pattern) >= i+3 && isOctal(pattern[i+1]) && isOctal(pattern[i+2]) {
 				return pattern[i-1 : i+3], true
 			}
@@ -80,7 +80,7 @@ func unknownEscape(pattern string) (string, bool) {
 
 func isOctal(c byte) bool { return c >= '0' && c <= '7' }
 
-// className reads what follows \p: one letter or a name in braces.
+// className parses the argument of \p, which is one letter or a name in braces.
 func className(s string) (name string, width int) {
 	if strings.HasPrefix(s, "{") {
 		if end := strings.IndexByte(s, '}'); end > 0 {

@@ -14,7 +14,8 @@ import (
 	"testing"
 )
 
-// validate asks Envoy about a pattern, with RE2 programs of up to limit instructions.
+// validate checks a pattern with Envoy under the given RE2 program size limit. It returns Envoy's
+// error output, or "" on success.
 func validate(t *testing.T, pattern string, limit int) string {
 	t.Helper()
 	binary := os.Getenv("AETHER_ENVOY")
@@ -46,7 +47,7 @@ func validate(t *testing.T, pattern string, limit int) string {
 
 var programSize = regexp.MustCompile(`RE2 program size of (\d+)`)
 
-func TestEnvoyTakesEveryRegexThatPassesAndItsProgramIsNoLargerThanTheEstimate(t *testing.T) {
+func TestEnvoyAcceptsValidRegexesWithinEstimatedSize(t *testing.T) {
 	for _, pattern := range accepted() {
 		if said := validate(t, pattern, EnvoyMaxRegexSize); said != "" {
 			t.Errorf("%q: %s", pattern, said)
@@ -54,26 +55,26 @@ func TestEnvoyTakesEveryRegexThatPassesAndItsProgramIsNoLargerThanTheEstimate(t 
 		}
 		m := programSize.FindStringSubmatch(validate(t, pattern, 0))
 		if m == nil {
-			t.Errorf("%q: Envoy told no program size", pattern)
+			t.Errorf("%q: Envoy reported no program size", pattern)
 			continue
 		}
 		size, _ := strconv.Atoi(m[1])
 		t.Logf("%-40q RE2 %4d estimate %4d", pattern, size, estimate(pattern))
 		if size > estimate(pattern) {
-			t.Errorf("%q: RE2's program is %d, the estimate %d", pattern, size, estimate(pattern))
+			t.Errorf("%q: RE2 program size %d exceeds the estimate %d", pattern, size, estimate(pattern))
 		}
 	}
 }
 
-// Some of the refused are Envoy's to take: they are refused for their size or for a
-// syntax Go does not have, both on the safe side.
-func TestTheSyntaxThatIsRefusedIsRefusedByEnvoyToo(t *testing.T) {
+// Regex is deliberately stricter than Envoy about size and about syntax that Go lacks, so those
+// patterns are excluded.
+func TestEnvoyAlsoRejectsInvalidRegexSyntax(t *testing.T) {
 	for _, pattern := range refused() {
 		if err := Regex(pattern); pattern == `\C` || pattern == "\xff" || strings.Contains(err.Error(), "too large") {
 			continue
 		}
 		if validate(t, pattern, EnvoyMaxRegexSize) == "" {
-			t.Errorf("%q: Envoy takes it", pattern)
+			t.Errorf("%q: Envoy accepted the pattern", pattern)
 		}
 	}
 }

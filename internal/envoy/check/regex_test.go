@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// accepted are patterns of the kind people write, and the odd ones RE2 takes.
+// accepted returns typical and unusual patterns that RE2 supports.
 func accepted() []string {
 	return []string{
 		`/`, `/api/v[0-9]+/users/[^/]+`, `/(en|de|fr)/.*`, `(?i)/straße/[äöü]+`, `[a-f0-9]{8}(-[a-f0-9]{4}){3}-[a-f0-9]{12}`,
@@ -20,7 +20,7 @@ func accepted() []string {
 	}
 }
 
-// refused are patterns that Envoy must never see.
+// refused returns patterns that must never be sent to Envoy.
 func refused() []string {
 	return []string{
 		``, `(`, `[`, `a**`, `x{3,2}`, `(a{1000}){2}`, `\8`, `\Z`, `(?=a)`, `(a)\1`, `\p{Letter}`, `\p{Cn}`, `\P{LC}`, `[\p{ASCII}]`,
@@ -29,7 +29,7 @@ func refused() []string {
 	}
 }
 
-func TestRegexesOfTheKindPeopleWritePass(t *testing.T) {
+func TestRegexAcceptsValidPatterns(t *testing.T) {
 	for _, pattern := range accepted() {
 		if err := Regex(pattern); err != nil {
 			t.Error(err)
@@ -37,7 +37,7 @@ func TestRegexesOfTheKindPeopleWritePass(t *testing.T) {
 	}
 }
 
-func TestRegexesThatEnvoyRefusesAreRefusedByName(t *testing.T) {
+func TestRegexRejectsInvalidPatterns(t *testing.T) {
 	for _, pattern := range refused() {
 		if err := Regex(pattern); err == nil {
 			t.Errorf("%q was accepted", pattern)

@@ -1,6 +1,6 @@
-// Package footprint estimates how much memory of an Envoy a route takes, from what Envoy is
-// sent. The numbers were measured (ADR 0031) and are rather too high than too low. It bounds
-// nothing itself.
+// Package footprint estimates how much Envoy memory a route uses, based on its generated
+// configuration. The constants come from measurements (ADR 0031) and err on the high side. Enforcing a
+// quota is up to the caller.
 package footprint
 
 import (
@@ -11,36 +11,39 @@ import (
 	"aether.io/aether/internal/envoy/check"
 )
 
-// Bytes of an Envoy's memory.
+// Estimated Envoy memory use, in bytes.
 const (
-	// Host is a virtual host with a scope of its own, without routes that are made for it.
+	// Host is the cost of a virtual host in its own scope, excluding its routes.
 	Host = 6_500
-	// Cluster is a cluster with its statistics, without endpoints.
+	// Cluster is the cost of a cluster and its stats, excluding endpoints.
 	Cluster = 36_000
-	// TLS is what a cluster takes more that is spoken to by TLS, without certificates.
+	// TLS is the additional cost of upstream TLS on a cluster, excluding certificates.
 	TLS = 12_000
 
-	character = 3 // of a text, which is kept in the message and in what is made of it
+	character = 3 // per string byte; Envoy stores both the proto and the objects built from it
 	text      = 70
 	message   = 100
 )
 
-// SystemAuthorities is the bytes of the system's authorities beside a proxy, which only Envoy reads.
+// SystemAuthorities is the assumed size in bytes of the proxy's system CA bundle. Only Envoy reads
+// that file, so the controller cannot measure it.
 const SystemAuthorities = 240_000
 
-// step is what lengths of certificates are rounded up to: one that is renewed is seldom as long
-// as it was, and routes are looked at again when the estimate changes.
+// step is the unit that PEM sizes are rounded up to. Renewal usually changes a certificate's size
+// slightly, and every change to the estimate causes routes to be re-evaluated.
 const step = 4096
 
-// Authorities is what that many bytes of PEM take in each cluster that trusts them.
+// Authorities estimates the memory that a PEM CA bundle of the given length uses in each cluster that
+// trusts it.
 func Authorities(length int) int64 { return rounded(length) * 14 / 10 }
 
-// Chain is what that many bytes of PEM take in each cluster for which they are shown.
+// Chain estimates the memory that a PEM client certificate chain of the given length uses in each
+// cluster that presents it.
 func Chain(length int) int64 { return rounded(length) * 22 / 10 }
 
 func rounded(length int) int64 { return int64((length+step-1)/step) * step }
 
-// messages are those that take more than others, by the last part of their names.
+// messages returns the costs of message types that exceed the default, keyed by unqualified name.
 func messages() map[protoreflect.Name]int64 {
 	return map[protoreflect.Name]int64{
 		"Route":                 1_300,
@@ -55,14 +58,14 @@ func messages() map[protoreflect.Name]int64 {
 	}
 }
 
-// Route is what one of Envoy's routes takes.
+// Route estimates the memory that one Envoy route uses, in bytes.
 func Route(m proto.Message) int64 { return walk(m.ProtoReflect(), messages()) }
 
 func walk(m protoreflect.Message, known map[protoreflect.Name]int64) int64 {
 	name := m.Descriptor().Name()
 	if packed, is := m.Interface().(*anypb.Any); is {
 		inner, err := packed.UnmarshalNew()
-		if err != nil { // what this program packed it can read
+		if err != nil { // not expected, because this binary packed the message
 			return int64(len(packed.GetValue())) * character
 		}
 		return message + walk(inner.ProtoReflect(), known)

@@ -14,11 +14,11 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// statPrefix is the table's name in metric names, where a dot separates.
+// statPrefix escapes a table name for use in metric names, where dots are separators.
 func statPrefix(table string) string { return strings.ReplaceAll(table, ".", "_") }
 
-// accessLogs installs the loggers of a table. They are always there and closed by the
-// runtime layer, because installing one later would be an update of the listener.
+// accessLogs returns the table's access loggers. They are always installed, and runtime keys turn them
+// on or off. Adding a logger later would require a listener update.
 func (c Config) accessLogs() ([]*accesslogv3.AccessLog, error) {
 	pods, err := c.podStats()
 	if err != nil {
@@ -58,7 +58,8 @@ func (c Config) fileLog() *filev3.FileAccessLog {
 	}
 }
 
-// logLine is one line's keys. The query is left out of the path: it often has secrets.
+// logLine returns the JSON format of an access log entry. The path omits the query string, which often
+// contains secrets.
 func (c Config) logLine() *structpb.Struct {
 	line := map[string]string{
 		"time":             "%START_TIME%",
@@ -91,9 +92,9 @@ func (c Config) logLine() *structpb.Struct {
 	return s
 }
 
-// logFilter logs, while the table's log is on, every failure and a share of the rest.
-// What a failure is: a status of 500 and above, any response flag, or a gRPC status that
-// OpenTelemetry's conventions call a server error.
+// logFilter selects all failed requests and a sample of the others, while logging is enabled for the
+// table. A request has failed if it has a status of 500 or above, any response flag, or a gRPC status
+// that the OpenTelemetry conventions classify as a server error.
 func (c Config) logFilter() (*accesslogv3.AccessLogFilter, error) {
 	failed, err := grpcFailure()
 	return all(
@@ -109,13 +110,15 @@ func (c Config) logFilter() (*accesslogv3.AccessLogFilter, error) {
 	), err
 }
 
-// grpcAnswer is an expression for an answer that says it is gRPC, Envoy's own too.
+// grpcAnswer is a CEL expression that matches responses with a gRPC content type, including Envoy's
+// local replies.
 const grpcAnswer = `"content-type" in response.headers && ` +
 	`response.headers["content-type"].startsWith("application/grpc") && ` +
 	`!response.headers["content-type"].startsWith("application/grpc-web")`
 
-// grpcFailure looks at requests that say they are gRPC and are answered so: for any other
-// Envoy would make up a gRPC status from the HTTP status, for 200 that of a failure.
+// grpcFailure matches gRPC server errors. Both the request and the response must have a gRPC content
+// type. For other traffic, Envoy derives a gRPC status from the HTTP status and would treat 200 as a
+// failure.
 func grpcFailure() (*accesslogv3.AccessLogFilter, error) {
 	answer, err := wire.Pack(&celv3.ExpressionFilter{Expression: grpcAnswer})
 	return all(
@@ -146,8 +149,8 @@ func grpcFailure() (*accesslogv3.AccessLogFilter, error) {
 	), err
 }
 
-// percent passes the share of requests that the runtime key says, and defaultValue of
-// them where the layer does not have it.
+// percent returns a filter that samples the percentage of requests given by the runtime key, or
+// defaultValue if the key is not set.
 func percent(key string, defaultValue uint32) *accesslogv3.AccessLogFilter {
 	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_RuntimeFilter{
 		RuntimeFilter: &accesslogv3.RuntimeFilter{

@@ -17,11 +17,12 @@ const (
 	ifAbsent  = corev3.HeaderValueOption_ADD_IF_ABSENT
 )
 
-// earlyMutation is what happens to a request's headers before anything looks at them: the
-// scope key is written over whatever the client sent, and what is said of the way that
-// the request took is left standing only if a trusted proxy said it. The peer is added
-// here and not by Envoy, which would write its own address for a peer on loopback, and
-// the address in a PROXY header whoever sent that. X-Forwarded-Proto comes from Envoy.
+// earlyMutation returns the request header changes that run before routing. They overwrite the scope
+// header, and remove forwarding headers unless there are trusted proxies in front.
+//
+// The peer is appended to X-Forwarded-For here because Envoy's built-in handling would write its own
+// address for loopback peers, and would use PROXY headers from untrusted peers. Envoy still sets
+// X-Forwarded-Proto.
 func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	key := ScopeKey(c.Table, AnyHost)
 	if c.PerHost {
@@ -52,11 +53,11 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	}, err
 }
 
-// envoyHeaders is how the names begin of headers by which clients could tell Envoy, or one
-// behind it, what to do. Envoy itself removes only those that it knows.
+// envoyHeaders is the prefix of headers that would let a client control this Envoy or an upstream one.
+// Envoy by itself removes only the headers it recognizes.
 const envoyHeaders = "x-envoy-"
 
-// forged removes what a client says of itself and of proxies that are not there.
+// forged returns mutations that remove forwarding headers, which a client could spoof.
 func forged() []*mutationv3.HeaderMutation {
 	return []*mutationv3.HeaderMutation{removePrefix("x-forwarded-"), remove("forwarded"), remove("x-real-ip")}
 }

@@ -7,12 +7,11 @@ import (
 	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 )
 
-// guardFilter is the name of the filter that refuses what Envoy's parser lets through.
+// guardFilter is the name of the filter that rejects invalid requests that Envoy's parser accepts.
 const guardFilter = "aether.guard"
 
-// guard refuses a request with several Host headers (RFC 9112, 3.2), which Envoy would
-// join with a comma: whoever reads only one of them would see another host than the
-// proxy did.
+// guard rejects requests with multiple Host headers (RFC 9112, 3.2). Envoy joins them with a comma, so
+// a server that reads only one of them would see a different host than the proxy did.
 func guard() *rbacv3.RBAC {
 	return &rbacv3.RBAC{Rules: &rbacconfigv3.RBAC{
 		Action: rbacconfigv3.RBAC_DENY,

@@ -1,6 +1,6 @@
-// Package hcm makes the HTTP connection manager of one route table: how requests find
-// their scope, the defaults of an edge proxy, the access log. It knows no route: those
-// come in the scopes whose keys it builds.
+// Package hcm builds the HTTP connection manager for one route table: scope lookup, edge proxy
+// defaults, access logs and tracing. Routes are delivered separately, in Envoy route scopes (SRDS)
+// whose keys this package defines.
 package hcm
 
 import (
@@ -21,41 +21,42 @@ import (
 )
 
 const (
-	// scopesName is the one scoped route table that all listeners share: with equal
-	// scoped_routes everywhere, Envoy subscribes and keeps the scopes once.
+	// scopesName is the name of the scoped_routes configuration. It is identical on all listeners, so
+	// Envoy subscribes to the scopes once and stores one copy.
 	scopesName = "aether"
 
-	// ScopeHeader carries the scope key from the early header mutation to the route
-	// look-up. A client's own is overwritten, and every scope keeps it from going upstream.
+	// ScopeHeader carries the scope key from the early header mutation to route lookup. A value sent
+	// by the client is overwritten, and the header is removed before forwarding.
 	ScopeHeader = "x-aether-scope"
 
-	// ClientAddressHeader is what Envoy tells every backend beside X-Forwarded-For, and
-	// which every scope keeps from going upstream too.
+	// ClientAddressHeader is a header that Envoy adds alongside X-Forwarded-For. Every scope removes
+	// it before forwarding.
 	ClientAddressHeader = "x-envoy-external-address"
 
-	// MissFilter is the miss path's name, by which every scope turns it off.
+	// MissFilter is the name of the Lua filter that retries a failed scope lookup. Every scope
+	// disables it, so it runs only for requests that matched no route.
 	MissFilter = "aether.miss"
 
-	// CORSFilter is the filter that marks responses for origins, as routes configure it.
+	// CORSFilter is the name of the filter that adds CORS response headers. Routes configure it
+	// individually.
 	CORSFilter = "envoy.filters.http.cors"
 
-	// AnyHost is the host in the key of the scope that holds all hosts of a table.
+	// AnyHost is the host part of the scope key when one scope holds all hosts of a table.
 	AnyHost = "*"
 
-	// OtherHosts is the host in the key of the scope that the miss path ends in. No host is
-	// called so. It is not AnyHost: connections of a table that was cut the other way until
-	// now go on to look there while they are drained, and would find all hosts or none
-	// but these.
+	// OtherHosts is the host part of the fallback scope's key in per-host mode. It is not a valid
+	// hostname. It differs from AnyHost because, after a table switches modes, draining connections
+	// still use the old mode's key and must not find a scope with a different set of hosts.
 	OtherHosts = "*others"
 
-	// authority is the host as a request says it, in the header mutation's language.
+	// authority is the Envoy format string for the request's host.
 	authority = "%REQ(:AUTHORITY)%"
 
-	streamIdleTimeout     = 5 * time.Minute  // a stream on which nothing moves, upgraded ones too
-	connectionIdleTimeout = time.Hour        // a connection without a stream
+	streamIdleTimeout     = 5 * time.Minute  // for streams with no activity, including upgraded connections
+	connectionIdleTimeout = time.Hour        // for connections with no active streams
 	requestHeadersTimeout = 10 * time.Second // from a request's first byte to the end of its headers
 
-	maxHeaderKilobytes = 60 // all headers of a request together; more is answered with 431
+	maxHeaderKilobytes = 60 // total size of request headers; larger requests get 431
 	maxHeaders         = 100
 
 	maxConcurrentStreams    = 100
@@ -63,12 +64,13 @@ const (
 	initialConnectionWindow = 1 << 20
 )
 
-// missPath runs for a request that found no route: its host is in other letter case, ends
-// in a dot, or has no scope of its own. The look-up is repeated for the host as scopes are
-// named, in lower case and without the dot, then for the table's other hosts. handle:metadata()
-// is what looks the route up again; routeName() alone would tell the old one. Every route has
-// a name, so an empty one means none. The table comes from the header, whose first part no
-// client can set.
+// missPath is the Lua script that runs when a request matches no route. That happens if the host has
+// upper-case letters, ends in a dot, or has no scope of its own. The script retries with the
+// normalized host, then with the table's fallback scope.
+//
+// The call to handle:metadata() triggers the new lookup; routeName() alone would return the old
+// result. All routes are named, so an empty name means no match. The table name comes from the first
+// part of the scope header, which clients cannot control.
 const missPath = `function envoy_on_request(handle)
   local headers = handle:headers()
   local prefix, host = string.match(headers:get("` + ScopeHeader + `") or "", "^([^|]*)|([^:]*)")
@@ -89,23 +91,23 @@ const missPath = `function envoy_on_request(handle)
 end
 `
 
-// Config is one route table.
+// Config describes the connection manager of one route table.
 type Config struct {
 	Table       string // required; letters, digits and "-._/"
-	PerHost     bool   // one scope a host with the miss path, which ends in <table>|*others; else all hosts in <table>|*
-	AccessLog   string // path of the JSON lines access log; empty: no logger installed
-	Collector   bool   // access logs and traces go to the collector, whose cluster is wire.CollectorCluster
-	TrustedHops uint32 // proxies in front whose X-Forwarded-* headers are believed
-	Port        uint32 // the port as clients know it; 0: not told
-	Direct      bool   // the client's address is the peer's, whatever a PROXY header said
+	PerHost     bool   // use one scope per host, with <table>|*others as fallback; otherwise all hosts are in <table>|*
+	AccessLog   string // path of the JSON Lines access log; empty disables the file logger
+	Collector   bool   // export access logs and traces to wire.CollectorCluster
+	TrustedHops uint32 // number of proxies in front whose X-Forwarded-* headers are trusted
+	Port        uint32 // port that clients connect to; 0 if unknown
+	Direct      bool   // use the peer's address as the client address, ignoring any PROXY header
 }
 
-// ScopeKey is the key of the scope of a table's host, and by convention its name.
+// ScopeKey returns the scope key for a table and host. The key is also the scope's resource name.
 func ScopeKey(table, host string) string { return table + "|" + host }
 
-// Lookup is what chains write to ScopeHeader whose requests can find the scope of that key,
-// and what those of the same table write that is cut the other way. Both are empty if no
-// request can find it.
+// Lookup returns two ScopeHeader values: the one that a filter chain must set for requests to reach
+// the scope with the given key, and the one that the same table sets in the other scope mode. Both are
+// empty if no request can reach the scope.
 func Lookup(key string) (here, otherwise string) {
 	table, host, ok := strings.Cut(key, "|")
 	if !ok || strings.Contains(key, keyEnd) {
@@ -118,7 +120,7 @@ func Lookup(key string) (here, otherwise string) {
 	return perHost, single
 }
 
-// Filter is the connection manager as a network filter.
+// Filter returns the connection manager as a network filter.
 func (c Config) Filter() (*listenerv3.Filter, error) {
 	manager, err := c.connectionManager()
 	if err != nil {
@@ -134,8 +136,8 @@ func (c Config) Filter() (*listenerv3.Filter, error) {
 	}, nil
 }
 
-// connectionManager serves the route table. Its defaults are those of Envoy's
-// guide to edge proxies; where they differ from it, the reason stands beside them.
+// connectionManager builds the connection manager. Its settings follow Envoy's edge proxy guide,
+// except where a comment explains otherwise.
 func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 	mutation, err := c.earlyMutation()
 	if err != nil {
@@ -163,8 +165,8 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		Tracing:                       tracing,
 
 		UseRemoteAddress:             wrapperspb.Bool(true),
-		SkipXffAppend:                true,              // earlyMutation has appended the peer,
-		XffNumTrustedHops:            c.TrustedHops + 1, // which counts as one hop
+		SkipXffAppend:                true,              // earlyMutation already appended the peer
+		XffNumTrustedHops:            c.TrustedHops + 1, // the appended peer counts as one hop
 		InternalAddressConfig:        nobodyInternal(),
 		NormalizePath:                wrapperspb.Bool(true),
 		MergeSlashes:                 false,
@@ -175,8 +177,8 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		RequestHeadersTimeout: durationpb.New(requestHeadersTimeout),
 		CommonHttpProtocolOptions: &corev3.HttpProtocolOptions{
 			IdleTimeout: durationpb.New(connectionIdleTimeout),
-			// Dropped and not refused, as other ingress proxies do: many backends read
-			// x_a as x-a, which the proxy's own header rules would not see.
+			// Many backends treat x_a as x-a, which would bypass the proxy's header rules. Like other
+			// ingress proxies, drop such headers instead of rejecting the request.
 			HeadersWithUnderscoresAction: corev3.HttpProtocolOptions_DROP_HEADER,
 			MaxHeadersCount:              wrapperspb.UInt32(maxHeaders),
 		},
@@ -188,25 +190,25 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 			MaxConcurrentStreams:        wrapperspb.UInt32(maxConcurrentStreams),
 			InitialStreamWindowSize:     wrapperspb.UInt32(initialStreamWindow),
 			InitialConnectionWindowSize: wrapperspb.UInt32(initialConnectionWindow),
-			AllowConnect:                true, // WebSocket over HTTP/2; CONNECT itself has no route
+			AllowConnect:                true, // enables WebSocket over HTTP/2; plain CONNECT matches no route
 		},
 		UpgradeConfigs:   []*hcmv3.HttpConnectionManager_UpgradeConfig{{UpgradeType: websocket}},
 		LocalReplyConfig: localReplies(),
 	}, nil
 }
 
-// nobodyInternal has Envoy take no client for one of its own, of whom it would tell backends
-// so: one with a private address is no more to be trusted than another. An empty list would
-// stand for all private addresses, so it has one that no connection comes from.
+// nobodyInternal makes Envoy treat all clients as external, so that it never marks a request as
+// internal to backends. A private address does not make a client trustworthy. An empty list would mean
+// all private ranges, so the list holds one address that no connection can come from.
 func nobodyInternal() *hcmv3.HttpConnectionManager_InternalAddressConfig {
 	return &hcmv3.HttpConnectionManager_InternalAddressConfig{CidrRanges: []*corev3.CidrRange{
 		{AddressPrefix: "255.255.255.255", PrefixLen: wrapperspb.UInt32(32)},
 	}}
 }
 
-// httpFilters lists the filters, each always enabled and neutral for a route that says
-// nothing to it. One that is disabled here and enabled by routes would be bypassed: the
-// miss path finds the route after Envoy has chosen the request's filters.
+// httpFilters returns the HTTP filter chain. Every filter must be enabled by default and harmless for
+// routes that do not configure it. A filter that only routes enable could be bypassed, because the
+// fallback script selects the route after Envoy has built the request's filter chain.
 func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	var filters []*hcmv3.HttpFilter
 	add := func(name string, m wire.Message) error {
@@ -246,9 +248,9 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	return filters, nil
 }
 
-// scopedRoutes is the same for every chain and both modes. What follows a ":" is cut from
-// the key: the port, or all but the "[" of an IPv6 literal, which then takes the miss
-// path to OtherHosts. No table and no host has a ":".
+// scopedRoutes returns the scope lookup configuration, which is the same for all filter chains and
+// both scope modes. The key is truncated at the first ":", which removes the port. An IPv6 literal is
+// truncated too, and falls back to OtherHosts. Table names and hostnames never contain ":".
 func scopedRoutes() *hcmv3.ScopedRoutes {
 	extractor := &hcmv3.ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor{
 		Name:             ScopeHeader,
@@ -262,7 +264,7 @@ func scopedRoutes() *hcmv3.ScopedRoutes {
 				Type: &hcmv3.ScopedRoutes_ScopeKeyBuilder_FragmentBuilder_HeaderValueExtractor_{HeaderValueExtractor: extractor},
 			}},
 		},
-		RdsConfigSource: wire.ADS(0), // required, never used: routes are inline
+		RdsConfigSource: wire.ADS(0), // required but unused, because routes are inline
 		ConfigSpecifier: &hcmv3.ScopedRoutes_ScopedRds{ScopedRds: &hcmv3.ScopedRds{ScopedRdsConfigSource: wire.ADS(0)}},
 	}
 }

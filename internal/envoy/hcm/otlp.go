@@ -18,14 +18,14 @@ import (
 )
 
 const (
-	// A worker keeps log records until it has this much of them, or for this long.
+	// A worker flushes its log records when they reach this size in bytes, or after this interval.
 	logBuffer = 16 << 10
 	logWait   = time.Second
 )
 
-// attributes are what log records and spans have of a request, named by OpenTelemetry's
-// semantic conventions where these have a name. The query is left out of the path, as in
-// the log's lines. Envoy makes all of them strings, those that are numbers too.
+// attributes returns the request attributes of log records and spans. Names follow the OpenTelemetry
+// semantic conventions where possible. The path omits the query string, as in the file log. Envoy
+// exports all values as strings, including numbers.
 func (c Config) attributes() map[string]string {
 	of := map[string]string{
 		"http.request.method":        "%REQ(:METHOD)%",
@@ -59,17 +59,20 @@ func (c Config) attributes() map[string]string {
 	return of
 }
 
-// protocolVersion is the number alone, as the conventions have it.
+// protocolVersion formats the HTTP version without the "HTTP/" prefix, as the semantic conventions
+// require.
 const protocolVersion = `%CEL(request.protocol == 'HTTP/2' ? '2' : request.protocol == 'HTTP/3' ? '3' : request.protocol == 'HTTP/1.0' ? '1.0' : '1.1')%`
 
-// service is the Gateway whose table it is: a service in the conventions' sense.
+// service returns the namespace and name of the table's Gateway, which is reported as the
+// OpenTelemetry service.
 func (c Config) service() (namespace, name string) {
 	namespace, name, _ = strings.Cut(c.Table, "/")
 	name, _, _ = strings.Cut(name, "/")
 	return namespace, name
 }
 
-// otlpLog sends the log to the collector. What it can't send it drops and counts.
+// otlpLog returns a logger that exports to the collector. Records that cannot be sent are dropped and
+// counted.
 func (c Config) otlpLog() (*otelv3.OpenTelemetryAccessLogConfig, error) {
 	detectors, err := c.detectors()
 	if err != nil {
@@ -90,8 +93,8 @@ func (c Config) otlpLog() (*otelv3.OpenTelemetryAccessLogConfig, error) {
 	}, nil
 }
 
-// collector is the service that everything is exported to. How long a request may take is
-// its cluster's to say: Envoy's loggers and tracers know no timeout.
+// collector returns the gRPC service for log and trace export. The request timeout is set on its
+// cluster, because Envoy's loggers and tracers do not apply one.
 func collector() *corev3.GrpcService {
 	return &corev3.GrpcService{
 		TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{
@@ -100,8 +103,8 @@ func collector() *corev3.GrpcService {
 	}
 }
 
-// detectors add what the exporter's resource is: the Gateway's namespace, and the pod, which
-// OTEL_RESOURCE_ATTRIBUTES of Envoy's environment says.
+// detectors returns the OpenTelemetry resource detectors. They add the Gateway's namespace, and the
+// pod attributes from OTEL_RESOURCE_ATTRIBUTES in Envoy's environment.
 func (c Config) detectors() ([]*corev3.TypedExtensionConfig, error) {
 	namespace, _ := c.service()
 	static, err := wire.Pack(&detectorv3.StaticConfigResourceDetectorConfig{Attributes: map[string]string{"service.namespace": namespace}})

@@ -9,22 +9,22 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// PodStatsPrefix begins the names of metrics by pod.
+// PodStatsPrefix is the name prefix of per-pod metrics.
 const PodStatsPrefix = "aether_pod"
 
-// The namespace of an endpoint's metadata, and its keys.
+// The endpoint metadata namespace and keys that identify a pod.
 const (
 	EndpointMetadata     = "aether"
 	EndpointPod          = "pod"
 	EndpointPodNamespace = "namespace"
 )
 
-// maxPodSeries bounds the series by pod of a table; those above it are not counted. One takes some
-// ten kilobytes of an Envoy that has tables of others too.
+// maxPodSeries limits the per-pod series of one table. Further series are not recorded. Each takes
+// tens of kilobytes, in an Envoy that may also serve other Gateways.
 const maxPodSeries = 2000
 
-// podStats counts requests by the pods between which they go. Of series that nothing was
-// added to for a while Envoy lets go, so that pods that are gone leave none.
+// podStats returns a logger that records request metrics by source and destination pod. Envoy evicts
+// idle series, so deleted pods leave none behind.
 func (c Config) podStats() (*accesslogv3.AccessLog, error) {
 	tags := []*statsv3.Config_Tag{
 		{Name: "source_pod", ValueFormat: "%CEL(xds.node.id)%"},

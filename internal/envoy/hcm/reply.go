@@ -7,10 +7,9 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// localReplies changes what the proxy itself answers; backends' answers pass. A request
-// that no endpoint took, and of whose body more has come than is kept to send it again,
-// is 507 to Envoy while it waits to do so, and 503 at any other time. It is the same thing
-// to clients.
+// localReplies maps Envoy's own 507 responses to 503. Backend responses are not affected. Envoy
+// returns 507 if a request body overflows the retry buffer while a retry is pending. To the client
+// this is the same failure as 503: no endpoint accepted the request.
 func localReplies() *hcmv3.LocalReplyConfig {
 	return &hcmv3.LocalReplyConfig{Mappers: []*hcmv3.ResponseMapper{{
 		Filter:     status(accesslogv3.ComparisonFilter_EQ, 507, "aether.local_reply.not_kept"),
@@ -18,7 +17,8 @@ func localReplies() *hcmv3.LocalReplyConfig {
 	}}}
 }
 
-// status passes responses by their status; the runtime key could set another one.
+// status returns a filter that compares the response status with code. The runtime key can override
+// code.
 func status(is accesslogv3.ComparisonFilter_Op, code uint32, key string) *accesslogv3.AccessLogFilter {
 	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_StatusCodeFilter{
 		StatusCodeFilter: &accesslogv3.StatusCodeFilter{Comparison: &accesslogv3.ComparisonFilter{

@@ -26,13 +26,13 @@ import (
 // sampleFilter is the name of the filter that chooses which requests are traced.
 const sampleFilter = "aether.trace"
 
-// ForceTraceHeader has Envoy trace a request. Nobody but the filter can set it, and every
-// scope keeps it from going upstream.
+// ForceTraceHeader makes Envoy trace a request. Only the sampling filter can set it, and every scope
+// removes it before forwarding.
 const ForceTraceHeader = "x-envoy-force-trace"
 
-// tracing installs the tracer, which traces nothing by itself: Envoy's own sampling has one
-// runtime key for the process, and a number for each route or connection manager, so that a
-// table's rate could be changed only by an update of all its routes or of its listener.
+// tracing configures the tracer with Envoy's built-in sampling disabled. Built-in sampling has only
+// one runtime key for the whole process, so changing one table's rate would require updating its
+// listener or all its routes. See sample for the replacement.
 func (c Config) tracing() (*hcmv3.HttpConnectionManager_Tracing, error) {
 	if !c.Collector {
 		return nil, nil
@@ -51,8 +51,8 @@ func (c Config) tracing() (*hcmv3.HttpConnectionManager_Tracing, error) {
 	return &hcmv3.HttpConnectionManager_Tracing{
 		ClientSampling: &typev3.Percent{},
 		RandomSampling: &typev3.Percent{},
-		// Envoy would tell backends of a trace, and of whether it is sampled, for requests
-		// that are not traced too. It is told by sample, for those that are.
+		// Envoy would propagate trace context for unsampled requests too. Instead, the sampling filter
+		// sets it on sampled requests only.
 		NoContextPropagation: true,
 		Operation:            "%REQ(:METHOD)% %ROUTE_NAME%",
 		CustomTags:           c.tags(),
@@ -63,12 +63,12 @@ func (c Config) tracing() (*hcmv3.HttpConnectionManager_Tracing, error) {
 	}, nil
 }
 
-// maxSpans is how many a worker keeps that are not sent yet; more are lost.
+// maxSpans is the number of unsent spans that a worker buffers. Further spans are dropped.
 const maxSpans = 1024
 
 func (c Config) tags() []*tagv3.CustomTag {
 	of := c.attributes()
-	// Envoy's own tags of these names have the query.
+	// Override these built-in tags, which would include the query string.
 	of["grpc.path"] = "%PATH(NQ:ORIG_OR_PATH)%"
 	of["http.url"] = "%REQ(:SCHEME)%://%REQ(:AUTHORITY)%%PATH(NQ:ORIG_OR_PATH)%"
 	var list []*tagv3.CustomTag
@@ -78,15 +78,15 @@ func (c Config) tags() []*tagv3.CustomTag {
 	return list
 }
 
-// The headers of W3C's Trace Context, and those that keep a client's while Envoy chooses.
+// The W3C Trace Context headers, and the prefix under which the client's values are temporarily saved.
 const (
 	traceParent = "traceparent"
 	traceState  = "tracestate"
 	kept        = "x-aether-"
 )
 
-// hideTrace keeps a client's trace context from Envoy's tracer, which would leave it to the
-// client whether a request is traced.
+// hideTrace renames the client's trace context headers so that Envoy's tracer does not see them.
+// Otherwise the client could decide whether a request is traced.
 func hideTrace() []*mutationv3.HeaderMutation {
 	var list []*mutationv3.HeaderMutation
 	for _, name := range []string{traceParent, traceState} {
@@ -95,7 +95,7 @@ func hideTrace() []*mutationv3.HeaderMutation {
 	return list
 }
 
-// showTrace undoes it: what is not traced passes as it came.
+// showTrace reverses hideTrace, so that unsampled requests keep the client's trace context.
 func showTrace() []*mutationv3.HeaderMutation {
 	var list []*mutationv3.HeaderMutation
 	for _, name := range []string{traceParent, traceState} {
@@ -104,8 +104,9 @@ func showTrace() []*mutationv3.HeaderMutation {
 	return list
 }
 
-// sample marks the share of requests that the runtime layer says, whose trace Envoy then
-// takes up when it looks the route up again, and tells the backend of it.
+// sample returns the filter that samples requests at the table's runtime rate. For a sampled request,
+// it sets ForceTraceHeader and the traceparent header for the backend. It then clears the route cache,
+// which makes Envoy re-evaluate its tracing decision.
 func (c Config) sample() (*matchingv3.ExtensionWithMatcher, error) {
 	mark, err := wire.Pack(&headersv3.HeaderMutation{Mutations: &headersv3.Mutations{
 		RequestMutations: []*mutationv3.HeaderMutation{
@@ -142,7 +143,7 @@ func (c Config) sample() (*matchingv3.ExtensionWithMatcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A filter's action wants a predicate: one that is true of every request.
+	// The action requires a predicate, so use one that matches every request.
 	always := &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
 		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
 			Input: &xdscorev3.TypedExtensionConfig{Name: "scope", TypedConfig: input},

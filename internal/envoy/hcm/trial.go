@@ -1,10 +1,10 @@
 package hcm
 
-// keyEnd ends what the key builder takes of ScopeHeader: no key that it makes has one,
-// whatever a client sends and whatever the miss path writes.
+// keyEnd is the separator at which Envoy truncates ScopeHeader. A request's scope key therefore never
+// contains it, regardless of client input or the fallback script.
 const keyEnd = ":"
 
-// TrialKey is the key of a copy of the scope of that key, and by convention its name: one
-// that Envoy checks as it checks every scope, and that no request finds. Any other
-// character than keyEnd could come in a host, to which the header mutation gives a table.
+// TrialKey returns the key and name for a probe copy of the scope with the given key. Envoy validates
+// the copy like any other scope, but no request can reach it because the key contains keyEnd. Any
+// other character could be supplied in a Host header.
 func TrialKey(key string) string { return key + keyEnd + "trial" }

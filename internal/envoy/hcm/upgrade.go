@@ -8,21 +8,23 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// websocket is the one protocol that connections are upgraded to.
+// websocket is the only supported upgrade protocol.
 const websocket = "websocket"
 
-// otherUpgrades matches the protocols of an Upgrade header that are not known, which a
-// server ignores (RFC 9110, 7.8); Envoy would refuse the request with 403.
+// otherUpgrades matches unsupported Upgrade header values so that Envoy ignores them (RFC 9110, 7.8).
+// By default Envoy would reject the request with 403.
 func otherUpgrades() []*matcherv3.StringMatcher {
 	return []*matcherv3.StringMatcher{wire.String(otherThan(websocket), true)}
 }
 
-// otherThan is an expression for every text but the word, which is in lower case, in any
-// letter case. RE2 has no word for it: what differs does so from some letter on.
+// otherThan returns a regex that matches every string except word, ignoring case. word must be in
+// lower case. RE2 has no negation, so the regex lists each position at which a string can first
+// differ.
 func otherThan(word string) string {
 	var b strings.Builder
 	for _, letter := range word {
-		// The letter and what follows, or another letter and anything, or the end.
+		// Match a different character and any suffix, or this letter and the next group, or the end of
+		// input.
 		b.WriteString("([^" + string(letter) + strings.ToUpper(string(letter)) + "].*|[" + string(letter) + strings.ToUpper(string(letter)) + "]")
 	}
 	b.WriteString(".+")

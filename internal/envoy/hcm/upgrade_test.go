@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestEveryTextIsOtherThanAWordButTheWord(t *testing.T) {
+func TestOtherThan(t *testing.T) {
 	other := regexp.MustCompile("^(?:" + otherThan("ab") + ")$")
 	for text, want := range map[string]bool{
 		"": true, "a": true, "b": true, "A": true, "abc": true, "abab": true, "ac": true, "bb": true, "xab": true, "a b": true, "ab/1": true,

@@ -13,12 +13,11 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// maxTimeout is past the longest that four terms of five digits of hours can say.
+// maxTimeout exceeds the longest Gateway API duration, which is four terms of 99999h.
 const maxTimeout = 400_000 * time.Hour
 
-// Validate tells whether Envoy will take the route. Errors are *check.InvalidError with
-// the route's name and without an origin: a caller can leave the route out and serve the
-// rest.
+// Validate returns a *check.InvalidError if Envoy would reject the route. The error has Route set and
+// no Origin. The caller can omit the invalid route and serve the others.
 func (r Route) Validate() error {
 	err := check.Within("route "+r.Name, r.check())
 	if e, ok := errors.AsType[*check.InvalidError](err); ok {
@@ -39,9 +38,9 @@ func (r Route) check() error {
 	}
 	switch {
 	case r.Redirect != nil && len(r.Backends) > 0:
-		return check.Invalid("redirect", "there are backends too")
+		return check.Invalid("redirect", "cannot be combined with backends")
 	case r.Timeout < 0 || r.Timeout > maxTimeout || r.Timeout%time.Millisecond != 0:
-		return check.Invalid("timeout", "want whole milliseconds, 0 to %s", maxTimeout)
+		return check.Invalid("timeout", "must be a whole number of milliseconds between 0 and %s", maxTimeout)
 	}
 	var total uint64
 	for _, b := range r.Backends {
@@ -89,14 +88,14 @@ func (r Route) checkMatch() error {
 	return nil
 }
 
-// checkMethod: no conditions on paths and headers match CONNECT, which has a matcher of its
-// own that would open a tunnel.
+// checkMethod validates a method match. CONNECT is rejected because Envoy matches it only with a
+// special matcher that would open a tunnel.
 func checkMethod(method string) error {
 	switch method {
 	case "":
 		return nil
 	case "CONNECT":
-		return errors.New("CONNECT opens tunnels, which there are none of")
+		return errors.New("CONNECT tunnels are not supported")
 	}
 	return check.Token(method)
 }
@@ -114,7 +113,7 @@ func (p PathMatch) check() error {
 		return fmt.Errorf("kind %d is unknown", p.Kind)
 	}
 	if !strings.HasPrefix(p.Value, "/") || strings.ContainsAny(p.Value, "?#") {
-		return fmt.Errorf("%q: want a path that begins with / and has no ? or #", p.Value)
+		return fmt.Errorf("%q: must start with / and not contain ? or #", p.Value)
 	}
 	return nil
 }
@@ -126,21 +125,21 @@ func (h HeaderMatch) check() error {
 	return checkCondition(h.Name, h.Value, h.Regex)
 }
 
-// checkName is for the name of a header that routes look at or change.
+// checkName validates the name of a header that a route matches or modifies.
 func checkName(name string) error {
 	if err := check.Token(name); err != nil {
 		return err
 	}
 	if strings.ToLower(name) != name {
-		return errors.New("want lower case")
+		return errors.New("must be lower case")
 	}
 	if name == hcm.ScopeHeader {
-		return errors.New("is the proxy's own")
+		return errors.New("is reserved for the proxy")
 	}
 	return nil
 }
 
-// maxValue is the length of the longest header value that Envoy is told.
+// maxValue is the maximum length in bytes of a header value in Envoy's configuration.
 const maxValue = 16 << 10
 
 func checkValue(value string) error {
@@ -148,12 +147,12 @@ func checkValue(value string) error {
 		return errors.New("value has a control character")
 	}
 	if n := len(literal(value)); n > maxValue {
-		return fmt.Errorf("value is too long: %d bytes, a %% counts twice, at most %d", n, maxValue)
+		return fmt.Errorf("value is too long: %d bytes (each %% counts as two), limit %d", n, maxValue)
 	}
 	return nil
 }
 
-// checkCondition is what header and query conditions have in common.
+// checkCondition validates a header or query parameter match.
 func checkCondition(name, value string, isRegex bool) error {
 	if name == "" {
 		return errors.New("name is empty")
@@ -162,7 +161,7 @@ func checkCondition(name, value string, isRegex bool) error {
 		return check.Regex(value)
 	}
 	if strings.ContainsAny(value, "\x00\r\n") {
-		return errors.New("value has a line break")
+		return errors.New("value must not contain a line break or NUL")
 	}
 	return nil
 }
@@ -176,7 +175,7 @@ func (f Filters) check(p PathMatch) error {
 	}
 	if f.Redirect != nil {
 		if f.Rewrite != (Rewrite{}) || len(f.Mirrors) > 0 {
-			return check.Invalid("redirect", "is neither rewritten nor mirrored")
+			return check.Invalid("redirect", "cannot be combined with a rewrite or a mirror")
 		}
 		if err := f.Redirect.check(p); err != nil {
 			return check.Within("redirect", err)
@@ -190,7 +189,7 @@ func (f Filters) check(p PathMatch) error {
 			return check.Within(fmt.Sprintf("mirror %q", m.Cluster), err)
 		}
 		if m.PerMillion < 1 || m.PerMillion > Million {
-			return check.Invalid(fmt.Sprintf("mirror %q", m.Cluster), "%d of a million: want 1 to a million", m.PerMillion)
+			return check.Invalid(fmt.Sprintf("mirror %q", m.Cluster), "%d per million is out of range: must be between 1 and 1000000", m.PerMillion)
 		}
 	}
 	if f.CORS != nil {
@@ -212,11 +211,11 @@ func (c HeaderChange) check() error {
 			return check.Within(fmt.Sprintf("%q", name), err)
 		}
 		if name == "host" || slices.Contains(hcm.Framing(), name) {
-			return check.Invalid(name, "is not a header that can be changed")
+			return check.Invalid(name, "cannot be modified")
 		}
 	}
 	if name, ok := check.Duplicate(names); ok {
-		return check.Invalid(name, "is there twice")
+		return check.Invalid(name, "is listed more than once")
 	}
 	return nil
 }
@@ -224,12 +223,12 @@ func (c HeaderChange) check() error {
 func (d Redirect) check(p PathMatch) error {
 	switch {
 	case d.Scheme != "" && d.Scheme != "http" && d.Scheme != "https":
-		return fmt.Errorf("scheme %q: want http or https", d.Scheme)
+		return fmt.Errorf("scheme %q: must be http or https", d.Scheme)
 	case d.Port > math.MaxUint16:
-		return fmt.Errorf("port %d: want at most %d", d.Port, math.MaxUint16)
+		return fmt.Errorf("port %d: must be at most %d", d.Port, math.MaxUint16)
 	}
 	if _, known := redirectCodes()[d.Status]; !known {
-		return fmt.Errorf("status %d: want 301, 302, 303, 307 or 308", d.Status)
+		return fmt.Errorf("status %d: must be 301, 302, 303, 307 or 308", d.Status)
 	}
 	if d.Host != "" {
 		if err := checkExactHost(d.Host); err != nil {
@@ -241,7 +240,7 @@ func (d Redirect) check(p PathMatch) error {
 
 func checkExactHost(host string) error {
 	if strings.HasPrefix(host, "*") {
-		return errors.New("want no wildcard")
+		return errors.New("must not be a wildcard")
 	}
 	return check.Host(host)
 }
@@ -253,7 +252,7 @@ func (w Rewrite) check(p PathMatch) error {
 			return fmt.Errorf("host %q: %w", w.Host, err)
 		}
 		if hasPort && (port == "" || strings.Trim(port, "0123456789") != "" || len(port) > 5) {
-			return fmt.Errorf("host %q: want a port after the colon", w.Host)
+			return fmt.Errorf("host %q: the colon must be followed by a port number", w.Host)
 		}
 	}
 	return w.Path.check(p)
@@ -264,15 +263,15 @@ func (c PathChange) check(p PathMatch) error {
 	case c.Kind > ReplacePrefix:
 		return fmt.Errorf("kind %d is unknown", c.Kind)
 	case c.Kind == ReplacePrefix && p.Kind != PathPrefix:
-		return errors.New("a prefix can only be replaced where a prefix is matched")
+		return errors.New("a prefix replacement requires a PathPrefix match")
 	case c.Value == "":
 		return nil
 	case !strings.HasPrefix(c.Value, "/"):
-		return fmt.Errorf("path %q: want one that begins with /", c.Value)
+		return fmt.Errorf("path %q: must start with /", c.Value)
 	}
 	for i := range len(c.Value) {
 		if b := c.Value[i]; b <= ' ' || b > '~' || strings.IndexByte("\"#<>?\\^`{|}", b) >= 0 {
-			return fmt.Errorf("path %q: %q is no character of a path", c.Value, b)
+			return fmt.Errorf("path %q: character %q is not allowed", c.Value, b)
 		}
 	}
 	return nil

@@ -24,10 +24,10 @@ const (
 	requestHeaders = "%REQ(ACCESS-CONTROL-REQUEST-HEADERS)%"
 )
 
-// preflights is the routes that answer the preflight requests for what the share matches:
-// an origin that may not is refused with 403, others are told what they may. No preflight
-// reaches a backend. That of a method has another one itself, so the share's method is
-// looked for in what the client announces; its other conditions must be met as they are.
+// preflights returns the routes that respond to CORS preflight requests, which never reach a backend.
+// Disallowed origins get 403, and allowed origins get the CORS headers. A preflight always uses
+// OPTIONS, so the route's method is matched against Access-Control-Request-Method. All other match
+// conditions apply unchanged.
 func (s share) preflights() []*routev3.Route {
 	if s.CORS == nil {
 		return nil
@@ -53,9 +53,8 @@ func (s share) preflights() []*routev3.Route {
 	return list
 }
 
-// allow is what the answer to a preflight request says. A "*" means nothing to a request
-// with credentials: what was asked for is named instead, and a header that would be empty
-// is left out.
+// allow returns the headers of a preflight response. Browsers do not treat "*" as a wildcard when
+// credentials are used, so the requested values are echoed instead. Empty headers are omitted.
 func (c CORS) allow() []*corev3.HeaderValueOption {
 	list := c.expose()
 	say := func(name string, allowed []string, asked string) {
@@ -77,7 +76,7 @@ func (c CORS) allow() []*corev3.HeaderValueOption {
 	return list
 }
 
-// expose is what an answer of the proxy itself says to an origin that may read it.
+// expose returns the CORS headers for a proxy-generated response to an allowed origin.
 func (c CORS) expose() []*corev3.HeaderValueOption {
 	list := []*corev3.HeaderValueOption{header("access-control-allow-origin", requestOrigin, overwrite)}
 	if c.Credentials {
@@ -89,7 +88,8 @@ func (c CORS) expose() []*corev3.HeaderValueOption {
 	return list
 }
 
-// exposed: with credentials "*" is the name of a header, and there is nothing to put instead.
+// exposed returns the value of Access-Control-Expose-Headers. With credentials, browsers treat "*" as
+// a literal name and there is no list to echo, so the result is empty.
 func (c CORS) exposed() string {
 	if c.Credentials && slices.Contains(c.Expose, anything) {
 		return ""
@@ -97,8 +97,8 @@ func (c CORS) exposed() string {
 	return strings.Join(c.Expose, ", ")
 }
 
-// mark has the responses of a backend say which origin may read them: what the backend
-// itself says of it is dropped, and Envoy's filter, which has kept the origin, says it anew.
+// mark configures CORS on a route that forwards to a backend. The backend's own CORS headers are
+// removed, and Envoy's CORS filter adds new ones based on the request's origin.
 func (s share) mark(m *routev3.Route) error {
 	if s.CORS == nil {
 		return nil
@@ -123,8 +123,8 @@ func (s share) mark(m *routev3.Route) error {
 	return nil
 }
 
-// markLocal does the same for an answer of the proxy itself, which the filter leaves
-// alone: origins that may not read it get it from another route, without the headers.
+// markLocal adds CORS headers to a redirect or direct response, which Envoy's CORS filter skips.
+// Disallowed origins match a separate copy of the route without those headers.
 func (s share) markLocal(m *routev3.Route) []*routev3.Route {
 	if s.CORS == nil {
 		return []*routev3.Route{m}
@@ -141,13 +141,14 @@ func (s share) markLocal(m *routev3.Route) []*routev3.Route {
 	return append(list, m)
 }
 
-// vary tells caches that responses differ by origin, after all that the route changes of
-// them: a Vary that it sets stays beside this one.
+// vary appends "Vary: Origin" so that caches store responses per origin. It must be called after the
+// route's own header changes, so that a Vary value set by the route does not replace it.
 func vary(m *routev3.Route) {
 	m.ResponseHeadersToAdd = append(m.ResponseHeadersToAdd, header("vary", "Origin", add))
 }
 
-// others is the conditions for an origin that may not, if there can be one.
+// others returns header matchers that together match any disallowed origin. The second result is false
+// if all origins are allowed.
 func (c CORS) others() (list []*routev3.HeaderMatcher, some bool) {
 	for _, o := range c.Origins {
 		if o == anything {

@@ -2,11 +2,11 @@ package route
 
 import "aether.io/aether/internal/envoy/footprint"
 
-// Footprint is about how many bytes of an Envoy's memory the routes take that serve r in one
-// virtual host, whichever takes most. r must be valid.
+// Footprint estimates the bytes of Envoy memory that r uses in one virtual host, assuming the most
+// expensive kind of host. r must be valid.
 func (r Route) Footprint() int64 {
 	list, err := r.Encode(Host{Name: anything})
-	if err != nil { // it is not served
+	if err != nil { // a route that cannot be encoded is never sent to Envoy
 		return 0
 	}
 	var n int64

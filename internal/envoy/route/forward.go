@@ -13,16 +13,16 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// forward sends requests to one cluster, or shares them among several; nil if there is
-// none to send them to. A cluster that is missing answers 503: Envoy's own choice.
+// forward returns the action that forwards requests to one or more clusters, or nil if there is no
+// usable backend. If a cluster does not exist, Envoy responds with 503.
 func (s share) forward() *routev3.RouteAction {
 	clusters := s.clusters()
 	if len(clusters) == 0 {
 		return nil
 	}
-	// Without a timeout of its own a route has no time limit of ours: the Gateway API
-	// leaves the default to the implementation, and Envoy's 15 s would cut long answers
-	// and streams. The listener's idle timeout ends what stands still.
+	// Always set the timeout, because 0 disables Envoy's default of 15 s, which would cut off slow
+	// responses and streams. The Gateway API leaves the default to the implementation. The stream idle
+	// timeout still ends stalled requests.
 	action := &routev3.RouteAction{Timeout: durationpb.New(s.Timeout)}
 	if len(clusters) > 1 || s.changedByBackend() {
 		action.ClusterSpecifier = &routev3.RouteAction_WeightedClusters{WeightedClusters: &routev3.WeightedCluster{Clusters: clusters}}
@@ -36,7 +36,7 @@ func (s share) forward() *routev3.RouteAction {
 	return action
 }
 
-// clusters is the clusters that requests are shared among.
+// clusters returns a weighted cluster for each backend that receives requests.
 func (r Route) clusters() []*routev3.WeightedCluster_ClusterWeight {
 	var list []*routev3.WeightedCluster_ClusterWeight
 	for _, b := range r.Backends {
@@ -56,22 +56,22 @@ func (r Route) clusters() []*routev3.WeightedCluster_ClusterWeight {
 // serves reports whether requests go to the backend's cluster.
 func (b Backend) serves() bool { return b.Weight > 0 && b.Cluster != "" }
 
-// changedByBackend reports whether headers are changed for each backend by itself. Then
-// the rule's changes are made there too: Envoy would make them after the backend's.
+// changedByBackend reports whether any backend has its own header changes. If so, the rule's changes
+// are merged into each backend's. Envoy would otherwise apply the rule's changes last and override the
+// backend's.
 func (r Route) changedByBackend() bool {
 	return slices.ContainsFunc(r.Backends, func(b Backend) bool {
 		return b.serves() && !(b.Request.isZero() && b.Response.isZero())
 	})
 }
 
-// mirror: the mirrored host stays as it is, without Envoy's "-shadow". Which requests are
-// mirrored is told by the number by which they came to the share, so it is a part of the
-// share's numbers. All of it is told in millionths, so that it has nothing to do with which
-// of some weighted clusters a request goes to.
+// mirror returns the mirror policy for m, without Envoy's "-shadow" host suffix. Envoy selects both
+// the share and the mirrored requests with the same random value, so the fraction is scaled into the
+// share's range. Using millionths keeps mirroring independent of the choice among weighted clusters.
 func (s share) mirror(m Mirror) *routev3.RouteAction_RequestMirrorPolicy {
 	p := &routev3.RouteAction_RequestMirrorPolicy{Cluster: m.Cluster, DisableShadowHostSuffixAppend: true}
 	if m.PerMillion < Million {
-		// Rounded up, so that a part of a share that has a number at all is not none.
+		// Round up so that a small fraction of a non-empty share does not become zero.
 		part := (uint64(s.below-s.from)*uint64(m.PerMillion) + Million - 1) / Million
 		p.RuntimeFraction = &corev3.RuntimeFractionalPercent{DefaultValue: perMillion(s.from + uint32(part))}
 	}
@@ -90,7 +90,7 @@ func (w Rewrite) encode(p PathMatch, action *routev3.RouteAction) {
 	}
 }
 
-// whole is the path that takes the place of all others.
+// whole returns the replacement for a full path.
 func (c PathChange) whole() string {
 	if c.Value == "" {
 		return "/"
@@ -98,9 +98,10 @@ func (c PathChange) whole() string {
 	return c.Value
 }
 
-// prefix is how the prefix of p is replaced: by text, by an expression, or not at all.
-// Slashes at the end of either do not count, and a path always begins with one. As text,
-// "/" in place of "/foo" would make "//bar" of "/foo/bar".
+// prefix returns the literal or the regex substitution that replaces the prefix matched by p, or
+// neither if the path stays the same. Trailing slashes are ignored, and the resulting path always
+// starts with a slash. Replacing "/foo" with "/" needs a regex, because a literal would turn
+// "/foo/bar" into "//bar".
 func (c PathChange) prefix(p PathMatch) (string, *matcherv3.RegexMatchAndSubstitute) {
 	from, to := strings.TrimRight(p.Value, "/"), strings.TrimRight(c.Value, "/")
 	expression, needed := eitherCase(from)
@@ -108,7 +109,7 @@ func (c PathChange) prefix(p PathMatch) (string, *matcherv3.RegexMatchAndSubstit
 	case from == "" && to == "":
 		return "", nil
 	case from == "":
-		return to + "/", nil // "/" is what was matched
+		return to + "/", nil // the matched prefix is "/", so put that slash back
 	case to == "":
 		return "", substitute("^"+expression+"/?", "/")
 	case needed:
@@ -117,7 +118,8 @@ func (c PathChange) prefix(p PathMatch) (string, *matcherv3.RegexMatchAndSubstit
 	return to, nil
 }
 
-// substitute: what stands for the match has no backslash, which checked paths do not have.
+// substitute returns a regex substitution. The replacement needs no escaping, because validated paths
+// contain no backslashes.
 func substitute(pattern, with string) *matcherv3.RegexMatchAndSubstitute {
 	return &matcherv3.RegexMatchAndSubstitute{Pattern: wire.Regex(pattern), Substitution: with}
 }

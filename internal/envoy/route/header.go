@@ -16,7 +16,8 @@ const (
 
 func (c HeaderChange) isZero() bool { return len(c.Set)+len(c.Add)+len(c.Remove) == 0 }
 
-// encode: Envoy removes first, which makes no difference while a name is there once.
+// encode returns the headers to add and to remove. Envoy applies removals first. The order does not
+// matter as long as each name appears only once.
 func (c HeaderChange) encode() (put []*corev3.HeaderValueOption, remove []string) {
 	for _, h := range c.Set {
 		put = append(put, header(h.Name, literal(h.Value), overwrite))
@@ -27,7 +28,7 @@ func (c HeaderChange) encode() (put []*corev3.HeaderValueOption, remove []string
 	return put, slices.Clone(c.Remove)
 }
 
-// then is the change that c and after it o make.
+// then returns a change equivalent to applying c and then o.
 func (c HeaderChange) then(o HeaderChange) HeaderChange {
 	replaced := slices.Clone(o.Remove)
 	for _, h := range o.Set {
@@ -41,13 +42,13 @@ func (c HeaderChange) then(o HeaderChange) HeaderChange {
 	}
 }
 
-// change puts the route's changes of headers into m.
+// change sets the route's request and response header changes on m.
 func (r Route) change(m *routev3.Route) {
 	m.RequestHeadersToAdd, m.RequestHeadersToRemove = r.Request.encode()
 	m.ResponseHeadersToAdd, m.ResponseHeadersToRemove = r.Response.encode()
 }
 
-// literal keeps Envoy from taking a value for a format.
+// literal escapes value so that Envoy does not interpret it as a format string.
 func literal(value string) string { return strings.ReplaceAll(value, "%", "%%") }
 
 func header(name, format string, how corev3.HeaderValueOption_HeaderAppendAction) *corev3.HeaderValueOption {

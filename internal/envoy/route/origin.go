@@ -10,10 +10,10 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// origin is one that may be allowed, with a host that may be "*" or begin with "*.".
+// origin is a parsed CORS origin. Its host may be "*" or start with "*.".
 type origin struct {
 	scheme, host, port string
-	usual              bool // the port is the scheme's own, which clients leave out
+	usual              bool // the port is the scheme's default, which clients omit
 }
 
 // parseOrigin reads <scheme>://<host>[:<port>].
@@ -21,7 +21,7 @@ func parseOrigin(s string) (origin, error) {
 	scheme, rest, found := strings.Cut(strings.ToLower(s), "://")
 	usual := map[string]string{"http": "80", "https": "443"}[scheme]
 	if !found || usual == "" {
-		return origin{}, errors.New("want http:// or https:// and a host")
+		return origin{}, errors.New("must be http:// or https:// followed by a host")
 	}
 	host, port, hasPort := strings.Cut(rest, ":")
 	if !hasPort {
@@ -30,21 +30,21 @@ func parseOrigin(s string) (origin, error) {
 	name := strings.TrimPrefix(host, "*.")
 	switch {
 	case port == "" || len(port) > 5 || strings.Trim(port, "0123456789") != "":
-		return origin{}, errors.New("want a port after the colon")
+		return origin{}, errors.New("the colon must be followed by a port number")
 	case host != anything && (name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") != ""):
-		return origin{}, errors.New("want a host of letters, digits, hyphens and dots, a * only as its first label")
+		return origin{}, errors.New("host must contain only letters, digits, hyphens and dots, with an optional * as the first label")
 	}
 	return origin{scheme, host, port, port == usual}, nil
 }
 
-// originMatchers matches the Origin headers that mean the origin: its port may be there or
-// not if it is the scheme's own, letter case does not matter, a "*" is any labels.
+// originMatchers returns case-insensitive Origin header matchers for an allowed origin. The scheme's
+// default port is optional, and "*" matches one or more labels.
 func originMatchers(s string) []*matcherv3.StringMatcher {
 	if s == anything {
-		return []*matcherv3.StringMatcher{wire.String(anything, false)} // Envoy's word for all
+		return []*matcherv3.StringMatcher{wire.String(anything, false)} // Envoy treats "*" as all origins
 	}
 	o, err := parseOrigin(s)
-	if err != nil { // it was checked
+	if err != nil { // already validated
 		return nil
 	}
 	if strings.HasPrefix(o.host, anything) {
@@ -63,8 +63,8 @@ func originMatchers(s string) []*matcherv3.StringMatcher {
 	return list
 }
 
-// labels is what a "*" stands for. Nothing but characters of a host's name: what a reader
-// might take for the end of the host must not come before the rest of the name.
+// labels is the regex for "*" in an origin. It allows only hostname characters, so a delimiter such as
+// "/" cannot end the real host before the required suffix.
 const labels = `[a-z0-9._-]+`
 
 func (o origin) pattern() string {

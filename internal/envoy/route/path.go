@@ -10,10 +10,10 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// NormalPath is a path as Envoy reads that of a request before it looks for a route: what
-// needs no escape has none, and dot segments are resolved, those with parameters
-// ("..;x") too. A path to match that is not normal would match nothing. Escapes that
-// stay are in upper case here; in requests they are as they were sent.
+// NormalPath normalizes a path the way Envoy does before routing. It decodes unnecessary
+// percent-escapes and resolves dot segments, including those with parameters ("..;x"). A match on a
+// path that is not normalized would never succeed. Remaining escapes are converted to upper case,
+// whereas Envoy preserves their case in requests.
 func NormalPath(path string) string {
 	if !strings.HasPrefix(path, "/") {
 		return path
@@ -31,14 +31,14 @@ func NormalPath(path string) string {
 			continue
 		}
 		if i == len(list)-1 {
-			out = append(out, "") // what stood before it ends in a slash
+			out = append(out, "") // a final dot segment leaves a trailing slash
 		}
 	}
 	return "/" + strings.Join(out, "/")
 }
 
-// unescape undoes the escapes of unreserved characters (RFC 3986, 2.3), and has the digits
-// of all others in upper case.
+// unescape decodes escaped unreserved characters (RFC 3986, 2.3) and converts all other escapes to
+// upper case.
 func unescape(path string) string {
 	var b strings.Builder
 	for i := 0; i < len(path); i++ {
@@ -57,7 +57,7 @@ func unescape(path string) string {
 	return b.String()
 }
 
-// escapeAt reads the escape that a text begins with.
+// escapeAt decodes the percent-escape at the start of s, if there is one.
 func escapeAt(s string) (c byte, is bool) {
 	if len(s) < 3 || s[0] != '%' {
 		return 0, false
@@ -66,8 +66,8 @@ func escapeAt(s string) (c byte, is bool) {
 	return byte(n), err == nil
 }
 
-// eitherCase is an expression for the path with the letters of its escapes in either case,
-// which mean the same (RFC 3986, 6.2.2.1); needed is whether it has any.
+// eitherCase returns a regex that matches path with its percent-escapes in either case (RFC 3986,
+// 6.2.2.1). needed reports whether any escape contains a letter.
 func eitherCase(path string) (expression string, needed bool) {
 	var b strings.Builder
 	for i := 0; i < len(path); i++ {

@@ -2,7 +2,7 @@ package route
 
 import "testing"
 
-func TestPathsToMatchAreReadAsThoseOfRequests(t *testing.T) {
+func TestNormalPath(t *testing.T) {
 	for path, want := range map[string]string{
 		"/":                   "/",
 		"/%61bc":              "/abc",
@@ -29,7 +29,7 @@ func TestPathsToMatchAreReadAsThoseOfRequests(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", path, got, want)
 		}
 		if got := NormalPath(want); got != want {
-			t.Errorf("%q: again it is %q", want, got)
+			t.Errorf("NormalPath is not idempotent: %q became %q", want, got)
 		}
 	}
 }

@@ -19,11 +19,12 @@ func redirectCodes() map[uint32]routev3.RedirectAction_RedirectResponseCode {
 	}
 }
 
-// redirects is the routes that answer with the share's redirect. Envoy leaves the port of
-// the request's Host in the location unless it is told another one, and it cannot be told
-// none. Where none is wanted, the name of an exact host is put instead, which has no
-// port; a host that is not known gets a route of its own for requests with a port, which
-// is replaced by the right one, needless as it is.
+// redirects returns the routes that implement the share's redirect.
+//
+// Envoy copies the port in the request's Host header to Location. It can replace that port but cannot
+// remove it. To omit the port on an exact virtual host, the redirect sets the hostname explicitly. On
+// a wildcard host, an extra route matches requests that include a port and replaces it with the
+// scheme's default port.
 func (s share) redirects(at Host, method []*routev3.HeaderMatcher) []*routev3.Route {
 	d := *s.Redirect
 	port, usual := d.port(at)
@@ -47,8 +48,8 @@ func (s share) redirects(at Host, method []*routev3.HeaderMatcher) []*routev3.Ro
 	}, plain}
 }
 
-// port is the one to redirect to, and the one that its scheme does not have to name
-// (HTTPRequestRedirectFilter.port).
+// port returns the port to redirect to and the default port of the target scheme. It follows the
+// Gateway API's rules for HTTPRequestRedirectFilter.port.
 func (d Redirect) port(at Host) (port, usual uint32) {
 	usual = 80
 	if d.Scheme == "https" || d.Scheme == "" && at.Secure {

@@ -11,9 +11,9 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// Encode makes the Envoy routes that serve r in a virtual host. Most routes are one;
-// beside it stand those for preflight requests, for origins without a share in a
-// resource, for shares that differ in more than headers.
+// Encode returns the Envoy routes that implement r in a virtual host. Usually there is one. Extra
+// routes handle CORS preflights, disallowed origins, and backends that differ in more than their
+// header changes.
 func (r Route) Encode(at Host) ([]*routev3.Route, error) {
 	var list []*routev3.Route
 	for _, s := range r.shares() {
@@ -27,17 +27,18 @@ func (r Route) Encode(at Host) ([]*routev3.Route, error) {
 	return list, nil
 }
 
-// share is a route for those of the requests that match whose number, by which Envoy
-// also chooses among weighted clusters and what is mirrored, is in a range.
+// share is a route that handles a fraction of the matching requests: those whose random value falls in
+// a range. Envoy uses the same per-request value to choose a weighted cluster and to sample mirrors.
 type share struct {
 	Route
-	from, below uint32 // of a million; those below from went to shares before
+	from, below uint32 // the range [from, below) out of a million; earlier shares take the lower values
 }
 
-// shares cuts a route into one for each backend if they differ in what a weighted cluster
-// cannot: where requests are redirected, rewritten, mirrored, or answered with 500 while
-// the cluster of another, if it is missing, must answer 503. Bounds add up because Envoy
-// compares them all with the same number of the request. A share is exact to a millionth.
+// shares splits a route into one share per backend if weighted clusters cannot express it. That is the
+// case if a backend has its own redirect, rewrite, mirror or CORS filter. It is also the case if an
+// invalid backend must return 500 while a missing cluster returns 503. The upper bounds are
+// cumulative, because Envoy compares them all with the same random value. Weights are accurate to one
+// millionth.
 func (r Route) shares() []share {
 	if !r.uneven() {
 		return []share{{r, 0, Million}}
@@ -57,19 +58,19 @@ func (r Route) shares() []share {
 	return list
 }
 
-// uneven reports whether the backends need routes of their own. Where none serves, all of
-// them are the same 500.
+// uneven reports whether each backend needs its own route. If no backend is usable, a single route
+// returns the error for all of them.
 func (r Route) uneven() bool {
 	return slices.ContainsFunc(r.Backends, Backend.serves) &&
 		slices.ContainsFunc(r.Backends, func(b Backend) bool { return b.Weight > 0 && (b.Cluster == "" || b.apart()) })
 }
 
-// apart reports whether the filters can only be had by a route of their own.
+// apart reports whether f includes a filter that Envoy cannot apply to a weighted cluster.
 func (f Filters) apart() bool {
 	return f.Redirect != nil || f.Rewrite != (Rewrite{}) || len(f.Mirrors) > 0 || f.CORS != nil
 }
 
-// only is the route of one of the backends, with the filters of both.
+// only returns a route for backend i alone, combining the route's filters with the backend's.
 func (r Route) only(i int) Route {
 	b := r.Backends[i]
 	r.Name = fmt.Sprintf("%s/%d", r.Name, i)
@@ -96,8 +97,8 @@ func (r Route) only(i int) Route {
 	return r
 }
 
-// match is what requests of the share must be like, and the conditions beside. A method
-// is left out: those who need it give it.
+// match returns the share's match conditions plus the given header matchers. It omits the method,
+// which callers pass as a header matcher.
 func (s share) match(beside ...*routev3.HeaderMatcher) *routev3.RouteMatch {
 	m := &routev3.RouteMatch{Headers: slices.Clone(beside)}
 	s.Path.encode(m)
@@ -122,7 +123,7 @@ func perMillion(n uint32) *typev3.FractionalPercent {
 	return &typev3.FractionalPercent{Numerator: n, Denominator: typev3.FractionalPercent_MILLION}
 }
 
-// answers is the routes for requests that are no preflights.
+// answers returns the routes for all requests other than CORS preflights.
 func (s share) answers(at Host) ([]*routev3.Route, error) {
 	var method []*routev3.HeaderMatcher
 	if s.Method != "" {
@@ -147,7 +148,7 @@ func (s share) answers(at Host) ([]*routev3.Route, error) {
 	return list, nil
 }
 
-// Respond is an empty answer of the proxy itself.
+// Respond returns a direct response with the given status and no body.
 func Respond(status uint32) *routev3.Route_DirectResponse {
 	return &routev3.Route_DirectResponse{DirectResponse: &routev3.DirectResponseAction{Status: status}}
 }

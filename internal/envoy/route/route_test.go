@@ -84,7 +84,7 @@ func goldens() map[string]Route {
 	}
 }
 
-func TestRoutesBecomeThese(t *testing.T) {
+func TestRoutesMatchGoldens(t *testing.T) {
 	known := []string{}
 	for name, r := range goldens() {
 		t.Run(name, func(t *testing.T) {
@@ -147,28 +147,28 @@ func golden(t *testing.T, name, got string) {
 	}
 }
 
-func TestARedirectHasThePortThatTheListenerOrSchemeGives(t *testing.T) {
+func TestRedirectPort(t *testing.T) {
 	http, other, https := Host{"a.example", 80, false}, Host{"a.example", 8080, false}, Host{"a.example", 443, true}
 	tests := map[string]struct {
 		redirect Redirect
 		at       Host
-		want     uint32 // 0: none is named
+		want     uint32 // 0 means that the redirect sets no port
 	}{
-		"nothing said, at port 80":            {Redirect{}, http, 0},
-		"nothing said, at port 8080":          {Redirect{}, other, 8080},
-		"nothing said, at HTTPS":              {Redirect{}, https, 0},
-		"nothing said, at HTTPS on 8443":      {Redirect{}, Host{"a.example", 8443, true}, 8443},
-		"nothing said, at HTTPS on 80":        {Redirect{}, Host{"a.example", 80, true}, 80},
+		"defaults, at port 80":                {Redirect{}, http, 0},
+		"defaults, at port 8080":              {Redirect{}, other, 8080},
+		"defaults, at HTTPS":                  {Redirect{}, https, 0},
+		"defaults, at HTTPS on 8443":          {Redirect{}, Host{"a.example", 8443, true}, 8443},
+		"defaults, at HTTPS on 80":            {Redirect{}, Host{"a.example", 80, true}, 80},
 		"a scheme, at port 8080":              {Redirect{Scheme: "https"}, other, 0},
 		"the same scheme, at port 8080":       {Redirect{Scheme: "http"}, other, 0},
 		"a scheme and its port":               {Redirect{Scheme: "https", Port: 443}, other, 0},
-		"a scheme and another's port":         {Redirect{Scheme: "https", Port: 80}, http, 80},
+		"https with port 80":                  {Redirect{Scheme: "https", Port: 80}, http, 80},
 		"a scheme and a port":                 {Redirect{Scheme: "http", Port: 8080}, https, 8080},
 		"a port that is the listener's own":   {Redirect{Port: 8080}, other, 8080},
 		"a port, at HTTP":                     {Redirect{Port: 80}, other, 0},
 		"a port, at HTTPS":                    {Redirect{Port: 443}, https, 0},
 		"port 443 without a scheme, at HTTP":  {Redirect{Port: 443}, http, 443},
-		"nothing said, at a port not known":   {Redirect{}, Host{Name: "a.example"}, 0},
+		"defaults, at a port not known":       {Redirect{}, Host{Name: "a.example"}, 0},
 		"a hostname, at port 8080":            {Redirect{Host: "b.example"}, other, 8080},
 		"a hostname and a scheme, at 8080":    {Redirect{Host: "b.example", Scheme: "http"}, other, 0},
 		"a hostname and port 80, at 8080":     {Redirect{Host: "b.example", Port: 80}, other, 0},
@@ -189,29 +189,30 @@ func TestARedirectHasThePortThatTheListenerOrSchemeGives(t *testing.T) {
 				if last.GetPortRedirect() != tt.want {
 					t.Errorf("%s: port %d, want %d", host, last.GetPortRedirect(), tt.want)
 				}
-				// A request with a port must lose it in one of three ways.
+				// The request's port must be overridden by a port, a hostname or an extra route.
 				if last.GetPortRedirect() == 0 && last.GetHostRedirect() == "" && len(list) != 2 {
-					t.Errorf("%s: nothing takes the port of a request away", host)
+					t.Errorf("%s: the redirect would keep the request's port", host)
 				}
 			}
 		})
 	}
 }
 
-// TestSharesAddUp: each backend's route takes what those before it leave.
-func TestSharesAddUp(t *testing.T) {
+// Each backend's route receives only the requests that earlier routes did not match, so the fractions
+// are cumulative.
+func TestShareFractionsAreCumulative(t *testing.T) {
 	apart := Filters{Rewrite: Rewrite{Host: "other.example"}}
 	for name, tt := range map[string]struct {
 		weights []uint32
 		want    []uint32
 	}{
-		"halves":          {[]uint32{1, 1}, []uint32{500_000, 0}},
-		"thirds":          {[]uint32{1, 1, 1}, []uint32{333_333, 666_666, 0}},
-		"zeros":           {[]uint32{0, 3, 0, 1, 0}, []uint32{750_000, 0}},
-		"one":             {[]uint32{7}, []uint32{0}},
-		"a very small":    {[]uint32{1, 1_000_000}, []uint32{0, 0}},
-		"the largest":     {[]uint32{1_000_000, 1_000_000}, []uint32{500_000, 0}},
-		"nothing at all ": {[]uint32{0, 0}, []uint32{0}},
+		"halves":              {[]uint32{1, 1}, []uint32{500_000, 0}},
+		"thirds":              {[]uint32{1, 1, 1}, []uint32{333_333, 666_666, 0}},
+		"zeros":               {[]uint32{0, 3, 0, 1, 0}, []uint32{750_000, 0}},
+		"one":                 {[]uint32{7}, []uint32{0}},
+		"a very small weight": {[]uint32{1, 1_000_000}, []uint32{0, 0}},
+		"maximum weights":     {[]uint32{1_000_000, 1_000_000}, []uint32{500_000, 0}},
+		"all weights zero":    {[]uint32{0, 0}, []uint32{0}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Route{Name: "r"}
@@ -230,15 +231,15 @@ func TestSharesAddUp(t *testing.T) {
 				t.Errorf("got %v, want %v", got, tt.want)
 			}
 			if last := list[len(list)-1].GetMatch(); last.GetRuntimeFraction() != nil {
-				t.Error("the last does not take all that is left")
+				t.Error("the last route must match all remaining requests")
 			}
 		})
 	}
 }
 
-// TestAPartOfEachShareIsMirrored: the number of a request that came to a share is not
-// any of a million.
-func TestAPartOfEachShareIsMirrored(t *testing.T) {
+// A share sees only part of the range of random values, so mirror fractions must be scaled into that
+// part.
+func TestMirrorFractionIsScaledToShare(t *testing.T) {
 	with := func(cluster string, weight uint32, mirrors ...Mirror) Backend {
 		return Backend{Cluster: cluster, Weight: weight, Filters: Filters{Mirrors: mirrors}}
 	}
@@ -265,7 +266,7 @@ func TestAPartOfEachShareIsMirrored(t *testing.T) {
 	}
 }
 
-func TestWhatEnvoyWouldRefuseIsRefusedByName(t *testing.T) {
+func TestValidateRejectsInvalidRoutes(t *testing.T) {
 	with := func(f Filters) Route { return Route{Name: "r", Filters: f} }
 	request := func(c HeaderChange) Route { return with(Filters{Request: c}) }
 	redirect := func(d Redirect) Route {
@@ -278,38 +279,38 @@ func TestWhatEnvoyWouldRefuseIsRefusedByName(t *testing.T) {
 	cors := func(c CORS) Route { return with(Filters{CORS: &c}) }
 	tests := map[string]struct {
 		route Route
-		want  string // the beginning of the error, after the route's name
+		want  string // expected error prefix, after the route's name
 	}{
 		"a method that opens a tunnel":       {Route{Name: "r", Method: "CONNECT"}, "method: "},
-		"a header that frames":               {request(HeaderChange{Set: []Header{{"content-length", "1"}}}), "request header: content-length: "},
-		"a header of the connection":         {request(HeaderChange{Remove: []string{"connection"}}), "request header: connection: "},
+		"a framing header":                   {request(HeaderChange{Set: []Header{{"content-length", "1"}}}), "request header: content-length: "},
+		"a connection header":                {request(HeaderChange{Remove: []string{"connection"}}), "request header: connection: "},
 		"the host":                           {request(HeaderChange{Remove: []string{"host"}}), "request header: host: "},
 		"a pseudo header":                    {request(HeaderChange{Remove: []string{":path"}}), `request header: ":path": `},
 		"a header with a space":              {request(HeaderChange{Set: []Header{{"a b", "1"}}}), `request header: "a b": `},
 		"a header in upper case":             {request(HeaderChange{Set: []Header{{"X", "1"}}}), `request header: "X": `},
 		"the proxy's own header":             {request(HeaderChange{Set: []Header{{"x-aether-scope", "1"}}}), `request header: "x-aether-scope": `},
 		"a value with a line break":          {request(HeaderChange{Add: []Header{{"x", "a\r\nb"}}}), "request header: x: "},
-		"a value with a control":             {request(HeaderChange{Add: []Header{{"x", "a\x01b"}}}), "request header: x: "},
+		"a control character":                {request(HeaderChange{Add: []Header{{"x", "a\x01b"}}}), "request header: x: "},
 		"a header set and removed":           {request(HeaderChange{Set: []Header{{"x", "1"}}, Remove: []string{"x"}}), "request header: x: "},
 		"a response header that frames":      {with(Filters{Response: HeaderChange{Set: []Header{{"transfer-encoding", "chunked"}}}}), "response header: transfer-encoding: "},
 		"an unknown scheme":                  {redirect(Redirect{Scheme: "ftp"}), "redirect: scheme "},
 		"an unknown status":                  {redirect(Redirect{Status: 304}), "redirect: status 304"},
-		"a port past the last":               {redirect(Redirect{Port: 65536}), "redirect: port 65536"},
+		"a port above 65535":                 {redirect(Redirect{Port: 65536}), "redirect: port 65536"},
 		"a wildcard to redirect to":          {redirect(Redirect{Host: "*.example"}), "redirect: host "},
 		"a relative path to redirect to":     {redirect(Redirect{Path: PathChange{ReplacePath, "a"}}), `redirect: path "a": `},
 		"a path with a query to redirect to": {redirect(Redirect{Path: PathChange{ReplacePath, "/a?b"}}), `redirect: path "/a?b": `},
 		"a path with a line break":           {rewrite(Rewrite{Path: PathChange{ReplacePath, "/a\n"}}), "rewrite: path "},
 		"a path with a backslash":            {rewrite(Rewrite{Path: PathChange{ReplacePath, `/\1`}}), "rewrite: path "},
 		"an unknown change":                  {rewrite(Rewrite{Path: PathChange{Kind: 9}}), "rewrite: kind 9 "},
-		"a host that is none":                {rewrite(Rewrite{Host: "a b"}), "rewrite: host "},
+		"an invalid host":                    {rewrite(Rewrite{Host: "a b"}), "rewrite: host "},
 		"a host with a bad port":             {rewrite(Rewrite{Host: "a.example:http"}), "rewrite: host "},
 		"a prefix of an exact path": {Route{
 			Name: "r", Path: PathMatch{Kind: PathExact, Value: "/a"}, Filters: Filters{Rewrite: Rewrite{Path: PathChange{Kind: ReplacePrefix}}},
 		}, "rewrite: a prefix "},
-		"a redirect with a backend":      {Route{Name: "r", Filters: Filters{Redirect: &Redirect{Status: 301}}, Backends: to("a/b/80")}, "redirect: there are backends"},
-		"a mirrored redirect":            {with(Filters{Redirect: &Redirect{Status: 301}, Mirrors: []Mirror{{"a/b/80", 1}}}), "redirect: is neither "},
-		"a mirror of nothing":            {with(Filters{Mirrors: []Mirror{{"a/b/80", 0}}}), `mirror "a/b/80": 0 of`},
-		"a mirror of too much":           {with(Filters{Mirrors: []Mirror{{"a/b/80", Million + 1}}}), `mirror "a/b/80": 1000001 of`},
+		"a redirect with a backend":      {Route{Name: "r", Filters: Filters{Redirect: &Redirect{Status: 301}}, Backends: to("a/b/80")}, "redirect: cannot be combined with back"},
+		"a mirrored redirect":            {with(Filters{Redirect: &Redirect{Status: 301}, Mirrors: []Mirror{{"a/b/80", 1}}}), "redirect: cannot be combined with a rewrite "},
+		"a mirror fraction of 0":         {with(Filters{Mirrors: []Mirror{{"a/b/80", 0}}}), `mirror "a/b/80": 0 per million`},
+		"a mirror fraction above 1":      {with(Filters{Mirrors: []Mirror{{"a/b/80", Million + 1}}}), `mirror "a/b/80": 1000001 per million`},
 		"a mirror with a reserved name":  {with(Filters{Mirrors: []Mirror{{"aether-xds", 1}}}), `mirror "aether-xds": `},
 		"an origin without a scheme":     {cors(CORS{Origins: []string{"a.example"}}), `CORS: origin "a.example": `},
 		"an origin with a path":          {cors(CORS{Origins: []string{"http://a.example/x"}}), `CORS: origin `},
@@ -341,18 +342,18 @@ func TestWhatEnvoyWouldRefuseIsRefusedByName(t *testing.T) {
 
 const maxTimeoutAndMore = 400_001 * time.Hour
 
-func TestWhatIsOddAndGoodIsTaken(t *testing.T) {
+func TestValidateAcceptsEdgeCases(t *testing.T) {
 	for name, r := range map[string]Route{
-		"the longest value":            {Name: "r", Filters: Filters{Response: HeaderChange{Set: []Header{{"x", strings.Repeat("%", 8192)}}}}},
-		"the longest path":             {Name: "r", Path: PathMatch{Value: "/" + strings.Repeat(".", 1023)}, Filters: Filters{Rewrite: Rewrite{Path: PathChange{Kind: ReplacePrefix}}}},
-		"a percent sign in a value":    {Name: "r", Filters: Filters{Response: HeaderChange{Set: []Header{{"x", "%"}}}}},
-		"a value that is not ASCII":    {Name: "r", Filters: Filters{Response: HeaderChange{Set: []Header{{"x", "é"}}}}},
-		"escapes in a path":            {Name: "r", Filters: Filters{Rewrite: Rewrite{Path: PathChange{ReplacePath, "/a%20b;c=d,e@f"}}}},
-		"a host with a port":           {Name: "r", Filters: Filters{Rewrite: Rewrite{Host: "A.example:8080"}}},
-		"an address to redirect to":    {Name: "r", Filters: Filters{Redirect: &Redirect{Host: "192.0.2.1", Status: 301}}},
-		"CORS that allows nothing":     {Name: "r", Filters: Filters{CORS: &CORS{}}},
-		"an origin in upper case":      {Name: "r", Filters: Filters{CORS: &CORS{Origins: []string{"HTTPS://A.Example"}}}},
-		"the longest that can be said": {Name: "r", Timeout: 4 * 99_999 * time.Hour},
+		"the longest value":         {Name: "r", Filters: Filters{Response: HeaderChange{Set: []Header{{"x", strings.Repeat("%", 8192)}}}}},
+		"the longest path":          {Name: "r", Path: PathMatch{Value: "/" + strings.Repeat(".", 1023)}, Filters: Filters{Rewrite: Rewrite{Path: PathChange{Kind: ReplacePrefix}}}},
+		"a percent sign in a value": {Name: "r", Filters: Filters{Response: HeaderChange{Set: []Header{{"x", "%"}}}}},
+		"a value that is not ASCII": {Name: "r", Filters: Filters{Response: HeaderChange{Set: []Header{{"x", "é"}}}}},
+		"escapes in a path":         {Name: "r", Filters: Filters{Rewrite: Rewrite{Path: PathChange{ReplacePath, "/a%20b;c=d,e@f"}}}},
+		"a host with a port":        {Name: "r", Filters: Filters{Rewrite: Rewrite{Host: "A.example:8080"}}},
+		"an address to redirect to": {Name: "r", Filters: Filters{Redirect: &Redirect{Host: "192.0.2.1", Status: 301}}},
+		"CORS that allows nothing":  {Name: "r", Filters: Filters{CORS: &CORS{}}},
+		"an origin in upper case":   {Name: "r", Filters: Filters{CORS: &CORS{Origins: []string{"HTTPS://A.Example"}}}},
+		"the longest timeout":       {Name: "r", Timeout: 4 * 99_999 * time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := r.Validate(); err != nil {

@@ -1,5 +1,5 @@
-// Package wire holds the few pieces of Envoy configuration that every kind of resource
-// is built from: extensions, sources, addresses, inline data. It knows no model.
+// Package wire provides the building blocks shared by all Envoy resource types: typed extensions,
+// config sources, addresses and inline data. It does not depend on the routing model.
 package wire
 
 import (
@@ -14,32 +14,31 @@ import (
 )
 
 const (
-	// XDSCluster is the bootstrap's cluster of the local delta ADS server. No other may
-	// have its name.
+	// XDSCluster is the reserved name of the bootstrap cluster for the local delta ADS server.
 	XDSCluster = "aether-xds"
 
-	// CollectorCluster is the OpenTelemetry Collector, and the secret of the authorities that
-	// it is verified by. No Service's cluster and no object's secret is called so.
+	// CollectorCluster is the name of the OpenTelemetry Collector's cluster and of its CA secret. It
+	// cannot collide with a name generated from a Kubernetes object.
 	CollectorCluster = "aether-otel"
 
-	// MetricsCluster is the same collector in the bootstrap: Envoy's metrics cannot be sent to
-	// a cluster that comes later.
+	// MetricsCluster is the name of a second cluster for the same collector. It is defined in the
+	// bootstrap because Envoy's stats sink cannot use a dynamic cluster.
 	MetricsCluster = "aether-otel-metrics"
 
-	// RuntimeLayer is the bootstrap's one runtime layer that is served over ADS.
+	// RuntimeLayer is the name of the runtime layer that is delivered over ADS.
 	RuntimeLayer = "aether"
 
 	// HTTPProtocolOptions is the key of a cluster's HTTP options.
 	HTTPProtocolOptions = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions"
 )
 
-// Message is a generated Envoy message with its generated rules.
+// Message is an Envoy protobuf message with generated validation rules.
 type Message interface {
 	proto.Message
 	ValidateAll() error
 }
 
-// Pack wraps an extension's configuration.
+// Pack validates an extension's configuration and encodes it deterministically as an Any.
 func Pack(m Message) (*anypb.Any, error) {
 	name := m.ProtoReflect().Descriptor().Name()
 	if err := m.ValidateAll(); err != nil {
@@ -52,11 +51,9 @@ func Pack(m Message) (*anypb.Any, error) {
 	return a, nil
 }
 
-// ADS is the aggregated stream as a source. wait bounds how long Envoy holds back what
-// depends on a resource that is not answered; 0 waits for ever. It is 0 where there is
-// nothing right to serve without the answer (listeners, clusters, routes) and bounded
-// where one unanswered resource would hold back others (endpoints, secrets,
-// runtime).
+// ADS returns a config source for the aggregated xDS stream. wait is the initial fetch timeout, and 0
+// waits forever. Use 0 for resources that Envoy cannot serve correctly without (listeners, clusters,
+// routes). Use a timeout where one missing resource would block others (endpoints, secrets, runtime).
 func ADS(wait time.Duration) *corev3.ConfigSource {
 	return &corev3.ConfigSource{
 		ResourceApiVersion:    corev3.ApiVersion_V3,
@@ -65,7 +62,7 @@ func ADS(wait time.Duration) *corev3.ConfigSource {
 	}
 }
 
-// SocketAddress is an IP and a port. "::" is one socket for both families.
+// SocketAddress returns a TCP address. The IP "::" accepts both IPv4 and IPv6.
 func SocketAddress(ip string, port uint32) *corev3.Address {
 	return &corev3.Address{Address: &corev3.Address_SocketAddress{SocketAddress: &corev3.SocketAddress{
 		Address:       ip,
@@ -74,25 +71,25 @@ func SocketAddress(ip string, port uint32) *corev3.Address {
 	}}}
 }
 
-// Pipe is a Unix socket; mode is for one that Envoy makes.
+// Pipe returns a Unix socket address. mode applies only if Envoy creates the socket.
 func Pipe(path string, mode uint32) *corev3.Address {
 	return &corev3.Address{Address: &corev3.Address_Pipe{Pipe: &corev3.Pipe{Path: path, Mode: mode}}}
 }
 
-// Bytes is inline data.
+// Bytes returns a data source with inline bytes.
 func Bytes(b []byte) *corev3.DataSource {
 	return &corev3.DataSource{Specifier: &corev3.DataSource_InlineBytes{InlineBytes: b}}
 }
 
-// Text is inline text.
+// Text returns a data source with an inline string.
 func Text(s string) *corev3.DataSource {
 	return &corev3.DataSource{Specifier: &corev3.DataSource_InlineString{InlineString: s}}
 }
 
-// Regex matches by RE2.
+// Regex returns an RE2 matcher.
 func Regex(pattern string) *matcherv3.RegexMatcher { return &matcherv3.RegexMatcher{Regex: pattern} }
 
-// String matches a whole value.
+// String returns an exact or regex matcher for a whole value.
 func String(value string, isRegex bool) *matcherv3.StringMatcher {
 	if isRegex {
 		return &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_SafeRegex{SafeRegex: Regex(value)}}
