@@ -81,7 +81,7 @@ func TestRuntimeLayerControlsAccessLogs(t *testing.T) {
 	}
 	get := func(port uint32, path string, headers ...string) {
 		t.Helper()
-		ask(t, port, append([]string{"GET " + path + " HTTP/1.1", "Host: a.example"}, headers...)...)
+		sendRequest(t, port, append([]string{"GET " + path + " HTTP/1.1", "Host: a.example"}, headers...)...)
 	}
 	all := func(phase string) {
 		for i, port := range ports {

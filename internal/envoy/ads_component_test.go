@@ -21,7 +21,7 @@ type adsServer struct {
 
 	mu        sync.Mutex // guards the fields below
 	resources map[resource.Name]*resource.Resource
-	refusals  []string
+	nacks     []string
 	changed   chan struct{} // closed and replaced at each change
 }
 
@@ -37,10 +37,10 @@ func (s *adsServer) put(r *resource.Resource) {
 	s.changed = make(chan struct{})
 }
 
-func (s *adsServer) refused() []string {
+func (s *adsServer) rejections() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.refusals)
+	return slices.Clone(s.nacks)
 }
 
 // order returns the resource types in the order in which they are sent.
@@ -104,7 +104,7 @@ func (s *adsServer) DeltaAggregatedResources(stream discoveryv3.AggregatedDiscov
 func (s *adsServer) request(subs map[string]*subscription, q *discoveryv3.DeltaDiscoveryRequest) {
 	if q.GetErrorDetail() != nil {
 		s.mu.Lock()
-		s.refusals = append(s.refusals, fmt.Sprintf("%s: %s", q.GetTypeUrl(), q.GetErrorDetail().GetMessage()))
+		s.nacks = append(s.nacks, fmt.Sprintf("%s: %s", q.GetTypeUrl(), q.GetErrorDetail().GetMessage()))
 		s.mu.Unlock()
 	}
 	sub, known := subs[q.GetTypeUrl()]

@@ -35,7 +35,7 @@ const (
 )
 
 // Validate returns an *InvalidError if Envoy would reject the cluster.
-func (c Cluster) Validate() error { return attribute(c.Origin, within("cluster "+c.Name, c.check())) }
+func (c Cluster) Validate() error { return withOrigin(c.Origin, within("cluster "+c.Name, c.check())) }
 
 func (c Cluster) check() error {
 	if err := checkClusterName(c.Name); err != nil {
@@ -98,7 +98,7 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 	}
 	if c.TLS != nil {
 		if m.TransportSocket, err = c.TLS.transportSocket(c.Protocol); err != nil {
-			return nil, attribute(c.Origin, within("cluster "+c.Name+": TLS", err))
+			return nil, withOrigin(c.Origin, within("cluster "+c.Name+": TLS", err))
 		}
 	}
 	return encode(c.Name, m, c.Origin)

@@ -114,7 +114,7 @@ func TestCORS(t *testing.T) {
 		"two origins":                                       {preflight: "/port", origin: "Origin: https://a.com https://b.com", status: 403, want: vary},
 		"an origin in brackets":                             {preflight: "/port", origin: "Origin: https://[evil.com#]", status: 403, want: vary},
 		"an origin with an underline":                       {preflight: "/port", origin: "Origin: https://x_y.example", status: 200, want: map[string]string{"Access-Control-Allow-Origin": "https://x_y.example", "Vary": "Origin"}},
-		"a request whose answer has a Vary of its own":      {get: "/vary-set", status: 200, want: varied(read("https://www.foo.com"))},
+		"a request whose response has a Vary of its own":    {get: "/vary-set", status: 200, want: varied(read("https://www.foo.com"))},
 		"a route that removes Vary":                         {get: "/vary-gone", status: 200, want: read("https://www.foo.com")},
 		"a redirect that has a Vary of its own":             {get: "/vary-moved", status: 302, want: varied(read("https://www.foo.com"))},
 		"a redirect with Vary for a disallowed origin":      {get: "/vary-moved", origin: "Origin: https://foobar.com", status: 302, want: varied(map[string]string{})},
@@ -138,7 +138,7 @@ func TestCORS(t *testing.T) {
 				}
 			}
 			before := len(f.a.seen())
-			f.every(t, line, headers, func(t *testing.T, _ string, a answer) {
+			f.every(t, line, headers, func(t *testing.T, _ string, a response) {
 				if a.Status != tt.status {
 					t.Errorf("got %d, want %d", a.Status, tt.status)
 				}

@@ -31,7 +31,7 @@ type recorder struct {
 func record(t *testing.T) *recorder {
 	t.Helper()
 	r := &recorder{}
-	r.address = listen(t, "127.0.0.1", &http.Server{ReadHeaderTimeout: patience, Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+	r.address = listen(t, "127.0.0.1", &http.Server{ReadHeaderTimeout: waitTimeout, Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		body, _ := io.ReadAll(q.Body)
 		r.mu.Lock()
 		r.requests = append(r.requests, strings.TrimSpace(fmt.Sprintf("%s %s %s %s", q.Method, q.RequestURI, body, q.Header.Get("X-A"))))
@@ -59,7 +59,7 @@ func exchange(t *testing.T, port uint32, raw string) []int {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(patience))
+	_ = conn.SetDeadline(time.Now().Add(waitTimeout))
 	if _, err := io.WriteString(conn, raw); err != nil {
 		t.Fatal(err)
 	}
@@ -217,7 +217,7 @@ func TestPathAndHostNormalization(t *testing.T) {
 		"a query stays as it is":              {"/x?a=/../b&c=%2F", "a.example", 200, "/x?a=/../b&c=%2F", "a.example"},
 		"dot segments stop at the root":       {"/../../x", "a.example", 200, "/x", "a.example"},
 	} {
-		a := ask(t, port, "GET "+tc.target+" HTTP/1.1", "Host: "+tc.host)
+		a := sendRequest(t, port, "GET "+tc.target+" HTTP/1.1", "Host: "+tc.host)
 		if a.Status != tc.status || a.Header.Get("X-Path") != tc.path || a.Header.Get("X-Host") != tc.seen {
 			t.Errorf("%s: %d, the backend saw %q of %q", name, a.Status, a.Header.Get("X-Path"), a.Header.Get("X-Host"))
 		}
@@ -226,8 +226,8 @@ func TestPathAndHostNormalization(t *testing.T) {
 
 func TestHeadersWithUnderscoresDoNotReachBackends(t *testing.T) {
 	r := newRig(t)
-	port := everything(t, r, envoy.Listener{}, envoy.Chain{})
-	a := ask(t, port, "GET / HTTP/1.1", "Host: a.example", "X_Forwarded_For: 6.6.6.6", "X-A: a")
+	port := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{})
+	a := sendRequest(t, port, "GET / HTTP/1.1", "Host: a.example", "X_Forwarded_For: 6.6.6.6", "X-A: a")
 	if a.Status != 200 || a.Seen.Header.Get("X-A") != "a" || a.Seen.Header.Get("X_forwarded_for") != "" {
 		t.Errorf("%d, the backend saw %v", a.Status, a.Seen.Header)
 	}
@@ -235,7 +235,7 @@ func TestHeadersWithUnderscoresDoNotReachBackends(t *testing.T) {
 
 func TestPlainListenersSupportAllHTTPVersions(t *testing.T) {
 	r := newRig(t)
-	port := everything(t, r, envoy.Listener{}, envoy.Chain{})
+	port := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{})
 	for raw, want := range map[string]int{
 		"GET / HTTP/1.0\r\nHost: a.example\r\n\r\n": 200,
 		"GET / HTTP/1.0\r\n\r\n":                    400,
@@ -265,7 +265,7 @@ func TestPlainListenersSupportAllHTTPVersions(t *testing.T) {
 func TestBodiesStreamBothWaysWithTrailers(t *testing.T) {
 	r := newRig(t)
 	trailer := make(chan string, 1)
-	address := listen(t, "127.0.0.1", &http.Server{ReadHeaderTimeout: patience, Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+	address := listen(t, "127.0.0.1", &http.Server{ReadHeaderTimeout: waitTimeout, Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		w.Header().Set("Trailer", "X-Sum")
 		_ = http.NewResponseController(w).EnableFullDuplex()
 		buffer := make([]byte, 64)
@@ -291,7 +291,7 @@ func TestBodiesStreamBothWaysWithTrailers(t *testing.T) {
 	q, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, fmt.Sprintf("http://127.0.0.1:%d/", port), reader)
 	q.Header.Set("Expect", "100-continue")
 	q.Trailer = http.Header{"X-Client": nil}
-	client := &http.Client{Transport: &http.Transport{ExpectContinueTimeout: patience}}
+	client := &http.Client{Transport: &http.Transport{ExpectContinueTimeout: waitTimeout}}
 	defer client.CloseIdleConnections()
 	go func() { _, _ = io.WriteString(writer, "first") }()
 	resp, err := client.Do(q)
@@ -322,7 +322,7 @@ func TestBodiesStreamBothWaysWithTrailers(t *testing.T) {
 func TestUnsafeRequestTrailersAreRemoved(t *testing.T) {
 	r := newRig(t)
 	seen := make(chan http.Header, 1)
-	address := listen(t, "127.0.0.1", &http.Server{ReadHeaderTimeout: patience, Handler: http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
+	address := listen(t, "127.0.0.1", &http.Server{ReadHeaderTimeout: waitTimeout, Handler: http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
 		_, _ = io.Copy(io.Discard, q.Body)
 		seen <- q.Trailer
 	})})
@@ -357,7 +357,7 @@ func TestLocalRepliesToGRPCUseGRPCStatus(t *testing.T) {
 		"application/grpc": 200, "application/grpc+proto": 200, "application/grpc;x=y": 503,
 		"application/grpc-web": 503, "application/json": 503,
 	} {
-		f.every(t, "GET /empty", []string{"Content-Type: " + contentType}, func(t *testing.T, _ string, a answer) {
+		f.every(t, "GET /empty", []string{"Content-Type: " + contentType}, func(t *testing.T, _ string, a response) {
 			if a.Status != want || (a.Header.Get("Grpc-Status") != "") != (want == 200) {
 				t.Errorf("%s: %d %v", contentType, a.Status, a.Header)
 			}
@@ -368,14 +368,14 @@ func TestLocalRepliesToGRPCUseGRPCStatus(t *testing.T) {
 func TestUnknownUpgradesAreIgnored(t *testing.T) {
 	f := serveFiltered(t, envoy.Route{Name: "ns/r/0/0", Backends: to("ns/a/80")})
 	for _, upgrade := range []string{"foo/2", "h2c", "TLS/1.0, HTTP/1.1", "websockets", "websocket/13", "Web"} {
-		f.every(t, "GET /x", []string{"Upgrade: " + upgrade, "Connection: upgrade"}, func(t *testing.T, _ string, a answer) {
+		f.every(t, "GET /x", []string{"Upgrade: " + upgrade, "Connection: upgrade"}, func(t *testing.T, _ string, a response) {
 			if a.Status != 200 || a.Seen.Header.Get("Upgrade") != "" {
 				t.Errorf("%s: %d, the backend saw Upgrade: %q", upgrade, a.Status, a.Seen.Header.Get("Upgrade"))
 			}
 		})
 	}
 	for _, upgrade := range []string{"websocket", "WebSocket", "foo, websocket", "websocket, foo/1"} {
-		f.every(t, "GET /up", []string{"Upgrade: " + upgrade, "Connection: upgrade"}, func(t *testing.T, _ string, a answer) {
+		f.every(t, "GET /up", []string{"Upgrade: " + upgrade, "Connection: upgrade"}, func(t *testing.T, _ string, a response) {
 			if a.Status != 101 {
 				t.Errorf("%s: %d", upgrade, a.Status)
 			}
@@ -385,7 +385,7 @@ func TestUnknownUpgradesAreIgnored(t *testing.T) {
 
 func TestListenerConnectionLimit(t *testing.T) {
 	r := newRig(t)
-	port := everything(t, r, envoy.Listener{}, envoy.Chain{})
+	port := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{})
 	limited := func(limits map[string]uint32) { r.serve(t, envoy.Runtime{Connections: limits}) }
 	// held opens up to n connections, stops at the first rejection, and returns the open ones.
 	held := func(n int) (live []net.Conn) {
@@ -394,7 +394,7 @@ func TestListenerConnectionLimit(t *testing.T) {
 			if err != nil {
 				return live
 			}
-			_ = conn.SetDeadline(time.Now().Add(patience))
+			_ = conn.SetDeadline(time.Now().Add(waitTimeout))
 			_, _ = io.WriteString(conn, "GET / HTTP/1.1\r\nHost: a.example\r\n\r\n")
 			if resp, err := http.ReadResponse(bufio.NewReader(conn), nil); err != nil || resp.StatusCode != 200 {
 				_ = conn.Close()

@@ -18,7 +18,7 @@ import (
 
 // Validate returns an *InvalidError if Envoy would reject the endpoints.
 func (e Endpoints) Validate() error {
-	return attribute(e.Origin, within("endpoints "+e.Cluster, e.check()))
+	return withOrigin(e.Origin, within("endpoints "+e.Cluster, e.check()))
 }
 
 func (e Endpoints) check() error {
@@ -49,7 +49,7 @@ func (e Endpoints) Resource() (*resource.Resource, error) {
 	if len(e.Addresses) > 0 {
 		group := &endpointv3.LocalityLbEndpoints{Locality: &corev3.Locality{}}
 		// Sort the addresses so that the encoding does not depend on their input order.
-		for _, a := range e.each() {
+		for _, a := range e.uniqueAddresses() {
 			group.LbEndpoints = append(group.LbEndpoints, &endpointv3.LbEndpoint{
 				HostIdentifier: &endpointv3.LbEndpoint_Endpoint{Endpoint: &endpointv3.Endpoint{Address: wire.SocketAddress(a.IP, a.Port)}},
 				Metadata:       a.metadata(),
@@ -60,9 +60,9 @@ func (e Endpoints) Resource() (*resource.Resource, error) {
 	return encode(e.Cluster, m, e.Origin)
 }
 
-// each returns the addresses sorted and deduplicated by IP and port. While an IP moves between pods,
+// uniqueAddresses returns the addresses sorted and deduplicated by IP and port. While an IP moves between pods,
 // two EndpointSlices may list it with different pod names.
-func (e Endpoints) each() []Address {
+func (e Endpoints) uniqueAddresses() []Address {
 	sorted := slices.SortedFunc(slices.Values(e.Addresses), Address.compare)
 	return slices.CompactFunc(sorted, func(a, b Address) bool { return a.IP == b.IP && a.Port == b.Port })
 }

@@ -99,12 +99,12 @@ func serveFiltered(t *testing.T, routes ...envoy.Route) filtered {
 }
 
 // every sends the request for each scope mode and host, and passes each response to verify.
-func (f filtered) every(t *testing.T, line string, headers []string, verify func(*testing.T, string, answer)) {
+func (f filtered) every(t *testing.T, line string, headers []string, verify func(*testing.T, string, response)) {
 	t.Helper()
 	for mode, port := range f.ports {
 		for kind, host := range f.hosts {
 			t.Run(mode+", "+kind, func(t *testing.T) {
-				verify(t, host, ask(t, port, append([]string{line + " HTTP/1.1", "Host: " + host}, headers...)...))
+				verify(t, host, sendRequest(t, port, append([]string{line + " HTTP/1.1", "Host: " + host}, headers...)...))
 			})
 		}
 	}
@@ -138,7 +138,7 @@ func TestHeadersAreChanged(t *testing.T) {
 		},
 	)
 	sent := []string{"X-Set: client", "X-ADD: one", "X-Gone: 1", "x-gone-B: 1", "User-Agent: me", "X-Kept: k", "X-Over: client"}
-	f.every(t, "GET /both", sent, func(t *testing.T, _ string, a answer) {
+	f.every(t, "GET /both", sent, func(t *testing.T, _ string, a response) {
 		for name, want := range map[string][]string{
 			"X-Set": {"100% %REQ(HOST)%"}, "X-Add": {"one", "two,three"}, "X-Gone": nil, "X-Gone-B": nil, "User-Agent": nil, "X-Kept": {"k"}, "X-Over": {"backend"},
 		} {
@@ -152,7 +152,7 @@ func TestHeadersAreChanged(t *testing.T) {
 			}
 		}
 	})
-	f.every(t, "GET /empty", nil, func(t *testing.T, _ string, a answer) {
+	f.every(t, "GET /empty", nil, func(t *testing.T, _ string, a response) {
 		if a.Status != 503 || a.Header.Get("X-New") != "v" {
 			t.Errorf("got %d %v, want 503 with the header", a.Status, a.Header)
 		}
@@ -187,7 +187,7 @@ func TestURLsAreRewritten(t *testing.T) {
 		"/":                                     "/xyz/", "/bar": "/xyz/bar", "/foot": "/xyz/foot",
 	} {
 		t.Run(path, func(t *testing.T) {
-			f.every(t, "GET "+path, nil, func(t *testing.T, host string, a answer) {
+			f.every(t, "GET "+path, nil, func(t *testing.T, host string, a response) {
 				if a.Seen.Path != want || a.Seen.Host != host {
 					t.Errorf("backend saw %s of %s, want %s of %s", a.Seen.Path, a.Seen.Host, want, host)
 				}
@@ -195,7 +195,7 @@ func TestURLsAreRewritten(t *testing.T) {
 		})
 	}
 	for path, want := range map[string]string{"/host": "other.example", "/host-port": "other.example:8080"} {
-		f.every(t, "GET "+path, []string{"X-Forwarded-Host: forged"}, func(t *testing.T, host string, a answer) {
+		f.every(t, "GET "+path, []string{"X-Forwarded-Host: forged"}, func(t *testing.T, host string, a response) {
 			if a.Seen.Host != want || a.Seen.Header.Get("X-Forwarded-Host") != host {
 				t.Errorf("backend saw host %s, forwarded host %q, want %s and %s", a.Seen.Host, a.Seen.Header["X-Forwarded-Host"], want, host)
 			}
@@ -244,7 +244,7 @@ func TestRequestsAreRedirected(t *testing.T) {
 						usual = map[bool]string{false: ":80", true: ":443"}[strings.HasPrefix(want, "https")]
 					}
 					location := strings.NewReplacer("HOSTPORT", host+usual, "HOST", host).Replace(want)
-					a := ask(t, port, "GET "+path+" HTTP/1.1", "Host: "+host+suffix)
+					a := sendRequest(t, port, "GET "+path+" HTTP/1.1", "Host: "+host+suffix)
 					if a.Status != 302 || a.Header.Get("Location") != location || a.Header.Get("X-New") != "v" {
 						t.Errorf("%s, %s of %s%s: got %d %s, want 302 %s", mode, path, host, suffix, a.Status, a.Header.Get("Location"), location)
 					}
@@ -253,7 +253,7 @@ func TestRequestsAreRedirected(t *testing.T) {
 		}
 	}
 	for _, status := range []int{301, 302, 303, 307, 308} {
-		f.every(t, fmt.Sprintf("POST /s%d", status), []string{"Content-Length: 0"}, func(t *testing.T, _ string, a answer) {
+		f.every(t, fmt.Sprintf("POST /s%d", status), []string{"Content-Length: 0"}, func(t *testing.T, _ string, a response) {
 			if a.Status != status || a.Header.Get("Location") != fmt.Sprintf("http://other.example/s%d", status) {
 				t.Errorf("got %d %s, want %d", a.Status, a.Header.Get("Location"), status)
 			}
@@ -284,18 +284,18 @@ func TestRequestsAreMirrored(t *testing.T) {
 		await(t, fmt.Sprintf("%d mirrored requests for %s", want, path), func() bool { return len(of()) >= want }, func() string { return fmt.Sprint(of()) })
 		return of()
 	}
-	if a := ask(t, port, "GET /one?q HTTP/1.1", "Host: F.example:99"); a.Status != 200 || a.Seen.Backend != "a" {
+	if a := sendRequest(t, port, "GET /one?q HTTP/1.1", "Host: F.example:99"); a.Status != 200 || a.Seen.Backend != "a" {
 		t.Errorf("got %d from %q, want 200 from a", a.Status, a.Seen.Backend)
 	}
 	if got := expect("/one?q", 1); got[0].Host != "F.example:99" || got[0].Header.Get("X-Set") != "v" {
 		t.Errorf("mirrored %+v, want the original host and the X-Set header", got[0])
 	}
-	ask(t, f.ports["single"], "GET /twice HTTP/1.1", "Host: f.example")
+	sendRequest(t, f.ports["single"], "GET /twice HTTP/1.1", "Host: f.example")
 	expect("/twice", 2)
 	for range 300 {
-		ask(t, port, "GET /some HTTP/1.1", "Host: f.example")
+		sendRequest(t, port, "GET /some HTTP/1.1", "Host: f.example")
 	}
-	ask(t, port, "GET /one?last HTTP/1.1", "Host: f.example")
+	sendRequest(t, port, "GET /one?last HTTP/1.1", "Host: f.example")
 	expect("/one?last", 1)
 	if n := len(expect("/some", 30)); n > 200 {
 		t.Errorf("%d of 300 requests were mirrored, want about 90", n)
@@ -321,7 +321,7 @@ func TestPerBackendFilters(t *testing.T) {
 	for mode, port := range f.ports {
 		count := map[string]int{}
 		for range 500 {
-			a := ask(t, port, "GET /foo/x HTTP/1.1", "Host: f.example")
+			a := sendRequest(t, port, "GET /foo/x HTTP/1.1", "Host: f.example")
 			count[fmt.Sprintf("%d %s %s %s %s%s %s", a.Status, a.Seen.Backend, a.Seen.Host, a.Seen.Path, a.Seen.Header.Get("X-Rule"), a.Seen.Header.Get("X-B"), a.Header.Get("Location"))]++
 		}
 		within := func(what string, low, high int) {
@@ -351,7 +351,7 @@ func TestTimeoutsDoNotApplyToUpgradedConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = conn.Close() })
-		_ = conn.SetDeadline(time.Now().Add(patience))
+		_ = conn.SetDeadline(time.Now().Add(waitTimeout))
 		_, _ = io.WriteString(conn, "GET /t/up HTTP/1.1\r\nHost: f.example\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
 		upgraded := bufio.NewReader(conn)
 		resp, err := http.ReadResponse(upgraded, nil)
@@ -360,7 +360,7 @@ func TestTimeoutsDoNotApplyToUpgradedConnections(t *testing.T) {
 		}
 		// This request starts after the upgrade and has the same timeout. Once it times out, the
 		// upgraded connection has outlived the timeout too.
-		if a := ask(t, port, "GET /t/hang HTTP/1.1", "Host: f.example"); a.Status != 504 {
+		if a := sendRequest(t, port, "GET /t/hang HTTP/1.1", "Host: f.example"); a.Status != 504 {
 			t.Errorf("%s: hanging backend: got %d, want 504", mode, a.Status)
 		}
 		_, _ = io.WriteString(conn, "still there\n")
@@ -370,7 +370,7 @@ func TestTimeoutsDoNotApplyToUpgradedConnections(t *testing.T) {
 		if body, err := get(fmt.Sprintf("http://127.0.0.1:%d/t/stall", port)); err == nil {
 			t.Errorf("%s: a stalled response completed without an error: %q", mode, body)
 		}
-		if a := ask(t, port, "GET /long HTTP/1.1", "Host: f.example"); a.Status != 200 {
+		if a := sendRequest(t, port, "GET /long HTTP/1.1", "Host: f.example"); a.Status != 200 {
 			t.Errorf("%s: very long timeout: got %d, want 200", mode, a.Status)
 		}
 	}
@@ -383,7 +383,7 @@ func get(url string) (string, error) {
 		return "", err
 	}
 	q.Host = "f.example"
-	c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}
+	c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: waitTimeout}
 	resp, err := c.Do(q)
 	if err != nil {
 		return "", err

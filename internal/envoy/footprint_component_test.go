@@ -80,7 +80,7 @@ func TestFootprintMatchesEnvoyMemory(t *testing.T) {
 				host.Routes = append(host.Routes, x)
 				estimate += x.Footprint()
 			}
-			took := r.grows(t, table, port, host)
+			took := r.memoryGrowth(t, table, port, host)
 			if ratio := float64(estimate) / float64(took); ratio < 0.8 || ratio > 3 {
 				t.Errorf("%d routes use %d bytes each, the estimate is %d (ratio %.2f)", routes, took/routes, estimate/routes, ratio)
 			}
@@ -93,7 +93,7 @@ func TestFootprintMatchesEnvoyMemory(t *testing.T) {
 		for i := range routes {
 			hosts = append(hosts, envoy.VirtualHost{Host: fmt.Sprintf("h%d.example", i)})
 		}
-		took := r.grows(t, table, port, hosts...)
+		took := r.memoryGrowth(t, table, port, hosts...)
 		if ratio := float64(footprint.Host*routes) / float64(took); ratio < 0.8 || ratio > 3 {
 			t.Errorf("a host takes %d bytes, the estimate is %d", took/routes, footprint.Host)
 		}
@@ -186,9 +186,9 @@ func headers(n int, value string, regex bool) []envoy.HeaderMatch {
 	return list
 }
 
-// grows adds the hosts to a table in per-host mode and returns the increase in Envoy's memory, in
+// memoryGrowth adds the hosts to a table in per-host mode and returns the increase in Envoy's memory, in
 // bytes.
-func (r *rig) grows(t *testing.T, table string, port uint32, hosts ...envoy.VirtualHost) int64 {
+func (r *rig) memoryGrowth(t *testing.T, table string, port uint32, hosts ...envoy.VirtualHost) int64 {
 	t.Helper()
 	r.serve(t, envoy.Runtime{}, envoy.Scope{Table: table, Host: "*", PerHost: true}, envoy.Listener{
 		Name: table, Address: "127.0.0.1", Port: port, Chains: []envoy.Chain{{Name: table, PerHost: true}},

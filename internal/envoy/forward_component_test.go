@@ -25,7 +25,7 @@ var forwarded = []string{
 	"X-Envoy-Original-Path", "X-Envoy-Decorator-Operation", "X-Envoy-Internal", "X-Envoy-Unheard-Of",
 }
 
-func told(a answer) map[string]string {
+func forwardingHeaders(a response) map[string]string {
 	got := map[string]string{}
 	for _, name := range forwarded {
 		if v := a.Seen.Header.Values(name); len(v) > 0 {
@@ -35,9 +35,9 @@ func told(a answer) map[string]string {
 	return got
 }
 
-// everything starts a listener whose chains route all hosts to one backend, and returns its port. It
+// serveCatchAll starts a listener whose chains route all hosts to one backend, and returns its port. It
 // fills in the names, address and port.
-func everything(t *testing.T, r *rig, l envoy.Listener, chains ...envoy.Chain) uint32 {
+func serveCatchAll(t *testing.T, r *rig, l envoy.Listener, chains ...envoy.Chain) uint32 {
 	t.Helper()
 	port := freePort(t)
 	l.Name, l.Address, l.Port = fmt.Sprintf("ns/gw/%d", port), "127.0.0.1", port
@@ -87,9 +87,9 @@ func TestForwardingHeadersCannotBeForged(t *testing.T) {
 			},
 		} {
 			t.Run(fmt.Sprintf("%s, per host %v", name, perHost), func(t *testing.T) {
-				port := everything(t, r, tc.listen, envoy.Chain{Port: 80, TrustedHops: tc.hops, PerHost: perHost})
-				a := ask(t, port, append([]string{"GET / HTTP/1.1", "Host: a.example"}, tc.send...)...)
-				if diff := cmp.Diff(tc.want, told(a)); a.Status != 200 || diff != "" {
+				port := serveCatchAll(t, r, tc.listen, envoy.Chain{Port: 80, TrustedHops: tc.hops, PerHost: perHost})
+				a := sendRequest(t, port, append([]string{"GET / HTTP/1.1", "Host: a.example"}, tc.send...)...)
+				if diff := cmp.Diff(tc.want, forwardingHeaders(a)); a.Status != 200 || diff != "" {
 					t.Errorf("status %d (-want +got):\n%s", a.Status, diff)
 				}
 			})
@@ -139,18 +139,18 @@ func TestProxyProtocolModesAndTrustedPeers(t *testing.T) {
 		"required, a header that is cut off":       {envoy.Proxied{Mode: envoy.ProxyRequire}, "PROXY TCP4 198.51.100.7 4711 80\r\n", refused},
 	} {
 		t.Run(name, func(t *testing.T) {
-			port := everything(t, r, envoy.Listener{Proxied: tc.proxied}, envoy.Chain{Port: 80})
+			port := serveCatchAll(t, r, envoy.Listener{Proxied: tc.proxied}, envoy.Chain{Port: 80})
 			conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer conn.Close()
-			_ = conn.SetDeadline(time.Now().Add(patience))
+			_ = conn.SetDeadline(time.Now().Add(waitTimeout))
 			_, _ = io.WriteString(conn, tc.header+"GET / HTTP/1.1\r\nHost: a.example\r\nConnection: close\r\n\r\n")
 			resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 			got := refused
 			if err == nil && resp.StatusCode == 200 {
-				got = told(decode(t, resp))["X-Forwarded-For"]
+				got = forwardingHeaders(decode(t, resp))["X-Forwarded-For"]
 			}
 			if got != tc.want {
 				t.Errorf("backend got X-Forwarded-For %q, want %q (%v)", got, tc.want, err)

@@ -75,8 +75,8 @@ func rsaKey() crypto.Signer {
 	return key
 }
 
-// shown returns the server's leaf certificate and the length of its chain.
-func shown(port uint32, config *tls.Config) (*x509.Certificate, int, error) {
+// serverCertificate returns the server's leaf certificate and the length of its chain.
+func serverCertificate(port uint32, config *tls.Config) (*x509.Certificate, int, error) {
 	conn, err := tls.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port), config)
 	if err != nil {
 		return nil, 0, err
@@ -93,7 +93,7 @@ func TestCertificateSelection(t *testing.T) {
 	r.serve(t,
 		issuing.secret(t, "ns/first", rsaKey(), "first.example"), issuing.secret(t, "ns/first-ec", ecKey(), "first.example"),
 		issuing.secret(t, "ns/second", rsaKey(), "second.example"), issuing.secret(t, "ns/wild", ecKey(), "*.wild.example"))
-	port := everything(t, r, envoy.Listener{}, envoy.Chain{Secrets: []string{"ns/first", "ns/first-ec", "ns/second", "ns/wild"}})
+	port := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{Secrets: []string{"ns/first", "ns/first-ec", "ns/second", "ns/wild"}})
 	for name, tc := range map[string]struct {
 		sni  string
 		host string
@@ -109,7 +109,7 @@ func TestCertificateSelection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := &tls.Config{RootCAs: root.Pool(), ServerName: tc.sni, InsecureSkipVerify: tc.sni != "second.example"}
-			leaf, n, err := shown(port, config)
+			leaf, n, err := serverCertificate(port, config)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -128,9 +128,9 @@ func TestTLSVersionsAndCipherSuites(t *testing.T) {
 	root := newAuthority(t, "root", nil)
 	r.serve(t, root.secret(t, "ns/rsa", rsaKey(), "a.example"), root.secret(t, "ns/ec", ecKey(), "a.example"))
 	secrets := []string{"ns/rsa", "ns/ec"}
-	usual := everything(t, r, envoy.Listener{}, envoy.Chain{Secrets: secrets})
-	onlyRSA := everything(t, r, envoy.Listener{}, envoy.Chain{Secrets: secrets[:1]})
-	strict := everything(t, r, envoy.Listener{}, envoy.Chain{Secrets: secrets, MinTLS13: true})
+	usual := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{Secrets: secrets})
+	onlyRSA := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{Secrets: secrets[:1]})
+	strict := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{Secrets: secrets, MinTLS13: true})
 	suite := func(id uint16) *tls.Config {
 		return &tls.Config{MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{id}}
 	}
@@ -153,7 +153,7 @@ func TestTLSVersionsAndCipherSuites(t *testing.T) {
 		"AES-256-GCM by ECDHE with ECDSA": {usual, suite(tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384), true},
 	} {
 		tc.config.RootCAs, tc.config.ServerName = root.Pool(), "a.example"
-		if _, _, err := shown(tc.port, tc.config); (err == nil) != tc.accepted {
+		if _, _, err := serverCertificate(tc.port, tc.config); (err == nil) != tc.accepted {
 			t.Errorf("%s: %v, want accepted %v", name, err, tc.accepted)
 		}
 	}
@@ -166,7 +166,7 @@ func TestClientCertificateVerification(t *testing.T) {
 	under := newAuthority(t, "under", clients)
 	r.serve(t, root.secret(t, "ns/cert", ecKey(), "a.example"), envoy.Trust{Name: "ns/gw/443/clients", Authorities: clients.CertPEM()})
 	chain := func(optional bool) uint32 {
-		return everything(t, r, envoy.Listener{}, envoy.Chain{
+		return serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{
 			Secrets: []string{"ns/cert"}, Clients: envoy.ClientCertificates{Trust: "ns/gw/443/clients", Optional: optional},
 		})
 	}
@@ -214,7 +214,7 @@ func TestCertificateRotationDropsNoRequests(t *testing.T) {
 	mine := clients.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)
 	first := root.secret(t, "ns/cert", ecKey(), "a.example")
 	r.serve(t, first, envoy.Trust{Name: "ns/clients", Authorities: clients.CertPEM()})
-	port := everything(t, r, envoy.Listener{}, envoy.Chain{Secrets: []string{"ns/cert"}, Clients: envoy.ClientCertificates{Trust: "ns/clients"}})
+	port := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{Secrets: []string{"ns/cert"}, Clients: envoy.ClientCertificates{Trust: "ns/clients"}})
 	config := func(own tls.Certificate) *tls.Config {
 		return &tls.Config{RootCAs: root.Pool(), ServerName: "a.example", Certificates: []tls.Certificate{own}}
 	}
@@ -244,7 +244,7 @@ func TestCertificateRotationDropsNoRequests(t *testing.T) {
 		})
 	}
 	serial := func(own tls.Certificate) string {
-		leaf, _, err := shown(port, config(own))
+		leaf, _, err := serverCertificate(port, config(own))
 		if err != nil {
 			return err.Error()
 		}

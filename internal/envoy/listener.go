@@ -29,7 +29,9 @@ const (
 )
 
 // Validate returns an *InvalidError if Envoy would reject the listener.
-func (l Listener) Validate() error { return attribute(l.Origin, within("listener "+l.Name, l.check())) }
+func (l Listener) Validate() error {
+	return withOrigin(l.Origin, within("listener "+l.Name, l.check()))
+}
 
 func (l Listener) check() error {
 	if err := check.Name(l.Name); err != nil {
@@ -47,18 +49,18 @@ func (l Listener) check() error {
 	if len(l.Chains) == 0 {
 		return invalid("chains", "at least one is required")
 	}
-	var names, reached []string
+	var names, matches []string
 	for _, c := range l.Chains {
 		if err := c.check(); err != nil {
 			return within("chain "+c.Name, err)
 		}
 		names = append(names, c.Name)
-		reached = append(reached, c.reach()...)
+		matches = append(matches, c.matches()...)
 	}
 	if name, ok := check.Duplicate(names); ok {
 		return invalid("chain "+name, "is listed more than once")
 	}
-	if by, ok := check.Duplicate(reached); ok {
+	if by, ok := check.Duplicate(matches); ok {
 		return invalid("chains", "more than one chain matches %s", by)
 	}
 	return nil
@@ -103,8 +105,8 @@ func (c Chain) check() error {
 	return nil
 }
 
-// reach describes the connections that the chain matches. Each entry must be unique within a listener.
-func (c Chain) reach() []string {
+// matches describes the connections that the chain matches. Each entry must be unique within a listener.
+func (c Chain) matches() []string {
 	switch {
 	case len(c.Secrets) == 0:
 		return []string{"plain connections"}
@@ -131,22 +133,22 @@ func (l Listener) Resource() (*resource.Resource, error) {
 		tls = tls || len(c.Secrets) > 0
 	}
 	for _, c := range l.Chains {
-		for _, way := range l.Proxied.split() {
-			chain, err := c.encode(tls, way)
+		for _, peers := range l.Proxied.peerGroups() {
+			chain, err := c.encode(tls, peers)
 			if err != nil {
-				return nil, attribute(l.Origin, within("listener "+l.Name+": chain "+c.Name, err))
+				return nil, withOrigin(l.Origin, within("listener "+l.Name+": chain "+c.Name, err))
 			}
 			m.FilterChains = append(m.FilterChains, chain)
 		}
 	}
-	if err := l.inspect(m, tls); err != nil {
-		return nil, attribute(l.Origin, within("listener "+l.Name, err))
+	if err := l.addListenerFilters(m, tls); err != nil {
+		return nil, withOrigin(l.Origin, within("listener "+l.Name, err))
 	}
 	return encode(l.Name, m, l.Origin)
 }
 
-// inspect adds the PROXY protocol and TLS inspector listener filters, if needed.
-func (l Listener) inspect(m *listenerv3.Listener, tls bool) error {
+// addListenerFilters adds the PROXY protocol and TLS inspector listener filters, if needed.
+func (l Listener) addListenerFilters(m *listenerv3.Listener, tls bool) error {
 	if l.Proxied.Mode != ProxyOff {
 		f, err := l.Proxied.filter()
 		if err != nil {
@@ -172,7 +174,7 @@ func (l Listener) inspect(m *listenerv3.Listener, tls bool) error {
 
 // encode builds the filter chain for one group of peers. inspected means that the listener has a TLS
 // inspector, so a plaintext chain can match on the transport protocol.
-func (c Chain) encode(inspected bool, way reached) (*listenerv3.FilterChain, error) {
+func (c Chain) encode(inspected bool, peers peerGroup) (*listenerv3.FilterChain, error) {
 	http, err := hcm.Config{
 		Table:       c.Name,
 		PerHost:     c.PerHost,
@@ -180,13 +182,13 @@ func (c Chain) encode(inspected bool, way reached) (*listenerv3.FilterChain, err
 		Collector:   c.Collector,
 		TrustedHops: c.TrustedHops,
 		Port:        c.Port,
-		Direct:      way.direct,
+		Direct:      peers.direct,
 	}.Filter()
 	if err != nil {
 		return nil, err
 	}
-	m := &listenerv3.FilterChain{Name: c.Name + way.suffix, Filters: []*listenerv3.Filter{http}}
-	match := &listenerv3.FilterChainMatch{DirectSourcePrefixRanges: way.by}
+	m := &listenerv3.FilterChain{Name: c.Name + peers.suffix, Filters: []*listenerv3.Filter{http}}
+	match := &listenerv3.FilterChainMatch{DirectSourcePrefixRanges: peers.cidrs}
 	switch {
 	case len(c.Secrets) > 0:
 		match.TransportProtocol, match.ServerNames = "tls", c.SNI

@@ -124,16 +124,16 @@ func streamer(t *testing.T) (envoy.Address, chan<- string) {
 	})}), next
 }
 
-// opened sends a request and returns the open connection, its reader and the response with an unread
+// openStream sends a request and returns the open connection, its reader and the response with an unread
 // body.
-func opened(t *testing.T, port uint32, lines ...string) (net.Conn, *bufio.Reader, *http.Response) {
+func openStream(t *testing.T, port uint32, lines ...string) (net.Conn, *bufio.Reader, *http.Response) {
 	t.Helper()
 	conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(3 * patience))
+	_ = conn.SetDeadline(time.Now().Add(3 * waitTimeout))
 	_, _ = io.WriteString(conn, strings.Join(append(lines, "Host: a.example", "", ""), "\r\n"))
 	in := bufio.NewReader(conn)
 	resp, err := http.ReadResponse(in, nil)
@@ -150,11 +150,11 @@ func TestStreamsSurviveRuntimeUpdates(t *testing.T) {
 	r.serve(t, envoy.Endpoints{Cluster: "shop/cart/80", Addresses: []envoy.Address{to}})
 	await(t, "the endpoint", func() bool { return strings.Contains(r.get("/clusters"), fmt.Sprintf("127.0.0.1:%d::", to.Port)) },
 		func() string { return r.get("/clusters") })
-	socket, echoed, up := opened(t, port, "GET /a/ws HTTP/1.1", "Connection: Upgrade", "Upgrade: websocket")
+	socket, echoed, up := openStream(t, port, "GET /a/ws HTTP/1.1", "Connection: Upgrade", "Upgrade: websocket")
 	if up.StatusCode != http.StatusSwitchingProtocols {
 		t.Fatalf("the WebSocket got %d", up.StatusCode)
 	}
-	_, _, download := opened(t, port, "GET /a/download HTTP/1.1")
+	_, _, download := openStream(t, port, "GET /a/download HTTP/1.1")
 	defer download.Body.Close()
 	defer close(next) // must run first, because Body.Close reads to the end of the stream
 	lines := bufio.NewReader(download.Body)

@@ -42,7 +42,7 @@ func TestNormalPathMatchesEnvoy(t *testing.T) {
 	r := newRig(t)
 	_, port := edge(t, r)
 	for _, path := range append(escapes(), paths(2000)...) {
-		a := ask(t, port, "GET "+path+" HTTP/1.1", "Host: a.example")
+		a := sendRequest(t, port, "GET "+path+" HTTP/1.1", "Host: a.example")
 		if got := route.NormalPath(a.Header.Get("X-Path")); a.Status != 200 || got != route.NormalPath(path) {
 			t.Errorf("%s: status %d, Envoy normalized to %q, NormalPath to %q", path, a.Status, a.Header.Get("X-Path"), route.NormalPath(path))
 		}
@@ -82,7 +82,7 @@ func TestEscapesMatchInEitherLetterCase(t *testing.T) {
 		{"/moved%c3%a9/x?q", 302, "/new/x?q"},
 		{strings.ToLower(longest) + "/y", 200, strings.ToLower(longest) + "/y"},
 	} {
-		f.every(t, "GET "+tc.target, nil, func(t *testing.T, host string, a answer) {
+		f.every(t, "GET "+tc.target, nil, func(t *testing.T, host string, a response) {
 			got := a.Seen.Path + strings.TrimPrefix(strings.TrimPrefix(a.Header.Get("Location"), "http://"), strings.ToLower(host))
 			if a.Status != tc.status || got != tc.path {
 				t.Errorf("%s: %d %q, want %d %q", tc.target, a.Status, got, tc.status, tc.path)

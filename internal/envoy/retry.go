@@ -11,10 +11,10 @@ import (
 const (
 	maxTries = 3 // attempts per request, each on a different endpoint
 
-	// maxChoices limits how often Envoy repeats endpoint selection to avoid an endpoint it already
+	// maxHostSelections limits how often Envoy repeats endpoint selection to avoid an endpoint it already
 	// tried. The limit is high because least-request balancing favors the failed endpoint, which has
 	// the fewest active requests. With two endpoints, it is picked three times out of four.
-	maxChoices = 20
+	maxHostSelections = 20
 )
 
 // retryPolicy retries a request on another endpoint if it never reached the first one, so a dead
@@ -33,6 +33,6 @@ func retryPolicy() (*routev3.RetryPolicy, error) {
 			Name:       "envoy.retry_host_predicates.previous_hosts",
 			ConfigType: &routev3.RetryPolicy_RetryHostPredicate_TypedConfig{TypedConfig: previous},
 		}},
-		HostSelectionRetryMaxAttempts: maxChoices,
+		HostSelectionRetryMaxAttempts: maxHostSelections,
 	}, err
 }

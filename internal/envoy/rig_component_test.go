@@ -24,9 +24,9 @@ import (
 	"aether.io/aether/internal/envoy/bootstrap"
 )
 
-// patience limits how long a test waits for an expected event. It is generous because it is not a
+// waitTimeout limits how long a test waits for an expected event. It is generous because it is not a
 // performance assertion.
-const patience = time.Minute
+const waitTimeout = time.Minute
 
 // rig is a real Envoy that uses Aether's bootstrap and a test delta ADS server.
 type rig struct {
@@ -104,8 +104,8 @@ func (r *rig) start(t *testing.T, binary, config string) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		_ = out.Close()
-		for _, refusal := range r.ads.refused() {
-			t.Errorf("envoy rejected an update: %s", refusal)
+		for _, nack := range r.ads.rejections() {
+			t.Errorf("envoy rejected an update: %s", nack)
 		}
 		if t.Failed() {
 			log, _ := os.ReadFile(r.log)
@@ -159,7 +159,7 @@ func (r *rig) get(path string) string {
 // await polls until ok returns true. On timeout it fails the test with the output of dump.
 func await(t *testing.T, what string, ok func() bool, dump func() string) {
 	t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(waitTimeout)
 	defer deadline.Stop()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
@@ -257,22 +257,22 @@ func backend(t *testing.T, name string, h2 bool) envoy.Address {
 	return listen(t, "127.0.0.1", s)
 }
 
-// answer is a response, along with the request that the backend received, if any.
-type answer struct {
+// response is a response, along with the request that the backend received, if any.
+type response struct {
 	Status int
 	Header http.Header
 	Seen   seen
 }
 
-// ask sends one raw HTTP/1 request. lines holds the request line and the headers.
-func ask(t *testing.T, port uint32, lines ...string) answer {
+// sendRequest sends one raw HTTP/1 request. lines holds the request line and the headers.
+func sendRequest(t *testing.T, port uint32, lines ...string) response {
 	t.Helper()
 	conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(patience))
+	_ = conn.SetDeadline(time.Now().Add(waitTimeout))
 	lines = append(lines, "Connection: close", "", "")
 	if _, err := io.WriteString(conn, strings.Join(lines, "\r\n")); err != nil {
 		t.Fatal(err)
@@ -285,10 +285,10 @@ func ask(t *testing.T, port uint32, lines ...string) answer {
 }
 
 // decode reads the whole response and parses the request echoed in its body.
-func decode(t *testing.T, resp *http.Response) answer {
+func decode(t *testing.T, resp *http.Response) response {
 	t.Helper()
 	defer resp.Body.Close()
-	a := answer{Status: resp.StatusCode, Header: resp.Header}
+	a := response{Status: resp.StatusCode, Header: resp.Header}
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
 		t.Fatal(err)

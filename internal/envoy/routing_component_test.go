@@ -18,8 +18,8 @@ func to(cluster string) []envoy.WeightedBackend {
 	return []envoy.WeightedBackend{{Cluster: cluster, Weight: 1}}
 }
 
-// world returns the virtual hosts that both scope modes must serve identically.
-func world() []envoy.VirtualHost {
+// routingHosts returns the virtual hosts that both scope modes must serve identically.
+func routingHosts() []envoy.VirtualHost {
 	return []envoy.VirtualHost{
 		{Host: "a.example", Routes: []envoy.Route{
 			{Name: "ns/a/0/0", Path: envoy.PathMatch{Kind: envoy.PathExact, Value: "/exact"}, Backends: to("ns/b/80")},
@@ -80,14 +80,14 @@ func cluster(name string, p envoy.Protocol, addresses ...envoy.Address) []model 
 // host.
 type tables struct{ single, perHost, singleAny, perHostAny uint32 }
 
-func serveWorld(t *testing.T, r *rig) tables {
+func serveRoutingHosts(t *testing.T, r *rig) tables {
 	t.Helper()
 	var models []model
 	models = append(models, cluster("ns/a/80", envoy.HTTP1, backend(t, "a", false))...)
 	models = append(models, cluster("ns/b/80", envoy.HTTP1, backend(t, "b", false))...)
 	models = append(models, cluster("ns/h2/80", envoy.HTTP2, backend(t, "h2", true))...)
 	models = append(models, cluster("ns/empty/80", envoy.HTTP1)...)
-	withAny := append(world(), envoy.VirtualHost{Host: "*", Routes: []envoy.Route{{Name: "ns/any/0/0", Backends: to("ns/b/80")}}})
+	withAny := append(routingHosts(), envoy.VirtualHost{Host: "*", Routes: []envoy.Route{{Name: "ns/any/0/0", Backends: to("ns/b/80")}}})
 
 	p := tables{single: freePort(t), perHost: freePort(t), singleAny: freePort(t), perHostAny: freePort(t)}
 	var listeners []model
@@ -95,7 +95,7 @@ func serveWorld(t *testing.T, r *rig) tables {
 		port    uint32
 		perHost bool
 		hosts   []envoy.VirtualHost
-	}{{p.single, false, world()}, {p.perHost, true, world()}, {p.singleAny, false, withAny}, {p.perHostAny, true, withAny}} {
+	}{{p.single, false, routingHosts()}, {p.perHost, true, routingHosts()}, {p.singleAny, false, withAny}, {p.perHostAny, true, withAny}} {
 		table := fmt.Sprintf("ns/gw.v1/%d", x.port)
 		models = append(models, scopes(table, x.perHost, x.hosts)...)
 		listeners = append(listeners, envoy.Listener{
@@ -185,7 +185,7 @@ func routingCases() map[string]routingCase {
 
 func TestRoutingInBothScopeModes(t *testing.T) {
 	r := newRig(t)
-	p := serveWorld(t, r)
+	p := serveRoutingHosts(t, r)
 	for name, c := range routingCases() {
 		t.Run(name, func(t *testing.T) {
 			line := c.line
@@ -208,7 +208,7 @@ func TestRoutingInBothScopeModes(t *testing.T) {
 				{"single with a catch-all", p.singleAny, anyStatus, anyBackend},
 				{"per host with a catch-all", p.perHostAny, anyStatus, anyBackend},
 			} {
-				got := ask(t, mode.port, request...)
+				got := sendRequest(t, mode.port, request...)
 				if got.Status != mode.status || got.Seen.Backend != mode.backend {
 					t.Errorf("%s: got %d from %q, want %d from %q", mode.name, got.Status, got.Seen.Backend, mode.status, mode.backend)
 				}
@@ -219,7 +219,7 @@ func TestRoutingInBothScopeModes(t *testing.T) {
 		for _, port := range []uint32{p.single, p.perHost} {
 			count := map[string]int{}
 			for range 200 {
-				count[ask(t, port, "GET / HTTP/1.1", "Host: split.example").Seen.Backend]++
+				count[sendRequest(t, port, "GET / HTTP/1.1", "Host: split.example").Seen.Backend]++
 			}
 			if count["a"] < 110 || count["b"] < 20 || count["a"]+count["b"] != 200 {
 				t.Errorf("got %v, want about three of four from a, the rest from b", count)
@@ -235,7 +235,7 @@ func TestRoutingInBothScopeModes(t *testing.T) {
 			for _, port := range []uint32{p.single, p.perHost} {
 				count := map[int]int{}
 				for range 400 {
-					count[ask(t, port, "GET / HTTP/1.1", "Host: "+host).Status]++
+					count[sendRequest(t, port, "GET / HTTP/1.1", "Host: "+host).Status]++
 				}
 				for status, within := range want {
 					if n := count[status]; n < within[0] || n > within[1] {
@@ -257,7 +257,7 @@ func TestRoutingInBothScopeModes(t *testing.T) {
 	t.Run("internal headers do not leak", func(t *testing.T) {
 		for _, port := range []uint32{p.single, p.perHost} {
 			for _, host := range []string{"a.example", "A.example", "x.wild.example"} {
-				a := ask(t, port, "GET /foo HTTP/1.1", "Host: "+host,
+				a := sendRequest(t, port, "GET /foo HTTP/1.1", "Host: "+host,
 					"X-Aether-Scope: evil", "x-aether-scope: more", "X-Envoy-Upstream-Rq-Timeout-Ms: 1", "X_Forwarded_For: 1.2.3.4")
 				if a.Status != 200 || a.Seen.Host != host {
 					t.Fatalf("%s: got %d, backend saw host %q", host, a.Status, a.Seen.Host)

@@ -16,7 +16,7 @@ import (
 const RuntimeName = wire.RuntimeLayer
 
 // Validate returns an *InvalidError if the runtime layer has an invalid name or value.
-func (r Runtime) Validate() error { return attribute(r.Origin, within("runtime", r.check())) }
+func (r Runtime) Validate() error { return withOrigin(r.Origin, within("runtime", r.check())) }
 
 func (r Runtime) check() error {
 	for table, log := range r.AccessLogs {

@@ -30,37 +30,37 @@ func (s Scope) name() string {
 
 // Validate returns an *InvalidError if Envoy would reject the scope. If a route is invalid, the error
 // includes the route's name.
-func (s Scope) Validate() error { return attribute(s.Origin, s.check()) }
+func (s Scope) Validate() error { return withOrigin(s.Origin, s.check()) }
 
 func (s Scope) check() error {
-	place := "scope " + s.name()
+	field := "scope " + s.name()
 	if err := check.Table(s.Table); err != nil {
-		return within(place+": table", err)
+		return within(field+": table", err)
 	}
 	if s.Host != anyHost && (!s.PerHost || strings.HasPrefix(s.Host, "*")) {
-		return invalid(place+": host", "must be * or, in scope-per-host mode, an exact host")
+		return invalid(field+": host", "must be * or, in scope-per-host mode, an exact host")
 	}
 	if s.Host != anyHost && (len(s.VirtualHosts) != 1 || s.VirtualHosts[0].Host != s.Host) {
-		return invalid(place+": virtual hosts", "must contain exactly one virtual host, for the scope's host")
+		return invalid(field+": virtual hosts", "must contain exactly one virtual host, for the scope's host")
 	}
 	if s.Host != anyHost && len(s.Elsewhere) > 0 {
-		return invalid(place+": misdirected hosts", "allowed only in the scope for host *")
+		return invalid(field+": misdirected hosts", "allowed only in the scope for host *")
 	}
 	hosts := make([]string, 0, len(s.VirtualHosts)+len(s.Elsewhere))
 	for _, v := range s.VirtualHosts {
 		hosts = append(hosts, v.Host)
 		if err := v.check(); err != nil {
-			return within(place, err)
+			return within(field, err)
 		}
 	}
 	for _, host := range s.Elsewhere {
 		hosts = append(hosts, host)
 		if err := check.Host(host); err != nil {
-			return within(fmt.Sprintf("%s: misdirected host %q", place, host), err)
+			return within(fmt.Sprintf("%s: misdirected host %q", field, host), err)
 		}
 	}
 	if host, ok := check.Duplicate(hosts); ok {
-		return invalid(place+": virtual hosts", "%s is listed more than once", host)
+		return invalid(field+": virtual hosts", "%s is listed more than once", host)
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (s Scope) Resource() (*resource.Resource, error) {
 	for _, v := range s.VirtualHosts {
 		m, err := v.encode(s.Table)
 		if err != nil {
-			return nil, attribute(s.Origin, within("scope "+s.name(), err))
+			return nil, withOrigin(s.Origin, within("scope "+s.name(), err))
 		}
 		config.VirtualHosts = append(config.VirtualHosts, m)
 	}
@@ -140,29 +140,29 @@ func (v VirtualHost) encode(table string) (*routev3.VirtualHost, error) {
 		m.Routes = append(m.Routes, list...)
 	}
 	// The final 404 route prevents a matched host from falling through to a wildcard host.
-	m.Routes = append(m.Routes, always(m.GetName(), 404))
+	m.Routes = append(m.Routes, catchAllRoute(m.GetName(), 404))
 	return m, nil
 }
 
-// elsewhere is the host part in the name of the virtual host that returns 421. It cannot collide with
+// misdirectedHost is the host part in the name of the virtual host that returns 421. It cannot collide with
 // a valid hostname.
-const elsewhere = "*elsewhere"
+const misdirectedHost = "*elsewhere"
 
 // misdirected returns one virtual host that responds with 421 for all hosts of other tables. Using
 // only one keeps the configuration small, because each of the n tables on a port lists the hosts of
 // the other n-1.
 func (s Scope) misdirected() *routev3.VirtualHost {
-	m := &routev3.VirtualHost{Name: hcm.ScopeKey(s.Table, elsewhere)}
+	m := &routev3.VirtualHost{Name: hcm.ScopeKey(s.Table, misdirectedHost)}
 	for _, host := range s.Elsewhere {
 		m.Domains = append(m.Domains, domains(host)...)
 	}
-	m.Routes = []*routev3.Route{always(m.GetName(), 421)}
+	m.Routes = []*routev3.Route{catchAllRoute(m.GetName(), 421)}
 	return m
 }
 
-// always returns a route that responds to every request with status. The empty prefix also matches
+// catchAllRoute returns a route that responds to every request with status. The empty prefix also matches
 // "OPTIONS *".
-func always(host string, status uint32) *routev3.Route {
+func catchAllRoute(host string, status uint32) *routev3.Route {
 	return &routev3.Route{
 		Name:   fmt.Sprintf("%s|%d", host, status),
 		Match:  &routev3.RouteMatch{PathSpecifier: &routev3.RouteMatch_Prefix{Prefix: ""}},

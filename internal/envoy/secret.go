@@ -16,12 +16,12 @@ func (s Secret) Validate() error {
 }
 
 func (s Secret) read() (chain, key []byte, err error) {
-	place := "secret " + s.Name
+	field := "secret " + s.Name
 	if err := check.Name(s.Name); err != nil {
-		return nil, nil, attribute(s.Origin, within(place+": name", err))
+		return nil, nil, withOrigin(s.Origin, within(field+": name", err))
 	}
 	chain, key, err = check.KeyPair(s.Chain, s.Key)
-	return chain, key, attribute(s.Origin, within(place, err))
+	return chain, key, withOrigin(s.Origin, within(field, err))
 }
 
 // Resource validates the secret and encodes it for SDS.

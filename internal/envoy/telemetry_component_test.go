@@ -80,7 +80,7 @@ func target(c *collector.Collector) (envoy.Collector, []model) {
 // status.
 func fetch(t *testing.T, port uint32, n int, path string) map[int]int {
 	t.Helper()
-	client := &http.Client{Timeout: patience}
+	client := &http.Client{Timeout: waitTimeout}
 	defer client.CloseIdleConnections()
 	var mu sync.Mutex // guards got
 	got := map[int]int{}
@@ -113,7 +113,7 @@ func TestExportedLogsAndSpansUseSemanticConventions(t *testing.T) {
 	port := telemetry(t, r, to, trust...)
 	r.runtime(t, layer(true, 100, 1))
 	const parent = "00-11111111111111111111111111111111-2222222222222222-01"
-	seen := ask(t, port, "GET /a/b?secret=1 HTTP/1.1", "Host: a.example", "User-Agent: test/1", "traceparent: "+parent).Seen
+	seen := sendRequest(t, port, "GET /a/b?secret=1 HTTP/1.1", "Host: a.example", "User-Agent: test/1", "traceparent: "+parent).Seen
 	var logs []collector.Log
 	var spans []collector.Span
 	await(t, "a record and a span", func() bool {
@@ -171,7 +171,7 @@ func TestGRPCSpanOmitsQuery(t *testing.T) {
 	to, _ := target(c)
 	port := telemetry(t, r, to)
 	r.runtime(t, layer(false, 0, 1))
-	ask(t, port, "GET /a/b?secret=1 HTTP/1.1", "Host: a.example", "Content-Type: application/grpc")
+	sendRequest(t, port, "GET /a/b?secret=1 HTTP/1.1", "Host: a.example", "Content-Type: application/grpc")
 	var spans []collector.Span
 	await(t, "a span", func() bool {
 		spans = c.Spans(t)
@@ -185,8 +185,8 @@ func TestGRPCSpanOmitsQuery(t *testing.T) {
 // among limits a comparison to the attributes in want.
 func among(want collector.Attributes) cmp.Option {
 	return cmp.FilterPath(func(p cmp.Path) bool {
-		i, is := p.Last().(cmp.MapIndex)
-		if !is {
+		i, ok := p.Last().(cmp.MapIndex)
+		if !ok {
 			return false
 		}
 		_, wanted := want[i.Key().String()]
@@ -203,7 +203,7 @@ func TestClientTraceContextDoesNotAffectSampling(t *testing.T) {
 	port := telemetry(t, r, to)
 	const parent = "00-11111111111111111111111111111111-2222222222222222-01"
 	for range 20 {
-		seen := ask(
+		seen := sendRequest(
 			t, port, "GET /a HTTP/1.1", "Host: a.example", "traceparent: "+parent, "tracestate: a=b",
 			"X-Client-Trace-Id: mine", "X-Envoy-Force-Trace: true", "X-Aether-Traceparent: forged",
 		).Seen
@@ -214,12 +214,12 @@ func TestClientTraceContextDoesNotAffectSampling(t *testing.T) {
 			t.Fatalf("the backend got tracestate %q, want the client's", got)
 		}
 	}
-	if seen := ask(t, port, "GET /a HTTP/1.1", "Host: a.example", "X-Aether-Traceparent: "+parent).Seen; seen.Header.Get("Traceparent") != "" {
+	if seen := sendRequest(t, port, "GET /a HTTP/1.1", "Host: a.example", "X-Aether-Traceparent: "+parent).Seen; seen.Header.Get("Traceparent") != "" {
 		t.Errorf("a forged internal header reached the backend as traceparent: %s", seen.Header.Get("Traceparent"))
 	}
 	// Trace one final request. If its span is the only one, no earlier request was traced.
 	r.runtime(t, layer(false, 100, 1))
-	ask(t, port, "GET /a/last HTTP/1.1", "Host: a.example", "traceparent: "+strings.TrimSuffix(parent, "1")+"0")
+	sendRequest(t, port, "GET /a/last HTTP/1.1", "Host: a.example", "traceparent: "+strings.TrimSuffix(parent, "1")+"0")
 	var spans []collector.Span
 	await(t, "a span", func() bool {
 		spans = c.Spans(t)

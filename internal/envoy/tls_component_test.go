@@ -65,7 +65,7 @@ func TestHTTPSPicksTheChainByServerName(t *testing.T) {
 			client.CloseIdleConnections()
 		}
 	}
-	if a := ask(t, port, "GET / HTTP/1.1", "Host: plain.example"); a.Status != 200 {
+	if a := sendRequest(t, port, "GET / HTTP/1.1", "Host: plain.example"); a.Status != 200 {
 		t.Errorf("a plain connection got %d", a.Status)
 	}
 	address := fmt.Sprintf("127.0.0.1:%d", port)

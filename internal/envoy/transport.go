@@ -26,7 +26,7 @@ func (c Chain) transportSocket() (*corev3.TransportSocket, error) {
 		common.TlsCertificateSdsSecretConfigs = append(common.TlsCertificateSdsSecretConfigs, secret(name))
 	}
 	m := &tlsv3.DownstreamTlsContext{CommonTlsContext: common}
-	c.Clients.ask(m)
+	c.Clients.configure(m)
 	config, err := wire.Pack(m)
 	if err != nil {
 		return nil, err
@@ -37,9 +37,9 @@ func (c Chain) transportSocket() (*corev3.TransportSocket, error) {
 	}, nil
 }
 
-// ask configures client certificate verification on m. ACCEPT_UNTRUSTED is set only on an Optional
+// configure configures client certificate verification on m. ACCEPT_UNTRUSTED is set only on an Optional
 // chain and never in the shared SDS secret, so it cannot accidentally disable verification elsewhere.
-func (c ClientCertificates) ask(m *tlsv3.DownstreamTlsContext) {
+func (c ClientCertificates) configure(m *tlsv3.DownstreamTlsContext) {
 	if c.Trust == "" {
 		return
 	}

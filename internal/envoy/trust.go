@@ -18,17 +18,17 @@ func (t Trust) Validate() error {
 }
 
 func (t Trust) read() ([]byte, error) {
-	place := "trust " + t.Name
+	field := "trust " + t.Name
 	if err := check.Name(t.Name); err != nil {
-		return nil, attribute(t.Origin, within(place+": name", err))
+		return nil, withOrigin(t.Origin, within(field+": name", err))
 	}
 	authorities, err := check.Authorities(t.Authorities)
-	return authorities, attribute(t.Origin, within(place, err))
+	return authorities, withOrigin(t.Origin, within(field, err))
 }
 
 // CollectorAuthorities returns the PEM certificates in r if r is the collector's CA bundle. The second
 // result is false for any other resource.
-func CollectorAuthorities(r *resource.Resource) (pem []byte, is bool, err error) {
+func CollectorAuthorities(r *resource.Resource) (pem []byte, ok bool, err error) {
 	if r.Name != (resource.Name{TypeURL: SecretType, Name: CollectorName}) {
 		return nil, false, nil
 	}

@@ -13,10 +13,10 @@ type InvalidError = check.InvalidError
 func invalid(field, format string, args ...any) error { return check.Invalid(field, format, args...) }
 
 // within prepends place to the field that err refers to.
-func within(place string, err error) error { return check.Within(place, err) }
+func within(field string, err error) error { return check.Within(field, err) }
 
-// attribute sets the Origin of err if it is an *InvalidError.
-func attribute(origin []object.Key, err error) error {
+// withOrigin sets the Origin of err if it is an *InvalidError.
+func withOrigin(origin []object.Key, err error) error {
 	if e, ok := errors.AsType[*InvalidError](err); ok {
 		e.Origin = origin
 	}

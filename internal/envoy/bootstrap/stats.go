@@ -8,8 +8,8 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// keptPrefixes returns the prefixes of the metric groups that are enabled in full.
-func keptPrefixes() []string {
+// includedPrefixes returns the prefixes of the metric groups that are enabled in full.
+func includedPrefixes() []string {
 	return []string{
 		"cluster_manager.", "control_plane.", "listener_manager.", "overload.", "runtime.", "server.",
 		"cluster." + wire.XDSCluster + ".",
@@ -18,10 +18,10 @@ func keptPrefixes() []string {
 	}
 }
 
-// keptSuffixes returns the metrics enabled for each listener, route table and cluster: traffic,
+// includedSuffixes returns the metrics enabled for each listener, route table and cluster: traffic,
 // errors, latency, warming and rejected updates. By default Envoy creates several hundred metrics for
 // each, which would take most of its memory with thousands of clusters.
-func keptSuffixes() []string {
+func includedSuffixes() []string {
 	return []string{
 		// listeners and route tables
 		".downstream_cx_active", ".downstream_cx_total", ".downstream_cx_overflow",
@@ -41,10 +41,10 @@ func keptSuffixes() []string {
 
 func statsConfig() *metricsv3.StatsConfig {
 	var keep []*matcherv3.StringMatcher
-	for _, p := range keptPrefixes() {
+	for _, p := range includedPrefixes() {
 		keep = append(keep, &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: p}})
 	}
-	for _, s := range keptSuffixes() {
+	for _, s := range includedSuffixes() {
 		keep = append(keep, &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Suffix{Suffix: s}})
 	}
 	return &metricsv3.StatsConfig{StatsMatcher: &metricsv3.StatsMatcher{

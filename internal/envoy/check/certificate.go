@@ -107,8 +107,8 @@ var (
 	oidFeature = asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 24}
 )
 
-// staple is the TLS Feature value status_request, also known as OCSP Must-Staple.
-const staple = 5
+// mustStaple is the TLS Feature value status_request, also known as OCSP Must-Staple.
+const mustStaple = 5
 
 // checkLeaf rejects a leaf certificate whose subject or extensions prevent Envoy from serving it.
 func checkLeaf(leaf *x509.Certificate) error {
@@ -131,7 +131,7 @@ func checkLeaf(leaf *x509.Certificate) error {
 			return errors.New("key usage must include digitalSignature for an ECDSA key")
 		case e.Id.Equal(oidFeature):
 			var features []int
-			if rest, err := asn1.Unmarshal(e.Value, &features); err != nil || len(rest) > 0 || slices.Contains(features, staple) {
+			if rest, err := asn1.Unmarshal(e.Value, &features); err != nil || len(rest) > 0 || slices.Contains(features, mustStaple) {
 				return errors.New("requires a stapled OCSP response, which is not supported")
 			}
 		}

@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// served is a listener's key pair, with optional CA certificates for client verification.
-type served struct {
+// listenerCerts is a listener's key pair, with optional CA certificates for client verification.
+type listenerCerts struct {
 	name                   string
 	cert, key, authorities []byte
 }
 
-// envoyRefuses validates the certificates with Envoy and returns its error output, or "" on success.
-func envoyRefuses(t *testing.T, all ...served) string {
+// envoyError validates the certificates with Envoy and returns its error output, or "" on success.
+func envoyError(t *testing.T, all ...listenerCerts) string {
 	t.Helper()
 	binary := os.Getenv("AETHER_ENVOY")
 	if binary == "" {
@@ -59,28 +59,28 @@ func envoyRefuses(t *testing.T, all ...served) string {
 // A certificate that Envoy cannot load makes it reject the listener's next update, so one Secret could
 // block changes for everyone who shares the port.
 func TestEnvoyLoadsAllValidatedCertificates(t *testing.T) {
-	plainCert, plainKey := oddities()[0].pair()
-	var all []served
-	for _, o := range oddities() {
+	plainCert, plainKey := certCases()[0].pair()
+	var all []listenerCerts
+	for _, o := range certCases() {
 		cert, key := o.pair()
 		if _, _, err := KeyPair(cert, key); err == nil {
-			all = append(all, served{o.name, cert, key, nil})
-		} else if o.refused != "" && envoyRefuses(t, served{o.name, cert, key, nil}) == "" {
+			all = append(all, listenerCerts{o.name, cert, key, nil})
+		} else if o.wantErr != "" && envoyError(t, listenerCerts{o.name, cert, key, nil}) == "" {
 			t.Errorf("%s: Envoy accepts the certificate, but KeyPair rejects it: %v", o.name, err)
 		}
 		if _, err := Authorities(cert); err == nil {
-			all = append(all, served{o.name + ", as a CA", plainCert, plainKey, cert})
+			all = append(all, listenerCerts{o.name + ", as a CA", plainCert, plainKey, cert})
 		}
 	}
 	if len(all) < 60 {
 		t.Fatalf("only %d certificates pass validation, want at least 60", len(all))
 	}
-	if envoyRefuses(t, all...) == "" {
+	if envoyError(t, all...) == "" {
 		return
 	}
 	for _, s := range all {
-		if said := envoyRefuses(t, s); said != "" {
-			t.Errorf("%s: %s", s.name, said)
+		if output := envoyError(t, s); output != "" {
+			t.Errorf("%s: %s", s.name, output)
 		}
 	}
 }

@@ -30,15 +30,15 @@ const (
 	partExtensions
 )
 
-// oddity describes a certificate that is unusual in one way.
-type oddity struct {
+// certCase describes a certificate that is unusual in one way.
+type certCase struct {
 	name    string
 	key     crypto.Signer
 	extra   []pkix.Extension     // added to the template's extensions
 	usage   x509.KeyUsage        // 0 omits the key usage extension
 	change  func(parts [][]byte) // edits the TBSCertificate fields; a field set to nil is omitted
 	outer   func(parts [][]byte) // edits the outer fields: TBSCertificate, algorithm, signature
-	refused string               // substring of the expected error; if empty, the result must match crypto/x509
+	wantErr string               // substring of the expected error; if empty, the result must match crypto/x509
 }
 
 func der(class, tag int, compound bool, content ...[]byte) []byte {
@@ -104,7 +104,7 @@ func parts(sequence []byte) [][]byte {
 }
 
 // pair returns the self-signed certificate and its key as PEM.
-func (o oddity) pair() (cert, key []byte) {
+func (o certCase) pair() (cert, key []byte) {
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "odd"}, KeyUsage: o.usage, ExtraExtensions: o.extra,
 		NotBefore: time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), NotAfter: time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC),
@@ -125,8 +125,8 @@ func (o oddity) pair() (cert, key []byte) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: sequence(whole...)}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8})
 }
 
-// oddities returns certificates on which X.509 parsers may disagree.
-func oddities() []oddity {
+// certCases returns certificates on which X.509 parsers may disagree.
+func certCases() []certCase {
 	p256 := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	rsa2048 := must(rsa.GenerateKey(rand.Reader, 2048))
 	_, ed, _ := ed25519.GenerateKey(rand.Reader)
@@ -134,19 +134,19 @@ func oddities() []oddity {
 	unknown := asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 99999, 1}
 	withNull := sequence(must(asn1.Marshal(asn1.ObjectIdentifier{1, 2, 840, 10045, 4, 3, 2})), []byte{asn1.TagNull, 0})
 	null := func(at int) func([][]byte) { return func(parts [][]byte) { parts[at] = withNull } }
-	list := []oddity{
+	list := []certCase{
 		{name: "an ordinary certificate"},
 		{name: "RSA", key: rsa2048},
 		{name: "Ed25519", key: ed},
 		{name: "version 1", change: func(p [][]byte) { p[partVersion], p[partExtensions] = nil, nil }},
-		{name: "version 1, with extensions", change: func(p [][]byte) { p[partVersion] = nil }, refused: "version 1"},
+		{name: "version 1, with extensions", change: func(p [][]byte) { p[partVersion] = nil }, wantErr: "version 1"},
 		{name: "version 2, with extensions", change: func(p [][]byte) {
 			p[partVersion] = der(asn1.ClassContextSpecific, 0, true, []byte{asn1.TagInteger, 1, 1})
-		}, refused: "version 2"},
+		}, wantErr: "version 2"},
 		{name: "version 3, without extensions", change: func(p [][]byte) { p[partExtensions] = nil }},
 		{name: "version 1, with a unique identifier", change: func(p [][]byte) {
 			p[partVersion], p[partExtensions] = nil, der(asn1.ClassContextSpecific, 1, false, []byte{0, 1})
-		}, refused: "unique identifiers"},
+		}, wantErr: "unique identifiers"},
 		{name: "version 2, with a unique identifier", change: func(p [][]byte) {
 			p[partVersion] = der(asn1.ClassContextSpecific, 0, true, []byte{asn1.TagInteger, 1, 1})
 			p[partExtensions] = der(asn1.ClassContextSpecific, 1, false, []byte{0, 1})
@@ -156,25 +156,25 @@ func oddities() []oddity {
 		{name: "serial number of 30 bytes", change: func(p [][]byte) {
 			p[partSerial] = text(asn1.TagInteger, strings.Repeat("\x11", 30))
 		}},
-		{name: "times without seconds", change: validity(asn1.TagUTCTime, "2001010000Z", "4001010000Z"), refused: "time"},
+		{name: "times without seconds", change: validity(asn1.TagUTCTime, "2001010000Z", "4001010000Z"), wantErr: "time"},
 		{name: "times with a zone", change: validity(asn1.TagUTCTime, "200101000000+0100", "400101000000+0100")},
 		{name: "generalized times", change: validity(asn1.TagGeneralizedTime, "20200101000000Z", "20400101000000Z")},
-		{name: "generalized times with a zone", change: validity(asn1.TagGeneralizedTime, "20200101000000+0100", "20400101000000+0100"), refused: "time"},
+		{name: "generalized times with a zone", change: validity(asn1.TagGeneralizedTime, "20200101000000+0100", "20400101000000+0100"), wantErr: "time"},
 		{name: "generalized times with fractions", change: validity(asn1.TagGeneralizedTime, "20200101000000.5Z", "20400101000000.5Z")},
 		{name: "notAfter before notBefore", change: validity(asn1.TagUTCTime, "400101000000Z", "200101000000Z")},
 		{name: "the year 9999", change: validity(asn1.TagGeneralizedTime, "20200101000000Z", "99991231235959Z")},
 		{name: "the year 0", change: validity(asn1.TagGeneralizedTime, "00000101000000Z", "20400101000000Z")},
 		{name: "no subject", change: func(p [][]byte) { p[partSubject] = sequence() }},
 		{name: "neither subject nor issuer", change: func(p [][]byte) { p[partSubject], p[partIssuer] = sequence(), sequence() }},
-		{name: "an empty set in the subject", change: func(p [][]byte) { p[partSubject] = sequence(der(asn1.ClassUniversal, asn1.TagSet, true)) }, refused: "component of the name is empty"},
+		{name: "an empty set in the subject", change: func(p [][]byte) { p[partSubject] = sequence(der(asn1.ClassUniversal, asn1.TagSet, true)) }, wantErr: "component of the name is empty"},
 		{name: "a subject with NUL", change: subject(asn1.TagUTF8String, "a\x00b")},
 		{name: "a subject with invalid UTF-8", change: subject(asn1.TagUTF8String, "\xff\xfe")},
 		{name: "a subject with a surrogate in UTF-8", change: subject(asn1.TagUTF8String, "\xed\xa0\x80")},
-		{name: "a subject with a noncharacter", change: subject(asn1.TagUTF8String, "\xef\xbf\xbe"), refused: "noncharacter"},
-		{name: "a subject with a noncharacter, beyond the first plane", change: subject(asn1.TagUTF8String, "a\U0001ffffb"), refused: "noncharacter"},
-		{name: "a subject with the noncharacter U+FDD0", change: subject(asn1.TagUTF8String, "\ufdd0"), refused: "noncharacter"},
+		{name: "a subject with a noncharacter", change: subject(asn1.TagUTF8String, "\xef\xbf\xbe"), wantErr: "noncharacter"},
+		{name: "a subject with a noncharacter, beyond the first plane", change: subject(asn1.TagUTF8String, "a\U0001ffffb"), wantErr: "noncharacter"},
+		{name: "a subject with the noncharacter U+FDD0", change: subject(asn1.TagUTF8String, "\ufdd0"), wantErr: "noncharacter"},
 		{name: "a subject with a replacement character", change: subject(asn1.TagUTF8String, "\ufffd")},
-		{name: "an issuer with a noncharacter", change: func(p [][]byte) { p[partIssuer] = name(asn1.TagUTF8String, "\uffff") }, refused: "noncharacter"},
+		{name: "an issuer with a noncharacter", change: func(p [][]byte) { p[partIssuer] = name(asn1.TagUTF8String, "\uffff") }, wantErr: "noncharacter"},
 		{name: "a printable subject", change: subject(asn1.TagPrintableString, "Odd & co * (1)")},
 		{name: "a printable subject with @", change: subject(asn1.TagPrintableString, "a@b")},
 		{name: "a subject in T.61", change: subject(asn1.TagT61String, "\xe9\xff")},
@@ -187,12 +187,12 @@ func oddities() []oddity {
 		{name: "a subject in UCS-2 with a noncharacter", change: subject(asn1.TagBMPString, "\xff\xfe")},
 		{name: "a subject in UCS-4", change: subject(28, "\x00\x00\x00a")},
 		{name: "a visible subject", change: subject(26, "a")},
-		{name: "an empty common name", change: subject(asn1.TagUTF8String, ""), refused: "common name"},
+		{name: "an empty common name", change: subject(asn1.TagUTF8String, ""), wantErr: "common name"},
 		{name: "an empty common name of the issuer", change: func(p [][]byte) { p[partIssuer] = name(asn1.TagUTF8String, "") }},
 		{name: "a very long common name", change: subject(asn1.TagUTF8String, strings.Repeat("a", 5000))},
-		{name: "an ECDSA key for agreement", usage: x509.KeyUsageKeyAgreement, refused: "digitalSignature"},
-		{name: "an ECDSA key for certificates", usage: x509.KeyUsageCertSign, refused: "digitalSignature"},
-		{name: "an ECDSA key with empty key usage", extra: []pkix.Extension{usage}, refused: "digitalSignature"},
+		{name: "an ECDSA key for agreement", usage: x509.KeyUsageKeyAgreement, wantErr: "digitalSignature"},
+		{name: "an ECDSA key for certificates", usage: x509.KeyUsageCertSign, wantErr: "digitalSignature"},
+		{name: "an ECDSA key with empty key usage", extra: []pkix.Extension{usage}, wantErr: "digitalSignature"},
 		{name: "an ECDSA key for signatures", usage: x509.KeyUsageDigitalSignature},
 		{name: "an RSA key for encipherment", key: rsa2048, usage: x509.KeyUsageKeyEncipherment},
 		{name: "an RSA key for certificates", key: rsa2048, usage: x509.KeyUsageCertSign},
@@ -218,7 +218,7 @@ func oddities() []oddity {
 		{name: "an unknown SAN type", extra: san(generalName(9, false, []byte("x")))},
 		{name: "an unknown extension", extra: []pkix.Extension{{Id: unknown, Value: []byte{}}}},
 		{name: "an unknown critical extension", extra: []pkix.Extension{{Id: unknown, Critical: true, Value: []byte("x")}}},
-		{name: "OCSP Must-Staple", extra: []pkix.Extension{{Id: oidFeature, Value: sequence([]byte{asn1.TagInteger, 1, 5})}}, refused: "OCSP"},
+		{name: "OCSP Must-Staple", extra: []pkix.Extension{{Id: oidFeature, Value: sequence([]byte{asn1.TagInteger, 1, 5})}}, wantErr: "OCSP"},
 		{name: "another required TLS feature", extra: []pkix.Extension{{Id: oidFeature, Value: sequence([]byte{asn1.TagInteger, 1, 17})}}},
 		{name: "garbage as extended usage", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 37}, Value: []byte("garbage")}}},
 		{name: "garbage as policies", extra: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 32}, Value: []byte("garbage")}}},
@@ -244,24 +244,24 @@ func oddities() []oddity {
 }
 
 func TestCertificatesUnsupportedByBoringSSLAreRejected(t *testing.T) {
-	for _, o := range oddities() {
+	for _, o := range certCases() {
 		chain, key := o.pair()
 		block, _ := pem.Decode(chain)
-		_, unread := x509.ParseCertificate(block.Bytes)
+		_, parseErr := x509.ParseCertificate(block.Bytes)
 		_, _, err := KeyPair(chain, key)
 		switch {
-		case o.refused == "" && (unread == nil) != (err == nil):
-			t.Errorf("%s: crypto/x509 error = %v, KeyPair error = %v", o.name, unread, err)
-		case o.refused != "" && unread != nil:
-			t.Errorf("%s: crypto/x509 cannot parse the certificate: %v", o.name, unread)
-		case o.refused != "" && (err == nil || !strings.Contains(err.Error(), o.refused)):
-			t.Errorf("%s: got %v, want %q", o.name, err, o.refused)
+		case o.wantErr == "" && (parseErr == nil) != (err == nil):
+			t.Errorf("%s: crypto/x509 error = %v, KeyPair error = %v", o.name, parseErr, err)
+		case o.wantErr != "" && parseErr != nil:
+			t.Errorf("%s: crypto/x509 cannot parse the certificate: %v", o.name, parseErr)
+		case o.wantErr != "" && (err == nil || !strings.Contains(err.Error(), o.wantErr)):
+			t.Errorf("%s: got %v, want %q", o.name, err, o.wantErr)
 		}
 	}
 }
 
 func FuzzAuthorities(f *testing.F) {
-	for _, o := range oddities() {
+	for _, o := range certCases() {
 		cert, key := o.pair()
 		f.Add(cert)
 		f.Add(append(cert, key...))

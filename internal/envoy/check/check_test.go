@@ -123,7 +123,7 @@ func FuzzKeyPair(f *testing.F) {
 	ed := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	f.Add(certificate(f, ed), pkcs8(f, ed))
 	f.Add([]byte("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"), []byte("-----BEGIN PRIVATE KEY-----\n-----END PRIVATE KEY-----\n"))
-	for _, o := range oddities() {
+	for _, o := range certCases() {
 		chain, key := o.pair()
 		f.Add(chain, key)
 	}

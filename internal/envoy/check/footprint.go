@@ -13,23 +13,23 @@ func Footprint(pattern string) int64 {
 	const ready, character = 900, 3
 	size := int64(ready + character*len(pattern))
 	if re, err := syntax.Parse(latin1(pattern), syntax.Perl); err == nil {
-		n := program(re.Simplify())
+		n := programBytes(re.Simplify())
 		if strings.Contains(pattern, "|") { // RE2 merges fewer common parts of alternatives than Go does
 			n = max(n, 25*int64(len(pattern)))
 		}
 		size += n
-		if folds(re) {
+		if foldsCase(re) {
 			size += 2_100 // the automaton that RE2 builds to search for a case-insensitive prefix
 		}
 	}
 	return size
 }
 
-// program estimates the size in bytes of the compiled program, using measured costs per operator.
-func program(re *syntax.Regexp) int64 {
+// programBytes estimates the size in bytes of the compiled program, using measured costs per operator.
+func programBytes(re *syntax.Regexp) int64 {
 	var n int64
 	for _, sub := range re.Sub {
-		n += program(sub)
+		n += programBytes(sub)
 	}
 	switch re.Op {
 	case syntax.OpConcat, syntax.OpEmptyMatch:
@@ -54,7 +54,7 @@ func program(re *syntax.Regexp) int64 {
 	return n
 }
 
-// folds reports whether re contains a case-insensitive literal.
-func folds(re *syntax.Regexp) bool {
-	return re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase != 0 || slices.ContainsFunc(re.Sub, folds)
+// foldsCase reports whether re contains a case-insensitive literal.
+func foldsCase(re *syntax.Regexp) bool {
+	return re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase != 0 || slices.ContainsFunc(re.Sub, foldsCase)
 }

@@ -27,7 +27,7 @@ func KeyPair(chainPEM, keyPEM []byte) (chain, key []byte, err error) {
 	}
 	pair, err := tls.X509KeyPair(chainPEM, keyPEM)
 	if err != nil {
-		return nil, nil, describe(chainPEM, keyPEM, err)
+		return nil, nil, keyPairError(chainPEM, keyPEM, err)
 	}
 	if err := errors.Join(checkPublicKey(pair.Leaf), checkLeaf(pair.Leaf)); err != nil {
 		return nil, nil, fmt.Errorf("certificate: %w", err)
@@ -48,9 +48,9 @@ func KeyPair(chainPEM, keyPEM []byte) (chain, key []byte, err error) {
 	return out.Bytes(), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}), nil
 }
 
-// describe wraps a key pair error. It gives a clearer message for a common mistake: a chain whose leaf
+// keyPairError wraps a key pair error. It gives a clearer message for a common mistake: a chain whose leaf
 // is not first.
-func describe(chainPEM, keyPEM []byte, err error) error {
+func keyPairError(chainPEM, keyPEM []byte, err error) error {
 	for i, rest := 1, chainPEM; ; i++ {
 		var block *pem.Block
 		if block, rest = pem.Decode(rest); block == nil {

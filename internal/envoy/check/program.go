@@ -32,8 +32,8 @@ func checkProgram(re *syntax.Regexp) error {
 	if size > maxProgram {
 		return fmt.Errorf("compiled program is too large (%d instructions, limit %d)", size, maxProgram)
 	}
-	if most := maxWork / longestMatch(re); size > most {
-		return fmt.Errorf("compiled program is too large (%d instructions, limit %d for the longest input it can match)", size, most)
+	if limit := maxWork / longestMatch(re); size > limit {
+		return fmt.Errorf("compiled program is too large (%d instructions, limit %d for the longest input it can match)", size, limit)
 	}
 	return nil
 }

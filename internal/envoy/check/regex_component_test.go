@@ -48,9 +48,9 @@ func validate(t *testing.T, pattern string, limit int) string {
 var programSize = regexp.MustCompile(`RE2 program size of (\d+)`)
 
 func TestEnvoyAcceptsValidRegexesWithinEstimatedSize(t *testing.T) {
-	for _, pattern := range accepted() {
-		if said := validate(t, pattern, EnvoyMaxRegexSize); said != "" {
-			t.Errorf("%q: %s", pattern, said)
+	for _, pattern := range validPatterns() {
+		if output := validate(t, pattern, EnvoyMaxRegexSize); output != "" {
+			t.Errorf("%q: %s", pattern, output)
 			continue
 		}
 		m := programSize.FindStringSubmatch(validate(t, pattern, 0))
@@ -69,7 +69,7 @@ func TestEnvoyAcceptsValidRegexesWithinEstimatedSize(t *testing.T) {
 // Regex is deliberately stricter than Envoy about size and about syntax that Go lacks, so those
 // patterns are excluded.
 func TestEnvoyAlsoRejectsInvalidRegexSyntax(t *testing.T) {
-	for _, pattern := range refused() {
+	for _, pattern := range invalidPatterns() {
 		if err := Regex(pattern); pattern == `\C` || pattern == "\xff" || strings.Contains(err.Error(), "too large") {
 			continue
 		}

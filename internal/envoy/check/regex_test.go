@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// accepted returns typical and unusual patterns that RE2 supports.
-func accepted() []string {
+// validPatterns returns typical and unusual patterns that RE2 supports.
+func validPatterns() []string {
 	return []string{
 		`/`, `/api/v[0-9]+/users/[^/]+`, `/(en|de|fr)/.*`, `(?i)/straße/[äöü]+`, `[a-f0-9]{8}(-[a-f0-9]{4}){3}-[a-f0-9]{12}`,
 		`\p{Greek}+`, `\pL{10}`, `\P{Latin}`, `\p{^Greek}`, `[\p{Lu}\d]+`, `\p{Any}`, `\Q\p{Letter}\E`, `\\p{3}`, `(?P<id>\w+)`,
@@ -20,8 +20,8 @@ func accepted() []string {
 	}
 }
 
-// refused returns patterns that must never be sent to Envoy.
-func refused() []string {
+// invalidPatterns returns patterns that must never be sent to Envoy.
+func invalidPatterns() []string {
 	return []string{
 		``, `(`, `[`, `a**`, `x{3,2}`, `(a{1000}){2}`, `\8`, `\Z`, `(?=a)`, `(a)\1`, `\p{Letter}`, `\p{Cn}`, `\P{LC}`, `[\p{ASCII}]`,
 		`\p{greek}`, `\Qa\E\p{Letter}`, `\x{100}`, `[\x{800}-\x{ffff}]`, `\777`, `[\400]`, "\xff", `\C`, `(abc.*){400}`, `.*a.{500}`, `(a?b?c?){1000}(d?e?f?){900}`,
@@ -30,7 +30,7 @@ func refused() []string {
 }
 
 func TestRegexAcceptsValidPatterns(t *testing.T) {
-	for _, pattern := range accepted() {
+	for _, pattern := range validPatterns() {
 		if err := Regex(pattern); err != nil {
 			t.Error(err)
 		}
@@ -38,7 +38,7 @@ func TestRegexAcceptsValidPatterns(t *testing.T) {
 }
 
 func TestRegexRejectsInvalidPatterns(t *testing.T) {
-	for _, pattern := range refused() {
+	for _, pattern := range invalidPatterns() {
 		if err := Regex(pattern); err == nil {
 			t.Errorf("%q was accepted", pattern)
 		} else if len(err.Error()) > 300 {
@@ -56,7 +56,7 @@ func estimate(pattern string) int {
 }
 
 func FuzzRegex(f *testing.F) {
-	for _, p := range append(accepted(), refused()...) {
+	for _, p := range append(validPatterns(), invalidPatterns()...) {
 		f.Add(p)
 	}
 	f.Fuzz(func(t *testing.T, pattern string) {

@@ -43,8 +43,8 @@ func Chain(length int) int64 { return rounded(length) * 22 / 10 }
 
 func rounded(length int) int64 { return int64((length+step-1)/step) * step }
 
-// messages returns the costs of message types that exceed the default, keyed by unqualified name.
-func messages() map[protoreflect.Name]int64 {
+// messageCosts returns the costs of message types that exceed the default, keyed by unqualified name.
+func messageCosts() map[protoreflect.Name]int64 {
 	return map[protoreflect.Name]int64{
 		"Route":                 1_300,
 		"RouteAction":           300,
@@ -59,19 +59,19 @@ func messages() map[protoreflect.Name]int64 {
 }
 
 // Route estimates the memory that one Envoy route uses, in bytes.
-func Route(m proto.Message) int64 { return walk(m.ProtoReflect(), messages()) }
+func Route(m proto.Message) int64 { return walk(m.ProtoReflect(), messageCosts()) }
 
-func walk(m protoreflect.Message, known map[protoreflect.Name]int64) int64 {
+func walk(m protoreflect.Message, costs map[protoreflect.Name]int64) int64 {
 	name := m.Descriptor().Name()
-	if packed, is := m.Interface().(*anypb.Any); is {
+	if packed, ok := m.Interface().(*anypb.Any); ok {
 		inner, err := packed.UnmarshalNew()
 		if err != nil { // not expected, because this binary packed the message
 			return int64(len(packed.GetValue())) * character
 		}
-		return message + walk(inner.ProtoReflect(), known)
+		return message + walk(inner.ProtoReflect(), costs)
 	}
-	size, is := known[name]
-	if !is {
+	size, ok := costs[name]
+	if !ok {
 		size = message
 	}
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
@@ -80,28 +80,28 @@ func walk(m protoreflect.Message, known map[protoreflect.Name]int64) int64 {
 			v.Map().Range(func(k protoreflect.MapKey, v protoreflect.Value) bool {
 				size += text + character*int64(len(k.String()))
 				if f.MapValue().Message() != nil {
-					size += walk(v.Message(), known)
+					size += walk(v.Message(), costs)
 				}
 				return true
 			})
 		case f.IsList():
 			for i := range v.List().Len() {
-				size += field(f, v.List().Get(i), known)
+				size += field(f, v.List().Get(i), costs)
 			}
 		case name == "RegexMatcher" && f.Name() == "regex":
 			size += check.Footprint(v.String())
 		default:
-			size += field(f, v, known)
+			size += field(f, v, costs)
 		}
 		return true
 	})
 	return size
 }
 
-func field(f protoreflect.FieldDescriptor, v protoreflect.Value, known map[protoreflect.Name]int64) int64 {
+func field(f protoreflect.FieldDescriptor, v protoreflect.Value, costs map[protoreflect.Name]int64) int64 {
 	switch {
 	case f.Message() != nil:
-		return walk(v.Message(), known)
+		return walk(v.Message(), costs)
 	case f.Kind() == protoreflect.StringKind:
 		return text/2 + character*int64(len(v.String()))
 	}

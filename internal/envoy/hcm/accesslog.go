@@ -110,9 +110,9 @@ func (c Config) logFilter() (*accesslogv3.AccessLogFilter, error) {
 	), err
 }
 
-// grpcAnswer is a CEL expression that matches responses with a gRPC content type, including Envoy's
+// grpcResponse is a CEL expression that matches responses with a gRPC content type, including Envoy's
 // local replies.
-const grpcAnswer = `"content-type" in response.headers && ` +
+const grpcResponse = `"content-type" in response.headers && ` +
 	`response.headers["content-type"].startsWith("application/grpc") && ` +
 	`!response.headers["content-type"].startsWith("application/grpc-web")`
 
@@ -120,7 +120,7 @@ const grpcAnswer = `"content-type" in response.headers && ` +
 // type. For other traffic, Envoy derives a gRPC status from the HTTP status and would treat 200 as a
 // failure.
 func grpcFailure() (*accesslogv3.AccessLogFilter, error) {
-	answer, err := wire.Pack(&celv3.ExpressionFilter{Expression: grpcAnswer})
+	answer, err := wire.Pack(&celv3.ExpressionFilter{Expression: grpcResponse})
 	return all(
 		&accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_HeaderFilter{
 			HeaderFilter: &accesslogv3.HeaderFilter{Header: &routev3.HeaderMatcher{

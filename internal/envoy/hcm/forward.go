@@ -29,14 +29,14 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 		key = ScopeKey(c.Table, authority)
 	}
 	list := []*mutationv3.HeaderMutation{set(ScopeHeader, key, overwrite), removePrefix(envoyHeaders)}
-	how := ifAbsent
+	action := ifAbsent
 	if c.TrustedHops == 0 {
-		how = overwrite
-		list = append(list, forged()...)
+		action = overwrite
+		list = append(list, removeForwardingHeaders()...)
 	}
-	list = append(list, set("x-forwarded-host", authority, how))
+	list = append(list, set("x-forwarded-host", authority, action))
 	if c.Port != 0 {
-		list = append(list, set("x-forwarded-port", strconv.FormatUint(uint64(c.Port), 10), how))
+		list = append(list, set("x-forwarded-port", strconv.FormatUint(uint64(c.Port), 10), action))
 	}
 	peer := "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%"
 	if c.Direct {
@@ -57,8 +57,8 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 // Envoy by itself removes only the headers it recognizes.
 const envoyHeaders = "x-envoy-"
 
-// forged returns mutations that remove forwarding headers, which a client could spoof.
-func forged() []*mutationv3.HeaderMutation {
+// removeForwardingHeaders returns mutations that remove forwarding headers, which a client could spoof.
+func removeForwardingHeaders() []*mutationv3.HeaderMutation {
 	return []*mutationv3.HeaderMutation{removePrefix("x-forwarded-"), remove("forwarded"), remove("x-real-ip")}
 }
 
@@ -74,9 +74,9 @@ func removePrefix(prefix string) *mutationv3.HeaderMutation {
 	}}
 }
 
-func set(name, value string, how corev3.HeaderValueOption_HeaderAppendAction) *mutationv3.HeaderMutation {
+func set(name, value string, action corev3.HeaderValueOption_HeaderAppendAction) *mutationv3.HeaderMutation {
 	return &mutationv3.HeaderMutation{Action: &mutationv3.HeaderMutation_Append{Append: &corev3.HeaderValueOption{
 		Header:       &corev3.HeaderValue{Key: name, Value: value},
-		AppendAction: how,
+		AppendAction: action,
 	}}}
 }

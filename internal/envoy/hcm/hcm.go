@@ -64,14 +64,14 @@ const (
 	initialConnectionWindow = 1 << 20
 )
 
-// missPath is the Lua script that runs when a request matches no route. That happens if the host has
+// fallbackScript is the Lua script that runs when a request matches no route. That happens if the host has
 // upper-case letters, ends in a dot, or has no scope of its own. The script retries with the
 // normalized host, then with the table's fallback scope.
 //
 // The call to handle:metadata() triggers the new lookup; routeName() alone would return the old
 // result. All routes are named, so an empty name means no match. The table name comes from the first
 // part of the scope header, which clients cannot control.
-const missPath = `function envoy_on_request(handle)
+const fallbackScript = `function envoy_on_request(handle)
   local headers = handle:headers()
   local prefix, host = string.match(headers:get("` + ScopeHeader + `") or "", "^([^|]*)|([^:]*)")
   if prefix == nil then
@@ -108,7 +108,7 @@ func ScopeKey(table, host string) string { return table + "|" + host }
 // Lookup returns two ScopeHeader values: the one that a filter chain must set for requests to reach
 // the scope with the given key, and the one that the same table sets in the other scope mode. Both are
 // empty if no request can reach the scope.
-func Lookup(key string) (here, otherwise string) {
+func Lookup(key string) (current, otherMode string) {
 	table, host, ok := strings.Cut(key, "|")
 	if !ok || strings.Contains(key, keyEnd) {
 		return "", ""
@@ -167,7 +167,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		UseRemoteAddress:             wrapperspb.Bool(true),
 		SkipXffAppend:                true,              // earlyMutation already appended the peer
 		XffNumTrustedHops:            c.TrustedHops + 1, // the appended peer counts as one hop
-		InternalAddressConfig:        nobodyInternal(),
+		InternalAddressConfig:        noInternalAddresses(),
 		NormalizePath:                wrapperspb.Bool(true),
 		MergeSlashes:                 false,
 		PathWithEscapedSlashesAction: hcmv3.HttpConnectionManager_KEEP_UNCHANGED,
@@ -197,10 +197,10 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 	}, nil
 }
 
-// nobodyInternal makes Envoy treat all clients as external, so that it never marks a request as
+// noInternalAddresses makes Envoy treat all clients as external, so that it never marks a request as
 // internal to backends. A private address does not make a client trustworthy. An empty list would mean
 // all private ranges, so the list holds one address that no connection can come from.
-func nobodyInternal() *hcmv3.HttpConnectionManager_InternalAddressConfig {
+func noInternalAddresses() *hcmv3.HttpConnectionManager_InternalAddressConfig {
 	return &hcmv3.HttpConnectionManager_InternalAddressConfig{CidrRanges: []*corev3.CidrRange{
 		{AddressPrefix: "255.255.255.255", PrefixLen: wrapperspb.UInt32(32)},
 	}}
@@ -223,7 +223,7 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 		return nil, err
 	}
 	if c.PerHost {
-		if err := add(MissFilter, &luav3.Lua{DefaultSourceCode: wire.Text(missPath)}); err != nil {
+		if err := add(MissFilter, &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)}); err != nil {
 			return nil, err
 		}
 	}

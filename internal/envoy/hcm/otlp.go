@@ -27,7 +27,7 @@ const (
 // semantic conventions where possible. The path omits the query string, as in the file log. Envoy
 // exports all values as strings, including numbers.
 func (c Config) attributes() map[string]string {
-	of := map[string]string{
+	attrs := map[string]string{
 		"http.request.method":        "%REQ(:METHOD)%",
 		"http.response.status_code":  "%RESPONSE_CODE%",
 		"http.request.body.size":     "%BYTES_RECEIVED%",
@@ -54,9 +54,9 @@ func (c Config) attributes() map[string]string {
 		"envoy.upstream_failure":     "%UPSTREAM_TRANSPORT_FAILURE_REASON%",
 	}
 	if c.Port != 0 {
-		of["server.port"] = strconv.FormatUint(uint64(c.Port), 10)
+		attrs["server.port"] = strconv.FormatUint(uint64(c.Port), 10)
 	}
-	return of
+	return attrs
 }
 
 // protocolVersion formats the HTTP version without the "HTTP/" prefix, as the semantic conventions
@@ -118,10 +118,10 @@ func (c Config) detectors() ([]*corev3.TypedExtensionConfig, error) {
 	}, err
 }
 
-func keyValues(of map[string]string) *commonv1.KeyValueList {
+func keyValues(attrs map[string]string) *commonv1.KeyValueList {
 	list := &commonv1.KeyValueList{}
-	for _, key := range slices.Sorted(maps.Keys(of)) {
-		list.Values = append(list.Values, &commonv1.KeyValue{Key: key, Value: text(of[key])})
+	for _, key := range slices.Sorted(maps.Keys(attrs)) {
+		list.Values = append(list.Values, &commonv1.KeyValue{Key: key, Value: text(attrs[key])})
 	}
 	return list
 }

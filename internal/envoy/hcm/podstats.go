@@ -20,7 +20,7 @@ const (
 )
 
 // maxPodSeries limits the per-pod series of one table. Further series are not recorded. Each takes
-// tens of kilobytes, in an Envoy that may also serve other Gateways.
+// roughly 10 kB, in an Envoy that may also serve other Gateways.
 const maxPodSeries = 2000
 
 // podStats returns a logger that records request metrics by source and destination pod. Envoy evicts

@@ -19,10 +19,10 @@ func localReplies() *hcmv3.LocalReplyConfig {
 
 // status returns a filter that compares the response status with code. The runtime key can override
 // code.
-func status(is accesslogv3.ComparisonFilter_Op, code uint32, key string) *accesslogv3.AccessLogFilter {
+func status(op accesslogv3.ComparisonFilter_Op, code uint32, key string) *accesslogv3.AccessLogFilter {
 	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_StatusCodeFilter{
 		StatusCodeFilter: &accesslogv3.StatusCodeFilter{Comparison: &accesslogv3.ComparisonFilter{
-			Op: is, Value: &corev3.RuntimeUInt32{DefaultValue: code, RuntimeKey: key},
+			Op: op, Value: &corev3.RuntimeUInt32{DefaultValue: code, RuntimeKey: key},
 		}},
 	}}
 }

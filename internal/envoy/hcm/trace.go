@@ -67,13 +67,13 @@ func (c Config) tracing() (*hcmv3.HttpConnectionManager_Tracing, error) {
 const maxSpans = 1024
 
 func (c Config) tags() []*tagv3.CustomTag {
-	of := c.attributes()
+	attrs := c.attributes()
 	// Override these built-in tags, which would include the query string.
-	of["grpc.path"] = "%PATH(NQ:ORIG_OR_PATH)%"
-	of["http.url"] = "%REQ(:SCHEME)%://%REQ(:AUTHORITY)%%PATH(NQ:ORIG_OR_PATH)%"
+	attrs["grpc.path"] = "%PATH(NQ:ORIG_OR_PATH)%"
+	attrs["http.url"] = "%REQ(:SCHEME)%://%REQ(:AUTHORITY)%%PATH(NQ:ORIG_OR_PATH)%"
 	var list []*tagv3.CustomTag
-	for _, key := range slices.Sorted(maps.Keys(of)) {
-		list = append(list, &tagv3.CustomTag{Tag: key, Type: &tagv3.CustomTag_Value{Value: of[key]}})
+	for _, key := range slices.Sorted(maps.Keys(attrs)) {
+		list = append(list, &tagv3.CustomTag{Tag: key, Type: &tagv3.CustomTag_Value{Value: attrs[key]}})
 	}
 	return list
 }
@@ -82,7 +82,7 @@ func (c Config) tags() []*tagv3.CustomTag {
 const (
 	traceParent = "traceparent"
 	traceState  = "tracestate"
-	kept        = "x-aether-"
+	savedPrefix = "x-aether-"
 )
 
 // hideTrace renames the client's trace context headers so that Envoy's tracer does not see them.
@@ -90,16 +90,16 @@ const (
 func hideTrace() []*mutationv3.HeaderMutation {
 	var list []*mutationv3.HeaderMutation
 	for _, name := range []string{traceParent, traceState} {
-		list = append(list, remove(kept+name), set(kept+name, "%REQ("+name+")%", add), remove(name))
+		list = append(list, remove(savedPrefix+name), set(savedPrefix+name, "%REQ("+name+")%", add), remove(name))
 	}
 	return list
 }
 
-// showTrace reverses hideTrace, so that unsampled requests keep the client's trace context.
-func showTrace() []*mutationv3.HeaderMutation {
+// restoreTrace reverses hideTrace, so that unsampled requests keep the client's trace context.
+func restoreTrace() []*mutationv3.HeaderMutation {
 	var list []*mutationv3.HeaderMutation
 	for _, name := range []string{traceParent, traceState} {
-		list = append(list, set(name, "%REQ("+kept+name+")%", add), remove(kept+name))
+		list = append(list, set(name, "%REQ("+savedPrefix+name+")%", add), remove(savedPrefix+name))
 	}
 	return list
 }
@@ -116,7 +116,7 @@ func (c Config) sample() (*matchingv3.ExtensionWithMatcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	again, err := wire.Pack(&statev3.Config{ClearRouteCache: true, OnRequestHeaders: []*valuev3.FilterStateValue{{
+	clearCache, err := wire.Pack(&statev3.Config{ClearRouteCache: true, OnRequestHeaders: []*valuev3.FilterStateValue{{
 		Key:        &valuev3.FilterStateValue_ObjectKey{ObjectKey: sampleFilter},
 		FactoryKey: "envoy.string",
 		Value: &valuev3.FilterStateValue_FormatString{FormatString: &corev3.SubstitutionFormatString{
@@ -129,7 +129,7 @@ func (c Config) sample() (*matchingv3.ExtensionWithMatcher, error) {
 	action, err := wire.Pack(&compositev3.ExecuteFilterAction{
 		FilterChain: &compositev3.FilterChainConfiguration{TypedConfig: []*corev3.TypedExtensionConfig{
 			{Name: sampleFilter + ".mark", TypedConfig: mark},
-			{Name: sampleFilter + ".again", TypedConfig: again},
+			{Name: sampleFilter + ".again", TypedConfig: clearCache},
 		}},
 		SamplePercent: &corev3.RuntimeFractionalPercent{
 			RuntimeKey:   TraceSample + c.Table,

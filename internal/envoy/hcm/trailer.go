@@ -15,13 +15,13 @@ func Framing() []string {
 // Some backends merge trailers into headers, which would let a client override headers that the proxy
 // set or removed. Other trailers are forwarded.
 func (c Config) trailers() *headermutationv3.HeaderMutation {
-	list := append(forged(), removePrefix(envoyHeaders), remove(ScopeHeader), remove("host"))
+	list := append(removeForwardingHeaders(), removePrefix(envoyHeaders), remove(ScopeHeader), remove("host"))
 	for _, name := range Framing() {
 		list = append(list, remove(name))
 	}
 	m := &headermutationv3.Mutations{RequestTrailersMutations: list}
 	if c.Collector {
-		m.RequestMutations = showTrace()
+		m.RequestMutations = restoreTrace()
 	}
 	return &headermutationv3.HeaderMutation{Mutations: m}
 }

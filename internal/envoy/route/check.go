@@ -279,7 +279,7 @@ func (c PathChange) check(p PathMatch) error {
 
 func (c CORS) check() error {
 	for _, o := range c.Origins {
-		if o == anything {
+		if o == wildcard {
 			continue
 		}
 		if _, err := parseOrigin(o); err != nil {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	anything = "*"
+	wildcard = "*"
 
 	requestOrigin  = "%REQ(ORIGIN)%"
 	requestMethod  = "%REQ(ACCESS-CONTROL-REQUEST-METHOD)%"
@@ -38,14 +38,14 @@ func (s share) preflights() []*routev3.Route {
 	}
 	is := []*routev3.HeaderMatcher{matchHeader(":method", wire.String("OPTIONS", false)), announced, matchPresent("origin")}
 	var list []*routev3.Route
-	if others, some := s.CORS.others(); some {
+	if others, restricted := s.CORS.disallowedOrigins(); restricted {
 		list = append(list, &routev3.Route{
 			Name: s.Name + "/preflight-refused", Match: s.match(slices.Concat(is, others)...), Action: Respond(403),
 		})
 	}
 	list = append(list, &routev3.Route{
 		Name: s.Name + "/preflight", Match: s.match(is...), Action: Respond(200),
-		ResponseHeadersToAdd: s.CORS.allow(),
+		ResponseHeadersToAdd: s.CORS.preflightHeaders(),
 	})
 	for _, m := range list {
 		vary(m)
@@ -53,31 +53,31 @@ func (s share) preflights() []*routev3.Route {
 	return list
 }
 
-// allow returns the headers of a preflight response. Browsers do not treat "*" as a wildcard when
+// preflightHeaders returns the headers of a preflight response. Browsers do not treat "*" as a wildcard when
 // credentials are used, so the requested values are echoed instead. Empty headers are omitted.
-func (c CORS) allow() []*corev3.HeaderValueOption {
-	list := c.expose()
-	say := func(name string, allowed []string, asked string) {
+func (c CORS) preflightHeaders() []*corev3.HeaderValueOption {
+	list := c.responseHeaders()
+	addList := func(name string, allowed []string, asked string) {
 		switch {
 		case len(allowed) == 0:
-		case !slices.Contains(allowed, anything):
+		case !slices.Contains(allowed, wildcard):
 			list = append(list, header(name, literal(strings.Join(allowed, ", ")), overwrite))
 		case c.Credentials:
 			list = append(list, header(name, asked, overwrite))
 		default:
-			list = append(list, header(name, anything, overwrite))
+			list = append(list, header(name, wildcard, overwrite))
 		}
 	}
-	say("access-control-allow-methods", c.Methods, requestMethod)
-	say("access-control-allow-headers", c.Headers, requestHeaders)
+	addList("access-control-allow-methods", c.Methods, requestMethod)
+	addList("access-control-allow-headers", c.Headers, requestHeaders)
 	if c.MaxAge > 0 {
 		list = append(list, header("access-control-max-age", strconv.FormatUint(uint64(c.MaxAge), 10), overwrite))
 	}
 	return list
 }
 
-// expose returns the CORS headers for a proxy-generated response to an allowed origin.
-func (c CORS) expose() []*corev3.HeaderValueOption {
+// responseHeaders returns the CORS headers for a proxy-generated response to an allowed origin.
+func (c CORS) responseHeaders() []*corev3.HeaderValueOption {
 	list := []*corev3.HeaderValueOption{header("access-control-allow-origin", requestOrigin, overwrite)}
 	if c.Credentials {
 		list = append(list, header("access-control-allow-credentials", "true", overwrite))
@@ -91,15 +91,15 @@ func (c CORS) expose() []*corev3.HeaderValueOption {
 // exposed returns the value of Access-Control-Expose-Headers. With credentials, browsers treat "*" as
 // a literal name and there is no list to echo, so the result is empty.
 func (c CORS) exposed() string {
-	if c.Credentials && slices.Contains(c.Expose, anything) {
+	if c.Credentials && slices.Contains(c.Expose, wildcard) {
 		return ""
 	}
 	return strings.Join(c.Expose, ", ")
 }
 
-// mark configures CORS on a route that forwards to a backend. The backend's own CORS headers are
+// applyCORS configures CORS on a route that forwards to a backend. The backend's own CORS headers are
 // removed, and Envoy's CORS filter adds new ones based on the request's origin.
-func (s share) mark(m *routev3.Route) error {
+func (s share) applyCORS(m *routev3.Route) error {
 	if s.CORS == nil {
 		return nil
 	}
@@ -123,21 +123,21 @@ func (s share) mark(m *routev3.Route) error {
 	return nil
 }
 
-// markLocal adds CORS headers to a redirect or direct response, which Envoy's CORS filter skips.
+// applyLocalCORS adds CORS headers to a redirect or direct response, which Envoy's CORS filter skips.
 // Disallowed origins match a separate copy of the route without those headers.
-func (s share) markLocal(m *routev3.Route) []*routev3.Route {
+func (s share) applyLocalCORS(m *routev3.Route) []*routev3.Route {
 	if s.CORS == nil {
 		return []*routev3.Route{m}
 	}
 	var list []*routev3.Route
 	vary(m)
-	if others, some := s.CORS.others(); some {
+	if others, restricted := s.CORS.disallowedOrigins(); restricted {
 		other := proto.CloneOf(m)
 		other.Name += "/other-origin"
 		other.Match.Headers = append(other.Match.Headers, append(others, matchPresent("origin"))...)
 		list = append(list, other)
 	}
-	m.ResponseHeadersToAdd = append(m.ResponseHeadersToAdd, s.CORS.expose()...)
+	m.ResponseHeadersToAdd = append(m.ResponseHeadersToAdd, s.CORS.responseHeaders()...)
 	return append(list, m)
 }
 
@@ -147,11 +147,11 @@ func vary(m *routev3.Route) {
 	m.ResponseHeadersToAdd = append(m.ResponseHeadersToAdd, header("vary", "Origin", add))
 }
 
-// others returns header matchers that together match any disallowed origin. The second result is false
+// disallowedOrigins returns header matchers that together match any disallowed origin. The second result is false
 // if all origins are allowed.
-func (c CORS) others() (list []*routev3.HeaderMatcher, some bool) {
+func (c CORS) disallowedOrigins() (list []*routev3.HeaderMatcher, restricted bool) {
 	for _, o := range c.Origins {
-		if o == anything {
+		if o == wildcard {
 			return nil, false
 		}
 		for _, m := range originMatchers(o) {

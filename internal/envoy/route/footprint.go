@@ -5,7 +5,7 @@ import "aether.io/aether/internal/envoy/footprint"
 // Footprint estimates the bytes of Envoy memory that r uses in one virtual host, assuming the most
 // expensive kind of host. r must be valid.
 func (r Route) Footprint() int64 {
-	list, err := r.Encode(Host{Name: anything})
+	list, err := r.Encode(Host{Name: wildcard})
 	if err != nil { // a route that cannot be encoded is never sent to Envoy
 		return 0
 	}

@@ -24,7 +24,7 @@ func (s share) forward() *routev3.RouteAction {
 	// responses and streams. The Gateway API leaves the default to the implementation. The stream idle
 	// timeout still ends stalled requests.
 	action := &routev3.RouteAction{Timeout: durationpb.New(s.Timeout)}
-	if len(clusters) > 1 || s.changedByBackend() {
+	if len(clusters) > 1 || s.hasBackendHeaderChanges() {
 		action.ClusterSpecifier = &routev3.RouteAction_WeightedClusters{WeightedClusters: &routev3.WeightedCluster{Clusters: clusters}}
 	} else {
 		action.ClusterSpecifier = &routev3.RouteAction_Cluster{Cluster: clusters[0].GetName()}
@@ -44,7 +44,7 @@ func (r Route) clusters() []*routev3.WeightedCluster_ClusterWeight {
 			continue
 		}
 		c := &routev3.WeightedCluster_ClusterWeight{Name: b.Cluster, Weight: wrapperspb.UInt32(b.Weight)}
-		if r.changedByBackend() {
+		if r.hasBackendHeaderChanges() {
 			c.RequestHeadersToAdd, c.RequestHeadersToRemove = r.Request.then(b.Request).encode()
 			c.ResponseHeadersToAdd, c.ResponseHeadersToRemove = r.Response.then(b.Response).encode()
 		}
@@ -56,10 +56,10 @@ func (r Route) clusters() []*routev3.WeightedCluster_ClusterWeight {
 // serves reports whether requests go to the backend's cluster.
 func (b Backend) serves() bool { return b.Weight > 0 && b.Cluster != "" }
 
-// changedByBackend reports whether any backend has its own header changes. If so, the rule's changes
+// hasBackendHeaderChanges reports whether any backend has its own header changes. If so, the rule's changes
 // are merged into each backend's. Envoy would otherwise apply the rule's changes last and override the
 // backend's.
-func (r Route) changedByBackend() bool {
+func (r Route) hasBackendHeaderChanges() bool {
 	return slices.ContainsFunc(r.Backends, func(b Backend) bool {
 		return b.serves() && !(b.Request.isZero() && b.Response.isZero())
 	})
@@ -84,14 +84,14 @@ func (w Rewrite) encode(p PathMatch, action *routev3.RouteAction) {
 	}
 	switch {
 	case w.Path.Kind == ReplacePath:
-		action.RegexRewrite = substitute("^.*$", w.Path.whole())
+		action.RegexRewrite = substitute("^.*$", w.Path.fullPath())
 	case w.Path.Kind == ReplacePrefix:
 		action.PrefixRewrite, action.RegexRewrite = w.Path.prefix(p)
 	}
 }
 
-// whole returns the replacement for a full path.
-func (c PathChange) whole() string {
+// fullPath returns the replacement for a full path.
+func (c PathChange) fullPath() string {
 	if c.Value == "" {
 		return "/"
 	}

@@ -42,8 +42,8 @@ func (c HeaderChange) then(o HeaderChange) HeaderChange {
 	}
 }
 
-// change sets the route's request and response header changes on m.
-func (r Route) change(m *routev3.Route) {
+// applyHeaderChanges sets the route's request and response header changes on m.
+func (r Route) applyHeaderChanges(m *routev3.Route) {
 	m.RequestHeadersToAdd, m.RequestHeadersToRemove = r.Request.encode()
 	m.ResponseHeadersToAdd, m.ResponseHeadersToRemove = r.Response.encode()
 }

@@ -13,41 +13,41 @@ import (
 // origin is a parsed CORS origin. Its host may be "*" or start with "*.".
 type origin struct {
 	scheme, host, port string
-	usual              bool // the port is the scheme's default, which clients omit
+	isDefaultPort      bool // the port is the scheme's default, which clients omit
 }
 
 // parseOrigin reads <scheme>://<host>[:<port>].
 func parseOrigin(s string) (origin, error) {
 	scheme, rest, found := strings.Cut(strings.ToLower(s), "://")
-	usual := map[string]string{"http": "80", "https": "443"}[scheme]
-	if !found || usual == "" {
+	defaultPort := map[string]string{"http": "80", "https": "443"}[scheme]
+	if !found || defaultPort == "" {
 		return origin{}, errors.New("must be http:// or https:// followed by a host")
 	}
 	host, port, hasPort := strings.Cut(rest, ":")
 	if !hasPort {
-		port = usual
+		port = defaultPort
 	}
 	name := strings.TrimPrefix(host, "*.")
 	switch {
 	case port == "" || len(port) > 5 || strings.Trim(port, "0123456789") != "":
 		return origin{}, errors.New("the colon must be followed by a port number")
-	case host != anything && (name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") != ""):
+	case host != wildcard && (name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") != ""):
 		return origin{}, errors.New("host must contain only letters, digits, hyphens and dots, with an optional * as the first label")
 	}
-	return origin{scheme, host, port, port == usual}, nil
+	return origin{scheme, host, port, port == defaultPort}, nil
 }
 
 // originMatchers returns case-insensitive Origin header matchers for an allowed origin. The scheme's
 // default port is optional, and "*" matches one or more labels.
 func originMatchers(s string) []*matcherv3.StringMatcher {
-	if s == anything {
-		return []*matcherv3.StringMatcher{wire.String(anything, false)} // Envoy treats "*" as all origins
+	if s == wildcard {
+		return []*matcherv3.StringMatcher{wire.String(wildcard, false)} // Envoy treats "*" as all origins
 	}
 	o, err := parseOrigin(s)
 	if err != nil { // already validated
 		return nil
 	}
-	if strings.HasPrefix(o.host, anything) {
+	if strings.HasPrefix(o.host, wildcard) {
 		return []*matcherv3.StringMatcher{wire.String(o.pattern(), true)}
 	}
 	exact := func(value string) *matcherv3.StringMatcher {
@@ -57,7 +57,7 @@ func originMatchers(s string) []*matcherv3.StringMatcher {
 	}
 	name := o.scheme + "://" + o.host
 	list := []*matcherv3.StringMatcher{exact(name + ":" + o.port)}
-	if o.usual {
+	if o.isDefaultPort {
 		list = append(list, exact(name))
 	}
 	return list
@@ -73,7 +73,7 @@ func (o origin) pattern() string {
 		host = labels + `\.` + regexp.QuoteMeta(name)
 	}
 	port := ":" + o.port
-	if o.usual {
+	if o.isDefaultPort {
 		port = "(" + port + ")?"
 	}
 	return "(?i)" + o.scheme + "://" + host + port

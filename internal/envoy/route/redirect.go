@@ -25,14 +25,14 @@ func redirectCodes() map[uint32]routev3.RedirectAction_RedirectResponseCode {
 // remove it. To omit the port on an exact virtual host, the redirect sets the hostname explicitly. On
 // a wildcard host, an extra route matches requests that include a port and replaces it with the
 // scheme's default port.
-func (s share) redirects(at Host, method []*routev3.HeaderMatcher) []*routev3.Route {
+func (s share) redirects(vhost Host, method []*routev3.HeaderMatcher) []*routev3.Route {
 	d := *s.Redirect
-	port, usual := d.port(at)
-	if port == usual {
+	port, defaultPort := d.port(vhost)
+	if port == defaultPort {
 		port = 0
 	}
-	if port == 0 && d.Host == "" && at.Name != "" && !strings.HasPrefix(at.Name, "*") {
-		d.Host = at.Name
+	if port == 0 && d.Host == "" && vhost.Name != "" && !strings.HasPrefix(vhost.Name, "*") {
+		d.Host = vhost.Name
 	}
 	plain := &routev3.Route{
 		Name: s.Name, Match: s.match(method...),
@@ -44,24 +44,24 @@ func (s share) redirects(at Host, method []*routev3.HeaderMatcher) []*routev3.Ro
 	with := s.match(slices.Concat(method, []*routev3.HeaderMatcher{matchHeader(":authority", wire.String(`.*:[0-9]+`, true))})...)
 	return []*routev3.Route{{
 		Name: s.Name + "/port", Match: with,
-		Action: &routev3.Route_Redirect{Redirect: d.encode(s.Path, usual)},
+		Action: &routev3.Route_Redirect{Redirect: d.encode(s.Path, defaultPort)},
 	}, plain}
 }
 
 // port returns the port to redirect to and the default port of the target scheme. It follows the
 // Gateway API's rules for HTTPRequestRedirectFilter.port.
-func (d Redirect) port(at Host) (port, usual uint32) {
-	usual = 80
-	if d.Scheme == "https" || d.Scheme == "" && at.Secure {
-		usual = 443
+func (d Redirect) port(vhost Host) (port, defaultPort uint32) {
+	defaultPort = 80
+	if d.Scheme == "https" || d.Scheme == "" && vhost.Secure {
+		defaultPort = 443
 	}
 	switch {
 	case d.Port != 0:
-		return d.Port, usual
-	case d.Scheme == "" && at.Port != 0:
-		return at.Port, usual
+		return d.Port, defaultPort
+	case d.Scheme == "" && vhost.Port != 0:
+		return vhost.Port, defaultPort
 	}
-	return usual, usual
+	return defaultPort, defaultPort
 }
 
 func (d Redirect) encode(p PathMatch, port uint32) *routev3.RedirectAction {
@@ -71,7 +71,7 @@ func (d Redirect) encode(p PathMatch, port uint32) *routev3.RedirectAction {
 	}
 	switch d.Path.Kind {
 	case ReplacePath:
-		m.PathRewriteSpecifier = &routev3.RedirectAction_PathRedirect{PathRedirect: d.Path.whole()}
+		m.PathRewriteSpecifier = &routev3.RedirectAction_PathRedirect{PathRedirect: d.Path.fullPath()}
 	case ReplacePrefix:
 		text, expression := d.Path.prefix(p)
 		switch {

@@ -14,15 +14,15 @@ import (
 // Encode returns the Envoy routes that implement r in a virtual host. Usually there is one. Extra
 // routes handle CORS preflights, disallowed origins, and backends that differ in more than their
 // header changes.
-func (r Route) Encode(at Host) ([]*routev3.Route, error) {
+func (r Route) Encode(vhost Host) ([]*routev3.Route, error) {
 	var list []*routev3.Route
 	for _, s := range r.shares() {
 		list = append(list, s.preflights()...)
-		answers, err := s.answers(at)
+		routes, err := s.requestRoutes(vhost)
 		if err != nil {
 			return nil, fmt.Errorf("route %s: %w", s.Name, err)
 		}
-		list = append(list, answers...)
+		list = append(list, routes...)
 	}
 	return list, nil
 }
@@ -40,7 +40,7 @@ type share struct {
 // cumulative, because Envoy compares them all with the same random value. Weights are accurate to one
 // millionth.
 func (r Route) shares() []share {
-	if !r.uneven() {
+	if !r.needsRoutePerBackend() {
 		return []share{{r, 0, Million}}
 	}
 	var total, sum uint64
@@ -52,26 +52,26 @@ func (r Route) shares() []share {
 		if b.Weight > 0 {
 			from := uint32(sum * Million / total)
 			sum += uint64(b.Weight)
-			list = append(list, share{r.only(i), from, uint32(sum * Million / total)})
+			list = append(list, share{r.forBackend(i), from, uint32(sum * Million / total)})
 		}
 	}
 	return list
 }
 
-// uneven reports whether each backend needs its own route. If no backend is usable, a single route
+// needsRoutePerBackend reports whether each backend needs its own route. If no backend is usable, a single route
 // returns the error for all of them.
-func (r Route) uneven() bool {
+func (r Route) needsRoutePerBackend() bool {
 	return slices.ContainsFunc(r.Backends, Backend.serves) &&
-		slices.ContainsFunc(r.Backends, func(b Backend) bool { return b.Weight > 0 && (b.Cluster == "" || b.apart()) })
+		slices.ContainsFunc(r.Backends, func(b Backend) bool { return b.Weight > 0 && (b.Cluster == "" || b.needsOwnRoute()) })
 }
 
-// apart reports whether f includes a filter that Envoy cannot apply to a weighted cluster.
-func (f Filters) apart() bool {
+// needsOwnRoute reports whether f includes a filter that Envoy cannot apply to a weighted cluster.
+func (f Filters) needsOwnRoute() bool {
 	return f.Redirect != nil || f.Rewrite != (Rewrite{}) || len(f.Mirrors) > 0 || f.CORS != nil
 }
 
-// only returns a route for backend i alone, combining the route's filters with the backend's.
-func (r Route) only(i int) Route {
+// forBackend returns a route for backend i alone, combining the route's filters with the backend's.
+func (r Route) forBackend(i int) Route {
 	b := r.Backends[i]
 	r.Name = fmt.Sprintf("%s/%d", r.Name, i)
 	if b.Cluster == "" {
@@ -99,8 +99,8 @@ func (r Route) only(i int) Route {
 
 // match returns the share's match conditions plus the given header matchers. It omits the method,
 // which callers pass as a header matcher.
-func (s share) match(beside ...*routev3.HeaderMatcher) *routev3.RouteMatch {
-	m := &routev3.RouteMatch{Headers: slices.Clone(beside)}
+func (s share) match(extra ...*routev3.HeaderMatcher) *routev3.RouteMatch {
+	m := &routev3.RouteMatch{Headers: slices.Clone(extra)}
 	s.Path.encode(m)
 	for _, h := range s.Headers {
 		m.Headers = append(m.Headers, matchHeader(h.Name, wire.String(h.Value, h.Regex)))
@@ -123,27 +123,27 @@ func perMillion(n uint32) *typev3.FractionalPercent {
 	return &typev3.FractionalPercent{Numerator: n, Denominator: typev3.FractionalPercent_MILLION}
 }
 
-// answers returns the routes for all requests other than CORS preflights.
-func (s share) answers(at Host) ([]*routev3.Route, error) {
+// requestRoutes returns the routes for all requests other than CORS preflights.
+func (s share) requestRoutes(vhost Host) ([]*routev3.Route, error) {
 	var method []*routev3.HeaderMatcher
 	if s.Method != "" {
 		method = append(method, matchHeader(":method", wire.String(s.Method, false)))
 	}
 	if action := s.forward(); action != nil {
 		m := &routev3.Route{Name: s.Name, Match: s.match(method...), Action: &routev3.Route_Route{Route: action}}
-		if !s.changedByBackend() {
-			s.change(m)
+		if !s.hasBackendHeaderChanges() {
+			s.applyHeaderChanges(m)
 		}
-		return []*routev3.Route{m}, s.mark(m)
+		return []*routev3.Route{m}, s.applyCORS(m)
 	}
 	var list []*routev3.Route
 	local := []*routev3.Route{{Name: s.Name, Match: s.match(method...), Action: Respond(s.noBackendStatus())}}
 	if s.Redirect != nil {
-		local = s.redirects(at, method)
+		local = s.redirects(vhost, method)
 	}
 	for _, m := range local {
-		s.change(m)
-		list = append(list, s.markLocal(m)...)
+		s.applyHeaderChanges(m)
+		list = append(list, s.applyLocalCORS(m)...)
 	}
 	return list, nil
 }

@@ -92,14 +92,14 @@ func TestRoutesMatchGoldens(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got strings.Builder
-			for _, at := range []Host{{Name: "shop.example", Port: 80}, {Name: "*.shop.example", Port: 443, Secure: true}} {
-				list, err := r.Encode(at)
+			for _, vhost := range []Host{{Name: "shop.example", Port: 80}, {Name: "*.shop.example", Port: 443, Secure: true}} {
+				list, err := r.Encode(vhost)
 				if err != nil {
 					t.Fatal(err)
 				}
 				if r.Redirect != nil {
-					got.WriteString("# of " + at.Name + "\n")
-				} else if at.Secure {
+					got.WriteString("# of " + vhost.Name + "\n")
+				} else if vhost.Secure {
 					break
 				}
 				for _, m := range list {
@@ -151,7 +151,7 @@ func TestRedirectPort(t *testing.T) {
 	http, other, https := Host{"a.example", 80, false}, Host{"a.example", 8080, false}, Host{"a.example", 443, true}
 	tests := map[string]struct {
 		redirect Redirect
-		at       Host
+		vhost    Host
 		want     uint32 // 0 means that the redirect sets no port
 	}{
 		"defaults, at port 80":                {Redirect{}, http, 0},
@@ -178,10 +178,10 @@ func TestRedirectPort(t *testing.T) {
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			tt.redirect.Status = 302
-			for _, host := range []string{tt.at.Name, "*.example", "*"} {
-				at := tt.at
-				at.Name = host
-				list, err := Route{Name: "r", Filters: Filters{Redirect: &tt.redirect}}.Encode(at)
+			for _, host := range []string{tt.vhost.Name, "*.example", "*"} {
+				vhost := tt.vhost
+				vhost.Name = host
+				list, err := Route{Name: "r", Filters: Filters{Redirect: &tt.redirect}}.Encode(vhost)
 				if err != nil {
 					t.Fatal(err)
 				}

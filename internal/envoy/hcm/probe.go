@@ -4,7 +4,7 @@ package hcm
 // contains it, regardless of client input or the fallback script.
 const keyEnd = ":"
 
-// TrialKey returns the key and name for a probe copy of the scope with the given key. Envoy validates
+// ProbeKey returns the key and name for a probe copy of the scope with the given key. Envoy validates
 // the copy like any other scope, but no request can reach it because the key contains keyEnd. Any
 // other character could be supplied in a Host header.
-func TrialKey(key string) string { return key + keyEnd + "trial" }
+func ProbeKey(key string) string { return key + keyEnd + "trial" }

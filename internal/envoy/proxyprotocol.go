@@ -41,25 +41,25 @@ func (p Proxied) filter() (*listenerv3.ListenerFilter, error) {
 	}, nil
 }
 
-// split returns the groups of peers that each need a copy of every filter chain. Envoy's PROXY
+// peerGroups returns the groups of peers that each need a copy of every filter chain. Envoy's PROXY
 // protocol filter cannot be limited to trusted peers, so filter chain matching enforces trust.
 // Untrusted peers get a chain that ignores the header's address in ProxyAccept mode, and no chain in
 // ProxyRequire mode.
-func (p Proxied) split() []reached {
+func (p Proxied) peerGroups() []peerGroup {
 	if p.Mode == ProxyOff || len(p.Trusted) == 0 {
-		return []reached{{}}
+		return []peerGroup{{}}
 	}
-	list := []reached{{by: ranges(p.Trusted)}}
+	list := []peerGroup{{cidrs: ranges(p.Trusted)}}
 	if p.Mode == ProxyAccept {
-		list = append(list, reached{suffix: "|direct", direct: true})
+		list = append(list, peerGroup{suffix: "|direct", direct: true})
 	}
 	return list
 }
 
-// reached is a set of peers that is served by its own copy of a filter chain.
-type reached struct {
+// peerGroup is a set of peers that is served by its own copy of a filter chain.
+type peerGroup struct {
 	suffix string              // appended to the chain's name
-	by     []*corev3.CidrRange // peer addresses; empty matches all remaining peers
+	cidrs  []*corev3.CidrRange // peer addresses; empty matches all remaining peers
 	direct bool                // use the peer's address as the client address, ignoring any PROXY header
 }
 

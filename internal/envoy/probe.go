@@ -22,7 +22,7 @@ func Trial(scope *resource.Resource) (*resource.Resource, error) {
 	if err := proto.Unmarshal(scope.Payload, &m); err != nil {
 		return nil, fmt.Errorf("create probe copy of %s: %w", scope.Name, err)
 	}
-	name := hcm.TrialKey(m.GetName())
+	name := hcm.ProbeKey(m.GetName())
 	m.Name = name
 	m.GetRouteConfiguration().Name = name
 	m.Key = stringKey(name)

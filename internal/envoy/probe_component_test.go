@@ -47,13 +47,13 @@ func TestRequestsCannotReachProbeCopy(t *testing.T) {
 			"a.example%3Atrial", "*%3Atrial", table + "|a.example:trial", table + "|*:trial", "a.example::trial", "[a.example:trial]", "[*:trial]",
 		} {
 			for _, own := range []string{table + "|a.example:trial", table + "|*:trial"} {
-				a := ask(t, port, "GET / HTTP/1.1", "Host: "+host, "x-aether-scope: "+own)
+				a := sendRequest(t, port, "GET / HTTP/1.1", "Host: "+host, "x-aether-scope: "+own)
 				if a.Seen.Backend == "trial" {
 					t.Errorf("per host %t: a request for %q with the scope header %q reached a probe copy", perHost, host, own)
 				}
 			}
 		}
-		if a := ask(t, port, "GET / HTTP/1.1", "Host: a.example"); a.Status != 200 || a.Seen.Backend != "a" {
+		if a := sendRequest(t, port, "GET / HTTP/1.1", "Host: a.example"); a.Status != 200 || a.Seen.Backend != "a" {
 			t.Errorf("per host %t: the original scope returned %d from %q", perHost, a.Status, a.Seen.Backend)
 		}
 	}
