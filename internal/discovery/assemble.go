@@ -12,32 +12,33 @@ import (
 )
 
 const (
-	// DefaultSnapshotLimit bounds the bytes of payloads and names of one snapshot under assembly.
+	// DefaultSnapshotLimit is the maximum size in bytes of the payloads and names in one snapshot.
 	DefaultSnapshotLimit = 1 << 30
-	// DefaultInventoryLimit bounds the bytes of one inventory under assembly, some
-	// half a million resources.
+	// DefaultInventoryLimit is the maximum size in bytes of one inventory. It allows about 500,000
+	// resources.
 	DefaultInventoryLimit = 64 << 20
 )
 
-// Assembler puts the chunks of snapshots together, on the client's side. It is fed
-// every Snapshot message of one stream and belongs to one goroutine. The zero
-// Assembler is ready. After an error it is of no more use, nor is its stream.
+// Assembler reassembles snapshots from chunks on the client. It must receive every Snapshot message of
+// one stream. The zero value is ready to use, and it is not safe for concurrent use. After an error,
+// discard both the Assembler and the stream.
 type Assembler struct {
-	Limit int // bytes of payloads and names of one snapshot; 0: DefaultSnapshotLimit
+	Limit int // maximum bytes of payloads and names per snapshot; default DefaultSnapshotLimit
 
-	nonce uint64 // of the newest snapshot begun
-	open  bool   // chunks of it are outstanding
+	nonce uint64 // nonce of the most recently started snapshot
+	open  bool   // more chunks of that snapshot are expected
 	snap  snapshot.Snapshot
 	seen  map[resource.Name]struct{}
-	part  *resource.Resource // being continued
+	part  *resource.Resource // resource whose payload continues in the next chunk
 	size  int
 }
 
-// Add takes one chunk. With the last one of a snapshot it returns the snapshot, of
-// which every hash has been checked against its payload, no name occurs twice and
-// both lists are sorted, and done. The version is not checked: that takes what is
-// held (snapshot.Holding). It returns an error that is ErrProtocol for anything that
-// a correct server does not send. Payloads may share memory with the chunks.
+// Add consumes one chunk. On the last chunk it returns the complete snapshot and sets done. In that
+// snapshot, every hash matches its payload, names are unique, and Changed and Removed are sorted.
+// Payloads may share memory with the chunks.
+//
+// Add returns an error wrapping ErrProtocol for invalid input. It does not verify the version, because
+// that requires the client's full resource set.
 func (a *Assembler) Add(m *discoveryv1.Snapshot) (s snapshot.Snapshot, done bool, err error) {
 	if err := a.begin(m); err != nil {
 		return snapshot.Snapshot{}, false, err
@@ -59,7 +60,7 @@ func (a *Assembler) Add(m *discoveryv1.Snapshot) (s snapshot.Snapshot, done bool
 		return snapshot.Snapshot{}, false, nil
 	}
 	if a.part != nil {
-		return snapshot.Snapshot{}, false, fmt.Errorf("snapshot %d: %w: ends within %s", a.nonce, ErrProtocol, a.part.Name)
+		return snapshot.Snapshot{}, false, fmt.Errorf("snapshot %d: %w: resource %s is incomplete", a.nonce, ErrProtocol, a.part.Name)
 	}
 	s = a.snap
 	slices.SortFunc(s.Changed, func(x, y *resource.Resource) int { return x.Compare(y.Name) })
@@ -71,15 +72,15 @@ func (a *Assembler) Add(m *discoveryv1.Snapshot) (s snapshot.Snapshot, done bool
 func (a *Assembler) begin(m *discoveryv1.Snapshot) error {
 	if a.open {
 		if m.GetNonce() != a.nonce || m.GetVersion() != a.snap.Version || m.GetFull() != a.snap.Full {
-			return fmt.Errorf("snapshot %d: %w: chunk of another snapshot (%d)", a.nonce, ErrProtocol, m.GetNonce())
+			return fmt.Errorf("snapshot %d: %w: interrupted by a chunk of a different snapshot (nonce %d)", a.nonce, ErrProtocol, m.GetNonce())
 		}
 		return nil
 	}
 	if m.GetNonce() <= a.nonce {
-		return fmt.Errorf("%w: snapshot %d after %d", ErrProtocol, m.GetNonce(), a.nonce)
+		return fmt.Errorf("%w: snapshot nonce %d is not greater than the previous nonce %d", ErrProtocol, m.GetNonce(), a.nonce)
 	}
 	if m.GetVersion() == "" {
-		return fmt.Errorf("snapshot %d: %w: no version", m.GetNonce(), ErrProtocol)
+		return fmt.Errorf("snapshot %d: %w: version is missing", m.GetNonce(), ErrProtocol)
 	}
 	a.open, a.nonce, a.seen = true, m.GetNonce(), make(map[resource.Name]struct{})
 	a.snap.Nonce, a.snap.Version, a.snap.Full = m.GetNonce(), m.GetVersion(), m.GetFull()
@@ -100,7 +101,7 @@ func (a *Assembler) resource(m *discoveryv1.Resource) error {
 		return err
 	}
 	if m.GetMore() && len(m.GetPayload()) == 0 {
-		return fmt.Errorf("%s: %w: empty part", n, ErrProtocol)
+		return fmt.Errorf("%s: %w: empty payload fragment", n, ErrProtocol)
 	}
 	r := a.part
 	if r == nil {
@@ -108,12 +109,12 @@ func (a *Assembler) resource(m *discoveryv1.Resource) error {
 			return err
 		}
 		r = &resource.Resource{Name: n, Hash: h, Payload: m.GetPayload(), Origin: originFrom(m.GetOrigin())}
-		if m.GetMore() { // parts to come are appended, so this must be a copy
+		if m.GetMore() { // copy, because later fragments are appended
 			r.Payload = slices.Clone(m.GetPayload())
 		}
 	} else {
 		if r.Name != n || r.Hash != h {
-			return fmt.Errorf("%w: %s within %s", ErrProtocol, n, r.Name)
+			return fmt.Errorf("%w: received %s before %s was complete", ErrProtocol, n, r.Name)
 		}
 		r.Payload = append(r.Payload, m.GetPayload()...)
 	}
@@ -123,7 +124,7 @@ func (a *Assembler) resource(m *discoveryv1.Resource) error {
 	}
 	a.part = nil
 	if sha256.Sum256(r.Payload) != r.Hash {
-		return fmt.Errorf("%s: %w: payload does not have its hash", n, ErrProtocol)
+		return fmt.Errorf("%s: %w: payload does not match its hash", n, ErrProtocol)
 	}
 	a.snap.Changed = append(a.snap.Changed, r)
 	return nil
@@ -135,7 +136,7 @@ func (a *Assembler) removed(m *discoveryv1.ResourceName) error {
 		return err
 	}
 	if a.snap.Full {
-		return fmt.Errorf("%w: a full snapshot removes %s", ErrProtocol, n)
+		return fmt.Errorf("%w: a full snapshot must not list removals, but removes %s", ErrProtocol, n)
 	}
 	a.snap.Removed = append(a.snap.Removed, n)
 	return a.once(n)
@@ -147,24 +148,24 @@ func (a *Assembler) grow(n int) error {
 		limit = DefaultSnapshotLimit
 	}
 	if a.size += n; a.size > limit {
-		return fmt.Errorf("%w: more than %d bytes", ErrProtocol, limit)
+		return fmt.Errorf("%w: size exceeds %d bytes", ErrProtocol, limit)
 	}
 	return nil
 }
 
-// once refuses a name that this snapshot has already named.
+// addName records a resource name and rejects duplicates within the snapshot.
 func (a *Assembler) once(n resource.Name) error {
 	if err := a.grow(len(n.TypeURL) + len(n.Name)); err != nil {
 		return err
 	}
 	if _, ok := a.seen[n]; ok {
-		return fmt.Errorf("%w: %s twice", ErrProtocol, n)
+		return fmt.Errorf("%w: duplicate resource %s", ErrProtocol, n)
 	}
 	a.seen[n] = struct{}{}
 	return nil
 }
 
-// originFrom leaves out what is no object's name: origins are for people to read.
+// originFrom parses object keys. It skips invalid ones, because origins are only informational.
 func originFrom(ss []string) []object.Key {
 	var out []object.Key
 	for _, s := range ss {
@@ -175,18 +176,18 @@ func originFrom(ss []string) []object.Key {
 	return out
 }
 
-// InventoryAssembler puts the chunks of one inventory together, on the server's
-// side. The zero InventoryAssembler is ready; it belongs to one goroutine.
+// InventoryAssembler reassembles a client's inventory (the names and hashes of its resources) from
+// chunks on the server. The zero value is ready to use. It is not safe for concurrent use.
 type InventoryAssembler struct {
-	Limit int // bytes; 0: DefaultInventoryLimit
+	Limit int // maximum bytes per inventory; default DefaultInventoryLimit
 
 	refs []snapshot.Ref
 	seen map[resource.Name]struct{}
 	size int
 }
 
-// Add takes one chunk and returns the whole list, and done, with the last. After
-// that, or an error, it is ready for another inventory.
+// Add consumes one chunk. On the last chunk it returns the complete inventory and sets done. The
+// assembler resets itself after the last chunk or an error.
 func (a *InventoryAssembler) Add(m *discoveryv1.Inventory) (refs []snapshot.Ref, done bool, err error) {
 	refs, done, err = a.add(m)
 	if done || err != nil {
@@ -212,10 +213,10 @@ func (a *InventoryAssembler) add(m *discoveryv1.Inventory) ([]snapshot.Ref, bool
 			return nil, false, fmt.Errorf("inventory: %w", err)
 		}
 		if _, ok := a.seen[r.Name]; ok {
-			return nil, false, fmt.Errorf("inventory: %w: %s twice", ErrProtocol, r.Name)
+			return nil, false, fmt.Errorf("inventory: %w: duplicate resource %s", ErrProtocol, r.Name)
 		}
 		if a.size += len(r.TypeURL) + len(r.Name.Name) + len(r.Hash); a.size > limit {
-			return nil, false, fmt.Errorf("inventory: %w: more than %d bytes", ErrProtocol, limit)
+			return nil, false, fmt.Errorf("inventory: %w: size exceeds %d bytes", ErrProtocol, limit)
 		}
 		a.seen[r.Name] = struct{}{}
 		a.refs = append(a.refs, r)

@@ -12,19 +12,18 @@ import (
 )
 
 const (
-	// maxOrigin bounds the text of a resource's origins on the wire. They are there
-	// for people who look at a proxy; the controller knows them all.
+	// maxOrigin is the maximum encoded size in bytes of a resource's list of source objects. The list
+	// is only a debugging aid on the proxy; the controller has the complete one.
 	maxOrigin = 64 << 10
 	// slack covers the oneof wrapper, the flags and the growth of length prefixes.
 	slack = 64
 )
 
-// Chunks cuts a snapshot into messages of at most MaxMessage bytes, the last of
-// which is marked. Payloads are slices of the resources', not copies; one chunk is
-// made at a time, as it is asked for. A resource that fits into a message is never
-// split; a larger one begins a message of its own and is continued.
+// Chunks lazily splits a snapshot into messages of at most MaxMessage bytes and sets Last on the final
+// one. Payloads share memory with the resources. A resource that fits in one message is never split. A
+// larger one starts a new message and continues in the following ones.
 //
-// Names are assumed to be far shorter than a message.
+// Resource names are assumed to be much shorter than MaxMessage.
 func Chunks(s snapshot.Snapshot) iter.Seq[*discoveryv1.ServerMessage] {
 	return func(yield func(*discoveryv1.ServerMessage) bool) {
 		c := newCutter(s)
@@ -45,12 +44,12 @@ func Chunks(s snapshot.Snapshot) iter.Seq[*discoveryv1.ServerMessage] {
 	}
 }
 
-// cutter fills one chunk after the other.
+// chunker packs resources into successive chunks.
 type cutter struct {
-	head  *discoveryv1.Snapshot // what every chunk repeats
-	first int                   // room for content in a fresh chunk
+	head  *discoveryv1.Snapshot // fields repeated in every chunk
+	first int                   // bytes available in an empty chunk
 	chunk *discoveryv1.Snapshot
-	room  int // left in chunk
+	room  int // bytes left in the current chunk
 }
 
 func newCutter(s snapshot.Snapshot) *cutter {
@@ -73,7 +72,8 @@ func (c *cutter) message() *discoveryv1.ServerMessage {
 	return &discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_Snapshot{Snapshot: c.chunk}}
 }
 
-// reserve takes n bytes, of a fresh chunk if they are not left in this one.
+// reserve reserves n bytes, first yielding the current chunk if they do not fit. It returns false if
+// the consumer stopped iterating.
 func (c *cutter) reserve(n int, yield func(*discoveryv1.ServerMessage) bool) bool {
 	if n > c.room && c.room < c.first {
 		if !yield(c.message()) {
@@ -117,8 +117,8 @@ func origins(r *resource.Resource) []string {
 	return out
 }
 
-// InventoryChunks cuts the list of what a client was sent into messages, the last
-// of which is marked.
+// InventoryChunks splits the list of a client's resources into messages and sets Last on the final
+// one.
 func InventoryChunks(refs iter.Seq[snapshot.Ref]) iter.Seq[*discoveryv1.ClientMessage] {
 	return func(yield func(*discoveryv1.ClientMessage) bool) {
 		chunk, size := &discoveryv1.Inventory{}, slack
@@ -142,5 +142,5 @@ func InventoryChunks(refs iter.Seq[snapshot.Ref]) iter.Seq[*discoveryv1.ClientMe
 	}
 }
 
-// fieldSize is what a length-delimited field of n bytes takes, with a one-byte tag.
+// fieldSize returns the encoded size of an n-byte length-delimited field with a one-byte tag.
 func fieldSize(n int) int { return 1 + protowire.SizeBytes(n) }

@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// ScopeToProto gives the message for s, nil for the zero Scope.
+// ScopeToProto converts s to its wire form. It returns nil for the zero Scope.
 func ScopeToProto(s scope.Scope) *discoveryv1.Scope {
 	if s.IsSharedPool() {
 		return &discoveryv1.Scope{Scope: &discoveryv1.Scope_SharedPool_{SharedPool: &discoveryv1.Scope_SharedPool{}}}
@@ -26,7 +26,8 @@ func ScopeToProto(s scope.Scope) *discoveryv1.Scope {
 	return nil
 }
 
-// ScopeFromProto returns scope.ErrInvalid if m is absent, empty or of a kind unknown here.
+// ScopeFromProto converts a scope from its wire form. It returns scope.ErrInvalid if m is nil, empty
+// or of an unknown kind.
 func ScopeFromProto(m *discoveryv1.Scope) (scope.Scope, error) {
 	switch m.GetScope().(type) {
 	case *discoveryv1.Scope_SharedPool_:
@@ -37,35 +38,36 @@ func ScopeFromProto(m *discoveryv1.Scope) (scope.Scope, error) {
 	return scope.Scope{}, scope.ErrInvalid
 }
 
-// MarkToProto gives the message for m. It does not share the map.
+// MarkToProto converts a watermark to its wire form, copying the map.
 func MarkToProto(m resource.Watermark) *discoveryv1.Watermark {
 	return &discoveryv1.Watermark{Epoch: m.Epoch, Positions: maps.Clone(m.Positions)}
 }
 
-// MarkFromProto gives the mark for m, the zero one if m is absent.
+// MarkFromProto converts a watermark from its wire form. It returns the zero watermark for nil.
 func MarkFromProto(m *discoveryv1.Watermark) resource.Watermark {
 	return resource.Watermark{Epoch: m.GetEpoch(), Positions: maps.Clone(m.GetPositions())}
 }
 
-// NameToProto gives the message for n.
+// NameToProto converts n to its wire form.
 func NameToProto(n resource.Name) *discoveryv1.ResourceName {
 	return &discoveryv1.ResourceName{TypeUrl: n.TypeURL, Name: n.Name}
 }
 
-// SubscribeHave reads what a Subscribe says the client holds.
+// SubscribeHave extracts the client's version, watermark and rejected resources from a Subscribe
+// message.
 func SubscribeHave(m *discoveryv1.Subscribe) (snapshot.Have, error) {
 	h := snapshot.Have{Version: m.GetHaveVersion(), Mark: MarkFromProto(m.GetWatermark())}
 	for _, p := range m.GetRefused() {
 		r, err := refFrom(p)
 		if err != nil {
-			return snapshot.Have{}, fmt.Errorf("refused: %w", err)
+			return snapshot.Have{}, fmt.Errorf("rejected resource in Subscribe: %w", err)
 		}
 		h.Refused = append(h.Refused, resource.Refusal{Name: r.Name, Hash: r.Hash})
 	}
 	return h, nil
 }
 
-// RefusedToProto lists refusals as Subscribe carries them.
+// RefusedToProto converts rejected resources to the form used in Subscribe.
 func RefusedToProto(refused []resource.Refusal) []*discoveryv1.ResourceRef {
 	out := make([]*discoveryv1.ResourceRef, 0, len(refused))
 	for _, r := range refused {
@@ -74,7 +76,7 @@ func RefusedToProto(refused []resource.Refusal) []*discoveryv1.ResourceRef {
 	return out
 }
 
-// AnswerToProto gives an Ack if nothing is refused, else a Nack.
+// AnswerToProto returns a Nack message if any resource was rejected, and an Ack otherwise.
 func AnswerToProto(a snapshot.Answer) *discoveryv1.ClientMessage {
 	pending := make([]*discoveryv1.ResourceName, 0, len(a.Pending))
 	for _, n := range a.Pending {
@@ -94,7 +96,7 @@ func AnswerToProto(a snapshot.Answer) *discoveryv1.ClientMessage {
 	}}}
 }
 
-// AckFromProto reads an Ack.
+// AckFromProto validates and converts an Ack.
 func AckFromProto(m *discoveryv1.Ack) (snapshot.Answer, error) {
 	pending, err := namesFrom(m.GetPending())
 	if err != nil {
@@ -103,14 +105,14 @@ func AckFromProto(m *discoveryv1.Ack) (snapshot.Answer, error) {
 	return snapshot.Answer{Nonce: m.GetNonce(), Version: m.GetVersion(), Outcome: resource.Outcome{Pending: pending}}, nil
 }
 
-// NackFromProto reads a Nack, which must name what it refuses.
+// NackFromProto validates and converts a Nack, which must list at least one rejected resource.
 func NackFromProto(m *discoveryv1.Nack) (snapshot.Answer, error) {
 	pending, err := namesFrom(m.GetPending())
 	if err != nil {
 		return snapshot.Answer{}, fmt.Errorf("nack: %w", err)
 	}
 	if len(m.GetErrors()) == 0 {
-		return snapshot.Answer{}, fmt.Errorf("nack: %w: names no resource", ErrProtocol)
+		return snapshot.Answer{}, fmt.Errorf("nack: %w: no rejected resources are listed", ErrProtocol)
 	}
 	a := snapshot.Answer{Nonce: m.GetNonce(), Version: m.GetVersion(), Outcome: resource.Outcome{Pending: pending}}
 	for _, e := range m.GetErrors() {
@@ -123,7 +125,7 @@ func NackFromProto(m *discoveryv1.Nack) (snapshot.Answer, error) {
 	return a, nil
 }
 
-// StatusToProto gives the message for what a proxy observes of itself.
+// StatusToProto converts a proxy's bound ports and status to their wire form.
 func StatusToProto(ports []uint32, s fleet.Status) *discoveryv1.NodeStatus {
 	m := &discoveryv1.NodeStatus{
 		BoundPorts: ports, SvidSerial: s.SVIDSerial, IssuerKeyId: s.IssuerKeyID, SvidNotAfter: timeTo(s.SVIDNotAfter),
@@ -135,7 +137,8 @@ func StatusToProto(ports []uint32, s fleet.Status) *discoveryv1.NodeStatus {
 	return m
 }
 
-// StatusFromProto reads a NodeStatus. It returns an error for a number that is no port.
+// StatusFromProto returns the sorted bound ports and the status in m. It fails if a port is outside
+// 1-65535.
 func StatusFromProto(m *discoveryv1.NodeStatus) ([]uint32, fleet.Status, error) {
 	ports := slices.Clone(m.GetBoundPorts())
 	slices.Sort(ports)
@@ -202,7 +205,7 @@ func refFrom(m *discoveryv1.ResourceRef) (snapshot.Ref, error) {
 func hashFrom(b []byte) (resource.Hash, error) {
 	var h resource.Hash
 	if len(b) != len(h) {
-		return h, fmt.Errorf("%w: hash of %d bytes", ErrProtocol, len(b))
+		return h, fmt.Errorf("%w: invalid hash length of %d bytes", ErrProtocol, len(b))
 	}
 	copy(h[:], b)
 	return h, nil

@@ -1,17 +1,15 @@
-// Package discovery is what both ends of the discovery channel share: the wire
-// version, the cutting of snapshots and inventories into chunks and their assembly,
-// and the conversions between messages and values. It opens no connection and keeps
-// no state between messages but that of an assembly. Snapshots enter as values and
-// leave as messages on the server's side, the other way round on the client's.
+// Package discovery contains the protocol code shared by the controller and the proxies: the wire
+// version, chunking and reassembly of snapshots and inventories, and conversions between protobuf
+// messages and model types. It performs no I/O, and only the assemblers keep state.
 package discovery
 
 import "errors"
 
-// WireVersion is the version of the protocol. Both ends must have the same.
+// WireVersion is the protocol version. The client and server versions must match exactly.
 const WireVersion = 1
 
-// MaxMessage is the most bytes that one encoded message may have, in either direction.
+// MaxMessage is the maximum size in bytes of an encoded message in either direction.
 const MaxMessage = 1 << 20
 
-// ErrProtocol is returned for messages that a correct peer does not send.
+// ErrProtocol is returned for a message that violates the protocol.
 var ErrProtocol = errors.New("protocol violation")

@@ -71,7 +71,7 @@ func receive(a *discovery.Assembler, chunks []*discoveryv1.Snapshot) (snapshot.S
 	return snapshot.Snapshot{}, errors.New("not done with the last chunk")
 }
 
-func TestWhatIsCutIsAssembled(t *testing.T) {
+func TestSnapshotChunksRoundTrip(t *testing.T) {
 	gw := object.Key{Kind: object.Gateway, Namespace: "infra", Name: "edge"}
 	many := make([]*resource.Resource, 0, 300)
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -88,13 +88,13 @@ func TestWhatIsCutIsAssembled(t *testing.T) {
 	}
 	mark := resource.Watermark{Epoch: 3, Positions: map[string]uint64{"gateways": 17}}
 	tests := map[string]resource.Update{
-		"nothing":                                {Version: "v", Mark: mark},
-		"a full world of many sizes":             {Version: "v", Mark: mark, Full: true, Changed: many},
-		"removals that take several chunks":      {Version: "v", Mark: mark, Changed: many[:1], Removed: removed},
-		"a resource of many chunks":              {Version: "v", Changed: []*resource.Resource{res(t, "giant", 5<<20+13)}},
-		"resources about as large as a chunk":    {Version: "v", Changed: around(t, discovery.MaxMessage)},
-		"an empty resource between large ones":   {Version: "v", Changed: []*resource.Resource{res(t, "a", 2<<20), res(t, "b", 0), res(t, "c", 2<<20)}},
-		"a position far along in many resources": {Version: "v", Mark: long(), Changed: many[:3]},
+		"nothing": {Version: "v", Mark: mark},
+		"a full snapshot with mixed resource sizes": {Version: "v", Mark: mark, Full: true, Changed: many},
+		"removals that take several chunks":         {Version: "v", Mark: mark, Changed: many[:1], Removed: removed},
+		"a resource of many chunks":                 {Version: "v", Changed: []*resource.Resource{res(t, "giant", 5<<20+13)}},
+		"resources about as large as a chunk":       {Version: "v", Changed: around(t, discovery.MaxMessage)},
+		"an empty resource between large ones":      {Version: "v", Changed: []*resource.Resource{res(t, "a", 2<<20), res(t, "b", 0), res(t, "c", 2<<20)}},
+		"a large watermark":                         {Version: "v", Mark: long(), Changed: many[:3]},
 	}
 	for name, u := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -106,9 +106,9 @@ func TestWhatIsCutIsAssembled(t *testing.T) {
 			if diff := cmp.Diff(in, out, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(resource.Resource{}, "Payload")); diff != "" {
 				t.Fatalf("(-sent +assembled):\n%.2000s", diff)
 			}
-			for i, r := range out.Changed { // apart: cmp is slow on large slices
+			for i, r := range out.Changed { // compared separately, because cmp is slow on large slices
 				if !bytes.Equal(r.Payload, in.Changed[i].Payload) {
-					t.Errorf("the payload of %s arrived different", r.Name)
+					t.Errorf("the payload of %s was corrupted", r.Name)
 				}
 			}
 		})
@@ -156,22 +156,22 @@ func TestOriginsAreBoundedOnTheWire(t *testing.T) {
 	}
 }
 
-func TestAssemblerRefusesWhatNoServerSends(t *testing.T) {
+func TestAssemblerRejectsProtocolViolations(t *testing.T) {
 	good := func() []*discoveryv1.Snapshot {
 		return send(t, snapshot.Snapshot{Nonce: 2, Update: resource.Update{
 			Version: "v", Changed: []*resource.Resource{res(t, "a", 10), res(t, "b", 3<<20)}, Removed: []resource.Name{{TypeURL: "t", Name: "gone"}},
 		}})
 	}
 	tests := map[string]func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot{
-		"a payload that is not of its hash": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"payload does not match its hash": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			c[0].Resources[0].Payload[3] ^= 1
 			return c
 		},
-		"a continued payload that is not of its hash": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"fragmented payload does not match its hash": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			c[2].Resources[0].Payload[3] ^= 1
 			return c
 		},
-		"a hash of another length": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"invalid hash length": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			c[0].Resources[0].Hash = c[0].Resources[0].Hash[:20]
 			return c
 		},
@@ -183,7 +183,7 @@ func TestAssemblerRefusesWhatNoServerSends(t *testing.T) {
 			c[1].Nonce++
 			return c
 		},
-		"a chunk that changes its mind about full": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"Full flag differs between chunks": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			c[1].Full = true
 			return c
 		},
@@ -206,7 +206,7 @@ func TestAssemblerRefusesWhatNoServerSends(t *testing.T) {
 			c[0].Resources[0].Name = ""
 			return c
 		},
-		"one name twice": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"duplicate resource": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			c[0].Resources = append(c[0].Resources, c[0].Resources[0])
 			return c
 		},
@@ -216,21 +216,21 @@ func TestAssemblerRefusesWhatNoServerSends(t *testing.T) {
 			last.Removed = append(last.Removed, &discoveryv1.ResourceName{TypeUrl: r.TypeUrl, Name: r.Name})
 			return c
 		},
-		"a full snapshot that removes": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"full snapshot with removals": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			for _, m := range c {
 				m.Full = true
 			}
 			return c
 		},
-		"another resource within one that goes on": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"fragments of different resources are interleaved": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			c[2].Resources[0].Name = "z"
 			return c
 		},
-		"an end within a resource": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"last chunk leaves a resource incomplete": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			c[1].Last = true
 			return c
 		},
-		"a part without content": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
+		"empty fragment": func(c []*discoveryv1.Snapshot) []*discoveryv1.Snapshot {
 			c[2].Resources[0].Payload = nil
 			return c
 		},
@@ -245,7 +245,7 @@ func TestAssemblerRefusesWhatNoServerSends(t *testing.T) {
 	for name, spoil := range tests {
 		t.Run(name, func(t *testing.T) {
 			if _, err := receive(&discovery.Assembler{Limit: 5 << 20}, good()); err != nil {
-				t.Fatalf("unspoilt: %v", err)
+				t.Fatalf("valid snapshot: %v", err)
 			}
 			a := discovery.Assembler{Limit: 5 << 20}
 			var err error
@@ -283,16 +283,16 @@ func TestInventory(t *testing.T) {
 		}
 	}
 	if !slices.Equal(refs, got) || chunks < 2 { // cmp is slow on large slices
-		t.Errorf("%d references of %d arrived equal in %d chunks", len(got), len(refs), chunks)
+		t.Errorf("inventory differs or was not split: got %d of %d references in %d chunks", len(got), len(refs), chunks)
 	}
 
 	ref := &discoveryv1.ResourceRef{TypeUrl: "t", Name: "n", Hash: make([]byte, 32)}
 	bad := map[string]*discoveryv1.Inventory{
-		"one name twice":       {Resources: []*discoveryv1.ResourceRef{ref, ref}, Last: true},
-		"a chunk without end":  {},
-		"a hash of 3 bytes":    {Resources: []*discoveryv1.ResourceRef{{TypeUrl: "t", Name: "n", Hash: []byte("abc")}}, Last: true},
-		"more than the limit":  {Resources: []*discoveryv1.ResourceRef{{TypeUrl: "t", Name: strings.Repeat("n", 300), Hash: make([]byte, 32)}}, Last: true},
-		"a name without types": {Resources: []*discoveryv1.ResourceRef{{Name: "n", Hash: make([]byte, 32)}}, Last: true},
+		"duplicate resource":    {Resources: []*discoveryv1.ResourceRef{ref, ref}, Last: true},
+		"empty non-final chunk": {},
+		"a hash of 3 bytes":     {Resources: []*discoveryv1.ResourceRef{{TypeUrl: "t", Name: "n", Hash: []byte("abc")}}, Last: true},
+		"more than the limit":   {Resources: []*discoveryv1.ResourceRef{{TypeUrl: "t", Name: strings.Repeat("n", 300), Hash: make([]byte, 32)}}, Last: true},
+		"missing type URL":      {Resources: []*discoveryv1.ResourceRef{{Name: "n", Hash: make([]byte, 32)}}, Last: true},
 	}
 	for name, m := range bad {
 		t.Run(name, func(t *testing.T) {
@@ -318,19 +318,19 @@ func TestScopes(t *testing.T) {
 		"absent":            nil,
 		"zero":              discovery.ScopeToProto(scope.Scope{}),
 		"empty":             {},
-		"an unnamed one":    {Scope: &discoveryv1.Scope_Gateway_{Gateway: &discoveryv1.Scope_Gateway{Namespace: "ns"}}},
+		"without name":      {Scope: &discoveryv1.Scope_Gateway_{Gateway: &discoveryv1.Scope_Gateway{Namespace: "ns"}}},
 		"without namespace": {Scope: &discoveryv1.Scope_Gateway_{Gateway: &discoveryv1.Scope_Gateway{Name: "gw"}}},
 	}
 	for name, m := range bad {
 		t.Run(name, func(t *testing.T) {
 			if s, err := discovery.ScopeFromProto(m); !errors.Is(err, scope.ErrInvalid) {
-				t.Errorf("gives %s, %v; want it refused", s, err)
+				t.Errorf("got %s, %v; want ErrInvalid", s, err)
 			}
 		})
 	}
 }
 
-func TestAnswersAndStatusComeBack(t *testing.T) {
+func TestAckNackAndStatusRoundTrip(t *testing.T) {
 	n := resource.Name{TypeURL: "t", Name: "n"}
 	ack := snapshot.Answer{Nonce: 4, Version: "v", Outcome: resource.Outcome{Pending: []resource.Name{n}}}
 	if got, err := discovery.AckFromProto(discovery.AnswerToProto(ack).GetAck()); err != nil || !cmp.Equal(got, ack) {
@@ -342,7 +342,7 @@ func TestAnswersAndStatusComeBack(t *testing.T) {
 		t.Errorf("nack: %v %s", err, cmp.Diff(nack, got))
 	}
 	if _, err := discovery.NackFromProto(&discoveryv1.Nack{Nonce: 1, Version: "v"}); !errors.Is(err, discovery.ErrProtocol) {
-		t.Errorf("a nack that names nothing: error %v", err)
+		t.Errorf("Nack without resources: got %v, want ErrProtocol", err)
 	}
 	st := fleet.Status{
 		SVIDSerial: "1f", IssuerKeyID: "aa", SVIDNotAfter: time.Unix(9, 0).UTC(), MountedRoots: []string{"x"}, PushedRoots: []string{"x"},
@@ -362,7 +362,7 @@ func TestAnswersAndStatusComeBack(t *testing.T) {
 	}
 }
 
-// FuzzAssembler: whatever arrives, it is refused or its hashes hold; nothing panics.
+// FuzzAssembler checks that no input causes a panic or yields a snapshot without a version or nonce.
 func FuzzAssembler(f *testing.F) {
 	for _, c := range send(f, snapshot.Snapshot{Nonce: 1, Update: resource.Update{Version: "v", Changed: []*resource.Resource{res(f, "a", 10)}}}) {
 		b, err := proto.Marshal(c)

@@ -7,38 +7,38 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// Gateways knows the dedicated Gateways.
+// Gateways looks up dedicated Gateways.
 type Gateways interface {
-	// HasAccount reports whether a live dedicated Gateway of ours in the namespace runs
-	// under the service account {gateway}-{class}.
+	// HasAccount reports whether account is the ServiceAccount ({gateway}-{class}) of a dedicated
+	// Gateway that this controller manages in the namespace.
 	HasAccount(namespace, account string) bool
 }
 
-// Owners knows whose pods are.
+// Owners verifies pod ownership.
 type Owners interface {
-	// Owned returns nil if the workload's pod is one of those that run the proxies of the
-	// dedicated Gateway under whose account it runs, svid.ErrNotAllowed if it is another
-	// one; any other error says that it cannot be known now.
+	// Owned returns nil if the workload's pod is a proxy of the dedicated Gateway whose ServiceAccount
+	// it uses, and svid.ErrNotAllowed if it is not. Any other error means that ownership could not be
+	// determined.
 	Owned(ctx context.Context, w svid.Workload) error
 }
 
-// AllowList says who may have an SVID: the shared proxies of the release, and the
-// proxies of live dedicated Gateways.
+// AllowList allows SVIDs for the release's shared proxies and for the proxies of existing dedicated
+// Gateways.
 type AllowList struct {
 	ReleaseNamespace string
-	Gateways         Gateways // nil: there are no dedicated Gateways
-	// Owners has the last word on proxies of dedicated Gateways. Nil: who has such an account
-	// is one, as where no pods are.
+	Gateways         Gateways // nil if there are no dedicated Gateways
+	// Owners verifies that a pod belongs to its dedicated Gateway. If nil, as in standalone mode,
+	// using the Gateway's ServiceAccount is sufficient.
 	Owners Owners
 }
 
-// Allow returns nil or svid.ErrNotAllowed. The controller's own ID is never given out,
-// whatever a Gateway may be called: with it one could pose as the controller.
+// Allow implements Allower. It never allows the controller's own ID, even if a Gateway's
+// ServiceAccount has that name, because the holder could impersonate the controller.
 func (l AllowList) Allow(ctx context.Context, w svid.Workload) error {
 	release := w.Namespace == l.ReleaseNamespace
 	switch {
 	case release && w.ServiceAccount == svid.ControllerAccount:
-		return fmt.Errorf("%w: it is the controller's", svid.ErrNotAllowed)
+		return fmt.Errorf("%w: the ServiceAccount is reserved for the controller", svid.ErrNotAllowed)
 	case release && w.ServiceAccount == svid.SharedProxyAccount:
 		return nil
 	case l.Gateways != nil && l.Gateways.HasAccount(w.Namespace, w.ServiceAccount):
@@ -47,5 +47,5 @@ func (l AllowList) Allow(ctx context.Context, w svid.Workload) error {
 		}
 		return l.Owners.Owned(ctx, w)
 	}
-	return fmt.Errorf("%w: no shared proxy and no live dedicated Gateway", svid.ErrNotAllowed)
+	return fmt.Errorf("%w: the ServiceAccount belongs to neither the shared proxies nor an existing dedicated Gateway", svid.ErrNotAllowed)
 }

@@ -14,23 +14,23 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// keep is how many issuances, and how many refusals, are remembered.
+// auditCapacity is the number of entries in each of the audit log's two ring buffers.
 const keep = 512
 
-// Result is how a request ended.
+// Result is the outcome of a bootstrap request.
 type Result string
 
-// The results.
+// Outcomes of a bootstrap request.
 const (
 	Issued  Result = "issued"
-	Refused Result = "refused" // the caller's doing
-	Failed  Result = "failed"  // ours
+	Refused Result = "refused" // client error
+	Failed  Result = "failed"  // server error
 )
 
-// Reason is why nothing was issued. Reasons are metric labels.
+// Reason explains why no SVID was issued. It is used as a metric label value.
 type Reason string
 
-// The reasons.
+// Reasons for a rejected or failed request.
 const (
 	ReasonRateLimited     Reason = "RateLimited"
 	ReasonTooLarge        Reason = "TooLarge"
@@ -45,21 +45,21 @@ const (
 	ReasonInternal        Reason = "Internal"
 )
 
-// flood reports whether anybody can cause the reason without limit, before any work was
-// done. Such refusals are counted each and told of together.
+// floodable reports whether an unauthenticated caller can trigger the reason at an unlimited rate. The
+// metric counts every such rejection, but logs and audit entries are aggregated.
 func (r Reason) flood() bool {
 	return r == ReasonRateLimited || r == ReasonTooLarge || r == ReasonMalformed
 }
 
-// Entry is one line of the audit. It never holds a token, a request or a key.
+// Entry is an audit record. It never contains a token, a CSR or a key.
 type Entry struct {
 	Time     time.Time `json:"time"`
 	Result   Result    `json:"result"`
 	Reason   Reason    `json:"reason,omitempty"`
 	Error    string    `json:"error,omitempty"`
-	Count    int       `json:"count"` // how many the entry stands for, at least 1
+	Count    int       `json:"count"` // number of requests aggregated in this entry, at least 1
 	Addr     string    `json:"addr"`
-	Identity string    `json:"identity,omitempty"` // empty: none was proved
+	Identity string    `json:"identity,omitempty"` // empty if the caller was not authenticated
 	Pod      string    `json:"pod,omitempty"`
 	PodUID   string    `json:"podUID,omitempty"`
 	Node     string    `json:"node,omitempty"`
@@ -68,22 +68,23 @@ type Entry struct {
 	KeyID    string    `json:"keyID,omitempty"`
 }
 
-// Events is told of rejected bootstraps, for an Event BootstrapRejected each.
+// Events records BootstrapRejected Kubernetes Events.
 type Events interface {
-	// BootstrapRejected must not block. It is called at most once a minute for each
-	// principal and reason, and 60 times a minute in all; e.Count says for how many.
+	// BootstrapRejected must not block. It is called at most once per minute for each principal and
+	// reason, and at most 60 times per minute in total. e.Count is the number of aggregated
+	// rejections.
 	BootstrapRejected(principal string, e Entry)
 }
 
-// audit counts, logs and remembers how requests ended.
+// audit records request outcomes in a metric, the log and memory.
 type audit struct {
 	log    *slog.Logger
 	events Events
 	total  *prometheus.CounterVec
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	issued  ring
-	refused ring // apart, so that no flood of refusals pushes out what was issued
+	refused ring // separate, so that a flood of rejections cannot evict issuance records
 	rejects aggregate
 }
 
@@ -91,7 +92,7 @@ func newAudit(log *slog.Logger, events Events, reg prometheus.Registerer) (*audi
 	a := &audit{
 		log: log, events: events, rejects: aggregate{last: map[rejection]*told{}},
 		total: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "coxswain_discovery_bootstrap_total", Help: "Bootstrap requests by how they ended and why.",
+			Name: "coxswain_discovery_bootstrap_total", Help: "Bootstrap requests by result and reason.",
 		}, []string{"result", "reason"}),
 	}
 	if reg != nil {
@@ -102,7 +103,7 @@ func newAudit(log *slog.Logger, events Events, reg prometheus.Registerer) (*audi
 	return a, nil
 }
 
-// record takes one request's end; source is where it came from, without the port.
+// record records the outcome of one request. source is the client address without the port.
 func (a *audit) record(ctx context.Context, source string, e Entry) {
 	a.total.WithLabelValues(string(e.Result), string(e.Reason)).Inc()
 	e.Count = 1
@@ -148,13 +149,13 @@ func (a *audit) write(ctx context.Context, e Entry) {
 	who = append(who, slog.String(logkey.Reason, string(e.Reason)),
 		slog.String(logkey.Error, e.Error), slog.Int(logkey.Count, e.Count))
 	if e.Result == Failed {
-		a.log.LogAttrs(ctx, slog.LevelError, "bootstrap not possible", who...)
+		a.log.LogAttrs(ctx, slog.LevelError, "bootstrap failed", who...)
 		return
 	}
-	a.log.LogAttrs(ctx, slog.LevelWarn, "bootstrap refused", who...)
+	a.log.LogAttrs(ctx, slog.LevelWarn, "bootstrap rejected", who...)
 }
 
-// entries returns what is remembered, oldest first.
+// entries returns the stored audit records, oldest first.
 func (a *audit) entries() []Entry {
 	a.mu.Lock()
 	out := append(a.issued.list(), a.refused.list()...)
@@ -163,10 +164,10 @@ func (a *audit) entries() []Entry {
 	return out
 }
 
-// ring holds the last keep entries.
+// ring is a ring buffer of the last auditCapacity entries.
 type ring struct {
 	entries []Entry
-	next    int // where the next goes once entries is full: the oldest
+	next    int // index of the oldest entry, which is overwritten next once the buffer is full
 }
 
 func (r *ring) add(e Entry) {
@@ -180,36 +181,37 @@ func (r *ring) add(e Entry) {
 
 func (r *ring) list() []Entry { return append(slices.Clone(r.entries[r.next:]), r.entries[:r.next]...) }
 
-// rejection is what is told of once a minute.
+// rejection is the key by which rejected requests are aggregated.
 type rejection struct {
 	principal string
 	reason    Reason
 }
 
-// The bounds of what is told of rejections.
+// Rate limits for reporting rejections.
 const (
 	tellEvery = time.Minute
-	tellMost  = 60 // in tellEvery
+	tellMost  = 60 // per reportInterval
 )
 
 type told struct {
 	at    time.Time
-	since int // rejections that were not told of since
+	since int // rejections suppressed since the last report
 }
 
-// aggregate decides which rejections are told of. Only what was told of is remembered,
-// and for a minute only unless more came: it never holds more than 3 * tellMost.
+// aggregator rate-limits reports of rejections. It tracks only keys that were reported within the last
+// three windows, so it never holds more than 3*maxReports entries.
 type aggregate struct {
 	last   map[rejection]*told
-	window time.Time // when the current minute began
-	count  int       // told of in it
+	window time.Time // start of the current one-minute window
+	count  int       // reports made in the current window
 }
 
-// admit returns 0, or for how many rejections of the kind the caller is to tell now.
+// admit counts a rejection. It returns the number of rejections with this key to report now, or 0 if
+// the report is suppressed.
 func (g *aggregate) admit(r rejection, now time.Time) int {
 	if now.Sub(g.window) >= tellEvery {
 		g.window, g.count = now, 0
-		for k, t := range g.last { // what is older than the window before
+		for k, t := range g.last { // drop entries older than the previous window
 			if now.Sub(t.at) >= 2*tellEvery {
 				delete(g.last, k)
 			}

@@ -10,16 +10,16 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Limits bound what callers may cost. Zero fields have the defaults.
+// Limits bounds the server resources that clients can use. Zero fields take their defaults.
 type Limits struct {
-	SourceRate  rate.Limit    // requests a second of one source; default 5
+	SourceRate  rate.Limit    // requests per second per source; default 5
 	SourceBurst int           // default 20
-	GlobalRate  rate.Limit    // requests a second of all; default 100
+	GlobalRate  rate.Limit    // requests per second in total; default 100
 	GlobalBurst int           // default 200
-	Sources     int           // sources that are remembered, the least recent forgotten; default 4096
+	Sources     int           // capacity of the LRU cache of per-source buckets; default 4096
 	Handshake   time.Duration // from accept to the end of the handshake; default 10s
-	RPC         time.Duration // for one request, once it has arrived; default 10s
-	Connection  time.Duration // age at which a connection is told to end; it is cut after RPC more; default 30s
+	RPC         time.Duration // timeout for handling a received request; default 10s
+	Connection  time.Duration // maximum connection age, followed by a grace period of RPC; default 30s
 }
 
 func (l Limits) withDefaults() Limits {
@@ -49,7 +49,7 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
-// limiter holds one bucket for all and one for each source.
+// limiter holds a global token bucket and one bucket per source.
 type limiter struct {
 	limits Limits
 	global *rate.Limiter
@@ -71,9 +71,9 @@ func newLimiter(l Limits) *limiter {
 	}
 }
 
-// wait takes one request from both buckets and returns 0, or takes none and returns how
-// long the source is to wait. The source's own is asked first, so that one source
-// cannot drain what is for all.
+// reserve takes a token from both the source's bucket and the global bucket and returns 0. If either
+// is empty, it takes nothing and returns the time to wait. The source's bucket is checked first, so
+// that one source cannot drain the global bucket.
 func (l *limiter) wait(source string, now time.Time) time.Duration {
 	own := l.bucket(source).ReserveN(now, 1)
 	if d := own.DelayFrom(now); d > 0 {
@@ -89,8 +89,8 @@ func (l *limiter) wait(source string, now time.Time) time.Duration {
 	return 0
 }
 
-// waitAlone takes one request from the source's own bucket and returns 0, or takes none and
-// returns how long the source is to wait. It is for sources of which there are few.
+// reserveSourceOnly is like reserve but bypasses the global bucket. Use it only for a small, known set
+// of sources.
 func (l *limiter) waitAlone(source string, now time.Time) time.Duration {
 	own := l.bucket(source).ReserveN(now, 1)
 	d := own.DelayFrom(now)
@@ -116,8 +116,8 @@ func (l *limiter) bucket(source string) *rate.Limiter {
 	return b.Limiter
 }
 
-// sourceOf is what counts as one source: an IPv4 address, or an IPv6 network of 64
-// bits, of which a single host may use all addresses.
+// sourceOf returns the rate limit key for addr: the IPv4 address, or the IPv6 /64 prefix, because a
+// single host can use every address in its /64.
 func sourceOf(addr net.Addr) string {
 	if addr == nil {
 		return ""
@@ -130,6 +130,6 @@ func sourceOf(addr net.Addr) string {
 	if ip.Is4() {
 		return ip.String()
 	}
-	p, _ := ip.Prefix(64) // 64 is never too long for IPv6
+	p, _ := ip.Prefix(64) // cannot fail for an IPv6 address
 	return p.String()
 }

@@ -54,12 +54,12 @@ func controller(t testing.TB) svid.ID {
 	return id
 }
 
-// gateways is the set of dedicated Gateways' accounts, as namespace/account.
+// gateways is a set of dedicated Gateway ServiceAccounts, keyed by namespace/name.
 type gateways map[string]bool
 
 func (g gateways) HasAccount(namespace, account string) bool { return g[namespace+"/"+account] }
 
-// rig is the real bootstrap path on loopback: CA, token file, server, TLS.
+// rig runs a bootstrap server on loopback with a real CA, token file and TLS.
 type rig struct {
 	t      testing.TB
 	ca     *ca.Authority
@@ -68,7 +68,7 @@ type rig struct {
 	tokens string // the token file's path
 	log    *logs
 	reg    *prometheus.Registry
-	stop   func() // stops serving and waits; may be called once more
+	stop   func() // stops the server and waits for it; idempotent
 }
 
 type logs struct {
@@ -88,7 +88,7 @@ func (l *logs) String() string {
 	return l.buf.String()
 }
 
-// run runs f until the test ends and has it end without error.
+// run runs f until the test ends, and fails the test if f returns an error.
 func run(t testing.TB, f func(context.Context) error) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -164,7 +164,7 @@ func clientTLS(t testing.TB, a *ca.Authority) *tls.Config {
 	return conf
 }
 
-// dial connects as a client does that trusts our root.
+// dial returns a client that trusts the rig's CA.
 func (r *rig) dial(opts ...grpc.DialOption) discoveryv1.DiscoveryClient {
 	r.t.Helper()
 	return discoveryv1.NewDiscoveryClient(r.conn(clientTLS(r.t, r.ca), opts...))
@@ -181,7 +181,7 @@ func (r *rig) conn(conf *tls.Config, opts ...grpc.DialOption) *grpc.ClientConn {
 	return conn
 }
 
-// soon bounds one call; a test that reaches it has failed.
+// callContext returns a context whose timeout only guards against a hung call.
 func soon(t testing.TB) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -245,13 +245,12 @@ func (r *rig) counts() map[string]float64 {
 	return out
 }
 
-// await repeats look until it is satisfied: for what the server does after the client
-// has its answer.
+// await polls cond until it is true. Use it for work that the server does after responding.
 func await(t testing.TB, what string, look func() bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); !look(); {
 		if time.Now().After(end) {
-			t.Fatalf("never: %s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 		<-time.After(time.Millisecond)
 	}

@@ -20,20 +20,20 @@ import (
 )
 
 const (
-	// Of connections: a pod needs one, for a moment. One costs some 50 KiB.
+	// A pod needs one short-lived connection, which uses about 50 KiB of memory.
 	maxConnections = 2048
 	maxOfAddress   = 128
-	maxRequest     = 64 << 10        // bytes of one message
-	maxHeaders     = 8 << 10         // bytes of one header list
-	maxStreams     = 4               // at once on one connection
-	stopWithin     = 3 * time.Second // for requests in flight when we stop
+	maxRequest     = 64 << 10        // bytes per message
+	maxHeaders     = 8 << 10         // bytes per header list
+	maxStreams     = 4               // concurrent streams per connection
+	stopWithin     = 3 * time.Second // time for in-flight requests to finish at shutdown
 )
 
-// ErrInsecure is returned for a listener that would accept less than TLS 1.3.
-var ErrInsecure = errors.New("bootstrap listener without TLS 1.3")
+// ErrInsecure is returned for a TLS configuration that allows versions below 1.3.
+var ErrInsecure = errors.New("bootstrap listener requires TLS 1.3")
 
-// Serve answers callers of lis until ctx is done, then returns nil; it closes lis. Each
-// connection handshakes in a goroutine of its own, under the deadline Limits.Handshake.
+// Serve serves requests on lis until ctx is done, then returns nil. It always closes lis. Each
+// handshake runs in its own goroutine and times out after Limits.Handshake.
 func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) error {
 	if conf == nil || conf.MinVersion < tls.VersionTLS13 {
 		_ = lis.Close()
@@ -45,8 +45,8 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 		grpc.MaxRecvMsgSize(maxRequest),
 		grpc.MaxHeaderListSize(maxHeaders),
 		grpc.MaxConcurrentStreams(maxStreams),
-		// A caller has one request. What stays is ended by age, also while it keeps a request
-		// unfinished: no handler runs, and no deadline, before the message has arrived.
+		// A client needs only one request, so limit the connection age. This also disconnects clients
+		// that never finish sending a request, for which no handler or RPC timeout has started.
 		grpc.KeepaliveParams(keepalive.ServerParameters{
 			MaxConnectionIdle: s.cfg.Limits.Connection, MaxConnectionAge: s.cfg.Limits.Connection, MaxConnectionAgeGrace: s.cfg.Limits.RPC,
 		}),
@@ -57,13 +57,13 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 	}
 	g := grpc.NewServer(options...)
 	desc := discoveryv1.Discovery_ServiceDesc
-	desc.Streams = nil // so that Stream does not exist here
+	desc.Streams = nil // do not expose the Stream RPC on this listener
 	g.RegisterService(&desc, s)
 
 	return listen.Serve(ctx, g, connlimit.New(lis, maxConnections, maxOfAddress), stopWithin)
 }
 
-// unhandled audits requests that gRPC itself refuses, before our handler has seen them.
+// unhandled audits requests that gRPC rejects before they reach the handler.
 type unhandled struct{ s *Server }
 
 // TagRPC implements stats.Handler.
@@ -85,7 +85,7 @@ func (u unhandled) HandleRPC(ctx context.Context, st stats.RPCStats) {
 	case codes.Internal:
 		e.Reason = ReasonMalformed
 	default:
-		return // went away, or called what does not exist
+		return // the client disconnected or called an unknown method
 	}
 	u.s.audit.record(ctx, c.source, e)
 }

@@ -34,11 +34,11 @@ func dialTCP(t testing.TB, addr string) net.Conn {
 	return conn
 }
 
-// stalled are connections whose peers never go on, each at another point.
+// stalled opens connections that each stall at a different stage of the handshake.
 func stalled(t testing.TB, r *rig) map[string]net.Conn {
 	t.Helper()
 	silent, half := dialTCP(t, r.addr), dialTCP(t, r.addr)
-	if _, err := half.Write([]byte{0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc}); err != nil { // a ClientHello begins
+	if _, err := half.Write([]byte{0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc}); err != nil { // the start of a ClientHello
 		t.Fatal(err)
 	}
 	conf := clientTLS(t, r.ca)
@@ -50,7 +50,7 @@ func stalled(t testing.TB, r *rig) map[string]net.Conn {
 	return map[string]net.Conn{"silent": silent, "half a hello": half, "TLS and then nothing": noPreface}
 }
 
-func TestStalledHandshakesHoldUpNobody(t *testing.T) {
+func TestStalledHandshakesDoNotBlockOtherClients(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	for range 50 {
@@ -58,14 +58,14 @@ func TestStalledHandshakesHoldUpNobody(t *testing.T) {
 	}
 	stalled(t, r)
 	if _, err := r.dial().Bootstrap(soon(t), request(t, e.Token)); err != nil {
-		t.Errorf("beside stalled handshakes: %v", err)
+		t.Errorf("Bootstrap while other handshakes are stalled: %v", err)
 	}
 }
 
-func TestStalledHandshakesAreCut(t *testing.T) {
+func TestStalledHandshakesTimeOut(t *testing.T) {
 	r := newRig(t, func(c *bootstrap.Config) { c.Limits.Handshake = 100 * time.Millisecond })
 	for name, conn := range stalled(t, r) {
-		// A server that gives up closes; one that waits lets our own minute pass.
+		// The read reaches its one-minute deadline only if the server keeps the connection open.
 		if _, err := io.Copy(io.Discard, conn); errors.Is(err, context.DeadlineExceeded) || isTimeout(err) {
 			t.Errorf("%s: still open", name)
 		}
@@ -77,8 +77,8 @@ func isTimeout(err error) bool {
 	return errors.As(err, &ne) && ne.Timeout()
 }
 
-// A caller that begins a request and never ends it is no handler's, so no deadline of an RPC finds it.
-func TestAnUnfinishedRequestIsCut(t *testing.T) {
+// An incomplete request never reaches the handler, so the RPC timeout does not apply to it.
+func TestIncompleteRequestIsDisconnected(t *testing.T) {
 	r := newRig(t, func(c *bootstrap.Config) {
 		c.Limits.Connection, c.Limits.RPC = 100*time.Millisecond, 100*time.Millisecond
 	})
@@ -92,10 +92,10 @@ func TestAnUnfinishedRequestIsCut(t *testing.T) {
 	wantCode(t, err, codes.Unavailable)
 }
 
-func TestStoppingWaitsForNoStranger(t *testing.T) {
+func TestShutdownDoesNotWaitForStalledClients(t *testing.T) {
 	r := newRig(t, func(c *bootstrap.Config) { c.Limits.Handshake = time.Hour })
 	conns := stalled(t, r)
-	r.stop() // returns, or the test's own time limit ends it
+	r.stop() // blocks until the test times out if shutdown waits for the handshakes
 	for name, conn := range conns {
 		if _, err := io.Copy(io.Discard, conn); isTimeout(err) {
 			t.Errorf("%s: still open", name)
@@ -106,7 +106,7 @@ func TestStoppingWaitsForNoStranger(t *testing.T) {
 	}
 }
 
-func TestAPlaintextClientGetsNothing(t *testing.T) {
+func TestPlaintextClientIsRejected(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	conn, err := grpc.NewClient("passthrough:///"+r.addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -122,17 +122,17 @@ func TestAPlaintextClientGetsNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		answer, _ := io.ReadAll(raw)
-		// crypto/tls tells an HTTP client so; to the rest it sends at most an alert.
+		// The only acceptable responses are a TLS alert (7 bytes) and an HTTP 400.
 		if len(answer) > 7 && !strings.HasPrefix(string(answer), "HTTP/1.0 400") {
 			t.Errorf("%q was answered with %q", hello, answer)
 		}
 	}
 	if n := len(r.server.Audit()); n != 0 {
-		t.Errorf("%d requests came through", n)
+		t.Errorf("%d requests reached the handler, want 0", n)
 	}
 }
 
-func TestClientsThatMustNotConnect(t *testing.T) {
+func TestIncompatibleTLSClientsCannotConnect(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	otherRoot := newCA(t)
@@ -144,9 +144,9 @@ func TestClientsThatMustNotConnect(t *testing.T) {
 	}
 	otherID := tlsconfig.TLSClientConfig(x509bundle.FromX509Authorities(domain(t), r.ca.Roots().Certificates()), tlsconfig.AuthorizeID(other))
 	for name, conf := range map[string]*tls.Config{
-		"TLS 1.2":                       old,
-		"one that trusts another root":  clientTLS(t, otherRoot),
-		"one that wants another server": otherID,
+		"TLS 1.2":                              old,
+		"client trusts a different CA":         clientTLS(t, otherRoot),
+		"client expects a different server ID": otherID,
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := discoveryv1.NewDiscoveryClient(r.conn(conf)).Bootstrap(soon(t), request(t, e.Token))
@@ -161,11 +161,11 @@ func TestClientsThatMustNotConnect(t *testing.T) {
 		t.Errorf("HTTP/1.1 was answered with %q", answer)
 	}
 	if n := len(r.server.Audit()); n != 0 {
-		t.Errorf("%d requests came through", n)
+		t.Errorf("%d requests reached the handler, want 0", n)
 	}
 }
 
-func TestServeRefusesWeakTLS(t *testing.T) {
+func TestServeRejectsWeakTLSConfig(t *testing.T) {
 	r := newRig(t, nil)
 	weak := r.ca.ServerTLS(controller(t))
 	weak.MinVersion = tls.VersionTLS12

@@ -1,8 +1,8 @@
-// Package bootstrap is the server of the Bootstrap RPC: it exchanges a token for an
-// SVID. It authenticates only itself, so everything a caller sends is a stranger's until
-// the token has been attested. Who a token stands for, who may have an SVID, and the
-// signing come in through interfaces; what was issued and what was refused goes out to the
-// audit, the log, a metric and Events.
+// Package bootstrap serves the Bootstrap RPC, which exchanges a token for an SVID.
+//
+// The listener uses server-only TLS, so a request is untrusted until its token has been attested.
+// Attestation, authorization and signing are provided through interfaces. Outcomes are recorded in an
+// in-memory audit log, the process log and a metric, and rejections also in Events.
 package bootstrap
 
 import (
@@ -27,50 +27,50 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// Attester tells who a token stands for.
+// Attester resolves a token to a workload identity.
 type Attester interface {
-	// Attest returns svid.ErrUnauthenticated for a token that proves nobody; any other
-	// error says that it cannot be known now. No error quotes the token.
+	// Attest returns svid.ErrUnauthenticated for an invalid token. Any other error means that the
+	// token could not be checked. Errors must not contain the token.
 	Attest(ctx context.Context, token svid.Token) (svid.Workload, error)
 }
 
-// Recognizer is an Attester that knows its tokens without asking anybody, as one of a file
-// does. Those who have such a token are limited each by themselves: on one machine all
-// callers have one address, and a stranger there must not use up what is theirs.
+// Recognizer is implemented by an Attester that can check tokens locally, for example against a file.
+// Each recognized token gets its own rate limit. In standalone mode all clients share one address, so
+// an unauthenticated client could otherwise exhaust the proxies' limit.
 type Recognizer interface {
-	// Recognizes reports whether the token proves somebody, at the cost of a look-up.
+	// Recognizes reports whether the token is valid. It must be cheap.
 	Recognizes(token svid.Token) bool
 }
 
-// Allower decides who may have an SVID.
+// Allower decides which workloads may receive an SVID.
 type Allower interface {
-	// Allow returns nil, or svid.ErrNotAllowed; any other error says that it cannot be
-	// decided now.
+	// Allow returns nil to allow the workload and svid.ErrNotAllowed to deny it. Any other error means
+	// that no decision could be made.
 	Allow(ctx context.Context, w svid.Workload) error
 }
 
-// Authority signs, and knows the roots to hand out with what it signed.
+// Authority signs SVIDs and provides the trust bundle that is returned with them.
 type Authority interface {
 	// Sign returns svid.ErrUnusable while it cannot sign.
 	Sign(ctx context.Context, req svid.Request) (svid.Issued, error)
 	Roots() svid.Bundle
 }
 
-// Config is what a Server needs.
+// Config configures a Server.
 type Config struct {
 	Attester    Attester              // required
 	Allow       Allower               // required
 	CA          Authority             // required
 	TrustDomain svid.TrustDomain      // required
-	Limits      Limits                // zero: defaults
-	Events      Events                // nil: none
-	Calls       stats.Handler         // is told of requests; nil: none
+	Limits      Limits                // zero fields take their defaults
+	Events      Events                // optional
+	Calls       stats.Handler         // optional gRPC instrumentation
 	Now         func() time.Time      // default time.Now
 	Log         *slog.Logger          // default: none
 	Registerer  prometheus.Registerer // default: no metrics
 }
 
-// Server answers Bootstrap. Every other RPC is unimplemented here.
+// Server implements the Bootstrap RPC. All other RPCs return Unimplemented.
 type Server struct {
 	discoveryv1.UnimplementedDiscoveryServer
 
@@ -79,10 +79,10 @@ type Server struct {
 	audit *audit
 }
 
-// New returns a server that Serve opens to callers.
+// New validates cfg and returns a Server. Call Serve to start it.
 func New(cfg Config) (*Server, error) {
 	if cfg.Attester == nil || cfg.Allow == nil || cfg.CA == nil || cfg.TrustDomain.IsZero() {
-		return nil, errors.New("bootstrap server needs an attester, an allower, a CA and a trust domain")
+		return nil, errors.New("bootstrap server: Attester, Allow, CA and TrustDomain are required")
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -98,7 +98,7 @@ func New(cfg Config) (*Server, error) {
 	return &Server{cfg: cfg, limit: newLimiter(cfg.Limits), audit: a}, nil
 }
 
-// Audit returns the last 512 issuances and the last 512 refusals and failures, oldest first.
+// Audit returns the last 512 issuances and the last 512 rejections or failures, oldest first.
 func (s *Server) Audit() []Entry { return s.audit.entries() }
 
 // Bootstrap implements the RPC.
@@ -113,8 +113,8 @@ func (s *Server) Bootstrap(ctx context.Context, req *discoveryv1.BootstrapReques
 	return resp, err
 }
 
-// exchange does the work, in the order of what it costs and of what it tells: a
-// stranger learns nothing but that the token was not accepted.
+// exchange rate-limits, authenticates and then issues. This order runs the cheapest check first, and
+// reveals nothing to an unauthenticated client except that its token was rejected.
 func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, Entry, error) {
 	token := svid.TokenFromString(req.GetSaToken())
 	if wait := s.wait(source, token); wait > 0 {
@@ -124,15 +124,15 @@ func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.B
 	if errors.Is(err, svid.ErrUnauthenticated) {
 		return nil, refused(ReasonUnauthenticated, err), status.Error(codes.Unauthenticated, "not authenticated")
 	} else if err != nil {
-		return nil, failed(ReasonNoAttestation, err), status.Error(codes.Unavailable, "tokens cannot be reviewed now")
+		return nil, failed(ReasonNoAttestation, err), status.Error(codes.Unavailable, "token review is temporarily unavailable")
 	}
 	resp, e, err := s.issue(ctx, w, req.GetCsrDer())
 	e.Pod, e.PodUID, e.Node = w.Pod.Name, w.Pod.UID, w.Pod.Node
 	return resp, e, err
 }
 
-// wait takes one request of what its caller may have, and returns 0 or how long to wait.
-// A stranger's tokens are worth no bucket: each could be another.
+// reserve applies the rate limit and returns the time to wait, or 0 if the request may proceed.
+// Unrecognized tokens are limited by source, because a client could send a new one each time.
 func (s *Server) wait(source string, token svid.Token) time.Duration {
 	if r, ok := s.cfg.Attester.(Recognizer); ok && r.Recognizes(token) {
 		return s.limit.waitAlone(fmt.Sprintf("token %x", token.Hash()), s.cfg.Now())
@@ -140,17 +140,17 @@ func (s *Server) wait(source string, token svid.Token) time.Duration {
 	return s.limit.wait(source, s.cfg.Now())
 }
 
-// issue signs for a workload that is proved, if it may have an SVID.
+// issue authorizes an authenticated workload and signs its SVID.
 func (s *Server) issue(ctx context.Context, w svid.Workload, csr []byte) (*discoveryv1.BootstrapResponse, Entry, error) {
 	id, err := w.ID(s.cfg.TrustDomain)
-	if err != nil { // an attester that attests what is no account
+	if err != nil { // the attester returned an invalid ServiceAccount name
 		return nil, failed(ReasonInternal, err), status.Error(codes.Internal, "internal error")
 	}
 	as := func(e Entry) Entry { e.Identity = id.String(); return e }
 	if err := s.cfg.Allow.Allow(ctx, w); errors.Is(err, svid.ErrNotAllowed) {
 		return nil, as(refused(ReasonNotAllowed, err)), status.Errorf(codes.PermissionDenied, "%s may not have an SVID", id)
 	} else if err != nil {
-		return nil, as(failed(ReasonNoDecision, err)), status.Error(codes.Unavailable, "rights cannot be decided now")
+		return nil, as(failed(ReasonNoDecision, err)), status.Error(codes.Unavailable, "authorization is temporarily unavailable")
 	}
 	pub, err := svid.ParseCSR(csr)
 	if errors.Is(err, svid.ErrWeakKey) {
@@ -161,7 +161,7 @@ func (s *Server) issue(ctx context.Context, w svid.Workload, csr []byte) (*disco
 	out, err := s.cfg.CA.Sign(ctx, svid.Request{ID: id, Pod: w.Pod, PublicKey: pub})
 	roots := s.cfg.CA.Roots()
 	if errors.Is(err, svid.ErrUnusable) || ctx.Err() != nil || (err == nil && roots.IsZero()) {
-		return nil, as(failed(ReasonCAUnusable, errors.Join(err, ctx.Err()))), status.Error(codes.Unavailable, "the CA cannot sign now")
+		return nil, as(failed(ReasonCAUnusable, errors.Join(err, ctx.Err()))), status.Error(codes.Unavailable, "the CA is temporarily unable to sign")
 	} else if err != nil {
 		return nil, as(failed(ReasonInternal, err)), status.Error(codes.Internal, "internal error")
 	}
@@ -184,7 +184,7 @@ func failed(r Reason, err error) Entry {
 	return e
 }
 
-// retryAfter is RESOURCE_EXHAUSTED with a google.rpc.RetryInfo.
+// retryAfter returns a RESOURCE_EXHAUSTED error with a google.rpc.RetryInfo detail.
 func retryAfter(wait time.Duration) error {
 	st := status.New(codes.ResourceExhausted, "too many requests")
 	if with, err := st.WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(wait)}); err == nil {
@@ -193,7 +193,7 @@ func retryAfter(wait time.Duration) error {
 	return st.Err()
 }
 
-// call is what is known of a request before its message has been read.
+// call holds the request metadata that is available before the message is read.
 type call struct {
 	addr    string
 	source  string

@@ -38,7 +38,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// verify checks what a client received as a client does, and returns its leaf.
+// verify verifies the response's chain against its trust bundle and returns the leaf and its identity.
 func verify(t testing.TB, resp *discoveryv1.BootstrapResponse) (*x509.Certificate, svid.Identity) {
 	t.Helper()
 	roots, inter := x509.NewCertPool(), x509.NewCertPool()
@@ -65,7 +65,7 @@ func verify(t testing.TB, resp *discoveryv1.BootstrapResponse) (*x509.Certificat
 		t.Fatal(err)
 	}
 	if !leaf.NotAfter.Equal(resp.GetNotAfter().AsTime()) {
-		t.Errorf("not after %s in the answer, %s in the leaf", resp.GetNotAfter().AsTime(), leaf.NotAfter)
+		t.Errorf("NotAfter is %s in the response but %s in the leaf", resp.GetNotAfter().AsTime(), leaf.NotAfter)
 	}
 	peer, err := svid.PeerFromCertificate(domain(t), leaf)
 	if err != nil {
@@ -74,7 +74,7 @@ func verify(t testing.TB, resp *discoveryv1.BootstrapResponse) (*x509.Certificat
 	return leaf, peer
 }
 
-func TestAProxyObtainsItsSVIDWhateverItsWireVersion(t *testing.T) {
+func TestBootstrapAcceptsAnyWireVersion(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	client := r.dial()
@@ -86,7 +86,7 @@ func TestAProxyObtainsItsSVIDWhateverItsWireVersion(t *testing.T) {
 			t.Fatal(err)
 		}
 		if resp.GetWireVersion() != discovery.WireVersion {
-			t.Errorf("the server's version is %d in the answer", resp.GetWireVersion())
+			t.Errorf("response has wire version %d, want the server's version", resp.GetWireVersion())
 		}
 		leaf, peer := verify(t, resp)
 		if got := peer.ID.String(); got != "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy" || peer.Pod != e.Identity.Pod {
@@ -107,8 +107,8 @@ func TestAProxyObtainsItsSVIDWhateverItsWireVersion(t *testing.T) {
 	}
 }
 
-// The caller asks, in its request, for everything that it might like to be.
-func TestNothingIsTakenFromTheRequestButItsKey(t *testing.T) {
+// The CSR requests other identities, CA status and extra extensions. All must be ignored.
+func TestOnlyPublicKeyIsCopiedFromCSR(t *testing.T) {
 	mine, other := proxy(), entry("shop", "edge-coxswain", "edge-1")
 	r := newRig(t, nil, mine, other)
 	pod, err := svid.MarshalPod(other.Identity.Pod)
@@ -142,7 +142,7 @@ func TestNothingIsTakenFromTheRequestButItsKey(t *testing.T) {
 	}
 	leaf, peer := verify(t, resp)
 	if !leaf.PublicKey.(interface{ Equal(crypto.PublicKey) bool }).Equal(key.Public()) {
-		t.Error("another key was certified")
+		t.Error("the certificate's public key differs from the CSR's")
 	}
 	if want, _ := mine.Identity.ID(domain(t)); peer.ID != want || peer.Pod != mine.Identity.Pod {
 		t.Errorf("issued to %s %+v", peer.ID, peer.Pod)
@@ -155,18 +155,18 @@ func TestNothingIsTakenFromTheRequestButItsKey(t *testing.T) {
 	}
 }
 
-func TestTokensThatProveNobody(t *testing.T) {
+func TestInvalidTokensGetIdenticalErrors(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	client := r.dial()
 	text := e.Token.Reveal()
 	var first error
 	for name, token := range map[string]string{
-		"none":                "",
-		"a random one":        attest.NewToken().Reveal(),
-		"a prefix":            text[:len(text)-1],
-		"a good one and more": text + "x",
-		"a bearer's header":   "Bearer " + text,
+		"none":                             "",
+		"random token":                     attest.NewToken().Reveal(),
+		"a prefix":                         text[:len(text)-1],
+		"valid token with a suffix":        text + "x",
+		"valid token with a Bearer prefix": "Bearer " + text,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, csr := range [][]byte{request(t, e.Token).GetCsrDer(), []byte("garbage")} {
@@ -176,7 +176,7 @@ func TestTokensThatProveNobody(t *testing.T) {
 					first = err
 				}
 				if resp != nil || err.Error() != first.Error() {
-					t.Errorf("got %v and %q: the caller learns more than from %q", resp, err, first)
+					t.Errorf("got %v and %q, want no response and the same opaque error %q", resp, err, first)
 				}
 			}
 		})
@@ -188,7 +188,7 @@ func TestTokensThatProveNobody(t *testing.T) {
 	}
 }
 
-func TestATokenThatWasWithdrawn(t *testing.T) {
+func TestRevokedTokenIsRejected(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	client := r.dial()
@@ -207,19 +207,19 @@ func TestATokenThatWasWithdrawn(t *testing.T) {
 	wantCode(t, err, codes.Unavailable)
 }
 
-func TestRightsByIdentity(t *testing.T) {
+func TestAuthorizationByServiceAccount(t *testing.T) {
 	for name, tc := range map[string]struct {
 		namespace, account string
 		want               codes.Code
 	}{
-		"the shared proxy of the release":               {release, "coxswain-shared-proxy", codes.OK},
-		"a shared proxy elsewhere":                      {"shop", "coxswain-shared-proxy", codes.PermissionDenied},
-		"a dedicated Gateway's account":                 {"shop", "edge-coxswain", codes.OK},
-		"that account in another namespace":             {"bank", "edge-coxswain", codes.PermissionDenied},
-		"a Gateway's account without a class":           {"shop", "edge", codes.PermissionDenied},
-		"the default account":                           {release, "default", codes.PermissionDenied},
-		"the controller, also by a Gateway of its name": {release, "aether-controller", codes.PermissionDenied},
-		"an account of the controller's name elsewhere": {"shop", "aether-controller", codes.PermissionDenied},
+		"the shared proxy of the release":                     {release, "coxswain-shared-proxy", codes.OK},
+		"the shared proxy account in another namespace":       {"shop", "coxswain-shared-proxy", codes.PermissionDenied},
+		"a dedicated Gateway's account":                       {"shop", "edge-coxswain", codes.OK},
+		"that account in another namespace":                   {"bank", "edge-coxswain", codes.PermissionDenied},
+		"a Gateway's account without a class":                 {"shop", "edge", codes.PermissionDenied},
+		"the default account":                                 {release, "default", codes.PermissionDenied},
+		"the controller, even if a Gateway's account matches": {release, "aether-controller", codes.PermissionDenied},
+		"the controller's account name in another namespace":  {"shop", "aether-controller", codes.PermissionDenied},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := entry(tc.namespace, tc.account, "pod-1")
@@ -239,19 +239,19 @@ func TestRightsByIdentity(t *testing.T) {
 	}
 }
 
-// owners says of each pod whether it is a proxy of its Gateway.
+// owners maps a pod name to the result of its ownership check.
 type owners map[string]error
 
 func (o owners) Owned(_ context.Context, w svid.Workload) error { return o[w.Pod.Name] }
 
-// A pod that runs under a dedicated Gateway's account is no proxy of it for that alone.
-func TestAnotherPodUnderAGatewaysAccountGetsNothing(t *testing.T) {
+// Using a dedicated Gateway's ServiceAccount is not enough to obtain its SVID.
+func TestUnownedPodWithGatewayServiceAccountIsDenied(t *testing.T) {
 	for pod, want := range map[string]codes.Code{"proxy": codes.OK, "other": codes.PermissionDenied, "unknowable": codes.Unavailable} {
 		e := entry("shop", "edge-coxswain", pod)
 		r := newRig(t, func(c *bootstrap.Config) {
 			c.Allow = bootstrap.AllowList{
 				ReleaseNamespace: release, Gateways: gateways{"shop/edge-coxswain": true},
-				Owners: owners{"other": svid.ErrNotAllowed, "unknowable": errors.New("the API is away")},
+				Owners: owners{"other": svid.ErrNotAllowed, "unknowable": errors.New("API server unavailable")},
 			}
 		}, e)
 		_, err := r.dial().Bootstrap(soon(t), request(t, e.Token))
@@ -259,18 +259,18 @@ func TestAnotherPodUnderAGatewaysAccountGetsNothing(t *testing.T) {
 	}
 }
 
-func TestNoGatewaysAtAll(t *testing.T) {
+func TestAllowListWithoutGatewaysDeniesDedicatedProxies(t *testing.T) {
 	l := bootstrap.AllowList{ReleaseNamespace: release}
 	if err := l.Allow(t.Context(), svid.Workload{Namespace: "shop", ServiceAccount: "edge-coxswain"}); err == nil {
 		t.Error("allowed")
 	}
 }
 
-func TestRequestsThatAreNone(t *testing.T) {
+func TestInvalidCSRsAreRejected(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	client := r.dial()
-	t.Setenv("GODEBUG", "rsa1024min=0") // the adversary's library does not refuse weak keys
+	t.Setenv("GODEBUG", "rsa1024min=0") // allow the test to generate weak keys
 	weak, err := rsa.GenerateKey(rand.Reader, 1024)
 	if err != nil {
 		t.Fatal(err)
@@ -282,13 +282,13 @@ func TestRequestsThatAreNone(t *testing.T) {
 		csr  []byte
 		want bootstrap.Reason
 	}{
-		"nothing":                      {nil, bootstrap.ReasonMalformedCSR},
-		"garbage":                      {[]byte("garbage"), bootstrap.ReasonMalformedCSR},
-		"a request that is cut":        {good[:40], bootstrap.ReasonMalformedCSR},
-		"a signature that is not good": {flipped, bootstrap.ReasonMalformedCSR},
-		"a certificate":                {r.ca.Roots().DER()[0], bootstrap.ReasonMalformedCSR},
-		"RSA of 1024 bits":             {newCSR(t, &x509.CertificateRequest{}, weak), bootstrap.ReasonWeakKey},
-		"P-224":                        {newCSR(t, &x509.CertificateRequest{}, newKey(t, elliptic.P224())), bootstrap.ReasonWeakKey},
+		"nothing":           {nil, bootstrap.ReasonMalformedCSR},
+		"garbage":           {[]byte("garbage"), bootstrap.ReasonMalformedCSR},
+		"truncated request": {good[:40], bootstrap.ReasonMalformedCSR},
+		"invalid signature": {flipped, bootstrap.ReasonMalformedCSR},
+		"a certificate":     {r.ca.Roots().DER()[0], bootstrap.ReasonMalformedCSR},
+		"RSA of 1024 bits":  {newCSR(t, &x509.CertificateRequest{}, weak), bootstrap.ReasonWeakKey},
+		"P-224":             {newCSR(t, &x509.CertificateRequest{}, newKey(t, elliptic.P224())), bootstrap.ReasonWeakKey},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := client.Bootstrap(soon(t), &discoveryv1.BootstrapRequest{SaToken: e.Token.Reveal(), CsrDer: tc.csr})
@@ -300,7 +300,7 @@ func TestRequestsThatAreNone(t *testing.T) {
 	}
 }
 
-func TestAMessageOverTheLimit(t *testing.T) {
+func TestOversizedRequestIsRejectedAndAudited(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	client := r.dial()
@@ -308,7 +308,7 @@ func TestAMessageOverTheLimit(t *testing.T) {
 	req.CsrDer = append(req.CsrDer, make([]byte, 64<<10)...)
 	_, err := client.Bootstrap(soon(t), req)
 	wantCode(t, err, codes.ResourceExhausted)
-	await(t, "the refusal in the audit", func() bool { return len(r.server.Audit()) == 1 })
+	await(t, "the rejection's audit entry", func() bool { return len(r.server.Audit()) == 1 })
 	if got := r.server.Audit()[0]; got.Reason != bootstrap.ReasonTooLarge || got.Addr == "" {
 		t.Errorf("audit: %+v", got)
 	}
@@ -317,26 +317,26 @@ func TestAMessageOverTheLimit(t *testing.T) {
 	}
 }
 
-// raw sends bytes as they are in place of a message.
+// raw is a gRPC codec that sends bytes without encoding them.
 type raw struct{}
 
 func (raw) Marshal(v any) ([]byte, error)   { return *v.(*[]byte), nil }
 func (raw) Unmarshal(_ []byte, _ any) error { return nil }
 func (raw) Name() string                    { return "proto" }
 
-func TestAMessageThatIsNoMessage(t *testing.T) {
+func TestMalformedMessageIsRejectedAndAudited(t *testing.T) {
 	r := newRig(t, nil)
 	conn := r.conn(clientTLS(t, r.ca))
 	msg := bytes.Repeat([]byte{0xff}, 100)
 	err := conn.Invoke(soon(t), discoveryv1.Discovery_Bootstrap_FullMethodName, &msg, &msg, grpc.ForceCodec(raw{}))
 	wantCode(t, err, codes.Internal)
-	await(t, "the refusal in the audit", func() bool { return len(r.server.Audit()) == 1 })
+	await(t, "the rejection's audit entry", func() bool { return len(r.server.Audit()) == 1 })
 	if got := r.server.Audit()[0]; got.Reason != bootstrap.ReasonMalformed {
 		t.Errorf("audit: %+v", got)
 	}
 }
 
-func TestOtherRPCsDoNotExistHere(t *testing.T) {
+func TestOtherRPCsAreUnimplemented(t *testing.T) {
 	r := newRig(t, nil)
 	conn := r.conn(clientTLS(t, r.ca))
 	stream, err := discoveryv1.NewDiscoveryClient(conn).Stream(soon(t))
@@ -357,7 +357,7 @@ func from(ip string) grpc.DialOption {
 	})
 }
 
-func TestOneSourceOverItsRateDoesNotStopAnother(t *testing.T) {
+func TestRateLimitIsPerSource(t *testing.T) {
 	e := proxy()
 	r := newRig(t, func(c *bootstrap.Config) {
 		c.Limits = bootstrap.Limits{SourceRate: 0.001, SourceBurst: 3, GlobalRate: 1000, GlobalBurst: 1000}
@@ -377,7 +377,7 @@ func TestOneSourceOverItsRateDoesNotStopAnother(t *testing.T) {
 	if d := info.GetRetryDelay().AsDuration(); d <= 0 || d > 20*time.Minute {
 		t.Errorf("retry after %s", d)
 	}
-	// Neither a good token nor a new connection helps; another source is not touched.
+	// A valid token or a new connection does not bypass the limit. Other sources are unaffected.
 	_, err = greedy.Bootstrap(soon(t), request(t, e.Token))
 	wantCode(t, err, codes.ResourceExhausted)
 	_, err = r.dial(from("127.0.0.2")).Bootstrap(soon(t), request(t, e.Token))
@@ -390,15 +390,15 @@ func TestOneSourceOverItsRateDoesNotStopAnother(t *testing.T) {
 		t.Error(diff)
 	}
 	if n := strings.Count(r.log.String(), "RateLimited"); n != 1 {
-		t.Errorf("a flood of one source made %d lines", n)
+		t.Errorf("a flood from one source logged %d lines, want 1", n)
 	}
 }
 
-// reviewer attests as one does that has to ask for each token: it recognizes none.
+// reviewer hides the wrapped attester's Recognizes method, to behave like the TokenReview attester.
 type reviewer struct{ bootstrap.Attester }
 
-// On one machine every caller is 127.0.0.1.
-func TestAStrangerAtTheSameAddressUsesUpNothingOfWhoIsKnown(t *testing.T) {
+// In standalone mode, every client connects from 127.0.0.1.
+func TestRecognizedTokensHaveTheirOwnRateLimit(t *testing.T) {
 	a, b := proxy(), entry(release, svid.SharedProxyAccount, "proxy-2")
 	r := newRig(t, func(c *bootstrap.Config) {
 		c.Limits = bootstrap.Limits{SourceRate: 0.001, SourceBurst: 3, GlobalRate: 0.001, GlobalBurst: 4}
@@ -408,7 +408,7 @@ func TestAStrangerAtTheSameAddressUsesUpNothingOfWhoIsKnown(t *testing.T) {
 		_, err := client.Bootstrap(soon(t), request(t, attest.NewToken()))
 		want := codes.Unauthenticated
 		if i >= 3 {
-			want = codes.ResourceExhausted // whatever token it makes up
+			want = codes.ResourceExhausted // unknown tokens share the source's limit
 		}
 		wantCode(t, err, want)
 	}
@@ -417,14 +417,14 @@ func TestAStrangerAtTheSameAddressUsesUpNothingOfWhoIsKnown(t *testing.T) {
 			_, err := client.Bootstrap(soon(t), request(t, e.Token))
 			want := codes.OK
 			if i >= 3 {
-				want = codes.ResourceExhausted // its own limit
+				want = codes.ResourceExhausted // the token's own limit
 			}
 			wantCode(t, err, want)
 		}
 	}
 }
 
-func TestRateOfAll(t *testing.T) {
+func TestGlobalRateLimit(t *testing.T) {
 	e := proxy()
 	r := newRig(t, func(c *bootstrap.Config) {
 		c.Limits = bootstrap.Limits{GlobalRate: 0.001, GlobalBurst: 2}
@@ -436,7 +436,7 @@ func TestRateOfAll(t *testing.T) {
 	}
 }
 
-func TestAnAuthorityThatCannotSign(t *testing.T) {
+func TestUnusableCAReturnsUnavailable(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	idle, err := ca.New(ca.Config{Store: ca.FileStore{Dir: t.TempDir()}, TrustDomain: domain(t)})
@@ -459,7 +459,7 @@ func TestAnAuthorityThatCannotSign(t *testing.T) {
 	wantCode(t, err, codes.Unauthenticated)
 }
 
-// rejections collects what is told of.
+// rejections records BootstrapRejected events.
 type rejections struct{ told []string }
 
 func (r *rejections) BootstrapRejected(principal string, e bootstrap.Entry) {
@@ -480,7 +480,7 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 		}
 		_, err := client.Bootstrap(soon(t), req)
 		wantCode(t, err, want)
-		if n := len(req.GetCsrDer()); n > 20 { // its end: the signature, which no leaf repeats
+		if n := len(req.GetCsrDer()); n > 20 { // the CSR ends with its signature, which never appears in a certificate
 			secrets = append(secrets, string(req.GetCsrDer()[n-16:]))
 		}
 	}
@@ -490,7 +490,7 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 	call(denied.Token, nil, codes.PermissionDenied)
 	call(unknown, nil, codes.Unauthenticated)
 	call(good.Token, func(r *discoveryv1.BootstrapRequest) { r.CsrDer = append(r.CsrDer, make([]byte, 64<<10)...) }, codes.ResourceExhausted)
-	await(t, "all in the audit", func() bool { return len(r.server.Audit()) == 6 })
+	await(t, "all audit entries", func() bool { return len(r.server.Audit()) == 6 })
 	r.stop()
 
 	audit, err := json.Marshal(r.server.Audit())
@@ -504,7 +504,7 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 	for _, s := range secrets {
 		for _, form := range []string{s, hex.EncodeToString([]byte(s)), base64.StdEncoding.EncodeToString([]byte(s)), fmt.Sprintf("%v", []byte(s))} {
 			if strings.Contains(all, form) {
-				t.Errorf("%q is in what was written", form)
+				t.Errorf("%q leaked into the log, audit entries or Events", form)
 			}
 		}
 	}
@@ -519,17 +519,17 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 	const id = "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy"
 	want := []string{
 		"INFO SVID issued " + id,
-		"WARN bootstrap refused " + id + " MalformedCSR",
-		"WARN bootstrap refused " + id + " MalformedCSR",
-		"WARN bootstrap refused spiffe://cluster.local/ns/shop/sa/default NotAllowed",
-		"WARN bootstrap refused  Unauthenticated",
-		"WARN bootstrap refused  TooLarge",
+		"WARN bootstrap rejected " + id + " MalformedCSR",
+		"WARN bootstrap rejected " + id + " MalformedCSR",
+		"WARN bootstrap rejected spiffe://cluster.local/ns/shop/sa/default NotAllowed",
+		"WARN bootstrap rejected  Unauthenticated",
+		"WARN bootstrap rejected  TooLarge",
 	}
 	if diff := cmp.Diff(want, lines); diff != "" {
-		t.Errorf("one line for each: %s", diff)
+		t.Errorf("log lines (-want +got): %s", diff)
 	}
 	wantEvents := []string{
-		id + " MalformedCSR 1", // of two within a minute
+		id + " MalformedCSR 1", // the second rejection within a minute is suppressed
 		"spiffe://cluster.local/ns/shop/sa/default NotAllowed 1",
 		"unknown (127.0.0.1) Unauthenticated 1",
 		"unknown (127.0.0.1) TooLarge 1",
@@ -539,14 +539,14 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 	}
 }
 
-func TestNewRefuses(t *testing.T) {
+func TestNewRejectsIncompleteConfig(t *testing.T) {
 	if _, err := bootstrap.New(bootstrap.Config{Log: slog.New(slog.DiscardHandler)}); err == nil {
-		t.Error("a server of nothing was made")
+		t.Error("New accepted a configuration without the required fields")
 	}
 }
 
-// Whatever a proved workload sends as its request: a refusal, or an SVID for exactly
-// what it is.
+// FuzzRequest checks that any CSR from an authenticated workload yields either a rejection or an SVID
+// with exactly that workload's identity.
 func FuzzRequest(f *testing.F) {
 	e := proxy()
 	r := newRig(f, func(c *bootstrap.Config) {

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Run names laggards when their deadline passes and forgets proxies that have been
-// gone for long. It returns nil when ctx ends. Without it everything else works.
+// Run marks proxies as lagging when they miss the ACK deadline, and removes disconnected proxies after
+// the retention period. It returns nil when ctx is done. The other methods work without Run.
 func (w *World) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	for { // left when ctx ends
+	for {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -25,7 +25,7 @@ func (w *World) Run(ctx context.Context) error {
 	}
 }
 
-// expire acts on the deadlines that have passed and returns how long it is to the next.
+// expire handles the deadlines that have passed and returns the time until the next one, if any.
 func (w *World) expire() (next time.Duration, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -48,7 +48,7 @@ func (w *World) expire() (next time.Duration, ok bool) {
 	return w.armed.Sub(now), !w.armed.IsZero()
 }
 
-// deadlines lists those of a proxy, passed ones too.
+// deadlines returns the proxy's deadlines, including those that have passed.
 func (p *proxy) deadlines(cfg Config) []time.Time {
 	if p.sub == nil {
 		return []time.Time{p.since.Add(cfg.Keep)}
@@ -63,7 +63,7 @@ func (p *proxy) deadlines(cfg Config) []time.Time {
 	return out
 }
 
-// arm has Run look at deadlines at t at the latest.
+// arm ensures that Run wakes up no later than t.
 func (w *World) arm(t time.Time) {
 	if !w.armed.IsZero() && !t.Before(w.armed) {
 		return

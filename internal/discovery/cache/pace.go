@@ -2,17 +2,17 @@ package cache
 
 import "time"
 
-// pace bounds how many snapshots are begun in the long run, so that what sending costs under
-// changes that never end leaves room for all else on the machine. A change is sent at once as
-// long as there is room, which there is unless many changes went to many proxies just before;
-// then it waits for room, never longer than most, and goes with what comes meanwhile. It reads
-// no clock; who uses it serializes its methods.
+// throttle is a token bucket that limits the sustained snapshot rate, so that continuous changes
+// cannot use all of the CPU. A change is sent immediately unless the balance is negative. In that case
+// it waits for at most maxDelay and is batched with later changes.
+//
+// The caller supplies the time and serializes access.
 type pace struct {
-	rate  float64 // snapshots a second for which room is made
-	burst float64 // the most room that there is
+	rate  float64 // tokens added per second; one snapshot costs one token
+	burst float64 // bucket capacity
 	most  time.Duration
 
-	room float64 // snapshots; negative: what was begun is still to be made up for
+	room float64 // current balance; may be negative
 	at   time.Time
 }
 
@@ -20,7 +20,7 @@ func newPace(rate, burst int, most time.Duration) pace {
 	return pace{rate: float64(rate), burst: float64(burst), most: most, room: float64(burst)}
 }
 
-// wait is how long there is no room; 0: there is.
+// wait returns the time until the balance is no longer negative, capped at maxDelay.
 func (p *pace) wait(now time.Time) time.Duration {
 	p.grow(now)
 	if p.room >= 0 {
@@ -29,8 +29,8 @@ func (p *pace) wait(now time.Time) time.Duration {
 	return min(time.Duration(-p.room/p.rate*float64(time.Second))+1, p.most)
 }
 
-// take takes the room of n snapshots, whether it is there or not. What there is not is owed,
-// but never so much that the next would wait longer than it may.
+// take removes n tokens, even if the balance becomes negative. The debt is capped at the amount that
+// refills within maxDelay.
 func (p *pace) take(now time.Time, n int) {
 	p.grow(now)
 	p.room = max(p.room-float64(n), -p.rate*p.most.Seconds())
@@ -43,16 +43,16 @@ func (p *pace) grow(now time.Time) {
 	}
 }
 
-// release lets the subscribers of a scope be sent what it has, now or when there is room for
-// that. Those who begin are sent everything without asking here. The caller holds mu.
+// release makes a scope's changes available to its subscribers as soon as the throttle allows. A
+// subscriber's first snapshot bypasses the throttle. The caller must hold mu.
 func (w *World) release(a *area) {
 	if a.held {
-		return // what it has then goes with it
+		return // the pending timer releases this change too
 	}
 	now := time.Now()
 	if wait := w.pace.wait(now); wait > 0 {
 		a.held = true
-		time.AfterFunc(wait, func() { // nobody ends it: it is over after wait
+		time.AfterFunc(wait, func() { // short-lived, so it is never stopped
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			a.held = false
@@ -63,7 +63,7 @@ func (w *World) release(a *area) {
 	w.send(a, now)
 }
 
-// send has the subscribers of a scope take what it has. The caller holds mu.
+// send releases the scope's current state and wakes its subscribers. The caller must hold mu.
 func (w *World) send(a *area, now time.Time) {
 	a.released = a.Seq()
 	w.pace.take(now, len(a.subs))

@@ -11,12 +11,12 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// crowd is proxies that answer whatever they are sent at once.
+// proxyGroup simulates proxies that ACK every snapshot immediately.
 type crowd struct {
 	t    testing.TB
 	w    *cache.World
 	subs []*cache.Subscription
-	sent int // snapshots, to all of them
+	sent int // total snapshots received
 }
 
 func newCrowd(t testing.TB, w *cache.World, n int) *crowd {
@@ -29,7 +29,7 @@ func newCrowd(t testing.TB, w *cache.World, n int) *crowd {
 	return c
 }
 
-// take takes what there is for each of them, and returns how many were sent something.
+// take receives and ACKs any available snapshot for each proxy, and returns how many there were.
 func (c *crowd) take() int {
 	c.t.Helper()
 	n := 0
@@ -47,7 +47,7 @@ func (c *crowd) take() int {
 	return n
 }
 
-// current is how many have answered for what the world has.
+// current returns the number of proxies that have ACKed the current version.
 func (c *crowd) current() int {
 	n := 0
 	for _, p := range c.w.Proxies() {
@@ -68,8 +68,8 @@ func publish(t testing.TB, w *cache.World, i int) {
 	w.Publish(change(res(t, "a", fmt.Sprint(i))), resource.Watermark{})
 }
 
-// However many proxies there are, and as often as a person changes something, nothing waits.
-func TestALoneChangeIsSentAtOnce(t *testing.T) {
+// One change per second is never throttled, regardless of the number of proxies.
+func TestIsolatedChangeIsSentImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const proxies = 500
 		w := synced(cache.Config{Rate: 200, Burst: 100}, change(res(t, "a", "")))
@@ -85,8 +85,8 @@ func TestALoneChangeIsSentAtOnce(t *testing.T) {
 	})
 }
 
-// Nor does one of a series, as long as it makes no more snapshots than there is room for.
-func TestASeriesOfChangesIsSentOneByOne(t *testing.T) {
+// Rapid changes are not throttled while tokens remain.
+func TestChangesWithinBurstAreNotBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := synced(cache.Config{}, change(res(t, "a", "")))
 		c := newCrowd(t, w, 2)
@@ -101,11 +101,11 @@ func TestASeriesOfChangesIsSentOneByOne(t *testing.T) {
 	})
 }
 
-func TestChangesWithoutEndAreSentTogether(t *testing.T) {
+func TestContinuousChangesAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const (
 			proxies = 50
-			rate    = 500 // so that there is room for all of them every 100 ms
+			rate    = 500 // allows one snapshot per proxy every 100 ms
 			every   = 5 * time.Millisecond
 			lasts   = 10 * time.Second
 		)
@@ -113,7 +113,7 @@ func TestChangesWithoutEndAreSentTogether(t *testing.T) {
 		c := newCrowd(t, w, proxies)
 		defer c.leave()
 		c.sent = 0
-		behind := time.Duration(0) // for how long somebody has been
+		behind := time.Duration(0) // time since all proxies last received a snapshot
 		for i := range int(lasts / every) {
 			publish(t, w, i)
 			if c.take() == proxies {
@@ -124,8 +124,7 @@ func TestChangesWithoutEndAreSentTogether(t *testing.T) {
 			time.Sleep(every)
 			synctest.Wait()
 		}
-		// What there was room for at first, what came since, and that the last was begun before
-		// there was room for all of it.
+		// The limit is the initial burst, plus the refill, plus one round of snapshots sent on credit.
 		if most := 2*rate + rate*int(lasts/time.Second) + proxies; c.sent > most || c.sent < most/2 {
 			t.Errorf("%d snapshots were sent, want at most %d and not much less", c.sent, most)
 		}
@@ -141,9 +140,8 @@ func TestChangesWithoutEndAreSentTogether(t *testing.T) {
 	})
 }
 
-// However much is owed, a change waits no longer than it may, and who does not answer holds
-// up nobody else.
-func TestAChangeWaitsNoLongerThanItMay(t *testing.T) {
+// The delay is capped regardless of the token debt, and an unresponsive proxy does not delay others.
+func TestThrottlingDelayIsCapped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const (
 			proxies = 300
@@ -161,7 +159,7 @@ func TestAChangeWaitsNoLongerThanItMay(t *testing.T) {
 			publish(t, w, 2*i+1)
 			publish(t, w, 2*i+2)
 			if n := c.take(); n != 0 {
-				t.Fatalf("round %d: %d proxies were sent something without room for it", i, n)
+				t.Fatalf("round %d: %d proxies received a snapshot while throttled", i, n)
 			}
 			time.Sleep(hold)
 			synctest.Wait()
@@ -173,20 +171,21 @@ func TestAChangeWaitsNoLongerThanItMay(t *testing.T) {
 	})
 }
 
-// Those who begin are sent what there is, and not once more when it would have been sent.
-func TestThoseWhoBeginDoNotWait(t *testing.T) {
+// A new subscriber receives throttled changes in its first snapshot, and not again when they are
+// released.
+func TestFirstSnapshotIsNotThrottled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := synced(cache.Config{Rate: 1}, change(res(t, "a", "")))
 		c := newCrowd(t, w, 10)
 		defer c.leave()
 		publish(t, w, 0)
 		c.take()
-		publish(t, w, 1) // is held
+		publish(t, w, 1) // throttled
 		late := subscribe(t, w, "late", snapshot.Have{})
 		defer late.Close()
 		first := next(t, late)
 		if first.Version != w.Version(pool) {
-			t.Errorf("sent version %s of %s", first.Version, w.Version(pool))
+			t.Errorf("sent version %s, want %s", first.Version, w.Version(pool))
 		}
 		ack(t, late, first, resource.Outcome{})
 		for range 2 {
@@ -195,13 +194,12 @@ func TestThoseWhoBeginDoNotWait(t *testing.T) {
 			idle(t, late)
 		}
 		if n := c.take(); n != 10 {
-			t.Errorf("%d of 10 others were sent it", n)
+			t.Errorf("%d of the 10 earlier subscribers received the change", n)
 		}
 	})
 }
 
-// What was changed back while it was held is no difference.
-func TestWhatWasChangedBackIsNotSent(t *testing.T) {
+func TestChangeRevertedWhileThrottledIsNotSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := synced(cache.Config{Rate: 1}, change(res(t, "a", "")))
 		c := newCrowd(t, w, 10)
@@ -213,7 +211,7 @@ func TestWhatWasChangedBackIsNotSent(t *testing.T) {
 		time.Sleep(cache.DefaultHold)
 		synctest.Wait()
 		if n := c.take(); n != 0 {
-			t.Errorf("%d proxies were sent nothing new", n)
+			t.Errorf("%d proxies received a redundant snapshot", n)
 		}
 		if n := c.current(); n != 10 {
 			t.Errorf("%d of 10 proxies are current", n)

@@ -8,8 +8,8 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// Position is the point up to which the scope has been published: 0 for a scope that
-// does not exist. It grows with each publication that changes the scope.
+// Position returns the sequence number of the last Publish call that changed the scope, or 0 if the
+// scope does not exist.
 func (w *World) Position(s scope.Scope) uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -19,9 +19,9 @@ func (w *World) Position(s scope.Scope) uint64 {
 	return 0
 }
 
-// Standing is how far the scope's connected proxies have come with what was published up
-// to position, and with the named resources as they are now. Names of resources that the
-// scope does not have any more are left aside.
+// Standing reports how many of the scope's connected proxies have applied all changes up to position,
+// and how many also run the current content of the named resources. Names that are no longer in the
+// scope are ignored.
 func (w *World) Standing(s scope.Scope, position uint64, names []resource.Name) fleet.Standing {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -16,19 +16,19 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// client is a correct proxy: it holds what it was sent, and its Envoy refuses every
-// content that is bad.
+// client models a well-behaved proxy. It stores every resource it receives and rejects those for which
+// bad returns true.
 type client struct {
 	t    testing.TB
 	w    *cache.World
 	id   string
 	s    *cache.Subscription
 	hold *snapshot.Holding
-	last *snapshot.Snapshot // not answered yet
-	done *snapshot.Snapshot // answered last, on this stream
+	last *snapshot.Snapshot // not yet acknowledged
+	done *snapshot.Snapshot // last acknowledged on this stream
 
 	touched map[resource.Name]bool // published since the last snapshot that arrived
-	listed  bool                   // the next snapshot is against the inventory
+	listed  bool                   // the next snapshot is computed from the inventory
 }
 
 func bad(r *resource.Resource) bool { return r.Hash[0]%4 == 0 }
@@ -108,7 +108,7 @@ func (c *client) answer(of *snapshot.Snapshot, rng *rand.Rand) {
 		}
 	}
 	for i := range o.Refused {
-		o.Refused[i].Hash = resource.Hash{} // the message has none
+		o.Refused[i].Hash = resource.Hash{} // a Nack message carries no hashes
 	}
 	ack(c.t, c.s, *of, o)
 	if of == c.last {
@@ -136,7 +136,7 @@ func (c *client) step(rng *rand.Rand) {
 	}
 }
 
-// settle lets the client catch up and checks that it is where the world is.
+// settle lets the client catch up and checks that its resources match the cache.
 func (c *client) settle() {
 	c.t.Helper()
 	if c.s == nil {
@@ -151,14 +151,14 @@ func (c *client) settle() {
 		c.answer(c.done, nil)
 	}
 	if diff := cmp.Diff(c.w.Resources(pool), slices.Collect(c.hold.All())); diff != "" {
-		c.t.Fatalf("%s (-world +held):\n%s", c.id, diff)
+		c.t.Fatalf("%s (-cache +proxy):\n%s", c.id, diff)
 	}
 }
 
-// TestDeltasAddUpToTheWorld: whatever is published, answered, cut off and resumed,
-// every proxy ends up with exactly the world, versions agree on the way, and the
-// verdict of each resource is what the proxies' Envoys say.
-func TestDeltasAddUpToTheWorld(t *testing.T) {
+// After any random sequence of changes, responses and reconnects, every proxy must have exactly the
+// cache's resources. Versions must match at each step, and the state reported for each resource must
+// match the proxies' responses.
+func TestProxiesConvergeOnCacheContents(t *testing.T) {
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		w := synced(cache.Config{Tombstones: rng.IntN(20), Versions: 1 + rng.IntN(10)}, nil)

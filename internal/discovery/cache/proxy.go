@@ -11,32 +11,32 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// maxDetail bounds the bytes kept of what an Envoy says about one resource.
+// maxDetail is the maximum number of bytes stored of Envoy's error for a rejected resource.
 const maxDetail = 4 << 10
 
-// proxy is what is known of one pod in one scope, connected or not. It is guarded by
-// the World's lock.
+// proxy is the state of one connected or recently disconnected pod in one scope. It is guarded by the
+// cache's mutex.
 type proxy struct {
 	area     *area
 	peer     fleet.Peer
-	sub      *Subscription // nil: disconnected
-	since    time.Time     // of the last change between connected and not
-	acked    bool          // has answered on its present line of streams
-	answered time.Time     // when it did so last
-	seq      uint64        // the sequence that it has answered for
-	version  string        // of it
-	// differed is how many resources its present stream's first snapshot had, and took away.
+	sub      *Subscription // nil while disconnected
+	since    time.Time     // when the proxy last connected or disconnected
+	acked    bool          // it sent an ACK or NACK on this stream or one that this stream took over
+	answered time.Time     // time of the last ACK or NACK
+	seq      uint64        // sequence number covered by the last ACK or NACK
+	version  string        // snapshot version at seq
+	// initialDiff is the number of resources changed or removed by the stream's first snapshot.
 	differed int
 	pending  map[resource.Name]time.Time
-	refused  map[resource.Name]resource.Refusal // counts while the hash is current
-	denied   map[resource.Name]time.Time        // since when, of those in refused that were answered
+	refused  map[resource.Name]resource.Refusal // an entry applies only while its hash is current
+	denied   map[resource.Name]time.Time        // time of the first NACK; absent if only listed in Subscribe
 	ports    []uint32
 	status   fleet.Status
 	laggard  string
-	from     time.Time // since when
+	from     time.Time // when the lag started
 }
 
-// connect makes a subscription of the peer the one of its pod.
+// connect creates a subscription for the peer, superseding any existing one for the same pod.
 func (w *World) connect(a *area, peer fleet.Peer, have snapshot.Have) *Subscription {
 	p := a.proxies[peer.ID]
 	if p == nil {
@@ -62,8 +62,8 @@ func (w *World) connect(a *area, peer fleet.Peer, have snapshot.Have) *Subscript
 	} else {
 		p.since = w.cfg.Now()
 	}
-	// Only a stream that takes over from a running one inherits what was answered
-	// there; any other is a proxy of which nothing has been observed yet.
+	// Keep the ACK state only if this stream takes over from a live stream of the same pod. Otherwise
+	// the proxy's state is unknown until it responds.
 	if took && known && p.peer.PodUID == peer.PodUID {
 		p.seq = min(p.seq, s.base)
 	} else {
@@ -77,7 +77,8 @@ func (w *World) connect(a *area, peer fleet.Peer, have snapshot.Have) *Subscript
 	return s
 }
 
-// remind takes in the refusals that a proxy knows of, with what it said before of the same content.
+// restoreRejected records the rejections listed in a Subscribe message. That message has no error
+// details, so earlier details are reused where the hash matches.
 func (p *proxy) remind(refused []resource.Refusal) {
 	now := make(map[resource.Name]resource.Refusal, len(refused))
 	for _, r := range refused {
@@ -89,7 +90,7 @@ func (p *proxy) remind(refused []resource.Refusal) {
 	p.setRefused(now)
 }
 
-// setRefused replaces what the proxy refuses, and keeps the count of those who do.
+// setRejected replaces the proxy's rejections and updates the scope's count of rejecting proxies.
 func (p *proxy) setRefused(now map[resource.Name]resource.Refusal) {
 	if len(p.refused) > 0 {
 		p.area.refuse--
@@ -100,7 +101,7 @@ func (p *proxy) setRefused(now map[resource.Name]resource.Refusal) {
 	p.refused = now
 }
 
-// answer takes in what a proxy says of the version that it was sent as of.
+// recordAnswer records the proxy's ACK or NACK of a sent snapshot.
 func (p *proxy) answer(of sent, a snapshot.Answer, now time.Time) {
 	p.acked, p.answered, p.seq, p.version = true, now, of.seq, of.version
 	pending := make(map[resource.Name]time.Time, len(a.Pending))
@@ -118,7 +119,7 @@ func (p *proxy) answer(of sent, a snapshot.Answer, now time.Time) {
 	for _, r := range a.Refused {
 		cur, seq := p.area.Current(r.Name)
 		if cur == nil || seq > of.seq {
-			continue // another content is on its way already
+			continue // the rejected content has since been replaced or removed
 		}
 		r.Hash = cur.Hash
 		if len(r.Detail) > maxDetail {
@@ -133,7 +134,8 @@ func (p *proxy) answer(of sent, a snapshot.Answer, now time.Time) {
 	p.denied = denied
 }
 
-// disconnect notes that a proxy's stream is gone.
+// disconnect marks the proxy as disconnected. If the scope then has too many disconnected proxies, it
+// drops the oldest.
 func (w *World) disconnect(p *proxy) {
 	p.sub, p.since = nil, w.cfg.Now()
 	w.judge(p)
@@ -164,7 +166,7 @@ func (a *area) drop(id string) {
 	}
 }
 
-// judge decides whether a proxy is a laggard now, and tells if that is new.
+// updateLag recomputes whether the proxy is lagging. On a change it logs and notifies observers.
 func (w *World) judge(p *proxy) {
 	reason, from := p.lag(w.cfg.Now(), w.cfg.AckDeadline)
 	was := p.laggard
@@ -174,7 +176,7 @@ func (w *World) judge(p *proxy) {
 	}
 	switch reason {
 	case fleet.LagNoAck, fleet.LagPending:
-		w.cfg.Log.Warn("proxy lags behind", logkey.Scope, p.area.scope, logkey.NodeID, p.peer.ID, logkey.Reason, reason)
+		w.cfg.Log.Warn("proxy is lagging: it has not applied its configuration within the ACK deadline", logkey.Scope, p.area.scope, logkey.NodeID, p.peer.ID, logkey.Reason, reason)
 	case "":
 		if was != fleet.LagNotConnected {
 			w.cfg.Log.Info("proxy has caught up", logkey.Scope, p.area.scope, logkey.NodeID, p.peer.ID)

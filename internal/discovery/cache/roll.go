@@ -6,9 +6,9 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// Roll lists the scope's proxies, connected or remembered, sorted by pod name, and how each
-// stands to what was published up to a position, and to the named resources as they are now.
-// None is left out for being behind: Verdict does that.
+// Roll lists the scope's connected and recently disconnected proxies, sorted by pod name. Each entry
+// shows the proxy's progress toward position and the current content of the named resources. Lagging
+// proxies are included.
 func (w *World) Roll(s scope.Scope, names []resource.Name, position uint64) []fleet.Member {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -13,9 +13,8 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// A roll leaves nobody out: who is behind is in it with the position that it has reached,
-// and what it did not get to.
-func TestARollHasEveryProxyAndWhereItIs(t *testing.T) {
+// Lagging proxies are listed too, with the position that they reached and the reason for the lag.
+func TestProxyListShowsProgressOfEveryProxy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layer, layer2, other := res(t, "layer", "1"), res(t, "layer", "2"), res(t, "other", "1")
 		w := synced(cache.Config{}, change(layer))
@@ -43,19 +42,19 @@ func TestARollHasEveryProxyAndWhereItIs(t *testing.T) {
 		ack(t, c, next(t, c), refused(layer))
 		refuses := one("c", first, fleet.LagRejected, start.Add(time.Second))
 		refuses.Detail = "no"
-		want("c refuses it", first, one("a", first, "", time.Time{}), one("b", first, "", time.Time{}), refuses)
+		want("c rejects the resource", first, one("a", first, "", time.Time{}), one("b", first, "", time.Time{}), refuses)
 
 		time.Sleep(time.Second)
 		w.Publish(change(layer2), resource.Watermark{})
 		second := w.Position(pool)
 		snap := next(t, a)
 		sent := time.Now()
-		want("a has not answered, b is about to be sent it, c's refusal is of what was before", second,
+		want("a has not ACKed, b has not received the change, c's rejection is outdated", second,
 			one("a", first, fleet.LagNoAck, sent), one("b", first, fleet.LagNoAck, time.Time{}), one("c", first, fleet.LagNoAck, time.Time{}))
 		ack(t, a, snap, resource.Outcome{})
 		ack(t, b, next(t, b), resource.Outcome{})
 
-		// What else is published moves nobody, and one that has left keeps where it was.
+		// An unrelated change affects no entry, and a disconnected proxy keeps its position.
 		time.Sleep(time.Second)
 		w.Publish(change(other), resource.Watermark{})
 		left := time.Now()
@@ -66,9 +65,9 @@ func TestARollHasEveryProxyAndWhereItIs(t *testing.T) {
 			m.Connected = false
 			return m
 		}
-		want("a and c have left", second, gone("a", second, "", time.Time{}), one("b", second, "", time.Time{}), gone("c", first, fleet.LagNotConnected, left))
+		want("a and c disconnected", second, gone("a", second, "", time.Time{}), one("b", second, "", time.Time{}), gone("c", first, fleet.LagNotConnected, left))
 		back := subscribe(t, w, "a", snapshot.Have{})
 		defer back.Close()
-		want("a is back and has answered nothing", second, one("a", 0, fleet.LagNoAck, left), one("b", second, "", time.Time{}), gone("c", first, fleet.LagNotConnected, left))
+		want("a reconnected and has not ACKed", second, one("a", 0, fleet.LagNoAck, left), one("b", second, "", time.Time{}), gone("c", first, fleet.LagNotConnected, left))
 	})
 }

@@ -10,57 +10,56 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// mode is how the next snapshot of a subscription is made.
+// mode determines how a subscription's next snapshot is computed.
 type mode uint8
 
 const (
-	fromBase mode = iota // the difference since base
-	fromNone             // everything: the subscriber holds nothing
-	toAsk                // the subscriber's inventory has to be asked for
-	asked                // it has been
-	fromList             // the difference to the inventory
+	fromBase mode = iota // send the changes since base
+	fromNone             // send everything, because the subscriber has no resources
+	toAsk                // request the subscriber's inventory
+	asked                // wait for the requested inventory
+	fromList             // send the difference from the inventory
 )
 
-// Subscription is one stream's view of its scope. Next belongs to one goroutine; the
-// other methods may be called from any.
+// Subscription is one stream's view of its scope. Only one goroutine may call Next. The other methods
+// are safe for concurrent use.
 type Subscription struct {
 	w *World
 	a *area
 	p *proxy
 
-	// wake has room for one token, which says that Next may have something to give.
-	// Only the goroutine that calls Next receives.
+	// wake (capacity 1) signals that Next may have a result. Only the goroutine that calls Next
+	// receives from it.
 	wake chan struct{}
 
-	// Guarded by the World's lock.
+	// The fields below are guarded by the cache's mutex.
 	mode       mode
-	base       uint64 // the sequence that the subscriber was brought to
-	version    string // at base, empty before the first
+	base       uint64 // sequence number that the subscriber has reached
+	version    string // version at base; empty before the first ACK or NACK
 	refs       []snapshot.Ref
-	nonce      uint64 // of the newest snapshot
-	flight     *sent  // sent and not answered; at most one
-	done       sent   // answered last
+	nonce      uint64 // nonce of the last snapshot sent
+	flight     *sent  // snapshot awaiting an ACK or NACK, if any
+	done       sent   // last snapshot that was ACKed or NACKed
 	waiting    time.Time
 	superseded bool
 	closed     bool
 
-	onSuperseded func() // nil: nobody wants to know
+	onSuperseded func() // optional
 }
 
-// sent is a snapshot that has been handed out.
+// sent identifies a snapshot returned by Next.
 type sent struct {
 	nonce   uint64
 	version string
 	seq     uint64
 }
 
-// Next returns what is to be sent now. If that is nothing, wait is not nil and
-// receives when it is worth asking again: nothing differs from what was sent, the last
-// snapshot has not been answered yet, or what differs is held (see Publish). The first snapshot is returned at once
-// even if it brings no difference.
+// Next returns the next snapshot to send. If there is none, it returns a channel that signals when to
+// call it again. That happens when nothing has changed, the previous snapshot awaits an ACK or NACK,
+// or the changes are throttled. The first snapshot is returned immediately, even if it is empty.
 //
-// It returns snapshot.ErrUnknownVersion, once, if the subscriber's inventory is to be
-// asked for; snapshot.ErrSuperseded or snapshot.ErrClosed when the subscription is over.
+// Next returns snapshot.ErrUnknownVersion once when the caller must request the subscriber's
+// inventory. It returns snapshot.ErrSuperseded or snapshot.ErrClosed after the subscription ends.
 func (s *Subscription) Next() (snap snapshot.Snapshot, wait <-chan struct{}, err error) {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()
@@ -86,8 +85,8 @@ func (s *Subscription) Next() (snap snapshot.Snapshot, wait <-chan struct{}, err
 	return snapshot.Snapshot{Nonce: s.nonce, Update: u}, nil, nil
 }
 
-// settled reports whether the subscriber was sent what is current. A world that has
-// come back to the version that the subscriber has is no difference.
+// upToDate reports whether the subscriber has the current version. If the scope changed and then
+// reverted to that version, it advances the subscriber's sequence number without a snapshot.
 func (s *Subscription) settled() bool {
 	if s.nonce == 0 || s.mode != fromBase || s.version != s.a.Version() {
 		return false
@@ -100,13 +99,13 @@ func (s *Subscription) settled() bool {
 	return true
 }
 
-// held reports whether what the subscriber was not sent yet waits to be released. Its first
-// snapshot never does.
+// throttled reports whether the throttle is delaying all unsent changes. The first snapshot is never
+// throttled.
 func (s *Subscription) held() bool {
 	return s.nonce != 0 && s.mode == fromBase && s.base >= s.a.released
 }
 
-// update makes the difference to be sent; ok is false if the inventory is needed for it.
+// update computes the next update. ok is false if the subscriber's inventory is needed first.
 func (s *Subscription) update() (u resource.Update, ok bool) {
 	u = resource.Update{Version: s.a.Version(), Mark: s.w.mark}
 	var d resource.Delta
@@ -122,7 +121,7 @@ func (s *Subscription) update() (u resource.Update, ok bool) {
 		}
 		d.Changed = slices.DeleteFunc(d.Changed, func(r *resource.Resource) bool {
 			refusal, ok := s.p.refused[r.Name]
-			return ok && refusal.Hash == r.Hash // it came back to what it was when refused
+			return ok && refusal.Hash == r.Hash // reverted to content that the proxy already rejected
 		})
 	case toAsk, asked:
 		return u, false
@@ -131,8 +130,8 @@ func (s *Subscription) update() (u resource.Update, ok bool) {
 	return u, true
 }
 
-// Inventory takes what the subscriber was sent, after it was asked for that. It
-// returns snapshot.ErrAnswer if it was not.
+// Inventory supplies the list of resources that the subscriber has. It returns snapshot.ErrAnswer if
+// no inventory was requested.
 func (s *Subscription) Inventory(refs []snapshot.Ref) error {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()
@@ -149,9 +148,9 @@ func (s *Subscription) Inventory(refs []snapshot.Ref) error {
 	return nil
 }
 
-// Answer takes the answer to the snapshot in flight, or once more to the one answered
-// last, of which the newest answer counts. An answer to an older one is without
-// effect; one to a snapshot that was never sent is snapshot.ErrAnswer.
+// Answer records an ACK or NACK for the snapshot in flight, or replaces the previous response to the
+// last completed snapshot. Responses to older snapshots are ignored. It returns snapshot.ErrAnswer for
+// a snapshot that was never sent.
 func (s *Subscription) Answer(a snapshot.Answer) error {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()
@@ -183,8 +182,8 @@ func (s *Subscription) Answer(a snapshot.Answer) error {
 	return nil
 }
 
-// Report takes what the proxy observes of itself; ports are sorted. The newest replaces
-// all before. After the end of the subscription it has no effect.
+// Report replaces the proxy's bound ports and self-reported status. ports must be sorted. It has no
+// effect after the subscription ends.
 func (s *Subscription) Report(ports []uint32, status fleet.Status) {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()
@@ -198,8 +197,8 @@ func (s *Subscription) Report(ports []uint32, status fleet.Status) {
 	s.w.pulse()
 }
 
-// Close ends the subscription. The proxy is remembered as disconnected, unless a newer
-// stream has taken over.
+// Close ends the subscription. The proxy is marked as disconnected, unless a newer stream has taken
+// over.
 func (s *Subscription) Close() {
 	s.w.mu.Lock()
 	defer s.w.mu.Unlock()
@@ -214,7 +213,7 @@ func (s *Subscription) Close() {
 	}
 }
 
-// supersede ends the subscription in favour of a newer one.
+// supersede ends the subscription because a newer one has replaced it.
 func (s *Subscription) supersede() {
 	s.superseded = true
 	delete(s.a.subs, s)
@@ -224,7 +223,7 @@ func (s *Subscription) supersede() {
 	}
 }
 
-// gone is what methods return once the subscription is over.
+// err returns the reason the subscription ended, or nil while it is active.
 func (s *Subscription) gone() error {
 	switch {
 	case s.superseded:
@@ -235,7 +234,7 @@ func (s *Subscription) gone() error {
 	return nil
 }
 
-// wait notes that something of the subscriber is awaited from now on.
+// startDeadline starts the deadline for the subscriber's response.
 func (s *Subscription) wait() {
 	s.waiting = s.w.cfg.Now()
 	s.w.arm(s.waiting.Add(s.w.cfg.AckDeadline))

@@ -12,13 +12,13 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// maxNamed is how many proxies a verdict names in each of its lists.
+// maxListed is the maximum length of each list of proxies in a [fleet.Verdict].
 const maxNamed = 10
 
-// unbound is the reason of a proxy that runs what it should without the port.
+// unbound is the reason reported for a proxy that has the configuration but has not bound the port.
 const unbound = "Unbound"
 
-// Proxies lists the proxies that are connected or remembered, sorted by scope and pod name.
+// Proxies lists the connected and recently disconnected proxies, sorted by scope and pod name.
 func (w *World) Proxies() []fleet.Proxy {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -34,8 +34,8 @@ func (w *World) Proxies() []fleet.Proxy {
 	return out
 }
 
-// Reported is what is refused of what scopes have now, and whether ports were bound. Where
-// nobody refuses anything it looks at no proxy.
+// Reported returns the current resources that any proxy rejects, and a counter of changes to bound
+// ports. Scopes without rejections are skipped without visiting their proxies.
 func (w *World) Reported() fleet.Reported {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -71,7 +71,7 @@ func (p *proxy) observed() fleet.Proxy {
 		Pending:    slices.SortedFunc(maps.Keys(p.pending), resource.Name.Compare),
 		BoundPorts: p.ports, Status: p.status,
 	}
-	if v := p.status.EnvoyVersion; v != "" { // newer than what Subscribe said
+	if v := p.status.EnvoyVersion; v != "" { // more recent than the version in Subscribe
 		out.EnvoyVersion = v
 	}
 	for _, r := range p.refused {
@@ -83,7 +83,7 @@ func (p *proxy) observed() fleet.Proxy {
 	return out
 }
 
-// refuses reports whether the proxy refuses the current content of that name.
+// rejects reports whether the proxy rejects the current content of the named resource.
 func (p *proxy) refuses(n resource.Name) bool {
 	r, ok := p.refused[n]
 	if !ok {
@@ -93,12 +93,12 @@ func (p *proxy) refuses(n resource.Name) bool {
 	return cur != nil && cur.Hash == r.Hash
 }
 
-// Verdict says where all of the named resources are live, and the port, unless it
-// is 0, bound. A name that the scope does not have is live nowhere.
+// Verdict reports how many proxies run all of the named resources and, if port is not 0, have bound
+// it. A resource that is not in the scope is not live on any proxy.
 //
-// A proxy counts if it is connected, has answered at least once, has not let the Ack
-// deadline pass, and has none of the named resources warming for longer than that.
-// So a resource that never gets ready is held against no resource but itself.
+// A proxy is counted if it is connected, has sent at least one ACK or NACK, has not missed the ACK
+// deadline, and has none of the named resources warming for longer than that deadline. A resource that
+// never finishes warming therefore does not affect the result for other resources.
 func (w *World) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -142,8 +142,8 @@ func (w *World) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet
 	return v
 }
 
-// discounted reports whether, and as what, the proxy does not count; old is the time
-// before which what began is overdue.
+// excluded reports whether, and why, the proxy is left out of the rollout counts. Resources that have
+// been warming since cutoff or earlier are overdue.
 func (p *proxy) discounted(names []resource.Name, old time.Time) (fleet.Laggard, bool) {
 	lag := fleet.Laggard{Proxy: p.peer.ID, Reason: p.laggard, Since: p.from}
 	switch {

@@ -1,14 +1,13 @@
-// Package cache keeps, per scope, the current set of immutable resources, and tells
-// each subscriber what differs from what it was sent before. It remembers what every
-// proxy has answered, so that status can say what is live where.
+// Package cache is the controller's snapshot cache. It stores the current immutable resources of each
+// scope and computes the delta for each subscribed proxy. It also tracks ACKs and NACKs, so that
+// status can report which proxies run a resource.
 //
-// It does not make resources, move bytes or decide who may subscribe. Resources enter
-// by Publish, from one writer; they leave by a Subscription, one per stream, through
-// which answers and reports come back; observations leave by Proxies and Verdict.
+// A single writer adds resources with Publish. Each stream reads snapshots from a Subscription and
+// passes the proxy's responses back to it. Translation, transport and authorization happen in other
+// packages.
 //
-// The cost of a publication and of a difference follows what changed, never what is
-// there: each scope keeps its resources in the order of their last change, so that
-// the difference since any point is a walk that stops there.
+// Each scope orders its resources by last change, so the cost of publishing and of computing a delta
+// depends on the number of changes and not on the size of the scope.
 package cache
 
 import (
@@ -27,49 +26,48 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// Config configures a World.
+// Config configures a [World]. Zero fields take their defaults.
 type Config struct {
-	AckDeadline time.Duration    // from sending to the answer, past which a proxy is a laggard; 0: 30 s
-	Keep        time.Duration    // how long a disconnected proxy is remembered; 0: 10 min
-	KeepMost    int              // how many of those a scope remembers, the youngest; 0: 1000
-	Tombstones  int              // how many removals a scope remembers beside as many as it has resources; 0: 1000
-	Versions    int              // how many versions a scope that was sent can be resumed from; 0: 1000
-	Rate        int              // of snapshots a second that changes make in the long run, in all scopes, if Hold leaves time for that; 0: DefaultRate
-	Burst       int              // snapshots that changes may make at once before Rate counts; 0: as many as Rate makes in two seconds
-	Hold        time.Duration    // the longest that a change waits because of Rate; 0: DefaultHold
-	Now         func() time.Time // nil: time.Now
-	Log         *slog.Logger     // nil: discard
+	AckDeadline time.Duration    // time a proxy has to ACK or NACK before it counts as lagging; default 30s
+	Keep        time.Duration    // how long a disconnected proxy stays listed; default 10m
+	KeepMost    int              // disconnected proxies listed per scope, oldest dropped first; default 1000
+	Tombstones  int              // tombstones per scope in addition to one per live resource; default 1000
+	Versions    int              // sent versions per scope that a proxy can resume from; default 1000
+	Rate        int              // sustained snapshots per second across all scopes; default DefaultRate
+	Burst       int              // snapshots allowed before Rate applies; default 2*Rate
+	Hold        time.Duration    // maximum throttling delay, which takes precedence over Rate; default DefaultMaxDelay
+	Now         func() time.Time // default time.Now
+	Log         *slog.Logger     // optional
 }
 
-// The defaults of a Config. To send a snapshot and take its answer costs a controller some
-// 100 µs of a processor.
+// Throttling defaults. Sending a snapshot and processing its ACK takes about 100 µs of controller CPU
+// time.
 const (
 	DefaultRate = 1000
 	DefaultHold = 200 * time.Millisecond
 )
 
-// World is every scope's resources and the proxies that subscribe to them. It is
-// safe for concurrent use, with a single publisher.
+// World holds the resources and subscribed proxies of every scope. It is safe for concurrent use, but
+// only one goroutine may publish at a time.
 type World struct {
 	cfg Config
 
-	// rearm tells Run that a deadline before the one it sleeps for has come up. Run
-	// receives; anyone sends without blocking.
+	// rearm wakes Run when a deadline is added that precedes its current timer. Sends never block.
 	rearm chan struct{}
 
-	mu        sync.Mutex // guards all below, the areas, proxies and subscriptions
+	mu        sync.Mutex // guards the fields below and all scopes, proxies and subscriptions
 	synced    bool
-	seq       uint64 // of the newest publication
+	seq       uint64 // incremented by each Publish call
 	mark      resource.Watermark
 	moved     chan struct{} // closed and replaced when mark or synced changes
 	areas     map[scope.Scope]*area
 	observers map[chan struct{}]struct{}
 	pace      pace
-	bindings  uint64    // how often a proxy has reported other ports than before
-	armed     time.Time // what Run sleeps for, zero if for nothing
+	bindings  uint64    // incremented whenever a proxy reports different bound ports
+	armed     time.Time // when Run wakes next; zero if no deadline is pending
 }
 
-// New returns a World without resources. It starts nothing.
+// New returns an empty cache. It starts no goroutines.
 func New(cfg Config) *World {
 	if cfg.AckDeadline == 0 {
 		cfg.AckDeadline = 30 * time.Second
@@ -111,13 +109,11 @@ func New(cfg Config) *World {
 	}
 }
 
-// Publish takes in what became different, and the position of the source that this
-// reflects. It must not be called concurrently with itself. What is equal to what
-// is there already changes nothing. A scope exists from the first time it is named,
-// be it with an empty delta; the zero scope is ignored.
+// Publish applies per-scope deltas and records the source watermark that they reflect. Calls must not
+// overlap. Unchanged resources have no effect. A scope is created when it first appears in deltas,
+// even with an empty delta. The zero scope is ignored.
 //
-// Subscribers are sent it at once, or, where changes that came before make more snapshots
-// than Rate, at most Hold later.
+// Subscribers are notified immediately, or within MaxDelay if earlier changes exceeded Rate.
 func (w *World) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -135,8 +131,8 @@ func (w *World) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Wat
 	w.move()
 }
 
-// SetSynced says that the source has been read once and all of it published. The
-// shared pool exists from then on, even if it is empty.
+// SetSynced records that the source's initial state has been fully published. It also creates the
+// shared pool's scope, which may be empty.
 func (w *World) SetSynced() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -154,21 +150,21 @@ func (w *World) Synced() bool {
 	return w.synced
 }
 
-// area is one scope: its resources and its proxies. It is guarded by the World's lock.
+// scopeState holds the resources and proxies of one scope. It is guarded by the cache's mutex.
 type area struct {
 	*history.History
 	scope   scope.Scope
-	subs    map[*Subscription]struct{} // those neither closed nor superseded
+	subs    map[*Subscription]struct{} // active subscriptions
 	proxies map[string]*proxy          // by pod name
-	ids     []string                   // of proxies, sorted
-	refuse  int                        // of proxies, those that are known to refuse anything, be it superseded
+	ids     []string                   // sorted keys of proxies
+	refuse  int                        // number of proxies with rejections, including outdated ones
 
-	released uint64 // up to where subscribers are to be brought; what came since waits
-	held     bool   // there is something that waits; a timer releases it
+	released uint64 // highest sequence number released by the throttle
+	held     bool   // a timer is pending to release newer changes
 }
 
-// area returns the scope's area, made if need be. Areas of deleted Gateways stay,
-// empty, so that they answer as empty rather than as unheard of.
+// ensureScope returns the scope's state, creating it if necessary. The scope of a deleted Gateway is
+// never removed, so that it is served as empty and not treated as unknown.
 func (w *World) area(s scope.Scope) *area {
 	a := w.areas[s]
 	if a == nil {
@@ -186,20 +182,21 @@ func (w *World) move() {
 	w.moved = make(chan struct{})
 }
 
-// Subscribe opens a subscription of p to s. An older one of the same pod to the same
-// scope is superseded. Where the source is not synced, the scope unheard of, or the
-// subscriber ahead, it waits for that to change until ctx ends, and returns then
-// snapshot.ErrNotSynced or snapshot.ErrBehind. It returns scope.ErrInvalid for the
-// zero scope. The caller closes the subscription.
+// Subscribe subscribes peer p to scope s, superseding any earlier subscription of the same pod to that
+// scope. The caller must close the subscription.
 //
-// superseded, if not nil, is called once if a newer stream takes over; it must not
-// block nor call the World. The methods of the subscription say so too, but whoever is
-// held up in sending calls none.
+// Subscribe blocks while the source is not synced, the scope is unknown, or the peer has a newer
+// watermark than the cache. If ctx is done first, it returns snapshot.ErrNotSynced or
+// snapshot.ErrBehind. It returns scope.ErrInvalid for the zero scope.
+//
+// The optional superseded callback runs once if a newer stream takes over. It lets the caller stop a
+// stream that is blocked in a send and so cannot see ErrSuperseded. It must not block or call the
+// cache.
 func (w *World) Subscribe(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (*Subscription, error) {
 	if s.IsZero() {
 		return nil, fmt.Errorf("subscribe: %w", scope.ErrInvalid)
 	}
-	for { // left with a subscription, or when ctx ends
+	for {
 		sub, moved, err := w.trySubscribe(s, p, have, superseded)
 		if err == nil {
 			return sub, nil
@@ -227,13 +224,12 @@ func (w *World) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.Have, su
 	return sub, nil, nil
 }
 
-// Observe returns a channel that gets a pulse, any number coalesced into one, after
-// anything that Proxies or Verdict tell has changed, and a function that ends that. The
-// first pulse is there at once, so that nothing is missed by who looks at each pulse.
-// Publications do not pulse: they change nothing that was observed.
+// Observe returns a channel that is signaled when the state of any proxy changes, and a function that
+// stops the notifications. Signals are coalesced. The channel starts out signaled, so that the
+// receiver also sees the initial state. Publish itself does not signal.
 func (w *World) Observe() (events <-chan struct{}, stop func()) {
 	ch := make(chan struct{}, 1)
-	ch <- struct{}{} // for what was before
+	ch <- struct{}{}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.observers[ch] = struct{}{}
@@ -253,7 +249,7 @@ func (w *World) pulse() {
 	}
 }
 
-// Scopes lists the scopes that exist, sorted by their text.
+// Scopes lists all scopes, sorted by their string form.
 func (w *World) Scopes() []scope.Scope {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -276,7 +272,7 @@ func (w *World) Resources(s scope.Scope) []*resource.Resource {
 	return a.All()
 }
 
-// Version is the scope's current version, empty for a scope that does not exist.
+// Version returns the scope's current version, or "" if the scope does not exist.
 func (w *World) Version(s scope.Scope) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -64,7 +64,7 @@ func subscribe(t testing.TB, w *cache.World, id string, have snapshot.Have) *cac
 	return s
 }
 
-// next takes the snapshot that must be there.
+// next returns the next snapshot and fails the test if there is none.
 func next(t testing.TB, s *cache.Subscription) snapshot.Snapshot {
 	t.Helper()
 	snap, wait, err := s.Next()
@@ -74,7 +74,7 @@ func next(t testing.TB, s *cache.Subscription) snapshot.Snapshot {
 	return snap
 }
 
-// idle checks that nothing is to be sent.
+// idle fails the test if a snapshot is available.
 func idle(t testing.TB, s *cache.Subscription) <-chan struct{} {
 	t.Helper()
 	snap, wait, err := s.Next()
@@ -103,7 +103,7 @@ func names(rs ...*resource.Resource) []resource.Name {
 	return out
 }
 
-func TestDifferences(t *testing.T) {
+func TestSnapshotsContainCoalescedDeltas(t *testing.T) {
 	a, b, b2, c := res(t, "a", "1"), res(t, "b", "1"), res(t, "b", "2"), res(t, "c", "1")
 	w := synced(cache.Config{}, change(a, b))
 	s := subscribe(t, w, "p", snapshot.Have{})
@@ -111,19 +111,19 @@ func TestDifferences(t *testing.T) {
 
 	first := next(t, s)
 	if !first.Full || !cmp.Equal(first.Changed, []*resource.Resource{a, b}) || first.Version != w.Version(pool) {
-		t.Errorf("first snapshot %+v, want all of it", first)
+		t.Errorf("first snapshot %+v, want a full snapshot", first)
 	}
 	wait := idle(t, s)
 	w.Publish(change(b2), resource.Watermark{})
 	w.Publish(change(c), resource.Watermark{Epoch: 1})
 	w.Publish(remove(a), resource.Watermark{Epoch: 2})
 	<-wait
-	idle(t, s) // still one in flight
+	idle(t, s) // the first snapshot is still in flight
 	ack(t, s, first, resource.Outcome{})
 	second := next(t, s)
 	want := resource.Update{Version: w.Version(pool), Changed: []*resource.Resource{b2, c}, Removed: names(a), Mark: resource.Watermark{Epoch: 2}}
 	if diff := cmp.Diff(want, second.Update); diff != "" {
-		t.Errorf("what had changed meanwhile (-want +got):\n%s", diff)
+		t.Errorf("coalesced changes (-want +got):\n%s", diff)
 	}
 	ack(t, s, second, resource.Outcome{})
 	idle(t, s)
@@ -131,13 +131,13 @@ func TestDifferences(t *testing.T) {
 	w.Publish(change(a), resource.Watermark{})
 	w.Publish(remove(a), resource.Watermark{})
 	if snap, wait, err := s.Next(); wait == nil {
-		t.Errorf("a world that came back to what was sent gives %+v, %v", snap, err)
+		t.Errorf("after a reverted change: got %+v, %v; want no snapshot", snap, err)
 	}
 	w.Publish(change(b), resource.Watermark{})
 	w.Publish(change(b2), resource.Watermark{})
 	idle(t, s)
 	if v := w.Verdict(pool, names(b2), 0); !v.IsLive() {
-		t.Errorf("what came back to what it was: %+v, want it live", v)
+		t.Errorf("reverted resource: %+v, want it live", v)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestResume(t *testing.T) {
 	ack(t, s, v1, resource.Outcome{})
 	s.Close()
 
-	t.Run("with the current version nothing is sent but the question what is live", func(t *testing.T) {
+	t.Run("the current version gets an empty snapshot", func(t *testing.T) {
 		s := subscribe(t, w, "p", snapshot.Have{Version: v1.Version})
 		defer s.Close()
 		if got := next(t, s); got.Full || len(got.Changed)+len(got.Removed) != 0 || got.Version != v1.Version {
@@ -157,21 +157,21 @@ func TestResume(t *testing.T) {
 		}
 	})
 	w.Publish(change(a2), resource.Watermark{})
-	t.Run("with a version sent before, the difference", func(t *testing.T) {
+	t.Run("a previously sent version gets a delta", func(t *testing.T) {
 		s := subscribe(t, w, "p", snapshot.Have{Version: v1.Version})
 		defer s.Close()
 		if got := next(t, s); got.Full || !cmp.Equal(got.Changed, []*resource.Resource{a2}) {
 			t.Errorf("got %+v", got)
 		}
 	})
-	t.Run("with an unknown version, the difference to the inventory", func(t *testing.T) {
-		s := subscribe(t, w, "p", snapshot.Have{Version: "of another life"})
+	t.Run("an unknown version gets a delta from the inventory", func(t *testing.T) {
+		s := subscribe(t, w, "p", snapshot.Have{Version: "unknown version"})
 		defer s.Close()
 		if err := s.Inventory(nil); !errors.Is(err, snapshot.ErrAnswer) {
-			t.Errorf("inventory before it was asked: %v", err)
+			t.Errorf("unsolicited inventory: %v, want ErrAnswer", err)
 		}
 		if _, _, err := s.Next(); !errors.Is(err, snapshot.ErrUnknownVersion) {
-			t.Fatalf("Next: %v, want the inventory asked for", err)
+			t.Fatalf("Next: %v, want ErrUnknownVersion", err)
 		}
 		wait := idle(t, s)
 		gone := res(t, "gone", "1")
@@ -191,7 +191,7 @@ func TestResume(t *testing.T) {
 	})
 }
 
-func TestWhatIsNotServedYet(t *testing.T) {
+func TestSubscribePreconditions(t *testing.T) {
 	gw, err := scope.Gateway("ns", "gw")
 	if err != nil {
 		t.Fatal(err)
@@ -204,13 +204,13 @@ func TestWhatIsNotServedYet(t *testing.T) {
 		scope   scope.Scope
 		want    error
 	}{
-		"no scope":                          {func(w *cache.World) { w.SetSynced() }, scope.Scope{}, scope.ErrInvalid},
-		"a source that has not been read":   {func(w *cache.World) { w.Publish(change(), mark(9)) }, pool, snapshot.ErrNotSynced},
-		"a source behind the subscriber":    {func(w *cache.World) { w.Publish(change(), mark(4)); w.SetSynced() }, pool, snapshot.ErrBehind},
-		"a Gateway never heard of":          {func(w *cache.World) { w.Publish(change(), mark(9)); w.SetSynced() }, gw, snapshot.ErrNotSynced},
-		"a pool with nothing in it is fine": {func(w *cache.World) { w.Publish(nil, mark(9)); w.SetSynced() }, pool, nil},
-		"a source where the subscriber is":  {func(w *cache.World) { w.Publish(nil, mark(5)); w.SetSynced() }, pool, nil},
-		"a Gateway without anything":        {func(w *cache.World) { w.Publish(map[scope.Scope]resource.Delta{gw: {}}, mark(5)); w.SetSynced() }, gw, nil},
+		"no scope":                             {func(w *cache.World) { w.SetSynced() }, scope.Scope{}, scope.ErrInvalid},
+		"source not synced":                    {func(w *cache.World) { w.Publish(change(), mark(9)) }, pool, snapshot.ErrNotSynced},
+		"a source behind the subscriber":       {func(w *cache.World) { w.Publish(change(), mark(4)); w.SetSynced() }, pool, snapshot.ErrBehind},
+		"unknown Gateway":                      {func(w *cache.World) { w.Publish(change(), mark(9)); w.SetSynced() }, gw, snapshot.ErrNotSynced},
+		"empty shared pool":                    {func(w *cache.World) { w.Publish(nil, mark(9)); w.SetSynced() }, pool, nil},
+		"source at the subscriber's watermark": {func(w *cache.World) { w.Publish(nil, mark(5)); w.SetSynced() }, pool, nil},
+		"Gateway without resources":            {func(w *cache.World) { w.Publish(map[scope.Scope]resource.Delta{gw: {}}, mark(5)); w.SetSynced() }, gw, nil},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -243,7 +243,7 @@ func TestWhatIsNotServedYet(t *testing.T) {
 			synctest.Wait()
 			select {
 			case err := <-done:
-				t.Fatalf("subscribed behind its own mark: %v", err)
+				t.Fatalf("Subscribe returned while the cache was behind the subscriber: %v", err)
 			default:
 			}
 			w.Publish(nil, mark(5))
@@ -254,7 +254,7 @@ func TestWhatIsNotServedYet(t *testing.T) {
 	})
 }
 
-func TestAnswers(t *testing.T) {
+func TestAcksAndNacks(t *testing.T) {
 	a, b, a2 := res(t, "a", "1"), res(t, "b", "1"), res(t, "a", "2")
 	w := synced(cache.Config{}, change(a, b))
 	s, other := subscribe(t, w, "p", snapshot.Have{}), subscribe(t, w, "q", snapshot.Have{})
@@ -270,7 +270,7 @@ func TestAnswers(t *testing.T) {
 	first := next(t, s)
 	for name, bad := range map[string]snapshot.Answer{
 		"no nonce":        {Version: first.Version},
-		"a nonce ahead":   {Nonce: first.Nonce + 1, Version: first.Version},
+		"unsent nonce":    {Nonce: first.Nonce + 1, Version: first.Version},
 		"another version": {Nonce: first.Nonce, Version: "x"},
 	} {
 		if err := s.Answer(bad); !errors.Is(err, snapshot.ErrAnswer) {
@@ -286,17 +286,17 @@ func TestAnswers(t *testing.T) {
 	live(0, res(t, "absent", ""))
 	live(2)
 	if v := w.Verdict(pool, names(a), 0); v.Total != 2 || len(v.Refused) != 1 || v.Refused[0].Proxy != "p" || v.Refused[0].Hash != a.Hash || v.Refused[0].Detail != "no" {
-		t.Errorf("verdict %+v, want p's refusal", v)
+		t.Errorf("got %+v, want a rejection by p", v)
 	}
-	idle(t, s) // what was refused is not sent again
+	idle(t, s) // a rejected resource is not resent
 
-	// Answers of the same version replace each other, in both directions.
+	// For the same version, an ACK replaces a NACK and vice versa.
 	ack(t, s, first, resource.Outcome{})
 	live(2, a)
 	ack(t, s, first, refused(a))
 	live(1, a)
 
-	// A, B, A: it is what is refused there again, so there is nothing to send.
+	// Resource a changes and then reverts to the rejected content, so it is not resent.
 	c := res(t, "c", "1")
 	w.Publish(change(a2), resource.Watermark{})
 	w.Publish(change(a, c), resource.Watermark{})
@@ -305,16 +305,16 @@ func TestAnswers(t *testing.T) {
 		t.Errorf("sent %+v, want only c", second.Changed)
 	}
 	ack(t, s, second, refused(a))
-	live(1, b) // in other, nothing has been answered since
+	live(1, b) // the other proxy still reports b as warming
 	live(0, a)
 
-	// An answer that names content that has been replaced meanwhile is about nothing.
+	// A NACK for content that has since been replaced is ignored.
 	w.Publish(change(res(t, "c", "2")), resource.Watermark{})
 	ack(t, s, second, refused(c))
 	if got := w.Proxies()[0].Refused; len(got) != 0 {
-		t.Errorf("refusals %+v, want none of current content", got)
+		t.Errorf("rejections %+v, want none", got)
 	}
-	// One of an older snapshot is without effect.
+	// A NACK for an older snapshot is ignored.
 	third := next(t, s)
 	ack(t, s, third, resource.Outcome{})
 	ack(t, s, first, refused(b))
@@ -343,12 +343,12 @@ func TestPorts(t *testing.T) {
 	s.Report([]uint32{80, 443}, fleet.Status{SVIDSerial: "1"})
 	select {
 	case <-events:
-		t.Error("a report without news pulsed")
+		t.Error("an unchanged status report notified observers")
 	default:
 	}
 }
 
-func TestANewerStreamOfAPodTakesOver(t *testing.T) {
+func TestNewStreamSupersedesOldStream(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	w := synced(cache.Config{}, change(a))
 	old := subscribe(t, w, "p", snapshot.Have{})
@@ -383,7 +383,7 @@ func TestANewerStreamOfAPodTakesOver(t *testing.T) {
 	back := subscribe(t, w, "p", snapshot.Have{Version: first.Version})
 	defer back.Close()
 	if v := w.Verdict(pool, names(b), 0); v.Total != 1 || v.Live != 0 {
-		t.Errorf("taken over by one that holds less: %+v", v)
+		t.Errorf("after takeover by a stream with an older version: %+v", v)
 	}
 	ps := w.Proxies()
 	if len(ps) != 1 || !ps[0].Connected || len(ps[0].BoundPorts) != 0 {
@@ -391,7 +391,7 @@ func TestANewerStreamOfAPodTakesOver(t *testing.T) {
 	}
 }
 
-func TestAProxyThatCameBackHasToAnswerBeforeItCounts(t *testing.T) {
+func TestReconnectedProxyIsNotCountedUntilItResponds(t *testing.T) {
 	a := res(t, "a", "1")
 	w := synced(cache.Config{}, change(a))
 	s := subscribe(t, w, "p", snapshot.Have{})
@@ -399,15 +399,15 @@ func TestAProxyThatCameBackHasToAnswerBeforeItCounts(t *testing.T) {
 	ack(t, s, first, refused(a))
 	s.Close()
 	if v := w.Verdict(pool, names(a), 0); v.Total != 0 || len(v.Laggards) != 1 || v.Laggards[0].Reason != fleet.LagNotConnected {
-		t.Errorf("gone: %+v", v)
+		t.Errorf("after disconnecting: %+v", v)
 	}
 	s = subscribe(t, w, "p", snapshot.Have{Version: first.Version, Refused: []resource.Refusal{{Name: a.Name, Hash: a.Hash}}})
 	defer s.Close()
 	if v := w.Verdict(pool, names(a), 0); v.Total != 0 || len(v.Laggards) != 1 || v.Laggards[0].Reason != fleet.LagNoAck {
-		t.Errorf("back: %+v", v)
+		t.Errorf("after reconnecting: %+v", v)
 	}
 	if got := w.Proxies()[0].Refused; len(got) != 1 || got[0].Detail != "no" {
-		t.Errorf("its refusals %+v, want what it said before", got)
+		t.Errorf("rejections %+v, want the earlier detail preserved", got)
 	}
 	ack(t, s, next(t, s), refused(a))
 	if v := w.Verdict(pool, names(a), 0); v.Total != 1 || v.Live != 0 || len(v.Refused) != 1 {
@@ -446,16 +446,16 @@ func TestLaggards(t *testing.T) {
 		ack(t, warm, s2, resource.Outcome{Pending: names(a, b)})
 		events, stop := w.Observe()
 		defer stop()
-		<-events // what was before
-		<-events // the deadline
+		<-events // initial signal
+		<-events // the ACK deadline passed
 		lag("slow", fleet.LagNoAck)
 		lag("warm", fleet.LagPending)
 		lag("mute", fleet.LagNoAck)
 		if v := w.Verdict(pool, names(a), 0); v.Total != 0 || len(v.Laggards) != 3 {
-			t.Errorf("what is warming for long: %+v", v)
+			t.Errorf("resource warming past the deadline: %+v", v)
 		}
 		if v := w.Verdict(pool, names(b), 0); v.Total != 1 || v.Live != 0 {
-			t.Errorf("what is warming: %+v", v)
+			t.Errorf("resource warming within the deadline: %+v", v)
 		}
 		ack(t, warm, s2, resource.Outcome{})
 		ack(t, slow, s1, resource.Outcome{})
@@ -469,17 +469,17 @@ func TestLaggards(t *testing.T) {
 		mute.Close()
 		time.Sleep(59 * time.Second)
 		if got := len(w.Proxies()); got != 3 {
-			t.Errorf("%d proxies are remembered, want 3", got)
+			t.Errorf("%d proxies are listed, want 3", got)
 		}
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		if got := len(w.Proxies()); got != 0 {
-			t.Errorf("%d proxies are remembered after their time", got)
+			t.Errorf("%d proxies are listed after the retention period, want 0", got)
 		}
 	})
 }
 
-func TestWhatIsRememberedIsBounded(t *testing.T) {
+func TestDisconnectedProxiesAndTombstonesAreBounded(t *testing.T) {
 	now := t0
 	w := synced(cache.Config{KeepMost: 3, Tombstones: 5, Versions: 2, Now: func() time.Time { now = now.Add(1); return now }}, change())
 	for i := range 10 {
@@ -492,7 +492,7 @@ func TestWhatIsRememberedIsBounded(t *testing.T) {
 	if want := []string{"p7", "p8", "p9"}; !slices.Equal(ids, want) {
 		t.Errorf("remembered %v, want %v", ids, want)
 	}
-	// A stream that is so far behind that removals have been forgotten is asked.
+	// A subscriber that needs discarded tombstones is asked for its inventory.
 	s := subscribe(t, w, "p", snapshot.Have{})
 	defer s.Close()
 	ack(t, s, next(t, s), resource.Outcome{})
@@ -503,14 +503,14 @@ func TestWhatIsRememberedIsBounded(t *testing.T) {
 	}
 	w.Publish(change(res(t, "a", "")), resource.Watermark{})
 	if _, _, err := s.Next(); !errors.Is(err, snapshot.ErrUnknownVersion) {
-		t.Errorf("Next: %v, want the inventory asked for", err)
+		t.Errorf("Next: %v, want ErrUnknownVersion", err)
 	}
 }
 
-func TestStandingTellsHowFarProxiesHaveCome(t *testing.T) {
+func TestProgressCountsConnectedProxies(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	now := t0
-	answered := time.Time{} // last, by the connected one
+	answered := time.Time{} // time of the connected proxy's last response
 	w := synced(cache.Config{Now: func() time.Time { return now }}, change(a))
 	s := subscribe(t, w, "p", snapshot.Have{})
 	defer s.Close()
@@ -526,7 +526,7 @@ func TestStandingTellsHowFarProxiesHaveCome(t *testing.T) {
 		t.Helper()
 		want.At = answered
 		if diff := cmp.Diff(want, w.Standing(pool, position, names(of...))); diff != "" {
-			t.Errorf("of %v at %d (-want +got):\n%s", names(of...), position, diff)
+			t.Errorf("progress for %v at position %d (-want +got):\n%s", names(of...), position, diff)
 		}
 	}
 	one := w.Position(pool)
@@ -538,7 +538,7 @@ func TestStandingTellsHowFarProxiesHaveCome(t *testing.T) {
 	standing(one, fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a)
 	w.Publish(change(a), resource.Watermark{})
 	if got := w.Position(pool); got != one {
-		t.Errorf("a publication without news moved the position from %d to %d", one, got)
+		t.Errorf("publishing an unchanged resource moved the position from %d to %d", one, got)
 	}
 	w.Publish(change(b), resource.Watermark{})
 	two := w.Position(pool)
@@ -551,14 +551,14 @@ func TestStandingTellsHowFarProxiesHaveCome(t *testing.T) {
 	w.Publish(remove(b), resource.Watermark{})
 	standing(two, fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a, b)
 	if got := w.Position(scope.Scope{}); got != 0 {
-		t.Errorf("position of no scope is %d", got)
+		t.Errorf("position of the zero scope is %d, want 0", got)
 	}
 	if got := w.Standing(scope.Scope{}, 0, nil); got.Connected != 0 {
-		t.Errorf("standing in no scope is %+v", got)
+		t.Errorf("progress of the zero scope is %+v, want no proxies", got)
 	}
 }
 
-func TestStandingTellsByHowMuchTheWorldDiffersFromWhatAProxyHeld(t *testing.T) {
+func TestProgressReportsSizeOfFirstDelta(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	w := synced(cache.Config{}, change(a))
 	old := subscribe(t, w, "p", snapshot.Have{})
@@ -569,7 +569,7 @@ func TestStandingTellsByHowMuchTheWorldDiffersFromWhatAProxyHeld(t *testing.T) {
 		s := subscribe(t, w, "p", snapshot.Have{Version: version})
 		next(t, s)
 		if got := w.Standing(pool, 0, nil).Differed; got != want {
-			t.Errorf("it differs by %d, want %d", got, want)
+			t.Errorf("first snapshot changed %d resources, want %d", got, want)
 		}
 		s.Close()
 	}

@@ -1,8 +1,9 @@
-// Package client holds a proxy's stream to the controller: it subscribes to one scope,
-// verifies what it is sent, hands it to the local xDS server, and answers with what
-// Envoy said. One goroutine, in Run, owns everything that is decided; sessions (a
-// connection each) and at most one application of a snapshot work beside it and report
-// to it. It obtains no identity (internal/discovery/identity) and speaks no xDS.
+// Package client maintains a proxy's discovery stream to the controller. It subscribes to one scope,
+// verifies each snapshot, passes it to the local xDS server, and returns Envoy's result as an ACK or
+// NACK. Package identity supplies the SVID.
+//
+// The goroutine in Client.Run owns all decisions. Each connection (a session) and at most one Apply
+// call run in other goroutines and report back over channels.
 package client
 
 import (
@@ -27,55 +28,56 @@ import (
 
 // Applier is the local xDS server.
 type Applier interface {
-	// Apply returns when Envoy has answered for all that is held with u, with what it
-	// said. u is relative to what was applied before; one that changes nothing is answered
-	// like any other. It is called once at a time. ctx ends only when the client stops;
-	// any error means that u may not be held.
+	// Apply applies u on top of the previous updates. It blocks until Envoy has responded for the
+	// resulting resource set and returns the outcome, even if u is empty. Calls never overlap, and ctx
+	// is canceled only when the client stops. After an error, u may not have been stored.
 	Apply(ctx context.Context, u resource.Update) (resource.Outcome, error)
-	// Held is the set as the controller sent it, received or restored from last-good.
+	// Held returns the resources received from the controller or restored from the last known good
+	// snapshot.
 	Held() resource.Held
-	// Observe is one channel for the Applier's life, with room for one pulse: Observed
-	// may have changed.
+	// Observe returns a channel that is signaled when the result of Observed may have changed. It
+	// always returns the same channel, which has capacity 1.
 	Observe() <-chan struct{}
-	// Observed is what Envoy really runs.
+	// Observed returns Envoy's actual state.
 	Observed() resource.Observed
 }
 
-// Watch is another part of the proxy, whose checks are told with the client's own.
+// CheckSource provides health checks from another proxy component, which the client reports along with
+// its own.
 type Watch interface {
 	Checks() []fleet.Check
-	// Observe is one channel for the Watch's life, with room for one pulse: Checks may have changed.
+	// Observe returns a channel that is signaled when the checks may have changed. It always returns
+	// the same channel, which has capacity 1.
 	Observe() <-chan struct{}
 }
 
-// Config says where to connect, as whom, and to what. Endpoint, Identity, Applier, Scope
-// and NodeID are required.
+// Config configures a Client. Endpoint, Identity, Applier, Scope and NodeID are required.
 type Config struct {
 	Endpoint string           // the stream listener, https://host:port
-	Identity *identity.Source // run by the caller
+	Identity *identity.Source // the caller must run it
 	Applier  Applier
 	Scope    scope.Scope
-	NodeID   string // the pod's name, as the token proves it
+	NodeID   string // pod name; must match the pod that the token is bound to
 
-	BuildVersion  string // for the controller's lists
+	BuildVersion  string // shown in the controller's proxy list
 	BuildRevision string
 	WireVersion   uint32 // default discovery.WireVersion
 
-	FirstWord time.Duration // from connecting to the first message; default 30 s
-	SkewRenew time.Duration // between renewals while the wire version differs; default 10 min
-	Healthy   time.Duration // of streaming that makes earlier failures forgotten; default 60 s
+	FirstWord time.Duration // time from dialing to the controller's first message; default 30s
+	SkewRenew time.Duration // SVID renewal interval during a wire version mismatch; default 10m
+	Healthy   time.Duration // time a stream must stay healthy to reset the backoff; default 1m
 
-	Watch Watch // nil: there is none
+	Watch Watch // optional additional health checks
 
-	Calls      stats.Handler        // is told of streams to the controller; default: none
+	Calls      stats.Handler        // optional gRPC instrumentation
 	OnState    func(health.State)   // called by Run for each new state; must not block
-	OnLive     func(version string) // called by Run when Envoy has answered for a version; must not block
-	Now        func() time.Time     // judges certificates and dates states; default time.Now
+	OnLive     func(version string) // called by Run when a version is live in Envoy; must not block
+	Now        func() time.Time     // clock for SVID expiry and state timestamps; default time.Now
 	Log        *slog.Logger         // default: none
 	Registerer prometheus.Registerer
 }
 
-// Client is the stream to the controller. State and ReadyHandler may be used at any time.
+// Client maintains the stream to the controller. State and ReadyHandler are safe for concurrent use.
 type Client struct {
 	cfg      Config
 	endpoint dial.Endpoint
@@ -85,7 +87,7 @@ type Client struct {
 	state health.State
 }
 
-// New checks the configuration. Run does the work.
+// New validates cfg and returns a Client. Call Run to start it.
 func New(cfg Config) (*Client, error) {
 	endpoint, err := dial.ParseEndpoint(cfg.Endpoint)
 	if err != nil {
@@ -122,8 +124,8 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// Run keeps a stream until ctx is done and returns nil then. No failure of the
-// controller or of the network ends it.
+// Run maintains the stream until ctx is done, then returns nil. Controller and network failures do not
+// stop it.
 func (c *Client) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	v := newSupervisor(c)
@@ -131,14 +133,13 @@ func (c *Client) Run(ctx context.Context) error {
 	defer cancel()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	var watched <-chan struct{} // nil: never receives
+	var watched <-chan struct{} // nil blocks forever
 	if c.cfg.Watch != nil {
 		watched = c.cfg.Watch.Observe()
 	}
 
-	// Exits: ctx is done.
 	for {
-		identityChanged := c.cfg.Identity.Changed() // before step reads it
+		identityChanged := c.cfg.Identity.Changed() // before step reads the identity, so that no change is missed
 		v.step(ctx)
 		timer.Reset(v.sleep())
 		select {
@@ -150,7 +151,7 @@ func (c *Client) Run(ctx context.Context) error {
 			v.settle(r)
 		case <-c.cfg.Applier.Observe():
 			v.observe()
-		case <-watched: // step publishes it
+		case <-watched: // the next step publishes the new checks
 		case <-identityChanged:
 			v.touched()
 		case <-timer.C:
@@ -158,14 +159,14 @@ func (c *Client) Run(ctx context.Context) error {
 	}
 }
 
-// State is what /readyz says.
+// State returns the health state served on /readyz.
 func (c *Client) State() health.State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.state
 }
 
-// ReadyHandler answers /readyz.
+// ReadyHandler returns the handler for /readyz.
 func (c *Client) ReadyHandler() http.Handler { return health.Handler(c.State) }
 
 func (c *Client) setState(s health.State) {

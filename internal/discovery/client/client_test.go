@@ -38,7 +38,7 @@ func readyz(t *testing.T, c *client.Client) (int, health.State) {
 	return w.Code, s
 }
 
-func TestFirstSnapshotBecomesLiveAndMakesReady(t *testing.T) {
+func TestFirstSnapshotMakesProxyReady(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	st := r.Next(t)
 	sub := st.Subscribe
@@ -50,20 +50,20 @@ func TestFirstSnapshotBecomesLiveAndMakesReady(t *testing.T) {
 		t.Errorf("before: %d %+v", code, s)
 	}
 
-	big := res(t, "big", strings.Repeat("0123456789abcdef", 200<<10)) // 3.1 MiB: continued in several chunks
+	big := res(t, "big", strings.Repeat("0123456789abcdef", 200<<10)) // 3.1 MiB, so it spans several chunks
 	all := append(many(t, 100), big)
 	if n := st.Snapshot(whole(1, all...)); n < 4 {
 		t.Fatalf("sent in %d chunks: too few for the test", n)
 	}
 	if a := st.Answer(t); a.Nonce != 1 || a.Version != version(all...) || len(a.Pending)+len(a.Refused) != 0 {
-		t.Errorf("answered %+v", a)
+		t.Errorf("unexpected ACK or NACK: %+v", a)
 	}
 	u := <-r.envoy.applied
 	if got := r.envoy.holding.Get(big.Name); !u.Full || got == nil || string(got.Payload) != string(big.Payload) {
-		t.Error("the big resource did not arrive as it was")
+		t.Error("the large resource did not arrive intact")
 	}
 	if v := controller.Wait(t, "a live version", r.live); v != version(all...) {
-		t.Errorf("live is %s", v)
+		t.Errorf("unexpected live version %s", v)
 	}
 	r.state(t, health.Ready, "")
 	if code, s := readyz(t, r.client); code != http.StatusOK || s.State != health.Ready || s.Version != version(all...) || s.Since.IsZero() || len(s.Checks) != 4 {
@@ -80,7 +80,7 @@ func TestFirstSnapshotBecomesLiveAndMakesReady(t *testing.T) {
 	}
 }
 
-func TestResumeSendsWhatIsHeldAndKeepsItMeanwhile(t *testing.T) {
+func TestReconnectResumesFromCurrentVersion(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	st := r.establish(t, a)
@@ -93,24 +93,24 @@ func TestResumeSendsWhatIsHeldAndKeepsItMeanwhile(t *testing.T) {
 	if got := again.Subscribe; got.GetHaveVersion() != version(a) || got.GetWatermark().GetPositions()["pods"] != 1 {
 		t.Fatalf("resumed with %v", got)
 	}
-	again.Snapshot(step(1, version(a))) // no difference
+	again.Snapshot(step(1, version(a))) // empty delta
 	if got := again.Answer(t); got.Version != version(a) || got.Nonce != 1 {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	r.state(t, health.Ready, "")
 	again.Snapshot(step(2, version(a, b), b))
 	if got := again.Answer(t); got.Version != version(a, b) {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	gone := snapshot.Snapshot{Nonce: 3, Update: resource.Update{Version: version(b), Removed: []resource.Name{a.Name}}}
 	again.Snapshot(gone)
 	if got := again.Answer(t); got.Version != version(b) {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 }
 
-func TestRestoredLastGoodIsServedDegradedAndListedWhenAsked(t *testing.T) {
-	held := many(t, 12_000) // more than a message can list
+func TestRestoredSnapshotIsServedAndSentAsInventory(t *testing.T) {
+	held := many(t, 12_000) // the inventory does not fit in one message
 	c := controller.New(t)
 	c.Streams.Down()
 	r := start(t, c, newEnvoy(held...))
@@ -135,17 +135,17 @@ func TestRestoredLastGoodIsServedDegradedAndListedWhenAsked(t *testing.T) {
 	more := res(t, "more", "1")
 	st.Snapshot(step(1, version(append(held, more)...), more))
 	if a := st.Answer(t); a.Version != version(append(held, more)...) {
-		t.Errorf("answered %+v", a)
+		t.Errorf("unexpected ACK or NACK: %+v", a)
 	}
 }
 
-func TestAVersionIsToldToBeLiveWhenItIs(t *testing.T) {
+func TestOnLiveWaitsForEnvoy(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	r := start(t, controller.New(t), newEnvoy(a))
 	st := r.Next(t)
 	st.Snapshot(step(1, version(a))) // nothing has changed since the proxy's last run
 	if v := controller.Wait(t, "the restored version", r.live); v != version(a) {
-		t.Errorf("live is %s", v)
+		t.Errorf("unexpected live version %s", v)
 	}
 	st.Answer(t)
 	r.envoy.turn(func(e *envoy) { e.away, e.says = true, resource.Outcome{Pending: []resource.Name{b.Name}} })
@@ -155,44 +155,44 @@ func TestAVersionIsToldToBeLiveWhenItIs(t *testing.T) {
 	}
 	select {
 	case v := <-r.live:
-		t.Errorf("%s is told to be live without an Envoy", v)
+		t.Errorf("OnLive(%s) was called while Envoy was disconnected", v)
 	default:
 	}
 	r.envoy.turn(func(e *envoy) { e.now.Version, e.now.Outcome = version(a, b), resource.Outcome{} })
 	if v := controller.Wait(t, "the newest version", r.live); v != version(a, b) {
-		t.Errorf("live is %s", v)
+		t.Errorf("unexpected live version %s", v)
 	}
 	if got := st.Answer(t); got.Version != version(a, b) || len(got.Pending) != 0 {
 		t.Errorf("with an Envoy: answered %+v", got)
 	}
 }
 
-// What does not verify is not shown to Envoy, and is asked for anew.
-func TestSnapshotsThatDoNotVerifyAreRefused(t *testing.T) {
+// An invalid snapshot never reaches Envoy, and the client subscribes again.
+func TestInvalidSnapshotsAreRejected(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	cases := map[string]struct {
 		send func(*controller.Stream)
-		have string // of the Subscribe that follows
+		have string // expected version in the next Subscribe
 	}{
-		"a version that the content does not give": {func(st *controller.Stream) { st.Snapshot(step(2, version(b), b)) }, ""},
-		"a payload that does not have its hash": {func(st *controller.Stream) {
+		"version does not match the content": {func(st *controller.Stream) { st.Snapshot(step(2, version(b), b)) }, ""},
+		"payload does not match its hash": {func(st *controller.Stream) {
 			st.Send(raw(&discoveryv1.Snapshot{Version: version(a, b), Nonce: 2, Last: true, Resources: []*discoveryv1.Resource{
 				{TypeUrl: b.TypeURL, Name: b.Name.Name, Hash: b.Hash[:], Payload: []byte("something else")},
 			}}))
 		}, version(a)},
-		"a second snapshot before the answer to the first": {func(st *controller.Stream) {
+		"second snapshot before the first is acknowledged": {func(st *controller.Stream) {
 			for nonce := range uint64(5) {
 				st.Snapshot(step(2+nonce, version(a)))
 			}
 		}, version(a)},
-		"a nonce that was there before": {func(st *controller.Stream) { st.Snapshot(step(1, version(a, b), b)) }, version(a)},
-		"a message of no kind":          {func(st *controller.Stream) { st.Send(&discoveryv1.ServerMessage{}) }, version(a)},
+		"reused nonce":         {func(st *controller.Stream) { st.Snapshot(step(1, version(a, b), b)) }, version(a)},
+		"unknown message type": {func(st *controller.Stream) { st.Send(&discoveryv1.ServerMessage{}) }, version(a)},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			r := start(t, controller.New(t), newEnvoy())
 			st := r.establish(t, a)
-			if name == "a second snapshot before the answer to the first" {
+			if name == "second snapshot before the first is acknowledged" {
 				gate := make(chan struct{})
 				r.envoy.turn(func(e *envoy) { e.gate = gate })
 				defer close(gate)
@@ -210,23 +210,24 @@ func TestSnapshotsThatDoNotVerifyAreRefused(t *testing.T) {
 	}
 }
 
-func TestAfterAWrongVersionEverythingIsReplaced(t *testing.T) {
+func TestVersionMismatchForcesFullReplacement(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	st := r.establish(t, a)
 	st.Snapshot(step(2, "wrong", b))
 	again := r.Next(t)
-	// The controller thinks that nothing is held and need not say that this is everything.
+	// The client advertised no resources, so it must treat this snapshot as full even without the
+	// flag.
 	again.Snapshot(step(1, version(b), b))
 	if got := again.Answer(t); got.Version != version(b) {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	if held := r.envoy.Held(); held.Version != version(b) || len(held.Resources) != 1 {
-		t.Errorf("held is %+v", held)
+		t.Errorf("unexpected stored resources: %+v", held)
 	}
 }
 
-// watch is another part, which has one check.
+// checkSource is a client.CheckSource with at most one check.
 type watch struct {
 	check atomic.Pointer[fleet.Check]
 	pulse chan struct{}
@@ -241,7 +242,7 @@ func (w *watch) Checks() []fleet.Check {
 
 func (w *watch) Observe() <-chan struct{} { return w.pulse }
 
-func TestChecksOfOtherPartsAreToldAndChangeNoState(t *testing.T) {
+func TestExtraChecksAreReportedWithoutAffectingState(t *testing.T) {
 	w := &watch{pulse: make(chan struct{}, 1)}
 	r := start(t, controller.New(t), newEnvoy(), func(c *client.Config) { c.Watch = w })
 	st := r.Next(t)
@@ -251,7 +252,7 @@ func TestChecksOfOtherPartsAreToldAndChangeNoState(t *testing.T) {
 	since := time.Unix(1000, 0).UTC()
 	w.check.Store(&fleet.Check{Name: "other", State: health.Failed, Reason: "why", Since: since})
 	w.pulse <- struct{}{}
-	st.Status(t, "the other's check", func(m *discoveryv1.NodeStatus) bool {
+	st.Status(t, "the extra check", func(m *discoveryv1.NodeStatus) bool {
 		return slices.ContainsFunc(m.GetChecks(), func(c *discoveryv1.Check) bool {
 			return c.GetName() == "other" && c.GetState() == health.Failed && c.GetReason() == "why" && c.GetSince().AsTime().Equal(since)
 		})
@@ -261,7 +262,7 @@ func TestChecksOfOtherPartsAreToldAndChangeNoState(t *testing.T) {
 	}
 }
 
-func TestRefusalsAreNamedRepeatedAndSupersede(t *testing.T) {
+func TestRejectionsAreReportedUntilResourceChanges(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	good, bad := res(t, "good", "1"), res(t, "bad", "1")
 	refusal := resource.Refusal{Name: bad.Name, Hash: bad.Hash, Detail: strings.Repeat("no \xff", 1<<20)}
@@ -270,9 +271,9 @@ func TestRefusalsAreNamedRepeatedAndSupersede(t *testing.T) {
 	st.Snapshot(whole(1, good, bad))
 	a := st.Answer(t)
 	if len(a.Refused) != 1 || a.Refused[0].Name != bad.Name || a.Version != version(good, bad) || !strings.HasPrefix(a.Refused[0].Detail, "no no") {
-		t.Errorf("answered %+v", a)
+		t.Errorf("unexpected ACK or NACK: %+v", a)
 	}
-	r.state(t, health.Ready, "") // a first snapshot with refusals still makes Ready
+	r.state(t, health.Ready, "") // rejections in the first snapshot do not prevent readiness
 	st.Status(t, "a failed check", func(m *discoveryv1.NodeStatus) bool {
 		return slices.ContainsFunc(m.GetChecks(), func(c *discoveryv1.Check) bool {
 			return c.GetName() == health.CheckConfiguration && c.GetState() == health.Failed
@@ -288,48 +289,48 @@ func TestRefusalsAreNamedRepeatedAndSupersede(t *testing.T) {
 	r.envoy.turn(func(e *envoy) { e.says.Refused = nil })
 	again.Snapshot(step(1, version(good, mended), mended))
 	if a := again.Answer(t); len(a.Refused) != 0 || a.Version != version(good, mended) {
-		t.Errorf("answered %+v", a)
+		t.Errorf("unexpected ACK or NACK: %+v", a)
 	}
 }
 
-func TestWhatBecomesKnownLaterIsAnsweredAgain(t *testing.T) {
+func TestChangedOutcomeIsAcknowledgedAgain(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	r.envoy.turn(func(e *envoy) { e.says.Pending = []resource.Name{a.Name, b.Name} })
 	st := r.Next(t)
 	st.Snapshot(whole(7, a, b))
 	if got := st.Answer(t); len(got.Pending) != 2 || got.Nonce != 7 {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	r.envoy.turn(func(e *envoy) { e.now.Outcome = resource.Outcome{Pending: []resource.Name{b.Name}} })
 	if got := st.Answer(t); len(got.Pending) != 1 || got.Nonce != 7 || got.Version != version(a, b) {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
-	r.envoy.turn(func(e *envoy) { // Envoy restarts and refuses now
+	r.envoy.turn(func(e *envoy) { // Envoy restarts and now rejects b
 		e.now.Outcome = resource.Outcome{Refused: []resource.Refusal{{Name: b.Name, Hash: b.Hash, Detail: "no"}}}
 	})
 	if got := st.Answer(t); len(got.Pending) != 0 || len(got.Refused) != 1 || got.Nonce != 7 {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	r.envoy.turn(func(e *envoy) { e.now.Outcome = resource.Outcome{} })
 	if got := st.Answer(t); len(got.Pending)+len(got.Refused) != 0 || got.Nonce != 7 {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 }
 
-func TestAnEnvoyThatIsGoneIsSaid(t *testing.T) {
+func TestEnvoyDisconnectMakesProxyNotReady(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	r.establish(t, res(t, "a", "1"))
 	r.envoy.turn(func(e *envoy) { e.now.EnvoyConnected, e.now.Configured = false, false })
 	r.state(t, health.NotReady, health.EnvoyDisconnected)
-	r.envoy.turn(func(e *envoy) { e.now.EnvoyConnected = true }) // another one, which has nothing yet
+	r.envoy.turn(func(e *envoy) { e.now.EnvoyConnected = true }) // a new Envoy without configuration
 	r.state(t, health.NotReady, health.AwaitingSnapshot)
 	r.envoy.turn(func(e *envoy) { e.now.Configured = true })
 	r.state(t, health.Ready, "")
 }
 
-// While Envoy has not answered, streams come and go; nothing is applied on a wrong base.
-func TestAStreamThatEndsWhileEnvoyThinks(t *testing.T) {
+// Reconnecting while Envoy is applying a snapshot must not apply a delta to the wrong base version.
+func TestStreamEndsDuringApply(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b, c := res(t, "a", "1"), res(t, "b", "1"), res(t, "c", "1")
 	st := r.establish(t, a)
@@ -338,7 +339,7 @@ func TestAStreamThatEndsWhileEnvoyThinks(t *testing.T) {
 	st.Snapshot(step(2, version(a, b), b))
 	st.End(unavailable())
 	again := r.Next(t)
-	have := again.Subscribe.GetHaveVersion() // either, as the snapshot may have been lost with the stream
+	have := again.Subscribe.GetHaveVersion() // either version, because the snapshot may have been lost with the stream
 	if have == version(a) {
 		again.Snapshot(step(1, version(a, c), c))
 	} else {
@@ -352,7 +353,7 @@ func TestAStreamThatEndsWhileEnvoyThinks(t *testing.T) {
 	}
 }
 
-func TestAnApplierThatFailsIsSubscribedForAgain(t *testing.T) {
+func TestApplyErrorCausesResubscribe(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	st := r.establish(t, a)
@@ -366,7 +367,7 @@ func TestAnApplierThatFailsIsSubscribedForAgain(t *testing.T) {
 	}
 }
 
-func TestAControllerThatStaysSilentIsLeft(t *testing.T) {
+func TestSilentControllerCausesReconnect(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy(), func(c *client.Config) { c.FirstWord = 500 * time.Millisecond })
 	st := r.Next(t)
 	controller.Wait(t, "end of the silent stream", st.Gone)

@@ -17,17 +17,17 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// content is what was sent to us and what became of it.
+// content tracks the resources received from the controller and their state in Envoy.
 type content struct {
-	holding  *snapshot.Holding  // what was sent, refused or not; changed only by work
-	mark     resource.Watermark // the highest seen
-	refused  []resource.Refusal // resources for ourselves that we could not use, sorted
+	holding  *snapshot.Holding  // all received resources, including rejected ones
+	mark     resource.Watermark // highest watermark received
+	refused  []resource.Refusal // trust bundles that the client itself rejected, sorted
 	observed resource.Observed
-	applying bool   // the Applier works on a snapshot
-	awaited  string // the newest version that was taken in and is not known to be live; empty: none
+	applying bool   // an Apply call is in progress
+	awaited  string // latest applied version that is not yet live in Envoy, if any
 }
 
-// applied is a snapshot of which the Applier is done.
+// applied is the result of an Apply call.
 type applied struct {
 	from    *link
 	snap    snapshot.Snapshot
@@ -35,7 +35,7 @@ type applied struct {
 	err     error
 }
 
-// restore takes over what the Applier holds.
+// restore resets the client's resource set to the Applier's.
 func (v *supervisor) restore() {
 	held := v.cfg.Applier.Held()
 	v.holding = snapshot.NewHolding(held.Resources)
@@ -52,7 +52,8 @@ func (v *supervisor) refs() []snapshot.Ref {
 	return refs
 }
 
-// refusedOfHeld is what Envoy, or we ourselves, refuse of what is held now.
+// currentRejections returns the rejections, by Envoy or the client, that match the current content of
+// a resource.
 func (v *supervisor) refusedOfHeld() []resource.Refusal {
 	all := slices.Concat(v.refused, v.cfg.Applier.Held().Refused)
 	return slices.DeleteFunc(all, func(r resource.Refusal) bool {
@@ -61,9 +62,9 @@ func (v *supervisor) refusedOfHeld() []resource.Refusal {
 	})
 }
 
-// work hands the snapshot that waits, if one may go on now, to the Applier. An
-// application is never given up: what is held, and so what is subscribed with, includes
-// it from here on, and it ends when Envoy has answered, whatever becomes of the stream.
+// applyQueued passes the queued snapshot to the Applier, unless another is being applied or a stream
+// handover is in progress. The Apply call runs to completion even if the stream ends, because later
+// Subscribe messages already advertise its version.
 func (v *supervisor) work(ctx context.Context) {
 	s := v.current
 	if s == nil || s.queued == nil || v.applying || (v.next != nil && v.next.subscribed) {
@@ -71,12 +72,12 @@ func (v *supervisor) work(ctx context.Context) {
 	}
 	snap := *s.queued
 	s.queued = nil
-	if v.holding.Len() == 0 { // it may be that we only claim to hold nothing
+	if v.holding.Len() == 0 { // the set may have been reset while the Applier still has resources
 		snap.Full, snap.Removed = true, nil
 	}
 	delta, err := v.holding.Apply(snap.Update)
 	if err != nil {
-		v.cfg.Log.Error("snapshot refused, asking for all of it", logkey.Endpoint, v.endpoint.String(), logkey.Error, err)
+		v.cfg.Log.Error("snapshot failed verification; requesting a full snapshot", logkey.Endpoint, v.endpoint.String(), logkey.Error, err)
 		v.holding = &snapshot.Holding{}
 		v.lost(s, err)
 		return
@@ -94,11 +95,11 @@ func (v *supervisor) work(ctx context.Context) {
 	})
 }
 
-// settle takes in what became of an application, and answers for it.
+// finishApply handles the result of an Apply call and sends the ACK or NACK.
 func (v *supervisor) settle(r applied) {
 	r.from.working, v.applying = false, false
 	if r.err != nil {
-		v.cfg.Log.Error("snapshot not taken in by the local xDS server", logkey.Version, r.snap.Version, logkey.Error, r.err)
+		v.cfg.Log.Error("local xDS server could not apply the snapshot", logkey.Version, r.snap.Version, logkey.Error, r.err)
 		v.restore()
 		if r.from == v.current {
 			v.lost(r.from, r.err)
@@ -108,11 +109,11 @@ func (v *supervisor) settle(r applied) {
 	if r.from == v.current {
 		v.answer(r.from, snapshot.Answer{Nonce: r.snap.Nonce, Version: r.snap.Version, Outcome: v.withOurs(r.outcome)})
 	}
-	v.awaited = r.snap.Version // it may be without an Envoy, and live only when there is one
+	v.awaited = r.snap.Version // not live yet if Envoy is disconnected
 	v.observe()
 }
 
-// observe looks at Envoy again and tells what has changed of the last answer.
+// observe refreshes Envoy's state and sends a new ACK or NACK if the outcome has changed.
 func (v *supervisor) observe() {
 	v.observed = v.cfg.Applier.Observed()
 	if v.awaited != "" && v.awaited == v.observed.Version {
@@ -140,7 +141,7 @@ func (v *supervisor) answer(s *link, a snapshot.Answer) {
 	s.Answer(a)
 }
 
-// withOurs adds the resources that are for ourselves and of no use.
+// withClientRejections adds the client's own rejections to Envoy's outcome.
 func (v *supervisor) withOurs(o resource.Outcome) resource.Outcome {
 	o.Pending = slices.Clone(o.Pending)
 	o.Refused = slices.Concat(o.Refused, v.refused)
@@ -148,10 +149,11 @@ func (v *supervisor) withOurs(o resource.Outcome) resource.Outcome {
 	return o
 }
 
-// longestDetail bounds what is told of one refusal, in bytes.
+// maxDetail is the maximum length in bytes of the error detail for one rejected resource.
 const longestDetail = 2 << 10
 
-// shortened bounds the details, one and all, so that the answer fits into a message.
+// truncateDetails limits the individual and total size of error details, so that the NACK fits in one
+// message.
 func shortened(refused []resource.Refusal) []resource.Refusal {
 	out := slices.Clone(refused)
 	for i := range out {
@@ -162,8 +164,8 @@ func shortened(refused []resource.Refusal) []resource.Refusal {
 	return out
 }
 
-// trustBundleType is the resource that is for ourselves: the roots that the controller
-// may be known by.
+// trustBundleType is the type URL of the CA certificates used to verify the controller. This resource
+// is consumed by the client, not by Envoy.
 const trustBundleType = resource.OwnTypePrefix + "discovery.v1.TrustBundle"
 
 func touchesTrust(d resource.Delta) bool {
@@ -171,8 +173,8 @@ func touchesTrust(d resource.Delta) bool {
 		slices.ContainsFunc(d.Removed, func(n resource.Name) bool { return n.TypeURL == trustBundleType })
 }
 
-// trust passes the roots that are held on. A bundle that cannot be read is refused and
-// leaves those in force that were there before.
+// updateTrust passes the received CA certificates to the identity source. If a bundle cannot be
+// parsed, it is rejected and the previous certificates stay in use.
 func (v *supervisor) trust() {
 	v.refused = nil
 	var all svid.Bundle
@@ -195,20 +197,21 @@ func (v *supervisor) trust() {
 func parseTrust(payload []byte) ([]*x509.Certificate, error) {
 	var m discoveryv1.TrustBundle
 	if err := proto.Unmarshal(payload, &m); err != nil {
-		return nil, fmt.Errorf("read trust bundle: %w", err)
+		return nil, fmt.Errorf("parse trust bundle: %w", err)
 	}
 	roots := make([]*x509.Certificate, 0, len(m.GetRootsDer()))
 	for i, der := range m.GetRootsDer() {
 		root, err := x509.ParseCertificate(der)
 		if err != nil {
-			return nil, fmt.Errorf("read root %d: %w", i, err)
+			return nil, fmt.Errorf("parse CA certificate %d of the trust bundle: %w", i, err)
 		}
 		roots = append(roots, root)
 	}
 	return roots, nil
 }
 
-// highest is the higher of both positions, in every source type that either has.
+// highest returns the watermark with the higher epoch or, for equal epochs, the maximum position of
+// each source type.
 func highest(a, b resource.Watermark) resource.Watermark {
 	switch {
 	case a.Epoch > b.Epoch:

@@ -10,28 +10,28 @@ import (
 	"aether.io/aether/internal/discovery/health"
 )
 
-// metrics is what can be scraped of the client. It is safe for concurrent use.
+// metrics holds the client's Prometheus metrics. It is safe for concurrent use.
 type metrics struct {
 	states     *prometheus.GaugeVec
 	reconnects prometheus.Counter
 	age        prometheus.GaugeFunc
-	newest     atomic.Pointer[time.Time] // when the newest snapshot was taken in
+	newest     atomic.Pointer[time.Time] // when the last snapshot was received
 }
 
 func newMetrics(now func() time.Time) *metrics {
 	m := &metrics{
 		states: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "coxswain_discovery_client_state",
-			Help: "1 for the state that the proxy is in, 0 for the others.",
+			Help: "Health state of the proxy: 1 for the current state, 0 for the others.",
 		}, []string{"state"}),
 		reconnects: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "coxswain_discovery_client_reconnects_total",
-			Help: "Streams attempted after the first, renewals of the SVID included.",
+			Help: "Discovery stream connection attempts after the first, including those caused by SVID renewal.",
 		}),
 	}
 	m.age = prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "coxswain_discovery_client_last_snapshot_age_seconds",
-		Help: "Seconds since the newest snapshot was received, computed at scrape; NaN before the first.",
+		Help: "Seconds since the last snapshot was received, or NaN before the first.",
 	}, func() float64 {
 		if t := m.newest.Load(); t != nil {
 			return now().Sub(*t).Seconds()

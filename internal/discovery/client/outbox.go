@@ -10,55 +10,55 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// Subscribe sends the first message.
+// sendSubscribe queues the stream's first message.
 func (s *Session) Subscribe(m *discoveryv1.Subscribe) {
 	s.out.put(func(o *outbox) {
 		o.subscribe = &discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Subscribe{Subscribe: m}}
 	})
 }
 
-// List sends an inventory. The slice must not be changed afterwards.
+// sendInventory queues an inventory. The caller must not modify refs afterward.
 func (s *Session) List(refs []snapshot.Ref) {
 	s.out.put(func(o *outbox) { o.inventory, o.listing = refs, true })
 }
 
-// Answer sends an Ack or a Nack, in place of one that has not left yet.
+// sendAnswer queues an ACK or NACK, replacing any unsent one.
 func (s *Session) Answer(a snapshot.Answer) {
 	s.out.put(func(o *outbox) { o.answer = discovery.AnswerToProto(a) })
 }
 
-// Report sends a status, in place of one that has not left yet.
+// sendStatus queues a status report, replacing any unsent one.
 func (s *Session) Report(m *discoveryv1.NodeStatus) {
 	s.out.put(func(o *outbox) {
 		o.status = &discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_NodeStatus{NodeStatus: m}}
 	})
 }
 
-// outbox holds what is to be sent, at most one of each kind: a newer answer or status
-// replaces one that has not left yet, which is what the protocol means by them.
+// outbox holds at most one unsent message of each kind. This is sufficient because in the protocol a
+// newer ACK, NACK or status supersedes the previous one.
 type outbox struct {
-	wake chan struct{} // put sends, drain receives; room for one
+	wake chan struct{} // capacity 1; put sends, drain receives
 
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	subscribe *discoveryv1.ClientMessage
 	inventory []snapshot.Ref
-	listing   bool // inventory is to be sent, be it empty
+	listing   bool // an inventory is queued, possibly an empty one
 	answer    *discoveryv1.ClientMessage
 	status    *discoveryv1.ClientMessage
 }
 
-// put changes what is to be sent and wakes the writer.
+// put modifies the outbox under its lock and wakes the writer.
 func (o *outbox) put(change func(*outbox)) {
 	o.mu.Lock()
 	change(o)
 	o.mu.Unlock()
 	select {
 	case o.wake <- struct{}{}:
-	default: // it will look anyway
+	default: // a wakeup is already pending
 	}
 }
 
-// take returns what is to be sent, in the order of the protocol, and forgets it.
+// take removes and returns the queued messages in protocol order.
 func (o *outbox) take() []*discoveryv1.ClientMessage {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -79,8 +79,8 @@ func (o *outbox) take() []*discoveryv1.ClientMessage {
 	return out
 }
 
-// drain sends until ctx or the stream is done. A stream that cannot be written to has
-// ended; its reader says why.
+// drain sends queued messages until ctx is done or a send fails. It discards the send error, because
+// the reader receives the stream's final status.
 func (o *outbox) drain(ctx context.Context, stream discoveryv1.Discovery_StreamClient) {
 	for {
 		select {

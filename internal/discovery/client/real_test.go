@@ -32,7 +32,8 @@ import (
 
 const release = "aether-system"
 
-// real is the real controller side: CA, bootstrap, world and stream server, in one process.
+// realController runs the real CA, bootstrap server, snapshot cache and stream server in the test
+// process.
 type real struct {
 	t      *testing.T
 	td     spiffeid.TrustDomain
@@ -64,7 +65,7 @@ func newReal(t *testing.T) *real {
 	return r
 }
 
-// run runs a part until the returned function, or the end of the test, stops it.
+// run runs a component until stop is called or the test ends.
 func (r *real) run(part func(context.Context) error) (stop func()) {
 	r.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -77,7 +78,7 @@ func (r *real) run(part func(context.Context) error) (stop func()) {
 		}
 		stopped = true
 		cancel()
-		if err := controller.Wait(r.t, "end of a part", done); err != nil {
+		if err := controller.Wait(r.t, "component shutdown", done); err != nil {
 			r.t.Errorf("ended with %v", err)
 		}
 	}
@@ -94,7 +95,7 @@ func (r *real) listen(addr string) net.Listener {
 	return lis
 }
 
-// bootstrap serves Bootstrap for one token of the shared proxy's pod.
+// bootstrap starts a bootstrap server that accepts one shared proxy pod's token.
 func (r *real) bootstrap(pod string) (endpoint string) {
 	r.t.Helper()
 	token := attest.NewToken()
@@ -119,7 +120,7 @@ func (r *real) bootstrap(pod string) (endpoint string) {
 	return "https://" + lis.Addr().String()
 }
 
-// streams serves Stream at an address.
+// streams starts a stream server on addr.
 func (r *real) streams(addr string, change ...func(*server.Config)) (at string, s *server.Server, stop func()) {
 	r.t.Helper()
 	cfg := server.Config{
@@ -142,13 +143,13 @@ func (r *real) streams(addr string, change ...func(*server.Config)) (at string, 
 
 func (r *real) mutual() *tls.Config { return r.ca.MutualTLS(r.id) }
 
-// publish makes the shared pool's world differ.
+// publish publishes a change to the shared pool.
 func (r *real) publish(position uint64, removed []resource.Name, changed ...*resource.Resource) {
 	r.world.Publish(map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: changed, Removed: removed}},
 		resource.Watermark{Positions: map[string]uint64{"files": position}})
 }
 
-// until waits for the proxy to be seen by the world as it should be.
+// until waits until the cache lists exactly one proxy and that proxy satisfies the condition.
 func (r *real) until(what string, is func(fleet.Proxy) bool) {
 	r.t.Helper()
 	events, stop := r.world.Observe()
@@ -162,12 +163,12 @@ func (r *real) until(what string, is func(fleet.Proxy) bool) {
 		select {
 		case <-events:
 		case <-late:
-			r.t.Fatalf("never %s; proxies: %+v", what, all)
+			r.t.Fatalf("proxy did not reach state %s; proxies: %+v", what, all)
 		}
 	}
 }
 
-// The client against the real other side: the whole channel but for the machine's borders.
+// This test exercises the whole discovery channel over loopback. Only Envoy is faked.
 func TestAgainstTheRealController(t *testing.T) {
 	r := newReal(t)
 	trust := own(t, "trust", &discoveryv1.TrustBundle{RootsDer: r.ca.Roots().DER()})
@@ -214,7 +215,7 @@ func TestAgainstTheRealController(t *testing.T) {
 			}
 		}
 	})
-	t.Run("a refusal is known, and survives a restart of the controller", func(t *testing.T) {
+	t.Run("a rejection is reported and survives a server restart", func(t *testing.T) {
 		bad := res(t, "b", "bad")
 		e.turn(func(e *envoy) { e.says.Refused = []resource.Refusal{{Name: bad.Name, Hash: bad.Hash, Detail: "no"}} })
 		r.publish(2, nil, bad)
@@ -225,14 +226,14 @@ func TestAgainstTheRealController(t *testing.T) {
 		r.until("disconnected", func(p fleet.Proxy) bool { return !p.Connected })
 		r.publish(3, []resource.Name{a.Name}, c)
 		_, s, stop = r.streams(addr)
-		r.until("current again but for the refusal", func(p fleet.Proxy) bool { return refused(p) && p.Version == version(trust, bad, c) })
+		r.until("current except for the rejected resource", func(p fleet.Proxy) bool { return refused(p) && p.Version == version(trust, bad, c) })
 		e.turn(func(e *envoy) { e.says.Refused = nil })
 		r.publish(4, nil, b)
-		r.until("mended", func(p fleet.Proxy) bool { return p.Current && len(p.Refused) == 0 && p.Version == version(trust, b, c) })
+		r.until("free of rejections", func(p fleet.Proxy) bool { return p.Current && len(p.Refused) == 0 && p.Version == version(trust, b, c) })
 	})
-	t.Run("a controller that knows nothing of it asks what is held", func(t *testing.T) {
+	t.Run("a controller without history requests the inventory", func(t *testing.T) {
 		stop()
-		for range len(e.applied) { // what came until now
+		for range len(e.applied) { // discard earlier updates
 			<-e.applied
 		}
 		old := r.world
@@ -246,7 +247,7 @@ func TestAgainstTheRealController(t *testing.T) {
 			t.Errorf("sent %+v", u)
 		}
 	})
-	t.Run("an aged connection is left without a gap", func(t *testing.T) {
+	t.Run("the client stays Ready when the connection reaches its maximum age", func(t *testing.T) {
 		stop()
 		for range len(states) {
 			<-states
@@ -271,11 +272,11 @@ func TestAgainstTheRealController(t *testing.T) {
 		r.until("current", func(p fleet.Proxy) bool { return p.Connected && p.Current })
 		for range len(states) {
 			if s := <-states; s.State != health.Ready {
-				t.Errorf("was %+v meanwhile", s)
+				t.Errorf("state during the handover was %+v, want Ready", s)
 			}
 		}
 	})
 	if held := e.Held(); !slices.ContainsFunc(held.Resources, func(r *resource.Resource) bool { return r.Name == trust.Name }) {
-		t.Errorf("held is %+v", held)
+		t.Errorf("unexpected stored resources: %+v", held)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// reportEvery spaces the reports of one stream: what changes meanwhile goes with the next.
+// reportInterval is the minimum time between status reports on a stream.
 const reportEvery = 50 * time.Millisecond
 
 func (v *supervisor) facts() health.Facts {
@@ -36,7 +36,8 @@ func (v *supervisor) facts() health.Facts {
 	}
 }
 
-// publish makes the state known.
+// publish recomputes the health state and, if it changed, updates the metric, logs it and calls
+// OnState.
 func (v *supervisor) publish() {
 	old := v.State()
 	s := old.Next(v.facts(), v.cfg.Now())
@@ -54,14 +55,14 @@ func (v *supervisor) publish() {
 	}
 }
 
-// touched notes that there may be something to report.
+// markDirty records that the status may need to be reported again.
 func (v *supervisor) touched() {
 	if v.current != nil {
 		v.current.dirty = true
 	}
 }
 
-// reportDue returns when the next report may leave, if there is one to make.
+// reportDue returns the earliest time for the next status report, or false if none is needed.
 func (v *supervisor) reportDue() (time.Time, bool) {
 	if v.current == nil || !v.current.dirty {
 		return time.Time{}, false
@@ -69,8 +70,7 @@ func (v *supervisor) reportDue() (time.Time, bool) {
 	return v.current.reportedAt.Add(reportEvery), true
 }
 
-// report tells the controller what we observe of ourselves, if it differs from what
-// was told before on this stream.
+// report sends the proxy's status if a report is due and differs from the last one on this stream.
 func (v *supervisor) report(now time.Time) {
 	due, ok := v.reportDue()
 	if !ok || now.Before(due) {

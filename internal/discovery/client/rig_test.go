@@ -28,19 +28,19 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// envoy stands for the local xDS server and the Envoy behind it: it holds what it is
-// given, and says of it what the test wants said.
+// envoy fakes the local xDS server and Envoy. It stores updates and returns the outcome set by the
+// test.
 type envoy struct {
 	pulse   chan struct{}
 	applied chan resource.Update
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	holding *snapshot.Holding
 	mark    resource.Watermark
 	says    resource.Outcome
 	gate    chan struct{} // if not nil, Apply waits for it to be closed
-	broken  error         // if not nil, Apply's answer
-	away    bool          // there is no Envoy: Apply takes in, and nothing of it is live
+	broken  error         // if not nil, Apply returns it
+	away    bool          // Apply stores updates, but they do not become live
 	now     resource.Observed
 }
 
@@ -95,7 +95,7 @@ func (e *envoy) Observed() resource.Observed {
 	return e.now
 }
 
-// turn changes what Envoy does, and tells.
+// update modifies the fake under its lock and notifies the client.
 func (e *envoy) turn(change func(*envoy)) {
 	e.mu.Lock()
 	change(e)
@@ -106,9 +106,9 @@ func (e *envoy) turn(change func(*envoy)) {
 	}
 }
 
-// log is a log that can be read while it is written.
+// log is a log buffer that is safe for concurrent use.
 type log struct {
-	wrote chan struct{} // pulses, with room for one
+	wrote chan struct{} // capacity 1; signaled on each write
 	mu    sync.Mutex
 	text  bytes.Buffer
 }
@@ -129,7 +129,7 @@ func (l *log) String() string {
 	return l.text.String()
 }
 
-// rig is one proxy's client against a controller that the test drives.
+// rig connects a client to a fake controller.
 type rig struct {
 	*controller.Controller
 	client   *client.Client
@@ -188,7 +188,7 @@ func start(t *testing.T, c *controller.Controller, e *envoy, change ...func(*cli
 	return r
 }
 
-// state waits for a state, passing over others.
+// state waits for the given state and reason, skipping any others.
 func (r *rig) state(t *testing.T, state, reason string) {
 	t.Helper()
 	late := time.After(controller.Patience)
@@ -199,12 +199,13 @@ func (r *rig) state(t *testing.T, state, reason string) {
 				return
 			}
 		case <-late:
-			t.Fatalf("never %s %q, but %+v", state, reason, r.client.State())
+			t.Fatalf("timed out waiting for state %s %q; current state: %+v", state, reason, r.client.State())
 		}
 	}
 }
 
-// wait looks again whenever something is logged, which everything that changes is.
+// wait waits for a condition. It rechecks after each log line, because every relevant change is
+// logged.
 func (r *rig) wait(t *testing.T, what string, is func() bool) {
 	t.Helper()
 	late := time.After(controller.Patience)
@@ -212,7 +213,7 @@ func (r *rig) wait(t *testing.T, what string, is func() bool) {
 		select {
 		case <-r.log.wrote:
 		case <-late:
-			t.Fatalf("no %s; state %+v, identity %v", what, r.client.State(), r.identity.Failure())
+			t.Fatalf("timed out waiting for %s; state %+v, identity %v", what, r.client.State(), r.identity.Failure())
 		}
 	}
 }
@@ -265,19 +266,19 @@ func version(rs ...*resource.Resource) string {
 	return s.Version()
 }
 
-// whole is a snapshot of everything.
+// fullSnapshot returns a full snapshot of rs.
 func whole(nonce uint64, rs ...*resource.Resource) snapshot.Snapshot {
 	return snapshot.Snapshot{Nonce: nonce, Update: resource.Update{
 		Version: version(rs...), Full: true, Changed: rs, Mark: resource.Watermark{Positions: map[string]uint64{"pods": nonce}},
 	}}
 }
 
-// step is a snapshot that changes some and gives a version.
+// deltaSnapshot returns an incremental snapshot with the given version and changes.
 func step(nonce uint64, version string, changed ...*resource.Resource) snapshot.Snapshot {
 	return snapshot.Snapshot{Nonce: nonce, Update: resource.Update{Version: version, Changed: changed}}
 }
 
-// snapshotWithout takes one away.
+// snapshotWithout returns an incremental snapshot that removes n.
 func snapshotWithout(n resource.Name, version string) snapshot.Snapshot {
 	return snapshot.Snapshot{Nonce: 1, Update: resource.Update{Version: version, Removed: []resource.Name{n}}}
 }

@@ -1,8 +1,3 @@
-// Package client is one stream to the controller, on a connection of its own: it turns
-// messages into events and what is to be said into messages. It decides nothing and
-// outlives nothing: when the stream ends, so does the session, and its owner opens
-// another. Events leave by a function that the owner passes to Run; what is to be sent
-// enters by methods that never block.
 package client
 
 import (
@@ -21,30 +16,30 @@ import (
 	"aether.io/aether/internal/discovery/dial"
 )
 
-// What a session tells: Connected, then Begun, then any of the rest, at last Ended.
-// A whole snapshot is told as a snapshot.Snapshot, its hashes verified.
+// A session emits connectedEvent, then acceptedEvent, then any of the others, and finally endedEvent.
 type (
-	// Connected says that the controller is who it should be: Subscribe may be sent.
+	// connectedEvent means that the controller is authenticated and Subscribe can be sent.
 	Connected struct{}
-	// Begun says that the controller has sent its first message.
+	// acceptedEvent means that the controller has sent its first message.
 	Begun struct{}
-	// Inventory says that the controller asks what is held.
+	// inventoryEvent means that the controller requests the list of the client's resources.
 	Inventory struct{}
-	// Renew says that the controller asks for a new SVID.
+	// renewEvent means that the controller asks the client to renew its SVID.
 	Renew struct{ Reason string }
-	// Goodbye says that the stream will end, and how long to wait before another.
+	// goodbyeEvent announces the end of the stream and the delay before reconnecting.
 	Goodbye struct {
 		Reason string
 		After  time.Duration
 	}
-	// Ended says why the stream has ended. Nothing follows.
+	// endedEvent carries the error that ended the stream.
 	Ended struct{ Err error }
 )
 
-// errEnded stands for an end without a status, which gRPC reports as an end of input.
-var errEnded = errors.New("the controller has ended the stream")
+// errEnded replaces the io.EOF that gRPC returns when the server ends a stream without an error.
+var errEnded = errors.New("the controller closed the stream")
 
-// Session is one stream. It is made for one Run.
+// session is a single stream on its own connection. It converts incoming messages to events and queues
+// outgoing messages without blocking. It cannot be reused, and reconnecting is left to the supervisor.
 type Session struct {
 	endpoint dial.Endpoint
 	config   *tls.Config
@@ -52,22 +47,21 @@ type Session struct {
 	out      outbox
 }
 
-// New prepares a session; config must ask for TLS 1.3 and verify the controller. What its stream
-// does is told to calls, unless that is nil.
+// newSession returns an unconnected session. config must require TLS 1.3 and verify the controller.
+// calls is optional gRPC instrumentation.
 func NewSession(endpoint dial.Endpoint, config *tls.Config, calls stats.Handler) *Session {
 	return &Session{endpoint: endpoint, config: config, calls: calls, out: outbox{wake: make(chan struct{}, 1)}}
 }
 
-// Run connects and reads until the stream or ctx ends. It calls tell, from one
-// goroutine, with each event; tell blocks until the event is taken, and returns false
-// when nobody listens any more, which ends the session.
+// run connects and reads until the stream ends or ctx is done. It calls emit for each event from a
+// single goroutine. emit blocks until the event is consumed, or returns false to stop the session.
 func (s *Session) Run(ctx context.Context, tell func(any) bool) {
 	conn, err := dial.New(s.endpoint, s.config, s.calls)
 	if err != nil {
 		tell(Ended{err})
 		return
 	}
-	defer func() { _ = conn.Close() }() // nothing is lost: the stream is over
+	defer func() { _ = conn.Close() }() // the stream has already ended
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	stream, err := discoveryv1.NewDiscoveryClient(conn).Stream(ctx)
@@ -83,11 +77,11 @@ func (s *Session) Run(ctx context.Context, tell func(any) bool) {
 	if err := read(stream, tell); err != nil {
 		tell(Ended{conn.Explain(err)})
 	}
-	stop() // ends the writer
+	stop() // stops the writer
 	writer.Wait()
 }
 
-// read tells what the stream brings. It returns nil only if nobody listens any more.
+// read converts incoming messages to events. It returns nil only if emit returns false.
 func read(stream discoveryv1.Discovery_StreamClient, tell func(any) bool) error {
 	var chunks discovery.Assembler
 	for first := true; ; first = false {
@@ -119,7 +113,7 @@ func read(stream discoveryv1.Discovery_StreamClient, tell func(any) bool) error 
 		case *discoveryv1.ServerMessage_Goodbye:
 			what = Goodbye{m.Goodbye.GetReason(), time.Duration(m.Goodbye.GetRetryAfterMs()) * time.Millisecond}
 		default:
-			return fmt.Errorf("%w: message of no known kind", discovery.ErrProtocol)
+			return fmt.Errorf("%w: unknown message type", discovery.ErrProtocol)
 		}
 		if !tell(what) {
 			return nil

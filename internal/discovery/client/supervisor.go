@@ -16,18 +16,18 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// supervisor decides. It belongs to the goroutine of Client.Run alone.
+// supervisor is the client's state machine. Only the goroutine in Client.Run uses it.
 //
-// There are at most two sessions: the current one, which the controller has taken on,
-// and the next one, which is on its way there. From the moment that the next has
-// subscribed, what arrives on the current one waits: the next was promised a
-// difference to what was held then. It is taken up again should the next fail.
+// There are at most two sessions: current, which the controller has accepted, and next, which is being
+// established. Once next has subscribed, snapshots from current are queued, because the controller
+// computes the delta for next from the version in its Subscribe message. If next fails, current
+// resumes.
 type supervisor struct {
 	*Client
 	content
 
-	events  chan event   // sessions send, and give up when they are dropped
-	results chan applied // room for the one application that may be under way
+	events  chan event   // unbuffered; a sender gives up when its session is dropped
+	results chan applied // capacity 1, for the single Apply call in progress
 	running sync.WaitGroup
 
 	current *link
@@ -35,47 +35,47 @@ type supervisor struct {
 
 	failures   backoff.Backoff
 	lastFailed time.Time
-	retryAt    time.Time // no session is opened before
-	told       string    // the kind of the failure that was logged last, empty after a success
-	trouble    error     // why there is no stream, nil while there is one
-	opened     int       // sessions so far
+	retryAt    time.Time // earliest time to open a new session
+	told       string    // dial.Kind of the last logged failure; empty after a success
+	trouble    error     // why there is no stream; nil while connected
+	opened     int       // number of sessions opened
 	skew       *skew     // nil unless the wire version differs
 }
 
-// link is a session and what the supervisor knows of it.
+// link is a session together with the supervisor's state for it.
 type link struct {
 	*Session
 	svid *identity.SVID
 	stop context.CancelFunc
 
 	subscribed bool
-	leaving    bool               // the controller has said goodbye
+	leaving    bool               // the controller has sent Goodbye
 	heard      bool               // the controller has sent a message
-	begun      time.Time          // when it became the current one
-	deadline   time.Time          // for the first message
-	queued     *snapshot.Snapshot // waits for work
+	begun      time.Time          // when it became the current session
+	deadline   time.Time          // deadline for the controller's first message
+	queued     *snapshot.Snapshot // snapshot waiting to be applied
 	working    bool               // its snapshot is being applied
-	answered   *snapshot.Answer   // the newest
-	dirty      bool               // there may be something to report
+	answered   *snapshot.Answer   // last ACK or NACK sent
+	dirty      bool               // the status may have changed since the last report
 	reported   *discoveryv1.NodeStatus
 	reportedAt time.Time
 }
 
-// event is what the session of a link tells.
+// event is a session event together with its sender.
 type event struct {
 	from *link
 	what any
 }
 
 var (
-	errSilent  = errors.New("the controller said nothing after Subscribe")
-	errTooFast = fmt.Errorf("%w: a second snapshot before the answer to the first", discovery.ErrProtocol)
+	errSilent  = errors.New("timed out waiting for the controller's first message")
+	errTooFast = fmt.Errorf("%w: received a snapshot before the previous one was acknowledged", discovery.ErrProtocol)
 )
 
-// skew is the time of differing wire versions: no stream is tried.
+// skew tracks a wire version mismatch. No new stream is opened while it lasts.
 type skew struct {
-	sequence uint64    // of the newest SVID whose answer is known not to heal it
-	renewAt  time.Time // when to ask again
+	sequence uint64    // sequence number of the latest SVID that did not resolve the mismatch
+	renewAt  time.Time // when to bootstrap again to check the controller's wire version
 }
 
 func newSupervisor(c *Client) *supervisor {
@@ -84,7 +84,7 @@ func newSupervisor(c *Client) *supervisor {
 	return v
 }
 
-// step does everything that is due.
+// step handles timeouts, reconnects, applies a queued snapshot and reports status, as needed.
 func (v *supervisor) step(ctx context.Context) {
 	now := time.Now()
 	for _, s := range []*link{v.next, v.current} {
@@ -101,7 +101,7 @@ func (v *supervisor) step(ctx context.Context) {
 	v.report(now)
 }
 
-// sleep is the time until something is due for which nobody will wake us.
+// nextWakeup returns the time until the next timer-driven action.
 func (v *supervisor) sleep() time.Duration {
 	now := time.Now()
 	until := time.Hour
@@ -121,12 +121,12 @@ func (v *supervisor) sleep() time.Duration {
 		at(due)
 	}
 	if id := v.cfg.Identity.Current(); id != nil && !id.ExpiredAt(v.cfg.Now()) {
-		until = min(until, id.NotAfter().Sub(v.cfg.Now())+time.Millisecond) // the state changes then
+		until = min(until, id.NotAfter().Sub(v.cfg.Now())+time.Millisecond) // expiry changes the health state
 	}
 	return max(until, 0)
 }
 
-// wanted reports whether a session should be opened as soon as the back-off allows.
+// needsSession reports whether a session should be opened as soon as the backoff allows.
 func (v *supervisor) wanted() bool {
 	id := v.cfg.Identity.Current()
 	if v.next != nil || v.skew != nil || id == nil || id.ExpiredAt(v.cfg.Now()) {
@@ -150,7 +150,7 @@ func (v *supervisor) open(ctx context.Context, now time.Time) {
 		select {
 		case v.events <- event{from: s, what: what}:
 			return true
-		case <-ctx.Done(): // dropped, or the client stops
+		case <-ctx.Done(): // the session was dropped or the client is stopping
 			return false
 		}
 	}
@@ -160,11 +160,11 @@ func (v *supervisor) open(ctx context.Context, now time.Time) {
 	})
 }
 
-// handle takes in what a session tells.
+// handle processes one session event.
 func (v *supervisor) handle(e event) {
 	s := e.from
 	if s != v.current && s != v.next {
-		return // dropped
+		return // the session was already dropped
 	}
 	switch what := e.what.(type) {
 	case Connected:
@@ -184,18 +184,18 @@ func (v *supervisor) handle(e event) {
 	case Inventory:
 		s.List(v.refs())
 	case Renew:
-		v.cfg.Log.Info("controller asks for a new SVID", logkey.Reason, what.Reason)
+		v.cfg.Log.Info("controller requested SVID renewal", logkey.Reason, what.Reason)
 		v.cfg.Identity.Renew()
 	case Goodbye:
-		v.cfg.Log.Info("controller says goodbye", logkey.Reason, what.Reason, logkey.Wait, what.After)
+		v.cfg.Log.Info("controller requested a reconnect", logkey.Reason, what.Reason, logkey.Wait, what.After)
 		v.leave(s, what.After)
 	case Ended:
 		v.lost(s, what.Err)
 	}
 }
 
-// promote makes the next session the current one: the controller has taken it on, or
-// has ended the one before it for its sake.
+// promote makes the next session the current one. It is called when the controller accepts the next
+// session or closes the current one in its favor.
 func (v *supervisor) promote() {
 	s := v.next
 	if v.current != nil {
@@ -208,7 +208,7 @@ func (v *supervisor) promote() {
 	v.cfg.Log.Info("stream established", logkey.Endpoint, v.endpoint.String(), logkey.Serial, s.svid.Serial(), logkey.Scope, v.cfg.Scope.String())
 }
 
-// leave prepares to go elsewhere; the session is used until it ends or another is there.
+// handleGoodbye schedules a reconnect. The session stays in use until it ends or is replaced.
 func (v *supervisor) leave(s *link, after time.Duration) {
 	after = min(after, longestGoodbye)
 	now := time.Now()
@@ -216,7 +216,7 @@ func (v *supervisor) leave(s *link, after time.Duration) {
 		return
 	}
 	s.leaving = true
-	if !v.forget(now) { // a controller that keeps sending us away does not get a tight loop
+	if !v.forget(now) { // back off, so that repeated Goodbye messages cannot cause a tight loop
 		after = max(after, v.failures.Next())
 	}
 	v.lastFailed = now
@@ -225,7 +225,8 @@ func (v *supervisor) leave(s *link, after time.Duration) {
 
 const longestGoodbye = 10 * time.Minute
 
-// forget resets the back-off if the stream has been healthy for long enough.
+// resetBackoffIfHealthy resets the backoff and returns true if the stream has been healthy for long
+// enough.
 func (v *supervisor) forget(now time.Time) bool {
 	s := v.current
 	if s == nil || now.Sub(s.begun) < v.cfg.Healthy || now.Sub(v.lastFailed) < v.cfg.Healthy {
@@ -235,7 +236,7 @@ func (v *supervisor) forget(now time.Time) bool {
 	return true
 }
 
-// drop ends a session and forgets it.
+// drop stops a session and removes it from the supervisor.
 func (v *supervisor) drop(s *link) {
 	s.stop()
 	switch s {
@@ -246,7 +247,7 @@ func (v *supervisor) drop(s *link) {
 	}
 }
 
-// lost takes in that a session has ended, and decides when to try again.
+// handleEnd drops a session that has ended or failed, and schedules the next attempt.
 func (v *supervisor) lost(s *link, err error) {
 	now := time.Now()
 	wasCurrent := s == v.current
@@ -255,14 +256,14 @@ func (v *supervisor) lost(s *link, err error) {
 	}
 	v.drop(s)
 	if wasCurrent && v.next != nil && v.next.subscribed {
-		v.promote() // the controller has ended the one for the other
+		v.promote() // the next session superseded this one
 		return
 	}
 	if v.current == nil {
 		v.trouble = err
 	}
 	if wasCurrent && (s.leaving || v.next != nil) {
-		return // expected, or the next is on its way
+		return // announced by Goodbye, or a replacement is already connecting
 	}
 	v.lastFailed = now
 	verdict := judge(err, &v.failures)
@@ -274,7 +275,7 @@ func (v *supervisor) lost(s *link, err error) {
 		v.skewed(s, err, now)
 		return
 	}
-	log := v.cfg.Log.Debug // said already
+	log := v.cfg.Log.Debug // for repeats of the same failure
 	if kind := dial.Kind(err); kind != v.told {
 		v.told = kind
 		log = v.cfg.Log.Warn
@@ -287,13 +288,13 @@ func (v *supervisor) lost(s *link, err error) {
 
 func (v *supervisor) skewed(s *link, err error, now time.Time) {
 	v.skew = &skew{sequence: s.svid.Sequence(), renewAt: now.Add(backoff.Spread(v.cfg.SkewRenew, 0.1))}
-	v.cfg.Log.Error("wire version differs, the stream is not tried again until a bootstrap answer matches",
+	v.cfg.Log.Error("wire version differs from the controller's; not reconnecting until a bootstrap response shows a matching version",
 		logkey.Endpoint, v.endpoint.String(), logkey.Code, "FAILED_PRECONDITION", logkey.Error, err,
 		logkey.WireVersion, v.cfg.WireVersion, logkey.ServerWireVersion, s.svid.ServerWireVersion())
 }
 
-// mend ends the skew once a bootstrap answer shows our wire version, and asks for such
-// answers meanwhile.
+// checkSkew clears the wire version mismatch once a bootstrap response shows a matching version. Until
+// then, it periodically renews the SVID to get a new response.
 func (v *supervisor) mend(now time.Time) {
 	if v.skew == nil {
 		return
@@ -314,7 +315,7 @@ func (v *supervisor) mend(now time.Time) {
 	}
 }
 
-// subscribe says who we are and what is held.
+// subscribe builds the Subscribe message from the proxy's identity and current resources.
 func (v *supervisor) subscribe() *discoveryv1.Subscribe {
 	return &discoveryv1.Subscribe{
 		NodeId:       v.cfg.NodeID,

@@ -20,37 +20,37 @@ import (
 
 func TestRenewalOverlapsWithoutResendOrGap(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
-	// Each case is told when the new stream has subscribed and the old one is still there.
+	// Each case starts after the new stream has subscribed, while the old one is still open.
 	cases := map[string]struct {
 		then func(t *testing.T, r *rig, old, next *controller.Stream)
 	}{
 		"the new stream's first message ends the old one": {func(t *testing.T, r *rig, old, next *controller.Stream) {
-			old.Snapshot(step(2, version(a, b), b)) // waits: the new one was promised a difference to a
+			old.Snapshot(step(2, version(a, b), b)) // queued, because the new stream subscribed with version(a)
 			if refs := old.AskInventory(t); len(refs) != 1 || len(r.envoy.applied) != 0 {
-				t.Errorf("the old stream's snapshot did not wait: %v is held", refs)
+				t.Errorf("the old stream's snapshot was applied during the handover; inventory: %v", refs)
 			}
 			next.Snapshot(step(1, version(a, b), b))
 			if got := next.Answer(t); got.Version != version(a, b) || got.Nonce != 1 {
-				t.Errorf("answered %+v", got)
+				t.Errorf("unexpected ACK or NACK: %+v", got)
 			}
 			controller.Wait(t, "end of the old stream", old.Gone)
 			if u := <-r.envoy.applied; len(u.Changed) != 1 || u.Full || len(r.envoy.applied) != 0 {
 				t.Errorf("applied %+v", u)
 			}
 		}},
-		"the controller ends the old one for the new": {func(t *testing.T, r *rig, old, next *controller.Stream) {
+		"the controller closes the superseded stream": {func(t *testing.T, r *rig, old, next *controller.Stream) {
 			old.End(status.Error(codes.Aborted, "superseded"))
 			r.wait(t, "second stream", func() bool { return strings.Count(r.log.String(), "stream established") == 2 })
 			next.Snapshot(step(1, version(a, b), b))
 			if got := next.Answer(t); got.Version != version(a, b) {
-				t.Errorf("answered %+v", got)
+				t.Errorf("unexpected ACK or NACK: %+v", got)
 			}
 		}},
-		"the new one fails and the old one goes on": {func(t *testing.T, r *rig, old, next *controller.Stream) {
+		"the new stream fails and the old one continues": {func(t *testing.T, r *rig, old, next *controller.Stream) {
 			old.Snapshot(step(2, version(a, b), b))
 			next.End(unavailable())
 			if got := old.Answer(t); got.Version != version(a, b) || got.Nonce != 2 {
-				t.Errorf("answered %+v", got)
+				t.Errorf("unexpected ACK or NACK: %+v", got)
 			}
 			again := r.Next(t)
 			if again.Subscribe.GetHaveVersion() != version(a, b) {
@@ -71,20 +71,20 @@ func TestRenewalOverlapsWithoutResendOrGap(t *testing.T) {
 			}
 			select {
 			case <-old.Gone:
-				t.Fatal("the old stream ended before the new one was there")
+				t.Fatal("the old stream ended before the new one was accepted")
 			default:
 			}
 			tc.then(t, r, old, next)
 			for range len(r.states) {
 				if s := <-r.states; s.State != health.Ready {
-					t.Errorf("was %+v meanwhile", s)
+					t.Errorf("state during the handover was %+v, want Ready", s)
 				}
 			}
 		})
 	}
 }
 
-func TestGoodbyeKeepsTheStreamUntilAnotherIsThere(t *testing.T) {
+func TestGoodbyeKeepsStreamUntilReplaced(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a := res(t, "a", "1")
 	old := r.establish(t, a)
@@ -98,12 +98,12 @@ func TestGoodbyeKeepsTheStreamUntilAnotherIsThere(t *testing.T) {
 	controller.Wait(t, "end of the old stream", old.Gone)
 	for range len(r.states) {
 		if s := <-r.states; s.State != health.Ready {
-			t.Errorf("was %+v meanwhile", s)
+			t.Errorf("state during the handover was %+v, want Ready", s)
 		}
 	}
 }
 
-func TestGoodbyeThatEndsAtOnce(t *testing.T) {
+func TestReconnectsWhenStreamEndsRightAfterGoodbye(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a := res(t, "a", "1")
 	old := r.establish(t, a)
@@ -112,7 +112,7 @@ func TestGoodbyeThatEndsAtOnce(t *testing.T) {
 	r.establish(t, a)
 }
 
-func TestAControllerThatVanishesLeavesTheProxyDegradedAndServing(t *testing.T) {
+func TestControllerOutageLeavesProxyDegradedAndServing(t *testing.T) {
 	c := controller.New(t)
 	r := start(t, c, newEnvoy())
 	a := res(t, "a", "1")
@@ -120,17 +120,17 @@ func TestAControllerThatVanishesLeavesTheProxyDegradedAndServing(t *testing.T) {
 	c.Streams.Down()
 	c.Bootstrap.Down()
 	r.state(t, health.Degraded, health.Disconnected)
-	r.wait(t, "trouble that goes on for a while", func() bool {
+	r.wait(t, "repeated connection failures", func() bool {
 		return strings.Count(r.log.String(), "no stream to the controller") >= 4
 	})
 	if n := strings.Count(r.log.String(), `level=WARN msg="no stream to the controller" endpoint=`+strings.TrimPrefix(c.Streams.Endpoint(), "https://")); n < 1 || n > 2 {
-		t.Errorf("the trouble was told %d times", n) // the lost stream, then the connection that is refused
+		t.Errorf("the outage logged %d warnings, want 1 or 2", n) // one for the lost stream, one for the refused connection
 	}
 	if code, s := readyz(t, r.client); code != http.StatusOK || s.State != health.Degraded || s.Version != version(a) {
 		t.Errorf("%d %+v", code, s)
 	}
 	if held := r.envoy.Held(); held.Version != version(a) {
-		t.Errorf("held is %+v", held)
+		t.Errorf("unexpected stored resources: %+v", held)
 	}
 	c.Streams.Up()
 	c.Bootstrap.Up()
@@ -139,7 +139,7 @@ func TestAControllerThatVanishesLeavesTheProxyDegradedAndServing(t *testing.T) {
 	}
 }
 
-func TestAnExpiredSVIDIsNoDeadEnd(t *testing.T) {
+func TestRecoversFromExpiredSVID(t *testing.T) {
 	c := controller.New(t)
 	refuse := false
 	c.Answer(func(req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
@@ -166,11 +166,11 @@ func TestAnExpiredSVIDIsNoDeadEnd(t *testing.T) {
 	}
 }
 
-func TestOnlyTheControllerIsSubscribedTo(t *testing.T) {
+func TestDoesNotSubscribeToUntrustedServer(t *testing.T) {
 	foreign := controller.NewCA(t)
 	cases := map[string]func(c *controller.Controller){
-		"another identity of the trust domain": func(c *controller.Controller) { c.Present(c.CA.Server(t, controller.ProxyID)) },
-		"the right identity by a foreign root": func(c *controller.Controller) { c.Present(foreign.Server(t, controller.ServerID)) },
+		"different ID in the same trust domain": func(c *controller.Controller) { c.Present(c.CA.Server(t, controller.ProxyID)) },
+		"correct ID from an untrusted CA":       func(c *controller.Controller) { c.Present(foreign.Server(t, controller.ServerID)) },
 	}
 	for name, impersonate := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -180,13 +180,13 @@ func TestOnlyTheControllerIsSubscribedTo(t *testing.T) {
 				return c.Issue(c.CA, req, controller.ProxyID, time.Hour), nil
 			})
 			r := start(t, c, newEnvoy())
-			r.wait(t, "a stream check that says why", func() bool {
+			r.wait(t, "a stream check with the handshake error", func() bool {
 				return slices.ContainsFunc(r.client.State().Checks, func(k fleet.Check) bool {
 					return k.Name == health.CheckStream && strings.Contains(k.Reason, dial.ErrHandshake.Error())
 				})
 			})
 			if len(c.Opened) != 0 {
-				t.Fatal("it was subscribed to")
+				t.Fatal("the client subscribed to an untrusted server")
 			}
 			c.Present(c.CA.Server(t, controller.ServerID))
 			r.establish(t, res(t, "a", "1"))
@@ -194,7 +194,7 @@ func TestOnlyTheControllerIsSubscribedTo(t *testing.T) {
 	}
 }
 
-func TestACertificateThatIsNotAcceptedIsRenewed(t *testing.T) {
+func TestRejectedClientCertificateIsRenewed(t *testing.T) {
 	c := controller.New(t)
 	coming := controller.NewCA(t)
 	c.Trust(coming)
@@ -207,11 +207,11 @@ func TestACertificateThatIsNotAcceptedIsRenewed(t *testing.T) {
 	r := start(t, c, newEnvoy())
 	r.establish(t, res(t, "a", "1"))
 	if n := r.identity.Current().Sequence(); n < 2 {
-		t.Errorf("it is SVID %d", n)
+		t.Errorf("SVID sequence is %d, want at least 2", n)
 	}
 }
 
-func TestAnotherWireVersionEndsTheTryingUntilABootstrapAnswerMatches(t *testing.T) {
+func TestWireVersionMismatchPausesReconnectsUntilBootstrapMatches(t *testing.T) {
 	c := controller.New(t)
 	theirs := make(chan uint32, 1)
 	theirs <- 2
@@ -224,7 +224,7 @@ func TestAnotherWireVersionEndsTheTryingUntilABootstrapAnswerMatches(t *testing.
 	r := start(t, c, newEnvoy(res(t, "a", "1")), func(cfg *client.Config) { cfg.SkewRenew = 50 * time.Millisecond })
 	r.Next(t).End(status.Error(codes.FailedPrecondition, "wire version 1, want 2"))
 	r.state(t, health.Degraded, health.WireVersionMismatch)
-	for range 5 { // the renewals that go on
+	for range 5 { // renewals continue during the mismatch
 		controller.Wait(t, "a bootstrap request", c.Asked)
 	}
 	if len(c.Opened) != 0 {
@@ -243,7 +243,7 @@ func TestAnotherWireVersionEndsTheTryingUntilABootstrapAnswerMatches(t *testing.
 	r.state(t, health.Ready, "")
 }
 
-func TestAnotherWireVersionOnARenewedStreamKeepsTheOldOne(t *testing.T) {
+func TestWireVersionMismatchDuringRenewalKeepsOldStream(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	old := r.establish(t, a)
@@ -251,7 +251,7 @@ func TestAnotherWireVersionOnARenewedStreamKeepsTheOldOne(t *testing.T) {
 	r.Next(t).End(status.Error(codes.FailedPrecondition, "wire version"))
 	old.Snapshot(step(2, version(a, b), b))
 	if got := old.Answer(t); got.Version != version(a, b) {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	if s := r.client.State(); s.State != health.Ready {
 		t.Errorf("state %+v", s)
@@ -260,7 +260,7 @@ func TestAnotherWireVersionOnARenewedStreamKeepsTheOldOne(t *testing.T) {
 	r.state(t, health.Degraded, health.WireVersionMismatch)
 }
 
-func TestPushedRootsAreTrustedReportedAndHeld(t *testing.T) {
+func TestPushedRootsAreTrustedReportedAndStored(t *testing.T) {
 	c := controller.New(t)
 	r := start(t, c, newEnvoy())
 	coming := controller.NewCA(t)
@@ -269,14 +269,14 @@ func TestPushedRootsAreTrustedReportedAndHeld(t *testing.T) {
 	st := r.Next(t)
 	st.Snapshot(whole(1, a, bundle))
 	if got := st.Answer(t); got.Version != version(a, bundle) || len(got.Refused) != 0 {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	st.Status(t, "both pushed roots", func(m *discoveryv1.NodeStatus) bool { return len(m.GetPushedRoots()) == 2 })
 	if r.envoy.Held().Version != version(a, bundle) {
-		t.Error("the bundle is not held")
+		t.Error("the trust bundle was not passed to the Applier")
 	}
 
-	c.Present(coming.Server(t, controller.ServerID)) // its root is not mounted
+	c.Present(coming.Server(t, controller.ServerID)) // this CA is not in the mounted bundle
 	st.End(unavailable())
 	again := r.Next(t)
 	if again.Subscribe.GetHaveVersion() != version(a, bundle) {
@@ -286,10 +286,10 @@ func TestPushedRootsAreTrustedReportedAndHeld(t *testing.T) {
 	broken := own(t, "trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{[]byte("garbage")}})
 	again.Snapshot(step(1, version(a, broken), broken))
 	if got := again.Answer(t); len(got.Refused) != 1 || got.Refused[0].Name != broken.Name {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	if _, pushed := r.identity.Roots(); len(pushed) != 2 {
-		t.Errorf("roots that were in use are gone: %v", pushed)
+		t.Errorf("an invalid bundle replaced the pushed roots: %v", pushed)
 	}
 	again.End(unavailable())
 	last := r.Next(t)
@@ -298,12 +298,12 @@ func TestPushedRootsAreTrustedReportedAndHeld(t *testing.T) {
 	}
 	last.Snapshot(snapshotWithout(bundle.Name, version(a)))
 	if got := last.Answer(t); len(got.Refused) != 0 {
-		t.Errorf("answered %+v", got)
+		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	last.Status(t, "no pushed roots", func(m *discoveryv1.NodeStatus) bool { return len(m.GetPushedRoots()) == 0 })
 }
 
-func TestARestoredTrustBundleCountsBeforeTheFirstStream(t *testing.T) {
+func TestRestoredTrustBundleIsUsedForFirstConnection(t *testing.T) {
 	c := controller.New(t)
 	coming := controller.NewCA(t)
 	c.Answer(func(req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {

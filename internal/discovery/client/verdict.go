@@ -12,22 +12,22 @@ import (
 	"aether.io/aether/internal/process/backoff"
 )
 
-// verdict is what follows from the end of a stream.
+// retryDecision describes how to proceed after a stream has ended.
 type verdict struct {
-	wait  time.Duration // before the next stream
-	renew bool          // obtain a new SVID meanwhile
-	skew  bool          // the wire versions differ: the stream is not retried by itself
-	bug   bool          // one of us is wrong, not the world
+	wait  time.Duration // delay before the next attempt
+	renew bool          // renew the SVID
+	skew  bool          // the wire versions differ, so do not retry
+	bug   bool          // the error indicates a bug in the client or the controller
 }
 
-// judge counts the failure. The codes are those of the table in the protocol's
-// description; whatever is not in it is retried with back-off.
+// decideRetry maps a stream error to a retryDecision and advances the backoff. Errors without special
+// handling are retried with the normal backoff.
 func judge(err error, failures *backoff.Backoff) verdict {
 	if errors.Is(err, dial.ErrRefused) {
 		return verdict{wait: failures.Next(), renew: true}
 	}
 	st, _ := status.FromError(err)
-	switch st.Code() { //nolint:exhaustive // the others are retried alike
+	switch st.Code() { //nolint:exhaustive // all other codes use the normal backoff
 	case codes.FailedPrecondition:
 		return verdict{skew: true}
 	case codes.PermissionDenied:

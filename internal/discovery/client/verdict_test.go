@@ -18,7 +18,7 @@ import (
 	"aether.io/aether/internal/process/backoff"
 )
 
-func TestVerdicts(t *testing.T) {
+func TestDecideRetry(t *testing.T) {
 	limited, err := status.New(codes.ResourceExhausted, "").WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(9 * time.Second)})
 	if err != nil {
 		t.Fatal(err)
@@ -28,17 +28,17 @@ func TestVerdicts(t *testing.T) {
 	cases := map[string]struct {
 		err  error
 		wait [2]time.Duration
-		want verdict // but for its wait
+		want verdict // the wait field is checked separately
 	}{
-		"another wire version is never retried by itself": {status.Error(codes.FailedPrecondition, ""), [2]time.Duration{}, verdict{skew: true}},
-		"an identity that may not waits at the ceiling":   {status.Error(codes.PermissionDenied, ""), late, verdict{}},
-		"a bad scope waits at the ceiling and is a bug":   {status.Error(codes.InvalidArgument, ""), late, verdict{bug: true}},
-		"a message over the limit is a bug":               {status.Error(codes.ResourceExhausted, ""), soon, verdict{bug: true}},
-		"a rate limit is waited for":                      {limited.Err(), [2]time.Duration{9 * time.Second, 9 * time.Second}, verdict{}},
-		"an identity that is not accepted is renewed":     {status.Error(codes.Unauthenticated, ""), soon, verdict{renew: true}},
-		"a replica that is behind is retried":             {status.Error(codes.Unavailable, ""), soon, verdict{}},
-		"a TLS alert renews":                              {fmt.Errorf("x: %w", errors.Join(status.Error(codes.Unavailable, ""), dial.ErrRefused)), soon, verdict{renew: true}},
-		"an end without an error is retried":              {errors.New("EOF"), soon, verdict{}},
+		"a wire version mismatch is not retried":                 {status.Error(codes.FailedPrecondition, ""), [2]time.Duration{}, verdict{skew: true}},
+		"permission denied uses the maximum backoff":             {status.Error(codes.PermissionDenied, ""), late, verdict{}},
+		"an invalid scope is a bug and uses the maximum backoff": {status.Error(codes.InvalidArgument, ""), late, verdict{bug: true}},
+		"a message over the limit is a bug":                      {status.Error(codes.ResourceExhausted, ""), soon, verdict{bug: true}},
+		"a rate limit uses the server's retry delay":             {limited.Err(), [2]time.Duration{9 * time.Second, 9 * time.Second}, verdict{}},
+		"an authentication failure renews the SVID":              {status.Error(codes.Unauthenticated, ""), soon, verdict{renew: true}},
+		"a replica that is behind is retried":                    {status.Error(codes.Unavailable, ""), soon, verdict{}},
+		"a TLS alert renews":                                     {fmt.Errorf("x: %w", errors.Join(status.Error(codes.Unavailable, ""), dial.ErrRefused)), soon, verdict{renew: true}},
+		"an end without an error is retried":                     {errors.New("EOF"), soon, verdict{}},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-func TestAnswersFitIntoAMessage(t *testing.T) {
+func TestTruncatedNackFitsInOneMessage(t *testing.T) {
 	refused, detail := make([]resource.Refusal, 4000), strings.Repeat("ü", 10_000)
 	for i := range refused {
 		refused[i] = resource.Refusal{
@@ -86,11 +86,11 @@ func TestHighestMark(t *testing.T) {
 		return m
 	}
 	cases := map[string]struct{ a, b, want resource.Watermark }{
-		"types are taken together":   {mark(1, 5, 0), mark(1, 0, 7), mark(1, 5, 7)},
+		"source types are merged":    {mark(1, 5, 0), mark(1, 0, 7), mark(1, 5, 7)},
 		"the higher position counts": {mark(1, 5, 7), mark(1, 6, 3), mark(1, 6, 7)},
 		"a higher epoch supersedes":  {mark(1, 5, 7), mark(2, 1, 0), mark(2, 1, 0)},
-		"a lower epoch is not taken": {mark(2, 1, 0), mark(1, 5, 7), mark(2, 1, 0)},
-		"from the beginning":         {resource.Watermark{}, mark(0, 5, 7), mark(0, 5, 7)},
+		"a lower epoch is ignored":   {mark(2, 1, 0), mark(1, 5, 7), mark(2, 1, 0)},
+		"zero watermark":             {resource.Watermark{}, mark(0, 5, 7), mark(0, 5, 7)},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {

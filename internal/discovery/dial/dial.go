@@ -1,8 +1,7 @@
-// Package dial connects to the controller's listeners and remembers why it could not:
-// gRPC flattens every cause into text, while its callers must tell a network that is
-// down from a server that is not the controller and from a controller that does not
-// accept the client's certificate. It decides nothing about trust: that is in the TLS
-// configuration that it is given.
+// Package dial connects to the controller's listeners and preserves the cause of a connection failure.
+// gRPC reduces such causes to text, but callers must distinguish a network failure, an untrusted
+// server and a rejected client certificate. The caller's TLS configuration determines which servers
+// are trusted.
 package dial
 
 import (
@@ -25,32 +24,32 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Why a connection did not come about or ended.
+// Connection errors.
 var (
-	ErrUnreachable = errors.New("cannot be reached")
-	ErrHandshake   = errors.New("TLS handshake did not succeed")
-	ErrRefused     = errors.New("the controller refused the TLS connection")
+	ErrUnreachable = errors.New("endpoint is unreachable")
+	ErrHandshake   = errors.New("TLS handshake failed")
+	ErrRefused     = errors.New("the controller rejected the TLS connection")
 	errNoTLS       = errors.New("a TLS configuration is required")
-	errOldTLS      = errors.New("the least version of TLS must be 1.3")
+	errOldTLS      = errors.New("the minimum TLS version must be 1.3")
 )
 
 const (
 	// connectTimeout bounds the TCP and TLS handshakes of one attempt.
 	connectTimeout = 10 * time.Second
-	// KeepaliveTime is how long a connection may be silent before the client asks
-	// whether the other side is there. Servers must permit it.
+	// KeepaliveTime is the idle time after which the client sends a keepalive ping. The server's
+	// enforcement policy must allow it.
 	KeepaliveTime    = 30 * time.Second
 	keepaliveTimeout = 10 * time.Second
-	alertWait        = 200 * time.Millisecond // for the alert of a peer that has closed the connection
-	// maxReceive bounds one message from the controller: chunks are at most 1 MiB,
-	// and what wraps them is small.
+	alertWait        = 200 * time.Millisecond // time to wait for a TLS alert after a failed write
+	// maxReceive is the maximum size in bytes of a message from the controller. It leaves ample
+	// headroom above the 1 MiB chunk size.
 	maxReceive = 4 << 20
 )
 
 // Endpoint is the address of one of the controller's listeners: "https://host:port".
 type Endpoint struct{ hostPort string }
 
-// ParseEndpoint reads "https://host:port"; nothing may follow.
+// ParseEndpoint parses "https://host:port". A path, query or fragment is an error.
 func ParseEndpoint(s string) (Endpoint, error) {
 	u, err := url.Parse(s)
 	if err != nil {
@@ -64,18 +63,18 @@ func ParseEndpoint(s string) (Endpoint, error) {
 	return Endpoint{hostPort: u.Host}, nil
 }
 
-// String is host:port.
+// String returns host:port.
 func (e Endpoint) String() string { return e.hostPort }
 
-// Conn is one connection to an endpoint and what became of it.
+// Conn is a gRPC client connection that records the cause of connection failures.
 type Conn struct {
 	*grpc.ClientConn
 	endpoint Endpoint
 	cause    *cause
 }
 
-// New prepares a connection; the first RPC makes it. config must ask for TLS 1.3. What its RPCs do
-// is told to calls, unless that is nil.
+// New returns a Conn that connects on its first RPC. config must require TLS 1.3. calls is optional
+// gRPC instrumentation.
 func New(e Endpoint, config *tls.Config, calls stats.Handler) (*Conn, error) {
 	switch {
 	case config == nil:
@@ -93,7 +92,7 @@ func New(e Endpoint, config *tls.Config, calls stats.Handler) (*Conn, error) {
 			}
 			return conn, err
 		}),
-		// An RPC fails with its first connection attempt: the callers own the back-off.
+		// Effectively disable gRPC's reconnects, because callers apply their own backoff.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           grpcbackoff.Config{BaseDelay: time.Hour, Multiplier: 1, MaxDelay: time.Hour},
 			MinConnectTimeout: connectTimeout,
@@ -113,9 +112,8 @@ func New(e Endpoint, config *tls.Config, calls stats.Handler) (*Conn, error) {
 	return &Conn{ClientConn: conn, endpoint: e, cause: why}, nil
 }
 
-// Explain adds to the error of an RPC the endpoint and, where the connection is to
-// blame, the cause; errors.Is finds the sentinels of this package in it and
-// status.FromError the RPC's status.
+// Explain adds the endpoint and the cause of any connection failure to an RPC error. The result works
+// with errors.Is for this package's errors, and with status.FromError.
 func (c *Conn) Explain(err error) error {
 	if err == nil {
 		return nil
@@ -126,8 +124,8 @@ func (c *Conn) Explain(err error) error {
 	return fmt.Errorf("%s: %w", c.endpoint, err)
 }
 
-// explained keeps the RPC's status reachable but says only the cause: gRPC's own text
-// repeats it with addresses and nesting that differ from try to try.
+// connError wraps both the RPC status and its cause, but prints only the cause. gRPC's text repeats
+// the cause with addresses and nesting that vary between attempts.
 type explained struct {
 	text string
 	both []error
@@ -136,7 +134,7 @@ type explained struct {
 func (e *explained) Error() string   { return e.text }
 func (e *explained) Unwrap() []error { return e.both }
 
-// cause is the newest reason for which a connection failed.
+// cause stores the most recent connection error.
 type cause struct {
 	mu  sync.Mutex // guards err
 	err error
@@ -154,7 +152,7 @@ func (c *cause) get() error {
 	return c.err
 }
 
-// watchedTLS is TLS that records what went wrong.
+// watchedTLS wraps TLS credentials to record handshake errors.
 type watchedTLS struct {
 	credentials.TransportCredentials
 	why *cause
@@ -173,8 +171,8 @@ func (t *watchedTLS) Clone() credentials.TransportCredentials {
 	return &watchedTLS{TransportCredentials: t.TransportCredentials.Clone(), why: t.why}
 }
 
-// watchedConn sees the alert with which a TLS 1.3 server refuses a client certificate:
-// it comes after the client's side of the handshake is over.
+// watchedConn records the alert that a TLS 1.3 server sends to reject a client certificate. The alert
+// arrives after the client has completed its side of the handshake.
 type watchedConn struct {
 	net.Conn
 	why *cause
@@ -188,13 +186,13 @@ func (c *watchedConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Write looks, where it fails, for an alert that has arrived: a refused client may find
-// the connection closed under its first words before it has read why.
+// Write checks for a TLS alert after a failed write. A rejected client's first write can fail before
+// it has read the alert.
 func (c *watchedConn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	if err != nil {
-		_ = c.SetReadDeadline(time.Now().Add(alertWait)) // a dead connection's reads end by themselves
-		_, _ = c.Read(make([]byte, 1))                   // what it says is for the cause
+		_ = c.SetReadDeadline(time.Now().Add(alertWait)) // if this fails, the connection is closed and Read cannot block
+		_, _ = c.Read(make([]byte, 1))                   // Read records the alert
 	}
 	return n, err
 }
@@ -206,15 +204,15 @@ func classify(err, otherwise error) error {
 	return fmt.Errorf("%w: %w", otherwise, err)
 }
 
-// isAlert reports whether the peer ended TLS by an alert; crypto/tls marks that by the operation.
+// isAlert reports whether err is a TLS alert from the peer. crypto/tls indicates this only in
+// OpError.Op.
 func isAlert(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "remote error"
 }
 
-// Kind says in a few stable words what an RPC's error is about, so that one trouble is
-// told once however its text varies: the cause if the connection is to blame, else the
-// status code, else the error itself.
+// Kind returns a stable description of an RPC error, for deduplicating log messages. It uses the
+// connection error's category if there is one, then the status code, then the error text.
 func Kind(err error) string {
 	for _, cause := range []error{ErrUnreachable, ErrHandshake, ErrRefused} {
 		if errors.Is(err, cause) {

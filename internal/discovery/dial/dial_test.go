@@ -26,7 +26,7 @@ func TestParseEndpoint(t *testing.T) {
 		"an IPv6 address":        {"https://[::1]:50051", "[::1]:50051"},
 		"a slash at the end":     {"https://h:1/", "h:1"},
 		"no scheme":              {"h:1", ""},
-		"in the clear":           {"http://h:1", ""},
+		"plaintext scheme":       {"http://h:1", ""},
 		"no port":                {"https://h", ""},
 		"port zero":              {"https://h:0", ""},
 		"a port that is too big": {"https://h:65536", ""},
@@ -47,7 +47,7 @@ func TestParseEndpoint(t *testing.T) {
 	}
 }
 
-func TestNewRefusesLessThanTLS13(t *testing.T) {
+func TestNewRequiresTLS13(t *testing.T) {
 	endpoint, err := dial.ParseEndpoint("https://h:1")
 	if err != nil {
 		t.Fatal(err)
@@ -60,9 +60,8 @@ func TestNewRefusesLessThanTLS13(t *testing.T) {
 	}
 }
 
-// In TLS 1.3 a server refuses a client's certificate after the client thinks that the
-// handshake is over.
-func TestExplainTellsARefusedCertificate(t *testing.T) {
+// In TLS 1.3, the server rejects a client certificate after the client has completed its handshake.
+func TestExplainDetectsRejectedClientCertificate(t *testing.T) {
 	c := controller.New(t)
 	endpoint, err := dial.ParseEndpoint(c.Streams.Endpoint())
 	if err != nil {

@@ -1,6 +1,5 @@
-// Package health says in what state a proxy is: which facts make it NotReady, Ready or
-// Degraded, with which reason and which checks, and how /readyz shows that. It observes
-// nothing: facts come in as values and a State leaves.
+// Package health derives a proxy's state (NotReady, Ready or Degraded), reason and checks from facts
+// supplied by the caller, and serves the result on /readyz.
 package health
 
 import (
@@ -15,12 +14,12 @@ import (
 
 // The states of a proxy.
 const (
-	NotReady = "NotReady" // before the first snapshot is live in the Envoy that runs, or while none runs
-	Ready    = "Ready"    // configured, and streaming
-	Degraded = "Degraded" // configured, and serving its last-good
+	NotReady = "NotReady" // Envoy is not connected or has not applied its first snapshot
+	Ready    = "Ready"    // Envoy is configured and the discovery stream is up
+	Degraded = "Degraded" // Envoy is serving the last known good configuration
 )
 
-// The reasons for a state other than Ready, the graver first.
+// Reasons for a state other than Ready, most severe first. Draining overrides all others.
 const (
 	WireVersionMismatch = "WireVersionMismatch"
 	SVIDExpired         = "SVIDExpired"
@@ -45,32 +44,32 @@ const (
 // States lists the states.
 func States() []string { return []string{NotReady, Ready, Degraded} }
 
-// State is what a proxy says of itself.
+// State is a proxy's self-reported health.
 type State struct {
 	State   string        `json:"state"`
 	Reason  string        `json:"reason,omitempty"`
-	Since   time.Time     `json:"since"` // of State and Reason
+	Since   time.Time     `json:"since"` // when State or Reason last changed
 	Version string        `json:"version,omitempty"`
 	Checks  []fleet.Check `json:"checks"`
 }
 
-// Facts is all that the state follows from.
+// Facts holds the inputs that determine a State.
 type Facts struct {
-	Configured bool   // a first full snapshot is live in the Envoy that runs, received or restored
-	Version    string // the newest for which Envoy has answered
-	Refused    int    // resources that Envoy does not accept
+	Configured bool   // the running Envoy has applied a full snapshot, either received or restored
+	Version    string // latest version that Envoy has responded to
+	Refused    int    // number of rejected resources
 	Envoy      bool   // Envoy is connected
-	Streaming  bool   // the controller has taken the subscription on
+	Streaming  bool   // the controller has accepted the subscription
 	Skewed     bool   // the wire versions differ
 	HasSVID    bool
-	Expired    bool  // the SVID
-	NoSVID     error // why the newest attempt gave no SVID
+	Expired    bool  // the SVID has expired
+	NoSVID     error // error from the last bootstrap attempt
 	NoStream   error // why there is no stream
 
-	Others []fleet.Check // of other parts of the proxy, with dates of their own; the state does not follow from them
+	Others []fleet.Check // checks from other components; passed through without affecting the state
 }
 
-// reason is the first thing that is wrong, empty if nothing is.
+// reason returns the most severe problem, or "" if there is none.
 func (f Facts) reason() string {
 	switch {
 	case f.Skewed && !f.Streaming:
@@ -89,8 +88,7 @@ func (f Facts) reason() string {
 	return ""
 }
 
-// Next is the state that follows from the facts when the one before was s. What has
-// not changed keeps its date.
+// Next returns the state that follows s, given f. Unchanged states and checks keep their timestamps.
 func (s State) Next(f Facts, now time.Time) State {
 	next := State{State: Ready, Reason: f.reason(), Since: s.Since, Version: f.Version}
 	switch {
@@ -114,13 +112,13 @@ func (s State) Next(f Facts, now time.Time) State {
 	return next
 }
 
-// WhileDraining is the state of a proxy that drains since then: NotReady, whatever it was.
+// WhileDraining returns a copy of s that is NotReady with reason Draining as of since.
 func (s State) WhileDraining(since time.Time) State {
 	s.State, s.Reason, s.Since = NotReady, Draining, since
 	return s
 }
 
-// checks tells the condition of each part.
+// checks returns the identity, stream, Envoy and configuration checks.
 func (f Facts) checks() []fleet.Check {
 	var identity, stream, envoy, configuration string
 	switch {
@@ -165,7 +163,7 @@ func check(name, reason string) fleet.Check {
 	return fleet.Check{Name: name, State: OK}
 }
 
-// Handler answers /readyz: the current state as JSON, with 503 while NotReady.
+// Handler serves the current state as JSON for /readyz, with status 503 while NotReady.
 func Handler(current func() State) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -179,6 +177,6 @@ func Handler(current func() State) http.Handler {
 		if s.State == NotReady {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
-		_ = json.NewEncoder(w).Encode(s) // a prober that is gone needs no answer
+		_ = json.NewEncoder(w).Encode(s) // fails only if the client has disconnected
 	})
 }

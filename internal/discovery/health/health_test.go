@@ -16,26 +16,26 @@ func healthy() health.Facts {
 	return health.Facts{Configured: true, Version: "v1", Envoy: true, Streaming: true, HasSVID: true}
 }
 
-func TestStateFollowsFromTheFacts(t *testing.T) {
+func TestStateAndReason(t *testing.T) {
 	cases := map[string]struct {
 		change        func(*health.Facts)
 		state, reason string
 	}{
-		"all is well":                            {func(*health.Facts) {}, health.Ready, ""},
-		"refused resources alone do not degrade": {func(f *health.Facts) { f.Refused = 3 }, health.Ready, ""},
-		"what others check does not degrade":     {func(f *health.Facts) { f.Others = []fleet.Check{{Name: "other", State: health.Failed}} }, health.Ready, ""},
-		"nothing yet":                            {func(f *health.Facts) { *f = health.Facts{} }, health.NotReady, health.NoIdentity},
-		"an identity alone":                      {func(f *health.Facts) { *f = health.Facts{HasSVID: true} }, health.NotReady, health.Disconnected},
-		"a stream but no Envoy":                  {func(f *health.Facts) { f.Configured, f.Envoy = false, false }, health.NotReady, health.EnvoyDisconnected},
-		"a stream but no snapshot":               {func(f *health.Facts) { f.Configured = false }, health.NotReady, health.AwaitingSnapshot},
-		"disconnected":                           {func(f *health.Facts) { f.Streaming = false }, health.Degraded, health.Disconnected},
-		"restored, and no identity yet":          {func(f *health.Facts) { f.Streaming, f.HasSVID = false, false }, health.Degraded, health.Disconnected},
-		"an expired SVID":                        {func(f *health.Facts) { f.Streaming, f.Expired = false, true }, health.Degraded, health.SVIDExpired},
-		"an expired SVID on a stream":            {func(f *health.Facts) { f.Expired = true }, health.Degraded, health.SVIDExpired},
-		"another wire version":                   {func(f *health.Facts) { f.Streaming, f.Skewed = false, true }, health.Degraded, health.WireVersionMismatch},
-		"another wire version from the start":    {func(f *health.Facts) { f.Streaming, f.Skewed, f.Configured = false, true, false }, health.NotReady, health.WireVersionMismatch},
-		"another wire version elsewhere":         {func(f *health.Facts) { f.Skewed = true }, health.Ready, ""},
-		"Envoy gone":                             {func(f *health.Facts) { f.Envoy = false }, health.NotReady, health.EnvoyDisconnected},
+		"all is well": {func(*health.Facts) {}, health.Ready, ""},
+		"rejected resources do not degrade the proxy":      {func(f *health.Facts) { f.Refused = 3 }, health.Ready, ""},
+		"extra checks do not degrade the proxy":            {func(f *health.Facts) { f.Others = []fleet.Check{{Name: "other", State: health.Failed}} }, health.Ready, ""},
+		"nothing yet":                                      {func(f *health.Facts) { *f = health.Facts{} }, health.NotReady, health.NoIdentity},
+		"an identity alone":                                {func(f *health.Facts) { *f = health.Facts{HasSVID: true} }, health.NotReady, health.Disconnected},
+		"a stream but no Envoy":                            {func(f *health.Facts) { f.Configured, f.Envoy = false, false }, health.NotReady, health.EnvoyDisconnected},
+		"a stream but no snapshot":                         {func(f *health.Facts) { f.Configured = false }, health.NotReady, health.AwaitingSnapshot},
+		"disconnected":                                     {func(f *health.Facts) { f.Streaming = false }, health.Degraded, health.Disconnected},
+		"restored, and no identity yet":                    {func(f *health.Facts) { f.Streaming, f.HasSVID = false, false }, health.Degraded, health.Disconnected},
+		"an expired SVID":                                  {func(f *health.Facts) { f.Streaming, f.Expired = false, true }, health.Degraded, health.SVIDExpired},
+		"an expired SVID on a stream":                      {func(f *health.Facts) { f.Expired = true }, health.Degraded, health.SVIDExpired},
+		"another wire version":                             {func(f *health.Facts) { f.Streaming, f.Skewed = false, true }, health.Degraded, health.WireVersionMismatch},
+		"another wire version from the start":              {func(f *health.Facts) { f.Streaming, f.Skewed, f.Configured = false, true, false }, health.NotReady, health.WireVersionMismatch},
+		"wire version mismatch while the old stream is up": {func(f *health.Facts) { f.Skewed = true }, health.Ready, ""},
+		"Envoy gone":                                       {func(f *health.Facts) { f.Envoy = false }, health.NotReady, health.EnvoyDisconnected},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestStateFollowsFromTheFacts(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotChangeKeepsItsDate(t *testing.T) {
+func TestUnchangedStateKeepsTimestamp(t *testing.T) {
 	at := func(s int64) time.Time { return time.Unix(s, 0) }
 	s := health.State{}.Next(healthy(), at(1))
 	s = s.Next(healthy(), at(2))
@@ -61,7 +61,7 @@ func TestWhatDoesNotChangeKeepsItsDate(t *testing.T) {
 	f.Version = "v2"
 	s = s.Next(f, at(4))
 	if !s.Since.Equal(at(3)) || s.Version != "v2" {
-		t.Errorf("a new version is no new state: %+v", s)
+		t.Errorf("a new version must not reset Since: %+v", s)
 	}
 	want := map[string]int64{health.CheckIdentity: 1, health.CheckStream: 3, health.CheckEnvoy: 1, health.CheckConfiguration: 1}
 	for _, c := range s.Checks {
@@ -81,10 +81,10 @@ func TestHandler(t *testing.T) {
 		code   int
 		body   string
 	}{
-		"not ready":          {http.MethodGet, health.NotReady, http.StatusServiceUnavailable, `{"state":"NotReady","reason":"r","since":"1970-01-01T00:00:01Z","version":"v","checks":null}`},
-		"ready":              {http.MethodGet, health.Ready, http.StatusOK, `"state":"Ready"`},
-		"degraded is served": {http.MethodGet, health.Degraded, http.StatusOK, `"state":"Degraded"`},
-		"only looked at":     {http.MethodPost, health.Ready, http.StatusMethodNotAllowed, ""},
+		"not ready":           {http.MethodGet, health.NotReady, http.StatusServiceUnavailable, `{"state":"NotReady","reason":"r","since":"1970-01-01T00:00:01Z","version":"v","checks":null}`},
+		"ready":               {http.MethodGet, health.Ready, http.StatusOK, `"state":"Ready"`},
+		"degraded is served":  {http.MethodGet, health.Degraded, http.StatusOK, `"state":"Degraded"`},
+		"POST is not allowed": {http.MethodPost, health.Ready, http.StatusMethodNotAllowed, ""},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {

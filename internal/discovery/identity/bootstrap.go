@@ -23,7 +23,7 @@ import (
 
 var errNoToken = errors.New("the token file is empty")
 
-// issue makes one attempt: a fresh key, one connection, one Bootstrap, one verified SVID.
+// issue makes one bootstrap attempt with a new key and connection, and verifies the resulting SVID.
 func (s *Source) issue(ctx context.Context) (*SVID, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
 	defer cancel()
@@ -33,11 +33,11 @@ func (s *Source) issue(ctx context.Context) (*SVID, error) {
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make key: %w", err)
+		return nil, fmt.Errorf("generate private key: %w", err)
 	}
 	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
 	if err != nil {
-		return nil, fmt.Errorf("make certificate request: %w", err)
+		return nil, fmt.Errorf("create certificate request: %w", err)
 	}
 	answer, err := s.ask(ctx, token, csr)
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *Source) issue(ctx context.Context) (*SVID, error) {
 	return s.accept(answer, key)
 }
 
-// ask connects and makes the call.
+// callBootstrap connects to the controller and calls the Bootstrap RPC.
 func (s *Source) ask(ctx context.Context, token svid.Token, csr []byte) (*discoveryv1.BootstrapResponse, error) {
 	config := tlsconfig.TLSClientConfig(s.trust, tlsconfig.AuthorizeID(s.cfg.ServerID))
 	config.MinVersion = tls.VersionTLS13
@@ -54,7 +54,7 @@ func (s *Source) ask(ctx context.Context, token svid.Token, csr []byte) (*discov
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = conn.Close() }() // there is nothing to lose in it
+	defer func() { _ = conn.Close() }() // the call has already finished
 	answer, err := discoveryv1.NewDiscoveryClient(conn).Bootstrap(ctx, &discoveryv1.BootstrapRequest{
 		SaToken:     token.Reveal(),
 		CsrDer:      csr,
@@ -66,7 +66,7 @@ func (s *Source) ask(ctx context.Context, token svid.Token, csr []byte) (*discov
 	return answer, nil
 }
 
-// accept turns an answer into an SVID if it is one for key.
+// accept parses the response and verifies that it contains a valid SVID for key.
 func (s *Source) accept(answer *discoveryv1.BootstrapResponse, key *ecdsa.PrivateKey) (*SVID, error) {
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -74,10 +74,10 @@ func (s *Source) accept(answer *discoveryv1.BootstrapResponse, key *ecdsa.Privat
 	}
 	got, err := x509svid.ParseRaw(bytes.Join(answer.GetSvidChainDer(), nil), pkcs8)
 	if err != nil {
-		return nil, fmt.Errorf("accept SVID: %w: %w", ErrMalformed, err)
+		return nil, fmt.Errorf("verify SVID: %w: %w", ErrMalformed, err)
 	}
 	if err := verify(got, s.cfg.TrustDomain, s.cfg.Now()); err != nil {
-		return nil, fmt.Errorf("accept SVID: %w", err)
+		return nil, fmt.Errorf("verify SVID: %w", err)
 	}
 	return &SVID{svid: got, wire: answer.GetWireVersion()}, nil
 }
@@ -94,10 +94,10 @@ func readToken(path string) (svid.Token, error) {
 	return token, nil
 }
 
-// withoutToken keeps a server that repeats the token in its error from having it logged.
+// withoutToken redacts an error that contains the token, so that the token is never logged.
 func withoutToken(err error, token svid.Token) error {
 	if !strings.Contains(err.Error(), token.Reveal()) {
 		return err
 	}
-	return status.Error(status.Code(err), "the controller's error text repeats the token and is not shown")
+	return status.Error(status.Code(err), "the controller's error message is redacted because it contains the token")
 }

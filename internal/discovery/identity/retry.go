@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	// quiet is how long after an issuance another may be demanded without a wait.
+	// quietPeriod is the time after an issuance at which the backoff for requested renewals resets.
 	quiet = time.Minute
-	// longestRetryAfter bounds what a server may ask for.
+	// maxRetryAfter caps the retry delay that a server can request.
 	longestRetryAfter = 10 * time.Minute
 )
 
-// retry decides when the next attempt is made. It starts no timer.
+// retry computes the delay before the next bootstrap attempt.
 type retry struct {
 	failures backoff.Backoff
 	demands  backoff.Backoff
-	last     time.Time // of the newest issuance
+	last     time.Time // time of the last issuance
 }
 
 func (r *retry) succeeded(now time.Time) {
@@ -29,11 +29,11 @@ func (r *retry) succeeded(now time.Time) {
 	r.last = now
 }
 
-// failed returns the wait after a failure. Every attempt makes a fresh key, so a
-// refused certificate request needs nothing of its own.
+// failed returns the delay after a failed attempt. A rejected CSR needs no special handling, because
+// every attempt uses a new key.
 func (r *retry) failed(err error) time.Duration {
 	st, _ := status.FromError(err)
-	switch st.Code() { //nolint:exhaustive // the others are retried alike
+	switch st.Code() { //nolint:exhaustive // all other codes use the normal backoff
 	case codes.PermissionDenied:
 		return r.failures.AtCeiling()
 	case codes.ResourceExhausted:
@@ -44,8 +44,8 @@ func (r *retry) failed(err error) time.Duration {
 	return r.failures.Next()
 }
 
-// onDemand returns the wait before a renewal that was asked for: none, unless the last
-// issuance was a moment ago, so that no peer makes us ask in a tight loop.
+// onDemand returns the delay before a requested renewal. The first is immediate. Further requests soon
+// after an issuance back off, so that a peer cannot cause a tight loop.
 func (r *retry) onDemand(now time.Time) time.Duration {
 	if now.Sub(r.last) >= quiet {
 		r.demands.Reset()
@@ -57,7 +57,7 @@ func (r *retry) onDemand(now time.Time) time.Duration {
 	return r.demands.Next()
 }
 
-// RetryAfter reads the wait that a server asks for in a status: at most ten minutes.
+// RetryAfter returns the retry delay that the server requested in st, capped at ten minutes.
 func RetryAfter(st *status.Status) (time.Duration, bool) {
 	for _, d := range st.Details() {
 		if info, ok := d.(*errdetails.RetryInfo); ok && info.GetRetryDelay().IsValid() {

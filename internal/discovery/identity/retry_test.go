@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/process/backoff"
 )
 
-func TestRetryWaits(t *testing.T) {
+func TestRetryDelays(t *testing.T) {
 	limited := func(d time.Duration) error {
 		st, err := status.New(codes.ResourceExhausted, "slow down").WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(d)})
 		if err != nil {
@@ -24,15 +24,15 @@ func TestRetryWaits(t *testing.T) {
 		err         error
 		least, most time.Duration
 	}{
-		"a refused identity waits at the ceiling":              {status.Error(codes.PermissionDenied, ""), backoff.Ceiling / 2, backoff.Ceiling},
-		"a refused request is tried soon, with a fresh key":    {status.Error(codes.InvalidArgument, ""), backoff.Floor / 2, backoff.Floor},
-		"a refused token is tried soon":                        {status.Error(codes.Unauthenticated, ""), backoff.Floor / 2, backoff.Floor},
-		"an unusable CA is tried soon":                         {status.Error(codes.Unavailable, ""), backoff.Floor / 2, backoff.Floor},
-		"a file that is missing is tried soon":                 {errNoToken, backoff.Floor / 2, backoff.Floor},
-		"a rate limit is waited for":                           {limited(7 * time.Second), 7 * time.Second, 7700 * time.Millisecond},
-		"a rate limit without a wait is tried soon":            {status.Error(codes.ResourceExhausted, ""), backoff.Floor / 2, backoff.Floor},
-		"a rate limit below zero is tried soon":                {limited(-time.Hour), backoff.Floor / 2, backoff.Floor},
-		"a rate limit beyond reason is waited for ten minutes": {limited(1000 * time.Hour), 10 * time.Minute, 11 * time.Minute},
+		"permission denied uses the maximum backoff":            {status.Error(codes.PermissionDenied, ""), backoff.Ceiling / 2, backoff.Ceiling},
+		"a rejected CSR uses the initial backoff":               {status.Error(codes.InvalidArgument, ""), backoff.Floor / 2, backoff.Floor},
+		"a rejected token uses the initial backoff":             {status.Error(codes.Unauthenticated, ""), backoff.Floor / 2, backoff.Floor},
+		"an unusable CA uses the initial backoff":               {status.Error(codes.Unavailable, ""), backoff.Floor / 2, backoff.Floor},
+		"an empty token file uses the initial backoff":          {errNoToken, backoff.Floor / 2, backoff.Floor},
+		"a rate limit uses the server's delay":                  {limited(7 * time.Second), 7 * time.Second, 7700 * time.Millisecond},
+		"a rate limit without a delay uses the initial backoff": {status.Error(codes.ResourceExhausted, ""), backoff.Floor / 2, backoff.Floor},
+		"a negative server delay uses the initial backoff":      {limited(-time.Hour), backoff.Floor / 2, backoff.Floor},
+		"an excessive server delay is capped at ten minutes":    {limited(1000 * time.Hour), 10 * time.Minute, 11 * time.Minute},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -46,7 +46,7 @@ func TestRetryWaits(t *testing.T) {
 	}
 }
 
-func TestRetryOnDemandIsAtOnceButNotInATightLoop(t *testing.T) {
+func TestRepeatedRenewalRequestsBackOff(t *testing.T) {
 	now := time.Unix(1_000_000, 0)
 	var r retry
 	r.succeeded(now)
@@ -56,10 +56,10 @@ func TestRetryOnDemandIsAtOnceButNotInATightLoop(t *testing.T) {
 		r.succeeded(now)
 	}
 	if waits[0] != 0 || waits[1] == 0 || waits[7] < 5*time.Second {
-		t.Errorf("waits %v, want none and then growing ones", waits)
+		t.Errorf("delays %v, want 0 followed by increasing delays", waits)
 	}
 	if w := r.onDemand(now.Add(2 * time.Minute)); w != 0 {
-		t.Errorf("after a quiet while it waits %s, want none", w)
+		t.Errorf("delay after the quiet period is %s, want 0", w)
 	}
 }
 
@@ -71,10 +71,10 @@ func TestRenewalIsAtHalfOfTheLifetime(t *testing.T) {
 			t.Fatalf("renews in %s", d)
 		}
 		if d := renewIn(now, now.Add(50*time.Millisecond)); d < time.Second {
-			t.Fatalf("renews a dying life in %s", d)
+			t.Fatalf("a nearly expired SVID renews in %s, want at least 1s", d)
 		}
 		if d := renewIn(now, now.Add(-time.Hour)); d < time.Second {
-			t.Fatalf("renews a dead life in %s", d)
+			t.Fatalf("an expired SVID renews in %s, want at least 1s", d)
 		}
 	}
 }

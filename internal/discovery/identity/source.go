@@ -1,8 +1,8 @@
-// Package identity obtains a proxy's SVID from the controller's bootstrap listener and
-// keeps it fresh: one state machine, owned by Source.Run. It reads two files, the pod's
-// token and the mounted trust bundle, each time it needs them; it gives the current SVID,
-// the TLS configuration that goes with it, and what it trusts. Private keys are made
-// here and never leave memory. It opens no stream: that is internal/discovery/client.
+// Package identity obtains a proxy's SVID from the controller's bootstrap listener and renews it.
+//
+// A Source provides the current SVID, a matching TLS configuration and the trusted CA certificates to
+// the discovery client. It rereads the pod's token and the mounted trust bundle each time it needs
+// them. Private keys are generated in the process and never leave memory.
 package identity
 
 import (
@@ -26,41 +26,40 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// Config says where the identity comes from. Endpoint, TokenPath, BundlePath,
-// TrustDomain and ServerID are required.
+// Config configures a Source. Endpoint, TokenPath, BundlePath, TrustDomain and ServerID are required.
 type Config struct {
 	Endpoint    string // the bootstrap listener, https://host:port
-	TokenPath   string // the pod's token for the controller, read for each attempt
-	BundlePath  string // PEM roots, read for each handshake and watched
+	TokenPath   string // file with the pod's token, read on each attempt
+	BundlePath  string // PEM file of CA certificates, polled and also read on each handshake
 	TrustDomain spiffeid.TrustDomain
-	ServerID    spiffeid.ID // the only server that is accepted, whatever its address or DNS name
-	WireVersion uint32      // ours, told to the controller; default discovery.WireVersion
+	ServerID    spiffeid.ID // the controller's SPIFFE ID; DNS names and addresses are not verified
+	WireVersion uint32      // sent to the controller; default discovery.WireVersion
 
-	Timeout time.Duration // of one attempt; default 15 s
-	Poll    time.Duration // how often files and the clock are looked at; default 10 s
+	Timeout time.Duration // timeout per attempt; default 15s
+	Poll    time.Duration // interval for checking the trust bundle and the renewal time; default 10s
 
-	Calls      stats.Handler         // is told of calls to the controller; default: none
+	Calls      stats.Handler         // optional gRPC instrumentation
 	OnSVID     func(*SVID)           // called by Run for each new SVID; must not block
-	Now        func() time.Time      // judges certificates; default time.Now
+	Now        func() time.Time      // clock for certificate validity; default time.Now
 	Log        *slog.Logger          // default: none
 	Registerer prometheus.Registerer // default: none
 }
 
-// Source is the current identity. Its methods are safe for concurrent use.
+// Source provides the proxy's current SVID. Its methods are safe for concurrent use.
 type Source struct {
 	cfg      Config
 	endpoint dial.Endpoint
 	trust    *trust
-	renew    chan struct{} // one request is enough: capacity 1; Run receives
+	renew    chan struct{} // capacity 1; Renew sends, Run receives
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	current *SVID
-	issued  uint64 // how many SVIDs so far
-	failure error  // of the newest attempt
+	issued  uint64 // number of SVIDs obtained
+	failure error  // error from the last attempt
 	changed chan struct{}
 }
 
-// New checks the configuration. Run does the work.
+// New validates cfg and returns a Source. Call Run to start it.
 func New(cfg Config) (*Source, error) {
 	endpoint, err := dial.ParseEndpoint(cfg.Endpoint)
 	if err != nil {
@@ -68,9 +67,9 @@ func New(cfg Config) (*Source, error) {
 	}
 	switch {
 	case cfg.TokenPath == "" || cfg.BundlePath == "":
-		return nil, errors.New("identity: the paths of token and trust bundle are required")
+		return nil, errors.New("identity: the token path and the trust bundle path are required")
 	case cfg.TrustDomain.IsZero() || !cfg.ServerID.MemberOf(cfg.TrustDomain):
-		return nil, errors.New("identity: the server's ID must be of our trust domain")
+		return nil, errors.New("identity: the controller's SPIFFE ID must belong to the configured trust domain")
 	}
 	if cfg.WireVersion == 0 {
 		cfg.WireVersion = discovery.WireVersion
@@ -92,7 +91,7 @@ func New(cfg Config) (*Source, error) {
 	if cfg.Registerer != nil {
 		err = cfg.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coxswain_discovery_client_svid_remaining_seconds",
-			Help: "Seconds until the SVID in use expires, computed at scrape; negative once it has, NaN before the first.",
+			Help: "Seconds until the proxy's SVID expires. Negative after expiry, and NaN before the first SVID is issued.",
 		}, s.remaining))
 		if err != nil {
 			return nil, err
@@ -101,18 +100,17 @@ func New(cfg Config) (*Source, error) {
 	return s, nil
 }
 
-// Run obtains and renews the SVID until ctx is done. It returns nil: no failure of
-// the controller, of the network or of a file ends it.
+// Run obtains and renews the SVID until ctx is done, then returns nil. It retries after controller,
+// network and file errors.
 func (s *Source) Run(ctx context.Context) error {
 	var try retry
 	poll := time.NewTicker(s.cfg.Poll)
 	defer poll.Stop()
-	timer := time.NewTimer(0) // fires when the next attempt is due; the first is at once
+	timer := time.NewTimer(0) // fires when the next attempt is due
 	defer timer.Stop()
-	var due time.Time // the same by the clock: timers sleep while a machine does
-	waiting := false  // an SVID is in hand and the attempt that is due is its renewal
+	var due time.Time // also polled, because timers pause while the machine is suspended
+	waiting := false  // the last attempt succeeded, so the next one is a scheduled renewal
 
-	// Exits: ctx is done.
 	for {
 		select {
 		case <-ctx.Done():
@@ -123,7 +121,7 @@ func (s *Source) Run(ctx context.Context) error {
 				continue
 			}
 		case <-s.renew:
-			if !waiting { // an attempt is due soon anyway, and the back-off stands
+			if !waiting { // an attempt is already scheduled; keep its backoff
 				continue
 			}
 			waiting = false
@@ -148,7 +146,7 @@ func (s *Source) Run(ctx context.Context) error {
 	}
 }
 
-// settle makes an attempt's result the current state and says so.
+// recordAttempt stores and logs the result of a bootstrap attempt, and notifies watchers.
 func (s *Source) settle(got *SVID, err error) {
 	s.mu.Lock()
 	before := s.failure
@@ -167,14 +165,14 @@ func (s *Source) settle(got *SVID, err error) {
 			s.cfg.OnSVID(got)
 		}
 	case before == nil || dial.Kind(before) != dial.Kind(err):
-		s.cfg.Log.Warn("no SVID obtained", logkey.Endpoint, s.endpoint.String(), logkey.Error, err)
-	default: // said already
-		s.cfg.Log.Debug("no SVID obtained", logkey.Endpoint, s.endpoint.String(), logkey.Error, err)
+		s.cfg.Log.Warn("could not obtain an SVID; retrying", logkey.Endpoint, s.endpoint.String(), logkey.Error, err)
+	default: // the same failure was already logged
+		s.cfg.Log.Debug("could not obtain an SVID; retrying", logkey.Endpoint, s.endpoint.String(), logkey.Error, err)
 	}
 	s.announce()
 }
 
-// announce wakes everyone who waits for Changed.
+// notify wakes all goroutines that are waiting on Changed.
 func (s *Source) announce() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,8 +180,8 @@ func (s *Source) announce() {
 	s.changed = make(chan struct{})
 }
 
-// Changed returns a channel that is closed when the SVID, the newest failure or what is
-// trusted has changed after the call. Take it first, then read.
+// Changed returns a channel that is closed when the SVID, the last error or the trusted CA
+// certificates next change. Call it before reading those values, so that no change is missed.
 func (s *Source) Changed() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -197,36 +195,37 @@ func (s *Source) Current() *SVID {
 	return s.current
 }
 
-// Failure returns why the newest attempt gave no SVID, nil if it did.
+// Failure returns the error from the last bootstrap attempt, or nil if it succeeded.
 func (s *Source) Failure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.failure
 }
 
-// Renew asks for a new SVID now. It returns at once; requests in quick succession are
-// spaced, and while attempts fail the back-off stands.
+// Renew requests a new SVID without blocking. Repeated requests are rate-limited, and do not shorten
+// the backoff after a failure.
 func (s *Source) Renew() {
 	select {
 	case s.renew <- struct{}{}:
-	default: // one is waiting already
+	default: // a request is already pending
 	}
 }
 
-// TrustToo adds the roots that the controller has sent over an authenticated stream to
-// the mounted ones; they replace those of the call before.
+// SetPushedRoots replaces the CA certificates received from the controller over an authenticated
+// stream. They are trusted in addition to the mounted ones.
 func (s *Source) TrustToo(pushed svid.Bundle) {
 	s.trust.push(pushed)
 }
 
-// Roots returns the fingerprints of the mounted and of the pushed roots: lower-case
-// hexadecimal SHA-256, sorted.
+// Roots returns the sorted SHA-256 fingerprints, in lowercase hex, of the mounted CA certificates and
+// of those pushed by the controller.
 func (s *Source) Roots() (mounted, pushed []string) {
 	m, p := s.trust.bundles()
 	return m.Fingerprints(), p.Fingerprints()
 }
 
-// ClientTLS is mutual TLS that presents exactly own and accepts only the controller.
+// ClientTLS returns a mutual TLS configuration that presents the given SVID and accepts only the
+// controller's SPIFFE ID.
 func (s *Source) ClientTLS(own *SVID) *tls.Config {
 	c := tlsconfig.MTLSClientConfig(own.svid, s.trust, tlsconfig.AuthorizeID(s.cfg.ServerID))
 	c.MinVersion = tls.VersionTLS13
@@ -240,8 +239,8 @@ func (s *Source) remaining() float64 {
 	return math.NaN()
 }
 
-// renewIn is the time until renewal: half of what is left of the lifetime, ± 10 %, and
-// never less than a second, however short the lives that a dying CA gives.
+// renewIn returns the time until renewal: half of the remaining lifetime, with 10% jitter. The minimum
+// is one second, because a CA that is about to expire issues very short-lived SVIDs.
 func renewIn(now, notAfter time.Time) time.Duration {
 	return max(backoff.Spread(notAfter.Sub(now)/2, 0.1), time.Second)
 }

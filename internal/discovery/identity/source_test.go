@@ -34,7 +34,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// log is a log that can be read while it is written.
+// log is a log buffer that is safe for concurrent use.
 type log struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -62,7 +62,7 @@ func config(c *controller.Controller, to *log) identity.Config {
 	}
 }
 
-// run starts a Source and stops it with the test.
+// run runs a Source until the test ends.
 func run(t *testing.T, cfg identity.Config) (*identity.Source, <-chan *identity.SVID) {
 	t.Helper()
 	issued := make(chan *identity.SVID, 1024)
@@ -83,7 +83,7 @@ func run(t *testing.T, cfg identity.Config) (*identity.Source, <-chan *identity.
 	return s, issued
 }
 
-// failure waits for the first failure that fits.
+// failure waits for a bootstrap error that satisfies the predicate.
 func failure(t *testing.T, s *identity.Source, fits func(error) bool) error {
 	t.Helper()
 	for {
@@ -91,13 +91,13 @@ func failure(t *testing.T, s *identity.Source, fits func(error) bool) error {
 		if err := s.Failure(); err != nil && fits(err) {
 			return err
 		}
-		controller.Wait(t, fmt.Sprintf("such a failure, the last is: %v", s.Failure()), changed)
+		controller.Wait(t, fmt.Sprintf("matching failure (last failure: %v)", s.Failure()), changed)
 	}
 }
 
 func anything(error) bool { return true }
 
-func TestSourceProvesItsKeyAndKeepsIt(t *testing.T) {
+func TestSourceObtainsSVIDForItsOwnKey(t *testing.T) {
 	c := controller.New(t)
 	var out log
 	cfg := config(c, &out)
@@ -125,7 +125,7 @@ func TestSourceProvesItsKeyAndKeepsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	if key, ok := own.PrivateKey.(*ecdsa.PrivateKey); !ok || !key.PublicKey.Equal(csr.PublicKey) {
-		t.Error("the SVID's key is not the one that was proved")
+		t.Error("the SVID's key differs from the key in the CSR")
 	}
 	families, err := registry.Gather()
 	if err != nil || len(families) != 1 || families[0].GetMetric()[0].GetGauge().GetValue() < 3500 {
@@ -133,7 +133,7 @@ func TestSourceProvesItsKeyAndKeepsIt(t *testing.T) {
 	}
 }
 
-func TestSourceNeverGivesTheTokenToAStranger(t *testing.T) {
+func TestSourceNeverSendsTokenToUntrustedServer(t *testing.T) {
 	foreign := controller.NewCA(t)
 	expired := func(c *controller.Controller) *tls.Certificate {
 		cert := c.CA.Server(t, controller.ServerID)
@@ -150,7 +150,7 @@ func TestSourceNeverGivesTheTokenToAStranger(t *testing.T) {
 		"the same path in another trust domain": func(c *controller.Controller) *tls.Certificate {
 			return c.CA.Server(t, strings.Replace(controller.ServerID, controller.TrustDomain, "other.example", 1))
 		},
-		"an identity that only begins like the controller's": func(c *controller.Controller) *tls.Certificate {
+		"an ID with the controller's ID as a prefix": func(c *controller.Controller) *tls.Certificate {
 			return c.CA.Server(t, controller.ServerID+"-2")
 		},
 		"an expired certificate": expired,
@@ -173,15 +173,15 @@ func TestSourceNeverGivesTheTokenToAStranger(t *testing.T) {
 	}
 }
 
-// A listener without TLS, or with an older one, sees nothing but a ClientHello.
-func TestSourceNeverSpeaksInTheClear(t *testing.T) {
+// A plaintext server receives a ClientHello but never the token.
+func TestSourceNeverFallsBackToPlaintext(t *testing.T) {
 	c := controller.New(t)
 	lis, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	seen := make(chan []byte, 16)
-	go func() { // ends with the listener
+	go func() { // exits when the listener closes
 		for {
 			conn, err := lis.Accept()
 			if err != nil {
@@ -202,7 +202,7 @@ func TestSourceNeverSpeaksInTheClear(t *testing.T) {
 	s, _ := run(t, cfg)
 	b := controller.Wait(t, "a connection", seen)
 	if len(b) == 0 || b[0] != 22 || bytes.Contains(b, []byte(controller.Token)) {
-		t.Errorf("a server without TLS was told %q", b)
+		t.Errorf("the plaintext server received %q", b)
 	}
 	if err := failure(t, s, anything); !errors.Is(err, dial.ErrHandshake) {
 		t.Errorf("got %v", err)
@@ -226,10 +226,10 @@ func TestSourceAcceptsOnlyAnSVIDForItsOwnKeyAndDomain(t *testing.T) {
 		"a foreign trust domain": {func(c *controller.Controller, r *discoveryv1.BootstrapRequest) *response {
 			return c.Issue(c.CA, r, "spiffe://other.example/ns/a/sa/b", time.Hour)
 		}, identity.ErrWrongDomain},
-		"one that has expired": {func(c *controller.Controller, r *discoveryv1.BootstrapRequest) *response {
+		"an expired certificate": {func(c *controller.Controller, r *discoveryv1.BootstrapRequest) *response {
 			return c.Issue(c.CA, r, controller.ProxyID, -time.Second)
 		}, identity.ErrNotValidNow},
-		"a chain whose links do not fit": {func(c *controller.Controller, r *discoveryv1.BootstrapRequest) *response {
+		"a broken chain": {func(c *controller.Controller, r *discoveryv1.BootstrapRequest) *response {
 			answer := c.Issue(c.CA, r, controller.ProxyID, time.Hour)
 			answer.SvidChainDer = append(answer.SvidChainDer, other.Root.Raw)
 			return answer
@@ -245,13 +245,13 @@ func TestSourceAcceptsOnlyAnSVIDForItsOwnKeyAndDomain(t *testing.T) {
 				t.Errorf("got %v, want %v", err, tc.want)
 			}
 			if s.Current() != nil {
-				t.Error("it is used")
+				t.Error("the invalid SVID is in use")
 			}
 		})
 	}
 }
 
-func TestSourceReadsTokenAndBundleAnewAndMakesAFreshKeyEachTime(t *testing.T) {
+func TestSourceRereadsFilesAndGeneratesNewKeyOnEachAttempt(t *testing.T) {
 	c := controller.New(t)
 	foreign := controller.NewCA(t)
 	controller.WriteBundle(t, c.BundlePath(), foreign.Root)
@@ -302,7 +302,7 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-func TestSourceRenewsOnDemandAndBeforeHalfOfAShortLife(t *testing.T) {
+func TestSourceRenewsOnDemandAndOnSchedule(t *testing.T) {
 	c := controller.New(t)
 	c.Answer(func(r *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
 		return c.Issue(c.CA, r, controller.ProxyID, 3*time.Second), nil
@@ -318,7 +318,7 @@ func TestSourceRenewsOnDemandAndBeforeHalfOfAShortLife(t *testing.T) {
 	}
 }
 
-func TestSourceTrustsPushedRootsBesideTheMounted(t *testing.T) {
+func TestSourceTrustsPushedAndMountedRoots(t *testing.T) {
 	c := controller.New(t)
 	coming := controller.NewCA(t)
 	c.Present(coming.Server(t, controller.ServerID))
@@ -332,12 +332,12 @@ func TestSourceTrustsPushedRootsBesideTheMounted(t *testing.T) {
 		t.Errorf("mounted %v, pushed %v", mounted, pushed)
 	}
 
-	c.Present(c.CA.Server(t, controller.ServerID)) // the mounted ones go on to count
+	c.Present(c.CA.Server(t, controller.ServerID)) // the mounted roots are still trusted
 	s.Renew()
 	controller.Wait(t, "an SVID", issued)
 }
 
-func TestSourceSeesTheMountedBundleChangeAndKeepsItWhenItBreaks(t *testing.T) {
+func TestSourceReloadsMountedBundleAndKeepsLastKnownGood(t *testing.T) {
 	c := controller.New(t)
 	var out log
 	s, issued := run(t, config(c, &out))
@@ -401,13 +401,13 @@ func TestNothingSecretIsPrinted(t *testing.T) {
 	}
 }
 
-func TestTheSameTroubleIsToldOnceAndNamesTheEndpoint(t *testing.T) {
+func TestRepeatedFailureIsLoggedOnceWithEndpoint(t *testing.T) {
 	c := controller.New(t)
 	c.Bootstrap.Down()
 	var out log
 	s, issued := run(t, config(c, &out))
 	first := failure(t, s, func(err error) bool { return errors.Is(err, dial.ErrUnreachable) })
-	failure(t, s, func(err error) bool { return err != first }) //nolint:errorlint // another of its kind
+	failure(t, s, func(err error) bool { return err != first }) //nolint:errorlint // waits for a distinct error value
 	if n := strings.Count(out.String(), "level=WARN"); n != 1 || !strings.Contains(out.String(), strings.TrimPrefix(c.Bootstrap.Endpoint(), "https://")) {
 		t.Errorf("%d warnings:\n%s", n, out.String())
 	}
@@ -415,12 +415,12 @@ func TestTheSameTroubleIsToldOnceAndNamesTheEndpoint(t *testing.T) {
 	controller.Wait(t, "an SVID", issued)
 }
 
-func TestNewRefusesHalfAConfiguration(t *testing.T) {
+func TestNewRejectsInvalidConfig(t *testing.T) {
 	c := controller.New(t)
 	var out log
 	cases := map[string]func(*identity.Config){
 		"no endpoint":                func(c *identity.Config) { c.Endpoint = "" },
-		"an endpoint in the clear":   func(c *identity.Config) { c.Endpoint = "http://localhost:1" },
+		"a plaintext endpoint":       func(c *identity.Config) { c.Endpoint = "http://localhost:1" },
 		"an endpoint without a port": func(c *identity.Config) { c.Endpoint = "https://localhost" },
 		"an endpoint with a path":    func(c *identity.Config) { c.Endpoint = "https://localhost:1/x" },
 		"no token":                   func(c *identity.Config) { c.TokenPath = "" },

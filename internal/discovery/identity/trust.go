@@ -13,21 +13,21 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// maxFile bounds what is read of a mounted file, in bytes: a ConfigMap's limit.
+// maxFile is the maximum size in bytes of a mounted file. It equals the ConfigMap size limit.
 const maxFile = 1 << 20
 
-// trust is what a proxy verifies the controller with: the mounted roots and those that
-// the controller has pushed. A mounted file that cannot be read or parsed leaves what
-// was last read of it in force. It implements x509bundle.Source.
+// trust holds the CA certificates used to verify the controller: those in the mounted file and those
+// pushed by the controller. If the file cannot be read or parsed, its last valid content stays in use.
+// It implements x509bundle.Source.
 type trust struct {
 	path    string
 	domain  spiffeid.TrustDomain
-	changed func() // called after roots have changed, without mu
+	changed func() // called after the certificates change, without holding mu
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	mounted svid.Bundle
 	pushed  svid.Bundle
-	unread  error // why the mounted file could not be read the last time
+	unread  error // error from the last read of the mounted file
 }
 
 // reload reads the mounted file.
@@ -66,10 +66,11 @@ func (t *trust) bundles() (mounted, pushed svid.Bundle) {
 	return t.mounted, t.pushed
 }
 
-// GetX509BundleForTrustDomain reads the mounted file anew and adds the pushed roots.
+// GetX509BundleForTrustDomain rereads the mounted file and returns its certificates together with the
+// pushed ones.
 func (t *trust) GetX509BundleForTrustDomain(td spiffeid.TrustDomain) (*x509bundle.Bundle, error) {
 	if td != t.domain {
-		return nil, fmt.Errorf("no roots for trust domain %q", td.Name())
+		return nil, fmt.Errorf("no CA certificates for trust domain %q", td.Name())
 	}
 	t.reload()
 	mounted, pushed := t.bundles()
@@ -85,14 +86,14 @@ func (t *trust) unreadable() error {
 	return fmt.Errorf("read trust bundle: %w", t.unread)
 }
 
-var errTooLarge = errors.New("larger than 1 MiB")
+var errTooLarge = errors.New("file is larger than 1 MiB")
 
 func readBounded(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only file
 	b, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	switch {
 	case err != nil:

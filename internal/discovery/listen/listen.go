@@ -1,5 +1,5 @@
-// Package listen runs one gRPC server on one listener until a context ends, and then
-// really stops it. It knows neither services nor certificates.
+// Package listen runs a gRPC server until a context is done, then shuts it down within a bounded time,
+// even if clients stall.
 package listen
 
 import (
@@ -13,13 +13,13 @@ import (
 	"google.golang.org/grpc"
 )
 
-// Serve answers callers of lis with g until ctx is done, then lets calls in flight end
-// for at most grace, closes what is left, and returns nil. It returns earlier, with an
-// error, only if lis fails. Either way lis is closed and g is of no more use.
+// Serve runs g on lis until ctx is done. It then waits up to grace for in-flight calls, closes the
+// remaining connections and returns nil. It returns an error only if lis fails. In both cases lis is
+// closed and g cannot be reused.
 func Serve(ctx context.Context, g *grpc.Server, lis net.Listener, grace time.Duration) error {
 	conns := &tracked{Listener: lis, open: make(map[*trackedConn]struct{})}
 	served := make(chan error, 1)
-	go func() { served <- g.Serve(conns) }() // ends with lis, or when g is stopped
+	go func() { served <- g.Serve(conns) }() // exits when lis fails or g stops
 	select {
 	case err := <-served:
 		conns.closeAll()
@@ -27,10 +27,10 @@ func Serve(ctx context.Context, g *grpc.Server, lis net.Listener, grace time.Dur
 		return fmt.Errorf("serve %s: %w", lis.Addr(), err)
 	case <-ctx.Done():
 	}
-	// GracefulStop and Stop wait for handshakes that have begun, which strangers may
-	// stall; closing their connections ends those.
+	// GracefulStop and Stop both wait for handshakes in progress, which any client can stall. Closing
+	// the connections aborts those handshakes.
 	stopped := make(chan struct{})
-	go func() { g.GracefulStop(); close(stopped) }() // ends with the calls, or with Stop
+	go func() { g.GracefulStop(); close(stopped) }() // exits when all calls finish or Stop is called
 	timer := time.NewTimer(grace)
 	defer timer.Stop()
 	select {
@@ -40,14 +40,14 @@ func Serve(ctx context.Context, g *grpc.Server, lis net.Listener, grace time.Dur
 		g.Stop()
 		<-stopped
 	}
-	// Stopped while it served gives nil, stopped before it had begun ErrServerStopped.
+	// g.Serve returns ErrServerStopped if the server was stopped before it started serving.
 	if err := <-served; err != nil && !errors.Is(err, grpc.ErrServerStopped) {
 		return fmt.Errorf("serve %s: %w", lis.Addr(), err)
 	}
 	return nil
 }
 
-// tracked remembers which of the connections that it accepted are open.
+// trackingListener tracks the accepted connections that are still open.
 type tracked struct {
 	net.Listener
 

@@ -23,7 +23,7 @@ func listener(t *testing.T) net.Listener {
 	return lis
 }
 
-func TestServeEndsWithItsContextThoughStrangersStall(t *testing.T) {
+func TestServeStopsDespiteStalledClients(t *testing.T) {
 	lis := listener(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -49,7 +49,7 @@ func TestServeEndsWithItsContextThoughStrangersStall(t *testing.T) {
 	}
 }
 
-func TestServeTellsThatItsListenerHasFailed(t *testing.T) {
+func TestServeReturnsListenerError(t *testing.T) {
 	lis := listener(t)
 	if err := lis.Close(); err != nil {
 		t.Fatal(err)

@@ -1,7 +1,3 @@
-// Package server notices proxies that have seen newer configuration than this controller has.
-// For a moment that is a replica that is slower than another; if it lasts, the API server has an
-// earlier history than before, and they will take nothing until the epoch is raised (ADR 0024). It
-// is told how each subscription went (Note) and says who is ahead (Config.OnChange).
 package server
 
 import (
@@ -21,45 +17,50 @@ import (
 )
 
 const (
-	// DefaultAfter is for how long a proxy is refused before it is told: replicas of a cluster
-	// differ by seconds.
+	// defaultRevisionGrace is how long a proxy must keep being rejected before it is reported. It is
+	// normal for controller replicas to differ by a few seconds.
 	DefaultAfter = 30 * time.Second
-	// forget is how long a proxy counts that does not come again. It comes within backoff.Ceiling
-	// if it can, so it is another replica's by then, or gone.
+	// revisionRetention is how long a proxy is tracked after its last attempt. Proxies retry within
+	// backoff.Ceiling, so by then it has connected to another replica or no longer exists.
 	forget = 4 * backoff.Ceiling
-	// look is how often it is looked who counts.
+	// revisionCheckInterval is how often the list of reported proxies is recomputed.
 	look = 5 * time.Second
-	// most bounds the proxies that are kept; more are as bad.
+	// maxTrackedProxies bounds memory use. Additional proxies are ignored.
 	most = 10_000
 )
 
-// Config is what a Watch is made from.
+// RevisionMonitorConfig configures a RevisionMonitor.
 type RevisionMonitorConfig struct {
-	After time.Duration // that a proxy is refused before it counts; 0: DefaultAfter
-	// OnChange is called with who is ahead, sorted, when that changes, first when somebody is. It
-	// must not block. Required.
+	After time.Duration // how long a proxy must keep being rejected before it is reported; default 30s
+	// OnChange is called with the sorted IDs of the affected proxies whenever that list, initially
+	// empty, changes. It is required and must not block.
 	OnChange   func(ids []string)
-	Help       string       // what is to be done, for the log
-	Log        *slog.Logger // nil: none
+	Help       string       // suggested fix, included in the log message
+	Log        *slog.Logger // optional
 	Registerer prometheus.Registerer
 }
 
-// Watch keeps who is ahead. Note may be called by any goroutine.
+// RevisionMonitor reports proxies whose subscriptions keep being rejected because they have a newer
+// revision than this controller. It is safe for concurrent use.
+//
+// A brief difference means that this replica lags behind another. A lasting one means that the API
+// server's history was rolled back, for example by an etcd restore. The proxies then receive no
+// updates until the epoch is raised (ADR 0024).
 type RevisionMonitor struct {
 	c RevisionMonitorConfig
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	seen  map[string]sight
-	ahead []string // as it was told last
+	ahead []string // IDs last passed to OnChange
 }
 
-// sight is when a proxy was refused.
+// rejectionPeriod holds the times at which a proxy was first and last rejected.
 type sight struct{ first, last time.Time }
 
-// New checks c.
+// NewRevisionMonitor validates c and registers the monitor's metric. Call Run to start it.
 func NewRevisionMonitor(c RevisionMonitorConfig) (*RevisionMonitor, error) {
 	if c.OnChange == nil {
-		return nil, errors.New("a watch for proxies that are ahead has nobody to tell")
+		return nil, errors.New("revision monitor: OnChange is required")
 	}
 	if c.After == 0 {
 		c.After = DefaultAfter
@@ -70,7 +71,7 @@ func NewRevisionMonitor(c RevisionMonitorConfig) (*RevisionMonitor, error) {
 	w := &RevisionMonitor{c: c, seen: map[string]sight{}}
 	if c.Registerer != nil {
 		if err := c.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "coxswain_discovery_clients_ahead", Help: "Proxies that have newer configuration than this controller, for longer than replicas differ, and take none of it.",
+			Name: "coxswain_discovery_clients_ahead", Help: "Proxies that receive no updates because they persistently have newer configuration than this controller.",
 		}, func() float64 { return float64(w.count()) })); err != nil {
 			return nil, err
 		}
@@ -84,7 +85,7 @@ func (w *RevisionMonitor) count() int {
 	return len(w.ahead)
 }
 
-// Note takes how the subscription of a proxy went; nil: well.
+// Note records the result of a proxy's subscription attempt. A nil error means success.
 func (w *RevisionMonitor) Note(id string, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -107,11 +108,10 @@ func (w *RevisionMonitor) Note(id string, err error) {
 	w.seen[id] = s
 }
 
-// Run tells who is ahead until ctx is done.
+// Run periodically reports the proxies with a newer revision until ctx is done.
 func (w *RevisionMonitor) Run(ctx context.Context) error {
 	tick := time.NewTicker(look)
 	defer tick.Stop()
-	// Exits: ctx is done.
 	for {
 		select {
 		case <-ctx.Done():
@@ -138,9 +138,9 @@ func (w *RevisionMonitor) look(now time.Time) {
 	}
 	switch before := w.ahead; {
 	case len(before) == 0:
-		w.c.Log.Warn("proxies have newer configuration than this controller, and take nothing from it", logkey.Count, len(ids), logkey.NodeID, ids[0], logkey.Reason, w.c.Help)
+		w.c.Log.Warn("proxies have newer configuration than this controller and receive no updates from it", logkey.Count, len(ids), logkey.NodeID, ids[0], logkey.Reason, w.c.Help)
 	case len(ids) == 0:
-		w.c.Log.Info("no proxy has newer configuration than this controller any more")
+		w.c.Log.Info("proxies no longer have newer configuration than this controller")
 	}
 	w.ahead = ids
 	w.c.OnChange(slices.Clone(ids))

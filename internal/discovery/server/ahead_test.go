@@ -17,10 +17,9 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-
 var errBehind = fmt.Errorf("subscribe: %w", snapshot.ErrBehind)
 
-func TestWhoStaysAheadIsToldOnceUntilNobodyIs(t *testing.T) {
+func TestRevisionMonitorReportsPersistentRejections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		var told []string
@@ -41,7 +40,7 @@ func TestWhoStaysAheadIsToldOnceUntilNobodyIs(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		// rounds has proxies refused every 10 s, of the bubble.
+		// rounds rejects the given proxies n times, 10 seconds of fake time apart.
 		rounds := func(n int, ids ...string) {
 			for range n {
 				for _, id := range ids {
@@ -54,41 +53,41 @@ func TestWhoStaysAheadIsToldOnceUntilNobodyIs(t *testing.T) {
 		check := func(when string, ahead int, want ...string) {
 			t.Helper()
 			if strings.Join(told, ";") != strings.Join(want, ";") {
-				t.Errorf("%s: told %q, want %q", when, told, want)
+				t.Errorf("%s: OnChange received %q, want %q", when, told, want)
 			}
 			families, err := registry.Gather()
 			if err != nil || len(families) != 1 || families[0].GetName() != "coxswain_discovery_clients_ahead" {
 				t.Fatalf("%s: metrics %v, %v", when, families, err)
 			}
 			if got := families[0].GetMetric()[0].GetGauge().GetValue(); got != float64(ahead) {
-				t.Errorf("%s: the metric says %v, want %d", when, got, ahead)
+				t.Errorf("%s: metric is %v, want %d", when, got, ahead)
 			}
 		}
-		rounds(3, "b") // a replica that is slower than another
+		rounds(3, "b") // this replica briefly lags behind another
 		w.Note("b", nil)
 		rounds(1, "b")
 		w.Note("c", errors.New("something else"))
-		check("for a moment", 0)
+		check("brief rejection", 0)
 		rounds(4, "b")
-		check("it lasts", 1, "b")
+		check("persistent rejection", 1, "b")
 		rounds(5, "a", "b")
-		check("another one", 2, "b", "a,b")
+		check("second proxy rejected", 2, "b", "a,b")
 		w.Note("b", nil)
 		rounds(1, "a")
-		check("one less", 1, "b", "a,b", "a")
-		rounds(20) // a is another replica's now, or gone
-		check("nobody comes any more", 0, "b", "a,b", "a", "")
+		check("one proxy recovered", 1, "b", "a,b", "a")
+		rounds(20) // proxy a stops retrying against this replica
+		check("after the retention period", 0, "b", "a,b", "a", "")
 		if n := strings.Count(log.String(), "level=WARN"); n != 1 || !strings.Contains(log.String(), "do something") {
-			t.Errorf("%d warnings, want one that says what to do:\n%s", n, log.String())
+			t.Errorf("%d warnings, want one with the suggested fix:\n%s", n, log.String())
 		}
 		if n := strings.Count(log.String(), "level=INFO"); n != 1 {
-			t.Errorf("%d times it is told that it is over, want one:\n%s", n, log.String())
+			t.Errorf("recovery was logged %d times, want once:\n%s", n, log.String())
 		}
 	})
 }
 
-func TestAWatchNeedsSomebodyToTell(t *testing.T) {
+func TestRevisionMonitorRequiresOnChange(t *testing.T) {
 	if _, err := server.NewRevisionMonitor(server.RevisionMonitorConfig{}); err == nil {
-		t.Error("it tells nobody")
+		t.Error("a configuration without OnChange was accepted")
 	}
 }

@@ -8,19 +8,20 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// Gateways knows the live Gateways of ours that have proxies of their own.
+// Gateways looks up the dedicated Gateways that this controller manages.
 type Gateways interface {
-	// Dedicated returns the class of the dedicated Gateway of that name; ok is false if
-	// there is none.
+	// Dedicated returns the GatewayClass name of a dedicated Gateway, or false if there is no such
+	// Gateway.
 	Dedicated(namespace, name string) (class string, ok bool)
 }
 
-// Rule says whose identity a scope requires: the shared pool's is the shared proxy of
-// the release, a dedicated Gateway's the account {gateway}-{class} in its namespace.
+// Rule is an Authorizer that allows one identity per scope. The shared pool requires the release's
+// shared proxy ServiceAccount. A dedicated Gateway requires the ServiceAccount {gateway}-{class} in
+// its namespace.
 type Rule struct {
 	TrustDomain      svid.TrustDomain
 	ReleaseNamespace string
-	Gateways         Gateways // nil: there are no dedicated Gateways
+	Gateways         Gateways // nil if there are no dedicated Gateways
 }
 
 // Authorize implements Authorizer.
@@ -30,7 +31,7 @@ func (r Rule) Authorize(p fleet.Peer, s scope.Scope) error {
 		return err
 	}
 	if p.Identity == "" || p.Identity != want.String() {
-		return fmt.Errorf("%s requires %s", s, want)
+		return fmt.Errorf("scope %s requires identity %s", s, want)
 	}
 	return nil
 }
@@ -48,15 +49,16 @@ func (r Rule) required(s scope.Scope) (svid.ID, error) {
 		class, ok = r.Gateways.Dedicated(namespace, name)
 	}
 	if !ok {
-		return svid.ID{}, fmt.Errorf("%s is no live dedicated Gateway of ours", s)
+		return svid.ID{}, fmt.Errorf("%s is not a dedicated Gateway managed by this controller", s)
 	}
 	account, err := svid.DedicatedAccount(name, class)
 	if err != nil {
 		return svid.ID{}, err
 	}
-	// A Gateway whose name and class happen to give one of our own accounts has no proxies.
+	// A Gateway cannot have proxies if its {gateway}-{class} name collides with a reserved
+	// ServiceAccount.
 	if namespace == r.ReleaseNamespace && (account == svid.SharedProxyAccount || account == svid.ControllerAccount) {
-		return svid.ID{}, fmt.Errorf("%s would run as %s", s, account)
+		return svid.ID{}, fmt.Errorf("%s would use the reserved ServiceAccount %s; rename the Gateway", s, account)
 	}
 	return svid.ForServiceAccount(r.TrustDomain, namespace, account)
 }

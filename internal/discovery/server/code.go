@@ -17,31 +17,32 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// ErrDenied says that the peer may not have what it asks for.
+// errDenied means that the peer is not authorized for the requested subscription.
 var ErrDenied = errors.New("denied")
 
-// Why streams end, beside what the packages discovery, scope and snapshot name.
+// Errors that end a stream, in addition to those of packages discovery, scope and snapshot.
 var (
-	errNoPeer   = errors.New("no identity proved")
+	errNoPeer   = errors.New("the client did not present a valid SVID")
 	errExpired  = errors.New("the SVID has expired")
-	errSilent   = errors.New("no Subscribe in time")
-	errAged     = errors.New("the client stayed after goodbye")
+	errSilent   = errors.New("timed out waiting for Subscribe")
+	errAged     = errors.New("the client did not disconnect within the grace period after Goodbye")
 	errStopping = errors.New("the controller is stopping")
-	errBusy     = errors.New("as many streams as are allowed")
-	errOver     = errors.New("the stream is over")
+	errBusy     = errors.New("the controller has reached its limit of concurrent streams")
+	errOver     = errors.New("the stream is closed")
 )
 
-// busyRetry is when a client that was sent away may come back.
+// busyRetry is the retry delay sent to clients when the stream limit is reached.
 const busyRetry = 5 * time.Second
 
-// wireError is a wire version that is not ours.
+// wireError reports a wire version mismatch.
 type wireError struct{ client uint32 }
 
 func (e wireError) Error() string {
-	return fmt.Sprintf("wire version of the client is %d, of the controller %d", e.client, discovery.WireVersion)
+	return fmt.Sprintf("client wire version %d does not match controller wire version %d", e.client, discovery.WireVersion)
 }
 
-// statusOf is what the client is told. What it was refused for stays here.
+// statusOf maps an error to the gRPC status sent to the client. It omits the details of authentication
+// and authorization failures.
 func statusOf(err error) *status.Status {
 	var wire wireError
 	switch {
@@ -71,7 +72,7 @@ func statusOf(err error) *status.Status {
 	case errors.Is(err, context.Canceled), errors.Is(err, errOver):
 		return status.New(codes.Canceled, "canceled")
 	}
-	if st, ok := status.FromError(err); ok { // gRPC's own, such as a message over the limit
+	if st, ok := status.FromError(err); ok { // an error from gRPC itself, such as an oversized message
 		return st
 	}
 	return status.New(codes.Internal, "internal error")
@@ -85,9 +86,10 @@ func busy() *status.Status {
 	return st
 }
 
-// levelOf is how loud the end of a stream is told: what a person would act on is a warning.
+// levelOf returns the log level for the end of a stream. Errors that need an operator's attention are
+// warnings.
 func levelOf(err error) slog.Level {
-	switch statusOf(err).Code() { //nolint:exhaustive // the others are life
+	switch statusOf(err).Code() { //nolint:exhaustive // the other codes occur in normal operation
 	case codes.FailedPrecondition, codes.InvalidArgument, codes.PermissionDenied, codes.Unauthenticated,
 		codes.ResourceExhausted, codes.Internal, codes.DeadlineExceeded:
 		return slog.LevelWarn

@@ -19,7 +19,7 @@ type metrics struct {
 	bytes     prometheus.Counter
 	ack       prometheus.Histogram
 	nacks     *prometheus.CounterVec
-	laggards  prometheus.Collector // nil: not counted
+	laggards  prometheus.Collector // nil if Config.Proxies is not set
 }
 
 func newMetrics(proxies func() []fleet.Proxy) *metrics {
@@ -35,16 +35,16 @@ func newMetrics(proxies func() []fleet.Proxy) *metrics {
 		resources: prometheus.NewCounter(prometheus.CounterOpts{Name: name("resources_sent_total"), Help: "Resources sent in snapshots."}),
 		bytes:     prometheus.NewCounter(prometheus.CounterOpts{Name: name("sent_bytes_total"), Help: "Bytes of snapshot messages sent."}),
 		ack: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: name("ack_seconds"), Help: "From the first byte of a snapshot to its answer.",
+			Name: name("ack_seconds"), Help: "Seconds from starting to send a snapshot until its ACK or NACK arrives.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 15, 30},
 		}),
 		nacks: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: name("nacks_total"), Help: "Refusals of resources that clients have told, by type.",
+			Name: name("nacks_total"), Help: "Resource rejections (NACKs) reported by proxies, by resource type.",
 		}, []string{"type"}),
 	}
 	if proxies != nil {
 		m.laggards = prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: name("laggards"), Help: "Connected proxies that are past the Ack deadline.",
+			Name: name("laggards"), Help: "Connected proxies that have missed the ACK deadline.",
 		}, func() float64 { return float64(laggards(proxies())) })
 	}
 	return m
@@ -73,7 +73,7 @@ func (m *metrics) register(r prometheus.Registerer) error {
 	return nil
 }
 
-// connected counts a client until the function that it returns is called.
+// connected increments the client gauge and returns a function that decrements it.
 func (m *metrics) connected(s scope.Scope) (gone func()) {
 	g := m.clients.WithLabelValues(s.Kind())
 	g.Inc()
@@ -86,8 +86,8 @@ func (m *metrics) snapshot(resources, bytes int) {
 	m.bytes.Add(float64(bytes))
 }
 
-// typeLabel is the short name of the types that are sent. What a client names beside
-// those is "other": it must not be able to make series.
+// typeLabel returns the short name of a known resource type, or "other". This prevents clients from
+// creating arbitrary time series.
 func typeLabel(n resource.Name) string {
 	short := n.TypeURL[strings.LastIndexByte(n.TypeURL, '.')+1:]
 	switch short {

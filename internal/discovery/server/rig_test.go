@@ -38,7 +38,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// patience is how long a test waits for what must come; it bounds failures only.
+// waitTimeout bounds waits for expected events. Only a failing test reaches it.
 const patience = 20 * time.Second
 
 const (
@@ -49,7 +49,7 @@ const (
 
 var pool = scope.SharedPool()
 
-// authority is a CA of the test's own.
+// authority is a minimal CA for tests.
 type authority struct {
 	t    testing.TB
 	cert *x509.Certificate
@@ -127,7 +127,7 @@ func (a *authority) pool() *x509.CertPool {
 	return p
 }
 
-// serverTLS is a configuration as the real CA makes it.
+// serverTLS returns a mutual TLS configuration like that of the real CA.
 func (a *authority) serverTLS() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, SessionTicketsDisabled: true,
@@ -136,7 +136,7 @@ func (a *authority) serverTLS() *tls.Config {
 	}
 }
 
-// gateways is what the test says of dedicated Gateways.
+// gateways is a fake server.Gateways.
 type gateways struct {
 	mu      sync.Mutex
 	classes map[string]string
@@ -159,7 +159,7 @@ func (g *gateways) set(key, class string) {
 	}
 }
 
-// rig is a server with a world, on loopback, with mutual TLS.
+// rig runs a server and a snapshot cache on loopback with mutual TLS.
 type rig struct {
 	t     testing.TB
 	ca    *authority
@@ -168,10 +168,10 @@ type rig struct {
 	s     *server.Server
 	addr  string
 	log   *records
-	stop  func() // and wait
+	stop  func() // stops the server and waits for it
 }
 
-// records keeps what is logged.
+// records is a slog.Handler that stores log lines.
 type records struct {
 	slog.Handler
 	mu   sync.Mutex
@@ -192,7 +192,7 @@ func (r *records) Handle(_ context.Context, rec slog.Record) error {
 	return nil
 }
 
-// wait waits for a line that has all the parts.
+// wait waits for a log line that contains all of parts.
 func (r *records) wait(t testing.TB, parts ...string) {
 	t.Helper()
 	deadline := time.After(patience)
@@ -281,7 +281,7 @@ func res(t testing.TB, name, content string) *resource.Resource {
 	return r
 }
 
-// client is the other end of a stream, which says whatever the test wants it to.
+// client is a raw stream client that can send arbitrary messages.
 type client struct {
 	discoveryv1.Discovery_StreamClient
 	t     testing.TB
@@ -293,7 +293,7 @@ func (r *rig) dial(certs ...tls.Certificate) *grpc.ClientConn {
 	r.t.Helper()
 	conf := &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: certs, InsecureSkipVerify: true,
-		VerifyConnection: func(cs tls.ConnectionState) error { // by SPIFFE ID, as clients do
+		VerifyConnection: func(cs tls.ConnectionState) error { // verify by SPIFFE ID, like the real client
 			if len(cs.PeerCertificates) == 0 || len(cs.PeerCertificates[0].URIs) != 1 || cs.PeerCertificates[0].URIs[0].String() != controllerID {
 				return errors.New("not the controller")
 			}
@@ -316,7 +316,7 @@ func (r *rig) open(certs ...tls.Certificate) *client {
 	r.t.Cleanup(c.close)
 	var err error
 	if c.Discovery_StreamClient, err = discoveryv1.NewDiscoveryClient(conn).Stream(ctx); err != nil {
-		// What a TLS server thinks of us is told by the first read.
+		// A TLS rejection can surface here or on the first read. Always report it from Recv.
 		c.Discovery_StreamClient = failed{err: err}
 	}
 	return c
@@ -339,7 +339,7 @@ func subscribeMessage(pod string, change ...func(*discoveryv1.Subscribe)) *disco
 	return &discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Subscribe{Subscribe: m}}
 }
 
-// join opens the stream of a pod of the shared pool.
+// join opens a stream and subscribes pod to the shared pool.
 func (r *rig) join(pod string, change ...func(*discoveryv1.Subscribe)) *client {
 	r.t.Helper()
 	c := r.open(r.ca.leaf(poolID, pod))
@@ -349,10 +349,10 @@ func (r *rig) join(pod string, change ...func(*discoveryv1.Subscribe)) *client {
 
 func (c *client) say(m *discoveryv1.ClientMessage) {
 	c.t.Helper()
-	_ = c.Send(m) // why it did not go is what Recv says
+	_ = c.Send(m) // Recv reports the cause of a failed send
 }
 
-// snapshot takes the snapshot that must come next.
+// snapshot receives the next snapshot and fails the test on any other message.
 func (c *client) snapshot() snapshot.Snapshot {
 	c.t.Helper()
 	for {
@@ -389,7 +389,7 @@ func (c *client) end() (said []*discoveryv1.ServerMessage, err error) {
 	}
 }
 
-// until waits for the world to be observed as ok wants it.
+// until waits until the cache's proxy list satisfies ok.
 func (r *rig) until(what string, ok func([]fleet.Proxy) bool) {
 	r.t.Helper()
 	events, stop := r.world.Observe()
@@ -399,12 +399,12 @@ func (r *rig) until(what string, ok func([]fleet.Proxy) bool) {
 		select {
 		case <-events:
 		case <-deadline:
-			r.t.Fatalf("not seen in time: %s; proxies: %+v", what, r.world.Proxies())
+			r.t.Fatalf("timed out waiting for %s; proxies: %+v", what, r.world.Proxies())
 		}
 	}
 }
 
-// withExtension makes a certificate carry an extension of its own.
+// withExtension returns an option that adds an extension to a certificate.
 func withExtension(oid asn1.ObjectIdentifier, value []byte) func(*x509.Certificate) {
 	return func(c *x509.Certificate) {
 		c.ExtraExtensions = append(c.ExtraExtensions, pkix.Extension{Id: oid, Value: value})

@@ -19,28 +19,28 @@ import (
 )
 
 const (
-	// Of connections: a proxy needs one, and a second while it changes. Those that have not shown
-	// a certificate are closed when the handshake's deadline has passed.
+	// A proxy needs one connection, and a second during a handover. Connections that present no
+	// certificate are closed when the handshake times out.
 	maxConnections = 20000
 	maxOfAddress   = 1024
-	maxHeaders     = 8 << 10          // bytes of one header list
-	maxPerConn     = 4                // streams at once on one connection; a client needs one
-	maxIdle        = time.Minute      // of a connection without a stream
-	keepaliveTime  = 30 * time.Second // of silence, after which we ask whether the client is there
+	maxHeaders     = 8 << 10          // bytes per header list
+	maxPerConn     = 4                // concurrent streams per connection; a client needs one
+	maxIdle        = time.Minute      // how long a connection without streams stays open
+	keepaliveTime  = 30 * time.Second // idle time before the server sends a keepalive ping
 	keepaliveReply = 10 * time.Second
-	minKeepalive   = 10 * time.Second // between a client's own questions
+	minKeepalive   = 10 * time.Second // minimum interval allowed between client pings
 	stopWithin     = 3 * time.Second
 )
 
-// ErrInsecure is returned for a TLS configuration that would let anyone in: less than
-// TLS 1.3, not demanding and verifying client certificates against roots of its own, or
-// resuming sessions, which would outlive the certificates that they were made with.
-var ErrInsecure = errors.New("stream listener without mutual TLS 1.3")
+// ErrInsecure is returned unless a TLS configuration requires TLS 1.3, verifies mandatory client
+// certificates against an explicit CA pool, and disables session resumption. A resumed session could
+// outlive the certificates that established it.
+var ErrInsecure = errors.New("stream listener requires mutual TLS 1.3 without session resumption")
 
-// Serve answers the streams of lis until ctx is done, then says goodbye and returns
-// nil; it closes lis. Each connection handshakes in a goroutine of its own, under a
-// deadline. conf, and whatever its GetConfigForClient gives, must be such that it is
-// not ErrInsecure. Serve may be called once.
+// Serve serves streams on lis until ctx is done, then sends Goodbye to all clients and returns nil. It
+// always closes lis and may be called only once. Each handshake runs in its own goroutine with a
+// timeout. conf, and every result of its GetConfigForClient, must meet the requirements described at
+// ErrInsecure.
 func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) error {
 	conf, err := demanding(conf)
 	if err != nil {
@@ -53,8 +53,8 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 		grpc.MaxRecvMsgSize(discovery.MaxMessage),
 		grpc.MaxHeaderListSize(maxHeaders),
 		grpc.MaxConcurrentStreams(maxPerConn),
-		// The age makes a client that is asked to go elsewhere take a new connection
-		// for it. It ends no stream: those end by an age of their own.
+		// MaxConnectionAge forces a client to use a new connection after Goodbye. It does not end
+		// streams, which have their own age limit.
 		grpc.KeepaliveParams(keepalive.ServerParameters{
 			Time: keepaliveTime, Timeout: keepaliveReply, MaxConnectionIdle: maxIdle, MaxConnectionAge: s.cfg.MaxConnectionAge,
 		}),
@@ -65,7 +65,7 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 	}
 	g := grpc.NewServer(options...)
 	desc := discoveryv1.Discovery_ServiceDesc
-	desc.Methods = nil // so that Bootstrap does not exist here
+	desc.Methods = nil // do not expose the Bootstrap RPC on this listener
 	g.RegisterService(&desc, s)
 
 	inner, cancel := context.WithCancel(ctx)
@@ -81,7 +81,8 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 	return err
 }
 
-// demanding returns conf such that every handshake demands a client certificate.
+// enforceMutualTLS validates conf and returns a copy that also validates each per-client
+// configuration.
 func demanding(conf *tls.Config) (*tls.Config, error) {
 	if !demands(conf) {
 		return nil, ErrInsecure
@@ -101,7 +102,8 @@ func demanding(conf *tls.Config) (*tls.Config, error) {
 	return conf, nil
 }
 
-// demands wants roots that are set: without, crypto/tls takes those of the machine.
+// isMutualTLS reports whether c is secure enough for the stream listener. ClientCAs must be set,
+// because crypto/tls otherwise trusts the system roots.
 func demands(c *tls.Config) bool {
 	return c != nil && c.MinVersion >= tls.VersionTLS13 && c.ClientAuth == tls.RequireAndVerifyClientCert &&
 		c.ClientCAs != nil && c.SessionTicketsDisabled && !c.InsecureSkipVerify

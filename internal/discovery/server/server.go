@@ -1,11 +1,10 @@
-// Package server is the controller's end of the discovery stream: it proves who
-// subscribes, checks that they may, and carries a subscription's snapshots out and its
-// answers back. It keeps no configuration and decides nothing about it; snapshots enter
-// from a Subscription and leave in chunks, answers and reports go the other way.
+// Package server is the controller's side of the discovery stream. It authenticates and authorizes
+// each proxy, sends it snapshots from a Subscription in chunks, and passes ACKs, NACKs and status
+// reports back. It stores no configuration itself.
 //
-// A stream is three goroutines: the handler, which decides when the stream ends, one
-// that receives for it, and one that sends. Only the last can be held up by a slow
-// client, and then holds one chunk; whatever ends a stream does not wait for it.
+// Each stream uses three goroutines: a receiver, a sender, and the RPC handler, which decides when the
+// stream ends. A slow client can block only the sender, which then holds one chunk. Ending a stream
+// never waits for the sender.
 package server
 
 import (
@@ -31,11 +30,11 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// Subscription is one stream's view of its scope, as the world gives it. All methods
-// may be called concurrently, Next by one goroutine. Errors are those of package snapshot.
+// Subscription is one stream's view of its scope in the snapshot cache. Its methods are safe for
+// concurrent use, but only one goroutine may call Next. Its errors are defined in package snapshot.
 type Subscription interface {
-	// Next returns what is to be sent now, or a channel that receives when it is worth
-	// asking again. ErrUnknownVersion says that the client's inventory is to be asked for.
+	// Next returns the next snapshot, or a channel that signals when to call it again.
+	// ErrUnknownVersion means that the caller must request the client's inventory.
 	Next() (snap snapshot.Snapshot, wait <-chan struct{}, err error)
 	Inventory(refs []snapshot.Ref) error
 	Answer(a snapshot.Answer) error
@@ -43,8 +42,8 @@ type Subscription interface {
 	Close()
 }
 
-// Authorizer says who may subscribe to what, now. Its error is for the log; the client
-// learns nothing of it. Rule is one.
+// Authorizer decides whether a peer may currently subscribe to a scope. Its errors are logged but
+// never sent to the client. [Rule] implements it.
 type Authorizer interface {
 	Authorize(p fleet.Peer, s scope.Scope) error
 }
@@ -53,23 +52,23 @@ type Authorizer interface {
 type Config struct {
 	TrustDomain svid.TrustDomain
 	Authorizer  Authorizer
-	// Subscribe opens a subscription. While the world is not ready for it, it waits
-	// until ctx ends, and returns then snapshot.ErrNotSynced or snapshot.ErrBehind. It
-	// calls superseded, which does not block, when a newer stream of the pod takes over.
+	// Subscribe opens a subscription, blocking until the snapshot cache can serve it. If ctx is done
+	// first, it returns snapshot.ErrNotSynced or snapshot.ErrBehind. It calls superseded, which does
+	// not block, when a newer stream from the same pod takes over.
 	Subscribe func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (Subscription, error)
-	Proxies   func() []fleet.Proxy // for the count of laggards; nil: not counted
-	Calls     stats.Handler        // is told of streams; nil: none
-	Tracer    trace.Tracer         // of what is sent until it is answered; nil: none
+	Proxies   func() []fleet.Proxy // optional; enables the metric for lagging proxies
+	Calls     stats.Handler        // optional gRPC instrumentation
+	Tracer    trace.Tracer         // optional; traces each snapshot until its ACK or NACK
 
-	Handshake        time.Duration // for TCP accept to HTTP/2 preface; 0: 10 s
-	FirstMessage     time.Duration // for Subscribe to arrive; 0: 10 s
-	SubscribeWait    time.Duration // for the world to be ready; 0: 3 s
-	MaxConnectionAge time.Duration // ±10 %, after which a client is asked to go elsewhere; 0: 30 min
-	GoodbyeGrace     time.Duration // from that to the end of the stream; 0: 15 s
-	MaxStreams       int           // at once; 0: 10000
+	Handshake        time.Duration // timeout from TCP accept to the HTTP/2 preface; default 10s
+	FirstMessage     time.Duration // timeout for receiving Subscribe; default 10s
+	SubscribeWait    time.Duration // time to wait for the snapshot cache to be ready; default 3s
+	MaxConnectionAge time.Duration // age, before jitter, at which a client is asked to reconnect; default 30m
+	GoodbyeGrace     time.Duration // time from that request until the stream is closed; default 15s
+	MaxStreams       int           // maximum concurrent streams; default 10000
 
-	Now        func() time.Time // judges certificates; nil: time.Now
-	Log        *slog.Logger     // nil: discard
+	Now        func() time.Time // clock for certificate expiry; default time.Now
+	Log        *slog.Logger     // optional
 	Registerer prometheus.Registerer
 }
 
@@ -80,14 +79,14 @@ type Server struct {
 
 	cfg     Config
 	metrics *metrics
-	recheck chan struct{} // room for one; Recheck sends, Serve receives
+	recheck chan struct{} // capacity 1; Recheck sends, Serve receives
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	streams  map[*stream]struct{}
 	stopping bool
 }
 
-// New checks the configuration and registers metrics. Serve does the work.
+// New validates cfg, registers metrics and returns a Server. Call Serve to start it.
 func New(cfg Config) (*Server, error) {
 	switch {
 	case cfg.TrustDomain.IsZero():
@@ -95,7 +94,7 @@ func New(cfg Config) (*Server, error) {
 	case cfg.Authorizer == nil:
 		return nil, errors.New("discovery server: an authorizer is required")
 	case cfg.Subscribe == nil:
-		return nil, errors.New("discovery server: a world to subscribe to is required")
+		return nil, errors.New("discovery server: a Subscribe function is required")
 	}
 	orDefault(&cfg.Handshake, 10*time.Second)
 	orDefault(&cfg.FirstMessage, 10*time.Second)
@@ -143,8 +142,8 @@ func (s *Server) Stream(rpc grpc.BidiStreamingServer[discoveryv1.ClientMessage, 
 	return code.Err()
 }
 
-// Recheck has every stream's authorization checked again, soon. It is to be called
-// after anything that the Authorizer's answers depend on has changed. It does not block.
+// Recheck schedules reauthorization of all streams without blocking. Call it whenever an input of the
+// Authorizer changes.
 func (s *Server) Recheck() {
 	select {
 	case s.recheck <- struct{}{}:
@@ -152,7 +151,8 @@ func (s *Server) Recheck() {
 	}
 }
 
-// rechecks ends every stream that may not be any more, whenever asked to, until ctx ends.
+// recheckLoop closes streams that are no longer authorized after each Recheck call. It runs until ctx
+// is done.
 func (s *Server) rechecks(ctx context.Context) {
 	for {
 		select {
@@ -168,7 +168,7 @@ func (s *Server) rechecks(ctx context.Context) {
 	}
 }
 
-// Renew asks every client for a new SVID and returns how many were asked.
+// Renew asks every client to renew its SVID and returns the number of requests queued.
 func (s *Server) Renew(reason string) int {
 	n := 0
 	m := &discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_Renew{Renew: &discoveryv1.Renew{Reason: reason}}}
@@ -180,7 +180,7 @@ func (s *Server) Renew(reason string) int {
 	return n
 }
 
-// enter takes a stream in; from here on Recheck and stop reach it.
+// register adds a stream to the set that Recheck and stop act on.
 func (s *Server) enter(st *stream) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -206,7 +206,7 @@ func (s *Server) all() []*stream {
 	return slices.Collect(maps.Keys(s.streams))
 }
 
-// stop says goodbye to every client, and ends the streams of those that do not listen.
+// stop sends Goodbye to every client. It immediately closes streams whose send queue is full.
 func (s *Server) stop() {
 	s.mu.Lock()
 	s.stopping = true

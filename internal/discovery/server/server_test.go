@@ -33,7 +33,7 @@ func publish(r *rig, rs ...*resource.Resource) {
 	r.world.Publish(map[scope.Scope]resource.Delta{pool: {Changed: rs}}, resource.Watermark{})
 }
 
-func TestAStream(t *testing.T) {
+func TestStreamLifecycleAndMetrics(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	r := newRig(t, func(c *server.Config) { c.Registerer = registry })
 	c := r.join("p1")
@@ -51,7 +51,7 @@ func TestAStream(t *testing.T) {
 	c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_NodeStatus{
 		NodeStatus: discovery.StatusToProto([]uint32{8080}, fleet.Status{SVIDSerial: "1f"}),
 	}})
-	r.until("what p1 runs", func(ps []fleet.Proxy) bool {
+	r.until("the ACK and status of p1", func(ps []fleet.Proxy) bool {
 		return len(ps) == 1 && ps[0].ID == "p1" && ps[0].PodUID == "p1-uid" && ps[0].Node == "node-1" && ps[0].Identity == poolID &&
 			ps[0].Connected && ps[0].Version == second.Version && len(ps[0].Pending) == 1 && len(ps[0].BoundPorts) == 1 &&
 			ps[0].Serial != "" && ps[0].EnvoyVersion == "1.40.0" && ps[0].Status.SVIDSerial == "1f"
@@ -62,9 +62,9 @@ func TestAStream(t *testing.T) {
 	if _, err := c.end(); !errors.Is(err, io.EOF) {
 		t.Errorf("the stream ended with %v, want none", err)
 	}
-	r.until("p1 gone", func(ps []fleet.Proxy) bool { return len(ps) == 1 && !ps[0].Connected })
+	r.until("p1 to disconnect", func(ps []fleet.Proxy) bool { return len(ps) == 1 && !ps[0].Connected })
 
-	r.stop() // so that everything is counted
+	r.stop() // wait until all metrics are recorded
 	for name, want := range map[string]float64{
 		"coxswain_discovery_connected_clients":    0,
 		"coxswain_discovery_streams_total":        1,
@@ -95,16 +95,16 @@ func value(t *testing.T, g prometheus.Gatherer, name string) float64 {
 			return m.GetGauge().GetValue() + m.GetCounter().GetValue() + float64(m.GetHistogram().GetSampleCount())
 		}
 	}
-	t.Fatalf("no one metric %s", name)
+	t.Fatalf("metric %s does not have exactly one series", name)
 	return 0
 }
 
-func TestAnUnknownVersionIsAskedFor(t *testing.T) {
+func TestUnknownVersionTriggersInventoryRequest(t *testing.T) {
 	r := newRig(t)
 	c := r.join("p1", func(m *discoveryv1.Subscribe) { m.HaveVersion = "of another replica" })
 	m, err := c.Recv()
 	if err != nil || m.GetInventoryRequest() == nil {
-		t.Fatalf("got %v, %v; want the inventory asked for", m, err)
+		t.Fatalf("got %v, %v; want an InventoryRequest", m, err)
 	}
 	a, b := res(t, "a", "1"), res(t, "b", "old")
 	for m := range discovery.InventoryChunks(func(yield func(snapshot.Ref) bool) {
@@ -117,7 +117,7 @@ func TestAnUnknownVersionIsAskedFor(t *testing.T) {
 	}
 }
 
-func TestAGiantResourceIsContinued(t *testing.T) {
+func TestLargeResourceSpansChunks(t *testing.T) {
 	r := newRig(t)
 	giant := res(t, "giant", strings.Repeat("x", 5<<20))
 	publish(r, giant)
@@ -129,14 +129,14 @@ func TestAGiantResourceIsContinued(t *testing.T) {
 		}
 	}
 	if got == nil || !bytes.Equal(got.Payload, giant.Payload) {
-		t.Error("it did not arrive as it was sent")
+		t.Error("the resource did not arrive intact")
 	}
 }
 
 func TestStatusCodes(t *testing.T) {
 	r := newRig(t, func(c *server.Config) { c.SubscribeWait = 50 * time.Millisecond })
 	foreign := newAuthority(t)
-	// Whoever has the shared pool's identity and the name of our own CA, but not its key.
+	// The impostor CA has the trusted CA's name but a different key.
 	forged := *r.ca.cert
 	forged.PublicKey = foreign.key.Public()
 	impostor := &authority{t: t, cert: &forged, key: foreign.key}
@@ -146,7 +146,7 @@ func TestStatusCodes(t *testing.T) {
 		certs []tls.Certificate
 		with  func(*discoveryv1.Subscribe)
 		code  codes.Code
-		text  string // of the status; empty: not looked at
+		text  string // expected status message; not checked if empty
 	}{
 		"the shared proxy subscribes to the pool": {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: own},
 		"the Gateway's proxy subscribes to it":    {certs: []tls.Certificate{r.ca.leaf(edgeID, "p")}, with: dedicated},
@@ -160,25 +160,25 @@ func TestStatusCodes(t *testing.T) {
 			c.URIs = append(c.URIs, &url.URL{Scheme: "spiffe", Host: "cluster.local", Path: "/x"})
 		})}, with: own, code: codes.Unauthenticated},
 		"an ID of another trust domain":                {certs: []tls.Certificate{r.ca.leaf(strings.Replace(poolID, "cluster.local", "evil.example", 1), "p")}, with: own, code: codes.Unauthenticated},
-		"a pod extension that is not one":              {certs: []tls.Certificate{r.ca.leaf(poolID, "", withExtension(svid.PodExtensionOID(), []byte("junk")))}, with: own, code: codes.Unauthenticated},
+		"a malformed pod extension":                    {certs: []tls.Certificate{r.ca.leaf(poolID, "", withExtension(svid.PodExtensionOID(), []byte("junk")))}, with: own, code: codes.Unauthenticated},
 		"the controller's identity":                    {certs: []tls.Certificate{r.ca.leaf(controllerID, "p")}, with: own, code: codes.PermissionDenied},
 		"the Gateway's proxy wants the pool":           {certs: []tls.Certificate{r.ca.leaf(edgeID, "p")}, with: own, code: codes.PermissionDenied, text: "permission denied"},
 		"the shared proxy wants the Gateway":           {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: dedicated, code: codes.PermissionDenied, text: "permission denied"},
 		"the shared proxy's name in another namespace": {certs: []tls.Certificate{r.ca.leaf("spiffe://cluster.local/ns/infra/sa/coxswain-shared-proxy", "p")}, with: own, code: codes.PermissionDenied},
-		"the account of a Gateway that is not there": {certs: []tls.Certificate{r.ca.leaf("spiffe://cluster.local/ns/infra/sa/gone-coxswain", "p")}, with: func(s *discoveryv1.Subscribe) {
+		"the account of a nonexistent Gateway": {certs: []tls.Certificate{r.ca.leaf("spiffe://cluster.local/ns/infra/sa/gone-coxswain", "p")}, with: func(s *discoveryv1.Subscribe) {
 			s.Scope = &discoveryv1.Scope{Scope: &discoveryv1.Scope_Gateway_{Gateway: &discoveryv1.Scope_Gateway{Namespace: "infra", Name: "gone"}}}
 		}, code: codes.PermissionDenied},
-		"another pod's name":       {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.NodeId = "victim" }, code: codes.PermissionDenied, text: "permission denied"},
-		"no pod's name":            {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.NodeId = "" }, code: codes.PermissionDenied},
-		"no pod in the SVID":       {certs: []tls.Certificate{r.ca.leaf(poolID, "")}, with: func(s *discoveryv1.Subscribe) { s.NodeId = "" }, code: codes.PermissionDenied},
-		"no scope":                 {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.Scope = nil }, code: codes.InvalidArgument},
-		"an empty scope":           {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.Scope = &discoveryv1.Scope{} }, code: codes.InvalidArgument},
-		"a Gateway without name":   {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.Scope = &discoveryv1.Scope{Scope: &discoveryv1.Scope_Gateway_{}} }, code: codes.InvalidArgument},
-		"a newer wire version":     {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.WireVersion = 2 }, code: codes.FailedPrecondition, text: "wire version of the client is 2, of the controller 1"},
-		"no wire version":          {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.WireVersion = 0 }, code: codes.FailedPrecondition},
-		"wire version comes first": {certs: []tls.Certificate{r.ca.leaf(edgeID, "p")}, with: func(s *discoveryv1.Subscribe) { s.WireVersion, s.Scope, s.NodeId = 9, nil, "x" }, code: codes.FailedPrecondition},
-		"ahead of this replica":    {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.Watermark = &discoveryv1.Watermark{Epoch: 7} }, code: codes.Unavailable},
-		"a refusal without a hash": {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) {
+		"another pod's name":                 {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.NodeId = "victim" }, code: codes.PermissionDenied, text: "permission denied"},
+		"an empty node ID":                   {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.NodeId = "" }, code: codes.PermissionDenied},
+		"no pod in the SVID":                 {certs: []tls.Certificate{r.ca.leaf(poolID, "")}, with: func(s *discoveryv1.Subscribe) { s.NodeId = "" }, code: codes.PermissionDenied},
+		"no scope":                           {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.Scope = nil }, code: codes.InvalidArgument},
+		"an empty scope":                     {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.Scope = &discoveryv1.Scope{} }, code: codes.InvalidArgument},
+		"a Gateway without name":             {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.Scope = &discoveryv1.Scope{Scope: &discoveryv1.Scope_Gateway_{}} }, code: codes.InvalidArgument},
+		"a newer wire version":               {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.WireVersion = 2 }, code: codes.FailedPrecondition, text: "client wire version 2 does not match controller wire version 1"},
+		"no wire version":                    {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.WireVersion = 0 }, code: codes.FailedPrecondition},
+		"wire version is checked first":      {certs: []tls.Certificate{r.ca.leaf(edgeID, "p")}, with: func(s *discoveryv1.Subscribe) { s.WireVersion, s.Scope, s.NodeId = 9, nil, "x" }, code: codes.FailedPrecondition},
+		"a newer revision than this replica": {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) { s.Watermark = &discoveryv1.Watermark{Epoch: 7} }, code: codes.Unavailable},
+		"a rejection without a hash": {certs: []tls.Certificate{r.ca.leaf(poolID, "p")}, with: func(s *discoveryv1.Subscribe) {
 			s.Refused = []*discoveryv1.ResourceRef{{TypeUrl: "t", Name: "n"}}
 		}, code: codes.InvalidArgument},
 	}
@@ -198,7 +198,7 @@ func TestStatusCodes(t *testing.T) {
 			if m != nil || st.Code() != tt.code {
 				t.Fatalf("got %v, %v; want code %s before anything else", m, err, tt.code)
 			}
-			if tt.code == codes.PermissionDenied { // why is for the log alone
+			if tt.code == codes.PermissionDenied { // the reason appears only in the log
 				r.log.wait(t, "stream ended", "code=PermissionDenied", "denied: ")
 			}
 			if tt.text != "" && st.Message() != tt.text {
@@ -208,7 +208,7 @@ func TestStatusCodes(t *testing.T) {
 	}
 }
 
-func TestWhoSaysNothingFirstIsEnded(t *testing.T) {
+func TestStreamWithoutSubscribeTimesOut(t *testing.T) {
 	r := newRig(t, func(c *server.Config) { c.FirstMessage = 100 * time.Millisecond })
 	c := r.open(r.ca.leaf(poolID, "p"))
 	defer c.close()
@@ -230,7 +230,7 @@ func TestProtocolViolations(t *testing.T) {
 			c.say(subscribeMessage("p"))
 			c.say(subscribeMessage("p"))
 		}, codes.InvalidArgument},
-		"a message of no kind": {func(c *client) {
+		"an unknown message type": {func(c *client) {
 			c.say(subscribeMessage("p"))
 			c.say(&discoveryv1.ClientMessage{})
 		}, codes.InvalidArgument},
@@ -246,16 +246,16 @@ func TestProtocolViolations(t *testing.T) {
 			s.Version = "x"
 			c.answer(s, resource.Outcome{})
 		}, codes.InvalidArgument},
-		"a Nack of nothing": {func(c *client) {
+		"a Nack without resources": {func(c *client) {
 			c.say(subscribeMessage("p"))
 			s := c.snapshot()
 			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Nack{Nack: &discoveryv1.Nack{Version: s.Version, Nonce: s.Nonce}}})
 		}, codes.InvalidArgument},
-		"an inventory that nobody asked for": {func(c *client) {
+		"an unsolicited inventory": {func(c *client) {
 			c.say(subscribeMessage("p"))
 			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Inventory{Inventory: &discoveryv1.Inventory{Resources: []*discoveryv1.ResourceRef{{TypeUrl: "t", Name: "n", Hash: make([]byte, 32)}}}}})
 		}, codes.InvalidArgument},
-		"an inventory that says one name twice": {func(c *client) {
+		"an inventory with a duplicate name": {func(c *client) {
 			c.say(subscribeMessage("p", func(s *discoveryv1.Subscribe) { s.HaveVersion = "unknown" }))
 			if m, err := c.Recv(); m.GetInventoryRequest() == nil {
 				c.t.Fatalf("got %v, %v", m, err)
@@ -263,7 +263,7 @@ func TestProtocolViolations(t *testing.T) {
 			ref := &discoveryv1.ResourceRef{TypeUrl: "t", Name: "n", Hash: make([]byte, 32)}
 			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Inventory{Inventory: &discoveryv1.Inventory{Resources: []*discoveryv1.ResourceRef{ref, ref}}}})
 		}, codes.InvalidArgument},
-		"a port that is none": {func(c *client) {
+		"a port out of range": {func(c *client) {
 			c.say(subscribeMessage("p"))
 			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_NodeStatus{NodeStatus: &discoveryv1.NodeStatus{BoundPorts: []uint32{1 << 20}}}})
 		}, codes.InvalidArgument},
@@ -287,7 +287,7 @@ func TestProtocolViolations(t *testing.T) {
 	}
 }
 
-func TestOnlyStreamExistsHere(t *testing.T) {
+func TestBootstrapIsUnimplemented(t *testing.T) {
 	r := newRig(t)
 	conn := r.dial(r.ca.leaf(poolID, "p"))
 	defer conn.Close()
@@ -297,7 +297,7 @@ func TestOnlyStreamExistsHere(t *testing.T) {
 	}
 }
 
-func TestNothingIsServedBeforeTheSourceIsRead(t *testing.T) {
+func TestUnavailableBeforeSourceSyncs(t *testing.T) {
 	r := newRig(t, func(c *server.Config) {
 		c.Subscribe = func(_ context.Context, _ scope.Scope, _ fleet.Peer, _ snapshot.Have, _ func()) (server.Subscription, error) {
 			return nil, fmt.Errorf("subscribe: %w", snapshot.ErrNotSynced)
@@ -308,7 +308,7 @@ func TestNothingIsServedBeforeTheSourceIsRead(t *testing.T) {
 	}
 }
 
-func TestAStreamEndsWhenItsRightDoes(t *testing.T) {
+func TestStreamEndsWhenAuthorizationIsRevoked(t *testing.T) {
 	r := newRig(t)
 	mine, other := r.open(r.ca.leaf(edgeID, "e1")), r.join("p1")
 	mine.say(subscribeMessage("e1", func(s *discoveryv1.Subscribe) { s.Scope = discovery.ScopeToProto(edge(t)) }))
@@ -320,12 +320,12 @@ func TestAStreamEndsWhenItsRightDoes(t *testing.T) {
 	if _, err := mine.end(); status.Code(err) != codes.PermissionDenied {
 		t.Errorf("the stream ended with %v, want permission denied", err)
 	}
-	r.until("the other stream unharmed", func(ps []fleet.Proxy) bool {
+	r.until("only the unauthorized stream to disconnect", func(ps []fleet.Proxy) bool {
 		return len(ps) == 2 && !ps[0].Connected && ps[1].ID == "p1" && ps[1].Connected
 	})
 }
 
-func TestAStreamEndsWithItsSVID(t *testing.T) {
+func TestStreamEndsWhenSVIDExpires(t *testing.T) {
 	r := newRig(t)
 	c := r.open(r.ca.leaf(poolID, "p", func(c *x509.Certificate) { c.NotAfter = time.Now().Add(1500 * time.Millisecond) }))
 	c.say(subscribeMessage("p"))
@@ -335,7 +335,7 @@ func TestAStreamEndsWithItsSVID(t *testing.T) {
 	}
 }
 
-func TestARenewedStreamTakesOver(t *testing.T) {
+func TestNewStreamSupersedesOldStream(t *testing.T) {
 	r := newRig(t)
 	old := r.join("p1")
 	s := old.snapshot()
@@ -343,7 +343,7 @@ func TestARenewedStreamTakesOver(t *testing.T) {
 	r.until("the ack", func(ps []fleet.Proxy) bool { return ps[0].Current })
 	young := r.join("p1", func(m *discoveryv1.Subscribe) { m.HaveVersion = s.Version })
 	if got := young.snapshot(); len(got.Changed)+len(got.Removed) != 0 || got.Full {
-		t.Errorf("the new stream got %+v, want nothing again", got)
+		t.Errorf("the new stream got %+v, want an empty delta", got)
 	}
 	said, err := old.end()
 	if status.Code(err) != codes.Aborted || len(said) != 0 {
@@ -373,10 +373,10 @@ func TestRenewAndGoodbye(t *testing.T) {
 	}
 }
 
-func TestStoppingSaysGoodbye(t *testing.T) {
+func TestShutdownSendsGoodbye(t *testing.T) {
 	r := newRig(t)
 	c := r.join("p1")
-	c.snapshot() // never answered
+	c.snapshot() // never acknowledged
 	r.stop()
 	said, err := c.end()
 	if len(said) != 1 || said[0].GetGoodbye() == nil || status.Code(err) != codes.Unavailable {
@@ -384,33 +384,33 @@ func TestStoppingSaysGoodbye(t *testing.T) {
 	}
 }
 
-func TestAsManyStreamsAsAllowed(t *testing.T) {
+func TestMaxStreams(t *testing.T) {
 	r := newRig(t, func(c *server.Config) { c.MaxStreams = 1 })
 	r.join("p1").snapshot()
 	if _, err := r.join("p2").end(); status.Code(err) != codes.ResourceExhausted || len(status.Convert(err).Details()) != 1 {
-		t.Errorf("one too many ended with %v, want it exhausted with a time to retry", err)
+		t.Errorf("the excess stream ended with %v, want ResourceExhausted with a retry delay", err)
 	}
 }
 
-// A client that does not read is ended like any other, and costs the others nothing.
-func TestAClientThatDoesNotReadHoldsNothingUp(t *testing.T) {
+// A client that stops reading does not delay other clients, and its stream can still be closed.
+func TestSlowClientDoesNotBlockServer(t *testing.T) {
 	r := newRig(t)
 	publish(r, res(t, "big", strings.Repeat("x", 8<<20)))
 	deaf := r.join("deaf")
-	if _, err := deaf.Recv(); err != nil { // so that it is subscribed
+	if _, err := deaf.Recv(); err != nil { // wait until it is subscribed
 		t.Fatal(err)
 	}
 	good := r.join("good")
 	good.answer(good.snapshot(), resource.Outcome{})
-	r.until("the other's ack", func(ps []fleet.Proxy) bool { return len(ps) == 2 && ps[1].ID == "good" && ps[1].Current })
-	// Its stream ends while it does not read, when its place is taken.
+	r.until("the healthy client's ACK", func(ps []fleet.Proxy) bool { return len(ps) == 2 && ps[1].ID == "good" && ps[1].Current })
+	// The blocked stream ends when a new stream from the same pod supersedes it.
 	again := r.join("deaf")
 	again.answer(again.snapshot(), resource.Outcome{})
-	r.until("its ack", func(ps []fleet.Proxy) bool { return ps[0].ID == "deaf" && ps[0].Current })
+	r.until("the new stream's ACK", func(ps []fleet.Proxy) bool { return ps[0].ID == "deaf" && ps[0].Current })
 	r.log.wait(t, "stream ended", "node_id=deaf", "code=Aborted")
 }
 
-// Handshakes that never end hold neither other handshakes nor the end up.
+// Stalled handshakes block neither other clients nor shutdown.
 func TestStalledHandshakes(t *testing.T) {
 	r := newRig(t, func(c *server.Config) { c.Handshake = 500 * time.Millisecond })
 	var stalled []net.Conn
@@ -447,16 +447,16 @@ func TestStalledHandshakes(t *testing.T) {
 	r.stop()
 }
 
-func TestServeInsistsOnMutualTLS(t *testing.T) {
+func TestServeRequiresMutualTLS(t *testing.T) {
 	ca := newAuthority(t)
 	tests := map[string]func(*tls.Config) *tls.Config{
-		"none":                        func(*tls.Config) *tls.Config { return nil },
-		"TLS 1.2":                     func(c *tls.Config) *tls.Config { c.MinVersion = tls.VersionTLS12; return c },
-		"no client certificates":      func(c *tls.Config) *tls.Config { c.ClientAuth = tls.NoClientCert; return c },
-		"client certificates if any":  func(c *tls.Config) *tls.Config { c.ClientAuth = tls.VerifyClientCertIfGiven; return c },
-		"any client certificate":      func(c *tls.Config) *tls.Config { c.ClientAuth = tls.RequireAnyClientCert; return c },
-		"the machine's roots":         func(c *tls.Config) *tls.Config { c.ClientCAs = nil; return c },
-		"sessions that are resumable": func(c *tls.Config) *tls.Config { c.SessionTicketsDisabled = false; return c },
+		"none":                         func(*tls.Config) *tls.Config { return nil },
+		"TLS 1.2":                      func(c *tls.Config) *tls.Config { c.MinVersion = tls.VersionTLS12; return c },
+		"no client certificates":       func(c *tls.Config) *tls.Config { c.ClientAuth = tls.NoClientCert; return c },
+		"optional client certificates": func(c *tls.Config) *tls.Config { c.ClientAuth = tls.VerifyClientCertIfGiven; return c },
+		"any client certificate":       func(c *tls.Config) *tls.Config { c.ClientAuth = tls.RequireAnyClientCert; return c },
+		"system roots":                 func(c *tls.Config) *tls.Config { c.ClientCAs = nil; return c },
+		"sessions that are resumable":  func(c *tls.Config) *tls.Config { c.SessionTicketsDisabled = false; return c },
 	}
 	for name, weaken := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -466,7 +466,7 @@ func TestServeInsistsOnMutualTLS(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := r.s.Serve(t.Context(), lis, weaken(ca.serverTLS())); !errors.Is(err, server.ErrInsecure) {
-				t.Errorf("Serve: %v, want it refused", err)
+				t.Errorf("Serve: %v, want ErrInsecure", err)
 			}
 			if _, err := lis.Accept(); err == nil {
 				t.Error("the listener is still open")
@@ -508,7 +508,7 @@ func TestRule(t *testing.T) {
 		"a Gateway whose account is the shared proxy's": {poolID, gw("aether-system", "coxswain-shared"), false},
 		"a Gateway whose account is the controller's":   {controllerID, gw("aether-system", "aether"), false},
 		"a Gateway whose account would be too long":     {"spiffe://cluster.local/ns/infra/sa/" + strings.Repeat("a", 250) + "-coxswain", gw("infra", strings.Repeat("a", 250)), false},
-		"more of a path than an account":                {poolID + "/x", pool, false},
+		"an ID with an extra path segment":              {poolID + "/x", pool, false},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -522,7 +522,7 @@ func TestRule(t *testing.T) {
 	}
 }
 
-func TestNewWantsWhatItNeeds(t *testing.T) {
+func TestNewRejectsEmptyConfig(t *testing.T) {
 	if diff := cmp.Diff(true, func() bool { _, err := server.New(server.Config{}); return err != nil }()); diff != "" {
 		t.Error("an empty configuration is accepted")
 	}

@@ -34,15 +34,15 @@ type stream struct {
 	scope scope.Scope
 	sub   Subscription
 
-	cancel  context.CancelCauseFunc // ends the stream with a cause; set before enter
-	notices chan notice             // tell sends without blocking, the sender receives; room for 4
+	cancel  context.CancelCauseFunc // ends the stream with a cause; set before register
+	notices chan notice             // capacity 4; enqueue sends without blocking, the sender receives
 
-	inventory discovery.InventoryAssembler // the handler's
-	asked     atomic.Bool                  // the inventory was asked for and has not arrived
-	sent      atomic.Pointer[departure]    // the newest snapshot that left whole
+	inventory discovery.InventoryAssembler // used only by the handler goroutine
+	asked     atomic.Bool                  // an inventory was requested and has not fully arrived
+	sent      atomic.Pointer[departure]    // last fully sent snapshot, until its ACK or NACK arrives
 }
 
-// notice is a message beside the snapshots, and what ends the stream once it is sent.
+// notice is a control message, with an optional error that ends the stream after the message is sent.
 type notice struct {
 	message *discoveryv1.ServerMessage
 	then    error
@@ -51,10 +51,10 @@ type notice struct {
 type departure struct {
 	nonce uint64
 	at    time.Time
-	span  trace.Span // until it is answered
+	span  trace.Span // ends when the ACK or NACK arrives
 }
 
-// received is what Recv returned.
+// received is the result of one Recv call.
 type received struct {
 	message *discoveryv1.ClientMessage
 	err     error
@@ -64,8 +64,7 @@ func newStream(s *Server, rpc grpc.BidiStreamingServer[discoveryv1.ClientMessage
 	return &stream{s: s, rpc: rpc, notices: make(chan notice, 4)}
 }
 
-// serve is the stream from its beginning to its end, and returns why it ended: nil if
-// the client ended it.
+// serve runs the stream and returns the error that ended it, or nil if the client closed it.
 func (st *stream) serve(ctx context.Context) error {
 	ctx, st.cancel = context.WithCancelCause(ctx)
 	defer st.cancel(errOver)
@@ -81,7 +80,7 @@ func (st *stream) serve(ctx context.Context) error {
 	if err := st.admit(m); err != nil {
 		return err
 	}
-	// Entered before it is authorized, so that no change of rights falls in between.
+	// Register before authorizing, so that a concurrent Recheck cannot miss this stream.
 	if err := st.s.enter(st); err != nil {
 		return err
 	}
@@ -101,7 +100,7 @@ func (st *stream) serve(ctx context.Context) error {
 	return st.run(ctx, in)
 }
 
-// identify learns the peer from its verified certificate.
+// identify reads the peer's identity from its verified certificate.
 func (st *stream) identify(ctx context.Context) error {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
@@ -126,7 +125,7 @@ func (st *stream) identify(ctx context.Context) error {
 	return nil
 }
 
-// receive passes on what arrives, until the stream fails or the handler is gone.
+// receive forwards incoming messages until the stream fails or the handler returns.
 func (st *stream) receive(ctx context.Context, in chan<- received) {
 	for {
 		m, err := st.rpc.Recv()
@@ -141,7 +140,7 @@ func (st *stream) receive(ctx context.Context, in chan<- received) {
 	}
 }
 
-// first awaits the Subscribe.
+// awaitSubscribe waits for the first message, which must be Subscribe.
 func (st *stream) first(ctx context.Context, in <-chan received) (*discoveryv1.Subscribe, error) {
 	timer := time.NewTimer(st.s.cfg.FirstMessage)
 	defer timer.Stop()
@@ -162,7 +161,7 @@ func (st *stream) first(ctx context.Context, in <-chan received) (*discoveryv1.S
 	}
 }
 
-// admit checks what Subscribe says by itself and against the certificate.
+// admit validates the wire version and scope, and checks the node ID against the certificate.
 func (st *stream) admit(m *discoveryv1.Subscribe) error {
 	if v := m.GetWireVersion(); v != discovery.WireVersion {
 		return wireError{client: v}
@@ -172,7 +171,7 @@ func (st *stream) admit(m *discoveryv1.Subscribe) error {
 		return err
 	}
 	if st.peer.ID == "" || m.GetNodeId() != st.peer.ID {
-		return fmt.Errorf("%w: node_id %q is not its own", ErrDenied, m.GetNodeId())
+		return fmt.Errorf("%w: node_id %q does not match the pod name in the SVID", ErrDenied, m.GetNodeId())
 	}
 	st.peer.EnvoyVersion, st.peer.BuildVersion = m.GetEnvoyVersion(), m.GetBuild().GetVersion()
 	return nil
@@ -200,13 +199,13 @@ func (st *stream) subscribe(ctx context.Context, m *discoveryv1.Subscribe) error
 	return nil
 }
 
-// schedule ends the stream with its SVID, and asks the client to go elsewhere before
-// that, when the stream is old. It returns what unschedules.
+// startTimers ends the stream when its SVID expires, and asks the client to reconnect when the stream
+// reaches its maximum age. It returns a function that stops the timers.
 func (st *stream) schedule() (stop func()) {
 	age := jitter(st.s.cfg.MaxConnectionAge)
 	timers := []*time.Timer{
 		time.AfterFunc(st.peer.NotAfter.Sub(st.s.cfg.Now()), func() { st.end(errExpired) }),
-		time.AfterFunc(age, func() { st.tell(notice{message: goodbye("the connection is old")}) }),
+		time.AfterFunc(age, func() { st.tell(notice{message: goodbye("maximum connection age reached")}) }),
 		time.AfterFunc(age+st.s.cfg.GoodbyeGrace, func() { st.end(errAged) }),
 	}
 	return func() {
@@ -216,16 +215,16 @@ func (st *stream) schedule() (stop func()) {
 	}
 }
 
-// jitter is d and 10 to 30 % more: later than gRPC's own jittered age of the
-// connection, after which a client cannot come back on the same.
+// goodbyeAge returns d plus a random 10-30%. This exceeds gRPC's own connection age limit (d ±10%), so
+// the client cannot reuse the same connection after Goodbye.
 func jitter(d time.Duration) time.Duration {
 	return d + time.Duration((0.1+0.2*rand.Float64())*float64(d))
 }
 
-// end ends the stream with a cause, of which the first counts.
+// end ends the stream. Only the first cause is recorded.
 func (st *stream) end(cause error) { st.cancel(cause) }
 
-// tell has a message sent beside the snapshots; false if too many are waiting already.
+// enqueue queues a control message. It returns false if the queue is full.
 func (st *stream) tell(n notice) bool {
 	select {
 	case st.notices <- n:
@@ -235,8 +234,8 @@ func (st *stream) tell(n notice) bool {
 	}
 }
 
-// run is the handler's loop. It returns when the client or a cause ends the stream, or
-// the sender fails. It does not wait for the sender, which returning from the RPC ends.
+// run is the handler's loop. It returns when the client closes the stream, ctx is canceled or an error
+// occurs. It does not wait for the sender, which is unblocked when the RPC returns.
 func (st *stream) run(ctx context.Context, in <-chan received) error {
 	sender := make(chan error, 1)
 	go func() { sender <- st.send(ctx) }()
@@ -257,7 +256,7 @@ func (st *stream) run(ctx context.Context, in <-chan received) error {
 	}
 }
 
-// ended is the end of a stream by its client.
+// ignoreEOF returns nil for io.EOF, which means that the client closed the stream normally.
 func ended(err error) error {
 	if errors.Is(err, io.EOF) {
 		return nil
@@ -265,7 +264,7 @@ func ended(err error) error {
 	return err
 }
 
-// handle takes a message after the first.
+// handle processes a message that follows Subscribe.
 func (st *stream) handle(m *discoveryv1.ClientMessage) error {
 	switch m := m.GetMessage().(type) {
 	case *discoveryv1.ClientMessage_Ack:
@@ -288,7 +287,7 @@ func (st *stream) handle(m *discoveryv1.ClientMessage) error {
 		st.sub.Report(ports, status)
 		return nil
 	case *discoveryv1.ClientMessage_Inventory:
-		if !st.asked.Load() { // before anything of it is kept
+		if !st.asked.Load() { // reject an unsolicited inventory before buffering any of it
 			return fmt.Errorf("inventory: %w", snapshot.ErrAnswer)
 		}
 		refs, done, err := st.inventory.Add(m.Inventory)
@@ -298,9 +297,9 @@ func (st *stream) handle(m *discoveryv1.ClientMessage) error {
 		st.asked.Store(false)
 		return st.sub.Inventory(refs)
 	case *discoveryv1.ClientMessage_Subscribe:
-		return fmt.Errorf("%w: a second Subscribe", discovery.ErrProtocol)
+		return fmt.Errorf("%w: duplicate Subscribe message", discovery.ErrProtocol)
 	}
-	return fmt.Errorf("%w: message of no known kind", discovery.ErrProtocol)
+	return fmt.Errorf("%w: unknown message type", discovery.ErrProtocol)
 }
 
 func (st *stream) answer(a snapshot.Answer) error {
@@ -318,15 +317,15 @@ func (st *stream) answer(a snapshot.Answer) error {
 	return nil
 }
 
-// giveUp ends the span of what was sent and will not be answered any more.
+// abortSpan ends the span of a snapshot that is still unacknowledged when the stream ends.
 func (st *stream) giveUp() {
 	if d := st.sent.Swap(nil); d != nil {
-		d.span.SetStatus(codes.Error, "the stream ended before the answer")
+		d.span.SetStatus(codes.Error, "the stream ended before the snapshot was acknowledged")
 		d.span.End()
 	}
 }
 
-// send is the sender's loop. It returns when the subscription or the stream is over.
+// send is the sender's loop. It returns when the subscription or the stream ends.
 func (st *stream) send(ctx context.Context) error {
 	for {
 		snap, wait, err := st.sub.Next()
@@ -357,7 +356,8 @@ func (st *stream) send(ctx context.Context) error {
 func (st *stream) sendSnapshot(ctx context.Context, snap snapshot.Snapshot) error {
 	bytes := 0
 	at := st.s.cfg.Now()
-	// A trace of its own: that of the stream's opening is over, and what it answers are edits by many.
+	// Start a new trace. The trace that opened the stream has finished, and one snapshot can combine
+	// many unrelated changes.
 	_, span := st.s.cfg.Tracer.Start(ctx, "push", trace.WithNewRoot(), trace.WithAttributes(
 		attribute.String("aether.scope", st.scope.String()), attribute.String("aether.node_id", st.peer.ID), attribute.String("aether.version", snap.Version),
 		attribute.Int("aether.resources.changed", len(snap.Changed)), attribute.Int("aether.resources.removed", len(snap.Removed))))
@@ -366,7 +366,7 @@ func (st *stream) sendSnapshot(ctx context.Context, snap snapshot.Snapshot) erro
 			span.End()
 			return context.Cause(ctx)
 		}
-		if m.GetSnapshot().GetLast() { // before its answer can arrive
+		if m.GetSnapshot().GetLast() { // store before sending, because the ACK can arrive immediately
 			st.sent.Store(&departure{nonce: snap.Nonce, at: at, span: span})
 		}
 		if err := st.rpc.Send(m); err != nil {

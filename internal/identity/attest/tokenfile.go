@@ -1,6 +1,5 @@
-// Package attest answers who a token stands for. Here the tokens are random texts in a
-// file, for an instance that runs without Kubernetes. It grants nothing: whether an
-// identity may have something is for others to decide.
+// Package attest authenticates workloads in standalone mode, using random tokens stored in a file. It
+// does not perform authorization.
 package attest
 
 import (
@@ -21,27 +20,27 @@ import (
 	"aether.io/aether/internal/process/atomicfile"
 )
 
-// Errors that callers and tests tell apart.
+// Errors returned by TokenFile.
 var (
-	// ErrUnknownToken says that a token stands for nobody. It is svid.ErrUnauthenticated.
-	ErrUnknownToken = fmt.Errorf("token unknown: %w", svid.ErrUnauthenticated)
-	// ErrExposed says that others than its owner may read or write the token file. Until
-	// that is mended its tokens prove nothing.
-	ErrExposed = errors.New("token file may be read by others")
-	// ErrMalformed says that the token file is not as WriteTokenFile writes it.
+	// ErrUnknownToken means that the token is not in the file. It wraps svid.ErrUnauthenticated.
+	ErrUnknownToken = fmt.Errorf("unknown token: %w", svid.ErrUnauthenticated)
+	// ErrExposed means that users other than its owner can access the token file. No token is accepted
+	// until the permissions are fixed.
+	ErrExposed = errors.New("token file is accessible to other users")
+	// ErrMalformed means that the token file is not in the format written by WriteTokenFile.
 	ErrMalformed = errors.New("malformed token file")
 )
 
 const (
-	tokenBytes = 32      // of randomness in a token
-	minToken   = 32      // bytes of text that a token must have at least
+	tokenBytes = 32      // random bytes in a generated token
+	minToken   = 32      // minimum token length in bytes
 	maxFile    = 1 << 20 // bytes
 )
 
-// Identity is who a token stands for.
+// Identity is the workload that a token authenticates.
 type Identity = svid.Workload
 
-// Entry is one line of a token file.
+// Entry maps a token to an identity.
 type Entry struct {
 	Token    svid.Token
 	Identity Identity
@@ -54,7 +53,7 @@ func NewToken() svid.Token {
 	return svid.TokenFromString(base64.RawURLEncoding.EncodeToString(b[:]))
 }
 
-// file is the token file: JSON, mode 0600.
+// file is the JSON format of the token file.
 type file struct {
 	Tokens []line `json:"tokens"`
 }
@@ -68,7 +67,7 @@ type line struct {
 	Node           string `json:"node"`
 }
 
-// WriteTokenFile replaces the token file as one, mode 0600.
+// WriteTokenFile validates the entries and atomically replaces the token file, with mode 0600.
 func WriteTokenFile(path string, entries []Entry) error {
 	out := file{Tokens: make([]line, len(entries))}
 	for i, e := range entries {
@@ -87,10 +86,10 @@ func WriteTokenFile(path string, entries []Entry) error {
 	return atomicfile.Write(path, append(text, '\n'), 0o600)
 }
 
-// identities checks every line and indexes them by the token's hash.
+// identities validates the entries and indexes them by token hash.
 func (f file) identities() (map[[sha256.Size]byte]Identity, error) {
 	byHash := make(map[[sha256.Size]byte]Identity, len(f.Tokens))
-	for i, l := range f.Tokens { // errors name the line: never the token
+	for i, l := range f.Tokens { // errors contain the index, never the token
 		id := Identity{Namespace: l.Namespace, ServiceAccount: l.ServiceAccount, Pod: svid.Pod{Name: l.Pod, UID: l.UID, Node: l.Node}}
 		if err := svid.CheckAccount(id.Namespace, id.ServiceAccount); err != nil {
 			return nil, fmt.Errorf("%w: token %d: %w", ErrMalformed, i, err)
@@ -103,36 +102,35 @@ func (f file) identities() (map[[sha256.Size]byte]Identity, error) {
 		}
 		hash := svid.TokenFromString(l.Token).Hash()
 		if _, twice := byHash[hash]; twice {
-			return nil, fmt.Errorf("%w: token %d stands for two", ErrMalformed, i)
+			return nil, fmt.Errorf("%w: token %d is a duplicate", ErrMalformed, i)
 		}
 		byHash[hash] = id
 	}
 	return byHash, nil
 }
 
-// TokenFile attests by the tokens of a file, which it reads again whenever it has
-// changed. A file that cannot be read, or may not be trusted, attests nobody.
+// TokenFile authenticates tokens against a file, which it reloads when it changes. No token is
+// accepted while the file is unreadable, malformed or accessible to other users.
 type TokenFile struct {
 	path string
 
-	mu     sync.Mutex // guards what follows; held while the file is read
+	mu     sync.Mutex // guards the fields below; held while reading the file
 	info   os.FileInfo
 	byHash map[[sha256.Size]byte]Identity
 }
 
-// NewTokenFile returns an attester by the file at path, which need not exist yet.
+// NewTokenFile returns a TokenFile for path. The file does not have to exist yet.
 func NewTokenFile(path string) *TokenFile { return &TokenFile{path: path} }
 
-// Attest returns who the token stands for, ErrUnknownToken if nobody. Other errors say
-// that it cannot be known now. Tokens are looked up by their SHA-256, so the time it takes says
-// nothing of how much of a token was right.
+// Attest returns the token's identity, or ErrUnknownToken. Any other error means that the token could
+// not be checked. Tokens are looked up by SHA-256 hash, so timing does not reveal partial matches.
 func (f *TokenFile) Attest(ctx context.Context, token svid.Token) (Identity, error) {
 	if err := ctx.Err(); err != nil {
 		return Identity{}, err
 	}
 	byHash, err := f.current()
 	if err != nil {
-		return Identity{}, fmt.Errorf("attest by token file: %w", err)
+		return Identity{}, fmt.Errorf("load token file: %w", err)
 	}
 	id, ok := byHash[token.Hash()]
 	if !ok {
@@ -141,14 +139,14 @@ func (f *TokenFile) Attest(ctx context.Context, token svid.Token) (Identity, err
 	return id, nil
 }
 
-// Recognizes reports whether the token stands for somebody, as the file is now.
+// Recognizes reports whether the token is currently in the file.
 func (f *TokenFile) Recognizes(token svid.Token) bool {
 	byHash, err := f.current()
 	_, ok := byHash[token.Hash()]
 	return err == nil && ok
 }
 
-// current returns the content of the file as it is now.
+// current returns the identities in the file, reloading it if it has changed.
 func (f *TokenFile) current() (map[[sha256.Size]byte]Identity, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -157,14 +155,14 @@ func (f *TokenFile) current() (map[[sha256.Size]byte]Identity, error) {
 		return nil, err
 	}
 	defer func() { _ = in.Close() }()
-	info, err := in.Stat() // of what was opened: its mode cannot be another's
+	info, err := in.Stat() // stat the open file, so that it cannot be swapped after the check
 	switch {
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular() || info.Size() > maxFile:
-		return nil, fmt.Errorf("%w: no file of at most %d bytes", ErrMalformed, maxFile)
+		return nil, fmt.Errorf("%w: must be a regular file of at most %d bytes", ErrMalformed, maxFile)
 	case info.Mode().Perm()&0o077 != 0:
-		return nil, fmt.Errorf("%w: mode %#o", ErrExposed, info.Mode().Perm())
+		return nil, fmt.Errorf("%w: mode is %#o; change it to 0600", ErrExposed, info.Mode().Perm())
 	case f.byHash != nil && same(info, f.info):
 		return f.byHash, nil
 	}
@@ -185,13 +183,13 @@ func same(a, b os.FileInfo) bool {
 	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 }
 
-// decode keeps the decoder's own words from its errors: they quote what they read.
+// decode parses the token file. It omits the JSON decoder's error text, which could contain a token.
 func decode(text []byte) (map[[sha256.Size]byte]Identity, error) {
 	var f file
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&f); err != nil {
-		return nil, fmt.Errorf("%w: no JSON of tokens by byte %d", ErrMalformed, dec.InputOffset())
+		return nil, fmt.Errorf("%w: invalid JSON or unexpected structure near byte %d", ErrMalformed, dec.InputOffset())
 	}
 	if dec.More() {
 		return nil, fmt.Errorf("%w: more than one document", ErrMalformed)

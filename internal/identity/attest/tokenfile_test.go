@@ -30,7 +30,7 @@ func write(t testing.TB, path string, entries ...attest.Entry) {
 	}
 }
 
-func TestEachTokenStandsForItsIdentity(t *testing.T) {
+func TestAttestReturnsTokenIdentity(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tokens.json")
 	a, b := entry("a"), entry("b")
 	write(t, path, a, b)
@@ -54,13 +54,13 @@ func TestOtherTokensAreUnknown(t *testing.T) {
 	text := e.Token.Reveal()
 	hash := e.Token.Hash()
 	for name, tok := range map[string]string{
-		"none":                    "",
-		"another random one":      attest.NewToken().Reveal(),
-		"all but the last byte":   text[:len(text)-1],
-		"a byte more":             text + "A",
-		"a line break at the end": text + "\n",
-		"upper case":              strings.ToUpper(text) + "x",
-		"the hash of a good one":  fmt.Sprintf("%x", hash),
+		"none":                      "",
+		"another random one":        attest.NewToken().Reveal(),
+		"all but the last byte":     text[:len(text)-1],
+		"a byte more":               text + "A",
+		"a line break at the end":   text + "\n",
+		"upper case":                strings.ToUpper(text) + "x",
+		"the hash of a valid token": fmt.Sprintf("%x", hash),
 	} {
 		t.Run(name, func(t *testing.T) {
 			id, err := f.Attest(t.Context(), svid.TokenFromString(tok))
@@ -74,7 +74,7 @@ func TestOtherTokensAreUnknown(t *testing.T) {
 	}
 }
 
-func TestTheFileIsFollowed(t *testing.T) {
+func TestTokenFileIsReloaded(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tokens.json")
 	f := attest.NewTokenFile(path)
 	a, b := entry("a"), entry("b")
@@ -85,9 +85,9 @@ func TestTheFileIsFollowed(t *testing.T) {
 	if _, err := f.Attest(t.Context(), a.Token); err != nil {
 		t.Error(err)
 	}
-	write(t, path, b) // of the same size
+	write(t, path, b) // the file size stays the same
 	if _, err := f.Attest(t.Context(), a.Token); !errors.Is(err, attest.ErrUnknownToken) {
-		t.Errorf("a token that was taken out: %v", err)
+		t.Errorf("removed token: %v, want ErrUnknownToken", err)
 	}
 	if _, err := f.Attest(t.Context(), b.Token); err != nil {
 		t.Error(err)
@@ -96,18 +96,18 @@ func TestTheFileIsFollowed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := f.Attest(t.Context(), b.Token); err == nil {
-		t.Error("a token outlives its file")
+		t.Error("a token was accepted after the file was deleted")
 	}
 }
 
-func TestAFileThatOthersMayReadProvesNothing(t *testing.T) {
+func TestInsecureFileModeIsRejected(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tokens.json")
 	e := entry("a")
 	write(t, path, e)
 	f := attest.NewTokenFile(path)
 	for _, mode := range []os.FileMode{0o640, 0o604, 0o620, 0o602, 0o644, 0o666, 0o601} {
 		if _, err := f.Attest(t.Context(), e.Token); err != nil {
-			t.Fatal(err) // it was good, and is known
+			t.Fatal(err) // this call caches the token before the mode changes
 		}
 		if err := os.Chmod(path, mode); err != nil {
 			t.Fatal(err)
@@ -121,20 +121,20 @@ func TestAFileThatOthersMayReadProvesNothing(t *testing.T) {
 	}
 }
 
-func TestMalformedFilesAttestNobody(t *testing.T) {
+func TestMalformedFileRejectsAllTokens(t *testing.T) {
 	good := entry("a")
 	line := fmt.Sprintf(`{"token":%q,"namespace":"n","serviceAccount":"s","pod":"p","uid":"u","node":"x"}`, good.Token.Reveal())
 	with := func(old, replacement string) string {
 		return `{"tokens":[` + strings.Replace(line, old, replacement, 1) + `]}`
 	}
 	if !json.Valid([]byte(with("", ""))) {
-		t.Fatal("the base of the table is no JSON")
+		t.Fatal("the unmodified test input is not valid JSON")
 	}
 	for name, text := range map[string]string{
 		"nothing":                   "",
 		"not JSON":                  good.Token.Reveal(),
 		"another shape":             `["` + good.Token.Reveal() + `"]`,
-		"a field too many":          with(`"node"`, `"admin":true,"node"`),
+		"an unknown field":          with(`"node"`, `"admin":true,"node"`),
 		"two documents":             with("", "") + with("", ""),
 		"a short token":             with(good.Token.Reveal(), good.Token.Reveal()[:31]),
 		"an empty token":            with(good.Token.Reveal(), ""),
@@ -143,7 +143,7 @@ func TestMalformedFilesAttestNobody(t *testing.T) {
 		"no pod":                    with(`"p"`, `""`),
 		"no UID":                    with(`"u"`, `""`),
 		"a pod with a line break":   with(`"p"`, `"p\nq"`),
-		"one token for two":         `{"tokens":[` + line + `,` + strings.Replace(line, `"p"`, `"q"`, 1) + `]}`,
+		"a duplicate token":         `{"tokens":[` + line + `,` + strings.Replace(line, `"p"`, `"q"`, 1) + `]}`,
 		"a good line and a bad one": `{"tokens":[` + line + `,{}]}`,
 		"more than a mebibyte":      with("", "") + strings.Repeat(" ", 1<<20),
 	} {
@@ -157,19 +157,19 @@ func TestMalformedFilesAttestNobody(t *testing.T) {
 				t.Fatalf("got %+v, %v; want ErrMalformed", id, err)
 			}
 			if strings.Contains(err.Error(), good.Token.Reveal()[:8]) {
-				t.Errorf("the error tells the token: %v", err)
+				t.Errorf("the error contains the token: %v", err)
 			}
 		})
 	}
 }
 
-func TestNoFileAtAll(t *testing.T) {
+func TestDirectoryIsRejected(t *testing.T) {
 	if _, err := attest.NewTokenFile(t.TempDir()).Attest(t.Context(), attest.NewToken()); !errors.Is(err, attest.ErrMalformed) {
 		t.Errorf("a directory: %v, want ErrMalformed", err)
 	}
 }
 
-func TestWriteRefusesWhatReadWould(t *testing.T) {
+func TestWriteTokenFileRejectsInvalidEntries(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tokens.json")
 	a := entry("a")
 	write(t, path, a)
@@ -183,7 +183,7 @@ func TestWriteRefusesWhatReadWould(t *testing.T) {
 	}
 }
 
-func TestManyAtOnceWhileItIsWritten(t *testing.T) {
+func TestConcurrentAttestAndWrite(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "tokens.json")
 	a := entry("a")
 	write(t, path, a)
@@ -206,7 +206,7 @@ func TestManyAtOnceWhileItIsWritten(t *testing.T) {
 	all.Wait()
 }
 
-// Whatever bytes are in the file: an error, or tokens that stand for whole identities.
+// FuzzTokenFile checks that any file content yields either an error or a valid token and identity.
 func FuzzTokenFile(f *testing.F) {
 	path := filepath.Join(f.TempDir(), "tokens.json")
 	e := entry("a")
@@ -224,7 +224,7 @@ func FuzzTokenFile(f *testing.F) {
 		}
 		id, err := attest.NewTokenFile(path).Attest(t.Context(), svid.TokenFromString(token))
 		if err == nil && (len(token) < 32 || svid.CheckAccount(id.Namespace, id.ServiceAccount) != nil || id.Pod.Validate() != nil) {
-			t.Errorf("%q stands for %+v", token, id)
+			t.Errorf("accepted token %q with identity %+v, but one of them is invalid", token, id)
 		}
 	})
 }

@@ -1,10 +1,8 @@
-// Package ca is the authority that signs SVIDs and the controller's own server
-// certificates, and the set of roots that both sides trust. The CA's material comes in
-// through a Store, public keys of proved identities through Sign; certificates and roots
-// go out. It does not know how identities are proved, and it never lets its key out.
+// Package ca implements the certificate authority that signs SVIDs and the controller's server
+// certificates, and maintains the trust bundle. It loads the CA certificate and key from a Store and
+// exposes the key to nothing else. Callers must authenticate a workload before calling Sign.
 //
-// One issuer signs both SVIDs and server certificates. Rotation will part them: see
-// Authority.serverIssuer.
+// SVIDs and server certificates have the same issuer; see Authority.serverIssuer.
 package ca
 
 import (
@@ -29,52 +27,52 @@ const (
 	lastRetry  = 30 * time.Second
 )
 
-// Publisher brings the trust bundle to those who are to trust it.
+// Publisher distributes the trust bundle to clients.
 type Publisher interface {
-	// Publish replaces what was published before. It is called at each look at the store,
-	// and is to do nothing where b is published already.
+	// Publish replaces the published bundle. It is called on every poll of the store, and should write
+	// nothing if b is already published.
 	Publish(ctx context.Context, b svid.Bundle) error
 }
 
-// Config is what an Authority needs.
+// Config configures an Authority.
 type Config struct {
 	Store       Store                 // required
-	Publisher   Publisher             // nil: roots are only served by Roots
+	Publisher   Publisher             // if nil, the trust bundle is available only through Roots
 	TrustDomain svid.TrustDomain      // required
-	Lifetime    time.Duration         // of a CA that we create; default 87600h
-	SVIDTTL     time.Duration         // of SVIDs and server certificates; default 24h
-	Poll        time.Duration         // between looks at the store; default 2s
-	OnFault     func(error)           // called by Run when Fault has changed, with what it is now; must not block
+	Lifetime    time.Duration         // lifetime of a generated CA; default 87600h
+	SVIDTTL     time.Duration         // lifetime of SVIDs and server certificates; default 24h
+	Poll        time.Duration         // interval between reads of the store; default 2s
+	OnFault     func(error)           // called by Run with each new value of Fault; must not block
 	Now         func() time.Time      // default time.Now
 	Log         *slog.Logger          // default: none
 	Registerer  prometheus.Registerer // default: no metrics
 }
 
-// Authority signs. All methods may be called at any time, by any goroutine.
+// Authority is a certificate authority. Its methods are safe for concurrent use.
 type Authority struct {
 	cfg    Config
 	ready  chan struct{} // closed by Run when the first CA is in use and published
-	wake   chan struct{} // capacity 1: Look was called
+	wake   chan struct{} // capacity 1; requests an immediate refresh
 	issues prometheus.Counter
 
-	mu      sync.Mutex // guards what follows
-	issuer  *issuer    // the last good one; nil before the first
+	mu      sync.Mutex // guards the fields below
+	issuer  *issuer    // last known good issuer; nil until one is loaded
 	roots   svid.Bundle
-	fault   error                          // what is wrong with the store's content, nil if nothing
-	servers map[svid.ID]*serverCertificate // never shrinks; as many as listeners have IDs
+	fault   error                          // error from the last refresh, if any
+	servers map[svid.ID]*serverCertificate // one entry per listener ID; never removed
 	changed chan struct{}                  // closed and replaced when roots or issuer change
 
 	// Owned by Run.
-	seen Material // what the store held when issuer was made from it
+	seen Material // stored material that issuer was parsed from
 }
 
 // New returns an authority that can sign once Run has loaded or created a CA.
 func New(cfg Config) (*Authority, error) {
 	if cfg.Store == nil || cfg.TrustDomain.IsZero() {
-		return nil, errors.New("authority needs a store and a trust domain")
+		return nil, errors.New("CA: a store and a trust domain are required")
 	}
 	if cfg.Lifetime < 0 || cfg.SVIDTTL < 0 || cfg.Poll < 0 {
-		return nil, errors.New("authority needs positive durations")
+		return nil, errors.New("CA: the lifetime, SVID TTL and poll interval must not be negative")
 	}
 	if cfg.Lifetime == 0 {
 		cfg.Lifetime = 87600 * time.Hour
@@ -98,7 +96,7 @@ func New(cfg Config) (*Authority, error) {
 		changed: make(chan struct{}),
 		servers: map[svid.ID]*serverCertificate{},
 		issues: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "coxswain_discovery_svids_issued_total", Help: "SVIDs that were signed.",
+			Name: "coxswain_discovery_svids_issued_total", Help: "SVIDs issued by the CA.",
 		}),
 	}
 	if err := a.register(); err != nil {
@@ -107,9 +105,9 @@ func New(cfg Config) (*Authority, error) {
 	return a, nil
 }
 
-// Run loads the CA, or creates it where there is none, and then follows its changes
-// until ctx is done. It returns nil. A CA that is not good is reported and looked at
-// again; one that was good stays in use meanwhile.
+// Run loads the CA, or creates one if none exists, and then polls the store until ctx is done. If the
+// stored CA becomes invalid, Run reports the error and keeps using the last known good CA. It always
+// returns nil.
 func (a *Authority) Run(ctx context.Context) error {
 	retry := firstRetry
 	_ = run.Loop(ctx, a.wake, func(ctx context.Context) (again time.Time) {
@@ -128,19 +126,18 @@ func (a *Authority) Run(ctx context.Context) error {
 		}
 		return time.Now().Add(wait)
 	})
-	return nil // its error is ctx's
+	return nil // the loop only ever returns ctx.Err()
 }
 
-// Look has Run look at the store, and publish, at once.
+// Look makes Run reload the CA and publish the trust bundle immediately. It does not block.
 func (a *Authority) Look() {
 	select {
 	case a.wake <- struct{}{}:
-	default: // it will
+	default: // a refresh is already pending
 	}
 }
 
-// refresh looks at the store once, and has what is trusted published, whatever became of
-// the store.
+// refresh reloads the CA and publishes the trust bundle. It publishes even if the reload fails.
 func (a *Authority) refresh(ctx context.Context) error {
 	err := a.follow(ctx)
 	roots := a.Roots()
@@ -157,7 +154,7 @@ func (a *Authority) refresh(ctx context.Context) error {
 	return err
 }
 
-// follow brings the store's content into use.
+// reload reads the stored CA and starts using it if it has changed and is valid.
 func (a *Authority) follow(ctx context.Context) error {
 	m, err := a.load(ctx)
 	if err != nil {
@@ -175,8 +172,8 @@ func (a *Authority) follow(ctx context.Context) error {
 	return nil
 }
 
-// load reads the store. Only an authority that has never had a CA creates one: the
-// first to create it wins, the others read it.
+// load reads the store. It creates a CA only if none is stored and this process has never loaded one.
+// If replicas race to create it, the first wins and the others load that CA.
 func (a *Authority) load(ctx context.Context) (Material, error) {
 	m, err := a.cfg.Store.Load(ctx)
 	if !errors.Is(err, ErrAbsent) || a.current() != nil {
@@ -197,8 +194,8 @@ func (a *Authority) load(ctx context.Context) (Material, error) {
 	return m, nil
 }
 
-// adopt puts an issuer in use. Roots that this process has used stay trusted until they
-// expire, so that a CA that is replaced while we run cuts nobody off.
+// adopt starts signing with a new issuer. Roots that this process used earlier stay trusted until they
+// expire, so that replacing the CA does not lock out existing clients.
 func (a *Authority) adopt(is *issuer) {
 	a.mu.Lock()
 	a.issuer = is
@@ -209,7 +206,8 @@ func (a *Authority) adopt(is *issuer) {
 	a.cfg.Log.Info("CA loaded", logkey.KeyID, fmt.Sprintf("%x", is.keyID), logkey.NotAfter, is.notAfter)
 }
 
-// report tells of a fault when it becomes another, and when it is over.
+// report records the result of a refresh. It logs and calls OnFault only when the error changes or
+// clears.
 func (a *Authority) report(err error) {
 	a.mu.Lock()
 	old, has := a.fault, a.issuer != nil
@@ -224,12 +222,12 @@ func (a *Authority) report(err error) {
 	switch {
 	case err != nil:
 		if has {
-			a.cfg.Log.Error("CA cannot be followed, keeping the last good one", logkey.Error, err)
+			a.cfg.Log.Error("could not reload or publish the CA; continuing with the last known good CA", logkey.Error, err)
 		} else {
-			a.cfg.Log.Error("no usable CA, trying again", logkey.Error, err)
+			a.cfg.Log.Error("no usable CA; retrying", logkey.Error, err)
 		}
 	default:
-		a.cfg.Log.Info("CA is good again")
+		a.cfg.Log.Info("CA error resolved")
 	}
 }
 
@@ -248,49 +246,48 @@ func (a *Authority) isReady() bool {
 	}
 }
 
-// Ready is closed when the authority can sign and its root has been published. Before,
-// the listeners are not to be open.
+// Ready returns a channel that is closed once the authority can sign and its trust bundle is
+// published. Do not open the discovery listeners before then.
 func (a *Authority) Ready() <-chan struct{} { return a.ready }
 
-// Roots returns the set to verify peers against. It is empty before Ready.
+// Roots returns the trust bundle for verifying peers. It is empty until a CA is loaded.
 func (a *Authority) Roots() svid.Bundle {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.roots
 }
 
-// Changed returns a channel that is closed when the roots or the issuer next change.
-// Take it before reading what may change.
+// Changed returns a channel that is closed when the roots or the issuer next change. Call it before
+// reading them, so that no change is missed.
 func (a *Authority) Changed() <-chan struct{} {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.changed
 }
 
-// Fault returns what is wrong with the stored CA, nil if nothing. An authority with a
-// fault may still sign with its last good CA.
+// Fault returns the error from the last attempt to load and publish the CA, or nil. Despite an error,
+// the authority may still sign with its last known good CA.
 func (a *Authority) Fault() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.fault
 }
 
-// Usable returns why nothing can be signed now, nil if it can: there is no CA yet, or it
-// has expired.
+// Usable returns an error if no CA has been loaded and published yet, or if the CA has expired.
 func (a *Authority) Usable() error {
 	_, err := usable(a.current(), a.cfg.Now())
 	if fault := a.Fault(); fault != nil && (err != nil || !a.isReady()) {
 		return fault
 	}
 	if err == nil && !a.isReady() {
-		return fmt.Errorf("%w: its root is not published yet", svid.ErrUnusable)
+		return fmt.Errorf("%w: the trust bundle is not published yet", svid.ErrUnusable)
 	}
 	return err
 }
 
-// Sign issues an SVID to an identity that the caller has proved. It returns
-// svid.ErrUnusable while there is no CA or since it has expired, svid.ErrWeakKey for a
-// key that the policy does not accept, and spiffeid.ErrTrustDomain for a foreign ID.
+// Sign issues an SVID for an identity that the caller has authenticated. It returns svid.ErrUnusable
+// if the CA is missing or expired, svid.ErrWeakKey for an unsupported key, and svid.ErrTrustDomain for
+// an ID in another trust domain.
 func (a *Authority) Sign(ctx context.Context, req svid.Request) (svid.Issued, error) {
 	if err := ctx.Err(); err != nil {
 		return svid.Issued{}, err
@@ -323,7 +320,7 @@ func (a *Authority) current() *issuer {
 func usable(is *issuer, now time.Time) (*issuer, error) {
 	switch {
 	case is == nil:
-		return nil, fmt.Errorf("%w: none loaded", svid.ErrUnusable)
+		return nil, fmt.Errorf("%w: no CA is loaded", svid.ErrUnusable)
 	case !now.Before(is.notAfter):
 		return nil, fmt.Errorf("%w: %w", svid.ErrUnusable, ErrExpired)
 	}

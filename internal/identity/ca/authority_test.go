@@ -26,7 +26,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-func TestStartersThatRaceHaveOneCA(t *testing.T) {
+func TestConcurrentAuthoritiesShareOneCA(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "ca")
 	var all []*ca.Authority
 	for range 16 {
@@ -70,17 +70,17 @@ func TestCreateNeverReplaces(t *testing.T) {
 	}
 	racers.Wait()
 	if got, err := store.Load(t.Context()); err != nil || !got.Equal(first) {
-		t.Errorf("the store holds something else now, %v", err)
+		t.Errorf("the stored CA changed; error: %v", err)
 	}
 	if err := os.Remove(filepath.Join(dir, "tls.key")); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := store.Load(t.Context()); !errors.Is(err, ca.ErrMalformed) || errors.Is(err, ca.ErrAbsent) {
-		t.Errorf("half a CA: %v, want ErrMalformed", err)
+		t.Errorf("missing key file: %v, want ErrMalformed", err)
 	}
 }
 
-// bad is a stored CA that must not be used, and the error that says why.
+// bad describes an invalid stored CA and the expected error.
 type bad struct {
 	put  func(t testing.TB, dir string)
 	want error
@@ -97,7 +97,7 @@ func badCAs() map[string]bad {
 		"garbage": {func(t testing.TB, dir string) {
 			put(t, dir, ca.Material{Cert: []byte("garbage"), Key: []byte("garbage")})
 		}, ca.ErrMalformed},
-		"a certificate that is cut": {func(t testing.TB, dir string) {
+		"a truncated certificate": {func(t testing.TB, dir string) {
 			m := good(t)
 			m.Cert = m.Cert[:len(m.Cert)/2]
 			put(t, dir, m)
@@ -122,12 +122,12 @@ func badCAs() map[string]bad {
 		"a weak key": {func(t testing.TB, dir string) {
 			put(t, dir, makeCA(t, nil, newKey(t, elliptic.P224()), nil).material(t))
 		}, ca.ErrMalformed},
-		"a leaf":                 {made(func(c *x509.Certificate) { c.IsCA = false }), ca.ErrNotCA},
-		"a CA that may not sign": {made(func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageDigitalSignature }), ca.ErrNotCA},
-		"an expired CA":          {made(func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) }), ca.ErrExpired},
-		"a CA of tomorrow":       {made(func(c *x509.Certificate) { c.NotBefore = time.Now().Add(24 * time.Hour) }), ca.ErrNotYetValid},
-		"a CA for e-mail only":   {made(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageEmailProtection} }), ca.ErrUnverified},
-		"a CA of another domain": {made(func(c *x509.Certificate) { c.PermittedURIDomains = []string{"example.com"} }), ca.ErrUnverified},
+		"a leaf":                     {made(func(c *x509.Certificate) { c.IsCA = false }), ca.ErrNotCA},
+		"a CA that may not sign":     {made(func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageDigitalSignature }), ca.ErrNotCA},
+		"an expired CA":              {made(func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) }), ca.ErrExpired},
+		"a CA that is not yet valid": {made(func(c *x509.Certificate) { c.NotBefore = time.Now().Add(24 * time.Hour) }), ca.ErrNotYetValid},
+		"a CA for e-mail only":       {made(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageEmailProtection} }), ca.ErrUnverified},
+		"a CA of another domain":     {made(func(c *x509.Certificate) { c.PermittedURIDomains = []string{"example.com"} }), ca.ErrUnverified},
 		"a chain that does not link": {func(t testing.TB, dir string) {
 			m := good(t)
 			m.Cert = append(m.Cert, good(t).Cert...)
@@ -153,7 +153,7 @@ func clean(t testing.TB, dir string) {
 	}
 }
 
-func TestBadCAAtStartIsNeverUsedNorReplaced(t *testing.T) {
+func TestInvalidCAAtStartupIsNotUsedOrReplaced(t *testing.T) {
 	for name, tc := range badCAs() {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -175,14 +175,14 @@ func TestBadCAAtStartIsNeverUsedNorReplaced(t *testing.T) {
 				put(t, dir, makeCA(t, nil, newKey(t, elliptic.P256()), nil).material(t))
 				pass(time.Minute)
 				if !isReady(a) || a.Fault() != nil {
-					t.Errorf("not ready a minute after it was mended: %v", a.Fault())
+					t.Errorf("not ready a minute after the CA was fixed: %v", a.Fault())
 				}
 			})
 		})
 	}
 }
 
-func TestBadCAWhileRunningLeavesTheLastGood(t *testing.T) {
+func TestInvalidCAAtRuntimeKeepsLastKnownGood(t *testing.T) {
 	cases := badCAs()
 	cases["nothing"] = bad{func(testing.TB, string) {}, ca.ErrAbsent}
 	for name, tc := range cases {
@@ -213,7 +213,7 @@ func TestBadCAWhileRunningLeavesTheLastGood(t *testing.T) {
 	}
 }
 
-func TestACAThatIsReplacedCutsNobodyOff(t *testing.T) {
+func TestReplacedCAStaysTrusted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		base := t.TempDir()
 		dir, bundle := filepath.Join(base, "ca"), filepath.Join(base, "trust-bundle", "ca.crt")
@@ -236,10 +236,10 @@ func TestACAThatIsReplacedCutsNobodyOff(t *testing.T) {
 		}
 		leaf, _ := issue(t, a, svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P256()).Public()})
 		if err := leaf.CheckSignatureFrom(next.cert); err != nil {
-			t.Errorf("signed by another: %v", err)
+			t.Errorf("the SVID is not signed by the new CA: %v", err)
 		}
 		if strings.Contains(log.String(), "PRIVATE KEY") {
-			t.Error("a key in the log")
+			t.Error("the log contains a private key")
 		}
 	})
 }
@@ -259,11 +259,11 @@ func TestAcceptedCAs(t *testing.T) {
 		ca    *authority
 		chain int
 	}{
-		"P-256":             {bare, 1},
-		"Ed25519":           {makeCA(t, nil, ed, nil), 1},
-		"RSA 2048":          {makeCA(t, nil, rsaKey, nil), 1},
-		"an intermediate":   {makeCA(t, root, newKey(t, elliptic.P256()), nil), 2},
-		"of our own domain": {makeCA(t, nil, newKey(t, elliptic.P256()), func(c *x509.Certificate) { c.PermittedURIDomains = []string{"cluster.local"} }), 1},
+		"P-256":                           {bare, 1},
+		"Ed25519":                         {makeCA(t, nil, ed, nil), 1},
+		"RSA 2048":                        {makeCA(t, nil, rsaKey, nil), 1},
+		"an intermediate":                 {makeCA(t, root, newKey(t, elliptic.P256()), nil), 2},
+		"constrained to the trust domain": {makeCA(t, nil, newKey(t, elliptic.P256()), func(c *x509.Certificate) { c.PermittedURIDomains = []string{"cluster.local"} }), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "ca")
@@ -345,7 +345,7 @@ func TestExpiryIsComputedAtScrape(t *testing.T) {
 	})
 }
 
-// Whatever bytes are in the Secret: an error, or a CA that signs.
+// FuzzStoredCA checks that any stored content yields either an error or a CA that can sign.
 func FuzzStoredCA(f *testing.F) {
 	good := makeCA(f, nil, newKey(f, elliptic.P256()), func(c *x509.Certificate) { c.URIs = []*url.URL{} }).material(f)
 	f.Add(good.Cert, good.Key)
@@ -364,7 +364,7 @@ func FuzzStoredCA(f *testing.F) {
 	})
 }
 
-func TestAFaultIsToldOnceAndThatItIsMended(t *testing.T) {
+func TestOnFaultReportsErrorAndRecoveryOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "ca")
 		var mu sync.Mutex
@@ -383,18 +383,18 @@ func TestAFaultIsToldOnceAndThatItIsMended(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, "tls.key"), text, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			pass(time.Minute) // many looks
+			pass(time.Minute) // spans many polls
 			synctest.Wait()
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		if len(told) != 2 || !errors.Is(told[0], ca.ErrMalformed) || told[1] != nil {
-			t.Errorf("told %v, want one fault and that it is over", told)
+			t.Errorf("OnFault received %v, want ErrMalformed and then nil", told)
 		}
 	})
 }
 
-func TestATrustBundleIsWrittenWhereItIsNotAndOnlyThere(t *testing.T) {
+func TestTrustBundleFileIsWrittenOnlyWhenNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		base := t.TempDir()
 		bundle := filepath.Join(base, "trust-bundle", "ca.crt")
@@ -405,14 +405,14 @@ func TestATrustBundleIsWrittenWhereItIsNotAndOnlyThere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		again, _ := start(t, cfg) // a restart: nothing is to be written, so no room is needed
+		again, _ := start(t, cfg) // a restart must not write, so that it works on a full disk
 		waitReady(t, again)
 		pass(time.Minute)
 		synctest.Wait()
 		if now, err := os.Stat(bundle); err != nil || !os.SameFile(first, now) {
-			t.Errorf("it was written again, %v", err)
+			t.Errorf("the unchanged bundle was rewritten; error: %v", err)
 		}
-		for _, dir := range []string{cfg.Store.(ca.FileStore).Dir, filepath.Dir(bundle)} { // the CA as well
+		for _, dir := range []string{cfg.Store.(ca.FileStore).Dir, filepath.Dir(bundle)} { // publishing must work even without the stored CA
 			if err := os.RemoveAll(dir); err != nil {
 				t.Fatal(err)
 			}

@@ -9,13 +9,13 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// Derive is a key of 32 bytes for a purpose, from the key that signs now: the same in every
-// replica that has the same CA, and another for each purpose. It says nothing of the CA's
-// key. svid.ErrUnusable while there is no CA.
+// Derive derives a 32-byte key from the current CA key and purpose using HKDF. Replicas with the same
+// CA get the same key, and each purpose gets a different one. The result does not reveal the CA key.
+// It returns svid.ErrUnusable if no CA is loaded.
 func (a *Authority) Derive(purpose string) ([]byte, error) {
 	is := a.current()
 	if is == nil {
-		return nil, fmt.Errorf("derive a key: %w: none loaded", svid.ErrUnusable)
+		return nil, fmt.Errorf("derive a key: %w: no CA is loaded", svid.ErrUnusable)
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(is.key)
 	if err != nil {

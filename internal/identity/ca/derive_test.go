@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-func TestAKeyIsDerivedFromTheCAAndThePurposeAndNothingElse(t *testing.T) {
+func TestDerivedKeyDependsOnlyOnCAAndPurpose(t *testing.T) {
 	none, err := ca.New(ca.Config{Store: fixed{}, TrustDomain: domain(t)})
 	if err != nil {
 		t.Fatal(err)

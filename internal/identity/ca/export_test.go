@@ -2,5 +2,5 @@ package ca
 
 import "context"
 
-// Refresh is one look at the store, for the fuzzer.
+// Refresh exposes a single synchronous refresh to the fuzz test.
 func (a *Authority) Refresh(ctx context.Context) error { return a.refresh(ctx) }

@@ -15,20 +15,20 @@ import (
 	"aether.io/aether/internal/process/atomicfile"
 )
 
-// The names in a CA's directory are those of its Secret's keys.
+// The file names match the keys of the CA Secret.
 const (
 	certFile = "tls.crt"
 	keyFile  = "tls.key"
 	maxFile  = 1 << 20
 )
 
-// FileStore keeps the CA in a directory of its own. The directory appears as one, with
-// both files in it, by a rename: of starters that race exactly one creates it.
+// FileStore stores the CA in a dedicated directory. The directory and both files appear in one atomic
+// rename, so only one of several racing processes can create the CA.
 type FileStore struct {
 	Dir string
 }
 
-// Load reads both files. A key that others than its owner may read is ErrExposed.
+// Load reads the certificate and key. It returns ErrExposed if other users can access the key file.
 func (s FileStore) Load(context.Context) (Material, error) {
 	cert, errCert := readFile(filepath.Join(s.Dir, certFile), 0)
 	key, errKey := readFile(filepath.Join(s.Dir, keyFile), 0o077)
@@ -36,7 +36,7 @@ func (s FileStore) Load(context.Context) (Material, error) {
 	switch {
 	case certGone && keyGone:
 		return Material{}, fmt.Errorf("%s: %w", s.Dir, ErrAbsent)
-	case certGone || keyGone: // never a reason to make another CA
+	case certGone || keyGone: // not ErrAbsent, because an incomplete CA must not be replaced
 		return Material{}, fmt.Errorf("%w: %w", ErrMalformed, errors.Join(errCert, errKey))
 	case errCert != nil || errKey != nil:
 		return Material{}, errors.Join(errCert, errKey)
@@ -44,20 +44,20 @@ func (s FileStore) Load(context.Context) (Material, error) {
 	return Material{Cert: cert, Key: key}, nil
 }
 
-// Create makes the directory, mode 0700, with both files, mode 0600.
+// Create creates the directory with mode 0700 and both files with mode 0600.
 func (s FileStore) Create(_ context.Context, m Material) (err error) {
 	parent := filepath.Dir(filepath.Clean(s.Dir))
 	tmp, err := os.MkdirTemp(parent, "."+filepath.Base(s.Dir)+".*") // mode 0700
 	if err != nil {
 		return fmt.Errorf("create CA: %w", err)
 	}
-	defer func() { _ = os.RemoveAll(tmp) }() // there is nothing to remove after the rename
+	defer func() { _ = os.RemoveAll(tmp) }() // no-op after a successful rename
 	for name, data := range map[string][]byte{certFile: m.Cert, keyFile: m.Key} {
 		if err := atomicfile.Write(filepath.Join(tmp, name), data, 0o600); err != nil {
 			return fmt.Errorf("create CA: %w", err)
 		}
 	}
-	// A directory can replace an empty directory and nothing else.
+	// The rename cannot overwrite a file or a non-empty directory.
 	err = os.Rename(tmp, s.Dir)
 	switch {
 	case errors.Is(err, fs.ErrExist), errors.Is(err, syscall.ENOTEMPTY), errors.Is(err, syscall.ENOTDIR):
@@ -68,8 +68,8 @@ func (s FileStore) Create(_ context.Context, m Material) (err error) {
 	return atomicfile.SyncDir(parent)
 }
 
-// readFile reads a regular file of at most 1 MiB of which no mode bit of forbid is set.
-// The mode is that of the file that was opened, so it cannot change in between.
+// readFile reads a regular file of at most 1 MiB, and fails if any mode bit in forbid is set. It
+// checks the open file, so the file cannot be swapped between the check and the read.
 func readFile(path string, forbid fs.FileMode) ([]byte, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -81,20 +81,20 @@ func readFile(path string, forbid fs.FileMode) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular() || info.Size() > maxFile:
-		return nil, fmt.Errorf("%w: %s is no file of at most %d bytes", ErrMalformed, path, maxFile)
+		return nil, fmt.Errorf("%w: %s must be a regular file of at most %d bytes", ErrMalformed, path, maxFile)
 	case info.Mode().Perm()&forbid != 0:
 		return nil, fmt.Errorf("%w: %s has mode %#o", ErrExposed, path, info.Mode().Perm())
 	}
 	return io.ReadAll(io.LimitReader(f, maxFile))
 }
 
-// BundleFile publishes the trust bundle as a PEM file, mode 0644, replaced as one.
+// BundleFile publishes the trust bundle by atomically replacing a PEM file with mode 0644.
 type BundleFile struct {
 	Path string
 }
 
-// Publish implements Publisher. A file that has the bundle already is left alone, so that a
-// disk that is full stops nobody whose bundle has not changed.
+// Publish implements Publisher. It skips the write if the file is up to date, so that an unchanged
+// bundle causes no error on a full disk.
 func (f BundleFile) Publish(_ context.Context, b svid.Bundle) error {
 	if now, err := readFile(f.Path, 0o022); err == nil && bytes.Equal(now, b.PEM()) {
 		return nil

@@ -46,7 +46,7 @@ func account(t testing.TB, namespace, name string) svid.ID {
 
 func controller(t testing.TB) svid.ID { return account(t, "aether-system", "aether-controller") }
 
-// authority is a hand-made CA, as an operator or an adversary has one.
+// authority is a CA created outside the package under test.
 type authority struct {
 	cert   *x509.Certificate
 	key    crypto.Signer
@@ -62,7 +62,7 @@ func newKey(t testing.TB, c elliptic.Curve) crypto.Signer {
 	return key
 }
 
-// makeCA signs a CA by parent, or by itself if that is nil.
+// makeCA creates a CA signed by parent, or a self-signed one if parent is nil.
 func makeCA(t testing.TB, parent *authority, key crypto.Signer, change func(*x509.Certificate)) *authority {
 	t.Helper()
 	tmpl := &x509.Certificate{
@@ -81,7 +81,7 @@ func makeCA(t testing.TB, parent *authority, key crypto.Signer, change func(*x50
 	return a
 }
 
-// sign issues tmpl for pub by a's parent, or by a itself where it has none.
+// sign issues tmpl for pub, signed by a's parent or, if it has none, by a.
 func sign(t testing.TB, tmpl *x509.Certificate, a *authority, pub crypto.PublicKey) *x509.Certificate {
 	t.Helper()
 	by, signer := tmpl, a.key
@@ -99,7 +99,7 @@ func sign(t testing.TB, tmpl *x509.Certificate, a *authority, pub crypto.PublicK
 	return cert
 }
 
-// material is the CA as stored: its certificate, those above it, and its key.
+// material returns the CA's certificate chain and key in stored form.
 func (a *authority) material(t testing.TB) ca.Material {
 	t.Helper()
 	var m ca.Material
@@ -114,7 +114,7 @@ func (a *authority) material(t testing.TB) ca.Material {
 	return m
 }
 
-// put replaces the files of a store, as an operator does.
+// put overwrites the files of a FileStore, as an operator would.
 func put(t testing.TB, dir string, m ca.Material) {
 	t.Helper()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -127,7 +127,7 @@ func put(t testing.TB, dir string, m ca.Material) {
 	}
 }
 
-// logs collects what is logged.
+// logs is a log buffer that is safe for concurrent use.
 type logs struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -199,11 +199,11 @@ func issue(t testing.TB, a *ca.Authority, req svid.Request) (*x509.Certificate, 
 	return leaf, out
 }
 
-// fixed is a store of one content.
+// fixed is a read-only Store.
 type fixed struct{ m ca.Material }
 
 func (f fixed) Load(context.Context) (ca.Material, error) { return f.m, nil }
 func (f fixed) Create(context.Context, ca.Material) error { return ca.ErrExists }
 
-// pass lets time go by in a synctest bubble.
+// advance advances the fake clock of a synctest bubble.
 func pass(d time.Duration) { <-time.After(d) }

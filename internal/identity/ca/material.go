@@ -23,39 +23,39 @@ import (
 
 // Errors that a store returns.
 var (
-	// ErrAbsent is returned by Load where no CA has been created.
-	ErrAbsent = errors.New("CA absent")
-	// ErrExists is returned by Create where somebody was first.
-	ErrExists = errors.New("CA exists already")
+	// ErrAbsent is returned by Load if no CA is stored.
+	ErrAbsent = errors.New("CA not found")
+	// ErrExists is returned by Create if a CA is already stored.
+	ErrExists = errors.New("CA already exists")
 )
 
-// What can be wrong with a CA that was loaded.
+// Errors for an invalid stored CA.
 var (
 	ErrMalformed   = errors.New("CA does not parse")
-	ErrKeyMismatch = errors.New("CA key does not belong to the certificate")
-	ErrNotCA       = errors.New("certificate is no CA")
+	ErrKeyMismatch = errors.New("CA key does not match the certificate")
+	ErrNotCA       = errors.New("certificate is not a CA certificate")
 	ErrExpired     = errors.New("CA has expired")
 	ErrNotYetValid = errors.New("CA is not valid yet")
-	ErrUnverified  = errors.New("CA issues nothing that verifies")
-	ErrExposed     = errors.New("CA key may be read by others")
+	ErrUnverified  = errors.New("certificates issued by the CA fail verification")
+	ErrExposed     = errors.New("CA key is accessible to other users")
 )
 
-// Store keeps the CA where every replica finds it.
+// Store persists the CA and shares it between controller replicas.
 type Store interface {
 	// Load returns the material, or ErrAbsent.
 	Load(ctx context.Context) (Material, error)
-	// Create stores the material as one, or changes nothing and returns ErrExists.
+	// Create stores the material atomically. If a CA exists, it changes nothing and returns ErrExists.
 	Create(ctx context.Context, m Material) error
 }
 
-// Material is a CA as it is stored: the keys tls.crt and tls.key of its Secret. It
-// does not print.
+// Material is the stored form of a CA: the tls.crt and tls.key values of its Secret. It is redacted
+// when printed, logged or encoded.
 type Material struct {
 	Cert []byte // PEM: the issuing certificate, then its chain; the last is the root
 	Key  []byte // PEM
 }
 
-// Equal reports whether both are the same bytes.
+// Equal reports whether m and o contain the same bytes.
 func (m Material) Equal(o Material) bool {
 	return bytes.Equal(m.Cert, o.Cert) && bytes.Equal(m.Key, o.Key)
 }
@@ -63,24 +63,24 @@ func (m Material) Equal(o Material) bool {
 // Format writes "REDACTED" for every verb.
 func (m Material) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("REDACTED")) }
 
-// MarshalText gives "REDACTED".
+// MarshalText returns "REDACTED".
 func (m Material) MarshalText() ([]byte, error) { return []byte("REDACTED"), nil }
 
-// LogValue is "REDACTED".
+// LogValue returns "REDACTED".
 func (m Material) LogValue() slog.Value { return slog.StringValue("REDACTED") }
 
-// issuer is a CA that has been found good. It is immutable.
+// issuer is a parsed and validated CA. It is immutable.
 type issuer struct {
 	chain    []*x509.Certificate // the issuing certificate first, the root last
 	key      crypto.Signer
 	keyID    []byte
-	notAfter time.Time // the earliest of the chain
+	notAfter time.Time // earliest expiry in the chain
 }
 
 func (i *issuer) root() *x509.Certificate { return i.chain[len(i.chain)-1] }
 
-// parse judges material at a time. A good one is able to issue what both sides of the
-// discovery channel will verify; that is tried, not concluded.
+// parse parses a CA and validates it as of now. Validation includes issuing and verifying a test
+// certificate.
 func parse(m Material, td svid.TrustDomain, now time.Time) (*issuer, error) {
 	chain, err := parseChain(m.Cert)
 	if err != nil {
@@ -104,7 +104,7 @@ func parse(m Material, td svid.TrustDomain, now time.Time) (*issuer, error) {
 		case now.After(c.NotAfter):
 			return nil, fmt.Errorf("%w: %s at %s", ErrExpired, c.Subject, c.NotAfter)
 		case now.Before(c.NotBefore):
-			return nil, fmt.Errorf("%w: %s before %s", ErrNotYetValid, c.Subject, c.NotBefore)
+			return nil, fmt.Errorf("%w: %s becomes valid at %s", ErrNotYetValid, c.Subject, c.NotBefore)
 		case c.NotAfter.Before(is.notAfter):
 			is.notAfter = c.NotAfter
 		}
@@ -120,7 +120,7 @@ func parse(m Material, td svid.TrustDomain, now time.Time) (*issuer, error) {
 	return is, nil
 }
 
-// intermediates are the certificates between a leaf and the root.
+// intermediates returns the certificates between a leaf and the root.
 func (i *issuer) intermediates() *x509.CertPool {
 	pool := x509.NewCertPool()
 	for _, c := range i.chain[:len(i.chain)-1] {
@@ -129,8 +129,8 @@ func (i *issuer) intermediates() *x509.CertPool {
 	return pool
 }
 
-// probe issues a leaf that nobody will see and verifies it as servers and clients do.
-// It finds broken chains, path lengths, name constraints and extended key usages.
+// probe issues a throwaway certificate and verifies it for both server and client use. This detects
+// broken chains and incompatible path lengths, name constraints or extended key usages.
 func (i *issuer) probe(td svid.TrustDomain, now time.Time) error {
 	id, err := svid.ForServiceAccount(td, "probe", "probe")
 	if err != nil {
@@ -138,7 +138,7 @@ func (i *issuer) probe(td svid.TrustDomain, now time.Time) error {
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return fmt.Errorf("make probe key: %w", err)
+		return fmt.Errorf("generate probe key: %w", err)
 	}
 	leaf, err := i.sign(svid.Request{ID: id, PublicKey: key.Public()}, time.Minute, now)
 	if err != nil {
@@ -160,7 +160,7 @@ func parseChain(text []byte) ([]*x509.Certificate, error) {
 	var chain []*x509.Certificate
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
-			return nil, fmt.Errorf("%w: block %q among the certificates", ErrMalformed, block.Type)
+			return nil, fmt.Errorf("%w: unexpected PEM block %q in the certificate chain", ErrMalformed, block.Type)
 		}
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
@@ -174,8 +174,8 @@ func parseChain(text []byte) ([]*x509.Certificate, error) {
 	return chain, nil
 }
 
-// parseKey reads the first private key: PKCS#8, SEC 1 or PKCS#1. Its errors say nothing
-// of the key's content.
+// parseKey parses the first PKCS#8, SEC 1 or PKCS#1 private key. Its errors never contain key
+// material.
 func parseKey(text []byte) (crypto.Signer, error) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		var key any
@@ -192,18 +192,18 @@ func parseKey(text []byte) (crypto.Signer, error) {
 		}
 		signer, ok := key.(crypto.Signer)
 		if err != nil || !ok {
-			return nil, fmt.Errorf("%w: block %q holds no key that we can use", ErrMalformed, block.Type)
+			return nil, fmt.Errorf("%w: PEM block %q does not contain a supported private key", ErrMalformed, block.Type)
 		}
 		return signer, nil
 	}
 	return nil, fmt.Errorf("%w: no private key", ErrMalformed)
 }
 
-// create makes a new self-signed CA with a P-256 key.
+// create generates a self-signed CA with a P-256 key.
 func create(td svid.TrustDomain, lifetime time.Duration, now time.Time) (Material, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Material{}, fmt.Errorf("make CA key: %w", err)
+		return Material{}, fmt.Errorf("generate CA key: %w", err)
 	}
 	id, err := keyID(key.Public())
 	if err != nil {
@@ -212,7 +212,7 @@ func create(td svid.TrustDomain, lifetime time.Duration, now time.Time) (Materia
 	serial := newSerial()
 	tmpl := &x509.Certificate{
 		SerialNumber: serial,
-		// Roots of one product have one name; the number keeps their subjects apart.
+		// All generated CAs share a common name, so the serial number makes the subject unique.
 		Subject:               pkix.Name{CommonName: "Aether discovery CA", SerialNumber: serial.Text(16)},
 		NotBefore:             now.Add(-backdate),
 		NotAfter:              now.Add(lifetime),
@@ -237,7 +237,7 @@ func create(td svid.TrustDomain, lifetime time.Duration, now time.Time) (Materia
 	}, nil
 }
 
-// newSerial is 128 random bits, and not zero.
+// newSerial returns a random, nonzero 128-bit serial number.
 func newSerial() *big.Int {
 	var b [16]byte
 	for {
@@ -248,8 +248,8 @@ func newSerial() *big.Int {
 	}
 }
 
-// keyID is a key identifier: the leftmost 160 bits of the SHA-256 of the
-// SubjectPublicKeyInfo. RFC 5280 section 4.2.1.2 leaves the method open.
+// keyID returns the leftmost 160 bits of the SHA-256 hash of the SubjectPublicKeyInfo. RFC 5280
+// section 4.2.1.2 does not mandate a method.
 func keyID(pub crypto.PublicKey) ([]byte, error) {
 	spki, err := x509.MarshalPKIXPublicKey(pub)
 	if err != nil {

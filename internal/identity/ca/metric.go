@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// expiry computes at each scrape how many seconds remain: a gauge that is set only when
-// something happens would stand still while the certificate runs out.
+// expiry is a collector that computes remaining certificate lifetimes at scrape time. A gauge set on
+// each change would not count down between changes.
 type expiry struct {
 	a                       *Authority
 	ca, root, server, fault *prometheus.Desc
@@ -25,11 +25,11 @@ func (a *Authority) register() error {
 		ca: prometheus.NewDesc("coxswain_discovery_ca_expiry_seconds",
 			"Seconds until the CA in use expires.", nil, nil),
 		root: prometheus.NewDesc("coxswain_discovery_root_expiry_seconds",
-			"Seconds until a root of the trust bundle expires.", []string{"fingerprint"}, nil),
+			"Seconds until each CA certificate in the trust bundle expires.", []string{"fingerprint"}, nil),
 		server: prometheus.NewDesc("coxswain_discovery_server_certificate_expiry_seconds",
-			"Seconds until the first of the server certificates in use expires.", nil, nil),
+			"Seconds until the earliest expiry among the server certificates in use.", nil, nil),
 		fault: prometheus.NewDesc("coxswain_discovery_ca_fault",
-			"1 while the stored CA cannot be used or published, else 0.", nil, nil),
+			"1 if the stored CA cannot be used or its trust bundle cannot be published, otherwise 0.", nil, nil),
 	}
 	for _, c := range []prometheus.Collector{a.issues, e} {
 		if err := a.cfg.Registerer.Register(c); err != nil {

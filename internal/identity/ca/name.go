@@ -11,21 +11,21 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// Named is a server certificate for a DNS name, for callers who know servers by name and not by
-// SPIFFE ID, as API servers do. It is made in the process and kept in memory, and has no ID:
-// on the discovery channel it is nobody's.
+// Named provides an in-memory server certificate for a DNS name, for clients that verify hostnames,
+// such as the API server. The certificate has no SPIFFE ID, so it cannot authenticate on the discovery
+// channel.
 type Named struct {
 	a    *Authority
 	name string
 	held serverCertificate
 }
 
-// Named makes no certificate before one is asked for.
+// Named returns a certificate source for dnsName. The certificate is issued on first use.
 func (a *Authority) Named(dnsName string) *Named { return &Named{a: a, name: dnsName} }
 
-// Certificate is the one to serve now: the last one until half of its life, or until there is
-// another issuer. One that cannot be renewed is served until it expires. An error wraps
-// svid.ErrUnusable while there is no CA, and ErrUnverified if the CA may not issue for the name.
+// Certificate returns the current certificate, renewing it at half of its lifetime or when the issuer
+// changes. If renewal fails, the old certificate is returned until it expires. The error wraps
+// svid.ErrUnusable if there is no CA, or ErrUnverified if the CA may not issue for the name.
 func (n *Named) Certificate() (*tls.Certificate, error) {
 	n.held.mu.Lock()
 	defer n.held.mu.Unlock()
@@ -38,14 +38,14 @@ func (n *Named) Certificate() (*tls.Certificate, error) {
 	})
 }
 
-// Roots is what to verify the certificate with: those of its issuer, and those that were before.
+// Roots returns the CA certificates that clients should trust, including those of earlier issuers.
 func (n *Named) Roots() svid.Bundle { return n.a.Roots() }
 
-// Changed is closed when the roots or the issuer next change.
+// Changed returns a channel that is closed when the roots or the issuer next change.
 func (n *Named) Changed() <-chan struct{} { return n.a.Changed() }
 
-// named issues a certificate for a DNS name, and verifies it as its callers will: an authority
-// that somebody else made may be constrained to other names.
+// issueDNS issues a certificate for a DNS name. It verifies the result, because an external CA may
+// have name constraints that exclude the name.
 func (i *issuer) named(name string, ttl time.Duration, now time.Time) (*tls.Certificate, error) {
 	return serverCertificateFor(i, name, now, func(is *issuer, key crypto.PublicKey) (*x509.Certificate, error) {
 		leaf, err := is.create(&x509.Certificate{DNSNames: []string{name}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, key, ttl, now)

@@ -17,7 +17,7 @@ import (
 
 const webhookHost = "aether-controller-webhook.aether-system.svc"
 
-func TestACertificateForAName(t *testing.T) {
+func TestDNSCertificateIsIssuedAndRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "ca")
 		a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: dir}, Lifetime: 48 * time.Hour, SVIDTTL: 24 * time.Hour})
@@ -34,40 +34,41 @@ func TestACertificateForAName(t *testing.T) {
 		if err := verify(first.Leaf, x509.ExtKeyUsageServerAuth); err != nil {
 			t.Error(err)
 		}
-		// It is nobody on the discovery channel: it has no ID, and is no client's.
+		// The certificate must be unusable on the discovery channel: no SPIFFE ID and no clientAuth
+		// usage.
 		if err := verify(first.Leaf, x509.ExtKeyUsageClientAuth); err == nil {
-			t.Error("a client can use it")
+			t.Error("the certificate is valid for client authentication")
 		}
 		if id, err := svid.PeerFromCertificate(domain(t), first.Leaf); err == nil {
-			t.Errorf("it has the ID %s", id)
+			t.Errorf("the certificate has identity %s, want none", id)
 		}
 		pass(12*time.Hour - 2*time.Second)
 		if again, err := n.Certificate(); err != nil || again != first {
-			t.Errorf("before half of its life it is another, %v", err)
+			t.Errorf("renewed before half of the lifetime; error: %v", err)
 		}
 		pass(2 * time.Second)
 		second, err := n.Certificate()
 		if err != nil || second == first {
-			t.Fatalf("at half of its life it is the same, %v", err)
+			t.Fatalf("not renewed at half of the lifetime; error: %v", err)
 		}
 		changed := n.Changed()
 		put(t, dir, makeCA(t, nil, newKey(t, elliptic.P256()), nil).material(t))
 		<-changed
 		third, err := n.Certificate()
 		if err != nil || third == second {
-			t.Fatalf("after the CA changed it is the same, %v", err)
+			t.Fatalf("not renewed after the CA changed; error: %v", err)
 		}
 		for _, leaf := range []*x509.Certificate{second.Leaf, third.Leaf} {
 			if err := verify(leaf, x509.ExtKeyUsageServerAuth); err != nil {
-				t.Errorf("by the roots that are said now: %v", err)
+				t.Errorf("verify against the current roots: %v", err)
 			}
 		}
 	})
 }
 
-// An authority that may issue SVIDs and no names gives an error, and no certificate that every
-// API server would refuse.
-func TestAnAuthorityThatMayIssueNoNames(t *testing.T) {
+// If the CA's name constraints exclude the DNS name, issuing must fail instead of returning a
+// certificate that API servers would reject.
+func TestDNSCertificateRespectsNameConstraints(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "ca")
 	put(t, dir, makeCA(t, nil, newKey(t, elliptic.P256()), func(c *x509.Certificate) {
 		c.PermittedDNSDomains, c.PermittedDNSDomainsCritical = []string{"example.com"}, true

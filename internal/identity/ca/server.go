@@ -15,17 +15,17 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// serverCertificate is the controller's own certificate for one ID or name. It is picked for
-// each handshake and replaced at half of its life or when the issuer changes.
+// serverCertificate caches the controller's certificate for one SPIFFE ID or DNS name. It is checked
+// on each handshake and renewed at half of its lifetime or when the issuer changes.
 type serverCertificate struct {
-	mu      sync.Mutex // held while issuing, so that one handshake issues for all
+	mu      sync.Mutex // held while issuing, so that concurrent handshakes share one new certificate
 	cert    *tls.Certificate
 	by      *issuer
 	renewAt time.Time
 }
 
-// ServerTLS is the configuration of the listener that authenticates only itself, as id.
-// TLS 1.3 only; it offers HTTP/2, which gRPC then insists on.
+// ServerTLS returns a TLS 1.3 configuration that authenticates the server as id and requests no client
+// certificate. It offers HTTP/2 through ALPN, as gRPC requires.
 func (a *Authority) ServerTLS(id svid.ID) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -34,17 +34,17 @@ func (a *Authority) ServerTLS(id svid.ID) *tls.Config {
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			return a.serverCertificate(id)
 		},
-		// A resumed session would outlive the certificates and roots it was made with.
+		// A resumed session could outlive the certificates and roots that established it.
 		SessionTicketsDisabled: true,
 	}
 }
 
-// MutualTLS is ServerTLS for the listener that demands an SVID of our trust domain from
-// its clients. Roots are those of the moment of the handshake.
+// MutualTLS is like ServerTLS but also requires a client SVID from the authority's trust domain. Each
+// handshake uses the current trust bundle.
 func (a *Authority) MutualTLS(id svid.ID) *tls.Config {
 	conf := a.ServerTLS(id)
 	conf.ClientAuth = tls.RequireAndVerifyClientCert
-	conf.ClientCAs = x509.NewCertPool() // without GetConfigForClient: nobody
+	conf.ClientCAs = x509.NewCertPool() // reject all clients if GetConfigForClient is bypassed
 	conf.VerifyConnection = func(cs tls.ConnectionState) error {
 		_, err := svid.PeerFromCertificate(a.cfg.TrustDomain, cs.PeerCertificates[0])
 		return err
@@ -58,12 +58,12 @@ func (a *Authority) MutualTLS(id svid.ID) *tls.Config {
 	return conf
 }
 
-// serverIssuer signs server certificates. During a rotation it will stay with the old
-// issuer for longer than Sign does.
+// serverIssuer returns the issuer for server certificates, which is the same as for SVIDs. It is a
+// separate method because a staged CA rotation must switch server certificates last.
 func (a *Authority) serverIssuer() *issuer { return a.current() }
 
-// serverCertificate returns the certificate to serve now. An old one that cannot be
-// renewed is served until it expires.
+// serverCertificate returns the current certificate for id. If renewal fails, it returns the old
+// certificate until that expires.
 func (a *Authority) serverCertificate(id svid.ID) (*tls.Certificate, error) {
 	a.mu.Lock()
 	s := a.servers[id]
@@ -84,7 +84,7 @@ func (a *Authority) serverCertificate(id svid.ID) (*tls.Certificate, error) {
 	})
 }
 
-// get is the certificate to serve, issued anew if need be. The caller holds mu.
+// get returns the cached certificate, renewing it if necessary. The caller must hold mu.
 func (s *serverCertificate) get(by *issuer, now time.Time, issue func(*issuer, time.Time) (*tls.Certificate, error)) (*tls.Certificate, error) {
 	if s.cert != nil && s.by == by && now.Before(s.renewAt) {
 		return s.cert, nil
@@ -106,7 +106,7 @@ func newServerCertificate(by *issuer, id svid.ID, ttl time.Duration, now time.Ti
 	})
 }
 
-// serverCertificateFor makes a key and has a certificate of it issued, for whoever errors are to name.
+// serverCertificateFor generates a key and calls issue to certify it. name is used only in errors.
 func serverCertificateFor(by *issuer, who string, now time.Time, issue func(*issuer, crypto.PublicKey) (*x509.Certificate, error)) (*tls.Certificate, error) {
 	is, err := usable(by, now)
 	if err != nil {
@@ -114,7 +114,7 @@ func serverCertificateFor(by *issuer, who string, now time.Time, issue func(*iss
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make server key: %w", err)
+		return nil, fmt.Errorf("generate server key: %w", err)
 	}
 	leaf, err := issue(is, key.Public())
 	if err != nil {
@@ -123,8 +123,8 @@ func serverCertificateFor(by *issuer, who string, now time.Time, issue func(*iss
 	return &tls.Certificate{Certificate: is.issued(leaf).Chain, PrivateKey: key, Leaf: leaf}, nil
 }
 
-// serverNotAfter is when the first of the server certificates in use expires; zero if
-// none has been served.
+// serverNotAfter returns the earliest expiry among the server certificates in use, or the zero time if
+// none has been issued.
 func (a *Authority) serverNotAfter() time.Time {
 	a.mu.Lock()
 	servers := make([]*serverCertificate, 0, len(a.servers))

@@ -50,7 +50,7 @@ func TestServerCertificateIsRenewedAtHalfLife(t *testing.T) {
 		if second == first || !second.Leaf.NotAfter.After(first.Leaf.NotAfter) {
 			t.Error("not renewed at half of its life")
 		}
-		// The CA's own end is near: certificates end with it, and then there are none.
+		// Certificates expire no later than the CA, and none is issued after the CA expires.
 		pass(36*time.Hour - time.Minute)
 		last := get(bootstrap)
 		if want := a.Roots().Certificates()[0].NotAfter; !last.Leaf.NotAfter.Equal(want) {
@@ -58,15 +58,15 @@ func TestServerCertificateIsRenewedAtHalfLife(t *testing.T) {
 		}
 		pass(2 * time.Minute)
 		if _, err := bootstrap.GetCertificate(nil); !errors.Is(err, svid.ErrUnusable) {
-			t.Errorf("after the CA's end: %v, want ErrUnusable", err)
+			t.Errorf("after the CA expired: %v, want ErrUnusable", err)
 		}
 		if _, err := a.Sign(t.Context(), svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P256()).Public()}); !errors.Is(err, svid.ErrUnusable) {
-			t.Errorf("sign after the CA's end: %v, want ErrUnusable", err)
+			t.Errorf("Sign after the CA expired: %v, want ErrUnusable", err)
 		}
 	})
 }
 
-func TestServerCertificateFollowsItsCA(t *testing.T) {
+func TestServerCertificateIsRenewedWhenCAChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "ca")
 		a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: dir}})
@@ -85,8 +85,7 @@ func TestServerCertificateFollowsItsCA(t *testing.T) {
 	})
 }
 
-// handshake lets a client meet a server and exchanges a byte each way, so that a refusal by
-// either side is seen.
+// handshake performs a TLS handshake and echoes one byte, to detect a rejection by either side.
 func handshake(t testing.TB, server, client *tls.Config) error {
 	t.Helper()
 	lis, err := net.Listen("tcp", "127.0.0.1:0")
@@ -157,7 +156,7 @@ func TestHandshakes(t *testing.T) {
 	proxy := svid.Request{ID: account(t, "aether-system", "coxswain-shared-proxy"), PublicKey: key.Public()}
 	leaf, good := issue(t, a, proxy)
 	_, foreignSVID := issue(t, foreign, proxy)
-	// forged is a leaf by our own CA's key, which only the CA itself could make.
+	// forged signs a custom leaf directly with the trusted CA's key, bypassing the checks in Sign.
 	forged := func(change func(*x509.Certificate)) []byte {
 		tmpl := &x509.Certificate{
 			SerialNumber: big.NewInt(7), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
@@ -168,7 +167,7 @@ func TestHandshakes(t *testing.T) {
 		change(tmpl)
 		return sign(t, tmpl, &authority{parent: ours}, key.Public()).Raw
 	}
-	// A leaf that plays CA: signed by the key of a valid SVID.
+	// Misuse a valid SVID as a CA to sign a certificate with the controller's ID.
 	usurper := &authority{cert: leaf, key: key}
 	usurped := sign(t, &x509.Certificate{
 		SerialNumber: big.NewInt(8), NotAfter: time.Now().Add(time.Hour), KeyUsage: x509.KeyUsageDigitalSignature,
@@ -189,25 +188,25 @@ func TestHandshakes(t *testing.T) {
 		server, client *tls.Config
 		ok             bool
 	}{
-		"bootstrap: a client that trusts our root":       {server, client, true},
-		"bootstrap: a client that trusts another root":   {server, clientOf(t, foreign), false},
-		"bootstrap: a client that wants another ID":      {server, otherID, false},
-		"bootstrap: TLS 1.2":                             {server, tls12(client), false},
-		"stream: a proxy's SVID":                         {mutual, with(client, key, good.Chain...), true},
-		"stream: no certificate":                         {mutual, client, false},
-		"stream: TLS 1.2":                                {mutual, tls12(with(client, key, good.Chain...)), false},
-		"stream: an SVID of another CA":                  {mutual, with(client, key, foreignSVID.Chain...), false},
-		"stream: an SVID without its key":                {mutual, with(client, newKey(t, elliptic.P256()), good.Chain...), false},
-		"stream: a leaf below a leaf":                    {mutual, with(client, key, usurped, good.Chain[0]), false},
-		"stream: by our CA, as the test forges them":     {mutual, with(client, key, forged(func(*x509.Certificate) {})), true},
-		"stream: expired":                                {mutual, with(client, key, forged(func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Second) })), false},
-		"stream: not yet valid":                          {mutual, with(client, key, forged(func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) })), false},
-		"stream: by our CA, for servers only":            {mutual, with(client, key, forged(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} })), false},
-		"stream: by our CA, a DNS name and no ID":        {mutual, with(client, key, forged(func(c *x509.Certificate) { c.URIs, c.DNSNames = nil, []string{"x"} })), false},
-		"stream: by our CA, of a foreign trust domain":   {mutual, with(client, key, forged(func(c *x509.Certificate) { c.URIs[0] = &url.URL{Scheme: "spiffe", Host: "evil", Path: "/ns/a/sa/b"} })), false},
-		"stream: by our CA, with two IDs in one":         {mutual, with(client, key, forged(func(c *x509.Certificate) { c.URIs = append(c.URIs, controller(t).URL()) })), false},
-		"stream: the CA's own certificate used as SVID":  {mutual, with(client, ours.key, ours.cert.Raw), false},
-		"stream: the base configuration knows no client": {withoutGetConfig(mutual), with(client, key, good.Chain...), false},
+		"bootstrap: a client that trusts our root":      {server, client, true},
+		"bootstrap: a client that trusts another root":  {server, clientOf(t, foreign), false},
+		"bootstrap: a client that wants another ID":     {server, otherID, false},
+		"bootstrap: TLS 1.2":                            {server, tls12(client), false},
+		"stream: a proxy's SVID":                        {mutual, with(client, key, good.Chain...), true},
+		"stream: no certificate":                        {mutual, client, false},
+		"stream: TLS 1.2":                               {mutual, tls12(with(client, key, good.Chain...)), false},
+		"stream: an SVID of another CA":                 {mutual, with(client, key, foreignSVID.Chain...), false},
+		"stream: an SVID without its key":               {mutual, with(client, newKey(t, elliptic.P256()), good.Chain...), false},
+		"stream: a leaf signed by another leaf":         {mutual, with(client, key, usurped, good.Chain[0]), false},
+		"stream: by our CA, unmodified template":        {mutual, with(client, key, forged(func(*x509.Certificate) {})), true},
+		"stream: expired":                               {mutual, with(client, key, forged(func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Second) })), false},
+		"stream: not yet valid":                         {mutual, with(client, key, forged(func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) })), false},
+		"stream: by our CA, for servers only":           {mutual, with(client, key, forged(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} })), false},
+		"stream: by our CA, a DNS name and no ID":       {mutual, with(client, key, forged(func(c *x509.Certificate) { c.URIs, c.DNSNames = nil, []string{"x"} })), false},
+		"stream: by our CA, of a foreign trust domain":  {mutual, with(client, key, forged(func(c *x509.Certificate) { c.URIs[0] = &url.URL{Scheme: "spiffe", Host: "evil", Path: "/ns/a/sa/b"} })), false},
+		"stream: by our CA, with two IDs in one":        {mutual, with(client, key, forged(func(c *x509.Certificate) { c.URIs = append(c.URIs, controller(t).URL()) })), false},
+		"stream: the CA's own certificate used as SVID": {mutual, with(client, ours.key, ours.cert.Raw), false},
+		"stream: without GetConfigForClient":            {withoutGetConfig(mutual), with(client, key, good.Chain...), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := handshake(t, tc.server, tc.client); (err == nil) != tc.ok {
@@ -223,14 +222,14 @@ func withoutGetConfig(c *tls.Config) *tls.Config {
 	return c
 }
 
-func TestRootsAreThoseOfTheHandshake(t *testing.T) {
+func TestHandshakeUsesCurrentRoots(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "ca")
 	a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: dir}, Poll: time.Millisecond})
 	waitReady(t, a)
 	key := newKey(t, elliptic.P256())
 	req := svid.Request{ID: account(t, "aether-system", "coxswain-shared-proxy"), PublicKey: key.Public()}
 	_, old := issue(t, a, req)
-	mutual := a.MutualTLS(controller(t)) // one configuration for the listener's whole life
+	mutual := a.MutualTLS(controller(t)) // created once, before the CA changes
 	changed := a.Changed()
 	put(t, dir, makeCA(t, nil, newKey(t, elliptic.P256()), nil).material(t))
 	select {
@@ -241,7 +240,7 @@ func TestRootsAreThoseOfTheHandshake(t *testing.T) {
 	_, fresh := issue(t, a, req)
 	for name, chain := range map[string][][]byte{"the old CA's": old.Chain, "the new CA's": fresh.Chain} {
 		if err := handshake(t, mutual, with(clientOf(t, a), key, chain...)); err != nil {
-			t.Errorf("an SVID of %s: %v", name, err)
+			t.Errorf("handshake with %s SVID: %v", name, err)
 		}
 	}
 }

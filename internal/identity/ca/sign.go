@@ -13,15 +13,14 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// backdate is how far before now a certificate becomes valid, for clocks that differ.
+// backdate is subtracted from NotBefore to tolerate clock skew.
 const backdate = 2 * time.Minute
 
-// sign issues an SVID. Everything in it comes from the template: of the requester's own
-// material only the public key is used.
+// sign issues an SVID. The public key is the only value that comes from the client's CSR.
 func (i *issuer) sign(req svid.Request, ttl time.Duration, now time.Time) (*x509.Certificate, error) {
 	tmpl := &x509.Certificate{
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-		URIs:        []*url.URL{req.ID.URL()}, // critical, as the subject is empty
+		URIs:        []*url.URL{req.ID.URL()}, // the SAN extension is critical because the subject is empty
 	}
 	if !req.Pod.IsZero() {
 		ext, err := svid.MarshalPod(req.Pod)
@@ -33,8 +32,8 @@ func (i *issuer) sign(req svid.Request, ttl time.Duration, now time.Time) (*x509
 	return i.create(tmpl, req.PublicKey, ttl, now)
 }
 
-// create issues one leaf, which lives no longer than the issuer. The template has whose it is,
-// and what it is for.
+// create issues a leaf certificate that expires no later than the issuer. tmpl supplies the names and
+// extended key usages.
 func (i *issuer) create(tmpl *x509.Certificate, key crypto.PublicKey, ttl time.Duration, now time.Time) (*x509.Certificate, error) {
 	var err error
 	if tmpl.SubjectKeyId, err = keyID(key); err != nil {
@@ -54,12 +53,12 @@ func (i *issuer) create(tmpl *x509.Certificate, key crypto.PublicKey, ttl time.D
 	}
 	leaf, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate back: %w", err)
+		return nil, fmt.Errorf("parse issued certificate: %w", err)
 	}
 	return leaf, nil
 }
 
-// issued is what the holder of a leaf receives.
+// issued returns the leaf with its intermediates and metadata.
 func (i *issuer) issued(leaf *x509.Certificate) svid.Issued {
 	chain := [][]byte{leaf.Raw}
 	for _, c := range i.chain[:len(i.chain)-1] {

@@ -18,7 +18,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-func TestLeafIsWhatTheDesignSays(t *testing.T) {
+func TestSVIDCertificateProfile(t *testing.T) {
 	now := time.Now()
 	a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: filepath.Join(t.TempDir(), "ca")}, Now: func() time.Time { return now }})
 	waitReady(t, a)
@@ -71,11 +71,11 @@ func TestLeafIsWhatTheDesignSays(t *testing.T) {
 	}
 	other, _ := issue(t, a, svid.Request{ID: id, PublicKey: key.Public()})
 	if other.SerialNumber.Cmp(leaf.SerialNumber) == 0 {
-		t.Error("two leaves of one serial")
+		t.Error("two certificates have the same serial number")
 	}
 }
 
-func TestOwnRoot(t *testing.T) {
+func TestGeneratedCAProfile(t *testing.T) {
 	a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: filepath.Join(t.TempDir(), "ca")}, Lifetime: 10 * time.Hour})
 	waitReady(t, a)
 	root := a.Roots().Certificates()[0]
@@ -90,15 +90,15 @@ func TestOwnRoot(t *testing.T) {
 	}
 	leaf, _ := issue(t, a, svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P256()).Public()})
 	if !leaf.NotAfter.Equal(root.NotAfter) {
-		t.Errorf("a leaf until %s outlives its CA until %s", leaf.NotAfter, root.NotAfter)
+		t.Errorf("the leaf expires at %s, want the CA's expiry %s", leaf.NotAfter, root.NotAfter)
 	}
-	// A path length of zero: what we issue cannot issue.
+	// The CA certificate has a URI SAN but must not be accepted as an SVID.
 	if _, err := svid.PeerFromCertificate(domain(t), root); !errors.Is(err, svid.ErrNotSVID) {
 		t.Errorf("the root passes as a peer: %v", err)
 	}
 }
 
-func TestSignRefuses(t *testing.T) {
+func TestSignRejectsInvalidRequests(t *testing.T) {
 	a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: filepath.Join(t.TempDir(), "ca")}})
 	waitReady(t, a)
 	good := newKey(t, elliptic.P256()).Public()
@@ -106,12 +106,12 @@ func TestSignRefuses(t *testing.T) {
 		req  svid.Request
 		want error
 	}{
-		"an ID of another trust domain":  {svid.Request{ID: gospiffeid.RequireFromString("spiffe://evil/ns/a/sa/b"), PublicKey: good}, svid.ErrTrustDomain},
-		"no ID":                          {svid.Request{PublicKey: good}, svid.ErrTrustDomain},
-		"no key":                         {svid.Request{ID: controller(t)}, svid.ErrWeakKey},
-		"a weak key":                     {svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P224()).Public()}, svid.ErrWeakKey},
-		"a pod that cannot be written":   {svid.Request{ID: controller(t), PublicKey: good, Pod: svid.Pod{Name: "a\nb", UID: "u"}}, svid.ErrMalformedPod},
-		"a pod without a UID to tell it": {svid.Request{ID: controller(t), PublicKey: good, Pod: svid.Pod{Name: "a"}}, svid.ErrMalformedPod},
+		"an ID of another trust domain": {svid.Request{ID: gospiffeid.RequireFromString("spiffe://evil/ns/a/sa/b"), PublicKey: good}, svid.ErrTrustDomain},
+		"no ID":                         {svid.Request{PublicKey: good}, svid.ErrTrustDomain},
+		"no key":                        {svid.Request{ID: controller(t)}, svid.ErrWeakKey},
+		"a weak key":                    {svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P224()).Public()}, svid.ErrWeakKey},
+		"an invalid pod name":           {svid.Request{ID: controller(t), PublicKey: good, Pod: svid.Pod{Name: "a\nb", UID: "u"}}, svid.ErrMalformedPod},
+		"a pod without a UID":           {svid.Request{ID: controller(t), PublicKey: good, Pod: svid.Pod{Name: "a"}}, svid.ErrMalformedPod},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if out, err := a.Sign(t.Context(), tc.req); !errors.Is(err, tc.want) || out.Chain != nil {
@@ -135,7 +135,7 @@ func TestSignWithoutACAIsUnusable(t *testing.T) {
 	}
 }
 
-func TestNewRefuses(t *testing.T) {
+func TestNewRejectsInvalidConfig(t *testing.T) {
 	for name, cfg := range map[string]ca.Config{
 		"no store":            {TrustDomain: domain(t)},
 		"no trust domain":     {Store: ca.FileStore{}},

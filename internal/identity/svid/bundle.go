@@ -12,19 +12,19 @@ import (
 	"time"
 )
 
-// maxRoots bounds a bundle that is read from outside.
+// maxRoots is the maximum number of certificates that ParseBundle accepts.
 const maxRoots = 64
 
-// ErrBundle is returned for a trust bundle that cannot be read, or holds no root.
+// ErrBundle is returned for a trust bundle that is empty or cannot be parsed.
 var ErrBundle = errors.New("malformed trust bundle")
 
-// Bundle is an immutable set of roots, without duplicates and in canonical order: by
-// SHA-256 fingerprint. Equal sets have equal encodings. The zero Bundle trusts nobody.
+// Bundle is an immutable set of root CA certificates. They are deduplicated and sorted by SHA-256
+// fingerprint, so equal sets have equal encodings. The zero Bundle is empty.
 type Bundle struct {
 	roots []*x509.Certificate
 }
 
-// NewBundle makes the set of the certificates given.
+// NewBundle returns a bundle of the given certificates.
 func NewBundle(certs ...*x509.Certificate) Bundle {
 	roots := slices.Clone(certs)
 	slices.SortFunc(roots, func(a, b *x509.Certificate) int {
@@ -34,8 +34,8 @@ func NewBundle(certs ...*x509.Certificate) Bundle {
 	return Bundle{roots: slices.CompactFunc(roots, (*x509.Certificate).Equal)}
 }
 
-// ParseBundle reads PEM: one to 64 CERTIFICATE blocks and nothing else but text
-// between them.
+// ParseBundle parses 1 to 64 PEM CERTIFICATE blocks. It ignores text between blocks and rejects other
+// block types.
 func ParseBundle(text []byte) (Bundle, error) {
 	var certs []*x509.Certificate
 	for len(bytes.TrimSpace(text)) > 0 {
@@ -45,14 +45,14 @@ func ParseBundle(text []byte) (Bundle, error) {
 		}
 		text = rest
 		if block.Type != "CERTIFICATE" {
-			return Bundle{}, fmt.Errorf("%w: block %q", ErrBundle, block.Type)
+			return Bundle{}, fmt.Errorf("%w: unexpected PEM block %q", ErrBundle, block.Type)
 		}
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
 			return Bundle{}, fmt.Errorf("%w: %w", ErrBundle, err)
 		}
 		if certs = append(certs, cert); len(certs) > maxRoots {
-			return Bundle{}, fmt.Errorf("%w: more than %d roots", ErrBundle, maxRoots)
+			return Bundle{}, fmt.Errorf("%w: more than %d certificates", ErrBundle, maxRoots)
 		}
 	}
 	if len(certs) == 0 {
@@ -61,12 +61,12 @@ func ParseBundle(text []byte) (Bundle, error) {
 	return NewBundle(certs...), nil
 }
 
-// With returns the set and the certificates given.
+// With returns a copy of b that also contains certs.
 func (b Bundle) With(certs ...*x509.Certificate) Bundle {
 	return NewBundle(append(slices.Clone(b.roots), certs...)...)
 }
 
-// Valid returns the roots that have not expired at a time.
+// Valid returns the roots that have not expired at the given time.
 func (b Bundle) Valid(at time.Time) Bundle {
 	return Bundle{roots: slices.DeleteFunc(slices.Clone(b.roots), func(c *x509.Certificate) bool {
 		return at.After(c.NotAfter)
@@ -84,8 +84,8 @@ func (b Bundle) Equal(o Bundle) bool {
 // Certificates returns the roots in canonical order.
 func (b Bundle) Certificates() []*x509.Certificate { return slices.Clone(b.roots) }
 
-// Pool returns a new pool of the roots. It is never nil: a nil pool would stand for
-// the roots of the operating system.
+// Pool returns the roots as a new pool. It never returns nil, which crypto/x509 would interpret as the
+// system roots.
 func (b Bundle) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	for _, c := range b.roots {
@@ -94,7 +94,7 @@ func (b Bundle) Pool() *x509.CertPool {
 	return pool
 }
 
-// DER returns the roots' encodings in canonical order.
+// DER returns the DER encoding of each root in canonical order.
 func (b Bundle) DER() [][]byte {
 	der := make([][]byte, len(b.roots))
 	for i, c := range b.roots {
@@ -103,16 +103,16 @@ func (b Bundle) DER() [][]byte {
 	return der
 }
 
-// PEM is what ParseBundle reads.
+// PEM returns the roots as PEM blocks in canonical order.
 func (b Bundle) PEM() []byte {
 	var out bytes.Buffer
 	for _, c := range b.roots {
-		_ = pem.Encode(&out, &pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}) // a Buffer does not fail
+		_ = pem.Encode(&out, &pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}) // writing to a Buffer cannot fail
 	}
 	return out.Bytes()
 }
 
-// Fingerprints returns the roots' SHA-256, lower-case hexadecimal, sorted.
+// Fingerprints returns the sorted SHA-256 fingerprints of the roots in lowercase hex.
 func (b Bundle) Fingerprints() []string {
 	out := make([]string, len(b.roots))
 	for i, c := range b.roots {

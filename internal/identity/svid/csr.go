@@ -11,29 +11,29 @@ import (
 	"fmt"
 )
 
-// MaxCSR is the largest certificate request that is looked at, in bytes.
+// MaxCSR is the maximum size of a certificate request in bytes.
 const MaxCSR = 64 << 10
 
-// RSA moduli in bits. The upper bound is crypto/tls's own: a larger one would only
-// make verification slow.
+// Accepted RSA modulus sizes in bits. The upper limit matches crypto/tls and bounds the cost of
+// verification.
 const minRSA, maxRSA = 2048, 8192
 
-// Errors that callers and tests tell apart.
+// Errors returned by ParseCSR and CheckKey.
 var (
 	// ErrCSR is returned for a certificate request that does not parse, or that does
 	// not prove possession of its key.
 	ErrCSR = errors.New("malformed certificate request")
 	// ErrWeakKey is returned for keys other than P-256, P-384, RSA of 2048 to 8192 bits
 	// and Ed25519.
-	ErrWeakKey = errors.New("key not accepted")
+	ErrWeakKey = errors.New("unsupported key type or size")
 )
 
-// ParseCSR checks a PKCS#10 request in DER and returns its public key, the only thing
-// that may be taken from it. The key is judged before the signature is computed, so a
-// stranger cannot make us compute with a key of any size.
+// ParseCSR validates a DER-encoded PKCS#10 request and returns its public key. No other field of the
+// request may be trusted. It checks the key before the signature, so that an oversized key cannot
+// force an expensive verification.
 func ParseCSR(der []byte) (crypto.PublicKey, error) {
 	if len(der) > MaxCSR {
-		return nil, fmt.Errorf("%w: %d bytes", ErrCSR, len(der))
+		return nil, fmt.Errorf("%w: too large (%d bytes)", ErrCSR, len(der))
 	}
 	csr, err := x509.ParseCertificateRequest(der)
 	if err != nil {
@@ -48,7 +48,7 @@ func ParseCSR(der []byte) (crypto.PublicKey, error) {
 	return csr.PublicKey, nil
 }
 
-// CheckKey returns ErrWeakKey unless the policy accepts the public key.
+// CheckKey returns ErrWeakKey if the public key's type or size is not supported.
 func CheckKey(pub crypto.PublicKey) error {
 	switch k := pub.(type) {
 	case *ecdsa.PublicKey:
@@ -58,7 +58,7 @@ func CheckKey(pub crypto.PublicKey) error {
 		return fmt.Errorf("%w: curve %s", ErrWeakKey, k.Curve.Params().Name)
 	case *rsa.PublicKey:
 		if n := k.N.BitLen(); n < minRSA || n > maxRSA {
-			return fmt.Errorf("%w: RSA of %d bits", ErrWeakKey, n)
+			return fmt.Errorf("%w: %d-bit RSA", ErrWeakKey, n)
 		}
 		return nil
 	case ed25519.PublicKey:

@@ -36,7 +36,7 @@ func ec(t testing.TB, c elliptic.Curve) crypto.Signer {
 
 func rsaKey(t testing.TB, bits int) *rsa.PrivateKey {
 	t.Helper()
-	t.Setenv("GODEBUG", "rsa1024min=0") // the adversary's library does not refuse weak keys
+	t.Setenv("GODEBUG", "rsa1024min=0") // allow the test to generate weak keys
 	key, err := rsa.GenerateKey(rand.Reader, bits)
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func rsaKey(t testing.TB, bits int) *rsa.PrivateKey {
 	return key
 }
 
-func TestParseCSRGivesThePublicKey(t *testing.T) {
+func TestParseCSRReturnsPublicKey(t *testing.T) {
 	_, ed, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -58,13 +58,13 @@ func TestParseCSRGivesThePublicKey(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !pub.(interface{ Equal(crypto.PublicKey) bool }).Equal(key.Public()) {
-				t.Error("another key came out")
+				t.Error("ParseCSR returned a different key")
 			}
 		})
 	}
 }
 
-func TestParseCSRRefuses(t *testing.T) {
+func TestParseCSRRejectsInvalidRequests(t *testing.T) {
 	good := request(t, ec(t, elliptic.P256()))
 	flipped := append([]byte{}, good...)
 	flipped[len(flipped)-1] ^= 1
@@ -74,17 +74,17 @@ func TestParseCSRRefuses(t *testing.T) {
 		der  []byte
 		want error
 	}{
-		"nothing":                        {nil, svid.ErrCSR},
-		"garbage":                        {[]byte("garbage"), svid.ErrCSR},
-		"a truncated request":            {good[:len(good)-9], svid.ErrCSR},
-		"bytes after the request":        {append(append([]byte{}, good...), 0), svid.ErrCSR},
-		"a broken signature":             {flipped, svid.ErrCSR},
-		"somebody else's public key":     {stolen, svid.ErrCSR},
-		"more than 64 KiB":               {append(append([]byte{}, good...), make([]byte, svid.MaxCSR)...), svid.ErrCSR},
-		"P-224":                          {request(t, ec(t, elliptic.P224())), svid.ErrWeakKey},
-		"P-521":                          {request(t, ec(t, elliptic.P521())), svid.ErrWeakKey},
-		"RSA of 1024 bits":               {request(t, rsaKey(t, 1024)), svid.ErrWeakKey},
-		"RSA of a length to make us pay": {huge, svid.ErrWeakKey},
+		"nothing":                    {nil, svid.ErrCSR},
+		"garbage":                    {[]byte("garbage"), svid.ErrCSR},
+		"a truncated request":        {good[:len(good)-9], svid.ErrCSR},
+		"bytes after the request":    {append(append([]byte{}, good...), 0), svid.ErrCSR},
+		"a broken signature":         {flipped, svid.ErrCSR},
+		"somebody else's public key": {stolen, svid.ErrCSR},
+		"more than 64 KiB":           {append(append([]byte{}, good...), make([]byte, svid.MaxCSR)...), svid.ErrCSR},
+		"P-224":                      {request(t, ec(t, elliptic.P224())), svid.ErrWeakKey},
+		"P-521":                      {request(t, ec(t, elliptic.P521())), svid.ErrWeakKey},
+		"RSA of 1024 bits":           {request(t, rsaKey(t, 1024)), svid.ErrWeakKey},
+		"an oversized RSA key":       {huge, svid.ErrWeakKey},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if pub, err := svid.ParseCSR(tc.der); !errors.Is(err, tc.want) || pub != nil {
@@ -97,7 +97,7 @@ func TestParseCSRRefuses(t *testing.T) {
 	}
 }
 
-// withKey puts another public key into a request and leaves the signature as it was.
+// withKey replaces a request's public key without updating the signature.
 func withKey(t testing.TB, der []byte, pub crypto.PublicKey) []byte {
 	t.Helper()
 	type info struct {
@@ -126,7 +126,7 @@ func withKey(t testing.TB, der []byte, pub crypto.PublicKey) []byte {
 	return out
 }
 
-// Whatever bytes a stranger sends: an error, or a key that the policy accepts.
+// FuzzParseCSR checks that any input yields either a known error or a supported key.
 func FuzzParseCSR(f *testing.F) {
 	f.Add(request(f, ec(f, elliptic.P256())))
 	_, ed, err := ed25519.GenerateKey(rand.Reader)
@@ -139,7 +139,7 @@ func FuzzParseCSR(f *testing.F) {
 		pub, err := svid.ParseCSR(der)
 		if err != nil {
 			if !errors.Is(err, svid.ErrCSR) && !errors.Is(err, svid.ErrWeakKey) {
-				t.Fatalf("an error without a name: %v", err)
+				t.Fatalf("got %v, want ErrCSR or ErrWeakKey", err)
 			}
 			return
 		}

@@ -1,7 +1,3 @@
-// Package svid holds Aether's naming rules on top of go-spiffe's IDs: which ID
-// a service account has, which accounts are ours, and how a leaf certificate names
-// the pod it was issued to. It verifies no chain and holds no key; certificates
-// come in as parsed values and leave as identities.
 package svid
 
 import (
@@ -13,57 +9,57 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// ID is go-spiffe's, so that users of this package need not import two of one name.
+// ID is a SPIFFE ID. The alias saves callers from importing go-spiffe.
 type ID = spiffeid.ID
 
-// TrustDomain is go-spiffe's.
+// TrustDomain is a SPIFFE trust domain.
 type TrustDomain = spiffeid.TrustDomain
 
-// The service accounts whose names are fixed.
+// ServiceAccount names reserved for Aether components.
 const (
 	SharedProxyAccount = "coxswain-shared-proxy"
 	ControllerAccount  = "aether-controller"
 )
 
-// Errors that callers and tests tell apart.
+// Errors for invalid identities.
 var (
 	// ErrNotServiceAccount is returned for an ID that is not exactly
 	// spiffe://<trust domain>/ns/<namespace>/sa/<service account>.
-	ErrNotServiceAccount = errors.New("not the ID of a service account")
-	// ErrTrustDomain is returned for an ID of another trust domain than ours.
-	ErrTrustDomain = errors.New("foreign trust domain")
-	// ErrNameTooLong is returned for a dedicated Gateway whose account would pass
-	// the 253 bytes that a Kubernetes name may have.
+	ErrNotServiceAccount = errors.New("not a valid ServiceAccount identity")
+	// ErrTrustDomain is returned for an ID outside the expected trust domain.
+	ErrTrustDomain = errors.New("ID belongs to a different trust domain")
+	// ErrNameTooLong is returned if a dedicated Gateway's ServiceAccount name would exceed the
+	// Kubernetes limit of 253 bytes.
 	ErrNameTooLong = errors.New("service account name longer than 253 bytes")
 )
 
-// ParseTrustDomain reads a bare trust domain name such as "cluster.local". Unlike
-// go-spiffe it does not accept an ID in its place.
+// ParseTrustDomain parses a bare trust domain name such as "cluster.local". Unlike go-spiffe, it
+// rejects a full SPIFFE ID.
 func ParseTrustDomain(name string) (TrustDomain, error) {
 	td, err := spiffeid.TrustDomainFromString(name)
 	if err != nil {
 		return TrustDomain{}, fmt.Errorf("trust domain %q: %w", name, err)
 	}
 	if td.Name() != name {
-		return TrustDomain{}, fmt.Errorf("trust domain %q: want a name alone", name)
+		return TrustDomain{}, fmt.Errorf("trust domain %q: must be a name without a scheme or path, such as cluster.local", name)
 	}
 	return td, nil
 }
 
-// ForServiceAccount is spiffe://td/ns/namespace/sa/account. The namespace must be an
-// RFC 1123 label and the account an RFC 1123 subdomain, as Kubernetes has them.
+// ForServiceAccount returns the ID spiffe://<td>/ns/<namespace>/sa/<account>. As in Kubernetes,
+// namespace must be an RFC 1123 label and account an RFC 1123 subdomain.
 func ForServiceAccount(td TrustDomain, namespace, account string) (ID, error) {
 	if err := CheckAccount(namespace, account); err != nil {
 		return ID{}, err
 	}
 	id, err := spiffeid.FromSegments(td, "ns", namespace, "sa", account)
 	if err != nil {
-		return ID{}, fmt.Errorf("ID of service account %s/%s: %w", namespace, account, err)
+		return ID{}, fmt.Errorf("build SPIFFE ID for ServiceAccount %s/%s: %w", namespace, account, err)
 	}
 	return id, nil
 }
 
-// Controller is the ID of the controller of a release.
+// Controller returns the SPIFFE ID of the controller in releaseNamespace.
 func Controller(td TrustDomain, releaseNamespace string) (ID, error) {
 	return ForServiceAccount(td, releaseNamespace, ControllerAccount)
 }
@@ -80,8 +76,8 @@ func Parse(id ID) (namespace, account string, err error) {
 	return part[2], part[4], nil
 }
 
-// DedicatedAccount is the service account of a dedicated Gateway: {gateway}-{class}.
-// It is always the literal name; ErrNameTooLong says that it does not exist.
+// DedicatedAccount returns a dedicated Gateway's ServiceAccount name, {gateway}-{class}. It returns
+// ErrNameTooLong instead of truncating the name.
 func DedicatedAccount(gateway, class string) (string, error) {
 	name := gateway + "-" + class
 	if len(name) > validation.DNS1123SubdomainMaxLength {

@@ -8,32 +8,31 @@ import (
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
 )
 
-// ErrNotSVID is returned for a certificate that is not the leaf of an X.509 SVID as
-// we issue them.
+// ErrNotSVID is returned for a certificate that is not a valid X.509 SVID leaf.
 var ErrNotSVID = errors.New("not an X.509 SVID")
 
-// Identity is what a leaf certificate says of its holder. It proves nothing until the
+// Identity is the identity stated in a leaf certificate. It can be trusted only after the
 // certificate's chain has been verified.
 type Identity struct {
 	ID             ID
 	Namespace      string
 	ServiceAccount string
-	Pod            Pod // zero if the certificate names none, as the controller's
+	Pod            Pod // zero without a pod extension, as in the controller's certificate
 }
 
-// PeerFromCertificate reads the identity of a leaf whose chain the caller has verified.
-// It is strict: no CA, exactly one URI SAN, of a service account of td, and a pod
-// extension that is absent or well formed.
+// PeerFromCertificate returns the identity in a leaf certificate whose chain the caller has verified.
+// The certificate must not be a CA, and must have exactly one URI SAN, which identifies a
+// ServiceAccount in td. The pod extension must be well formed if present.
 //
 // See https://github.com/spiffe/spiffe/blob/main/standards/X509-SVID.md sections 2 and 5.
 func PeerFromCertificate(td TrustDomain, cert *x509.Certificate) (Identity, error) {
 	switch {
 	case cert.IsCA || cert.KeyUsage&(x509.KeyUsageCertSign|x509.KeyUsageCRLSign) != 0:
-		return Identity{}, fmt.Errorf("%w: may sign certificates", ErrNotSVID)
+		return Identity{}, fmt.Errorf("%w: the certificate is a CA or can sign certificates or CRLs", ErrNotSVID)
 	case cert.KeyUsage&x509.KeyUsageDigitalSignature == 0:
-		return Identity{}, fmt.Errorf("%w: may not sign", ErrNotSVID)
+		return Identity{}, fmt.Errorf("%w: the digitalSignature key usage is missing", ErrNotSVID)
 	case len(cert.URIs) != 1:
-		return Identity{}, fmt.Errorf("%w: %d URI SANs", ErrNotSVID, len(cert.URIs))
+		return Identity{}, fmt.Errorf("%w: found %d URI SANs, want exactly one", ErrNotSVID, len(cert.URIs))
 	}
 	id, err := spiffeid.FromURI(cert.URIs[0])
 	if err != nil {

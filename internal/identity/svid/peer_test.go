@@ -25,7 +25,7 @@ func pod() svid.Pod {
 	return svid.Pod{Name: "edge-7d9f", UID: "0b3e6b0a-1111-4222-8333-944444444444", Node: "node-1"}
 }
 
-// leaf signs a self-made leaf as spiffeid sees it after a verified handshake: parsed from DER.
+// leaf returns a self-signed leaf, parsed from DER as it would be after a handshake.
 func leaf(t testing.TB, change func(*x509.Certificate)) *x509.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -82,7 +82,7 @@ func TestPeerFromCertificate(t *testing.T) {
 	}
 }
 
-func TestPeerFromCertificateRefuses(t *testing.T) {
+func TestPeerFromCertificateRejectsInvalidSVIDs(t *testing.T) {
 	uris := func(s ...string) func(*x509.Certificate) {
 		return func(c *x509.Certificate) {
 			c.URIs = nil
@@ -95,24 +95,24 @@ func TestPeerFromCertificateRefuses(t *testing.T) {
 		change func(*x509.Certificate)
 		want   error
 	}{
-		"no URI":                         {uris(), svid.ErrNotSVID},
-		"a DNS name alone":               {func(c *x509.Certificate) { c.URIs = nil; c.DNSNames = []string{"cluster.local"} }, svid.ErrNotSVID},
-		"two URIs, the first is ours":    {uris("spiffe://cluster.local/ns/a/sa/b", "spiffe://cluster.local/ns/c/sa/d"), svid.ErrNotSVID},
-		"two URIs, one of another kind":  {uris("spiffe://cluster.local/ns/a/sa/b", "https://example.com"), svid.ErrNotSVID},
-		"the same URI twice":             {uris("spiffe://cluster.local/ns/a/sa/b", "spiffe://cluster.local/ns/a/sa/b"), svid.ErrNotSVID},
-		"a URI of another scheme":        {uris("https://cluster.local/ns/a/sa/b"), svid.ErrNotSVID},
-		"an escaped slash":               {uris("spiffe://cluster.local/ns/a%2Fsa%2Fb/sa/c"), svid.ErrNotSVID},
-		"a query":                        {uris("spiffe://cluster.local/ns/a/sa/b?x=y"), svid.ErrNotSVID},
-		"a fragment":                     {uris("spiffe://cluster.local/ns/a/sa/b#x"), svid.ErrNotSVID},
-		"user information":               {uris("spiffe://u@cluster.local/ns/a/sa/b"), svid.ErrNotSVID},
-		"a foreign trust domain":         {uris("spiffe://cluster.local.evil/ns/a/sa/b"), svid.ErrTrustDomain},
-		"a parent of our trust domain":   {uris("spiffe://local/ns/a/sa/b"), svid.ErrTrustDomain},
-		"the trust domain itself":        {uris("spiffe://cluster.local"), svid.ErrNotServiceAccount},
-		"a path that is no account's":    {uris("spiffe://cluster.local/ns/a/sa/b/c"), svid.ErrNotServiceAccount},
-		"a CA":                           {func(c *x509.Certificate) { c.IsCA = true }, svid.ErrNotSVID},
-		"a leaf that may sign CRLs":      {func(c *x509.Certificate) { c.KeyUsage |= x509.KeyUsageCRLSign }, svid.ErrNotSVID},
-		"a leaf that may not sign":       {func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyEncipherment }, svid.ErrNotSVID},
-		"a pod extension that is broken": {func(c *x509.Certificate) { c.ExtraExtensions[0].Value = []byte{0x30, 0} }, svid.ErrMalformedPod},
+		"no URI":                              {uris(), svid.ErrNotSVID},
+		"a DNS name alone":                    {func(c *x509.Certificate) { c.URIs = nil; c.DNSNames = []string{"cluster.local"} }, svid.ErrNotSVID},
+		"two URIs, the first is ours":         {uris("spiffe://cluster.local/ns/a/sa/b", "spiffe://cluster.local/ns/c/sa/d"), svid.ErrNotSVID},
+		"two URIs, one of another kind":       {uris("spiffe://cluster.local/ns/a/sa/b", "https://example.com"), svid.ErrNotSVID},
+		"the same URI twice":                  {uris("spiffe://cluster.local/ns/a/sa/b", "spiffe://cluster.local/ns/a/sa/b"), svid.ErrNotSVID},
+		"a URI of another scheme":             {uris("https://cluster.local/ns/a/sa/b"), svid.ErrNotSVID},
+		"an escaped slash":                    {uris("spiffe://cluster.local/ns/a%2Fsa%2Fb/sa/c"), svid.ErrNotSVID},
+		"a query":                             {uris("spiffe://cluster.local/ns/a/sa/b?x=y"), svid.ErrNotSVID},
+		"a fragment":                          {uris("spiffe://cluster.local/ns/a/sa/b#x"), svid.ErrNotSVID},
+		"user information":                    {uris("spiffe://u@cluster.local/ns/a/sa/b"), svid.ErrNotSVID},
+		"a foreign trust domain":              {uris("spiffe://cluster.local.evil/ns/a/sa/b"), svid.ErrTrustDomain},
+		"a parent of our trust domain":        {uris("spiffe://local/ns/a/sa/b"), svid.ErrTrustDomain},
+		"the trust domain itself":             {uris("spiffe://cluster.local"), svid.ErrNotServiceAccount},
+		"a path that is not a ServiceAccount": {uris("spiffe://cluster.local/ns/a/sa/b/c"), svid.ErrNotServiceAccount},
+		"a CA":                                {func(c *x509.Certificate) { c.IsCA = true }, svid.ErrNotSVID},
+		"a leaf that may sign CRLs":           {func(c *x509.Certificate) { c.KeyUsage |= x509.KeyUsageCRLSign }, svid.ErrNotSVID},
+		"a leaf that may not sign":            {func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyEncipherment }, svid.ErrNotSVID},
+		"a pod extension that is broken":      {func(c *x509.Certificate) { c.ExtraExtensions[0].Value = []byte{0x30, 0} }, svid.ErrMalformedPod},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := svid.PeerFromCertificate(domain(t, "cluster.local"), leaf(t, tc.change))
@@ -147,13 +147,13 @@ func TestPodExtension(t *testing.T) {
 	}
 }
 
-func TestMarshalPodRefuses(t *testing.T) {
+func TestMarshalPodRejectsInvalidPods(t *testing.T) {
 	for name, p := range map[string]svid.Pod{
-		"no name":               {UID: "u"},
-		"no UID":                {Name: "p"},
-		"a line break":          {Name: "p\nq", UID: "u"},
-		"a text that is long":   {Name: strings.Repeat("p", 254), UID: "u"},
-		"text that is not text": {Name: "p", UID: "\xff"},
+		"no name":                 {UID: "u"},
+		"no UID":                  {Name: "p"},
+		"a line break":            {Name: "p\nq", UID: "u"},
+		"a name that is too long": {Name: strings.Repeat("p", 254), UID: "u"},
+		"a non-ASCII UID":         {Name: "p", UID: "\xff"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := svid.MarshalPod(p); !errors.Is(err, svid.ErrMalformedPod) {
@@ -163,11 +163,11 @@ func TestMarshalPodRefuses(t *testing.T) {
 	}
 }
 
-func TestPodFromCertificateRefuses(t *testing.T) {
+func TestPodFromCertificateRejectsInvalidExtensions(t *testing.T) {
 	for name, der := range map[string]string{
 		"nothing":                  "",
-		"two texts":                "3006" + "0c0170" + "0c0175",
-		"four texts":               "300c" + "0c0170" + "0c0175" + "0c016e" + "0c0178",
+		"two fields":               "3006" + "0c0170" + "0c0175",
+		"four fields":              "300c" + "0c0170" + "0c0175" + "0c016e" + "0c0178",
 		"a PrintableString":        "3009" + "130170" + "0c0175" + "0c016e",
 		"bytes after the sequence": "3009" + "0c0170" + "0c0175" + "0c016e" + "00",
 		"a length not minimal":     "308109" + "0c0170" + "0c0175" + "0c016e",
@@ -190,7 +190,8 @@ func TestPodFromCertificateRefuses(t *testing.T) {
 	}
 }
 
-// What is read as a pod is exactly what is written for it: there is one encoding.
+// FuzzPodFromCertificate checks that the encoding is canonical: any accepted input encodes back to the
+// same bytes.
 func FuzzPodFromCertificate(f *testing.F) {
 	for _, p := range []svid.Pod{pod(), {Name: "p", UID: "u"}} {
 		ext, err := svid.MarshalPod(p)

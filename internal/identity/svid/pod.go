@@ -11,52 +11,52 @@ import (
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 )
 
-// maxPodField bounds each text of a Pod, in bytes: the longest Kubernetes name.
+// maxPodField is the maximum length in bytes of each Pod field. It equals the Kubernetes name limit.
 const maxPodField = 253
 
-// Errors that callers and tests tell apart.
+// Errors for the pod certificate extension.
 var (
 	// ErrNoPod is returned for a certificate without the pod extension.
-	ErrNoPod = errors.New("certificate names no pod")
-	// ErrMalformedPod is returned for a pod that cannot be encoded, or an extension
-	// that is not exactly its encoding.
+	ErrNoPod = errors.New("certificate has no pod extension")
+	// ErrMalformedPod is returned for an invalid Pod or an incorrectly encoded extension.
 	ErrMalformedPod = errors.New("malformed pod extension")
 )
 
-// Pod is the pod that a certificate was issued to, as its token proved. The zero Pod
-// is no pod. Node may be empty where the platform does not say.
+// Pod identifies the pod that a certificate was issued to, as attested by its token. Node is empty if
+// unknown.
 type Pod struct {
 	Name string
 	UID  string
 	Node string
 }
 
-// IsZero reports whether p is no pod.
+// IsZero reports whether p is the zero value, which identifies no pod.
 func (p Pod) IsZero() bool { return p == Pod{} }
 
-// Validate returns ErrMalformedPod unless name and UID are present and every text is
-// at most 253 bytes of printable ASCII without spaces, so that it may stand in logs.
+// Validate returns ErrMalformedPod unless Name and UID are set and every field is at most 253 bytes of
+// printable ASCII without spaces. Valid fields are safe to log.
 func (p Pod) Validate() error {
 	if p.Name == "" || p.UID == "" {
 		return fmt.Errorf("%w: name or UID is empty", ErrMalformedPod)
 	}
 	for _, s := range []string{p.Name, p.UID, p.Node} {
 		if len(s) > maxPodField {
-			return fmt.Errorf("%w: text of %d bytes", ErrMalformedPod, len(s))
+			return fmt.Errorf("%w: field is too long (%d bytes)", ErrMalformedPod, len(s))
 		}
 		for i := range len(s) {
 			if s[i] <= ' ' || s[i] > '~' {
-				return fmt.Errorf("%w: byte %#02x", ErrMalformedPod, s[i])
+				return fmt.Errorf("%w: field contains invalid byte %#02x", ErrMalformedPod, s[i])
 			}
 		}
 	}
 	return nil
 }
 
-// PodExtensionOID is the extension's identifier, 2.25.1613965065. Under 2.25 (ITU-T
-// X.667) the arc is a UUID read as a number; crypto/x509 cannot read a certificate
-// that has an extension with an arc of more than 31 bits, so ours is short: the first
-// 32 bits of SHA-256("aether.io/aether pod identity extension"), shifted right by one.
+// PodExtensionOID returns the pod extension's OID, 2.25.1613965065.
+//
+// Arcs under 2.25 (ITU-T X.667) are UUIDs written as integers, but crypto/x509 cannot parse an
+// extension with an arc longer than 31 bits. This arc is therefore the first 32 bits of
+// SHA-256("aether.io/aether pod identity extension"), shifted right by one.
 func PodExtensionOID() asn1.ObjectIdentifier { return asn1.ObjectIdentifier{2, 25, 1613965065} }
 
 // MarshalPod encodes p as a non-critical extension: SEQUENCE { name, UID, node }, each
@@ -78,8 +78,8 @@ func MarshalPod(p Pod) (pkix.Extension, error) {
 	return pkix.Extension{Id: PodExtensionOID(), Value: der}, nil
 }
 
-// PodFromCertificate reads the pod of a certificate: ErrNoPod if it names none,
-// ErrMalformedPod if what it says is not exactly what MarshalPod writes.
+// PodFromCertificate decodes a certificate's pod extension. It returns ErrNoPod if the extension is
+// absent, and ErrMalformedPod if it is not in the exact format written by MarshalPod.
 func PodFromCertificate(cert *x509.Certificate) (Pod, error) {
 	oid := PodExtensionOID()
 	for _, ext := range cert.Extensions {

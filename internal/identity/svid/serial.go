@@ -5,6 +5,6 @@ import (
 	"fmt"
 )
 
-// Serial is how a certificate's serial number is written everywhere, so that logs, audit
-// and reports can be compared: lower-case hexadecimal, at least 32 digits.
+// Serial formats a certificate's serial number as at least 32 lowercase hex digits. Logs, audit
+// records and status reports all use this format, so that they can be correlated.
 func Serial(cert *x509.Certificate) string { return fmt.Sprintf("%032x", cert.SerialNumber) }

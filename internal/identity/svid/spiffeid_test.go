@@ -25,12 +25,12 @@ func TestParseTrustDomain(t *testing.T) {
 		ok bool
 	}{
 		"a name is accepted":                         {"cluster.local", true},
-		"an ID in place of a name is refused":        {"spiffe://cluster.local/ns/a/sa/b", false},
-		"a scheme is refused":                        {"spiffe://cluster.local", false},
-		"a port is refused":                          {"cluster.local:8443", false},
-		"upper case is refused":                      {"Cluster.local", false},
-		"an empty name is refused":                   {"", false},
-		"a name with a path is refused":              {"cluster.local/x", false},
+		"an ID in place of a name is rejected":       {"spiffe://cluster.local/ns/a/sa/b", false},
+		"a scheme is rejected":                       {"spiffe://cluster.local", false},
+		"a port is rejected":                         {"cluster.local:8443", false},
+		"upper case is rejected":                     {"Cluster.local", false},
+		"an empty name is rejected":                  {"", false},
+		"a name with a path is rejected":             {"cluster.local/x", false},
 		"white space around the name is not ignored": {" cluster.local", false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -45,21 +45,21 @@ func TestForServiceAccount(t *testing.T) {
 	td := domain(t, "cluster.local")
 	for name, tc := range map[string]struct {
 		namespace, account string
-		want               string // empty: refused
+		want               string // empty if an error is expected
 	}{
-		"the shared proxy":                       {"aether-system", svid.SharedProxyAccount, "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy"},
-		"an account with dots":                   {"a", "b.c", "spiffe://cluster.local/ns/a/sa/b.c"},
-		"an empty namespace is refused":          {"", "b", ""},
-		"an empty account is refused":            {"a", "", ""},
-		"a slash cannot add a segment":           {"a/sa/b", "c", ""},
-		"a slash in the account is refused":      {"a", "b/c", ""},
-		"dots cannot climb":                      {"..", "b", ""},
-		"upper case is refused":                  {"A", "b", ""},
-		"a namespace that is too long":           {strings.Repeat("n", 64), "b", ""},
-		"a percent sign is refused":              {"a", "b%2fc", ""},
-		"a namespace with a dot is not a label":  {"a.b", "c", ""},
-		"an account of 253 bytes is still one":   {"a", strings.Repeat("s", 253), "spiffe://cluster.local/ns/a/sa/" + strings.Repeat("s", 253)},
-		"an account of 254 bytes is one no more": {"a", strings.Repeat("s", 254), ""},
+		"the shared proxy":                      {"aether-system", svid.SharedProxyAccount, "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy"},
+		"an account with dots":                  {"a", "b.c", "spiffe://cluster.local/ns/a/sa/b.c"},
+		"an empty namespace is rejected":        {"", "b", ""},
+		"an empty account is rejected":          {"a", "", ""},
+		"a slash cannot add a segment":          {"a/sa/b", "c", ""},
+		"a slash in the account is rejected":    {"a", "b/c", ""},
+		"path traversal is rejected":            {"..", "b", ""},
+		"upper case is rejected":                {"A", "b", ""},
+		"a namespace that is too long":          {strings.Repeat("n", 64), "b", ""},
+		"a percent sign is rejected":            {"a", "b%2fc", ""},
+		"a namespace with a dot is not a label": {"a.b", "c", ""},
+		"a 253-byte account is accepted":        {"a", strings.Repeat("s", 253), "spiffe://cluster.local/ns/a/sa/" + strings.Repeat("s", 253)},
+		"a 254-byte account is rejected":        {"a", strings.Repeat("s", 254), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			id, err := svid.ForServiceAccount(td, tc.namespace, tc.account)
@@ -79,7 +79,7 @@ func TestForServiceAccount(t *testing.T) {
 		})
 	}
 	if _, err := svid.ForServiceAccount(svid.TrustDomain{}, "a", "b"); err == nil {
-		t.Error("an ID without a trust domain was made")
+		t.Error("an empty trust domain was accepted")
 	}
 }
 
@@ -90,7 +90,7 @@ func TestController(t *testing.T) {
 	}
 }
 
-func TestParseRefusesOtherShapes(t *testing.T) {
+func TestParseRejectsOtherPaths(t *testing.T) {
 	for _, s := range []string{
 		"spiffe://cluster.local",
 		"spiffe://cluster.local/ns/a/sa",

@@ -1,7 +1,8 @@
-// Package svid holds the words in which attestation, the bootstrap server, the CA and
-// the proxies speak of issuing SVIDs: tokens, workloads, certificate requests, what was
-// issued, sets of roots, and the errors on which callers branch. It signs nothing, keeps
-// nothing and reads no clock; the engines that use it need not know each other.
+// Package svid defines the types and errors shared by attesters, the bootstrap server, the CA and the
+// proxies: tokens, workloads, certificate requests and trust bundles. It also defines how a
+// ServiceAccount maps to a SPIFFE ID and how a certificate identifies its pod.
+//
+// The package is stateless. It does not sign certificates, verify chains or read the clock.
 package svid
 
 import (
@@ -10,40 +11,39 @@ import (
 	"time"
 )
 
-// Errors on which callers branch.
+// Errors that explain why an SVID was not issued.
 var (
-	// ErrUnauthenticated says that a token proves nobody: unknown, expired, or for
-	// another audience.
+	// ErrUnauthenticated means that a token is unknown, expired or issued for another audience.
 	ErrUnauthenticated = errors.New("token not accepted")
-	// ErrNotAllowed says that an identity was proved but may not have an SVID.
+	// ErrNotAllowed means that an authenticated identity is not authorized to receive an SVID.
 	ErrNotAllowed = errors.New("identity may not have an SVID")
-	// ErrUnusable says that the CA cannot sign now.
+	// ErrUnusable means that the CA is currently unable to sign.
 	ErrUnusable = errors.New("CA unusable")
 )
 
-// Workload is who a token stands for.
+// Workload is the identity that a token authenticates.
 type Workload struct {
 	Namespace      string
 	ServiceAccount string
 	Pod            Pod
 }
 
-// ID is the workload's SPIFFE ID in a trust domain.
+// ID returns the workload's SPIFFE ID in td.
 func (w Workload) ID(td TrustDomain) (ID, error) {
 	return ForServiceAccount(td, w.Namespace, w.ServiceAccount)
 }
 
-// Request asks for an SVID.
+// Request holds the inputs for signing an SVID.
 type Request struct {
 	ID        ID
-	Pod       Pod              // zero for none
+	Pod       Pod              // optional
 	PublicKey crypto.PublicKey // must pass CheckKey
 }
 
-// Issued is a new SVID.
+// Issued is a newly signed SVID.
 type Issued struct {
 	Chain    [][]byte // DER, leaf first, then the intermediates; without the root
 	NotAfter time.Time
 	Serial   string // lower-case hexadecimal
-	KeyID    string // of the issuer's key, lower-case hexadecimal
+	KeyID    string // the issuer's key identifier in lowercase hex
 }

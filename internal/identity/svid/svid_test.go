@@ -46,7 +46,7 @@ func TestTokenIsNeverPrinted(t *testing.T) {
 		}
 	}
 	if tok.Reveal() != secret || tok.IsZero() || !(svid.Token{}).IsZero() {
-		t.Error("the token does not hold its text")
+		t.Error("Reveal or IsZero returned the wrong value")
 	}
 }
 
@@ -67,7 +67,7 @@ func TestBundleIsASet(t *testing.T) {
 	}
 	read, err := svid.ParseBundle(append([]byte("# roots\n"), one.PEM()...))
 	if err != nil || !read.Equal(one) {
-		t.Errorf("what was written reads as %v, %v", read.Fingerprints(), err)
+		t.Errorf("PEM round trip returned %v, %v", read.Fingerprints(), err)
 	}
 	if got := one.Valid(at); !got.Equal(svid.NewBundle(a, b)) {
 		t.Errorf("valid: %v", got.Fingerprints())
@@ -77,14 +77,14 @@ func TestBundleIsASet(t *testing.T) {
 	}
 }
 
-func TestEmptyBundleTrustsNobody(t *testing.T) {
+func TestZeroBundleHasEmptyPool(t *testing.T) {
 	var b svid.Bundle
 	if !b.IsZero() || b.Pool() == nil || len(b.PEM()) != 0 {
 		t.Error("the zero bundle is not an empty pool")
 	}
 }
 
-func TestParseBundleRefuses(t *testing.T) {
+func TestParseBundleRejectsInvalidInput(t *testing.T) {
 	good := svid.NewBundle(root(t, time.Unix(1<<31, 0))).PEM()
 	for name, text := range map[string][]byte{
 		"nothing":              nil,

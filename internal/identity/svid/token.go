@@ -8,15 +8,15 @@ import (
 
 const redacted = "REDACTED"
 
-// Token is a bearer token. It cannot be printed, logged or encoded: only Reveal gives
-// its text. The text is behind a pointer because package fmt looks through unexported
-// fields of structs without calling their methods.
+// Token is a bearer token that is redacted when printed, logged or encoded. Only Reveal returns its
+// value. The value is behind a pointer because fmt prints unexported struct fields without calling
+// their methods.
 type Token struct{ text *string }
 
 // TokenFromString wraps the text of a token.
 func TokenFromString(s string) Token { return Token{text: &s} }
 
-// Reveal returns the text. Its callers are the ones that send or store tokens.
+// Reveal returns the token's value. Use it only to send or store the token.
 func (t Token) Reveal() string {
 	if t.text == nil {
 		return ""
@@ -27,20 +27,20 @@ func (t Token) Reveal() string {
 // IsZero reports whether the token is empty.
 func (t Token) IsZero() bool { return t.Reveal() == "" }
 
-// Hash is the token's SHA-256, by which it may be looked up and compared.
+// Hash returns the token's SHA-256 hash, for lookups and comparisons.
 func (t Token) Hash() [sha256.Size]byte { return sha256.Sum256([]byte(t.Reveal())) }
 
-// String is "REDACTED".
+// String returns "REDACTED".
 func (t Token) String() string { return redacted }
 
-// GoString is "REDACTED".
+// GoString returns "REDACTED".
 func (t Token) GoString() string { return redacted }
 
 // Format writes "REDACTED" for every verb.
 func (t Token) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(redacted)) }
 
-// MarshalText gives "REDACTED".
+// MarshalText returns "REDACTED".
 func (t Token) MarshalText() ([]byte, error) { return []byte(redacted), nil }
 
-// LogValue is "REDACTED".
+// LogValue returns "REDACTED".
 func (t Token) LogValue() slog.Value { return slog.StringValue(redacted) }

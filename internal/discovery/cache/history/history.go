@@ -1,6 +1,6 @@
-// Package history keeps a set of resources in the order of their last change, so that
-// the difference between any earlier moment and now costs what changed in between. It
-// is pure: moments are sequence numbers that the caller gives, rising; it locks nothing.
+// Package history stores resources in the order of their last change, so that computing a delta takes
+// time proportional to the number of changes. The caller identifies each update by an increasing
+// sequence number. The package uses no locks, clock or I/O.
 package history
 
 import (
@@ -11,37 +11,37 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// History is a set of resources and how it came to be. It is not safe for concurrent use.
+// History is a set of resources with change tracking. It is not safe for concurrent use.
 type History struct {
 	entries map[resource.Name]*entry
 	order   *list.List // of *entry, most recently changed first
-	graves  *list.List // of *entry, those removed, most recently first
-	live    int        // entries that are not removed
+	graves  *list.List // of *entry, removed resources only, most recent first
+	live    int        // number of entries that are not tombstones
 	set     resource.Set
 	version string
-	seq     uint64 // of the newest publication that changed anything here
+	seq     uint64 // sequence number of the last update that changed the set
 
-	// forgotten is the sequence up to which removals may have been forgotten: a
-	// difference since before it cannot be told.
+	// compacted is the highest sequence number of a discarded tombstone. Deltas from an earlier
+	// sequence number cannot be computed.
 	forgotten  uint64
 	tombstones int
 
-	sent     map[string]uint64 // versions sent, and the sequence at which each was current
-	sentList []string          // their order, oldest first
-	versions int               // bound of both
+	sent     map[string]uint64 // maps each version sent to a proxy to its sequence number
+	sentList []string          // keys of sent, oldest first
+	versions int               // maximum size of sent and sentList
 }
 
-// entry is one name, with its resource or, once removed, without.
+// entry is a resource, or a tombstone for a removed one.
 type entry struct {
 	name  resource.Name
-	res   *resource.Resource // nil: removed
-	seq   uint64             // of the publication that changed it last
+	res   *resource.Resource // nil for a tombstone
+	seq   uint64             // sequence number of the last change
 	elem  *list.Element
 	grave *list.Element // nil unless removed
 }
 
-// New returns an empty History that remembers tombstones removals beside as many as it
-// has resources, and versions versions.
+// New returns an empty History. It retains one tombstone per live resource plus the given number of
+// tombstones, and the given number of sent versions.
 func New(tombstones, versions int) *History {
 	h := &History{
 		entries: make(map[resource.Name]*entry), order: list.New(), graves: list.New(),
@@ -51,7 +51,7 @@ func New(tombstones, versions int) *History {
 	return h
 }
 
-// Apply takes a delta in, at the moment seq, and reports whether anything is different now.
+// Apply applies a delta at sequence number seq and reports whether the set changed.
 func (h *History) Apply(d resource.Delta, seq uint64) bool {
 	before := h.seq
 	for _, n := range d.Removed {
@@ -78,7 +78,7 @@ func (h *History) Apply(d resource.Delta, seq uint64) bool {
 			e.grave = nil
 			h.live++
 		case e.res.Hash == r.Hash:
-			e.res = r // its origin may be another
+			e.res = r // the origin may have changed
 			continue
 		default:
 			h.set.Remove(r.Name, e.res.Hash)
@@ -100,7 +100,7 @@ func (h *History) touch(e *entry, seq uint64) {
 	h.order.MoveToFront(e.elem)
 }
 
-// forget drops the oldest removals beyond the bound.
+// compact discards the oldest tombstones that exceed the limit.
 func (h *History) forget() {
 	for h.graves.Len() > h.tombstones+h.live {
 		e := h.graves.Remove(h.graves.Back()).(*entry)
@@ -110,7 +110,8 @@ func (h *History) forget() {
 	}
 }
 
-// Since gives the difference between the moment base and now; ok is false if that is no longer known.
+// Since returns the changes made after sequence number base. ok is false if the required tombstones
+// have been discarded.
 func (h *History) Since(base uint64) (d resource.Delta, ok bool) {
 	if base < h.forgotten {
 		return d, false
@@ -130,7 +131,7 @@ func (h *History) Since(base uint64) (d resource.Delta, ok bool) {
 	return d, true
 }
 
-// Against gives the difference between an inventory and now.
+// Diff returns the delta that turns a client's inventory into the current set.
 func (h *History) Against(refs []snapshot.Ref) resource.Delta {
 	var d resource.Delta
 	held := make(map[resource.Name]resource.Hash, len(refs))
@@ -164,7 +165,7 @@ func (h *History) All() []*resource.Resource {
 	return d.Changed
 }
 
-// Remember notes that the current version has been sent.
+// MarkSent records that the current version was sent, so that a client can resume from it.
 func (h *History) Remember() {
 	if _, ok := h.sent[h.version]; !ok {
 		h.sentList = append(h.sentList, h.version)
@@ -176,8 +177,8 @@ func (h *History) Remember() {
 	h.sent[h.version] = h.seq
 }
 
-// Resume gives the moment of a version, if it is current or was sent recently. What has
-// changed since may have been forgotten nevertheless.
+// Resume returns the sequence number of a current or recently sent version. Since can still fail for
+// that number if tombstones have been discarded.
 func (h *History) Resume(version string) (seq uint64, ok bool) {
 	if version == h.version {
 		return h.seq, true
@@ -186,7 +187,7 @@ func (h *History) Resume(version string) (seq uint64, ok bool) {
 	return seq, ok
 }
 
-// Current returns the resource of that name and the sequence of its content.
+// Current returns the named resource and the sequence number of its last change, or nil and 0.
 func (h *History) Current(n resource.Name) (*resource.Resource, uint64) {
 	if e := h.entries[n]; e != nil && e.res != nil {
 		return e.res, e.seq
@@ -199,8 +200,8 @@ func sortDelta(d *resource.Delta) {
 	slices.SortFunc(d.Removed, resource.Name.Compare)
 }
 
-// Version is that of all resources.
+// Version returns the content hash of the current set.
 func (h *History) Version() string { return h.version }
 
-// Seq is the moment of the last change.
+// Seq returns the sequence number of the last change.
 func (h *History) Seq() uint64 { return h.seq }

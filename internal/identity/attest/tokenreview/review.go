@@ -1,6 +1,5 @@
-// Package tokenreview answers who a Kubernetes service account token stands for, by the API
-// server's TokenReview and the pod that the token is bound to. It grants nothing: whether
-// an identity may have something is for others to decide.
+// Package tokenreview authenticates Kubernetes ServiceAccount tokens with the TokenReview API and
+// checks the pod that each token is bound to. It does not perform authorization.
 package tokenreview
 
 import (
@@ -25,52 +24,51 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// Audience is what a token must be made for.
+// Audience is the audience that tokens must be issued for.
 const Audience = "coxswain-discovery"
 
 const (
 	callTimeout = 5 * time.Second
-	keep        = 30 * time.Second // an answer is used again for this long at most
-	maxKept     = 4096             // answers; of more, the oldest go
+	keep        = 30 * time.Second // how long a result is cached
+	maxKept     = 4096             // maximum cached results; the oldest are evicted first
 )
 
-// The claims of a bound token, as TokenReview shows them.
+// TokenReview user fields for a pod-bound ServiceAccount token.
 const (
 	usernamePrefix = "system:serviceaccount:"
 	extraPodName   = "authentication.kubernetes.io/pod-name"
 	extraPodUID    = "authentication.kubernetes.io/pod-uid"
 )
 
-// Config is what a Reviewer is made from.
+// Config configures a Reviewer.
 type Config struct {
-	Client *rest.Config     // required; its rights: create on tokenreviews, get on pods
-	Now    func() time.Time // nil: time.Now
+	Client *rest.Config     // required; needs RBAC permissions to create tokenreviews and get pods
+	Now    func() time.Time // default time.Now
 }
 
-// Reviewer attests by TokenReview. It is safe for concurrent use.
+// Reviewer authenticates tokens with the TokenReview API. It is safe for concurrent use.
 type Reviewer struct {
 	reviews authenticationclient.TokenReviewInterface
 	pods    coreclient.PodsGetter
 	now     func() time.Time
-	running singleflight.Group // by the token's hash: several calls for one token are one
+	running singleflight.Group // deduplicates concurrent reviews by token hash
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	kept   map[[sha256.Size]byte]answer
-	oldest [][sha256.Size]byte // keys of kept, in the order in which they came
+	oldest [][sha256.Size]byte // cache keys in insertion order
 }
 
-// answer is what became of a token, if that can be used again: not of what could not be
-// known.
+// result is a cached acceptance or rejection of a token. Transient errors are not cached.
 type answer struct {
 	who   svid.Workload
 	err   error // svid.ErrUnauthenticated, or nil
 	until time.Time
 }
 
-// New checks c. It does not call the API.
+// New validates c and returns a Reviewer. It does not contact the API server.
 func New(c Config) (*Reviewer, error) {
 	if c.Client == nil {
-		return nil, errors.New("a token reviewer needs a client configuration")
+		return nil, errors.New("token reviewer: a Kubernetes client configuration is required")
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -79,27 +77,27 @@ func New(c Config) (*Reviewer, error) {
 	one.Timeout = callTimeout
 	reviews, err := authenticationclient.NewForConfig(one)
 	if err != nil {
-		return nil, fmt.Errorf("client of TokenReviews: %w", err)
+		return nil, fmt.Errorf("create TokenReview client: %w", err)
 	}
 	pods, err := coreclient.NewForConfig(one)
 	if err != nil {
-		return nil, fmt.Errorf("client of pods: %w", err)
+		return nil, fmt.Errorf("create Pod client: %w", err)
 	}
 	return &Reviewer{reviews: reviews.TokenReviews(), pods: pods, now: c.Now, kept: map[[sha256.Size]byte]answer{}}, nil
 }
 
-// Attest returns who the token stands for: a pod that exists, runs as the token's service
-// account and has not finished. svid.ErrUnauthenticated if it stands for nobody; other
-// errors say that it cannot be known now. An answer may be up to 30 s old.
+// Attest returns the token's workload. The token must be bound to a pod that exists, uses the token's
+// ServiceAccount and has not terminated; otherwise Attest returns svid.ErrUnauthenticated. Any other
+// error means that the token could not be checked. Results are cached for up to 30 seconds.
 func (r *Reviewer) Attest(ctx context.Context, token svid.Token) (svid.Workload, error) {
-	if token.IsZero() { // which the API server calls a malformed request
-		return svid.Workload{}, refused("it is empty")
+	if token.IsZero() { // the API server would treat this as a bad request, not as an invalid token
+		return svid.Workload{}, refused("the token is empty")
 	}
 	hash := token.Hash()
 	if a, known := r.recall(hash); known {
 		return a.who, a.err
 	}
-	// One caller that goes away must not take the answer from the others.
+	// The review is shared between callers, so one caller's cancellation must not abort it.
 	call := r.running.DoChan(string(hash[:]), func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*callTimeout)
 		defer cancel()
@@ -118,7 +116,7 @@ func (r *Reviewer) Attest(ctx context.Context, token svid.Token) (svid.Workload,
 	}
 }
 
-// review asks the API.
+// review creates a TokenReview and checks the bound pod.
 func (r *Reviewer) review(ctx context.Context, token svid.Token) (svid.Workload, error) {
 	out, err := r.reviews.Create(ctx, &authenticationv1.TokenReview{
 		Spec: authenticationv1.TokenReviewSpec{Token: token.Reveal(), Audiences: []string{Audience}},
@@ -133,54 +131,54 @@ func (r *Reviewer) review(ctx context.Context, token svid.Token) (svid.Workload,
 	pod, err := r.pods.Pods(who.Namespace).Get(ctx, who.Pod.Name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return svid.Workload{}, refused("its pod %s/%s does not exist", who.Namespace, who.Pod.Name)
+		return svid.Workload{}, refused("bound pod %s/%s does not exist", who.Namespace, who.Pod.Name)
 	case err != nil:
-		return svid.Workload{}, fmt.Errorf("look at pod %s/%s: %w", who.Namespace, who.Pod.Name, err)
+		return svid.Workload{}, fmt.Errorf("get pod %s/%s: %w", who.Namespace, who.Pod.Name, err)
 	}
 	who.Pod.Node = pod.Spec.NodeName
 	return who, runs(pod, who)
 }
 
-// bound reads who an answer is about. Anything that is not there, or not as a token has
-// it that is bound to a pod, is a refusal.
+// boundWorkload extracts the workload from a TokenReview status. It rejects anything other than an
+// authenticated, pod-bound ServiceAccount token.
 func bound(s authenticationv1.TokenReviewStatus) (svid.Workload, error) {
 	switch {
 	case !s.Authenticated:
-		return svid.Workload{}, refused("the API server does not accept it: %s", s.Error)
-	case !slices.Contains(s.Audiences, Audience): // without it the API server knows of no audiences
-		return svid.Workload{}, refused("it is not for audience %s", Audience)
+		return svid.Workload{}, refused("the API server rejected the token: %s", s.Error)
+	case !slices.Contains(s.Audiences, Audience): // also absent if the authenticator ignores audiences
+		return svid.Workload{}, refused("the token was not issued for audience %s", Audience)
 	}
 	account, is := strings.CutPrefix(s.User.Username, usernamePrefix)
 	namespace, name, whole := strings.Cut(account, ":")
 	if !is || !whole {
-		return svid.Workload{}, refused("%q is no service account", s.User.Username)
+		return svid.Workload{}, refused("user %q is not a ServiceAccount", s.User.Username)
 	}
 	if err := svid.CheckAccount(namespace, name); err != nil {
-		return svid.Workload{}, refused("service account %q: %v", s.User.Username, err)
+		return svid.Workload{}, refused("invalid ServiceAccount %q: %v", s.User.Username, err)
 	}
 	who := svid.Workload{Namespace: namespace, ServiceAccount: name}
 	for key, into := range map[string]*string{extraPodName: &who.Pod.Name, extraPodUID: &who.Pod.UID} {
 		values := s.User.Extra[key]
 		if len(values) != 1 || values[0] == "" {
-			return svid.Workload{}, refused("it is not bound to a pod")
+			return svid.Workload{}, refused("the token is not bound to a pod")
 		}
 		*into = values[0]
 	}
 	return who, nil
 }
 
-// runs checks that a pod is the one that a token is bound to, and still runs.
+// checkPod verifies that pod is the one the token is bound to and has not terminated.
 func runs(pod *corev1.Pod, who svid.Workload) error {
 	switch {
 	case string(pod.UID) != who.Pod.UID:
-		return refused("its pod %s/%s is another one now", who.Namespace, who.Pod.Name)
+		return refused("bound pod %s/%s was replaced by a pod with a different UID", who.Namespace, who.Pod.Name)
 	case pod.Spec.ServiceAccountName != who.ServiceAccount:
-		return refused("its pod runs as %s, not as %s", pod.Spec.ServiceAccountName, who.ServiceAccount)
+		return refused("the bound pod uses ServiceAccount %s, not %s", pod.Spec.ServiceAccountName, who.ServiceAccount)
 	case pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed:
-		return refused("its pod has finished: %s", pod.Status.Phase)
+		return refused("the bound pod has terminated with phase %s", pod.Status.Phase)
 	}
 	if err := who.Pod.Validate(); err != nil {
-		return refused("its pod: %v", err)
+		return refused("invalid bound pod: %v", err)
 	}
 	return nil
 }

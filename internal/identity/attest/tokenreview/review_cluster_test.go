@@ -21,7 +21,7 @@ import (
 
 const namespace = "default"
 
-// cluster is an API server in which a test makes accounts, pods and tokens.
+// cluster creates ServiceAccounts, pods and tokens on a test API server.
 type cluster struct {
 	t    *testing.T
 	core coreclient.CoreV1Interface
@@ -49,7 +49,7 @@ func (c cluster) pod(name, account string) *corev1.Pod {
 	return pod
 }
 
-// token is a token of an account, bound to a pod unless that is nil.
+// token requests a ServiceAccount token, bound to pod if pod is not nil.
 func (c cluster) token(account string, pod *corev1.Pod, audience string) svid.Token {
 	c.t.Helper()
 	req := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{Audiences: []string{audience}}}
@@ -70,7 +70,7 @@ func (c cluster) remove(pod string) {
 	}
 }
 
-func TestATokenStandsForARunningPodAndNothingElse(t *testing.T) {
+func TestOnlyTokensOfRunningPodsAreAccepted(t *testing.T) {
 	server := apiserver.Start(t)
 	core, err := coreclient.NewForConfig(server.Config)
 	if err != nil {
@@ -82,7 +82,7 @@ func TestATokenStandsForARunningPodAndNothingElse(t *testing.T) {
 	pod := c.pod("web-1", "web")
 	good := c.token("web", pod, tokenreview.Audience)
 
-	// Each case has a reviewer of its own: what one has kept must not help another.
+	// Use a new Reviewer for each case, so that no cached result is shared.
 	attest := func(token svid.Token) (svid.Workload, error) {
 		t.Helper()
 		r, err := tokenreview.New(tokenreview.Config{Client: server.Config})
@@ -96,7 +96,7 @@ func TestATokenStandsForARunningPodAndNothingElse(t *testing.T) {
 		t.Fatal(err)
 	}
 	if who.Namespace != namespace || who.ServiceAccount != "web" || who.Pod.Name != "web-1" || who.Pod.UID != string(pod.UID) || who.Pod.Node != "node-1" {
-		t.Errorf("it stands for %+v", who)
+		t.Errorf("unexpected workload %+v", who)
 	}
 	finished := c.pod("finished", "web")
 	finishedToken := c.token("web", finished, tokenreview.Audience)
@@ -113,7 +113,7 @@ func TestATokenStandsForARunningPodAndNothingElse(t *testing.T) {
 	text := good.Reveal()
 	for name, token := range map[string]svid.Token{
 		"nothing":                             svid.TokenFromString(""),
-		"a text that is no token":             svid.TokenFromString("x"),
+		"a malformed token":                   svid.TokenFromString("x"),
 		"a token whose signature was changed": svid.TokenFromString(text[:len(text)-8] + "AAAAAAAA"),
 		"a token for the API server":          c.token("web", pod, "https://kubernetes.default.svc"),
 		"a token for another audience":        c.token("web", pod, "somebody-else"),
@@ -127,11 +127,11 @@ func TestATokenStandsForARunningPodAndNothingElse(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if err != nil && token.Reveal() != "" && len(token.Reveal()) > 8 && strings.Contains(err.Error(), token.Reveal()) {
-			t.Errorf("%s: the error tells the token", name)
+			t.Errorf("%s: the error contains the token", name)
 		}
 	}
 
-	// What cannot be known is no refusal.
+	// An API server outage must not be reported as an invalid token.
 	r, err := tokenreview.New(tokenreview.Config{Client: server.Config})
 	if err != nil {
 		t.Fatal(err)
@@ -143,7 +143,7 @@ func TestATokenStandsForARunningPodAndNothingElse(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := r.Attest(t.Context(), good); err != nil {
-		t.Errorf("an answer that is seconds old is not used: %v", err)
+		t.Errorf("the cached result was not used: %v", err)
 	}
 	late, err := tokenreview.New(tokenreview.Config{Client: server.Config, Now: time.Now})
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// Bundle is a ca.Publisher that keeps a ConfigMap with the roots in every namespace that
-// needs it, and puts right what others do to it.
+// Bundle is a ca.Publisher that maintains a trust bundle ConfigMap in every namespace that needs one,
+// and reverts changes made by others.
 type Bundle struct {
 	client     coreclient.CoreV1Interface
 	home       string
@@ -26,25 +26,25 @@ type Bundle struct {
 	spent      func() []string
 	onTaken    func([]string)
 
-	mu    sync.Mutex // guards taken
-	taken []string   // as onTaken was told last
+	mu    sync.Mutex // guards conflicts
+	taken []string   // namespaces last passed to onConflict
 }
 
-// BundleConfig is what a Bundle is made from.
+// BundleConfig configures a Bundle.
 type BundleConfig struct {
-	Client     *rest.Config    // required; its rights: get, create, patch and delete on ConfigMaps of the namespaces
-	Home       string          // the namespace in which a ConfigMap of the name is ours, whoever made it; empty: none
-	Namespaces func() []string // required: where it is to be now
-	Spent      func() []string // where it is and need not be; nil: nowhere
-	// OnTaken is told in which namespaces a ConfigMap of the name is somebody else's, with
-	// other roots than ours, and is left alone: sorted, and when they change only. Nil: nobody is.
+	Client     *rest.Config    // required; needs RBAC permissions to get, create, patch and delete ConfigMaps
+	Home       string          // optional namespace in which the ConfigMap is overwritten regardless of its owner
+	Namespaces func() []string // required; returns the namespaces that need the bundle
+	Spent      func() []string // optional; returns the namespaces to remove the bundle from
+	// OnTaken, if set, receives the sorted namespaces in which another owner's ConfigMap has the
+	// bundle's name but different content. It is called only when that list changes.
 	OnTaken func(namespaces []string)
 }
 
-// NewBundle checks c. It does not call the API.
+// NewBundle validates c and returns a Bundle. It does not contact the API server.
 func NewBundle(c BundleConfig) (*Bundle, error) {
 	if c.Namespaces == nil {
-		return nil, errors.New("a trust bundle needs namespaces")
+		return nil, errors.New("trust bundle: a Namespaces function is required")
 	}
 	if c.Spent == nil {
 		c.Spent = func() []string { return nil }
@@ -59,9 +59,9 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 	return &Bundle{client: client, home: c.Home, namespaces: c.Namespaces, spent: c.Spent, onTaken: c.OnTaken}, nil
 }
 
-// Publish implements ca.Publisher. A ConfigMap that has the bundle already is only read, and one
-// that is somebody else's is left alone. One namespace that refuses does not keep the others from
-// having it, and one that is being deleted needs none.
+// Publish implements ca.Publisher. It does not write ConfigMaps that are up to date or belong to
+// another owner. An error in one namespace does not affect the others, and terminating namespaces are
+// ignored.
 func (b *Bundle) Publish(ctx context.Context, roots svid.Bundle) error {
 	want := string(roots.PEM())
 	var errs []error
@@ -84,14 +84,14 @@ func (b *Bundle) Publish(ctx context.Context, roots svid.Bundle) error {
 	return errors.Join(errs...)
 }
 
-// publish has the bundle in one namespace, or reports that its place is taken.
+// publish writes the bundle to one namespace, or reports a conflict with another owner's ConfigMap.
 func (b *Bundle) publish(ctx context.Context, ns, want string) (taken bool, err error) {
 	maps := b.client.ConfigMaps(ns)
 	apply := coreac.ConfigMap(BundleName, ns).WithLabels(map[string]string{managedByLabel: fieldManager}).WithData(map[string]string{BundleKey: want})
 	now, err := maps.Get(ctx, BundleName, metav1.GetOptions{})
 	missing := apierrors.IsNotFound(err)
 	switch {
-	case missing: // without force, so that one that comes meanwhile is not taken over
+	case missing: // apply without force, so that a concurrently created ConfigMap is not taken over
 	case err != nil:
 		return false, fmt.Errorf("read ConfigMap %s/%s: %w", ns, BundleName, err)
 	case now.Data[BundleKey] == want && (isMarked(now) || !isOurs(now)):
@@ -108,8 +108,9 @@ func (b *Bundle) publish(ctx context.Context, ns, want string) (taken bool, err 
 	return false, nil
 }
 
-// isOurs reports whether a ConfigMap is marked as ours, or something of it is as we wrote it. Who
-// overwrites its content or takes off the label does not make it theirs; who does both at once does.
+// isManaged reports whether a ConfigMap has the controller's managed-by label or any field owned by
+// its field manager. To take it over, another writer must replace the content and remove the label at
+// the same time.
 func isOurs(m *corev1.ConfigMap) bool {
 	return isMarked(m) || slices.ContainsFunc(m.ManagedFields, func(f metav1.ManagedFieldsEntry) bool { return f.Manager == fieldManager })
 }
@@ -125,12 +126,12 @@ func (b *Bundle) tell(taken []string) {
 	}
 }
 
-// leaving reports whether a write was refused because its namespace goes or is gone.
+// isNamespaceGone reports whether a write failed because the namespace is terminating or deleted.
 func leaving(err error) bool {
 	return apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) || apierrors.IsNotFound(err)
 }
 
-// remove deletes the bundle of a namespace if it is ours.
+// remove deletes the bundle ConfigMap from a namespace if it has the controller's managed-by label.
 func (b *Bundle) remove(ctx context.Context, ns string) error {
 	maps := b.client.ConfigMaps(ns)
 	now, err := maps.Get(ctx, BundleName, metav1.GetOptions{})
@@ -143,7 +144,7 @@ func (b *Bundle) remove(ctx context.Context, ns string) error {
 		return nil
 	}
 	err = maps.Delete(ctx, BundleName, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &now.UID}})
-	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) { // it is another one now, which will be looked at
+	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) { // deleted or replaced; the next Publish checks again
 		return nil
 	}
 	return err

@@ -19,11 +19,11 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// api has ConfigMaps of one name by namespace, and what was written to it.
+// api is a fake API server that serves one ConfigMap per namespace and records writes.
 type api struct {
 	mu     sync.Mutex
 	maps   map[string]*corev1.ConfigMap
-	writes []string // namespace, and whether it was forced
+	writes []string // namespace and force flag of each write
 }
 
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -43,8 +43,8 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(answer)
 }
 
-// A ConfigMap of the bundle's name that is not ours is left alone, and that is told once.
-func TestAConfigMapOfSomebodyElseIsNotTakenOver(t *testing.T) {
+// Another owner's ConfigMap with the bundle's name is not modified, and the conflict is reported once.
+func TestUnmanagedConfigMapIsNotOverwritten(t *testing.T) {
 	roots := svid.NewBundle(&x509.Certificate{Raw: []byte("root")})
 	there := func(content string, labels map[string]string, managers ...string) *corev1.ConfigMap {
 		m := &corev1.ConfigMap{
@@ -58,13 +58,13 @@ func TestAConfigMapOfSomebodyElseIsNotTakenOver(t *testing.T) {
 	}
 	marked := map[string]string{"app.kubernetes.io/managed-by": "aether-controller"}
 	a := &api{maps: map[string]*corev1.ConfigMap{
-		"release":   there("theirs", nil, "kubectl"), // the name is ours here
+		"release":   there("theirs", nil, "kubectl"), // always overwritten in the release namespace
 		"current":   there(string(roots.PEM()), marked, "aether-controller"),
 		"edited":    there("nonsense", nil, "aether-controller", "kubectl"),
 		"restored":  there("nonsense", marked, "velero"),
 		"foreign":   there("theirs", nil, "kubectl"),
 		"foreign-2": there("theirs", map[string]string{"app.kubernetes.io/managed-by": "argocd"}),
-		"same":      there(string(roots.PEM()), nil, "kubectl"), // theirs, with our roots: nothing is wrong
+		"same":      there(string(roots.PEM()), nil, "kubectl"), // unmanaged but correct, so not a conflict
 	}}
 	server := httptest.NewServer(a)
 	defer server.Close()
@@ -94,6 +94,6 @@ func TestAConfigMapOfSomebodyElseIsNotTakenOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff([][]string{{"foreign", "foreign-2"}, {"foreign-2"}}, told); diff != "" {
-		t.Errorf("told (-want +got):\n%s", diff)
+		t.Errorf("reported conflicts (-want +got):\n%s", diff)
 	}
 }

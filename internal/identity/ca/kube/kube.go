@@ -1,5 +1,5 @@
-// Package kube keeps the CA in a Secret and publishes the trust bundle in ConfigMaps. It
-// signs nothing and parses nothing: what the Secret holds is for package ca to judge.
+// Package kube stores the CA in a Secret and publishes the trust bundle in ConfigMaps. Parsing,
+// validation and signing are left to package ca.
 package kube
 
 import (
@@ -27,28 +27,28 @@ const (
 	managedByLabel = "app.kubernetes.io/managed-by"
 )
 
-// ErrExternal says that the CA is somebody else's to create.
+// ErrExternal is returned instead of creating a CA when the Secret is managed externally.
 var ErrExternal = errors.New("CA Secret absent and mode=external")
 
-// Secret is a ca.Store in one Secret, type kubernetes.io/tls or Opaque.
+// Secret is a ca.Store backed by a Secret of type kubernetes.io/tls or Opaque.
 type Secret struct {
 	secrets  coreclient.SecretInterface
 	name     string
 	external bool
 }
 
-// SecretConfig is what a Secret is made from.
+// SecretConfig configures a Secret.
 type SecretConfig struct {
-	Client    *rest.Config // required; its rights: get on the Secret and, unless External, create on Secrets of the namespace
-	Namespace string       // required: the controller's
+	Client    *rest.Config // required; needs RBAC permissions to get the Secret and, unless External, to create it
+	Namespace string       // required; the controller's namespace
 	Name      string       // required
-	External  bool         // the Secret is made by others; it is never written
+	External  bool         // the Secret is managed externally and is never written
 }
 
-// NewSecret checks c. It does not call the API.
+// NewSecret validates c and returns a Secret. It does not contact the API server.
 func NewSecret(c SecretConfig) (*Secret, error) {
 	if c.Namespace == "" || c.Name == "" {
-		return nil, errors.New("a CA Secret needs a namespace and a name")
+		return nil, errors.New("CA Secret: a namespace and a name are required")
 	}
 	client, err := newClient(c.Client)
 	if err != nil {
@@ -67,14 +67,14 @@ func (s *Secret) Load(ctx context.Context) (ca.Material, error) {
 		return ca.Material{}, fmt.Errorf("read CA: %w", err)
 	}
 	cert, key := secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey]
-	if len(cert) == 0 || len(key) == 0 { // never a reason to make another CA
-		return ca.Material{}, fmt.Errorf("%w: Secret %s has no %s or no %s", ca.ErrMalformed, s.name, corev1.TLSCertKey, corev1.TLSPrivateKeyKey)
+	if len(cert) == 0 || len(key) == 0 { // not ErrAbsent, because an incomplete CA must not be replaced
+		return ca.Material{}, fmt.Errorf("%w: Secret %s must contain both %s and %s", ca.ErrMalformed, s.name, corev1.TLSCertKey, corev1.TLSPrivateKeyKey)
 	}
 	return ca.Material{Cert: cert, Key: key}, nil
 }
 
-// Create implements ca.Store: the API server lets exactly one of several creators win.
-// ErrExternal if the CA is not ours to create.
+// Create implements ca.Store. The API server ensures that only one concurrent call succeeds. It
+// returns ErrExternal in external mode.
 func (s *Secret) Create(ctx context.Context, m ca.Material) error {
 	if s.external {
 		return ErrExternal
@@ -95,7 +95,7 @@ func (s *Secret) Create(ctx context.Context, m ca.Material) error {
 
 func newClient(c *rest.Config) (coreclient.CoreV1Interface, error) {
 	if c == nil {
-		return nil, errors.New("the CA needs a client configuration")
+		return nil, errors.New("CA: a Kubernetes client configuration is required")
 	}
 	one := rest.CopyConfig(c)
 	one.Timeout = callTimeout

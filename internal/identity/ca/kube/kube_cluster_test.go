@@ -26,7 +26,7 @@ const (
 	patience  = time.Minute
 )
 
-// rig is an API server and authorities on it.
+// rig runs authorities against a test API server.
 type rig struct {
 	*testing.T
 	server *apiserver.Server
@@ -87,7 +87,7 @@ func (r rig) bundle(in string) string {
 	return m.Data[kube.BundleKey]
 }
 
-// eventually looks until it is so, or fails.
+// eventually polls a condition and fails the test on timeout.
 func (r rig) eventually(what string, is func() bool) {
 	r.Helper()
 	ctx, cancel := context.WithTimeout(r.Context(), patience)
@@ -97,13 +97,13 @@ func (r rig) eventually(what string, is func() bool) {
 	for !is() {
 		select {
 		case <-ctx.Done():
-			r.Fatalf("%s: not after %s", what, patience)
+			r.Fatalf("%s: timed out after %s", what, patience)
 		case <-tick.C:
 		}
 	}
 }
 
-func TestOfAuthoritiesThatStartAtOnceOneMakesTheCA(t *testing.T) {
+func TestConcurrentAuthoritiesShareOneSecret(t *testing.T) {
 	r := newRig(t)
 	var all []*ca.Authority
 	var mu sync.Mutex
@@ -120,7 +120,7 @@ func TestOfAuthoritiesThatStartAtOnceOneMakesTheCA(t *testing.T) {
 	for _, a := range all {
 		r.ready(a)
 		if string(a.Roots().PEM()) != string(all[0].Roots().PEM()) {
-			t.Error("two have different roots")
+			t.Error("the authorities have different roots")
 		}
 	}
 	want := string(all[0].Roots().PEM())
@@ -130,7 +130,7 @@ func TestOfAuthoritiesThatStartAtOnceOneMakesTheCA(t *testing.T) {
 		}
 	}
 
-	// What others do to the bundle is put right.
+	// Changes to the bundle by other writers are reverted.
 	if err := r.core.ConfigMaps(namespace).Delete(t.Context(), kube.BundleName, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -143,9 +143,9 @@ func TestOfAuthoritiesThatStartAtOnceOneMakesTheCA(t *testing.T) {
 	if _, err := r.core.ConfigMaps(namespace).Update(t.Context(), m, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("a bundle of nonsense is overwritten", func() bool { return r.bundle(namespace) == want })
+	r.eventually("a corrupted bundle is overwritten", func() bool { return r.bundle(namespace) == want })
 
-	// A damaged Secret leaves the last good CA in use, and says so.
+	// A corrupted Secret is reported, and the last known good CA stays in use.
 	secrets := r.core.Secrets(namespace)
 	s, err := secrets.Get(t.Context(), kube.DefaultSecret, metav1.GetOptions{})
 	if err != nil {
@@ -158,29 +158,29 @@ func TestOfAuthoritiesThatStartAtOnceOneMakesTheCA(t *testing.T) {
 	if _, err := secrets.Update(t.Context(), s, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("the damage is told", func() bool { return all[0].Fault() != nil })
+	r.eventually("the corrupted Secret is reported", func() bool { return all[0].Fault() != nil })
 	if got := string(all[0].Roots().PEM()); got != want {
-		t.Error("the roots changed with the damage")
+		t.Error("corrupting the Secret changed the roots")
 	}
 }
 
-func TestAnExternalCAIsNeverMade(t *testing.T) {
+func TestExternalModeNeverCreatesCA(t *testing.T) {
 	r := newRig(t)
 	a := r.authority(true)
-	r.eventually("its absence is told", func() bool { return errors.Is(a.Fault(), kube.ErrExternal) })
+	r.eventually("the missing Secret is reported", func() bool { return errors.Is(a.Fault(), kube.ErrExternal) })
 	if _, err := r.core.Secrets(namespace).Get(t.Context(), kube.DefaultSecret, metav1.GetOptions{}); err == nil {
-		t.Fatal("a CA was made")
+		t.Fatal("a CA Secret was created in external mode")
 	}
-	other := r.authority(false) // stands for whoever makes it
+	other := r.authority(false) // acts as the external creator of the Secret
 	r.ready(other)
 	r.ready(a)
 	if string(a.Roots().PEM()) != string(other.Roots().PEM()) {
-		t.Error("it does not use what was made")
+		t.Error("the externally created CA is not in use")
 	}
 }
 
-// Who made a ConfigMap is what the API server has on record, whatever became of it since.
-func TestATrustBundleIsPutRightWhereItIsOursAndNowhereElse(t *testing.T) {
+// Ownership is also read from managedFields, so it survives an edit of the data or the labels.
+func TestOnlyManagedTrustBundlesAreRestored(t *testing.T) {
 	r := newRig(t)
 	if _, err := r.server.Kubectl(t.Context(), "", "-n", "kube-system", "create", "configmap", kube.BundleName, "--from-literal=ca.crt=theirs"); err != nil {
 		t.Fatal(err)
@@ -211,10 +211,10 @@ func TestATrustBundleIsPutRightWhereItIsOursAndNowhereElse(t *testing.T) {
 		}
 		publish()
 		if got := content("kube-public"); got != string(roots.PEM()) {
-			t.Errorf("after %s ours is %q", edit, got)
+			t.Errorf("after patch %s, the managed bundle is %q", edit, got)
 		}
 	}
 	if got := content("kube-system"); got != "theirs" {
-		t.Errorf("theirs became %q", got)
+		t.Errorf("the unmanaged ConfigMap was changed to %q", got)
 	}
 }
