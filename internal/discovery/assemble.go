@@ -105,7 +105,7 @@ func (a *Assembler) resource(m *discoveryv1.Resource) error {
 	}
 	r := a.part
 	if r == nil {
-		if err := a.once(n); err != nil {
+		if err := a.addName(n); err != nil {
 			return err
 		}
 		r = &resource.Resource{Name: n, Hash: h, Payload: m.GetPayload(), Origin: originFrom(m.GetOrigin())}
@@ -139,7 +139,7 @@ func (a *Assembler) removed(m *discoveryv1.ResourceName) error {
 		return fmt.Errorf("%w: a full snapshot must not list removals, but removes %s", ErrProtocol, n)
 	}
 	a.snap.Removed = append(a.snap.Removed, n)
-	return a.once(n)
+	return a.addName(n)
 }
 
 func (a *Assembler) grow(n int) error {
@@ -154,7 +154,7 @@ func (a *Assembler) grow(n int) error {
 }
 
 // addName records a resource name and rejects duplicates within the snapshot.
-func (a *Assembler) once(n resource.Name) error {
+func (a *Assembler) addName(n resource.Name) error {
 	if err := a.grow(len(n.TypeURL) + len(n.Name)); err != nil {
 		return err
 	}

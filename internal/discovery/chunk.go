@@ -26,7 +26,7 @@ const (
 // Resource names are assumed to be much shorter than MaxMessage.
 func Chunks(s snapshot.Snapshot) iter.Seq[*discoveryv1.ServerMessage] {
 	return func(yield func(*discoveryv1.ServerMessage) bool) {
-		c := newCutter(s)
+		c := newChunker(s)
 		for _, r := range s.Changed {
 			if !c.resource(r, yield) {
 				return
@@ -45,52 +45,52 @@ func Chunks(s snapshot.Snapshot) iter.Seq[*discoveryv1.ServerMessage] {
 }
 
 // chunker packs resources into successive chunks.
-type cutter struct {
-	head  *discoveryv1.Snapshot // fields repeated in every chunk
-	first int                   // bytes available in an empty chunk
-	chunk *discoveryv1.Snapshot
-	room  int // bytes left in the current chunk
+type chunker struct {
+	head      *discoveryv1.Snapshot // fields repeated in every chunk
+	capacity  int                   // bytes available in an empty chunk
+	chunk     *discoveryv1.Snapshot
+	remaining int // bytes left in the current chunk
 }
 
-func newCutter(s snapshot.Snapshot) *cutter {
-	c := &cutter{head: &discoveryv1.Snapshot{
+func newChunker(s snapshot.Snapshot) *chunker {
+	c := &chunker{head: &discoveryv1.Snapshot{
 		Version: s.Version, Watermark: MarkToProto(s.Mark), Nonce: s.Nonce, Full: s.Full,
 	}}
-	c.first = MaxMessage - proto.Size(c.head) - slack
-	c.fresh()
+	c.capacity = MaxMessage - proto.Size(c.head) - slack
+	c.reset()
 	return c
 }
 
-func (c *cutter) fresh() {
+func (c *chunker) reset() {
 	c.chunk = &discoveryv1.Snapshot{
 		Version: c.head.GetVersion(), Watermark: c.head.GetWatermark(), Nonce: c.head.GetNonce(), Full: c.head.GetFull(),
 	}
-	c.room = c.first
+	c.remaining = c.capacity
 }
 
-func (c *cutter) message() *discoveryv1.ServerMessage {
+func (c *chunker) message() *discoveryv1.ServerMessage {
 	return &discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_Snapshot{Snapshot: c.chunk}}
 }
 
 // reserve reserves n bytes, first yielding the current chunk if they do not fit. It returns false if
 // the consumer stopped iterating.
-func (c *cutter) reserve(n int, yield func(*discoveryv1.ServerMessage) bool) bool {
-	if n > c.room && c.room < c.first {
+func (c *chunker) reserve(n int, yield func(*discoveryv1.ServerMessage) bool) bool {
+	if n > c.remaining && c.remaining < c.capacity {
 		if !yield(c.message()) {
 			return false
 		}
-		c.fresh()
+		c.reset()
 	}
-	c.room -= n
+	c.remaining -= n
 	return true
 }
 
-func (c *cutter) resource(r *resource.Resource, yield func(*discoveryv1.ServerMessage) bool) bool {
+func (c *chunker) resource(r *resource.Resource, yield func(*discoveryv1.ServerMessage) bool) bool {
 	m := &discoveryv1.Resource{TypeUrl: r.TypeURL, Name: r.Name.Name, Hash: r.Hash[:], Origin: origins(r)}
 	frame := proto.Size(m) + slack
 	rest := r.Payload
 	for {
-		part := min(len(rest), max(c.first-frame, 1))
+		part := min(len(rest), max(c.capacity-frame, 1))
 		if !c.reserve(frame+part, yield) {
 			return false
 		}
@@ -106,10 +106,10 @@ func (c *cutter) resource(r *resource.Resource, yield func(*discoveryv1.ServerMe
 
 func origins(r *resource.Resource) []string {
 	out := make([]string, 0, len(r.Origin))
-	room := maxOrigin
+	remaining := maxOrigin
 	for _, k := range r.Origin {
 		s := k.String()
-		if room -= fieldSize(len(s)); room < 0 {
+		if remaining -= fieldSize(len(s)); remaining < 0 {
 			break
 		}
 		out = append(out, s)

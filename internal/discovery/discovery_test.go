@@ -242,14 +242,14 @@ func TestAssemblerRejectsProtocolViolations(t *testing.T) {
 			return slices.Insert(c, 2, m, m, m)
 		},
 	}
-	for name, spoil := range tests {
+	for name, corrupt := range tests {
 		t.Run(name, func(t *testing.T) {
 			if _, err := receive(&discovery.Assembler{Limit: 5 << 20}, good()); err != nil {
 				t.Fatalf("valid snapshot: %v", err)
 			}
 			a := discovery.Assembler{Limit: 5 << 20}
 			var err error
-			for _, c := range spoil(good()) {
+			for _, c := range corrupt(good()) {
 				if _, _, err = a.Add(c); err != nil {
 					break
 				}

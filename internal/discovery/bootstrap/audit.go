@@ -15,16 +15,16 @@ import (
 )
 
 // auditCapacity is the number of entries in each of the audit log's two ring buffers.
-const keep = 512
+const auditCapacity = 512
 
 // Result is the outcome of a bootstrap request.
 type Result string
 
 // Outcomes of a bootstrap request.
 const (
-	Issued  Result = "issued"
-	Refused Result = "refused" // client error
-	Failed  Result = "failed"  // server error
+	Issued   Result = "issued"
+	Rejected Result = "refused" // client error
+	Failed   Result = "failed"  // server error
 )
 
 // Reason explains why no SVID was issued. It is used as a metric label value.
@@ -47,7 +47,7 @@ const (
 
 // floodable reports whether an unauthenticated caller can trigger the reason at an unlimited rate. The
 // metric counts every such rejection, but logs and audit entries are aggregated.
-func (r Reason) flood() bool {
+func (r Reason) floodable() bool {
 	return r == ReasonRateLimited || r == ReasonTooLarge || r == ReasonMalformed
 }
 
@@ -82,15 +82,15 @@ type audit struct {
 	events Events
 	total  *prometheus.CounterVec
 
-	mu      sync.Mutex // guards the fields below
-	issued  ring
-	refused ring // separate, so that a flood of rejections cannot evict issuance records
-	rejects aggregate
+	mu       sync.Mutex // guards the fields below
+	issued   ring
+	rejected ring // separate, so that a flood of rejections cannot evict issuance records
+	reports  aggregator
 }
 
 func newAudit(log *slog.Logger, events Events, reg prometheus.Registerer) (*audit, error) {
 	a := &audit{
-		log: log, events: events, rejects: aggregate{last: map[rejection]*told{}},
+		log: log, events: events, reports: aggregator{last: map[rejection]*lastReport{}},
 		total: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "coxswain_discovery_bootstrap_total", Help: "Bootstrap requests by result and reason.",
 		}, []string{"result", "reason"}),
@@ -112,53 +112,53 @@ func (a *audit) record(ctx context.Context, source string, e Entry) {
 		principal = "unknown (" + source + ")"
 	}
 	a.mu.Lock()
-	tell := 0
-	if e.Result == Refused {
-		tell = a.rejects.admit(rejection{principal, e.Reason}, e.Time)
+	toReport := 0
+	if e.Result == Rejected {
+		toReport = a.reports.admit(rejection{principal, e.Reason}, e.Time)
 	}
-	if e.Reason.flood() {
-		if tell == 0 {
+	if e.Reason.floodable() {
+		if toReport == 0 {
 			a.mu.Unlock()
 			return
 		}
-		e.Count = tell
+		e.Count = toReport
 	}
 	if e.Result == Issued {
 		a.issued.add(e)
 	} else {
-		a.refused.add(e)
+		a.rejected.add(e)
 	}
 	a.mu.Unlock()
 	a.write(ctx, e)
-	if tell > 0 && a.events != nil {
-		e.Count = tell
+	if toReport > 0 && a.events != nil {
+		e.Count = toReport
 		a.events.BootstrapRejected(principal, e)
 	}
 }
 
 func (a *audit) write(ctx context.Context, e Entry) {
-	who := []slog.Attr{
+	attrs := []slog.Attr{
 		slog.String(logkey.Addr, e.Addr), slog.String(logkey.Identity, e.Identity), slog.String(logkey.Pod, e.Pod),
 		slog.String(logkey.PodUID, e.PodUID), slog.String(logkey.Node, e.Node),
 	}
 	if e.Result == Issued {
-		a.log.LogAttrs(ctx, slog.LevelInfo, "SVID issued", append(who,
+		a.log.LogAttrs(ctx, slog.LevelInfo, "SVID issued", append(attrs,
 			slog.String(logkey.Serial, e.Serial), slog.Time(logkey.NotAfter, e.NotAfter), slog.String(logkey.KeyID, e.KeyID))...)
 		return
 	}
-	who = append(who, slog.String(logkey.Reason, string(e.Reason)),
+	attrs = append(attrs, slog.String(logkey.Reason, string(e.Reason)),
 		slog.String(logkey.Error, e.Error), slog.Int(logkey.Count, e.Count))
 	if e.Result == Failed {
-		a.log.LogAttrs(ctx, slog.LevelError, "bootstrap failed", who...)
+		a.log.LogAttrs(ctx, slog.LevelError, "bootstrap failed", attrs...)
 		return
 	}
-	a.log.LogAttrs(ctx, slog.LevelWarn, "bootstrap rejected", who...)
+	a.log.LogAttrs(ctx, slog.LevelWarn, "bootstrap rejected", attrs...)
 }
 
 // entries returns the stored audit records, oldest first.
 func (a *audit) entries() []Entry {
 	a.mu.Lock()
-	out := append(a.issued.list(), a.refused.list()...)
+	out := append(a.issued.list(), a.rejected.list()...)
 	a.mu.Unlock()
 	slices.SortStableFunc(out, func(x, y Entry) int { return cmp.Compare(x.Time.UnixNano(), y.Time.UnixNano()) })
 	return out
@@ -171,12 +171,12 @@ type ring struct {
 }
 
 func (r *ring) add(e Entry) {
-	if len(r.entries) < keep {
+	if len(r.entries) < auditCapacity {
 		r.entries = append(r.entries, e)
 		return
 	}
 	r.entries[r.next] = e
-	r.next = (r.next + 1) % keep
+	r.next = (r.next + 1) % auditCapacity
 }
 
 func (r *ring) list() []Entry { return append(slices.Clone(r.entries[r.next:]), r.entries[:r.next]...) }
@@ -189,47 +189,47 @@ type rejection struct {
 
 // Rate limits for reporting rejections.
 const (
-	tellEvery = time.Minute
-	tellMost  = 60 // per reportInterval
+	reportInterval = time.Minute
+	maxReports     = 60 // per reportInterval
 )
 
-type told struct {
-	at    time.Time
-	since int // rejections suppressed since the last report
+type lastReport struct {
+	at         time.Time
+	suppressed int // rejections suppressed since the last report
 }
 
 // aggregator rate-limits reports of rejections. It tracks only keys that were reported within the last
 // three windows, so it never holds more than 3*maxReports entries.
-type aggregate struct {
-	last   map[rejection]*told
+type aggregator struct {
+	last   map[rejection]*lastReport
 	window time.Time // start of the current one-minute window
 	count  int       // reports made in the current window
 }
 
 // admit counts a rejection. It returns the number of rejections with this key to report now, or 0 if
 // the report is suppressed.
-func (g *aggregate) admit(r rejection, now time.Time) int {
-	if now.Sub(g.window) >= tellEvery {
+func (g *aggregator) admit(r rejection, now time.Time) int {
+	if now.Sub(g.window) >= reportInterval {
 		g.window, g.count = now, 0
 		for k, t := range g.last { // drop entries older than the previous window
-			if now.Sub(t.at) >= 2*tellEvery {
+			if now.Sub(t.at) >= 2*reportInterval {
 				delete(g.last, k)
 			}
 		}
 	}
 	t := g.last[r]
 	switch {
-	case t != nil && now.Sub(t.at) < tellEvery, g.count >= tellMost:
+	case t != nil && now.Sub(t.at) < reportInterval, g.count >= maxReports:
 		if t != nil {
-			t.since++
+			t.suppressed++
 		}
 		return 0
 	case t == nil:
-		t = &told{}
+		t = &lastReport{}
 		g.last[r] = t
 	}
-	n := t.since + 1
-	t.at, t.since = now, 0
+	n := t.suppressed + 1
+	t.at, t.suppressed = now, 0
 	g.count++
 	return n
 }

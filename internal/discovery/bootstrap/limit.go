@@ -74,7 +74,7 @@ func newLimiter(l Limits) *limiter {
 // reserve takes a token from both the source's bucket and the global bucket and returns 0. If either
 // is empty, it takes nothing and returns the time to wait. The source's bucket is checked first, so
 // that one source cannot drain the global bucket.
-func (l *limiter) wait(source string, now time.Time) time.Duration {
+func (l *limiter) reserve(source string, now time.Time) time.Duration {
 	own := l.bucket(source).ReserveN(now, 1)
 	if d := own.DelayFrom(now); d > 0 {
 		own.CancelAt(now)
@@ -91,7 +91,7 @@ func (l *limiter) wait(source string, now time.Time) time.Duration {
 
 // reserveSourceOnly is like reserve but bypasses the global bucket. Use it only for a small, known set
 // of sources.
-func (l *limiter) waitAlone(source string, now time.Time) time.Duration {
+func (l *limiter) reserveSourceOnly(source string, now time.Time) time.Duration {
 	own := l.bucket(source).ReserveN(now, 1)
 	d := own.DelayFrom(now)
 	if d > 0 {

@@ -33,7 +33,7 @@ func TestLimiter(t *testing.T) {
 	l := newLimiter(Limits{SourceRate: 1, SourceBurst: 2, GlobalRate: 10, GlobalBurst: 3, Sources: 2})
 	take := func(source string, want time.Duration) {
 		t.Helper()
-		if got := l.wait(source, at); got != want {
+		if got := l.reserve(source, at); got != want {
 			t.Errorf("%s waits %s, want %s", source, got, want)
 		}
 	}
@@ -56,28 +56,28 @@ func TestLimiter(t *testing.T) {
 func TestLeastRecentlyUsedSourceIsEvicted(t *testing.T) {
 	l := newLimiter(Limits{SourceRate: 0.001, SourceBurst: 1, GlobalRate: 1e6, GlobalBurst: 1e6, Sources: 100})
 	at := time.Unix(1000, 0)
-	if l.wait("old", at) != 0 || l.wait("old", at) == 0 {
+	if l.reserve("old", at) != 0 || l.reserve("old", at) == 0 {
 		t.Fatal("a burst of 1 must allow exactly one request")
 	}
 	for i := range 1000 {
-		l.wait(fmt.Sprint(i), at)
+		l.reserve(fmt.Sprint(i), at)
 		if i < 50 {
-			l.wait("old", at) // refresh its position in the LRU cache
+			l.reserve("old", at) // refresh its position in the LRU cache
 		}
 	}
 	if len(l.bySource) != 100 || l.recent.Len() != 100 {
 		t.Errorf("%d and %d sources are remembered, want 100", len(l.bySource), l.recent.Len())
 	}
-	if l.wait("999", at) == 0 {
+	if l.reserve("999", at) == 0 {
 		t.Error("a recently used source was evicted")
 	}
-	if l.wait("old", at) != 0 {
+	if l.reserve("old", at) != 0 {
 		t.Error("the least recently used source was not evicted")
 	}
 }
 
 func TestRejectionIsReportedOncePerMinute(t *testing.T) {
-	g := aggregate{last: map[rejection]*told{}}
+	g := aggregator{last: map[rejection]*lastReport{}}
 	at := time.Unix(1000, 0)
 	a := rejection{"a", ReasonNotAllowed}
 	for i, want := range []int{1, 0, 0, 0} {
@@ -94,7 +94,7 @@ func TestRejectionIsReportedOncePerMinute(t *testing.T) {
 }
 
 func TestRejectionReportsAreLimitedToSixtyPerMinute(t *testing.T) {
-	g := aggregate{last: map[rejection]*told{}}
+	g := aggregator{last: map[rejection]*lastReport{}}
 	at := time.Unix(1000, 0)
 	for minute := range 10 {
 		sum := 0
@@ -102,7 +102,7 @@ func TestRejectionReportsAreLimitedToSixtyPerMinute(t *testing.T) {
 			now := at.Add(time.Duration(minute)*time.Minute + time.Duration(i)*10*time.Millisecond)
 			sum += g.admit(rejection{fmt.Sprint(minute, i), ReasonUnauthenticated}, now)
 		}
-		if sum != tellMost || len(g.last) > 3*tellMost {
+		if sum != maxReports || len(g.last) > 3*maxReports {
 			t.Errorf("minute %d: %d reports, %d tracked keys", minute, sum, len(g.last))
 		}
 	}
@@ -115,14 +115,14 @@ func TestRejectionFloodDoesNotEvictIssuances(t *testing.T) {
 	}
 	at := time.Unix(1000, 0)
 	a.record(t.Context(), "s", Entry{Time: at, Result: Issued, Serial: "1"})
-	for i := range 3 * keep {
-		a.record(t.Context(), "s", Entry{Time: at.Add(time.Duration(i)), Result: Refused, Reason: ReasonUnauthenticated})
+	for i := range 3 * auditCapacity {
+		a.record(t.Context(), "s", Entry{Time: at.Add(time.Duration(i)), Result: Rejected, Reason: ReasonUnauthenticated})
 	}
 	got := a.entries()
-	if len(got) != keep+1 || got[0].Serial != "1" {
+	if len(got) != auditCapacity+1 || got[0].Serial != "1" {
 		t.Errorf("%d entries, the first %+v", len(got), got[0])
 	}
-	if first, last := got[1].Time, got[keep].Time; !first.Equal(at.Add(2*keep)) || !last.Equal(at.Add(3*keep-1)) {
+	if first, last := got[1].Time, got[auditCapacity].Time; !first.Equal(at.Add(2*auditCapacity)) || !last.Equal(at.Add(3*auditCapacity-1)) {
 		t.Errorf("retained rejections span %s to %s, want the most recent ones", first, last)
 	}
 }

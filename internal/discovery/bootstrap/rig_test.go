@@ -182,7 +182,7 @@ func (r *rig) conn(conf *tls.Config, opts ...grpc.DialOption) *grpc.ClientConn {
 }
 
 // callContext returns a context whose timeout only guards against a hung call.
-func soon(t testing.TB) context.Context {
+func callContext(t testing.TB) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)
@@ -246,9 +246,9 @@ func (r *rig) counts() map[string]float64 {
 }
 
 // await polls cond until it is true. Use it for work that the server does after responding.
-func await(t testing.TB, what string, look func() bool) {
+func await(t testing.TB, what string, cond func() bool) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); !look(); {
+	for end := time.Now().Add(time.Minute); !cond(); {
 		if time.Now().After(end) {
 			t.Fatalf("timed out waiting for %s", what)
 		}

@@ -22,11 +22,11 @@ import (
 const (
 	// A pod needs one short-lived connection, which uses about 50 KiB of memory.
 	maxConnections = 2048
-	maxOfAddress   = 128
+	maxPerAddress  = 128
 	maxRequest     = 64 << 10        // bytes per message
 	maxHeaders     = 8 << 10         // bytes per header list
 	maxStreams     = 4               // concurrent streams per connection
-	stopWithin     = 3 * time.Second // time for in-flight requests to finish at shutdown
+	shutdownGrace  = 3 * time.Second // time for in-flight requests to finish at shutdown
 )
 
 // ErrInsecure is returned for a TLS configuration that allows versions below 1.3.
@@ -60,7 +60,7 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 	desc.Streams = nil // do not expose the Stream RPC on this listener
 	g.RegisterService(&desc, s)
 
-	return listen.Serve(ctx, g, connlimit.New(lis, maxConnections, maxOfAddress), stopWithin)
+	return listen.Serve(ctx, g, connlimit.New(lis, maxConnections, maxPerAddress), shutdownGrace)
 }
 
 // unhandled audits requests that gRPC rejects before they reach the handler.
@@ -78,7 +78,7 @@ func (u unhandled) HandleRPC(ctx context.Context, st stats.RPCStats) {
 	if !ok || c.handled || end.Error == nil {
 		return
 	}
-	e := Entry{Time: u.s.cfg.Now(), Result: Refused, Addr: c.addr}
+	e := Entry{Time: u.s.cfg.Now(), Result: Rejected, Addr: c.addr}
 	switch status.Code(end.Error) {
 	case codes.ResourceExhausted:
 		e.Reason = ReasonTooLarge

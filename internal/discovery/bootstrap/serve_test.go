@@ -57,7 +57,7 @@ func TestStalledHandshakesDoNotBlockOtherClients(t *testing.T) {
 		dialTCP(t, r.addr)
 	}
 	stalled(t, r)
-	if _, err := r.dial().Bootstrap(soon(t), request(t, e.Token)); err != nil {
+	if _, err := r.dial().Bootstrap(callContext(t), request(t, e.Token)); err != nil {
 		t.Errorf("Bootstrap while other handshakes are stalled: %v", err)
 	}
 }
@@ -84,7 +84,7 @@ func TestIncompleteRequestIsDisconnected(t *testing.T) {
 	})
 	conn := r.conn(clientTLS(t, r.ca))
 	desc := &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
-	stream, err := conn.NewStream(soon(t), desc, discoveryv1.Discovery_Bootstrap_FullMethodName)
+	stream, err := conn.NewStream(callContext(t), desc, discoveryv1.Discovery_Bootstrap_FullMethodName)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +114,7 @@ func TestPlaintextClientIsRejected(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }()
-	_, err = discoveryv1.NewDiscoveryClient(conn).Bootstrap(soon(t), request(t, e.Token))
+	_, err = discoveryv1.NewDiscoveryClient(conn).Bootstrap(callContext(t), request(t, e.Token))
 	wantCode(t, err, codes.Unavailable)
 	for _, hello := range []string{"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "GET / HTTP/1.1\r\nHost: x\r\n\r\n"} {
 		raw := dialTCP(t, r.addr)
@@ -149,7 +149,7 @@ func TestIncompatibleTLSClientsCannotConnect(t *testing.T) {
 		"client expects a different server ID": otherID,
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := discoveryv1.NewDiscoveryClient(r.conn(conf)).Bootstrap(soon(t), request(t, e.Token))
+			_, err := discoveryv1.NewDiscoveryClient(r.conn(conf)).Bootstrap(callContext(t), request(t, e.Token))
 			wantCode(t, err, codes.Unavailable)
 		})
 	}

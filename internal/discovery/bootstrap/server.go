@@ -117,12 +117,12 @@ func (s *Server) Bootstrap(ctx context.Context, req *discoveryv1.BootstrapReques
 // reveals nothing to an unauthenticated client except that its token was rejected.
 func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, Entry, error) {
 	token := svid.TokenFromString(req.GetSaToken())
-	if wait := s.wait(source, token); wait > 0 {
-		return nil, Entry{Result: Refused, Reason: ReasonRateLimited}, retryAfter(wait)
+	if wait := s.reserve(source, token); wait > 0 {
+		return nil, Entry{Result: Rejected, Reason: ReasonRateLimited}, retryAfter(wait)
 	}
 	w, err := s.cfg.Attester.Attest(ctx, token)
 	if errors.Is(err, svid.ErrUnauthenticated) {
-		return nil, refused(ReasonUnauthenticated, err), status.Error(codes.Unauthenticated, "not authenticated")
+		return nil, rejected(ReasonUnauthenticated, err), status.Error(codes.Unauthenticated, "not authenticated")
 	} else if err != nil {
 		return nil, failed(ReasonNoAttestation, err), status.Error(codes.Unavailable, "token review is temporarily unavailable")
 	}
@@ -133,11 +133,11 @@ func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.B
 
 // reserve applies the rate limit and returns the time to wait, or 0 if the request may proceed.
 // Unrecognized tokens are limited by source, because a client could send a new one each time.
-func (s *Server) wait(source string, token svid.Token) time.Duration {
+func (s *Server) reserve(source string, token svid.Token) time.Duration {
 	if r, ok := s.cfg.Attester.(Recognizer); ok && r.Recognizes(token) {
-		return s.limit.waitAlone(fmt.Sprintf("token %x", token.Hash()), s.cfg.Now())
+		return s.limit.reserveSourceOnly(fmt.Sprintf("token %x", token.Hash()), s.cfg.Now())
 	}
-	return s.limit.wait(source, s.cfg.Now())
+	return s.limit.reserve(source, s.cfg.Now())
 }
 
 // issue authorizes an authenticated workload and signs its SVID.
@@ -148,15 +148,15 @@ func (s *Server) issue(ctx context.Context, w svid.Workload, csr []byte) (*disco
 	}
 	as := func(e Entry) Entry { e.Identity = id.String(); return e }
 	if err := s.cfg.Allow.Allow(ctx, w); errors.Is(err, svid.ErrNotAllowed) {
-		return nil, as(refused(ReasonNotAllowed, err)), status.Errorf(codes.PermissionDenied, "%s may not have an SVID", id)
+		return nil, as(rejected(ReasonNotAllowed, err)), status.Errorf(codes.PermissionDenied, "%s may not have an SVID", id)
 	} else if err != nil {
 		return nil, as(failed(ReasonNoDecision, err)), status.Error(codes.Unavailable, "authorization is temporarily unavailable")
 	}
 	pub, err := svid.ParseCSR(csr)
 	if errors.Is(err, svid.ErrWeakKey) {
-		return nil, as(refused(ReasonWeakKey, err)), status.Error(codes.InvalidArgument, err.Error())
+		return nil, as(rejected(ReasonWeakKey, err)), status.Error(codes.InvalidArgument, err.Error())
 	} else if err != nil {
-		return nil, as(refused(ReasonMalformedCSR, err)), status.Error(codes.InvalidArgument, svid.ErrCSR.Error())
+		return nil, as(rejected(ReasonMalformedCSR, err)), status.Error(codes.InvalidArgument, svid.ErrCSR.Error())
 	}
 	out, err := s.cfg.CA.Sign(ctx, svid.Request{ID: id, Pod: w.Pod, PublicKey: pub})
 	roots := s.cfg.CA.Roots()
@@ -172,8 +172,8 @@ func (s *Server) issue(ctx context.Context, w svid.Workload, csr []byte) (*disco
 	return resp, as(Entry{Result: Issued, Serial: out.Serial, NotAfter: out.NotAfter, KeyID: out.KeyID}), nil
 }
 
-func refused(r Reason, err error) Entry {
-	return Entry{Result: Refused, Reason: r, Error: err.Error()}
+func rejected(r Reason, err error) Entry {
+	return Entry{Result: Rejected, Reason: r, Error: err.Error()}
 }
 
 func failed(r Reason, err error) Entry {

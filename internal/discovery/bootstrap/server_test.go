@@ -81,7 +81,7 @@ func TestBootstrapAcceptsAnyWireVersion(t *testing.T) {
 	for _, version := range []uint32{0, discovery.WireVersion, 999} {
 		req := request(t, e.Token)
 		req.WireVersion = version
-		resp, err := client.Bootstrap(soon(t), req)
+		resp, err := client.Bootstrap(callContext(t), req)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +136,7 @@ func TestOnlyPublicKeyIsCopiedFromCSR(t *testing.T) {
 			{Id: asn1.ObjectIdentifier{1, 2, 3, 4}, Value: []byte{5, 0}},
 		},
 	}, key)
-	resp, err := r.dial().Bootstrap(soon(t), req)
+	resp, err := r.dial().Bootstrap(callContext(t), req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestInvalidTokensGetIdenticalErrors(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, csr := range [][]byte{request(t, e.Token).GetCsrDer(), []byte("garbage")} {
-				resp, err := client.Bootstrap(soon(t), &discoveryv1.BootstrapRequest{SaToken: token, CsrDer: csr})
+				resp, err := client.Bootstrap(callContext(t), &discoveryv1.BootstrapRequest{SaToken: token, CsrDer: csr})
 				wantCode(t, err, codes.Unauthenticated)
 				if first == nil {
 					first = err
@@ -182,7 +182,7 @@ func TestInvalidTokensGetIdenticalErrors(t *testing.T) {
 		})
 	}
 	for _, e := range r.server.Audit() {
-		if e.Result != bootstrap.Refused || e.Reason != bootstrap.ReasonUnauthenticated || e.Identity != "" || e.Addr == "" {
+		if e.Result != bootstrap.Rejected || e.Reason != bootstrap.ReasonUnauthenticated || e.Identity != "" || e.Addr == "" {
 			t.Errorf("audit: %+v", e)
 		}
 	}
@@ -192,18 +192,18 @@ func TestRevokedTokenIsRejected(t *testing.T) {
 	e := proxy()
 	r := newRig(t, nil, e)
 	client := r.dial()
-	if _, err := client.Bootstrap(soon(t), request(t, e.Token)); err != nil {
+	if _, err := client.Bootstrap(callContext(t), request(t, e.Token)); err != nil {
 		t.Fatal(err)
 	}
 	if err := attest.WriteTokenFile(r.tokens, []attest.Entry{proxy()}); err != nil {
 		t.Fatal(err)
 	}
-	_, err := client.Bootstrap(soon(t), request(t, e.Token))
+	_, err := client.Bootstrap(callContext(t), request(t, e.Token))
 	wantCode(t, err, codes.Unauthenticated)
 	if err := os.Remove(r.tokens); err != nil {
 		t.Fatal(err)
 	}
-	_, err = client.Bootstrap(soon(t), request(t, e.Token))
+	_, err = client.Bootstrap(callContext(t), request(t, e.Token))
 	wantCode(t, err, codes.Unavailable)
 }
 
@@ -228,7 +228,7 @@ func TestAuthorizationByServiceAccount(t *testing.T) {
 					"shop/edge-coxswain": true, release + "/aether-controller": true,
 				}}
 			}, e)
-			_, err := r.dial().Bootstrap(soon(t), request(t, e.Token))
+			_, err := r.dial().Bootstrap(callContext(t), request(t, e.Token))
 			wantCode(t, err, tc.want)
 			last := r.server.Audit()[0]
 			if tc.want != codes.OK && (last.Reason != bootstrap.ReasonNotAllowed || last.PodUID != "uid-of-pod-1" ||
@@ -254,7 +254,7 @@ func TestUnownedPodWithGatewayServiceAccountIsDenied(t *testing.T) {
 				Owners: owners{"other": svid.ErrNotAllowed, "unknowable": errors.New("API server unavailable")},
 			}
 		}, e)
-		_, err := r.dial().Bootstrap(soon(t), request(t, e.Token))
+		_, err := r.dial().Bootstrap(callContext(t), request(t, e.Token))
 		wantCode(t, err, want)
 	}
 }
@@ -291,7 +291,7 @@ func TestInvalidCSRsAreRejected(t *testing.T) {
 		"P-224":             {newCSR(t, &x509.CertificateRequest{}, newKey(t, elliptic.P224())), bootstrap.ReasonWeakKey},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := client.Bootstrap(soon(t), &discoveryv1.BootstrapRequest{SaToken: e.Token.Reveal(), CsrDer: tc.csr})
+			_, err := client.Bootstrap(callContext(t), &discoveryv1.BootstrapRequest{SaToken: e.Token.Reveal(), CsrDer: tc.csr})
 			wantCode(t, err, codes.InvalidArgument)
 			if audit := r.server.Audit(); audit[len(audit)-1].Reason != tc.want {
 				t.Errorf("audit: %+v, want %s", audit[len(audit)-1], tc.want)
@@ -306,13 +306,13 @@ func TestOversizedRequestIsRejectedAndAudited(t *testing.T) {
 	client := r.dial()
 	req := request(t, e.Token)
 	req.CsrDer = append(req.CsrDer, make([]byte, 64<<10)...)
-	_, err := client.Bootstrap(soon(t), req)
+	_, err := client.Bootstrap(callContext(t), req)
 	wantCode(t, err, codes.ResourceExhausted)
 	await(t, "the rejection's audit entry", func() bool { return len(r.server.Audit()) == 1 })
 	if got := r.server.Audit()[0]; got.Reason != bootstrap.ReasonTooLarge || got.Addr == "" {
 		t.Errorf("audit: %+v", got)
 	}
-	if _, err := client.Bootstrap(soon(t), request(t, e.Token)); err != nil {
+	if _, err := client.Bootstrap(callContext(t), request(t, e.Token)); err != nil {
 		t.Errorf("the next request: %v", err)
 	}
 }
@@ -328,7 +328,7 @@ func TestMalformedMessageIsRejectedAndAudited(t *testing.T) {
 	r := newRig(t, nil)
 	conn := r.conn(clientTLS(t, r.ca))
 	msg := bytes.Repeat([]byte{0xff}, 100)
-	err := conn.Invoke(soon(t), discoveryv1.Discovery_Bootstrap_FullMethodName, &msg, &msg, grpc.ForceCodec(raw{}))
+	err := conn.Invoke(callContext(t), discoveryv1.Discovery_Bootstrap_FullMethodName, &msg, &msg, grpc.ForceCodec(raw{}))
 	wantCode(t, err, codes.Internal)
 	await(t, "the rejection's audit entry", func() bool { return len(r.server.Audit()) == 1 })
 	if got := r.server.Audit()[0]; got.Reason != bootstrap.ReasonMalformed {
@@ -339,14 +339,14 @@ func TestMalformedMessageIsRejectedAndAudited(t *testing.T) {
 func TestOtherRPCsAreUnimplemented(t *testing.T) {
 	r := newRig(t, nil)
 	conn := r.conn(clientTLS(t, r.ca))
-	stream, err := discoveryv1.NewDiscoveryClient(conn).Stream(soon(t))
+	stream, err := discoveryv1.NewDiscoveryClient(conn).Stream(callContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = stream.Recv()
 	wantCode(t, err, codes.Unimplemented)
 	for _, method := range []string{"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", "/grpc.health.v1.Health/Check", "/coxswain.discovery.v1.Discovery/Roster"} {
-		wantCode(t, conn.Invoke(soon(t), method, &discoveryv1.BootstrapRequest{}, &discoveryv1.BootstrapResponse{}), codes.Unimplemented)
+		wantCode(t, conn.Invoke(callContext(t), method, &discoveryv1.BootstrapRequest{}, &discoveryv1.BootstrapResponse{}), codes.Unimplemented)
 	}
 }
 
@@ -367,7 +367,7 @@ func TestRateLimitIsPerSource(t *testing.T) {
 	bad := attest.NewToken()
 	var err error
 	for range 20 {
-		_, err = greedy.Bootstrap(soon(t), request(t, bad))
+		_, err = greedy.Bootstrap(callContext(t), request(t, bad))
 	}
 	wantCode(t, err, codes.ResourceExhausted)
 	var info *errdetails.RetryInfo
@@ -378,11 +378,11 @@ func TestRateLimitIsPerSource(t *testing.T) {
 		t.Errorf("retry after %s", d)
 	}
 	// A valid token or a new connection does not bypass the limit. Other sources are unaffected.
-	_, err = greedy.Bootstrap(soon(t), request(t, e.Token))
+	_, err = greedy.Bootstrap(callContext(t), request(t, e.Token))
 	wantCode(t, err, codes.ResourceExhausted)
-	_, err = r.dial(from("127.0.0.2")).Bootstrap(soon(t), request(t, e.Token))
+	_, err = r.dial(from("127.0.0.2")).Bootstrap(callContext(t), request(t, e.Token))
 	wantCode(t, err, codes.ResourceExhausted)
-	if _, err := other.Bootstrap(soon(t), request(t, e.Token)); err != nil {
+	if _, err := other.Bootstrap(callContext(t), request(t, e.Token)); err != nil {
 		t.Errorf("another source: %v", err)
 	}
 	want := map[string]float64{"refused Unauthenticated": 3, "refused RateLimited": 19, "issued ": 1}
@@ -405,7 +405,7 @@ func TestRecognizedTokensHaveTheirOwnRateLimit(t *testing.T) {
 	}, a, b)
 	client := r.dial()
 	for i := range 20 {
-		_, err := client.Bootstrap(soon(t), request(t, attest.NewToken()))
+		_, err := client.Bootstrap(callContext(t), request(t, attest.NewToken()))
 		want := codes.Unauthenticated
 		if i >= 3 {
 			want = codes.ResourceExhausted // unknown tokens share the source's limit
@@ -414,7 +414,7 @@ func TestRecognizedTokensHaveTheirOwnRateLimit(t *testing.T) {
 	}
 	for _, e := range []attest.Entry{a, b} {
 		for i := range 5 {
-			_, err := client.Bootstrap(soon(t), request(t, e.Token))
+			_, err := client.Bootstrap(callContext(t), request(t, e.Token))
 			want := codes.OK
 			if i >= 3 {
 				want = codes.ResourceExhausted // the token's own limit
@@ -431,7 +431,7 @@ func TestGlobalRateLimit(t *testing.T) {
 		c.Attester = reviewer{c.Attester}
 	}, e)
 	for i, want := range []codes.Code{codes.OK, codes.OK, codes.ResourceExhausted} {
-		_, err := r.dial(from(fmt.Sprintf("127.0.1.%d", i+1))).Bootstrap(soon(t), request(t, e.Token))
+		_, err := r.dial(from(fmt.Sprintf("127.0.1.%d", i+1))).Bootstrap(callContext(t), request(t, e.Token))
 		wantCode(t, err, want)
 	}
 }
@@ -460,10 +460,10 @@ func TestUnusableCAReturnsUnavailable(t *testing.T) {
 }
 
 // rejections records BootstrapRejected events.
-type rejections struct{ told []string }
+type rejections struct{ events []string }
 
 func (r *rejections) BootstrapRejected(principal string, e bootstrap.Entry) {
-	r.told = append(r.told, fmt.Sprintf("%s %s %d", principal, e.Reason, e.Count))
+	r.events = append(r.events, fmt.Sprintf("%s %s %d", principal, e.Reason, e.Count))
 }
 
 func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
@@ -478,7 +478,7 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 		if change != nil {
 			change(req)
 		}
-		_, err := client.Bootstrap(soon(t), req)
+		_, err := client.Bootstrap(callContext(t), req)
 		wantCode(t, err, want)
 		if n := len(req.GetCsrDer()); n > 20 { // the CSR ends with its signature, which never appears in a certificate
 			secrets = append(secrets, string(req.GetCsrDer()[n-16:]))
@@ -497,7 +497,7 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := r.log.String() + string(audit) + strings.Join(events.told, "\n")
+	all := r.log.String() + string(audit) + strings.Join(events.events, "\n")
 	for _, e := range []svid.Token{good.Token, denied.Token, unknown} {
 		secrets = append(secrets, e.Reveal(), e.Reveal()[:12])
 	}
@@ -534,7 +534,7 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 		"unknown (127.0.0.1) Unauthenticated 1",
 		"unknown (127.0.0.1) TooLarge 1",
 	}
-	if diff := cmp.Diff(wantEvents, events.told); diff != "" {
+	if diff := cmp.Diff(wantEvents, events.events); diff != "" {
 		t.Errorf("events: %s", diff)
 	}
 }

@@ -7,17 +7,17 @@ import (
 
 // Run marks proxies as lagging when they miss the ACK deadline, and removes disconnected proxies after
 // the retention period. It returns nil when ctx is done. The other methods work without Run.
-func (w *World) Run(ctx context.Context) error {
+func (c *World) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-w.rearm:
+		case <-c.rearm:
 		case <-timer.C:
 		}
-		if d, ok := w.expire(); ok {
+		if d, ok := c.expire(); ok {
 			timer.Reset(d)
 		} else {
 			timer.Stop()
@@ -26,32 +26,32 @@ func (w *World) Run(ctx context.Context) error {
 }
 
 // expire handles the deadlines that have passed and returns the time until the next one, if any.
-func (w *World) expire() (next time.Duration, ok bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	now := w.cfg.Now()
-	w.armed = time.Time{}
-	for _, a := range w.areas {
+func (c *World) expire() (next time.Duration, ok bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.cfg.Now()
+	c.armed = time.Time{}
+	for _, a := range c.scopes {
 		for id, p := range a.proxies {
-			w.judge(p)
-			if p.sub == nil && !now.Before(p.since.Add(w.cfg.Keep)) {
+			c.updateLag(p)
+			if p.sub == nil && !now.Before(p.since.Add(c.cfg.Retention)) {
 				a.drop(id)
-				w.pulse()
+				c.notifyObservers()
 			}
-			for _, t := range p.deadlines(w.cfg) {
-				if t.After(now) && (w.armed.IsZero() || t.Before(w.armed)) {
-					w.armed = t
+			for _, t := range p.deadlines(c.cfg) {
+				if t.After(now) && (c.armed.IsZero() || t.Before(c.armed)) {
+					c.armed = t
 				}
 			}
 		}
 	}
-	return w.armed.Sub(now), !w.armed.IsZero()
+	return c.armed.Sub(now), !c.armed.IsZero()
 }
 
 // deadlines returns the proxy's deadlines, including those that have passed.
 func (p *proxy) deadlines(cfg Config) []time.Time {
 	if p.sub == nil {
-		return []time.Time{p.since.Add(cfg.Keep)}
+		return []time.Time{p.since.Add(cfg.Retention)}
 	}
 	var out []time.Time
 	if t := p.sub.waiting; !t.IsZero() {
@@ -64,19 +64,19 @@ func (p *proxy) deadlines(cfg Config) []time.Time {
 }
 
 // arm ensures that Run wakes up no later than t.
-func (w *World) arm(t time.Time) {
-	if !w.armed.IsZero() && !t.Before(w.armed) {
+func (c *World) arm(t time.Time) {
+	if !c.armed.IsZero() && !t.Before(c.armed) {
 		return
 	}
-	w.armed = t
+	c.armed = t
 	select {
-	case w.rearm <- struct{}{}:
+	case c.rearm <- struct{}{}:
 	default:
 	}
 }
 
-func (w *World) armPending(p *proxy) {
+func (c *World) armPending(p *proxy) {
 	if t := p.oldestPending(); !t.IsZero() {
-		w.arm(t.Add(w.cfg.AckDeadline))
+		c.arm(t.Add(c.cfg.AckDeadline))
 	}
 }

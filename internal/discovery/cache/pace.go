@@ -7,67 +7,67 @@ import "time"
 // it waits for at most maxDelay and is batched with later changes.
 //
 // The caller supplies the time and serializes access.
-type pace struct {
-	rate  float64 // tokens added per second; one snapshot costs one token
-	burst float64 // bucket capacity
-	most  time.Duration
+type throttle struct {
+	rate     float64 // tokens added per second; one snapshot costs one token
+	burst    float64 // bucket capacity
+	maxDelay time.Duration
 
-	room float64 // current balance; may be negative
-	at   time.Time
+	tokens float64 // current balance; may be negative
+	at     time.Time
 }
 
-func newPace(rate, burst int, most time.Duration) pace {
-	return pace{rate: float64(rate), burst: float64(burst), most: most, room: float64(burst)}
+func newThrottle(rate, burst int, maxDelay time.Duration) throttle {
+	return throttle{rate: float64(rate), burst: float64(burst), maxDelay: maxDelay, tokens: float64(burst)}
 }
 
 // wait returns the time until the balance is no longer negative, capped at maxDelay.
-func (p *pace) wait(now time.Time) time.Duration {
-	p.grow(now)
-	if p.room >= 0 {
+func (p *throttle) wait(now time.Time) time.Duration {
+	p.refill(now)
+	if p.tokens >= 0 {
 		return 0
 	}
-	return min(time.Duration(-p.room/p.rate*float64(time.Second))+1, p.most)
+	return min(time.Duration(-p.tokens/p.rate*float64(time.Second))+1, p.maxDelay)
 }
 
 // take removes n tokens, even if the balance becomes negative. The debt is capped at the amount that
 // refills within maxDelay.
-func (p *pace) take(now time.Time, n int) {
-	p.grow(now)
-	p.room = max(p.room-float64(n), -p.rate*p.most.Seconds())
+func (p *throttle) take(now time.Time, n int) {
+	p.refill(now)
+	p.tokens = max(p.tokens-float64(n), -p.rate*p.maxDelay.Seconds())
 }
 
-func (p *pace) grow(now time.Time) {
+func (p *throttle) refill(now time.Time) {
 	if d := now.Sub(p.at); d > 0 {
-		p.room = min(p.burst, p.room+p.rate*d.Seconds())
+		p.tokens = min(p.burst, p.tokens+p.rate*d.Seconds())
 		p.at = now
 	}
 }
 
 // release makes a scope's changes available to its subscribers as soon as the throttle allows. A
 // subscriber's first snapshot bypasses the throttle. The caller must hold mu.
-func (w *World) release(a *area) {
-	if a.held {
+func (c *World) release(a *scopeState) {
+	if a.throttled {
 		return // the pending timer releases this change too
 	}
 	now := time.Now()
-	if wait := w.pace.wait(now); wait > 0 {
-		a.held = true
+	if wait := c.throttle.wait(now); wait > 0 {
+		a.throttled = true
 		time.AfterFunc(wait, func() { // short-lived, so it is never stopped
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			a.held = false
-			w.send(a, time.Now())
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			a.throttled = false
+			c.send(a, time.Now())
 		})
 		return
 	}
-	w.send(a, now)
+	c.send(a, now)
 }
 
 // send releases the scope's current state and wakes its subscribers. The caller must hold mu.
-func (w *World) send(a *area, now time.Time) {
+func (c *World) send(a *scopeState, now time.Time) {
 	a.released = a.Seq()
-	w.pace.take(now, len(a.subs))
+	c.throttle.take(now, len(a.subs))
 	for sub := range a.subs {
-		sub.rouse()
+		sub.signal()
 	}
 }

@@ -12,16 +12,16 @@ import (
 )
 
 // proxyGroup simulates proxies that ACK every snapshot immediately.
-type crowd struct {
+type proxyGroup struct {
 	t    testing.TB
 	w    *cache.World
 	subs []*cache.Subscription
 	sent int // total snapshots received
 }
 
-func newCrowd(t testing.TB, w *cache.World, n int) *crowd {
+func newProxyGroup(t testing.TB, w *cache.World, n int) *proxyGroup {
 	t.Helper()
-	c := &crowd{t: t, w: w}
+	c := &proxyGroup{t: t, w: w}
 	for i := range n {
 		c.subs = append(c.subs, subscribe(t, w, fmt.Sprintf("p%d", i), snapshot.Have{}))
 	}
@@ -30,7 +30,7 @@ func newCrowd(t testing.TB, w *cache.World, n int) *crowd {
 }
 
 // take receives and ACKs any available snapshot for each proxy, and returns how many there were.
-func (c *crowd) take() int {
+func (c *proxyGroup) take() int {
 	c.t.Helper()
 	n := 0
 	for _, s := range c.subs {
@@ -48,7 +48,7 @@ func (c *crowd) take() int {
 }
 
 // current returns the number of proxies that have ACKed the current version.
-func (c *crowd) current() int {
+func (c *proxyGroup) current() int {
 	n := 0
 	for _, p := range c.w.Proxies() {
 		if p.Current {
@@ -58,7 +58,7 @@ func (c *crowd) current() int {
 	return n
 }
 
-func (c *crowd) leave() {
+func (c *proxyGroup) leave() {
 	for _, s := range c.subs {
 		s.Close()
 	}
@@ -73,7 +73,7 @@ func TestIsolatedChangeIsSentImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const proxies = 500
 		w := synced(cache.Config{Rate: 200, Burst: 100}, change(res(t, "a", "")))
-		c := newCrowd(t, w, proxies)
+		c := newProxyGroup(t, w, proxies)
 		defer c.leave()
 		for i := range 10 {
 			publish(t, w, i)
@@ -89,7 +89,7 @@ func TestIsolatedChangeIsSentImmediately(t *testing.T) {
 func TestChangesWithinBurstAreNotBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := synced(cache.Config{}, change(res(t, "a", "")))
-		c := newCrowd(t, w, 2)
+		c := newProxyGroup(t, w, 2)
 		defer c.leave()
 		for i := range 1000 {
 			publish(t, w, i)
@@ -110,7 +110,7 @@ func TestContinuousChangesAreBatched(t *testing.T) {
 			lasts   = 10 * time.Second
 		)
 		w := synced(cache.Config{Rate: rate}, change(res(t, "a", "")))
-		c := newCrowd(t, w, proxies)
+		c := newProxyGroup(t, w, proxies)
 		defer c.leave()
 		c.sent = 0
 		behind := time.Duration(0) // time since all proxies last received a snapshot
@@ -118,17 +118,17 @@ func TestContinuousChangesAreBatched(t *testing.T) {
 			publish(t, w, i)
 			if c.take() == proxies {
 				behind = 0
-			} else if behind += every; behind > cache.DefaultHold {
-				t.Fatalf("change %d waits for longer than %s", i, cache.DefaultHold)
+			} else if behind += every; behind > cache.DefaultMaxDelay {
+				t.Fatalf("change %d waits for longer than %s", i, cache.DefaultMaxDelay)
 			}
 			time.Sleep(every)
 			synctest.Wait()
 		}
 		// The limit is the initial burst, plus the refill, plus one round of snapshots sent on credit.
-		if most := 2*rate + rate*int(lasts/time.Second) + proxies; c.sent > most || c.sent < most/2 {
-			t.Errorf("%d snapshots were sent, want at most %d and not much less", c.sent, most)
+		if limit := 2*rate + rate*int(lasts/time.Second) + proxies; c.sent > limit || c.sent < limit/2 {
+			t.Errorf("%d snapshots were sent, want at most %d and not much less", c.sent, limit)
 		}
-		time.Sleep(cache.DefaultHold)
+		time.Sleep(cache.DefaultMaxDelay)
 		synctest.Wait()
 		c.take()
 		if n := c.current(); n != proxies {
@@ -147,8 +147,8 @@ func TestThrottlingDelayIsCapped(t *testing.T) {
 			proxies = 300
 			hold    = 50 * time.Millisecond
 		)
-		w := synced(cache.Config{Rate: 1, Hold: hold}, change(res(t, "a", "")))
-		c := newCrowd(t, w, proxies)
+		w := synced(cache.Config{Rate: 1, MaxDelay: hold}, change(res(t, "a", "")))
+		c := newProxyGroup(t, w, proxies)
 		defer c.leave()
 		mute := subscribe(t, w, "mute", snapshot.Have{})
 		defer mute.Close()
@@ -176,7 +176,7 @@ func TestThrottlingDelayIsCapped(t *testing.T) {
 func TestFirstSnapshotIsNotThrottled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := synced(cache.Config{Rate: 1}, change(res(t, "a", "")))
-		c := newCrowd(t, w, 10)
+		c := newProxyGroup(t, w, 10)
 		defer c.leave()
 		publish(t, w, 0)
 		c.take()
@@ -189,7 +189,7 @@ func TestFirstSnapshotIsNotThrottled(t *testing.T) {
 		}
 		ack(t, late, first, resource.Outcome{})
 		for range 2 {
-			time.Sleep(cache.DefaultHold)
+			time.Sleep(cache.DefaultMaxDelay)
 			synctest.Wait()
 			idle(t, late)
 		}
@@ -202,13 +202,13 @@ func TestFirstSnapshotIsNotThrottled(t *testing.T) {
 func TestChangeRevertedWhileThrottledIsNotSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := synced(cache.Config{Rate: 1}, change(res(t, "a", "")))
-		c := newCrowd(t, w, 10)
+		c := newProxyGroup(t, w, 10)
 		defer c.leave()
 		publish(t, w, 0)
 		c.take()
 		publish(t, w, 1)
 		publish(t, w, 0)
-		time.Sleep(cache.DefaultHold)
+		time.Sleep(cache.DefaultMaxDelay)
 		synctest.Wait()
 		if n := c.take(); n != 0 {
 			t.Errorf("%d proxies received a redundant snapshot", n)

@@ -10,10 +10,10 @@ import (
 
 // Position returns the sequence number of the last Publish call that changed the scope, or 0 if the
 // scope does not exist.
-func (w *World) Position(s scope.Scope) uint64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if a := w.areas[s]; a != nil {
+func (c *World) Position(s scope.Scope) uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if a := c.scopes[s]; a != nil {
 		return a.Seq()
 	}
 	return 0
@@ -22,11 +22,11 @@ func (w *World) Position(s scope.Scope) uint64 {
 // Standing reports how many of the scope's connected proxies have applied all changes up to position,
 // and how many also run the current content of the named resources. Names that are no longer in the
 // scope are ignored.
-func (w *World) Standing(s scope.Scope, position uint64, names []resource.Name) fleet.Standing {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (c *World) Standing(s scope.Scope, position uint64, names []resource.Name) fleet.Standing {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	var out fleet.Standing
-	a := w.areas[s]
+	a := c.scopes[s]
 	if a == nil {
 		return out
 	}
@@ -43,11 +43,11 @@ func (w *World) Standing(s scope.Scope, position uint64, names []resource.Name) 
 		if p.answered.After(out.At) {
 			out.At = p.answered
 		}
-		out.Differed = max(out.Differed, p.differed)
-		refuses := false
+		out.Differed = max(out.Differed, p.initialDiff)
+		rejects := false
 		for _, n := range names {
-			if len(p.refused) > 0 && p.refuses(n) {
-				refuses = true
+			if len(p.rejected) > 0 && p.rejects(n) {
+				rejects = true
 				out.Refused = append(out.Refused, n)
 			}
 		}
@@ -55,7 +55,7 @@ func (w *World) Standing(s scope.Scope, position uint64, names []resource.Name) 
 			continue
 		}
 		out.Reached++
-		if !refuses && p.seq >= need {
+		if !rejects && p.seq >= need {
 			out.Running++
 		}
 	}

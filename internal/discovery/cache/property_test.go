@@ -197,7 +197,7 @@ func TestProxiesConvergeOnCacheContents(t *testing.T) {
 			}
 			w.Publish(map[scope.Scope]resource.Delta{pool: d}, resource.Watermark{})
 		}
-		if got, want := w.Version(pool), worldVersion(model); got != want {
+		if got, want := w.Version(pool), versionOf(model); got != want {
 			t.Fatalf("seed %d: version %s, want %s", seed, got, want)
 		}
 		for _, c := range clients {
@@ -222,7 +222,7 @@ func TestProxiesConvergeOnCacheContents(t *testing.T) {
 	}
 }
 
-func worldVersion(m map[resource.Name]*resource.Resource) string {
+func versionOf(m map[resource.Name]*resource.Resource) string {
 	var s resource.Set
 	for n, r := range m {
 		s.Add(n, r.Hash)

@@ -17,7 +17,7 @@ const maxDetail = 4 << 10
 // proxy is the state of one connected or recently disconnected pod in one scope. It is guarded by the
 // cache's mutex.
 type proxy struct {
-	area     *area
+	state    *scopeState
 	peer     fleet.Peer
 	sub      *Subscription // nil while disconnected
 	since    time.Time     // when the proxy last connected or disconnected
@@ -26,87 +26,87 @@ type proxy struct {
 	seq      uint64        // sequence number covered by the last ACK or NACK
 	version  string        // snapshot version at seq
 	// initialDiff is the number of resources changed or removed by the stream's first snapshot.
-	differed int
-	pending  map[resource.Name]time.Time
-	refused  map[resource.Name]resource.Refusal // an entry applies only while its hash is current
-	denied   map[resource.Name]time.Time        // time of the first NACK; absent if only listed in Subscribe
-	ports    []uint32
-	status   fleet.Status
-	laggard  string
-	from     time.Time // when the lag started
+	initialDiff int
+	pending     map[resource.Name]time.Time
+	rejected    map[resource.Name]resource.Refusal // an entry applies only while its hash is current
+	rejectedAt  map[resource.Name]time.Time        // time of the first NACK; absent if only listed in Subscribe
+	ports       []uint32
+	status      fleet.Status
+	lagReason   string
+	lagSince    time.Time // when the lag started
 }
 
 // connect creates a subscription for the peer, superseding any existing one for the same pod.
-func (w *World) connect(a *area, peer fleet.Peer, have snapshot.Have) *Subscription {
+func (c *World) connect(a *scopeState, peer fleet.Peer, have snapshot.Have) *Subscription {
 	p := a.proxies[peer.ID]
 	if p == nil {
-		p = &proxy{area: a}
+		p = &proxy{state: a}
 		a.proxies[peer.ID] = p
 		i, _ := slices.BinarySearch(a.ids, peer.ID)
 		a.ids = slices.Insert(a.ids, i, peer.ID)
 	}
-	s := &Subscription{w: w, a: a, p: p, wake: make(chan struct{}, 1)}
+	s := &Subscription{cache: c, state: a, proxy: p, wake: make(chan struct{}, 1)}
 	known := false
 	switch {
 	case have.Version == "":
 		s.mode = fromNone
 	default:
-		s.mode = toAsk
+		s.mode = needInventory
 		if s.base, known = a.Resume(have.Version); known {
 			s.mode = fromBase
 		}
 	}
-	took := p.sub != nil
-	if took {
+	takeover := p.sub != nil
+	if takeover {
 		p.sub.supersede()
 	} else {
-		p.since = w.cfg.Now()
+		p.since = c.cfg.Now()
 	}
 	// Keep the ACK state only if this stream takes over from a live stream of the same pod. Otherwise
 	// the proxy's state is unknown until it responds.
-	if took && known && p.peer.PodUID == peer.PodUID {
+	if takeover && known && p.peer.PodUID == peer.PodUID {
 		p.seq = min(p.seq, s.base)
 	} else {
 		p.acked, p.seq, p.version, p.pending = false, 0, "", nil
 	}
-	p.remind(have.Refused)
-	p.peer, p.sub, p.differed = peer, s, 0
+	p.restoreRejected(have.Refused)
+	p.peer, p.sub, p.initialDiff = peer, s, 0
 	a.subs[s] = struct{}{}
-	w.judge(p)
-	w.pulse()
+	c.updateLag(p)
+	c.notifyObservers()
 	return s
 }
 
 // restoreRejected records the rejections listed in a Subscribe message. That message has no error
 // details, so earlier details are reused where the hash matches.
-func (p *proxy) remind(refused []resource.Refusal) {
-	now := make(map[resource.Name]resource.Refusal, len(refused))
-	for _, r := range refused {
-		if b, ok := p.refused[r.Name]; ok && b.Hash == r.Hash {
+func (p *proxy) restoreRejected(rejected []resource.Refusal) {
+	now := make(map[resource.Name]resource.Refusal, len(rejected))
+	for _, r := range rejected {
+		if b, ok := p.rejected[r.Name]; ok && b.Hash == r.Hash {
 			r.Detail = b.Detail
 		}
 		now[r.Name] = r
 	}
-	p.setRefused(now)
+	p.setRejected(now)
 }
 
 // setRejected replaces the proxy's rejections and updates the scope's count of rejecting proxies.
-func (p *proxy) setRefused(now map[resource.Name]resource.Refusal) {
-	if len(p.refused) > 0 {
-		p.area.refuse--
+func (p *proxy) setRejected(now map[resource.Name]resource.Refusal) {
+	if len(p.rejected) > 0 {
+		p.state.rejecting--
 	}
 	if len(now) > 0 {
-		p.area.refuse++
+		p.state.rejecting++
 	}
-	p.refused = now
+	p.rejected = now
 }
 
 // recordAnswer records the proxy's ACK or NACK of a sent snapshot.
-func (p *proxy) answer(of sent, a snapshot.Answer, now time.Time) {
+func (p *proxy) recordAnswer(of sent, a snapshot.Answer, now time.Time) {
 	p.acked, p.answered, p.seq, p.version = true, now, of.seq, of.version
 	pending := make(map[resource.Name]time.Time, len(a.Pending))
 	for _, n := range a.Pending {
-		if r, _ := p.area.Current(n); r == nil {
+		if r, _ := p.state.Current(n); r == nil {
 			continue
 		}
 		pending[n] = now
@@ -115,9 +115,9 @@ func (p *proxy) answer(of sent, a snapshot.Answer, now time.Time) {
 		}
 	}
 	p.pending = pending
-	refused, denied := make(map[resource.Name]resource.Refusal, len(a.Refused)), make(map[resource.Name]time.Time, len(a.Refused))
+	rejected, rejectedAt := make(map[resource.Name]resource.Refusal, len(a.Refused)), make(map[resource.Name]time.Time, len(a.Refused))
 	for _, r := range a.Refused {
-		cur, seq := p.area.Current(r.Name)
+		cur, seq := p.state.Current(r.Name)
 		if cur == nil || seq > of.seq {
 			continue // the rejected content has since been replaced or removed
 		}
@@ -125,24 +125,24 @@ func (p *proxy) answer(of sent, a snapshot.Answer, now time.Time) {
 		if len(r.Detail) > maxDetail {
 			r.Detail = strings.ToValidUTF8(r.Detail[:maxDetail], "")
 		}
-		refused[r.Name], denied[r.Name] = r, now
-		if t, ok := p.denied[r.Name]; ok && p.refused[r.Name].Hash == r.Hash {
-			denied[r.Name] = t
+		rejected[r.Name], rejectedAt[r.Name] = r, now
+		if t, ok := p.rejectedAt[r.Name]; ok && p.rejected[r.Name].Hash == r.Hash {
+			rejectedAt[r.Name] = t
 		}
 	}
-	p.setRefused(refused)
-	p.denied = denied
+	p.setRejected(rejected)
+	p.rejectedAt = rejectedAt
 }
 
 // disconnect marks the proxy as disconnected. If the scope then has too many disconnected proxies, it
 // drops the oldest.
-func (w *World) disconnect(p *proxy) {
-	p.sub, p.since = nil, w.cfg.Now()
-	w.judge(p)
-	w.arm(p.since.Add(w.cfg.Keep))
+func (c *World) disconnect(p *proxy) {
+	p.sub, p.since = nil, c.cfg.Now()
+	c.updateLag(p)
+	c.arm(p.since.Add(c.cfg.Retention))
 	gone := 0
 	var oldest *proxy
-	for _, q := range p.area.proxies {
+	for _, q := range p.state.proxies {
 		if q.sub == nil {
 			gone++
 			if oldest == nil || q.since.Before(oldest.since) {
@@ -150,15 +150,15 @@ func (w *World) disconnect(p *proxy) {
 			}
 		}
 	}
-	if gone > w.cfg.KeepMost {
-		p.area.drop(oldest.peer.ID)
+	if gone > c.cfg.MaxDisconnected {
+		p.state.drop(oldest.peer.ID)
 	}
-	w.pulse()
+	c.notifyObservers()
 }
 
-func (a *area) drop(id string) {
+func (a *scopeState) drop(id string) {
 	if p := a.proxies[id]; p != nil {
-		p.setRefused(nil)
+		p.setRejected(nil)
 	}
 	delete(a.proxies, id)
 	if i, ok := slices.BinarySearch(a.ids, id); ok {
@@ -167,22 +167,22 @@ func (a *area) drop(id string) {
 }
 
 // updateLag recomputes whether the proxy is lagging. On a change it logs and notifies observers.
-func (w *World) judge(p *proxy) {
-	reason, from := p.lag(w.cfg.Now(), w.cfg.AckDeadline)
-	was := p.laggard
-	p.laggard, p.from = reason, from
+func (c *World) updateLag(p *proxy) {
+	reason, from := p.lag(c.cfg.Now(), c.cfg.AckDeadline)
+	was := p.lagReason
+	p.lagReason, p.lagSince = reason, from
 	if was == reason {
 		return
 	}
 	switch reason {
 	case fleet.LagNoAck, fleet.LagPending:
-		w.cfg.Log.Warn("proxy is lagging: it has not applied its configuration within the ACK deadline", logkey.Scope, p.area.scope, logkey.NodeID, p.peer.ID, logkey.Reason, reason)
+		c.cfg.Log.Warn("proxy is lagging: it has not applied its configuration within the ACK deadline", logkey.Scope, p.state.scope, logkey.NodeID, p.peer.ID, logkey.Reason, reason)
 	case "":
 		if was != fleet.LagNotConnected {
-			w.cfg.Log.Info("proxy has caught up", logkey.Scope, p.area.scope, logkey.NodeID, p.peer.ID)
+			c.cfg.Log.Info("proxy has caught up", logkey.Scope, p.state.scope, logkey.NodeID, p.peer.ID)
 		}
 	}
-	w.pulse()
+	c.notifyObservers()
 }
 
 func (p *proxy) lag(now time.Time, deadline time.Duration) (reason string, from time.Time) {

@@ -9,10 +9,10 @@ import (
 // Roll lists the scope's connected and recently disconnected proxies, sorted by pod name. Each entry
 // shows the proxy's progress toward position and the current content of the named resources. Lagging
 // proxies are included.
-func (w *World) Roll(s scope.Scope, names []resource.Name, position uint64) []fleet.Member {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	a := w.areas[s]
+func (c *World) Roll(s scope.Scope, names []resource.Name, position uint64) []fleet.Member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	a := c.scopes[s]
 	if a == nil {
 		return nil
 	}
@@ -29,8 +29,8 @@ func (p *proxy) member(names []resource.Name, position uint64) fleet.Member {
 		m.Reached = min(p.seq, position)
 	}
 	for _, n := range names {
-		if len(p.refused) > 0 && p.refuses(n) {
-			m.Lag, m.Since, m.Detail = fleet.LagRejected, p.denied[n], p.refused[n].Detail
+		if len(p.rejected) > 0 && p.rejects(n) {
+			m.Lag, m.Since, m.Detail = fleet.LagRejected, p.rejectedAt[n], p.rejected[n].Detail
 			return m
 		}
 	}

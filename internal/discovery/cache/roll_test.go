@@ -40,9 +40,9 @@ func TestProxyListShowsProgressOfEveryProxy(t *testing.T) {
 		time.Sleep(time.Second)
 		ack(t, b, snapshot.Snapshot{Nonce: 1, Update: resource.Update{Version: w.Version(pool)}}, resource.Outcome{})
 		ack(t, c, next(t, c), refused(layer))
-		refuses := one("c", first, fleet.LagRejected, start.Add(time.Second))
-		refuses.Detail = "no"
-		want("c rejects the resource", first, one("a", first, "", time.Time{}), one("b", first, "", time.Time{}), refuses)
+		rejects := one("c", first, fleet.LagRejected, start.Add(time.Second))
+		rejects.Detail = "no"
+		want("c rejects the resource", first, one("a", first, "", time.Time{}), one("b", first, "", time.Time{}), rejects)
 
 		time.Sleep(time.Second)
 		w.Publish(change(layer2), resource.Watermark{})

@@ -14,19 +14,19 @@ import (
 type mode uint8
 
 const (
-	fromBase mode = iota // send the changes since base
-	fromNone             // send everything, because the subscriber has no resources
-	toAsk                // request the subscriber's inventory
-	asked                // wait for the requested inventory
-	fromList             // send the difference from the inventory
+	fromBase       mode = iota // send the changes since base
+	fromNone                   // send everything, because the subscriber has no resources
+	needInventory              // request the subscriber's inventory
+	awaitInventory             // wait for the requested inventory
+	fromInventory              // send the difference from the inventory
 )
 
 // Subscription is one stream's view of its scope. Only one goroutine may call Next. The other methods
 // are safe for concurrent use.
 type Subscription struct {
-	w *World
-	a *area
-	p *proxy
+	cache *World
+	state *scopeState
+	proxy *proxy
 
 	// wake (capacity 1) signals that Next may have a result. Only the goroutine that calls Next
 	// receives from it.
@@ -38,7 +38,7 @@ type Subscription struct {
 	version    string // version at base; empty before the first ACK or NACK
 	refs       []snapshot.Ref
 	nonce      uint64 // nonce of the last snapshot sent
-	flight     *sent  // snapshot awaiting an ACK or NACK, if any
+	inFlight   *sent  // snapshot awaiting an ACK or NACK, if any
 	done       sent   // last snapshot that was ACKed or NACKed
 	waiting    time.Time
 	superseded bool
@@ -61,69 +61,69 @@ type sent struct {
 // Next returns snapshot.ErrUnknownVersion once when the caller must request the subscriber's
 // inventory. It returns snapshot.ErrSuperseded or snapshot.ErrClosed after the subscription ends.
 func (s *Subscription) Next() (snap snapshot.Snapshot, wait <-chan struct{}, err error) {
-	s.w.mu.Lock()
-	defer s.w.mu.Unlock()
-	if err := s.gone(); err != nil {
+	s.cache.mu.Lock()
+	defer s.cache.mu.Unlock()
+	if err := s.err(); err != nil {
 		return snapshot.Snapshot{}, nil, err
 	}
-	if s.flight != nil || s.mode == asked || s.settled() || s.held() {
+	if s.inFlight != nil || s.mode == awaitInventory || s.upToDate() || s.throttled() {
 		return snapshot.Snapshot{}, s.wake, nil
 	}
 	u, ok := s.update()
-	s.wait()
+	s.startDeadline()
 	if !ok {
-		s.mode = asked
+		s.mode = awaitInventory
 		return snapshot.Snapshot{}, nil, snapshot.ErrUnknownVersion
 	}
 	if s.nonce == 0 {
-		s.p.differed = len(u.Changed) + len(u.Removed)
+		s.proxy.initialDiff = len(u.Changed) + len(u.Removed)
 	}
 	s.nonce++
 	s.mode, s.refs = fromBase, nil
-	s.flight = &sent{nonce: s.nonce, version: s.a.Version(), seq: s.a.Seq()}
-	s.a.Remember()
+	s.inFlight = &sent{nonce: s.nonce, version: s.state.Version(), seq: s.state.Seq()}
+	s.state.MarkSent()
 	return snapshot.Snapshot{Nonce: s.nonce, Update: u}, nil, nil
 }
 
 // upToDate reports whether the subscriber has the current version. If the scope changed and then
 // reverted to that version, it advances the subscriber's sequence number without a snapshot.
-func (s *Subscription) settled() bool {
-	if s.nonce == 0 || s.mode != fromBase || s.version != s.a.Version() {
+func (s *Subscription) upToDate() bool {
+	if s.nonce == 0 || s.mode != fromBase || s.version != s.state.Version() {
 		return false
 	}
-	if s.base != s.a.Seq() {
-		s.base, s.done.seq = s.a.Seq(), s.a.Seq()
-		s.p.seq = s.a.Seq()
-		s.w.pulse()
+	if s.base != s.state.Seq() {
+		s.base, s.done.seq = s.state.Seq(), s.state.Seq()
+		s.proxy.seq = s.state.Seq()
+		s.cache.notifyObservers()
 	}
 	return true
 }
 
 // throttled reports whether the throttle is delaying all unsent changes. The first snapshot is never
 // throttled.
-func (s *Subscription) held() bool {
-	return s.nonce != 0 && s.mode == fromBase && s.base >= s.a.released
+func (s *Subscription) throttled() bool {
+	return s.nonce != 0 && s.mode == fromBase && s.base >= s.state.released
 }
 
 // update computes the next update. ok is false if the subscriber's inventory is needed first.
 func (s *Subscription) update() (u resource.Update, ok bool) {
-	u = resource.Update{Version: s.a.Version(), Mark: s.w.mark}
+	u = resource.Update{Version: s.state.Version(), Mark: s.cache.mark}
 	var d resource.Delta
 	switch s.mode {
 	case fromNone:
-		u.Full, u.Changed = true, s.a.All()
+		u.Full, u.Changed = true, s.state.All()
 		return u, true
-	case fromList:
-		d = s.a.Against(s.refs)
+	case fromInventory:
+		d = s.state.Diff(s.refs)
 	case fromBase:
-		if d, ok = s.a.Since(s.base); !ok {
+		if d, ok = s.state.Since(s.base); !ok {
 			return u, false
 		}
 		d.Changed = slices.DeleteFunc(d.Changed, func(r *resource.Resource) bool {
-			refusal, ok := s.p.refused[r.Name]
+			refusal, ok := s.proxy.rejected[r.Name]
 			return ok && refusal.Hash == r.Hash // reverted to content that the proxy already rejected
 		})
-	case toAsk, asked:
+	case needInventory, awaitInventory:
 		return u, false
 	}
 	u.Changed, u.Removed = d.Changed, d.Removed
@@ -133,18 +133,18 @@ func (s *Subscription) update() (u resource.Update, ok bool) {
 // Inventory supplies the list of resources that the subscriber has. It returns snapshot.ErrAnswer if
 // no inventory was requested.
 func (s *Subscription) Inventory(refs []snapshot.Ref) error {
-	s.w.mu.Lock()
-	defer s.w.mu.Unlock()
-	if err := s.gone(); err != nil {
+	s.cache.mu.Lock()
+	defer s.cache.mu.Unlock()
+	if err := s.err(); err != nil {
 		return err
 	}
-	if s.mode != asked {
+	if s.mode != awaitInventory {
 		return fmt.Errorf("inventory: %w", snapshot.ErrAnswer)
 	}
-	s.mode, s.refs = fromList, refs
+	s.mode, s.refs = fromInventory, refs
 	s.waiting = time.Time{}
-	s.w.judge(s.p)
-	s.rouse()
+	s.cache.updateLag(s.proxy)
+	s.signal()
 	return nil
 }
 
@@ -152,14 +152,14 @@ func (s *Subscription) Inventory(refs []snapshot.Ref) error {
 // last completed snapshot. Responses to older snapshots are ignored. It returns snapshot.ErrAnswer for
 // a snapshot that was never sent.
 func (s *Subscription) Answer(a snapshot.Answer) error {
-	s.w.mu.Lock()
-	defer s.w.mu.Unlock()
-	if err := s.gone(); err != nil {
+	s.cache.mu.Lock()
+	defer s.cache.mu.Unlock()
+	if err := s.err(); err != nil {
 		return err
 	}
 	of := s.done
-	if s.flight != nil && a.Nonce == s.flight.nonce {
-		of = *s.flight
+	if s.inFlight != nil && a.Nonce == s.inFlight.nonce {
+		of = *s.inFlight
 	}
 	switch {
 	case a.Nonce == 0 || a.Nonce > of.nonce:
@@ -169,62 +169,62 @@ func (s *Subscription) Answer(a snapshot.Answer) error {
 	case a.Version != of.version:
 		return fmt.Errorf("nonce %d, version %q: %w", a.Nonce, a.Version, snapshot.ErrAnswer)
 	}
-	if s.flight != nil && of.nonce == s.flight.nonce {
-		s.flight, s.done = nil, of
+	if s.inFlight != nil && of.nonce == s.inFlight.nonce {
+		s.inFlight, s.done = nil, of
 		s.base, s.version = of.seq, of.version
 		s.waiting = time.Time{}
-		s.rouse()
+		s.signal()
 	}
-	s.p.answer(of, a, s.w.cfg.Now())
-	s.w.judge(s.p)
-	s.w.armPending(s.p)
-	s.w.pulse()
+	s.proxy.recordAnswer(of, a, s.cache.cfg.Now())
+	s.cache.updateLag(s.proxy)
+	s.cache.armPending(s.proxy)
+	s.cache.notifyObservers()
 	return nil
 }
 
 // Report replaces the proxy's bound ports and self-reported status. ports must be sorted. It has no
 // effect after the subscription ends.
 func (s *Subscription) Report(ports []uint32, status fleet.Status) {
-	s.w.mu.Lock()
-	defer s.w.mu.Unlock()
-	if s.gone() != nil || (slices.Equal(ports, s.p.ports) && sameStatus(status, s.p.status)) {
+	s.cache.mu.Lock()
+	defer s.cache.mu.Unlock()
+	if s.err() != nil || (slices.Equal(ports, s.proxy.ports) && sameStatus(status, s.proxy.status)) {
 		return
 	}
-	if !slices.Equal(ports, s.p.ports) {
-		s.w.bindings++
+	if !slices.Equal(ports, s.proxy.ports) {
+		s.cache.bindings++
 	}
-	s.p.ports, s.p.status = slices.Clone(ports), status
-	s.w.pulse()
+	s.proxy.ports, s.proxy.status = slices.Clone(ports), status
+	s.cache.notifyObservers()
 }
 
 // Close ends the subscription. The proxy is marked as disconnected, unless a newer stream has taken
 // over.
 func (s *Subscription) Close() {
-	s.w.mu.Lock()
-	defer s.w.mu.Unlock()
+	s.cache.mu.Lock()
+	defer s.cache.mu.Unlock()
 	if s.closed {
 		return
 	}
 	s.closed = true
-	s.rouse()
-	delete(s.a.subs, s)
-	if s.p.sub == s {
-		s.w.disconnect(s.p)
+	s.signal()
+	delete(s.state.subs, s)
+	if s.proxy.sub == s {
+		s.cache.disconnect(s.proxy)
 	}
 }
 
 // supersede ends the subscription because a newer one has replaced it.
 func (s *Subscription) supersede() {
 	s.superseded = true
-	delete(s.a.subs, s)
-	s.rouse()
+	delete(s.state.subs, s)
+	s.signal()
 	if s.onSuperseded != nil {
 		s.onSuperseded()
 	}
 }
 
 // err returns the reason the subscription ended, or nil while it is active.
-func (s *Subscription) gone() error {
+func (s *Subscription) err() error {
 	switch {
 	case s.superseded:
 		return snapshot.ErrSuperseded
@@ -235,12 +235,12 @@ func (s *Subscription) gone() error {
 }
 
 // startDeadline starts the deadline for the subscriber's response.
-func (s *Subscription) wait() {
-	s.waiting = s.w.cfg.Now()
-	s.w.arm(s.waiting.Add(s.w.cfg.AckDeadline))
+func (s *Subscription) startDeadline() {
+	s.waiting = s.cache.cfg.Now()
+	s.cache.arm(s.waiting.Add(s.cache.cfg.AckDeadline))
 }
 
-func (s *Subscription) rouse() {
+func (s *Subscription) signal() {
 	select {
 	case s.wake <- struct{}{}:
 	default:

@@ -13,17 +13,17 @@ import (
 )
 
 // maxListed is the maximum length of each list of proxies in a [fleet.Verdict].
-const maxNamed = 10
+const maxListed = 10
 
 // unbound is the reason reported for a proxy that has the configuration but has not bound the port.
 const unbound = "Unbound"
 
 // Proxies lists the connected and recently disconnected proxies, sorted by scope and pod name.
-func (w *World) Proxies() []fleet.Proxy {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (c *World) Proxies() []fleet.Proxy {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	var out []fleet.Proxy
-	for _, a := range w.areas {
+	for _, a := range c.scopes {
 		for _, id := range a.ids {
 			out = append(out, a.proxies[id].observed())
 		}
@@ -36,19 +36,19 @@ func (w *World) Proxies() []fleet.Proxy {
 
 // Reported returns the current resources that any proxy rejects, and a counter of changes to bound
 // ports. Scopes without rejections are skipped without visiting their proxies.
-func (w *World) Reported() fleet.Reported {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	out := fleet.Reported{Bindings: w.bindings}
-	for s, a := range w.areas {
-		if a.refuse == 0 {
+func (c *World) Reported() fleet.Reported {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	out := fleet.Reported{Bindings: c.bindings}
+	for s, a := range c.scopes {
+		if a.rejecting == 0 {
 			continue
 		}
 		known := map[resource.Name]bool{}
 		for _, id := range a.ids {
 			p := a.proxies[id]
-			for n, r := range p.refused {
-				if !known[n] && p.refuses(n) {
+			for n, r := range p.rejected {
+				if !known[n] && p.rejects(n) {
 					known[n] = true
 					out.Refused = append(out.Refused, fleet.Objection{Scope: s, Refusal: r})
 				}
@@ -62,20 +62,20 @@ func (w *World) Reported() fleet.Reported {
 }
 
 func (p *proxy) observed() fleet.Proxy {
-	a := p.area
+	a := p.state
 	out := fleet.Proxy{
 		Peer: p.peer, Scope: a.scope, ScopeName: a.scope.String(),
 		Connected: p.sub != nil, Since: p.since,
 		Version: p.version, Current: p.acked && p.version == a.Version() && len(p.pending) == 0,
-		Laggard: p.laggard, LaggardFrom: p.from,
+		Laggard: p.lagReason, LaggardFrom: p.lagSince,
 		Pending:    slices.SortedFunc(maps.Keys(p.pending), resource.Name.Compare),
 		BoundPorts: p.ports, Status: p.status,
 	}
 	if v := p.status.EnvoyVersion; v != "" { // more recent than the version in Subscribe
 		out.EnvoyVersion = v
 	}
-	for _, r := range p.refused {
-		if p.refuses(r.Name) {
+	for _, r := range p.rejected {
+		if p.rejects(r.Name) {
 			out.Refused = append(out.Refused, r)
 		}
 	}
@@ -84,12 +84,12 @@ func (p *proxy) observed() fleet.Proxy {
 }
 
 // rejects reports whether the proxy rejects the current content of the named resource.
-func (p *proxy) refuses(n resource.Name) bool {
-	r, ok := p.refused[n]
+func (p *proxy) rejects(n resource.Name) bool {
+	r, ok := p.rejected[n]
 	if !ok {
 		return false
 	}
-	cur, _ := p.area.Current(n)
+	cur, _ := p.state.Current(n)
 	return cur != nil && cur.Hash == r.Hash
 }
 
@@ -99,11 +99,11 @@ func (p *proxy) refuses(n resource.Name) bool {
 // A proxy is counted if it is connected, has sent at least one ACK or NACK, has not missed the ACK
 // deadline, and has none of the named resources warming for longer than that deadline. A resource that
 // never finishes warming therefore does not affect the result for other resources.
-func (w *World) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	v := fleet.Verdict{At: w.cfg.Now()}
-	a := w.areas[s]
+func (c *World) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	v := fleet.Verdict{At: c.cfg.Now()}
+	a := c.scopes[s]
 	if a == nil {
 		return v
 	}
@@ -115,26 +115,26 @@ func (w *World) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet
 	}
 	for _, id := range a.ids {
 		p := a.proxies[id]
-		if lag, ok := p.discounted(names, v.At.Add(-w.cfg.AckDeadline)); ok {
-			v.Laggards = named(v.Laggards, lag)
+		if lag, ok := p.excluded(names, v.At.Add(-c.cfg.AckDeadline)); ok {
+			v.Laggards = appendBounded(v.Laggards, lag)
 			continue
 		}
 		v.Total++
-		runs, refuses := present && p.seq >= need && !p.warming(names), false
+		runs, rejects := present && p.seq >= need && !p.warming(names), false
 		for _, n := range names {
-			if len(p.refused) > 0 && p.refuses(n) {
-				runs, refuses = false, true
-				if len(v.Refused) < maxNamed {
-					v.Refused = append(v.Refused, fleet.Refused{Proxy: id, Refusal: p.refused[n]})
+			if len(p.rejected) > 0 && p.rejects(n) {
+				runs, rejects = false, true
+				if len(v.Refused) < maxListed {
+					v.Refused = append(v.Refused, fleet.Refused{Proxy: id, Refusal: p.rejected[n]})
 				}
 			}
 		}
 		switch {
-		case refuses:
+		case rejects:
 			v.Refusing++
 		case !runs:
 		case port != 0 && !p.bound(port):
-			v.Unbound = named(v.Unbound, fleet.Laggard{Proxy: id, Reason: unbound, Since: p.since})
+			v.Unbound = appendBounded(v.Unbound, fleet.Laggard{Proxy: id, Reason: unbound, Since: p.since})
 		default:
 			v.Live++
 		}
@@ -144,10 +144,10 @@ func (w *World) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet
 
 // excluded reports whether, and why, the proxy is left out of the rollout counts. Resources that have
 // been warming since cutoff or earlier are overdue.
-func (p *proxy) discounted(names []resource.Name, old time.Time) (fleet.Laggard, bool) {
-	lag := fleet.Laggard{Proxy: p.peer.ID, Reason: p.laggard, Since: p.from}
+func (p *proxy) excluded(names []resource.Name, cutoff time.Time) (fleet.Laggard, bool) {
+	lag := fleet.Laggard{Proxy: p.peer.ID, Reason: p.lagReason, Since: p.lagSince}
 	switch {
-	case p.laggard == fleet.LagNotConnected, p.laggard == fleet.LagNoAck:
+	case p.lagReason == fleet.LagNotConnected, p.lagReason == fleet.LagNoAck:
 		return lag, true
 	case !p.acked:
 		lag.Reason, lag.Since = fleet.LagNoAck, p.since
@@ -156,7 +156,7 @@ func (p *proxy) discounted(names []resource.Name, old time.Time) (fleet.Laggard,
 		return lag, false
 	}
 	for _, n := range names {
-		if t, ok := p.pending[n]; ok && !t.After(old) {
+		if t, ok := p.pending[n]; ok && !t.After(cutoff) {
 			lag.Reason, lag.Since = fleet.LagPending, t
 			return lag, true
 		}
@@ -179,8 +179,8 @@ func (p *proxy) bound(port uint32) bool {
 	return ok
 }
 
-func named(list []fleet.Laggard, l fleet.Laggard) []fleet.Laggard {
-	if len(list) < maxNamed {
+func appendBounded(list []fleet.Laggard, l fleet.Laggard) []fleet.Laggard {
+	if len(list) < maxListed {
 		list = append(list, l)
 	}
 	return list

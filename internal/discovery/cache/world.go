@@ -28,23 +28,23 @@ import (
 
 // Config configures a [World]. Zero fields take their defaults.
 type Config struct {
-	AckDeadline time.Duration    // time a proxy has to ACK or NACK before it counts as lagging; default 30s
-	Keep        time.Duration    // how long a disconnected proxy stays listed; default 10m
-	KeepMost    int              // disconnected proxies listed per scope, oldest dropped first; default 1000
-	Tombstones  int              // tombstones per scope in addition to one per live resource; default 1000
-	Versions    int              // sent versions per scope that a proxy can resume from; default 1000
-	Rate        int              // sustained snapshots per second across all scopes; default DefaultRate
-	Burst       int              // snapshots allowed before Rate applies; default 2*Rate
-	Hold        time.Duration    // maximum throttling delay, which takes precedence over Rate; default DefaultMaxDelay
-	Now         func() time.Time // default time.Now
-	Log         *slog.Logger     // optional
+	AckDeadline     time.Duration    // time a proxy has to ACK or NACK before it counts as lagging; default 30s
+	Retention       time.Duration    // how long a disconnected proxy stays listed; default 10m
+	MaxDisconnected int              // disconnected proxies listed per scope, oldest dropped first; default 1000
+	Tombstones      int              // tombstones per scope in addition to one per live resource; default 1000
+	Versions        int              // sent versions per scope that a proxy can resume from; default 1000
+	Rate            int              // sustained snapshots per second across all scopes; default DefaultRate
+	Burst           int              // snapshots allowed before Rate applies; default 2*Rate
+	MaxDelay        time.Duration    // maximum throttling delay, which takes precedence over Rate; default DefaultMaxDelay
+	Now             func() time.Time // default time.Now
+	Log             *slog.Logger     // optional
 }
 
 // Throttling defaults. Sending a snapshot and processing its ACK takes about 100 µs of controller CPU
 // time.
 const (
-	DefaultRate = 1000
-	DefaultHold = 200 * time.Millisecond
+	DefaultRate     = 1000
+	DefaultMaxDelay = 200 * time.Millisecond
 )
 
 // World holds the resources and subscribed proxies of every scope. It is safe for concurrent use, but
@@ -59,10 +59,10 @@ type World struct {
 	synced    bool
 	seq       uint64 // incremented by each Publish call
 	mark      resource.Watermark
-	moved     chan struct{} // closed and replaced when mark or synced changes
-	areas     map[scope.Scope]*area
+	advanced  chan struct{} // closed and replaced when mark or synced changes
+	scopes    map[scope.Scope]*scopeState
 	observers map[chan struct{}]struct{}
-	pace      pace
+	throttle  throttle
 	bindings  uint64    // incremented whenever a proxy reports different bound ports
 	armed     time.Time // when Run wakes next; zero if no deadline is pending
 }
@@ -72,11 +72,11 @@ func New(cfg Config) *World {
 	if cfg.AckDeadline == 0 {
 		cfg.AckDeadline = 30 * time.Second
 	}
-	if cfg.Keep == 0 {
-		cfg.Keep = 10 * time.Minute
+	if cfg.Retention == 0 {
+		cfg.Retention = 10 * time.Minute
 	}
-	if cfg.KeepMost == 0 {
-		cfg.KeepMost = 1000
+	if cfg.MaxDisconnected == 0 {
+		cfg.MaxDisconnected = 1000
 	}
 	if cfg.Tombstones == 0 {
 		cfg.Tombstones = 1000
@@ -90,8 +90,8 @@ func New(cfg Config) *World {
 	if cfg.Burst == 0 {
 		cfg.Burst = 2 * cfg.Rate
 	}
-	if cfg.Hold == 0 {
-		cfg.Hold = DefaultHold
+	if cfg.MaxDelay == 0 {
+		cfg.MaxDelay = DefaultMaxDelay
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -102,10 +102,10 @@ func New(cfg Config) *World {
 	return &World{
 		cfg:       cfg,
 		rearm:     make(chan struct{}, 1),
-		moved:     make(chan struct{}),
-		areas:     make(map[scope.Scope]*area),
+		advanced:  make(chan struct{}),
+		scopes:    make(map[scope.Scope]*scopeState),
 		observers: make(map[chan struct{}]struct{}),
-		pace:      newPace(cfg.Rate, cfg.Burst, cfg.Hold),
+		throttle:  newThrottle(cfg.Rate, cfg.Burst, cfg.MaxDelay),
 	}
 }
 
@@ -114,72 +114,72 @@ func New(cfg Config) *World {
 // even with an empty delta. The zero scope is ignored.
 //
 // Subscribers are notified immediately, or within MaxDelay if earlier changes exceeded Rate.
-func (w *World) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.seq++
+func (c *World) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.seq++
 	for s, d := range deltas {
 		if s.IsZero() {
 			continue
 		}
-		a := w.area(s)
-		if a.Apply(d, w.seq) {
-			w.release(a)
+		a := c.ensureScope(s)
+		if a.Apply(d, c.seq) {
+			c.release(a)
 		}
 	}
-	w.mark = mark.Clone()
-	w.move()
+	c.mark = mark.Clone()
+	c.notifyAdvanced()
 }
 
 // SetSynced records that the source's initial state has been fully published. It also creates the
 // shared pool's scope, which may be empty.
-func (w *World) SetSynced() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if !w.synced {
-		w.synced = true
-		w.area(scope.SharedPool())
-		w.move()
+func (c *World) SetSynced() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.synced {
+		c.synced = true
+		c.ensureScope(scope.SharedPool())
+		c.notifyAdvanced()
 	}
 }
 
 // Synced reports whether SetSynced was called.
-func (w *World) Synced() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.synced
+func (c *World) Synced() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.synced
 }
 
 // scopeState holds the resources and proxies of one scope. It is guarded by the cache's mutex.
-type area struct {
+type scopeState struct {
 	*history.History
-	scope   scope.Scope
-	subs    map[*Subscription]struct{} // active subscriptions
-	proxies map[string]*proxy          // by pod name
-	ids     []string                   // sorted keys of proxies
-	refuse  int                        // number of proxies with rejections, including outdated ones
+	scope     scope.Scope
+	subs      map[*Subscription]struct{} // active subscriptions
+	proxies   map[string]*proxy          // by pod name
+	ids       []string                   // sorted keys of proxies
+	rejecting int                        // number of proxies with rejections, including outdated ones
 
-	released uint64 // highest sequence number released by the throttle
-	held     bool   // a timer is pending to release newer changes
+	released  uint64 // highest sequence number released by the throttle
+	throttled bool   // a timer is pending to release newer changes
 }
 
 // ensureScope returns the scope's state, creating it if necessary. The scope of a deleted Gateway is
 // never removed, so that it is served as empty and not treated as unknown.
-func (w *World) area(s scope.Scope) *area {
-	a := w.areas[s]
+func (c *World) ensureScope(s scope.Scope) *scopeState {
+	a := c.scopes[s]
 	if a == nil {
-		a = &area{
-			History: history.New(w.cfg.Tombstones, w.cfg.Versions),
+		a = &scopeState{
+			History: history.New(c.cfg.Tombstones, c.cfg.Versions),
 			scope:   s, subs: make(map[*Subscription]struct{}), proxies: make(map[string]*proxy),
 		}
-		w.areas[s] = a
+		c.scopes[s] = a
 	}
 	return a
 }
 
-func (w *World) move() {
-	close(w.moved)
-	w.moved = make(chan struct{})
+func (c *World) notifyAdvanced() {
+	close(c.advanced)
+	c.advanced = make(chan struct{})
 }
 
 // Subscribe subscribes peer p to scope s, superseding any earlier subscription of the same pod to that
@@ -192,34 +192,34 @@ func (w *World) move() {
 // The optional superseded callback runs once if a newer stream takes over. It lets the caller stop a
 // stream that is blocked in a send and so cannot see ErrSuperseded. It must not block or call the
 // cache.
-func (w *World) Subscribe(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (*Subscription, error) {
+func (c *World) Subscribe(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (*Subscription, error) {
 	if s.IsZero() {
 		return nil, fmt.Errorf("subscribe: %w", scope.ErrInvalid)
 	}
 	for {
-		sub, moved, err := w.trySubscribe(s, p, have, superseded)
+		sub, advanced, err := c.trySubscribe(s, p, have, superseded)
 		if err == nil {
 			return sub, nil
 		}
 		select {
-		case <-moved:
+		case <-advanced:
 		case <-ctx.Done():
 			return nil, fmt.Errorf("subscribe to %s: %w", s, err)
 		}
 	}
 }
 
-func (w *World) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (*Subscription, <-chan struct{}, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	a := w.areas[s]
+func (c *World) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (*Subscription, <-chan struct{}, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	a := c.scopes[s]
 	switch {
-	case !w.synced, a == nil:
-		return nil, w.moved, snapshot.ErrNotSynced
-	case w.mark.Behind(have.Mark):
-		return nil, w.moved, snapshot.ErrBehind
+	case !c.synced, a == nil:
+		return nil, c.advanced, snapshot.ErrNotSynced
+	case c.mark.Behind(have.Mark):
+		return nil, c.advanced, snapshot.ErrBehind
 	}
-	sub := w.connect(a, p, have)
+	sub := c.connect(a, p, have)
 	sub.onSuperseded = superseded
 	return sub, nil, nil
 }
@@ -227,21 +227,21 @@ func (w *World) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.Have, su
 // Observe returns a channel that is signaled when the state of any proxy changes, and a function that
 // stops the notifications. Signals are coalesced. The channel starts out signaled, so that the
 // receiver also sees the initial state. Publish itself does not signal.
-func (w *World) Observe() (events <-chan struct{}, stop func()) {
+func (c *World) Observe() (events <-chan struct{}, stop func()) {
 	ch := make(chan struct{}, 1)
 	ch <- struct{}{}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.observers[ch] = struct{}{}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.observers[ch] = struct{}{}
 	return ch, func() {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		delete(w.observers, ch)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.observers, ch)
 	}
 }
 
-func (w *World) pulse() {
-	for ch := range w.observers {
+func (c *World) notifyObservers() {
+	for ch := range c.observers {
 		select {
 		case ch <- struct{}{}:
 		default:
@@ -250,11 +250,11 @@ func (w *World) pulse() {
 }
 
 // Scopes lists all scopes, sorted by their string form.
-func (w *World) Scopes() []scope.Scope {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	out := make([]scope.Scope, 0, len(w.areas))
-	for s := range w.areas {
+func (c *World) Scopes() []scope.Scope {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	out := make([]scope.Scope, 0, len(c.scopes))
+	for s := range c.scopes {
 		out = append(out, s)
 	}
 	slices.SortFunc(out, func(a, b scope.Scope) int { return strings.Compare(a.String(), b.String()) })
@@ -262,10 +262,10 @@ func (w *World) Scopes() []scope.Scope {
 }
 
 // Resources lists the scope's resources, sorted by name.
-func (w *World) Resources(s scope.Scope) []*resource.Resource {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	a := w.areas[s]
+func (c *World) Resources(s scope.Scope) []*resource.Resource {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	a := c.scopes[s]
 	if a == nil {
 		return nil
 	}
@@ -273,10 +273,10 @@ func (w *World) Resources(s scope.Scope) []*resource.Resource {
 }
 
 // Version returns the scope's current version, or "" if the scope does not exist.
-func (w *World) Version(s scope.Scope) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if a := w.areas[s]; a != nil {
+func (c *World) Version(s scope.Scope) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if a := c.scopes[s]; a != nil {
 		return a.Version()
 	}
 	return ""

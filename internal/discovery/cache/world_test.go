@@ -418,7 +418,7 @@ func TestReconnectedProxyIsNotCountedUntilItResponds(t *testing.T) {
 func TestLaggards(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := res(t, "a", "1"), res(t, "b", "1")
-		w := synced(cache.Config{AckDeadline: 30 * time.Second, Keep: time.Minute}, change(a, b))
+		w := synced(cache.Config{AckDeadline: 30 * time.Second, Retention: time.Minute}, change(a, b))
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- w.Run(ctx) }()
@@ -481,7 +481,7 @@ func TestLaggards(t *testing.T) {
 
 func TestDisconnectedProxiesAndTombstonesAreBounded(t *testing.T) {
 	now := t0
-	w := synced(cache.Config{KeepMost: 3, Tombstones: 5, Versions: 2, Now: func() time.Time { now = now.Add(1); return now }}, change())
+	w := synced(cache.Config{MaxDisconnected: 3, Tombstones: 5, Versions: 2, Now: func() time.Time { now = now.Add(1); return now }}, change())
 	for i := range 10 {
 		subscribe(t, w, fmt.Sprintf("p%d", i), snapshot.Have{}).Close()
 	}

@@ -44,7 +44,7 @@ type Applier interface {
 
 // CheckSource provides health checks from another proxy component, which the client reports along with
 // its own.
-type Watch interface {
+type CheckSource interface {
 	Checks() []fleet.Check
 	// Observe returns a channel that is signaled when the checks may have changed. It always returns
 	// the same channel, which has capacity 1.
@@ -63,11 +63,11 @@ type Config struct {
 	BuildRevision string
 	WireVersion   uint32 // default discovery.WireVersion
 
-	FirstWord time.Duration // time from dialing to the controller's first message; default 30s
-	SkewRenew time.Duration // SVID renewal interval during a wire version mismatch; default 10m
-	Healthy   time.Duration // time a stream must stay healthy to reset the backoff; default 1m
+	FirstMessage time.Duration // time from dialing to the controller's first message; default 30s
+	SkewRenew    time.Duration // SVID renewal interval during a wire version mismatch; default 10m
+	HealthyAfter time.Duration // time a stream must stay healthy to reset the backoff; default 1m
 
-	Watch Watch // optional additional health checks
+	Watch CheckSource // optional additional health checks
 
 	Calls      stats.Handler        // optional gRPC instrumentation
 	OnState    func(health.State)   // called by Run for each new state; must not block
@@ -104,9 +104,9 @@ func New(cfg Config) (*Client, error) {
 	if cfg.WireVersion == 0 {
 		cfg.WireVersion = discovery.WireVersion
 	}
-	orDefault(&cfg.FirstWord, 30*time.Second)
+	orDefault(&cfg.FirstMessage, 30*time.Second)
 	orDefault(&cfg.SkewRenew, 10*time.Minute)
-	orDefault(&cfg.Healthy, time.Minute)
+	orDefault(&cfg.HealthyAfter, time.Minute)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -141,19 +141,19 @@ func (c *Client) Run(ctx context.Context) error {
 	for {
 		identityChanged := c.cfg.Identity.Changed() // before step reads the identity, so that no change is missed
 		v.step(ctx)
-		timer.Reset(v.sleep())
+		timer.Reset(v.nextWakeup())
 		select {
 		case <-ctx.Done():
 			return nil
 		case e := <-v.events:
 			v.handle(e)
 		case r := <-v.results:
-			v.settle(r)
+			v.finishApply(r)
 		case <-c.cfg.Applier.Observe():
 			v.observe()
 		case <-watched: // the next step publishes the new checks
 		case <-identityChanged:
-			v.touched()
+			v.markDirty()
 		case <-timer.C:
 		}
 	}

@@ -52,7 +52,7 @@ func TestFirstSnapshotMakesProxyReady(t *testing.T) {
 
 	big := res(t, "big", strings.Repeat("0123456789abcdef", 200<<10)) // 3.1 MiB, so it spans several chunks
 	all := append(many(t, 100), big)
-	if n := st.Snapshot(whole(1, all...)); n < 4 {
+	if n := st.Snapshot(fullSnapshot(1, all...)); n < 4 {
 		t.Fatalf("sent in %d chunks: too few for the test", n)
 	}
 	if a := st.Answer(t); a.Nonce != 1 || a.Version != version(all...) || len(a.Pending)+len(a.Refused) != 0 {
@@ -70,7 +70,7 @@ func TestFirstSnapshotMakesProxyReady(t *testing.T) {
 		t.Errorf("after: %d %+v", code, s)
 	}
 
-	r.envoy.turn(func(e *envoy) { e.now.BoundPorts = []uint32{8080, 8443} })
+	r.envoy.update(func(e *envoy) { e.now.BoundPorts = []uint32{8080, 8443} })
 	m := st.Status(t, "bound ports", func(m *discoveryv1.NodeStatus) bool { return len(m.GetBoundPorts()) == 2 })
 	mounted, _ := r.identity.Roots()
 	id := r.identity.Current()
@@ -93,12 +93,12 @@ func TestReconnectResumesFromCurrentVersion(t *testing.T) {
 	if got := again.Subscribe; got.GetHaveVersion() != version(a) || got.GetWatermark().GetPositions()["pods"] != 1 {
 		t.Fatalf("resumed with %v", got)
 	}
-	again.Snapshot(step(1, version(a))) // empty delta
+	again.Snapshot(deltaSnapshot(1, version(a))) // empty delta
 	if got := again.Answer(t); got.Version != version(a) || got.Nonce != 1 {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	r.state(t, health.Ready, "")
-	again.Snapshot(step(2, version(a, b), b))
+	again.Snapshot(deltaSnapshot(2, version(a, b), b))
 	if got := again.Answer(t); got.Version != version(a, b) {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
@@ -133,7 +133,7 @@ func TestRestoredSnapshotIsServedAndSentAsInventory(t *testing.T) {
 	}
 	r.state(t, health.Ready, "")
 	more := res(t, "more", "1")
-	st.Snapshot(step(1, version(append(held, more)...), more))
+	st.Snapshot(deltaSnapshot(1, version(append(held, more)...), more))
 	if a := st.Answer(t); a.Version != version(append(held, more)...) {
 		t.Errorf("unexpected ACK or NACK: %+v", a)
 	}
@@ -143,13 +143,13 @@ func TestOnLiveWaitsForEnvoy(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	r := start(t, controller.New(t), newEnvoy(a))
 	st := r.Next(t)
-	st.Snapshot(step(1, version(a))) // nothing has changed since the proxy's last run
+	st.Snapshot(deltaSnapshot(1, version(a))) // nothing has changed since the proxy's last run
 	if v := controller.Wait(t, "the restored version", r.live); v != version(a) {
 		t.Errorf("unexpected live version %s", v)
 	}
 	st.Answer(t)
-	r.envoy.turn(func(e *envoy) { e.away, e.says = true, resource.Outcome{Pending: []resource.Name{b.Name}} })
-	st.Snapshot(step(2, version(a, b), b))
+	r.envoy.update(func(e *envoy) { e.disconnected, e.outcome = true, resource.Outcome{Pending: []resource.Name{b.Name}} })
+	st.Snapshot(deltaSnapshot(2, version(a, b), b))
 	if got := st.Answer(t); got.Version != version(a, b) || len(got.Pending) != 1 {
 		t.Errorf("without an Envoy: answered %+v", got)
 	}
@@ -158,7 +158,7 @@ func TestOnLiveWaitsForEnvoy(t *testing.T) {
 		t.Errorf("OnLive(%s) was called while Envoy was disconnected", v)
 	default:
 	}
-	r.envoy.turn(func(e *envoy) { e.now.Version, e.now.Outcome = version(a, b), resource.Outcome{} })
+	r.envoy.update(func(e *envoy) { e.now.Version, e.now.Outcome = version(a, b), resource.Outcome{} })
 	if v := controller.Wait(t, "the newest version", r.live); v != version(a, b) {
 		t.Errorf("unexpected live version %s", v)
 	}
@@ -174,7 +174,7 @@ func TestInvalidSnapshotsAreRejected(t *testing.T) {
 		send func(*controller.Stream)
 		have string // expected version in the next Subscribe
 	}{
-		"version does not match the content": {func(st *controller.Stream) { st.Snapshot(step(2, version(b), b)) }, ""},
+		"version does not match the content": {func(st *controller.Stream) { st.Snapshot(deltaSnapshot(2, version(b), b)) }, ""},
 		"payload does not match its hash": {func(st *controller.Stream) {
 			st.Send(raw(&discoveryv1.Snapshot{Version: version(a, b), Nonce: 2, Last: true, Resources: []*discoveryv1.Resource{
 				{TypeUrl: b.TypeURL, Name: b.Name.Name, Hash: b.Hash[:], Payload: []byte("something else")},
@@ -182,10 +182,10 @@ func TestInvalidSnapshotsAreRejected(t *testing.T) {
 		}, version(a)},
 		"second snapshot before the first is acknowledged": {func(st *controller.Stream) {
 			for nonce := range uint64(5) {
-				st.Snapshot(step(2+nonce, version(a)))
+				st.Snapshot(deltaSnapshot(2+nonce, version(a)))
 			}
 		}, version(a)},
-		"reused nonce":         {func(st *controller.Stream) { st.Snapshot(step(1, version(a, b), b)) }, version(a)},
+		"reused nonce":         {func(st *controller.Stream) { st.Snapshot(deltaSnapshot(1, version(a, b), b)) }, version(a)},
 		"unknown message type": {func(st *controller.Stream) { st.Send(&discoveryv1.ServerMessage{}) }, version(a)},
 	}
 	for name, tc := range cases {
@@ -194,7 +194,7 @@ func TestInvalidSnapshotsAreRejected(t *testing.T) {
 			st := r.establish(t, a)
 			if name == "second snapshot before the first is acknowledged" {
 				gate := make(chan struct{})
-				r.envoy.turn(func(e *envoy) { e.gate = gate })
+				r.envoy.update(func(e *envoy) { e.gate = gate })
 				defer close(gate)
 			}
 			tc.send(st)
@@ -214,11 +214,11 @@ func TestVersionMismatchForcesFullReplacement(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	st := r.establish(t, a)
-	st.Snapshot(step(2, "wrong", b))
+	st.Snapshot(deltaSnapshot(2, "wrong", b))
 	again := r.Next(t)
 	// The client advertised no resources, so it must treat this snapshot as full even without the
 	// flag.
-	again.Snapshot(step(1, version(b), b))
+	again.Snapshot(deltaSnapshot(1, version(b), b))
 	if got := again.Answer(t); got.Version != version(b) {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
@@ -228,30 +228,30 @@ func TestVersionMismatchForcesFullReplacement(t *testing.T) {
 }
 
 // checkSource is a client.CheckSource with at most one check.
-type watch struct {
-	check atomic.Pointer[fleet.Check]
-	pulse chan struct{}
+type checkSource struct {
+	check   atomic.Pointer[fleet.Check]
+	changed chan struct{}
 }
 
-func (w *watch) Checks() []fleet.Check {
+func (w *checkSource) Checks() []fleet.Check {
 	if c := w.check.Load(); c != nil {
 		return []fleet.Check{*c}
 	}
 	return nil
 }
 
-func (w *watch) Observe() <-chan struct{} { return w.pulse }
+func (w *checkSource) Observe() <-chan struct{} { return w.changed }
 
 func TestExtraChecksAreReportedWithoutAffectingState(t *testing.T) {
-	w := &watch{pulse: make(chan struct{}, 1)}
+	w := &checkSource{changed: make(chan struct{}, 1)}
 	r := start(t, controller.New(t), newEnvoy(), func(c *client.Config) { c.Watch = w })
 	st := r.Next(t)
-	st.Snapshot(whole(1, res(t, "a", "1")))
+	st.Snapshot(fullSnapshot(1, res(t, "a", "1")))
 	st.Answer(t)
 	r.state(t, health.Ready, "")
 	since := time.Unix(1000, 0).UTC()
 	w.check.Store(&fleet.Check{Name: "other", State: health.Failed, Reason: "why", Since: since})
-	w.pulse <- struct{}{}
+	w.changed <- struct{}{}
 	st.Status(t, "the extra check", func(m *discoveryv1.NodeStatus) bool {
 		return slices.ContainsFunc(m.GetChecks(), func(c *discoveryv1.Check) bool {
 			return c.GetName() == "other" && c.GetState() == health.Failed && c.GetReason() == "why" && c.GetSince().AsTime().Equal(since)
@@ -266,9 +266,9 @@ func TestRejectionsAreReportedUntilResourceChanges(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	good, bad := res(t, "good", "1"), res(t, "bad", "1")
 	refusal := resource.Refusal{Name: bad.Name, Hash: bad.Hash, Detail: strings.Repeat("no \xff", 1<<20)}
-	r.envoy.turn(func(e *envoy) { e.says.Refused = []resource.Refusal{refusal} })
+	r.envoy.update(func(e *envoy) { e.outcome.Refused = []resource.Refusal{refusal} })
 	st := r.Next(t)
-	st.Snapshot(whole(1, good, bad))
+	st.Snapshot(fullSnapshot(1, good, bad))
 	a := st.Answer(t)
 	if len(a.Refused) != 1 || a.Refused[0].Name != bad.Name || a.Version != version(good, bad) || !strings.HasPrefix(a.Refused[0].Detail, "no no") {
 		t.Errorf("unexpected ACK or NACK: %+v", a)
@@ -285,10 +285,10 @@ func TestRejectionsAreReportedUntilResourceChanges(t *testing.T) {
 	if len(refused) != 1 || refused[0].GetName() != "bad" || string(refused[0].GetHash()) != string(bad.Hash[:]) || again.Subscribe.GetHaveVersion() != version(good, bad) {
 		t.Errorf("resumed with %v", again.Subscribe)
 	}
-	mended := res(t, "bad", "2")
-	r.envoy.turn(func(e *envoy) { e.says.Refused = nil })
-	again.Snapshot(step(1, version(good, mended), mended))
-	if a := again.Answer(t); len(a.Refused) != 0 || a.Version != version(good, mended) {
+	fixed := res(t, "bad", "2")
+	r.envoy.update(func(e *envoy) { e.outcome.Refused = nil })
+	again.Snapshot(deltaSnapshot(1, version(good, fixed), fixed))
+	if a := again.Answer(t); len(a.Refused) != 0 || a.Version != version(good, fixed) {
 		t.Errorf("unexpected ACK or NACK: %+v", a)
 	}
 }
@@ -296,23 +296,23 @@ func TestRejectionsAreReportedUntilResourceChanges(t *testing.T) {
 func TestChangedOutcomeIsAcknowledgedAgain(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b := res(t, "a", "1"), res(t, "b", "1")
-	r.envoy.turn(func(e *envoy) { e.says.Pending = []resource.Name{a.Name, b.Name} })
+	r.envoy.update(func(e *envoy) { e.outcome.Pending = []resource.Name{a.Name, b.Name} })
 	st := r.Next(t)
-	st.Snapshot(whole(7, a, b))
+	st.Snapshot(fullSnapshot(7, a, b))
 	if got := st.Answer(t); len(got.Pending) != 2 || got.Nonce != 7 {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
-	r.envoy.turn(func(e *envoy) { e.now.Outcome = resource.Outcome{Pending: []resource.Name{b.Name}} })
+	r.envoy.update(func(e *envoy) { e.now.Outcome = resource.Outcome{Pending: []resource.Name{b.Name}} })
 	if got := st.Answer(t); len(got.Pending) != 1 || got.Nonce != 7 || got.Version != version(a, b) {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
-	r.envoy.turn(func(e *envoy) { // Envoy restarts and now rejects b
+	r.envoy.update(func(e *envoy) { // Envoy restarts and now rejects b
 		e.now.Outcome = resource.Outcome{Refused: []resource.Refusal{{Name: b.Name, Hash: b.Hash, Detail: "no"}}}
 	})
 	if got := st.Answer(t); len(got.Pending) != 0 || len(got.Refused) != 1 || got.Nonce != 7 {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
-	r.envoy.turn(func(e *envoy) { e.now.Outcome = resource.Outcome{} })
+	r.envoy.update(func(e *envoy) { e.now.Outcome = resource.Outcome{} })
 	if got := st.Answer(t); len(got.Pending)+len(got.Refused) != 0 || got.Nonce != 7 {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
@@ -321,11 +321,11 @@ func TestChangedOutcomeIsAcknowledgedAgain(t *testing.T) {
 func TestEnvoyDisconnectMakesProxyNotReady(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	r.establish(t, res(t, "a", "1"))
-	r.envoy.turn(func(e *envoy) { e.now.EnvoyConnected, e.now.Configured = false, false })
+	r.envoy.update(func(e *envoy) { e.now.EnvoyConnected, e.now.Configured = false, false })
 	r.state(t, health.NotReady, health.EnvoyDisconnected)
-	r.envoy.turn(func(e *envoy) { e.now.EnvoyConnected = true }) // a new Envoy without configuration
+	r.envoy.update(func(e *envoy) { e.now.EnvoyConnected = true }) // a new Envoy without configuration
 	r.state(t, health.NotReady, health.AwaitingSnapshot)
-	r.envoy.turn(func(e *envoy) { e.now.Configured = true })
+	r.envoy.update(func(e *envoy) { e.now.Configured = true })
 	r.state(t, health.Ready, "")
 }
 
@@ -335,13 +335,13 @@ func TestStreamEndsDuringApply(t *testing.T) {
 	a, b, c := res(t, "a", "1"), res(t, "b", "1"), res(t, "c", "1")
 	st := r.establish(t, a)
 	gate := make(chan struct{})
-	r.envoy.turn(func(e *envoy) { e.gate = gate })
-	st.Snapshot(step(2, version(a, b), b))
+	r.envoy.update(func(e *envoy) { e.gate = gate })
+	st.Snapshot(deltaSnapshot(2, version(a, b), b))
 	st.End(unavailable())
 	again := r.Next(t)
 	have := again.Subscribe.GetHaveVersion() // either version, because the snapshot may have been lost with the stream
 	if have == version(a) {
-		again.Snapshot(step(1, version(a, c), c))
+		again.Snapshot(deltaSnapshot(1, version(a, c), c))
 	} else {
 		again.Snapshot(snapshot.Snapshot{Nonce: 1, Update: resource.Update{
 			Version: version(a, c), Changed: []*resource.Resource{c}, Removed: []resource.Name{b.Name},
@@ -357,10 +357,10 @@ func TestApplyErrorCausesResubscribe(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	st := r.establish(t, a)
-	r.envoy.turn(func(e *envoy) { e.broken = errors.New("disk full") })
-	st.Snapshot(step(2, version(a, b), b))
+	r.envoy.update(func(e *envoy) { e.broken = errors.New("disk full") })
+	st.Snapshot(deltaSnapshot(2, version(a, b), b))
 	controller.Wait(t, "end of the stream", st.Gone)
-	r.envoy.turn(func(e *envoy) { e.broken = nil })
+	r.envoy.update(func(e *envoy) { e.broken = nil })
 	again := r.Next(t)
 	if again.Subscribe.GetHaveVersion() != version(a) {
 		t.Errorf("resumed with %v", again.Subscribe)
@@ -368,7 +368,7 @@ func TestApplyErrorCausesResubscribe(t *testing.T) {
 }
 
 func TestSilentControllerCausesReconnect(t *testing.T) {
-	r := start(t, controller.New(t), newEnvoy(), func(c *client.Config) { c.FirstWord = 500 * time.Millisecond })
+	r := start(t, controller.New(t), newEnvoy(), func(c *client.Config) { c.FirstMessage = 500 * time.Millisecond })
 	st := r.Next(t)
 	controller.Wait(t, "end of the silent stream", st.Gone)
 	r.establish(t, res(t, "a", "1"))

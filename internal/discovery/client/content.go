@@ -21,7 +21,7 @@ import (
 type content struct {
 	holding  *snapshot.Holding  // all received resources, including rejected ones
 	mark     resource.Watermark // highest watermark received
-	refused  []resource.Refusal // trust bundles that the client itself rejected, sorted
+	rejected []resource.Refusal // trust bundles that the client itself rejected, sorted
 	observed resource.Observed
 	applying bool   // an Apply call is in progress
 	awaited  string // latest applied version that is not yet live in Envoy, if any
@@ -41,7 +41,7 @@ func (v *supervisor) restore() {
 	v.holding = snapshot.NewHolding(held.Resources)
 	v.mark = held.Mark
 	v.observed = v.cfg.Applier.Observed()
-	v.trust()
+	v.updateTrust()
 }
 
 func (v *supervisor) refs() []snapshot.Ref {
@@ -54,8 +54,8 @@ func (v *supervisor) refs() []snapshot.Ref {
 
 // currentRejections returns the rejections, by Envoy or the client, that match the current content of
 // a resource.
-func (v *supervisor) refusedOfHeld() []resource.Refusal {
-	all := slices.Concat(v.refused, v.cfg.Applier.Held().Refused)
+func (v *supervisor) currentRejections() []resource.Refusal {
+	all := slices.Concat(v.rejected, v.cfg.Applier.Held().Refused)
 	return slices.DeleteFunc(all, func(r resource.Refusal) bool {
 		held := v.holding.Get(r.Name)
 		return held == nil || held.Hash != r.Hash
@@ -65,7 +65,7 @@ func (v *supervisor) refusedOfHeld() []resource.Refusal {
 // applyQueued passes the queued snapshot to the Applier, unless another is being applied or a stream
 // handover is in progress. The Apply call runs to completion even if the stream ends, because later
 // Subscribe messages already advertise its version.
-func (v *supervisor) work(ctx context.Context) {
+func (v *supervisor) applyQueued(ctx context.Context) {
 	s := v.current
 	if s == nil || s.queued == nil || v.applying || (v.next != nil && v.next.subscribed) {
 		return
@@ -79,16 +79,16 @@ func (v *supervisor) work(ctx context.Context) {
 	if err != nil {
 		v.cfg.Log.Error("snapshot failed verification; requesting a full snapshot", logkey.Endpoint, v.endpoint.String(), logkey.Error, err)
 		v.holding = &snapshot.Holding{}
-		v.lost(s, err)
+		v.handleEnd(s, err)
 		return
 	}
 	v.mark = highest(v.mark, snap.Mark)
 	snap.Mark = v.mark
 	if touchesTrust(delta) {
-		v.trust()
+		v.updateTrust()
 	}
 	v.metrics.snapshot(v.cfg.Now())
-	s.working, v.applying = true, true
+	s.applying, v.applying = true, true
 	v.running.Go(func() {
 		outcome, err := v.cfg.Applier.Apply(ctx, snap.Update)
 		v.results <- applied{from: s, snap: snap, outcome: outcome, err: err}
@@ -96,18 +96,18 @@ func (v *supervisor) work(ctx context.Context) {
 }
 
 // finishApply handles the result of an Apply call and sends the ACK or NACK.
-func (v *supervisor) settle(r applied) {
-	r.from.working, v.applying = false, false
+func (v *supervisor) finishApply(r applied) {
+	r.from.applying, v.applying = false, false
 	if r.err != nil {
 		v.cfg.Log.Error("local xDS server could not apply the snapshot", logkey.Version, r.snap.Version, logkey.Error, r.err)
 		v.restore()
 		if r.from == v.current {
-			v.lost(r.from, r.err)
+			v.handleEnd(r.from, r.err)
 		}
 		return
 	}
 	if r.from == v.current {
-		v.answer(r.from, snapshot.Answer{Nonce: r.snap.Nonce, Version: r.snap.Version, Outcome: v.withOurs(r.outcome)})
+		v.answer(r.from, snapshot.Answer{Nonce: r.snap.Nonce, Version: r.snap.Version, Outcome: v.withClientRejections(r.outcome)})
 	}
 	v.awaited = r.snap.Version // not live yet if Envoy is disconnected
 	v.observe()
@@ -122,12 +122,12 @@ func (v *supervisor) observe() {
 			v.cfg.OnLive(v.observed.Version)
 		}
 	}
-	v.touched()
+	v.markDirty()
 	s := v.current
-	if s == nil || s.answered == nil || s.working || v.observed.Version != s.answered.Version {
+	if s == nil || s.answered == nil || s.applying || v.observed.Version != s.answered.Version {
 		return
 	}
-	now := v.withOurs(v.observed.Outcome)
+	now := v.withClientRejections(v.observed.Outcome)
 	if slices.Equal(now.Pending, s.answered.Pending) && slices.Equal(now.Refused, s.answered.Refused) {
 		return
 	}
@@ -137,27 +137,27 @@ func (v *supervisor) observe() {
 func (v *supervisor) answer(s *link, a snapshot.Answer) {
 	whole := a
 	s.answered = &whole
-	a.Refused = shortened(a.Refused)
-	s.Answer(a)
+	a.Refused = truncateDetails(a.Refused)
+	s.sendAnswer(a)
 }
 
 // withClientRejections adds the client's own rejections to Envoy's outcome.
-func (v *supervisor) withOurs(o resource.Outcome) resource.Outcome {
+func (v *supervisor) withClientRejections(o resource.Outcome) resource.Outcome {
 	o.Pending = slices.Clone(o.Pending)
-	o.Refused = slices.Concat(o.Refused, v.refused)
+	o.Refused = slices.Concat(o.Refused, v.rejected)
 	slices.SortFunc(o.Refused, func(a, b resource.Refusal) int { return a.Compare(b.Name) })
 	return o
 }
 
 // maxDetail is the maximum length in bytes of the error detail for one rejected resource.
-const longestDetail = 2 << 10
+const maxDetail = 2 << 10
 
 // truncateDetails limits the individual and total size of error details, so that the NACK fits in one
 // message.
-func shortened(refused []resource.Refusal) []resource.Refusal {
+func truncateDetails(refused []resource.Refusal) []resource.Refusal {
 	out := slices.Clone(refused)
 	for i := range out {
-		limit := min(longestDetail, discovery.MaxMessage/2/len(out))
+		limit := min(maxDetail, discovery.MaxMessage/2/len(out))
 		detail := out[i].Detail
 		out[i].Detail = strings.ToValidUTF8(detail[:min(len(detail), limit)], "")
 	}
@@ -175,8 +175,8 @@ func touchesTrust(d resource.Delta) bool {
 
 // updateTrust passes the received CA certificates to the identity source. If a bundle cannot be
 // parsed, it is rejected and the previous certificates stay in use.
-func (v *supervisor) trust() {
-	v.refused = nil
+func (v *supervisor) updateTrust() {
+	v.rejected = nil
 	var all svid.Bundle
 	for r := range v.holding.All() {
 		if r.TypeURL != trustBundleType {
@@ -184,13 +184,13 @@ func (v *supervisor) trust() {
 		}
 		roots, err := parseTrust(r.Payload)
 		if err != nil {
-			v.refused = append(v.refused, resource.Refusal{Name: r.Name, Hash: r.Hash, Detail: err.Error()})
+			v.rejected = append(v.rejected, resource.Refusal{Name: r.Name, Hash: r.Hash, Detail: err.Error()})
 			continue
 		}
 		all = all.With(roots...)
 	}
-	if len(v.refused) == 0 {
-		v.cfg.Identity.TrustToo(all)
+	if len(v.rejected) == 0 {
+		v.cfg.Identity.SetPushedRoots(all)
 	}
 }
 

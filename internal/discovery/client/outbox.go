@@ -11,24 +11,24 @@ import (
 )
 
 // sendSubscribe queues the stream's first message.
-func (s *Session) Subscribe(m *discoveryv1.Subscribe) {
+func (s *session) sendSubscribe(m *discoveryv1.Subscribe) {
 	s.out.put(func(o *outbox) {
 		o.subscribe = &discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Subscribe{Subscribe: m}}
 	})
 }
 
 // sendInventory queues an inventory. The caller must not modify refs afterward.
-func (s *Session) List(refs []snapshot.Ref) {
-	s.out.put(func(o *outbox) { o.inventory, o.listing = refs, true })
+func (s *session) sendInventory(refs []snapshot.Ref) {
+	s.out.put(func(o *outbox) { o.inventory, o.hasInventory = refs, true })
 }
 
 // sendAnswer queues an ACK or NACK, replacing any unsent one.
-func (s *Session) Answer(a snapshot.Answer) {
+func (s *session) sendAnswer(a snapshot.Answer) {
 	s.out.put(func(o *outbox) { o.answer = discovery.AnswerToProto(a) })
 }
 
 // sendStatus queues a status report, replacing any unsent one.
-func (s *Session) Report(m *discoveryv1.NodeStatus) {
+func (s *session) sendStatus(m *discoveryv1.NodeStatus) {
 	s.out.put(func(o *outbox) {
 		o.status = &discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_NodeStatus{NodeStatus: m}}
 	})
@@ -39,12 +39,12 @@ func (s *Session) Report(m *discoveryv1.NodeStatus) {
 type outbox struct {
 	wake chan struct{} // capacity 1; put sends, drain receives
 
-	mu        sync.Mutex // guards the fields below
-	subscribe *discoveryv1.ClientMessage
-	inventory []snapshot.Ref
-	listing   bool // an inventory is queued, possibly an empty one
-	answer    *discoveryv1.ClientMessage
-	status    *discoveryv1.ClientMessage
+	mu           sync.Mutex // guards the fields below
+	subscribe    *discoveryv1.ClientMessage
+	inventory    []snapshot.Ref
+	hasInventory bool // an inventory is queued, possibly an empty one
+	answer       *discoveryv1.ClientMessage
+	status       *discoveryv1.ClientMessage
 }
 
 // put modifies the outbox under its lock and wakes the writer.
@@ -66,7 +66,7 @@ func (o *outbox) take() []*discoveryv1.ClientMessage {
 	if o.subscribe != nil {
 		out = append(out, o.subscribe)
 	}
-	if o.listing {
+	if o.hasInventory {
 		out = slices.AppendSeq(out, discovery.InventoryChunks(slices.Values(o.inventory)))
 	}
 	if o.answer != nil {
@@ -75,7 +75,7 @@ func (o *outbox) take() []*discoveryv1.ClientMessage {
 	if o.status != nil {
 		out = append(out, o.status)
 	}
-	o.subscribe, o.inventory, o.listing, o.answer, o.status = nil, nil, false, nil, nil
+	o.subscribe, o.inventory, o.hasInventory, o.answer, o.status = nil, nil, false, nil, nil
 	return out
 }
 

@@ -22,7 +22,6 @@ import (
 	"aether.io/aether/internal/identity/attest"
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/identity/svid"
-	aetherid "aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
@@ -34,23 +33,23 @@ const release = "aether-system"
 
 // realController runs the real CA, bootstrap server, snapshot cache and stream server in the test
 // process.
-type real struct {
+type realController struct {
 	t      *testing.T
 	td     spiffeid.TrustDomain
 	id     spiffeid.ID
 	ca     *ca.Authority
-	world  *cache.World
+	cache  *cache.World
 	token  string // path
 	bundle string
 	dir    string
 }
 
-func newReal(t *testing.T) *real {
+func newRealController(t *testing.T) *realController {
 	t.Helper()
-	r := &real{
+	r := &realController{
 		t: t, td: spiffeid.RequireTrustDomainFromString("cluster.local"),
 		id:  spiffeid.RequireFromString("spiffe://cluster.local/ns/" + release + "/sa/aether-controller"),
-		dir: t.TempDir(), world: cache.New(cache.Config{}),
+		dir: t.TempDir(), cache: cache.New(cache.Config{}),
 	}
 	r.token, r.bundle = filepath.Join(r.dir, "token"), filepath.Join(r.dir, "ca.crt")
 	var err error
@@ -66,7 +65,7 @@ func newReal(t *testing.T) *real {
 }
 
 // run runs a component until stop is called or the test ends.
-func (r *real) run(part func(context.Context) error) (stop func()) {
+func (r *realController) run(part func(context.Context) error) (stop func()) {
 	r.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -86,7 +85,7 @@ func (r *real) run(part func(context.Context) error) (stop func()) {
 	return stop
 }
 
-func (r *real) listen(addr string) net.Listener {
+func (r *realController) listen(addr string) net.Listener {
 	r.t.Helper()
 	lis, err := new(net.ListenConfig).Listen(r.t.Context(), "tcp", addr)
 	if err != nil {
@@ -96,12 +95,12 @@ func (r *real) listen(addr string) net.Listener {
 }
 
 // bootstrap starts a bootstrap server that accepts one shared proxy pod's token.
-func (r *real) bootstrap(pod string) (endpoint string) {
+func (r *realController) bootstrap(pod string) (endpoint string) {
 	r.t.Helper()
 	token := attest.NewToken()
 	tokens := filepath.Join(r.dir, "tokens.json")
 	err := attest.WriteTokenFile(tokens, []attest.Entry{{Token: token, Identity: svid.Workload{
-		Namespace: release, ServiceAccount: "coxswain-shared-proxy", Pod: aetherid.Pod{Name: pod, UID: pod + "-uid"},
+		Namespace: release, ServiceAccount: "coxswain-shared-proxy", Pod: svid.Pod{Name: pod, UID: pod + "-uid"},
 	}}})
 	if err != nil {
 		r.t.Fatal(err)
@@ -121,12 +120,12 @@ func (r *real) bootstrap(pod string) (endpoint string) {
 }
 
 // streams starts a stream server on addr.
-func (r *real) streams(addr string, change ...func(*server.Config)) (at string, s *server.Server, stop func()) {
+func (r *realController) streams(addr string, change ...func(*server.Config)) (at string, s *server.Server, stop func()) {
 	r.t.Helper()
 	cfg := server.Config{
 		TrustDomain: r.td, Authorizer: server.Rule{TrustDomain: r.td, ReleaseNamespace: release},
 		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (server.Subscription, error) {
-			return r.world.Subscribe(ctx, s, p, have, superseded)
+			return r.cache.Subscribe(ctx, s, p, have, superseded)
 		},
 	}
 	for _, f := range change {
@@ -141,22 +140,22 @@ func (r *real) streams(addr string, change ...func(*server.Config)) (at string, 
 	return lis.Addr().String(), s, stop
 }
 
-func (r *real) mutual() *tls.Config { return r.ca.MutualTLS(r.id) }
+func (r *realController) mutual() *tls.Config { return r.ca.MutualTLS(r.id) }
 
 // publish publishes a change to the shared pool.
-func (r *real) publish(position uint64, removed []resource.Name, changed ...*resource.Resource) {
-	r.world.Publish(map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: changed, Removed: removed}},
+func (r *realController) publish(position uint64, removed []resource.Name, changed ...*resource.Resource) {
+	r.cache.Publish(map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: changed, Removed: removed}},
 		resource.Watermark{Positions: map[string]uint64{"files": position}})
 }
 
 // until waits until the cache lists exactly one proxy and that proxy satisfies the condition.
-func (r *real) until(what string, is func(fleet.Proxy) bool) {
+func (r *realController) until(what string, is func(fleet.Proxy) bool) {
 	r.t.Helper()
-	events, stop := r.world.Observe()
+	events, stop := r.cache.Observe()
 	defer stop()
 	late := time.After(controller.Patience)
 	for {
-		all := r.world.Proxies()
+		all := r.cache.Proxies()
 		if len(all) == 1 && is(all[0]) {
 			return
 		}
@@ -170,11 +169,11 @@ func (r *real) until(what string, is func(fleet.Proxy) bool) {
 
 // This test exercises the whole discovery channel over loopback. Only Envoy is faked.
 func TestAgainstTheRealController(t *testing.T) {
-	r := newReal(t)
-	trust := own(t, "trust", &discoveryv1.TrustBundle{RootsDer: r.ca.Roots().DER()})
+	r := newRealController(t)
+	trust := protoResource(t, "trust", &discoveryv1.TrustBundle{RootsDer: r.ca.Roots().DER()})
 	a, b, c := res(t, "a", "1"), res(t, "b", "1"), res(t, "c", "1")
 	r.publish(1, nil, trust, a, b)
-	r.world.SetSynced()
+	r.cache.SetSynced()
 	addr, s, stop := r.streams("127.0.0.1:0")
 
 	source, err := identity.New(identity.Config{
@@ -217,7 +216,7 @@ func TestAgainstTheRealController(t *testing.T) {
 	})
 	t.Run("a rejection is reported and survives a server restart", func(t *testing.T) {
 		bad := res(t, "b", "bad")
-		e.turn(func(e *envoy) { e.says.Refused = []resource.Refusal{{Name: bad.Name, Hash: bad.Hash, Detail: "no"}} })
+		e.update(func(e *envoy) { e.outcome.Refused = []resource.Refusal{{Name: bad.Name, Hash: bad.Hash, Detail: "no"}} })
 		r.publish(2, nil, bad)
 		refused := func(p fleet.Proxy) bool { return p.Connected && len(p.Refused) == 1 && p.Refused[0].Detail == "no" }
 		r.until("refused", refused)
@@ -227,7 +226,7 @@ func TestAgainstTheRealController(t *testing.T) {
 		r.publish(3, []resource.Name{a.Name}, c)
 		_, s, stop = r.streams(addr)
 		r.until("current except for the rejected resource", func(p fleet.Proxy) bool { return refused(p) && p.Version == version(trust, bad, c) })
-		e.turn(func(e *envoy) { e.says.Refused = nil })
+		e.update(func(e *envoy) { e.outcome.Refused = nil })
 		r.publish(4, nil, b)
 		r.until("free of rejections", func(p fleet.Proxy) bool { return p.Current && len(p.Refused) == 0 && p.Version == version(trust, b, c) })
 	})
@@ -236,11 +235,11 @@ func TestAgainstTheRealController(t *testing.T) {
 		for range len(e.applied) { // discard earlier updates
 			<-e.applied
 		}
-		old := r.world
-		r.world = cache.New(cache.Config{})
+		old := r.cache
+		r.cache = cache.New(cache.Config{})
 		r.publish(5, nil, old.Resources(scope.SharedPool())...)
 		r.publish(6, nil, a)
-		r.world.SetSynced()
+		r.cache.SetSynced()
 		_, s, stop = r.streams(addr)
 		r.until("current", func(p fleet.Proxy) bool { return p.Current && p.Version == version(trust, a, b, c) })
 		if u := <-e.applied; u.Full || len(u.Changed) != 1 || u.Changed[0].Name != a.Name {

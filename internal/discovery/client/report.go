@@ -13,7 +13,7 @@ import (
 )
 
 // reportInterval is the minimum time between status reports on a stream.
-const reportEvery = 50 * time.Millisecond
+const reportInterval = 50 * time.Millisecond
 
 func (v *supervisor) facts() health.Facts {
 	id := v.cfg.Identity.Current()
@@ -22,17 +22,17 @@ func (v *supervisor) facts() health.Facts {
 		others = v.cfg.Watch.Checks()
 	}
 	return health.Facts{
-		Configured: v.observed.Configured,
-		Version:    v.observed.Version,
-		Refused:    len(v.observed.Refused) + len(v.refused),
-		Envoy:      v.observed.EnvoyConnected,
-		Streaming:  v.current != nil,
-		Skewed:     v.skew != nil,
-		HasSVID:    id != nil,
-		Expired:    id != nil && id.ExpiredAt(v.cfg.Now()),
-		NoSVID:     v.cfg.Identity.Failure(),
-		NoStream:   v.trouble,
-		Others:     others,
+		Configured:  v.observed.Configured,
+		Version:     v.observed.Version,
+		Rejected:    len(v.observed.Refused) + len(v.rejected),
+		Envoy:       v.observed.EnvoyConnected,
+		Streaming:   v.current != nil,
+		Skewed:      v.skew != nil,
+		HasSVID:     id != nil,
+		Expired:     id != nil && id.ExpiredAt(v.cfg.Now()),
+		SVIDErr:     v.cfg.Identity.Failure(),
+		StreamErr:   v.streamErr,
+		ExtraChecks: others,
 	}
 }
 
@@ -43,7 +43,7 @@ func (v *supervisor) publish() {
 	s := old.Next(v.facts(), v.cfg.Now())
 	v.setState(s)
 	if !slices.Equal(s.Checks, old.Checks) {
-		v.touched()
+		v.markDirty()
 	}
 	if s.State == old.State && s.Reason == old.Reason {
 		return
@@ -56,7 +56,7 @@ func (v *supervisor) publish() {
 }
 
 // markDirty records that the status may need to be reported again.
-func (v *supervisor) touched() {
+func (v *supervisor) markDirty() {
 	if v.current != nil {
 		v.current.dirty = true
 	}
@@ -67,7 +67,7 @@ func (v *supervisor) reportDue() (time.Time, bool) {
 	if v.current == nil || !v.current.dirty {
 		return time.Time{}, false
 	}
-	return v.current.reportedAt.Add(reportEvery), true
+	return v.current.reportedAt.Add(reportInterval), true
 }
 
 // report sends the proxy's status if a report is due and differs from the last one on this stream.
@@ -87,5 +87,5 @@ func (v *supervisor) report(now time.Time) {
 		return
 	}
 	s.reported, s.reportedAt = m, now
-	s.Report(m)
+	s.sendStatus(m)
 }

@@ -31,21 +31,21 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // envoy fakes the local xDS server and Envoy. It stores updates and returns the outcome set by the
 // test.
 type envoy struct {
-	pulse   chan struct{}
+	changed chan struct{}
 	applied chan resource.Update
 
-	mu      sync.Mutex // guards the fields below
-	holding *snapshot.Holding
-	mark    resource.Watermark
-	says    resource.Outcome
-	gate    chan struct{} // if not nil, Apply waits for it to be closed
-	broken  error         // if not nil, Apply returns it
-	away    bool          // Apply stores updates, but they do not become live
-	now     resource.Observed
+	mu           sync.Mutex // guards the fields below
+	holding      *snapshot.Holding
+	mark         resource.Watermark
+	outcome      resource.Outcome
+	gate         chan struct{} // if not nil, Apply waits for it to be closed
+	broken       error         // if not nil, Apply returns it
+	disconnected bool          // Apply stores updates, but they do not become live
+	now          resource.Observed
 }
 
 func newEnvoy(held ...*resource.Resource) *envoy {
-	e := &envoy{pulse: make(chan struct{}, 1), applied: make(chan resource.Update, 1024), holding: snapshot.NewHolding(held)}
+	e := &envoy{changed: make(chan struct{}, 1), applied: make(chan resource.Update, 1024), holding: snapshot.NewHolding(held)}
 	e.now = resource.Observed{EnvoyConnected: true, EnvoyVersion: "1.40.0"}
 	if len(held) > 0 {
 		e.now.Version, e.now.Configured = e.holding.Version(), true
@@ -72,11 +72,11 @@ func (e *envoy) Apply(ctx context.Context, u resource.Update) (resource.Outcome,
 	if _, err := e.holding.Apply(u); err != nil {
 		return resource.Outcome{}, err
 	}
-	if !e.away {
-		e.mark, e.now.Version, e.now.Configured, e.now.Outcome = u.Mark, u.Version, true, e.says
+	if !e.disconnected {
+		e.mark, e.now.Version, e.now.Configured, e.now.Outcome = u.Mark, u.Version, true, e.outcome
 	}
 	e.applied <- u
-	return e.says, nil
+	return e.outcome, nil
 }
 
 func (e *envoy) Held() resource.Held {
@@ -87,7 +87,7 @@ func (e *envoy) Held() resource.Held {
 	}
 }
 
-func (e *envoy) Observe() <-chan struct{} { return e.pulse }
+func (e *envoy) Observe() <-chan struct{} { return e.changed }
 
 func (e *envoy) Observed() resource.Observed {
 	e.mu.Lock()
@@ -96,12 +96,12 @@ func (e *envoy) Observed() resource.Observed {
 }
 
 // update modifies the fake under its lock and notifies the client.
-func (e *envoy) turn(change func(*envoy)) {
+func (e *envoy) update(change func(*envoy)) {
 	e.mu.Lock()
 	change(e)
 	e.mu.Unlock()
 	select {
-	case e.pulse <- struct{}{}:
+	case e.changed <- struct{}{}:
 	default:
 	}
 }
@@ -222,7 +222,7 @@ func (r *rig) wait(t *testing.T, what string, is func() bool) {
 func (r *rig) establish(t *testing.T, rs ...*resource.Resource) *controller.Stream {
 	t.Helper()
 	st := r.Next(t)
-	st.Snapshot(whole(1, rs...))
+	st.Snapshot(fullSnapshot(1, rs...))
 	if a := st.Answer(t); a.Version != version(rs...) || a.Nonce != 1 {
 		t.Fatalf("got %+v", a)
 	}
@@ -240,7 +240,7 @@ func res(t testing.TB, name, text string) *resource.Resource {
 	return r
 }
 
-func own(t testing.TB, name string, m proto.Message) *resource.Resource {
+func protoResource(t testing.TB, name string, m proto.Message) *resource.Resource {
 	t.Helper()
 	r, err := resource.New(name, m)
 	if err != nil {
@@ -267,14 +267,14 @@ func version(rs ...*resource.Resource) string {
 }
 
 // fullSnapshot returns a full snapshot of rs.
-func whole(nonce uint64, rs ...*resource.Resource) snapshot.Snapshot {
+func fullSnapshot(nonce uint64, rs ...*resource.Resource) snapshot.Snapshot {
 	return snapshot.Snapshot{Nonce: nonce, Update: resource.Update{
 		Version: version(rs...), Full: true, Changed: rs, Mark: resource.Watermark{Positions: map[string]uint64{"pods": nonce}},
 	}}
 }
 
 // deltaSnapshot returns an incremental snapshot with the given version and changes.
-func step(nonce uint64, version string, changed ...*resource.Resource) snapshot.Snapshot {
+func deltaSnapshot(nonce uint64, version string, changed ...*resource.Resource) snapshot.Snapshot {
 	return snapshot.Snapshot{Nonce: nonce, Update: resource.Update{Version: version, Changed: changed}}
 }
 

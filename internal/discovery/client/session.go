@@ -19,20 +19,20 @@ import (
 // A session emits connectedEvent, then acceptedEvent, then any of the others, and finally endedEvent.
 type (
 	// connectedEvent means that the controller is authenticated and Subscribe can be sent.
-	Connected struct{}
+	connectedEvent struct{}
 	// acceptedEvent means that the controller has sent its first message.
-	Begun struct{}
+	acceptedEvent struct{}
 	// inventoryEvent means that the controller requests the list of the client's resources.
-	Inventory struct{}
+	inventoryEvent struct{}
 	// renewEvent means that the controller asks the client to renew its SVID.
-	Renew struct{ Reason string }
+	renewEvent struct{ reason string }
 	// goodbyeEvent announces the end of the stream and the delay before reconnecting.
-	Goodbye struct {
-		Reason string
-		After  time.Duration
+	goodbyeEvent struct {
+		reason string
+		after  time.Duration
 	}
 	// endedEvent carries the error that ended the stream.
-	Ended struct{ Err error }
+	endedEvent struct{ err error }
 )
 
 // errEnded replaces the io.EOF that gRPC returns when the server ends a stream without an error.
@@ -40,7 +40,7 @@ var errEnded = errors.New("the controller closed the stream")
 
 // session is a single stream on its own connection. It converts incoming messages to events and queues
 // outgoing messages without blocking. It cannot be reused, and reconnecting is left to the supervisor.
-type Session struct {
+type session struct {
 	endpoint dial.Endpoint
 	config   *tls.Config
 	calls    stats.Handler
@@ -49,16 +49,16 @@ type Session struct {
 
 // newSession returns an unconnected session. config must require TLS 1.3 and verify the controller.
 // calls is optional gRPC instrumentation.
-func NewSession(endpoint dial.Endpoint, config *tls.Config, calls stats.Handler) *Session {
-	return &Session{endpoint: endpoint, config: config, calls: calls, out: outbox{wake: make(chan struct{}, 1)}}
+func newSession(endpoint dial.Endpoint, config *tls.Config, calls stats.Handler) *session {
+	return &session{endpoint: endpoint, config: config, calls: calls, out: outbox{wake: make(chan struct{}, 1)}}
 }
 
 // run connects and reads until the stream ends or ctx is done. It calls emit for each event from a
 // single goroutine. emit blocks until the event is consumed, or returns false to stop the session.
-func (s *Session) Run(ctx context.Context, tell func(any) bool) {
+func (s *session) run(ctx context.Context, emit func(any) bool) {
 	conn, err := dial.New(s.endpoint, s.config, s.calls)
 	if err != nil {
-		tell(Ended{err})
+		emit(endedEvent{err})
 		return
 	}
 	defer func() { _ = conn.Close() }() // the stream has already ended
@@ -66,23 +66,23 @@ func (s *Session) Run(ctx context.Context, tell func(any) bool) {
 	defer stop()
 	stream, err := discoveryv1.NewDiscoveryClient(conn).Stream(ctx)
 	if err != nil {
-		tell(Ended{conn.Explain(err)})
+		emit(endedEvent{conn.Explain(err)})
 		return
 	}
-	if !tell(Connected{}) {
+	if !emit(connectedEvent{}) {
 		return
 	}
 	var writer sync.WaitGroup
 	writer.Go(func() { s.out.drain(ctx, stream) })
-	if err := read(stream, tell); err != nil {
-		tell(Ended{conn.Explain(err)})
+	if err := read(stream, emit); err != nil {
+		emit(endedEvent{conn.Explain(err)})
 	}
 	stop() // stops the writer
 	writer.Wait()
 }
 
 // read converts incoming messages to events. It returns nil only if emit returns false.
-func read(stream discoveryv1.Discovery_StreamClient, tell func(any) bool) error {
+func read(stream discoveryv1.Discovery_StreamClient, emit func(any) bool) error {
 	var chunks discovery.Assembler
 	for first := true; ; first = false {
 		m, err := stream.Recv()
@@ -92,7 +92,7 @@ func read(stream discoveryv1.Discovery_StreamClient, tell func(any) bool) error 
 		if err != nil {
 			return err
 		}
-		if first && !tell(Begun{}) {
+		if first && !emit(acceptedEvent{}) {
 			return nil
 		}
 		var what any
@@ -107,15 +107,15 @@ func read(stream discoveryv1.Discovery_StreamClient, tell func(any) bool) error 
 			}
 			what = snap
 		case *discoveryv1.ServerMessage_InventoryRequest:
-			what = Inventory{}
+			what = inventoryEvent{}
 		case *discoveryv1.ServerMessage_Renew:
-			what = Renew{m.Renew.GetReason()}
+			what = renewEvent{m.Renew.GetReason()}
 		case *discoveryv1.ServerMessage_Goodbye:
-			what = Goodbye{m.Goodbye.GetReason(), time.Duration(m.Goodbye.GetRetryAfterMs()) * time.Millisecond}
+			what = goodbyeEvent{m.Goodbye.GetReason(), time.Duration(m.Goodbye.GetRetryAfterMs()) * time.Millisecond}
 		default:
 			return fmt.Errorf("%w: unknown message type", discovery.ErrProtocol)
 		}
-		if !tell(what) {
+		if !emit(what) {
 			return nil
 		}
 	}

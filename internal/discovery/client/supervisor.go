@@ -36,25 +36,25 @@ type supervisor struct {
 	failures   backoff.Backoff
 	lastFailed time.Time
 	retryAt    time.Time // earliest time to open a new session
-	told       string    // dial.Kind of the last logged failure; empty after a success
-	trouble    error     // why there is no stream; nil while connected
+	loggedKind string    // dial.Kind of the last logged failure; empty after a success
+	streamErr  error     // why there is no stream; nil while connected
 	opened     int       // number of sessions opened
 	skew       *skew     // nil unless the wire version differs
 }
 
 // link is a session together with the supervisor's state for it.
 type link struct {
-	*Session
+	*session
 	svid *identity.SVID
 	stop context.CancelFunc
 
 	subscribed bool
 	leaving    bool               // the controller has sent Goodbye
-	heard      bool               // the controller has sent a message
-	begun      time.Time          // when it became the current session
+	accepted   bool               // the controller has sent a message
+	promotedAt time.Time          // when it became the current session
 	deadline   time.Time          // deadline for the controller's first message
 	queued     *snapshot.Snapshot // snapshot waiting to be applied
-	working    bool               // its snapshot is being applied
+	applying   bool               // its snapshot is being applied
 	answered   *snapshot.Answer   // last ACK or NACK sent
 	dirty      bool               // the status may have changed since the last report
 	reported   *discoveryv1.NodeStatus
@@ -88,29 +88,29 @@ func newSupervisor(c *Client) *supervisor {
 func (v *supervisor) step(ctx context.Context) {
 	now := time.Now()
 	for _, s := range []*link{v.next, v.current} {
-		if s != nil && !s.heard && !now.Before(s.deadline) {
-			v.lost(s, errSilent)
+		if s != nil && !s.accepted && !now.Before(s.deadline) {
+			v.handleEnd(s, errSilent)
 		}
 	}
-	v.mend(now)
-	if v.wanted() && !now.Before(v.retryAt) {
+	v.checkSkew(now)
+	if v.needsSession() && !now.Before(v.retryAt) {
 		v.open(ctx, now)
 	}
-	v.work(ctx)
+	v.applyQueued(ctx)
 	v.publish()
 	v.report(now)
 }
 
 // nextWakeup returns the time until the next timer-driven action.
-func (v *supervisor) sleep() time.Duration {
+func (v *supervisor) nextWakeup() time.Duration {
 	now := time.Now()
 	until := time.Hour
 	at := func(t time.Time) { until = min(until, t.Sub(now)) }
-	if v.wanted() {
+	if v.needsSession() {
 		at(v.retryAt)
 	}
 	for _, s := range []*link{v.next, v.current} {
-		if s != nil && !s.heard {
+		if s != nil && !s.accepted {
 			at(s.deadline)
 		}
 	}
@@ -127,7 +127,7 @@ func (v *supervisor) sleep() time.Duration {
 }
 
 // needsSession reports whether a session should be opened as soon as the backoff allows.
-func (v *supervisor) wanted() bool {
+func (v *supervisor) needsSession() bool {
 	id := v.cfg.Identity.Current()
 	if v.next != nil || v.skew != nil || id == nil || id.ExpiredAt(v.cfg.Now()) {
 		return false
@@ -139,14 +139,14 @@ func (v *supervisor) open(ctx context.Context, now time.Time) {
 	ctx, stop := context.WithCancel(ctx)
 	id := v.cfg.Identity.Current()
 	s := &link{
-		Session: NewSession(v.endpoint, v.cfg.Identity.ClientTLS(id), v.cfg.Calls),
-		svid:    id, stop: stop, deadline: now.Add(v.cfg.FirstWord),
+		session: newSession(v.endpoint, v.cfg.Identity.ClientTLS(id), v.cfg.Calls),
+		svid:    id, stop: stop, deadline: now.Add(v.cfg.FirstMessage),
 	}
 	v.next = s
 	if v.opened++; v.opened > 1 {
 		v.metrics.reconnects.Inc()
 	}
-	tell := func(what any) bool {
+	emit := func(what any) bool {
 		select {
 		case v.events <- event{from: s, what: what}:
 			return true
@@ -156,7 +156,7 @@ func (v *supervisor) open(ctx context.Context, now time.Time) {
 	}
 	v.running.Go(func() {
 		defer stop()
-		s.Run(ctx, tell)
+		s.run(ctx, emit)
 	})
 }
 
@@ -167,30 +167,30 @@ func (v *supervisor) handle(e event) {
 		return // the session was already dropped
 	}
 	switch what := e.what.(type) {
-	case Connected:
+	case connectedEvent:
 		s.subscribed = true
-		s.Subscribe(v.subscribe())
-	case Begun:
-		s.heard = true
+		s.sendSubscribe(v.subscribe())
+	case acceptedEvent:
+		s.accepted = true
 		if s == v.next {
 			v.promote()
 		}
 	case snapshot.Snapshot:
-		if s.queued != nil || s.working {
-			v.lost(s, errTooFast)
+		if s.queued != nil || s.applying {
+			v.handleEnd(s, errTooFast)
 			return
 		}
 		s.queued = &what
-	case Inventory:
-		s.List(v.refs())
-	case Renew:
-		v.cfg.Log.Info("controller requested SVID renewal", logkey.Reason, what.Reason)
+	case inventoryEvent:
+		s.sendInventory(v.refs())
+	case renewEvent:
+		v.cfg.Log.Info("controller requested SVID renewal", logkey.Reason, what.reason)
 		v.cfg.Identity.Renew()
-	case Goodbye:
-		v.cfg.Log.Info("controller requested a reconnect", logkey.Reason, what.Reason, logkey.Wait, what.After)
-		v.leave(s, what.After)
-	case Ended:
-		v.lost(s, what.Err)
+	case goodbyeEvent:
+		v.cfg.Log.Info("controller requested a reconnect", logkey.Reason, what.reason, logkey.Wait, what.after)
+		v.handleGoodbye(s, what.after)
+	case endedEvent:
+		v.handleEnd(s, what.err)
 	}
 }
 
@@ -202,34 +202,34 @@ func (v *supervisor) promote() {
 		v.drop(v.current)
 	}
 	v.current, v.next = s, nil
-	s.begun = time.Now()
+	s.promotedAt = time.Now()
 	s.dirty = true
-	v.told, v.trouble = "", nil
+	v.loggedKind, v.streamErr = "", nil
 	v.cfg.Log.Info("stream established", logkey.Endpoint, v.endpoint.String(), logkey.Serial, s.svid.Serial(), logkey.Scope, v.cfg.Scope.String())
 }
 
 // handleGoodbye schedules a reconnect. The session stays in use until it ends or is replaced.
-func (v *supervisor) leave(s *link, after time.Duration) {
-	after = min(after, longestGoodbye)
+func (v *supervisor) handleGoodbye(s *link, after time.Duration) {
+	after = min(after, maxGoodbyeDelay)
 	now := time.Now()
 	if s.leaving {
 		return
 	}
 	s.leaving = true
-	if !v.forget(now) { // back off, so that repeated Goodbye messages cannot cause a tight loop
+	if !v.resetBackoffIfHealthy(now) { // back off, so that repeated Goodbye messages cannot cause a tight loop
 		after = max(after, v.failures.Next())
 	}
 	v.lastFailed = now
 	v.retryAt = now.Add(after)
 }
 
-const longestGoodbye = 10 * time.Minute
+const maxGoodbyeDelay = 10 * time.Minute
 
 // resetBackoffIfHealthy resets the backoff and returns true if the stream has been healthy for long
 // enough.
-func (v *supervisor) forget(now time.Time) bool {
+func (v *supervisor) resetBackoffIfHealthy(now time.Time) bool {
 	s := v.current
-	if s == nil || now.Sub(s.begun) < v.cfg.Healthy || now.Sub(v.lastFailed) < v.cfg.Healthy {
+	if s == nil || now.Sub(s.promotedAt) < v.cfg.HealthyAfter || now.Sub(v.lastFailed) < v.cfg.HealthyAfter {
 		return false
 	}
 	v.failures.Reset()
@@ -248,11 +248,11 @@ func (v *supervisor) drop(s *link) {
 }
 
 // handleEnd drops a session that has ended or failed, and schedules the next attempt.
-func (v *supervisor) lost(s *link, err error) {
+func (v *supervisor) handleEnd(s *link, err error) {
 	now := time.Now()
 	wasCurrent := s == v.current
 	if wasCurrent {
-		v.forget(now)
+		v.resetBackoffIfHealthy(now)
 	}
 	v.drop(s)
 	if wasCurrent && v.next != nil && v.next.subscribed {
@@ -260,33 +260,33 @@ func (v *supervisor) lost(s *link, err error) {
 		return
 	}
 	if v.current == nil {
-		v.trouble = err
+		v.streamErr = err
 	}
 	if wasCurrent && (s.leaving || v.next != nil) {
 		return // announced by Goodbye, or a replacement is already connecting
 	}
 	v.lastFailed = now
-	verdict := judge(err, &v.failures)
-	v.retryAt = now.Add(verdict.wait)
-	if verdict.renew {
+	decision := decideRetry(err, &v.failures)
+	v.retryAt = now.Add(decision.wait)
+	if decision.renew {
 		v.cfg.Identity.Renew()
 	}
-	if verdict.skew {
-		v.skewed(s, err, now)
+	if decision.skew {
+		v.startSkew(s, err, now)
 		return
 	}
 	log := v.cfg.Log.Debug // for repeats of the same failure
-	if kind := dial.Kind(err); kind != v.told {
-		v.told = kind
+	if kind := dial.Kind(err); kind != v.loggedKind {
+		v.loggedKind = kind
 		log = v.cfg.Log.Warn
-		if verdict.bug {
+		if decision.bug {
 			log = v.cfg.Log.Error
 		}
 	}
-	log("no stream to the controller", logkey.Endpoint, v.endpoint.String(), logkey.Error, err, logkey.Wait, verdict.wait)
+	log("no stream to the controller", logkey.Endpoint, v.endpoint.String(), logkey.Error, err, logkey.Wait, decision.wait)
 }
 
-func (v *supervisor) skewed(s *link, err error, now time.Time) {
+func (v *supervisor) startSkew(s *link, err error, now time.Time) {
 	v.skew = &skew{sequence: s.svid.Sequence(), renewAt: now.Add(backoff.Spread(v.cfg.SkewRenew, 0.1))}
 	v.cfg.Log.Error("wire version differs from the controller's; not reconnecting until a bootstrap response shows a matching version",
 		logkey.Endpoint, v.endpoint.String(), logkey.Code, "FAILED_PRECONDITION", logkey.Error, err,
@@ -295,7 +295,7 @@ func (v *supervisor) skewed(s *link, err error, now time.Time) {
 
 // checkSkew clears the wire version mismatch once a bootstrap response shows a matching version. Until
 // then, it periodically renews the SVID to get a new response.
-func (v *supervisor) mend(now time.Time) {
+func (v *supervisor) checkSkew(now time.Time) {
 	if v.skew == nil {
 		return
 	}
@@ -303,7 +303,7 @@ func (v *supervisor) mend(now time.Time) {
 	if id := v.cfg.Identity.Current(); id != nil && id.Sequence() > v.skew.sequence {
 		if id.ServerWireVersion() == v.cfg.WireVersion {
 			v.cfg.Log.Info("wire version matches again", logkey.WireVersion, v.cfg.WireVersion)
-			v.skew, v.retryAt, v.told = nil, time.Time{}, ""
+			v.skew, v.retryAt, v.loggedKind = nil, time.Time{}, ""
 			v.failures.Reset()
 			return
 		}
@@ -322,7 +322,7 @@ func (v *supervisor) subscribe() *discoveryv1.Subscribe {
 		WireVersion:  v.cfg.WireVersion,
 		Scope:        discovery.ScopeToProto(v.cfg.Scope),
 		HaveVersion:  v.holding.Version(),
-		Refused:      discovery.RefusedToProto(v.refusedOfHeld()),
+		Refused:      discovery.RefusedToProto(v.currentRejections()),
 		Watermark:    discovery.MarkToProto(v.mark),
 		Build:        &discoveryv1.BuildInfo{Version: v.cfg.BuildVersion, Revision: v.cfg.BuildRevision},
 		EnvoyVersion: v.observed.EnvoyVersion,

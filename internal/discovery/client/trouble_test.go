@@ -25,11 +25,11 @@ func TestRenewalOverlapsWithoutResendOrGap(t *testing.T) {
 		then func(t *testing.T, r *rig, old, next *controller.Stream)
 	}{
 		"the new stream's first message ends the old one": {func(t *testing.T, r *rig, old, next *controller.Stream) {
-			old.Snapshot(step(2, version(a, b), b)) // queued, because the new stream subscribed with version(a)
+			old.Snapshot(deltaSnapshot(2, version(a, b), b)) // queued, because the new stream subscribed with version(a)
 			if refs := old.AskInventory(t); len(refs) != 1 || len(r.envoy.applied) != 0 {
 				t.Errorf("the old stream's snapshot was applied during the handover; inventory: %v", refs)
 			}
-			next.Snapshot(step(1, version(a, b), b))
+			next.Snapshot(deltaSnapshot(1, version(a, b), b))
 			if got := next.Answer(t); got.Version != version(a, b) || got.Nonce != 1 {
 				t.Errorf("unexpected ACK or NACK: %+v", got)
 			}
@@ -41,13 +41,13 @@ func TestRenewalOverlapsWithoutResendOrGap(t *testing.T) {
 		"the controller closes the superseded stream": {func(t *testing.T, r *rig, old, next *controller.Stream) {
 			old.End(status.Error(codes.Aborted, "superseded"))
 			r.wait(t, "second stream", func() bool { return strings.Count(r.log.String(), "stream established") == 2 })
-			next.Snapshot(step(1, version(a, b), b))
+			next.Snapshot(deltaSnapshot(1, version(a, b), b))
 			if got := next.Answer(t); got.Version != version(a, b) {
 				t.Errorf("unexpected ACK or NACK: %+v", got)
 			}
 		}},
 		"the new stream fails and the old one continues": {func(t *testing.T, r *rig, old, next *controller.Stream) {
-			old.Snapshot(step(2, version(a, b), b))
+			old.Snapshot(deltaSnapshot(2, version(a, b), b))
 			next.End(unavailable())
 			if got := old.Answer(t); got.Version != version(a, b) || got.Nonce != 2 {
 				t.Errorf("unexpected ACK or NACK: %+v", got)
@@ -56,7 +56,7 @@ func TestRenewalOverlapsWithoutResendOrGap(t *testing.T) {
 			if again.Subscribe.GetHaveVersion() != version(a, b) {
 				t.Errorf("resumed with %v", again.Subscribe)
 			}
-			again.Snapshot(step(1, version(a, b)))
+			again.Snapshot(deltaSnapshot(1, version(a, b)))
 			controller.Wait(t, "end of the old stream", old.Gone)
 		}},
 	}
@@ -93,7 +93,7 @@ func TestGoodbyeKeepsStreamUntilReplaced(t *testing.T) {
 	if next.Subscribe.GetHaveVersion() != version(a) {
 		t.Errorf("resumed with %v", next.Subscribe)
 	}
-	next.Snapshot(step(1, version(a)))
+	next.Snapshot(deltaSnapshot(1, version(a)))
 	next.Answer(t)
 	controller.Wait(t, "end of the old stream", old.Gone)
 	for range len(r.states) {
@@ -161,7 +161,7 @@ func TestRecoversFromExpiredSVID(t *testing.T) {
 	if again.Subscribe.GetHaveVersion() != version(a) || again.Serial == st.Serial {
 		t.Errorf("resumed with %v", again.Subscribe)
 	}
-	if strings.Contains(r.log.String(), dial.ErrRefused.Error()) {
+	if strings.Contains(r.log.String(), dial.ErrRejected.Error()) {
 		t.Error("a stream was tried with the expired SVID")
 	}
 }
@@ -196,12 +196,12 @@ func TestDoesNotSubscribeToUntrustedServer(t *testing.T) {
 
 func TestRejectedClientCertificateIsRenewed(t *testing.T) {
 	c := controller.New(t)
-	coming := controller.NewCA(t)
-	c.Trust(coming)
+	nextCA := controller.NewCA(t)
+	c.Trust(nextCA)
 	issuer := c.CA
 	c.Answer(func(req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
 		answer := c.Issue(issuer, req, controller.ProxyID, time.Hour)
-		issuer = coming
+		issuer = nextCA
 		return answer, nil
 	})
 	r := start(t, c, newEnvoy())
@@ -239,7 +239,7 @@ func TestWireVersionMismatchPausesReconnectsUntilBootstrapMatches(t *testing.T) 
 	}
 	<-theirs
 	theirs <- 1
-	r.Next(t).Snapshot(whole(1, res(t, "a", "1")))
+	r.Next(t).Snapshot(fullSnapshot(1, res(t, "a", "1")))
 	r.state(t, health.Ready, "")
 }
 
@@ -249,7 +249,7 @@ func TestWireVersionMismatchDuringRenewalKeepsOldStream(t *testing.T) {
 	old := r.establish(t, a)
 	old.Renew()
 	r.Next(t).End(status.Error(codes.FailedPrecondition, "wire version"))
-	old.Snapshot(step(2, version(a, b), b))
+	old.Snapshot(deltaSnapshot(2, version(a, b), b))
 	if got := old.Answer(t); got.Version != version(a, b) {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
@@ -263,11 +263,11 @@ func TestWireVersionMismatchDuringRenewalKeepsOldStream(t *testing.T) {
 func TestPushedRootsAreTrustedReportedAndStored(t *testing.T) {
 	c := controller.New(t)
 	r := start(t, c, newEnvoy())
-	coming := controller.NewCA(t)
-	bundle := own(t, "trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{c.CA.Root.Raw, coming.Root.Raw}})
+	nextCA := controller.NewCA(t)
+	bundle := protoResource(t, "trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{c.CA.Root.Raw, nextCA.Root.Raw}})
 	a := res(t, "a", "1")
 	st := r.Next(t)
-	st.Snapshot(whole(1, a, bundle))
+	st.Snapshot(fullSnapshot(1, a, bundle))
 	if got := st.Answer(t); got.Version != version(a, bundle) || len(got.Refused) != 0 {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
@@ -276,15 +276,15 @@ func TestPushedRootsAreTrustedReportedAndStored(t *testing.T) {
 		t.Error("the trust bundle was not passed to the Applier")
 	}
 
-	c.Present(coming.Server(t, controller.ServerID)) // this CA is not in the mounted bundle
+	c.Present(nextCA.Server(t, controller.ServerID)) // this CA is not in the mounted bundle
 	st.End(unavailable())
 	again := r.Next(t)
 	if again.Subscribe.GetHaveVersion() != version(a, bundle) {
 		t.Errorf("resumed with %v", again.Subscribe)
 	}
 
-	broken := own(t, "trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{[]byte("garbage")}})
-	again.Snapshot(step(1, version(a, broken), broken))
+	broken := protoResource(t, "trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{[]byte("garbage")}})
+	again.Snapshot(deltaSnapshot(1, version(a, broken), broken))
 	if got := again.Answer(t); len(got.Refused) != 1 || got.Refused[0].Name != broken.Name {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
@@ -305,12 +305,12 @@ func TestPushedRootsAreTrustedReportedAndStored(t *testing.T) {
 
 func TestRestoredTrustBundleIsUsedForFirstConnection(t *testing.T) {
 	c := controller.New(t)
-	coming := controller.NewCA(t)
+	nextCA := controller.NewCA(t)
 	c.Answer(func(req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
 		return c.Issue(c.CA, req, controller.ProxyID, time.Hour), nil
 	})
-	c.Present(coming.Server(t, controller.ServerID))
-	bundle := own(t, "trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{coming.Root.Raw}})
+	c.Present(nextCA.Server(t, controller.ServerID))
+	bundle := protoResource(t, "trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{nextCA.Root.Raw}})
 	r := start(t, c, newEnvoy(bundle))
 	if st := r.Next(t); st.Subscribe.GetHaveVersion() != version(bundle) {
 		t.Errorf("subscribed with %v", st.Subscribe)

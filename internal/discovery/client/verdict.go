@@ -13,7 +13,7 @@ import (
 )
 
 // retryDecision describes how to proceed after a stream has ended.
-type verdict struct {
+type retryDecision struct {
 	wait  time.Duration // delay before the next attempt
 	renew bool          // renew the SVID
 	skew  bool          // the wire versions differ, so do not retry
@@ -22,25 +22,25 @@ type verdict struct {
 
 // decideRetry maps a stream error to a retryDecision and advances the backoff. Errors without special
 // handling are retried with the normal backoff.
-func judge(err error, failures *backoff.Backoff) verdict {
-	if errors.Is(err, dial.ErrRefused) {
-		return verdict{wait: failures.Next(), renew: true}
+func decideRetry(err error, failures *backoff.Backoff) retryDecision {
+	if errors.Is(err, dial.ErrRejected) {
+		return retryDecision{wait: failures.Next(), renew: true}
 	}
 	st, _ := status.FromError(err)
 	switch st.Code() { //nolint:exhaustive // all other codes use the normal backoff
 	case codes.FailedPrecondition:
-		return verdict{skew: true}
+		return retryDecision{skew: true}
 	case codes.PermissionDenied:
-		return verdict{wait: failures.AtCeiling()}
+		return retryDecision{wait: failures.AtCeiling()}
 	case codes.InvalidArgument:
-		return verdict{wait: failures.AtCeiling(), bug: true}
+		return retryDecision{wait: failures.AtCeiling(), bug: true}
 	case codes.Unauthenticated:
-		return verdict{wait: failures.Next(), renew: true}
+		return retryDecision{wait: failures.Next(), renew: true}
 	case codes.ResourceExhausted:
 		if after, ok := identity.RetryAfter(st); ok {
-			return verdict{wait: max(after, failures.Next())}
+			return retryDecision{wait: max(after, failures.Next())}
 		}
-		return verdict{wait: failures.Next(), bug: true}
+		return retryDecision{wait: failures.Next(), bug: true}
 	}
-	return verdict{wait: failures.Next()}
+	return retryDecision{wait: failures.Next()}
 }

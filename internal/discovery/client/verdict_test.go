@@ -28,22 +28,22 @@ func TestDecideRetry(t *testing.T) {
 	cases := map[string]struct {
 		err  error
 		wait [2]time.Duration
-		want verdict // the wait field is checked separately
+		want retryDecision // the wait field is checked separately
 	}{
-		"a wire version mismatch is not retried":                 {status.Error(codes.FailedPrecondition, ""), [2]time.Duration{}, verdict{skew: true}},
-		"permission denied uses the maximum backoff":             {status.Error(codes.PermissionDenied, ""), late, verdict{}},
-		"an invalid scope is a bug and uses the maximum backoff": {status.Error(codes.InvalidArgument, ""), late, verdict{bug: true}},
-		"a message over the limit is a bug":                      {status.Error(codes.ResourceExhausted, ""), soon, verdict{bug: true}},
-		"a rate limit uses the server's retry delay":             {limited.Err(), [2]time.Duration{9 * time.Second, 9 * time.Second}, verdict{}},
-		"an authentication failure renews the SVID":              {status.Error(codes.Unauthenticated, ""), soon, verdict{renew: true}},
-		"a replica that is behind is retried":                    {status.Error(codes.Unavailable, ""), soon, verdict{}},
-		"a TLS alert renews":                                     {fmt.Errorf("x: %w", errors.Join(status.Error(codes.Unavailable, ""), dial.ErrRefused)), soon, verdict{renew: true}},
-		"an end without an error is retried":                     {errors.New("EOF"), soon, verdict{}},
+		"a wire version mismatch is not retried":                 {status.Error(codes.FailedPrecondition, ""), [2]time.Duration{}, retryDecision{skew: true}},
+		"permission denied uses the maximum backoff":             {status.Error(codes.PermissionDenied, ""), late, retryDecision{}},
+		"an invalid scope is a bug and uses the maximum backoff": {status.Error(codes.InvalidArgument, ""), late, retryDecision{bug: true}},
+		"a message over the limit is a bug":                      {status.Error(codes.ResourceExhausted, ""), soon, retryDecision{bug: true}},
+		"a rate limit uses the server's retry delay":             {limited.Err(), [2]time.Duration{9 * time.Second, 9 * time.Second}, retryDecision{}},
+		"an authentication failure renews the SVID":              {status.Error(codes.Unauthenticated, ""), soon, retryDecision{renew: true}},
+		"a replica that is behind is retried":                    {status.Error(codes.Unavailable, ""), soon, retryDecision{}},
+		"a TLS alert renews":                                     {fmt.Errorf("x: %w", errors.Join(status.Error(codes.Unavailable, ""), dial.ErrRejected)), soon, retryDecision{renew: true}},
+		"an end without an error is retried":                     {errors.New("EOF"), soon, retryDecision{}},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			var b backoff.Backoff
-			got := judge(tc.err, &b)
+			got := decideRetry(tc.err, &b)
 			if got.wait < tc.wait[0] || got.wait > tc.wait[1] {
 				t.Errorf("waits %s", got.wait)
 			}
@@ -63,7 +63,7 @@ func TestTruncatedNackFitsInOneMessage(t *testing.T) {
 		}
 	}
 	total := 0
-	for i, r := range shortened(refused) {
+	for i, r := range truncateDetails(refused) {
 		if r.Name != refused[i].Name || r.Detail == "" || !strings.HasPrefix(refused[i].Detail, r.Detail) {
 			t.Fatalf("%d became %+v", i, r)
 		}

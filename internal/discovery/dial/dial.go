@@ -28,7 +28,7 @@ import (
 var (
 	ErrUnreachable = errors.New("endpoint is unreachable")
 	ErrHandshake   = errors.New("TLS handshake failed")
-	ErrRefused     = errors.New("the controller rejected the TLS connection")
+	ErrRejected    = errors.New("the controller rejected the TLS connection")
 	errNoTLS       = errors.New("a TLS configuration is required")
 	errOldTLS      = errors.New("the minimum TLS version must be 1.3")
 )
@@ -119,20 +119,20 @@ func (c *Conn) Explain(err error) error {
 		return nil
 	}
 	if why := c.cause.get(); why != nil {
-		return &explained{text: fmt.Sprintf("%s: %s", c.endpoint, why), both: []error{err, why}}
+		return &connError{text: fmt.Sprintf("%s: %s", c.endpoint, why), both: []error{err, why}}
 	}
 	return fmt.Errorf("%s: %w", c.endpoint, err)
 }
 
 // connError wraps both the RPC status and its cause, but prints only the cause. gRPC's text repeats
 // the cause with addresses and nesting that vary between attempts.
-type explained struct {
+type connError struct {
 	text string
 	both []error
 }
 
-func (e *explained) Error() string   { return e.text }
-func (e *explained) Unwrap() []error { return e.both }
+func (e *connError) Error() string   { return e.text }
+func (e *connError) Unwrap() []error { return e.both }
 
 // cause stores the most recent connection error.
 type cause struct {
@@ -181,7 +181,7 @@ type watchedConn struct {
 func (c *watchedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if err != nil && isAlert(err) {
-		c.why.set(classify(err, ErrRefused))
+		c.why.set(classify(err, ErrRejected))
 	}
 	return n, err
 }
@@ -199,7 +199,7 @@ func (c *watchedConn) Write(b []byte) (int, error) {
 
 func classify(err, otherwise error) error {
 	if isAlert(err) {
-		return fmt.Errorf("%w: %w", ErrRefused, err)
+		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	return fmt.Errorf("%w: %w", otherwise, err)
 }
@@ -214,7 +214,7 @@ func isAlert(err error) bool {
 // Kind returns a stable description of an RPC error, for deduplicating log messages. It uses the
 // connection error's category if there is one, then the status code, then the error text.
 func Kind(err error) string {
-	for _, cause := range []error{ErrUnreachable, ErrHandshake, ErrRefused} {
+	for _, cause := range []error{ErrUnreachable, ErrHandshake, ErrRejected} {
 		if errors.Is(err, cause) {
 			return cause.Error()
 		}

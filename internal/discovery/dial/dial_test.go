@@ -76,7 +76,7 @@ func TestExplainDetectsRejectedClientCertificate(t *testing.T) {
 	if err == nil {
 		_, err = stream.Recv()
 	}
-	if err = conn.Explain(err); !errors.Is(err, dial.ErrRefused) || status.Code(err) != codes.Unavailable {
+	if err = conn.Explain(err); !errors.Is(err, dial.ErrRejected) || status.Code(err) != codes.Unavailable {
 		t.Errorf("got %v, want ErrRefused and UNAVAILABLE", err)
 	}
 }

@@ -57,16 +57,16 @@ type State struct {
 type Facts struct {
 	Configured bool   // the running Envoy has applied a full snapshot, either received or restored
 	Version    string // latest version that Envoy has responded to
-	Refused    int    // number of rejected resources
+	Rejected   int    // number of rejected resources
 	Envoy      bool   // Envoy is connected
 	Streaming  bool   // the controller has accepted the subscription
 	Skewed     bool   // the wire versions differ
 	HasSVID    bool
 	Expired    bool  // the SVID has expired
-	NoSVID     error // error from the last bootstrap attempt
-	NoStream   error // why there is no stream
+	SVIDErr    error // error from the last bootstrap attempt
+	StreamErr  error // why there is no stream
 
-	Others []fleet.Check // checks from other components; passed through without affecting the state
+	ExtraChecks []fleet.Check // checks from other components; passed through without affecting the state
 }
 
 // reason returns the most severe problem, or "" if there is none.
@@ -108,7 +108,7 @@ func (s State) Next(f Facts, now time.Time) State {
 		}
 		next.Checks = append(next.Checks, c)
 	}
-	next.Checks = append(next.Checks, f.Others...)
+	next.Checks = append(next.Checks, f.ExtraChecks...)
 	return next
 }
 
@@ -123,16 +123,16 @@ func (f Facts) checks() []fleet.Check {
 	var identity, stream, envoy, configuration string
 	switch {
 	case f.Expired:
-		identity = because(SVIDExpired, f.NoSVID)
+		identity = because(SVIDExpired, f.SVIDErr)
 	case !f.HasSVID:
-		identity = because(NoIdentity, f.NoSVID)
+		identity = because(NoIdentity, f.SVIDErr)
 	}
 	switch {
 	case f.Streaming:
 	case f.Skewed:
-		stream = because(WireVersionMismatch, f.NoStream)
+		stream = because(WireVersionMismatch, f.StreamErr)
 	default:
-		stream = because(Disconnected, f.NoStream)
+		stream = because(Disconnected, f.StreamErr)
 	}
 	if !f.Envoy {
 		envoy = EnvoyDisconnected
@@ -140,8 +140,8 @@ func (f Facts) checks() []fleet.Check {
 	switch {
 	case !f.Configured:
 		configuration = AwaitingSnapshot
-	case f.Refused > 0:
-		configuration = fmt.Sprintf("%d refused", f.Refused)
+	case f.Rejected > 0:
+		configuration = fmt.Sprintf("%d refused", f.Rejected)
 	}
 	return []fleet.Check{
 		check(CheckIdentity, identity), check(CheckStream, stream),

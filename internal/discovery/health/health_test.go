@@ -22,8 +22,8 @@ func TestStateAndReason(t *testing.T) {
 		state, reason string
 	}{
 		"all is well": {func(*health.Facts) {}, health.Ready, ""},
-		"rejected resources do not degrade the proxy":      {func(f *health.Facts) { f.Refused = 3 }, health.Ready, ""},
-		"extra checks do not degrade the proxy":            {func(f *health.Facts) { f.Others = []fleet.Check{{Name: "other", State: health.Failed}} }, health.Ready, ""},
+		"rejected resources do not degrade the proxy":      {func(f *health.Facts) { f.Rejected = 3 }, health.Ready, ""},
+		"extra checks do not degrade the proxy":            {func(f *health.Facts) { f.ExtraChecks = []fleet.Check{{Name: "other", State: health.Failed}} }, health.Ready, ""},
 		"nothing yet":                                      {func(f *health.Facts) { *f = health.Facts{} }, health.NotReady, health.NoIdentity},
 		"an identity alone":                                {func(f *health.Facts) { *f = health.Facts{HasSVID: true} }, health.NotReady, health.Disconnected},
 		"a stream but no Envoy":                            {func(f *health.Facts) { f.Configured, f.Envoy = false, false }, health.NotReady, health.EnvoyDisconnected},
@@ -53,7 +53,7 @@ func TestUnchangedStateKeepsTimestamp(t *testing.T) {
 	s := health.State{}.Next(healthy(), at(1))
 	s = s.Next(healthy(), at(2))
 	f := healthy()
-	f.Streaming, f.NoStream = false, errors.New("refused")
+	f.Streaming, f.StreamErr = false, errors.New("refused")
 	s = s.Next(f, at(3))
 	if !s.Since.Equal(at(3)) {
 		t.Errorf("degraded since %s", s.Since)

@@ -39,15 +39,15 @@ func (s *Source) issue(ctx context.Context) (*SVID, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create certificate request: %w", err)
 	}
-	answer, err := s.ask(ctx, token, csr)
+	resp, err := s.callBootstrap(ctx, token, csr)
 	if err != nil {
 		return nil, err
 	}
-	return s.accept(answer, key)
+	return s.accept(resp, key)
 }
 
 // callBootstrap connects to the controller and calls the Bootstrap RPC.
-func (s *Source) ask(ctx context.Context, token svid.Token, csr []byte) (*discoveryv1.BootstrapResponse, error) {
+func (s *Source) callBootstrap(ctx context.Context, token svid.Token, csr []byte) (*discoveryv1.BootstrapResponse, error) {
 	config := tlsconfig.TLSClientConfig(s.trust, tlsconfig.AuthorizeID(s.cfg.ServerID))
 	config.MinVersion = tls.VersionTLS13
 	conn, err := dial.New(s.endpoint, config, s.cfg.Calls)
@@ -55,7 +55,7 @@ func (s *Source) ask(ctx context.Context, token svid.Token, csr []byte) (*discov
 		return nil, err
 	}
 	defer func() { _ = conn.Close() }() // the call has already finished
-	answer, err := discoveryv1.NewDiscoveryClient(conn).Bootstrap(ctx, &discoveryv1.BootstrapRequest{
+	resp, err := discoveryv1.NewDiscoveryClient(conn).Bootstrap(ctx, &discoveryv1.BootstrapRequest{
 		SaToken:     token.Reveal(),
 		CsrDer:      csr,
 		WireVersion: s.cfg.WireVersion,
@@ -63,23 +63,23 @@ func (s *Source) ask(ctx context.Context, token svid.Token, csr []byte) (*discov
 	if err != nil {
 		return nil, fmt.Errorf("bootstrap: %w", withoutToken(conn.Explain(err), token))
 	}
-	return answer, nil
+	return resp, nil
 }
 
 // accept parses the response and verifies that it contains a valid SVID for key.
-func (s *Source) accept(answer *discoveryv1.BootstrapResponse, key *ecdsa.PrivateKey) (*SVID, error) {
+func (s *Source) accept(resp *discoveryv1.BootstrapResponse, key *ecdsa.PrivateKey) (*SVID, error) {
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return nil, fmt.Errorf("encode key: %w", err)
 	}
-	got, err := x509svid.ParseRaw(bytes.Join(answer.GetSvidChainDer(), nil), pkcs8)
+	got, err := x509svid.ParseRaw(bytes.Join(resp.GetSvidChainDer(), nil), pkcs8)
 	if err != nil {
 		return nil, fmt.Errorf("verify SVID: %w: %w", ErrMalformed, err)
 	}
 	if err := verify(got, s.cfg.TrustDomain, s.cfg.Now()); err != nil {
 		return nil, fmt.Errorf("verify SVID: %w", err)
 	}
-	return &SVID{svid: got, wire: answer.GetWireVersion()}, nil
+	return &SVID{svid: got, wire: resp.GetWireVersion()}, nil
 }
 
 func readToken(path string) (svid.Token, error) {

@@ -12,9 +12,9 @@ import (
 
 const (
 	// quietPeriod is the time after an issuance at which the backoff for requested renewals resets.
-	quiet = time.Minute
+	quietPeriod = time.Minute
 	// maxRetryAfter caps the retry delay that a server can request.
-	longestRetryAfter = 10 * time.Minute
+	maxRetryAfter = 10 * time.Minute
 )
 
 // retry computes the delay before the next bootstrap attempt.
@@ -47,7 +47,7 @@ func (r *retry) failed(err error) time.Duration {
 // onDemand returns the delay before a requested renewal. The first is immediate. Further requests soon
 // after an issuance back off, so that a peer cannot cause a tight loop.
 func (r *retry) onDemand(now time.Time) time.Duration {
-	if now.Sub(r.last) >= quiet {
+	if now.Sub(r.last) >= quietPeriod {
 		r.demands.Reset()
 	}
 	if r.demands.Failures() == 0 {
@@ -61,7 +61,7 @@ func (r *retry) onDemand(now time.Time) time.Duration {
 func RetryAfter(st *status.Status) (time.Duration, bool) {
 	for _, d := range st.Details() {
 		if info, ok := d.(*errdetails.RetryInfo); ok && info.GetRetryDelay().IsValid() {
-			return min(max(info.GetRetryDelay().AsDuration(), 0), longestRetryAfter), true
+			return min(max(info.GetRetryDelay().AsDuration(), 0), maxRetryAfter), true
 		}
 	}
 	return 0, false

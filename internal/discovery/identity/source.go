@@ -87,7 +87,7 @@ func New(cfg Config) (*Source, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	s := &Source{cfg: cfg, endpoint: endpoint, renew: make(chan struct{}, 1), changed: make(chan struct{})}
-	s.trust = &trust{path: cfg.BundlePath, domain: cfg.TrustDomain, changed: s.announce}
+	s.trust = &trust{path: cfg.BundlePath, domain: cfg.TrustDomain, changed: s.notify}
 	if cfg.Registerer != nil {
 		err = cfg.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coxswain_discovery_client_svid_remaining_seconds",
@@ -133,7 +133,7 @@ func (s *Source) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		s.settle(got, err)
+		s.recordAttempt(got, err)
 		var wait time.Duration
 		if waiting = err == nil; waiting {
 			try.succeeded(time.Now())
@@ -147,7 +147,7 @@ func (s *Source) Run(ctx context.Context) error {
 }
 
 // recordAttempt stores and logs the result of a bootstrap attempt, and notifies watchers.
-func (s *Source) settle(got *SVID, err error) {
+func (s *Source) recordAttempt(got *SVID, err error) {
 	s.mu.Lock()
 	before := s.failure
 	s.failure = err
@@ -169,11 +169,11 @@ func (s *Source) settle(got *SVID, err error) {
 	default: // the same failure was already logged
 		s.cfg.Log.Debug("could not obtain an SVID; retrying", logkey.Endpoint, s.endpoint.String(), logkey.Error, err)
 	}
-	s.announce()
+	s.notify()
 }
 
 // notify wakes all goroutines that are waiting on Changed.
-func (s *Source) announce() {
+func (s *Source) notify() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	close(s.changed)
@@ -213,7 +213,7 @@ func (s *Source) Renew() {
 
 // SetPushedRoots replaces the CA certificates received from the controller over an authenticated
 // stream. They are trusted in addition to the mounted ones.
-func (s *Source) TrustToo(pushed svid.Bundle) {
+func (s *Source) SetPushedRoots(pushed svid.Bundle) {
 	s.trust.push(pushed)
 }
 

@@ -213,8 +213,8 @@ func TestSourceAcceptsOnlyAnSVIDForItsOwnKeyAndDomain(t *testing.T) {
 	other := controller.NewCA(t)
 	type response = discoveryv1.BootstrapResponse
 	cases := map[string]struct {
-		spoil func(*controller.Controller, *discoveryv1.BootstrapRequest) *response
-		want  error
+		corrupt func(*controller.Controller, *discoveryv1.BootstrapRequest) *response
+		want    error
 	}{
 		"no certificate": {func(*controller.Controller, *discoveryv1.BootstrapRequest) *response { return &response{} }, identity.ErrMalformed},
 		"garbage": {func(*controller.Controller, *discoveryv1.BootstrapRequest) *response {
@@ -230,15 +230,15 @@ func TestSourceAcceptsOnlyAnSVIDForItsOwnKeyAndDomain(t *testing.T) {
 			return c.Issue(c.CA, r, controller.ProxyID, -time.Second)
 		}, identity.ErrNotValidNow},
 		"a broken chain": {func(c *controller.Controller, r *discoveryv1.BootstrapRequest) *response {
-			answer := c.Issue(c.CA, r, controller.ProxyID, time.Hour)
-			answer.SvidChainDer = append(answer.SvidChainDer, other.Root.Raw)
-			return answer
+			resp := c.Issue(c.CA, r, controller.ProxyID, time.Hour)
+			resp.SvidChainDer = append(resp.SvidChainDer, other.Root.Raw)
+			return resp
 		}, identity.ErrMalformed},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			c := controller.New(t)
-			c.Answer(func(r *discoveryv1.BootstrapRequest) (*response, error) { return tc.spoil(c, r), nil })
+			c.Answer(func(r *discoveryv1.BootstrapRequest) (*response, error) { return tc.corrupt(c, r), nil })
 			var out log
 			s, _ := run(t, config(c, &out))
 			if err := failure(t, s, anything); !errors.Is(err, tc.want) {
@@ -320,12 +320,12 @@ func TestSourceRenewsOnDemandAndOnSchedule(t *testing.T) {
 
 func TestSourceTrustsPushedAndMountedRoots(t *testing.T) {
 	c := controller.New(t)
-	coming := controller.NewCA(t)
-	c.Present(coming.Server(t, controller.ServerID))
+	nextCA := controller.NewCA(t)
+	c.Present(nextCA.Server(t, controller.ServerID))
 	var out log
 	s, issued := run(t, config(c, &out))
 	failure(t, s, anything)
-	s.TrustToo(svid.NewBundle(coming.Root))
+	s.SetPushedRoots(svid.NewBundle(nextCA.Root))
 	controller.Wait(t, "an SVID", issued)
 	mounted, pushed := s.Roots()
 	if len(mounted) != 1 || len(pushed) != 1 || mounted[0] == pushed[0] || len(mounted[0]) != 64 {
@@ -429,10 +429,10 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		"no server":                  func(c *identity.Config) { c.ServerID = spiffeid.ID{} },
 		"a server of another domain": func(c *identity.Config) { c.TrustDomain = spiffeid.RequireTrustDomainFromString("other.example") },
 	}
-	for name, spoil := range cases {
+	for name, corrupt := range cases {
 		t.Run(name, func(t *testing.T) {
 			cfg := config(c, &out)
-			spoil(&cfg)
+			corrupt(&cfg)
 			if s, err := identity.New(cfg); err == nil {
 				t.Errorf("accepted: %v", s)
 			}

@@ -27,7 +27,7 @@ type trust struct {
 	mu      sync.Mutex // guards the fields below
 	mounted svid.Bundle
 	pushed  svid.Bundle
-	unread  error // error from the last read of the mounted file
+	readErr error // error from the last read of the mounted file
 }
 
 // reload reads the mounted file.
@@ -38,7 +38,7 @@ func (t *trust) reload() {
 		b, err = svid.ParseBundle(text)
 	}
 	t.mu.Lock()
-	t.unread = err
+	t.readErr = err
 	differs := err == nil && !t.mounted.Equal(b)
 	if differs {
 		t.mounted = b
@@ -83,7 +83,7 @@ func (t *trust) GetX509BundleForTrustDomain(td spiffeid.TrustDomain) (*x509bundl
 func (t *trust) unreadable() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return fmt.Errorf("read trust bundle: %w", t.unread)
+	return fmt.Errorf("read trust bundle: %w", t.readErr)
 }
 
 var errTooLarge = errors.New("file is larger than 1 MiB")

@@ -17,7 +17,7 @@ import (
 // remaining connections and returns nil. It returns an error only if lis fails. In both cases lis is
 // closed and g cannot be reused.
 func Serve(ctx context.Context, g *grpc.Server, lis net.Listener, grace time.Duration) error {
-	conns := &tracked{Listener: lis, open: make(map[*trackedConn]struct{})}
+	conns := &trackingListener{Listener: lis, open: make(map[*trackedConn]struct{})}
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(conns) }() // exits when lis fails or g stops
 	select {
@@ -48,7 +48,7 @@ func Serve(ctx context.Context, g *grpc.Server, lis net.Listener, grace time.Dur
 }
 
 // trackingListener tracks the accepted connections that are still open.
-type tracked struct {
+type trackingListener struct {
 	net.Listener
 
 	mu   sync.Mutex // guards open
@@ -57,7 +57,7 @@ type tracked struct {
 }
 
 // Accept implements net.Listener.
-func (t *tracked) Accept() (net.Conn, error) {
+func (t *trackingListener) Accept() (net.Conn, error) {
 	conn, err := t.Listener.Accept()
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func (t *tracked) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-func (t *tracked) closeAll() {
+func (t *trackingListener) closeAll() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.done = true
@@ -84,7 +84,7 @@ func (t *tracked) closeAll() {
 
 type trackedConn struct {
 	net.Conn
-	t *tracked
+	t *trackingListener
 }
 
 // Close implements net.Conn.

@@ -19,19 +19,19 @@ import (
 const (
 	// defaultRevisionGrace is how long a proxy must keep being rejected before it is reported. It is
 	// normal for controller replicas to differ by a few seconds.
-	DefaultAfter = 30 * time.Second
+	defaultRevisionGrace = 30 * time.Second
 	// revisionRetention is how long a proxy is tracked after its last attempt. Proxies retry within
 	// backoff.Ceiling, so by then it has connected to another replica or no longer exists.
-	forget = 4 * backoff.Ceiling
+	revisionRetention = 4 * backoff.Ceiling
 	// revisionCheckInterval is how often the list of reported proxies is recomputed.
-	look = 5 * time.Second
+	revisionCheckInterval = 5 * time.Second
 	// maxTrackedProxies bounds memory use. Additional proxies are ignored.
-	most = 10_000
+	maxTrackedProxies = 10_000
 )
 
 // RevisionMonitorConfig configures a RevisionMonitor.
 type RevisionMonitorConfig struct {
-	After time.Duration // how long a proxy must keep being rejected before it is reported; default 30s
+	GracePeriod time.Duration // how long a proxy must keep being rejected before it is reported; default 30s
 	// OnChange is called with the sorted IDs of the affected proxies whenever that list, initially
 	// empty, changes. It is required and must not block.
 	OnChange   func(ids []string)
@@ -49,99 +49,99 @@ type RevisionMonitorConfig struct {
 type RevisionMonitor struct {
 	c RevisionMonitorConfig
 
-	mu    sync.Mutex // guards the fields below
-	seen  map[string]sight
-	ahead []string // IDs last passed to OnChange
+	mu       sync.Mutex // guards the fields below
+	seen     map[string]rejectionPeriod
+	reported []string // IDs last passed to OnChange
 }
 
 // rejectionPeriod holds the times at which a proxy was first and last rejected.
-type sight struct{ first, last time.Time }
+type rejectionPeriod struct{ first, last time.Time }
 
 // NewRevisionMonitor validates c and registers the monitor's metric. Call Run to start it.
 func NewRevisionMonitor(c RevisionMonitorConfig) (*RevisionMonitor, error) {
 	if c.OnChange == nil {
 		return nil, errors.New("revision monitor: OnChange is required")
 	}
-	if c.After == 0 {
-		c.After = DefaultAfter
+	if c.GracePeriod == 0 {
+		c.GracePeriod = defaultRevisionGrace
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	w := &RevisionMonitor{c: c, seen: map[string]sight{}}
+	m := &RevisionMonitor{c: c, seen: map[string]rejectionPeriod{}}
 	if c.Registerer != nil {
 		if err := c.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coxswain_discovery_clients_ahead", Help: "Proxies that receive no updates because they persistently have newer configuration than this controller.",
-		}, func() float64 { return float64(w.count()) })); err != nil {
+		}, func() float64 { return float64(m.count()) })); err != nil {
 			return nil, err
 		}
 	}
-	return w, nil
+	return m, nil
 }
 
-func (w *RevisionMonitor) count() int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return len(w.ahead)
+func (m *RevisionMonitor) count() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.reported)
 }
 
 // Note records the result of a proxy's subscription attempt. A nil error means success.
-func (w *RevisionMonitor) Note(id string, err error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (m *RevisionMonitor) Note(id string, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if err == nil {
-		delete(w.seen, id)
+		delete(m.seen, id)
 		return
 	}
 	if !errors.Is(err, snapshot.ErrBehind) {
 		return
 	}
 	now := time.Now()
-	s, known := w.seen[id]
+	s, known := m.seen[id]
 	switch {
-	case !known && len(w.seen) >= most:
+	case !known && len(m.seen) >= maxTrackedProxies:
 		return
 	case !known:
 		s.first = now
 	}
 	s.last = now
-	w.seen[id] = s
+	m.seen[id] = s
 }
 
 // Run periodically reports the proxies with a newer revision until ctx is done.
-func (w *RevisionMonitor) Run(ctx context.Context) error {
-	tick := time.NewTicker(look)
+func (m *RevisionMonitor) Run(ctx context.Context) error {
+	tick := time.NewTicker(revisionCheckInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
-			w.look(time.Now())
+			m.check(time.Now())
 		}
 	}
 }
 
-func (w *RevisionMonitor) look(now time.Time) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	maps.DeleteFunc(w.seen, func(_ string, s sight) bool { return now.Sub(s.last) > forget })
+func (m *RevisionMonitor) check(now time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.seen, func(_ string, s rejectionPeriod) bool { return now.Sub(s.last) > revisionRetention })
 	var ids []string
-	for id, s := range w.seen {
-		if s.last.Sub(s.first) >= w.c.After {
+	for id, s := range m.seen {
+		if s.last.Sub(s.first) >= m.c.GracePeriod {
 			ids = append(ids, id)
 		}
 	}
 	slices.Sort(ids)
-	if slices.Equal(ids, w.ahead) {
+	if slices.Equal(ids, m.reported) {
 		return
 	}
-	switch before := w.ahead; {
+	switch before := m.reported; {
 	case len(before) == 0:
-		w.c.Log.Warn("proxies have newer configuration than this controller and receive no updates from it", logkey.Count, len(ids), logkey.NodeID, ids[0], logkey.Reason, w.c.Help)
+		m.c.Log.Warn("proxies have newer configuration than this controller and receive no updates from it", logkey.Count, len(ids), logkey.NodeID, ids[0], logkey.Reason, m.c.Help)
 	case len(ids) == 0:
-		w.c.Log.Info("proxies no longer have newer configuration than this controller")
+		m.c.Log.Info("proxies no longer have newer configuration than this controller")
 	}
-	w.ahead = ids
-	w.c.OnChange(slices.Clone(ids))
+	m.reported = ids
+	m.c.OnChange(slices.Clone(ids))
 }

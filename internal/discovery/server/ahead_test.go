@@ -22,10 +22,10 @@ var errBehind = fmt.Errorf("subscribe: %w", snapshot.ErrBehind)
 func TestRevisionMonitorReportsPersistentRejections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		var told []string
+		var reported []string
 		registry := prometheus.NewRegistry()
 		w, err := server.NewRevisionMonitor(server.RevisionMonitorConfig{
-			OnChange: func(ids []string) { told = append(told, strings.Join(ids, ",")) }, Help: "do something",
+			OnChange: func(ids []string) { reported = append(reported, strings.Join(ids, ",")) }, Help: "do something",
 			Log: slog.New(slog.NewTextHandler(&log, nil)), Registerer: registry,
 		})
 		if err != nil {
@@ -52,8 +52,8 @@ func TestRevisionMonitorReportsPersistentRejections(t *testing.T) {
 		}
 		check := func(when string, ahead int, want ...string) {
 			t.Helper()
-			if strings.Join(told, ";") != strings.Join(want, ";") {
-				t.Errorf("%s: OnChange received %q, want %q", when, told, want)
+			if strings.Join(reported, ";") != strings.Join(want, ";") {
+				t.Errorf("%s: OnChange received %q, want %q", when, reported, want)
 			}
 			families, err := registry.Gather()
 			if err != nil || len(families) != 1 || families[0].GetName() != "coxswain_discovery_clients_ahead" {

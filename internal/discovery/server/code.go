@@ -18,7 +18,7 @@ import (
 )
 
 // errDenied means that the peer is not authorized for the requested subscription.
-var ErrDenied = errors.New("denied")
+var errDenied = errors.New("denied")
 
 // Errors that end a stream, in addition to those of packages discovery, scope and snapshot.
 var (
@@ -28,7 +28,7 @@ var (
 	errAged     = errors.New("the client did not disconnect within the grace period after Goodbye")
 	errStopping = errors.New("the controller is stopping")
 	errBusy     = errors.New("the controller has reached its limit of concurrent streams")
-	errOver     = errors.New("the stream is closed")
+	errClosed   = errors.New("the stream is closed")
 )
 
 // busyRetry is the retry delay sent to clients when the stream limit is reached.
@@ -52,7 +52,7 @@ func statusOf(err error) *status.Status {
 		return status.New(codes.FailedPrecondition, wire.Error())
 	case errors.Is(err, scope.ErrInvalid):
 		return status.New(codes.InvalidArgument, scope.ErrInvalid.Error())
-	case errors.Is(err, ErrDenied):
+	case errors.Is(err, errDenied):
 		return status.New(codes.PermissionDenied, "permission denied")
 	case errors.Is(err, errNoPeer):
 		return status.New(codes.Unauthenticated, "unauthenticated")
@@ -69,7 +69,7 @@ func statusOf(err error) *status.Status {
 		return status.New(codes.Aborted, snapshot.ErrSuperseded.Error())
 	case errors.Is(err, errBusy):
 		return busy()
-	case errors.Is(err, context.Canceled), errors.Is(err, errOver):
+	case errors.Is(err, context.Canceled), errors.Is(err, errClosed):
 		return status.New(codes.Canceled, "canceled")
 	}
 	if st, ok := status.FromError(err); ok { // an error from gRPC itself, such as an oversized message

@@ -39,7 +39,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // waitTimeout bounds waits for expected events. Only a failing test reaches it.
-const patience = 20 * time.Second
+const waitTimeout = 20 * time.Second
 
 const (
 	poolID       = "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy"
@@ -163,7 +163,7 @@ func (g *gateways) set(key, class string) {
 type rig struct {
 	t     testing.TB
 	ca    *authority
-	world *cache.World
+	cache *cache.World
 	gws   *gateways
 	s     *server.Server
 	addr  string
@@ -195,7 +195,7 @@ func (r *records) Handle(_ context.Context, rec slog.Record) error {
 // wait waits for a log line that contains all of parts.
 func (r *records) wait(t testing.TB, parts ...string) {
 	t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(waitTimeout)
 	for {
 		r.mu.Lock()
 		text, news := slices.Clone(r.text), r.news
@@ -221,17 +221,17 @@ func newRig(t testing.TB, change ...func(*server.Config)) *rig {
 	}
 	r := &rig{
 		t: t, ca: newAuthority(t), gws: &gateways{classes: map[string]string{"infra/edge": "coxswain"}},
-		world: cache.New(cache.Config{}), log: &records{news: make(chan struct{})},
+		cache: cache.New(cache.Config{}), log: &records{news: make(chan struct{})},
 	}
-	r.world.Publish(map[scope.Scope]resource.Delta{pool: {Changed: []*resource.Resource{res(t, "a", "1"), res(t, "b", "1")}}, edge(t): {}}, resource.Watermark{})
-	r.world.SetSynced()
+	r.cache.Publish(map[scope.Scope]resource.Delta{pool: {Changed: []*resource.Resource{res(t, "a", "1"), res(t, "b", "1")}}, edge(t): {}}, resource.Watermark{})
+	r.cache.SetSynced()
 	cfg := server.Config{
 		TrustDomain: td,
 		Authorizer:  server.Rule{TrustDomain: td, ReleaseNamespace: "aether-system", Gateways: r.gws},
 		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (server.Subscription, error) {
-			return r.world.Subscribe(ctx, s, p, have, superseded)
+			return r.cache.Subscribe(ctx, s, p, have, superseded)
 		},
-		Proxies: r.world.Proxies,
+		Proxies: r.cache.Proxies,
 		Log:     slog.New(r.log),
 	}
 	for _, f := range change {
@@ -255,7 +255,7 @@ func newRig(t testing.TB, change ...func(*server.Config)) *rig {
 			if err != nil {
 				t.Errorf("Serve: %v", err)
 			}
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Error("Serve did not return")
 		}
 	})
@@ -311,7 +311,7 @@ func (r *rig) dial(certs ...tls.Certificate) *grpc.ClientConn {
 func (r *rig) open(certs ...tls.Certificate) *client {
 	r.t.Helper()
 	conn := r.dial(certs...)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	c := &client{t: r.t, close: sync.OnceFunc(func() { cancel(); _ = conn.Close() })}
 	r.t.Cleanup(c.close)
 	var err error
@@ -343,11 +343,11 @@ func subscribeMessage(pod string, change ...func(*discoveryv1.Subscribe)) *disco
 func (r *rig) join(pod string, change ...func(*discoveryv1.Subscribe)) *client {
 	r.t.Helper()
 	c := r.open(r.ca.leaf(poolID, pod))
-	c.say(subscribeMessage(pod, change...))
+	c.send(subscribeMessage(pod, change...))
 	return c
 }
 
-func (c *client) say(m *discoveryv1.ClientMessage) {
+func (c *client) send(m *discoveryv1.ClientMessage) {
 	c.t.Helper()
 	_ = c.Send(m) // Recv reports the cause of a failed send
 }
@@ -375,31 +375,31 @@ func (c *client) snapshot() snapshot.Snapshot {
 
 func (c *client) answer(s snapshot.Snapshot, o resource.Outcome) {
 	c.t.Helper()
-	c.say(discovery.AnswerToProto(snapshot.Answer{Nonce: s.Nonce, Version: s.Version, Outcome: o}))
+	c.send(discovery.AnswerToProto(snapshot.Answer{Nonce: s.Nonce, Version: s.Version, Outcome: o}))
 }
 
 // end reads until the stream ends.
-func (c *client) end() (said []*discoveryv1.ServerMessage, err error) {
+func (c *client) end() (messages []*discoveryv1.ServerMessage, err error) {
 	for {
 		m, err := c.Recv()
 		if err != nil {
-			return said, err
+			return messages, err
 		}
-		said = append(said, m)
+		messages = append(messages, m)
 	}
 }
 
 // until waits until the cache's proxy list satisfies ok.
 func (r *rig) until(what string, ok func([]fleet.Proxy) bool) {
 	r.t.Helper()
-	events, stop := r.world.Observe()
+	events, stop := r.cache.Observe()
 	defer stop()
-	deadline := time.After(patience)
-	for !ok(r.world.Proxies()) {
+	deadline := time.After(waitTimeout)
+	for !ok(r.cache.Proxies()) {
 		select {
 		case <-events:
 		case <-deadline:
-			r.t.Fatalf("timed out waiting for %s; proxies: %+v", what, r.world.Proxies())
+			r.t.Fatalf("timed out waiting for %s; proxies: %+v", what, r.cache.Proxies())
 		}
 	}
 }

@@ -22,14 +22,14 @@ const (
 	// A proxy needs one connection, and a second during a handover. Connections that present no
 	// certificate are closed when the handshake times out.
 	maxConnections = 20000
-	maxOfAddress   = 1024
+	maxPerAddress  = 1024
 	maxHeaders     = 8 << 10          // bytes per header list
 	maxPerConn     = 4                // concurrent streams per connection; a client needs one
 	maxIdle        = time.Minute      // how long a connection without streams stays open
 	keepaliveTime  = 30 * time.Second // idle time before the server sends a keepalive ping
 	keepaliveReply = 10 * time.Second
 	minKeepalive   = 10 * time.Second // minimum interval allowed between client pings
-	stopWithin     = 3 * time.Second
+	shutdownGrace  = 3 * time.Second
 )
 
 // ErrInsecure is returned unless a TLS configuration requires TLS 1.3, verifies mandatory client
@@ -42,7 +42,7 @@ var ErrInsecure = errors.New("stream listener requires mutual TLS 1.3 without se
 // timeout. conf, and every result of its GetConfigForClient, must meet the requirements described at
 // ErrInsecure.
 func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) error {
-	conf, err := demanding(conf)
+	conf, err := enforceMutualTLS(conf)
 	if err != nil {
 		_ = lis.Close()
 		return err
@@ -70,12 +70,12 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 
 	inner, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { s.rechecks(inner) })
+	running.Go(func() { s.recheckLoop(inner) })
 	running.Go(func() {
 		<-inner.Done()
 		s.stop()
 	})
-	err = listen.Serve(ctx, g, connlimit.New(lis, maxConnections, maxOfAddress), stopWithin)
+	err = listen.Serve(ctx, g, connlimit.New(lis, maxConnections, maxPerAddress), shutdownGrace)
 	cancel()
 	running.Wait()
 	return err
@@ -83,8 +83,8 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 
 // enforceMutualTLS validates conf and returns a copy that also validates each per-client
 // configuration.
-func demanding(conf *tls.Config) (*tls.Config, error) {
-	if !demands(conf) {
+func enforceMutualTLS(conf *tls.Config) (*tls.Config, error) {
+	if !isMutualTLS(conf) {
 		return nil, ErrInsecure
 	}
 	conf = conf.Clone()
@@ -94,7 +94,7 @@ func demanding(conf *tls.Config) (*tls.Config, error) {
 	}
 	conf.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		c, err := pick(hello)
-		if err == nil && c != nil && !demands(c) {
+		if err == nil && c != nil && !isMutualTLS(c) {
 			return nil, ErrInsecure
 		}
 		return c, err
@@ -104,7 +104,7 @@ func demanding(conf *tls.Config) (*tls.Config, error) {
 
 // isMutualTLS reports whether c is secure enough for the stream listener. ClientCAs must be set,
 // because crypto/tls otherwise trusts the system roots.
-func demands(c *tls.Config) bool {
+func isMutualTLS(c *tls.Config) bool {
 	return c != nil && c.MinVersion >= tls.VersionTLS13 && c.ClientAuth == tls.RequireAndVerifyClientCert &&
 		c.ClientCAs != nil && c.SessionTicketsDisabled && !c.InsecureSkipVerify
 }

@@ -153,7 +153,7 @@ func (s *Server) Recheck() {
 
 // recheckLoop closes streams that are no longer authorized after each Recheck call. It runs until ctx
 // is done.
-func (s *Server) rechecks(ctx context.Context) {
+func (s *Server) recheckLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -173,7 +173,7 @@ func (s *Server) Renew(reason string) int {
 	n := 0
 	m := &discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_Renew{Renew: &discoveryv1.Renew{Reason: reason}}}
 	for _, st := range s.all() {
-		if st.tell(notice{message: m}) {
+		if st.enqueue(notice{message: m}) {
 			n++
 		}
 	}
@@ -181,7 +181,7 @@ func (s *Server) Renew(reason string) int {
 }
 
 // register adds a stream to the set that Recheck and stop act on.
-func (s *Server) enter(st *stream) error {
+func (s *Server) register(st *stream) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -194,7 +194,7 @@ func (s *Server) enter(st *stream) error {
 	return nil
 }
 
-func (s *Server) leave(st *stream) {
+func (s *Server) unregister(st *stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.streams, st)
@@ -212,7 +212,7 @@ func (s *Server) stop() {
 	s.stopping = true
 	s.mu.Unlock()
 	for _, st := range s.all() {
-		if !st.tell(notice{message: goodbye("the controller is stopping"), then: errStopping}) {
+		if !st.enqueue(notice{message: goodbye("the controller is stopping"), then: errStopping}) {
 			st.end(errStopping)
 		}
 	}

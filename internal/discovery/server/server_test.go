@@ -30,7 +30,7 @@ import (
 )
 
 func publish(r *rig, rs ...*resource.Resource) {
-	r.world.Publish(map[scope.Scope]resource.Delta{pool: {Changed: rs}}, resource.Watermark{})
+	r.cache.Publish(map[scope.Scope]resource.Delta{pool: {Changed: rs}}, resource.Watermark{})
 }
 
 func TestStreamLifecycleAndMetrics(t *testing.T) {
@@ -38,7 +38,7 @@ func TestStreamLifecycleAndMetrics(t *testing.T) {
 	r := newRig(t, func(c *server.Config) { c.Registerer = registry })
 	c := r.join("p1")
 	first := c.snapshot()
-	if !first.Full || len(first.Changed) != 2 || first.Version != r.world.Version(pool) {
+	if !first.Full || len(first.Changed) != 2 || first.Version != r.cache.Version(pool) {
 		t.Errorf("first snapshot %+v", first)
 	}
 	publish(r, res(t, "b", "2"))
@@ -48,7 +48,7 @@ func TestStreamLifecycleAndMetrics(t *testing.T) {
 		t.Errorf("second snapshot %+v, want b alone", second)
 	}
 	c.answer(second, resource.Outcome{Pending: []resource.Name{second.Changed[0].Name}})
-	c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_NodeStatus{
+	c.send(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_NodeStatus{
 		NodeStatus: discovery.StatusToProto([]uint32{8080}, fleet.Status{SVIDSerial: "1f"}),
 	}})
 	r.until("the ACK and status of p1", func(ps []fleet.Proxy) bool {
@@ -110,7 +110,7 @@ func TestUnknownVersionTriggersInventoryRequest(t *testing.T) {
 	for m := range discovery.InventoryChunks(func(yield func(snapshot.Ref) bool) {
 		_ = yield(snapshot.Ref{Name: a.Name, Hash: a.Hash}) && yield(snapshot.Ref{Name: b.Name, Hash: b.Hash})
 	}) {
-		c.say(m)
+		c.send(m)
 	}
 	if got := c.snapshot(); got.Full || len(got.Changed) != 1 || got.Changed[0].Name != b.Name {
 		t.Errorf("got %+v, want b alone", got)
@@ -186,7 +186,7 @@ func TestStatusCodes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := r.open(tt.certs...)
 			defer c.close()
-			c.say(subscribeMessage("p", tt.with))
+			c.send(subscribeMessage("p", tt.with))
 			m, err := c.Recv()
 			if tt.code == codes.OK {
 				if err != nil || m.GetSnapshot() == nil {
@@ -220,66 +220,66 @@ func TestStreamWithoutSubscribeTimesOut(t *testing.T) {
 func TestProtocolViolations(t *testing.T) {
 	r := newRig(t, func(c *server.Config) { c.FirstMessage = time.Minute })
 	tests := map[string]struct {
-		say  func(*client)
+		send func(*client)
 		code codes.Code
 	}{
 		"an Ack comes first": {func(c *client) {
 			c.answer(snapshot.Snapshot{Nonce: 1}, resource.Outcome{})
 		}, codes.InvalidArgument},
 		"a second Subscribe": {func(c *client) {
-			c.say(subscribeMessage("p"))
-			c.say(subscribeMessage("p"))
+			c.send(subscribeMessage("p"))
+			c.send(subscribeMessage("p"))
 		}, codes.InvalidArgument},
 		"an unknown message type": {func(c *client) {
-			c.say(subscribeMessage("p"))
-			c.say(&discoveryv1.ClientMessage{})
+			c.send(subscribeMessage("p"))
+			c.send(&discoveryv1.ClientMessage{})
 		}, codes.InvalidArgument},
 		"an Ack of a nonce that was not sent": {func(c *client) {
-			c.say(subscribeMessage("p"))
+			c.send(subscribeMessage("p"))
 			s := c.snapshot()
 			s.Nonce += 5
 			c.answer(s, resource.Outcome{})
 		}, codes.InvalidArgument},
 		"an Ack of another version": {func(c *client) {
-			c.say(subscribeMessage("p"))
+			c.send(subscribeMessage("p"))
 			s := c.snapshot()
 			s.Version = "x"
 			c.answer(s, resource.Outcome{})
 		}, codes.InvalidArgument},
 		"a Nack without resources": {func(c *client) {
-			c.say(subscribeMessage("p"))
+			c.send(subscribeMessage("p"))
 			s := c.snapshot()
-			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Nack{Nack: &discoveryv1.Nack{Version: s.Version, Nonce: s.Nonce}}})
+			c.send(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Nack{Nack: &discoveryv1.Nack{Version: s.Version, Nonce: s.Nonce}}})
 		}, codes.InvalidArgument},
 		"an unsolicited inventory": {func(c *client) {
-			c.say(subscribeMessage("p"))
-			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Inventory{Inventory: &discoveryv1.Inventory{Resources: []*discoveryv1.ResourceRef{{TypeUrl: "t", Name: "n", Hash: make([]byte, 32)}}}}})
+			c.send(subscribeMessage("p"))
+			c.send(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Inventory{Inventory: &discoveryv1.Inventory{Resources: []*discoveryv1.ResourceRef{{TypeUrl: "t", Name: "n", Hash: make([]byte, 32)}}}}})
 		}, codes.InvalidArgument},
 		"an inventory with a duplicate name": {func(c *client) {
-			c.say(subscribeMessage("p", func(s *discoveryv1.Subscribe) { s.HaveVersion = "unknown" }))
+			c.send(subscribeMessage("p", func(s *discoveryv1.Subscribe) { s.HaveVersion = "unknown" }))
 			if m, err := c.Recv(); m.GetInventoryRequest() == nil {
 				c.t.Fatalf("got %v, %v", m, err)
 			}
 			ref := &discoveryv1.ResourceRef{TypeUrl: "t", Name: "n", Hash: make([]byte, 32)}
-			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Inventory{Inventory: &discoveryv1.Inventory{Resources: []*discoveryv1.ResourceRef{ref, ref}}}})
+			c.send(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Inventory{Inventory: &discoveryv1.Inventory{Resources: []*discoveryv1.ResourceRef{ref, ref}}}})
 		}, codes.InvalidArgument},
 		"a port out of range": {func(c *client) {
-			c.say(subscribeMessage("p"))
-			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_NodeStatus{NodeStatus: &discoveryv1.NodeStatus{BoundPorts: []uint32{1 << 20}}}})
+			c.send(subscribeMessage("p"))
+			c.send(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_NodeStatus{NodeStatus: &discoveryv1.NodeStatus{BoundPorts: []uint32{1 << 20}}}})
 		}, codes.InvalidArgument},
 		"a message over the limit": {func(c *client) {
-			c.say(subscribeMessage("p"))
-			c.say(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Nack{Nack: &discoveryv1.Nack{Errors: []*discoveryv1.ResourceError{{Detail: strings.Repeat("x", 1<<20)}}}}})
+			c.send(subscribeMessage("p"))
+			c.send(&discoveryv1.ClientMessage{Message: &discoveryv1.ClientMessage_Nack{Nack: &discoveryv1.Nack{Errors: []*discoveryv1.ResourceError{{Detail: strings.Repeat("x", 1<<20)}}}}})
 		}, codes.ResourceExhausted},
 		"a first message over the limit": {func(c *client) {
-			c.say(subscribeMessage(strings.Repeat("x", 1<<20)))
+			c.send(subscribeMessage(strings.Repeat("x", 1<<20)))
 		}, codes.ResourceExhausted},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := r.open(r.ca.leaf(poolID, "p"))
 			defer c.close()
-			tt.say(c)
+			tt.send(c)
 			if _, err := c.end(); status.Code(err) != tt.code {
 				t.Errorf("the stream ended with %v, want %s", err, tt.code)
 			}
@@ -311,7 +311,7 @@ func TestUnavailableBeforeSourceSyncs(t *testing.T) {
 func TestStreamEndsWhenAuthorizationIsRevoked(t *testing.T) {
 	r := newRig(t)
 	mine, other := r.open(r.ca.leaf(edgeID, "e1")), r.join("p1")
-	mine.say(subscribeMessage("e1", func(s *discoveryv1.Subscribe) { s.Scope = discovery.ScopeToProto(edge(t)) }))
+	mine.send(subscribeMessage("e1", func(s *discoveryv1.Subscribe) { s.Scope = discovery.ScopeToProto(edge(t)) }))
 	mine.snapshot()
 	other.snapshot()
 	r.s.Recheck() // nothing has changed
@@ -328,7 +328,7 @@ func TestStreamEndsWhenAuthorizationIsRevoked(t *testing.T) {
 func TestStreamEndsWhenSVIDExpires(t *testing.T) {
 	r := newRig(t)
 	c := r.open(r.ca.leaf(poolID, "p", func(c *x509.Certificate) { c.NotAfter = time.Now().Add(1500 * time.Millisecond) }))
-	c.say(subscribeMessage("p"))
+	c.send(subscribeMessage("p"))
 	c.snapshot()
 	if _, err := c.end(); status.Code(err) != codes.Unauthenticated {
 		t.Errorf("the stream ended with %v, want unauthenticated", err)
@@ -345,11 +345,11 @@ func TestNewStreamSupersedesOldStream(t *testing.T) {
 	if got := young.snapshot(); len(got.Changed)+len(got.Removed) != 0 || got.Full {
 		t.Errorf("the new stream got %+v, want an empty delta", got)
 	}
-	said, err := old.end()
-	if status.Code(err) != codes.Aborted || len(said) != 0 {
-		t.Errorf("the old stream ended with %v after %v, want aborted", err, said)
+	messages, err := old.end()
+	if status.Code(err) != codes.Aborted || len(messages) != 0 {
+		t.Errorf("the old stream ended with %v after %v, want aborted", err, messages)
 	}
-	if v := r.world.Verdict(pool, []resource.Name{s.Changed[0].Name}, 0); !v.IsLive() {
+	if v := r.cache.Verdict(pool, []resource.Name{s.Changed[0].Name}, 0); !v.IsLive() {
 		t.Errorf("after take-over %+v, want it live", v)
 	}
 }
@@ -367,9 +367,9 @@ func TestRenewAndGoodbye(t *testing.T) {
 	if err != nil || m.GetRenew().GetReason() != "rotation" {
 		t.Errorf("got %v, %v; want Renew", m, err)
 	}
-	said, err := c.end()
-	if len(said) != 1 || said[0].GetGoodbye() == nil || status.Code(err) != codes.Unavailable {
-		t.Errorf("an old connection ended with %v, %v; want Goodbye, then the end", said, err)
+	messages, err := c.end()
+	if len(messages) != 1 || messages[0].GetGoodbye() == nil || status.Code(err) != codes.Unavailable {
+		t.Errorf("an old connection ended with %v, %v; want Goodbye, then the end", messages, err)
 	}
 }
 
@@ -378,9 +378,9 @@ func TestShutdownSendsGoodbye(t *testing.T) {
 	c := r.join("p1")
 	c.snapshot() // never acknowledged
 	r.stop()
-	said, err := c.end()
-	if len(said) != 1 || said[0].GetGoodbye() == nil || status.Code(err) != codes.Unavailable {
-		t.Errorf("it ended with %v, %v; want Goodbye, then unavailable", said, err)
+	messages, err := c.end()
+	if len(messages) != 1 || messages[0].GetGoodbye() == nil || status.Code(err) != codes.Unavailable {
+		t.Errorf("it ended with %v, %v; want Goodbye, then unavailable", messages, err)
 	}
 }
 
@@ -429,7 +429,7 @@ func TestStalledHandshakes(t *testing.T) {
 	}
 	r.join("p1").snapshot()
 	for _, conn := range stalled {
-		if err := conn.SetReadDeadline(time.Now().Add(patience)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := io.ReadAll(conn); err != nil {

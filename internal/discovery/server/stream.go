@@ -37,9 +37,9 @@ type stream struct {
 	cancel  context.CancelCauseFunc // ends the stream with a cause; set before register
 	notices chan notice             // capacity 4; enqueue sends without blocking, the sender receives
 
-	inventory discovery.InventoryAssembler // used only by the handler goroutine
-	asked     atomic.Bool                  // an inventory was requested and has not fully arrived
-	sent      atomic.Pointer[departure]    // last fully sent snapshot, until its ACK or NACK arrives
+	inventory     discovery.InventoryAssembler // used only by the handler goroutine
+	wantInventory atomic.Bool                  // an inventory was requested and has not fully arrived
+	sent          atomic.Pointer[sentSnapshot] // last fully sent snapshot, until its ACK or NACK arrives
 }
 
 // notice is a control message, with an optional error that ends the stream after the message is sent.
@@ -48,7 +48,7 @@ type notice struct {
 	then    error
 }
 
-type departure struct {
+type sentSnapshot struct {
 	nonce uint64
 	at    time.Time
 	span  trace.Span // ends when the ACK or NACK arrives
@@ -67,13 +67,13 @@ func newStream(s *Server, rpc grpc.BidiStreamingServer[discoveryv1.ClientMessage
 // serve runs the stream and returns the error that ended it, or nil if the client closed it.
 func (st *stream) serve(ctx context.Context) error {
 	ctx, st.cancel = context.WithCancelCause(ctx)
-	defer st.cancel(errOver)
+	defer st.cancel(errClosed)
 	if err := st.identify(ctx); err != nil {
 		return err
 	}
 	in := make(chan received)
 	go st.receive(ctx, in)
-	m, err := st.first(ctx, in)
+	m, err := st.awaitSubscribe(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -81,10 +81,10 @@ func (st *stream) serve(ctx context.Context) error {
 		return err
 	}
 	// Register before authorizing, so that a concurrent Recheck cannot miss this stream.
-	if err := st.s.enter(st); err != nil {
+	if err := st.s.register(st); err != nil {
 		return err
 	}
-	defer st.s.leave(st)
+	defer st.s.unregister(st)
 	if err := st.authorize(); err != nil {
 		return err
 	}
@@ -93,10 +93,10 @@ func (st *stream) serve(ctx context.Context) error {
 	}
 	defer st.sub.Close()
 	defer st.s.metrics.connected(st.scope)()
-	defer st.giveUp()
+	defer st.abortSpan()
 	st.s.cfg.Log.InfoContext(ctx, "stream opened", logkey.Addr, st.peer.Addr, logkey.Identity, st.peer.Identity, logkey.NodeID, st.peer.ID,
 		logkey.Scope, st.scope.String(), logkey.Serial, st.peer.Serial, logkey.Version, m.GetHaveVersion())
-	defer st.schedule()()
+	defer st.startTimers()()
 	return st.run(ctx, in)
 }
 
@@ -141,7 +141,7 @@ func (st *stream) receive(ctx context.Context, in chan<- received) {
 }
 
 // awaitSubscribe waits for the first message, which must be Subscribe.
-func (st *stream) first(ctx context.Context, in <-chan received) (*discoveryv1.Subscribe, error) {
+func (st *stream) awaitSubscribe(ctx context.Context, in <-chan received) (*discoveryv1.Subscribe, error) {
 	timer := time.NewTimer(st.s.cfg.FirstMessage)
 	defer timer.Stop()
 	select {
@@ -151,7 +151,7 @@ func (st *stream) first(ctx context.Context, in <-chan received) (*discoveryv1.S
 		return nil, errSilent
 	case r := <-in:
 		if r.err != nil {
-			return nil, ended(r.err)
+			return nil, ignoreEOF(r.err)
 		}
 		m := r.message.GetSubscribe()
 		if m == nil {
@@ -171,7 +171,7 @@ func (st *stream) admit(m *discoveryv1.Subscribe) error {
 		return err
 	}
 	if st.peer.ID == "" || m.GetNodeId() != st.peer.ID {
-		return fmt.Errorf("%w: node_id %q does not match the pod name in the SVID", ErrDenied, m.GetNodeId())
+		return fmt.Errorf("%w: node_id %q does not match the pod name in the SVID", errDenied, m.GetNodeId())
 	}
 	st.peer.EnvoyVersion, st.peer.BuildVersion = m.GetEnvoyVersion(), m.GetBuild().GetVersion()
 	return nil
@@ -179,7 +179,7 @@ func (st *stream) admit(m *discoveryv1.Subscribe) error {
 
 func (st *stream) authorize() error {
 	if err := st.s.cfg.Authorizer.Authorize(st.peer, st.scope); err != nil {
-		return fmt.Errorf("%w: %w", ErrDenied, err)
+		return fmt.Errorf("%w: %w", errDenied, err)
 	}
 	return nil
 }
@@ -201,11 +201,11 @@ func (st *stream) subscribe(ctx context.Context, m *discoveryv1.Subscribe) error
 
 // startTimers ends the stream when its SVID expires, and asks the client to reconnect when the stream
 // reaches its maximum age. It returns a function that stops the timers.
-func (st *stream) schedule() (stop func()) {
-	age := jitter(st.s.cfg.MaxConnectionAge)
+func (st *stream) startTimers() (stop func()) {
+	age := goodbyeAge(st.s.cfg.MaxConnectionAge)
 	timers := []*time.Timer{
 		time.AfterFunc(st.peer.NotAfter.Sub(st.s.cfg.Now()), func() { st.end(errExpired) }),
-		time.AfterFunc(age, func() { st.tell(notice{message: goodbye("maximum connection age reached")}) }),
+		time.AfterFunc(age, func() { st.enqueue(notice{message: goodbye("maximum connection age reached")}) }),
 		time.AfterFunc(age+st.s.cfg.GoodbyeGrace, func() { st.end(errAged) }),
 	}
 	return func() {
@@ -217,7 +217,7 @@ func (st *stream) schedule() (stop func()) {
 
 // goodbyeAge returns d plus a random 10-30%. This exceeds gRPC's own connection age limit (d ±10%), so
 // the client cannot reuse the same connection after Goodbye.
-func jitter(d time.Duration) time.Duration {
+func goodbyeAge(d time.Duration) time.Duration {
 	return d + time.Duration((0.1+0.2*rand.Float64())*float64(d))
 }
 
@@ -225,7 +225,7 @@ func jitter(d time.Duration) time.Duration {
 func (st *stream) end(cause error) { st.cancel(cause) }
 
 // enqueue queues a control message. It returns false if the queue is full.
-func (st *stream) tell(n notice) bool {
+func (st *stream) enqueue(n notice) bool {
 	select {
 	case st.notices <- n:
 		return true
@@ -247,7 +247,7 @@ func (st *stream) run(ctx context.Context, in <-chan received) error {
 			return err
 		case r := <-in:
 			if r.err != nil {
-				return ended(r.err)
+				return ignoreEOF(r.err)
 			}
 			if err := st.handle(r.message); err != nil {
 				return err
@@ -257,7 +257,7 @@ func (st *stream) run(ctx context.Context, in <-chan received) error {
 }
 
 // ignoreEOF returns nil for io.EOF, which means that the client closed the stream normally.
-func ended(err error) error {
+func ignoreEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
@@ -287,14 +287,14 @@ func (st *stream) handle(m *discoveryv1.ClientMessage) error {
 		st.sub.Report(ports, status)
 		return nil
 	case *discoveryv1.ClientMessage_Inventory:
-		if !st.asked.Load() { // reject an unsolicited inventory before buffering any of it
+		if !st.wantInventory.Load() { // reject an unsolicited inventory before buffering any of it
 			return fmt.Errorf("inventory: %w", snapshot.ErrAnswer)
 		}
 		refs, done, err := st.inventory.Add(m.Inventory)
 		if err != nil || !done {
 			return err
 		}
-		st.asked.Store(false)
+		st.wantInventory.Store(false)
 		return st.sub.Inventory(refs)
 	case *discoveryv1.ClientMessage_Subscribe:
 		return fmt.Errorf("%w: duplicate Subscribe message", discovery.ErrProtocol)
@@ -318,7 +318,7 @@ func (st *stream) answer(a snapshot.Answer) error {
 }
 
 // abortSpan ends the span of a snapshot that is still unacknowledged when the stream ends.
-func (st *stream) giveUp() {
+func (st *stream) abortSpan() {
 	if d := st.sent.Swap(nil); d != nil {
 		d.span.SetStatus(codes.Error, "the stream ended before the snapshot was acknowledged")
 		d.span.End()
@@ -331,7 +331,7 @@ func (st *stream) send(ctx context.Context) error {
 		snap, wait, err := st.sub.Next()
 		switch {
 		case errors.Is(err, snapshot.ErrUnknownVersion):
-			st.asked.Store(true)
+			st.wantInventory.Store(true)
 			err = st.rpc.Send(&discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_InventoryRequest{InventoryRequest: &discoveryv1.InventoryRequest{}}})
 		case err != nil:
 		case wait == nil:
@@ -367,7 +367,7 @@ func (st *stream) sendSnapshot(ctx context.Context, snap snapshot.Snapshot) erro
 			return context.Cause(ctx)
 		}
 		if m.GetSnapshot().GetLast() { // store before sending, because the ACK can arrive immediately
-			st.sent.Store(&departure{nonce: snap.Nonce, at: at, span: span})
+			st.sent.Store(&sentSnapshot{nonce: snap.Nonce, at: at, span: span})
 		}
 		if err := st.rpc.Send(m); err != nil {
 			span.End()

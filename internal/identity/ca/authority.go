@@ -139,7 +139,7 @@ func (a *Authority) Look() {
 
 // refresh reloads the CA and publishes the trust bundle. It publishes even if the reload fails.
 func (a *Authority) refresh(ctx context.Context) error {
-	err := a.follow(ctx)
+	err := a.reload(ctx)
 	roots := a.Roots()
 	if a.cfg.Publisher == nil || roots.IsZero() {
 		return err
@@ -155,7 +155,7 @@ func (a *Authority) refresh(ctx context.Context) error {
 }
 
 // reload reads the stored CA and starts using it if it has changed and is valid.
-func (a *Authority) follow(ctx context.Context) error {
+func (a *Authority) reload(ctx context.Context) error {
 	m, err := a.load(ctx)
 	if err != nil {
 		return err

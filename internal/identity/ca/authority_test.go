@@ -161,7 +161,7 @@ func TestInvalidCAAtStartupIsNotUsedOrReplaced(t *testing.T) {
 				tc.put(t, dir)
 				cert, _ := os.ReadFile(filepath.Join(dir, "tls.crt"))
 				a, log := start(t, ca.Config{Store: ca.FileStore{Dir: dir}})
-				pass(10 * time.Minute)
+				advance(10 * time.Minute)
 				if isReady(a) || !errors.Is(a.Fault(), tc.want) || !a.Roots().IsZero() {
 					t.Fatalf("ready %v, fault %v, roots %v; want not ready and %v", isReady(a), a.Fault(), a.Roots().Fingerprints(), tc.want)
 				}
@@ -173,7 +173,7 @@ func TestInvalidCAAtStartupIsNotUsedOrReplaced(t *testing.T) {
 				}
 				clean(t, dir)
 				put(t, dir, makeCA(t, nil, newKey(t, elliptic.P256()), nil).material(t))
-				pass(time.Minute)
+				advance(time.Minute)
 				if !isReady(a) || a.Fault() != nil {
 					t.Errorf("not ready a minute after the CA was fixed: %v", a.Fault())
 				}
@@ -198,7 +198,7 @@ func TestInvalidCAAtRuntimeKeepsLastKnownGood(t *testing.T) {
 				req := svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P256()).Public()}
 				clean(t, dir)
 				tc.put(t, dir)
-				pass(time.Minute)
+				advance(time.Minute)
 				if !errors.Is(a.Fault(), tc.want) {
 					t.Errorf("fault %v, want %v", a.Fault(), tc.want)
 				}
@@ -322,7 +322,7 @@ func TestExpiryIsComputedAtScrape(t *testing.T) {
 			t.Fatal(err)
 		}
 		issue(t, a, svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P256()).Public()})
-		pass(10 * time.Hour)
+		advance(10 * time.Hour)
 		got := map[string]float64{}
 		families, err := reg.Gather()
 		if err != nil {
@@ -368,11 +368,11 @@ func TestOnFaultReportsErrorAndRecoveryOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "ca")
 		var mu sync.Mutex
-		var told []error
+		var reported []error
 		a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: dir}, OnFault: func(err error) {
 			mu.Lock()
 			defer mu.Unlock()
-			told = append(told, err)
+			reported = append(reported, err)
 		}})
 		waitReady(t, a)
 		key, err := os.ReadFile(filepath.Join(dir, "tls.key"))
@@ -383,13 +383,13 @@ func TestOnFaultReportsErrorAndRecoveryOnce(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, "tls.key"), text, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			pass(time.Minute) // spans many polls
+			advance(time.Minute) // spans many polls
 			synctest.Wait()
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if len(told) != 2 || !errors.Is(told[0], ca.ErrMalformed) || told[1] != nil {
-			t.Errorf("OnFault received %v, want ErrMalformed and then nil", told)
+		if len(reported) != 2 || !errors.Is(reported[0], ca.ErrMalformed) || reported[1] != nil {
+			t.Errorf("OnFault received %v, want ErrMalformed and then nil", reported)
 		}
 	})
 }
@@ -407,7 +407,7 @@ func TestTrustBundleFileIsWrittenOnlyWhenNeeded(t *testing.T) {
 		}
 		again, _ := start(t, cfg) // a restart must not write, so that it works on a full disk
 		waitReady(t, again)
-		pass(time.Minute)
+		advance(time.Minute)
 		synctest.Wait()
 		if now, err := os.Stat(bundle); err != nil || !os.SameFile(first, now) {
 			t.Errorf("the unchanged bundle was rewritten; error: %v", err)
@@ -417,7 +417,7 @@ func TestTrustBundleFileIsWrittenOnlyWhenNeeded(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		pass(time.Minute)
+		advance(time.Minute)
 		synctest.Wait()
 		text, err := os.ReadFile(bundle)
 		if err != nil {

@@ -206,4 +206,4 @@ func (f fixed) Load(context.Context) (ca.Material, error) { return f.m, nil }
 func (f fixed) Create(context.Context, ca.Material) error { return ca.ErrExists }
 
 // advance advances the fake clock of a synctest bubble.
-func pass(d time.Duration) { <-time.After(d) }
+func advance(d time.Duration) { <-time.After(d) }

@@ -15,9 +15,9 @@ import (
 // such as the API server. The certificate has no SPIFFE ID, so it cannot authenticate on the discovery
 // channel.
 type Named struct {
-	a    *Authority
-	name string
-	held serverCertificate
+	a      *Authority
+	name   string
+	cached serverCertificate
 }
 
 // Named returns a certificate source for dnsName. The certificate is issued on first use.
@@ -27,10 +27,10 @@ func (a *Authority) Named(dnsName string) *Named { return &Named{a: a, name: dns
 // changes. If renewal fails, the old certificate is returned until it expires. The error wraps
 // svid.ErrUnusable if there is no CA, or ErrUnverified if the CA may not issue for the name.
 func (n *Named) Certificate() (*tls.Certificate, error) {
-	n.held.mu.Lock()
-	defer n.held.mu.Unlock()
-	return n.held.get(n.a.serverIssuer(), n.a.cfg.Now(), func(by *issuer, now time.Time) (*tls.Certificate, error) {
-		cert, err := by.named(n.name, n.a.cfg.SVIDTTL, now)
+	n.cached.mu.Lock()
+	defer n.cached.mu.Unlock()
+	return n.cached.get(n.a.serverIssuer(), n.a.cfg.Now(), func(by *issuer, now time.Time) (*tls.Certificate, error) {
+		cert, err := by.issueDNS(n.name, n.a.cfg.SVIDTTL, now)
 		if err == nil {
 			n.a.cfg.Log.Info("server certificate issued", logkey.Identity, n.name, logkey.NotAfter, cert.Leaf.NotAfter)
 		}
@@ -46,7 +46,7 @@ func (n *Named) Changed() <-chan struct{} { return n.a.Changed() }
 
 // issueDNS issues a certificate for a DNS name. It verifies the result, because an external CA may
 // have name constraints that exclude the name.
-func (i *issuer) named(name string, ttl time.Duration, now time.Time) (*tls.Certificate, error) {
+func (i *issuer) issueDNS(name string, ttl time.Duration, now time.Time) (*tls.Certificate, error) {
 	return serverCertificateFor(i, name, now, func(is *issuer, key crypto.PublicKey) (*x509.Certificate, error) {
 		leaf, err := is.create(&x509.Certificate{DNSNames: []string{name}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, key, ttl, now)
 		if err != nil {

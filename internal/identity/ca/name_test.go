@@ -42,11 +42,11 @@ func TestDNSCertificateIsIssuedAndRenewed(t *testing.T) {
 		if id, err := svid.PeerFromCertificate(domain(t), first.Leaf); err == nil {
 			t.Errorf("the certificate has identity %s, want none", id)
 		}
-		pass(12*time.Hour - 2*time.Second)
+		advance(12*time.Hour - 2*time.Second)
 		if again, err := n.Certificate(); err != nil || again != first {
 			t.Errorf("renewed before half of the lifetime; error: %v", err)
 		}
-		pass(2 * time.Second)
+		advance(2 * time.Second)
 		second, err := n.Certificate()
 		if err != nil || second == first {
 			t.Fatalf("not renewed at half of the lifetime; error: %v", err)

@@ -107,10 +107,10 @@ func newServerCertificate(by *issuer, id svid.ID, ttl time.Duration, now time.Ti
 }
 
 // serverCertificateFor generates a key and calls issue to certify it. name is used only in errors.
-func serverCertificateFor(by *issuer, who string, now time.Time, issue func(*issuer, crypto.PublicKey) (*x509.Certificate, error)) (*tls.Certificate, error) {
+func serverCertificateFor(by *issuer, name string, now time.Time, issue func(*issuer, crypto.PublicKey) (*x509.Certificate, error)) (*tls.Certificate, error) {
 	is, err := usable(by, now)
 	if err != nil {
-		return nil, fmt.Errorf("server certificate for %s: %w", who, err)
+		return nil, fmt.Errorf("server certificate for %s: %w", name, err)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -118,7 +118,7 @@ func serverCertificateFor(by *issuer, who string, now time.Time, issue func(*iss
 	}
 	leaf, err := issue(is, key.Public())
 	if err != nil {
-		return nil, fmt.Errorf("server certificate for %s: %w", who, err)
+		return nil, fmt.Errorf("server certificate for %s: %w", name, err)
 	}
 	return &tls.Certificate{Certificate: is.issued(leaf).Chain, PrivateKey: key, Leaf: leaf}, nil
 }

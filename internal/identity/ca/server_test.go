@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/spiffe/go-spiffe/v2/bundle/x509bundle"
-	gospiffeid "github.com/spiffe/go-spiffe/v2/spiffeid"
+	"github.com/spiffe/go-spiffe/v2/spiffeid"
 	"github.com/spiffe/go-spiffe/v2/spiffetls/tlsconfig"
 
 	"aether.io/aether/internal/identity/ca"
@@ -41,22 +41,22 @@ func TestServerCertificateIsRenewedAtHalfLife(t *testing.T) {
 		if get(stream) != first {
 			t.Error("the two listeners do not share the certificate of one ID")
 		}
-		pass(12*time.Hour - 2*time.Second)
+		advance(12*time.Hour - 2*time.Second)
 		if get(bootstrap) != first {
 			t.Error("renewed before half of its life")
 		}
-		pass(2 * time.Second)
+		advance(2 * time.Second)
 		second := get(bootstrap)
 		if second == first || !second.Leaf.NotAfter.After(first.Leaf.NotAfter) {
 			t.Error("not renewed at half of its life")
 		}
 		// Certificates expire no later than the CA, and none is issued after the CA expires.
-		pass(36*time.Hour - time.Minute)
+		advance(36*time.Hour - time.Minute)
 		last := get(bootstrap)
 		if want := a.Roots().Certificates()[0].NotAfter; !last.Leaf.NotAfter.Equal(want) {
 			t.Errorf("the last certificate ends at %s, the CA at %s", last.Leaf.NotAfter, want)
 		}
-		pass(2 * time.Minute)
+		advance(2 * time.Minute)
 		if _, err := bootstrap.GetCertificate(nil); !errors.Is(err, svid.ErrUnusable) {
 			t.Errorf("after the CA expired: %v, want ErrUnusable", err)
 		}
@@ -183,7 +183,7 @@ func TestHandshakes(t *testing.T) {
 	otherID := clientOf(t, a)
 	otherID.VerifyPeerCertificate = tlsconfig.TLSClientConfig(
 		x509bundle.FromX509Authorities(domain(t), a.Roots().Certificates()),
-		tlsconfig.AuthorizeID(gospiffeid.RequireFromString("spiffe://cluster.local/ns/aether-system/sa/other"))).VerifyPeerCertificate
+		tlsconfig.AuthorizeID(spiffeid.RequireFromString("spiffe://cluster.local/ns/aether-system/sa/other"))).VerifyPeerCertificate
 	for name, tc := range map[string]struct {
 		server, client *tls.Config
 		ok             bool

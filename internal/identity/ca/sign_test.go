@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	gospiffeid "github.com/spiffe/go-spiffe/v2/spiffeid"
+	"github.com/spiffe/go-spiffe/v2/spiffeid"
 
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/identity/svid"
@@ -106,7 +106,7 @@ func TestSignRejectsInvalidRequests(t *testing.T) {
 		req  svid.Request
 		want error
 	}{
-		"an ID of another trust domain": {svid.Request{ID: gospiffeid.RequireFromString("spiffe://evil/ns/a/sa/b"), PublicKey: good}, svid.ErrTrustDomain},
+		"an ID of another trust domain": {svid.Request{ID: spiffeid.RequireFromString("spiffe://evil/ns/a/sa/b"), PublicKey: good}, svid.ErrTrustDomain},
 		"no ID":                         {svid.Request{PublicKey: good}, svid.ErrTrustDomain},
 		"no key":                        {svid.Request{ID: controller(t)}, svid.ErrWeakKey},
 		"a weak key":                    {svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P224()).Public()}, svid.ErrWeakKey},

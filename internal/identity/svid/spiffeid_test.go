@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	gospiffeid "github.com/spiffe/go-spiffe/v2/spiffeid"
+	"github.com/spiffe/go-spiffe/v2/spiffeid"
 
 	"aether.io/aether/internal/identity/svid"
 )
@@ -101,7 +101,7 @@ func TestParseRejectsOtherPaths(t *testing.T) {
 		"spiffe://cluster.local/ns/a_b/sa/c",
 		"spiffe://cluster.local/ns/a/sa/B",
 	} {
-		if ns, sa, err := svid.Parse(gospiffeid.RequireFromString(s)); !errors.Is(err, svid.ErrNotServiceAccount) {
+		if ns, sa, err := svid.Parse(spiffeid.RequireFromString(s)); !errors.Is(err, svid.ErrNotServiceAccount) {
 			t.Errorf("Parse(%q) = %q, %q, %v; want ErrNotServiceAccount", s, ns, sa, err)
 		}
 	}

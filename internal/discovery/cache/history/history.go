@@ -15,7 +15,7 @@ import (
 type History struct {
 	entries map[resource.Name]*entry
 	order   *list.List // of *entry, most recently changed first
-	graves  *list.List // of *entry, removed resources only, most recent first
+	removed *list.List // of *entry, removed resources only, most recent first
 	live    int        // number of entries that are not tombstones
 	set     resource.Set
 	version string
@@ -23,29 +23,29 @@ type History struct {
 
 	// compacted is the highest sequence number of a discarded tombstone. Deltas from an earlier
 	// sequence number cannot be computed.
-	forgotten  uint64
-	tombstones int
+	compacted     uint64
+	maxTombstones int
 
-	sent     map[string]uint64 // maps each version sent to a proxy to its sequence number
-	sentList []string          // keys of sent, oldest first
-	versions int               // maximum size of sent and sentList
+	sent        map[string]uint64 // maps each version sent to a proxy to its sequence number
+	sentList    []string          // keys of sent, oldest first
+	maxVersions int               // maximum size of sent and sentList
 }
 
 // entry is a resource, or a tombstone for a removed one.
 type entry struct {
-	name  resource.Name
-	res   *resource.Resource // nil for a tombstone
-	seq   uint64             // sequence number of the last change
-	elem  *list.Element
-	grave *list.Element // nil unless removed
+	name        resource.Name
+	res         *resource.Resource // nil for a tombstone
+	seq         uint64             // sequence number of the last change
+	elem        *list.Element
+	removedElem *list.Element // nil unless removed
 }
 
 // New returns an empty History. It retains one tombstone per live resource plus the given number of
 // tombstones, and the given number of sent versions.
 func New(tombstones, versions int) *History {
 	h := &History{
-		entries: make(map[resource.Name]*entry), order: list.New(), graves: list.New(),
-		tombstones: tombstones, versions: versions, sent: make(map[string]uint64),
+		entries: make(map[resource.Name]*entry), order: list.New(), removed: list.New(),
+		maxTombstones: tombstones, maxVersions: versions, sent: make(map[string]uint64),
 	}
 	h.version = h.set.Version()
 	return h
@@ -62,7 +62,7 @@ func (h *History) Apply(d resource.Delta, seq uint64) bool {
 		h.set.Remove(n, e.res.Hash)
 		h.live--
 		e.res = nil
-		e.grave = h.graves.PushFront(e)
+		e.removedElem = h.removed.PushFront(e)
 		h.touch(e, seq)
 	}
 	for _, r := range d.Changed {
@@ -74,8 +74,8 @@ func (h *History) Apply(d resource.Delta, seq uint64) bool {
 			h.entries[r.Name] = e
 			h.live++
 		case e.res == nil:
-			h.graves.Remove(e.grave)
-			e.grave = nil
+			h.removed.Remove(e.removedElem)
+			e.removedElem = nil
 			h.live++
 		case e.res.Hash == r.Hash:
 			e.res = r // the origin may have changed
@@ -91,7 +91,7 @@ func (h *History) Apply(d resource.Delta, seq uint64) bool {
 		return false
 	}
 	h.version = h.set.Version()
-	h.forget()
+	h.compact()
 	return true
 }
 
@@ -101,19 +101,19 @@ func (h *History) touch(e *entry, seq uint64) {
 }
 
 // compact discards the oldest tombstones that exceed the limit.
-func (h *History) forget() {
-	for h.graves.Len() > h.tombstones+h.live {
-		e := h.graves.Remove(h.graves.Back()).(*entry)
+func (h *History) compact() {
+	for h.removed.Len() > h.maxTombstones+h.live {
+		e := h.removed.Remove(h.removed.Back()).(*entry)
 		h.order.Remove(e.elem)
 		delete(h.entries, e.name)
-		h.forgotten = max(h.forgotten, e.seq)
+		h.compacted = max(h.compacted, e.seq)
 	}
 }
 
 // Since returns the changes made after sequence number base. ok is false if the required tombstones
 // have been discarded.
 func (h *History) Since(base uint64) (d resource.Delta, ok bool) {
-	if base < h.forgotten {
+	if base < h.compacted {
 		return d, false
 	}
 	for el := h.order.Front(); el != nil; el = el.Next() {
@@ -132,7 +132,7 @@ func (h *History) Since(base uint64) (d resource.Delta, ok bool) {
 }
 
 // Diff returns the delta that turns a client's inventory into the current set.
-func (h *History) Against(refs []snapshot.Ref) resource.Delta {
+func (h *History) Diff(refs []snapshot.Ref) resource.Delta {
 	var d resource.Delta
 	held := make(map[resource.Name]resource.Hash, len(refs))
 	for _, r := range refs {
@@ -166,10 +166,10 @@ func (h *History) All() []*resource.Resource {
 }
 
 // MarkSent records that the current version was sent, so that a client can resume from it.
-func (h *History) Remember() {
+func (h *History) MarkSent() {
 	if _, ok := h.sent[h.version]; !ok {
 		h.sentList = append(h.sentList, h.version)
-		if len(h.sentList) > h.versions {
+		if len(h.sentList) > h.maxVersions {
 			delete(h.sent, h.sentList[0])
 			h.sentList = slices.Delete(h.sentList, 0, 1)
 		}

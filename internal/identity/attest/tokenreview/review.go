@@ -29,8 +29,8 @@ const Audience = "coxswain-discovery"
 
 const (
 	callTimeout = 5 * time.Second
-	keep        = 30 * time.Second // how long a result is cached
-	maxKept     = 4096             // maximum cached results; the oldest are evicted first
+	cacheTTL    = 30 * time.Second // how long a result is cached
+	maxCached   = 4096             // maximum cached results; the oldest are evicted first
 )
 
 // TokenReview user fields for a pod-bound ServiceAccount token.
@@ -54,15 +54,15 @@ type Reviewer struct {
 	running singleflight.Group // deduplicates concurrent reviews by token hash
 
 	mu     sync.Mutex // guards the fields below
-	kept   map[[sha256.Size]byte]answer
+	cache  map[[sha256.Size]byte]result
 	oldest [][sha256.Size]byte // cache keys in insertion order
 }
 
 // result is a cached acceptance or rejection of a token. Transient errors are not cached.
-type answer struct {
-	who   svid.Workload
-	err   error // svid.ErrUnauthenticated, or nil
-	until time.Time
+type result struct {
+	workload svid.Workload
+	err      error // svid.ErrUnauthenticated, or nil
+	until    time.Time
 }
 
 // New validates c and returns a Reviewer. It does not contact the API server.
@@ -83,7 +83,7 @@ func New(c Config) (*Reviewer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create Pod client: %w", err)
 	}
-	return &Reviewer{reviews: reviews.TokenReviews(), pods: pods, now: c.Now, kept: map[[sha256.Size]byte]answer{}}, nil
+	return &Reviewer{reviews: reviews.TokenReviews(), pods: pods, now: c.Now, cache: map[[sha256.Size]byte]result{}}, nil
 }
 
 // Attest returns the token's workload. The token must be bound to a pod that exists, uses the token's
@@ -91,28 +91,28 @@ func New(c Config) (*Reviewer, error) {
 // error means that the token could not be checked. Results are cached for up to 30 seconds.
 func (r *Reviewer) Attest(ctx context.Context, token svid.Token) (svid.Workload, error) {
 	if token.IsZero() { // the API server would treat this as a bad request, not as an invalid token
-		return svid.Workload{}, refused("the token is empty")
+		return svid.Workload{}, rejected("the token is empty")
 	}
 	hash := token.Hash()
-	if a, known := r.recall(hash); known {
-		return a.who, a.err
+	if a, known := r.cached(hash); known {
+		return a.workload, a.err
 	}
 	// The review is shared between callers, so one caller's cancellation must not abort it.
 	call := r.running.DoChan(string(hash[:]), func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*callTimeout)
 		defer cancel()
-		who, err := r.review(ctx, token)
+		workload, err := r.review(ctx, token)
 		if err == nil || errors.Is(err, svid.ErrUnauthenticated) {
-			r.remember(hash, answer{who: who, err: err, until: r.now().Add(keep)})
+			r.store(hash, result{workload: workload, err: err, until: r.now().Add(cacheTTL)})
 		}
-		return who, err
+		return workload, err
 	})
 	select {
 	case <-ctx.Done():
 		return svid.Workload{}, ctx.Err()
 	case done := <-call:
-		who, _ := done.Val.(svid.Workload)
-		return who, done.Err
+		workload, _ := done.Val.(svid.Workload)
+		return workload, done.Err
 	}
 }
 
@@ -124,85 +124,85 @@ func (r *Reviewer) review(ctx context.Context, token svid.Token) (svid.Workload,
 	if err != nil {
 		return svid.Workload{}, fmt.Errorf("review token: %w", err)
 	}
-	who, err := bound(out.Status)
+	workload, err := boundWorkload(out.Status)
 	if err != nil {
 		return svid.Workload{}, err
 	}
-	pod, err := r.pods.Pods(who.Namespace).Get(ctx, who.Pod.Name, metav1.GetOptions{})
+	pod, err := r.pods.Pods(workload.Namespace).Get(ctx, workload.Pod.Name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return svid.Workload{}, refused("bound pod %s/%s does not exist", who.Namespace, who.Pod.Name)
+		return svid.Workload{}, rejected("bound pod %s/%s does not exist", workload.Namespace, workload.Pod.Name)
 	case err != nil:
-		return svid.Workload{}, fmt.Errorf("get pod %s/%s: %w", who.Namespace, who.Pod.Name, err)
+		return svid.Workload{}, fmt.Errorf("get pod %s/%s: %w", workload.Namespace, workload.Pod.Name, err)
 	}
-	who.Pod.Node = pod.Spec.NodeName
-	return who, runs(pod, who)
+	workload.Pod.Node = pod.Spec.NodeName
+	return workload, checkPod(pod, workload)
 }
 
 // boundWorkload extracts the workload from a TokenReview status. It rejects anything other than an
 // authenticated, pod-bound ServiceAccount token.
-func bound(s authenticationv1.TokenReviewStatus) (svid.Workload, error) {
+func boundWorkload(s authenticationv1.TokenReviewStatus) (svid.Workload, error) {
 	switch {
 	case !s.Authenticated:
-		return svid.Workload{}, refused("the API server rejected the token: %s", s.Error)
+		return svid.Workload{}, rejected("the API server rejected the token: %s", s.Error)
 	case !slices.Contains(s.Audiences, Audience): // also absent if the authenticator ignores audiences
-		return svid.Workload{}, refused("the token was not issued for audience %s", Audience)
+		return svid.Workload{}, rejected("the token was not issued for audience %s", Audience)
 	}
 	account, is := strings.CutPrefix(s.User.Username, usernamePrefix)
 	namespace, name, whole := strings.Cut(account, ":")
 	if !is || !whole {
-		return svid.Workload{}, refused("user %q is not a ServiceAccount", s.User.Username)
+		return svid.Workload{}, rejected("user %q is not a ServiceAccount", s.User.Username)
 	}
 	if err := svid.CheckAccount(namespace, name); err != nil {
-		return svid.Workload{}, refused("invalid ServiceAccount %q: %v", s.User.Username, err)
+		return svid.Workload{}, rejected("invalid ServiceAccount %q: %v", s.User.Username, err)
 	}
-	who := svid.Workload{Namespace: namespace, ServiceAccount: name}
-	for key, into := range map[string]*string{extraPodName: &who.Pod.Name, extraPodUID: &who.Pod.UID} {
+	workload := svid.Workload{Namespace: namespace, ServiceAccount: name}
+	for key, into := range map[string]*string{extraPodName: &workload.Pod.Name, extraPodUID: &workload.Pod.UID} {
 		values := s.User.Extra[key]
 		if len(values) != 1 || values[0] == "" {
-			return svid.Workload{}, refused("the token is not bound to a pod")
+			return svid.Workload{}, rejected("the token is not bound to a pod")
 		}
 		*into = values[0]
 	}
-	return who, nil
+	return workload, nil
 }
 
 // checkPod verifies that pod is the one the token is bound to and has not terminated.
-func runs(pod *corev1.Pod, who svid.Workload) error {
+func checkPod(pod *corev1.Pod, workload svid.Workload) error {
 	switch {
-	case string(pod.UID) != who.Pod.UID:
-		return refused("bound pod %s/%s was replaced by a pod with a different UID", who.Namespace, who.Pod.Name)
-	case pod.Spec.ServiceAccountName != who.ServiceAccount:
-		return refused("the bound pod uses ServiceAccount %s, not %s", pod.Spec.ServiceAccountName, who.ServiceAccount)
+	case string(pod.UID) != workload.Pod.UID:
+		return rejected("bound pod %s/%s was replaced by a pod with a different UID", workload.Namespace, workload.Pod.Name)
+	case pod.Spec.ServiceAccountName != workload.ServiceAccount:
+		return rejected("the bound pod uses ServiceAccount %s, not %s", pod.Spec.ServiceAccountName, workload.ServiceAccount)
 	case pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed:
-		return refused("the bound pod has terminated with phase %s", pod.Status.Phase)
+		return rejected("the bound pod has terminated with phase %s", pod.Status.Phase)
 	}
-	if err := who.Pod.Validate(); err != nil {
-		return refused("invalid bound pod: %v", err)
+	if err := workload.Pod.Validate(); err != nil {
+		return rejected("invalid bound pod: %v", err)
 	}
 	return nil
 }
 
-func refused(format string, args ...any) error {
+func rejected(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", svid.ErrUnauthenticated, fmt.Sprintf(format, args...))
 }
 
-func (r *Reviewer) recall(hash [sha256.Size]byte) (answer, bool) {
+func (r *Reviewer) cached(hash [sha256.Size]byte) (result, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	a, known := r.kept[hash]
+	a, known := r.cache[hash]
 	return a, known && r.now().Before(a.until)
 }
 
-func (r *Reviewer) remember(hash [sha256.Size]byte, a answer) {
+func (r *Reviewer) store(hash [sha256.Size]byte, a result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if _, again := r.kept[hash]; !again {
+	if _, again := r.cache[hash]; !again {
 		r.oldest = append(r.oldest, hash)
 	}
-	r.kept[hash] = a
-	for len(r.oldest) > maxKept || len(r.oldest) > 0 && !r.now().Before(r.kept[r.oldest[0]].until) {
-		delete(r.kept, r.oldest[0])
+	r.cache[hash] = a
+	for len(r.oldest) > maxCached || len(r.oldest) > 0 && !r.now().Before(r.cache[r.oldest[0]].until) {
+		delete(r.cache, r.oldest[0])
 		r.oldest = r.oldest[1:]
 	}
 }

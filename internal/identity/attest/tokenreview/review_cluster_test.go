@@ -91,12 +91,12 @@ func TestOnlyTokensOfRunningPodsAreAccepted(t *testing.T) {
 		}
 		return r.Attest(t.Context(), token)
 	}
-	who, err := attest(good)
+	workload, err := attest(good)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if who.Namespace != namespace || who.ServiceAccount != "web" || who.Pod.Name != "web-1" || who.Pod.UID != string(pod.UID) || who.Pod.Node != "node-1" {
-		t.Errorf("unexpected workload %+v", who)
+	if workload.Namespace != namespace || workload.ServiceAccount != "web" || workload.Pod.Name != "web-1" || workload.Pod.UID != string(pod.UID) || workload.Pod.Node != "node-1" {
+		t.Errorf("unexpected workload %+v", workload)
 	}
 	finished := c.pod("finished", "web")
 	finishedToken := c.token("web", finished, tokenreview.Audience)

@@ -23,11 +23,11 @@ type Bundle struct {
 	client     coreclient.CoreV1Interface
 	home       string
 	namespaces func() []string
-	spent      func() []string
-	onTaken    func([]string)
+	obsolete   func() []string
+	onConflict func([]string)
 
-	mu    sync.Mutex // guards conflicts
-	taken []string   // namespaces last passed to onConflict
+	mu        sync.Mutex // guards conflicts
+	conflicts []string   // namespaces last passed to onConflict
 }
 
 // BundleConfig configures a Bundle.
@@ -56,7 +56,7 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Bundle{client: client, home: c.Home, namespaces: c.Namespaces, spent: c.Spent, onTaken: c.OnTaken}, nil
+	return &Bundle{client: client, home: c.Home, namespaces: c.Namespaces, obsolete: c.Spent, onConflict: c.OnTaken}, nil
 }
 
 // Publish implements ca.Publisher. It does not write ConfigMaps that are up to date or belong to
@@ -65,18 +65,18 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 func (b *Bundle) Publish(ctx context.Context, roots svid.Bundle) error {
 	want := string(roots.PEM())
 	var errs []error
-	var taken []string
+	var conflicts []string
 	for _, ns := range slices.Compact(slices.Sorted(slices.Values(b.namespaces()))) {
-		isTaken, err := b.publish(ctx, ns, want)
+		conflict, err := b.publish(ctx, ns, want)
 		if err != nil {
 			errs = append(errs, err)
 		}
-		if isTaken {
-			taken = append(taken, ns)
+		if conflict {
+			conflicts = append(conflicts, ns)
 		}
 	}
-	b.tell(taken)
-	for _, ns := range b.spent() {
+	b.reportConflicts(conflicts)
+	for _, ns := range b.obsolete() {
 		if err := b.remove(ctx, ns); err != nil {
 			errs = append(errs, fmt.Errorf("remove ConfigMap %s/%s: %w", ns, BundleName, err))
 		}
@@ -85,7 +85,7 @@ func (b *Bundle) Publish(ctx context.Context, roots svid.Bundle) error {
 }
 
 // publish writes the bundle to one namespace, or reports a conflict with another owner's ConfigMap.
-func (b *Bundle) publish(ctx context.Context, ns, want string) (taken bool, err error) {
+func (b *Bundle) publish(ctx context.Context, ns, want string) (conflict bool, err error) {
 	maps := b.client.ConfigMaps(ns)
 	apply := coreac.ConfigMap(BundleName, ns).WithLabels(map[string]string{managedByLabel: fieldManager}).WithData(map[string]string{BundleKey: want})
 	now, err := maps.Get(ctx, BundleName, metav1.GetOptions{})
@@ -94,15 +94,15 @@ func (b *Bundle) publish(ctx context.Context, ns, want string) (taken bool, err 
 	case missing: // apply without force, so that a concurrently created ConfigMap is not taken over
 	case err != nil:
 		return false, fmt.Errorf("read ConfigMap %s/%s: %w", ns, BundleName, err)
-	case now.Data[BundleKey] == want && (isMarked(now) || !isOurs(now)):
+	case now.Data[BundleKey] == want && (hasManagedLabel(now) || !isManaged(now)):
 		return false, nil
-	case ns != b.home && !isOurs(now):
+	case ns != b.home && !isManaged(now):
 		return true, nil
 	default:
 		apply.WithUID(now.UID)
 	}
 	_, err = maps.Apply(ctx, apply, metav1.ApplyOptions{FieldManager: fieldManager, Force: !missing})
-	if err != nil && !leaving(err) {
+	if err != nil && !isNamespaceGone(err) {
 		return false, fmt.Errorf("write ConfigMap %s/%s: %w", ns, BundleName, err)
 	}
 	return false, nil
@@ -111,23 +111,23 @@ func (b *Bundle) publish(ctx context.Context, ns, want string) (taken bool, err 
 // isManaged reports whether a ConfigMap has the controller's managed-by label or any field owned by
 // its field manager. To take it over, another writer must replace the content and remove the label at
 // the same time.
-func isOurs(m *corev1.ConfigMap) bool {
-	return isMarked(m) || slices.ContainsFunc(m.ManagedFields, func(f metav1.ManagedFieldsEntry) bool { return f.Manager == fieldManager })
+func isManaged(m *corev1.ConfigMap) bool {
+	return hasManagedLabel(m) || slices.ContainsFunc(m.ManagedFields, func(f metav1.ManagedFieldsEntry) bool { return f.Manager == fieldManager })
 }
 
-func isMarked(m *corev1.ConfigMap) bool { return m.Labels[managedByLabel] == fieldManager }
+func hasManagedLabel(m *corev1.ConfigMap) bool { return m.Labels[managedByLabel] == fieldManager }
 
-func (b *Bundle) tell(taken []string) {
+func (b *Bundle) reportConflicts(conflicts []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !slices.Equal(taken, b.taken) {
-		b.taken = taken
-		b.onTaken(taken)
+	if !slices.Equal(conflicts, b.conflicts) {
+		b.conflicts = conflicts
+		b.onConflict(conflicts)
 	}
 }
 
 // isNamespaceGone reports whether a write failed because the namespace is terminating or deleted.
-func leaving(err error) bool {
+func isNamespaceGone(err error) bool {
 	return apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) || apierrors.IsNotFound(err)
 }
 
@@ -140,7 +140,7 @@ func (b *Bundle) remove(ctx context.Context, ns string) error {
 		return nil
 	case err != nil:
 		return err
-	case !isMarked(now):
+	case !hasManagedLabel(now):
 		return nil
 	}
 	err = maps.Delete(ctx, BundleName, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &now.UID}})

@@ -69,10 +69,10 @@ func TestUnmanagedConfigMapIsNotOverwritten(t *testing.T) {
 	server := httptest.NewServer(a)
 	defer server.Close()
 	names := []string{"none", "release", "current", "edited", "restored", "foreign", "foreign-2", "same"}
-	var told [][]string
+	var reported [][]string
 	bundle, err := kube.NewBundle(kube.BundleConfig{
 		Client: &rest.Config{Host: server.URL}, Home: "release", Namespaces: func() []string { return names },
-		OnTaken: func(in []string) { told = append(told, in) },
+		OnTaken: func(in []string) { reported = append(reported, in) },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -93,7 +93,7 @@ func TestUnmanagedConfigMapIsNotOverwritten(t *testing.T) {
 	if err := bundle.Publish(t.Context(), roots); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([][]string{{"foreign", "foreign-2"}, {"foreign-2"}}, told); diff != "" {
+	if diff := cmp.Diff([][]string{{"foreign", "foreign-2"}, {"foreign-2"}}, reported); diff != "" {
 		t.Errorf("reported conflicts (-want +got):\n%s", diff)
 	}
 }

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	namespace = "default"
-	patience  = time.Minute
+	namespace   = "default"
+	waitTimeout = time.Minute
 )
 
 // rig runs authorities against a test API server.
@@ -73,7 +73,7 @@ func (r rig) ready(a *ca.Authority) {
 	r.Helper()
 	select {
 	case <-a.Ready():
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		r.Fatalf("no CA: %v", a.Fault())
 	}
 }
@@ -90,14 +90,14 @@ func (r rig) bundle(in string) string {
 // eventually polls a condition and fails the test on timeout.
 func (r rig) eventually(what string, is func() bool) {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !is() {
 		select {
 		case <-ctx.Done():
-			r.Fatalf("%s: timed out after %s", what, patience)
+			r.Fatalf("%s: timed out after %s", what, waitTimeout)
 		case <-tick.C:
 		}
 	}
