@@ -1,13 +1,14 @@
 package bootstrap
 
 import (
-	"container/list"
+	"cmp"
 	"net"
 	"net/netip"
 	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
+	"k8s.io/utils/lru"
 )
 
 // Limits bounds the server resources that clients can use. Zero fields take their defaults.
@@ -23,29 +24,14 @@ type Limits struct {
 }
 
 func (l Limits) withDefaults() Limits {
-	orRate := func(v *rate.Limit, d rate.Limit) {
-		if *v == 0 {
-			*v = d
-		}
-	}
-	orInt := func(v *int, d int) {
-		if *v == 0 {
-			*v = d
-		}
-	}
-	orTime := func(v *time.Duration, d time.Duration) {
-		if *v == 0 {
-			*v = d
-		}
-	}
-	orRate(&l.SourceRate, 5)
-	orInt(&l.SourceBurst, 20)
-	orRate(&l.GlobalRate, 100)
-	orInt(&l.GlobalBurst, 200)
-	orInt(&l.Sources, 4096)
-	orTime(&l.Handshake, 10*time.Second)
-	orTime(&l.RPC, 10*time.Second)
-	orTime(&l.Connection, 30*time.Second)
+	l.SourceRate = cmp.Or(l.SourceRate, 5)
+	l.SourceBurst = cmp.Or(l.SourceBurst, 20)
+	l.GlobalRate = cmp.Or(l.GlobalRate, 100)
+	l.GlobalBurst = cmp.Or(l.GlobalBurst, 200)
+	l.Sources = cmp.Or(l.Sources, 4096)
+	l.Handshake = cmp.Or(l.Handshake, 10*time.Second)
+	l.RPC = cmp.Or(l.RPC, 10*time.Second)
+	l.Connection = cmp.Or(l.Connection, 30*time.Second)
 	return l
 }
 
@@ -54,21 +40,12 @@ type limiter struct {
 	limits Limits
 	global *rate.Limiter
 
-	mu       sync.Mutex // guards what follows
-	recent   *list.List // of *bucket, the most recently used first; at most limits.Sources
-	bySource map[string]*list.Element
-}
-
-type bucket struct {
-	source string
-	*rate.Limiter
+	mu       sync.Mutex // makes looking up and creating a bucket atomic
+	bySource *lru.Cache // maps a source to its *rate.Limiter
 }
 
 func newLimiter(l Limits) *limiter {
-	return &limiter{
-		limits: l, global: rate.NewLimiter(l.GlobalRate, l.GlobalBurst),
-		recent: list.New(), bySource: map[string]*list.Element{},
-	}
+	return &limiter{limits: l, global: rate.NewLimiter(l.GlobalRate, l.GlobalBurst), bySource: lru.New(l.Sources)}
 }
 
 // reserve takes a token from both the source's bucket and the global bucket and returns 0. If either
@@ -103,17 +80,12 @@ func (l *limiter) reserveSourceOnly(source string, now time.Time) time.Duration 
 func (l *limiter) bucket(source string) *rate.Limiter {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if e := l.bySource[source]; e != nil {
-		l.recent.MoveToFront(e)
-		return e.Value.(*bucket).Limiter
+	if b, ok := l.bySource.Get(source); ok {
+		return b.(*rate.Limiter)
 	}
-	if l.recent.Len() >= l.limits.Sources {
-		oldest := l.recent.Back()
-		delete(l.bySource, l.recent.Remove(oldest).(*bucket).source)
-	}
-	b := &bucket{source: source, Limiter: rate.NewLimiter(l.limits.SourceRate, l.limits.SourceBurst)}
-	l.bySource[source] = l.recent.PushFront(b)
-	return b.Limiter
+	b := rate.NewLimiter(l.limits.SourceRate, l.limits.SourceBurst)
+	l.bySource.Add(source, b)
+	return b
 }
 
 // sourceOf returns the rate limit key for addr: the IPv4 address, or the IPv6 /64 prefix, because a

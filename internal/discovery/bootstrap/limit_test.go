@@ -65,8 +65,8 @@ func TestLeastRecentlyUsedSourceIsEvicted(t *testing.T) {
 			l.reserve("old", at) // refresh its position in the LRU cache
 		}
 	}
-	if len(l.bySource) != 100 || l.recent.Len() != 100 {
-		t.Errorf("%d and %d sources are remembered, want 100", len(l.bySource), l.recent.Len())
+	if n := l.bySource.Len(); n != 100 {
+		t.Errorf("%d sources are tracked, want 100", n)
 	}
 	if l.reserve("999", at) == 0 {
 		t.Error("a recently used source was evicted")
