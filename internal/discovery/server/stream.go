@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +22,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 )
 
@@ -218,7 +218,7 @@ func (st *stream) startTimers() (stop func()) {
 // goodbyeAge returns d plus a random 10-30%. This exceeds gRPC's own connection age limit (d ±10%), so
 // the client cannot reuse the same connection after Goodbye.
 func goodbyeAge(d time.Duration) time.Duration {
-	return d + time.Duration((0.1+0.2*rand.Float64())*float64(d))
+	return d + backoff.Spread(d/5, 0.5)
 }
 
 // end ends the stream. Only the first cause is recorded.

@@ -10,21 +10,21 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 )
 
-// Back-off of an authority that has no CA yet.
+// Initial and maximum retry delay until the first CA is loaded and published.
 const (
-	firstRetry = 250 * time.Millisecond
-	lastRetry  = 30 * time.Second
+	initialRetry = 250 * time.Millisecond
+	maxRetry     = 30 * time.Second
 )
 
 // Publisher distributes the trust bundle to clients.
@@ -109,7 +109,7 @@ func New(cfg Config) (*Authority, error) {
 // stored CA becomes invalid, Run reports the error and keeps using the last known good CA. It always
 // returns nil.
 func (a *Authority) Run(ctx context.Context) error {
-	retry := firstRetry
+	retry := backoff.Jittered(initialRetry, maxRetry)
 	_ = run.Loop(ctx, a.wake, func(ctx context.Context) (again time.Time) {
 		err := a.refresh(ctx)
 		if ctx.Err() != nil {
@@ -119,10 +119,8 @@ func (a *Authority) Run(ctx context.Context) error {
 		wait := a.cfg.Poll
 		if err == nil {
 			a.setReady()
-			retry = firstRetry
 		} else if !a.isReady() {
-			wait = retry/2 + rand.N(retry/2)
-			retry = min(2*retry, lastRetry)
+			wait = retry.Next()
 		}
 		return time.Now().Add(wait)
 	})
