@@ -14,14 +14,20 @@ import (
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/dial"
+	"aether.io/aether/internal/model/snapshot"
 )
 
-// A session emits connectedEvent, then acceptedEvent, then any of the others, and finally endedEvent.
+// sessionEvent is a notification from a session to the supervisor. A session emits connectedEvent,
+// then acceptedEvent, then any of the others, and finally endedEvent.
+type sessionEvent interface{ isSessionEvent() }
+
 type (
 	// connectedEvent means that the controller is authenticated and Subscribe can be sent.
 	connectedEvent struct{}
 	// acceptedEvent means that the controller has sent its first message.
 	acceptedEvent struct{}
+	// snapshotEvent carries a complete snapshot whose hashes have been verified.
+	snapshotEvent struct{ snap snapshot.Snapshot }
 	// inventoryEvent means that the controller requests the list of the client's resources.
 	inventoryEvent struct{}
 	// renewEvent means that the controller asks the client to renew its SVID.
@@ -34,6 +40,14 @@ type (
 	// endedEvent carries the error that ended the stream.
 	endedEvent struct{ err error }
 )
+
+func (connectedEvent) isSessionEvent() {}
+func (acceptedEvent) isSessionEvent()  {}
+func (snapshotEvent) isSessionEvent()  {}
+func (inventoryEvent) isSessionEvent() {}
+func (renewEvent) isSessionEvent()     {}
+func (goodbyeEvent) isSessionEvent()   {}
+func (endedEvent) isSessionEvent()     {}
 
 // errEnded replaces the io.EOF that gRPC returns when the server ends a stream without an error.
 var errEnded = errors.New("the controller closed the stream")
@@ -55,7 +69,7 @@ func newSession(endpoint dial.Endpoint, config *tls.Config, calls stats.Handler)
 
 // run connects and reads until the stream ends or ctx is done. It calls emit for each event from a
 // single goroutine. emit blocks until the event is consumed, or returns false to stop the session.
-func (s *session) run(ctx context.Context, emit func(any) bool) {
+func (s *session) run(ctx context.Context, emit func(sessionEvent) bool) {
 	conn, err := dial.New(s.endpoint, s.config, s.calls)
 	if err != nil {
 		emit(endedEvent{err})
@@ -82,7 +96,7 @@ func (s *session) run(ctx context.Context, emit func(any) bool) {
 }
 
 // read converts incoming messages to events. It returns nil only if emit returns false.
-func read(stream discoveryv1.Discovery_StreamClient, emit func(any) bool) error {
+func read(stream discoveryv1.Discovery_StreamClient, emit func(sessionEvent) bool) error {
 	var chunks discovery.Assembler
 	for first := true; ; first = false {
 		m, err := stream.Recv()
@@ -95,7 +109,7 @@ func read(stream discoveryv1.Discovery_StreamClient, emit func(any) bool) error 
 		if first && !emit(acceptedEvent{}) {
 			return nil
 		}
-		var what any
+		var ev sessionEvent
 		switch m := m.GetMessage().(type) {
 		case *discoveryv1.ServerMessage_Snapshot:
 			snap, done, err := chunks.Add(m.Snapshot)
@@ -105,17 +119,17 @@ func read(stream discoveryv1.Discovery_StreamClient, emit func(any) bool) error 
 			if !done {
 				continue
 			}
-			what = snap
+			ev = snapshotEvent{snap}
 		case *discoveryv1.ServerMessage_InventoryRequest:
-			what = inventoryEvent{}
+			ev = inventoryEvent{}
 		case *discoveryv1.ServerMessage_Renew:
-			what = renewEvent{m.Renew.GetReason()}
+			ev = renewEvent{m.Renew.GetReason()}
 		case *discoveryv1.ServerMessage_Goodbye:
-			what = goodbyeEvent{m.Goodbye.GetReason(), time.Duration(m.Goodbye.GetRetryAfterMs()) * time.Millisecond}
+			ev = goodbyeEvent{m.Goodbye.GetReason(), time.Duration(m.Goodbye.GetRetryAfterMs()) * time.Millisecond}
 		default:
 			return fmt.Errorf("%w: unknown message type", discovery.ErrProtocol)
 		}
-		if !emit(what) {
+		if !emit(ev) {
 			return nil
 		}
 	}

@@ -63,8 +63,8 @@ type link struct {
 
 // event is a session event together with its sender.
 type event struct {
-	from *link
-	what any
+	from    *link
+	payload sessionEvent
 }
 
 var (
@@ -146,9 +146,9 @@ func (v *supervisor) open(ctx context.Context, now time.Time) {
 	if v.opened++; v.opened > 1 {
 		v.metrics.reconnects.Inc()
 	}
-	emit := func(what any) bool {
+	emit := func(payload sessionEvent) bool {
 		select {
-		case v.events <- event{from: s, what: what}:
+		case v.events <- event{from: s, payload: payload}:
 			return true
 		case <-ctx.Done(): // the session was dropped or the client is stopping
 			return false
@@ -166,7 +166,7 @@ func (v *supervisor) handle(e event) {
 	if s != v.current && s != v.next {
 		return // the session was already dropped
 	}
-	switch what := e.what.(type) {
+	switch payload := e.payload.(type) {
 	case connectedEvent:
 		s.subscribed = true
 		s.sendSubscribe(v.subscribe())
@@ -175,22 +175,22 @@ func (v *supervisor) handle(e event) {
 		if s == v.next {
 			v.promote()
 		}
-	case snapshot.Snapshot:
+	case snapshotEvent:
 		if s.queued != nil || s.applying {
 			v.handleEnd(s, errTooFast)
 			return
 		}
-		s.queued = &what
+		s.queued = &payload.snap
 	case inventoryEvent:
 		s.sendInventory(v.refs())
 	case renewEvent:
-		v.cfg.Log.Info("controller requested SVID renewal", logkey.Reason, what.reason)
+		v.cfg.Log.Info("controller requested SVID renewal", logkey.Reason, payload.reason)
 		v.cfg.Identity.Renew()
 	case goodbyeEvent:
-		v.cfg.Log.Info("controller requested a reconnect", logkey.Reason, what.reason, logkey.Wait, what.after)
-		v.handleGoodbye(s, what.after)
+		v.cfg.Log.Info("controller requested a reconnect", logkey.Reason, payload.reason, logkey.Wait, payload.after)
+		v.handleGoodbye(s, payload.after)
 	case endedEvent:
-		v.handleEnd(s, what.err)
+		v.handleEnd(s, payload.err)
 	}
 }
 
