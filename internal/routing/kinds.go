@@ -10,7 +10,25 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backendtls"
+	"aether.io/aether/internal/routing/policy"
+	"aether.io/aether/internal/routing/route"
+	"aether.io/aether/internal/routing/route/httproute"
 )
+
+// RouteKinds returns the route kinds that Aether serves. Register a new kind here.
+func RouteKinds() route.Kinds {
+	return route.Kinds{
+		httproute.Kind(),
+	}
+}
+
+// PolicyKinds returns the policy kinds that Aether implements.
+func PolicyKinds() []policy.Kind {
+	return []policy.Kind{
+		backendtls.Kind(),
+	}
+}
 
 // descriptors is never modified after initialization.
 var descriptors = describeKinds()
@@ -32,11 +50,7 @@ func Describe(kind object.Kind) (object.Descriptor, bool) {
 
 func describeKinds() []object.Descriptor {
 	core, own := corev1.SchemeGroupVersion.WithResource, configv1.GroupVersion().WithResource
-	tls := describe[gatewayv1.BackendTLSPolicy](object.BackendTLSPolicy, object.GatewayResource("backendtlspolicies"))
-	tls.PolicyStatus = func(o object.Object) *gatewayv1.PolicyStatus { return &o.(*gatewayv1.BackendTLSPolicy).Status }
-	http := describe[gatewayv1.HTTPRoute](object.HTTPRoute, object.GatewayResource("httproutes"))
-	http.RouteStatus = func(o object.Object) *gatewayv1.RouteStatus { return &o.(*gatewayv1.HTTPRoute).Status.RouteStatus }
-	return []object.Descriptor{
+	list := []object.Descriptor{
 		describe[corev1.Namespace](object.Namespace, core("namespaces")),
 		describe[gatewayv1.GatewayClass](object.GatewayClass, object.GatewayResource("gatewayclasses")),
 		describe[configv1.GatewayParameters](object.GatewayParameters, own("gatewayparameters")),
@@ -44,13 +58,21 @@ func describeKinds() []object.Descriptor {
 		describe[gatewayv1.ReferenceGrant](object.ReferenceGrant, object.GatewayResource("referencegrants")),
 		describe[corev1.Secret](object.Secret, core("secrets")),
 		describe[corev1.ConfigMap](object.ConfigMap, core("configmaps")),
-		tls,
+	}
+	// Policies precede Services, so that a backend is never used without its TLS settings.
+	for _, k := range PolicyKinds() {
+		list = append(list, k.Descriptor)
+	}
+	list = append(list,
 		describe[corev1.Service](object.Service, core("services")),
 		describe[discoveryv1.EndpointSlice](object.EndpointSlice, discoveryv1.SchemeGroupVersion.WithResource("endpointslices")),
 		describe[gatewayv1.Gateway](object.Gateway, object.GatewayResource("gateways")),
 		describe[gatewayv1.ListenerSet](object.ListenerSet, object.GatewayResource("listenersets")),
-		http,
+	)
+	for _, k := range RouteKinds() {
+		list = append(list, k.Descriptor)
 	}
+	return list
 }
 
 func describe[T any, P interface {

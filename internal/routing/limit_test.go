@@ -13,7 +13,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/gateway"
-	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/policy"
 )
 
 // accepted is the message of Accepted of a Gateway, or of one of its listeners.
@@ -36,7 +36,7 @@ func (r *replica) accepted(name, listener string) string {
 // The text has a maximum of 16 ancestors in this list (PolicyStatus.ancestors).
 func TestAPolicyOfMoreGatewaysThanItsStatusHoldsNamesTheOldest(t *testing.T) {
 	r := newReplica(t)
-	const gateways = report.MaxAncestors + 2
+	const gateways = policy.MaxAncestors + 2
 	changes := town(1)
 	route := townRoute(0, 1)
 	route.Spec.ParentRefs = nil
@@ -53,7 +53,7 @@ func TestAPolicyOfMoreGatewaysThanItsStatusHoldsNamesTheOldest(t *testing.T) {
 	expect := func(when string, more int, without ...string) {
 		t.Helper()
 		list := r.statuses[object.Key{Kind: object.BackendTLSPolicy, Namespace: "shop", Name: "tls"}].Value.(*gatewayv1.PolicyStatus).Ancestors
-		if len(list) != report.MaxAncestors {
+		if len(list) != policy.MaxAncestors {
 			t.Fatalf("%s: %d ancestors", when, len(list))
 		}
 		for _, a := range list {
@@ -70,7 +70,7 @@ func TestAPolicyOfMoreGatewaysThanItsStatusHoldsNamesTheOldest(t *testing.T) {
 			if r.statuses[object.Key{Kind: object.Gateway, Namespace: "infra", Name: name}].Value == nil {
 				continue
 			}
-			if told := strings.Contains(r.accepted(name, ""), "BackendTLSPolicies shop/tls"); told != slices.Contains(without, name) {
+			if told := strings.Contains(r.accepted(name, ""), "BackendTLSPolicy/shop/tls"); told != slices.Contains(without, name) {
 				t.Errorf("%s: Gateway %s is told so: %v", when, name, told)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
-	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/route"
 )
 
 // tenant is a route of a namespace for one host, with as many regular expressions as it says.
@@ -42,7 +42,7 @@ func leftOut(t *testing.T, r *replica) (out []string) {
 			continue
 		}
 		for _, c := range v.Parents[0].Conditions {
-			if c.Reason != string(report.ReasonTooMuch) {
+			if c.Reason != string(route.ReasonQuotaExceeded) {
 				continue
 			}
 			if c.Type != "Accepted" || c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, "i of the memory") || len(s.Live) > 0 {

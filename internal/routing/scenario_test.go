@@ -3,7 +3,6 @@ package routing
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,13 +11,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	yamlutil "k8s.io/apimachinery/pkg/util/yaml"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/yaml"
 
-	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/certs"
 )
@@ -96,10 +92,11 @@ func readManifests(t *testing.T, path string) []object.Change {
 		if meta.Kind == "" { // comments only
 			continue
 		}
-		o, err := newObject(meta.Kind)
-		if err != nil {
-			t.Fatalf("%s: %v", path, err)
+		kind, known := Describe(object.Kind(meta.Kind))
+		if !known {
+			t.Fatalf("%s: unknown kind %q", path, meta.Kind)
 		}
+		o := kind.New()
 		if err := yaml.UnmarshalStrict(document, o); err != nil {
 			t.Fatalf("%s: %s: %v\n%s", path, meta.Kind, err, document)
 		}
@@ -117,38 +114,6 @@ func readManifests(t *testing.T, path string) []object.Change {
 		}
 		changes = append(changes, change(o, object.Kind(meta.Kind)))
 	}
-}
-
-func newObject(kind string) (object.Object, error) {
-	switch object.Kind(kind) {
-	case object.GatewayClass:
-		return &gatewayv1.GatewayClass{}, nil
-	case object.Gateway:
-		return &gatewayv1.Gateway{}, nil
-	case object.ListenerSet:
-		return &gatewayv1.ListenerSet{}, nil
-	case object.HTTPRoute:
-		return &gatewayv1.HTTPRoute{}, nil
-	case object.ReferenceGrant:
-		return &gatewayv1.ReferenceGrant{}, nil
-	case object.Namespace:
-		return &corev1.Namespace{}, nil
-	case object.Service:
-		return &corev1.Service{}, nil
-	case object.EndpointSlice:
-		return &discoveryv1.EndpointSlice{}, nil
-	case object.Secret:
-		return &corev1.Secret{}, nil
-	case object.ConfigMap:
-		return &corev1.ConfigMap{}, nil
-	case object.MeshConfig:
-		return &configv1.MeshConfig{}, nil
-	case object.BackendTLSPolicy:
-		return &gatewayv1.BackendTLSPolicy{}, nil
-	case object.GatewayParameters:
-		return &configv1.GatewayParameters{}, nil
-	}
-	return nil, fmt.Errorf("kind %q is unknown", kind)
 }
 
 func fillSecret(s *corev1.Secret) {

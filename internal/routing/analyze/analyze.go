@@ -86,6 +86,7 @@ func Run(c Config, documents []Document) ([]Finding, error) {
 	for _, k := range slices.Sorted(maps.Keys(c.Unlisted)) {
 		a.findings = append(a.findings, Finding{Code: code.Unlisted, Severity: code.Info, Object: string(k), Message: "cannot be listed: " + c.Unlisted[k]})
 	}
+	a.routes = a.readRoutes()
 	a.refs = a.references()
 	a.standIn()
 	if err := a.route(); err != nil {
@@ -104,6 +105,7 @@ type analysis struct {
 	objects  map[object.Key]object.Object // what is analyzed: what is written, and what stands in
 	stood    map[object.Key]bool          // what stands in
 	refs     []reference                  // of all that are written
+	routes   map[object.Key]routeInfo
 	graph    *routing.Graph
 	statuses map[object.Key]routing.Status
 	tables   map[placed]*resource.Resource // the routes that proxies would have

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
@@ -23,13 +22,13 @@ func (a *analysis) lint() {
 			a.lintClass(k, o)
 		case *gatewayv1.Gateway:
 			a.lintGateway(k, o)
-		case *gatewayv1.HTTPRoute:
-			a.lintRoute(k, o)
 		case *gatewayv1.ReferenceGrant:
 			a.lintGrant(k, o)
 		}
 		switch {
 		case a.objects[k] == nil:
+		case isRoute(k.Kind):
+			a.lintRoute(k, a.routes[k])
 		case k.Kind == object.BackendTLSPolicy && !a.reported(k):
 			a.say(k, code.PolicyUnused, "spec.targetRefs", "no route that is attached to a Gateway sends requests to its target")
 		case k.Kind == object.GatewayParameters && a.sees(object.Gateway, object.GatewayClass) && !a.used(k):
@@ -81,11 +80,11 @@ func (a *analysis) lintGateway(k object.Key, o *gatewayv1.Gateway) {
 		a.say(k, code.ClassMissing, "spec.gatewayClassName", "%s does not exist", class)
 	}
 	v, is := a.statuses[k].Value.(*gatewayv1.GatewayStatus)
-	if !is || !a.sees(object.HTTPRoute) {
+	if !is {
 		return
 	}
 	for i, l := range v.Listeners {
-		if l.AttachedRoutes == 0 && isTrue(l.Conditions, string(gatewayv1.ListenerConditionAccepted)) && !conflicts(l.Conditions) {
+		if l.AttachedRoutes == 0 && a.seesRoutes(l.SupportedKinds) && isTrue(l.Conditions, string(gatewayv1.ListenerConditionAccepted)) && !conflicts(l.Conditions) {
 			a.say(k, code.NoRoutes, fmt.Sprintf("spec.listeners[%d]", i), "no route is attached to listener %s: requests get 404", l.Name)
 		}
 	}
@@ -95,38 +94,11 @@ func conflicts(list []metav1.Condition) bool {
 	return isTrue(list, string(gatewayv1.ListenerConditionConflicted))
 }
 
-// lintRoute leaves alone what other controllers serve.
-func (a *analysis) lintRoute(k object.Key, o *gatewayv1.HTTPRoute) {
-	if len(o.Spec.ParentRefs) == 0 {
-		a.say(k, code.Nowhere, "spec.parentRefs", "it has no parentRef")
-	}
-	for i, p := range o.Spec.ParentRefs {
-		path := fmt.Sprintf("spec.parentRefs[%d]", i)
-		kind := object.Kind(ptr.Deref(p.Kind, "Gateway"))
-		if group := ptr.Deref(p.Group, gatewayv1.GroupName); group != gatewayv1.GroupName || kind != object.Gateway && kind != object.ListenerSet {
-			a.say(k, code.Nowhere, path, "a parent of kind %s of group %q is none of Aether's", kind, group)
-			continue
-		}
-		to := key.In(k.Namespace, p.Namespace, p.Name).Object(kind)
-		if a.sees(kind) && !a.there(to) {
-			a.sayAs(k, code.Nowhere, code.Error, path, "%s does not exist", to)
-		}
-	}
-	for i := range o.Spec.Rules {
-		list := o.Spec.Rules[i].BackendRefs
-		if len(list) > 0 && !slices.ContainsFunc(list, func(b gatewayv1.HTTPBackendRef) bool { return ptr.Deref(b.Weight, 1) > 0 }) {
-			a.say(k, code.NoWeight, fmt.Sprintf("spec.rules[%d].backendRefs", i), "every backend has weight 0: requests get 500")
-		}
-	}
-}
-
 // lintGrant asks for each reference across namespaces whether the grant allows it.
 func (a *analysis) lintGrant(k object.Key, o *gatewayv1.ReferenceGrant) {
-	if !a.sees(object.Gateway, object.ListenerSet, object.HTTPRoute) {
-		return
-	}
 	for _, f := range o.Spec.From {
-		if f.Group != gatewayv1.GroupName || f.Kind != "Gateway" && f.Kind != "ListenerSet" && f.Kind != "HTTPRoute" {
+		from := object.Kind(f.Kind)
+		if f.Group != gatewayv1.GroupName || from != object.Gateway && from != object.ListenerSet && !isRoute(from) || !a.sees(from) {
 			return // who refers is not Aether's to read
 		}
 	}

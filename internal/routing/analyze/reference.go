@@ -10,6 +10,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 )
 
 const meshConfigName = configv1.MeshConfigName
@@ -41,9 +42,8 @@ func (a *analysis) references() []reference {
 			w.gateway(o)
 		case *gatewayv1.ListenerSet:
 			w.set(o)
-		case *gatewayv1.HTTPRoute:
-			w.route(o)
-		case *gatewayv1.BackendTLSPolicy:
+		default:
+			w.route(a.routes[k])
 			w.policy(o)
 		}
 		out = append(out, w.found...)
@@ -147,48 +147,22 @@ func (w *walk) set(o *gatewayv1.ListenerSet) {
 	}
 }
 
-func (w *walk) route(o *gatewayv1.HTTPRoute) {
-	for i, p := range o.Spec.ParentRefs {
+func (w *walk) route(r routeInfo) {
+	for i, p := range r.Parents {
 		w.to(fmt.Sprintf("spec.parentRefs[%d]", i), string(ptr.Deref(p.Group, gatewayv1.GroupName)), string(ptr.Deref(p.Kind, "Gateway")), string(ptr.Deref(p.Namespace, "")), string(p.Name)).Parent = true
 	}
-	for _, b := range backends(o) {
-		w.to(b.Path, string(ptr.Deref(b.Ref.Group, "")), string(ptr.Deref(b.Ref.Kind, "Service")), string(ptr.Deref(b.Ref.Namespace, "")), string(b.Ref.Name)).Port = ptr.Deref(b.Ref.Port, 0)
+	for _, b := range r.Backends {
+		w.to(b.Path, string(ptr.Deref(b.To.Group, "")), string(ptr.Deref(b.To.Kind, "Service")), string(ptr.Deref(b.To.Namespace, "")), string(b.To.Name)).Port = ptr.Deref(b.To.Port, 0)
 	}
 }
 
-// backend is one reference of a route to where requests go.
-type backend struct {
-	Path string
-	Ref  gatewayv1.BackendObjectReference
-}
-
-func backends(o *gatewayv1.HTTPRoute) []backend {
-	var out []backend
-	mirrors := func(path string, list []gatewayv1.HTTPRouteFilter) {
-		for i, f := range list {
-			if f.RequestMirror != nil {
-				out = append(out, backend{fmt.Sprintf("%s.filters[%d].requestMirror.backendRef", path, i), f.RequestMirror.BackendRef})
-			}
+func (w *walk) policy(o object.Object) {
+	for _, kind := range routing.PolicyKinds() {
+		if kind.Kind != w.from.Kind {
+			continue
 		}
-	}
-	for i := range o.Spec.Rules {
-		at := fmt.Sprintf("spec.rules[%d]", i)
-		mirrors(at, o.Spec.Rules[i].Filters)
-		for j := range o.Spec.Rules[i].BackendRefs {
-			b := &o.Spec.Rules[i].BackendRefs[j]
-			path := fmt.Sprintf("%s.backendRefs[%d]", at, j)
-			out = append(out, backend{path, b.BackendObjectReference})
-			mirrors(path, b.Filters)
+		for _, ref := range kind.References(o) {
+			w.to(ref.Path, string(ref.To.Group), string(ref.To.Kind), "", string(ref.To.Name))
 		}
-	}
-	return out
-}
-
-func (w *walk) policy(o *gatewayv1.BackendTLSPolicy) {
-	for i, t := range o.Spec.TargetRefs {
-		w.to(fmt.Sprintf("spec.targetRefs[%d]", i), string(t.Group), string(t.Kind), "", string(t.Name))
-	}
-	for i, ref := range o.Spec.Validation.CACertificateRefs {
-		w.to(fmt.Sprintf("spec.validation.caCertificateRefs[%d]", i), string(ref.Group), string(ref.Kind), "", string(ref.Name))
 	}
 }

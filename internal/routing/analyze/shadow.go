@@ -9,15 +9,12 @@ import (
 
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	"google.golang.org/protobuf/proto"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/analyze/code"
-	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/httprule"
-	"aether.io/aether/internal/routing/key"
 )
 
 // shadow is a match that gets no request because of an equal one that is tried first.
@@ -68,7 +65,7 @@ func note[K comparable](in map[K]map[string]bool, k K, host string) {
 	in[k][host] = true
 }
 
-func (a *analysis) tellShadow(m, by httprule.Match, at map[string]bool) {
+func (a *analysis) tellShadow(m, by match, at map[string]bool) {
 	hosts := slices.Sorted(maps.Keys(at))
 	if more := len(hosts) - mostHosts; more > 0 {
 		hosts = append(hosts[:mostHosts], fmt.Sprintf("%d more", more))
@@ -83,34 +80,18 @@ func (a *analysis) tellShadow(m, by httprule.Match, at map[string]bool) {
 	default:
 		why = "which is first by name; of those that are applied the older one would be"
 	}
-	a.say(m.From.Object(object.HTTPRoute), code.Shadowed, matchPath(m), "gets no request for %s: %s of HTTPRoute/%s matches the same, %s",
-		strings.Join(hosts, ", "), matchPath(by), by.From, why)
+	a.say(m.owner, code.Shadowed, matchPath(m), "gets no request for %s: %s of %s matches the same, %s",
+		strings.Join(hosts, ", "), matchPath(by), by.owner, why)
 }
 
 // matchPath is the path of a match. A rule that has none was given one when it was read.
-func matchPath(m httprule.Match) string {
+func matchPath(m match) string {
 	return fmt.Sprintf("spec.rules[%d].matches[%d]", m.Rule, m.Index)
-}
-
-// matches is every match of the routes, by its name.
-func (a *analysis) matches() map[string]httprule.Match {
-	good := func(*gatewayv1.BackendRef) (key.Service, condition.Problem) {
-		return key.Service{}, condition.Problem{}
-	}
-	out := map[string]httprule.Match{}
-	for _, o := range a.objects {
-		if r, is := o.(*gatewayv1.HTTPRoute); is {
-			for _, m := range httprule.Compile(r, good).Matches {
-				out[m.Name] = m
-			}
-		}
-	}
-	return out
 }
 
 // shadowed is the matches of a virtual host that equal an earlier one of it, and the names of
 // those that do not.
-func shadowed(v *routev3.VirtualHost, matches map[string]httprule.Match) (out []shadow, free []string) {
+func shadowed(v *routev3.VirtualHost, matches map[string]match) (out []shadow, free []string) {
 	first, seen := map[string]string{}, map[string]bool{}
 	for _, r := range v.GetRoutes() {
 		// A match may be several routes, whose names begin with its own.
@@ -137,7 +118,7 @@ func shadowed(v *routev3.VirtualHost, matches map[string]httprule.Match) (out []
 }
 
 // asked is what a match asks of a request, the same for all that ask the same.
-func asked(m httprule.Match) string {
+func asked(m match) string {
 	path := m.Path
 	if path.Kind == envoy.PathPrefix { // a slash at its end does not matter
 		path.Value = strings.TrimRight(path.Value, "/")
@@ -146,4 +127,21 @@ func asked(m httprule.Match) string {
 	slices.SortFunc(headers, func(x, y envoy.HeaderMatch) int { return strings.Compare(x.Name, y.Name) })
 	slices.SortFunc(query, func(x, y envoy.QueryMatch) int { return strings.Compare(x.Name, y.Name) })
 	return fmt.Sprintf("%d %q %q %#v %#v", path.Kind, path.Value, m.Method, headers, query)
+}
+
+// match is a compiled match and the route that owns it.
+type match struct {
+	httprule.Match
+	owner object.Key
+}
+
+// matches returns the matches of all routes by Envoy route name.
+func (a *analysis) matches() map[string]match {
+	out := map[string]match{}
+	for k, r := range a.routes {
+		for _, m := range r.Rules.Matches {
+			out[m.Name] = match{m, k}
+		}
+	}
+	return out
 }

@@ -4,15 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze/code"
-	"aether.io/aether/internal/routing/report"
 )
 
 // translate tells what a status says that is not as it should be.
@@ -39,7 +36,7 @@ func (a *analysis) translate(s routing.Status) {
 			}
 		}
 	case *gatewayv1.RouteStatus:
-		a.parents(k, v)
+		a.routeStatus(k, v)
 	case *gatewayv1.PolicyStatus:
 		if len(v.Ancestors) > 0 { // each says the same
 			a.policy(k, v.Ancestors[0].Conditions)
@@ -144,80 +141,6 @@ func (a *analysis) mentioned(k object.Key, below, message, other string) string 
 	return other
 }
 
-// parents tells what is wrong with a route at each of its parents, and once what is with it
-// whoever they are.
-func (a *analysis) parents(k object.Key, v *gatewayv1.RouteStatus) {
-	route, is := a.objects[k].(*gatewayv1.HTTPRoute)
-	if !is {
-		return
-	}
-	told := map[string]bool{} // conditions that are the same for every parent
-	for i := range v.Parents {
-		p := &v.Parents[i]
-		at := "spec.parentRefs"
-		for n := range route.Spec.ParentRefs {
-			if equality.Semantic.DeepEqual(route.Spec.ParentRefs[n], p.ParentRef) {
-				at = fmt.Sprintf("spec.parentRefs[%d]", n)
-			}
-		}
-		for _, c := range p.Conditions {
-			a.ofRoute(k, route, p, at, c, told)
-		}
-	}
-}
-
-// ofRoute tells one condition of a route at a parent.
-func (a *analysis) ofRoute(k object.Key, route *gatewayv1.HTTPRoute, p *gatewayv1.RouteParentStatus, at string, c metav1.Condition, told map[string]bool) {
-	kind := gatewayv1.RouteConditionType(c.Type)
-	ofParent := kind == gatewayv1.RouteConditionAccepted && c.Reason != string(gatewayv1.RouteReasonUnsupportedValue) && c.Reason != string(gatewayv1.RouteReasonIncompatibleFilters)
-	if !ofParent {
-		if told[c.Type] {
-			return
-		}
-		told[c.Type] = true
-	}
-	switch {
-	case ofParent && c.Status == metav1.ConditionTrue:
-		if _, notes, has := strings.Cut(c.Message, "; "); has {
-			a.say(k, code.Isolated, at, "%s", notes)
-		}
-	case ofParent:
-		if c.Reason == string(gatewayv1.RouteReasonNotAllowedByListeners) && a.labelsUnknown(k, p) {
-			a.sayAs(k, "AET2002", code.Info, at, "%s, unless its labels are what a listener selects: the namespace is not among what is analyzed", c.Message)
-			return
-		}
-		a.condition(k, at, c)
-	case c.Reason == string(report.ReasonNoWeight): // which is found for each rule by itself
-	case !good(c) && (kind == gatewayv1.RouteConditionResolvedRefs || kind == report.RouteEndpoints):
-		if !a.ofBackends(k, route, c.Type) {
-			a.condition(k, "spec.rules", c)
-		}
-	case !good(c):
-		if !a.ofRules(k, route) {
-			a.condition(k, "spec.rules", c)
-		}
-	}
-}
-
-// labelsUnknown reports whether a listener of the parent would look at labels of the route's
-// namespace, which are not given.
-func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) bool {
-	if a.c.Complete || a.written[object.Key{Kind: object.Namespace, Name: k.Namespace}] != nil {
-		return false
-	}
-	of := object.Key{Kind: object.Gateway, Namespace: string(ptr.Deref(p.ParentRef.Namespace, gatewayv1.Namespace(k.Namespace))), Name: string(p.ParentRef.Name)}
-	gw, is := a.objects[of].(*gatewayv1.Gateway)
-	if !is {
-		return false
-	}
-	for _, l := range gw.Spec.Listeners {
-		if r := l.AllowedRoutes; r != nil && r.Namespaces != nil && ptr.Deref(r.Namespaces.From, "") == gatewayv1.NamespacesFromSelector {
-			return true
-		}
-	}
-	return false
-}
-
 func (a *analysis) policy(k object.Key, list []metav1.Condition) {
 	for _, c := range list {
 		path := "spec.validation"
@@ -236,7 +159,11 @@ func (a *analysis) condition(k object.Key, path string, c metav1.Condition) bool
 	if good(c) {
 		return false
 	}
-	as, known := code.Of(a.codes, code.Condition{Kind: k.Kind, Type: c.Type, Reason: c.Reason})
+	kind := k.Kind
+	if isRoute(kind) { // all route kinds share the codes of HTTPRoute
+		kind = object.HTTPRoute
+	}
+	as, known := code.Of(a.codes, code.Condition{Kind: kind, Type: c.Type, Reason: c.Reason})
 	if !known {
 		a.say(k, code.Uncoded, path, "%s=%s %s: %s", c.Type, c.Status, c.Reason, c.Message)
 		return true

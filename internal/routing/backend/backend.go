@@ -64,3 +64,9 @@ func (p Port) By(k key.Service, policy key.Name, invalid condition.Problem) Port
 	p.Policy = policy
 	return p
 }
+
+// Ref is a reference from a route to a backend.
+type Ref struct {
+	Path string // field path within the route
+	To   gatewayv1.BackendObjectReference
+}

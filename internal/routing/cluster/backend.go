@@ -2,11 +2,10 @@ package cluster
 
 import (
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/backendtls"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -23,26 +22,10 @@ func (t *Clusters) computePort(c *incremental.Cell, k key.Service) backend.Port 
 // concerns the cluster, not routes.
 func (t *Clusters) computeBackend(c *incremental.Cell, k key.Service) backend.Port {
 	port := t.port.Get(c, k)
-	by := t.policyOf(c, k.Service, port.Name)
+	by := t.policies.For(c, backendtls.Target{Service: k.Service, Port: port.Name})
 	var invalid condition.Problem
 	if by != (key.Name{}) {
-		invalid = t.policy.Get(c, by).Invalid
+		invalid = t.policies.Get(c, by).Invalid
 	}
 	return port.By(k, by, invalid)
-}
-
-// Resolve finds what a backendRef of a route in that namespace means. Whether
-// that can be a backend is not looked at.
-func (t *Clusters) Resolve(c *incremental.Cell, namespace string, ref *gatewayv1.BackendRef) (key.Service, condition.Problem) {
-	n := key.In(namespace, ref.Namespace, ref.Name)
-	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Service")
-	switch {
-	case group != "" || kind != "Service":
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "backendRef %s: %s of group %q is not supported, want Service", n, kind, group)
-	case !t.entries.Granted(c, object.HTTPRoute, namespace, object.Service, n):
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows it", n, n.Namespace)
-	case ref.Port == nil:
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "backendRef %s: a Service needs a port", n)
-	}
-	return key.Service{Service: n, Port: uint32(*ref.Port)}, condition.Problem{}
 }

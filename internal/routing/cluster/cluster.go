@@ -21,52 +21,28 @@ import (
 type Clusters struct {
 	entries     *store.Entries
 	credentials *credential.Credentials
-	trustFile   string
+	policies    *backendtls.Policies
 
-	slices   incremental.Group[key.Name, string, *discoveryv1.EndpointSlice] // by Service
-	policies incremental.Group[backendtls.Target, key.Name, int64]           // who wants it, and its age
+	slices incremental.Group[key.Name, string, *discoveryv1.EndpointSlice] // by Service
 
-	policy    *incremental.Formula[key.Name, backendtls.Policy]
 	footprint *incremental.Formula[key.Name, int64] // of a policy
 	chain     *incremental.Formula[key.Name, int64] // of a Secret
-	secured   *incremental.Formula[backendtls.Target, key.Name]
-	target    *incremental.Formula[backendtls.Target, backendtls.Attachment]
 	port      *incremental.Formula[key.Service, backend.Port]
 	backend   *incremental.Formula[key.Service, backend.Port]
 	cluster   *incremental.Formula[key.Service, Cluster]
 }
 
 // New adds the formulas of clusters to a sheet, above those of entries and credentials.
-// trustFile is the system's authorities beside each proxy; empty: there are none.
-func New(s *incremental.Sheet, entries *store.Entries, credentials *credential.Credentials, trustFile string) *Clusters {
-	t := &Clusters{entries: entries, credentials: credentials, trustFile: trustFile}
+func New(s *incremental.Sheet, entries *store.Entries, credentials *credential.Credentials, policies *backendtls.Policies) *Clusters {
+	t := &Clusters{entries: entries, credentials: credentials, policies: policies}
 	slice := incremental.NewFormula(s, t.computeSlice)
-	t.policy = incremental.NewFormula(s, t.computePolicy)
 	t.footprint = incremental.NewFormula(s, t.computeFootprint)
 	t.chain = incremental.NewFormula(s, t.computeChain)
-	t.secured = incremental.NewFormula(s, t.computeSecured)
-	t.target = incremental.NewFormula(s, t.computeTarget)
 	t.port = incremental.NewFormula(s, t.computePort)
 	t.backend = incremental.NewFormula(s, t.computeBackend)
 	t.cluster = incremental.NewFormula(s, t.computeCluster)
 	entries.Root(object.EndpointSlice, slice)
-	entries.Root(object.BackendTLSPolicy, t.policy)
 	return t
-}
-
-// Policy is a BackendTLSPolicy, whether anything is spoken to by it or not.
-func (t *Clusters) Policy(c *incremental.Cell, n key.Name) backendtls.Policy {
-	return t.policy.Get(c, n)
-}
-
-// Holder is the policy that has the target, of several that want it.
-func (t *Clusters) Holder(c *incremental.Cell, k backendtls.Target) key.Name {
-	return t.secured.Get(c, k)
-}
-
-// Target is what a policy's target is in its Service.
-func (t *Clusters) Target(c *incremental.Cell, k backendtls.Target) backendtls.Attachment {
-	return t.target.Get(c, k)
 }
 
 // Port is a Service's port, apart from how a policy says that it is spoken to.
@@ -86,7 +62,7 @@ func (t *Clusters) Resources(c *incremental.Cell, k key.Service) []*resource.Res
 	of := t.cluster.Get(c, k)
 	list := []*resource.Resource{of.Cluster, of.Endpoints}
 	if of.Policy != (key.Name{}) {
-		list = append(list, t.policy.Get(c, of.Policy).Trust)
+		list = append(list, t.policies.Get(c, of.Policy).Trust)
 	}
 	if of.Certificate != (key.Name{}) {
 		list = append(list, t.credentials.Secret(c, of.Certificate).Resource)
@@ -104,15 +80,18 @@ type Cluster struct {
 }
 
 func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
-	port := t.backend.Get(c, k.Anonymous())
+	port := t.backend.Get(c, k.Base())
 	if !port.Invalid.IsZero() {
 		return Cluster{}
 	}
 	service := k.Service.Object(object.Service)
 	m := envoy.Cluster{Name: k.Cluster(), Protocol: port.Protocol, Origin: []object.Key{service}}
+	if k.HTTP2 {
+		m.Protocol = envoy.HTTP2
+	}
 	var out Cluster
 	if port.Policy != (key.Name{}) {
-		by := t.policy.Get(c, port.Policy)
+		by := t.policies.Get(c, port.Policy)
 		m.TLS = &by.TLS
 		m.Origin = append(m.Origin, port.Policy.Object(object.BackendTLSPolicy))
 		if by.Trust != nil {

@@ -10,7 +10,7 @@ import (
 // without its endpoints.
 func (t *Clusters) Footprint(c *incremental.Cell, k key.Service) int64 {
 	size := int64(footprint.Cluster)
-	if by := t.backend.Get(c, k.Anonymous()).Policy; by != (key.Name{}) {
+	if by := t.backend.Get(c, k.Base()).Policy; by != (key.Name{}) {
 		size += t.footprint.Get(c, by)
 	}
 	if shown := t.credentials.Identity(c, k.Client).Secret; shown != (key.Name{}) {
@@ -31,7 +31,7 @@ func (t *Clusters) computeChain(c *incremental.Cell, n key.Name) int64 {
 // computeFootprint is what each cluster of a policy takes for its TLS. It stands between the
 // policy and routes, which the rest of it does not concern.
 func (t *Clusters) computeFootprint(c *incremental.Cell, n key.Name) int64 {
-	switch p := t.policy.Get(c, n); {
+	switch p := t.policies.Get(c, n); {
 	case p.Trust != nil:
 		return footprint.TLS + footprint.Authorities(len(p.Trust.Payload))
 	case p.TLS.TrustFile != "":

@@ -7,10 +7,17 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/key"
 )
+
+// Route holds the fields of a route that attachment depends on.
+type Route struct {
+	object.Key
+	Hostnames []gatewayv1.Hostname
+}
 
 // Attachment is what comes of one parentRef of a route.
 type Attachment struct {
@@ -25,7 +32,7 @@ type Attachment struct {
 // gives a namespace's labels and is called only if a selector asks for them; holder is
 // the ID of the section that requests for a host of a port reach, the most specific one:
 // a route of any other never sees them (listener isolation). It is empty if they reach none.
-func Attach(sections []Section, parent key.Parent, r *gatewayv1.HTTPRoute, ref *gatewayv1.ParentReference, labelsOf func(string) labels.Set, holder func(key.Port, string) string) Attachment {
+func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.ParentReference, labelsOf func(string) labels.Set, holder func(key.Port, string) string) Attachment {
 	var a Attachment
 	var lost []key.Host
 	selected, allowed := false, false
@@ -35,11 +42,11 @@ func Attach(sections []Section, parent key.Parent, r *gatewayv1.HTTPRoute, ref *
 			continue
 		}
 		selected = true
-		if len(s.Kinds) == 0 || !allows(s.From, s.Selector, parent.Namespace, r.Namespace, labelsOf) {
+		if !hasKind(s.Kinds, r.Kind) || !allows(s.From, s.Selector, parent.Namespace, r.Namespace, labelsOf) {
 			continue
 		}
 		allowed = true
-		shared := s.shared(r.Spec.Hostnames)
+		shared := s.shared(r.Hostnames)
 		if len(shared) == 0 {
 			continue
 		}
@@ -61,7 +68,7 @@ func Attach(sections []Section, parent key.Parent, r *gatewayv1.HTTPRoute, ref *
 	case !selected:
 		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingParent, "%s %s has no listener of that name and port", parent.Kind, parent.Name)
 	case !allowed:
-		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNotAllowedByListeners, "no listener allows HTTPRoutes of namespace %s", r.Namespace)
+		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNotAllowedByListeners, "no listener allows %ss of namespace %s", r.Kind, r.Namespace)
 	case len(a.Sections) == 0:
 		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingListenerHostname, "no listener's hostname matches one of the route's")
 	}

@@ -9,8 +9,9 @@ import (
 
 // Site is where Gateways are reached, or one of them.
 type Site struct {
-	PublishAddresses []string // IPs or host names of a shared Gateway, if nothing maps its ports
-	PortOffset       uint32   // added to a section's port to get the bound one, if nothing maps it
+	RouteKinds       RouteKinds // the route kinds that the installation serves
+	PublishAddresses []string   // IPs or host names of a shared Gateway, if nothing maps its ports
+	PortOffset       uint32     // added to a section's port to get the bound one, if nothing maps it
 	// Mapped says that a Service in front maps the ports to internal ones: a port that it does
 	// not map cannot be bound yet.
 	Mapped bool

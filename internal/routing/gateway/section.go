@@ -93,7 +93,7 @@ func readSection(gw, set key.Name, l *gatewayv1.Listener, site Site) Section {
 	if a := l.AllowedRoutes; a != nil && a.Namespaces != nil && a.Namespaces.From != nil {
 		s.From, s.Selector = *a.Namespaces.From, a.Namespaces.Selector
 	}
-	s.Kinds, s.BadKinds = supportedKinds(l)
+	s.Kinds, s.BadKinds = site.RouteKinds.supported(l)
 	return s
 }
 
@@ -127,26 +127,4 @@ func badSelector(l *gatewayv1.Listener) error {
 	}
 	_, err := metav1.LabelSelectorAsSelector(l.AllowedRoutes.Namespaces.Selector)
 	return err
-}
-
-// supportedKinds is the route kinds that may attach, and what of those asked for may not.
-func supportedKinds(l *gatewayv1.Listener) ([]gatewayv1.RouteGroupKind, condition.Problem) {
-	kinds := []gatewayv1.RouteGroupKind{} // never nil: the field is written even if empty
-	if l.Protocol != gatewayv1.HTTPProtocolType && l.Protocol != gatewayv1.HTTPSProtocolType {
-		return kinds, condition.Problem{}
-	}
-	route := gatewayv1.RouteGroupKind{Group: ptr.To(gatewayv1.Group(gatewayv1.GroupName)), Kind: "HTTPRoute"}
-	if l.AllowedRoutes == nil || len(l.AllowedRoutes.Kinds) == 0 {
-		return append(kinds, route), condition.Problem{}
-	}
-	var bad condition.Problem
-	for _, k := range l.AllowedRoutes.Kinds {
-		switch {
-		case k.Kind != route.Kind || ptr.Deref(k.Group, *route.Group) != *route.Group:
-			bad = bad.And(condition.Problemf(gatewayv1.ListenerReasonInvalidRouteKinds, "routes of kind %s of group %q are not supported on a listener of protocol %s", k.Kind, ptr.Deref(k.Group, *route.Group), l.Protocol))
-		case len(kinds) == 0:
-			kinds = append(kinds, route)
-		}
-	}
-	return kinds, bad
 }

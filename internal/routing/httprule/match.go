@@ -1,6 +1,7 @@
 package httprule
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,72 +10,41 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/condition"
 )
 
-// compileMatches reads the matches of the rule of that name, and says what of them is
-// not understood or not taken by Envoy. Such a match is left out: what it would match
-// is not known, so nothing can be put in its place.
-func compileMatches(r *gatewayv1.HTTPRouteRule, rule string) (list []Match, invalid condition.Problem) {
-	matches := r.Matches
-	if len(matches) == 0 {
-		matches = []gatewayv1.HTTPRouteMatch{{}}
-	}
-	for i := range matches {
-		m, why := compileMatch(&matches[i])
-		m.Name = fmt.Sprintf("%s/%d", rule, i)
-		if why == "" {
-			if err := m.Validate(); err != nil {
-				why = err.Error()
-			}
-		}
-		if why != "" {
-			invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "match %d: %s", i, why)
-			continue
-		}
-		list = append(list, Match{Route: m, Index: i})
-	}
-	return list, invalid
+// Matcher holds the conditions of one match. A request must satisfy all of them.
+type Matcher struct {
+	Path    envoy.PathMatch
+	Method  string
+	Headers []envoy.HeaderMatch
+	Query   []envoy.QueryMatch
+	Rank    Rank
+	Err     error // set if the match is invalid
 }
 
-func compileMatch(m *gatewayv1.HTTPRouteMatch) (envoy.Route, string) {
-	r := envoy.Route{Path: envoy.PathMatch{Value: "/"}, Method: string(ptr.Deref(m.Method, ""))}
-	if p := m.Path; p != nil {
-		if p.Value != nil {
-			r.Path.Value = *p.Value
-		}
-		switch ptr.Deref(p.Type, "") {
-		case "", gatewayv1.PathMatchPathPrefix:
-		case gatewayv1.PathMatchExact:
-			r.Path.Kind = envoy.PathExact
-		case gatewayv1.PathMatchRegularExpression:
-			r.Path.Kind = envoy.PathRegex
-		default:
-			return r, fmt.Sprintf("path type %s is unknown", *p.Type)
-		}
-		if r.Path.Kind != envoy.PathRegex {
-			r.Path.Value = route.NormalPath(r.Path.Value)
-		}
+// AddHeader adds a header condition, or sets Err if its type is unknown. Header names are
+// case-insensitive, and only the first condition for a name applies.
+func (m *Matcher) AddHeader(matchType *gatewayv1.HeaderMatchType, name, value string) {
+	t := ptr.Deref(matchType, gatewayv1.HeaderMatchExact)
+	h := envoy.HeaderMatch{Name: strings.ToLower(name), Value: value, Regex: t == gatewayv1.HeaderMatchRegularExpression}
+	switch {
+	case !h.Regex && t != gatewayv1.HeaderMatchExact:
+		m.Err = fmt.Errorf("header match type %s is unknown", t)
+	case !slices.ContainsFunc(m.Headers, func(o envoy.HeaderMatch) bool { return o.Name == h.Name }):
+		m.Headers = append(m.Headers, h)
 	}
-	for _, h := range m.Headers {
-		header := envoy.HeaderMatch{Name: strings.ToLower(string(h.Name)), Value: h.Value, Regex: ptr.Deref(h.Type, "") == gatewayv1.HeaderMatchRegularExpression}
-		if h.Type != nil && !header.Regex && *h.Type != gatewayv1.HeaderMatchExact {
-			return r, fmt.Sprintf("header match type %s is unknown", *h.Type)
+}
+
+// compileMatches returns the valid matches of the named rule and the problem of the last invalid one.
+func compileMatches(matchers []Matcher, rule string) (list []Match, invalid condition.Problem) {
+	for i, m := range matchers {
+		r := envoy.Route{Name: fmt.Sprintf("%s/%d", rule, i), Path: m.Path, Method: m.Method, Headers: m.Headers, Query: m.Query}
+		if err := cmp.Or(m.Err, r.Validate()); err != nil {
+			invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "match %d: %v", i, err)
+			continue
 		}
-		// Of equivalent names only the first counts.
-		if !slices.ContainsFunc(r.Headers, func(o envoy.HeaderMatch) bool { return o.Name == header.Name }) {
-			r.Headers = append(r.Headers, header)
-		}
+		list = append(list, Match{Route: r, Rank: m.Rank, Index: i})
 	}
-	for _, q := range m.QueryParams {
-		query := envoy.QueryMatch{Name: string(q.Name), Value: q.Value, Regex: ptr.Deref(q.Type, "") == gatewayv1.QueryParamMatchRegularExpression}
-		if q.Type != nil && !query.Regex && *q.Type != gatewayv1.QueryParamMatchExact {
-			return r, fmt.Sprintf("query parameter match type %s is unknown", *q.Type)
-		}
-		if !slices.ContainsFunc(r.Query, func(o envoy.QueryMatch) bool { return o.Name == query.Name }) {
-			r.Query = append(r.Query, query)
-		}
-	}
-	return r, ""
+	return list, invalid
 }

@@ -2,63 +2,36 @@ package httprule
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/routing/key"
 )
 
-// Match is one match of one rule, with what decides its place among all the matches of
-// a host.
+// Rank is the specificity of a match, as its route kind defines it. Ranks are compared element by
+// element, and the higher rank takes precedence.
+type Rank [5]int
+
+// Match is one compiled match of a rule, with the values that determine its precedence.
 type Match struct {
 	envoy.Route
-	Created     int64    // of the HTTPRoute, Unix seconds
-	From        key.Name // the HTTPRoute
-	Hostnames   []string // of the HTTPRoute, in lower case; none: any that its listeners have
+	Rank        Rank
+	Created     int64    // creation time of the route, in Unix seconds
+	From        key.Name // the route
+	Hostnames   []string // of the route, in lower case; empty if it inherits them from its listeners
 	Rule, Index int
-	Footprint   int64 // of Envoy's memory, in bytes, in each host; an estimate
+	Footprint   int64 // estimated Envoy memory per virtual host, in bytes
 }
 
-// Compare is the order in which matches are tried whose routes name the host equally, by
-// the specification's text (HTTPRouteRule.matches): exact paths, then the longest prefix, a method, most headers,
-// most query parameters, the oldest route, "{namespace}/{name}", the first rule, the
-// first match. The text leaves the place of regular expressions open: here they come
-// after exact paths and before prefixes, the longest pattern first, so that a catch-all
-// prefix does not hide them.
+// Compare orders matches whose routes have equally specific hostnames, as the Gateway API
+// requires: by rank, route age, "{namespace}/{name}", rule index and match index.
 func (m Match) Compare(o Match) int {
 	return cmp.Or(
-		cmp.Compare(pathClass(m.Path.Kind), pathClass(o.Path.Kind)),
-		-cmp.Compare(pathLength(m.Path), pathLength(o.Path)),
-		-cmp.Compare(min(len(m.Method), 1), min(len(o.Method), 1)),
-		-cmp.Compare(len(m.Headers), len(o.Headers)),
-		-cmp.Compare(len(m.Query), len(o.Query)),
+		slices.Compare(o.Rank[:], m.Rank[:]),
 		cmp.Compare(m.Created, o.Created),
-		strings.Compare(m.From.String(), o.From.String()), // not as Names compare: "a-b/" is before "a/"
+		strings.Compare(m.From.String(), o.From.String()), // unlike Name.Compare, "a-b/" sorts before "a/"
 		cmp.Compare(m.Rule, o.Rule),
 		cmp.Compare(m.Index, o.Index),
 	)
-}
-
-func pathClass(k envoy.PathKind) int {
-	switch k {
-	case envoy.PathExact:
-		return 0
-	case envoy.PathRegex:
-		return 1
-	case envoy.PathPrefix:
-	}
-	return 2
-}
-
-// pathLength is the number of characters that count. Exact paths do not overlap, and a
-// prefix's trailing slash does not matter.
-func pathLength(p envoy.PathMatch) int {
-	switch p.Kind {
-	case envoy.PathRegex:
-		return len(p.Value)
-	case envoy.PathPrefix:
-		return len(strings.TrimRight(p.Value, "/"))
-	case envoy.PathExact:
-	}
-	return 0
 }

@@ -1,113 +1,91 @@
-// Package httprule compiles the rules of an HTTPRoute into routes of Envoy's model, and
-// orders the matches of many. It finds no object itself: backends are resolved by a
-// function that its caller gives. What it cannot serve it names.
+// Package httprule compiles the rules of HTTP-based route kinds into Envoy routes. A route kind
+// converts its API type to a [Route]; this package handles filters, backends, timeouts and invalid
+// rules. It reads no other objects: the caller supplies a [Resolver].
 package httprule
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/key"
 )
 
-// Set is an HTTPRoute's rules, whoever its parents are.
-type Set struct {
-	Matches  []Match // in the order of rules and matches
-	Backends []key.Service
-	Asked    []key.Service       // those of Backends that are sent something: their weight is not 0
-	Refs     condition.Problem   // the references that are not good; the reason is the first's
-	Idle     []string            // the rules that are served and of whose backends all have weight 0
-	Invalid  []condition.Problem // what cannot be served, one a rule
-	rules    int
-	answered bool // some match of a rule that cannot be served answers 500
-	unread   bool // some match is not understood, and left out
+// Route is the input of [Compile].
+type Route struct {
+	Object    metav1.Object
+	Protocol  Protocol
+	Hostnames []gatewayv1.Hostname
+	Rules     []Rule
 }
 
-// Rejected reports whether no rule can be served.
-func (s Set) Rejected() bool { return s.rules > 0 && len(s.Invalid) == s.rules }
-
-// Complaint names the rules that cannot be served, why, and what comes of it; the reason is
-// that of the first. It is zero if there are none.
-func (s Set) Complaint() condition.Problem {
-	if len(s.Invalid) == 0 {
-		return condition.Problem{}
-	}
-	var list []string
-	for _, p := range s.Invalid {
-		list = append(list, p.Message)
-	}
-	return condition.Problem{Reason: s.Invalid[0].Reason, Message: strings.Join(list, ", ") + ": " + s.consequence()}
+// Rule is one rule of a route. It uses the HTTPRoute types for filters and backends, because the
+// other kinds offer a subset of them.
+type Rule struct {
+	Name        *gatewayv1.SectionName
+	Matchers    []Matcher // at least one
+	Filters     []gatewayv1.HTTPRouteFilter
+	BackendRefs []gatewayv1.HTTPBackendRef
+	Timeouts    *gatewayv1.HTTPRouteTimeouts
+	Unsupported string // the name of an unsupported field that the rule sets, or ""
 }
 
-// consequence is what becomes of the requests that rules which cannot be served are about.
-func (s Set) consequence() string {
-	const match = "requests that match get 500"
-	const unread = "what is not understood matches nothing, its requests go where the next match sends them, or get 404"
-	switch {
-	case !s.unread:
-		return match
-	case !s.answered:
-		return unread
-	}
-	return match + "; " + unread
-}
+// Resolver returns the cluster for a backendRef, or the reason why the reference is invalid. The
+// protocol is the minimum HTTP version that the cluster must use.
+type Resolver func(*gatewayv1.BackendRef, envoy.Protocol) (key.Service, condition.Problem)
 
-// Resolver finds the Service's port that a backendRef means, or says why it is no backend.
-type Resolver func(*gatewayv1.BackendRef) (key.Service, condition.Problem)
-
-// Compile reads a route's rules. A rule that cannot be served keeps its place and
-// answers 500: dropped, its requests would go to a rule that was not meant for them. Only
-// of a match that is not understood nobody can say which requests those are.
-func Compile(r *gatewayv1.HTTPRoute, resolve Resolver) Set {
-	from := key.Name{Namespace: r.Namespace, Name: r.Name}
-	set := Set{rules: len(r.Spec.Rules)}
+// Compile compiles the rules of a route. An invalid rule keeps its precedence and returns an
+// error status, so that its requests do not reach a rule that was not meant for them. An invalid
+// match is omitted, because the requests that it would select are unknown.
+func Compile(r Route, resolve Resolver) Set {
+	from := key.Name{Namespace: r.Object.GetNamespace(), Name: r.Object.GetName()}
+	set := Set{Protocol: r.Protocol, rules: len(r.Rules)}
 	var hostnames []string
-	var bad []condition.Problem
-	for _, h := range r.Spec.Hostnames {
+	for _, h := range r.Hostnames {
 		hostnames = append(hostnames, strings.ToLower(string(h)))
 	}
-	for i, name := range names(r.Spec.Rules) {
-		refs := &references{resolve: resolve}
-		matches, invalid := compileRule(&r.Spec.Rules[i], fmt.Sprintf("%s/%s", from, name), refs)
-		bad = append(bad, refs.bad...)
-		if !invalid.IsZero() {
-			invalid.Message = fmt.Sprintf("%s (%s)", name, invalid.Message)
-			set.Invalid = append(set.Invalid, invalid)
-		} else {
+	var unresolved []condition.Problem
+	for i, name := range names(r.Rules) {
+		rule, id := &r.Rules[i], RuleID{Index: i, Name: name}
+		refs := &references{resolve: resolve, protocol: r.Protocol.Upstream()}
+		matches, problem := compileRule(rule, r.Protocol.namePrefix()+from.String()+"/"+name, refs)
+		unresolved = append(unresolved, refs.bad...)
+		if problem.IsZero() {
 			set.Backends = append(set.Backends, refs.good...)
-			set.Asked = append(set.Asked, refs.asked...)
-			if weightless(r.Spec.Rules[i].BackendRefs) {
-				set.Idle = append(set.Idle, name)
+			set.Weighted = append(set.Weighted, refs.asked...)
+			if allWeightsZero(rule.BackendRefs) {
+				set.ZeroWeight = append(set.ZeroWeight, id)
 			}
-		}
-		if !invalid.IsZero() {
-			set.answered = set.answered || len(matches) > 0
-			set.unread = set.unread || len(matches) < max(len(r.Spec.Rules[i].Matches), 1)
+		} else {
+			set.Invalid = append(set.Invalid, InvalidRule{RuleID: id, Problem: problem, failing: len(matches) > 0, omitted: len(matches) < len(rule.Matchers)})
 		}
 		for _, m := range matches {
-			m.Created, m.From, m.Hostnames, m.Rule = r.CreationTimestamp.Unix(), from, hostnames, i
+			m.Created, m.From, m.Hostnames, m.Rule = r.Object.GetCreationTimestamp().Unix(), from, hostnames, i
+			m.GRPC = r.Protocol == GRPC
 			m.Footprint = m.Route.Footprint()
 			set.Matches = append(set.Matches, m)
 		}
 	}
-	set.Refs = condition.Several(bad)
+	set.Refs = condition.Several(unresolved)
 	return set
 }
 
-// weightless reports whether there are backends to which nothing is sent.
-func weightless(list []gatewayv1.HTTPBackendRef) bool {
+func allWeightsZero(list []gatewayv1.HTTPBackendRef) bool {
 	return len(list) > 0 && !slices.ContainsFunc(list, func(b gatewayv1.HTTPBackendRef) bool { return ptr.Deref(b.Weight, 1) > 0 })
 }
 
-// names is how people find rules in logs and statuses: by their names, or their numbers.
-// A name that is another rule's too, or that could be a number, does not count.
-func names(rules []gatewayv1.HTTPRouteRule) []string {
+// names returns the name of each rule for logs and status. It uses the rule's index if the name
+// is missing, repeated or numeric.
+func names(rules []Rule) []string {
 	list, seen := make([]string, len(rules)), map[string]bool{}
 	for i, r := range rules {
 		list[i] = strconv.Itoa(i)
@@ -118,14 +96,11 @@ func names(rules []gatewayv1.HTTPRouteRule) []string {
 	return list
 }
 
-// compileRule reads one rule: its matches with what is done with them, which is a 500 if
-// the rest cannot be had.
-func compileRule(r *gatewayv1.HTTPRouteRule, name string, refs *references) ([]Match, condition.Problem) {
-	matches, invalid := compileMatches(r, name)
-	target, why := compileTarget(r, refs)
-	if invalid.IsZero() {
-		invalid = why
-	}
+// compileRule returns the valid matches of a rule. If the rule is invalid, they have no backends.
+func compileRule(r *Rule, name string, refs *references) ([]Match, condition.Problem) {
+	matches, invalid := compileMatches(r.Matchers, name)
+	target, problem := compileTarget(r, refs)
+	invalid = cmp.Or(invalid, problem)
 	var served []Match
 	for _, m := range matches {
 		m.Filters, m.Backends, m.Timeout = target.Filters, target.Backends, target.Timeout
@@ -134,8 +109,29 @@ func compileRule(r *gatewayv1.HTTPRouteRule, name string, refs *references) ([]M
 		}
 		served = append(served, m)
 	}
-	if invalid.IsZero() {
-		return served, invalid
+	if !invalid.IsZero() {
+		return matches, invalid
 	}
-	return matches, invalid // which say nothing of where to go
+	return served, invalid
+}
+
+// Backends returns every backend reference of the rules, including mirrors.
+func (r Route) Backends() []backend.Ref {
+	var out []backend.Ref
+	mirrors := func(path string, list []gatewayv1.HTTPRouteFilter) {
+		for i, f := range list {
+			if f.RequestMirror != nil {
+				out = append(out, backend.Ref{Path: fmt.Sprintf("%s.filters[%d].requestMirror.backendRef", path, i), To: f.RequestMirror.BackendRef})
+			}
+		}
+	}
+	for i, rule := range r.Rules {
+		mirrors(fmt.Sprintf("spec.rules[%d]", i), rule.Filters)
+		for j, b := range rule.BackendRefs {
+			path := fmt.Sprintf("spec.rules[%d].backendRefs[%d]", i, j)
+			out = append(out, backend.Ref{Path: path, To: b.BackendObjectReference})
+			mirrors(path, b.Filters)
+		}
+	}
+	return out
 }

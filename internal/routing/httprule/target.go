@@ -16,17 +16,18 @@ import (
 
 // references is what a rule refers to, and what of it is not good.
 type references struct {
-	resolve Resolver
-	good    []key.Service
-	asked   []key.Service // those of good that are sent something: their weight is not 0
-	bad     []condition.Problem
+	resolve  Resolver
+	protocol envoy.Protocol
+	good     []key.Service
+	asked    []key.Service // those of good that are sent something: their weight is not 0
+	bad      []condition.Problem
 }
 
 func (r *references) complain(why condition.Problem) { r.bad = append(r.bad, why) }
 
 // cluster is the name of the cluster of a backendRef, empty if that is no backend.
 func (r *references) cluster(ref *gatewayv1.BackendRef) string {
-	k, why := r.resolve(ref)
+	k, why := r.resolve(ref, r.protocol)
 	if !why.IsZero() {
 		r.complain(why)
 		return ""
@@ -39,9 +40,9 @@ func (r *references) cluster(ref *gatewayv1.BackendRef) string {
 }
 
 // compileTarget reads what is done with a rule's requests, whatever they match.
-func compileTarget(r *gatewayv1.HTTPRouteRule, refs *references) (t envoy.Route, invalid condition.Problem) {
-	if why := unsupported(r); why != "" {
-		invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s", why)
+func compileTarget(r *Rule, refs *references) (t envoy.Route, invalid condition.Problem) {
+	if r.Unsupported != "" {
+		invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s is not supported", r.Unsupported)
 	}
 	own, why := compileFilters(r.Filters, refs)
 	if invalid.IsZero() {
@@ -63,18 +64,6 @@ func compileTarget(r *gatewayv1.HTTPRouteRule, refs *references) (t envoy.Route,
 		t.Rewrite = route.Rewrite{} // of a Host that was set: the request goes nowhere
 	}
 	return t, invalid
-}
-
-// unsupported names the first thing a rule asks for that is not of the standard channel,
-// whose definitions would have dropped it.
-func unsupported(r *gatewayv1.HTTPRouteRule) string {
-	switch {
-	case r.Retry != nil:
-		return "retry is not supported"
-	case r.SessionPersistence != nil:
-		return "sessionPersistence is not supported"
-	}
-	return ""
 }
 
 // compileTimeouts is the time limit of a rule. What reached a backend is not sent again,
@@ -103,7 +92,7 @@ func compileTimeouts(t *gatewayv1.HTTPRouteTimeouts) (time.Duration, condition.P
 // compileBackends resolves a rule's backendRefs. One that is not good, or has a filter
 // that is not known, keeps its share, which is answered with 500; one of weight 0 stays,
 // so that raising it needs no new cluster.
-func compileBackends(r *gatewayv1.HTTPRouteRule, own filters, refs *references) (list []envoy.WeightedBackend, invalid condition.Problem) {
+func compileBackends(r *Rule, own filters, refs *references) (list []envoy.WeightedBackend, invalid condition.Problem) {
 	for i := range r.BackendRefs {
 		ref := &r.BackendRefs[i]
 		b := envoy.WeightedBackend{Weight: 1, Cluster: refs.cluster(&ref.BackendRef)}

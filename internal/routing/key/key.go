@@ -105,22 +105,27 @@ type Service struct {
 	Service Name
 	Port    uint32
 	Client  Name // the Gateway whose certificate is shown; zero: none is
+	HTTP2   bool // use HTTP/2 although the port's appProtocol does not select it
 }
 
-// Cluster is the name of its cluster, <namespace>/<service>/<port>; for a Gateway's
-// certificate @<namespace>/<gateway> follows.
+// Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set,
+// then @<namespace>/<gateway> if a Gateway presents a client certificate.
 func (s Service) Cluster() string {
-	if s.Client != (Name{}) {
-		return fmt.Sprintf("%s/%d@%s", s.Service, s.Port, s.Client)
+	name := fmt.Sprintf("%s/%d", s.Service, s.Port)
+	if s.HTTP2 {
+		name += "/h2"
 	}
-	return fmt.Sprintf("%s/%d", s.Service, s.Port)
+	if s.Client != (Name{}) {
+		name += "@" + s.Client.String()
+	}
+	return name
 }
+
+// Base returns the Service port without connection options.
+func (s Service) Base() Service { return Service{Service: s.Service, Port: s.Port} }
 
 // Compare orders by the cluster's name.
 func (s Service) Compare(o Service) int { return cmp.Compare(s.Cluster(), o.Cluster()) }
-
-// Anonymous is the same port without a certificate.
-func (s Service) Anonymous() Service { return Service{Service: s.Service, Port: s.Port} }
 
 // Placed is a thing in one scope.
 type Placed[K comparable] struct {

@@ -13,7 +13,6 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
-	"aether.io/aether/internal/routing/key"
 )
 
 // Gateway is what is known of a Gateway of ours.
@@ -23,7 +22,7 @@ type Gateway struct {
 	Client   condition.Problem // why it cannot show backends the certificate that it is to show
 	Sections []Section         // its own, in the order of the spec
 	Sets     int               // the ListenerSets that are attached
-	Unlisted []key.Name        // BackendTLSPolicies that apply to it and have no room to say so
+	Unlisted []object.Key      // BackendTLSPolicies that apply to it and have no room to say so
 	Served   bool              // something of it can be programmed; whether it is must be observed
 }
 
@@ -102,19 +101,20 @@ func (g Gateway) standing(message string) string {
 // maxNamed is the number of objects or hosts that a message names.
 const maxNamed = 8
 
-func few(list []string) string {
+// Abbreviate joins the first few items of a list and counts the rest.
+func Abbreviate(list []string) string {
 	if left := len(list) - maxNamed; left > 0 {
 		list = append(slices.Clone(list[:maxNamed]), fmt.Sprintf("%d more", left))
 	}
 	return strings.Join(list, ", ")
 }
 
-func policies(list []key.Name) string {
+func policies(list []object.Key) string {
 	names := make([]string, 0, len(list))
 	for _, n := range list {
 		names = append(names, n.String())
 	}
-	return "BackendTLSPolicies " + few(names)
+	return "policies " + Abbreviate(names)
 }
 
 // noting adds to a message what else there is to know.

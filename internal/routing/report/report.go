@@ -9,6 +9,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/condition"
 )
 
 // Status is what is to be said of one object.
@@ -27,6 +28,14 @@ type Status struct {
 	// a MeshConfig only. Live is then what must be live for that.
 	Refused string
 	Live    []Requirement // what must be live in proxies for the parts of it to be in effect
+	Causes  []Cause       // routes only: the fields that cause failed conditions
+}
+
+// Cause attributes a failed condition to one field. A condition summarizes all of its causes.
+type Cause struct {
+	Path string // field path within the object
+	Type string // condition type
+	condition.Problem
 }
 
 // Requirement is what proxies must run for one part of a status to be in effect.

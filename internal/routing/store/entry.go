@@ -4,6 +4,8 @@
 package store
 
 import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -27,26 +29,39 @@ type Entry struct {
 type Entries struct {
 	objects incremental.Input[object.Key, Entry]
 	rooted  map[object.Key]struct{}
-	roots   map[object.Kind][]Root
+	roots   map[object.Kind][]Root[object.Key]
 	grants  incremental.Group[string, string, *gatewayv1.ReferenceGrant] // by namespace
 }
 
 // Root is a formula by name, of any value.
-type Root interface {
-	Pin(key.Name)
-	Unpin(key.Name)
+type Root[K comparable] interface {
+	Pin(K)
+	Unpin(K)
 }
+
+// byName adapts a collection that holds objects of a single kind.
+type byName struct{ root Root[key.Name] }
+
+func (r byName) Pin(k object.Key)   { r.root.Pin(key.Name{Namespace: k.Namespace, Name: k.Name}) }
+func (r byName) Unpin(k object.Key) { r.root.Unpin(key.Name{Namespace: k.Namespace, Name: k.Name}) }
 
 // New adds what reads ReferenceGrants to a sheet.
 func New(s *incremental.Sheet) *Entries {
-	e := &Entries{rooted: map[object.Key]struct{}{}, roots: map[object.Kind][]Root{}}
+	e := &Entries{rooted: map[object.Key]struct{}{}, roots: map[object.Kind][]Root[object.Key]{}}
 	e.Root(object.ReferenceGrant, incremental.NewFormula(s, e.computeGrant))
 	return e
 }
 
 // Root has formulas computed for as long as an object of that kind exists. It must be
 // called before the first Set.
-func (e *Entries) Root(kind object.Kind, list ...Root) {
+func (e *Entries) Root(kind object.Kind, list ...Root[key.Name]) {
+	for _, r := range list {
+		e.RootByKey(kind, byName{r})
+	}
+}
+
+// RootByKey is like [Entries.Root] for collections that hold objects of several kinds.
+func (e *Entries) RootByKey(kind object.Kind, list ...Root[object.Key]) {
 	e.roots[kind] = append(e.roots[kind], list...)
 }
 
@@ -56,7 +71,7 @@ func (e *Entries) Set(k object.Key, seen Entry) {
 	if _, known := e.rooted[k]; !known {
 		e.rooted[k] = struct{}{}
 		for _, f := range e.roots[k.Kind] {
-			f.Pin(key.Name{Namespace: k.Namespace, Name: k.Name})
+			f.Pin(k)
 		}
 	}
 }
@@ -67,7 +82,7 @@ func (e *Entries) Delete(k object.Key) {
 	if _, known := e.rooted[k]; known {
 		delete(e.rooted, k)
 		for _, f := range e.roots[k.Kind] {
-			f.Unpin(key.Name{Namespace: k.Namespace, Name: k.Name})
+			f.Unpin(k)
 		}
 	}
 }
@@ -93,4 +108,13 @@ func Get[T object.Object](e *Entries, c *incremental.Cell, k object.Key) (T, boo
 func (e *Entries) Refused(c *incremental.Cell, k object.Key) string {
 	seen, _ := e.objects.Get(c, k)
 	return seen.Refused
+}
+
+// NamespaceLabels returns the labels of a namespace. Without a Namespace object, it returns the
+// label that Kubernetes sets on every namespace.
+func (e *Entries) NamespaceLabels(c *incremental.Cell, namespace string) labels.Set {
+	if o, exists := Get[*corev1.Namespace](e, c, object.Key{Kind: object.Namespace, Name: namespace}); exists {
+		return o.Labels
+	}
+	return labels.Set{corev1.LabelMetadataName: namespace}
 }

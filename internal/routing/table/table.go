@@ -41,7 +41,7 @@ type Reach struct {
 // Tables is every route table.
 type Tables struct {
 	// Routes is what objects contribute to each host.
-	Routes incremental.Group[key.Host, key.Name, Contribution]
+	Routes incremental.Group[key.Host, object.Key, Contribution]
 	// Sections is the sections that share each table, which exists as long as it has one.
 	Sections incremental.Group[key.Table, string, struct{}]
 	// Elsewhere is the hosts of each table's port that other tables have, sorted, as one

@@ -113,7 +113,7 @@ func (u *Units) computeGateway(c *incremental.Cell, n key.Name) ownGateway {
 	}
 	var sets []*gatewayv1.ListenerSet
 	if gateway.AllowsAnySet(o) {
-		sets = gateway.Attached(o, u.sets.All(c, n), func(namespace string) labels.Set { return u.namespaceLabels(c, namespace) })
+		sets = gateway.Attached(o, u.sets.All(c, n), func(namespace string) labels.Set { return u.entries.NamespaceLabels(c, namespace) })
 	}
 	out := ownGateway{Gateway: gateway.Read(o, sets, parameters, invalid, site), Held: e.Held}
 	if !out.servable() {
@@ -163,9 +163,10 @@ func (u *Units) site(c *incremental.Cell, n key.Name, class string) gateway.Site
 		return infra.Read(s, n)
 	}
 	return gateway.Site{
-		Mapped: true,
-		Shared: read(u.config.ReleaseNamespace, infra.SharedName(n, class)),
-		Own:    read(n.Namespace, infra.OwnName(n, class)),
+		RouteKinds: u.config.Site.RouteKinds,
+		Mapped:     true,
+		Shared:     read(u.config.ReleaseNamespace, infra.SharedName(n, class)),
+		Own:        read(n.Namespace, infra.OwnName(n, class)),
 	}
 }
 
@@ -263,7 +264,7 @@ func (u *Units) computeParent(c *incremental.Cell, n key.Name) parent {
 		}
 		// What no route takes of a section's hosts is answered there, and never falls to
 		// a less specific section.
-		u.tables.Routes.Put(c, key.Host{Table: s.Table, Host: s.Host}, key.Name{Name: s.ID()}, table.Contribution{Origin: s.Parent().Object(s.Parent().Kind)})
+		u.tables.Routes.Put(c, key.Host{Table: s.Table, Host: s.Host}, object.Key{Name: s.ID()}, table.Contribution{Origin: s.Parent().Object(s.Parent().Kind)})
 	}
 	return out
 }

@@ -4,11 +4,11 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/route"
 	"aether.io/aether/internal/routing/store"
 )
 
@@ -29,26 +29,15 @@ func (u *Units) computeSet(c *incremental.Cell, n key.Name) key.Name {
 	return to
 }
 
-// offer is what routes find at a parent: its own sections. Those of its Gateway's other
-// objects are not in it, so that a ListenerSet that comes or goes does not reach the
-// routes of the others.
-type offer struct {
-	Ours     bool
-	Served   bool
-	Scopes   []scope.Scope // the one that counts is first
-	Gateway  key.Name
-	Sections []gateway.Section
-}
-
-func (u *Units) computeOffer(c *incremental.Cell, k key.Parent) offer {
+func (u *Units) computeOffer(c *incremental.Cell, k key.Parent) route.Parent {
 	gw := k.Name
 	if k.Kind == object.ListenerSet {
 		if gw = u.set.Get(c, k.Name); gw == (key.Name{}) {
-			return offer{}
+			return route.Parent{}
 		}
 	}
 	as := u.parent.Get(c, gw)
-	return offer{Ours: as.Ours, Served: as.Served, Scopes: as.Scopes, Gateway: gw, Sections: as.Of[k]}
+	return route.Parent{Ours: as.Ours, Served: as.Served, Scopes: as.Scopes, Gateway: gw, Sections: as.Of[k]}
 }
 
 // pattern is a hostname that a section of a port has.

@@ -7,8 +7,6 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/model/resource"
-	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -22,7 +20,7 @@ func (u *Units) reportClass(c *incremental.Cell, n key.Name) none {
 	if there && of.Ours {
 		u.say(c, report.Status{
 			Key: n.Object(object.GatewayClass), Generation: e.Generation, UID: e.UID,
-			Value: report.GatewayClass(o.Generation, of.Invalid),
+			Value: report.GatewayClass(o.Generation, of.Invalid, u.config.Features),
 		})
 	}
 	return none{}
@@ -40,7 +38,7 @@ func (u *Units) reportGateway(c *incremental.Cell, n key.Name) none {
 	known.Client = u.credentials.Identity(c, n).Problem
 	s := report.Status{Key: n.Object(object.Gateway), Generation: e.Generation, UID: e.UID}
 	known.Sets = u.joined.Len(c, n)
-	known.Unlisted = key.Sorted(u.unlisted.All(c, n), key.Name.Compare)
+	known.Unlisted = u.ancestors.Unlisted(c, n)
 	for _, section := range as.Of[key.Parent{Kind: object.Gateway, Name: n}] {
 		part, need := u.reportSection(c, as, section)
 		known.Sections = append(known.Sections, part)
@@ -106,7 +104,7 @@ func (u *Units) reportSet(c *incremental.Cell, n key.Name) none {
 func (u *Units) reportSection(c *incremental.Cell, as parent, s gateway.Section) (report.Section, report.Requirement) {
 	known := report.Section{
 		Section: s, Rejected: s.Rejected, Refs: s.BadKinds,
-		Attached: u.attached.Len(c, key.Section{Parent: s.Parent(), Section: s.Name}),
+		Attached: u.routes.Attached.Len(c, key.Section{Parent: s.Parent(), Section: s.Name}),
 	}
 	if !as.Served || !s.Accepted() {
 		return known, report.Requirement{}
@@ -132,52 +130,6 @@ func (u *Units) reportSection(c *incremental.Cell, as parent, s gateway.Section)
 	return known, need
 }
 
-func (u *Units) reportRoute(c *incremental.Cell, n key.Name) none {
-	_, e, there := store.See[*gatewayv1.HTTPRoute](u.entries, c, n.Object(object.HTTPRoute))
-	r := u.admitted.Get(c, n)
-	if !there || len(r.Parents) == 0 {
-		return none{}
-	}
-	value := &gatewayv1.RouteStatus{}
-	s := report.Status{Key: n.Object(object.HTTPRoute), Generation: e.Generation, UID: e.UID, Value: value}
-	for i, p := range r.Parents {
-		known := report.Route{Generation: r.Generation, Attachment: p.Attachment, Rules: p.Rules, Lacking: u.lacking(c, p)}
-		value.Parents = append(value.Parents, known.Parent(u.config.ControllerName, p.Ref))
-		var need []resource.Name
-		for _, h := range p.Hosts {
-			need = append(need, u.tables.Scope(c, h)...)
-		}
-		if len(need) == 0 {
-			continue
-		}
-		for _, b := range p.Rules.Backends {
-			need = append(need, names(u.clusters.Resources(c, b)...)...)
-		}
-		s.Live = append(s.Live, report.Requirement{Scope: p.Scopes[0], Parent: i, Resources: sorted(need)})
-	}
-	u.say(c, s)
-	return none{}
-}
-
-// lacking is the Services' ports without an endpoint that requests would be sent to, and the
-// rules that send them to none.
-func (u *Units) lacking(c *incremental.Cell, p routeParent) []condition.Problem {
-	if len(p.Hosts) == 0 {
-		return nil
-	}
-	var list []condition.Problem
-	for _, k := range p.Rules.Asked {
-		if why := u.clusters.Get(c, k).Lack; why != "" {
-			list = append(list, condition.Problemf(report.ReasonNoEndpoints,
-				"Service %s port %d has no endpoint, what is sent to it gets 503: %s", k.Service, k.Port, why))
-		}
-	}
-	for _, name := range p.Rules.Idle {
-		list = append(list, condition.Problemf(report.ReasonNoWeight, "every backend of rule %s has weight 0, requests that match get 500", name))
-	}
-	return list
-}
-
 // reportMeshConfig: it is applied when every scope that takes it runs its runtime layer.
 func (u *Units) reportMeshConfig(c *incremental.Cell, n key.Name) none {
 	o, e, there := store.See[*configv1.MeshConfig](u.entries, c, n.Object(object.MeshConfig))
@@ -197,5 +149,12 @@ func (u *Units) reportMeshConfig(c *incremental.Cell, n key.Name) none {
 		}
 	}
 	u.say(c, s)
+	return none{}
+}
+
+func (u *Units) reportRoute(c *incremental.Cell, k object.Key) none {
+	if s, managed := u.routes.Status(c, k, u.tables); managed {
+		u.say(c, s)
+	}
 	return none{}
 }

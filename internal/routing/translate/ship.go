@@ -27,6 +27,6 @@ func (u *Units) shipCluster(c *incremental.Cell, k key.Placed[key.Service]) none
 
 // shipTrust puts a policy's authorities into a world in which some cluster needs them.
 func (u *Units) shipTrust(c *incremental.Cell, k key.Placed[key.Name]) none {
-	u.put(c, k.Scope, u.clusters.Policy(c, k.Of).Trust)
+	u.put(c, k.Scope, u.backendTLS.Get(c, k.Of).Trust)
 	return none{}
 }

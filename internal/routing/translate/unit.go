@@ -19,13 +19,17 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/backendtls"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/credential"
 	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/policy"
 	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/route"
 	"aether.io/aether/internal/routing/rtds"
 	"aether.io/aether/internal/routing/store"
 	"aether.io/aether/internal/routing/table"
@@ -34,6 +38,8 @@ import (
 // Config is what the units must know beside the objects. Every field but the paths is
 // needed.
 type Config struct {
+	RouteKinds       route.Kinds
+	Features         []gatewayv1.SupportedFeature
 	ControllerName   string
 	ReleaseNamespace string
 	Address          string // IP that listeners bind
@@ -59,7 +65,10 @@ type Units struct {
 
 	entries     *store.Entries
 	credentials *credential.Credentials
+	ancestors   *policy.Ancestors
+	backendTLS  *backendtls.Policies
 	clusters    *cluster.Clusters
+	routes      *route.Routes
 	tables      *table.Tables
 	layers      *rtds.Layers
 
@@ -70,25 +79,16 @@ type Units struct {
 	patterns incremental.Group[pattern, string, none]                      // the section that has it
 	joined   incremental.Group[key.Name, key.Name, none]                   // by Gateway: its ListenerSets that are accepted
 	secrets  incremental.Group[key.Placed[key.Name], string, none]         // the tables that use it
-	attached incremental.Group[key.Section, key.Name, none]                // its routes
-	backends incremental.Group[key.Placed[key.Service], key.Name, none]    // the routes that use it
-	uses     incremental.Group[use, key.Name, none]                        // the routes that make it
-	users    incremental.Group[key.Name, use, none]                        // by Service
-	unlisted incremental.Group[key.Name, key.Name, none]                   // by Gateway: the policies whose status has no room for it
+	users    incremental.Group[key.Name, route.Use, none]                  // by Service
 	trusts   incremental.Group[key.Placed[key.Name], string, none]         // by policy: the clusters that need it
-
-	room *incremental.Ledger[string, key.Name, item] // of the shared pool, by the namespace of routes
 
 	class    *incremental.Formula[key.Name, class]
 	gateway  *incremental.Formula[key.Name, ownGateway]
-	born     *incremental.Formula[key.Name, int64]
 	set      *incremental.Formula[key.Name, key.Name]
 	owner    *incremental.Formula[claim, key.Name]
 	parent   *incremental.Formula[key.Name, parent]
-	offer    *incremental.Formula[key.Parent, offer]
+	offer    *incremental.Formula[key.Parent, route.Parent]
 	listener *incremental.Formula[key.Port, listener]
-	route    *incremental.Formula[key.Name, route]
-	admitted *incremental.Formula[key.Name, route]
 	bound    *incremental.Formula[key.Port, []resource.Name]
 
 	world    incremental.Output[Resource, *resource.Resource]
@@ -111,7 +111,7 @@ func (u *Units) makeFormulas() {
 	s := &u.sheet
 	u.entries = store.New(s)
 	u.class = incremental.NewFormula(s, u.computeClass)
-	u.born = incremental.NewFormula(s, u.computeBorn)
+	u.ancestors = policy.NewAncestors(s, u.entries, u.config.ControllerName)
 	u.set = incremental.NewFormula(s, u.computeSet)
 	u.gateway = incremental.NewFormula(s, u.computeGateway)
 	u.owner = incremental.NewFormula(s, u.computeOwner)
@@ -119,10 +119,15 @@ func (u *Units) makeFormulas() {
 	u.offer = incremental.NewFormula(s, u.computeOffer)
 	u.credentials = credential.New(s, u.entries, u.validation)
 	u.listener = incremental.NewFormula(s, u.computeListener)
-	u.clusters = cluster.New(s, u.entries, u.credentials, u.config.TrustFile)
-	u.route = incremental.NewFormula(s, u.computeRoute)
-	u.room = newRoom(u.config)
-	u.admitted = incremental.NewFormula(s, u.computeAdmitted)
+	u.backendTLS = backendtls.New(s, u.entries, u.credentials, u.config.TrustFile)
+	u.clusters = cluster.New(s, u.entries, u.credentials, u.backendTLS)
+	u.routes = route.New(s, route.Config{
+		Kinds: u.config.RouteKinds, ControllerName: u.config.ControllerName, SharedMemory: u.config.SharedMemory,
+		Entries: u.entries, Credentials: u.credentials, Clusters: u.clusters, Parent: u.offer.Get, Listener: u.holder,
+		Serve: func(c *incremental.Cell, h key.Host, k object.Key, matches []httprule.Match) {
+			u.tables.Routes.Put(c, h, k, table.Contribution{Matches: matches, Origin: k})
+		},
+	})
 	u.tables = table.New(s, u.reach, u.putOne)
 	u.bound = incremental.NewFormula(s, u.computeBound)
 	u.layers = rtds.New(s, rtds.Config{
@@ -130,18 +135,23 @@ func (u *Units) makeFormulas() {
 	}, u.entries, u.putOne)
 
 	u.ports.Want(u.bound)
-	u.uses.Want(incremental.NewFormula(s, u.computeUse))
-	u.backends.Want(incremental.NewFormula(s, u.shipCluster))
+	u.routes.Uses.Want(incremental.NewFormula(s, u.indexUse))
+	u.routes.Backends.Want(incremental.NewFormula(s, u.shipCluster))
 	u.secrets.Want(incremental.NewFormula(s, u.shipSecret))
 	u.trusts.Want(incremental.NewFormula(s, u.shipTrust))
 
-	reportPolicy := incremental.NewFormula(s, u.reportPolicy) // before Gateways, which say what it cannot
-	reportSet := incremental.NewFormula(s, u.reportSet)       // before Gateways, which count them
+	// Policies come before Gateways, whose status lists the policies that have too many ancestors.
+	u.reportPolicies(object.BackendTLSPolicy, func(c *incremental.Cell, o object.Object) policy.Result {
+		return u.backendTLS.Evaluate(c, o, u.gatewaysUsing)
+	})
+	reportSet := incremental.NewFormula(s, u.reportSet) // before Gateways, which count them
 	u.entries.Root(object.GatewayClass, incremental.NewFormula(s, u.reportClass))
 	u.entries.Root(object.Gateway, u.parent, incremental.NewFormula(s, u.askFront), incremental.NewFormula(s, u.reportGateway))
 	u.entries.Root(object.ListenerSet, u.set, reportSet)
-	u.entries.Root(object.HTTPRoute, u.admitted, incremental.NewFormula(s, u.reportRoute))
-	u.entries.Root(object.BackendTLSPolicy, reportPolicy)
+	reportRoute := incremental.NewFormula(s, u.reportRoute)
+	for _, k := range u.config.RouteKinds {
+		u.entries.RootByKey(k.Kind, reportRoute)
+	}
 	u.entries.Root(object.MeshConfig, incremental.NewFormula(s, u.reportMeshConfig))
 }
 

@@ -1,4 +1,4 @@
-package httprule_test
+package httproute_test
 
 import (
 	"testing"

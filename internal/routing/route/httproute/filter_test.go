@@ -1,4 +1,4 @@
-package httprule_test
+package httproute_test
 
 import (
 	"fmt"
@@ -9,16 +9,18 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/route/httproute"
 )
 
 // compile compiles one rule of which every backend is good.
 func compile(rules ...gatewayv1.HTTPRouteRule) httprule.Set {
 	r := &gatewayv1.HTTPRoute{}
 	r.Namespace, r.Name, r.Spec.Rules = "ns", "r", rules
-	return httprule.Compile(r, func(ref *gatewayv1.BackendRef) (key.Service, condition.Problem) {
+	return httproute.Kind().Compile(r, func(ref *gatewayv1.BackendRef, _ envoy.Protocol) (key.Service, condition.Problem) {
 		return key.Service{Service: key.Name{Namespace: "ns", Name: string(ref.Name)}, Port: 80}, condition.Problem{}
 	})
 }

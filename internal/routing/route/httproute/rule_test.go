@@ -1,4 +1,4 @@
-package httprule
+package httproute
 
 import (
 	"strings"
@@ -23,7 +23,7 @@ func TestAComplaintSaysWhatBecomesOfRequests(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := &gatewayv1.HTTPRoute{}
 			r.Spec.Rules = []gatewayv1.HTTPRouteRule{c.rule}
-			got := Compile(r, nil).Complaint().Message
+			got := Kind().Compile(r, nil).Problem().Message
 			if !strings.Contains(got, c.says) || strings.Contains(got, c.not) {
 				t.Errorf("it says %q, want %q in it and not %q", got, c.says, c.not)
 			}

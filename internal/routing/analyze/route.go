@@ -1,0 +1,153 @@
+package analyze
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/analyze/code"
+	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/route"
+)
+
+// routeInfo is a route of any kind.
+type routeInfo struct {
+	route.Spec
+	Backends []backend.Ref
+	Rules    httprule.Set // compiled as if every backend were valid
+}
+
+// readRoutes returns the routes among the analyzed objects.
+func (a *analysis) readRoutes() map[object.Key]routeInfo {
+	valid := func(*gatewayv1.BackendRef, envoy.Protocol) (key.Service, condition.Problem) {
+		return key.Service{}, condition.Problem{}
+	}
+	kinds, out := routing.RouteKinds(), map[object.Key]routeInfo{}
+	for k, o := range a.objects {
+		if kind, ok := kinds.Find(k.Kind); ok {
+			out[k] = routeInfo{Spec: kind.Spec(o), Backends: kind.Backends(o), Rules: kind.Compile(o, valid)}
+		}
+	}
+	return out
+}
+
+func isRoute(k object.Kind) bool {
+	d, _ := routing.Describe(k)
+	return d.IsRoute()
+}
+
+// seesRoutes reports whether the input includes every route of the given kinds.
+func (a *analysis) seesRoutes(kinds []gatewayv1.RouteGroupKind) bool {
+	return a.c.Complete && !slices.ContainsFunc(kinds, func(k gatewayv1.RouteGroupKind) bool { return !a.knows(object.Kind(k.Kind)) })
+}
+
+// routeStatus reports attachment problems for each parent of a route, and rule and backend
+// problems once.
+func (a *analysis) routeStatus(k object.Key, status *gatewayv1.RouteStatus) {
+	reported := map[string]bool{} // by condition type
+	for i := range status.Parents {
+		p := &status.Parents[i]
+		for _, c := range p.Conditions {
+			aboutRules := c.Reason == string(gatewayv1.RouteReasonUnsupportedValue) || c.Reason == string(gatewayv1.RouteReasonIncompatibleFilters)
+			switch {
+			case c.Type == string(gatewayv1.RouteConditionAccepted) && !aboutRules:
+				a.attachment(k, p, c)
+			case good(c), reported[c.Type], c.Reason == string(route.ReasonNoWeight): // lintRoute reports zero weights
+			default:
+				reported[c.Type] = true
+				a.reportCauses(k, c, aboutRules)
+			}
+		}
+	}
+}
+
+// attachment reports the Accepted condition of one parent.
+func (a *analysis) attachment(k object.Key, p *gatewayv1.RouteParentStatus, c metav1.Condition) {
+	path := "spec.parentRefs"
+	for i, ref := range a.routes[k].Parents {
+		if equality.Semantic.DeepEqual(ref, p.ParentRef) {
+			path = fmt.Sprintf("spec.parentRefs[%d]", i)
+		}
+	}
+	switch {
+	case c.Status == metav1.ConditionTrue:
+		if _, notes, ok := strings.Cut(c.Message, "; "); ok {
+			a.say(k, code.Isolated, path, "%s", notes)
+		}
+	case c.Reason == string(gatewayv1.RouteReasonNotAllowedByListeners) && a.labelsUnknown(k, p):
+		a.sayAs(k, "AET2002", code.Info, path, "%s, unless its labels are what a listener selects: the namespace is not among what is analyzed", c.Message)
+	default:
+		a.condition(k, path, c)
+	}
+}
+
+// reportCauses reports a failed condition at each rule or backend that causes it, or at
+// spec.rules if no single field does.
+func (a *analysis) reportCauses(k object.Key, c metav1.Condition, aboutRules bool) {
+	found := false
+	if rules := a.routes[k].Rules; aboutRules {
+		for _, r := range rules.Invalid {
+			found = true
+			a.condition(k, fmt.Sprintf("spec.rules[%d]", r.Index), condition.False(gatewayv1.RouteConditionAccepted, r.Reason, rules.Effect(r)+": "+r.Message))
+		}
+	}
+	for _, cause := range a.statuses[k].Causes {
+		if cause.Type == c.Type {
+			found = true
+			a.condition(k, cause.Path, condition.False(cause.Type, cause.Reason, cause.Message))
+		}
+	}
+	if !found {
+		a.condition(k, "spec.rules", c)
+	}
+}
+
+// labelsUnknown reports whether a listener of the parent would look at labels of the route's
+// namespace, which are not given.
+func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) bool {
+	if a.c.Complete || a.written[object.Key{Kind: object.Namespace, Name: k.Namespace}] != nil {
+		return false
+	}
+	of := object.Key{Kind: object.Gateway, Namespace: string(ptr.Deref(p.ParentRef.Namespace, gatewayv1.Namespace(k.Namespace))), Name: string(p.ParentRef.Name)}
+	gw, is := a.objects[of].(*gatewayv1.Gateway)
+	if !is {
+		return false
+	}
+	for _, l := range gw.Spec.Listeners {
+		if r := l.AllowedRoutes; r != nil && r.Namespaces != nil && ptr.Deref(r.Namespaces.From, "") == gatewayv1.NamespacesFromSelector {
+			return true
+		}
+	}
+	return false
+}
+
+// lintRoute reports missing parents and rules without weight.
+func (a *analysis) lintRoute(k object.Key, r routeInfo) {
+	if len(r.Parents) == 0 {
+		a.say(k, code.Nowhere, "spec.parentRefs", "it has no parentRef")
+	}
+	for i, ref := range r.Parents {
+		path := fmt.Sprintf("spec.parentRefs[%d]", i)
+		parent, supported := route.ParentOf(k.Namespace, &ref)
+		switch to := parent.Object(parent.Kind); {
+		case !supported:
+			a.say(k, code.Nowhere, path, "a parent of kind %s of group %q is none of Aether's", to.Kind, ptr.Deref(ref.Group, gatewayv1.GroupName))
+		case a.sees(to.Kind) && !a.there(to):
+			a.sayAs(k, code.Nowhere, code.Error, path, "%s does not exist", to)
+		}
+	}
+	for _, rule := range r.Rules.ZeroWeight {
+		a.say(k, code.NoWeight, fmt.Sprintf("spec.rules[%d].backendRefs", rule.Index), "every backend has weight 0: requests get %s", r.Rules.Protocol.InvalidStatus())
+	}
+}

@@ -1,0 +1,41 @@
+package httprule
+
+import (
+	"aether.io/aether/internal/envoy"
+)
+
+// Protocol is the application protocol of a route's clients.
+type Protocol uint8
+
+// The supported protocols.
+const (
+	HTTP Protocol = iota
+	GRPC
+)
+
+// Upstream returns the minimum HTTP version for connections to backends.
+func (p Protocol) Upstream() envoy.Protocol {
+	if p == GRPC {
+		return envoy.HTTP2
+	}
+	return envoy.HTTP1
+}
+
+// InvalidStatus names the status that a client receives from an invalid rule or backend.
+func (p Protocol) InvalidStatus() string { return p.choose("500", "UNAVAILABLE") }
+
+// UnavailableStatus names the status that a client receives from a backend without endpoints.
+func (p Protocol) UnavailableStatus() string { return p.choose("503", "UNAVAILABLE") }
+
+// NotFoundStatus names the status that a client receives if no rule matches.
+func (p Protocol) NotFoundStatus() string { return p.choose("404", "UNIMPLEMENTED") }
+
+// namePrefix keeps Envoy route names distinct when routes of two kinds have the same name.
+func (p Protocol) namePrefix() string { return p.choose("", "grpc:") }
+
+func (p Protocol) choose(http, grpc string) string {
+	if p == GRPC {
+		return grpc
+	}
+	return http
+}

@@ -1,0 +1,63 @@
+package httprule
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/key"
+)
+
+// Set holds the compiled rules of one route.
+type Set struct {
+	Protocol   Protocol
+	Matches    []Match           // in the order of the spec
+	Backends   []key.Service     // the clusters that the valid rules use
+	Weighted   []key.Service     // the Backends with a weight above zero
+	Refs       condition.Problem // the invalid references, with the reason of the first
+	ZeroWeight []RuleID          // the valid rules whose backends all have weight zero
+	Invalid    []InvalidRule
+	rules      int
+}
+
+// RuleID identifies a rule within its route.
+type RuleID struct {
+	Index int
+	Name  string // as it appears in logs and status
+}
+
+// InvalidRule is a rule that cannot be served.
+type InvalidRule struct {
+	RuleID
+	condition.Problem
+	failing bool // it has a valid match, which returns an error status
+	omitted bool // it has an invalid match, which is omitted
+}
+
+// Rejected reports whether the route has rules and all of them are invalid.
+func (s Set) Rejected() bool { return s.rules > 0 && len(s.Invalid) == s.rules }
+
+// Problem summarizes the invalid rules, with the reason of the first. It is zero if all are valid.
+func (s Set) Problem() condition.Problem {
+	if len(s.Invalid) == 0 {
+		return condition.Problem{}
+	}
+	var list []string
+	for _, r := range s.Invalid {
+		list = append(list, fmt.Sprintf("%s (%s)", r.Name, r.Message))
+	}
+	return condition.Problem{Reason: s.Invalid[0].Reason, Message: strings.Join(list, ", ") + ": " + s.Effect(s.Invalid...)}
+}
+
+// Effect describes what happens to the requests of the given invalid rules.
+func (s Set) Effect(rules ...InvalidRule) string {
+	var effects []string
+	if slices.ContainsFunc(rules, func(r InvalidRule) bool { return r.failing }) {
+		effects = append(effects, "requests that match get "+s.Protocol.InvalidStatus())
+	}
+	if slices.ContainsFunc(rules, func(r InvalidRule) bool { return r.omitted }) {
+		effects = append(effects, "what is not understood matches nothing, its requests go where the next match sends them, or get "+s.Protocol.NotFoundStatus())
+	}
+	return strings.Join(effects, "; ")
+}

@@ -1,0 +1,82 @@
+package route
+
+import (
+	"k8s.io/utils/ptr"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+)
+
+// rules holds the rules of a route, compiled for one Gateway.
+type rules struct {
+	httprule.Set
+	Referenced []key.Service // the Service ports that the route is permitted to reference
+}
+
+// compiler returns a function that compiles a route for a Gateway. The result depends only on the
+// Gateway's client certificate, so all Gateways without one share a result.
+func (r *Routes) compiler(c *incremental.Cell, k object.Key, kind Kind, o object.Object) func(gw key.Name) rules {
+	cache := map[key.Name]rules{}
+	return func(gw key.Name) rules {
+		var client key.Name
+		if r.config.Credentials.Identity(c, gw).Wanted() {
+			client = gw
+		}
+		out, cached := cache[client]
+		if cached {
+			return out
+		}
+		out.Set = kind.Compile(o, func(ref *gatewayv1.BackendRef, protocol envoy.Protocol) (key.Service, condition.Problem) {
+			service, problem := r.resolve(c, k, gw, ref, protocol)
+			if service != (key.Service{}) {
+				out.Referenced = append(out.Referenced, service.Base())
+			}
+			return service, problem
+		})
+		cache[client] = out
+		return out
+	}
+}
+
+// resolve returns the cluster through which a Gateway reaches a backend of a route, using at least
+// the given HTTP version. The cluster is zero if the reference is malformed or not permitted.
+func (r *Routes) resolve(c *incremental.Cell, from object.Key, gw key.Name, ref *gatewayv1.BackendRef, protocol envoy.Protocol) (key.Service, condition.Problem) {
+	service, problem := r.servicePort(c, from, ref)
+	if !problem.IsZero() {
+		return service, problem
+	}
+	port := r.config.Clusters.Backend(c, service)
+	if !port.Invalid.IsZero() {
+		return service, port.Invalid
+	}
+	service.HTTP2 = protocol == envoy.HTTP2 && port.Protocol != envoy.HTTP2
+	id := r.config.Credentials.Identity(c, gw)
+	if port.Policy == (key.Name{}) || !id.Wanted() {
+		return service, condition.Problem{}
+	}
+	service.Client = gw
+	if !id.Shown() {
+		return service, condition.Problemf(id.Problem.Reason, "Gateway %s: %s", gw, id.Problem.Message)
+	}
+	return service, condition.Problem{}
+}
+
+// servicePort validates a backendRef and checks ReferenceGrants. It does not read the Service.
+func (r *Routes) servicePort(c *incremental.Cell, from object.Key, ref *gatewayv1.BackendRef) (key.Service, condition.Problem) {
+	n := key.In(from.Namespace, ref.Namespace, ref.Name)
+	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Service")
+	switch {
+	case group != "" || kind != "Service":
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "backendRef %s: %s of group %q is not supported, want Service", n, kind, group)
+	case !r.config.Entries.Granted(c, from.Kind, from.Namespace, object.Service, n):
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows it", n, n.Namespace)
+	case ref.Port == nil:
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "backendRef %s: a Service needs a port", n)
+	}
+	return key.Service{Service: n, Port: uint32(*ref.Port)}, condition.Problem{}
+}

@@ -1,0 +1,64 @@
+// Package route implements the behavior that all route kinds share: attachment to listeners,
+// backend resolution with ReferenceGrants, conflicts between kinds, the namespace quota and
+// status. Each subpackage supplies one [Kind], which only translates that kind's API fields.
+package route
+
+import (
+	"slices"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+	"sigs.k8s.io/gateway-api/pkg/features"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/httprule"
+)
+
+// Kind is the implementation of one route kind. Its functions are pure, and receive only objects
+// of the type that Descriptor.New returns.
+type Kind struct {
+	object.Descriptor
+	// Protocols lists the listener protocols to which the kind can attach.
+	Protocols []gatewayv1.ProtocolType
+	// Features lists the conformance features that the kind implements.
+	Features []features.FeatureName
+	// Spec returns the fields that determine where a route attaches.
+	Spec func(object.Object) Spec
+	// Backends returns every backend reference of a route, including mirrors.
+	Backends func(object.Object) []backend.Ref
+	// Compile translates the rules of a route. It resolves backends with the given function.
+	Compile func(object.Object, httprule.Resolver) httprule.Set
+}
+
+// Spec holds the fields that determine where a route attaches.
+type Spec struct {
+	Parents   []gatewayv1.ParentReference
+	Hostnames []gatewayv1.Hostname
+}
+
+// Kinds is a list of route kinds. Its order is the final tie-breaker in a conflict.
+type Kinds []Kind
+
+// Find returns the route kind with the given name.
+func (ks Kinds) Find(name object.Kind) (Kind, bool) {
+	if i := ks.index(name); i >= 0 {
+		return ks[i], true
+	}
+	return Kind{}, false
+}
+
+func (ks Kinds) index(name object.Kind) int {
+	return slices.IndexFunc(ks, func(k Kind) bool { return k.Kind == name })
+}
+
+// ByProtocol returns the kinds that can attach to each listener protocol.
+func (ks Kinds) ByProtocol() gateway.RouteKinds {
+	out := gateway.RouteKinds{}
+	for _, k := range ks {
+		for _, p := range k.Protocols {
+			out[p] = append(out[p], k.Kind)
+		}
+	}
+	return out
+}

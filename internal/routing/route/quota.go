@@ -1,0 +1,95 @@
+package route
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"aether.io/aether/internal/envoy/footprint"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/quota"
+)
+
+// newQuota creates the tracker for the memory that routes use on each shared proxy. Older routes
+// are admitted first. The quota applies per route namespace. A quota per Gateway could be
+// exhausted by one tenant of that Gateway, or multiplied by creating more Gateways.
+func newQuota(limit int64) *incremental.Ledger[string, object.Key, sharedCluster] {
+	return incremental.NewLedger[string](limit, func(c sharedCluster) int64 { return c.size }, func(a, b object.Key) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+	})
+}
+
+// sharedCluster is charged once per namespace, however many routes use it.
+type sharedCluster struct {
+	service key.Service
+	size    int64
+}
+
+func (b binding) usesSharedProxies() bool {
+	return len(b.Hosts) > 0 && slices.ContainsFunc(b.Scopes, scope.Scope.IsSharedPool)
+}
+
+// requestQuota requests memory for a route's clusters and for its matches in each virtual host.
+func (r *Routes) requestQuota(c *incremental.Cell, k object.Key, compiled route) {
+	if r.config.SharedMemory == 0 {
+		return
+	}
+	request := quota.Bid[sharedCluster]{Age: compiled.Created}
+	hosts, clusters := map[key.Host]none{}, map[key.Service]none{}
+	for _, b := range compiled.Parents {
+		if !b.usesSharedProxies() {
+			continue
+		}
+		size := int64(footprint.Host)
+		for _, m := range b.Rules.Matches {
+			size += m.Footprint
+		}
+		for _, h := range b.Hosts {
+			if _, counted := hosts[h]; !counted {
+				hosts[h] = none{}
+				request.Own += size
+			}
+		}
+		for _, service := range b.Rules.Backends {
+			clusters[service] = none{}
+		}
+	}
+	if len(hosts) == 0 {
+		return
+	}
+	for _, s := range key.Sorted(clusters, key.Service.Compare) {
+		request.Items = append(request.Items, sharedCluster{s, r.config.Clusters.Footprint(c, s)})
+	}
+	r.quota.Put(c, k.Namespace, k, request)
+}
+
+// checkQuota returns a problem if a binding exceeds the quota. The message omits the namespace's
+// total usage; otherwise every route change would update the status of all rejected routes.
+func (r *Routes) checkQuota(c *incremental.Cell, k object.Key, b binding) condition.Problem {
+	if r.config.SharedMemory == 0 || !b.usesSharedProxies() {
+		return condition.Problem{}
+	}
+	granted, alone := r.quota.Get(c, k.Namespace, k)
+	if granted {
+		return condition.Problem{}
+	}
+	why := "with the older routes of namespace " + k.Namespace + " that is more"
+	if alone > r.config.SharedMemory {
+		why = "that is more"
+	}
+	return condition.Problemf(ReasonQuotaExceeded, "it would take about %s of the memory of each shared proxy, and %s than the %s that the routes of one namespace may take: "+
+		"give it fewer hostnames, matches, regular expressions, backends or authorities of backends, delete routes of the namespace that are not needed, or attach it to a Gateway with proxies of its own",
+		amount(alone), why, amount(r.config.SharedMemory))
+}
+
+// amount is a number of bytes as people read it.
+func amount(n int64) string {
+	if n < 1<<20 {
+		return fmt.Sprintf("%dKi", (n+1<<10-1)>>10)
+	}
+	return fmt.Sprintf("%.1fMi", float64(n)/(1<<20))
+}

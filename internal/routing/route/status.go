@@ -1,0 +1,143 @@
+package route
+
+import (
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/store"
+	"aether.io/aether/internal/routing/table"
+)
+
+// ConditionEndpoints is present, and False, while a route sends requests to a Service without
+// endpoints or has a rule whose weights are all zero. The Gateway API requires ResolvedRefs to be
+// True in both cases, although the requests fail.
+const (
+	ConditionEndpoints gatewayv1.RouteConditionType   = "config.aether.io/Endpoints"
+	ReasonNoEndpoints  gatewayv1.RouteConditionReason = "NoEndpoints"
+	ReasonNoWeight     gatewayv1.RouteConditionReason = "NoWeight"
+)
+
+// Reasons of Accepted=False that the Gateway API does not define.
+const (
+	// ReasonQuotaExceeded means that the route exceeds its namespace's quota on shared proxies.
+	ReasonQuotaExceeded gatewayv1.RouteConditionReason = "TooMuchForSharedProxies"
+)
+
+// Status returns the status of a route, or false if this controller manages none of its parents.
+func (r *Routes) Status(c *incremental.Cell, k object.Key, tables *table.Tables) (report.Status, bool) {
+	o, entry, exists := store.See[object.Object](r.config.Entries, c, k)
+	admitted := r.admitted.Get(c, k)
+	if !exists || len(admitted.Parents) == 0 {
+		return report.Status{}, false
+	}
+	value := &gatewayv1.RouteStatus{}
+	s := report.Status{Key: k, Generation: entry.Generation, UID: entry.UID, Value: value}
+	for i, b := range admitted.Parents {
+		unreachable := r.unreachable(c, b)
+		value.Parents = append(value.Parents, gatewayv1.RouteParentStatus{
+			ParentRef:      b.Ref,
+			ControllerName: gatewayv1.GatewayController(r.config.ControllerName),
+			Conditions:     condition.Of(admitted.Generation, b.conditions(unreachable)...),
+		})
+		if required := r.requiredResources(c, b, tables); len(required) > 0 {
+			s.Live = append(s.Live, report.Requirement{Scope: b.Scopes[0], Parent: i, Resources: required})
+		}
+		if !b.Rules.Refs.IsZero() || !unreachable.IsZero() {
+			s.Causes = r.appendBackendCauses(c, s.Causes, k, o, b)
+		}
+	}
+	return s, true
+}
+
+func (b binding) conditions(unreachable condition.Problem) []metav1.Condition {
+	attached := "the route is attached"
+	if len(b.Isolated) > 0 { // the other listener is not named: it may belong to another tenant
+		attached += "; requests for these of its hosts go to a more specific listener of the port: " + report.Abbreviate(b.Isolated)
+	}
+	list := []metav1.Condition{
+		condition.Unless(b.Rejected, gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, attached),
+		condition.Unless(b.Rules.Refs, gatewayv1.RouteConditionResolvedRefs, gatewayv1.RouteReasonResolvedRefs, "every reference is resolved"),
+	}
+	if !b.Rejected.IsZero() {
+		return list
+	}
+	if p := b.Rules.Problem(); !p.IsZero() { // the Gateway API prescribes the message prefix
+		list = append(list, condition.True(gatewayv1.RouteConditionPartiallyInvalid, p.Reason, "Dropped Rule "+p.Message))
+	}
+	if !unreachable.IsZero() {
+		list = append(list, condition.False(ConditionEndpoints, unreachable.Reason, unreachable.Message))
+	}
+	return list
+}
+
+// requiredResources returns the sorted resources that a proxy needs to serve a binding.
+func (r *Routes) requiredResources(c *incremental.Cell, b binding, tables *table.Tables) []resource.Name {
+	var names []resource.Name
+	for _, h := range b.Hosts {
+		names = append(names, tables.Scope(c, h)...)
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	for _, service := range b.Rules.Backends {
+		for _, res := range r.config.Clusters.Resources(c, service) {
+			if res != nil {
+				names = append(names, res.Name)
+			}
+		}
+	}
+	slices.SortFunc(names, resource.Name.Compare)
+	return slices.Compact(names)
+}
+
+// unreachable returns the problem for [ConditionEndpoints], if there is one.
+func (r *Routes) unreachable(c *incremental.Cell, b binding) condition.Problem {
+	if len(b.Hosts) == 0 {
+		return condition.Problem{}
+	}
+	var list []condition.Problem
+	for _, service := range b.Rules.Weighted {
+		if p := r.noEndpoints(c, service, b.Rules.Protocol); !p.IsZero() {
+			list = append(list, p)
+		}
+	}
+	for _, rule := range b.Rules.ZeroWeight {
+		list = append(list, condition.Problemf(ReasonNoWeight, "every backend of rule %s has weight 0, requests that match get %s", rule.Name, b.Rules.Protocol.InvalidStatus()))
+	}
+	return condition.Several(list)
+}
+
+func (r *Routes) noEndpoints(c *incremental.Cell, k key.Service, protocol httprule.Protocol) condition.Problem {
+	why := r.config.Clusters.Get(c, k).Lack
+	if why == "" {
+		return condition.Problem{}
+	}
+	return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoint, what is sent to it gets %s: %s", k.Service, k.Port, protocol.UnavailableStatus(), why)
+}
+
+// appendBackendCauses attributes backend problems to the fields that cause them. The first parent
+// that has a problem with a field supplies the message.
+func (r *Routes) appendBackendCauses(c *incremental.Cell, causes []report.Cause, k object.Key, o object.Object, b binding) []report.Cause {
+	kind, _ := r.config.Kinds.Find(k.Kind)
+	for _, ref := range kind.Backends(o) {
+		service, problem := r.resolve(c, k, b.Gateway, &gatewayv1.BackendRef{BackendObjectReference: ref.To}, b.Rules.Protocol.Upstream())
+		cause := report.Cause{Path: ref.Path, Type: string(gatewayv1.RouteConditionResolvedRefs), Problem: problem}
+		if problem.IsZero() {
+			cause.Type, cause.Problem = string(ConditionEndpoints), r.noEndpoints(c, service, b.Rules.Protocol)
+		}
+		same := func(other report.Cause) bool { return other.Path == cause.Path && other.Type == cause.Type }
+		if !cause.IsZero() && !slices.ContainsFunc(causes, same) {
+			causes = append(causes, cause)
+		}
+	}
+	return causes
+}
