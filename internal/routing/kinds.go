@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/routing/backendtls"
 	"aether.io/aether/internal/routing/policy"
 	"aether.io/aether/internal/routing/route"
+	"aether.io/aether/internal/routing/route/grpcroute"
 	"aether.io/aether/internal/routing/route/httproute"
 )
 
@@ -20,6 +21,7 @@ import (
 func RouteKinds() route.Kinds {
 	return route.Kinds{
 		httproute.Kind(),
+		grpcroute.Kind(),
 	}
 }
 

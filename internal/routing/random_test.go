@@ -50,7 +50,7 @@ func (g *generator) meta(namespace, name string) metav1.ObjectMeta {
 
 // change is a random change: mostly a new or replaced object, else a removal.
 func (g *generator) change() object.Change {
-	kind := pick(g, append(object.Kinds(), object.HTTPRoute, object.HTTPRoute, object.HTTPRoute, object.Gateway, object.ListenerSet, object.ListenerSet, object.Service, object.EndpointSlice, object.BackendTLSPolicy)...)
+	kind := pick(g, append(kindNames(), "GRPCRoute", object.HTTPRoute, object.HTTPRoute, object.HTTPRoute, object.Gateway, object.ListenerSet, object.ListenerSet, object.Service, object.EndpointSlice, object.BackendTLSPolicy)...)
 	n := pick(g, "one", "two", "three")
 	key := object.Key{Kind: kind, Namespace: g.namespace(), Name: n}
 	switch kind {
@@ -94,6 +94,8 @@ func (g *generator) object(k object.Key) object.Object {
 		return g.listenerSet(m)
 	case object.HTTPRoute:
 		return g.route(m)
+	case "GRPCRoute":
+		return g.grpcRoute(m)
 	case object.ReferenceGrant:
 		return g.grant(m)
 	case object.Namespace:
@@ -253,7 +255,7 @@ func (g *generator) listeners() []gatewayv1.Listener {
 				Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"team": "red"}},
 			}}
 			if g.IntN(4) == 0 {
-				l.AllowedRoutes.Kinds = []gatewayv1.RouteGroupKind{{Kind: pick[gatewayv1.Kind](g, "HTTPRoute", "TCPRoute")}}
+				l.AllowedRoutes.Kinds = []gatewayv1.RouteGroupKind{{Kind: pick[gatewayv1.Kind](g, "HTTPRoute", "GRPCRoute", "TCPRoute")}}
 			}
 		}
 		list = append(list, l)
@@ -378,7 +380,7 @@ func (g *generator) match() gatewayv1.HTTPRouteMatch {
 
 func (g *generator) grant(m metav1.ObjectMeta) object.Object {
 	spec := gatewayv1.ReferenceGrantSpec{
-		From: []gatewayv1.ReferenceGrantFrom{{Group: gatewayv1.GroupName, Kind: pick[gatewayv1.Kind](g, "HTTPRoute", "Gateway", "ListenerSet"), Namespace: gatewayv1.Namespace(g.namespace())}},
+		From: []gatewayv1.ReferenceGrantFrom{{Group: gatewayv1.GroupName, Kind: pick[gatewayv1.Kind](g, "HTTPRoute", "GRPCRoute", "Gateway", "ListenerSet"), Namespace: gatewayv1.Namespace(g.namespace())}},
 		To:   []gatewayv1.ReferenceGrantTo{{Kind: pick[gatewayv1.Kind](g, "Service", "Secret", "ConfigMap"), Name: maybe(g, pick[gatewayv1.ObjectName](g, "one", "two"))}},
 	}
 	if g.IntN(2) == 0 {
@@ -433,4 +435,28 @@ func shuffled[T any](g *generator, list []T) []T {
 	list = slices.Clone(list)
 	g.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 	return list
+}
+
+func kindNames() []object.Kind {
+	var names []object.Kind
+	for _, d := range Kinds() {
+		names = append(names, d.Kind)
+	}
+	return names
+}
+
+// grpcRoute takes its parents, hostnames and backends from a random HTTPRoute.
+func (g *generator) grpcRoute(m metav1.ObjectMeta) *gatewayv1.GRPCRoute {
+	spec := g.route(m).Spec
+	o := &gatewayv1.GRPCRoute{ObjectMeta: m, Spec: gatewayv1.GRPCRouteSpec{CommonRouteSpec: spec.CommonRouteSpec, Hostnames: spec.Hostnames}}
+	for _, in := range spec.Rules {
+		rule := gatewayv1.GRPCRouteRule{Matches: []gatewayv1.GRPCRouteMatch{{Method: maybe(g, gatewayv1.GRPCMethodMatch{
+			Type: maybe(g, gatewayv1.GRPCMethodMatchRegularExpression), Service: maybe(g, pick(g, "a.B", "(")), Method: maybe(g, "Get"),
+		})}}}
+		for _, b := range in.BackendRefs {
+			rule.BackendRefs = append(rule.BackendRefs, gatewayv1.GRPCBackendRef{BackendRef: b.BackendRef})
+		}
+		o.Spec.Rules = append(o.Spec.Rules, rule)
+	}
+	return o
 }

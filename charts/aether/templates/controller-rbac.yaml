@@ -3,7 +3,7 @@
 {{- $watched := include "aether.watched" . | fromJsonArray }}
 {{- $within := include "aether.clusterName" (dict "root" . "name" "aether-controller-namespaces") }}
 {{- if $watched }}
-# What it reads and tells in each namespace that it watches.
+# The controller's permissions in each watched namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -24,9 +24,9 @@ subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: {{ $.Release.Namespace }}}
 {{- end }}
 ---
-# What it reads that is in no namespace.
+# The controller's permissions on cluster-scoped resources.
 {{- else }}
-# What it reads: everything that a Gateway can refer to is anywhere.
+# The controller's cluster-wide permissions: a Gateway can reference objects in any namespace.
 {{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -40,7 +40,7 @@ rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [get, list, watch]
-  # A class that is in use has a finalizer.
+  # Set a finalizer on a GatewayClass that is in use.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses]
     {{- if $watched }}
@@ -53,11 +53,11 @@ rules:
     resourceNames: [{{ .Values.gatewayClass.name }}]
     {{- end }}
     verbs: [update]
-  # Who a proxy is.
+  # Authenticate proxies.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
-  # Which other releases there are, and whether a Lease is really of one.
+  # Find other releases and verify their Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
@@ -65,7 +65,7 @@ rules:
     resources: [subjectaccessreviews]
     verbs: [create]
 {{- if has (include "aether.webhookCertificate" .) (list "self" "spire") }}
-  # Whom API servers trust when they call the webhook.
+  # Publish the webhook's CA bundle.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
     resourceNames: [{{ include "aether.webhookConfiguration" . }}]
@@ -84,7 +84,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $name
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: {{ .Release.Namespace }}}
 ---
-# What it does in its own namespace.
+# The controller's permissions in the release namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -92,7 +92,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 rules:
-  # Who of several leads.
+  # Elect a leader.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
@@ -100,22 +100,22 @@ rules:
     resources: [leases]
     resourceNames: [aether-controller]
     verbs: [get]
-  # What this release takes for its own: the Lease's name is made of that.
+  # Manage the ownership Lease, whose name derives from the release's class and namespaces.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [update, delete]
-  # What one leaves to the next: last good versions, which are sealed, and what is quarantined.
+  # Persist encrypted last known good objects and quarantine entries.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [aether-last-good, aether-quarantine]
     verbs: [create, patch, delete]
-  # What agents mount: every MeshConfig.
+  # Write the MeshConfig projection.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [{{ .Release.Name }}-mesh-config]
     verbs: [create, patch]
 {{- if and .Values.meshConfig.createDefault (eq .Values.meshConfig.seeder "controller") }}
-  # The default MeshConfig, and that it was made.
+  # Create the default MeshConfig and record its creation.
   - apiGroups: [config.aether.io]
     resources: [meshconfigs]
     verbs: [create]
@@ -126,7 +126,7 @@ rules:
 {{- end }}
 {{- if eq .Values.discovery.ca.mode "auto" }}
 ---
-# The Secret of the CA is made by it, and by nobody in mode external.
+# The controller creates the CA Secret only in mode auto.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -150,8 +150,9 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $role }}}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: {{ $.Release.Namespace }}}
 {{- end }}
-{{- /* What it does in the namespaces that it watches. */ -}}
+{{- /* Rules for the watched namespaces. */ -}}
 {{- define "aether.controllerRules" }}
+  {{- include "aether.routeAndPolicyRules" . }}
   - apiGroups: [""]
     resources: [services, secrets, configmaps]
     verbs: [get, list, watch]
@@ -159,14 +160,14 @@ subjects:
     resources: [endpointslices]
     verbs: [get, list, watch]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [gateways, listenersets, httproutes, backendtlspolicies, referencegrants]
+    resources: [gateways, listenersets, referencegrants]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
     resources: [gatewayparameters, meshconfigs]
     verbs: [get, list, watch]
-  # What it tells.
+  # Write status and Events.
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [gateways/status, listenersets/status, httproutes/status, backendtlspolicies/status]
+    resources: [gateways/status, listenersets/status]
     verbs: [update]
   - apiGroups: [config.aether.io]
     resources: [meshconfigs/status]
@@ -174,7 +175,7 @@ subjects:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Which proxies there are.
+  # Find proxy pods.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
@@ -199,7 +200,7 @@ subjects:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, watch, create, patch, delete]
-  # Where the API server insists on it for owner references that block a deletion.
+  # Some API servers require this for owner references that block deletion.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gateways/finalizers]
     verbs: [update]

@@ -41,7 +41,7 @@ statuses:
 - object: Gateway/default/web
   listener: selected
   attachedRoutes: 1
-  supportedKinds: [HTTPRoute]
+  supportedKinds: [HTTPRoute, GRPCRoute]
 - object: HTTPRoute/team/same
   parent: web/same
   conditions:

@@ -21,7 +21,7 @@ statuses:
 - object: Gateway/default/web
   listener: http
   attachedRoutes: 2
-  supportedKinds: [HTTPRoute]
+  supportedKinds: [HTTPRoute, GRPCRoute]
   conditions:
     Accepted: True Accepted
     Programmed: True Programmed

@@ -66,10 +66,11 @@ type Routes struct {
 	// Uses holds the accepted routes that reference each Service port, even if the port is invalid.
 	Uses incremental.Group[Use, object.Key, none]
 
-	config   Config
-	compiled *incremental.Formula[object.Key, route]
-	quota    *incremental.Ledger[string, object.Key, sharedCluster] // by namespace
-	admitted *incremental.Formula[object.Key, route]
+	config    Config
+	compiled  *incremental.Formula[object.Key, route]
+	quota     *incremental.Ledger[string, object.Key, sharedCluster] // by namespace
+	conflicts *conflicts
+	admitted  *incremental.Formula[object.Key, route]
 }
 
 type none = struct{}
@@ -95,6 +96,7 @@ type binding struct {
 func New(s *incremental.Sheet, c Config) *Routes {
 	r := &Routes{config: c, quota: newQuota(c.SharedMemory)}
 	r.compiled = incremental.NewFormula(s, r.attach)
+	r.conflicts = newConflicts(s, c.Kinds)
 	r.admitted = incremental.NewFormula(s, r.admit)
 	for _, k := range c.Kinds {
 		c.Entries.RootByKey(k.Kind, r.compiled, r.admitted)
@@ -102,7 +104,7 @@ func New(s *incremental.Sheet, c Config) *Routes {
 	return r
 }
 
-// attach binds a route to its parents, compiles its rules and requests quota for it.
+// attach binds a route to its parents, compiles its rules, and claims hostnames and quota.
 func (r *Routes) attach(c *incremental.Cell, k object.Key) route {
 	o, entry, exists := store.See[object.Object](r.config.Entries, c, k)
 	if !exists {
@@ -133,6 +135,10 @@ func (r *Routes) attach(c *incremental.Cell, k object.Key) route {
 		if !parent.Served || entry.Held {
 			b.Hosts = nil
 		}
+		for _, h := range b.Hosts {
+			at := listenerHost{b.Gateway, r.config.Listener(c, h.Table.Port, h.Host), h.Host}
+			r.conflicts.claims.Put(c, at, claimant{k, len(out.Parents)}, claim{created: out.Created, listed: len(spec.Hostnames) > 0})
+		}
 		out.Parents = append(out.Parents, b)
 	}
 	r.requestQuota(c, k, out)
@@ -148,10 +154,10 @@ func ParentOf(namespace string, ref *gatewayv1.ParentReference) (key.Parent, boo
 
 // admit rejects the bindings that other routes displace, and publishes the rest.
 func (r *Routes) admit(c *incremental.Cell, k object.Key) route {
-	out := r.compiled.Get(c, k)
+	out, conflicts := r.compiled.Get(c, k), r.conflicts.losers.All(c, k)
 	for i, b := range out.Parents {
 		// A route without a valid rule needs admission too: its matches return errors.
-		if problem := r.checkQuota(c, k, b); !problem.IsZero() {
+		if problem := cmp.Or(conflicts[i], r.checkQuota(c, k, b)); !problem.IsZero() {
 			b.Hosts, b.Rejected = nil, cmp.Or(b.Rejected, problem)
 			out.Parents = slices.Clone(out.Parents) // the compiled route is immutable
 			out.Parents[i] = b

@@ -30,6 +30,8 @@ const (
 const (
 	// ReasonQuotaExceeded means that the route exceeds its namespace's quota on shared proxies.
 	ReasonQuotaExceeded gatewayv1.RouteConditionReason = "TooMuchForSharedProxies"
+	// ReasonHostnameConflict means that a route of another kind has an overlapping hostname.
+	ReasonHostnameConflict gatewayv1.RouteConditionReason = "HostnameConflict"
 )
 
 // Status returns the status of a route, or false if this controller manages none of its parents.

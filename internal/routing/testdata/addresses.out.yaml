@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/any/80; ScopedRouteConfiguration infra/any/80|*"
   Gateway/infra/other:
@@ -34,6 +35,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   Gateway/infra/ours:
     addresses:
       - "IPAddress 127.0.0.1"
@@ -50,6 +52,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10081 in SharedPool: Listener infra/ours/81; ScopedRouteConfiguration infra/ours/81|*"
   Gateway/infra/type:
@@ -68,6 +71,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   GatewayClass/coxswain:
     conditions:
       - "Accepted=True"

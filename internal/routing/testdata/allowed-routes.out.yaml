@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       named:
         attachedRoutes: 1
         conditions:
@@ -24,6 +25,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       red:
         attachedRoutes: 1
         conditions:
@@ -32,6 +34,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       same:
         attachedRoutes: 1
         conditions:
@@ -40,6 +43,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "same, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "all, port 10081 in SharedPool: Listener infra/web/81; ScopedRouteConfiguration infra/web/81|*"

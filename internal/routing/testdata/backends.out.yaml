@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
   GatewayClass/coxswain:

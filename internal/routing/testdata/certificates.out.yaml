@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       good:
         attachedRoutes: 0
         conditions:
@@ -24,6 +25,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       granted:
         attachedRoutes: 0
         conditions:
@@ -32,6 +34,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       kind:
         attachedRoutes: 0
         conditions:
@@ -40,6 +43,7 @@ statuses:
           - "ResolvedRefs=False InvalidCertificateRef: certificateRef infra/cert: ConfigMap of group \"\" is not supported, want Secret"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       mismatch:
         attachedRoutes: 0
         conditions:
@@ -48,6 +52,7 @@ statuses:
           - "ResolvedRefs=False InvalidCertificateRef: certificateRef: Secret infra/mismatch: certificate and key: tls: private key does not match public key"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       no-tls:
         attachedRoutes: 0
         conditions:
@@ -56,6 +61,7 @@ statuses:
           - "ResolvedRefs=False InvalidCertificateRef: no certificateRefs are given"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       not-granted:
         attachedRoutes: 0
         conditions:
@@ -64,6 +70,7 @@ statuses:
           - "ResolvedRefs=False RefNotPermitted: certificateRef vault/other: no ReferenceGrant in namespace vault allows it"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       one-missing:
         attachedRoutes: 0
         conditions:
@@ -72,6 +79,7 @@ statuses:
           - "ResolvedRefs=False InvalidCertificateRef: certificateRef: Secret infra/nowhere: does not exist; the other certificates are served"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       opaque:
         attachedRoutes: 0
         conditions:
@@ -80,6 +88,7 @@ statuses:
           - "ResolvedRefs=False InvalidCertificateRef: certificateRef: Secret infra/opaque: is not of type kubernetes.io/tls"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       two:
         attachedRoutes: 0
         conditions:
@@ -88,6 +97,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "good, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/good|*; Secret infra/cert"
       - "two, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/two|*; Secret infra/cert; Secret infra/other"

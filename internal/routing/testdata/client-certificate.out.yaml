@@ -33,6 +33,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/anonymous/80; ScopedRouteConfiguration infra/anonymous/80|*"
   Gateway/infra/broken:
@@ -51,6 +52,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10082 in SharedPool: Listener infra/broken/82; ScopedRouteConfiguration infra/broken/82|*"
   Gateway/infra/granted:
@@ -69,6 +71,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10084 in SharedPool: Listener infra/granted/84; ScopedRouteConfiguration infra/granted/84|*"
   Gateway/infra/known:
@@ -87,6 +90,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10081 in SharedPool: Listener infra/known/81; ScopedRouteConfiguration infra/known/81|*"
   Gateway/infra/not-granted:
@@ -105,6 +109,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10083 in SharedPool: Listener infra/not-granted/83; ScopedRouteConfiguration infra/not-granted/83|*"
   GatewayClass/coxswain:

@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       https:
         attachedRoutes: 0
         conditions:
@@ -24,6 +25,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/by-class/80; ScopedRouteConfiguration infra/by-class/80|*"
       - "https, port 10443 in SharedPool: Listener infra/by-class/443; ScopedRouteConfiguration infra/by-class/https|*; Secret infra/cert"
@@ -43,6 +45,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       https:
         attachedRoutes: 0
         conditions:
@@ -51,6 +54,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10081 in SharedPool: Listener infra/by-its-own/81; ScopedRouteConfiguration infra/by-its-own/81|*"
       - "https, port 10444 in SharedPool: Listener infra/by-its-own/444; ScopedRouteConfiguration infra/by-its-own/https|*; Secret infra/cert"

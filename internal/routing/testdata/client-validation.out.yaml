@@ -17,6 +17,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       default-too:
         attachedRoutes: 0
         conditions:
@@ -25,6 +26,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       fallback:
         attachedRoutes: 0
         conditions:
@@ -33,6 +35,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       granted:
         attachedRoutes: 0
         conditions:
@@ -41,6 +44,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       http:
         attachedRoutes: 0
         conditions:
@@ -49,6 +53,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       kind:
         attachedRoutes: 0
         conditions:
@@ -57,6 +62,7 @@ statuses:
           - "ResolvedRefs=False InvalidCACertificateKind: caCertificateRef infra/ca: Service of group \"\" is not supported, want ConfigMap"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       missing:
         attachedRoutes: 0
         conditions:
@@ -65,6 +71,7 @@ statuses:
           - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap infra/nowhere: does not exist"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       none:
         attachedRoutes: 0
         conditions:
@@ -73,6 +80,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       not-granted:
         attachedRoutes: 0
         conditions:
@@ -81,6 +89,7 @@ statuses:
           - "ResolvedRefs=False RefNotPermitted: caCertificateRef vault/ca: no ReferenceGrant in namespace vault allows it"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       one-of-two:
         attachedRoutes: 0
         conditions:
@@ -89,6 +98,7 @@ statuses:
           - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap infra/garbage: ca.crt: there is no PEM certificate"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "default, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/default|*; Secret infra/cert; Secret infra/web/443/clients"

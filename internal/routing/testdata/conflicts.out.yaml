@@ -17,6 +17,7 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-b"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       twin-b:
         attachedRoutes: 0
         conditions:
@@ -26,6 +27,7 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-a"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   Gateway/infra/web:
     addresses:
       - "IPAddress 127.0.0.1"
@@ -42,6 +44,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       good:
         attachedRoutes: 0
         conditions:
@@ -50,6 +53,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       plain:
         attachedRoutes: 0
         conditions:
@@ -59,6 +63,7 @@ statuses:
           - "Conflicted=True ProtocolConflict: the same port and another protocol as listener secure"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       secure:
         attachedRoutes: 0
         conditions:
@@ -68,6 +73,7 @@ statuses:
           - "Conflicted=True ProtocolConflict: the same port and another protocol as listener plain"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       twin-a:
         attachedRoutes: 0
         conditions:
@@ -77,6 +83,7 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-b"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       twin-b:
         attachedRoutes: 0
         conditions:
@@ -86,6 +93,7 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-a"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "good, port 18080 in SharedPool: Listener infra/web/8080; ScopedRouteConfiguration infra/web/8080|*"
       - "beside, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"

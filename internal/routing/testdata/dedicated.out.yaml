@@ -15,6 +15,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in Gateway/infra/a: Listener infra/a/80; ScopedRouteConfiguration infra/a/80|*"
   Gateway/infra/a-b:
@@ -32,6 +33,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   Gateway/infra/own:
     addresses: []
     conditions:
@@ -47,6 +49,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       https:
         attachedRoutes: 1
         conditions:
@@ -55,6 +58,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in Gateway/infra/own: Listener infra/own/80; ScopedRouteConfiguration infra/own/80|*"
       - "https, port 10443 in Gateway/infra/own: Listener infra/own/443; ScopedRouteConfiguration infra/own/https|*; Secret infra/cert"
@@ -74,6 +78,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       https:
         attachedRoutes: 2
         conditions:
@@ -82,6 +87,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "https, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/https|*; Secret infra/cert"

@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       https:
         attachedRoutes: 1
         conditions:
@@ -24,6 +25,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       other:
         attachedRoutes: 1
         conditions:
@@ -32,6 +34,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "other, port 18080 in SharedPool: Listener infra/web/8080; ScopedRouteConfiguration infra/web/8080|*"

@@ -47,6 +47,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/oldest/80; ScopedRouteConfiguration infra/oldest/80|*"
   Gateway/infra/unresolved:
@@ -66,6 +67,7 @@ statuses:
           - "ResolvedRefs=False InvalidCertificateRef: certificateRef: Secret infra/nowhere: does not exist"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "shop/of-unresolved/http, port 10083 in SharedPool: Listener infra/unresolved/83; ScopedRouteConfiguration infra/unresolved/83|*"
   Gateway/infra/unsupported:
@@ -103,6 +105,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "shop/of-without-its-port/http, port 10082 in SharedPool: Listener infra/without-its-port/82; ScopedRouteConfiguration infra/without-its-port/82|*"
   GatewayClass/coxswain:
@@ -140,6 +143,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   ListenerSet/shop/of-bad:
     conditions:
       - "Accepted=False ListenersNotValid: no listener is valid"
@@ -153,6 +157,7 @@ statuses:
           - "ResolvedRefs=False InvalidCertificateRef: certificateRef: Secret shop/nowhere: does not exist"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   ListenerSet/shop/of-unresolved:
     conditions:
       - "Accepted=True"
@@ -166,6 +171,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10083 in SharedPool: Listener infra/unresolved/83; ScopedRouteConfiguration infra/unresolved/83|*"
   ListenerSet/shop/of-unsupported:
@@ -181,6 +187,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10081 in SharedPool: Listener infra/unsupported/81; ScopedRouteConfiguration infra/unsupported/81|*"
   ListenerSet/shop/of-without-its-port:
@@ -196,6 +203,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10082 in SharedPool: Listener infra/without-its-port/82; ScopedRouteConfiguration infra/without-its-port/82|*"
 worlds:

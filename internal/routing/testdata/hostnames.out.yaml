@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       exact:
         attachedRoutes: 2
         conditions:
@@ -24,6 +25,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       wild:
         attachedRoutes: 2
         conditions:
@@ -32,6 +34,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "exact, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "wild, port 18080 in SharedPool: Listener infra/web/8080; ScopedRouteConfiguration infra/web/8080|*"

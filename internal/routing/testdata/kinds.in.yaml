@@ -13,7 +13,7 @@ spec:
   allowedListeners: {namespaces: {from: Same}}
   listeners:
   - {name: both, port: 80, protocol: HTTP, allowedRoutes: {kinds: [{kind: TCPRoute}, {kind: HTTPRoute}, {kind: TLSRoute}, {kind: HTTPRoute}]}}
-  - {name: none, port: 81, protocol: HTTP, allowedRoutes: {kinds: [{kind: GRPCRoute}]}}
+  - {name: none, port: 81, protocol: HTTP, allowedRoutes: {kinds: [{kind: TLSRoute}]}}
   - {name: core, port: 82, protocol: HTTP, allowedRoutes: {kinds: [{group: "", kind: HTTPRoute}]}}
   - {name: tcp, port: 83, protocol: TCP, allowedRoutes: {kinds: [{kind: HTTPRoute}]}}
   - {name: empty, port: 84, protocol: HTTP, allowedRoutes: {kinds: []}}
@@ -25,7 +25,7 @@ metadata: {namespace: infra, name: more, creationTimestamp: "2026-01-02T00:00:00
 spec:
   parentRef: {name: web}
   listeners:
-  - {name: none, port: 85, protocol: HTTP, allowedRoutes: {kinds: [{kind: GRPCRoute}]}}
+  - {name: none, port: 85, protocol: HTTP, allowedRoutes: {kinds: [{kind: TLSRoute}]}}
   - {name: conflicted, port: 80, protocol: HTTP}
 ---
 apiVersion: gateway.networking.k8s.io/v1

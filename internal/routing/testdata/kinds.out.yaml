@@ -39,12 +39,13 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       none:
         attachedRoutes: 0
         conditions:
           - "Accepted=True"
           - "Programmed=Unknown"
-          - "ResolvedRefs=False InvalidRouteKinds: routes of kind GRPCRoute of group \"gateway.networking.k8s.io\" are not supported on a listener of protocol HTTP"
+          - "ResolvedRefs=False InvalidRouteKinds: routes of kind TLSRoute of group \"gateway.networking.k8s.io\" are not supported on a listener of protocol HTTP"
         supportedKinds: []
       tcp:
         attachedRoutes: 0
@@ -102,12 +103,13 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       none:
         attachedRoutes: 0
         conditions:
           - "Accepted=True"
           - "Programmed=Unknown"
-          - "ResolvedRefs=False InvalidRouteKinds: routes of kind GRPCRoute of group \"gateway.networking.k8s.io\" are not supported on a listener of protocol HTTP"
+          - "ResolvedRefs=False InvalidRouteKinds: routes of kind TLSRoute of group \"gateway.networking.k8s.io\" are not supported on a listener of protocol HTTP"
         supportedKinds: []
     live:
       - "none, port 10085 in SharedPool: Listener infra/web/85; ScopedRouteConfiguration infra/web/85|*"

@@ -17,6 +17,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       https:
         attachedRoutes: 1
         conditions:
@@ -26,6 +27,7 @@ statuses:
           - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of 1 listeners of other objects"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "https, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/https|*; Secret infra/cert"
@@ -97,6 +99,7 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       twin:
         attachedRoutes: 0
         conditions:
@@ -105,6 +108,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       wild:
         attachedRoutes: 1
         conditions:
@@ -114,6 +118,7 @@ statuses:
           - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of 2 listeners of other objects"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "wild, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/red-too/younger/wild|*; Secret red-too/cert"
       - "twin, port 10081 in SharedPool: Listener infra/web/81; ScopedRouteConfiguration infra/web/81|*"
@@ -130,6 +135,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "https, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/red/by-its-own-grant/https|*; Secret vault/for-sets"
   ListenerSet/red/by-the-gateways-grant:
@@ -145,6 +151,7 @@ statuses:
           - "ResolvedRefs=False RefNotPermitted: certificateRef vault/for-gateways: no ReferenceGrant in namespace vault allows it"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   ListenerSet/red/older:
     conditions:
       - "Accepted=True ListenersNotValid: listeners that are not valid: like-the-gateways, other-protocol, tcp, twin-a, twin-b; the others are accepted"
@@ -158,6 +165,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       https:
         attachedRoutes: 2
         conditions:
@@ -167,6 +175,7 @@ statuses:
           - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of 1 listeners of other objects"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       like-the-gateways:
         attachedRoutes: 1
         conditions:
@@ -176,6 +185,7 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       other-protocol:
         attachedRoutes: 2
         conditions:
@@ -185,6 +195,7 @@ statuses:
           - "Conflicted=True ProtocolConflict: the same port and another protocol as a listener of the Gateway or of another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       tcp:
         attachedRoutes: 0
         conditions:
@@ -202,6 +213,7 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-b"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       twin-b:
         attachedRoutes: 1
         conditions:
@@ -211,6 +223,7 @@ statuses:
           - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-a"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "https, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/red/older/https|*; Secret red/cert"

@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
   Gateway/inherits/web:
@@ -34,6 +35,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10082 in SharedPool: Listener inherits/web/82; ScopedRouteConfiguration inherits/web/82|*"
   Gateway/quiet/web:
@@ -52,6 +54,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10081 in SharedPool: Listener quiet/web/81; ScopedRouteConfiguration quiet/web/81|*"
   GatewayClass/coxswain:

@@ -15,6 +15,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in Gateway/infra/inherits: Listener infra/inherits/80; ScopedRouteConfiguration infra/inherits/80|*others"
   Gateway/infra/kind:
@@ -33,6 +34,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   Gateway/infra/missing:
     addresses:
       - "IPAddress 127.0.0.1"
@@ -49,6 +51,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   Gateway/infra/of-broken:
     addresses:
       - "IPAddress 127.0.0.1"
@@ -65,6 +68,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   Gateway/infra/overrides:
     addresses:
       - "IPAddress 127.0.0.1"
@@ -81,6 +85,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10081 in SharedPool: Listener infra/overrides/81; ScopedRouteConfiguration infra/overrides/81|*others"
   GatewayClass/broken:

@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       wild:
         attachedRoutes: 2
         conditions:
@@ -24,6 +25,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "wild, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*others"
       - "net, port 10081 in SharedPool: Listener infra/web/81; ScopedRouteConfiguration infra/web/81|*others"

@@ -17,6 +17,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/oldest/80; ScopedRouteConfiguration infra/oldest/80|*"
   Gateway/infra/younger:
@@ -35,6 +36,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       http:
         attachedRoutes: 0
         conditions:
@@ -43,6 +45,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 19090 in SharedPool: Listener infra/younger/9090; ScopedRouteConfiguration infra/younger/9090|*"
   GatewayClass/coxswain:
@@ -62,6 +65,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   ListenerSet/shop/takes-what-is-there:
     conditions:
       - "Accepted=True ListenersNotValid: listeners that are not valid: http; the others are accepted"
@@ -75,6 +79,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       own:
         attachedRoutes: 0
         conditions:
@@ -83,6 +88,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "own, port 19092 in SharedPool: Listener infra/oldest/9092; ScopedRouteConfiguration infra/oldest/9092|*"
   ListenerSet/shop/was-there-first:
@@ -98,6 +104,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 19091 in SharedPool: Listener infra/oldest/9091; ScopedRouteConfiguration infra/oldest/9091|*"
 worlds:

@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       own:
         attachedRoutes: 1
         conditions:
@@ -24,6 +25,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "own, port 10081 in SharedPool: Listener infra/a-younger/81; ScopedRouteConfiguration infra/a-younger/81|*"
   Gateway/infra/b-older:
@@ -42,6 +44,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10080 in SharedPool: Listener infra/b-older/80; ScopedRouteConfiguration infra/b-older/80|*"
   Gateway/infra/c-same-age:
@@ -60,6 +63,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   GatewayClass/coxswain:
     conditions:
       - "Accepted=True"

@@ -17,6 +17,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       main:
         attachedRoutes: 1
         conditions:
@@ -25,6 +26,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "main, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/main|*; Secret infra/one"
       - "443, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
@@ -80,6 +82,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "main, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/infra/another/main|*; Secret infra/one"
   ListenerSet/infra/web:
@@ -95,6 +98,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       main:
         attachedRoutes: 2
         conditions:
@@ -103,6 +107,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "main, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/infra/web/main|*; Secret infra/two"
       - "443, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"

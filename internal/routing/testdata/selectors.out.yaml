@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "http, port 10088 in SharedPool: Listener infra/invalid/88; ScopedRouteConfiguration infra/invalid/88|*"
   Gateway/infra/web:
@@ -34,6 +35,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       by-name:
         attachedRoutes: 1
         conditions:
@@ -42,6 +44,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       empty:
         attachedRoutes: 3
         conditions:
@@ -50,6 +53,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       ignored:
         attachedRoutes: 0
         conditions:
@@ -58,6 +62,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       invalid:
         attachedRoutes: 0
         conditions:
@@ -66,6 +71,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       no-selector:
         attachedRoutes: 0
         conditions:
@@ -74,6 +80,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       not-blue:
         attachedRoutes: 3
         conditions:
@@ -82,6 +89,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       without-team:
         attachedRoutes: 2
         conditions:
@@ -90,6 +98,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "no-selector, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "empty, port 10081 in SharedPool: Listener infra/web/81; ScopedRouteConfiguration infra/web/81|*"

@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap infra/ca: does not exist"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       b:
         attachedRoutes: 0
         conditions:
@@ -24,6 +25,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "b, port 18080 in SharedPool: Listener infra/clients/8080; ScopedRouteConfiguration infra/clients/8080|*"
   Gateway/infra/web:
@@ -43,6 +45,7 @@ statuses:
           - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of listener c"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       b:
         attachedRoutes: 0
         conditions:
@@ -51,6 +54,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       c:
         attachedRoutes: 0
         conditions:
@@ -60,6 +64,7 @@ statuses:
           - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of listener a"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
     live:
       - "a, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/a|*; Secret infra/cert"
       - "b, port 10443 in SharedPool: Listener infra/web/443; ScopedRouteConfiguration infra/web/b|*; Secret infra/cert"

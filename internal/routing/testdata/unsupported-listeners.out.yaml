@@ -16,6 +16,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
   Gateway/infra/web:
     addresses:
       - "IPAddress 127.0.0.1"
@@ -40,6 +41,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       no-kinds:
         attachedRoutes: 0
         conditions:
@@ -55,6 +57,7 @@ statuses:
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
+          - "GRPCRoute"
       passthrough:
         attachedRoutes: 0
         conditions:
