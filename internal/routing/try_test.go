@@ -18,7 +18,7 @@ func TestTryingLeavesNoTraceAndTellsWhatHoldingWouldGive(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 3))}
 			all, held := map[object.Key]object.Object{}, map[object.Key]object.Object{}
-			tried := newReplica(t)
+			tried, rejected := newReplica(t), map[object.Key]string{}
 			tried.apply()
 			for range 30 {
 				if g.IntN(6) == 0 {
@@ -29,6 +29,7 @@ func TestTryingLeavesNoTraceAndTellsWhatHoldingWouldGive(t *testing.T) {
 					c := g.change()
 					batch = append(batch, c)
 					delete(held, c.Key)
+					rejected[c.Key] = c.Refused
 					if all[c.Key] = c.Object; c.Object == nil {
 						delete(all, c.Key)
 					}
@@ -39,9 +40,7 @@ func TestTryingLeavesNoTraceAndTellsWhatHoldingWouldGive(t *testing.T) {
 			if d := tried.graph.Hold(held); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
 				t.Errorf("trying has left a difference: %v", d)
 			}
-			fresh := newReplica(t)
-			fresh.take(fresh.graph.Update(changesTo(all), held))
-			requireEqual(t, fresh.state(), tried.state())
+			requireFresh(t, g, newReplica(t), tried, all, rejected, held)
 		})
 	}
 }

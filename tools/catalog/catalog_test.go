@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/test/component/features/example"
 )
 
@@ -28,13 +28,13 @@ func read(t *testing.T) []*example.Example {
 }
 
 func TestEverySupportedFeatureHasAnExample(t *testing.T) {
-	for _, gap := range gaps(read(t), report.SupportedFeatures()) {
+	for _, gap := range gaps(read(t), routing.SupportedFeatures()) {
 		t.Error(gap)
 	}
 }
 
 func TestGeneratedPagesAreUpToDate(t *testing.T) {
-	for path, want := range files(read(t), report.SupportedFeatures()) {
+	for path, want := range files(read(t), routing.SupportedFeatures()) {
 		got, err := os.ReadFile(filepath.Join(root, path))
 		if err != nil {
 			t.Fatal(err)

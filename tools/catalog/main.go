@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/test/component/features/example"
 )
 
@@ -22,7 +22,7 @@ func write() error {
 	if err != nil {
 		return err
 	}
-	for path, text := range files(all, report.SupportedFeatures()) {
+	for path, text := range files(all, routing.SupportedFeatures()) {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			return err
 		}

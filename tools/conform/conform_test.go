@@ -9,7 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/yaml"
 
-	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing"
 )
 
 func TestBackendImagesAreFoundInManifests(t *testing.T) {
@@ -59,7 +59,7 @@ func TestUsableAddressIsLastInPool(t *testing.T) {
 // reported returns a passing report with one unsupported feature, modified by change.
 func reported(change func(core, extended map[string]any)) []byte {
 	var supported []string
-	for _, f := range report.SupportedFeatures() {
+	for _, f := range routing.SupportedFeatures() {
 		if f.Name != "Gateway" && f.Name != "HTTPRoute" && f.Name != "ReferenceGrant" {
 			supported = append(supported, string(f.Name))
 		}
@@ -111,4 +111,4 @@ func TestReportMustMatchClaimedFeatures(t *testing.T) {
 }
 
 // first returns the first supported feature, which is an extended one.
-func first() gatewayv1.FeatureName { return report.SupportedFeatures()[0].Name }
+func first() gatewayv1.FeatureName { return routing.SupportedFeatures()[0].Name }

@@ -9,7 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/yaml"
 
-	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing"
 )
 
 // result is the outcome of a profile's core or extended tests.
@@ -47,7 +47,7 @@ func check(text []byte) error {
 			errs = append(errs, fmt.Errorf("%s: no extended feature was tested", p.Name))
 			continue
 		}
-		errs = append(errs, p.Extended.check(p.Name+", extended"), p.Extended.compare(p.Name, report.SupportedFeatures()))
+		errs = append(errs, p.Extended.check(p.Name+", extended"), p.Extended.compare(p.Name, routing.SupportedFeatures()))
 	}
 	return errors.Join(errs...)
 }

@@ -1,5 +1,0 @@
-package v1
-
-import (
-	_ "aether.io/aether/internal/object"
-)

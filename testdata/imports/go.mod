@@ -1,3 +1,0 @@
-module aether.io/aether
-
-go 1.26.0

@@ -1,5 +1,0 @@
-package ca
-
-import (
-	_ "aether.io/aether/internal/ca/store"
-)

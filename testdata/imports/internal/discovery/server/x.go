@@ -1,6 +1,0 @@
-package server
-
-import (
-	_ "aether.io/aether/internal/discovery"
-	_ "aether.io/aether/internal/world"
-)

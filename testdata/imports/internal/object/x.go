@@ -1,6 +1,0 @@
-package object
-
-import (
-	_ "fmt"
-	_ "time"
-)

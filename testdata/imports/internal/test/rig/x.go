@@ -1,6 +1,0 @@
-package rig
-
-import (
-	_ "aether.io/aether/internal/ca"
-	_ "aether.io/aether/internal/world"
-)
