@@ -148,7 +148,7 @@ linters:
     rules:
       # The clock is forbidden to the pure packages and to no others.
       - linters: [forbidigo]
-        path-except: ^internal/(analyze|envoy|fleet|meshconfig|object|resource|routing|scope|snapshot|spiffeid|watermark)/
+        path-except: ^internal/(model|envoy|routing)/
         text: a pure package has no clock
       # Programs, tools and the harness read their environment and print.
       - linters: [forbidigo]
@@ -166,10 +166,10 @@ linters:
         text: cmp\.Equal
       # A test's own files, addresses and randomness are no attack surface, and it may drop errors of cleaning up.
       - linters: [gosec, noctx, unparam, bodyclose, contextcheck, errcheck, exhaustive, protogetter]
-        path: (_test\.go$|^test/framework/|^test/)
+        path: (_test\.go$|^test/|^tools/(backends|catalog|conform)/)
       # Children are stopped by their supervisor, gently; a context would kill them.
       - linters: [noctx]
-        path: ^internal/(standalone|child|crd/fetch)/
+        path: ^internal/(cli/standalone|process/child|source/crd/fetch)/
         text: os/exec
       # Sources of randomness for jitter and for tests need no entropy.
       - linters: [gosec]
