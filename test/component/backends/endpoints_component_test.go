@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// slice is an EndpointSlice of IPv4 endpoints given as YAML.
+// slice returns an IPv4 EndpointSlice manifest. endpoints is a YAML fragment.
 func slice(name, service string, at int, endpoints string) string {
 	return fmt.Sprintf(`---
 apiVersion: discovery.k8s.io/v1
@@ -23,7 +23,7 @@ endpoints: [%s]
 `, name, service, at, endpoints)
 }
 
-func TestServicesOfEverySort(t *testing.T) {
+func TestServiceTypesAndEndpointConditions(t *testing.T) {
 	a, h2 := serve(t, "a", false, nil), serve(t, "h2", true, nil)
 	var text strings.Builder
 	add := func(name, manifests string) { text.WriteString(manifests + route(name, name)) }
@@ -71,19 +71,19 @@ func TestServicesOfEverySort(t *testing.T) {
 	}
 }
 
-// traffic asks one host without a pause from several clients until stopped.
+// traffic sends continuous requests to one host from several clients.
 type traffic struct {
 	stop    chan struct{}
 	clients sync.WaitGroup
 	mu      sync.Mutex
-	codes   []int // in the order in which answers came, without repetition
+	codes   []int // status codes in arrival order, without consecutive duplicates
 	sums    map[int]int
 }
 
 func (w *world) traffic(host string) *traffic {
 	f := &traffic{stop: make(chan struct{}), sums: map[int]int{}}
 	for range 4 {
-		f.clients.Go(func() { // until stop
+		f.clients.Go(func() { // returns when stop is closed
 			client := &http.Client{Transport: &http.Transport{}, Timeout: patience}
 			defer client.CloseIdleConnections()
 			for {
@@ -109,20 +109,20 @@ func (f *traffic) add(code int) {
 	}
 }
 
-// end stops the clients and returns how many answers of each code there were.
+// end stops the clients and returns the number of responses per status code.
 func (f *traffic) end() map[int]int {
 	close(f.stop)
 	f.clients.Wait()
 	return f.sums
 }
 
-func TestEndpointsComeAndGoWithoutALostRequest(t *testing.T) {
+func TestEndpointChangesLoseNoRequests(t *testing.T) {
 	servers := []*server{serve(t, "0", false, nil), serve(t, "1", false, nil), serve(t, "2", false, nil)}
 	only := func(i int) string { return service("a", "http", servers[i].port, ready) }
 	w := start(t, map[string]string{"route.yaml": route("a", "a"), "a.yaml": only(0)})
 	w.answers(port, "a", 200)
 
-	// A request that is under way when its endpoint goes is answered to its end.
+	// A request in flight must complete even if its endpoint is removed.
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.url(port)+"/hold", http.NoBody)
 	if err != nil {
 		t.Fatal(err)
@@ -138,22 +138,22 @@ func TestEndpointsComeAndGoWithoutALostRequest(t *testing.T) {
 	for step := range 60 {
 		i := (step + 1) % len(servers)
 		w.write("a.yaml", only(i))
-		w.eventually(fmt.Sprintf("step %d: %d answers", step, i), func() (bool, string) {
+		w.eventually(fmt.Sprintf("backend for step %d is %d", step, i), func() (bool, string) {
 			_, got := w.ask(port, "a", "/")
 			return got.Backend == fmt.Sprint(i), got.Backend
 		})
 	}
 	if sums := f.end(); len(sums) != 1 || sums[200] == 0 {
-		t.Errorf("answers by code: %v, want 200 alone", sums)
+		t.Errorf("responses by status: %v, want only 200", sums)
 	}
 	close(servers[0].hold)
 	var body bytes.Buffer
 	if _, err := body.ReadFrom(slow.Body); err != nil || !strings.Contains(body.String(), `"Backend":"0"`) {
-		t.Errorf("the request that was under way got %q, %v", body.String(), err)
+		t.Errorf("the in-flight request got %q, %v", body.String(), err)
 	}
 }
 
-func TestARevokedGrantEndsItsRequestsAndNothingElse(t *testing.T) {
+func TestRevokedGrantAffectsOnlyItsRoute(t *testing.T) {
 	const grant = `apiVersion: gateway.networking.k8s.io/v1beta1
 kind: ReferenceGrant
 metadata: {name: shop, namespace: vault}
@@ -172,24 +172,24 @@ spec:
 	w.answers(port, "a", 500)
 	w.says("httproute", "a", "RefNotPermitted")
 	if sums := revoked.end(); len(sums) > 2 || sums[200] == 0 {
-		t.Errorf("at the revocation, answers by code: %v, want 200 and then 500", sums)
+		t.Errorf("responses by status while revoking the grant: %v, want 200 and then 500", sums)
 	}
 	before := a.requests.Load()
 	again := w.traffic("a")
 	w.write("grant.yaml", grant)
 	w.answers(port, "a", 200)
 	if sums := again.end(); sums[200]+sums[500] == 0 || len(sums) > 2 || sums[503] > 0 || sums[404] > 0 {
-		t.Errorf("at the grant, answers by code: %v, want 500 and then 200", sums)
+		t.Errorf("responses by status while restoring the grant: %v, want 500 and then 200", sums)
 	}
 	if sums := neighbour.end(); len(sums) != 1 || sums[200] == 0 {
-		t.Errorf("the neighbour's answers by code: %v, want 200 alone", sums)
+		t.Errorf("responses by status for the unrelated route: %v, want only 200", sums)
 	}
 	if before == 0 {
-		t.Error("nothing ever arrived")
+		t.Error("the backend received no requests")
 	}
 }
 
-func TestAPolicyThatComesAndGoesUnderTraffic(t *testing.T) {
+func TestBackendTLSPolicyChangesUnderTraffic(t *testing.T) {
 	ours := newAuthority(t, "ours")
 	const valid = `hostname: right.test, caCertificateRefs: [{group: "", kind: ConfigMap, name: ours}]`
 	next := newAuthority(t, "next")
@@ -202,8 +202,8 @@ func TestAPolicyThatComesAndGoesUnderTraffic(t *testing.T) {
 	})
 	w.answers(port, "a", 200)
 
-	// Authorities are exchanged while requests go on: the old connections serve, and new
-	// ones are believed as long as the server's authority is among them.
+	// Change the CA bundle under traffic. Existing connections keep working, and new ones succeed as
+	// long as the bundle contains the server's CA.
 	w.answers(port, "b", 503)
 	f := w.traffic("a")
 	w.write("ca.yaml", configMap("ours", ours, next))
@@ -214,21 +214,21 @@ func TestAPolicyThatComesAndGoesUnderTraffic(t *testing.T) {
 		}
 	}
 	if sums := f.end(); len(sums) != 1 || sums[200] == 0 {
-		t.Errorf("while authorities were exchanged, answers by code: %v, want 200 alone", sums)
+		t.Errorf("responses by status while the CA bundle changed: %v, want only 200", sums)
 	}
 
-	// Without its own authority among them, no new connection is made.
+	// New connections fail once the server's CA is removed from the bundle.
 	w.write("ca.yaml", configMap("ours", next))
-	w.eventually("the server is not believed any more", func() (bool, string) {
+	w.eventually("the server is no longer trusted", func() (bool, string) {
 		code, _ := w.ask(port, "a", "/close")
 		return code == 503, fmt.Sprint(code)
 	})
-	// And without any, there is no backend.
+	// Without a CA bundle, the backend is invalid.
 	w.remove("ca.yaml")
 	w.answers(port, "a", 500)
 	w.says("backendtlspolicy", "a", "NoValidCACertificate")
 	w.write("ca.yaml", configMap("ours", ours))
 	w.answers(port, "a", 200)
 	w.remove("policy.yaml")
-	w.answers(port, "a", 400) // plaintext to a server of TLS, as was asked for
+	w.answers(port, "a", 400) // without the policy, Envoy sends plaintext to the TLS server
 }

@@ -1,7 +1,7 @@
 //go:build component
 
-// Package backends_test runs the product in front of backends of every sort, and looks at
-// what arrives there and what clients get.
+// Package backends_test runs Aether in front of different kinds of backends and checks what the
+// backends and clients receive.
 package backends_test
 
 import (
@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	port      = 8080 // of Gateway web
-	otherPort = 8081 // of Gateway known, which has a certificate for backends
+	port      = 8080 // listener of the Gateway "web"
+	otherPort = 8081 // listener of the Gateway "known", which has a backend client certificate
 	patience  = 30 * time.Second
 )
 
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-// world is one instance and its clients.
+// world is a standalone instance with an HTTP client.
 type world struct {
 	*instance.Instance
 	t      *testing.T
@@ -65,7 +65,7 @@ spec:
   listeners: [{name: http, protocol: HTTP, port: 8081, allowedRoutes: {namespaces: {from: All}}}]
 `
 
-// start runs an instance with both Gateways on manifests, given as file name to text.
+// start runs an instance with both Gateways and the given manifests, keyed by file name.
 func start(t *testing.T, files map[string]string, args ...string) *world {
 	t.Helper()
 	work := t.TempDir()
@@ -102,7 +102,7 @@ func start(t *testing.T, files map[string]string, args ...string) *world {
 	return w
 }
 
-// route sends a host's requests, at both Gateways, to port 80 of a Service.
+// route returns an HTTPRoute on both Gateways that sends <name>.example.com to port 80 of a Service.
 func route(name, service string) string {
 	namespace := ""
 	if ns, n, ok := strings.Cut(service, "/"); ok {
@@ -119,7 +119,7 @@ spec:
 `, name, service, namespace)
 }
 
-// service is a Service with port 80, and a slice of the endpoints given as YAML.
+// service returns a Service with port 80 and its EndpointSlice. endpoints is a YAML fragment.
 func service(name, appProtocol string, at int, endpoints string) string {
 	namespace := "default"
 	if ns, n, ok := strings.Cut(name, "/"); ok {
@@ -142,7 +142,7 @@ endpoints: [%[4]s]
 
 const ready = `{addresses: [127.0.0.1]}`
 
-// ask is what a client gets from a host at one of the ports.
+// ask sends a request to a listener port and returns the status code and the backend's report.
 func (w *world) ask(at int, host, path string) (int, seen) {
 	code, body := w.Get(w.t.Context(), w.client, at, host+".example.com", path)
 	var s seen
@@ -154,7 +154,7 @@ func (w *world) ask(at int, host, path string) (int, seen) {
 
 func (w *world) url(at int) string { return fmt.Sprintf("http://127.0.0.1:%d", at+w.offset) }
 
-// eventually waits until ok, and fails with what it last said.
+// eventually polls until ok returns true. On timeout it fails with ok's last description.
 func (w *world) eventually(what string, ok func() (bool, string)) {
 	w.t.Helper()
 	deadline := time.Now().Add(patience)
@@ -166,13 +166,13 @@ func (w *world) eventually(what string, ok func() (bool, string)) {
 			return
 		}
 		if time.Now().After(deadline) {
-			w.t.Fatalf("gave up waiting until %s; last seen: %s", what, last)
+			w.t.Fatalf("timed out waiting until %s; last seen: %s", what, last)
 		}
 		<-tick.C
 	}
 }
 
-// answers waits until a host answers as wanted.
+// answers waits until requests for host return the status code.
 func (w *world) answers(at int, host string, code int) seen {
 	w.t.Helper()
 	var last seen
@@ -198,11 +198,11 @@ func (w *world) remove(name string) {
 	}
 }
 
-// says waits until the status file of an object holds every one of the texts.
+// says waits until the object's status file contains all the texts.
 func (w *world) says(kind, name string, texts ...string) {
 	w.t.Helper()
 	path := filepath.Join(w.State.Status(), kind, "default", name+".yaml")
-	w.eventually(fmt.Sprintf("%s %s says %q", kind, name, texts), func() (bool, string) {
+	w.eventually(fmt.Sprintf("the status of %s %s contains %q", kind, name, texts), func() (bool, string) {
 		data, err := os.ReadFile(path)
 		if err != nil {
 			return false, err.Error()

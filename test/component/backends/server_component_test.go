@@ -19,7 +19,7 @@ import (
 	"aether.io/aether/test/framework/keypair"
 )
 
-// seen is what a backend saw of a request.
+// seen describes a request as the backend received it.
 type seen struct {
 	Backend string
 	Proto   string
@@ -31,10 +31,10 @@ type seen struct {
 type server struct {
 	port     int
 	requests atomic.Int64
-	hold     chan struct{} // what requests for /hold wait for
+	hold     chan struct{} // requests for /hold block until this is closed
 }
 
-// serve starts a server that speaks HTTP/1 or HTTP/2, over TLS if there is a configuration.
+// serve starts an HTTP/1 or HTTP/2 server. It uses TLS if config is not nil.
 func serve(t *testing.T, name string, h2 bool, config *tls.Config) *server {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -91,7 +91,7 @@ func newAuthority(t *testing.T, name string) *authority {
 	return &authority{t, keypair.Authority(t, name, nil)}
 }
 
-// server is a configuration with a certificate of these names, hosts or URIs.
+// server returns a TLS configuration with a certificate for the given DNS names and URIs.
 func (a *authority) server(names ...string) *tls.Config {
 	a.t.Helper()
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: "server"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, KeyUsage: x509.KeyUsageDigitalSignature}
@@ -105,7 +105,7 @@ func (a *authority) server(names ...string) *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{*keypair.New(a.t, template, a.Pair).TLS()}, MinVersion: tls.VersionTLS12}
 }
 
-// client is a Secret with a client certificate.
+// client returns a Secret manifest with a client certificate.
 func (a *authority) client(secret, name string) string {
 	a.t.Helper()
 	own := keypair.New(a.t, &x509.Certificate{Subject: pkix.Name{CommonName: name}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, KeyUsage: x509.KeyUsageDigitalSignature}, a.Pair)
@@ -113,7 +113,7 @@ func (a *authority) client(secret, name string) string {
 		secret, indent(string(own.CertPEM())), indent(string(own.KeyPEM(a.t))))
 }
 
-// configMap holds the certificates of authorities.
+// configMap returns a ConfigMap manifest with the CA certificates.
 func configMap(name string, list ...*authority) string {
 	text := ""
 	for _, a := range list {
@@ -126,7 +126,7 @@ func indent(text string) string {
 	return "    " + strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n    ") + "\n"
 }
 
-// policy is a BackendTLSPolicy of a Service's port; validation is its YAML.
+// policy returns a BackendTLSPolicy for a Service's port. validation is a YAML fragment.
 func policy(service, validation string) string {
 	return fmt.Sprintf(`---
 apiVersion: gateway.networking.k8s.io/v1

@@ -11,20 +11,20 @@ import (
 	"testing"
 )
 
-// TestTLSToBackends has one Service for each case, all of them in one instance.
+// All cases share one instance, with one Service per case.
 func TestTLSToBackends(t *testing.T) {
 	ours, theirs, machine := newAuthority(t, "ours"), newAuthority(t, "theirs"), newAuthority(t, "machine")
 	const refs = `caCertificateRefs: [{group: "", kind: ConfigMap, name: ours}]`
 	cases := map[string]struct {
-		config   *tls.Config // nil: the backend speaks plaintext
+		config   *tls.Config // nil for a plaintext backend
 		h2       bool
 		protocol string
-		policy   string // its validation; empty: there is none
+		policy   string // the policy's validation field; empty for no policy
 		code     int
-		sni      string // that arrives
-		silent   bool   // nothing may arrive, not even a request that fails
+		sni      string // SNI that the backend must see
+		silent   bool   // the backend must receive no requests
 		says     []string
-		route    string // what the route says
+		route    string // reason expected in the route's status
 	}{
 		"right": {config: ours.server("right.test"), policy: `hostname: right.test, ` + refs, code: 200, sni: "right.test"},
 		"without-a-policy": {
@@ -96,7 +96,7 @@ func TestTLSToBackends(t *testing.T) {
 				t.Errorf("the backend saw %+v, want SNI %s by %s and no certificate", got, c.sni, proto)
 			}
 			if n := servers[name].requests.Load(); c.silent && n > 0 {
-				t.Errorf("%d requests arrived", n)
+				t.Errorf("the backend received %d requests, want 0", n)
 			}
 			if c.says != nil {
 				w.says("backendtlspolicy", name, c.says...)
@@ -108,8 +108,8 @@ func TestTLSToBackends(t *testing.T) {
 	}
 }
 
-// TestAGatewaysCertificateIsShownByThatGatewayAlone: both are served by one proxy.
-func TestAGatewaysCertificateIsShownByThatGatewayAlone(t *testing.T) {
+// One proxy serves both Gateways, but only one of them may present the client certificate.
+func TestBackendClientCertificateIsPerGateway(t *testing.T) {
 	ours := newAuthority(t, "ours")
 	pool := ours.Pool()
 	asks, demands := ours.server("right.test"), ours.server("right.test")
@@ -125,12 +125,12 @@ func TestAGatewaysCertificateIsShownByThatGatewayAlone(t *testing.T) {
 			service("demands", "http", two.port, ready) + policy("demands", valid) + route("demands", "demands") +
 			service("plain", "http", plain.port, ready) + route("plain", "plain"),
 	})
-	for range 5 { // connections of one must not serve the other
+	for range 5 { // the Gateways must not share upstream connections
 		if got := w.answers(otherPort, "asks", 200); got.Client != "gateway known" {
-			t.Fatalf("Gateway known showed %q", got.Client)
+			t.Fatalf("Gateway \"known\" presented certificate %q", got.Client)
 		}
 		if got := w.answers(port, "asks", 200); got.Client != "" {
-			t.Fatalf("Gateway web showed %q", got.Client)
+			t.Fatalf("Gateway \"web\" presented certificate %q, want none", got.Client)
 		}
 	}
 	w.answers(otherPort, "demands", 200)
@@ -138,7 +138,7 @@ func TestAGatewaysCertificateIsShownByThatGatewayAlone(t *testing.T) {
 	w.answers(otherPort, "plain", 200)
 
 	w.write("client.yaml", ours.client("client", "renewed"))
-	w.eventually("new connections show the new certificate", func() (bool, string) {
+	w.eventually("new connections present the new certificate", func() (bool, string) {
 		_, got := w.ask(otherPort, "asks", "/close")
 		return got.Client == "renewed", got.Client
 	})
@@ -151,6 +151,6 @@ func TestAGatewaysCertificateIsShownByThatGatewayAlone(t *testing.T) {
 	w.says("httproute", "asks", "InvalidClientCertificateRef")
 	w.write("client.yaml", secret)
 	if got := w.answers(otherPort, "asks", 200); got.Client != "gateway known" {
-		t.Errorf("Gateway known showed %q", got.Client)
+		t.Errorf("Gateway \"known\" presented certificate %q", got.Client)
 	}
 }

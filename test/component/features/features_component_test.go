@@ -1,7 +1,7 @@
 //go:build component
 
-// Package features_test runs every example of examples/features against the product, in
-// both ways to cut routes into scopes, which must agree.
+// Package features_test runs every example in examples/features in both routeScopes modes and checks
+// that the results are identical.
 package features_test
 
 import (
@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-func TestExamplesDoWhatTheySayInBothModes(t *testing.T) {
+func TestExamples(t *testing.T) {
 	all, err := example.ReadAll(*folder)
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func TestExamplesDoWhatTheySayInBothModes(t *testing.T) {
 	}
 }
 
-// running is an example with all that it needs running beside Aether.
+// running is an example with its backends and generated certificates.
 type running struct {
 	*example.Example
 	objects  []stage.Object
@@ -107,7 +107,7 @@ func prepare(t *testing.T, e *example.Example) *running {
 		}
 		x.ports[p.Port] = s.Port
 		if e.Backends[p.Slice].Absent {
-			s.Close() // the port is free, and nobody has it
+			s.Close() // connections to the port must be refused
 			continue
 		}
 		t.Cleanup(s.Close)
@@ -116,7 +116,7 @@ func prepare(t *testing.T, e *example.Example) *running {
 	return x
 }
 
-// record is what the modes must agree on.
+// record is the result of a request, which must be the same in both modes.
 type record struct {
 	Request string
 	Answer  probe.Answer
@@ -143,8 +143,7 @@ func (x *running) run(t *testing.T, m *mode) []record {
 	return transcript
 }
 
-// phases are the different sets of objects that are left out, in the order in which
-// they first appear.
+// phases returns the example's distinct Without lists in order of first appearance.
 func (x *running) phases() [][]string {
 	var out [][]string
 	add := func(without []string) {
@@ -161,7 +160,7 @@ func (x *running) phases() [][]string {
 	return out
 }
 
-// send sends a request as often as it says, and reports what differs.
+// send sends a request r.Times times and reports unmet expectations.
 func (x *running) send(t *testing.T, m *mode, r *example.Request) []record {
 	t.Helper()
 	p := &probe.Prober{Offset: m.offset, Trust: x.made.Trust, Clients: x.made.Clients}
@@ -206,12 +205,12 @@ func (x *running) send(t *testing.T, m *mode, r *example.Request) []record {
 		x.fail(t, r, wrong, probe.Answer{}, nil)
 	}
 	if r.Times > 1 {
-		return nil // chance decides who answers
+		return nil // backend selection is random, so the modes cannot be compared
 	}
 	return out
 }
 
-// of is the requests of that id at a backend.
+// of returns the requests with the given ID that a backend received.
 func (x *running) of(backend, id string) []echo.Seen {
 	var out []echo.Seen
 	for _, s := range x.backends[backend] {
@@ -220,7 +219,7 @@ func (x *running) of(backend, id string) []echo.Seen {
 	return out
 }
 
-// count is how many requests of those ids a backend has had.
+// count returns how many requests with the given IDs a backend received.
 func (x *running) count(backend string, ids []string) int {
 	n := 0
 	for _, id := range ids {
@@ -229,14 +228,13 @@ func (x *running) count(backend string, ids []string) int {
 	return n
 }
 
-// waitForCopies waits until every backend has had as many of those requests as it must: a
-// mirror's copy comes when it comes. Where it does not come, the count says so.
+// waitForCopies waits until each backend has received its minimum number of requests, because mirrored
+// requests arrive asynchronously. On timeout it returns and the caller reports the counts.
 func (x *running) waitForCopies(ctx context.Context, r *example.Request, ids []string) {
 	ctx, cancel := context.WithTimeout(ctx, statusPatience)
 	defer cancel()
 	for name, want := range r.Expect.Copies {
 		for _, s := range x.backends[name] {
-			// Exits: there are enough, or patience is over.
 			for {
 				grown := s.Grown()
 				if x.count(name, ids) >= want.Low {
@@ -267,13 +265,13 @@ func (x *running) fail(t *testing.T, r *example.Request, wrong []string, a probe
 		fmt.Fprintf(&b, "    %s\n", strings.ReplaceAll(strings.TrimSpace(a.Body), "\n", "\n    "))
 	}
 	for _, s := range seen {
-		text, _ := json.Marshal(s) // for a person
+		text, _ := json.Marshal(s) // only used in the failure message
 		fmt.Fprintf(&b, "  backend saw: %s\n", text)
 	}
 	t.Error(b.String())
 }
 
-// normal leaves out what differs from one request to the next.
+// normal removes the values that vary between identical requests.
 func normal(r record) record {
 	volatile := []string{"x-request-id", "date", echo.IDHeader, "x-envoy-upstream-service-time"}
 	clean := func(h map[string][]string) map[string][]string {
@@ -286,9 +284,9 @@ func normal(r record) record {
 		return out
 	}
 	if r.Answer.Backend() != "" && strings.Contains(r.Answer.Headers.Get("content-type"), "application/") {
-		r.Answer.Body = "" // what the backend saw
+		r.Answer.Body = "" // the body duplicates r.Seen
 	}
-	delete(r.Answer.Headers, "Content-Length") // of the same
+	delete(r.Answer.Headers, "Content-Length") // varies with the echoed body
 	r.Answer.Headers = clean(r.Answer.Headers)
 	r.Answer.Why = ""
 	if r.Answer.Status == 101 {
@@ -300,7 +298,7 @@ func normal(r record) record {
 	return r
 }
 
-// logged compares the request's line of the access log.
+// logged returns the differences between the request's access log entry and the expected fields.
 func (m *mode) logged(t *testing.T, r *example.Request, from int64) []string {
 	t.Helper()
 	_, _, authority, _ := r.Target()

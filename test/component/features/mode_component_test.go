@@ -20,11 +20,11 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-// file is the one that holds all manifests of an example. It is replaced as a whole, so
-// that the controller takes one example's place with the next in one step.
+// file holds all manifests of the current example, so that replacing it switches examples atomically.
 const file = "example.yaml"
 
-// first holds the ports of an instance, so that the next one takes others.
+// first is the initial manifest. It binds a listener port so that the next instance picks a different
+// offset.
 const first = `apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}
@@ -36,7 +36,7 @@ metadata: {name: web}
 spec: {gatewayClassName: coxswain, listeners: [{name: http, protocol: HTTP, port: 8080}]}
 `
 
-// mode is an instance that cuts routes into scopes in one way.
+// mode is an instance that runs with one routeScopes setting.
 type mode struct {
 	scopes string
 	offset int
@@ -79,8 +79,7 @@ func startMode(t *testing.T, scopes string) *mode {
 
 func (m *mode) next() int { m.serial++; return m.serial }
 
-// apply replaces all manifests and waits until the controller says that every proxy has
-// answered for what came of it.
+// apply replaces all manifests and waits until every proxy has acknowledged the change.
 func (m *mode) apply(t *testing.T, text string) {
 	t.Helper()
 	c, err := m.in.Apply(t.Context(), file, text)
@@ -117,30 +116,29 @@ func (m *mode) expectStatuses(t *testing.T, x *running, without []string) {
 	})
 }
 
-// eventually waits until ok, and reports what it last said.
+// eventually polls until ok returns true. On timeout it reports ok's last description.
 func (m *mode) eventually(t *testing.T, what string, ok func() (bool, string)) {
 	t.Helper()
 	deadline := time.Now().Add(statusPatience)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
-	// Exits: ok, or the deadline.
 	for {
 		done, seen := ok()
 		if done {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Errorf("%s: gave up waiting until %s: %s", m.scopes, what, seen)
+			t.Errorf("%s: timed out waiting until %s: %s", m.scopes, what, seen)
 			return
 		}
 		<-tick.C
 	}
 }
 
-// statusPatience is shorter: an example that does not work should not take long.
+// statusPatience limits the wait for statuses, mirrored requests and access log entries.
 const statusPatience = 5 * time.Second
 
-// document is a status as far as examples look at it.
+// document holds the status fields that examples can check.
 type document struct {
 	Conditions []metav1.Condition
 	Parents    []struct {
@@ -162,8 +160,8 @@ type document struct {
 	}
 }
 
-// statusDifferences says how statuses differ from what is expected, by the example or as
-// the usual.
+// statusDifferences compares the statuses with the example's expectations. Objects without an explicit
+// expectation must be healthy.
 func statusDifferences(x *running, without []string, docs []inspect.StatusDocument) []string {
 	var wrong []string
 	byKey := map[string]document{}
@@ -199,7 +197,7 @@ func statusDifferences(x *running, without []string, docs []inspect.StatusDocume
 	return wrong
 }
 
-// usual is how an object differs from one with which all is well.
+// usual returns the differences between an object's status and a healthy status for its kind.
 func usual(key, kind string, byKey map[string]document) []string {
 	doc, ok := byKey[key]
 	want := map[string][]string{
@@ -241,7 +239,7 @@ func usual(key, kind string, byKey map[string]document) []string {
 	return wrong
 }
 
-// find is a condition's status and reason.
+// find returns the status, reason and message of a condition.
 func find(list []metav1.Condition, kind string) (string, bool) {
 	for _, c := range list {
 		if c.Type == kind {
@@ -251,7 +249,7 @@ func find(list []metav1.Condition, kind string) (string, bool) {
 	return example.Absent, false
 }
 
-// compare says how one object's status, or a part of it, differs.
+// compare returns the differences between an object's status and one expectation.
 func compare(s example.Status, doc document, generation int64) []string {
 	var wrong []string
 	add := func(format string, args ...any) {
@@ -285,7 +283,7 @@ func compare(s example.Status, doc document, generation int64) []string {
 		}
 	}
 	if !found {
-		add("its status says nothing of it")
+		add("not listed in the object's status")
 		return wrong
 	}
 	for kind, want := range s.Conditions {
@@ -302,13 +300,13 @@ func compare(s example.Status, doc document, generation int64) []string {
 	}
 	for _, c := range conditions {
 		if c.ObservedGeneration != generation {
-			add("%s is of generation %d, the status of %d", c.Type, c.ObservedGeneration, generation)
+			add("%s has observedGeneration %d, want %d", c.Type, c.ObservedGeneration, generation)
 		}
 	}
 	return wrong
 }
 
-// parent is the conditions of a parent or ancestor: "name", or "name/section".
+// parent returns the conditions for a parent or ancestor, given as "name" or "name/section".
 func parent(want string, doc document) ([]metav1.Condition, bool) {
 	name, section, _ := strings.Cut(want, "/")
 	for _, p := range doc.Parents {

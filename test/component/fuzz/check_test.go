@@ -21,7 +21,7 @@ import (
 	"aether.io/aether/test/framework/admit"
 )
 
-// compiled is what a graph made of objects.
+// compiled is the routing graph's output for a set of objects.
 type compiled struct {
 	worlds   map[scope.Scope][]*resource.Resource
 	statuses map[object.Key]routing.Status
@@ -51,7 +51,7 @@ func compile(objects []object.Object) compiled {
 	return out
 }
 
-// check compiles the objects and says what is wrong with what comes out.
+// check compiles the objects and verifies the resulting resources and statuses.
 func check(all map[string]definition, objects []object.Object) error {
 	c := compile(objects)
 	var errs []error
@@ -68,18 +68,17 @@ func check(all map[string]definition, objects []object.Object) error {
 	return errors.Join(errs...)
 }
 
-// same: equal objects give equal bytes, in whatever order they come.
+// same checks that two compilations produced byte-identical resources.
 func same(a, b compiled) error {
 	for _, s := range slices.Collect(maps.Keys(a.worlds)) {
 		if !slices.EqualFunc(a.worlds[s], b.worlds[s], func(x, y *resource.Resource) bool { return x.Name == y.Name && bytes.Equal(x.Payload, y.Payload) }) {
-			return fmt.Errorf("%s: the same objects in another order give other resources", s)
+			return fmt.Errorf("%s: resources depend on the order of the objects", s)
 		}
 	}
 	return nil
 }
 
-// wellFormed reads a resource and every message in it as Envoy would, and applies the
-// rules that are written in Envoy's own definitions.
+// wellFormed decodes a resource and its nested messages and applies Envoy's protobuf validation rules.
 func wellFormed(r *resource.Resource) error {
 	return packed(r.Any())
 }
@@ -87,7 +86,7 @@ func wellFormed(r *resource.Resource) error {
 func packed(a *anypb.Any) error {
 	m, err := a.UnmarshalNew()
 	if errors.Is(err, protoregistry.NotFound) {
-		return fmt.Errorf("nobody knows the type %s", a.GetTypeUrl())
+		return fmt.Errorf("unknown type %s", a.GetTypeUrl())
 	}
 	if err != nil {
 		return fmt.Errorf("read %s: %w", a.GetTypeUrl(), err)
@@ -125,7 +124,7 @@ func inside(m protoreflect.Message) (err error) {
 	return err
 }
 
-// answered: every object of ours has conditions.
+// answered checks that Aether's Gateways, their listeners and their HTTPRoutes all have conditions.
 func answered(objects []object.Object, statuses map[object.Key]routing.Status) error {
 	var errs []error
 	ours := map[string]bool{}
@@ -146,7 +145,7 @@ func answered(objects []object.Object, statuses map[object.Key]routing.Status) e
 		gateways[[2]string{g.Namespace, g.Name}] = true
 		s, ok := statuses[admit.Key(g)].Value.(*gatewayv1.GatewayStatus)
 		if !ok {
-			say(g, "there is none")
+			say(g, "not reported")
 			continue
 		}
 		say1 := func(err error) {
@@ -193,20 +192,20 @@ func answered(objects []object.Object, statuses map[object.Key]routing.Status) e
 	return errors.Join(errs...)
 }
 
-// conditions: there are some, of the right generation.
+// conditions checks that the list is not empty and that each observedGeneration is current.
 func conditions(list []metav1.Condition, generation int64) error {
 	if len(list) == 0 {
 		return errors.New("there are no conditions")
 	}
 	for _, c := range list {
 		if c.ObservedGeneration != generation {
-			return fmt.Errorf("condition %s is of generation %d, want %d", c.Type, c.ObservedGeneration, generation)
+			return fmt.Errorf("condition %s has observedGeneration %d, want %d", c.Type, c.ObservedGeneration, generation)
 		}
 	}
 	return nil
 }
 
-// writable: an API server takes every status as it is.
+// writable checks each status against its CRD schema, as an API server would.
 func writable(all map[string]definition, statuses map[object.Key]routing.Status) error {
 	var errs []error
 	for k, s := range statuses {

@@ -28,7 +28,7 @@ const patience = time.Minute
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// rig is an Envoy with a route that must always answer.
+// rig runs an Envoy with a control route that must keep working whatever else is configured.
 type rig struct {
 	t       *testing.T
 	plane   *dataplane.Plane
@@ -41,7 +41,7 @@ func newRig(t *testing.T, server *admit.Server, port int) *rig {
 	t.Helper()
 	path := os.Getenv("AETHER_ENVOY")
 	if path == "" {
-		t.Fatal("AETHER_ENVOY does not name an Envoy: run make component")
+		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
 	r := &rig{t: t, port: port, client: &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}}
 	r.start(path)
@@ -79,8 +79,8 @@ func (r *rig) start(path string) {
 	})
 }
 
-// try gives Envoy what the objects compile to, each world in turn, and says what it
-// refuses, or that the control route does not answer.
+// try compiles the objects and applies each scope's resources to Envoy in turn. It returns an error if
+// Envoy rejects a resource or the control route stops working.
 func (r *rig) try(objects []object.Object) error {
 	worlds := compile(append(slices.Clone(objects), r.control...)).worlds
 	shared := scope.SharedPool()
@@ -89,16 +89,17 @@ func (r *rig) try(objects []object.Object) error {
 		outcome, err := r.plane.Replace(ctx, worlds[s])
 		cancel()
 		if err != nil {
-			return fmt.Errorf("world of %s: %w", s, err)
+			return fmt.Errorf("scope %s: %w", s, err)
 		}
 		if len(outcome.Refused) > 0 {
-			return fmt.Errorf("world of %s: Envoy refuses %s: %s", s, outcome.Refused[0].Name, outcome.Refused[0].Detail)
+			return fmt.Errorf("scope %s: Envoy rejected %s: %s", s, outcome.Refused[0].Name, outcome.Refused[0].Detail)
 		}
 	}
 	return r.controlAnswers()
 }
 
-// controlAnswers waits until it does: after a world without it, its listener is new.
+// controlAnswers waits until the control route returns 200. Its listener is recreated after Envoy has
+// run another scope.
 func (r *rig) controlAnswers() error {
 	deadline := time.NewTimer(patience)
 	defer deadline.Stop()
@@ -123,7 +124,7 @@ func (r *rig) controlAnswers() error {
 	}
 }
 
-func TestEnvoyTakesWhateverIsAdmitted(t *testing.T) {
+func TestEnvoyAcceptsAllAdmittedObjects(t *testing.T) {
 	server, err := admit.New()
 	if err != nil {
 		t.Fatal(err)
@@ -147,13 +148,13 @@ func TestEnvoyTakesWhateverIsAdmitted(t *testing.T) {
 			default:
 			}
 			less := reduce(objects, func(o []object.Object) bool { return r.try(o) != nil })
-			t.Fatalf("seed %d: %v; with less:\n%v\n%s", seed, err, r.try(less), describe(less))
+			t.Fatalf("seed %d: %v; minimized:\n%v\n%s", seed, err, r.try(less), describe(less))
 		}
 	}
 }
 
-// A rig that sees no refusal proves nothing.
-func TestARefusalAndASilentNeighborAreSeen(t *testing.T) {
+// This tests the rig itself: the other tests are meaningful only if it can detect failures.
+func TestRigDetectsRejectionAndBrokenControlRoute(t *testing.T) {
 	server, err := admit.New()
 	if err != nil {
 		t.Fatal(err)
@@ -166,7 +167,7 @@ func TestARefusalAndASilentNeighborAreSeen(t *testing.T) {
 	if err := r.try(nil); err != nil {
 		t.Fatal(err)
 	}
-	bad, err := resource.New("bad", &routev3.ScopedRouteConfiguration{Name: "bad"}) // without a key
+	bad, err := resource.New("bad", &routev3.ScopedRouteConfiguration{Name: "bad"}) // invalid because it has no key
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -174,7 +175,7 @@ func TestARefusalAndASilentNeighborAreSeen(t *testing.T) {
 	if err != nil || len(outcome.Refused) != 1 || outcome.Refused[0].Name != bad.Name {
 		t.Errorf("a scope without a key: %v, %v", outcome, err)
 	}
-	r.control = r.control[:2] // the class and the Gateway
+	r.control = r.control[:2] // keep only the GatewayClass and the Gateway
 	if _, err := r.plane.Replace(t.Context(), compile(r.control).worlds[scope.SharedPool()]); err != nil {
 		t.Fatal(err)
 	}
@@ -184,6 +185,6 @@ func TestARefusalAndASilentNeighborAreSeen(t *testing.T) {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusNotFound {
-		t.Errorf("without its route, the control answers %d", resp.StatusCode)
+		t.Errorf("got status %d without the control route, want 404", resp.StatusCode)
 	}
 }

@@ -39,7 +39,7 @@ func core(version, kind, namespace, name string, rest map[string]any) map[string
 	return rest
 }
 
-// fixed are the objects that those of the definitions refer to: good ones, and broken ones.
+// fixed returns the valid and invalid objects that generated objects refer to.
 func (g *generator) fixed() []map[string]any {
 	cert, key := pair()[0], pair()[1]
 	b64 := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }

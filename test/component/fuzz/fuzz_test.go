@@ -12,13 +12,13 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "seed of the first set of objects")
-	sets      = flag.Int("sets", 30, "number of sets of objects, each with the seed after the one before")
+	sets      = flag.Int("sets", 30, "number of object sets to generate, with consecutive seeds")
 )
 
 func seeded(seed uint64) []byte { return binary.BigEndian.AppendUint64(nil, seed) }
 
-// FuzzObjects: whatever is admitted compiles to what Envoy's definitions allow, or to
-// conditions, the same in whatever order it comes.
+// FuzzObjects checks that admitted objects compile to valid Envoy resources and status conditions,
+// regardless of their order.
 func FuzzObjects(f *testing.F) {
 	server, err := admit.New()
 	if err != nil {
@@ -36,8 +36,8 @@ func FuzzObjects(f *testing.F) {
 	})
 }
 
-// The same without a fuzzer, from seeds: part of every test run.
-func TestWhatIsAdmittedCompiles(t *testing.T) {
+// This runs the checks of FuzzObjects on fixed seeds in every test run.
+func TestAdmittedObjectsCompile(t *testing.T) {
 	server, err := admit.New()
 	if err != nil {
 		t.Fatal(err)
@@ -54,16 +54,16 @@ func TestWhatIsAdmittedCompiles(t *testing.T) {
 			t.Fatalf("seed %d: %v\n%s", seed, err, describe(reduce(objects, func(o []object.Object) bool { return check(all, o) != nil })))
 		}
 	}
-	// A generator that makes nothing finds nothing.
+	// Guard against a generator that produces too few valid objects to find anything.
 	for _, k := range []object.Kind{object.Gateway, object.HTTPRoute} {
 		if kinds[k] < *sets/2 {
-			t.Errorf("of %d sets, %d objects are %ss: %v", *sets, kinds[k], k, kinds)
+			t.Errorf("%d sets contain only %d objects of kind %s: %v", *sets, kinds[k], k, kinds)
 		}
 	}
 	t.Logf("%v", kinds)
 }
 
-// reduce takes out objects that a finding does not need.
+// reduce removes the objects that are not needed to reproduce a failure.
 func reduce(objects []object.Object, found func([]object.Object) bool) []object.Object {
 	for i := range slices.Backward(objects) {
 		less := append(append([]object.Object{}, objects[:i]...), objects[i+1:]...)

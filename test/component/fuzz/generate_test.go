@@ -1,10 +1,8 @@
-// Package fuzz_test makes sets of objects that the Gateway API's definitions admit, as
-// strange as they may be, and asserts that they become what Envoy takes, or conditions
-// that say why not: nothing panics, and nothing that one object says is refused at the
-// cost of another.
+// Package fuzz_test generates unusual objects that pass CRD validation. It checks that each one
+// compiles to resources that Envoy accepts or gets conditions that explain why not. No object may
+// cause a panic or break another object's configuration.
 //
-// Objects are made from the definitions themselves, so that every field that there is,
-// and every one that will be, is tried.
+// Objects are generated from the CRD schemas, so new fields are covered automatically.
 package fuzz_test
 
 import (
@@ -29,17 +27,18 @@ const (
 	release    = "aether-system"
 )
 
-// generator makes a set of objects out of bytes, and out of chance when they are used up.
+// generator derives a set of objects from fuzz input, then from a seeded random source once the input
+// runs out.
 type generator struct {
 	tb          testing.TB
 	definitions map[string]definition
 	server      *admit.Server
 	data        []byte
 	rest        *rand.Rand
-	ports       []int32 // of listeners
+	ports       []int32 // listener ports
 	density     int     // percent of the optional fields that are set
-	wild        int     // percent of the values that are odd, where a usual one would do
-	budget      int     // of values in an object: lists get short when it is spent
+	wild        int     // percent of the values that are unusual
+	budget      int     // values left for this object; lists are minimal once it runs out
 }
 
 func newRand(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) }
@@ -48,7 +47,7 @@ func newGenerator(tb testing.TB, server *admit.Server, all map[string]definition
 	return &generator{tb: tb, definitions: all, server: server, ports: []int32{80, 443, 8080, 1, 65535}}
 }
 
-// n is a number from 0 to n-1.
+// n returns a number from 0 to n-1.
 func (g *generator) n(n int) int {
 	if n <= 1 {
 		return 0
@@ -71,7 +70,7 @@ func (g *generator) odd() bool { return g.chance(g.wild) }
 
 func pick[T any](g *generator, list ...T) T { return list[g.n(len(list))] }
 
-// set makes the objects that the bytes stand for. Equal bytes give equal objects.
+// set deterministically generates a set of objects from data.
 func (g *generator) set(data []byte) []object.Object {
 	var seed uint64
 	for _, b := range data {
@@ -94,7 +93,7 @@ func (g *generator) set(data []byte) []object.Object {
 		}
 		g.density, g.wild, g.budget = pick(g, 10, 30, 30, 60, 90), pick(g, 0, 0, 1, 5, 40), 400
 		raw := map[string]any{"apiVersion": d.apiVersion, "kind": d.kind, "metadata": g.metadata(d), "spec": g.value(d.spec, kind)}
-		if i == 0 { // what most of the others refer to
+		if i == 0 { // the Gateway that most other objects refer to
 			raw["metadata"] = map[string]any{"name": "a", "namespace": "default"}
 		}
 		add(raw)
@@ -113,7 +112,7 @@ func (g *generator) set(data []byte) []object.Object {
 	return objects
 }
 
-// kinds are those of the objects that the definitions make, in the order in which they are made.
+// kinds returns the kinds of the objects to generate, in order.
 func (g *generator) kinds() []string {
 	list := []string{"Gateway", "HTTPRoute", "HTTPRoute", "HTTPRoute"}
 	for range g.n(6) {
@@ -137,7 +136,8 @@ func (g *generator) namespace() string {
 	return pick(g, "default", "default", "default", "default", "default", "default", "default", "other", release, strings.Repeat("s", 63))
 }
 
-// hint gives the values that let objects refer to each other, most of the time.
+// hint returns a plausible value for the field at path, so that most references between objects
+// resolve.
 func (g *generator) hint(path []string) (any, bool) {
 	last, at := path[len(path)-1], strings.Join(path, ".")
 	often := func(v any) (any, bool) { return v, !g.odd() }
@@ -223,8 +223,8 @@ func (g *generator) hintKind(at, last string) (any, bool) {
 	return kind, !g.odd()
 }
 
-// admit gives the object as a server would keep it. What the server finds fault with is
-// taken out until it finds none; nil if that leaves nothing.
+// admit returns the object as an API server would store it. It removes invalid fields until validation
+// passes, and returns nil if it never does.
 func (g *generator) admit(raw map[string]any) object.Object {
 	for range 60 {
 		text, err := json.Marshal(raw)
@@ -251,7 +251,7 @@ func (g *generator) admit(raw map[string]any) object.Object {
 	return nil
 }
 
-// repair takes out what a finding is about, and reports whether there was something to.
+// repair removes the field that a finding refers to and reports whether it could.
 func repair(raw map[string]any, f manifest.Finding) bool {
 	parts := strings.FieldsFunc(strings.ReplaceAll(f.Path, "[", ".["), func(r rune) bool { return r == '.' })
 	if strings.Contains(f.Message, "Required value") && len(parts) > 0 {

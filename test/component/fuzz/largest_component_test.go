@@ -13,8 +13,7 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-// largest are objects that are as large as their definitions, and an API server's limit of
-// about 1.5 MB, let them be.
+// largest returns objects as large as their CRDs and the API server's limit of about 1.5 MB allow.
 func largest(port int) map[string][]map[string]any {
 	repeat := func(n int, item func(i int) any) (list []any) {
 		for i := range n {
@@ -73,7 +72,7 @@ func largest(port int) map[string][]map[string]any {
 	}
 }
 
-func TestEnvoyTakesTheLargestObjects(t *testing.T) {
+func TestEnvoyAcceptsLargestObjects(t *testing.T) {
 	server, err := admit.New()
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +113,8 @@ func TestEnvoyTakesTheLargestObjects(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					// That nothing conflicts is good, and the Services have no endpoint that is ready.
+					// Two False conditions are expected: NoConflicts, and NoEndpoints because the
+					// Services have no ready endpoints.
 					text := string(data)
 					good := strings.Count(text, `"NoConflicts"`) + strings.Count(text, `"NoEndpoints"`)
 					if strings.Count(text, `"status":"False"`) > good || strings.Contains(text, "PartiallyInvalid") {

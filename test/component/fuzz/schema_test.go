@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// definition is what a kind's objects may say.
+// definition holds the schemas from a kind's CRD.
 type definition struct {
 	apiVersion, kind string
 	namespaced       bool
@@ -55,13 +55,13 @@ func definitions(tb testing.TB) map[string]definition {
 		}
 	}
 	if out["HTTPRoute"].spec == nil {
-		tb.Fatal("no definitions of the Gateway API: run make build, or go generate ./internal/source/crd")
+		tb.Fatal("Gateway API CRDs not found: run make build, or go generate ./internal/source/crd")
 	}
 	return out
 }
 
-// misfits says what of a value the schema does not admit. Formats and rules are not looked
-// at; lastTransitionTime is set where a status is written.
+// misfits returns the schema violations in v. It ignores formats and CEL rules, and allows a missing
+// lastTransitionTime because the status writer sets it.
 func misfits(s *apiextensionsv1.JSONSchemaProps, v any, at string) (out []string) {
 	say := func(format string, args ...any) { out = append(out, at+": "+fmt.Sprintf(format, args...)) }
 	switch v := v.(type) {
@@ -88,7 +88,7 @@ func misfits(s *apiextensionsv1.JSONSchemaProps, v any, at string) (out []string
 					key += fmt.Sprint(fields[name], "|")
 				}
 				if seen[key] {
-					say("%s twice", key)
+					say("duplicate key %s", key)
 				}
 				seen[key] = true
 			}
@@ -100,19 +100,19 @@ func misfits(s *apiextensionsv1.JSONSchemaProps, v any, at string) (out []string
 			say("%d characters: %.60q", n, v)
 		}
 		if s.Pattern != "" && !regexp.MustCompile(s.Pattern).MatchString(v) {
-			say("%.60q is not %s", v, s.Pattern)
+			say("%.60q does not match %s", v, s.Pattern)
 		}
 		if len(s.Enum) > 0 && !slices.ContainsFunc(s.Enum, func(e apiextensionsv1.JSON) bool { return string(e.Raw) == strconv.Quote(v) }) {
-			say("%q is none of the values", v)
+			say("%q is not an allowed value", v)
 		}
 		if !utf8.ValidString(v) {
-			say("is no UTF-8")
+			say("invalid UTF-8")
 		}
 	}
 	return out
 }
 
-// value makes one that the schema admits, or nearly: rules across fields are not looked at.
+// value generates a value for the schema. It ignores rules that span several fields.
 func (g *generator) value(s *apiextensionsv1.JSONSchemaProps, path ...string) any {
 	g.budget--
 	if v, ok := g.hint(path); ok {
@@ -161,7 +161,7 @@ func (g *generator) object(s *apiextensionsv1.JSONSchemaProps, path []string) an
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		// What decides which of the others may be set comes first.
+		// Set all required fields and a random subset of the optional ones.
 		if slices.Contains(s.Required, name) || g.budget > 0 && g.chance(g.likely(name)) {
 			p := s.Properties[name]
 			out[name] = g.value(&p, append(slices.Clone(path), name)...)
@@ -177,7 +177,7 @@ func (g *generator) object(s *apiextensionsv1.JSONSchemaProps, path []string) an
 	return out
 }
 
-// likely is how often, in percent, an optional field is set.
+// likely returns the probability, in percent, of setting an optional field.
 func (g *generator) likely(name string) int {
 	switch name {
 	case "parentRefs", "rules", "backendRefs", "matches", "path":
@@ -190,7 +190,7 @@ func (g *generator) likely(name string) int {
 	return g.density
 }
 
-// agree makes fields agree that would hardly ever do so by chance.
+// agree fixes up dependent fields that would rarely be consistent by chance.
 func (g *generator) agree(out map[string]any, path []string) {
 	last := path[len(path)-1]
 	switch {
@@ -227,7 +227,7 @@ func (g *generator) agree(out map[string]any, path []string) {
 	}
 }
 
-// choose keeps, of what a type chooses from, what it chooses: in a filter, the filter.
+// choose keeps only the union member that the type field selects, as in a route filter.
 func (g *generator) choose(s *apiextensionsv1.JSONSchemaProps, out map[string]any, path []string) {
 	kind, _ := out["type"].(string)
 	property, ok := s.Properties["type"]
@@ -247,7 +247,7 @@ func (g *generator) choose(s *apiextensionsv1.JSONSchemaProps, out map[string]an
 	}
 }
 
-// member is the field that a type chooses: CORS is cors, URLRewrite is urlRewrite.
+// member returns the field name for a union type, such as cors for CORS or urlRewrite for URLRewrite.
 func member(kind string) string {
 	for _, upper := range []string{"CORS", "URL"} {
 		if rest, ok := strings.CutPrefix(kind, upper); ok {
@@ -257,7 +257,7 @@ func member(kind string) string {
 	return strings.ToLower(kind[:1]) + kind[1:]
 }
 
-// length is that of a list: mostly short, seldom the longest.
+// length picks a list length that is usually short and occasionally the maximum.
 func (g *generator) length(least, most *int64) int {
 	low, high := 0, 4
 	if least != nil {
@@ -272,7 +272,7 @@ func (g *generator) length(least, most *int64) int {
 	return max(low, min(high, pick(g, low, 1, 1, 2, 2, 3, pick(g, 5, high))))
 }
 
-// text is a string that the schema's pattern and lengths admit.
+// text generates a string that satisfies the schema's pattern and length limits.
 func (g *generator) text(s *apiextensionsv1.JSONSchemaProps) string {
 	least, most := 0, 40
 	if s.MinLength != nil {
@@ -304,8 +304,7 @@ func (g *generator) text(s *apiextensionsv1.JSONSchemaProps) string {
 	}
 }
 
-// match writes something that a regular expression matches, of at most so many bytes if
-// that can be.
+// match writes a string that matches re, keeping it within most bytes if possible.
 func (g *generator) match(b *strings.Builder, re *syntax.Regexp, long bool, most int) {
 	repeat := func(low, high int) {
 		n := low

@@ -26,12 +26,12 @@ import (
 	"aether.io/aether/test/framework/keypair"
 )
 
-// parameters pins how routes are cut into scopes, and adds what is given.
+// parameters returns GatewayParameters with the given routeScopes mode and additional spec fields.
 func parameters(cut, more string) string {
 	return fmt.Sprintf("apiVersion: config.aether.io/v1\nkind: GatewayParameters\nmetadata: {name: own, namespace: infra}\nspec: {routeScopes: %s%s}\n", cut, more)
 }
 
-// gateway refers to those parameters.
+// gateway returns a Gateway that uses the object returned by parameters.
 func gateway(more, listeners string) string {
 	return `apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -48,7 +48,8 @@ func bothCuts(t *testing.T, f func(t *testing.T, cut string)) {
 	}
 }
 
-// What the text of Listener.hostname says of connections that are used for other hosts.
+// The Gateway API documentation of Listener.hostname specifies 421 when a connection is reused for
+// another listener's host.
 func TestRequestsForHostsOfOtherListenersAreMisdirected(t *testing.T) {
 	bothCuts(t, func(t *testing.T, cut string) {
 		w := start(t, 443)
@@ -89,8 +90,8 @@ func TestRequestsForHostsOfOtherListenersAreMisdirected(t *testing.T) {
 	})
 }
 
-// load asks again and again, over a connection that is kept and over new ones, until it
-// is told to stop, and counts what is not as wanted.
+// load sends continuous requests over both a reused connection and new ones. The returned function
+// stops it and fails the test if any response was unexpected.
 func (w *world) load(port uint32, config func() *tls.Config, host, want string) (stop func()) {
 	var failed, sent atomic.Int64
 	done := make(chan struct{})
@@ -170,7 +171,7 @@ spec:
 	for what, step := range map[string]struct {
 		breaks, heals func()
 		reason        string
-		served        string // what b.example is answered with
+		served        string // expected response for b.example
 	}{
 		"a certificate that does not match its key": {
 			func() {
@@ -200,13 +201,13 @@ spec:
 			return got, err
 		})
 		if _, err := w.shown(443, trusted("c.example")); err != nil {
-			t.Errorf("%s: c.example, too: %v", what, err)
+			t.Errorf("%s: c.example is also affected: %v", what, err)
 		}
 		step.heals()
 		if got := resolved("several"); got != "True ResolvedRefs" {
-			t.Errorf("%s, healed: ResolvedRefs is %s", what, got)
+			t.Errorf("%s, after the fix: ResolvedRefs is %s", what, got)
 		}
-		w.eventually(what+", healed", "a", func() (string, error) {
+		w.eventually(what+", after the fix", "a", func() (string, error) {
 			got, _, err := answer(w.client(443, trusted("b.example")), "b.example")
 			return got, err
 		})
@@ -251,26 +252,26 @@ func TestClientsAreVerifiedByPort(t *testing.T) {
 		{443, "a", "refused", "refused"}, {444, "a", "a", "a"}, {445, "a", "a", "a"}, {446, "refused", "refused", "refused"},
 	} {
 		if g, f, n := ask(tc.port, good), ask(tc.port, foreign), ask(tc.port, nil); g != tc.good || f != tc.foreign || n != tc.none {
-			t.Errorf("port %d: of its authority %s, of another %s, none %s", tc.port, g, f, n)
+			t.Errorf("port %d: got %s with a trusted certificate, %s with an untrusted one and %s with none", tc.port, g, f, n)
 		}
 	}
 	if got, _, _ := answer(w.client(80, nil), "a.example"); got != "a" {
 		t.Errorf("a plain listener answers %q", got)
 	}
-	// Another authority takes effect without a listener update; without any, nobody is served.
+	// A new CA takes effect without a listener update. Without a CA, all clients are rejected.
 	w.apply(theirs.configMap("infra", "ca"))
-	w.eventually("the other authority", "a refused", func() (string, error) { return ask(443, foreign) + " " + ask(443, good), nil })
+	w.eventually("CA replaced", "a refused", func() (string, error) { return ask(443, foreign) + " " + ask(443, good), nil })
 	w.remove(object.Key{Kind: object.ConfigMap, Namespace: "infra", Name: "ca"})
-	w.eventually("no authority", "refused refused refused", func() (string, error) {
+	w.eventually("CA deleted", "refused refused refused", func() (string, error) {
 		return ask(443, foreign) + " " + ask(443, good) + " " + ask(443, nil), nil
 	})
 	w.apply(mine.configMap("infra", "ca"))
-	w.eventually("an authority again", "a", func() (string, error) { return ask(443, good), nil })
+	w.eventually("CA restored", "a", func() (string, error) { return ask(443, good), nil })
 }
 
-// A neighbour on the port brings certificates that Go reads and Envoy does not load. Envoy
-// would refuse every later change of the listener for one of them.
-func TestANeighboursCertificateHoldsNobodyBack(t *testing.T) {
+// A ListenerSet on the same port refers to certificates that Go can parse but Envoy cannot load. If
+// one reached Envoy, it would reject every later update of the shared listener.
+func TestInvalidCertificateDoesNotBlockSharedListener(t *testing.T) {
 	w := start(t, 443)
 	root := issue(t, nil)
 	set := func(i int) string {
@@ -281,14 +282,14 @@ func TestANeighboursCertificateHoldsNobodyBack(t *testing.T) {
 	}
 	w.apply(class, parameters("Auto", ""), serve(t, "a"), issue(t, root, "a.example", "b.example").secret("infra", "cert"), own("a.example"), route("infra", "a", "name: web", "", "a"))
 	odd := map[string]func(*x509.Certificate){
-		"a stapled response is a must": func(c *x509.Certificate) {
+		"OCSP must-staple": func(c *x509.Certificate) {
 			c.ExtraExtensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 24}, Value: []byte{0x30, 3, 2, 1, 5}}}
 		},
-		"a key that may not sign": func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyAgreement },
+		"key usage without signing": func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyAgreement },
 		"no common name": func(c *x509.Certificate) {
 			c.RawSubject = []byte{0x30, 11, 0x31, 9, 0x30, 7, 6, 3, 0x55, 4, 3, 0x0c, 0}
 		},
-		"a name that is none": func(c *x509.Certificate) { c.Subject.CommonName = "\uffff" },
+		"invalid common name": func(c *x509.Certificate) { c.Subject.CommonName = "\uffff" },
 	}
 	for i, what := range slices.Sorted(maps.Keys(odd)) {
 		w.apply(issueOdd(t, root, odd[what], fmt.Sprintf("n%d.example", i)).secret("apps", fmt.Sprintf("n%d", i)), set(i))
@@ -297,7 +298,7 @@ func TestANeighboursCertificateHoldsNobodyBack(t *testing.T) {
 				t.Errorf("%s: %s is %s %s", what, c.Type, c.Status, c.Reason)
 			}
 		}
-		for _, host := range []string{"b.example", "a.example"} { // the listener still changes
+		for _, host := range []string{"b.example", "a.example"} { // listener updates must still apply
 			w.apply(own(host))
 			w.eventually(what+": "+host, "a", func() (string, error) {
 				got, _, err := answer(w.client(443, &tls.Config{RootCAs: root.Pool(), ServerName: host}), host)
@@ -307,7 +308,7 @@ func TestANeighboursCertificateHoldsNobodyBack(t *testing.T) {
 	}
 }
 
-func TestListenerSetsComeGoAndTakeOver(t *testing.T) {
+func TestListenerSetChangesAndPrecedence(t *testing.T) {
 	bothCuts(t, func(t *testing.T, cut string) {
 		w := start(t, 80, 443)
 		root := issue(t, nil)
@@ -361,7 +362,7 @@ func TestListenerSetsComeGoAndTakeOver(t *testing.T) {
 	})
 }
 
-func TestRoutesAreAllowedByNamespacesAsTheyChange(t *testing.T) {
+func TestAllowedRoutesFollowNamespaceLabels(t *testing.T) {
 	bothCuts(t, func(t *testing.T, cut string) {
 		w := start(t, 80)
 		labels := func(text string) string {
@@ -387,21 +388,22 @@ func TestRoutesAreAllowedByNamespacesAsTheyChange(t *testing.T) {
 			}
 		}
 		w.remove(object.Key{Kind: object.Namespace, Name: "apps"})
-		w.eventually("the namespace is only referred to", "404", func() (string, error) {
+		w.eventually("Namespace object deleted", "404", func() (string, error) {
 			got, _, err := answer(w.client(80, nil), "x.selected.example")
 			return got, err
 		})
 	})
 }
 
-// What GatewayParameters say of clients acts, and changes while connections live.
-func TestTheClientPolicyActs(t *testing.T) {
+// The clients settings of GatewayParameters take effect on a running listener.
+func TestClientPolicy(t *testing.T) {
 	w := start(t, 80, 443)
 	root := issue(t, nil)
 	w.apply(class, parameters("Auto", ""), serve(t, "a"), issue(t, root, "a.example").secret("infra", "cert"),
 		gateway("", "  - {name: http, port: 80, protocol: HTTP}\n  - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert}]}}\n"),
 		route("infra", "a", "name: web", "", "a"))
-	// told is what a backend is told of a client that writes this before its request.
+	// The returned function writes a prefix and a request, and returns the X-Forwarded-For header that
+	// the backend received.
 	told := func(before, forwarded string) func() (string, error) {
 		return func() (string, error) {
 			conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", 80+w.offset))
@@ -422,24 +424,24 @@ func TestTheClientPolicyActs(t *testing.T) {
 			if resp.StatusCode != http.StatusOK {
 				return resp.Status, nil
 			}
-			return resp.Header.Get("X-Told"), nil
+			return resp.Header.Get("X-Received-Forwarded-For"), nil
 		}
 	}
 	const header = "PROXY TCP4 198.51.100.7 10.9.9.9 4711 80\r\n"
 	w.eventually("by default a forged address is dropped", "127.0.0.1", told("", "6.6.6.6"))
-	w.eventually("by default a PROXY header is no request", "400 Bad Request", told(header, ""))
+	w.eventually("by default a PROXY header is rejected", "400 Bad Request", told(header, ""))
 	w.apply(parameters("Auto", ", clients: {trustedHops: 1}"))
 	w.eventually("one trusted hop", "6.6.6.6,127.0.0.1", told("", "6.6.6.6"))
 	w.apply(parameters("Auto", `, clients: {proxyProtocol: {mode: Require}}`))
-	w.eventually("required and there", "198.51.100.7", told(header, ""))
-	w.eventually("required and not there", "an error", told("", ""))
+	w.eventually("PROXY header required and sent", "198.51.100.7", told(header, ""))
+	w.eventually("PROXY header required but missing", "an error", told("", ""))
 	w.apply(parameters("Auto", `, clients: {proxyProtocol: {mode: Require, trustedCIDRs: ["192.0.2.0/24"]}}`))
-	w.eventually("required, and of a peer that is not trusted", "an error", told(header, ""))
+	w.eventually("PROXY header required, untrusted peer", "an error", told(header, ""))
 	w.apply(parameters("Auto", `, clients: {proxyProtocol: {mode: Accept, trustedCIDRs: ["127.0.0.0/8"]}}`))
-	w.eventually("accepted and there", "198.51.100.7", told(header, ""))
-	w.eventually("accepted and not there", "127.0.0.1", told("", ""))
+	w.eventually("PROXY header optional and sent", "198.51.100.7", told(header, ""))
+	w.eventually("PROXY header optional and missing", "127.0.0.1", told("", ""))
 	w.apply(parameters("Auto", `, clients: {proxyProtocol: {mode: Accept, trustedCIDRs: ["192.0.2.0/24"]}}`))
-	w.eventually("accepted, and of a peer that is not trusted", "127.0.0.1", told(header, "6.6.6.6"))
+	w.eventually("PROXY header optional, untrusted peer", "127.0.0.1", told(header, "6.6.6.6"))
 
 	w.apply(parameters("Auto", `, clients: {tls: {minVersion: "1.3"}}`))
 	old := &tls.Config{RootCAs: root.Pool(), ServerName: "a.example", MaxVersion: tls.VersionTLS12}
@@ -464,11 +466,10 @@ func TestTheClientPolicyActs(t *testing.T) {
 	}
 	w.eventually("no more than two connections", "2", held)
 	w.apply(parameters("Auto", ""))
-	w.eventually("any number again", "5", held)
+	w.eventually("connection limit removed", "5", held)
 }
 
-// Equal objects again say nothing new, also of ListenerSets.
-func TestNothingIsSaidAgain(t *testing.T) {
+func TestUnchangedListenerSetEmitsNoStatus(t *testing.T) {
 	w := start(t, 80)
 	set := "apiVersion: gateway.networking.k8s.io/v1\nkind: ListenerSet\nmetadata: {name: set, namespace: infra}\nspec:\n  parentRef: {name: web}\n  listeners: [{name: http, port: 80, protocol: HTTP, hostname: b.example}]\n"
 	w.apply(class, parameters("Auto", ""), gateway("  allowedListeners: {namespaces: {from: Same}}\n", "  - {name: http, port: 80, protocol: HTTP, hostname: a.example}\n"), set)
@@ -481,6 +482,6 @@ func TestNothingIsSaidAgain(t *testing.T) {
 	clear(w.statuses)
 	w.apply(set)
 	if len(w.statuses) > 0 {
-		t.Errorf("said again: %v", w.statuses)
+		t.Errorf("unexpected status updates: %v", w.statuses)
 	}
 }

@@ -1,7 +1,7 @@
 //go:build component
 
-// Package listeners_test has the routing graph serve manifests by a real Envoy, and looks
-// at listeners as clients do: by handshakes, raw bytes and what backends are told.
+// Package listeners_test feeds the routing graph's output to a real Envoy. It tests listeners through
+// TLS handshakes, raw requests and the headers that backends receive.
 package listeners_test
 
 import (
@@ -37,7 +37,7 @@ import (
 
 const patience = time.Minute
 
-// world is a graph and the Envoy that runs what comes out of it.
+// world is a routing graph connected to an Envoy.
 type world struct {
 	t        *testing.T
 	graph    *routing.Graph
@@ -45,15 +45,15 @@ type world struct {
 	server   *admit.Server
 	offset   uint32
 	statuses map[object.Key]routing.Status
-	good     map[object.Key]object.Object // as a source has it: the last version that it let into effect
-	made     time.Time                    // of the next object: each is a second younger than the one before
+	good     map[object.Key]object.Object // last known good versions, as a source would keep them
+	made     time.Time                    // latest creationTimestamp; advances one second per object
 }
 
 func start(t *testing.T, ports ...uint32) *world {
 	t.Helper()
 	binary := os.Getenv("AETHER_ENVOY")
 	if binary == "" {
-		t.Fatal("AETHER_ENVOY does not name an Envoy: run make component")
+		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
 	w := &world{t: t, offset: freeOffset(t, ports), statuses: map[object.Key]routing.Status{}, good: map[object.Key]object.Object{}, made: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	var err error
@@ -99,8 +99,8 @@ search:
 	return 0
 }
 
-// apply admits manifests as an API server would, holds them against what is in effect as a
-// source does, and has Envoy run what comes of them.
+// apply admits the manifests as an API server would and sends the resulting configuration to Envoy.
+// Like a source, it substitutes the last known good version for an invalid object.
 func (w *world) apply(manifests ...string) {
 	w.t.Helper()
 	var changes []object.Change
@@ -151,11 +151,12 @@ func (w *world) take(d routing.Delta) {
 func (w *world) refused(out resource.Outcome) {
 	w.t.Helper()
 	for _, r := range out.Refused {
-		w.t.Errorf("envoy refused %s: %s", r.Name, r.Detail)
+		w.t.Errorf("Envoy rejected %s: %s", r.Name, r.Detail)
 	}
 }
 
-// serve answers with its name and with what it was told in the headers of that prefix.
+// serve starts a backend that responds with its name and the X-Forwarded-For header it received. It
+// returns the backend's manifests.
 func serve(t *testing.T, name string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -163,7 +164,7 @@ func serve(t *testing.T, name string) string {
 		t.Fatal(err)
 	}
 	s := &http.Server{ReadHeaderTimeout: patience, Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
-		w.Header().Set("X-Told", strings.Join(q.Header.Values("X-Forwarded-For"), " / "))
+		w.Header().Set("X-Received-Forwarded-For", strings.Join(q.Header.Values("X-Forwarded-For"), " / "))
 		_, _ = io.WriteString(w, name)
 	})}
 	done := make(chan struct{})
@@ -196,7 +197,7 @@ metadata: {name: coxswain}
 spec: {controllerName: config.aether.io/gateway-controller}
 `
 
-// route sends what a parentRef and hostnames let in to a Service of namespace infra.
+// route returns an HTTPRoute to a Service in the infra namespace.
 func route(namespace, name, parent, hostnames, service string) string {
 	return fmt.Sprintf(`apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
@@ -216,7 +217,7 @@ func issue(t *testing.T, by *pair, hosts ...string) *pair {
 	return issueOdd(t, by, func(*x509.Certificate) {}, hosts...)
 }
 
-// issueOdd makes a certificate that is odd in some way.
+// issueOdd is like issue but lets the caller modify the certificate template.
 func issueOdd(t *testing.T, by *pair, odd func(*x509.Certificate), hosts ...string) *pair {
 	t.Helper()
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: rand.Text()}, DNSNames: hosts, IsCA: by == nil, BasicConstraintsValid: true}
@@ -243,7 +244,8 @@ func (p *pair) configMap(namespace, name string) string {
 		name, namespace, strings.ReplaceAll(strings.TrimSpace(string(p.CertPEM())), "\n", "\n    "))
 }
 
-// client connects to one port, whatever is asked for. Without config it speaks plain HTTP/1.
+// client returns a client that sends all requests to one listener port. It uses HTTP/2 over TLS, or
+// plaintext HTTP/1 if config is nil.
 func (w *world) client(port uint32, config *tls.Config) *http.Client {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(config == nil)
@@ -258,7 +260,7 @@ func (w *world) client(port uint32, config *tls.Config) *http.Client {
 	return c
 }
 
-// answer is what came back: the backend's name, or the status if it is not 200.
+// answer sends a request and returns the backend's name, or the status code if it is not 200.
 func answer(c *http.Client, host string) (string, http.Header, error) {
 	scheme := "http"
 	if c.Transport.(*http.Transport).TLSClientConfig != nil {
@@ -276,7 +278,7 @@ func answer(c *http.Client, host string) (string, http.Header, error) {
 	return string(body), resp.Header, err
 }
 
-// eventually waits until want is what is seen.
+// eventually polls until the function returns want. Any error is compared as "an error".
 func (w *world) eventually(what, want string, see func() (string, error)) {
 	w.t.Helper()
 	deadline := time.NewTimer(patience)
@@ -299,14 +301,15 @@ func (w *world) eventually(what, want string, see func() (string, error)) {
 	}
 }
 
-// shown is the serial number of the certificate that a server name is answered with.
+// shown returns the serial number of the certificate that the listener presents.
 func (w *world) shown(port uint32, config *tls.Config) (string, error) {
 	conn, err := tls.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port+w.offset), config)
 	if err != nil {
 		return "", err
 	}
 	defer conn.Close()
-	// By TLS 1.3 a server says that it does not take a client only after the handshake.
+	// In TLS 1.3, a client learns only after the handshake that the server rejected it, so send a
+	// request.
 	_ = conn.SetDeadline(time.Now().Add(patience))
 	if _, err := io.WriteString(conn, "GET / HTTP/1.1\r\nHost: probe\r\nConnection: close\r\n\r\n"); err != nil {
 		return "", err

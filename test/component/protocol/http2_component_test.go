@@ -41,7 +41,7 @@ func (w *world) session(t *testing.T) *session {
 	return s
 }
 
-// send opens a stream with those fields, in that order.
+// send opens a stream with the given header name-value pairs, in order.
 func (s *session) send(id uint32, end bool, fields ...string) error {
 	s.buf.Reset()
 	for i := 0; i < len(fields); i += 2 {
@@ -54,8 +54,8 @@ func (s *session) send(id uint32, end bool, fields ...string) error {
 
 var errReset = errors.New("reset")
 
-// status waits for a stream's answer. The error is errReset if the stream or the
-// connection was ended in its place.
+// status waits for a stream's response status. It returns errReset if the stream or connection is
+// closed first.
 func (s *session) status(id uint32) (string, error) {
 	for {
 		f, err := s.framer.ReadFrame()
@@ -86,7 +86,7 @@ func (s *session) status(id uint32) (string, error) {
 	}
 }
 
-func TestHTTP2ThatHTTP1WouldReadOtherwiseIsRefused(t *testing.T) {
+func TestMalformedHTTP2RequestsAreRejected(t *testing.T) {
 	good := []string{":method", "GET", ":scheme", "http", ":authority", "two.example.com", ":path", "/"}
 	with := func(fields ...string) []string { return append(append([]string{}, good...), fields...) }
 	replaced := func(name, value string) []string {
@@ -99,25 +99,25 @@ func TestHTTP2ThatHTTP1WouldReadOtherwiseIsRefused(t *testing.T) {
 		return out
 	}
 	cases := map[string][]string{
-		"a line end in a value":         with("x-a", "b\r\nGET /smuggled HTTP/1.1"),
-		"a line feed in a value":        with("x-a", "b\nx-c: d"),
-		"a zero byte in a value":        with("x-a", "b\x00c"),
-		"a name in upper case":          with("X-A", "b"),
-		"a name with a colon":           with("x-a: b\r\nx-c", "d"),
-		"a name with a space":           with("x a", "b"),
-		"an empty name":                 with("", "b"),
-		"chunks":                        with("transfer-encoding", "chunked"),
-		"a header of the connection":    with("connection", "x-a"),
-		"a length that is not kept":     with("content-length", "5"),
-		"a pseudo-header that is none":  with(":nonsense", "x"),
-		"a pseudo-header after another": with("x-a", "b", ":path", "/other"),
-		"a line end in the path":        replaced(":path", "/ HTTP/1.1\r\nx-a: b"),
-		"a space in the path":           replaced(":path", "/a b"),
-		"no path":                       replaced(":path", ""),
-		"a path that is none":           replaced(":path", "a"),
-		"a line end in the host":        replaced(":authority", "two.example.com\r\nx-a: b"),
-		"a line end in the method":      replaced(":method", "GET / HTTP/1.1\r\nx-a: b\r\n"),
-		"no method":                     good[2:],
+		"CRLF in a value":                        with("x-a", "b\r\nGET /smuggled HTTP/1.1"),
+		"a line feed in a value":                 with("x-a", "b\nx-c: d"),
+		"a zero byte in a value":                 with("x-a", "b\x00c"),
+		"a name in upper case":                   with("X-A", "b"),
+		"a name with a colon":                    with("x-a: b\r\nx-c", "d"),
+		"a name with a space":                    with("x a", "b"),
+		"an empty name":                          with("", "b"),
+		"chunks":                                 with("transfer-encoding", "chunked"),
+		"a connection header":                    with("connection", "x-a"),
+		"a wrong content length":                 with("content-length", "5"),
+		"an unknown pseudo-header":               with(":nonsense", "x"),
+		"a pseudo-header after a regular header": with("x-a", "b", ":path", "/other"),
+		"CRLF in the path":                       replaced(":path", "/ HTTP/1.1\r\nx-a: b"),
+		"a space in the path":                    replaced(":path", "/a b"),
+		"no path":                                replaced(":path", ""),
+		"a relative path":                        replaced(":path", "a"),
+		"CRLF in the host":                       replaced(":authority", "two.example.com\r\nx-a: b"),
+		"CRLF in the method":                     replaced(":method", "GET / HTTP/1.1\r\nx-a: b\r\n"),
+		"no method":                              good[2:],
 	}
 	inBothModes(t, func(t *testing.T, w *world) {
 		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
@@ -130,7 +130,7 @@ func TestHTTP2ThatHTTP1WouldReadOtherwiseIsRefused(t *testing.T) {
 			t.Fatalf("a good request: %s, %v", got, err)
 		}
 		before := len(b.seen())
-		sessions := map[string]*session{} // all at once: Envoy takes a second to close a connection
+		sessions := map[string]*session{} // run concurrently, because Envoy takes a second to close a connection
 		for name, fields := range cases {
 			sessions[name] = w.session(t)
 			if err := sessions[name].send(1, true, fields...); err != nil {
@@ -139,7 +139,7 @@ func TestHTTP2ThatHTTP1WouldReadOtherwiseIsRefused(t *testing.T) {
 		}
 		for name, s := range sessions {
 			if got, err := s.status(1); err == nil && got < "400" || err != nil && !errors.Is(err, errReset) {
-				t.Errorf("%s: answered %q, %v, want a refusal", name, got, err)
+				t.Errorf("%s: got %q, %v, want a rejection", name, got, err)
 			}
 		}
 		if seen := b.seen()[before:]; seen != "" {
@@ -154,7 +154,7 @@ func TestManyStreamsShareAConnection(t *testing.T) {
 		var all sync.WaitGroup
 		all.Add(streams)
 		port := serveHTTP(t, func(rw http.ResponseWriter, r *http.Request) {
-			all.Done() // none is answered before all have come
+			all.Done() // respond only after all requests have arrived
 			all.Wait()
 			fmt.Fprint(rw, r.URL.Path)
 		})

@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-func TestAnHTTP10ClientGetsAnAnswerThatEndsWithTheConnection(t *testing.T) {
+func TestHTTP10ResponseClosesConnection(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		w.route(t, "old.example.com", startEcho(t).Port, "")
 		c, r := w.dial(t)
@@ -24,16 +24,16 @@ func TestAnHTTP10ClientGetsAnAnswerThatEndsWithTheConnection(t *testing.T) {
 		}
 		all, err := io.ReadAll(r)
 		if err != nil {
-			t.Fatalf("the connection did not end with the answer: %v", err)
+			t.Fatalf("the connection was not closed after the response: %v", err)
 		}
 		head, body, _ := strings.Cut(string(all), "\r\n\r\n")
 		if !strings.Contains(head, " 200 ") || strings.Contains(strings.ToLower(head), "transfer-encoding") || !strings.Contains(body, `"/a"`) {
-			t.Errorf("answered\n%s", all)
+			t.Errorf("got response\n%s", all)
 		}
 	})
 }
 
-func TestARequestWithoutAHostHasNoAnswerButAnError(t *testing.T) {
+func TestMissingOrDuplicateHostIsRejected(t *testing.T) {
 	for name, request := range map[string]string{
 		"HTTP/1.0":              "GET / HTTP/1.0\r\n\r\n",
 		"HTTP/1.1":              "GET / HTTP/1.1\r\n\r\n",
@@ -44,7 +44,7 @@ func TestARequestWithoutAHostHasNoAnswerButAnError(t *testing.T) {
 			inBothModes(t, func(t *testing.T, w *world) {
 				resp, _, err := w.say(t, request)
 				if err == nil && resp.StatusCode < 400 {
-					t.Errorf("answered %s, want an error", resp.Status)
+					t.Errorf("got response %s, want an error", resp.Status)
 				}
 			})
 		})
@@ -84,7 +84,7 @@ func TestTrailersGoBothWaysInHTTP1(t *testing.T) {
 			t.Fatal(err)
 		}
 		if body != "ok" || resp.Trailer.Get("x-sum") != "2" {
-			t.Errorf("answered %q, trailers %v", body, resp.Trailer)
+			t.Errorf("got response %q, trailers %v", body, resp.Trailer)
 		}
 		if seen := b.seen(); !strings.Contains(seen, "\r\nx-end: yes\r\n") {
 			t.Errorf("the backend saw\n%s", seen)
@@ -113,17 +113,17 @@ func TestHeaderNamesAreInLowerCaseOnBothSides(t *testing.T) {
 	})
 }
 
-func TestOneHostIsWrittenInManyWays(t *testing.T) {
+func TestEquivalentHostSpellingsMatch(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		w.route(t, "forms.example.com", startEcho(t).Port, "")
 		for name, request := range map[string]string{
-			"in other letter case":              "GET / HTTP/1.1\r\nHost: FORMS.Example.com\r\n\r\n",
-			"with a port":                       "GET / HTTP/1.1\r\nHost: forms.example.com:8080\r\n\r\n",
-			"with any port":                     "GET / HTTP/1.1\r\nHost: forms.example.com:1\r\n\r\n",
-			"with a dot at the end":             "GET / HTTP/1.1\r\nHost: forms.example.com.\r\n\r\n",
-			"with a dot and a port":             "GET / HTTP/1.1\r\nHost: forms.example.com.:8080\r\n\r\n",
-			"with all of it":                    "GET / HTTP/1.1\r\nHost: Forms.EXAMPLE.com.:8080\r\n\r\n",
-			"in the request's line, which wins": "GET http://forms.example.com/ HTTP/1.1\r\nHost: other.example.com\r\n\r\n",
+			"in other letter case":                     "GET / HTTP/1.1\r\nHost: FORMS.Example.com\r\n\r\n",
+			"with a port":                              "GET / HTTP/1.1\r\nHost: forms.example.com:8080\r\n\r\n",
+			"with any port":                            "GET / HTTP/1.1\r\nHost: forms.example.com:1\r\n\r\n",
+			"with a dot at the end":                    "GET / HTTP/1.1\r\nHost: forms.example.com.\r\n\r\n",
+			"with a dot and a port":                    "GET / HTTP/1.1\r\nHost: forms.example.com.:8080\r\n\r\n",
+			"with mixed case, a dot and a port":        "GET / HTTP/1.1\r\nHost: Forms.EXAMPLE.com.:8080\r\n\r\n",
+			"in an absolute URL, which overrides Host": "GET http://forms.example.com/ HTTP/1.1\r\nHost: other.example.com\r\n\r\n",
 		} {
 			resp, body, err := w.say(t, request)
 			if err != nil || resp.StatusCode != http.StatusOK {
@@ -131,12 +131,12 @@ func TestOneHostIsWrittenInManyWays(t *testing.T) {
 			}
 		}
 		for name, request := range map[string]string{
-			"a longer name":          "GET / HTTP/1.1\r\nHost: forms.example.com.evil.com\r\n\r\n",
-			"a name before it":       "GET / HTTP/1.1\r\nHost: evil.forms.example.com\r\n\r\n",
-			"a user before it":       "GET / HTTP/1.1\r\nHost: forms.example.com@evil.com\r\n\r\n",
-			"another one in the URL": "GET http://evil.com/ HTTP/1.1\r\nHost: forms.example.com\r\n\r\n",
-			"with a slash":           "GET / HTTP/1.1\r\nHost: forms.example.com/x\r\n\r\n",
-			"with a space":           "GET / HTTP/1.1\r\nHost: forms.example.com evil.com\r\n\r\n",
+			"a longer name":               "GET / HTTP/1.1\r\nHost: forms.example.com.evil.com\r\n\r\n",
+			"a subdomain":                 "GET / HTTP/1.1\r\nHost: evil.forms.example.com\r\n\r\n",
+			"as userinfo":                 "GET / HTTP/1.1\r\nHost: forms.example.com@evil.com\r\n\r\n",
+			"a different host in the URL": "GET http://evil.com/ HTTP/1.1\r\nHost: forms.example.com\r\n\r\n",
+			"with a slash":                "GET / HTTP/1.1\r\nHost: forms.example.com/x\r\n\r\n",
+			"with a space":                "GET / HTTP/1.1\r\nHost: forms.example.com evil.com\r\n\r\n",
 		} {
 			resp, body, err := w.say(t, request)
 			if err == nil && resp.StatusCode < 400 {
@@ -146,7 +146,7 @@ func TestOneHostIsWrittenInManyWays(t *testing.T) {
 	})
 }
 
-func TestTheHostReachesTheBackendAsItWasSent(t *testing.T) {
+func TestHostIsForwardedUnchanged(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		w.route(t, "sent.example.com", startEcho(t).Port, "")
 		w.route(t, "*.sent.example.com", startEcho(t).Port, "")
@@ -167,9 +167,9 @@ func TestTheHostReachesTheBackendAsItWasSent(t *testing.T) {
 	})
 }
 
-// The policy: dot segments are resolved before anything is matched; slashes are kept,
-// single or several; %2F separates nothing and stays as it is.
-func TestPathsAreMadePlainBeforeTheyAreMatched(t *testing.T) {
+// Dot segments are resolved before matching. Repeated slashes are preserved. %2F stays escaped and is
+// not a separator.
+func TestPathsAreNormalizedBeforeMatching(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		w.route(t, "path.example.com", startEcho(t).Port, "")
 		for path, want := range map[string]string{
@@ -207,8 +207,8 @@ func TestPathsAreMadePlainBeforeTheyAreMatched(t *testing.T) {
 	})
 }
 
-// The lengths are the most that the definitions of routes let them have.
-func TestARegularExpressionMayBeAsLongAsRoutesLetIt(t *testing.T) {
+// The lengths are the maximums that the HTTPRoute CRD allows.
+func TestMaximumLengthRegularExpressions(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		const host = "regex.example.com"
 		path, value, query := "/"+strings.Repeat("a", 1023), strings.Repeat("b", 4096), strings.Repeat("c", 1024)
@@ -220,13 +220,13 @@ func TestARegularExpressionMayBeAsLongAsRoutesLetIt(t *testing.T) {
 		for more, want := range map[string]int{"": http.StatusOK, "x": http.StatusNotFound} {
 			resp, _, err := w.say(t, fmt.Sprintf("GET %s%s?q=%s HTTP/1.1\r\nHost: %s\r\nX-Long: %s\r\n\r\n", path, more, query, host, value))
 			if err != nil || resp.StatusCode != want {
-				t.Errorf("with %q more: %v, %v, want %d", more, resp, err, want)
+				t.Errorf("with path suffix %q: got %v, %v, want %d", more, resp, err, want)
 			}
 		}
 	})
 }
 
-func TestAClientThatExpects100IsToldToGoOn(t *testing.T) {
+func TestExpect100Continue(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		w.route(t, "continue.example.com", startEcho(t).Port, "")
 		c, r := w.dial(t)
@@ -235,7 +235,7 @@ func TestAClientThatExpects100IsToldToGoOn(t *testing.T) {
 		}
 		first, err := http.ReadResponse(r, nil) // before any of the body is sent
 		if err != nil || first.StatusCode != http.StatusContinue {
-			t.Fatalf("answered %v, %v, want 100", first, err)
+			t.Fatalf("got response %v, %v, want 100", first, err)
 		}
 		_ = first.Body.Close()
 		if _, err := io.WriteString(c, "hello"); err != nil {
@@ -243,16 +243,16 @@ func TestAClientThatExpects100IsToldToGoOn(t *testing.T) {
 		}
 		resp, body, err := answer(r, http.MethodPost)
 		if err != nil || resp.StatusCode != http.StatusOK || !strings.Contains(body, `"hello"`) {
-			t.Errorf("answered %v %s %v", resp, body, err)
+			t.Errorf("got response %v %s %v", resp, body, err)
 		}
 	})
 }
 
-func TestHeadHasNoBodyAndNoContentHasNone(t *testing.T) {
+func TestHEADAnd204ResponsesHaveNoBody(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		w.route(t, "empty.example.com", startEcho(t).Port, "")
 		c, r := w.dial(t)
-		// A second request on the connection would not be understood if a body followed the first.
+		// An unexpected body would corrupt the next response on the connection.
 		if _, err := io.WriteString(c, "HEAD / HTTP/1.1\r\nHost: empty.example.com\r\n\r\nGET / HTTP/1.1\r\nHost: empty.example.com\r\nEcho-Status: 204\r\n\r\nGET /last HTTP/1.1\r\nHost: empty.example.com\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
@@ -268,7 +268,7 @@ func TestHeadHasNoBodyAndNoContentHasNone(t *testing.T) {
 	})
 }
 
-func TestHeadersOfOneConnectionDoNotReachTheNext(t *testing.T) {
+func TestHopByHopHeadersAreRemoved(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\nKeep-Alive: timeout=9\r\nConnection: X-Hop\r\nX-Hop: 1\r\n\r\nok"))
 		w.route(t, "hop.example.com", b.port, "")
@@ -288,8 +288,8 @@ func TestHeadersOfOneConnectionDoNotReachTheNext(t *testing.T) {
 	})
 }
 
-// A backend's informational answers and a broken one must not confuse what comes after.
-func TestABackendThatBreaksOffBreaksNothingElse(t *testing.T) {
+// A missing, malformed or truncated backend response must reach the client as an error.
+func TestBrokenBackendResponses(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		b := startRaw(t, func(c net.Conn, r *bufio.Reader) {
 			req, err := http.ReadRequest(r)
@@ -312,7 +312,7 @@ func TestABackendThatBreaksOffBreaksNothingElse(t *testing.T) {
 			}
 		}
 		if _, body, err := w.say(t, "GET /half HTTP/1.1\r\nHost: broken.example.com\r\n\r\n"); err == nil {
-			t.Errorf("a half answer ended as if it were whole: %q", body)
+			t.Errorf("a truncated response appeared complete: %q", body)
 		}
 	})
 }

@@ -10,13 +10,12 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// named is what manifests has, under other names.
+// named is like manifests but gives the objects an explicit name.
 func named(name, host string, port int) string {
 	return strings.ReplaceAll(manifests(host, port, ""), strings.ReplaceAll(host, ".", "-"), name)
 }
 
-// nextSecond waits until objects that are made now are younger than those made before:
-// their age is told in seconds.
+// nextSecond waits for the next second, because creation timestamps have one-second resolution.
 func nextSecond() {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
@@ -25,7 +24,7 @@ func nextSecond() {
 	}
 }
 
-func TestOfEqualMatchesTheOldestRouteWinsAndThenTheFirstByName(t *testing.T) {
+func TestRouteTiesAreBrokenByAgeThenName(t *testing.T) {
 	servers := map[string]int{}
 	for _, name := range []string{"old", "young", "first", "second"} {
 		s, err := echo.Start(t.Context(), echo.Config{Name: name})
@@ -48,12 +47,12 @@ func TestOfEqualMatchesTheOldestRouteWinsAndThenTheFirstByName(t *testing.T) {
 		nextSecond()
 		w.apply(t, "a-tie.yaml", named("a-tie", age, servers["young"]))
 		expect(age, "old")
-		// In one file they are of one age. As text "b-tie" comes before "y-tie".
+		// Routes in one file have the same creation time, so the name decides.
 		w.apply(t, "tie.yaml", named("y-tie", name, servers["second"])+"---\n"+named("b-tie", name, servers["first"]))
 		expect(name, "first")
 		w.apply(t, "z-tie.yaml", named("z-tie", "elsewhere.tie.example.com", servers["old"]))
 		expect(age, "young")
-		w.apply(t, "z-tie.yaml", named("z-tie", age, servers["old"])) // an edit does not make it younger
+		w.apply(t, "z-tie.yaml", named("z-tie", age, servers["old"])) // an edit preserves the creation time
 		expect(age, "old")
 	})
 }

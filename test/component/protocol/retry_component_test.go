@@ -19,7 +19,7 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// spread serves a host by backends at several ports, which are endpoints of one Service.
+// spread returns manifests that route host to a Service with one endpoint per port.
 func spread(host, appProtocol string, ports ...int) string {
 	text := manifests(host, ports[0], appProtocol)
 	for i, port := range ports[1:] {
@@ -35,7 +35,7 @@ endpoints: [{addresses: [127.0.0.1]}]
 	return text
 }
 
-// bound is a socket with a port of its own, which ends with the test.
+// bound returns a socket bound to a free port. It is closed when the test ends.
 func bound(t *testing.T) (fd, port int) {
 	t.Helper()
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
@@ -53,15 +53,15 @@ func bound(t *testing.T) (fd, port int) {
 	return fd, at.(*syscall.SockaddrInet4).Port
 }
 
-// refusing is a port that refuses connections, as that of a pod that has gone does.
+// refusing returns a port that refuses connections, like a terminated pod.
 func refusing(t *testing.T) int {
 	t.Helper()
 	_, port := bound(t)
 	return port
 }
 
-// silent is a port at which connections are not answered at all, as at a node that has
-// gone: the queue of a listener that nobody serves is full.
+// silent returns a port on which connection attempts hang, like an unreachable node. It fills the
+// listener's backlog and never accepts.
 func silent(t *testing.T) int {
 	t.Helper()
 	fd, port := bound(t)
@@ -76,7 +76,7 @@ func silent(t *testing.T) int {
 	return port
 }
 
-func TestAnEndpointThatHasGoneCostsNoRequest(t *testing.T) {
+func TestDeadEndpointLosesNoRequests(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		for name, appProtocol := range map[string]string{"http1": "", "h2c": "kubernetes.io/h2c"} {
 			host := name + ".gone.example.com"
@@ -92,7 +92,7 @@ func TestAnEndpointThatHasGoneCostsNoRequest(t *testing.T) {
 	})
 }
 
-// upload sends a body and returns how much of it an echo says that it saw.
+// upload sends a body of size bytes and returns how many the echo server received.
 func (w *world) upload(t *testing.T, host string, size int) (resp *http.Response, got int) {
 	t.Helper()
 	resp, body, err := w.say(t, fmt.Sprintf("POST / HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n%s", host, size, strings.Repeat("x", size)))
@@ -108,9 +108,9 @@ func (w *world) upload(t *testing.T, host string, size int) (resp *http.Response
 	return resp, int(seen.BodyBytes)
 }
 
-// Of a large body too little is kept to send it again once it comes: it is whole or not
-// at all, and that it could not be sent is no other error than for a small one.
-func TestALargeRequestIsWholeOrRefused(t *testing.T) {
+// A large body exceeds the retry buffer, so it cannot always be retried. It must either arrive
+// complete or fail with the usual 503.
+func TestLargeRequestArrivesCompleteOrFails(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		const host, size = "large.gone.example.com", 1 << 20
 		w.apply(t, host+".yaml", spread(host, "", startEcho(t).Port, refusing(t), refusing(t)))
@@ -123,7 +123,7 @@ func TestALargeRequestIsWholeOrRefused(t *testing.T) {
 	})
 }
 
-func TestWhatReachedABackendIsNotSentAgain(t *testing.T) {
+func TestDeliveredRequestIsNotRetried(t *testing.T) {
 	breaks := map[string]func(net.Conn, *bufio.Reader){
 		"with the first byte": func(_ net.Conn, r *bufio.Reader) { _, _ = r.ReadByte() },
 		"after the request": func(_ net.Conn, r *bufio.Reader) {
@@ -158,7 +158,7 @@ func TestWhatReachedABackendIsNotSentAgain(t *testing.T) {
 	})
 }
 
-// refuse is an HTTP/2 backend that takes no stream.
+// refuse is an HTTP/2 backend that resets every stream with REFUSED_STREAM.
 func refuse(c net.Conn, r *bufio.Reader) {
 	if _, err := io.ReadFull(r, make([]byte, len(http2.ClientPreface))); err != nil {
 		return
@@ -168,7 +168,7 @@ func refuse(c net.Conn, r *bufio.Reader) {
 	if f.WriteSettings() != nil {
 		return
 	}
-	// Exits: the other side closes.
+	// Serve until the peer closes the connection.
 	for {
 		frame, err := f.ReadFrame()
 		if err != nil {
@@ -188,7 +188,7 @@ func refuse(c net.Conn, r *bufio.Reader) {
 	}
 }
 
-func TestARefusedStreamIsSentToAnotherEndpoint(t *testing.T) {
+func TestRefusedStreamIsRetriedOnAnotherEndpoint(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		const host = "refused.example.com"
 		full := startRaw(t, refuse)
@@ -200,13 +200,13 @@ func TestARefusedStreamIsSentToAnotherEndpoint(t *testing.T) {
 			}
 		}
 		if full.seen() == "" {
-			t.Error("no request came to the endpoint that refuses it")
+			t.Error("no request reached the endpoint that refuses streams")
 		}
 	})
 }
 
-// The limit is less than what one try may take to connect.
-func TestAllTriesTogetherHaveTheRequestsTimeLimit(t *testing.T) {
+// The route's timeout is shorter than the connect timeout of a single attempt.
+func TestTimeoutCoversAllAttempts(t *testing.T) {
 	for _, limit := range []string{"request", "backendRequest"} {
 		t.Run(limit, func(t *testing.T) {
 			inBothModes(t, func(t *testing.T, w *world) {
@@ -215,7 +215,7 @@ func TestAllTriesTogetherHaveTheRequestsTimeLimit(t *testing.T) {
 				w.apply(t, host+".yaml", strings.Replace(text, "rules: [{", "rules: [{timeouts: {"+limit+": 300ms}, ", 1))
 				resp, _, err := w.say(t, "GET / HTTP/1.1\r\nHost: "+host+"\r\n\r\n")
 				if err != nil || resp.StatusCode != http.StatusGatewayTimeout {
-					t.Errorf("answered %v, %v, want 504", resp, err)
+					t.Errorf("got response %v, %v, want 504", resp, err)
 				}
 			})
 		})

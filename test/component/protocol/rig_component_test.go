@@ -1,7 +1,7 @@
 //go:build component
 
-// Package protocol_test looks at the product from outside, on the wire: what a client may
-// send, in which bytes it reaches a backend, and what must never reach one.
+// Package protocol_test tests HTTP handling on the wire: which requests Aether accepts, which bytes
+// reach the backend and which must not.
 package protocol_test
 
 import (
@@ -26,17 +26,16 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-// patience bounds every wait.
+// patience limits each wait in a test.
 const patience = 30 * time.Second
 
-// world is an instance whose routes each test adds for itself.
+// world is a standalone instance that tests share. Each test adds its own routes.
 type world struct {
 	in     *instance.Instance
 	offset int
 }
 
-// worlds are the instances, by the way in which routes are cut into scopes. TestMain
-// makes and stops them.
+// worlds holds one instance per routeScopes mode. TestMain starts and stops them.
 var worlds = map[string]*world{}
 
 func TestMain(m *testing.M) {
@@ -51,7 +50,7 @@ func TestMain(m *testing.M) {
 func run(m *testing.M) (int, error) {
 	envoy := os.Getenv("AETHER_ENVOY")
 	if envoy == "" {
-		return 1, errors.New("AETHER_ENVOY does not name an Envoy: run make component")
+		return 1, errors.New("AETHER_ENVOY is not set: run make component")
 	}
 	work, err := os.MkdirTemp("", "aether-protocol-")
 	if err != nil {
@@ -116,7 +115,7 @@ func start(dir, aetherctl, envoy, scopes string) (*world, error) {
 	return &world{in: in, offset: offset}, nil
 }
 
-// inBothModes runs a test in each way to cut routes into scopes.
+// inBothModes runs a test once per routeScopes mode.
 func inBothModes(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Helper()
 	for _, scopes := range []string{"Single", "PerHost"} {
@@ -124,8 +123,8 @@ func inBothModes(t *testing.T, test func(t *testing.T, w *world)) {
 	}
 }
 
-// route serves a host by the backend at a port, and returns when it is live. The host
-// is the caller's alone.
+// route routes host to the backend on port and waits until the route is live. No other test may use
+// the same host.
 func (w *world) route(t *testing.T, host string, port int, appProtocol string) {
 	t.Helper()
 	w.apply(t, host+".yaml", manifests(host, port, appProtocol))
@@ -173,7 +172,7 @@ func (w *world) apply(t *testing.T, file, text string) {
 	}
 }
 
-// dial opens a connection to the listener, which ends with the test.
+// dial connects to the listener. The connection is closed when the test ends.
 func (w *world) dial(t *testing.T) (net.Conn, *bufio.Reader) {
 	t.Helper()
 	c, err := new(net.Dialer).DialContext(t.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", 8080+w.offset))
@@ -185,7 +184,7 @@ func (w *world) dial(t *testing.T) (net.Conn, *bufio.Reader) {
 	return c, bufio.NewReader(c)
 }
 
-// say sends bytes on a new connection and reads one answer.
+// say writes a raw request to a new connection and reads one response.
 func (w *world) say(t *testing.T, request string) (*http.Response, string, error) {
 	t.Helper()
 	c, r := w.dial(t)
@@ -195,7 +194,7 @@ func (w *world) say(t *testing.T, request string) (*http.Response, string, error
 	return answer(r, http.MethodGet)
 }
 
-// answer reads one answer with its body.
+// answer reads one response and its body.
 func answer(r *bufio.Reader, method string) (*http.Response, string, error) {
 	resp, err := http.ReadResponse(r, &http.Request{Method: method})
 	if err != nil {
@@ -206,7 +205,7 @@ func answer(r *bufio.Reader, method string) (*http.Response, string, error) {
 	return resp, string(body), err
 }
 
-// startEcho starts an echo for the test.
+// startEcho starts an echo server for the duration of the test.
 func startEcho(t *testing.T) *echo.Server {
 	t.Helper()
 	s, err := echo.Start(t.Context(), echo.Config{Name: "echo"})
@@ -217,17 +216,17 @@ func startEcho(t *testing.T) *echo.Server {
 	return s
 }
 
-// raw is a backend that a test writes byte by byte.
+// raw is a TCP backend that records the bytes it receives.
 type raw struct {
 	port int
 	l    net.Listener
 
 	mu    sync.Mutex
-	bytes bytes.Buffer // all that came
+	bytes bytes.Buffer // received on all connections
 	conns []net.Conn
 }
 
-// startRaw serves each connection with serve, which reads what is also kept.
+// startRaw starts a backend that calls serve for each connection and records the bytes read.
 func startRaw(t *testing.T, serve func(c net.Conn, r *bufio.Reader)) *raw {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -237,7 +236,7 @@ func startRaw(t *testing.T, serve func(c net.Conn, r *bufio.Reader)) *raw {
 	b := &raw{port: l.Addr().(*net.TCPAddr).Port, l: l}
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		// Exits: the listener is closed.
+		// Accept until the listener is closed.
 		for {
 			c, err := l.Accept()
 			if err != nil {
@@ -264,24 +263,24 @@ func startRaw(t *testing.T, serve func(c net.Conn, r *bufio.Reader)) *raw {
 	return b
 }
 
-// Write keeps what came.
+// Write records received bytes.
 func (b *raw) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.bytes.Write(p)
 }
 
-// seen is all that came so far.
+// seen returns the bytes received so far.
 func (b *raw) seen() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.bytes.String()
 }
 
-// answerAll answers every request with those bytes.
+// answerAll returns a handler that sends the same raw response to every request.
 func answerAll(response string) func(net.Conn, *bufio.Reader) {
 	return func(c net.Conn, r *bufio.Reader) {
-		// Exits: the other side closes, or says what is no request.
+		// Serve until the peer closes the connection or sends a malformed request.
 		for {
 			req, err := http.ReadRequest(r)
 			if err != nil {

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// A request that two parsers may cut differently must reach no backend, whole or in parts.
-func TestRequestsOfTwoReadingsAreRefused(t *testing.T) {
+// If two parsers could disagree on where a request ends, no smuggled request may reach the backend.
+func TestAmbiguousRequestsAreRejected(t *testing.T) {
 	const host = "Host: smuggle.example.com\r\n"
 	const inner = "GET /smuggled HTTP/1.1\r\nHost: smuggle.example.com\r\n\r\n"
 	cases := map[string]string{
@@ -21,17 +21,17 @@ func TestRequestsOfTwoReadingsAreRefused(t *testing.T) {
 		"a list of lengths":                    "POST / HTTP/1.1\r\n" + host + "Content-Length: 0, 50\r\n\r\n" + inner,
 		"a length with a sign":                 "POST / HTTP/1.1\r\n" + host + "Content-Length: +50\r\n\r\n" + inner,
 		"a length below zero":                  "POST / HTTP/1.1\r\n" + host + "Content-Length: -1\r\n\r\n" + inner,
-		"a length in other digits":             "POST / HTTP/1.1\r\n" + host + "Content-Length: 0x32\r\n\r\n" + inner,
+		"a hexadecimal length":                 "POST / HTTP/1.1\r\n" + host + "Content-Length: 0x32\r\n\r\n" + inner,
 		"a length that is too large":           "POST / HTTP/1.1\r\n" + host + "Content-Length: 18446744073709551617\r\n\r\n" + inner,
 		"a space before the colon of a length": "POST / HTTP/1.1\r\n" + host + "Content-Length : 50\r\n\r\n" + inner,
 		"a space before the colon of chunks":   "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding : chunked\r\n\r\n0\r\n\r\n" + inner,
 		"an encoding that is not known":        "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: xchunked\r\n\r\n0\r\n\r\n" + inner,
 		"chunks before another encoding":       "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: chunked, identity\r\n\r\n0\r\n\r\n" + inner,
 		"chunks twice":                         "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: chunked\r\nTransfer-Encoding: identity\r\n\r\n0\r\n\r\n" + inner,
-		"chunks with a tab before":             "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding:\x0bchunked\r\n\r\n0\r\n\r\n" + inner,
-		"a size of a chunk that is too large":  "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: chunked\r\n\r\nFFFFFFFFFFFFFFFFF\r\n" + inner,
-		"a size of a chunk that is none":       "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: chunked\r\n\r\n0x5\r\nhello\r\n0\r\n\r\n" + inner,
-		"a chunk that is longer than it says":  "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: chunked\r\n\r\n2\r\nhello\r\n0\r\n\r\n" + inner,
+		"a vertical tab before chunked":        "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding:\x0bchunked\r\n\r\n0\r\n\r\n" + inner,
+		"an overflowing chunk size":            "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: chunked\r\n\r\nFFFFFFFFFFFFFFFFF\r\n" + inner,
+		"an invalid chunk size":                "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: chunked\r\n\r\n0x5\r\nhello\r\n0\r\n\r\n" + inner,
+		"a chunk longer than its size":         "POST / HTTP/1.1\r\n" + host + "Transfer-Encoding: chunked\r\n\r\n2\r\nhello\r\n0\r\n\r\n" + inner,
 		"a zero byte in a value":               "GET / HTTP/1.1\r\n" + host + "X-A: a\x00b\r\n\r\n",
 		"a zero byte in a name":                "GET / HTTP/1.1\r\n" + host + "X\x00A: b\r\n\r\n",
 		"a name with a space":                  "GET / HTTP/1.1\r\n" + host + "X A: b\r\n\r\n",
@@ -48,16 +48,16 @@ func TestRequestsOfTwoReadingsAreRefused(t *testing.T) {
 				before := len(b.seen())
 				c, r := w.dial(t)
 				if _, err := io.WriteString(c, request); err != nil {
-					return // closed: refused
+					return // a closed connection counts as a rejection
 				}
 				resp, _, err := answer(r, http.MethodPost)
 				if err == nil && resp.StatusCode < 400 {
-					t.Errorf("answered %s, want a refusal; the backend saw\n%q", resp.Status, b.seen()[before:])
+					t.Errorf("got %s, want a rejection; the backend saw\n%q", resp.Status, b.seen()[before:])
 				}
 				if err == nil {
-					_ = c.(*net.TCPConn).CloseWrite() // nothing more comes: what is to be answered is answered now
+					_ = c.(*net.TCPConn).CloseWrite() // half-close so that the next read does not block
 					if second, _, err := answer(r, http.MethodGet); err == nil && second.StatusCode < 400 {
-						t.Errorf("what followed was answered: %s", second.Status)
+						t.Errorf("the smuggled request got a response: %s", second.Status)
 					}
 				}
 				if seen := b.seen()[before:]; strings.Contains(seen, "smuggled") {
@@ -68,8 +68,7 @@ func TestRequestsOfTwoReadingsAreRefused(t *testing.T) {
 	})
 }
 
-// Bytes that clients send and that have one reading only, however odd, are read so.
-func TestWhatHasOneReadingIsServed(t *testing.T) {
+func TestUnusualButUnambiguousRequestsAreServed(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		w.route(t, "odd.example.com", startEcho(t).Port, "")
 		for name, request := range map[string]string{
@@ -87,9 +86,9 @@ func TestWhatHasOneReadingIsServed(t *testing.T) {
 	})
 }
 
-// RFC 9112 has a receiver refuse these, or read them in a way of its own: whichever it
-// is, the backend sees one header, which cannot be read as two.
-func TestLinesThatGoOnBecomeOneHeader(t *testing.T) {
+// RFC 9112 lets a recipient reject or normalize these line breaks. Either way, the backend must not
+// see a second header.
+func TestFoldedLinesCannotInjectHeaders(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
 		w.route(t, "line.example.com", b.port, "")
@@ -108,7 +107,7 @@ func TestLinesThatGoOnBecomeOneHeader(t *testing.T) {
 	})
 }
 
-func TestHeadersThatAreTooLargeAreRefused(t *testing.T) {
+func TestOversizedHeadersAreRejected(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
 		w.route(t, "large.example.com", b.port, "")
@@ -119,7 +118,7 @@ func TestHeadersThatAreTooLargeAreRefused(t *testing.T) {
 			c, r := w.dial(t)
 			_, err := io.WriteString(c, "GET /large HTTP/1.1\r\nHost: large.example.com\r\n"+headers+"\r\n")
 			if err != nil {
-				continue // closed: refused
+				continue // a closed connection counts as a rejection
 			}
 			resp, _, err := answer(r, http.MethodGet)
 			if err == nil && resp.StatusCode != http.StatusRequestHeaderFieldsTooLarge {

@@ -22,12 +22,12 @@ import (
 const (
 	large = 64 << 20
 	piece = 64 << 10
-	// most is by how much Envoy may grow while it carries large: its buffers of one
-	// stream are 1 MiB on each side, the rest is what its allocator and threads take.
+	// most limits Envoy's memory growth, in bytes, while it streams a large body. A stream buffers 1
+	// MiB in each direction; the rest allows for allocator and thread overhead.
 	most = 24 << 20
 )
 
-// peak is the most memory that the instance's Envoy has had, in bytes.
+// peak returns Envoy's peak resident memory in bytes.
 func (w *world) peak(t *testing.T) int {
 	t.Helper()
 	pid, err := w.in.PID("envoy")
@@ -49,7 +49,7 @@ func (w *world) peak(t *testing.T) int {
 	return n << 10
 }
 
-func TestALargeBodyGoesUpAndDownInBoundedMemory(t *testing.T) {
+func TestLargeBodiesUseBoundedMemory(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		l := serveHTTP(t, func(rw http.ResponseWriter, r *http.Request) {
 			n, err := io.Copy(io.Discard, r.Body)
@@ -92,7 +92,7 @@ func TestALargeBodyGoesUpAndDownInBoundedMemory(t *testing.T) {
 	})
 }
 
-// serveHTTP is a backend with a handler of the test's own; it returns its port.
+// serveHTTP starts a backend with the handler and returns its port.
 func serveHTTP(t *testing.T, h http.HandlerFunc) int {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -101,19 +101,18 @@ func serveHTTP(t *testing.T, h http.HandlerFunc) int {
 	}
 	srv := &http.Server{Handler: h, ReadHeaderTimeout: patience}
 	done := make(chan struct{})
-	go func() { defer close(done); _ = srv.Serve(l) }() // ends with Close
+	go func() { defer close(done); _ = srv.Serve(l) }() // stopped by Close
 	t.Cleanup(func() { _ = srv.Close(); <-done })
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// A piece must arrive before the next is sent: nothing waits for a body to be whole.
-func TestBodiesAreStreamedPieceByPieceBothWays(t *testing.T) {
+// Each chunk must be echoed before the next is sent, so buffering a whole body would hang the test.
+func TestBodiesAreStreamedInBothDirections(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		l := serveHTTP(t, func(rw http.ResponseWriter, r *http.Request) {
 			flush := http.NewResponseController(rw)
 			_ = flush.EnableFullDuplex()
 			buf := make([]byte, 16)
-			// Exits: the request's body ends.
 			for {
 				n, err := r.Body.Read(buf)
 				if n > 0 {
@@ -130,7 +129,7 @@ func TestBodiesAreStreamedPieceByPieceBothWays(t *testing.T) {
 		if _, err := io.WriteString(c, "POST / HTTP/1.1\r\nHost: stream.example.com\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n"); err != nil {
 			t.Fatal(err)
 		}
-		resp, err := http.ReadResponse(r, nil) // its body is not closed, which would wait for the rest of it
+		resp, err := http.ReadResponse(r, nil) // closing the body would block until the stream ends
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -146,27 +145,27 @@ func TestBodiesAreStreamedPieceByPieceBothWays(t *testing.T) {
 	})
 }
 
-// Envoy's own limit for an answer is 15 seconds, which no route of ours inherits.
-func TestAnAnswerMayTakeLongerThanEnvoysDefault(t *testing.T) {
+// Envoy's default route timeout of 15 seconds must not apply to Aether's routes.
+func TestResponseMayExceedEnvoyDefaultTimeout(t *testing.T) {
 	w := worlds["PerHost"]
 	w.route(t, "poll.example.com", startEcho(t).Port, "")
 	resp, body, err := w.say(t, "GET / HTTP/1.1\r\nHost: poll.example.com\r\nEcho-Delay: 16s\r\n\r\n")
 	if err != nil || resp.StatusCode != http.StatusOK {
-		t.Errorf("answered %v %s %v", resp, body, err)
+		t.Errorf("got response %v %s %v", resp, body, err)
 	}
 }
 
-// edits is how many changes of routes a stream has to outlive.
+// edits is the number of route updates that a stream must survive.
 const edits = 100
 
-// edit changes the route of a host: its answers have another header.
+// edit updates the host's route to set the x-edit response header to n.
 func (w *world) edit(t *testing.T, host string, port, n int) {
 	t.Helper()
 	filter := fmt.Sprintf(`rules: [{filters: [{type: ResponseHeaderModifier, responseHeaderModifier: {set: [{name: x-edit, value: "%d"}]}}], `, n)
 	w.apply(t, host+".yaml", strings.Replace(manifests(host, port, ""), "rules: [{", filter, 1))
 }
 
-func TestAWebSocketOutlivesEditsOfItsRoute(t *testing.T) {
+func TestWebSocketSurvivesRouteEdits(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		port := startEcho(t).Port
 		w.route(t, "live.example.com", port, "")
@@ -199,7 +198,7 @@ func TestAWebSocketOutlivesEditsOfItsRoute(t *testing.T) {
 	})
 }
 
-func TestADownloadOutlivesEditsOfItsRoute(t *testing.T) {
+func TestDownloadSurvivesRouteEdits(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		next := make(chan struct{})
 		ctx, cancel := context.WithCancel(t.Context())
@@ -223,13 +222,13 @@ func TestADownloadOutlivesEditsOfItsRoute(t *testing.T) {
 		if _, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: download.example.com\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
-		resp, err := http.ReadResponse(r, nil) // its body is not closed, which would wait for the rest of it
+		resp, err := http.ReadResponse(r, nil) // closing the body would block until the stream ends
 		if err != nil {
 			t.Fatal(err)
 		}
 		lines := bufio.NewReader(resp.Body)
 		for i := range edits / 4 {
-			if i == edits/8 { // half way the route goes, and comes back
+			if i == edits/8 { // halfway through, delete and recreate the route
 				w.apply(t, "download.example.com.yaml", manifests("elsewhere.example.com", port, ""))
 				w.route(t, "download.example.com", port, "")
 			} else {

@@ -16,14 +16,14 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// stream is what a stream of a session brings, in order.
+// stream adapts one HTTP/2 stream to io.ReadWriter.
 type stream struct {
 	*session
 	id   uint32
 	rest bytes.Buffer
 }
 
-// Read returns the data of the stream's next frame, or what is left of it.
+// Read returns the payload of the stream's DATA frames.
 func (s *stream) Read(p []byte) (int, error) {
 	for s.rest.Len() == 0 {
 		f, err := s.framer.ReadFrame()
@@ -45,8 +45,8 @@ func (s *stream) Read(p []byte) (int, error) {
 // Write sends data on the stream.
 func (s *stream) Write(p []byte) (int, error) { return len(p), s.framer.WriteData(s.id, false, p) }
 
-// RFC 8441: the client's HTTP/2 becomes an upgrade of HTTP/1.1 towards the backend.
-func TestAWebSocketOverHTTP2IsAnUpgradeForTheBackend(t *testing.T) {
+// Envoy translates the client's extended CONNECT (RFC 8441) into an HTTP/1.1 upgrade.
+func TestWebSocketOverHTTP2(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		w.route(t, "socket.example.com", startEcho(t).Port, "")
 		s := w.session(t)
@@ -55,7 +55,7 @@ func TestAWebSocketOverHTTP2IsAnUpgradeForTheBackend(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := s.status(1); err != nil || got != "200" {
-			t.Fatalf("answered %s, %v", got, err)
+			t.Fatalf("got response %s, %v", got, err)
 		}
 		c := &stream{session: s, id: 1}
 		r := bufio.NewReader(c)
@@ -73,9 +73,9 @@ func TestAWebSocketOverHTTP2IsAnUpgradeForTheBackend(t *testing.T) {
 	})
 }
 
-// A backend of HTTP/2 that does not say that it has extended CONNECT must not be left
-// with half a request; its other requests are served.
-func TestAWebSocketToAnHTTP2BackendWithoutThemIsAnError(t *testing.T) {
+// If an HTTP/2 backend does not advertise extended CONNECT, the upgrade must fail cleanly and other
+// requests must still work.
+func TestWebSocketFailsWithoutBackendExtendedConnect(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world) {
 		const host = "h2c-socket.example.com"
 		w.route(t, host, startEcho(t).Port, "kubernetes.io/h2c")
@@ -85,7 +85,7 @@ func TestAWebSocketToAnHTTP2BackendWithoutThemIsAnError(t *testing.T) {
 			_ = resp.Body.Close()
 		}
 		if err == nil && resp.StatusCode < 400 || err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-			t.Errorf("answered %v, %v, want an error", resp, err)
+			t.Errorf("got response %v, %v, want an error", resp, err)
 		}
 		if resp, _, err := w.say(t, "GET / HTTP/1.1\r\nHost: "+host+"\r\n\r\n"); err != nil || resp.StatusCode != http.StatusOK {
 			t.Errorf("afterwards: %v, %v", resp, err)

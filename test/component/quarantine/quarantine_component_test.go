@@ -1,7 +1,7 @@
 //go:build component
 
-// Package quarantine_test forces into a world what a real Envoy refuses, and looks at
-// what that does to its neighbours, to the objects' statuses, and to the culprit.
+// Package quarantine_test injects configuration that a real Envoy rejects. It checks that the
+// responsible route is quarantined, that statuses report it and that other routes keep working.
 package quarantine_test
 
 import (
@@ -20,9 +20,9 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*persistConn).readLoop"), goleak.IgnoreAnyFunction("net/http.(*persistConn).writeLoop"))
 }
 
-// Both ways to cut routes into resources must isolate a bad one: in Single all hosts
-// share one resource, which Envoy refuses as a whole.
-func TestARouteThatEnvoyRefusesHoldsBackNothingElse(t *testing.T) {
+// Both routeScopes modes must isolate a bad route. In Single mode all hosts share one resource, which
+// Envoy rejects as a whole.
+func TestRejectedRouteDoesNotBlockOthers(t *testing.T) {
 	for _, mode := range []string{"Single", "PerHost"} {
 		t.Run(mode, func(t *testing.T) {
 			r := start(t)
@@ -41,16 +41,16 @@ func TestARouteThatEnvoyRefusesHoldsBackNothingElse(t *testing.T) {
 			r.conditionBecomes("r4", "True")
 			r.conditionBecomes("r9", "True")
 			if got := r.get("r3.example.com"); got != "200 old" {
-				t.Errorf("the refused route answers %q, want its last good version's 200 old", got)
+				t.Errorf("the rejected route returned %q, want 200 old from its last known good version", got)
 			}
 
-			// Neighbours can be edited as if nothing were.
+			// Edits to other routes still take effect.
 			r.apply(route("r5", "new", 2, false))
 			r.answers("r5", "200 new")
 			r.conditionBecomes("r5", "True")
 			r.conditionBecomes("r3", "False RefusedByProxy at 2")
 
-			// A change ends the quarantine.
+			// Fixing the route releases it from quarantine.
 			r.apply(route("r3", "new", 3, false))
 			r.answers("r3", "200 new")
 			r.conditionBecomes("r3", "True Programmed at 3")
@@ -58,8 +58,8 @@ func TestARouteThatEnvoyRefusesHoldsBackNothingElse(t *testing.T) {
 	}
 }
 
-// A controller that starts with a bad route knows no earlier version of anything.
-func TestABadRouteFromTheStartIsFoundAmongMany(t *testing.T) {
+// At startup the controller has no last known good versions to fall back on.
+func TestBadRoutesAtStartupAreIsolated(t *testing.T) {
 	r := start(t)
 	objects := append(gateway("Single"), service(t, "b")...)
 	for i := range 20 {
@@ -74,9 +74,8 @@ func TestABadRouteFromTheStartIsFoundAmongMany(t *testing.T) {
 	r.conditionBecomes("r19", "True")
 }
 
-// What the controller does to find a culprit, or forgets by being started anew, is at the
-// cost of nobody but the culprit.
-func TestNoSearchTakesAWorkingRouteAway(t *testing.T) {
+// Neither bisection nor a controller restart may interrupt traffic to valid routes.
+func TestBisectionDoesNotInterruptWorkingRoutes(t *testing.T) {
 	r := start(t)
 	objects := append(gateway("Single"), append(service(t, "old"), service(t, "new")...)...)
 	var all []string
@@ -101,9 +100,9 @@ func TestNoSearchTakesAWorkingRouteAway(t *testing.T) {
 	r.conditionBecomes("r7", "False RefusedByProxy at 2")
 	unharmed("a bad edit", stop)
 	if got := r.get("r7.example.com"); got != "200 old" {
-		t.Errorf("the refused route answers %q, want its last good version's 200 old", got)
+		t.Errorf("the rejected route returned %q, want 200 old from its last known good version", got)
 	}
-	r.eventually("what is kept", "1", func() string { return fmt.Sprint(len(r.convictions())) })
+	r.eventually("the number of stored quarantine entries", "1", func() string { return fmt.Sprint(len(r.convictions())) })
 
 	tries := r.tries.Load()
 	stop = r.watch(all...)
@@ -112,7 +111,7 @@ func TestNoSearchTakesAWorkingRouteAway(t *testing.T) {
 	r.conditionBecomes("r19", "True")
 	unharmed("a restart", stop)
 	if n := r.tries.Load() - tries; n > 0 {
-		t.Errorf("%d copies were tried for what was known", n)
+		t.Errorf("%d probes ran for a route that was already quarantined", n)
 	}
 
 	stop = r.watch(slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == "r12" })...)
@@ -123,10 +122,10 @@ func TestNoSearchTakesAWorkingRouteAway(t *testing.T) {
 	r.answers("r12", "404")
 	unharmed("a bad edit while no controller ran", stop)
 	if got := r.get("r7.example.com"); got != "200 old" {
-		t.Errorf("after the restart the refused route answers %q, want 200 old", got)
+		t.Errorf("after the restart the rejected route returned %q, want 200 old", got)
 	}
 	if r.tries.Load() == tries {
-		t.Error("nothing was tried in a copy")
+		t.Error("no probe ran")
 	}
 
 	r.apply(route("r12", "new", 3, false), route("r7", "new", 3, false))
@@ -135,11 +134,10 @@ func TestNoSearchTakesAWorkingRouteAway(t *testing.T) {
 	r.conditionBecomes("r12", "True Programmed at 3")
 }
 
-// Edits that Envoy takes and that it refuses come at random, also while a search runs, and
-// the controller is started anew now and then. Whoever was ever served is served on, but for
-// bad edits that nobody saw.
-func TestRandomEditsAndRestartsTakeNoWorkingRouteAway(t *testing.T) {
-	// More restarts would take long: the proxy takes its time when a controller keeps going away.
+// Good and bad edits arrive at random, including during bisection, and the controller restarts
+// occasionally. Every route must keep serving throughout.
+func TestRandomEditsAndRestartsLoseNoRequests(t *testing.T) {
+	// More restarts would be slow, because the proxy's reconnect backoff grows with each one.
 	const seed, routes, rounds, mostRestarts = 1, 12, 25, 2
 	random := rand.New(rand.NewPCG(seed, seed))
 	r := start(t)
@@ -163,7 +161,7 @@ func TestRandomEditsAndRestartsTakeNoWorkingRouteAway(t *testing.T) {
 	restarts := 0
 	for round := range rounds {
 		switch random.IntN(5) {
-		case 0: // what is refused is convicted first, so that the next controller knows
+		case 0: // wait until the quarantine entries are stored for the next controller
 			r.settled(bad)
 			if restarts < mostRestarts {
 				restarts++
@@ -175,7 +173,7 @@ func TestRandomEditsAndRestartsTakeNoWorkingRouteAway(t *testing.T) {
 	}
 	r.settled(bad)
 	if restarts < mostRestarts || len(r.convictions()) == 0 {
-		t.Errorf("%d restarts, convicted %v: the seed tests too little", restarts, r.convictions())
+		t.Errorf("the seed gives too little coverage: %d restarts, quarantine entries %v", restarts, r.convictions())
 	}
 	if failed := stop(); len(failed) > 0 {
 		t.Errorf("%d requests failed, the first: %s", len(failed), failed[0])

@@ -61,9 +61,8 @@ const (
 	patience = 30 * time.Second
 )
 
-// poisoned is a routing graph that gets one thing wrong: what it makes of a route with
-// the path poison is something that Envoy refuses. It stands for every mistake that gets
-// past our own validation.
+// poisoned is a routing graph that compiles any route with the poison path into a resource that Envoy
+// rejects. It simulates an error that Aether's validation misses.
 type poisoned struct {
 	*routing.Graph
 	tries *atomic.Int64
@@ -111,7 +110,7 @@ func spoil(r *resource.Resource) *resource.Resource {
 	return out
 }
 
-// memory is a status sink.
+// memory is an in-memory status sink.
 type memory struct {
 	mu   sync.Mutex
 	docs map[object.Key]status.Document
@@ -137,22 +136,23 @@ func (m *memory) Remove(_ context.Context, k object.Key, _ types.UID) error {
 	return nil
 }
 
-// nobody records nothing.
+// nobody is a pipeline recorder that discards its input.
 type nobody struct{}
 
 func (nobody) Record(pipeline.Batch, routing.Delta)                 {}
 func (nobody) Judged(map[object.Key]string, map[resource.Name]bool) {}
 
-// rig is the whole system in one process, but for Envoy. Its controller can be started anew.
+// rig runs the controller and proxy components in the test process, with a real Envoy. The controller
+// can be restarted.
 type rig struct {
 	t        *testing.T
 	dir      string
-	streams  string // address, empty before the first controller
-	boots    string // address
+	streams  string // stream address; empty until the first controller starts
+	boots    string // bootstrap address
 	pipeline *pipeline.Pipeline
 	statuses *memory
-	tries    atomic.Int64 // copies that were made
-	stop     func()       // ends the controller
+	tries    atomic.Int64 // number of probe resources built
+	stop     func()       // stops the controller
 	port     int
 	client   *http.Client
 	sequence uint64
@@ -166,7 +166,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// The names of who takes part.
+// Identities of the controller and the proxy.
 var (
 	td  = must(svid.ParseTrustDomain("cluster.local"))
 	id  = must(svid.Controller(td, release))
@@ -178,7 +178,7 @@ func start(t *testing.T) *rig {
 	t.Helper()
 	path := os.Getenv("AETHER_ENVOY")
 	if path == "" {
-		t.Fatal("AETHER_ENVOY does not name an Envoy: run make component")
+		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
 	r := &rig{
 		t: t, dir: t.TempDir(), statuses: &memory{docs: map[object.Key]status.Document{}}, objects: map[object.Key]object.Object{},
@@ -206,8 +206,7 @@ func start(t *testing.T) *rig {
 
 func (r *rig) at(name string) string { return filepath.Join(r.dir, name) }
 
-// controller starts a controller that knows what is in its files, at the address of the
-// one before.
+// controller starts a controller with the persisted state and addresses of the previous one, if any.
 func (r *rig) controller() {
 	authority := must(ca.New(ca.Config{Store: ca.FileStore{Dir: r.at("ca")}, Publisher: ca.BundleFile{Path: r.at("ca.crt")}, TrustDomain: td}))
 	w := cache.New(cache.Config{})
@@ -253,7 +252,7 @@ func or(a, b string) string {
 	return b
 }
 
-// restart ends the controller, and starts another one that finds these objects edited.
+// restart stops the controller, applies the edits while it is down and starts a new one.
 func (r *rig) restart(edited ...object.Object) {
 	r.t.Helper()
 	r.stop()
@@ -265,7 +264,7 @@ func (r *rig) restart(edited ...object.Object) {
 	r.apply(slices.Collect(maps.Values(r.objects))...)
 }
 
-// run runs parts until stop is called.
+// run runs each function in a goroutine until stop is called.
 func (r *rig) run(parts ...func(context.Context) error) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -294,7 +293,7 @@ func (r *rig) envoy(path, dir string) {
 	r.t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 }
 
-// apply takes objects in, as one batch.
+// apply sends the objects to the pipeline as one batch.
 func (r *rig) apply(objects ...object.Object) {
 	r.sequence++
 	b := pipeline.Batch{Synced: true, Mark: resource.Watermark{Epoch: 1, Positions: map[string]uint64{"all": r.sequence}}, Noticed: time.Now()}
@@ -317,7 +316,8 @@ func decode[T object.Object](into T, text string) T {
 	return into
 }
 
-// gateway is a class, parameters and a Gateway on port 0, which the offset makes r.port.
+// gateway returns a GatewayClass, GatewayParameters and a Gateway on port 1, which the offset maps to
+// r.port+1.
 func gateway(routeScopes string) []object.Object {
 	return []object.Object{
 		decode(&gatewayv1.GatewayClass{}, "kind: GatewayClass\nmetadata: {name: coxswain}\nspec: {controllerName: config.aether.io/gateway-controller}"),
@@ -345,7 +345,8 @@ func service(t *testing.T, name string) []object.Object {
 	}
 }
 
-// route sends its host to a backend; the generation tells its versions apart.
+// route returns an HTTPRoute from <name>.example.com to backend. If bad is true, it includes the
+// poison path.
 func route(name, backend string, generation int64, bad bool) *gatewayv1.HTTPRoute {
 	o := decode(&gatewayv1.HTTPRoute{}, fmt.Sprintf(`
 kind: HTTPRoute
@@ -386,7 +387,7 @@ func (r *rig) eventually(what, want string, got func() string) {
 			return
 		}
 		if time.Now().After(deadline) {
-			r.t.Fatalf("gave up waiting until %s is %q; last seen %q", what, want, seen)
+			r.t.Fatalf("timed out waiting until %s is %q; last seen %q", what, want, seen)
 		}
 		<-tick.C
 	}
@@ -397,7 +398,7 @@ func (r *rig) answers(name, want string) {
 	r.eventually(name, want, func() string { return r.get(name + ".example.com") })
 }
 
-// programmed is the observed condition of a route.
+// programmed returns a route's Programmed condition as a string.
 func (r *rig) programmed(name string) string {
 	r.statuses.mu.Lock()
 	defer r.statuses.mu.Unlock()
@@ -419,8 +420,8 @@ func (r *rig) conditionBecomes(name, want string) {
 	r.eventually(name+"'s Programmed", want, func() string { return r.programmed(name) })
 }
 
-// watch asks all of the routes again and again until stop is called, which returns what
-// was answered that is not 200.
+// watch sends continuous requests to the routes. stop ends the requests and returns the responses that
+// were not 200.
 func (r *rig) watch(names ...string) (stop func() []string) {
 	done := make(chan struct{})
 	var asking sync.WaitGroup
@@ -448,7 +449,7 @@ func (r *rig) watch(names ...string) (stop func() []string) {
 	return func() []string { close(done); asking.Wait(); return bad }
 }
 
-// convictions is what is kept.
+// convictions returns the stored quarantine entries.
 func (r *rig) convictions() map[object.Key]quarantine.Conviction {
 	r.t.Helper()
 	kept, err := store.File{Path: r.at("convictions.json")}.Load(r.t.Context())
@@ -458,8 +459,8 @@ func (r *rig) convictions() map[object.Key]quarantine.Conviction {
 	return kept
 }
 
-// settled waits until exactly the bad ones are refused, at their newest versions, and that
-// is kept.
+// settled waits until the statuses and the quarantine store show exactly the bad routes as rejected,
+// at their latest generations.
 func (r *rig) settled(bad map[string]bool) {
 	r.t.Helper()
 	for k, o := range r.objects {
@@ -471,7 +472,7 @@ func (r *rig) settled(bad map[string]bool) {
 			status = "False RefusedByProxy"
 		}
 		r.conditionBecomes(k.Name, fmt.Sprintf("%s at %d:", status, o.GetGeneration()))
-		r.eventually("whether the conviction of "+k.Name+" is kept", fmt.Sprint(bad[k.Name]), func() string {
+		r.eventually("the presence of "+k.Name+" in the quarantine store", fmt.Sprint(bad[k.Name]), func() string {
 			v, is := r.convictions()[k]
 			return fmt.Sprint(is && v.Content == quarantine.ContentOf(o))
 		})

@@ -9,21 +9,21 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-// Closed is the answer where no listener takes the connection.
+// Closed is the outcome when no listener accepts the connection.
 const Closed = "closed"
 
-// Answer is what may answer a request.
+// Answer lists the permitted outcomes of a request.
 type Answer struct {
-	// Outcomes are the ones possible, sorted: "namespace/service:port", a status such as
-	// "404", or Closed.
+	// Outcomes is sorted. Each entry is "namespace/service:port", a status such as "404", or Closed.
 	Outcomes []string
-	// Why is the rule that decided, "namespace/route rule 1 match 0", or what did instead.
+	// Why names the matching rule, such as "namespace/route rule 1 match 0", or explains why none
+	// matched.
 	Why string
 }
 
 func only(outcome, why string) Answer { return Answer{Outcomes: []string{outcome}, Why: why} }
 
-// Answer says what may answer the request.
+// Answer returns the permitted outcomes of the request.
 func (w *World) Answer(r Request) Answer {
 	r = r.absolute()
 	protocol := gatewayv1.HTTPProtocolType
@@ -63,12 +63,12 @@ func (w *World) Answer(r Request) Answer {
 // candidate is one match of a rule that a request satisfies.
 type candidate struct {
 	route       *gatewayv1.HTTPRoute
-	host        string // of the route, that matched; empty if it names none
+	host        string // the route hostname that matched; empty if the route has none
 	rule, match int
 	gatewayv1.HTTPRouteMatch
 }
 
-// route finds the rule of a listener's routes that a request goes by.
+// route selects the rule that handles a request among the listener's routes.
 func (w *World) route(l listener, r Request) Answer {
 	var routes []candidate
 	for _, route := range w.routes {
@@ -106,9 +106,9 @@ func (w *World) route(l listener, r Request) Answer {
 	return answer
 }
 
-// matching is the most specific host name of a route that matches a host. "A Listener with
-// `test.example.com` as the hostname matches HTTPRoutes that have either not specified any
-// hostnames, or [...]": such a route matches, and no character of a hostname of it does.
+// matching returns the route's most specific hostname that matches host. "A Listener with
+// `test.example.com` as the hostname matches HTTPRoutes that have either not specified any hostnames,
+// or [...]". A route without hostnames therefore matches, with zero matching characters.
 func matching(route *gatewayv1.HTTPRoute, host string) (best string, ok bool) {
 	if len(route.Spec.Hostnames) == 0 {
 		return "", true
@@ -134,11 +134,11 @@ func specificity(a, b string) int {
 	return cmp.Or(cmp.Compare(exact(b), exact(a)), cmp.Compare(len(b), len(a)))
 }
 
-// mostSpecific leaves the routes whose host name, as far as the listener has it, is the
-// most specific one that matches.
+// mostSpecific keeps the routes with the most specific matching hostname, after intersecting it with
+// the listener's hostname.
 //
-// Choice: a host for which some route has such a name does not fall through to the routes
-// of a less specific one when no rule of the former matches: it is answered with 404.
+// Choice: if none of their rules match, the result is 404. The request does not fall through to routes
+// with a less specific hostname.
 func mostSpecific(routes []candidate, listener string) []candidate {
 	shared := func(c candidate) string {
 		if specificity(listener, c.host) < 0 {
@@ -153,8 +153,8 @@ func mostSpecific(routes []candidate, listener string) []candidate {
 	return slices.DeleteFunc(routes, func(c candidate) bool { return specificity(shared(c), shared(best)) != 0 })
 }
 
-// satisfies: "Multiple match types are ANDed together, i.e. the match will evaluate to
-// true only if all conditions are satisfied".
+// satisfies reports whether r matches m: "Multiple match types are ANDed together, i.e. the match will
+// evaluate to true only if all conditions are satisfied".
 func satisfies(r Request, m gatewayv1.HTTPRouteMatch) bool {
 	path, kind := pathOf(m)
 	switch kind {
@@ -197,7 +197,7 @@ func satisfies(r Request, m gatewayv1.HTTPRouteMatch) bool {
 	return true
 }
 
-// whole reports whether a regular expression matches all of a text. Choice: RE2's dialect.
+// whole reports whether a regular expression matches the entire text. Choice: RE2 syntax.
 func whole(pattern, text string) bool {
 	re, err := regexp.Compile(`^(?:` + pattern + `)$`)
 	return err == nil && re.MatchString(text)
@@ -210,9 +210,8 @@ func same(regex bool, want, got string) bool {
 	return want == got
 }
 
-// pathOf: "If this field is not specified, a default prefix match on the "/" path is
-// provided". Choice: a path, unless it is a regular expression, means what it means in a
-// request.
+// pathOf returns the path and type of a match: "If this field is not specified, a default prefix match
+// on the "/" path is provided". Choice: exact and prefix paths are normalized like request paths.
 func pathOf(m gatewayv1.HTTPRouteMatch) (path string, kind gatewayv1.PathMatchType) {
 	if m.Path == nil {
 		return "/", gatewayv1.PathMatchPathPrefix
@@ -224,10 +223,10 @@ func pathOf(m gatewayv1.HTTPRouteMatch) (path string, kind gatewayv1.PathMatchTy
 	return path, kind
 }
 
-// headersOf: "If multiple entries specify equivalent header names, only the first entry
-// with an equivalent name MUST be considered for a match. Subsequent entries with an
-// equivalent header name MUST be ignored. Due to the case-insensitivity of header names,
-// "foo" and "Foo" are considered equivalent".
+// headersOf returns the effective header matches: "If multiple entries specify equivalent header
+// names, only the first entry with an equivalent name MUST be considered for a match. Subsequent
+// entries with an equivalent header name MUST be ignored. Due to the case-insensitivity of header
+// names, "foo" and "Foo" are considered equivalent".
 func headersOf(m gatewayv1.HTTPRouteMatch) (out []gatewayv1.HTTPHeaderMatch) {
 	for _, h := range m.Headers {
 		if !slices.ContainsFunc(out, func(o gatewayv1.HTTPHeaderMatch) bool { return strings.EqualFold(string(o.Name), string(h.Name)) }) {
@@ -237,9 +236,9 @@ func headersOf(m gatewayv1.HTTPRouteMatch) (out []gatewayv1.HTTPHeaderMatch) {
 	return out
 }
 
-// queriesOf: "This must be an exact string match. [...] If multiple entries specify
-// equivalent query param names, only the first entry with an equivalent name MUST be
-// considered for a match".
+// queriesOf returns the effective query parameter matches: "This must be an exact string match. [...]
+// If multiple entries specify equivalent query param names, only the first entry with an equivalent
+// name MUST be considered for a match".
 func queriesOf(m gatewayv1.HTTPRouteMatch) (out []gatewayv1.HTTPQueryParamMatch) {
 	for _, q := range m.QueryParams {
 		if !slices.ContainsFunc(out, func(o gatewayv1.HTTPQueryParamMatch) bool { return o.Name == q.Name }) {
@@ -249,7 +248,7 @@ func queriesOf(m gatewayv1.HTTPRouteMatch) (out []gatewayv1.HTTPQueryParamMatch)
 	return out
 }
 
-// precedence orders matches, the one that wins first: the more specific host name of the
+// precedence orders matches from highest to lowest. It compares the hostname of the
 // route ("If ties exist across multiple Routes, the matching precedence rules for
 // HTTPRouteMatches takes over"), then ""Exact" path match. "Prefix" path
 // match with largest number of characters. Method match. Largest number of header
@@ -263,7 +262,7 @@ func precedence(a, b candidate) int {
 		_, k := pathOf(c.HTTPRouteMatch)
 		return slices.Index([]gatewayv1.PathMatchType{gatewayv1.PathMatchExact, gatewayv1.PathMatchRegularExpression, gatewayv1.PathMatchPathPrefix}, k)
 	}
-	// The slash at the end of a prefix "is ignored": it is no character of it.
+	// A prefix's trailing slash "is ignored", so it does not count toward the length.
 	length := func(c candidate) int {
 		path, k := pathOf(c.HTTPRouteMatch)
 		if k == gatewayv1.PathMatchPathPrefix {
@@ -291,7 +290,7 @@ func precedence(a, b candidate) int {
 	)
 }
 
-// outcomes are what a rule's backends may answer.
+// outcomes returns the possible results of a rule.
 func (w *World) outcomes(route *gatewayv1.HTTPRoute, rule gatewayv1.HTTPRouteRule) Answer {
 	for _, f := range rule.Filters {
 		if f.RequestRedirect != nil {
@@ -311,7 +310,7 @@ func (w *World) outcomes(route *gatewayv1.HTTPRoute, rule gatewayv1.HTTPRouteRul
 	if len(out) == 0 {
 		// "If *all* entries in BackendRefs are invalid, and there are also no filters specified
 		// in this route rule, *all* traffic which matches this rule MUST receive a 500 status
-		// code." None, or none with a weight, are as good as invalid ones.
+		// code." The same applies to a rule with no backends or only zero weights.
 		return only("500", "")
 	}
 	slices.Sort(out)

@@ -19,7 +19,8 @@ import (
 
 const patience = time.Minute
 
-// startBackends listens on n loopback addresses at one port; each says its number.
+// startBackends listens on one port of n loopback addresses. Each backend identifies itself in the
+// X-Backend header.
 func startBackends(t *testing.T, n int) (addresses []string, port int32) {
 	t.Helper()
 	type local struct{}
@@ -55,7 +56,7 @@ func startBackends(t *testing.T, n int) (addresses []string, port int32) {
 	return addresses, port
 }
 
-// client sends requests exactly as they are written, over connections that it keeps.
+// client sends requests without normalizing them and reuses its connections.
 type client struct{ open map[string]*connection }
 
 type connection struct {
@@ -70,7 +71,7 @@ func (c *client) close() {
 	}
 }
 
-// send returns who answered: a backend, a status, or Closed.
+// send returns the outcome of a request: a backend name, a status code or Closed.
 func (c *client) send(r reference.Request) string {
 	key := fmt.Sprint(r.Port, r.TLS, r.SNI)
 	conn := c.open[key]

@@ -1,9 +1,9 @@
 //go:build component
 
-// Package reference_test compares a real Envoy's choice of backend with the reference's, on
-// random sets of routes and random requests, with the routes cut in both ways.
+// Package reference_test compares Envoy's routing decisions with the reference implementation, using
+// random routes and requests in both routeScopes modes. To replay one seed, or to run many:
 //
-//	go test -tags component ./test/component/reference -run Differential -seed 17 -sets 1    one set again
+//	go test -tags component ./test/component/reference -run Differential -seed 17 -sets 1
 //	go test -tags component ./test/component/reference -run Differential -sets 20000 -timeout 0
 package reference_test
 
@@ -35,35 +35,35 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "seed of the first set of routes")
-	sets      = flag.Int("sets", 300, "number of sets of routes, each with the seed after the one before")
+	sets      = flag.Int("sets", 300, "number of route sets to generate, with consecutive seeds")
 	most      = flag.Int("most", 3, "stop after this many sets in which Envoy and the reference differ")
 	shrink    = flag.Bool("shrink", true, "reduce a set in which Envoy and the reference differ")
 )
 
-// slots is how many sets Envoy runs at a time, each cut in both ways.
+// slots is the number of route sets loaded into Envoy at a time, each in both modes.
 const slots = 10
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// rig is a graph that feeds an Envoy.
+// rig is a routing graph connected to an Envoy.
 type rig struct {
 	t       *testing.T
 	server  *admit.Server
 	graph   *routing.Graph
 	plane   *dataplane.Plane
 	client  *client
-	shared  []object.Object // what all sets refer to
-	port    int32           // the barrier's; those of the slots follow
+	shared  []object.Object // objects that all route sets refer to
+	port    int32           // port of the barrier route; the slots use the ports above it
 	applied map[object.Key]object.Object
 	batch   int
 }
 
-// newRig starts everything.
+// newRig starts the backends and Envoy.
 func newRig(t *testing.T) *rig {
 	t.Helper()
 	path := os.Getenv("AETHER_ENVOY")
 	if path == "" {
-		t.Fatal("AETHER_ENVOY does not name an Envoy: run make component")
+		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
 	addresses, port := startBackends(t, backends)
 	ports := make([]int, 1+2*slots*portsOf)
@@ -96,7 +96,8 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
-// admit is fatal for an object that an API server would refuse: the generator makes none.
+// admit applies API server defaults and validation. It fails the test on an invalid object, which
+// would be a generator bug.
 func (r *rig) admit(objects []object.Object) []object.Object {
 	r.t.Helper()
 	out := make([]object.Object, len(objects))
@@ -110,7 +111,7 @@ func (r *rig) admit(objects []object.Object) []object.Object {
 	return out
 }
 
-// run makes Envoy run these sets and no others, and waits until it does.
+// run replaces Envoy's configuration with these route sets and waits until they are live.
 func (r *rig) run(groups ...[]object.Object) {
 	r.t.Helper()
 	r.batch++
@@ -137,13 +138,13 @@ func (r *rig) run(groups ...[]object.Object) {
 		r.t.Fatal(err)
 	}
 	if len(outcome.Refused) > 0 {
-		r.t.Errorf("Envoy refuses %v", outcome.Refused)
+		r.t.Errorf("Envoy rejected %v", outcome.Refused)
 	}
 	r.passBarrier()
 }
 
-// barrier is a route that only this batch's request matches: its answer shows that the
-// worker, which takes updates in order, has them.
+// barrier returns a route that matches only the current batch number. Envoy's worker applies updates
+// in order, so the whole batch is live once this route responds.
 func (r *rig) barrier() []object.Object {
 	gateway := &gatewayv1.Gateway{TypeMeta: kind(gatewayAPI, "Gateway"), ObjectMeta: meta(pool, "barrier")}
 	gateway.Spec.GatewayClassName = "single"
@@ -176,13 +177,13 @@ func (r *rig) await(what, want string, got func() string) {
 		}
 		select {
 		case <-deadline.C:
-			r.t.Fatalf("gave up waiting until %s answers %q; it answers %q", what, want, seen)
+			r.t.Fatalf("timed out waiting until %s answers %q; it answers %q", what, want, seen)
 		case <-tick.C:
 		}
 	}
 }
 
-// at is where a slot's set lives, in one of the two ways to cut.
+// at returns the placement for a slot and GatewayClass.
 func (r *rig) at(slot int, class string) site {
 	port := r.port + 1 + int32(slot)*2*portsOf
 	if class == "perhost" {
@@ -191,7 +192,7 @@ func (r *rig) at(slot int, class string) site {
 	return site{prefix: fmt.Sprintf("%c%d", class[0], slot), class: class, port: port}
 }
 
-// differs asks Envoy and the reference, and says how they differ, or nothing.
+// differs describes how Envoy and the reference disagree on a request, or returns "" if they agree.
 func (r *rig) differs(objects []object.Object, q reference.Request) string {
 	difference, _ := r.ask(objects, q)
 	return difference
@@ -203,7 +204,7 @@ func (r *rig) ask(objects []object.Object, q reference.Request) (difference, got
 	if slices.Contains(want.Outcomes, got) {
 		return "", got
 	}
-	return fmt.Sprintf("%s\nanswers    %s\nreference  %s by %s", describe(q), got, strings.Join(want.Outcomes, " or "), want.Why), got
+	return fmt.Sprintf("%s\nEnvoy: %s\nreference: %s (%s)", describe(q), got, strings.Join(want.Outcomes, " or "), want.Why), got
 }
 
 func describe(q reference.Request) string {
@@ -217,7 +218,7 @@ func describe(q reference.Request) string {
 	return text
 }
 
-// trial is a set, where it lives, and the requests to it.
+// trial is a generated route set with its placement and requests.
 type trial struct {
 	seed     uint64
 	at       site
@@ -225,7 +226,7 @@ type trial struct {
 	requests []reference.Request
 }
 
-func TestDifferentialWithARealEnvoy(t *testing.T) {
+func TestDifferentialAgainstEnvoy(t *testing.T) {
 	r := newRig(t)
 	answers, wrongSeeds := map[string]int{}, map[uint64]bool{}
 	for done := 0; done < *sets && len(wrongSeeds) < *most; done += slots {
@@ -249,7 +250,7 @@ func TestDifferentialWithARealEnvoy(t *testing.T) {
 				if difference != "" {
 					one.requests = []reference.Request{q}
 					wrong = append(wrong, one)
-					break // one of a set is enough
+					break // one mismatch per set is enough
 				}
 			}
 		}
@@ -258,15 +259,15 @@ func TestDifferentialWithARealEnvoy(t *testing.T) {
 			wrongSeeds[one.seed] = true
 		}
 	}
-	t.Logf("of %d sets, each in two ways: %v", *sets, answers)
-	for _, answer := range []string{pool, "404", "421", "500", "503", reference.Closed} { // else the sets are too tame
+	t.Logf("outcomes for %d sets in both modes: %v", *sets, answers)
+	for _, answer := range []string{pool, "404", "421", "500", "503", reference.Closed} { // the generator must cover every outcome
 		if answers[answer] == 0 && *sets >= 100 {
-			t.Errorf("no request was answered by %s", answer)
+			t.Errorf("no request had outcome %s", answer)
 		}
 	}
 }
 
-// report says what is different, once it is reduced.
+// report minimizes a mismatch and fails the test with it.
 func (r *rig) report(one trial) {
 	q := one.requests[0]
 	objects := r.reduce(one.objects, q)
@@ -277,7 +278,7 @@ func dump(objects ...object.Object) string {
 	var b strings.Builder
 	for _, o := range objects {
 		if r, ok := o.(*gatewayv1.ReferenceGrant); ok && len(r.Spec.To) == 2 && r.Spec.To[1].Name == nil {
-			continue // lets everything
+			continue // an unrestricted grant is irrelevant to the failure
 		}
 		text, _ := yaml.Marshal(o)
 		text, _, _ = bytes.Cut(text, []byte("\nstatus:"))

@@ -22,25 +22,26 @@ const (
 	release     = "aether-system"
 	pool        = "backends" // the namespace of the backends that all sets share
 	backends    = 40         // b0, b1 …; each rule of a set has its own
-	misdirected = true       // requests to another host than that of the handshake
-	portsOf     = 4          // of a set: two HTTP, one HTTPS, one HTTP of the second Gateway
+	misdirected = true       // send requests whose Host differs from the SNI
+	portsOf     = 4          // ports per set: two HTTP, one HTTPS, and one HTTP for the second Gateway
 )
 
-// site is where a set lives: what may be different while the set is the same.
+// site holds the namespaces, class and ports of a route set, so that copies of a set can run side by
+// side.
 type site struct {
-	prefix string // of its namespaces; they sort alike for all prefixes
+	prefix string // namespace prefix; does not affect the namespaces' sort order
 	class  string
-	port   int32 // the first of its ports
+	port   int32 // first port of the set
 }
 
-// generator makes a set out of few names, so that its parts collide.
+// generator builds a route set from a small pool of names, so that conflicts are common.
 type generator struct {
 	*rand.Rand
 	site
-	next  int      // backend
-	ports []int32  // of listeners, with the set's first as 0
-	hosts []string // that listeners and routes name
-	paths []string // that routes name
+	next  int      // index of the next backend
+	ports []int32  // listener ports, relative to the set's first port
+	hosts []string // hostnames used by listeners and routes
+	paths []string // paths used by routes
 }
 
 func pick[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
@@ -54,14 +55,15 @@ func maybe[T any](g *generator, percent int, v T) *T {
 	return &v
 }
 
-// namespaces of a set. "a-b/x" stands before "a/x", and "a" before "a-b".
+// namespaces returns the set's namespaces. They exercise tie-breaking: "a" sorts before "a-b", but
+// "a-b/x" sorts before "a/x".
 func (s site) namespaces() []string {
 	return []string{s.prefix + "a", s.prefix + "a-b", s.prefix + "b"}
 }
 
 func (g *generator) namespace() string { return pick(g, g.namespaces()...) }
 
-// generate makes the objects and the requests of a seed, at a site.
+// generate returns the objects and requests for a seed.
 func generate(seed uint64, at site) ([]object.Object, []reference.Request) {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), site: at}
 	objects := make([]object.Object, 0, 16)
@@ -95,7 +97,7 @@ func meta(namespace, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: namespace, Name: name, Generation: 1, CreationTimestamp: metav1.Unix(1700000000, 0)}
 }
 
-// gateway has up to n listeners, on random ones of the set's ports.
+// gateway generates a Gateway with up to n listeners on ports picked at random.
 func (g *generator) gateway(namespace, n int, ports ...int32) *gatewayv1.Gateway {
 	o := &gatewayv1.Gateway{TypeMeta: kind(gatewayAPI, "Gateway"), ObjectMeta: meta(g.namespaces()[namespace], "web")}
 	o.CreationTimestamp = metav1.Unix(1700000000+int64(g.IntN(2)), 0)
@@ -108,7 +110,7 @@ func (g *generator) gateway(namespace, n int, ports ...int32) *gatewayv1.Gateway
 	return o
 }
 
-// listenerSet adds to one of the Gateways.
+// listenerSet generates a ListenerSet for one of the two Gateways.
 func (g *generator) listenerSet(i int) *gatewayv1.ListenerSet {
 	o := &gatewayv1.ListenerSet{TypeMeta: kind(gatewayAPI, "ListenerSet"), ObjectMeta: meta(g.namespace(), fmt.Sprint("set", i))}
 	o.CreationTimestamp = metav1.Unix(1700000000+int64(g.IntN(2)), 0)
@@ -159,7 +161,7 @@ func (g *generator) listeners(n int, ports ...int32) (list []gatewayv1.Listener)
 	return list
 }
 
-// name keeps a host name for requests.
+// name records a matching host for use in generated requests.
 func (g *generator) name(h *gatewayv1.Hostname) {
 	if h != nil {
 		g.hosts = append(g.hosts, strings.Replace(string(*h), "*", pick(g, "x", "z", "x.b", "a"), 1))
@@ -286,7 +288,7 @@ func (g *generator) request() reference.Request {
 		}
 	}
 	switch g.IntN(9) {
-	case 8: // "its host counts"
+	case 8: // an absolute URL overrides the Host header
 		r.Target, r.Host = "http://"+r.Host+r.Target, "elsewhere.example"
 	case 0:
 		r.Host += ":80"
@@ -313,8 +315,8 @@ func (g *generator) request() reference.Request {
 	return r
 }
 
-// grant lets the routes of a set refer to the shared backends, and its Gateways to their
-// certificate, or lets only the Gateways.
+// grant returns a ReferenceGrant for the shared certificate and backends. If services is false, b1 is
+// the only backend allowed.
 func grant(at site, services bool) *gatewayv1.ReferenceGrant {
 	o := &gatewayv1.ReferenceGrant{TypeMeta: kind(gatewayAPI, "ReferenceGrant"), ObjectMeta: meta(pool, at.prefix)}
 	for _, ns := range at.namespaces() {
@@ -329,7 +331,8 @@ func grant(at site, services bool) *gatewayv1.ReferenceGrant {
 	return o
 }
 
-// world is what all sets share: classes that pin how routes are cut, the backends, a certificate.
+// world returns the objects that all route sets use: a GatewayClass per routeScopes mode, the backends
+// and a certificate.
 func world(addresses []string, port int32, cert, key []byte) []object.Object {
 	out := []object.Object{
 		&corev1.Namespace{TypeMeta: kind("v1", "Namespace"), ObjectMeta: meta("", pool)},

@@ -12,26 +12,26 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-// listener is one of a Gateway's, its own or a ListenerSet's.
+// listener is a listener declared by a Gateway or one of its ListenerSets.
 type listener struct {
 	gatewayv1.Listener
-	kind, namespace, object string // where it is written
+	kind, namespace, object string // the declaring object
 	created                 int64
 }
 
 func (l listener) host() string { return string(value(l.Hostname, "")) }
 
-// is reports whether two are one.
+// is reports whether l and o are the same listener.
 func (l listener) is(o listener) bool {
 	return l.kind == o.kind && l.namespace == o.namespace && l.object == o.object && l.Name == o.Name
 }
 
-// listeners are those that are served on a port.
+// listeners returns the listeners served on a port.
 //
-// Choice: a port is one Gateway's, that which has it by the oldest object: "Implementations
-// MAY merge separate Gateways onto a single set of Addresses if all Listeners across all
-// Gateways are compatible", and those of two are not where they share a port. A ListenerSet
-// adds nothing to its Gateway before both are there.
+// Choice: a port belongs to the Gateway that requested it first. "Implementations MAY merge separate
+// Gateways onto a single set of Addresses if all Listeners across all Gateways are compatible", and
+// Aether treats Gateways that share a port as incompatible. A ListenerSet's request dates from when
+// both it and its Gateway existed.
 func (w *World) listeners(port int32) []listener {
 	var first []listener
 	var since int64
@@ -56,11 +56,11 @@ func ages(list []listener) (out []int64) {
 	return out
 }
 
-// merged are the listeners of a port that have no conflict: "Implementations MUST treat the
+// merged returns a port's non-conflicting listeners: "Implementations MUST treat the
 // parent Gateway as having the merged list of all listeners from itself and attached
 // ListenerSets using the following precedence: 1. "parent" Gateway 2. ListenerSet ordered by
 // creation time (oldest first) 3. ListenerSet ordered alphabetically by "{namespace}/{name}"."
-// And, of GEP-1713: "the first Listener in the precedence list MUST be accepted".
+// GEP-1713 adds: "the first Listener in the precedence list MUST be accepted".
 func (w *World) merged(g *gatewayv1.Gateway, port int32) (served []listener) {
 	var own []listener
 	for _, l := range g.Spec.Listeners {
@@ -98,7 +98,7 @@ func (w *World) belongs(s *gatewayv1.ListenerSet, g *gatewayv1.Gateway) bool {
 	return w.selects(value(namespaces.From, gatewayv1.NamespacesFromNone), namespaces.Selector, g.Namespace, s.Namespace)
 }
 
-// distinct adds, to the listeners that are before them, those of one object that have no conflict.
+// distinct appends one object's non-conflicting listeners to those of higher precedence.
 func distinct(before, own []listener, port int32) []listener {
 	all := slices.DeleteFunc(slices.Clone(own), func(l listener) bool {
 		// "If an implementation does not support TCP Protocol Listeners, then the previous
@@ -114,7 +114,7 @@ func distinct(before, own []listener, port int32) []listener {
 			return slices.ContainsFunc(by, func(o listener) bool { return conflict(l, o) })
 		}
 	}
-	// Choice: what loses to an object before conflicts with nothing of its own.
+	// Choice: a listener that loses to an earlier object causes no conflicts within its own object.
 	all = slices.DeleteFunc(all, taken(before))
 	// "The implementation MUST NOT pick one conflicting Listener as the winner. ALL
 	// indistinct Listeners must not be accepted for processing."
@@ -131,10 +131,10 @@ func (w *World) ours(g *gatewayv1.Gateway) bool {
 	return false
 }
 
-// resolved reports whether a listener has a certificate that it refers to: "A
-// ListenerSet can reference secrets/backends in its own namespace without a
-// ReferenceGrant", and "ReferenceGrants applied to a Gateway are not inherited by child
-// ListenerSets". What is in it is not looked at.
+// resolved reports whether a listener may use a certificate that it refers to: "A ListenerSet can
+// reference secrets/backends in its own namespace without a ReferenceGrant", and "ReferenceGrants
+// applied to a Gateway are not inherited by child ListenerSets". The Secret's contents are not
+// checked.
 func (w *World) resolved(l listener) bool {
 	if l.Protocol != gatewayv1.HTTPSProtocolType {
 		return true
@@ -178,8 +178,8 @@ func choose(all []listener, host string) (best listener, found bool) {
 	return best, found
 }
 
-// attached reports whether some parentRef of the route attaches it to the listener. Host
-// names are not looked at here: whether they match the request decides in the end.
+// attached reports whether any parentRef attaches the route to the listener. Hostnames are matched
+// later, against the request.
 func (w *World) attached(route *gatewayv1.HTTPRoute, l listener) bool {
 	if !w.allows(l, route) {
 		return false
@@ -202,7 +202,7 @@ func (w *World) attached(route *gatewayv1.HTTPRoute, l listener) bool {
 	return false
 }
 
-// allows is the listener's AllowedRoutes.
+// allows reports whether the listener's AllowedRoutes permits the route.
 func (w *World) allows(l listener, route *gatewayv1.HTTPRoute) bool {
 	allowed := value(l.AllowedRoutes, gatewayv1.AllowedRoutes{})
 	// "When unspecified or empty, the kinds of Routes selected are determined using the
@@ -218,7 +218,7 @@ func (w *World) allows(l listener, route *gatewayv1.HTTPRoute) bool {
 	return w.selects(value(namespaces.From, gatewayv1.NamespacesFromSame), namespaces.Selector, l.namespace, route.Namespace)
 }
 
-// selects reports whether what is in a namespace may attach to what is in namespace own.
+// selects reports whether an object in namespace may attach to a parent in the namespace own.
 func (w *World) selects(from gatewayv1.FromNamespaces, selector *metav1.LabelSelector, own, namespace string) bool {
 	switch from {
 	case gatewayv1.NamespacesFromAll:

@@ -11,8 +11,8 @@ import (
 	"aether.io/aether/test/component/reference"
 )
 
-// reduce takes out of a set what the difference does not need, and leaves Envoy running
-// what is left. It ends: each round that goes on has taken something out.
+// reduce minimizes a route set while preserving the mismatch, and leaves Envoy running the result. It
+// terminates because every round but the last removes something.
 func (r *rig) reduce(objects []object.Object, q reference.Request) []object.Object {
 	r.run(objects)
 	for again := *shrink; again; {
@@ -40,7 +40,7 @@ func (r *rig) reduce(objects []object.Object, q reference.Request) []object.Obje
 	return objects
 }
 
-// without returns nothing (nil), and the object with one part less, for each part.
+// without returns smaller variants of o: nil to delete it, followed by copies that each omit one part.
 func (r *rig) without(o object.Object) []object.Object {
 	out := []object.Object{nil}
 	switch o := o.(type) {

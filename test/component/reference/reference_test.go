@@ -14,7 +14,8 @@ import (
 	"aether.io/aether/test/component/reference"
 )
 
-// example is a Gateway with these listeners, routes of these specs, and Services one, two and three.
+// example returns a model with one Gateway, the given listeners and route specs, and the Services one,
+// two and three.
 func example(t *testing.T, listeners string, routes ...string) *reference.World {
 	t.Helper()
 	read := func(into object.Object, text string) object.Object {
@@ -47,8 +48,7 @@ const (
 	two     = "ns/two:80"
 )
 
-// The examples of the specification's text.
-func TestTheReferenceAgreesWithTheExamplesOfTheText(t *testing.T) {
+func TestReferenceMatchesSpecificationExamples(t *testing.T) {
 	headers := func(lines ...string) (out []reference.Header) {
 		for _, l := range lines {
 			name, value, _ := strings.Cut(l, ": ")
@@ -75,13 +75,13 @@ func TestTheReferenceAgreesWithTheExamplesOfTheText(t *testing.T) {
 		"an escape that is not needed":                                      {routes: []string{"rules: [{matches: [{path: {type: Exact, value: /%61bc/%7Ex}}], " + toOne + "}]"}, target: "/ab%63/~x", want: []string{one}},
 		"an escape in the other case":                                       {routes: []string{"rules: [{matches: [{path: {value: /caf%C3%a9}}], " + toOne + "}]"}, target: "/caf%c3%A9/x", want: []string{one}},
 		"/foo with version v2":                                              {routes: []string{matches}, target: "/foo", headers: headers("Version: v2"), want: []string{one}},
-		"/foo without it":                                                   {routes: []string{matches}, target: "/foo", want: []string{"404"}},
-		"or /v2/foo":                                                        {routes: []string{matches}, target: "/v2/foo", want: []string{one}},
-		"no matches are every request":                                      {routes: []string{"rules: [{" + toOne + "}]"}, target: "/x", want: []string{one}},
+		"/foo without the version header":                                   {routes: []string{matches}, target: "/foo", want: []string{"404"}},
+		"/v2/foo satisfies the second match":                                {routes: []string{matches}, target: "/v2/foo", want: []string{one}},
+		"a rule without matches matches every request":                      {routes: []string{"rules: [{" + toOne + "}]"}, target: "/x", want: []string{one}},
 		"a wildcard is a suffix match":                                      {routes: []string{"hostnames: ['*.example.com'], rules: [{" + toOne + "}]"}, host: "foo.test.example.com", want: []string{one}},
-		"but not of its own domain":                                         {routes: []string{"hostnames: ['*.example.com'], rules: [{" + toOne + "}]"}, host: "example.com", want: []string{"404"}},
+		"a wildcard does not match the bare domain":                         {routes: []string{"hostnames: ['*.example.com'], rules: [{" + toOne + "}]"}, host: "example.com", want: []string{"404"}},
 		"a port in Host is ignored":                                         {routes: []string{"hostnames: [example.com], rules: [{" + toOne + "}]"}, host: "example.com:8080", want: []string{one}},
-		"a host name out of the listener's":                                 {listeners: "[{name: l, port: 80, protocol: HTTP, hostname: '*.example.com'}]", routes: []string{"hostnames: [test.example.com, test.example.net], rules: [{" + toOne + "}]"}, host: "test.example.net", want: []string{"404"}},
+		"a hostname outside the listener's wildcard":                        {listeners: "[{name: l, port: 80, protocol: HTTP, hostname: '*.example.com'}]", routes: []string{"hostnames: [test.example.com, test.example.net], rules: [{" + toOne + "}]"}, host: "test.example.net", want: []string{"404"}},
 		"exact before the longest prefix":                                   {routes: []string{"rules: [{matches: [{path: {value: /abc}, method: GET}], " + toTwo + "}]", "rules: [{matches: [{path: {type: Exact, value: /abc}}], " + toOne + "}]"}, target: "/abc", want: []string{one}},
 		"a longer prefix before a method":                                   {routes: []string{"rules: [{matches: [{path: {value: /}, method: GET}], " + toTwo + "}]", "rules: [{matches: [{path: {value: /abc}}], " + toOne + "}]"}, target: "/abc", want: []string{one}},
 		"a method before headers":                                           {routes: []string{"rules: [{matches: [{headers: [{name: v, value: '1'}]}], " + toTwo + "}]", "rules: [{matches: [{method: GET}], " + toOne + "}]"}, headers: headers("v: 1"), want: []string{one}},
@@ -90,16 +90,16 @@ func TestTheReferenceAgreesWithTheExamplesOfTheText(t *testing.T) {
 		"the route that names the host exactly":                             {routes: []string{"hostnames: ['*.example.com'], rules: [{matches: [{path: {value: /abc}}], " + toTwo + "}]", "hostnames: [foo.example.com], rules: [{" + toOne + "}]"}, host: "foo.example.com", target: "/abc", want: []string{one}},
 		"a wildcard before no name at all, on a listener that has the name": {listeners: "[{name: l, port: 80, protocol: HTTP, hostname: foo.example.com}]", routes: []string{"rules: [{matches: [{path: {value: /abc}}], " + toTwo + "}]", "hostnames: ['*.example.com'], rules: [{" + toOne + "}]"}, host: "foo.example.com", target: "/abc", want: []string{one}},
 		"a shorter wildcard than the listener's before no name at all":      {listeners: "[{name: l, port: 80, protocol: HTTP, hostname: '*.example.com'}]", routes: []string{"rules: [{matches: [{path: {value: /abc}}], " + toTwo + "}]", "hostnames: ['*.com'], rules: [{" + toOne + "}]"}, host: "foo.example.com", target: "/abc", want: []string{one}},
-		"a listener's routes are its own":                                   {listeners: isolated, routes: []string{"hostnames: ['bar.example.com'], rules: [{" + toOne + "}]"}, host: "foo.example.com", want: []string{"404"}},
-		"and the less specific listener's too":                              {listeners: isolated, routes: []string{"hostnames: ['bar.example.com'], rules: [{" + toOne + "}]"}, host: "bar.example.com", want: []string{one}},
+		"an exact listener does not use the wildcard listener's routes":     {listeners: isolated, routes: []string{"hostnames: ['bar.example.com'], rules: [{" + toOne + "}]"}, host: "foo.example.com", want: []string{"404"}},
+		"the wildcard listener serves its own routes":                       {listeners: isolated, routes: []string{"hostnames: ['bar.example.com'], rules: [{" + toOne + "}]"}, host: "bar.example.com", want: []string{one}},
 		"equal weights":                                                     {routes: []string{"rules: [{backendRefs: [{name: one, port: 80}, {name: none, port: 80}, {name: two, port: 80, weight: 0}]}]"}, want: []string{"500", one}},
 		"a backend in another namespace":                                    {routes: []string{"rules: [{backendRefs: [{name: one, namespace: m, port: 80}]}]"}, want: []string{"500"}},
 		"no backends":                                                       {routes: []string{"rules: [{}]"}, want: []string{"500"}},
 		"the first of equivalent headers":                                   {routes: []string{"rules: [{matches: [{headers: [{name: Foo, value: '1'}, {name: foo, value: '2'}]}], " + toOne + "}]"}, headers: headers("FOO: 1"), want: []string{one}},
 		"no listener":                                                       {listeners: "[{name: l, port: 81, protocol: HTTP}]", want: []string{reference.Closed}},
-		"HTTP and HTTPS of one port":                                        {listeners: "[{name: l, port: 80, protocol: HTTP}, {name: s, port: 80, protocol: HTTPS, tls: {certificateRefs: [{name: x}]}}]", want: []string{reference.Closed}},
+		"HTTP and HTTPS on one port":                                        {listeners: "[{name: l, port: 80, protocol: HTTP}, {name: s, port: 80, protocol: HTTPS, tls: {certificateRefs: [{name: x}]}}]", want: []string{reference.Closed}},
 		"a query parameter's first value":                                   {routes: []string{"rules: [{matches: [{queryParams: [{name: q, value: '1'}]}], " + toOne + "}]"}, target: "/?q=1&q=2", want: []string{one}},
-		"a regular expression matches the whole":                            {routes: []string{"rules: [{matches: [{path: {type: RegularExpression, value: /a|/b}}], " + toOne + "}]"}, target: "/bc", want: []string{"404"}},
+		"a regular expression must match the whole path":                    {routes: []string{"rules: [{matches: [{path: {type: RegularExpression, value: /a|/b}}], " + toOne + "}]"}, target: "/bc", want: []string{"404"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.listeners == "" {

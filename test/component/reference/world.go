@@ -1,11 +1,10 @@
-// Package reference says what the Gateway API makes of a request: given the objects and a
-// request, which backends may answer it, or with which status it is answered. It is
-// written from the comments of sigs.k8s.io/gateway-api/apis/v1 (v1.6.3), which it quotes,
-// and shares nothing with what it judges: no index, no cache, every request looks at every
-// object. Objects come in as an API server keeps them, with defaults.
+// Package reference is an independent implementation of Gateway API request routing. Given objects and
+// a request, it returns the backends or status codes that the specification permits. It follows and
+// quotes the comments in sigs.k8s.io/gateway-api/apis/v1 (v1.6.3). It shares no routing logic with
+// Aether and scans every object for each request. Objects must have API server defaults applied.
 //
-// Where the text leaves a choice to implementations, ours is marked "Choice:". Filters are
-// not modeled but for the redirect, and of a response only who answers.
+// Comments marked "Choice:" record Aether's behavior where the specification leaves it open. The only
+// filter modeled is RequestRedirect, and response contents are not modeled.
 package reference
 
 import (
@@ -19,7 +18,7 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// World is all objects that there are.
+// World holds the objects that determine routing.
 type World struct {
 	controller gatewayv1.GatewayController
 	classes    []*gatewayv1.GatewayClass
@@ -33,7 +32,7 @@ type World struct {
 	secrets    []*corev1.Secret
 }
 
-// New takes the objects in; kinds that do not decide about requests are ignored.
+// New returns a model of the objects. It ignores kinds that do not affect routing.
 func New(controller string, objects ...object.Object) *World {
 	w := &World{controller: gatewayv1.GatewayController(controller)}
 	for _, o := range objects {
@@ -86,8 +85,8 @@ func (w *World) granted(kind, from, to, namespace, name string) bool {
 	return false
 }
 
-// backend says what answers where a reference leads: "namespace/name:port", or the status
-// that takes its place.
+// backend resolves a reference to "namespace/name:port", or to the status code returned if the backend
+// is unusable.
 func (w *World) backend(route *gatewayv1.HTTPRoute, ref gatewayv1.BackendObjectReference) string {
 	namespace := route.Namespace
 	if ref.Namespace != nil {
@@ -141,7 +140,7 @@ func (w *World) ready(s *corev1.Service, p corev1.ServicePort) bool {
 	return false
 }
 
-// value is what p points to, or what is inferred if it points to nothing.
+// value returns *p, or inferred if p is nil.
 func value[T any](p *T, inferred T) T {
 	if p == nil {
 		return inferred
@@ -152,7 +151,7 @@ func value[T any](p *T, inferred T) T {
 // covers reports whether a host name of a Listener or a Route matches a host:
 // "Hostnames that are prefixed with a wildcard label (`*.`) are interpreted as a suffix
 // match. That means that a match for `*.example.com` would match both `test.example.com`,
-// and `foo.test.example.com`, but not `example.com`." No name at all matches every host.
+// and `foo.test.example.com`, but not `example.com`." An empty name matches every host.
 func covers(name, host string) bool {
 	if suffix, wild := strings.CutPrefix(name, "*"); wild {
 		return strings.HasSuffix(host, suffix) && len(host) > len(suffix)

@@ -21,9 +21,8 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-// smallDisk makes a directory for a state that can be filled: a file system of its own for
-// root, and for anybody else directories that nothing can be made in, which fails at the
-// same places.
+// smallDisk returns a state directory and functions that simulate a full disk and undo it. As root it
+// mounts a small tmpfs. Otherwise it makes the directories read-only, which fails the same writes.
 func smallDisk(t *testing.T) (state string, fill, free func()) {
 	t.Helper()
 	must := func(err error) {
@@ -46,7 +45,7 @@ func smallDisk(t *testing.T) (state string, fill, free func()) {
 		return state, chmod(0o500), chmod(0o700)
 	}
 	if err := syscall.Mount("aether-test", base, "tmpfs", 0, "size=8m,mode=0700"); err != nil {
-		t.Fatalf("mount a small file system (run this as root that may, or as another user): %v", err)
+		t.Fatalf("mount tmpfs (run with CAP_SYS_ADMIN or as a non-root user): %v", err)
 	}
 	t.Cleanup(func() { must(syscall.Unmount(base, syscall.MNT_DETACH)) })
 	ballast := filepath.Join(base, "ballast")
@@ -54,7 +53,7 @@ func smallDisk(t *testing.T) (state string, fill, free func()) {
 		f, err := os.OpenFile(ballast, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 		must(err)
 		defer f.Close()
-		for block := make([]byte, 64<<10); len(block) > 0; { // to the last byte
+		for block := make([]byte, 64<<10); len(block) > 0; { // halve the block until no byte fits
 			if _, err := f.Write(block); errors.Is(err, syscall.ENOSPC) {
 				block = block[:len(block)/2]
 			} else {
@@ -65,7 +64,7 @@ func smallDisk(t *testing.T) (state string, fill, free func()) {
 	return state, fill, func() { must(os.Remove(ballast)) }
 }
 
-func TestAFullDiskAtTheStartStopsNothing(t *testing.T) {
+func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
 	state, fill, free := smallDisk(t)
 	files := map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")}
 	dir := filepath.Join(t.TempDir(), "manifests")
@@ -79,12 +78,12 @@ func TestAFullDiskAtTheStartStopsNothing(t *testing.T) {
 	w.answers("one.example.com", http.StatusOK, "a")
 	w.write("two.yaml", route("two", "a"))
 	w.answers("two.example.com", http.StatusOK, "a")
-	w.eventually("status says what cannot be written", func() (bool, string) {
+	w.eventually("status names the unwritable file", func() (bool, string) {
 		out := w.aetherctl("status")
 		return strings.Contains(out, "position.json"), out
 	})
 	if !strings.Contains(w.Output(), "position.json") {
-		t.Errorf("the person at the terminal is not told:\n%s", w.Output())
+		t.Errorf("the output does not name the unwritable file:\n%s", w.Output())
 	}
 	for _, program := range []string{"aether-controller", "aether-proxy", filepath.Base(envoy)} {
 		w.kill(program)
@@ -95,7 +94,7 @@ func TestAFullDiskAtTheStartStopsNothing(t *testing.T) {
 	w.write("three.yaml", route("three", "a"))
 	w.answers("three.example.com", http.StatusOK, "a")
 	free()
-	w.eventually("nothing is wrong any more", func() (bool, string) {
+	w.eventually("status reports no write errors", func() (bool, string) {
 		out := w.aetherctl("status")
 		return !strings.Contains(out, "position.json") && !strings.Contains(out, "last-good"), out
 	})
@@ -108,8 +107,8 @@ func TestAFullDiskAtTheStartStopsNothing(t *testing.T) {
 	last.answers("four.example.com", http.StatusOK, "a")
 }
 
-// kill ends the child of the supervisor that runs a program. Its pid file may be missing:
-// there was no room for it.
+// kill sends SIGKILL to the supervisor's child that runs program. It scans /proc because a full disk
+// may have prevented writing the PID file.
 func (w *world) kill(program string) {
 	w.t.Helper()
 	found, err := filepath.Glob("/proc/[0-9]*/stat")
@@ -119,7 +118,7 @@ func (w *world) kill(program string) {
 	for _, path := range found {
 		stat, err := os.ReadFile(path)
 		if err != nil {
-			continue // it has ended
+			continue // the process has exited
 		}
 		_, rest, _ := strings.Cut(string(stat), ") ")
 		line, err := os.ReadFile(filepath.Join(filepath.Dir(path), "cmdline"))
@@ -136,10 +135,10 @@ func (w *world) kill(program string) {
 		}
 		return
 	}
-	w.t.Fatalf("no %s runs", program)
+	w.t.Fatalf("%s is not running", program)
 }
 
-func TestADamagedCAIsShownUntilItIsMended(t *testing.T) {
+func TestCorruptCAIsReportedUntilFixed(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway})
 	key := filepath.Join(w.State.CA(), "tls.key")
 	good, err := os.ReadFile(key)
@@ -154,15 +153,15 @@ func TestADamagedCAIsShownUntilItIsMended(t *testing.T) {
 		if err := os.WriteFile(key, c.text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		w.eventually(fmt.Sprintf("status shows it: %v", c.shown), func() (bool, string) {
+		w.eventually(fmt.Sprintf("status reports the CA problem: %v", c.shown), func() (bool, string) {
 			out := w.aetherctl("status")
 			return strings.Contains(out, w.State.CA()) == c.shown, out
 		})
-		w.eventually("it is told", func() (bool, string) { return strings.Contains(w.Output(), c.told), w.Output() })
+		w.eventually("the output reports the CA's state", func() (bool, string) { return strings.Contains(w.Output(), c.told), w.Output() })
 	}
 }
 
-func TestAnEnvoyThatNeverStartsIsToldOfAgainAndAgain(t *testing.T) {
+func TestCrashLoopingEnvoyIsReportedRepeatedly(t *testing.T) {
 	dir := t.TempDir()
 	bad := filepath.Join(dir, "envoy")
 	if err := os.WriteFile(bad, []byte("#!/bin/sh\necho 'cannot run on this machine' >&2\nexit 3\n"), 0o700); err != nil {
@@ -186,20 +185,20 @@ func TestAnEnvoyThatNeverStartsIsToldOfAgainAndAgain(t *testing.T) {
 		told = strings.Contains(lines.Text(), "envoy ended with exit status 3 and said last: cannot run on this machine") && strings.Contains(lines.Text(), "4 times in a row")
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM)
-	_, _ = io.Copy(io.Discard, out) // it says more while it stops
+	_, _ = io.Copy(io.Discard, out) // drain the output written during shutdown
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
 	}
 	if text := strings.Join(all, "\n"); !told || strings.Contains(text, "<nil>") {
-		t.Errorf("not told, or with an error that is none:\n%s", text)
+		t.Errorf("the output does not report the crash loop, or contains a nil error:\n%s", text)
 	}
 }
 
-func TestAStateDirectoryThatIsRemovedCostsNoRequest(t *testing.T) {
+func TestRemovedStateDirectoryLosesNoRequests(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
 	w.answers("one.example.com", http.StatusOK, "a")
-	w.write("route.yaml", "a: [") // what is served now is known from before
-	w.eventually("the file is refused", func() (bool, string) {
+	w.write("route.yaml", "a: [") // the route now depends on its last known good version
+	w.eventually("the file is rejected", func() (bool, string) {
 		out := w.aetherctl("status")
 		return strings.Contains(out, "route.yaml"), out
 	})
@@ -210,14 +209,14 @@ func TestAStateDirectoryThatIsRemovedCostsNoRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w.eventually("it is told", func() (bool, string) {
+	w.eventually("the output reports the removal", func() (bool, string) {
 		return strings.Contains(w.Output(), "was removed; it is made again"), w.Output()
 	})
 	w.conditionBecomes("httproute/default/one.yaml", "config.aether.io/Programmed", "True")
 	w.write("two.yaml", route("two", "a"))
 	w.answers("two.example.com", http.StatusOK, "a")
 	for _, path := range []string{w.State.Ready(), w.State.Settings(), w.State.TrustBundle(), w.State.Bootstrap(), filepath.Join(w.State.Root(), "source", "position.json")} {
-		w.eventually(path+" is there again", func() (bool, string) { _, err := os.Stat(path); return err == nil, fmt.Sprint(err) })
+		w.eventually(path+" is recreated", func() (bool, string) { _, err := os.Stat(path); return err == nil, fmt.Sprint(err) })
 	}
 	if _, err := w.Signal("controller", syscall.SIGKILL); err != nil {
 		t.Fatal(err)
@@ -226,11 +225,12 @@ func TestAStateDirectoryThatIsRemovedCostsNoRequest(t *testing.T) {
 	w.answers("three.example.com", http.StatusOK, "a")
 	w.answers("one.example.com", http.StatusOK, "a")
 	if bad := stop(); len(bad) > 0 {
-		t.Errorf("%d requests were not answered: %v", len(bad), bad[:min(len(bad), 5)])
+		t.Errorf("%d requests failed: %v", len(bad), bad[:min(len(bad), 5)])
 	}
 }
 
-// constantly sends requests until stop, which returns the answers that were not 200.
+// constantly sends a request every 10 ms. stop ends the requests and returns the responses that were
+// not 200.
 func (w *world) constantly(host string) (stop func() (bad []string)) {
 	ending, done := make(chan struct{}), make(chan []string, 1)
 	go func() {
@@ -250,7 +250,7 @@ func (w *world) constantly(host string) (stop func() (bad []string)) {
 	return func() []string { close(ending); return <-done }
 }
 
-func TestAControllerThatRefusesItsFlagsEndsTheInstance(t *testing.T) {
+func TestInvalidControllerFlagsStopInstance(t *testing.T) {
 	work := t.TempDir()
 	for _, flag := range []string{"--no-such-flag", "--trace-sample-rate=7"} {
 		ctx, cancel := context.WithTimeout(t.Context(), instance.StartTimeout)
@@ -262,7 +262,7 @@ func TestAControllerThatRefusesItsFlagsEndsTheInstance(t *testing.T) {
 		name, _, _ := strings.Cut(flag, "=")
 		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 		if last := lines[len(lines)-1]; !strings.Contains(last, "start controller: it was started wrongly: aether-controller: ") || !strings.Contains(last, name) {
-			t.Errorf("%s: it says last: %s", flag, last)
+			t.Errorf("%s: unexpected last line: %s", flag, last)
 		}
 	}
 }

@@ -23,7 +23,7 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// private is a Gateway that asks for proxies of its own, of which an instance has none.
+// private is a Gateway that requests dedicated proxies, which standalone mode does not provide.
 const private = dedicated + `---
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -34,7 +34,7 @@ spec:
   listeners: [{name: http, protocol: HTTP, port: 8081}]
 `
 
-// agreeable is an Envoy that accepts everything.
+// agreeable stands in for Envoy and accepts every update.
 type agreeable struct {
 	mu      sync.Mutex
 	holding *snapshot.Holding
@@ -63,8 +63,8 @@ func (a *agreeable) Observed() resource.Observed {
 	return resource.Observed{Version: a.holding.Version(), EnvoyConnected: true, EnvoyVersion: "none", Configured: a.updates > 0}
 }
 
-// join adds a token for an account to what the controller accepts, and runs a client
-// under it that subscribes to the Gateway default/private.
+// join registers a token for the ServiceAccount and uses it to run a discovery client that subscribes
+// to the Gateway default/private.
 func (w *world) join(account, pod string) *agreeable {
 	w.t.Helper()
 	token := attest.NewToken()
@@ -109,7 +109,7 @@ func (w *world) join(account, pod string) *agreeable {
 	return applier
 }
 
-// addToken lets the controller accept one token more.
+// addToken makes the controller accept e in addition to the shared proxy's token.
 func (w *world) addToken(e attest.Entry) {
 	w.t.Helper()
 	old, err := os.ReadFile(w.State.Token())
@@ -125,18 +125,18 @@ func (w *world) addToken(e attest.Entry) {
 	}
 }
 
-func TestNoAccountGetsAnIdentityForAGatewaysScope(t *testing.T) {
+func TestStandaloneIssuesNoDedicatedProxyIdentity(t *testing.T) {
 	for _, account := range []string{"private-coxswain", "somebody-else"} {
 		t.Run(account, func(t *testing.T) {
 			w := start(t, map[string]string{"gateway.yaml": gateway, "private.yaml": private})
 			w.conditionBecomes("gateway/default/private.yaml", "Programmed", "True")
 			stranger := w.join(account, "private-2")
-			w.eventually("the refusal is recorded", func() (bool, string) {
+			w.eventually("the rejection is recorded", func() (bool, string) {
 				out := w.aetherctl("get", "identity")
 				return strings.Contains(out, "NotAllowed"), out
 			})
 			if got := stranger.Held().Resources; len(got) != 0 {
-				t.Fatalf("a stranger was sent %d resources", len(got))
+				t.Fatalf("an unauthorized client received %d resources", len(got))
 			}
 		})
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// withParameters is gateway with a reference to GatewayParameters own.
+// withParameters is the gateway manifest with a reference to the GatewayParameters "own".
 var withParameters = strings.Replace(gateway, "gatewayClassName: coxswain\n",
 	"gatewayClassName: coxswain\n  infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: own}}\n", 1)
 
@@ -20,10 +20,10 @@ metadata: {name: own}
 spec: {mode: Dedicated}
 `
 
-// says waits until the Gateway's status has all of these words.
+// says waits until the Gateway's status contains all the strings.
 func (w *world) says(words ...string) {
 	w.t.Helper()
-	w.eventually("the Gateway's status says "+strings.Join(words, ", "), func() (bool, string) {
+	w.eventually("the Gateway's status contains "+strings.Join(words, ", "), func() (bool, string) {
 		out := w.aetherctl("status", "gateway", "web")
 		for _, s := range words {
 			if !strings.Contains(out, s) {
@@ -34,13 +34,13 @@ func (w *world) says(words ...string) {
 	})
 }
 
-func TestAGatewayIsServedAsItWasWhenItsParametersCannotBeRead(t *testing.T) {
+func TestGatewayKeepsLastGoodParameters(t *testing.T) {
 	work := t.TempDir()
 	dir, state := filepath.Join(work, "manifests"), filepath.Join(work, "state")
 	w := startIn(t, dir, state, map[string]string{"gateway.yaml": withParameters, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
 	w.says("InvalidParameters", "GatewayParameters default/own does not exist")
 	if strings.Contains(w.aetherctl("get", "resources"), "default/web/8080") {
-		t.Error("a Gateway that was never served is served by defaults")
+		t.Error("a Gateway whose parameters never existed is served with defaults")
 	}
 
 	w.write("own.yaml", dedicated)
@@ -57,7 +57,7 @@ func TestAGatewayIsServedAsItWasWhenItsParametersCannotBeRead(t *testing.T) {
 	w.answers("late.example.com", http.StatusOK, "a")
 	for code, n := range stop() {
 		if code != http.StatusOK {
-			t.Errorf("%d answers with %d", n, code)
+			t.Errorf("%d responses had status %d", n, code)
 		}
 	}
 	if err := w.Stop(); err != nil {

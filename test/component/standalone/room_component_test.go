@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// greedy is a route that the definitions admit and that would take over a gigabyte of Envoy: 16
-// hosts, 128 regular expressions.
+// greedy returns a valid route with 16 hosts and 128 regular expressions, which would use over 1 GB of
+// Envoy's memory.
 func greedy(name, backend string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "apiVersion: gateway.networking.k8s.io/v1\nkind: HTTPRoute\nmetadata: {name: %s}\nspec:\n  parentRefs: [{name: web}]\n  hostnames:\n", name)
@@ -27,7 +27,7 @@ func greedy(name, backend string) string {
 	return b.String()
 }
 
-func TestARouteForWhichSharedProxiesHaveNoRoomTakesNothingFromOthers(t *testing.T) {
+func TestRouteOverQuotaDoesNotAffectOthers(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "greedy.yaml": greedy("greedy", "a"), "route.yaml": route("one", "a")})
 	w.answers("one.example.com", http.StatusOK, "a")
 	w.conditionBecomes("httproute/default/greedy.yaml", "Accepted", "False TooMuchForSharedProxies: it would take about ")

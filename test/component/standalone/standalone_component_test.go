@@ -1,6 +1,6 @@
 //go:build component
 
-// Package standalone_test runs the product as a person would, and looks at it from outside.
+// Package standalone_test contains black-box tests of "aetherctl standalone".
 package standalone_test
 
 import (
@@ -41,15 +41,14 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-// world is one instance with its backends, and a client.
+// world is a standalone instance with an HTTP client.
 type world struct {
 	*instance.Instance
 	t      *testing.T
 	client *http.Client
 }
 
-// start runs an instance on manifests, given as file name to text; PORT(a) in them is
-// the port of a backend that answers "a".
+// start runs an instance with the given manifests, keyed by file name.
 func start(t *testing.T, files map[string]string, args ...string) *world {
 	t.Helper()
 	work := t.TempDir()
@@ -89,7 +88,8 @@ func startIn(t *testing.T, dir, state string, files map[string]string, args ...s
 	return w
 }
 
-// backend starts a server that answers with its name, and returns its Service.
+// backend starts a server that responds with its name and returns its Service and EndpointSlice
+// manifests.
 func backend(t *testing.T, name string) string {
 	t.Helper()
 	b, err := instance.StartBackend(name, 0)
@@ -139,7 +139,7 @@ func (w *world) get(host string) (int, string) {
 	return w.Get(w.t.Context(), w.client, port, host, "/")
 }
 
-// eventually waits until ok, and fails with what it last said.
+// eventually polls until ok returns true. On timeout it fails with ok's last description.
 func (w *world) eventually(what string, ok func() (bool, string)) {
 	w.t.Helper()
 	deadline := time.Now().Add(patience)
@@ -151,7 +151,7 @@ func (w *world) eventually(what string, ok func() (bool, string)) {
 			return
 		}
 		if time.Now().After(deadline) {
-			w.t.Fatalf("gave up waiting until %s; last seen: %s", what, seen)
+			w.t.Fatalf("timed out waiting until %s; last seen: %s", what, seen)
 		}
 		<-tick.C
 	}
@@ -182,7 +182,7 @@ func (w *world) aetherctl(args ...string) string {
 	return string(out)
 }
 
-// condition is a condition's status in a status file, with its reason and message.
+// condition returns the status, reason and message of a condition in a status file.
 func (w *world) condition(path, kind string) string {
 	text, err := os.ReadFile(filepath.Join(w.State.Status(), path))
 	if err != nil {
@@ -230,7 +230,7 @@ func TestManifestsBecomeTrafficAndStatus(t *testing.T) {
 
 	w.write("route.yaml", route("one", "b"))
 	w.answers("one.example.com", http.StatusOK, "b")
-	w.write("route.yaml", route("two", "a")) // another object in the same file: the first is gone
+	w.write("route.yaml", route("two", "a")) // replaces route "one"
 	w.answers("two.example.com", http.StatusOK, "a")
 	w.answers("one.example.com", http.StatusNotFound, "")
 	if err := os.Remove(filepath.Join(w.Dir, "route.yaml")); err != nil {
@@ -243,11 +243,11 @@ func TestManifestsBecomeTrafficAndStatus(t *testing.T) {
 	})
 }
 
-func TestABrokenManifestKeepsWhatItHadAndIsShown(t *testing.T) {
+func TestBrokenManifestIsReportedAndKeepsLastGood(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
 	w.answers("one.example.com", http.StatusOK, "a")
 	for name, text := range map[string]string{
-		"no YAML":            "kind: [",
+		"invalid YAML":       "kind: [",
 		"an invalid object":  strings.Replace(route("one", "a"), "hostnames: [one.example.com]", "hostnames: ['not a host']", 1),
 		"an unknown version": strings.Replace(route("one", "a"), "networking.k8s.io/v1", "networking.k8s.io/v9", 1),
 	} {
@@ -267,7 +267,7 @@ func TestABrokenManifestKeepsWhatItHadAndIsShown(t *testing.T) {
 	}
 }
 
-// load asks for host until stop is called, which returns how often each code was seen.
+// load sends continuous requests for host. stop ends them and returns the count per status code.
 func (w *world) load(host string) (stop func() map[int]int) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	codes := map[int]int{}
@@ -289,13 +289,13 @@ func (w *world) killAndAwaitSuccessor(name string) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.eventually(name+" has a successor", func() (bool, string) {
+	w.eventually(name+" has restarted", func() (bool, string) {
 		pid, err := w.PID(name)
 		return err == nil && pid != old, fmt.Sprint(pid, err)
 	})
 }
 
-func TestKillingControllerOrProxyLosesNoRequestAndANewRouteWorksAfter(t *testing.T) {
+func TestKillingControllerOrProxyLosesNoRequests(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
 	w.answers("one.example.com", http.StatusOK, "a")
 	stop := w.load("one.example.com")
@@ -311,7 +311,7 @@ func TestKillingControllerOrProxyLosesNoRequestAndANewRouteWorksAfter(t *testing
 	}
 }
 
-func TestAKilledEnvoyIsConfiguredAgain(t *testing.T) {
+func TestRestartedEnvoyIsReconfigured(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
 	w.killAndAwaitSuccessor("envoy")
 	w.answers("one.example.com", http.StatusOK, "a")
@@ -319,7 +319,7 @@ func TestAKilledEnvoyIsConfiguredAgain(t *testing.T) {
 	w.answers("two.example.com", http.StatusOK, "a")
 }
 
-func TestNothingIsLeftBehind(t *testing.T) {
+func TestChildrenExitWithSupervisor(t *testing.T) {
 	cases := map[string]func(*world) error{
 		"after SIGTERM":                   func(w *world) error { return w.Stop() },
 		"after SIGKILL of the supervisor": func(w *world) error { return w.Kill() },
@@ -341,7 +341,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 			for _, pid := range pids {
 				w.eventually("process is gone", func() (bool, string) { return !instance.Alive(pid), fmt.Sprint(pid) })
 			}
-			// What was killed can be started again on what it left.
+			// A new instance must be able to reuse the state directory.
 			again := startIn(t, w.Dir, w.State.Root(), nil)
 			again.conditionBecomes("gateway/default/web.yaml", "Programmed", "True")
 		})
@@ -359,7 +359,7 @@ func TestTwoInstancesDoNotDisturbEachOther(t *testing.T) {
 	one.answers("one.example.com", http.StatusOK, "a")
 }
 
-func TestOneStateDirectoryHasOneInstance(t *testing.T) {
+func TestStateDirectoryIsLocked(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway})
 	out, err := exec.Command(filepath.Join(binaries, "aetherctl"), "standalone", w.Dir, "--state-dir", w.State.Root(), "--envoy", envoy).CombinedOutput()
 	if err == nil || !bytes.Contains(out, []byte("another instance runs on this state directory")) {
@@ -383,7 +383,7 @@ func TestAccessLogsFollowTheMeshConfigLive(t *testing.T) {
 	w.conditionBecomes("meshconfig/aether-system/default.yaml", "Applied", "True")
 }
 
-func TestACommandTellsWhatRuns(t *testing.T) {
+func TestInspectionCommands(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
 	w.answers("one.example.com", http.StatusOK, "a")
 	for args, want := range map[string][]string{
@@ -395,7 +395,7 @@ func TestACommandTellsWhatRuns(t *testing.T) {
 		"get identity":                 {"cluster.local", "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy", "issued"},
 	} {
 		for _, s := range want {
-			w.eventually(fmt.Sprintf("aetherctl %s says %q", args, s), func() (bool, string) {
+			w.eventually(fmt.Sprintf("aetherctl %s prints %q", args, s), func() (bool, string) {
 				out := w.aetherctl(strings.Fields(args)...)
 				return strings.Contains(out, s), out
 			})

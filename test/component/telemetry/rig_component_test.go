@@ -1,7 +1,7 @@
 //go:build component
 
-// Package telemetry_test runs an instance beside an OpenTelemetry Collector, and reads there
-// what the controller and the proxy say of themselves.
+// Package telemetry_test checks the logs, traces and metrics that the controller and proxy export to a
+// real OpenTelemetry Collector.
 package telemetry_test
 
 import (
@@ -48,7 +48,7 @@ spec:
   listeners: [{name: http, protocol: HTTP, port: 8080}]
 `
 
-// start runs an instance that exports everything to a collector, with further flags of the controller.
+// start runs an instance that exports all signals to endpoint. flags are passed to the controller.
 func start(t *testing.T, endpoint string, files map[string]string, flags ...string) *instance.Instance {
 	t.Helper()
 	work := t.TempDir()
@@ -88,7 +88,8 @@ func start(t *testing.T, endpoint string, files map[string]string, flags ...stri
 
 func endpoint(c *collector.Collector) string { return fmt.Sprintf("%s:%d", c.Host, c.Port) }
 
-// await waits for what a collector is to have, and says what lacks.
+// await polls the function until it returns an empty string. On timeout it fails with the last string
+// returned.
 func await(t *testing.T, what string, lacks func() string) {
 	t.Helper()
 	deadline := time.NewTimer(patience)
@@ -102,13 +103,13 @@ func await(t *testing.T, what string, lacks func() string) {
 		}
 		select {
 		case <-deadline.C:
-			t.Fatalf("waited for %s: %s", what, why)
+			t.Fatalf("timed out waiting for %s: %s", what, why)
 		case <-look.C:
 		}
 	}
 }
 
-// indent makes a text the value of a block of YAML.
+// indent indents text for use in a YAML block scalar.
 func indent(text string) string {
 	return "    " + strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n    ")
 }

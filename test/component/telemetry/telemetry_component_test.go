@@ -20,12 +20,12 @@ const (
 	opening   = "open coxswain.discovery.v1.Discovery/Stream"
 )
 
-// is reports whether something is of one of our programs, as its resource says.
+// is reports whether the resource attributes fully identify the program.
 func is(r collector.Attributes, program string) bool {
 	return r["service.name"] == program && r["service.namespace"] == "aether-system" && r["service.version"] != "" && r["service.instance.id"] != ""
 }
 
-// metricsLack says which metrics of each program have not arrived.
+// metricsLack lists the expected controller and proxy metrics that have not arrived.
 func metricsLack(t *testing.T, c *collector.Collector) string {
 	t.Helper()
 	all := c.Metrics(t)
@@ -38,7 +38,8 @@ func metricsLack(t *testing.T, c *collector.Collector) string {
 	return strings.Join(out, ", ")
 }
 
-// joined returns the trace in which a call of the proxy is the parent of one of the controller; empty: there is none.
+// joined returns the ID of a trace in which the proxy's client span is the parent of the controller's
+// server span, or "" if there is none.
 func joined(t *testing.T, c *collector.Collector, name string) string {
 	t.Helper()
 	all := c.Spans(t)
@@ -66,19 +67,19 @@ func spanNames(t *testing.T, c *collector.Collector) string {
 	return strings.Join(slices.Compact(out), "; ")
 }
 
-func TestControllerAndProxyExportWhatTheySayOfThemselves(t *testing.T) {
+func TestControllerAndProxyExportTelemetry(t *testing.T) {
 	c := collector.Start(t, collector.Config{})
 	start(t, endpoint(c), map[string]string{"web.yaml": gateway})
-	await(t, "metrics of both", func() string { return metricsLack(t, c) })
+	await(t, "controller and proxy metrics", func() string { return metricsLack(t, c) })
 	for _, name := range []string{bootstrap, opening} {
-		await(t, "a trace across both: "+name, func() string {
+		await(t, "a trace from proxy to controller: "+name, func() string {
 			if joined(t, c, name) == "" {
-				return "there are " + spanNames(t, c)
+				return "received spans: " + spanNames(t, c)
 			}
 			return ""
 		})
 	}
-	await(t, "spans of work", func() string {
+	await(t, "the controller's push and apply spans", func() string {
 		names := spanNames(t, c)
 		for _, want := range []string{"aether-controller push", "aether-controller apply changes"} {
 			if !strings.Contains(names, want) {
@@ -88,15 +89,15 @@ func TestControllerAndProxyExportWhatTheySayOfThemselves(t *testing.T) {
 		return ""
 	})
 	trace := joined(t, c, bootstrap)
-	await(t, "the record of an SVID, with its trace", func() string {
+	await(t, "the SVID log record with its trace ID", func() string {
 		for _, l := range c.Logs(t) {
 			if is(l.Resource, "aether-controller") && string(l.Body["stringValue"]) == `"SVID issued"` && l.Severity == "INFO" && l.TraceID == trace && l.SpanID != "" {
 				return ""
 			}
 		}
-		return fmt.Sprintf("none of trace %s among %v", trace, c.Logs(t))
+		return fmt.Sprintf("no such record with trace %s among %v", trace, c.Logs(t))
 	})
-	await(t, "a record of the proxy", func() string {
+	await(t, "a log record from the proxy", func() string {
 		for _, l := range c.Logs(t) {
 			if is(l.Resource, "aether-proxy") && string(l.Body["stringValue"]) == `"stream established"` {
 				return ""
@@ -111,18 +112,18 @@ func TestControllerAndProxyExportWhatTheySayOfThemselves(t *testing.T) {
 	}
 }
 
-func TestTheCollectorIsVerifiedByWhatTheControllerFollows(t *testing.T) {
+func TestCollectorIsVerifiedWithCAFromConfigMap(t *testing.T) {
 	c := collector.Start(t, collector.Config{TLS: true})
 	in := start(t, endpoint(c), map[string]string{"web.yaml": gateway}, "--otlp-tls", "--otlp-ca-config-map=collector-ca")
 	if got := c.Received(t); len(got) > 0 {
-		t.Errorf("without authorities it got %v", got)
+		t.Errorf("the collector received telemetry before its CA was configured: %v", got)
 	}
 	ca := "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: collector-ca, namespace: aether-system}\ndata:\n  ca.crt: |\n" + indent(string(c.CA)) + "\n"
 	if _, err := in.Write("ca.yaml", ca); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "metrics of both over TLS", func() string { return metricsLack(t, c) })
-	await(t, "spans of before, or of now", func() string {
+	await(t, "controller and proxy metrics over TLS", func() string { return metricsLack(t, c) })
+	await(t, "any span", func() string {
 		if len(c.Spans(t)) == 0 {
 			return "none"
 		}
@@ -130,9 +131,9 @@ func TestTheCollectorIsVerifiedByWhatTheControllerFollows(t *testing.T) {
 	})
 }
 
-func TestACollectorThatHangsCostsNothingAndOneThatComesBackGetsWhatThereIs(t *testing.T) {
+func TestExportRecoversFromHangingCollector(t *testing.T) {
 	var lc net.ListenConfig
-	l, err := lc.Listen(t.Context(), "tcp", "127.0.0.1:0") // takes connections and says nothing
+	l, err := lc.Listen(t.Context(), "tcp", "127.0.0.1:0") // connections succeed but get no response
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,21 +145,21 @@ func TestACollectorThatHangsCostsNothingAndOneThatComesBackGetsWhatThereIs(t *te
 			t.Fatal(err)
 		}
 	}
-	await(t, "what both say of a collector that hangs", func() string {
+	await(t, "both processes to log the export failure", func() string {
 		for name := range pids {
 			text, err := os.ReadFile(in.State.Log(name))
 			if err != nil || !strings.Contains(string(text), "telemetry cannot be exported") {
-				return fmt.Sprintf("%s says nothing of it (%v)", name, err)
+				return fmt.Sprintf("%s has not logged it (%v)", name, err)
 			}
 		}
 		return ""
 	})
 	_ = l.Close()
 	c := collector.Start(t, collector.Config{Port: uint16(number)})
-	await(t, "metrics of both", func() string { return metricsLack(t, c) })
+	await(t, "controller and proxy metrics", func() string { return metricsLack(t, c) })
 	for name, pid := range pids {
 		if now, err := in.PID(name); err != nil || now != pid {
-			t.Errorf("%s was %d and is %d (%v)", name, pid, now, err)
+			t.Errorf("%s restarted: PID changed from %d to %d (%v)", name, pid, now, err)
 		}
 		if err := syscall.Kill(pid, 0); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -166,16 +167,16 @@ func TestACollectorThatHangsCostsNothingAndOneThatComesBackGetsWhatThereIs(t *te
 		text, _ := os.ReadFile(in.State.Log(name))
 		for _, signal := range []string{"traces", "logs", "metrics"} {
 			if n := strings.Count(string(text), `"telemetry cannot be exported and is dropped","component":"`+name+`","signal":"`+signal+`"`); n > 1 {
-				t.Errorf("%s tells %d times that %s cannot be exported", name, n, signal)
+				t.Errorf("%s logged %d export failures for %s, want at most 1", name, n, signal)
 			}
 		}
 		if kib := resident(t, pid); kib > 200<<10 {
-			t.Errorf("%s has %d KiB", name, kib)
+			t.Errorf("%s uses %d KiB of memory, want at most 200 MiB", name, kib)
 		}
 	}
 }
 
-// resident is the memory of a process, KiB.
+// resident returns the resident memory of a process in KiB.
 func resident(t *testing.T, pid int) int {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))

@@ -14,10 +14,10 @@ import (
 	"aether.io/aether/test/cluster/release"
 )
 
-// outage is for how long the API server is away: longer than any lease, watch or back-off.
+// outage is how long the API server stays down. It exceeds every Lease, watch and backoff timeout.
 const outage = 2 * time.Minute
 
-// upgrade brings this tree's charts and programs.
+// upgrade upgrades the release to the charts and binaries of the working tree.
 func (r *rig) upgrade() {
 	images := func(ctx context.Context) string {
 		return r.field(ctx, "deployments", release.Namespace, "{.items[*].spec.template.spec['initContainers','containers'][*].image}")
@@ -27,9 +27,9 @@ func (r *rig) upgrade() {
 		r.Fatal(err)
 	}
 	if now := images(r.Context()); now == was || was == "" {
-		r.Errorf("before and after the images are %s", now)
+		r.Errorf("the upgrade did not change the images: %s", now)
 	}
-	// The old proxies are gone with the connections that they had.
+	// Wait until the old proxies have terminated and closed their connections.
 	r.eventually("only new pods are left", func(ctx context.Context) error {
 		return want(r.field(ctx, "pods", release.Namespace, "{.items[*].metadata.deletionTimestamp}"), "")
 	})
@@ -45,13 +45,14 @@ func (r *rig) deleteController() {
 	for name := range r.pods("controller") {
 		r.deletePod(name)
 	}
-	// That the stream was lost is told by who lost it.
+	// Each proxy must count the reconnect.
 	for _, proxy := range r.pods("shared-proxy") {
 		r.positive(proxy, "coxswain_discovery_client_reconnects_total")
 	}
 }
 
-// scaleController has proxies alone, who say so and serve.
+// scaleController scales the controller to zero and back. Meanwhile the proxies must report Degraded
+// and keep serving.
 func (r *rig) scaleController() {
 	scale := func(n string) {
 		r.kubectl("", "scale", "--namespace="+release.Namespace, "deployment/aether-controller", "--replicas="+n)
@@ -70,7 +71,8 @@ func (r *rig) deleteProxy() {
 	r.deletePod(name)
 }
 
-// spoilTrust does it twice; a proxy that starts meanwhile must find its way, too.
+// spoilTrust deletes and then corrupts the trust bundle. The controller must restore it both times,
+// and a proxy that starts meanwhile must recover.
 func (r *rig) spoilTrust() {
 	const bundle = "coxswain-discovery-trust"
 	content := func(ctx context.Context) string {
@@ -81,7 +83,7 @@ func (r *rig) spoilTrust() {
 		r.fatal(fmt.Errorf("the trust bundle is %q", good))
 	}
 	mended := func() {
-		r.eventually("the trust bundle is as before", func(ctx context.Context) error { return want(content(ctx), good) })
+		r.eventually("the trust bundle is restored", func(ctx context.Context) error { return want(content(ctx), good) })
 	}
 	r.kubectl("", "delete", "configmap", "--namespace="+release.Namespace, bundle)
 	mended()
@@ -92,7 +94,7 @@ func (r *rig) spoilTrust() {
 	r.kubectl("", "wait", "--for=delete", "--namespace="+release.Namespace, "pod/"+name, "--timeout="+patience.String())
 }
 
-// kill ends a program of the node and returns when it runs again.
+// kill kills a process on the node and waits until it has restarted.
 func (r *rig) kill(name string) {
 	r.Helper()
 	starts := func(ctx context.Context) (int, error) {
@@ -114,7 +116,7 @@ func (r *rig) kill(name string) {
 	r.eventually(name+" is started again", func(ctx context.Context) error {
 		now, err := starts(ctx)
 		if err == nil && now == was {
-			err = errors.New("it was not")
+			err = errors.New("not restarted yet")
 		}
 		return err
 	})
@@ -122,13 +124,13 @@ func (r *rig) kill(name string) {
 
 func (r *rig) killEtcd() {
 	r.kill("etcd")
-	r.eventually("the API server writes", func(ctx context.Context) error {
+	r.eventually("the API server accepts writes", func(ctx context.Context) error {
 		_, err := r.cluster.Kubectl(ctx, "", "annotate", "--overwrite", "--request-timeout=5s", "namespace", stays, "example.com/written=again")
 		return err
 	})
 }
 
-// killKubelet leaves the pods as they are: a kubelet that starts finds them.
+// killKubelet restarts the kubelet and checks that no pod is replaced or restarted.
 func (r *rig) killKubelet() {
 	pods := func() string {
 		return r.kubectl("", "get", "pods", "--all-namespaces", `--output=jsonpath={range .items[*]}{.metadata.uid} {.status.containerStatuses[*].restartCount}{"\n"}{end}`)
@@ -139,9 +141,9 @@ func (r *rig) killKubelet() {
 	was := pods()
 	r.kill("kubelet")
 	renewed := lease(r.Context())
-	r.eventually("the kubelet tells of itself", func(ctx context.Context) error {
+	r.eventually("the kubelet renews its Lease", func(ctx context.Context) error {
 		if now := lease(ctx); now == "" || now == renewed {
-			return errors.New("it does not")
+			return errors.New("not renewed yet")
 		}
 		return nil
 	})
@@ -153,59 +155,59 @@ func (r *rig) killKubelet() {
 
 const class = "gatewayclass/coxswain"
 
-// deleteClass has the class wait for its last Gateway: it goes on being one.
+// deleteClass deletes the GatewayClass. Its finalizer must keep it in effect while Gateways use it.
 func (r *rig) deleteClass() {
 	r.kubectl("", "delete", class, "--wait=false")
 	if got := r.kubectl("", "get", class, "--output=jsonpath={.metadata.deletionTimestamp} {.metadata.finalizers}"); !strings.HasSuffix(got, ` ["`+finalizer.Finalizer+`"]`) {
-		r.fatal(fmt.Errorf("the class that is in use is %q", got))
+		r.fatal(fmt.Errorf("the GatewayClass in use lacks the finalizer: %q", got))
 	}
-	// A controller that starts now must find its Gateways served.
+	// A new controller must keep serving the Gateways of a terminating class.
 	r.deleteController()
 }
 
-// remakeClass takes the finalizer off by force, and makes the class anew. In between a controller
-// starts that never saw it.
+// remakeClass removes the GatewayClass's finalizer, restarts the controller while the class does not
+// exist, and recreates the class.
 func (r *rig) remakeClass() {
 	r.kubectl("", "patch", class, "--type=merge", "--patch", `{"metadata":{"finalizers":null}}`)
 	r.kubectl("", "wait", "--for=delete", class, "--timeout="+patience.String())
 	r.deleteController()
 	r.kubectl(`{"apiVersion":"gateway.networking.k8s.io/v1","kind":"GatewayClass","metadata":{"name":"coxswain"},"spec":{"controllerName":"config.aether.io/gateway-controller"}}`, "create", "-f", "-")
-	r.eventually("the new class is held", func(ctx context.Context) error {
+	r.eventually("the new class has the finalizer", func(ctx context.Context) error {
 		return want(r.field(ctx, class, "", "{.metadata.finalizers[0]}"), finalizer.Finalizer)
 	})
 }
 
-// deleteTenant sees to it that nothing of the tenant's is left, and its address answers no
-// more.
+// deleteTenant deletes a tenant's namespace. The objects provisioned for it must be removed and its
+// address must stop responding.
 func (r *rig) deleteTenant() {
 	address := r.address(goes)
 	r.answers(address, shop, http.StatusOK)
 	service := "service/" + goes + "-web-coxswain"
 	port := r.kubectl("", "get", "--namespace="+release.Namespace, service, "--output=jsonpath={.spec.ports[0].targetPort}")
 	r.kubectl("", "delete", "namespace", goes, "--timeout="+patience.String())
-	r.eventually("its Service is gone", func(ctx context.Context) error {
+	r.eventually("the tenant's Service is deleted", func(ctx context.Context) error {
 		_, err := r.cluster.Kubectl(ctx, "", "wait", "--for=delete", "--namespace="+release.Namespace, service, "--timeout=1s")
 		return err
 	})
 	for _, proxy := range r.pods("shared-proxy") {
-		r.eventually("its port is closed at "+proxy, func(ctx context.Context) error {
+		r.eventually("the tenant's port is closed on "+proxy, func(ctx context.Context) error {
 			code, _, err := r.ask(ctx, "http://"+proxy+":"+port+"/", shop)
 			if err == nil {
-				return fmt.Errorf("it answers %d", code)
+				return fmt.Errorf("got status %d", code)
 			}
 			return nil
 		})
 	}
 	if _, _, err := r.ask(r.Context(), "http://"+address+"/", shop); err == nil {
-		r.Errorf("%s answers still", address)
+		r.Errorf("%s still responds", address)
 	}
 	all := r.kubectl("", "get", "services,configmaps,serviceaccounts,deployments", "--all-namespaces", "--selector=app.kubernetes.io/managed-by=aether-controller", "--output=yaml")
 	if strings.Contains(all, goes+"/web") {
-		r.Errorf("of the tenant is left:\n%s", all)
+		r.Errorf("objects of the deleted tenant remain:\n%s", all)
 	}
 }
 
-// stopAPIServer has everything go on without it; who follows it says that it is away.
+// stopAPIServer stops the API server temporarily. Aether must keep serving and report the outage.
 func (r *rig) stopAPIServer() {
 	controller := r.pods("controller")
 	if err := r.node().StopProgram(r.Context(), "kube-apiserver"); err != nil {
@@ -221,7 +223,7 @@ func (r *rig) stopAPIServer() {
 	case <-r.Context().Done():
 		r.Fatal(r.Context().Err())
 	}
-	// It needs nothing of it to serve what it knows, and says that that may be old.
+	// The controller stays ready with its cached objects and reports that they may be stale.
 	for _, address := range controller {
 		r.says(address+":8082", "/readyz", `"ready":true`)
 		r.positive(address, "aether_source_faults")

@@ -23,12 +23,12 @@ import (
 	"aether.io/aether/test/cluster/release"
 )
 
-// patience is for each thing that is waited for, faults not counted.
+// patience limits each wait, excluding the duration of the fault itself.
 const patience = 90 * time.Second
 
 var (
-	previous = flag.String("previous", "HEAD~1", "the revision that is upgraded from")
-	keep     = flag.String("keep", "", "the folder of a cluster that is used, made if need be, and left as it is")
+	previous = flag.String("previous", "HEAD~1", "revision to upgrade from")
+	keep     = flag.String("keep", "", "directory of a cluster to reuse or create, and to leave running")
 )
 
 func TestMain(m *testing.M) {
@@ -36,23 +36,23 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// rig is a cluster with Aether on it, as one test or subtest has it.
+// rig gives a test or subtest access to the cluster and the Aether release.
 type rig struct {
 	*testing.T
 	root    string
 	cluster cluster.Cluster
-	now     release.Release // of this tree
-	routes  *int            // made so far, to see whether the system works
+	now     release.Release // built from the working tree
+	routes  *int            // number of health check routes created so far
 }
 
-// on is the rig of a subtest.
+// on returns a copy of the rig for a subtest.
 func (r *rig) on(t *testing.T) *rig {
 	s := *r
 	s.T = t
 	return &s
 }
 
-// newRig makes a cluster with nothing on it. Not while another is up.
+// newRig creates an empty cluster. No other test cluster may be running.
 func newRig(t *testing.T) *rig {
 	t.Helper()
 	root, err := build.Root(".")
@@ -99,8 +99,7 @@ func newRig(t *testing.T) *rig {
 	return &rig{T: t, root: root, cluster: c, now: now, routes: new(int)}
 }
 
-// before is the release of the previous revision: its charts, and programs that are built
-// from it.
+// before returns a release with the charts and binaries of the -previous revision.
 func (r *rig) before() release.Release {
 	r.Helper()
 	dir := r.TempDir()
@@ -114,7 +113,7 @@ func (r *rig) before() release.Release {
 	return old
 }
 
-// node is where everything runs.
+// node returns the cluster's only node.
 func (r *rig) node() machine.Machine { return r.cluster.Node(network.Node(1)) }
 
 func (r *rig) kubectl(input string, args ...string) string {
@@ -126,8 +125,7 @@ func (r *rig) kubectl(input string, args ...string) string {
 	return strings.TrimSpace(out)
 }
 
-// field is a field of an object by its JSON path; empty if there is no such object or
-// nothing that would know.
+// field returns an object's field by JSONPath, or "" if the object cannot be read.
 func (r *rig) field(ctx context.Context, object, namespace, path string) string {
 	args := []string{"get", object, "--output=jsonpath=" + path, "--request-timeout=5s"}
 	if namespace != "" {
@@ -140,14 +138,14 @@ func (r *rig) field(ctx context.Context, object, namespace, path string) string 
 	return strings.TrimSpace(out)
 }
 
-// eventually waits until is returns nil.
+// eventually polls the function until it returns nil.
 func (r *rig) eventually(what string, is func(context.Context) error) {
 	r.Helper()
 	ctx, cancel := context.WithTimeout(r.Context(), patience)
 	defer cancel()
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
-	var last error // but for that of an attempt which was cut short
+	var last error // prefers a real error to one caused by the deadline
 	for {
 		err := is(ctx)
 		if err == nil {
@@ -158,21 +156,21 @@ func (r *rig) eventually(what string, is func(context.Context) error) {
 		}
 		select {
 		case <-ctx.Done():
-			r.fatal(fmt.Errorf("%s: not after %s: %w", what, patience, last))
+			r.fatal(fmt.Errorf("%s: timed out after %s: %w", what, patience, last))
 		case <-tick.C:
 		}
 	}
 }
 
-// want is an error if got is another.
+// want returns an error if the strings differ.
 func want(got, want string) error {
 	if got != want {
-		return fmt.Errorf("it is %q, want %q", got, want)
+		return fmt.Errorf("got %q, want %q", got, want)
 	}
 	return nil
 }
 
-// fatal ends the test with the state of things.
+// fatal fails the test and logs the cluster's state.
 func (r *rig) fatal(err error) {
 	r.Helper()
 	programs, programsErr := r.node().Programs(context.WithoutCancel(r.Context()))
@@ -186,7 +184,7 @@ func (r *rig) fatal(err error) {
 	r.Fatalf("%v\n--- programs: %+v, %v%s%s", err, programs, programsErr, tenants.String(), r.now.State(r.Context()))
 }
 
-// ask is a GET's answer; an error if there is none.
+// ask sends a GET request and returns the status code and body.
 func (r *rig) ask(ctx context.Context, url, host string) (int, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -204,22 +202,22 @@ func (r *rig) ask(ctx context.Context, url, host string) (int, string, error) {
 	return resp.StatusCode, string(body), err
 }
 
-// answers waits until a host at the address is answered with the code.
+// answers waits until requests for host at address return the status code.
 func (r *rig) answers(address, host string, code int) {
 	r.Helper()
 	r.eventually(fmt.Sprintf("%s at %s answers %d", host, address, code), func(ctx context.Context) error {
 		got, body, err := r.ask(ctx, "http://"+address+"/", host)
 		if err == nil && got != code {
-			err = fmt.Errorf("it answers %d: %.80s", got, body)
+			err = fmt.Errorf("got status %d: %.80s", got, body)
 		}
 		return err
 	})
 }
 
-// says waits until the page of a pod has the text.
+// says waits until a pod's HTTP endpoint returns a body that contains text.
 func (r *rig) says(address, path, text string) {
 	r.Helper()
-	r.eventually(fmt.Sprintf("%s%s says %s", address, path, text), func(ctx context.Context) error {
+	r.eventually(fmt.Sprintf("%s%s contains %s", address, path, text), func(ctx context.Context) error {
 		_, body, err := r.ask(ctx, "http://"+address+path, "")
 		if err == nil && !strings.Contains(body, text) {
 			err = errors.New(body)
@@ -228,7 +226,7 @@ func (r *rig) says(address, path, text string) {
 	})
 }
 
-// positive waits until a pod's metric without labels is more than nothing.
+// positive waits until an unlabeled metric of the pod is not zero.
 func (r *rig) positive(pod, metric string) {
 	r.Helper()
 	r.eventually(metric+" of "+pod, func(ctx context.Context) error {
@@ -239,16 +237,16 @@ func (r *rig) positive(pod, metric string) {
 		_, rest, there := strings.Cut(page, "\n"+metric+" ")
 		value, _, _ := strings.Cut(rest, "\n")
 		if !there || value == "0" {
-			return fmt.Errorf("it is %q", value)
+			return fmt.Errorf("got %q, want a positive value", value)
 		}
 		return nil
 	})
 }
 
-// tells waits until aetherctl status has the text.
+// tells waits until the output of "aetherctl status" contains text.
 func (r *rig) tells(text string) {
 	r.Helper()
-	r.eventually("aetherctl status says "+text, func(ctx context.Context) error {
+	r.eventually("aetherctl status prints "+text, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, filepath.Join(r.root, "bin/aetherctl"), "status", "--kubeconfig="+r.cluster.Kubeconfig())

@@ -1,8 +1,7 @@
 //go:build cluster
 
-// Package chaos_test has everything that Aether runs on taken away for a while, one thing
-// after the other, under constant traffic of which every answer is counted. After each fault
-// a new route must come to life.
+// Package chaos_test disrupts Aether's components and dependencies one at a time under continuous
+// traffic. No request may fail, and a new route must go live after each fault.
 package chaos_test
 
 import (
@@ -18,35 +17,35 @@ import (
 	"aether.io/aether/test/cluster/release"
 )
 
-// Tenants of testdata/world.yaml, each with a Gateway of the same name, port and host.
+// Tenant namespaces for testdata/tenant.yaml. Their Gateways use the same name, port and host.
 const (
-	stays = "stays" // through all of it
-	goes  = "goes"  // is deleted
+	stays = "stays" // exists throughout the test
+	goes  = "goes"  // deleted by one scenario
 )
 
 // scenario is one fault.
 type scenario struct {
 	name string
-	// cuts is how often WebSockets that are held open are ended: as often as a proxy that has
-	// one ends on purpose, when the drain that it was given is over.
+	// cuts is the maximum number of long-lived WebSocket disconnects. A terminating proxy closes its
+	// WebSockets when its drain period ends.
 	cuts  int
 	fault func(*rig)
 }
 
-// The order matters: the first brings what the others are about, and each leaves a system
-// that works.
+// The order matters. The first scenario installs the version under test, and each must leave the
+// system healthy.
 var scenarios = []scenario{
 	{"the chart is upgraded from the previous revision", 4, (*rig).upgrade},
 	{"the controller's pod is deleted", 0, (*rig).deleteController},
 	{"there is no controller", 0, (*rig).scaleController},
 	{"a proxy's pod is deleted", 2, (*rig).deleteProxy},
-	{"the trust bundle is deleted, and overwritten with nonsense", 2, (*rig).spoilTrust},
+	{"the trust bundle is deleted and then corrupted", 2, (*rig).spoilTrust},
 	{"etcd is killed", 0, (*rig).killEtcd},
 	{"the node's kubelet is killed", 0, (*rig).killKubelet},
 	{"a tenant's namespace is deleted", 0, (*rig).deleteTenant},
-	{"the API server is away for two minutes", 0, (*rig).stopAPIServer},
+	{"the API server is down for two minutes", 0, (*rig).stopAPIServer},
 	{"the GatewayClass is deleted", 0, (*rig).deleteClass},
-	{"it is taken away by force, and made anew", 0, (*rig).remakeClass},
+	{"the GatewayClass is force-deleted and recreated", 0, (*rig).remakeClass},
 }
 
 func TestNoRequestIsLostWhen(t *testing.T) {
@@ -55,7 +54,7 @@ func TestNoRequestIsLostWhen(t *testing.T) {
 	if err := old.Up(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	manifest, err := os.ReadFile("testdata/world.yaml")
+	manifest, err := os.ReadFile("testdata/tenant.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,22 +76,22 @@ func TestNoRequestIsLostWhen(t *testing.T) {
 	}
 }
 
-// address is where a tenant's Gateway is reached.
+// address waits for and returns the address of a tenant's Gateway.
 func (r *rig) address(tenant string) string {
 	r.Helper()
 	var address string
 	r.eventually("Gateway "+tenant+"/web has an address", func(ctx context.Context) error {
 		address = r.field(ctx, "gateway/web", tenant, "{.status.addresses[0].value}")
 		if address == "" {
-			return errors.New("it has none")
+			return errors.New("no address yet")
 		}
 		return nil
 	})
 	return address + ":80"
 }
 
-// works sees a new route come to life and go, everything of ours be ready, and no status be
-// about something older than what it is about.
+// works checks that a route can be added and removed, that all Aether pods are ready and that statuses
+// are current.
 func (r *rig) works() {
 	r.Helper()
 	*r.routes++
@@ -128,8 +127,7 @@ spec:
 	}
 }
 
-// pods are the addresses of a component's pods by their names, those that are ending not
-// among them.
+// pods returns the IP addresses of a component's pods by name, excluding terminating pods.
 func (r *rig) pods(component string) map[string]string {
 	r.Helper()
 	text := r.kubectl("", "get", "pods", "--namespace="+release.Namespace, "--selector=app.kubernetes.io/component="+component,
@@ -146,7 +144,7 @@ func (r *rig) pods(component string) map[string]string {
 	return out
 }
 
-// one is any of the pods.
+// one returns an arbitrary pod from the map.
 func one(pods map[string]string) (name, address string) {
 	for name, address = range pods {
 		break

@@ -21,14 +21,14 @@ import (
 
 const (
 	shop    = "shop.example.com"
-	pace    = 50 * time.Millisecond // between messages of a WebSocket
-	timeout = 15 * time.Second      // after which an answer is lost
-	// minimum is how many answers there are of each kind of client, or there was no traffic: a
-	// short WebSocket takes two seconds, and some faults are over in five.
+	pace    = 50 * time.Millisecond // interval between WebSocket messages
+	timeout = 15 * time.Second      // a slower response counts as lost
+	// minimum is the number of responses that each kind of client must receive. It is low because a
+	// WebSocket session takes two seconds and some faults last only five.
 	minimum = 2
 )
 
-// load is clients of one Gateway that ask all the time, and WebSockets that are held open.
+// load is continuous requests and long-lived WebSockets to one Gateway.
 type load struct {
 	flow  *traffic.Flow
 	held  []*held
@@ -36,7 +36,7 @@ type load struct {
 	ended sync.WaitGroup
 }
 
-// send starts traffic to the address, which ends with check or with the test.
+// send sends traffic to the address until check is called or the test ends.
 func send(t *testing.T, address string) *load {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -50,8 +50,8 @@ func send(t *testing.T, address string) *load {
 	return l
 }
 
-// check ends the traffic. The test fails for everything that was asked and not answered;
-// cuts is how many of the WebSockets may have been ended.
+// check stops the traffic. It fails the test if a request was lost or the long-lived WebSockets were
+// disconnected more than cuts times.
 func (l *load) check(t *testing.T, cuts int) {
 	t.Helper()
 	l.stop()
@@ -59,37 +59,36 @@ func (l *load) check(t *testing.T, cuts int) {
 	l.flow.Stop(t)
 	for kind, n := range l.flow.Counts() {
 		if n < minimum {
-			t.Errorf("%s: %d answers are no traffic", kind, n)
+			t.Errorf("%s: too few responses: %d", kind, n)
 		}
 	}
 	cut := 0
 	for _, h := range l.held {
-		t.Logf("a held WebSocket: %d answers, ended %d times %v", h.answers, h.cuts, h.last)
+		t.Logf("long-lived WebSocket: %d responses, %d disconnects, last error: %v", h.answers, h.cuts, h.last)
 		if cut += h.cuts; h.lost != nil {
-			t.Errorf("a held WebSocket lost an answer: %v", h.lost)
+			t.Errorf("long-lived WebSocket lost a response: %v", h.lost)
 		}
 		if h.answers < minimum {
-			t.Errorf("a held WebSocket: %d answers are no traffic", h.answers)
+			t.Errorf("long-lived WebSocket: too few responses: %d", h.answers)
 		}
 	}
 	if cut > cuts {
-		t.Errorf("held WebSockets were ended %d times, at most %d may be", cut, cuts)
+		t.Errorf("long-lived WebSockets were disconnected %d times, want at most %d", cut, cuts)
 	}
 }
 
-// held is a WebSocket for as long as it lasts, and then another. It is not known of a
-// message on the way whether it was lost with the connection; what is counted is the
-// connection.
+// held keeps a WebSocket open and reconnects when it closes. A message in flight at that moment counts
+// as a disconnect and not as a loss.
 type held struct {
 	address string
 
-	// Of run, until it has returned.
+	// run owns the fields below until it returns.
 	answers, cuts int
-	last          error // by which one was cut
-	lost          error // the first answer that did not come, came wrong, or was no WebSocket
+	last          error // cause of the latest disconnect
+	lost          error // first timeout, wrong echo or failed upgrade
 }
 
-// run ends with ctx, or with the first loss.
+// run returns when ctx is done or after the first loss.
 func (h *held) run(ctx context.Context) {
 	for ctx.Err() == nil && h.lost == nil {
 		conn, r, err := h.open(ctx)
@@ -119,7 +118,7 @@ func (h *held) open(ctx context.Context) (net.Conn, *bufio.Reader, error) {
 		}
 	}
 	if err == nil {
-		_, err = echo.ReadText(r) // what the server saw of the request
+		_, err = echo.ReadText(r) // the first message describes the upgrade request
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, conn.Close())
@@ -127,7 +126,7 @@ func (h *held) open(ctx context.Context) (net.Conn, *bufio.Reader, error) {
 	return conn, r, nil
 }
 
-// talk sends messages until the connection is ended or ctx is done.
+// talk sends messages until the connection closes or ctx is done.
 func (h *held) talk(ctx context.Context, conn net.Conn, r *bufio.Reader) {
 	tick := time.NewTicker(pace)
 	defer tick.Stop()

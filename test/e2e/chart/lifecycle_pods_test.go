@@ -17,7 +17,7 @@ import (
 
 const host = "shop.example.com"
 
-// serving is a rig with a Gateway that answers at the address.
+// serving returns a rig with a working Gateway, and the Gateway's address.
 func serving(t *testing.T) (r *pods.Rig, address string) {
 	t.Helper()
 	r = pods.New(t)
@@ -27,7 +27,7 @@ func serving(t *testing.T) (r *pods.Rig, address string) {
 	return r, address
 }
 
-// settled waits until controller and shared proxies are those that are wanted, and no others.
+// settled waits until the controller and shared proxies have rolled out and their old pods are gone.
 func settled(r *pods.Rig) {
 	r.Helper()
 	r.Settled("aether-controller", "controller")
@@ -36,8 +36,8 @@ func settled(r *pods.Rig) {
 
 func chart(r *pods.Rig) string { return filepath.Join(r.Root, "charts/aether") }
 
-// restoreAfter has Aether as make cluster-up installs it when the test ends, whoever made
-// what is there.
+// restoreAfter restores the default installation when the test ends, taking ownership of any existing
+// objects.
 func restoreAfter(r *pods.Rig) {
 	r.Cleanup(func() {
 		ctx := context.WithoutCancel(r.Context())
@@ -59,7 +59,7 @@ func uninstall(r *pods.Rig) {
 		if left == "" {
 			return ""
 		}
-		return "after uninstalling there is " + left
+		return "objects left after uninstalling: " + left
 	})
 }
 
@@ -72,7 +72,7 @@ func helmDo(r *pods.Rig, args ...string) string {
 	return out
 }
 
-func TestPodsARestartOfAllProxiesLosesNothing(t *testing.T) {
+func TestPodsProxyRestartLosesNoRequests(t *testing.T) {
 	r, address := serving(t)
 	flow := traffic.Start(t, address, host)
 	r.System("rollout", "restart", "deployment/coxswain-shared-proxy")
@@ -80,7 +80,7 @@ func TestPodsARestartOfAllProxiesLosesNothing(t *testing.T) {
 	flow.Stop(t)
 }
 
-func TestPodsUpgradeAndRollbackLoseNothing(t *testing.T) {
+func TestPodsUpgradeAndRollbackLoseNoRequests(t *testing.T) {
 	r, address := serving(t)
 	before := previous(r)
 	restoreAfter(r)
@@ -123,7 +123,7 @@ func previous(r *pods.Rig) release.Release {
 	return rel
 }
 
-func TestPodsWhatUninstallingLeavesIsTakenUpAgain(t *testing.T) {
+func TestPodsReinstallReusesRetainedObjects(t *testing.T) {
 	r, address := serving(t)
 	restoreAfter(r)
 	const authority = "coxswain-discovery-ca"
@@ -136,7 +136,7 @@ func TestPodsWhatUninstallingLeavesIsTakenUpAgain(t *testing.T) {
 	uninstall(r)
 	r.Kubectl("get", "gateway/web", "httproute/shop")
 	r.Kubectl("get", "customresourcedefinition", "gateways.gateway.networking.k8s.io", "meshconfigs.config.aether.io")
-	// Uninstalling the definitions leaves them, too, and they are taken up again.
+	// Uninstalling the CRD chart also keeps the CRDs, and the next install adopts them.
 	helmDo(r, "uninstall", release.Definitions)
 	r.Kubectl("get", "customresourcedefinition", "meshconfigs.config.aether.io", "gatewayparameters.config.aether.io")
 
@@ -145,18 +145,18 @@ func TestPodsWhatUninstallingLeavesIsTakenUpAgain(t *testing.T) {
 	}
 	settled(r)
 	if now := r.System("get", "secret", authority, "--output=jsonpath={.data}"); now != was {
-		t.Error("the certificate authority is another")
+		t.Error("the CA changed after reinstalling")
 	}
 	if now := r.System("get", "meshconfig", "default", "--output=jsonpath={.spec.proxy.accessLogSuccessSampleRate}"); now != "7" {
 		t.Errorf("the default MeshConfig has %q, want 7", now)
 	}
 	if now := r.Address("web"); now != address {
-		t.Errorf("the Gateway is at %s, and was at %s", now, address)
+		t.Errorf("the Gateway's address is %s, want %s as before", now, address)
 	}
 	traffic.Start(t, address, host).Stop(t)
 }
 
-// What Helm only renders works as well, and an upgrade by Helm does not touch the MeshConfig.
+// The output of "helm template" works when applied with kubectl, and Helm can adopt it later.
 func TestPodsRenderedAndApplied(t *testing.T) {
 	r, address := serving(t)
 	restoreAfter(r)
@@ -171,11 +171,11 @@ func TestPodsRenderedAndApplied(t *testing.T) {
 	}
 	settled(r)
 	traffic.Start(t, address, host).Stop(t)
-	// Helm takes over what is there only if it is told to.
+	// Helm adopts existing objects only with --take-ownership.
 	if out, err := r.Release.Helm(r.Context(), append([]string{"install", release.Name, chart(r)}, images...)...); err == nil || !strings.Contains(err.Error(), "exists and cannot be imported") {
-		t.Errorf("Helm installed over what it did not make: %v\n%s", err, out)
+		t.Errorf("Helm did not reject objects that it does not own: %v\n%s", err, out)
 	}
 	helmDo(r, append([]string{"install", release.Name, chart(r), "--take-ownership", "--force-conflicts", "--wait", "--timeout", release.Patience.String()}, images...)...)
-	// kubectl stays an owner of every field, and would be in the way of what changes any.
+	// kubectl still co-owns every field, which would cause conflicts in later tests.
 	uninstall(r)
 }

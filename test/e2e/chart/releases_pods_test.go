@@ -18,13 +18,13 @@ import (
 	"aether.io/aether/test/framework/traffic"
 )
 
-// The hosts of the releases beside the first.
+// Hosts served by the second and third releases.
 const (
 	otherHost = "cart.example.com"
 	lateHost  = "late.example.com"
 )
 
-// late is a Gateway of a class, NAME, and a route of it to what another one's route has as well.
+// late is a Gateway of class NAME with a route to the second release's backend.
 const late = `
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -37,9 +37,9 @@ metadata: {name: late}
 spec: {parentRefs: [{name: late}], hostnames: [` + lateHost + `], rules: [{backendRefs: [{name: cart, port: 80}]}]}
 `
 
-// install has Helm install one more release, of the first one's name, in a namespace of its own. It watches
-// another one, its class has its namespace's name, and it has one proxy, which ends at once. When the
-// test ends it is removed.
+// install installs another release with the same name in a new namespace, and uninstalls it when the
+// test ends. The release watches the given namespace and has one proxy with a short drain delay. Its
+// GatewayClass is named after the release namespace.
 func install(r *pods.Rig, name, watches string, args ...string) *pods.Rig {
 	r.Helper()
 	ns := r.Namespace + "-" + name
@@ -57,28 +57,28 @@ func install(r *pods.Rig, name, watches string, args ...string) *pods.Rig {
 	return a
 }
 
-// removal is the arguments by which Helm uninstalls the release of a namespace.
+// removal returns the Helm arguments that uninstall the release in a namespace.
 func removal(namespace string, args ...string) []string {
 	return append([]string{"uninstall", release.Name, "--namespace=" + namespace, "--wait", "--timeout", release.Patience.String()}, args...)
 }
 
-// account is the controller's, of the release of a namespace.
+// account returns the username of the controller's ServiceAccount in a namespace.
 func account(namespace string) string {
 	return "system:serviceaccount:" + namespace + ":aether-controller"
 }
 
-// readiness is what /readyz answers of the controller of a release, whether it is ready or not.
+// readiness returns the status code and body of /readyz from a release's controller.
 func readiness(ctx context.Context, of *pods.Rig) string {
 	of.Helper()
 	address := of.Kubectl("get", "pods", "--selector=app.kubernetes.io/component=controller", "--output=jsonpath={.items[*].status.podIP}")
 	if address == "" {
-		return "its pod has no address"
+		return "the controller pod has no IP address"
 	}
 	code, text := get(ctx, address+":8082", "", "/readyz")
 	return fmt.Sprintf("%d %s", code, text)
 }
 
-// get is one answer; 0 and why, if there is none.
+// get returns the status code and body of a GET request, or 0 and the error text.
 func get(ctx context.Context, address, host, path string) (code int, text string) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -99,8 +99,8 @@ func get(ctx context.Context, address, host, path string) (code int, text string
 	return resp.StatusCode, string(body)
 }
 
-// serves waits until what has an address is a Service of a release's namespace, with all proxies of that release
-// behind it and nothing else.
+// serves waits until address belongs to a Service in the release's namespace whose endpoints are
+// exactly that release's proxies.
 func serves(r *pods.Rig, namespace, address string) {
 	r.Helper()
 	names := func(args ...string) []string {
@@ -112,19 +112,20 @@ func serves(r *pods.Rig, namespace, address string) {
 	r.Eventually(func(context.Context) string {
 		service := names("services", `--output=jsonpath={.items[?(@.status.loadBalancer.ingress[0].ip=="`+ip+`")].metadata.name}`)
 		if len(service) != 1 {
-			return fmt.Sprintf("of namespace %s the Services %v have address %s", namespace, service, ip)
+			return fmt.Sprintf("in namespace %s, Services %v have address %s, want exactly one", namespace, service, ip)
 		}
 		behind := names("endpointslices", "--selector=kubernetes.io/service-name="+service[0], "--output=jsonpath={.items[*].endpoints[*].targetRef.name}")
 		own := names("pods", "--selector=app.kubernetes.io/component=shared-proxy", "--output=jsonpath={.items[*].metadata.name}")
 		if len(own) == 0 || !slices.Equal(behind, own) {
-			return fmt.Sprintf("behind %s are the pods %v, and the proxies of namespace %s are %v", address, behind, namespace, own)
+			return fmt.Sprintf("the endpoints of %s are %v, want the proxies of namespace %s: %v", address, behind, namespace, own)
 		}
 		return ""
 	})
 }
 
-// keepsTo fails the test if an account has written anything since, or tried to, that is not in the
-// namespaces or of the class, but for questions that leave nothing behind; and if it has written nothing.
+// keepsTo checks the audit log from offset since. The ServiceAccount must have written something, and
+// attempted writes only to the given namespaces and GatewayClass. TokenReviews and
+// SubjectAccessReviews are exempt because they store nothing.
 func keepsTo(r *pods.Rig, since int64, account, class string, namespaces ...string) {
 	r.Helper()
 	all, err := audit.Since(r.Cluster.AuditLog(), since)
@@ -142,20 +143,20 @@ func keepsTo(r *pods.Rig, since int64, account, class string, namespaces ...stri
 		case ref.Resource == "gatewayclasses" && ref.Name == class && class != "":
 		case ref.Resource == "tokenreviews", ref.Resource == "subjectaccessreviews":
 		default:
-			r.Errorf("%s: %s, answered %d", account, w, w.Response.Code)
+			r.Errorf("unexpected write by %s: %s (status %d)", account, w, w.Response.Code)
 		}
 	}
 	if n == 0 {
-		r.Errorf("%s wrote nothing: the log does not tell who did", account)
+		r.Errorf("the audit log has no writes by %s", account)
 	}
 }
 
-// The release of all tests leaves to others what it does not need, and serves through all that becomes
-// of them: one that has nothing in common with it, and one that would have what that has.
+// The default release is restricted to one namespace and must keep serving while two more are
+// installed. The second release is independent of it, and the third overlaps with the second.
 func TestPodsReleasesOnOneCluster(t *testing.T) {
 	r, address := serving(t)
 	shop := r.Another("shop")
-	r.Cleanup(func() { // classes outlive their releases; the first has them all again
+	r.Cleanup(func() { // uninstalling leaves the GatewayClasses; this runs after the default release is restored
 		r.Kubectl("delete", "gatewayclass", r.Namespace+"-two", r.Namespace+"-three", "--ignore-not-found", "--timeout="+pods.Patience.String())
 	})
 	restoreAfter(r)
@@ -170,7 +171,7 @@ func TestPodsReleasesOnOneCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Two of them, each with what is its own.
+	// Two releases that do not overlap.
 	two := install(r, "two", shop.Namespace)
 	shop.Class = two.Class
 	shop.Backend("cart")
@@ -181,43 +182,44 @@ func TestPodsReleasesOnOneCluster(t *testing.T) {
 	serves(r, two.Namespace, second)
 	for at, asked := range map[string]string{address: otherHost, second: host} {
 		if code, text := get(t.Context(), at, asked, "/"); code != http.StatusNotFound {
-			t.Errorf("%s is asked for what the other serves, %s, and answers %d %s", at, asked, code, text)
+			t.Errorf("%s must return 404 for the other release's host %s, got %d %s", at, asked, code, text)
 		}
 	}
 
-	// The third is to have what the second has. It waits, and says for whom.
+	// The third release watches the same namespace as the second. It must wait and name the second.
 	three := install(r, "three", shop.Namespace, "--wait=hookOnly")
 	shop.Apply(strings.ReplaceAll(late, "NAME", three.Class))
 	named := "release " + release.Name + " of namespace " + two.Namespace
 	r.Eventually(func(ctx context.Context) string {
 		if said := readiness(ctx, three); !strings.HasPrefix(said, "503 ") || !strings.Contains(said, named) || !strings.Contains(said, "namespace "+shop.Namespace) {
-			return "the third is to wait for the " + named + ", and its readiness is " + said
+			return "the third release must wait for " + named + ", but /readyz returned " + said
 		}
 		return ""
 	})
 	statusSays(r, named, true, "--release-namespace="+three.Namespace)
 	if ready := three.Kubectl("get", "deployment", "aether-controller", "--output=jsonpath={.status.readyReplicas}"); ready != "" {
-		t.Errorf("%s replicas of the third are ready", ready)
+		t.Errorf("%s replicas of the third release are ready, want none", ready)
 	}
-	if reason := reason(shop, "late"); reason != "Pending" { // the definition's default
-		t.Errorf("the Gateway of the third is Accepted for reason %q", reason)
+	if reason := reason(shop, "late"); reason != "Pending" { // the CRD's default
+		t.Errorf("the third release's Gateway has Accepted reason %q, want Pending", reason)
 	}
 	keepsTo(r, began, account(three.Namespace), "", three.Namespace)
 	keepsTo(r, began, account(two.Namespace), two.Class, two.Namespace, shop.Namespace)
 	keepsTo(r, began, account(release.Namespace), r.Class, release.Namespace, r.Namespace)
 	others.Stop(t)
 
-	// The second goes, and the third need not wait any more.
+	// Uninstalling the second release activates the third.
 	helmDo(r, removal(two.Namespace)...)
 	three.Kubectl("rollout", "status", "deployment/aether-controller", "--timeout="+pods.Patience.String())
 	statusSays(r, named, false, "--release-namespace="+three.Namespace)
 	r.Eventually(func(context.Context) string {
 		if reason := reason(shop, "late"); reason != "Accepted" {
-			return fmt.Sprintf("the third is ready, and its Gateway is Accepted for reason %q", reason)
+			return fmt.Sprintf("the third release is ready, but its Gateway has Accepted reason %q", reason)
 		}
 		return ""
 	})
-	// Its proxy could not start without the trust bundle, for which a kubelet looks ever more seldom.
+	// The proxy pod could not mount the missing trust bundle. Recreate it to skip the kubelet's
+	// backoff.
 	three.Kubectl("delete", "pods", "--selector=app.kubernetes.io/component=shared-proxy", "--wait=false")
 	third := shop.Address("late")
 	traffic.Start(t, third, lateHost).Stop(t)
@@ -227,7 +229,7 @@ func TestPodsReleasesOnOneCluster(t *testing.T) {
 	flow.Stop(t)
 }
 
-// reason is why a Gateway is accepted or not.
+// reason returns the reason of a Gateway's Accepted condition.
 func reason(r *pods.Rig, gateway string) string {
 	r.Helper()
 	return r.Kubectl("get", "gateway", gateway, `--output=jsonpath={.status.conditions[?(@.type=="Accepted")].reason}`)

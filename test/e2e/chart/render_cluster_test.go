@@ -1,7 +1,7 @@
 //go:build cluster
 
-// Package chart_test has the charts rendered by Helm, and on a cluster installed, upgraded,
-// rolled back and removed by it, with traffic meanwhile.
+// Package chart_test renders the Helm charts and tests install, upgrade, rollback and uninstall under
+// traffic.
 package chart_test
 
 import (
@@ -25,7 +25,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the goldens")
 
-// helm runs it without a cluster and returns what it printed, or what it complained of.
+// helm runs Helm and returns its standard output, or its standard error if it fails.
 func helm(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	cache, err := build.Cache()
@@ -56,7 +56,7 @@ func render(t *testing.T, args ...string) string {
 	return out
 }
 
-// made is what is another each time that it is made.
+// made matches the certificates and keys that Helm generates on each render.
 var made = regexp.MustCompile(`((?:ca\.crt|tls\.crt|tls\.key|caBundle):) [A-Za-z0-9+/]{200,}=*`)
 
 func TestGoldens(t *testing.T) {
@@ -102,8 +102,8 @@ func TestGoldens(t *testing.T) {
 	}
 }
 
-// What is wrong is refused with its path, before anything is made.
-func TestWrongValuesAreRefused(t *testing.T) {
+// Invalid values fail at render time with a message that names the value.
+func TestInvalidValuesAreRejected(t *testing.T) {
 	for value, complaint := range map[string]string{
 		"discovry.port=1":                                    "'discovry' not allowed",
 		"discovery.prt=1":                                    "at '/discovery': additional properties 'prt' not allowed",
@@ -154,9 +154,9 @@ func TestWrongValuesAreRefused(t *testing.T) {
 	}
 }
 
-// helm upgrade --reuse-values renders this chart with the values of an older one, in which what is
-// new since is not there at all.
-func TestValuesOfAnOlderChartAreTheDefaults(t *testing.T) {
+// "helm upgrade --reuse-values" renders this chart with an older chart's values, in which newer keys
+// are missing.
+func TestMissingNewerValuesUseDefaults(t *testing.T) {
 	const flag = "--shared-proxy-memory"
 	older := render(t, "--set", "sharedProxy.memoryPerNamespace=null,watchNamespaces=null")
 	if wrong := regexp.MustCompile(flag + `|--watch-namespaces|--[a-z-]+=\n|<no value>`).FindString(older); wrong != "" {
@@ -166,11 +166,11 @@ func TestValuesOfAnOlderChartAreTheDefaults(t *testing.T) {
 		t.Error("the controller is not rendered")
 	}
 	if any := render(t, "--set", "sharedProxy.memoryPerNamespace=0"); !strings.Contains(any, flag+"=0\n") {
-		t.Error("0, which is no bound, is not rendered")
+		t.Error("the value 0 (unlimited) is not rendered")
 	}
 }
 
-// rules are those of all roles that are rendered.
+// rules returns the rules of all rendered Roles and ClusterRoles.
 func rules(t *testing.T, rendered string) (out []rbacv1.PolicyRule) {
 	t.Helper()
 	for doc := range strings.SplitSeq(rendered, "\n---\n") {
@@ -188,8 +188,8 @@ func rules(t *testing.T, rendered string) (out []rbacv1.PolicyRule) {
 	return out
 }
 
-// In mode external nothing of ours may write any Secret, and in mode auto only make one.
-func TestWhoMayWriteSecrets(t *testing.T) {
+// Aether may only create Secrets in CA mode auto, and may not write them at all in mode external.
+func TestSecretWritePermissions(t *testing.T) {
 	for mode, allowed := range map[string][]string{"auto": {"create"}, "external": nil} {
 		var may []string
 		for _, rule := range rules(t, render(t, "--set", "discovery.ca.mode="+mode)) {
@@ -205,8 +205,7 @@ func TestWhoMayWriteSecrets(t *testing.T) {
 	}
 }
 
-// A right is named; nothing is given by wildcard, and nothing that makes more rights.
-func TestRightsAreNamed(t *testing.T) {
+func TestRBACHasNoWildcardsOrEscalation(t *testing.T) {
 	for _, rule := range rules(t, render(t)) {
 		for _, word := range slices.Concat(rule.APIGroups, rule.Resources, rule.Verbs) {
 			if strings.Contains(word, "*") || slices.Contains([]string{"bind", "escalate", "impersonate", "roles", "rolebindings", "clusterroles", "pods/exec"}, word) {
@@ -216,9 +215,9 @@ func TestRightsAreNamed(t *testing.T) {
 	}
 }
 
-// With watchNamespaces the controller has rights there and in its own namespace; elsewhere those to
-// what is in no namespace, and to see that other releases are there.
-func TestRightsEndWithTheNamespacesThatAreWatched(t *testing.T) {
+// With watchNamespaces, the controller has permissions in those namespaces and its own. Its
+// cluster-wide permissions cover only cluster-scoped resources and the Leases of other releases.
+func TestRBACIsLimitedToWatchedNamespaces(t *testing.T) {
 	all := render(t, "--set", "watchNamespaces={shop,billing},gatewayClass.name=shops,webhook.certificate=self")
 	bound := map[string][]string{}
 	var wide []string
@@ -234,7 +233,7 @@ func TestRightsEndWithTheNamespacesThatAreWatched(t *testing.T) {
 		case o.Kind == "RoleBinding" && o.RoleRef.Kind == "ClusterRole":
 			bound[o.RoleRef.Name] = append(bound[o.RoleRef.Name], o.Namespace)
 		case o.Kind == "ClusterRoleBinding" && o.RoleRef.Name != "aether-controller:aether-system":
-			t.Errorf("%s is bound everywhere", o.RoleRef.Name)
+			t.Errorf("%s is bound cluster-wide", o.RoleRef.Name)
 		case o.Kind == "ClusterRole" && o.Name == "aether-controller:aether-system":
 			for _, r := range o.Rules {
 				for _, resource := range r.Resources {
@@ -251,11 +250,11 @@ func TestRightsEndWithTheNamespacesThatAreWatched(t *testing.T) {
 		"validatingwebhookconfigurations aether-controller-webhook.aether-system",
 	}
 	if diff := cmp.Diff(want, wide); diff != "" {
-		t.Errorf("everywhere: -want +got:\n%s", diff)
+		t.Errorf("cluster-wide permissions (-want +got):\n%s", diff)
 	}
 }
 
-// Nothing of two releases that is in no namespace has one name.
+// The names of cluster-scoped objects must not collide between releases.
 func TestTwoReleasesHaveNoNameInCommon(t *testing.T) {
 	names := func(namespace, class string) (out []string) {
 		rendered, err := helm(t, "template", "aether", "../../../charts/aether", "--namespace", namespace, "--set", "gatewayClass.name="+class+",watchNamespaces={"+namespace+"-apps}")
@@ -271,7 +270,7 @@ func TestTwoReleasesHaveNoNameInCommon(t *testing.T) {
 				t.Fatal(err)
 			}
 			if o.Kind == "" {
-				continue // comments
+				continue // the document has only comments
 			}
 			out = append(out, o.Kind+" "+o.Metadata.Namespace+"/"+o.Metadata.Name)
 		}
@@ -280,16 +279,16 @@ func TestTwoReleasesHaveNoNameInCommon(t *testing.T) {
 	first := names("team-a", "a")
 	for _, name := range names("team-b", "b") {
 		if slices.Contains(first, name) {
-			t.Errorf("both have %s", name)
+			t.Errorf("both releases render %s", name)
 		}
 	}
 	if len(first) < 10 {
-		t.Errorf("a release is %v", first)
+		t.Errorf("too few objects rendered: %v", first)
 	}
 }
 
-// One makes the default MeshConfig, or nobody does; the controller has the rights only if it is
-// the one. Nobody renders it in an upgrade.
+// At most one of Helm and the controller creates the default MeshConfig. The controller has permission
+// only if it is the seeder. Upgrades never render the object.
 func TestOneSeederAtATime(t *testing.T) {
 	const object, flag, record = "kind: MeshConfig\n", "--seed-mesh-config\n", "aether-seeded"
 	for args, want := range map[string]string{
@@ -312,14 +311,13 @@ func TestOneSeederAtATime(t *testing.T) {
 			return slices.Contains(r.Resources, "meshconfigs") && slices.Contains(r.Verbs, "create")
 		})
 		if may != strings.Contains(want, flag) {
-			t.Errorf("%s: the controller may make MeshConfigs: %t", args, may)
+			t.Errorf("%s: the controller may create MeshConfigs: %t", args, may)
 		}
 	}
 }
 
-// The pods of dedicated Gateways' proxies are those of the shared ones, but for what is the
-// shared ones' own.
-func TestOneTemplateHasBothProxies(t *testing.T) {
+// Dedicated and shared proxies use the same pod spec, except for topologySpreadConstraints.
+func TestSharedAndDedicatedPodSpecsMatch(t *testing.T) {
 	var shared, dedicated map[string]any
 	for doc := range strings.SplitSeq(render(t), "\n---\n") {
 		var o struct {
@@ -348,7 +346,7 @@ func TestOneTemplateHasBothProxies(t *testing.T) {
 	}
 }
 
-func TestTheDefinitionsAreRenderedAsTheyAre(t *testing.T) {
+func TestCRDsAreRenderedUnchanged(t *testing.T) {
 	out, err := helm(t, "template", "aether-crds", "../../../charts/crds")
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -363,20 +361,19 @@ func TestTheDefinitionsAreRenderedAsTheyAre(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.Contains(out, strings.TrimSpace(strings.TrimPrefix(string(text), "---\n"))) {
-			t.Errorf("%s is rendered as something else", file)
+			t.Errorf("rendering changed %s", file)
 		}
 	}
 }
 
-// The Envoy that is tested, the one that the chart names and the one that test clusters have
-// are the same.
-func TestTheChartNamesTheEnvoyThatIsTested(t *testing.T) {
+// tools/versions.env, the chart and the test cluster must use the same Envoy version.
+func TestChartUsesTestedEnvoyVersion(t *testing.T) {
 	versions, err := os.ReadFile("../../../tools/versions.env")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, tag, _ := strings.Cut(release.EnvoyImage, ":v")
 	if !strings.Contains(string(versions), "ENVOY_VERSION="+tag+"\n") || !strings.Contains(render(t), `"`+release.EnvoyImage+`"`) {
-		t.Errorf("%s is not what tools/versions.env has, or not in the chart", release.EnvoyImage)
+		t.Errorf("%s does not match tools/versions.env or the chart", release.EnvoyImage)
 	}
 }

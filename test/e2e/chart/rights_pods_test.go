@@ -19,8 +19,8 @@ const (
 	proxyAccount      = "system:serviceaccount:" + release.Namespace + ":coxswain-shared-proxy"
 )
 
-// may asks the API server itself whether the account has a right. A resource is written as
-// kubectl has it, or with a subresource after a colon.
+// may asks the API server whether the ServiceAccount has a permission. resource uses kubectl syntax,
+// optionally followed by ":subresource".
 func may(r *pods.Rig, account, namespace, verb, resource string) bool {
 	r.Helper()
 	resource, sub, _ := strings.Cut(resource, ":")
@@ -32,16 +32,16 @@ func may(r *pods.Rig, account, namespace, verb, resource string) bool {
 	return answer == "yes"
 }
 
-func TestPodsRights(t *testing.T) {
+func TestPodsRBAC(t *testing.T) {
 	r := pods.New(t)
 	list := func(account string) string {
 		return r.System("auth", "can-i", "--list", "--no-headers", "--as="+account)
 	}
 	if nobody, proxy := list("system:serviceaccount:"+release.Namespace+":nobody"), list(proxyAccount); proxy != nobody {
-		t.Errorf("a proxy has rights beyond those of everybody:\n%s\neverybody's are\n%s", proxy, nobody)
+		t.Errorf("the proxy has extra permissions:\n%s\ndefault permissions:\n%s", proxy, nobody)
 	}
 	if volumes := r.System("get", "pods", "--selector=app.kubernetes.io/component=shared-proxy", "--output=jsonpath={.items[*].spec.volumes[*].name}"); volumes == "" || strings.Contains(volumes, "api-access") {
-		t.Errorf("proxies have the volumes %s", volumes)
+		t.Errorf("proxy volumes are %s, want no API token volume", volumes)
 	}
 	for _, c := range []struct {
 		namespace, verb, resource string
@@ -61,7 +61,7 @@ func TestPodsRights(t *testing.T) {
 		{r.Namespace, "create", "serviceaccounts:token", false},
 		{release.Namespace, "create", "rolebindings.rbac.authorization.k8s.io", false},
 		{release.Namespace, "update", "leases.coordination.k8s.io/aether-controller", true},
-		{r.Namespace, "list", "leases.coordination.k8s.io", true}, // of other releases
+		{r.Namespace, "list", "leases.coordination.k8s.io", true}, // to detect other releases
 		{r.Namespace, "update", "leases.coordination.k8s.io/another", false},
 		{r.Namespace, "update", "gateways.gateway.networking.k8s.io", false},
 	} {
@@ -69,27 +69,27 @@ func TestPodsRights(t *testing.T) {
 			t.Errorf("the controller may %s %s in %s: %v, want %v", c.verb, c.resource, c.namespace, got, c.want)
 		}
 	}
-	// What it lacks it would say.
+	// A missing permission would appear in the controller's log.
 	if log := r.System("logs", "deployment/aether-controller"); strings.Contains(log, "forbidden") {
-		t.Errorf("the controller was refused something:\n%s", log)
+		t.Errorf("the controller was denied a request:\n%s", log)
 	}
 }
 
-// The namespace takes nothing that is not restricted, so that everything of ours is there shows
-// that it is.
+// The release namespace enforces the restricted Pod Security level, so Aether's pods comply with it if
+// they are running.
 func TestPodsAreRestricted(t *testing.T) {
 	r := pods.New(t)
 	const privileged = "{apiVersion: v1, kind: Pod, metadata: {name: bad}, spec: {containers: [{name: c, image: i, securityContext: {privileged: true}}]}}"
 	_, err := r.Cluster.Kubectl(r.Context(), privileged, "create", "--dry-run=server", "--namespace="+release.Namespace, "-f", "-")
 	if err == nil || !strings.Contains(err.Error(), `violates PodSecurity "restricted`) {
-		t.Errorf("a privileged pod: %v", err)
+		t.Errorf("Pod Security did not reject a privileged pod: %v", err)
 	}
 	settled(r)
 }
 
-// An authority that somebody else makes: the controller makes none, says that it waits, and
-// goes on by itself. Proxies do not care.
-func TestPodsTheAuthorityOfOthers(t *testing.T) {
+// In CA mode external, the controller does not create a missing CA. It logs that it is waiting and
+// continues once the Secret exists. Proxies keep serving throughout.
+func TestPodsExternalCA(t *testing.T) {
 	r, address := serving(t)
 	restoreAfter(r)
 	const secret = "coxswain-discovery-ca"
@@ -101,7 +101,7 @@ func TestPodsTheAuthorityOfOthers(t *testing.T) {
 	}
 	settled(r)
 	if may(r, controllerAccount, release.Namespace, "create", "secrets") {
-		t.Error("the controller may make Secrets")
+		t.Error("the controller may create Secrets in mode external")
 	}
 	r.System("delete", "secret", secret)
 	restored := false
@@ -116,14 +116,14 @@ func TestPodsTheAuthorityOfOthers(t *testing.T) {
 		if strings.Contains(log, "CA Secret absent and mode=external") {
 			return ""
 		}
-		return "nobody says that the Secret is not there:\n" + log
+		return "the controller has not logged the missing Secret:\n" + log
 	})
-	r.Eventually(func(context.Context) string { // the Deployment's status comes after its pod's
+	r.Eventually(func(context.Context) string { // the Deployment's status lags behind its pod's
 		ready := r.System("get", "deployment", "aether-controller", "--output=jsonpath={.status.updatedReplicas} {.status.conditions[?(@.type==\"Progressing\")].reason}")
 		if ready == "1 ReplicaSetUpdated" {
 			return ""
 		}
-		return fmt.Sprintf("without an authority the new controller is %q", ready)
+		return fmt.Sprintf("the rollout must stall without a CA, but its state is %q", ready)
 	})
 	if _, err := r.Cluster.Kubectl(r.Context(), manifest, "create", "-f", "-"); err != nil {
 		t.Fatal(err)

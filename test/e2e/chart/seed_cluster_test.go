@@ -13,11 +13,11 @@ import (
 	"aether.io/aether/test/cluster/release"
 )
 
-// site is an API server without nodes, to which Helm installs, and which has what others make first.
+// site is an API server without nodes, with the CRDs and release namespace that the chart requires.
 type site struct {
 	*testing.T
 	server *apiserver.Server
-	chart  string // of which templates can be edited
+	chart  string // path of an editable copy of the chart
 }
 
 func newSite(t *testing.T) site {
@@ -51,13 +51,14 @@ func (s site) helm(args ...string) string {
 	return out
 }
 
-// seeded is what is written in the default MeshConfig, and its version; empty if there is none.
+// seeded returns the name, spec and resourceVersion of the default MeshConfig, or "" if it does not
+// exist.
 func (s site) seeded() string {
 	s.Helper()
 	return s.kubectl("", "get", "meshconfigs", "-n", release.Namespace, "-o", "jsonpath={range .items[*]}{.metadata.name} {.spec} {.metadata.resourceVersion}{end}")
 }
 
-// is fails unless the default MeshConfig is there with that spec.
+// is checks that the default MeshConfig exists with the given spec.
 func (s site) is(when, spec string) {
 	s.Helper()
 	if got := s.seeded(); !strings.HasPrefix(got, "default "+spec+" ") {
@@ -65,7 +66,7 @@ func (s site) is(when, spec string) {
 	}
 }
 
-// stays fails if the default MeshConfig differs in anything after f.
+// stays checks that f does not modify the default MeshConfig.
 func (s site) stays(when string, f func()) {
 	s.Helper()
 	before := s.seeded()
@@ -75,7 +76,7 @@ func (s site) stays(when string, f func()) {
 	}
 }
 
-// edit changes the default that the chart would make, and everything else that it has a version of.
+// edit simulates a new chart version with a different default MeshConfig.
 func (s site) edit() {
 	s.Helper()
 	for file, change := range map[string][2]string{
@@ -97,7 +98,7 @@ func (s site) edit() {
 	}
 }
 
-// lead seeds as a leader of the release does.
+// lead runs the seeder as a newly elected controller would.
 func (s site) lead() {
 	s.Helper()
 	seeder, err := seed.New(seed.Config{Client: s.server.Config, Namespace: release.Namespace, Name: seed.Name(release.Name)})
@@ -116,7 +117,7 @@ func (s site) change() {
 	s.kubectl("", "patch", "meshconfig", "default", "-n", release.Namespace, "--type=merge", "-p", `{"spec":`+edited+`}`)
 }
 
-func TestHelmSeedsWhenItInstallsAndNeverAgain(t *testing.T) {
+func TestHelmSeedsOnlyOnInstall(t *testing.T) {
 	s := newSite(t)
 	s.helm("install", release.Name, s.chart)
 	s.is("installed", "{}")
@@ -124,19 +125,19 @@ func TestHelmSeedsWhenItInstallsAndNeverAgain(t *testing.T) {
 	s.edit()
 	s.stays("an upgrade whose chart has another default", func() { s.helm("upgrade", release.Name, s.chart) })
 	s.is("upgraded", edited)
-	// A rollback to the first revision has it among its objects, with no field that could differ.
+	// Revision 1 includes the MeshConfig, but its spec is empty, so a rollback overwrites nothing.
 	s.helm("rollback", release.Name, "1")
 	s.is("rolled back", edited)
 	s.stays("an upgrade that is forced", func() { s.helm("upgrade", release.Name, s.chart, "--force-conflicts") })
 	s.stays("the uninstallation", func() { s.helm("uninstall", release.Name) })
-	s.stays("an installation that finds it", func() { s.helm("install", release.Name, s.chart) })
+	s.stays("reinstalling over the existing object", func() { s.helm("install", release.Name, s.chart) })
 	s.is("installed again", edited)
 
 	s.kubectl("", "delete", "meshconfig", "default", "-n", release.Namespace)
 	s.stays("an upgrade after it was deleted", func() { s.helm("upgrade", release.Name, s.chart) })
 }
 
-func TestTheControllerSeedsWhereTemplatesAreOnlyRendered(t *testing.T) {
+func TestControllerSeedsRenderedInstallation(t *testing.T) {
 	s := newSite(t)
 	values := []string{"--set", "meshConfig.seeder=controller"}
 	apply := func() {
@@ -145,29 +146,29 @@ func TestTheControllerSeedsWhereTemplatesAreOnlyRendered(t *testing.T) {
 		s.kubectl(manifest, "apply", "--server-side", "--force-conflicts", "-f", "-")
 	}
 	apply()
-	s.stays("what is rendered", apply)
+	s.stays("applying the rendered chart", apply)
 	s.lead()
-	s.is("the leader made it", "{}")
+	s.is("seeded by the leader", "{}")
 	s.change()
 	s.edit()
 	s.stays("another chart is applied", apply)
 	s.stays("another leader", s.lead)
-	// What a tool removes that tracks its objects by the label of the instance.
+	// GitOps tools prune objects that have the instance label but are not in the manifests.
 	if got := s.kubectl("", "get", "meshconfigs", "-n", release.Namespace, "-l", "app.kubernetes.io/instance="+release.Name, "-o", "name"); got != "" {
-		t.Errorf("a tool would take %s for its own, and prune it", got)
+		t.Errorf("%s has the instance label, so a GitOps tool would prune it", got)
 	}
 	s.kubectl("", "delete", "meshconfig", "default", "-n", release.Namespace)
 	s.stays("after it was deleted", func() { apply(); s.lead() })
 
-	// The same by Helm, on which nothing depends.
+	// Managing the release with Helm must not recreate the MeshConfig either.
 	s.helm(append([]string{"install", release.Name, s.chart, "--take-ownership", "--force-conflicts"}, values...)...)
 	s.stays("an upgrade", func() { s.helm(append([]string{"upgrade", release.Name, s.chart}, values...)...) })
 	s.stays("a rollback", func() { s.helm("rollback", release.Name, "1") })
 }
 
-// By the other seeder, what was rendered is applied again with all else: it has no field that
-// could take away another's.
-func TestARenderedMeshConfigThatIsAppliedAgainKeepsItsFields(t *testing.T) {
+// With the Helm seeder, the rendered MeshConfig is reapplied with the other manifests. Its spec is
+// empty, so it cannot overwrite the user's fields.
+func TestReappliedMeshConfigKeepsUserFields(t *testing.T) {
 	s := newSite(t)
 	manifest := s.helm("template", release.Name, s.chart)
 	for range 2 {
@@ -179,7 +180,7 @@ func TestARenderedMeshConfigThatIsAppliedAgainKeepsItsFields(t *testing.T) {
 	s.is("applied again", edited)
 }
 
-func TestNobodySeedsIfNobodyIsTo(t *testing.T) {
+func TestCreateDefaultFalseDisablesSeeding(t *testing.T) {
 	s := newSite(t)
 	for _, seeder := range []string{"helm", "controller"} {
 		values := []string{"--set", "meshConfig.createDefault=false,meshConfig.seeder=" + seeder}

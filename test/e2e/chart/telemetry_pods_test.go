@@ -56,7 +56,7 @@ spec:
       volumes: [{name: config, secret: {secretName: collector}}]
 `
 
-// What it receives it writes to its log.
+// collectorConfig makes the collector write all received telemetry to its log.
 const collectorConfig = `
 receivers:
   otlp: {protocols: {grpc: {endpoint: "0.0.0.0:4317", tls: {cert_file: /etc/collector/tls.crt, key_file: /etc/collector/tls.key}}}}
@@ -70,8 +70,8 @@ service:
     metrics: {receivers: [otlp], exporters: [lines]}
 `
 
-// runCollector has a collector with TLS in the test's namespace, and returns its address and
-// the authority of its certificate.
+// runCollector deploys a TLS collector in the test's namespace and returns its endpoint and CA
+// certificate.
 func runCollector(t *testing.T, r *pods.Rig) (endpoint string, ca []byte) {
 	t.Helper()
 	cache, err := build.Cache()
@@ -99,7 +99,7 @@ func runCollector(t *testing.T, r *pods.Rig) (endpoint string, ca []byte) {
 	return name + ":4317", ca
 }
 
-// delivered waits until the condition of the test's MeshConfig begins as wanted.
+// delivered waits until the MeshConfig's TelemetryDelivered condition starts with want.
 func delivered(r *pods.Rig, want string) {
 	r.Helper()
 	r.Eventually(func(context.Context) string {
@@ -111,7 +111,7 @@ func delivered(r *pods.Rig, want string) {
 	})
 }
 
-// statusSays waits until aetherctl status, with these arguments, says something, or not.
+// statusSays runs "aetherctl status" with args until text is present or absent, as requested.
 func statusSays(r *pods.Rig, text string, is bool, args ...string) {
 	r.Helper()
 	r.Eventually(func(ctx context.Context) string {
@@ -121,11 +121,11 @@ func statusSays(r *pods.Rig, text string, is bool, args ...string) {
 		if err == nil && strings.Contains(string(out), text) == is {
 			return ""
 		}
-		return fmt.Sprintf("aetherctl status (%v), of which %q is wanted: %t\n%s", err, text, is, out)
+		return fmt.Sprintf("aetherctl status (error: %v): want output to contain %q: %t\n%s", err, text, is, out)
 	})
 }
 
-func TestPodsTelemetryArrivesAndItIsSaidWhenItDoesNot(t *testing.T) {
+func TestPodsTelemetryDeliveryIsReported(t *testing.T) {
 	r, address := serving(t)
 	endpoint, ca := runCollector(t, r)
 	restoreAfter(r)

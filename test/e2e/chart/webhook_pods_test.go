@@ -12,8 +12,8 @@ import (
 	"aether.io/aether/test/framework/pods"
 )
 
-// A violation under the name that protobuf gives a field beside ours: the definition does not
-// know it, so that only the webhook refuses it.
+// The invalid spec uses protobuf's snake_case field names. The CRD schema does not validate those, so
+// only the webhook can reject it.
 const (
 	wrongSpec = "{proxy: {trace_sample_rate: 7, access_log_success_sample_rate: 101}}"
 	refusal   = "* spec.proxy.accessLogSuccessSampleRate: must be less than or equal to 100, got 101\n* spec.proxy.traceSampleRate: must be"
@@ -23,7 +23,7 @@ func meshConfig(namespace, spec string) string {
 	return fmt.Sprintf("apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default, namespace: %s}\nspec: %s\n", namespace, spec)
 }
 
-// refuses waits until a wrong MeshConfig is refused by the webhook.
+// refuses waits until the webhook rejects an invalid MeshConfig.
 func refuses(r *pods.Rig) {
 	r.Helper()
 	r.Eventually(func(ctx context.Context) string {
@@ -31,19 +31,19 @@ func refuses(r *pods.Rig) {
 		if err != nil && strings.Contains(err.Error(), refusal) {
 			return ""
 		}
-		return fmt.Sprintf("a wrong MeshConfig is not refused: %s, %v", out, err)
+		return fmt.Sprintf("the webhook did not reject an invalid MeshConfig: %s, %v", out, err)
 	})
 }
 
-// The chart makes the webhook's certificate once: an upgrade keeps it, and the API server that
-// trusts it.
-func TestPodsAWrongMeshConfigIsRefused(t *testing.T) {
+// The chart generates the webhook certificate once. An upgrade preserves both the certificate and the
+// caBundle.
+func TestPodsWebhookRejectsInvalidMeshConfig(t *testing.T) {
 	r := pods.New(t)
 	settled(r)
 	refuses(r)
 	out, err := r.Cluster.Kubectl(t.Context(), meshConfig(r.Namespace, "{proxy: {tracingEnable: true}}"), "apply", "--dry-run=server", "-f", "-")
 	if err != nil {
-		t.Errorf("what is unknown is refused: %v %s", err, out)
+		t.Errorf("an unknown field was rejected: %v %s", err, out)
 	}
 	made := func() string {
 		return r.System("get", "secret", "aether-controller-webhook", "--output=jsonpath={.data}") +
@@ -55,17 +55,17 @@ func TestPodsAWrongMeshConfigIsRefused(t *testing.T) {
 	}
 	settled(r)
 	if made() != before {
-		t.Error("an upgrade made another certificate")
+		t.Error("the upgrade replaced the webhook certificate")
 	}
 	refuses(r)
 	if may(r, controllerAccount, "", "patch", "validatingwebhookconfigurations.admissionregistration.k8s.io/aether-controller-webhook.aether-system") {
-		t.Error("the controller may change the configuration that Helm made")
+		t.Error("the controller may patch the Helm-managed webhook configuration")
 	}
 }
 
-// With a certificate that the controller makes there is no Secret, and it may write caBundle of
-// its own configuration and of no other. Back to Helm's, Helm's it is.
-func TestPodsTheControllerMakesTheWebhooksCertificate(t *testing.T) {
+// With webhook.certificate=self there is no Secret, and the controller may patch only its own webhook
+// configuration. Switching back to Helm's certificate revokes that permission.
+func TestPodsSelfManagedWebhookCertificate(t *testing.T) {
 	r := pods.New(t)
 	restoreAfter(r)
 	const config = "validatingwebhookconfigurations.admissionregistration.k8s.io/aether-controller-webhook.aether-system"
@@ -75,7 +75,7 @@ func TestPodsTheControllerMakesTheWebhooksCertificate(t *testing.T) {
 	settled(r)
 	refuses(r)
 	if secret := r.System("get", "secret", "aether-controller-webhook", "--ignore-not-found", "--output=name"); secret != "" {
-		t.Errorf("there is %s", secret)
+		t.Errorf("%s must not exist", secret)
 	}
 	for _, c := range []struct {
 		verb, resource string
@@ -98,6 +98,6 @@ func TestPodsTheControllerMakesTheWebhooksCertificate(t *testing.T) {
 	settled(r)
 	refuses(r)
 	if may(r, controllerAccount, "", "patch", config) {
-		t.Error("the controller may still change the configuration, which Helm makes")
+		t.Error("the controller may still patch the Helm-managed webhook configuration")
 	}
 }

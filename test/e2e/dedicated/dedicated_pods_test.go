@@ -1,7 +1,7 @@
 //go:build cluster
 
-// Package dedicated_test has Gateways with proxies of their own on a real cluster: they come and
-// go under traffic, and nobody else gets what is theirs.
+// Package dedicated_test tests dedicated proxies on a real cluster. Gateways switch modes under
+// traffic, and other pods cannot obtain a dedicated proxy's identity.
 package dedicated_test
 
 import (
@@ -23,8 +23,8 @@ import (
 
 const (
 	host = "shop.example.com"
-	// overlap is for how long both addresses are published; a fifth of it, the old one stays
-	// after that. It must be long enough to be seen on a computer that has other things to do.
+	// overlap is how long both addresses are published. The old one keeps working for a further fifth
+	// of that time. It must be long enough to observe on a busy machine.
 	overlap = "40s"
 )
 
@@ -48,13 +48,13 @@ metadata: {name: shop}
 spec: {parentRefs: [{name: web}], hostnames: [shop.example.com], rules: [{backendRefs: [{name: shop, port: 80}]}]}
 `
 
-// mode applies the Gateway with proxies of that mode.
+// mode applies the Gateway with the given proxy mode.
 func mode(r *pods.Rig, mode string) {
 	r.Helper()
 	r.Apply(fmt.Sprintf(gateway, mode))
 }
 
-// addresses waits until the Gateway publishes as many, and returns them.
+// addresses waits until the Gateway publishes n addresses and returns them.
 func addresses(r *pods.Rig, n int) []string {
 	r.Helper()
 	var list []string
@@ -71,7 +71,7 @@ func addresses(r *pods.Rig, n int) []string {
 	return list
 }
 
-// gone waits until there are no such objects of the Gateway's in the test's namespace.
+// gone waits until the Gateway's objects of the given kinds are deleted from the test's namespace.
 func gone(r *pods.Rig, kinds string) {
 	r.Helper()
 	r.Eventually(func(context.Context) string {
@@ -79,7 +79,7 @@ func gone(r *pods.Rig, kinds string) {
 	})
 }
 
-// hasten has the controller think a change of proxies over sooner, until the test ends.
+// hasten lowers controller.proxyOverlap for the duration of the test.
 func hasten(r *pods.Rig) {
 	r.Helper()
 	values := filepath.Join(r.TempDir(), "values.yaml")
@@ -103,9 +103,8 @@ func hasten(r *pods.Rig) {
 	r.Settled("aether-controller", "controller")
 }
 
-// steady waits until an address takes one connection after the other: a proxy that was not
-// connected to the controller when the Gateway came does not count for its status, and
-// may have it a moment later.
+// steady waits until the address accepts 40 consecutive connections. The Gateway's status ignores
+// proxies that were disconnected when it was created, so they may get the listener slightly later.
 func steady(r *pods.Rig, address string) string {
 	r.Helper()
 	const connections = 40
@@ -122,7 +121,7 @@ func steady(r *pods.Rig, address string) string {
 	return address
 }
 
-func TestPodsAChangeOfProxiesLosesNothing(t *testing.T) {
+func TestPodsProxyModeChangeLosesNoRequests(t *testing.T) {
 	r := pods.New(t)
 	hasten(r)
 	r.Backend("shop")
@@ -133,12 +132,12 @@ func TestPodsAChangeOfProxiesLosesNothing(t *testing.T) {
 	mode(r, "Dedicated")
 	both := addresses(r, 2)
 	if both[1] != shared || both[0] == shared {
-		t.Fatalf("published are %v, want a new one and %s", both, shared)
+		t.Fatalf("got addresses %v, want a new one and %s", both, shared)
 	}
 	now := traffic.Start(t, steady(r, both[0]), host)
-	r.System("delete", "pods", "--selector=app.kubernetes.io/component=controller", "--wait=false") // another one goes on
+	r.System("delete", "pods", "--selector=app.kubernetes.io/component=controller", "--wait=false") // the next controller must finish the transition
 	if left := addresses(r, 1); left[0] != both[0] {
-		t.Fatalf("published is %v, want %s", left, both[0])
+		t.Fatalf("got addresses %v, want %s", left, both[0])
 	}
 	old.Stop(t)
 	for _, kind := range []string{"serviceaccount", "deployment", "poddisruptionbudget", "service"} {
@@ -148,11 +147,11 @@ func TestPodsAChangeOfProxiesLosesNothing(t *testing.T) {
 	mode(r, "Shared")
 	back := addresses(r, 2)
 	if back[1] != both[0] {
-		t.Fatalf("published are %v, want a new one and %s", back, both[0])
+		t.Fatalf("got addresses %v, want a new one and %s", back, both[0])
 	}
 	again := traffic.Start(t, steady(r, back[0]), host)
 	if left := addresses(r, 1); left[0] != back[0] {
-		t.Fatalf("published is %v, want %s", left, back[0])
+		t.Fatalf("got addresses %v, want %s", left, back[0])
 	}
 	now.Stop(t)
 	gone(r, "deployments,services,serviceaccounts,poddisruptionbudgets")
@@ -162,9 +161,9 @@ func TestPodsAChangeOfProxiesLosesNothing(t *testing.T) {
 	again.Stop(t)
 }
 
-// Whoever can make a pod in a Gateway's namespace can have it run under the account of the
-// Gateway's proxies. It gets no identity for that.
-func TestPodsAnotherPodUnderTheAccountOfAGatewayGetsNothing(t *testing.T) {
+// Anyone who can create pods in a Gateway's namespace can use its proxies' ServiceAccount. That alone
+// must not be enough to obtain an SVID.
+func TestPodsImpostorWithProxyServiceAccountGetsNoSVID(t *testing.T) {
 	r := pods.New(t)
 	r.Backend("shop")
 	mode(r, "Dedicated")
@@ -184,10 +183,10 @@ func TestPodsAnotherPodUnderTheAccountOfAGatewayGetsNothing(t *testing.T) {
 	r.Eventually(func(context.Context) string {
 		said := r.Kubectl("get", "pods", "impostor", "--output=jsonpath={.status.initContainerStatuses[0].started}")
 		if said != "true" {
-			return "its proxy has not started: " + said
+			return "the impostor's proxy has not started: " + said
 		}
 		if log := r.Kubectl("logs", "impostor", "--container=aether-proxy"); !strings.Contains(log, "may not have an SVID") {
-			return "it was not refused yet:\n" + log
+			return "the impostor has not been rejected yet:\n" + log
 		}
 		return ""
 	})
@@ -195,7 +194,7 @@ func TestPodsAnotherPodUnderTheAccountOfAGatewayGetsNothing(t *testing.T) {
 		t.Errorf("the impostor's Ready is %q", ready)
 	}
 
-	// The Gateway goes with all that was made for it; its proxies end.
+	// Deleting the Gateway deletes its proxies and all other provisioned objects.
 	flow.Stop(t)
 	r.Kubectl("delete", "gateway", "web", "--wait=false")
 	gone(r, "deployments,services,serviceaccounts,poddisruptionbudgets,pods")

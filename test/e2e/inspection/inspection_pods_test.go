@@ -1,7 +1,7 @@
 //go:build cluster
 
-// Package inspection_test has aetherctl ask Aether on a cluster, with the rights that its guide
-// asks for and with less, and while things are broken.
+// Package inspection_test runs aetherctl against a cluster: with the documented RBAC permissions, with
+// fewer permissions and during failures.
 package inspection_test
 
 import (
@@ -25,16 +25,16 @@ import (
 	"aether.io/aether/test/framework/pods"
 )
 
-// limit is for one command: each has its own deadline, well below.
+// limit is a backstop for one command. Each command's own deadline is much shorter.
 const limit = time.Minute
 
-// said is what a command printed and how it ended.
+// said holds a command's output and exit code.
 type said struct {
 	out, err string
 	code     int
 }
 
-// aetherctl runs it with a kubeconfig.
+// aetherctl runs aetherctl with the given kubeconfig.
 func aetherctl(ctx context.Context, r *pods.Rig, kubeconfig string, args ...string) said {
 	r.Helper()
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -50,7 +50,8 @@ func aetherctl(ctx context.Context, r *pods.Rig, kubeconfig string, args ...stri
 	return said{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
 
-// as is a kubeconfig of a new account with the rules, which may be none.
+// as creates a ServiceAccount with the RBAC rules, which may be empty, and returns the path of its
+// kubeconfig.
 func as(r *pods.Rig, account, rules string) string {
 	r.Helper()
 	r.Apply("{apiVersion: v1, kind: ServiceAccount, metadata: {name: " + account + "}}")
@@ -88,7 +89,7 @@ subjects: [{kind: ServiceAccount, name: %[4]s, namespace: %[5]s}]
 	return file
 }
 
-// guidesRules is what the guide tells to be granted.
+// guidesRules returns the RBAC rules from the troubleshooting guide.
 func guidesRules(r *pods.Rig) string {
 	r.Helper()
 	text, err := os.ReadFile(filepath.Join(r.Root, "docs/guides/troubleshooting.md"))
@@ -102,7 +103,7 @@ func guidesRules(r *pods.Rig) string {
 	return string(m[1])
 }
 
-func TestPodsAClusterIsAskedAsAnInstanceIs(t *testing.T) {
+func TestPodsInspectionWithDocumentedPermissions(t *testing.T) {
 	r := pods.New(t)
 	r.Backend("shop")
 	r.Gateway("web", "shop.example.com", "shop")
@@ -126,7 +127,7 @@ func TestPodsAClusterIsAskedAsAnInstanceIs(t *testing.T) {
 	for what, want := range map[string]string{
 		"processes": "kubectl logs --namespace aether-system " + names[0],
 		"resources": "Gateway/" + r.Namespace + "/web",
-		"identity":  "CN=Aether discovery CA", // whom it signed for is in the memory of this controller only
+		"identity":  "CN=Aether discovery CA", // the list of issued SVIDs is lost on restart, so check only the CA
 	} {
 		if got := aetherctl(t.Context(), r, viewer, "get", what); got.code != 0 || !strings.Contains(got.out, want) {
 			t.Errorf("get %s: %+v, want %q", what, got, want)
@@ -138,7 +139,7 @@ const ownProxies = `
 apiVersion: config.aether.io/v1
 kind: GatewayParameters
 metadata: {name: own}
-spec: {mode: Dedicated, dedicated: {replicas: 1}, drainSeconds: 5} # a namespace is gone half a drain after its pods
+spec: {mode: Dedicated, dedicated: {replicas: 1}, drainSeconds: 5} # a short drain speeds up namespace deletion
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -149,7 +150,7 @@ spec:
   listeners: [{name: http, protocol: HTTP, port: 80}]
 `
 
-func TestPodsProxiesOfADedicatedGatewayAreShown(t *testing.T) {
+func TestPodsDedicatedProxiesAreListed(t *testing.T) {
 	r := pods.New(t)
 	r.Backend("shop")
 	r.Gateway("web", "shop.example.com", "shop")
@@ -187,7 +188,7 @@ func TestPodsProxiesOfADedicatedGatewayAreShown(t *testing.T) {
 	}
 }
 
-func TestPodsARightThatIsMissingIsNamed(t *testing.T) {
+func TestPodsMissingPermissionIsReported(t *testing.T) {
 	r := pods.New(t)
 	for account, test := range map[string]struct{ rules, want string }{
 		"nobody": {"", "needs the right to list pods in namespace aether-system"},
@@ -202,11 +203,11 @@ func TestPodsARightThatIsMissingIsNamed(t *testing.T) {
 	}
 	got := aetherctl(t.Context(), r, r.Cluster.Kubeconfig(), "status", "--release-namespace", r.Namespace)
 	if got.code != 1 || !strings.Contains(got.err, "there is none in namespace "+r.Namespace) {
-		t.Errorf("where nothing is installed: %+v", got)
+		t.Errorf("status for a namespace without a release: %+v", got)
 	}
 }
 
-func TestPodsADefinitionThatIsMissingIsNamed(t *testing.T) {
+func TestPodsMissingCRDIsReported(t *testing.T) {
 	r := pods.New(t)
 	const definition = "backendtlspolicies.gateway.networking.k8s.io"
 	r.Cleanup(func() {
@@ -218,7 +219,7 @@ func TestPodsADefinitionThatIsMissingIsNamed(t *testing.T) {
 	asked := func(ctx context.Context) said { return aetherctl(ctx, r, r.Cluster.Kubeconfig(), "status", "--check") }
 	r.Eventually(func(ctx context.Context) string {
 		if got := asked(ctx); got.code != 1 || !strings.Contains(got.out, definition+": is not installed") {
-			return fmt.Sprintf("status does not name the definition: %+v", got)
+			return fmt.Sprintf("status does not report the missing CRD: %+v", got)
 		}
 		return ""
 	})
@@ -227,13 +228,13 @@ func TestPodsADefinitionThatIsMissingIsNamed(t *testing.T) {
 	}
 	r.Eventually(func(ctx context.Context) string {
 		if got := asked(ctx); strings.Contains(got.out, definition) {
-			return fmt.Sprintf("status still names the definition: %+v", got)
+			return fmt.Sprintf("status still reports the CRD: %+v", got)
 		}
 		return ""
 	})
 }
 
-func TestPodsProxiesAreAskedWhileNoControllerCanBe(t *testing.T) {
+func TestPodsStatusQueriesProxiesWithoutController(t *testing.T) {
 	r := pods.New(t)
 	r.Cleanup(func() {
 		r.System("scale", "deployment/aether-controller", "--replicas=1")
@@ -246,7 +247,7 @@ func TestPodsProxiesAreAskedWhileNoControllerCanBe(t *testing.T) {
 		got := aetherctl(ctx, r, r.Cluster.Kubeconfig(), "status")
 		want := r.System("get", "deployment", "coxswain-shared-proxy", "--output=jsonpath={.spec.replicas}")
 		if n := len(degraded.FindAllString(got.out, -1)); got.code != 1 || fmt.Sprint(n) != want || !strings.Contains(got.err, "no controller can be asked") {
-			return fmt.Sprintf("%d proxies say how they are, want %s: %+v", n, want, got)
+			return fmt.Sprintf("%d proxies are listed as Degraded, want %s: %+v", n, want, got)
 		}
 		return ""
 	})

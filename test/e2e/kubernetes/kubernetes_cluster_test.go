@@ -1,8 +1,7 @@
 //go:build cluster
 
-// Package kubernetes_test has the controller on a real API server, with a real proxy and a
-// real Envoy beside it as processes: no node is needed to see that what is written to the
-// API is served, and that what is served is told there.
+// Package kubernetes_test runs the controller, proxy and Envoy as local processes against a real API
+// server without nodes. It checks that objects are served and that their statuses are written.
 package kubernetes_test
 
 import (
@@ -38,13 +37,13 @@ const (
 	host      = "shop.example.com"
 )
 
-// rigs counts those there were.
+// rigs counts the rigs created so far.
 var rigs atomic.Int32
 
-// rig is an API server, a controller, a proxy, an Envoy and a backend. It runs beside others.
+// rig is an API server, a controller, a proxy, an Envoy and a backend. Rigs run in parallel.
 type rig struct {
 	*testing.T
-	address string // of loopback, its own: each has Gateways on the same ports
+	address string // unique loopback address, because all rigs use the same Gateway ports
 	server  *apiserver.Server
 	core    coreclient.CoreV1Interface
 	dir     string
@@ -52,7 +51,7 @@ type rig struct {
 	boot    int
 	backend *httptest.Server
 	client  *http.Client
-	change  func(bootstrap []byte) []byte // what Envoys are started with; nil: what proxies write
+	change  func(bootstrap []byte) []byte // optional; modifies Envoy's bootstrap configuration
 }
 
 func newRig(t *testing.T) *rig {
@@ -67,7 +66,7 @@ func newRig(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, err := os.MkdirTemp("", "ak") //nolint:usetesting // short: sockets are in it
+	dir, err := os.MkdirTemp("", "ak") //nolint:usetesting // Unix socket paths must be short
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +95,7 @@ const (
 	proxyProgram      = "aether-proxy"
 )
 
-// programs builds them for all rigs, and returns the folder, which TestMain removes.
+// programs builds the binaries once for all rigs and returns their directory, which TestMain removes.
 var programs = sync.OnceValues(func() (dir string, err error) {
 	root, err := build.Root(".")
 	if err != nil {
@@ -133,7 +132,7 @@ func (r *rig) kubectl(input string, args ...string) string {
 	return out
 }
 
-// port is a free one of its address.
+// port returns a free port on the rig's address.
 func (r *rig) port() int {
 	r.Helper()
 	l, err := net.Listen("tcp", r.at(0))
@@ -144,11 +143,11 @@ func (r *rig) port() int {
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// at is a port of its address.
+// at joins the rig's address and a port.
 func (r *rig) at(port int) string { return net.JoinHostPort(r.address, strconv.Itoa(port)) }
 
-// serveBackend answers at an address of this machine that is not loopback: the API takes no
-// endpoint there.
+// serveBackend starts the backend on a non-loopback address, because the API server rejects loopback
+// endpoints.
 func (r *rig) serveBackend() {
 	r.Helper()
 	addresses, err := net.InterfaceAddrs()
@@ -171,10 +170,10 @@ func (r *rig) serveBackend() {
 		r.Cleanup(r.backend.Close)
 		return
 	}
-	r.Fatal("this machine has no IPv4 address but loopback's, where the API takes no endpoint")
+	r.Fatal("the test needs a non-loopback IPv4 address for its EndpointSlice")
 }
 
-// start runs a program until the test ends, and shows what it said if that failed.
+// start runs a program until the test ends and logs its output if the test fails.
 func (r *rig) start(name string, args ...string) *exec.Cmd {
 	r.Helper()
 	log := filepath.Join(r.dir, filepath.Base(name)+".log")
@@ -193,13 +192,13 @@ func (r *rig) start(name string, args ...string) *exec.Cmd {
 		_ = out.Close()
 		if r.Failed() {
 			text, _ := os.ReadFile(log)
-			r.Logf("%s said\n%s", name, text[max(0, len(text)-6000):])
+			r.Logf("output of %s:\n%s", name, text[max(0, len(text)-6000):])
 		}
 	})
 	return cmd
 }
 
-// end has a program end, if it has not.
+// end sends SIGTERM and waits for the process, killing it after 20 seconds.
 func end(cmd *exec.Cmd) {
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	force := time.AfterFunc(20*time.Second, func() { _ = cmd.Process.Kill() })
@@ -216,8 +215,8 @@ func (r *rig) startController(args ...string) *exec.Cmd {
 	}, args...)...)
 }
 
-// startProxy runs a proxy as the pod of that name, which has what a pod has of the
-// API: a token and the trust bundle. Of what it kept earlier it has nothing.
+// startProxy runs a proxy and Envoy with the named pod's token and the trust bundle. It first deletes
+// any state from an earlier proxy.
 func (r *rig) startProxy(pod string) (stop func()) {
 	r.Helper()
 	var bundle string
@@ -268,7 +267,7 @@ func (r *rig) startProxy(pod string) (stop func()) {
 	return func() { end(envoy); end(proxy) }
 }
 
-// amend returns a file of the bootstrap as the test wants it.
+// amend applies r.change, if set, to the bootstrap file and returns the path for Envoy to use.
 func (r *rig) amend(bootstrap string) string {
 	if r.change == nil {
 		return bootstrap
@@ -293,7 +292,7 @@ func (r *rig) eventually(what string, is func(context.Context) bool) {
 	for !is(ctx) {
 		select {
 		case <-ctx.Done():
-			r.Fatalf("%s: not after %s\n%s", what, patience, r.state())
+			r.Fatalf("%s: timed out after %s\n%s", what, patience, r.state())
 		case <-tick.C:
 		}
 	}
@@ -304,7 +303,7 @@ func (r *rig) state() string {
 	return fmt.Sprintf("%v\n%s", err, out[max(0, len(out)-8000):])
 }
 
-// get is the status code of a request, 0 if there is no answer.
+// get returns the status code of a request, or 0 if it fails.
 func (r *rig) get(ctx context.Context, port int, host string) int {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.at(port)+"/", http.NoBody)
 	if err != nil {
@@ -387,7 +386,7 @@ spec:
 `, name, host)
 }
 
-func TestWhatIsWrittenToTheAPIIsServedAndToldThere(t *testing.T) {
+func TestObjectsAreServedAndStatusesWritten(t *testing.T) {
 	r := newRig(t)
 	r.kubectl(objects+"---"+slice(r.backend.Listener.Addr().String())+"---"+route("shop", host), "create", "-f", "-")
 	r.startController()
@@ -402,7 +401,7 @@ func TestWhatIsWrittenToTheAPIIsServedAndToldThere(t *testing.T) {
 			return internal[gw] > 0
 		})
 		if reason := r.jsonpath("gateway", "default", gw, `{.status.conditions[?(@.type=="Programmed")].reason}`); reason != "" && reason != "AddressNotAssigned" {
-			t.Errorf("before it has an address Gateway %s is Programmed for reason %q", gw, reason)
+			t.Errorf("Gateway %s has no address yet, but its Programmed reason is %q", gw, reason)
 		}
 		r.kubectl("", "patch", "service", "-n", namespace, service, "--subresource=status", "--type=merge", "-p",
 			fmt.Sprintf(`{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.%d"}]}}}`, 101+i))
@@ -428,8 +427,7 @@ func TestWhatIsWrittenToTheAPIIsServedAndToldThere(t *testing.T) {
 		t.Errorf("the GatewayClass is Accepted=%q", got)
 	}
 
-	// The API server goes away and comes back under constant traffic: no request is lost,
-	// and what is written after is served.
+	// Restart the API server under traffic. No request may fail, and later changes must take effect.
 	var traffic sync.WaitGroup
 	ctx, stop := context.WithCancel(t.Context())
 	codes := map[int]int{}
@@ -450,18 +448,18 @@ func TestWhatIsWrittenToTheAPIIsServedAndToldThere(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.kubectl(route("blog", "blog.example.com"), "create", "-f", "-")
-	r.eventually("a route that was written after", func(ctx context.Context) bool {
+	r.eventually("the route created after the restart", func(ctx context.Context) bool {
 		return r.get(ctx, internal["web"], "blog.example.com") == http.StatusOK
 	})
 	stop()
 	traffic.Wait()
 	if len(codes) != 1 || codes[http.StatusOK] == 0 {
-		t.Errorf("answers meanwhile, by status: %v", codes)
+		t.Errorf("responses by status during the restart: %v, want only 200", codes)
 	}
 
-	// What is deleted goes with all that was made for it.
+	// Deleting a Gateway deletes its Service.
 	r.kubectl("", "delete", "gateway", "-n", "default", "web")
-	r.eventually("the Service's end", func(context.Context) bool {
+	r.eventually("the Service is deleted", func(context.Context) bool {
 		return r.jsonpath("service", namespace, "default-web-coxswain", "{.metadata.name}") == ""
 	})
 }

@@ -18,7 +18,8 @@ import (
 	"aether.io/aether/test/framework/audit"
 )
 
-// replica is one of several controllers. What it writes it writes under its program's name.
+// replica is one controller process. Its unique executable name identifies its writes in the audit
+// log.
 type replica struct {
 	*rig
 	name            string
@@ -27,7 +28,7 @@ type replica struct {
 	metrics, health int
 }
 
-// startReplica runs a controller beside others.
+// startReplica starts a controller replica with its own ports.
 func (r *rig) startReplica(name string, args ...string) *replica {
 	r.Helper()
 	program := filepath.Join(r.dir, name)
@@ -44,7 +45,7 @@ func (r *rig) startReplica(name string, args ...string) *replica {
 	return c
 }
 
-// page is what a port answers, empty if it is not 200.
+// page returns the body of a GET request, or "" unless the status is 200.
 func (r *rig) page(ctx context.Context, port int, path string) string {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.at(port)+path, http.NoBody)
 	if err != nil {
@@ -68,10 +69,10 @@ func (c *replica) leads(ctx context.Context) bool {
 
 func (c *replica) ready(ctx context.Context) bool { return c.page(ctx, c.health, "/readyz") != "" }
 
-// leader waits until one of the two leads, and the other does not.
+// leader waits until exactly one of the two replicas is the leader.
 func (r *rig) leader(a, b *replica) (leads, follows *replica) {
 	r.Helper()
-	r.eventually("one leads", func(ctx context.Context) bool {
+	r.eventually("exactly one leader", func(ctx context.Context) bool {
 		one, two := a.leads(ctx), b.leads(ctx)
 		leads, follows = a, b
 		if two {
@@ -82,7 +83,7 @@ func (r *rig) leader(a, b *replica) (leads, follows *replica) {
 	return leads, follows
 }
 
-// statusWrites counts writes of statuses, by the program that made them.
+// statusWrites counts Gateway API status writes per executable.
 func (r *rig) statusWrites() map[string]int {
 	r.Helper()
 	all, err := audit.Since(r.server.AuditLog, 0)
@@ -98,7 +99,7 @@ func (r *rig) statusWrites() map[string]int {
 	return out
 }
 
-// write makes routes and waits until each has its status, which only the leader may write.
+// write creates n routes, waits for their statuses and checks that only the leader wrote them.
 func (r *rig) write(leads, follows *replica, prefix string, n int) {
 	r.Helper()
 	before := r.statusWrites()
@@ -123,7 +124,7 @@ func (r *rig) write(leads, follows *replica, prefix string, n int) {
 		r.Errorf("the leader, %s, wrote %d statuses for %d routes", leads.name, got, n)
 	}
 	if got := now[follows.name] - before[follows.name]; got != 0 {
-		r.Errorf("%s does not lead, and wrote %d statuses", follows.name, got)
+		r.Errorf("follower %s wrote %d statuses", follows.name, got)
 	}
 }
 
@@ -135,7 +136,7 @@ func (c *replica) kill() {
 	_ = c.cmd.Wait()
 }
 
-func TestOfTwoControllersOneWritesAndBothServe(t *testing.T) {
+func TestOnlyLeaderWritesAndAllReplicasServe(t *testing.T) {
 	r := newRig(t)
 	r.kubectl(objects+"---"+slice(r.backend.Listener.Addr().String())+"---"+route("shop", host), "create", "-f", "-")
 	a, b := r.startReplica("controller-a"), r.startReplica("controller-b")
@@ -145,20 +146,20 @@ func TestOfTwoControllersOneWritesAndBothServe(t *testing.T) {
 	leads, follows := r.leader(a, b)
 	r.write(leads, follows, "first", 20)
 
-	// One that dies is followed by the other once its Lease has ended.
+	// If the leader crashes, the follower takes over when the Lease expires.
 	leads.kill()
 	old := leads
 	leads = follows
-	r.eventually("the other leads", leads.leads)
+	r.eventually("the follower becomes leader", leads.leads)
 	c := r.startReplica("controller-c")
-	r.eventually("the third is ready", c.ready)
+	r.eventually("the third replica is ready", c.ready)
 	follows = c
 	r.write(leads, follows, "second", 20)
 	if got := r.statusWrites()[old.name]; got == 0 {
-		t.Error("the first leader wrote nothing: the log tells them not apart")
+		t.Error("the audit log has no writes by the first leader")
 	}
 
-	// A proxy is served by the one that does not lead.
+	// A follower also serves proxies.
 	r.stream, r.boot = follows.stream, follows.boot
 	r.startProxy("proxy-1")
 	internal := 0
@@ -168,11 +169,11 @@ func TestOfTwoControllersOneWritesAndBothServe(t *testing.T) {
 	})
 	r.eventually("the route answers", func(ctx context.Context) bool { return r.get(ctx, internal, host) == http.StatusOK })
 
-	// Without the API nobody leads, and both serve; then one does.
+	// While the API server is down there is no leader, but both replicas keep serving.
 	if err := r.server.Stop(apiserver.APIServer); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("nobody leads without the API", func(ctx context.Context) bool { return !a.leads(ctx) && !b.leads(ctx) && !c.leads(ctx) })
+	r.eventually("no leader while the API server is down", func(ctx context.Context) bool { return !a.leads(ctx) && !b.leads(ctx) && !c.leads(ctx) })
 	for _, x := range []*replica{leads, follows} {
 		if !x.ready(t.Context()) {
 			t.Errorf("%s is not ready without the API", x.name)
@@ -193,23 +194,23 @@ func TestOfTwoControllersOneWritesAndBothServe(t *testing.T) {
 	leads, follows = r.leader(leads, follows)
 	r.write(leads, follows, "third", 20)
 
-	// One that is stopped hands over: its Lease is nobody's when it has ended.
+	// A leader that shuts down gracefully releases its Lease.
 	holder := r.jsonpath("lease", namespace, "aether-controller", "{.spec.holderIdentity}")
 	if err := leads.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	if err := leads.cmd.Wait(); err != nil {
-		t.Errorf("%s ended with %v", leads.name, err)
+		t.Errorf("%s exited with %v", leads.name, err)
 	}
 	if now := r.jsonpath("lease", namespace, "aether-controller", "{.spec.holderIdentity}"); holder == "" || now == holder {
-		t.Errorf("%q held the Lease, and %q does after it was stopped", holder, now)
+		t.Errorf("the Lease was not released: holder %q before shutdown, %q after", holder, now)
 	}
-	r.eventually("the last one leads", follows.leads)
+	r.eventually("the last replica becomes leader", follows.leads)
 	r.write(follows, leads, "fourth", 5)
 	r.rejected(follows)
 }
 
-// rejected sends a token that is none, and looks for the Event.
+// rejected starts a proxy with an invalid token and checks the resulting Event.
 func (r *rig) rejected(c *replica) {
 	r.Helper()
 	const token = "bm90LWEtdG9rZW4"
@@ -231,7 +232,7 @@ func (r *rig) rejected(c *replica) {
 	})
 	for _, want := range []string{"unknown (127.0.0.1): Unauthenticated", "name: coxswain-controller-discovery", "type: Warning"} {
 		if !strings.Contains(events, want) {
-			r.Errorf("the Event does not say %q:\n%s", want, events)
+			r.Errorf("the Event does not contain %q:\n%s", want, events)
 		}
 	}
 	if strings.Contains(events, token) {

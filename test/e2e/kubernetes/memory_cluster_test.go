@@ -45,9 +45,8 @@ spec:
   - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: pair}]}}
 `
 
-// refusedRoute is one that our validation takes, and that an Envoy does not whose bound for
-// the programs of regular expressions is lower than the one it was given: it stands for
-// every mistake that gets past our validation.
+// refusedRoute passes Aether's validation, but Envoy rejects it because the test lowers the RE2
+// program size limit. It simulates an error that validation misses.
 const refusedRoute = `
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
@@ -62,7 +61,7 @@ spec:
 
 var regexBound = regexp.MustCompile(`("re2\.max_program_size\.error_level":\s*)[0-9]+`)
 
-// pair is a certificate and its key, PEM, and the certificate as an authority.
+// pair returns a self-signed certificate and its key as PEM, and a pool that trusts it.
 func pair(t *testing.T, name string) (cert, key []byte, pool *x509.CertPool) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -97,7 +96,7 @@ func secret(cert, key []byte) string {
 		base64.StdEncoding.EncodeToString(cert), base64.StdEncoding.EncodeToString(key))
 }
 
-// secure is the status code of a request over TLS to who proves to be the host, 0 if there is no answer.
+// secure returns the status code of a verified HTTPS request for secureHost, or 0 if it fails.
 func (r *rig) secure(ctx context.Context, port int, roots *x509.CertPool) int {
 	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{
 		DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
@@ -118,7 +117,7 @@ func (r *rig) secure(ctx context.Context, port int, roots *x509.CertPool) int {
 	return resp.StatusCode
 }
 
-// left is what a controller leaves to the next under a name and a key; empty: nothing.
+// left returns the value of a key in one of the controller's state ConfigMaps, or "" if it is missing.
 func (r *rig) left(ctx context.Context, name, key string) string {
 	m, err := r.core.ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
@@ -127,12 +126,12 @@ func (r *rig) left(ctx context.Context, name, key string) string {
 	return m.Data[key] + string(m.BinaryData[key])
 }
 
-func TestWhatIsHeldOutlivesTheController(t *testing.T) {
+func TestLastGoodAndQuarantineSurviveRestart(t *testing.T) {
 	r := newRig(t)
 	r.change = func(bootstrap []byte) []byte {
 		changed := regexBound.ReplaceAll(bootstrap, []byte("${1}300"))
 		if bytes.Equal(changed, bootstrap) {
-			r.Fatalf("the bootstrap has no bound for regular expressions:\n%s", bootstrap)
+			r.Fatalf("the bootstrap has no RE2 program size limit:\n%s", bootstrap)
 		}
 		return changed
 	}
@@ -150,7 +149,7 @@ func TestWhatIsHeldOutlivesTheController(t *testing.T) {
 			return ports[p] > 0
 		})
 	}
-	// served looks whether all that ever was is.
+	// The result maps each host that does not return 200 to its status code.
 	served := func(ctx context.Context) map[string]int {
 		out := map[string]int{secureHost + " by TLS": r.secure(ctx, ports["443"], roots)}
 		for _, h := range []string{host, secureHost, editedHost} {
@@ -161,27 +160,27 @@ func TestWhatIsHeldOutlivesTheController(t *testing.T) {
 	}
 	r.eventually("everything is served", func(ctx context.Context) bool { return len(served(ctx)) == 0 })
 
-	// A Secret and a route turn bad.
+	// Break a Secret and a route.
 	r.kubectl(secret(cert, otherKey), "apply", "-f", "-")
 	r.kubectl(refusedRoute, "apply", "-f", "-")
-	r.eventually("the Secret's last good version is kept", func(ctx context.Context) bool {
+	r.eventually("the Secret's last known good version is stored", func(ctx context.Context) bool {
 		return strings.Contains(r.left(ctx, "aether-last-good", "objects"), "Secret/default/pair\n")
 	})
-	r.eventually("the route's conviction is kept, and its last good version", func(ctx context.Context) bool {
+	r.eventually("the route's quarantine entry and last known good version are stored", func(ctx context.Context) bool {
 		text := r.left(ctx, "aether-quarantine", "convictions.json")
 		return strings.Contains(text, "HTTPRoute/default/edited") && strings.Contains(text, `"instead"`)
 	})
 	if sealed := r.left(t.Context(), "aether-last-good", "sealed"); sealed == "" || strings.Contains(sealed, "PRIVATE KEY") || strings.Contains(sealed, "tls.key") {
-		t.Errorf("what is kept of it is %q, want something sealed", sealed)
+		t.Errorf("the stored Secret is %q, want encrypted data", sealed)
 	}
 
-	// The controller is another one, first of the same mode, then one to which the CA is somebody else's.
+	// Restart the controller, first in the same CA mode and then with an external CA.
 	for _, mode := range []string{"auto", "external"} {
 		var traffic sync.WaitGroup
 		ctx, stop := context.WithCancel(t.Context())
 		failed := map[string]int{}
 		rounds := 0
-		traffic.Go(func() { // ends with ctx
+		traffic.Go(func() { // returns when ctx is done
 			for ctx.Err() == nil {
 				for what, code := range served(context.WithoutCancel(ctx)) {
 					failed[what+" "+strconv.Itoa(code)]++
@@ -211,13 +210,13 @@ func TestWhatIsHeldOutlivesTheController(t *testing.T) {
 	r.startProxy("proxy-1")
 	r.eventually("a new proxy serves everything", func(ctx context.Context) bool { return len(served(ctx)) == 0 })
 
-	// What is good again, or gone, is not kept.
+	// Stored state is removed once the object is fixed or deleted.
 	newCert, newKey, newRoots := pair(t, secureHost)
 	r.kubectl(secret(newCert, newKey), "apply", "-f", "-")
 	r.kubectl("", "delete", "httproute", "-n", "default", "edited")
 	r.eventually("the new pair is served", func(ctx context.Context) bool { return r.secure(ctx, ports["443"], newRoots) == http.StatusOK })
 	for _, name := range []string{"aether-last-good", "aether-quarantine"} {
-		r.eventually("the end of ConfigMap "+name, func(context.Context) bool {
+		r.eventually("deletion of ConfigMap "+name, func(context.Context) bool {
 			return r.jsonpath("configmap", namespace, name, "{.metadata.name}") == ""
 		})
 	}

@@ -25,13 +25,13 @@ metadata: {name: default, namespace: %s}
 spec: {proxy: {accessLogSuccessSampleRate: %d}}
 `
 
-// applied is what the status of a MeshConfig says, in one line.
+// applied is a JSONPath template that summarizes a MeshConfig's status on one line.
 const applied = `{.status.observedGeneration} {.status.conditions[?(@.type=="Applied")].status} ` +
 	`{.status.conditions[?(@.type=="Applied")].reason} {.status.conditions[?(@.type=="Applied")].observedGeneration} ` +
 	`{.status.effective.proxy.accessLogSuccessSampleRate.value} {.status.effective.proxy.accessLogSuccessSampleRate.from} ` +
 	`{.status.proxies.applied}/{.status.proxies.total}{range .status.proxies.laggards[*]} {.name}:{.generation}:{.reason}{end}`
 
-func TestAMeshConfigIsAppliedWhenProxiesHaveIt(t *testing.T) {
+func TestMeshConfigIsAppliedAfterProxiesAcknowledge(t *testing.T) {
 	r := system(t)
 	kubectl := func(input string, args ...string) string {
 		t.Helper()
@@ -52,7 +52,7 @@ func TestAMeshConfigIsAppliedWhenProxiesHaveIt(t *testing.T) {
 			}
 			select {
 			case <-ctx.Done():
-				t.Fatalf("MeshConfig of %s says %q (%v), want %q\n%s", namespace, got, err, want, kubectl("", "get", "meshconfig", "-A", "-o", "yaml"))
+				t.Fatalf("MeshConfig in %s has status %q (%v), want %q\n%s", namespace, got, err, want, kubectl("", "get", "meshconfig", "-A", "-o", "yaml"))
 			case <-time.After(50 * time.Millisecond):
 			}
 		}
@@ -78,7 +78,7 @@ func TestAMeshConfigIsAppliedWhenProxiesHaveIt(t *testing.T) {
 	kubectl(fmt.Sprintf(meshConfig, namespace, 10), "apply", "-f", "-")
 	says(namespace, "1 True Applied 1 10 "+namespace+"/default 1/1")
 
-	// It is applied when Envoy has said so, and not when it was written.
+	// Applied becomes True only after Envoy acknowledges the change.
 	if err := r.Signal("envoy", syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestAMeshConfigIsAppliedWhenProxiesHaveIt(t *testing.T) {
 		t.Errorf("kubectl's columns: %q", columns)
 	}
 
-	// A pod that runs counts, connected or not, and as long as it is there.
+	// A running proxy pod counts toward the total until it is deleted, even if it never connects.
 	ghost := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: "ghost", Labels: map[string]string{"app.kubernetes.io/component": "shared-proxy"}},
 		Spec:       corev1.PodSpec{ServiceAccountName: "coxswain-shared-proxy", AutomountServiceAccountToken: new(bool), Containers: []corev1.Container{{Name: "c", Image: "i"}}},
@@ -111,8 +111,8 @@ func TestAMeshConfigIsAppliedWhenProxiesHaveIt(t *testing.T) {
 	}
 	says(namespace, "2 True Applied 2 20 "+namespace+"/default 1/1")
 
-	// A namespace's own is in effect there, and the release's again when it is gone; all live,
-	// without an update of a listener.
+	// A namespace's MeshConfig overrides the release's until it is deleted. Neither change requires a
+	// listener update.
 	kubectl(fmt.Sprintf(meshConfig, benchrig.Namespace, 30), "apply", "-f", "-")
 	says(benchrig.Namespace, "1 True Applied 1 30 "+benchrig.Namespace+"/default 1/1")
 	runtime, err := r.Envoy(t.Context(), "/runtime")
@@ -126,14 +126,14 @@ func TestAMeshConfigIsAppliedWhenProxiesHaveIt(t *testing.T) {
 		t.Errorf("listeners were updated: %s became %s", before, after)
 	}
 
-	// Nonsense is refused, and what was in effect stays.
+	// An invalid value is rejected and the previous configuration stays in effect.
 	if _, err := r.Kubectl(t.Context(), fmt.Sprintf(meshConfig, namespace, 200), "apply", "-f", "-"); err == nil || !strings.Contains(err.Error(), "accessLogSuccessSampleRate") {
 		t.Errorf("a rate of 200 percent: %v", err)
 	}
 	kubectl("", "delete", "meshconfig", "default", "-n", benchrig.Namespace)
 	says(namespace, "2 True Applied 2 20 "+namespace+"/default 1/1")
 
-	// A namespace without a Gateway concerns nobody.
+	// A MeshConfig in a namespace without Gateways affects no proxies.
 	kubectl(fmt.Sprintf(meshConfig, "kube-public", 40), "apply", "-f", "-")
 	says("kube-public", "1 True Applied 1 40 kube-public/default 0/0")
 }

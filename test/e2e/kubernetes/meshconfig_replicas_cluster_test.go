@@ -18,13 +18,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// front is what the discovery Service is to proxies: connections go to one of those that are
-// behind it, and to another when it has ended.
+// front simulates the discovery Service. It forwards TCP connections to a controller replica that the
+// test can switch.
 type front struct {
 	listener net.Listener
-	mu       sync.Mutex // guards to
+	mu       sync.Mutex // guards the target address
 	to       string
-	open     sync.WaitGroup // connections
+	open     sync.WaitGroup // tracks the forwarding goroutines
 }
 
 // newFront forwards connections until the test ends.
@@ -36,7 +36,7 @@ func (r *rig) newFront(port int) *front {
 	}
 	f := &front{listener: l, to: r.at(port)}
 	f.open.Go(func() {
-		for { // Exits: the listener is closed.
+		for { // Accept until the listener is closed.
 			c, err := l.Accept()
 			if err != nil {
 				return
@@ -82,10 +82,10 @@ func (f *front) forward(ctx context.Context, in net.Conn) {
 	<-done
 }
 
-// beside is a rig on the same API server for another proxy.
+// beside returns a copy of the rig for running another proxy against the same API server.
 func (r *rig) beside(stream, boot int) *rig {
 	r.Helper()
-	dir, err := os.MkdirTemp("", "ak") // short: sockets are in it
+	dir, err := os.MkdirTemp("", "ak") // Unix socket paths must be short
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func (r *rig) beside(stream, boot int) *rig {
 	return &other
 }
 
-// sharedProxy makes a pod of the shared proxies that runs, as its kubelet would say.
+// sharedProxy creates a shared proxy pod and marks it Running, as a kubelet would.
 func (r *rig) sharedProxy(name string) {
 	r.Helper()
 	p, err := r.core.Pods(namespace).Create(r.Context(), &corev1.Pod{
@@ -114,7 +114,7 @@ func (r *rig) sharedProxy(name string) {
 	}
 }
 
-// replicaSlice is what the cluster says of the pods behind the discovery Service.
+// replicaSlice returns the discovery Service's EndpointSlice for the given controller pods.
 func replicaSlice(pods ...string) string {
 	var endpoints []string
 	for i, name := range pods {
@@ -130,9 +130,9 @@ endpoints: [%s]
 `, namespace, strings.Join(endpoints, ", "))
 }
 
-// Of two replicas the one that leads does not know what the other's proxies run, and says so
-// rather than that they lag; when it is the only one it does know.
-func TestAMeshConfigIsPartlySeenWhileThereAreTwoReplicas(t *testing.T) {
+// The leader cannot see proxies connected to another replica. It must report their state as unknown,
+// not as lagging, until it is the only replica.
+func TestMeshConfigIsPartlySeenWithTwoReplicas(t *testing.T) {
 	r := newRig(t)
 	host, err := os.Hostname()
 	if err != nil {
@@ -140,7 +140,7 @@ func TestAMeshConfigIsPartlySeenWhileThereAreTwoReplicas(t *testing.T) {
 	}
 	r.kubectl(objects, "create", "-f", "-")
 	r.kubectl("", "delete", "pod", "proxy-1", "-n", namespace, "--grace-period=0", "--force")
-	r.kubectl(replicaSlice(host, "the-other"), "create", "-f", "-") // each takes its host for its pod
+	r.kubectl(replicaSlice(host, "the-other"), "create", "-f", "-") // each replica uses the hostname as its pod name
 	leads, follows := r.leader(r.startReplica("controller-a"), r.startReplica("controller-b"))
 	for _, c := range []*replica{leads, follows} {
 		r.eventually(c.name+" is ready", c.ready)
@@ -165,12 +165,12 @@ func TestAMeshConfigIsPartlySeenWhileThereAreTwoReplicas(t *testing.T) {
 	connected(follows)
 
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 10), "apply", "-f", "-")
-	says("what the other's proxy runs is not known", "1 Unknown PartlySeen 1 10 "+namespace+"/default 1/2")
+	says("one proxy is connected to the follower", "1 Unknown PartlySeen 1 10 "+namespace+"/default 1/2")
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 20), "apply", "-f", "-")
-	says("nor after an edit", "2 Unknown PartlySeen 2 20 "+namespace+"/default 1/2")
+	says("after an edit", "2 Unknown PartlySeen 2 20 "+namespace+"/default 1/2")
 	message := r.jsonpath("meshconfig", namespace, "default", `{.status.conditions[?(@.type=="Applied")].message}`)
 	if want := "1 of 2 proxies are known to run it; 1 are not connected to the controller that writes this"; !strings.HasPrefix(message, want) {
-		t.Errorf("it says %q, want %q", message, want)
+		t.Errorf("the Applied message is %q, want %q", message, want)
 	}
 
 	stream.turn(r.at(leads.stream))
@@ -179,10 +179,10 @@ func TestAMeshConfigIsPartlySeenWhileThereAreTwoReplicas(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := follows.cmd.Wait(); err != nil {
-		t.Errorf("%s ended with %v", follows.name, err)
+		t.Errorf("%s exited with %v", follows.name, err)
 	}
 	r.kubectl(replicaSlice(host), "apply", "-f", "-")
-	says("its proxy has come", "2 True Applied 2 20 "+namespace+"/default 2/2")
+	says("both proxies are connected to the leader", "2 True Applied 2 20 "+namespace+"/default 2/2")
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 30), "apply", "-f", "-")
-	says("both follow an edit", "3 True Applied 3 30 "+namespace+"/default 2/2")
+	says("both proxies apply an edit", "3 True Applied 3 30 "+namespace+"/default 2/2")
 }

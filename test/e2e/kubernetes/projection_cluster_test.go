@@ -28,7 +28,7 @@ import (
 
 const projectedName = "aether-mesh-config"
 
-// projected is what is in the ConfigMap; nil: there is none.
+// projected returns the data of the projected ConfigMap, or nil if it does not exist.
 func (r *rig) projected(ctx context.Context) map[string]string {
 	m, err := r.core.ConfigMaps(namespace).Get(ctx, projectedName, metav1.GetOptions{})
 	if err != nil {
@@ -40,18 +40,18 @@ func (r *rig) projected(ctx context.Context) map[string]string {
 	return m.Data
 }
 
-// has waits until the ConfigMap has this and nothing else.
+// has waits until the ConfigMap's data equals want.
 func (r *rig) has(when string, want map[string]string) {
 	r.Helper()
 	r.eventually(when, func(ctx context.Context) bool { return maps.Equal(r.projected(ctx), want) })
 }
 
-// condition is status, reason, observed generation and message of Projected.
+// condition returns the status, reason, observed generation and message of the Projected condition.
 func (r *rig) condition(ns string) string {
 	return r.jsonpath("meshconfig", ns, "default", `{range .status.conditions[?(@.type=="Projected")]}{.status} {.reason} {.observedGeneration} {.message}{end}`)
 }
 
-// says waits until Projected begins so.
+// says waits until the Projected condition starts with want.
 func (r *rig) says(ns, want string) {
 	r.Helper()
 	got := ""
@@ -96,7 +96,7 @@ metadata: {name: web, namespace: team}
 spec: {gatewayClassName: coxswain, listeners: [{name: http, port: 80, protocol: HTTP}]}
 `
 
-// forbidding has the API server refuse writes of the ConfigMap.
+// forbidding is an admission policy that denies writes to the projected ConfigMap.
 const forbidding = `
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -125,55 +125,55 @@ func TestMeshConfigsAreProjected(t *testing.T) {
 	r.has("an edit", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(30)})
 	r.says("team", "True Projected 2")
 
-	// What others write there.
+	// The controller reverts other writers' changes to its keys and preserves unrelated keys.
 	own := map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(30)}
 	theirs := maps.Clone(own)
 	theirs["notes.txt"] = "theirs"
 	r.kubectl("", "patch", "configmap", projectedName, "-n", namespace, "--type=merge", "-p", `{"data":{"ns.team.yaml":"proxy: {}","ns.ghost.yaml":"proxy: {}","notes.txt":"theirs"}}`)
-	r.has("an edit by hand is put right", theirs)
+	r.has("a manual edit is reverted", theirs)
 	r.kubectl(fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s}\ndata: {mesh-config.yaml: \"{}\", ns.other.yaml: \"{}\"}\n", projectedName, namespace),
 		"apply", "--server-side", "--force-conflicts", "--field-manager=gitops", "-f", "-")
-	r.has("another field manager's, too", theirs)
+	r.has("another field manager's edit is reverted", theirs)
 	r.kubectl("", "delete", "configmap", projectedName, "-n", namespace)
-	r.has("it is made again", own)
+	r.has("the ConfigMap is recreated", own)
 	r.kubectl("", "delete", "meshconfig", "default", "-n", "team")
-	r.has("a MeshConfig that is gone", map[string]string{"mesh-config.yaml": rateText(0)})
+	r.has("a deleted MeshConfig is removed", map[string]string{"mesh-config.yaml": rateText(0)})
 
-	// The API refuses it.
+	// The API server rejects writes to the ConfigMap.
 	r.kubectl(forbidding, "create", "-f", "-")
-	r.eventually("the API server refuses it", func(ctx context.Context) bool {
+	r.eventually("the admission policy takes effect", func(ctx context.Context) bool {
 		_, err := r.server.Kubectl(ctx, "", "annotate", "configmap", projectedName, "-n", namespace, "--dry-run=server", "--overwrite", "a=b")
 		return err != nil && strings.Contains(err.Error(), "closed for today")
 	})
 	r.kubectl(mesh("team", 40), "create", "-f", "-")
 	r.says("team", "False ApplyFailed 1 write ConfigMap aether-system/aether-mesh-config: ")
 	if got := r.condition("team"); !strings.Contains(got, "closed for today; will retry") {
-		t.Errorf("it does not say why: %s", got)
+		t.Errorf("the condition does not include the cause: %s", got)
 	}
 	if got := r.condition(namespace); !strings.HasPrefix(got, "True Projected 1") {
-		t.Errorf("one that is in the ConfigMap as it is to be says %s", got)
+		t.Errorf("an already projected MeshConfig has condition %s, want True", got)
 	}
 	r.kubectl("", "delete", "validatingadmissionpolicybindings,validatingadmissionpolicies", "--all")
-	r.has("when it takes it again", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(40)})
+	r.has("writes are allowed again", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(40)})
 	r.says("team", "True Projected 1")
 
-	// At rest nothing is written, and a controller that starts finds nothing to do.
+	// Neither an idle controller nor a restart causes a write.
 	version := r.jsonpath("configmap", namespace, projectedName, "{.metadata.resourceVersion}")
 	end(controller)
 	r.startController()
 	r.kubectl(mesh("default", 50), "create", "-f", "-")
 	r.says("default", "True Projected 1")
 	r.kubectl("", "delete", "meshconfig", "default", "-n", "default")
-	r.has("as it was", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(40)})
+	r.has("the previous contents are restored", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(40)})
 	if writes := r.writesSince(version); writes != 2 {
 		t.Errorf("%d writes for two changes and a restart", writes)
 	}
 }
 
-// writesSince is how often the ConfigMap was written after a version.
+// writesSince counts the writes to the ConfigMap after a resourceVersion.
 func (r *rig) writesSince(version string) int {
 	r.Helper()
-	// Each write is an event of a watch from there.
+	// A watch from that version delivers one event per write.
 	ctx, cancel := context.WithTimeout(r.Context(), patience)
 	defer cancel()
 	w, err := r.core.ConfigMaps(namespace).Watch(ctx, metav1.ListOptions{ResourceVersion: version, FieldSelector: "metadata.name=" + projectedName})
@@ -183,11 +183,10 @@ func (r *rig) writesSince(version string) int {
 	defer w.Stop()
 	last := r.jsonpath("configmap", namespace, projectedName, "{.metadata.resourceVersion}")
 	n := 0
-	// Exits: the last write has come; the watch ends.
 	for e := range w.ResultChan() {
 		m, is := e.Object.(*corev1.ConfigMap)
 		if !is {
-			r.Fatalf("the watch says %v", e)
+			r.Fatalf("unexpected watch event %v", e)
 		}
 		n++
 		if m.ResourceVersion == last {
@@ -198,9 +197,9 @@ func (r *rig) writesSince(version string) int {
 	return 0
 }
 
-// A MeshConfig that nobody can use, let in by definitions that were weakened, replaces nothing,
-// also for a controller that starts later.
-func TestARefusedMeshConfigOutlivesTheControllerAsItWas(t *testing.T) {
+// The test weakens the CRD to admit invalid MeshConfigs. They must not replace the last known good
+// versions, even after a controller restart.
+func TestInvalidMeshConfigKeepsLastGoodAcrossRestart(t *testing.T) {
 	r := newRig(t)
 	r.kubectl(threeNamespaces, "create", "-f", "-")
 	r.kubectl("", "patch", "customresourcedefinition", "meshconfigs.config.aether.io", "--type=json", "-p",
@@ -211,7 +210,7 @@ func TestARefusedMeshConfigOutlivesTheControllerAsItWas(t *testing.T) {
 	own := map[string]string{"mesh-config.yaml": rateText(10), "ns.team.yaml": rateText(20), "ns.default.yaml": rateText(25)}
 	r.has("all", own)
 
-	r.eventually("an invalid one is let in", func(ctx context.Context) bool { // as soon as the API server has the new definition
+	r.eventually("an invalid MeshConfig is admitted", func(ctx context.Context) bool { // the CRD change takes effect asynchronously
 		_, err := r.server.Kubectl(ctx, mesh(namespace, 200), "apply", "--server-side", "--force-conflicts", "-f", "-")
 		return err == nil
 	})
@@ -219,41 +218,41 @@ func TestARefusedMeshConfigOutlivesTheControllerAsItWas(t *testing.T) {
 	for _, ns := range []string{namespace, "team", "default"} {
 		r.says(ns, "False InvalidConfig 2 ")
 		if got := r.condition(ns); !strings.Contains(got, "proxy.accessLogSuccessSampleRate") || !strings.Contains(got, "the last good version stays in effect") {
-			t.Errorf("Projected of %s does not say the path and what is in effect: %s", ns, got)
+			t.Errorf("Projected in %s does not mention the field and the last known good version: %s", ns, got)
 		}
 	}
-	// The release namespace's is for all, and team has a Gateway. That of a namespace without one is in
-	// effect for nobody, and not kept.
-	r.eventually("last good versions are kept", func(ctx context.Context) bool {
+	// Only MeshConfigs in use are stored: the release's, and that of "team", which has a Gateway.
+	r.eventually("last known good versions are stored", func(ctx context.Context) bool {
 		return r.left(ctx, "aether-last-good", "objects") == "MeshConfig/"+namespace+"/default\nMeshConfig/team/default\n"
 	})
 	r.has("nothing was written", own)
 
 	end(controller)
 	r.startController()
-	// That it looked at them is seen by one that came later.
+	// Projecting a newer MeshConfig proves that the new controller has processed the older ones.
 	r.kubectl(mesh("later", 30), "create", "-f", "-")
 	own["ns.later.yaml"] = rateText(30)
 	r.has("after a restart", own)
 	for ns, rate := range map[string]string{namespace: "10", "team": "20"} {
-		r.eventually("what is in effect is the last good version", func(context.Context) bool {
+		r.eventually("the last known good version is in effect", func(context.Context) bool {
 			return r.jsonpath("meshconfig", ns, "default", `{.status.effective.proxy.accessLogSuccessSampleRate.value}`) == rate
 		})
 	}
 	if got := r.condition(namespace); !strings.HasPrefix(got, "False InvalidConfig 2 ") {
-		t.Errorf("after a restart it says %s", got)
+		t.Errorf("Projected after the restart is %s", got)
 	}
 
 	r.kubectl("", "delete", "meshconfig", "default", "-n", "default")
 	delete(own, "ns.default.yaml")
 	r.kubectl(mesh(namespace, 11)+"---"+mesh("team", 22), "apply", "--server-side", "--force-conflicts", "-f", "-")
 	own["mesh-config.yaml"], own["ns.team.yaml"] = rateText(11), rateText(22)
-	r.has("when they are mended", own)
+	r.has("the fixed MeshConfigs are projected", own)
 	r.says(namespace, "True Projected 3")
 }
 
-// A leader that is halted in the middle of writing, and goes on when another leads, changes nothing.
-func TestTheProjectionFollowsTheLeader(t *testing.T) {
+// A leader that is paused while writing and resumes after losing its Lease must not overwrite newer
+// data.
+func TestProjectionSurvivesLeaderChanges(t *testing.T) {
 	r := newRig(t)
 	r.kubectl(threeNamespaces, "create", "-f", "-")
 	a, b := r.startReplica("controller-a"), r.startReplica("controller-b")
@@ -265,7 +264,7 @@ func TestTheProjectionFollowsTheLeader(t *testing.T) {
 	}
 	var halted sync.WaitGroup
 	stop := make(chan struct{})
-	halted.Go(func() { // ends with stop
+	halted.Go(func() { // returns when stop is closed
 		for {
 			select {
 			case <-stop:
@@ -275,18 +274,18 @@ func TestTheProjectionFollowsTheLeader(t *testing.T) {
 			}
 		}
 	})
-	r.eventually("it is projected", func(ctx context.Context) bool { return len(r.projected(ctx)) == 1 })
+	r.eventually("the MeshConfig is projected", func(ctx context.Context) bool { return len(r.projected(ctx)) == 1 })
 	if err := leads.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("the other leads", follows.leads)
+	r.eventually("the follower becomes leader", follows.leads)
 	close(stop)
 	halted.Wait()
-	r.has("by the other", map[string]string{"ns.team.yaml": rateText(edits % 100)})
+	r.has("the new leader projects the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
 	if err := leads.cmd.Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("the first leads no more", func(ctx context.Context) bool { return leads.ready(ctx) && !leads.leads(ctx) })
+	r.eventually("the old leader steps down", func(ctx context.Context) bool { return leads.ready(ctx) && !leads.leads(ctx) })
 	for range 5 {
 		edit()
 		r.has("the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
@@ -294,11 +293,11 @@ func TestTheProjectionFollowsTheLeader(t *testing.T) {
 	r.says("team", fmt.Sprintf("True Projected %d", edits))
 	follows.kill()
 	edit()
-	r.eventually("the first leads again", leads.leads)
-	r.has("by the first again", map[string]string{"ns.team.yaml": rateText(edits % 100)})
+	r.eventually("the old leader is reelected", leads.leads)
+	r.has("the reelected leader projects the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
 }
 
-// specs is a spec of each set of fields, at its bounds and between.
+// specs returns every combination of fields, with unset, boundary and intermediate values.
 func specs() []*configv1.MeshConfigSpec {
 	out := []*configv1.MeshConfigSpec{{}, {Proxy: &configv1.ProxyConfig{}}}
 	flags := []*bool{nil, proto.Bool(false), proto.Bool(true)}
@@ -318,12 +317,11 @@ func specs() []*configv1.MeshConfigSpec {
 	return out
 }
 
-// many is how many MeshConfigs there are in the test of many. The default has every spec; 5,000
-// take minutes, most of them to be made.
-var many = flag.Int("meshconfigs", len(specs()), "how many MeshConfigs there are in the test of many")
+// many defaults to one MeshConfig per spec. A run with 5,000 takes minutes, mostly to create them.
+var many = flag.Int("meshconfigs", len(specs()), "number of MeshConfigs in TestManyMeshConfigsRoundTrip")
 
-// Whatever goes through the API server, the informer and the projection is read as it was written.
-func TestManyMeshConfigsAreProjectedAsTheyWereWritten(t *testing.T) {
+// Every spec must pass unchanged through the API server, the informer and the projection.
+func TestManyMeshConfigsRoundTrip(t *testing.T) {
 	n := *many
 	r := newRig(t)
 	r.kubectl(threeNamespaces, "create", "-f", "-")
@@ -337,7 +335,7 @@ func TestManyMeshConfigsAreProjectedAsTheyWereWritten(t *testing.T) {
 	work := make(chan int)
 	var workers sync.WaitGroup
 	for range 16 {
-		workers.Go(func() { // ends when there is no more work
+		workers.Go(func() { // returns when work is closed
 			for i := range work {
 				if err := r.create(client, name(i), all[i%len(all)]); err != nil {
 					t.Error(err)
@@ -362,9 +360,10 @@ func TestManyMeshConfigsAreProjectedAsTheyWereWritten(t *testing.T) {
 			t.Fatalf("%s is %q, which reads %v (%v, %v), want %v", key, got[key], read, unknown, err, spec)
 		}
 	}
-	r.eventually("all say so", func(context.Context) bool { return len(r.without(name, n, "Projected")) == 0 })
+	r.eventually("all MeshConfigs report Projected", func(context.Context) bool { return len(r.without(name, n, "Projected")) == 0 })
 
-	// Somebody else takes the room of half of them: those at the end of the alphabet are left out and say so.
+	// Another writer fills the ConfigMap so that only half of the keys fit. The alphabetically last
+	// MeshConfigs are omitted and report it.
 	size := 0
 	for k, v := range got {
 		size += len(k) + len(v)
@@ -381,22 +380,22 @@ func TestManyMeshConfigsAreProjectedAsTheyWereWritten(t *testing.T) {
 		fits = len(r.projected(ctx)) - 1
 		return fits > 0 && fits < n
 	})
-	r.eventually("those say so", func(context.Context) bool { return len(r.without(name, n, "Projected")) == n-fits })
+	r.eventually("the omitted MeshConfigs report the failure", func(context.Context) bool { return len(r.without(name, n, "Projected")) == n-fits })
 	left := r.without(name, n, "Projected")
 	if first, last := left[0], left[len(left)-1]; first != name(fits) || last != name(n-1) {
-		t.Errorf("those left out go from %s to %s, want %s to %s", first, last, name(fits), name(n-1))
+		t.Errorf("omitted namespaces range from %s to %s, want %s to %s", first, last, name(fits), name(n-1))
 	}
 	r.says(name(n-1), "False ApplyFailed 1 there is no room for key ns."+name(n-1)+".yaml in ConfigMap aether-system/aether-mesh-config")
-	// The release namespace's is always in.
+	// The release namespace's MeshConfig is always included.
 	r.kubectl(mesh(namespace, 1), "create", "-f", "-")
 	r.says(namespace, "True Projected 1")
 	r.kubectl("", "patch", "configmap", projectedName, "-n", namespace, "--type=json", "-p", `[{"op":"remove","path":"/data/big"}]`)
-	r.eventually("there is room again", func(context.Context) bool { return len(r.without(name, n, "Projected")) == 0 })
+	r.eventually("all MeshConfigs fit again", func(context.Context) bool { return len(r.without(name, n, "Projected")) == 0 })
 }
 
 func name(i int) string { return fmt.Sprintf("team-%04d", i) }
 
-// create makes a namespace with a MeshConfig.
+// create creates a namespace with a MeshConfig.
 func (r *rig) create(client dynamic.Interface, ns string, spec *configv1.MeshConfigSpec) error {
 	if _, err := r.core.Namespaces().Create(r.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}}, metav1.CreateOptions{}); err != nil {
 		return err
@@ -415,7 +414,8 @@ func (r *rig) create(client dynamic.Interface, ns string, spec *configv1.MeshCon
 	return err
 }
 
-// without is those of n namespaces whose MeshConfig does not have that reason, sorted.
+// without returns, in sorted order, those of the n namespaces whose Projected condition lacks the
+// reason.
 func (r *rig) without(name func(int) string, n int, reason string) []string {
 	r.Helper()
 	out, err := r.server.Kubectl(r.Context(), "", "get", "meshconfigs", "-A", "-o",

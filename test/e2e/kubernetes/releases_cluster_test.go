@@ -20,14 +20,14 @@ import (
 	"aether.io/aether/test/framework/audit"
 )
 
-// release is one that Helm has installed, and a controller of it as a process, with the rights that
-// the chart gives.
+// release is a Helm release whose controller runs as a local process with the chart's RBAC
+// permissions.
 type release struct {
 	*replica
 	namespace string
 }
 
-// install has Helm install the chart. In one of several releases everything has the chart's names.
+// install installs or upgrades the chart in a namespace. All releases use the same name.
 func (r *rig) install(ns string, values ...string) {
 	r.Helper()
 	cache, err := build.Cache()
@@ -47,7 +47,7 @@ func (r *rig) install(ns string, values ...string) {
 	}
 }
 
-// account is a kubeconfig of the controller's service account.
+// account returns the path of a kubeconfig for the controller's ServiceAccount.
 func (r *rig) account(ns string) string {
 	r.Helper()
 	config, err := clientcmd.LoadFromFile(r.server.Kubeconfig)
@@ -67,7 +67,8 @@ func (r *rig) account(ns string) string {
 	return file
 }
 
-// startRelease runs a controller with the arguments of the chart that say what is watched.
+// startRelease runs a controller with the release, class and namespace flags from the chart's
+// Deployment.
 func (r *rig) startRelease(name, ns string) *release {
 	r.Helper()
 	args := []string{"--kubeconfig=" + r.account(ns)}
@@ -87,7 +88,7 @@ func (r *rig) startRelease(name, ns string) *release {
 	return &release{r.startReplica(name, args...), ns}
 }
 
-// readiness is what /readyz answers, whether it is ready or not.
+// readiness returns the body of /readyz regardless of the status code.
 func (c *release) readiness(ctx context.Context) string {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.at(c.health)+"/readyz", http.NoBody)
 	if err != nil {
@@ -102,7 +103,7 @@ func (c *release) readiness(ctx context.Context) string {
 	return string(text)
 }
 
-// writes are those of a program that were answered with success.
+// writes returns a program's successful writes from the audit log.
 func (r *rig) writes(program string) (out []audit.Write) {
 	r.Helper()
 	all, err := audit.Since(r.server.AuditLog, 0)
@@ -117,8 +118,8 @@ func (r *rig) writes(program string) (out []audit.Write) {
 	return out
 }
 
-// keepsTo fails if a release wrote anything outside of its namespaces and its class, but for
-// questions that leave nothing behind.
+// keepsTo checks that the release wrote only to the given namespaces and GatewayClass and was never
+// denied a request. TokenReviews and SubjectAccessReviews are exempt because they store nothing.
 func (c *release) keepsTo(class string, namespaces ...string) {
 	c.Helper()
 	all := c.writes(c.name)
@@ -129,11 +130,11 @@ func (c *release) keepsTo(class string, namespaces ...string) {
 			own = own || ref.Namespace == n
 		}
 		if !own {
-			c.Errorf("%s: %s", c.name, w)
+			c.Errorf("unexpected write by %s: %s", c.name, w)
 		}
 	}
 	if len(all) == 0 {
-		c.Errorf("%s wrote nothing: the log does not tell who did", c.name)
+		c.Errorf("the audit log has no writes by %s", c.name)
 	}
 	log, err := os.ReadFile(filepath.Join(c.dir, c.name+".log"))
 	if err != nil {
@@ -141,19 +142,20 @@ func (c *release) keepsTo(class string, namespaces ...string) {
 	}
 	for line := range strings.Lines(string(log)) {
 		if strings.Contains(line, "forbidden") {
-			c.Errorf("%s was refused something: %s", c.name, line)
+			c.Errorf("%s was denied a request: %s", c.name, line)
 		}
 	}
 }
 
-// leave ends a release as its removal does: its Leases go with its Deployment.
+// leave simulates uninstalling the release. It stops the controller, checks that the Deployment owns
+// the Leases and deletes them as the garbage collector would.
 func (c *release) leave() {
 	c.Helper()
 	if err := c.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		c.Fatal(err)
 	}
 	if err := c.cmd.Wait(); err != nil {
-		c.Errorf("%s ended with %v", c.name, err)
+		c.Errorf("%s exited with %v", c.name, err)
 	}
 	uid := c.jsonpath("deployment", c.namespace, "aether-controller", "{.metadata.uid}")
 	owners := c.kubectl("", "get", "leases", "--namespace="+c.namespace, "--selector=config.aether.io/release=aether", "-o", "jsonpath={.items[*].metadata.ownerReferences[*].uid}")
@@ -174,7 +176,7 @@ func (r *rig) accepted(ns, name string) bool {
 	return r.jsonpath("gateway", ns, name, `{.status.conditions[?(@.type=="Accepted")].status}`) == "True"
 }
 
-// projects waits until a MeshConfig has its statuses.
+// projects waits until the namespace's MeshConfig reports Projected.
 func (r *rig) projects(ns string) {
 	r.Helper()
 	r.eventually("the MeshConfig of "+ns, func(context.Context) bool { return strings.HasPrefix(r.condition(ns), "True ") })
@@ -190,7 +192,7 @@ func TestSeveralReleasesInOneCluster(t *testing.T) {
 	a, b := r.startRelease("release-a", "team-a"), r.startRelease("release-b", "team-b")
 	r.eventually("both are ready", func(ctx context.Context) bool { return a.ready(ctx) && b.ready(ctx) })
 
-	// Each serves what is its own, and nobody what is nobody's.
+	// Each release handles only its own class in its own namespaces.
 	r.kubectl(strings.Join([]string{
 		fmt.Sprintf(gatewayOf, "shop", "a"), fmt.Sprintf(gatewayOf, "shop", "b"), fmt.Sprintf(gatewayOf, "billing", "b"), fmt.Sprintf(gatewayOf, "others", "a"),
 		mesh("shop", 10), mesh("billing", 20), mesh("others", 30),
@@ -201,19 +203,19 @@ func TestSeveralReleasesInOneCluster(t *testing.T) {
 	}
 	for _, of := range []string{"shop/b", "others/a"} {
 		ns, name, _ := strings.Cut(of, "/")
-		// Gateways have conditions of the definition's default, which nobody has looked at.
+		// An unprocessed Gateway has only the CRD's default Pending conditions.
 		if got := r.jsonpath("gateway", ns, name, `{.status.conditions[?(@.reason!="Pending")].type}`); got != "" {
 			t.Errorf("Gateway %s has the conditions %s", of, got)
 		}
 	}
 	if got := r.jsonpath("meshconfig", "others", "default", "{.status}"); got != "" {
-		t.Errorf("the MeshConfig that nobody watches has the status %s", got)
+		t.Errorf("the MeshConfig in an unwatched namespace has status %s", got)
 	}
 
-	// The third is to have what the first has. It waits, and says for whom.
+	// The third release watches the same namespace as the first. It must wait and name the first.
 	r.install("team-c", "watchNamespaces={shop}", "gatewayClass.name=c", "webhook.enabled=false")
 	c := r.startRelease("release-c", "team-c")
-	r.eventually("the younger names the other", func(ctx context.Context) bool {
+	r.eventually("the newer release reports the overlap", func(ctx context.Context) bool {
 		text := c.readiness(ctx)
 		return strings.Contains(text, "release aether of namespace team-a") && strings.Contains(text, "namespace shop")
 	})
@@ -223,46 +225,47 @@ func TestSeveralReleasesInOneCluster(t *testing.T) {
 	})
 	r.kubectl(fmt.Sprintf(gatewayOf, "shop", "c"), "create", "-f", "-")
 	r.kubectl("", "patch", "meshconfig", "default", "--namespace=shop", "--type=merge", "-p", `{"spec":{"proxy":{"accessLogSuccessSampleRate":11}}}`)
-	r.eventually("the older goes on", func(context.Context) bool {
+	r.eventually("the older release stays active", func(context.Context) bool {
 		return r.jsonpath("meshconfig", "shop", "default", "{.status.observedGeneration}") == "2"
 	})
 	if c.ready(t.Context()) || c.leads(t.Context()) {
-		t.Errorf("it is ready, or leads:\n%s", c.readiness(t.Context()))
+		t.Errorf("the waiting release is ready or is the leader:\n%s", c.readiness(t.Context()))
 	}
 	for _, w := range r.writes(c.name) {
 		switch w.ObjectRef.Resource {
 		case "leases", "events", "secrets", "tokenreviews", "subjectaccessreviews":
 			if w.ObjectRef.Namespace != "" && w.ObjectRef.Namespace != "team-c" {
-				t.Errorf("it waits, and wrote %s", w)
+				t.Errorf("the waiting release wrote %s", w)
 			}
 		default:
-			t.Errorf("it waits, and wrote %s", w)
+			t.Errorf("the waiting release wrote %s", w)
 		}
 	}
 	a.keepsTo("a", "team-a", "shop")
 
-	// The older is removed.
+	// Uninstall the older release.
 	a.leave()
-	r.eventually("the younger is ready", func(ctx context.Context) bool { return c.ready(ctx) && c.leads(ctx) })
-	r.eventually("its Gateway", func(context.Context) bool { return r.accepted("shop", "c") })
+	r.eventually("the newer release is ready", func(ctx context.Context) bool { return c.ready(ctx) && c.leads(ctx) })
+	r.eventually("the newer release accepts its Gateway", func(context.Context) bool { return r.accepted("shop", "c") })
 	c.keepsTo("c", "team-c", "shop")
 
-	// The values of another one change to what that has. Its new replica waits, and the old one goes on.
+	// Upgrade the second release so that it overlaps with the third. Its new replica must wait while
+	// the old one stays active.
 	r.install("team-b", "watchNamespaces={billing,shop}", "gatewayClass.name=b", "webhook.enabled=false")
 	next := r.startRelease("release-b-next", "team-b")
-	r.eventually("what is to be watched names the other", func(ctx context.Context) bool {
+	r.eventually("the new replica reports the overlap", func(ctx context.Context) bool {
 		text := next.readiness(ctx)
 		return strings.Contains(text, "release aether of namespace team-c") && strings.Contains(text, "namespace shop")
 	})
 	r.kubectl("", "patch", "meshconfig", "default", "--namespace=billing", "--type=merge", "-p", `{"spec":{"proxy":{"accessLogSuccessSampleRate":21}}}`)
-	r.eventually("the old replica goes on", func(context.Context) bool {
+	r.eventually("the old replica stays active", func(context.Context) bool {
 		return r.jsonpath("meshconfig", "billing", "default", "{.status.observedGeneration}") == "2"
 	})
 	if next.ready(t.Context()) || next.leads(t.Context()) || !b.leads(t.Context()) || !c.ready(t.Context()) {
-		t.Errorf("the new replica is ready or leads, or the old one or the other does not any more:\n%s", next.readiness(t.Context()))
+		t.Errorf("want the new replica waiting, the old replica leading and the third release ready:\n%s", next.readiness(t.Context()))
 	}
 	b.keepsTo("b", "team-b", "billing")
 	if !b.ready(t.Context()) {
-		t.Errorf("the one that shares nothing is not ready:\n%s", b.readiness(t.Context()))
+		t.Errorf("the replica without an overlap is not ready:\n%s", b.readiness(t.Context()))
 	}
 }

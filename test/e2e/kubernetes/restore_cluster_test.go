@@ -18,7 +18,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 )
 
-// controllerPod is there for aetherctl, which looks for controllers by their pods.
+// controllerPod exists because aetherctl finds controllers by listing their pods.
 const controllerPod = `
 apiVersion: v1
 kind: Pod
@@ -29,7 +29,7 @@ metadata:
 spec: {serviceAccountName: coxswain-shared-proxy, automountServiceAccountToken: false, containers: [{name: c, image: i}]}
 `
 
-// halted changes etcd's data while neither it nor the API server runs.
+// halted stops etcd and the API server, calls change with etcd's data directory and restarts them.
 func (r *rig) halted(change func(data string)) {
 	r.Helper()
 	for _, program := range []string{apiserver.APIServer, apiserver.Etcd} {
@@ -46,7 +46,7 @@ func (r *rig) halted(change func(data string)) {
 	}
 }
 
-// advance writes until the API's position is far ahead of what it was.
+// advance raises the API server's resourceVersion by writing to a ConfigMap 2,000 times.
 func (r *rig) advance(name string) {
 	r.Helper()
 	const writes = 2000
@@ -58,7 +58,7 @@ func (r *rig) advance(name string) {
 	}
 }
 
-// aetherctl builds it and returns what runs it against the API server.
+// aetherctl builds aetherctl and returns a function that runs it against the API server.
 func (r *rig) aetherctl() func(args ...string) (string, error) {
 	r.Helper()
 	root, err := build.Root(".")
@@ -77,16 +77,16 @@ func (r *rig) aetherctl() func(args ...string) (string, error) {
 	}
 }
 
-// metric reads a metric of the controller that has no labels.
+// metric returns the value of an unlabeled controller metric.
 func (r *rig) metric(ctx context.Context, port int, name string) string {
 	_, after, _ := strings.Cut(r.page(ctx, port, "/metrics"), "\n"+name+" ")
 	value, _, _ := strings.Cut(after, "\n")
 	return strings.TrimSpace(value)
 }
 
-// No controller lives through the restore: none can notice it, and proxies have what the API will
-// not have for a long time.
-func TestAfterARestoreThatNobodyNoticedTheEpochIsRaisedByHand(t *testing.T) {
+// No controller runs during the etcd restore, so none can detect it. Proxies then have a much newer
+// revision than the API server until the epoch is reset.
+func TestResetEpochAfterUndetectedRestore(t *testing.T) {
 	r := newRig(t)
 	aetherctl := r.aetherctl()
 	epoch := func() string {
@@ -116,7 +116,7 @@ func TestAfterARestoreThatNobodyNoticedTheEpochIsRaisedByHand(t *testing.T) {
 	})
 	r.advance("counter")
 	r.kubectl(route("lost", "lost.example.com"), "create", "-f", "-")
-	r.eventually("the route that is in no backup", answers("lost.example.com", http.StatusOK))
+	r.eventually("the route created after the backup", answers("lost.example.com", http.StatusOK))
 
 	end(controller)
 	r.halted(func(data string) {
@@ -129,16 +129,16 @@ func TestAfterARestoreThatNobodyNoticedTheEpochIsRaisedByHand(t *testing.T) {
 	})
 	start()
 	r.kubectl(route("anew", "anew.example.com"), "create", "-f", "-")
-	r.eventually("a proxy that is ahead, in the metrics", func(ctx context.Context) bool {
+	r.eventually("metrics count a proxy with a newer revision", func(ctx context.Context) bool {
 		return r.metric(ctx, metrics, "coxswain_discovery_clients_ahead") == "1"
 	})
 	log, err := os.ReadFile(filepath.Join(r.dir, controllerProgram+".log"))
 	const words = "aetherctl discovery reset-epoch --release-namespace aether-system"
 	if n := strings.Count(string(log), words); err != nil || n != 1 {
-		t.Errorf("the log says %d times, want once, %q (%v)", n, words, err)
+		t.Errorf("the log has %d occurrences of %q, want 1 (%v)", n, words, err)
 	}
 	if !answers("lost.example.com", http.StatusOK)(t.Context()) || !answers("anew.example.com", http.StatusNotFound)(t.Context()) {
-		t.Error("the proxy does not go on with what it had")
+		t.Error("the proxy did not keep its previous configuration")
 	}
 
 	before := epoch()
@@ -148,9 +148,9 @@ func TestAfterARestoreThatNobodyNoticedTheEpochIsRaisedByHand(t *testing.T) {
 	if said, err := aetherctl("discovery", "reset-epoch", "--yes"); err != nil || !strings.Contains(said, "It is raised") || epoch() == before {
 		t.Fatalf("with --yes: %v\n%s\nthe epoch is %q, was %q", err, said, epoch(), before)
 	}
-	r.eventually("the route that was written after", answers("anew.example.com", http.StatusOK))
-	r.eventually("the end of the one that is in no backup", answers("lost.example.com", http.StatusNotFound))
-	r.eventually("nobody is ahead any more", func(ctx context.Context) bool {
+	r.eventually("the route created after the restore", answers("anew.example.com", http.StatusOK))
+	r.eventually("removal of the route created after the backup", answers("lost.example.com", http.StatusNotFound))
+	r.eventually("no proxy has a newer revision", func(ctx context.Context) bool {
 		return r.metric(ctx, metrics, "coxswain_discovery_clients_ahead") == "0"
 	})
 	managers := r.jsonpath("configmap", namespace, "coxswain-discovery-trust", `{.metadata.managedFields[*].manager}`)

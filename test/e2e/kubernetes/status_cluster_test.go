@@ -19,14 +19,14 @@ import (
 
 const (
 	ourController = "config.aether.io/gateway-controller"
-	atOnce        = 1000 // routes
-	mostWrites    = 200  // to the status of their Gateway
+	atOnce        = 1000 // routes created in one burst
+	mostWrites    = 200  // limit on status writes to their Gateway
 )
 
-// system is the programs as they are now, on an API server of their own.
+// system builds the binaries and runs them against a new API server.
 func system(t *testing.T) *benchrig.Rig {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "as") //nolint:usetesting // short: sockets are in it
+	dir, err := os.MkdirTemp("", "as") //nolint:usetesting // Unix socket paths must be short
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func system(t *testing.T) *benchrig.Rig {
 	return r
 }
 
-func TestStatusesOfManyRoutesTakeFewWritesAndTouchNothingOfOthers(t *testing.T) {
+func TestStatusWritesAreCoalescedAndPreserveOtherControllers(t *testing.T) {
 	r := system(t)
 	b, err := kube.CreateAtOnce(t.Context(), r, atOnce)
 	if err != nil {
@@ -69,7 +69,8 @@ func TestStatusesOfManyRoutesTakeFewWritesAndTouchNothingOfOthers(t *testing.T) 
 		t.Errorf("%d writes to statuses of another controller's objects", b.Foreign)
 	}
 
-	// What another takes away of a status is put back, and what it wrote itself is left.
+	// If another controller removes Aether's status entry, Aether restores it and keeps the other
+	// controller's entry.
 	route := &gatewayv1.HTTPRoute{}
 	const name = "burst-r7"
 	read := func(ctx context.Context) []string {

@@ -21,9 +21,9 @@ import (
 	"aether.io/aether/test/framework/collector"
 )
 
-// The API server calls the webhook as the chart's configuration says, with the certificate that
-// Helm makes: wrong MeshConfigs are refused there, and not by the handler alone.
-func TestTheAPIServerRefusesWrongMeshConfigs(t *testing.T) {
+// This tests the webhook through a real API server, with the configuration and certificate that the
+// chart renders.
+func TestAPIServerRejectsInvalidMeshConfigs(t *testing.T) {
 	a := newAdmission(t)
 	config, secret := a.render()
 	if secret == nil {
@@ -44,7 +44,7 @@ func TestTheAPIServerRefusesWrongMeshConfigs(t *testing.T) {
 		t.Fatalf("before there is a webhook: %v", err)
 	}
 	controller := a.startController("--webhook-bind-address="+a.at(a.port), "--webhook-certificate-dir="+dir)
-	a.eventually("a wrong MeshConfig is refused", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
+	a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
 
 	t.Run("warnings arrive", func(t *testing.T) {
 		a := a.in(t)
@@ -61,8 +61,8 @@ func TestTheAPIServerRefusesWrongMeshConfigs(t *testing.T) {
 		}
 	})
 
-	// What would make the API server not call it is found: the check that all of this rests on
-	// is not one that always passes.
+	// Each misconfiguration stops the API server from calling the webhook. Detecting them proves that
+	// the check above can fail.
 	other, _, _, _ := a.material()
 	a.kubectl(fmt.Sprintf("{apiVersion: v1, kind: Service, metadata: {name: another, namespace: %s}, spec: {type: ExternalName, externalName: localhost}}", namespace), "create", "-f", "-")
 	for name, change := range map[string]func(*admissionregistrationv1.ValidatingWebhook){
@@ -81,7 +81,7 @@ func TestTheAPIServerRefusesWrongMeshConfigs(t *testing.T) {
 			path := "/mutate"
 			h.ClientConfig.Service.Path = &path
 		},
-		"another authority":             func(h *admissionregistrationv1.ValidatingWebhook) { h.ClientConfig.CABundle = other },
+		"another CA":                    func(h *admissionregistrationv1.ValidatingWebhook) { h.ClientConfig.CABundle = other },
 		"a name not in the certificate": func(h *admissionregistrationv1.ValidatingWebhook) { h.ClientConfig.Service.Name = "another" },
 		"a condition": func(h *admissionregistrationv1.ValidatingWebhook) {
 			h.MatchConditions = []admissionregistrationv1.MatchCondition{{Name: "never", Expression: "false"}}
@@ -98,7 +98,7 @@ func TestTheAPIServerRefusesWrongMeshConfigs(t *testing.T) {
 		})
 	}
 
-	t.Run("another certificate under writes", func(t *testing.T) {
+	t.Run("certificate rotation under writes", func(t *testing.T) {
 		a := a.in(t)
 		ca, _, cert, key := a.material()
 		both := config.DeepCopy()
@@ -107,28 +107,28 @@ func TestTheAPIServerRefusesWrongMeshConfigs(t *testing.T) {
 			before := a.serves(t.Context(), a.port)
 			a.apply(both)
 			put(cert, key)
-			a.eventually("it is served", func(ctx context.Context) bool {
+			a.eventually("the new certificate is served", func(ctx context.Context) bool {
 				now := a.serves(ctx, a.port)
 				return now != nil && !now.Equal(before)
 			})
 		})
 	})
 
-	// While it is down writes go on, and what the definition knows to be wrong is refused still.
+	// While the webhook is down, writes succeed and CRD validation still applies.
 	end(controller)
-	a.eventually("without it the API server goes on", func(ctx context.Context) bool { return errors.Is(a.refuses(ctx), errPassed) })
+	a.eventually("writes succeed without the webhook", func(ctx context.Context) bool { return errors.Is(a.refuses(ctx), errPassed) })
 	if err := a.write(t.Context(), `{"proxy": {"traceSampleRate": 7}}`); err == nil || !strings.Contains(err.Error(), "spec.proxy.traceSampleRate") {
 		t.Errorf("out of range, without the webhook: %v", err)
 	}
 }
 
-// A certificate that the controllers make themselves: the leader keeps caBundle right, and that
-// alone, whatever becomes of the CA and of the configuration.
-func TestTheControllerKeepsWhomTheAPIServerTrusts(t *testing.T) {
+// With webhook.certificate=self, the leader keeps caBundle current as the CA and the webhook
+// configuration change. It manages no other field.
+func TestControllerMaintainsCABundle(t *testing.T) {
 	a := newAdmission(t)
 	config, secret := a.render("--set", "webhook.certificate=self")
 	if secret != nil || len(config.Webhooks[0].ClientConfig.CABundle) > 0 {
-		t.Fatal("the chart makes a certificate")
+		t.Fatal("the chart rendered a certificate")
 	}
 	one, two := a.rig.port(), a.rig.port()
 	a.spread(one, two)
@@ -138,34 +138,34 @@ func TestTheControllerKeepsWhomTheAPIServerTrusts(t *testing.T) {
 		a.startReplica("controller-"+strconv.Itoa(port), args...)
 	}
 	a.apply(config)
-	a.eventually("a wrong MeshConfig is refused", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
+	a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
 	for _, f := range a.config().ManagedFields {
 		if f.Manager == "aether-controller" && strings.ReplaceAll(f.FieldsV1.GetRawString(), " ", "") != `{"f:webhooks":{"k:{\"name\":\"meshconfig.config.aether.io\"}":{".":{},"f:clientConfig":{"f:caBundle":{}},"f:name":{}}}}` {
-			t.Errorf("the controller has made its own %s", f.FieldsV1.GetRawString())
+			t.Errorf("the controller owns unexpected fields: %s", f.FieldsV1.GetRawString())
 		}
 	}
 	right := a.config().Webhooks[0].ClientConfig.CABundle
 
 	t.Run("each review is a span", func(t *testing.T) { a.in(t).reviewsAreSpans(exports, one) })
-	t.Run("taken away", func(t *testing.T) {
+	t.Run("caBundle removed", func(t *testing.T) {
 		a := a.in(t)
 		a.kubectl("", "patch", "validatingwebhookconfiguration", hookConfig, "--type=json", "--patch", `[{"op": "remove", "path": "/webhooks/0/clientConfig/caBundle"}]`)
-		a.eventually("it is put back", func(context.Context) bool { return bytes.Equal(a.config().Webhooks[0].ClientConfig.CABundle, right) })
+		a.eventually("caBundle is restored", func(context.Context) bool { return bytes.Equal(a.config().Webhooks[0].ClientConfig.CABundle, right) })
 	})
-	t.Run("deleted and made anew", func(t *testing.T) {
+	t.Run("configuration recreated", func(t *testing.T) {
 		a := a.in(t)
 		a.kubectl("", "delete", "validatingwebhookconfiguration", hookConfig)
 		a.apply(config)
-		a.eventually("a wrong MeshConfig is refused", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
+		a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
 	})
 	t.Run("applied again", func(t *testing.T) {
 		a := a.in(t)
 		a.underWrites(func() { a.apply(config) })
 		if !bytes.Equal(a.config().Webhooks[0].ClientConfig.CABundle, right) {
-			t.Error("who renders no caBundle takes it away")
+			t.Error("applying a configuration without caBundle changed the caBundle")
 		}
 	})
-	t.Run("another CA under writes", func(t *testing.T) {
+	t.Run("CA rotation under writes", func(t *testing.T) {
 		a := a.in(t)
 		ca, key, _, _ := a.material()
 		a.underWrites(func() {
@@ -183,14 +183,14 @@ func TestTheControllerKeepsWhomTheAPIServerTrusts(t *testing.T) {
 				return bytes.Contains(a.config().Webhooks[0].ClientConfig.CABundle, bytes.TrimSpace(ca))
 			})
 			for i, port := range []int{one, two} {
-				a.eventually("its certificates are served", func(ctx context.Context) bool {
+				a.eventually("a certificate from the new CA is served", func(ctx context.Context) bool {
 					now := a.serves(ctx, port)
 					return now != nil && now.Issuer.String() != before[i]
 				})
 			}
 		})
 	})
-	t.Run("not ours to keep", func(t *testing.T) {
+	t.Run("Helm-managed caBundle", func(t *testing.T) {
 		a := a.in(t)
 		made := config.DeepCopy()
 		made.Annotations = nil
@@ -200,10 +200,10 @@ func TestTheControllerKeepsWhomTheAPIServerTrusts(t *testing.T) {
 		if _, err := a.hooks.Update(t.Context(), text, metav1.UpdateOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		a.eventually("nobody can call it", func(ctx context.Context) bool { return errors.Is(a.refuses(ctx), errPassed) })
+		a.eventually("the API server no longer trusts the webhook", func(ctx context.Context) bool { return errors.Is(a.refuses(ctx), errPassed) })
 		again := a.config()
 		if !bytes.Equal(again.Webhooks[0].ClientConfig.CABundle, made.Webhooks[0].ClientConfig.CABundle) {
-			t.Error("what Helm made is written over")
+			t.Error("the controller overwrote a Helm-managed caBundle")
 		}
 	})
 }

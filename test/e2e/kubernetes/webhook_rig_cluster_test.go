@@ -44,17 +44,17 @@ const (
 	hookConfig  = webhookName + "." + namespace
 )
 
-// admission is an API server that calls the webhook as the chart has it do, by the Service's
-// name. The Service stands for a port of loopback.
+// admission is a rig whose API server calls the webhook by the chart's Service name. The Service
+// resolves to a loopback port.
 type admission struct {
 	*rig
-	port     int // that the Service stands for
+	port     int // the Service's target port
 	hooks    admissionclient.ValidatingWebhookConfigurationInterface
 	configs  dynamic.ResourceInterface
 	warnings *warnings
 }
 
-// warnings are those of the last call.
+// warnings collects the API server's warning headers.
 type warnings struct {
 	mu   sync.Mutex
 	list []string
@@ -95,14 +95,14 @@ func newAdmission(t *testing.T) *admission {
 	return a
 }
 
-// in is the same in a test within the test.
+// in returns a copy of the rig for a subtest.
 func (a *admission) in(t *testing.T) *admission {
 	r, out := *a.rig, *a
 	r.T, out.rig = t, &r
 	return &out
 }
 
-// render has Helm render the webhook's configuration and its Secret, which may be none.
+// render returns the chart's webhook configuration and its Secret, which may be nil.
 func (a *admission) render(values ...string) (config *admissionregistrationv1.ValidatingWebhookConfiguration, secret *corev1.Secret) {
 	a.Helper()
 	root, err := build.Root(".")
@@ -154,7 +154,7 @@ func (a *admission) render(values ...string) (config *admissionregistrationv1.Va
 	return config, secret
 }
 
-// apply has a configuration applied as Helm does, which forces nothing.
+// apply applies the configuration as Helm does, server-side and without forcing conflicts.
 func (a *admission) apply(config *admissionregistrationv1.ValidatingWebhookConfiguration) {
 	a.Helper()
 	text, err := yaml.Marshal(config)
@@ -173,13 +173,13 @@ func (a *admission) config() *admissionregistrationv1.ValidatingWebhookConfigura
 	return c
 }
 
-// Specs of which the definition knows nothing that is wrong: only the webhook can refuse.
+// Both specs pass CRD validation, so only the webhook can reject the invalid one.
 const (
 	wrongSpec = `{"proxy": {"trace_sample_rate": 7, "access_log_success_sample_rate": 101}}`
 	rightSpec = `{"proxy": {"accessLogsEnabled": true, "accessLogSuccessSampleRate": 7}}`
 )
 
-// write has the API server judge a MeshConfig, and store nothing.
+// write creates a MeshConfig in dry-run mode.
 func (a *admission) write(ctx context.Context, spec string) error {
 	var o unstructured.Unstructured
 	if err := yaml.Unmarshal([]byte(`{"apiVersion": "config.aether.io/v1", "kind": "MeshConfig", "metadata": {"name": "default", "namespace": "default"}, "spec": `+spec+`}`), &o.Object); err != nil {
@@ -189,10 +189,9 @@ func (a *admission) write(ctx context.Context, spec string) error {
 	return err
 }
 
-var errPassed = errors.New("a wrong MeshConfig was not refused")
+var errPassed = errors.New("an invalid MeshConfig was not rejected")
 
-// refuses says why it cannot be relied upon that wrong MeshConfigs are refused at the API
-// server, with the path of each violation; nil: it can.
+// refuses returns nil if the webhook rejects an invalid MeshConfig and names each invalid field.
 func (a *admission) refuses(ctx context.Context) error {
 	err := a.write(ctx, wrongSpec)
 	switch {
@@ -200,13 +199,13 @@ func (a *admission) refuses(ctx context.Context) error {
 		return errPassed
 	case !strings.Contains(err.Error(), `admission webhook "meshconfig.config.aether.io" denied the request: spec.proxy.accessLogSuccessSampleRate: must be`),
 		!strings.Contains(err.Error(), "; spec.proxy.traceSampleRate: must be"):
-		return fmt.Errorf("it was refused by something else: %w", err)
+		return fmt.Errorf("rejected with an unexpected error: %w", err)
 	}
 	return nil
 }
 
-// underWrites has right and wrong MeshConfigs written all along while f runs: each of the first
-// is to pass, none of the others.
+// underWrites writes MeshConfigs continuously while f runs. All valid ones must be accepted and all
+// invalid ones rejected.
 func (a *admission) underWrites(f func()) {
 	a.Helper()
 	ctx, stop := context.WithCancel(a.Context())
@@ -214,14 +213,14 @@ func (a *admission) underWrites(f func()) {
 	var writers sync.WaitGroup
 	var written atomic.Int64
 	for range 2 {
-		writers.Go(func() { // ends with f
+		writers.Go(func() { // stopped after f returns
 			for ctx.Err() == nil {
 				if err := a.refuses(context.WithoutCancel(ctx)); err != nil {
 					a.Errorf("after %d writes: %v", written.Load(), err)
 					return
 				}
 				if err := a.write(context.WithoutCancel(ctx), rightSpec); err != nil {
-					a.Errorf("after %d writes a right MeshConfig is refused: %v", written.Load(), err)
+					a.Errorf("a valid MeshConfig was rejected after %d writes: %v", written.Load(), err)
 					return
 				}
 				written.Add(2)
@@ -230,12 +229,12 @@ func (a *admission) underWrites(f func()) {
 	}
 	f()
 	before := written.Load()
-	a.eventually("writes go on", func(context.Context) bool { return written.Load() > before+4 || a.Failed() })
+	a.eventually("writes continue", func(context.Context) bool { return written.Load() > before+4 || a.Failed() })
 	stop()
 	writers.Wait()
 }
 
-// serves is the certificate that a port shows, nil if none.
+// serves returns the certificate presented on a port, or nil if the handshake fails.
 func (a *admission) serves(ctx context.Context, port int) *x509.Certificate {
 	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}
 	c, err := d.DialContext(ctx, "tcp", a.at(port))
@@ -246,7 +245,7 @@ func (a *admission) serves(ctx context.Context, port int) *x509.Certificate {
 	return c.(*tls.Conn).ConnectionState().PeerCertificates[0]
 }
 
-// material makes an authority, PEM, and a certificate of it for the webhook.
+// material returns a new CA and a webhook certificate signed by it, with their keys, as PEM.
 func (a *admission) material() (caCert, caKey, cert, key []byte) {
 	a.Helper()
 	issue := func(tmpl, parent *x509.Certificate, signer *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
@@ -287,7 +286,7 @@ func (a *admission) material() (caCert, caKey, cert, key []byte) {
 	return caCert, caKey, cert, key
 }
 
-// spread listens where the Service is and gives connections to the ports in turn.
+// spread listens on the Service's port and forwards connections to the ports in round-robin order.
 func (a *admission) spread(ports ...int) {
 	a.Helper()
 	var lc net.ListenConfig
@@ -297,7 +296,7 @@ func (a *admission) spread(ports ...int) {
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(a.Context()))
 	var conns sync.WaitGroup
-	conns.Go(func() { // ends with the listener
+	conns.Go(func() { // returns when the listener closes
 		for i := 0; ; i++ {
 			in, err := l.Accept()
 			if err != nil {
@@ -313,7 +312,7 @@ func (a *admission) spread(ports ...int) {
 	})
 }
 
-// pipe carries bytes until either end or ctx is done.
+// pipe forwards a connection until either side closes or ctx is done.
 func pipe(ctx context.Context, in net.Conn, to string) {
 	defer in.Close()
 	var d net.Dialer
@@ -325,7 +324,7 @@ func pipe(ctx context.Context, in net.Conn, to string) {
 	stop := context.AfterFunc(ctx, func() { _, _ = in.Close(), out.Close() })
 	defer stop()
 	done := make(chan struct{})
-	go func() { // ends with either
+	go func() { // returns when either side closes
 		defer close(done)
 		_, _ = io.Copy(out, in)
 		_ = out.Close()

@@ -23,18 +23,19 @@ import (
 	"aether.io/aether/test/framework/collector"
 )
 
-// exporting has a controller export all that it has to a collector.
+// exporting returns the controller flags that export all signals to the collector.
 func exporting(c *collector.Collector) []string {
 	return []string{"--otel-enabled", "--logs-enabled", "--trace-export", "--trace-sample-rate=1", fmt.Sprintf("--otlp-endpoint=%s:%d", c.Host, c.Port)}
 }
 
-// told is every attribute that a review's span may have: nothing of what was asked, and nothing of who may.
+// told lists the attributes permitted on an admission review span. None contains object contents or
+// credentials.
 var told = []string{
 	"http.request.method", "http.request.body.size", "http.response.status_code", "http.response.body.size", "url.scheme", "url.path",
 	"server.address", "server.port", "client.address", "network.peer.address", "network.peer.port", "network.protocol.version", "user_agent.original",
 }
 
-// reviewSpans are those of reviews that a collector has.
+// reviewSpans returns the admission review spans that the collector received.
 func reviewSpans(a *admission, c *collector.Collector) (out []collector.Span) {
 	a.Helper()
 	for _, s := range c.Spans(a.T) {
@@ -45,11 +46,12 @@ func reviewSpans(a *admission, c *collector.Collector) (out []collector.Span) {
 	return out
 }
 
-// hidden is in an object's spec, and in what a caller has to show who it is.
+// hidden is a marker placed in specs and credentials. It must never appear in telemetry.
 const hidden = "nobody-is-to-read-this"
 
-// reviewsAreSpans has the API server have a MeshConfig reviewed, and a caller that is traced another, at the port
-// of a replica that exports to c. Each review is a span of its own, the second's a part of the caller's trace.
+// reviewsAreSpans sends one admission review through the API server and one, with trace context,
+// directly to the replica on port. Each must produce a span in c, and the second must join the
+// caller's trace.
 func (a *admission) reviewsAreSpans(c *collector.Collector, port int) {
 	a.Helper()
 	if err := a.write(a.Context(), `{"proxy": {"`+hidden+`": "`+hidden+`"}}`); err != nil {
@@ -59,7 +61,7 @@ func (a *admission) reviewsAreSpans(c *collector.Collector, port int) {
 	a.askTraced(port, "00-"+trace+"-"+parent+"-01")
 
 	var direct, asked collector.Span
-	a.eventually("both reviews are spans", func(context.Context) bool {
+	a.eventually("spans for both reviews", func(context.Context) bool {
 		for _, s := range reviewSpans(a, c) {
 			switch {
 			case s.TraceID == trace:
@@ -73,7 +75,7 @@ func (a *admission) reviewsAreSpans(c *collector.Collector, port int) {
 	if direct.ParentID != parent {
 		a.Errorf("the parent of the review that was traced is %q, want %s", direct.ParentID, parent)
 	}
-	if asked.ParentID != "" { // the API server traces nothing
+	if asked.ParentID != "" { // tracing is disabled in the API server
 		a.Errorf("the API server's review has the parent %s", asked.ParentID)
 	}
 	want := map[string]string{"http.request.method": http.MethodPost, "url.path": "/validate", "http.response.status_code": "200"}
@@ -88,16 +90,16 @@ func (a *admission) reviewsAreSpans(c *collector.Collector, port int) {
 		}
 		for _, name := range slices.Sorted(maps.Keys(s.Attributes)) {
 			if !slices.Contains(told, name) {
-				a.Errorf("a review's span tells %s: %s", name, s.Attributes[name])
+				a.Errorf("a review's span has the unexpected attribute %s: %s", name, s.Attributes[name])
 			}
 		}
 	}
 	if bytes.Contains(c.Raw(a.T), []byte(hidden)) {
-		a.Error("what was exported tells what was reviewed, or what the caller showed")
+		a.Error("exported telemetry contains object contents or credentials")
 	}
 }
 
-// askTraced asks for a review as a caller in a trace does.
+// askTraced sends an admission review with a traceparent header.
 func (a *admission) askTraced(port int, traceparent string) {
 	a.Helper()
 	body, err := json.Marshal(admissionv1.AdmissionReview{
@@ -113,7 +115,7 @@ func (a *admission) askTraced(port int, traceparent string) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(a.config().Webhooks[0].ClientConfig.CABundle) {
-		a.Fatal("the configuration has no authority")
+		a.Fatal("the webhook configuration has no CA certificate")
 	}
 	client := &http.Client{Timeout: patience, Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: webhookHost, MinVersion: tls.VersionTLS13}, DisableKeepAlives: true,
@@ -138,7 +140,7 @@ func (a *admission) askTraced(port int, traceparent string) {
 	}
 }
 
-// randomHex is n random bytes.
+// randomHex returns n random bytes, hex-encoded.
 func randomHex(n int) string {
 	b := make([]byte, n)
 	_, _ = rand.Read(b) // never fails

@@ -1,7 +1,7 @@
 //go:build cluster
 
-// Package spire_test has the webhook's certificate come from a real SPIRE, on the cluster of
-// make cluster-up. It puts SPIRE there, upgrades Aether to use it, and takes both back.
+// Package spire_test tests webhook certificates issued by a real SPIRE. It installs SPIRE in the
+// cluster from "make cluster-up", upgrades Aether to use it and reverts both afterwards.
 package spire_test
 
 import (
@@ -23,13 +23,13 @@ import (
 	"aether.io/aether/test/framework/pods"
 )
 
-// The webhook's Service, and the configuration that has API servers call it.
+// Names of the webhook's Service and ValidatingWebhookConfiguration.
 const (
 	webhook       = release.Name + "-controller-webhook"
 	configuration = webhook + "." + release.Namespace
 )
 
-// ttl is how long the webhook's certificate lives: SPIRE gives another after half of it.
+// ttl is the webhook certificate's lifetime. SPIRE rotates it at half that time.
 const ttl = time.Minute
 
 // rig is a cluster with SPIRE.
@@ -54,9 +54,9 @@ func newRig(t *testing.T) rig {
 		t.Fatal(err)
 	}
 	if _, err := r.Cluster.Kubectl(t.Context(), "", "get", "namespace", spire.Namespace); err == nil {
-		t.Fatal("SPIRE is on the cluster: this test brings its own, so make cluster-up without SPIRE=1")
+		t.Fatal("SPIRE is already installed, but this test installs its own: run make cluster-up without SPIRE=1")
 	}
-	t.Cleanup(func() { // it goes when no pod has its volumes any more
+	t.Cleanup(func() { // runs after the pods that mount SPIRE volumes are gone
 		if err := s.Down(context.WithoutCancel(t.Context())); err != nil {
 			t.Error(err)
 		}
@@ -72,8 +72,7 @@ func newRig(t *testing.T) rig {
 	return rig{r, s}
 }
 
-// use has Aether take its certificate from SPIRE until the test ends. It returns when the
-// controller is ready.
+// use configures Aether to use SPIRE until the test ends, and waits until the controller is ready.
 func (r rig) use(ctx context.Context) {
 	r.Helper()
 	chart := filepath.Join(r.Root, "charts/aether")
@@ -83,7 +82,7 @@ func (r rig) use(ctx context.Context) {
 			r.Error(err)
 			return
 		}
-		for _, pod := range with { // the context of Settled is done by now
+		for _, pod := range with { // Settled needs the test's context, which is canceled by now
 			r.System("wait", "--for=delete", pod, "--timeout="+pods.Patience.String())
 		}
 	})
@@ -93,18 +92,18 @@ func (r rig) use(ctx context.Context) {
 	r.Settled("aether-controller", "controller")
 }
 
-// logs waits until the controller has logged the words.
+// logs waits until the controller's log contains the text.
 func (r rig) logs(words string) {
 	r.Helper()
 	r.Eventually(func(context.Context) string {
 		if log := r.System("logs", "deployment/aether-controller"); !strings.Contains(log, words) {
-			return "the controller does not say " + words + ":\n" + log
+			return "the controller has not logged " + words + ":\n" + log
 		}
 		return ""
 	})
 }
 
-// certificate is what the webhook shows to a client that trusts SPIRE's authorities.
+// certificate returns the webhook's certificate after verifying it against SPIRE's bundle.
 func (r rig) certificate(ctx context.Context) (*x509.Certificate, error) {
 	bundle, err := r.Bundle(ctx)
 	if err != nil {
@@ -127,7 +126,7 @@ func (r rig) certificate(ctx context.Context) (*x509.Certificate, error) {
 	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
-// rotated waits until the webhook's certificate is another, and returns it.
+// rotated waits until the webhook presents a different certificate and returns it.
 func (r rig) rotated(from *x509.Certificate) (to *x509.Certificate) {
 	r.Helper()
 	r.Eventually(func(ctx context.Context) string {
@@ -144,8 +143,8 @@ func (r rig) rotated(from *x509.Certificate) (to *x509.Certificate) {
 	return to
 }
 
-// trusted waits until the API server is told to trust exactly SPIRE's authorities, and returns
-// how many they are.
+// trusted waits until the webhook's caBundle matches SPIRE's bundle and returns the number of CA
+// certificates.
 func (r rig) trusted() int {
 	r.Helper()
 	count := 0
@@ -174,13 +173,13 @@ func (r rig) trusted() int {
 	return count
 }
 
-func TestTheWebhooksCertificateIsSPIREsAndRotatesUnderWrites(t *testing.T) {
+func TestWebhookCertificateRotatesUnderWrites(t *testing.T) {
 	r := newRig(t)
 	ctx := t.Context()
 	entry := spire.Controller(release.Namespace, release.Name)
 
-	// Without an agent, and with an SVID that has not the name, the controller is ready all the
-	// same, says what is wrong, and right writes pass.
+	// Without an agent, or with an SVID that lacks the DNS name, the controller stays ready and logs
+	// the problem. Valid writes still succeed.
 	nameless := entry
 	nameless.DNSNames = nil
 	if err := errors.Join(r.Register(ctx, nameless), r.Agents(ctx, false)); err != nil {
@@ -190,7 +189,7 @@ func TestTheWebhooksCertificateIsSPIREsAndRotatesUnderWrites(t *testing.T) {
 	r.logs("no new webhook certificate from SPIRE")
 	w := newWriter(r.Rig)
 	if err := w.patch(ctx, `{"spec": {"proxy": {"accessLogSuccessSampleRate": 1}}}`); err != nil {
-		t.Errorf("without a webhook a right write fails: %v", err)
+		t.Errorf("a valid write failed while the webhook was unavailable: %v", err)
 	}
 	if err := r.Agents(ctx, true); err != nil {
 		t.Fatal(err)
@@ -202,22 +201,22 @@ func TestTheWebhooksCertificateIsSPIREsAndRotatesUnderWrites(t *testing.T) {
 	}
 	first := r.rotated(nil)
 	if id := first.URIs[0].String(); id != entry.ID() {
-		t.Errorf("the webhook is %s", id)
+		t.Errorf("unexpected webhook SPIFFE ID %s", id)
 	}
 	if n := r.trusted(); n != 1 {
-		t.Errorf("SPIRE has %d authorities", n)
+		t.Errorf("SPIRE has %d CA certificates, want 1", n)
 	}
-	r.Eventually(w.refused) // the API server has the new bundle
+	r.Eventually(w.refused) // wait until the API server has loaded the new bundle
 
 	flow := w.start(t)
-	// Another authority is trusted before it signs.
+	// The next CA must be trusted before it starts signing.
 	id, err := r.Prepare(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
 	second := r.rotated(first)
 	if n := r.trusted(); n != 2 {
-		t.Errorf("SPIRE has %d authorities, want the prepared one as well", n)
+		t.Errorf("SPIRE has %d CA certificates, want 2 including the prepared one", n)
 	}
 	if err := r.Activate(ctx, id); err != nil {
 		t.Fatal(err)

@@ -20,11 +20,11 @@ import (
 	"aether.io/aether/test/framework/pods"
 )
 
-// deadline is of one write: what a person would call a failure.
+// deadline is the timeout for one write.
 const deadline = 10 * time.Second
 
-// wrong is a spec that the definition lets pass, which knows the field by its other name only, and
-// the webhook does not.
+// wrong is a patch that only the webhook rejects, because the CRD schema does not validate snake_case
+// field names.
 const wrong = `{"spec": {"proxy": {"trace_sample_rate": -1}}}`
 
 // writer writes the test namespace's MeshConfig.
@@ -40,8 +40,8 @@ func newWriter(r *pods.Rig) writer {
 		r.Fatal(err)
 	}
 	config.Timeout = deadline
-	config.QPS = -1                           // it is as fast as it is
-	config.WarningHandler = rest.NoWarnings{} // that something has no effect here
+	config.QPS = -1                           // disable client-side rate limiting
+	config.WarningHandler = rest.NoWarnings{} // ignore warnings about settings that have no effect
 	client, err := dynamic.NewForConfig(config)
 	if err != nil {
 		r.Fatal(err)
@@ -55,32 +55,31 @@ func (w writer) patch(ctx context.Context, patch string) error {
 	return err
 }
 
-// refused says what is not as it should be when something wrong is written: nothing if the
-// webhook refused it. Nothing wrong is left there.
+// refused writes an invalid spec and returns "" if the webhook rejects it. Otherwise it describes the
+// problem, and reverts the write if it succeeded.
 func (w writer) refused(ctx context.Context) string {
 	err := w.patch(ctx, wrong)
 	switch {
 	case err == nil:
 		if err := w.patch(ctx, `{"spec": {"proxy": null}}`); err != nil {
-			return "something wrong was let through, and is still there: " + err.Error()
+			return "an invalid spec was admitted and could not be reverted: " + err.Error()
 		}
-		return "something wrong was let through"
+		return "an invalid spec was admitted"
 	case !apierrors.IsForbidden(err) && !apierrors.IsInvalid(err) && !apierrors.IsBadRequest(err), !strings.Contains(err.Error(), "admission webhook"):
-		return "something wrong was refused, but not by the webhook: " + err.Error()
+		return "an invalid spec was rejected, but not by the webhook: " + err.Error()
 	}
 	return ""
 }
 
-// flow writes right and wrong specs in turn, one write at a time, for as long as it is not
-// stopped.
+// flow alternates valid and invalid writes, one at a time, until it is stopped.
 type flow struct {
 	stop     context.CancelFunc
 	done     chan struct{}
-	writes   int      // of each kind
-	problems []string // with the time of each; at most 20
+	writes   int      // pairs of valid and invalid writes
+	problems []string // timestamped failures; at most 20
 }
 
-// start begins to write every 100 ms.
+// start starts a flow that writes every 100 ms.
 func (w writer) start(t *testing.T) *flow {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -93,10 +92,10 @@ func (w writer) start(t *testing.T) *flow {
 		defer tick.Stop()
 		for ctx.Err() == nil {
 			f.writes++
-			// A write that is under way when the flow is stopped is none of its problems.
+			// Stopping the flow must not fail a write in flight.
 			right := w.patch(context.WithoutCancel(ctx), fmt.Sprintf(`{"spec": {"proxy": {"accessLogSuccessSampleRate": %d}}}`, f.writes%101))
 			if right != nil {
-				f.problem(began, "a right write failed: "+right.Error())
+				f.problem(began, "a valid write failed: "+right.Error())
 			}
 			if text := w.refused(context.WithoutCancel(ctx)); text != "" {
 				f.problem(began, text)
@@ -124,8 +123,8 @@ func (f *flow) end(t *testing.T) {
 	for _, p := range f.problems {
 		t.Error(p)
 	}
-	t.Logf("%d right and %d wrong writes", f.writes, f.writes)
+	t.Logf("%d valid and %d invalid writes", f.writes, f.writes)
 	if f.writes < 100 {
-		t.Errorf("%d writes of each kind are too few to tell anything", f.writes)
+		t.Errorf("only %d writes of each kind, want at least 100", f.writes)
 	}
 }

@@ -1,5 +1,5 @@
-// Package admit takes objects that a test made through what an API server does to them:
-// unknown fields go, defaults come, and what the definitions forbid is refused.
+// Package admit processes test objects as an API server would: it prunes unknown fields, applies
+// defaults and rejects objects that violate their CRD.
 package admit
 
 import (
@@ -18,18 +18,17 @@ import (
 // Server admits objects. It is safe for concurrent use.
 type Server struct{ decoder *manifest.Decoder }
 
-// New makes a Server of the embedded definitions.
+// New returns a Server that uses the embedded CRDs.
 func New() (*Server, error) {
 	v, err := crd.New()
 	if err != nil {
-		return nil, fmt.Errorf("read definitions: %w", err)
+		return nil, fmt.Errorf("read CRDs: %w", err)
 	}
 	return &Server{decoder: manifest.NewDecoder(v)}, nil
 }
 
-// Object returns the object as a server would keep it, with its generation and
-// creationTimestamp, or an error that says why it would be refused. The object needs its
-// apiVersion and kind.
+// Object returns o as an API server would store it, or the reason for rejecting it. It preserves the
+// generation and creationTimestamp. The apiVersion and kind must be set.
 func (s *Server) Object(ctx context.Context, o object.Object) (object.Object, error) {
 	raw, err := json.Marshal(o)
 	if err != nil {
@@ -44,7 +43,7 @@ func (s *Server) Object(ctx context.Context, o object.Object) (object.Object, er
 	return out, nil
 }
 
-// JSON is Object for one that is written as JSON: what no Go type can say can be said so.
+// JSON is like Object but takes raw JSON, which can express input that the Go types cannot.
 func (s *Server) JSON(ctx context.Context, raw []byte) (object.Object, error) {
 	o, findings, err := s.Find(ctx, raw)
 	if err != nil || o != nil {
@@ -54,11 +53,11 @@ func (s *Server) JSON(ctx context.Context, raw []byte) (object.Object, error) {
 	for _, f := range findings {
 		why = append(why, f.Path+": "+f.Message)
 	}
-	return nil, fmt.Errorf("refused: %s", strings.Join(why, "; "))
+	return nil, fmt.Errorf("rejected: %s", strings.Join(why, "; "))
 }
 
-// Find is JSON that tells what is wrong field by field: the object is nil then. The error
-// is of the syntax.
+// Find is like JSON but reports an invalid object as a nil object with per-field findings. It returns
+// an error only if raw does not parse as a single object.
 func (s *Server) Find(ctx context.Context, raw []byte) (object.Object, []manifest.Finding, error) {
 	docs, err := manifest.ParseJSON(raw)
 	if err != nil {
@@ -74,7 +73,7 @@ func (s *Server) Find(ctx context.Context, raw []byte) (object.Object, []manifes
 	return admitted.Object, admitted.Findings, nil
 }
 
-// Key is the key of an object that was admitted.
+// Key returns the key of an admitted object.
 func Key(o object.Object) object.Key {
 	return object.Key{Kind: object.Kind(o.GetObjectKind().GroupVersionKind().Kind), Namespace: o.GetNamespace(), Name: o.GetName()}
 }

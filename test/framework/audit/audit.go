@@ -1,5 +1,5 @@
-// Package audit reads what the API server of a test notes: who wrote what, and what became of
-// it. What is noted is for the server's policy to say; here nothing is left out.
+// Package audit reads the audit log of a test API server. It returns every entry; the server's audit
+// policy decides which requests are logged.
 package audit
 
 import (
@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// Write is one write.
+// Write is the audit entry of one write request.
 type Write struct {
 	Verb      string
 	User      struct{ Username string }
@@ -22,21 +22,21 @@ type Write struct {
 	Response  struct{ Code int } `json:"responseStatus"`
 }
 
-// Program is the name of the file of the program that wrote.
+// Program returns the client's executable name, taken from its user agent.
 func (w Write) Program() string {
 	name, _, _ := strings.Cut(w.UserAgent, "/")
 	return name
 }
 
-// Done reports whether it was answered with success.
+// Done reports whether the request succeeded.
 func (w Write) Done() bool { return w.Response.Code < http.StatusMultipleChoices }
 
-// String names what was written.
+// String returns the verb, resource and object of the request.
 func (w Write) String() string {
 	return fmt.Sprintf("%s %s/%s %s/%s", w.Verb, w.ObjectRef.Resource, w.ObjectRef.Subresource, w.ObjectRef.Namespace, w.ObjectRef.Name)
 }
 
-// Size is where a log ends, in bytes.
+// Size returns the size of the log in bytes, for use as an offset with [Since].
 func Size(log string) (int64, error) {
 	info, err := os.Stat(log)
 	if err != nil {
@@ -45,8 +45,8 @@ func Size(log string) (int64, error) {
 	return info.Size(), nil
 }
 
-// Since is what was noted after the first bytes of a log, 0 for all of it. It fails if the log
-// has fewer: it has been begun anew, and what was before is elsewhere.
+// Since returns the entries after byte offset at. It fails if the log is shorter than the offset,
+// because the log was then rotated and entries would be missed.
 func Since(log string, at int64) ([]Write, error) {
 	f, err := os.Open(log)
 	if err != nil {
@@ -58,14 +58,14 @@ func Since(log string, at int64) ([]Write, error) {
 		return nil, err
 	}
 	if info.Size() < at {
-		return nil, fmt.Errorf("%s has %d bytes and had %d: it has been begun anew", log, info.Size(), at)
+		return nil, fmt.Errorf("%s has %d bytes but had %d: the log was rotated", log, info.Size(), at)
 	}
 	if _, err := f.Seek(at, io.SeekStart); err != nil {
 		return nil, err
 	}
 	var out []Write
 	lines := bufio.NewReader(f)
-	for { // Exits: the end of the file, be it in a line that is being written; what is no line of the log.
+	for { // A partially written last line is ignored.
 		line, err := lines.ReadBytes('\n')
 		if errors.Is(err, io.EOF) {
 			return out, nil

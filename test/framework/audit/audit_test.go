@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestALogIsReadFromAPlaceToItsLastWholeLine(t *testing.T) {
+func TestSinceReturnsCompleteLinesAfterOffset(t *testing.T) {
 	const (
 		first  = `{"verb":"create","user":{"username":"system:serviceaccount:a:b"},"userAgent":"one/v1","objectRef":{"resource":"secrets","namespace":"a","name":"s"},"responseStatus":{"code":201}}` + "\n"
 		second = `{"verb":"update","user":{"username":"admin"},"userAgent":"two","objectRef":{"resource":"gateways","subresource":"status","apiGroup":"g","namespace":"b","name":"w"},"responseStatus":{"code":409}}` + "\n"
@@ -19,7 +19,7 @@ func TestALogIsReadFromAPlaceToItsLastWholeLine(t *testing.T) {
 	}
 	at, err := Size(log)
 	if err != nil || at != int64(len(first)) {
-		t.Fatalf("it has %d bytes (%v), want %d", at, err, len(first))
+		t.Fatalf("Size() = %d, %v, want %d", at, err, len(first))
 	}
 	if err := os.WriteFile(log, []byte(first+second+second[:20]), 0o600); err != nil {
 		t.Fatal(err)
@@ -44,12 +44,12 @@ func TestALogIsReadFromAPlaceToItsLastWholeLine(t *testing.T) {
 		{"update gateways/status b/w", "admin", "two", false},
 	}
 	if diff := cmp.Diff(want, rows(0)); diff != "" {
-		t.Errorf("all of it (-want +got):\n%s", diff)
+		t.Errorf("entries from offset 0 (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff(want[1:], rows(at)); diff != "" {
-		t.Errorf("what came later (-want +got):\n%s", diff)
+		t.Errorf("entries after the offset (-want +got):\n%s", diff)
 	}
 	if _, err := Since(log, 1<<20); err == nil {
-		t.Error("a log that was begun anew is read as if it were the same")
+		t.Error("Since did not detect a rotated log")
 	}
 }

@@ -1,5 +1,5 @@
-// Package collector runs the OpenTelemetry Collector of tools/collector for a test, on
-// loopback, and reads what it was sent. It judges nothing.
+// Package collector runs the OpenTelemetry Collector from tools/collector on loopback and lets a test
+// read the telemetry that it received.
 package collector
 
 import (
@@ -17,16 +17,16 @@ import (
 	"aether.io/aether/test/cluster/build"
 )
 
-// patience bounds how long anything may take before it counts as lost.
+// patience limits the wait for the collector to start listening.
 const patience = 30 * time.Second
 
-// Config is how a collector listens.
+// Config configures the collector's listener.
 type Config struct {
-	TLS  bool   // with a certificate for localhost, of an authority that only CA tells
-	Port uint16 // 0: any
+	TLS  bool   // serve a certificate for localhost, signed by Collector.CA
+	Port uint16 // 0 picks a free port
 }
 
-// Collector is a running one.
+// Collector is a running collector process.
 type Collector struct {
 	Host string // "127.0.0.1"; "localhost" with TLS
 	Port uint16
@@ -34,10 +34,11 @@ type Collector struct {
 
 	dir  string
 	cmd  *exec.Cmd
-	done chan struct{} // closed when it has ended
+	done chan struct{} // closed when the process exits
 }
 
-// Start runs one until the test ends or Stop. The first in a machine's life is built.
+// Start runs a collector until Stop is called or the test ends. It builds the binary if it is not
+// cached.
 func Start(t *testing.T, c Config) *Collector {
 	t.Helper()
 	program := find(t)
@@ -79,7 +80,7 @@ service:
 		t.Fatal(err)
 	}
 	out.done = make(chan struct{})
-	go func() { // ends with the process
+	go func() { // returns when the process exits
 		defer close(out.done)
 		_ = out.cmd.Wait()
 	}()
@@ -94,7 +95,7 @@ service:
 	return out
 }
 
-// Stop ends it; what it received can still be read.
+// Stop kills the collector. Telemetry that it received remains readable.
 func (c *Collector) Stop() {
 	_ = c.cmd.Process.Kill()
 	<-c.done
@@ -113,11 +114,11 @@ func (c *Collector) await(t *testing.T) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("the collector does not listen: %v", err)
+			t.Fatalf("the collector is not listening: %v", err)
 		}
 		select {
 		case <-c.done:
-			t.Fatal("the collector has ended")
+			t.Fatal("the collector exited during startup")
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
@@ -159,7 +160,7 @@ func freePort(t *testing.T) uint16 {
 	return uint16(l.Addr().(*net.TCPAddr).Port)
 }
 
-// Raw is what was sent until now, as it was written: a request of OTLP/JSON a line, oldest first.
+// Raw returns the telemetry received so far, as one OTLP/JSON request per line, oldest first.
 func (c *Collector) Raw(t *testing.T) []byte {
 	t.Helper()
 	raw, err := os.ReadFile(c.path("received"))
@@ -169,13 +170,13 @@ func (c *Collector) Raw(t *testing.T) []byte {
 	return raw
 }
 
-// Received is what was sent until now, each request of OTLP by itself, oldest first.
+// Received returns the decoded OTLP requests received so far, oldest first.
 func (c *Collector) Received(t *testing.T) []Request {
 	t.Helper()
 	var list []Request
 	for line := range bytes.Lines(c.Raw(t)) {
 		if !bytes.HasSuffix(line, []byte("\n")) {
-			break // being written
+			break // the last line is still being written
 		}
 		var r Request
 		if err := json.Unmarshal(line, &r); err != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Request is one request of OTLP/JSON, of any of the three signals.
+// Request is an OTLP/JSON export request for logs, traces or metrics.
 type Request struct {
 	Logs []struct {
 		Resource resource
@@ -23,10 +23,10 @@ type Request struct {
 
 type resource struct{ Attributes Attributes }
 
-// Attributes are by name; values that are no strings are as JSON has them.
+// Attributes maps attribute names to values. Non-string values keep their JSON encoding.
 type Attributes map[string]string
 
-// UnmarshalJSON reads OTLP's list of them.
+// UnmarshalJSON decodes an OTLP key-value list.
 func (a *Attributes) UnmarshalJSON(text []byte) error {
 	var list []struct {
 		Key   string
@@ -48,17 +48,17 @@ func (a *Attributes) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Log is a log record, with the resource that it is of.
+// Log is a log record with its resource attributes.
 type Log struct {
 	Resource   Attributes `json:"-"`
 	Attributes Attributes
 	Severity   string                     `json:"severityText"`
-	Body       map[string]json.RawMessage // as OTLP has it
+	Body       map[string]json.RawMessage // an OTLP AnyValue
 	TraceID    string                     `json:"traceId"`
 	SpanID     string                     `json:"spanId"`
 }
 
-// Span is a span, with the resource that it is of.
+// Span is a span with its resource attributes.
 type Span struct {
 	Resource   Attributes `json:"-"`
 	Attributes Attributes
@@ -69,31 +69,31 @@ type Span struct {
 	ParentID   string `json:"parentSpanId"`
 }
 
-// Kinds of spans.
+// OTLP span kinds.
 const (
 	KindServer = 2
 	KindClient = 3
 )
 
-// Metric is a metric, with the resource that it is of.
+// Metric is a metric with its resource attributes.
 type Metric struct {
 	Resource Attributes `json:"-"`
 	Name     string
 	Sum      *struct{ DataPoints []Point }
 	Gauge    *struct{ DataPoints []Point }
-	// Histograms of either kind.
+	// Explicit-bucket and exponential histograms.
 	Histogram   *struct{ DataPoints []Point }
 	Exponential *struct{ DataPoints []Point } `json:"exponentialHistogram"`
 }
 
-// Point is a value of a metric.
+// Point is a metric data point.
 type Point struct {
 	Attributes Attributes
 	Int        string  `json:"asInt"`
 	Double     float64 `json:"asDouble"`
 }
 
-// Logs is every log record received.
+// Logs returns all log records received so far.
 func (c *Collector) Logs(t *testing.T) []Log {
 	t.Helper()
 	var list []Log
@@ -110,7 +110,7 @@ func (c *Collector) Logs(t *testing.T) []Log {
 	return list
 }
 
-// Spans is every span received.
+// Spans returns all spans received so far.
 func (c *Collector) Spans(t *testing.T) []Span {
 	t.Helper()
 	var list []Span
@@ -127,7 +127,7 @@ func (c *Collector) Spans(t *testing.T) []Span {
 	return list
 }
 
-// Metrics is every metric received, of each request.
+// Metrics returns all metrics received so far. A metric appears once per export request.
 func (c *Collector) Metrics(t *testing.T) []Metric {
 	t.Helper()
 	var list []Metric

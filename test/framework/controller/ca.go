@@ -14,13 +14,13 @@ import (
 	"aether.io/aether/test/framework/keypair"
 )
 
-// CA signs whatever a test asks for.
+// CA is a test certificate authority that signs requests without validating them.
 type CA struct {
 	Root *x509.Certificate
 	pair *keypair.Pair
 }
 
-// NewCA makes a root of its own.
+// NewCA returns a CA with a new self-signed root.
 func NewCA(t testing.TB) *CA {
 	t.Helper()
 	pair := keypair.Authority(t, "test CA", nil)
@@ -51,7 +51,7 @@ func (ca *CA) Server(t testing.TB, id string) *tls.Certificate {
 	return keypair.New(t, leaf(t, id, time.Now().Add(time.Hour)), ca.pair).TLS()
 }
 
-// WriteBundle writes roots as a mounted bundle has them, replacing the file at once.
+// WriteBundle atomically replaces the file at path with a PEM bundle of the roots.
 func WriteBundle(t testing.TB, path string, roots ...*x509.Certificate) {
 	t.Helper()
 	var text bytes.Buffer
@@ -68,5 +68,5 @@ func WriteBundle(t testing.TB, path string, roots ...*x509.Certificate) {
 	}
 }
 
-// Certificate is the CA itself, as a listener should never present it.
+// Certificate returns the CA's own certificate, which clients must reject as a server certificate.
 func (ca *CA) Certificate() *tls.Certificate { return ca.pair.TLS() }

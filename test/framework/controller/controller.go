@@ -1,6 +1,6 @@
-// Package controller is the other side of the discovery channel for tests of its
-// clients: real listeners with real TLS, that do exactly, and only, what a test says,
-// be it hostile. It is no model of the controller.
+// Package controller is a scripted discovery server for testing discovery clients. It uses real
+// listeners and TLS but has none of the controller's logic: it sends only the messages that the test
+// specifies, including invalid ones.
 package controller
 
 import (
@@ -22,7 +22,7 @@ import (
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 )
 
-// Who is who.
+// Identities, token and wire version used by the fake controller and its clients.
 const (
 	TrustDomain = "test.example"
 	ServerID    = "spiffe://test.example/ns/aether-system/sa/aether-controller"
@@ -31,30 +31,30 @@ const (
 	WireVersion = 1
 )
 
-// Patience bounds every wait of a test.
+// Patience is the timeout for each wait in a test.
 const Patience = 20 * time.Second
 
-// Answer is how Bootstrap answers one request.
+// Answer handles one Bootstrap request.
 type Answer func(*discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error)
 
-// Controller is both listeners and the CA behind them.
+// Controller is a fake controller with a bootstrap listener, a stream listener and a CA.
 type Controller struct {
 	CA        *CA
 	Bootstrap *Listener
 	Streams   *Listener
-	Asked     chan *discoveryv1.BootstrapRequest // every request, as it arrives
-	Opened    chan *Stream                       // every stream, when its first message has arrived
+	Asked     chan *discoveryv1.BootstrapRequest // receives each Bootstrap request
+	Opened    chan *Stream                       // receives each stream after its first message
 
 	t   testing.TB
 	dir string
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	answer Answer
 	cert   *tls.Certificate
-	roots  *x509.CertPool // of clients
+	roots  *x509.CertPool // verifies client certificates
 }
 
-// New starts both listeners, and writes the token and the bundle as they are mounted.
+// New starts both listeners and writes the token and trust bundle files that a proxy pod would mount.
 func New(t testing.TB) *Controller {
 	t.Helper()
 	c := &Controller{
@@ -75,20 +75,20 @@ func New(t testing.TB) *Controller {
 	return c
 }
 
-// TokenPath is where the token is mounted.
+// TokenPath returns the path of the token file.
 func (c *Controller) TokenPath() string { return filepath.Join(c.dir, "token") }
 
-// BundlePath is where the trust bundle is mounted.
+// BundlePath returns the path of the trust bundle file.
 func (c *Controller) BundlePath() string { return filepath.Join(c.dir, "ca.crt") }
 
-// Answer replaces how Bootstrap answers.
+// Answer replaces the Bootstrap handler.
 func (c *Controller) Answer(a Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.answer = a
 }
 
-// Present replaces the certificate of both listeners for the handshakes to come.
+// Present sets the certificate that both listeners use for new handshakes.
 func (c *Controller) Present(cert *tls.Certificate) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -106,7 +106,7 @@ func (c *Controller) Trust(cas ...*CA) {
 	c.roots = pool
 }
 
-// Issue is a correct answer: an SVID for the key that the request proves.
+// Issue returns a valid Bootstrap response with an SVID for the key in the request's CSR.
 func (c *Controller) Issue(ca *CA, r *discoveryv1.BootstrapRequest, id string, ttl time.Duration) *discoveryv1.BootstrapResponse {
 	csr, err := x509.ParseCertificateRequest(r.GetCsrDer())
 	if err != nil {
@@ -123,7 +123,7 @@ func (c *Controller) Issue(ca *CA, r *discoveryv1.BootstrapRequest, id string, t
 	}
 }
 
-// Listener is one listener, which can go away and come back at the same address.
+// Listener is a gRPC listener that can be stopped and restarted on the same address.
 type Listener struct {
 	c      *Controller
 	impl   discoveryv1.DiscoveryServer
@@ -139,10 +139,10 @@ func newListener(c *Controller, impl discoveryv1.DiscoveryServer, mutual bool) *
 	return l
 }
 
-// Endpoint is its address as a flag has it.
+// Endpoint returns the listener's URL, in the format of the proxy's endpoint flags.
 func (l *Listener) Endpoint() string { return "https://" + l.addr }
 
-// Up listens.
+// Up starts the listener.
 func (l *Listener) Up() {
 	l.c.t.Helper()
 	lis, err := new(net.ListenConfig).Listen(context.Background(), "tcp", l.addr)
@@ -154,10 +154,10 @@ func (l *Listener) Up() {
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 10 * time.Second}))
 	discoveryv1.RegisterDiscoveryServer(l.server, l.impl)
 	server := l.server
-	go func() { _ = server.Serve(lis) }() // ends with Down
+	go func() { _ = server.Serve(lis) }() // stopped by Down
 }
 
-// Down ends the listener and all of its connections.
+// Down closes the listener and all of its connections.
 func (l *Listener) Down() { l.server.Stop() }
 
 func (l *Listener) config() *tls.Config {

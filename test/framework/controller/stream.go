@@ -14,11 +14,11 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// Stream is one stream of a client, driven by the test.
+// Stream is the server side of a discovery stream, driven by the test.
 type Stream struct {
 	Subscribe *discoveryv1.Subscribe
-	Serial    string        // of the client's SVID, decimal
-	Gone      chan struct{} // closed when the client has gone, or End was called
+	Serial    string        // decimal serial number of the client's SVID
+	Gone      chan struct{} // closed when the client disconnects or End is called
 
 	t        testing.TB
 	server   discoveryv1.Discovery_StreamServer
@@ -42,7 +42,7 @@ func (s *streamServer) Stream(server discoveryv1.Discovery_StreamServer) error {
 	}
 	p, _ := peer.FromContext(server.Context())
 	st.Serial = svid.Serial(p.AuthInfo.(credentials.TLSInfo).State.PeerCertificates[0])
-	go func() { // ends with the stream
+	go func() { // returns when the stream closes
 		for {
 			m, err := server.Recv()
 			if err != nil {
@@ -51,7 +51,7 @@ func (s *streamServer) Stream(server discoveryv1.Discovery_StreamServer) error {
 			select {
 			case st.received <- m:
 			default:
-				s.c.t.Error("client sends without end")
+				s.c.t.Error("the client sent more messages than the receive buffer holds")
 				return
 			}
 		}
@@ -72,16 +72,16 @@ func (c *Controller) Next(t testing.TB) *Stream {
 	return Wait(t, "a stream", c.Opened)
 }
 
-// End ends the stream with an error, or without.
+// End closes the stream with err, which may be nil.
 func (s *Stream) End(err error) {
 	s.end <- err
 	<-s.Gone
 }
 
-// Send sends one message. A client that has gone is not an error.
+// Send sends one message. It ignores errors because the client may have disconnected.
 func (s *Stream) Send(m *discoveryv1.ServerMessage) { _ = s.server.Send(m) }
 
-// Snapshot sends a snapshot in as many chunks as it takes, and returns their number.
+// Snapshot sends a snapshot and returns the number of chunks sent.
 func (s *Stream) Snapshot(snap snapshot.Snapshot) int {
 	n := 0
 	for m := range discovery.Chunks(snap) {
@@ -91,19 +91,19 @@ func (s *Stream) Snapshot(snap snapshot.Snapshot) int {
 	return n
 }
 
-// Renew asks for a new SVID.
+// Renew asks the client to renew its SVID.
 func (s *Stream) Renew() {
 	s.Send(&discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_Renew{Renew: &discoveryv1.Renew{Reason: "test"}}})
 }
 
-// Goodbye announces the end.
+// Goodbye announces that the stream will close and asks the client to reconnect after the delay.
 func (s *Stream) Goodbye(after time.Duration) {
 	s.Send(&discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_Goodbye{
 		Goodbye: &discoveryv1.Goodbye{Reason: "test", RetryAfterMs: uint32(after.Milliseconds())},
 	}})
 }
 
-// AskInventory asks for what is held and returns it.
+// AskInventory requests and returns the list of resources that the client has.
 func (s *Stream) AskInventory(t testing.TB) []snapshot.Ref {
 	t.Helper()
 	s.Send(&discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_InventoryRequest{InventoryRequest: &discoveryv1.InventoryRequest{}}})
@@ -133,7 +133,7 @@ func (s *Stream) Answer(t testing.TB) snapshot.Answer {
 	return a
 }
 
-// Status waits for a NodeStatus that fits.
+// Status waits for a NodeStatus that satisfies the predicate.
 func (s *Stream) Status(t testing.TB, what string, fits func(*discoveryv1.NodeStatus) bool) *discoveryv1.NodeStatus {
 	t.Helper()
 	return s.Message(t, "a status: "+what, func(m *discoveryv1.ClientMessage) bool {
@@ -141,7 +141,7 @@ func (s *Stream) Status(t testing.TB, what string, fits func(*discoveryv1.NodeSt
 	}).GetNodeStatus()
 }
 
-// Message waits for a message that fits, and passes over others.
+// Message waits for a message that satisfies the predicate and discards earlier messages.
 func (s *Stream) Message(t testing.TB, what string, fits func(*discoveryv1.ClientMessage) bool) *discoveryv1.ClientMessage {
 	t.Helper()
 	late := time.After(Patience)
@@ -156,19 +156,19 @@ func (s *Stream) Message(t testing.TB, what string, fits func(*discoveryv1.Clien
 		case <-s.Gone:
 			t.Fatalf("the stream ended before %s; received instead: %v", what, over)
 		case <-late:
-			t.Fatalf("no %s; received instead: %v", what, over)
+			t.Fatalf("timed out waiting for %s; received instead: %v", what, over)
 		}
 	}
 }
 
-// Wait receives from a channel, and fails the test if nothing comes.
+// Wait receives a value from the channel, or fails the test on timeout.
 func Wait[T any](t testing.TB, what string, from <-chan T) T {
 	t.Helper()
 	select {
 	case v := <-from:
 		return v
 	case <-time.After(Patience):
-		t.Fatalf("no %s within %s", what, Patience)
+		t.Fatalf("timed out waiting for %s after %s", what, Patience)
 		panic("unreachable")
 	}
 }

@@ -1,6 +1,6 @@
-// Package dataplane runs one real Envoy that is fed by the local xDS server and nothing
-// else: no controller, no discovery channel, no identity. Resources go in, and what Envoy
-// says of them comes out. It is for tests that try many configurations on one Envoy.
+// Package dataplane runs a real Envoy with the local xDS server, without a controller, discovery
+// channel or identity. Tests use it to apply many configurations to one Envoy and see which resources
+// it rejects.
 package dataplane
 
 import (
@@ -22,32 +22,32 @@ import (
 	"aether.io/aether/internal/proxy/xds"
 )
 
-// ErrEnded is returned when Envoy has ended by itself.
-var ErrEnded = errors.New("envoy has ended")
+// ErrEnded is returned when Envoy exits unexpectedly.
+var ErrEnded = errors.New("envoy exited")
 
-// Config is what a Plane needs.
+// Config configures a Plane.
 type Config struct {
 	Envoy string    // path of the binary
-	Log   io.Writer // what Envoy logs; nil: discard
+	Log   io.Writer // receives Envoy's log; nil discards it
 }
 
-// Plane is a running Envoy. It has one user at a time.
+// Plane is a running Envoy and its xDS server. It is not safe for concurrent use.
 type Plane struct {
 	dir    string
 	server *xds.Server
 	cmd    *exec.Cmd
 	cancel context.CancelFunc
-	served chan error    // the xDS server's end
-	ended  chan struct{} // closed when Envoy has
+	served chan error    // receives the xDS server's result
+	ended  chan struct{} // closed when Envoy exits
 	held   map[resource.Name]*resource.Resource
 	set    resource.Set
 }
 
-// Start starts Envoy, with one worker, and its xDS server. Close ends both.
+// Start starts Envoy with one worker thread, and its xDS server. Close stops both.
 func Start(ctx context.Context, c Config) (*Plane, error) {
-	dir, err := os.MkdirTemp("", "ae") // short: a socket's path has at most 107 bytes
+	dir, err := os.MkdirTemp("", "ae") // Unix socket paths are limited to 107 bytes
 	if err != nil {
-		return nil, fmt.Errorf("make a directory: %w", err)
+		return nil, fmt.Errorf("create a temporary directory: %w", err)
 	}
 	p := &Plane{dir: dir, held: map[resource.Name]*resource.Resource{}, served: make(chan error, 1), ended: make(chan struct{})}
 	if err := p.start(ctx, c); err != nil {
@@ -61,11 +61,11 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	socket, file := filepath.Join(p.dir, "xds.sock"), filepath.Join(p.dir, "boot.json")
 	server, err := xds.New(xds.Config{Socket: socket, AdminSocket: p.admin()})
 	if err != nil {
-		return fmt.Errorf("make the xDS server: %w", err)
+		return fmt.Errorf("create the xDS server: %w", err)
 	}
 	text, err := bootstrap.New(bootstrap.Config{NodeID: "test", Cluster: "test", XDSSocket: socket, AdminSocket: p.admin()})
 	if err != nil {
-		return fmt.Errorf("make the bootstrap: %w", err)
+		return fmt.Errorf("generate the bootstrap: %w", err)
 	}
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return fmt.Errorf("write the bootstrap: %w", err)
@@ -78,8 +78,8 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 		return fmt.Errorf("start %s: %w", c.Envoy, err)
 	}
 	ctx, p.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	go func() { p.served <- server.Run(ctx) }() // ends with Close
-	go func() {                                 // ends with Envoy
+	go func() { p.served <- server.Run(ctx) }() // stopped by Close
+	go func() {                                 // returns when Envoy exits
 		_ = p.cmd.Wait()
 		close(p.ended)
 	}()
@@ -88,8 +88,8 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 
 func (p *Plane) admin() string { return filepath.Join(p.dir, "admin.sock") }
 
-// Apply makes a difference in what Envoy runs and returns what Envoy says of all that it
-// is to run then.
+// Apply sends a delta to Envoy. The outcome covers the whole resulting configuration, not only the
+// delta.
 func (p *Plane) Apply(ctx context.Context, d resource.Delta) (resource.Outcome, error) {
 	for _, r := range d.Changed {
 		p.forget(r.Name)
@@ -102,7 +102,7 @@ func (p *Plane) Apply(ctx context.Context, d resource.Delta) (resource.Outcome, 
 	return p.update(ctx, resource.Update{Version: p.set.Version(), Changed: d.Changed, Removed: d.Removed})
 }
 
-// Replace makes these resources, sorted by name, all that Envoy runs.
+// Replace replaces Envoy's configuration with the resources, which must be sorted by name.
 func (p *Plane) Replace(ctx context.Context, all []*resource.Resource) (resource.Outcome, error) {
 	var d resource.Delta
 	want := map[resource.Name]bool{}
@@ -127,7 +127,7 @@ func (p *Plane) forget(n resource.Name) {
 	}
 }
 
-// Held is what Envoy is to run, sorted by name.
+// Held returns Envoy's desired resources, sorted by name.
 func (p *Plane) Held() []*resource.Resource {
 	return slices.SortedFunc(maps.Values(p.held), func(a, b *resource.Resource) int { return a.Compare(b.Name) })
 }
@@ -137,7 +137,7 @@ func (p *Plane) update(ctx context.Context, u resource.Update) (resource.Outcome
 	defer cancel(nil)
 	done := make(chan struct{})
 	defer close(done)
-	go func() { // ends with the update, or with Envoy
+	go func() { // returns when the update completes or Envoy exits
 		select {
 		case <-p.ended:
 			cancel(ErrEnded)
@@ -151,7 +151,7 @@ func (p *Plane) update(ctx context.Context, u resource.Update) (resource.Outcome
 	return out, nil
 }
 
-// Ended is closed when Envoy has ended, by itself or by Close.
+// Ended returns a channel that is closed when Envoy exits for any reason.
 func (p *Plane) Ended() <-chan struct{} { return p.ended }
 
 // Admin reads a page of Envoy's admin interface.
@@ -164,11 +164,11 @@ func (p *Plane) Admin(ctx context.Context, page string) (string, error) {
 	}}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://admin"+page, http.NoBody)
 	if err != nil {
-		return "", fmt.Errorf("ask for %s: %w", page, err)
+		return "", fmt.Errorf("request %s: %w", page, err)
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return "", fmt.Errorf("ask for %s: %w", page, err)
+		return "", fmt.Errorf("request %s: %w", page, err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
@@ -178,7 +178,7 @@ func (p *Plane) Admin(ctx context.Context, page string) (string, error) {
 	return string(body), nil
 }
 
-// Close ends Envoy and the xDS server.
+// Close stops Envoy and the xDS server.
 func (p *Plane) Close() error {
 	_ = p.cmd.Process.Kill()
 	<-p.ended

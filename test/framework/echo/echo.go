@@ -1,20 +1,19 @@
-// Package echo is the backend of the feature examples and of tests: an HTTP server that
-// answers with what it saw, as JSON. It speaks HTTP/1.0, HTTP/1.1, HTTP/2 in plain text
-// and over TLS, and WebSocket, all on one port, and remembers what it saw. It knows
-// nothing of Aether.
+// Package echo is the backend for the feature examples and tests. It is an HTTP server that records
+// requests and responds with a JSON description of each one. It serves HTTP/1.0, HTTP/1.1, HTTP/2 and
+// WebSocket on one port, with or without TLS. It does not depend on Aether.
 //
-// Headers of a request say how it is answered:
+// These request headers control the response:
 //
-//	echo-status: 503            that status, in the place of 200
-//	echo-fail: 2                503 to the first two requests of the same echo-id
-//	echo-delay: 2s              only after a while
-//	echo-header: name: value    with that header too; may be repeated
-//	echo-trailer: name: value   with that trailer too; may be repeated
-//	echo-body: text             that body, in the place of the JSON
-//	echo-id: text               the request's name, for Server.Of
+//	echo-status: 503           respond with this status instead of 200
+//	echo-fail: 2               respond 503 to the first two requests with the same echo-id
+//	echo-delay: 2s             delay the response
+//	echo-header: name: value   add a response header; may be repeated
+//	echo-trailer: name: value  add a response trailer; may be repeated
+//	echo-body: text            respond with this body instead of the JSON
+//	echo-id: text              record the request under this ID, for Server.Of
 //
-// Every answer has the header echo-backend, the server's name. A request of type
-// application/grpc gets one message, the JSON, and the trailer grpc-status: 0.
+// Every response carries the server's name in the echo-backend header. An application/grpc request
+// receives the JSON as a single message, followed by the trailer grpc-status: 0.
 package echo
 
 import (
@@ -33,18 +32,18 @@ import (
 	"time"
 )
 
-// The headers by which a request and its answer speak of the backend.
+// Headers that identify the responding backend and the request.
 const (
 	BackendHeader = "echo-backend"
 	IDHeader      = "echo-id"
 )
 
-// Config is what a Server is started from.
+// Config configures a Server.
 type Config struct {
 	Name    string      // required
-	Address string      // IP address; empty: 127.0.0.1
-	Port    int         // 0: any that is free
-	TLS     *tls.Config // nil: TLS is not spoken. Its NextProtos are set here
+	Address string      // IP address; defaults to 127.0.0.1
+	Port    int         // 0 picks a free port
+	TLS     *tls.Config // nil disables TLS; NextProtos is overridden
 }
 
 // Server is a running backend.
@@ -55,11 +54,11 @@ type Server struct {
 
 	mu     sync.Mutex
 	byID   map[string][]Seen // requests with an echo-id
-	grown  chan struct{}     // closed and replaced when one is added
+	grown  chan struct{}     // closed and replaced when a request is recorded
 	socket map[net.Conn]bool // WebSocket connections, which http.Server does not close
 }
 
-// Start serves until Close.
+// Start starts a server that runs until Close is called.
 func Start(ctx context.Context, c Config) (*Server, error) {
 	var lc net.ListenConfig
 	l, err := lc.Listen(ctx, "tcp", net.JoinHostPort(cmp.Or(c.Address, "127.0.0.1"), strconv.Itoa(c.Port)))
@@ -77,16 +76,16 @@ func Start(ctx context.Context, c Config) (*Server, error) {
 	}
 	s.srv = &http.Server{
 		Handler: s, ReadHeaderTimeout: time.Minute, Protocols: &http.Protocols{}, TLSConfig: config,
-		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo), // that a client gives up is its own affair
+		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo), // aborted client connections are expected
 	}
 	s.srv.Protocols.SetHTTP1(true)
 	s.srv.Protocols.SetHTTP2(true)
 	s.srv.Protocols.SetUnencryptedHTTP2(true)
-	go func() { _ = s.srv.Serve(sniff(l, config)) }() // ends with Close
+	go func() { _ = s.srv.Serve(sniff(l, config)) }() // stopped by Close
 	return s, nil
 }
 
-// Close ends the server and all its connections.
+// Close stops the server and closes all its connections.
 func (s *Server) Close() {
 	_ = s.srv.Close()
 	s.mu.Lock()
@@ -103,14 +102,14 @@ func (s *Server) Of(id string) []Seen {
 	return append([]Seen(nil), s.byID[id]...)
 }
 
-// Grown is closed as soon as another request with an echo-id has arrived.
+// Grown returns a channel that is closed when the next request with an echo-id arrives.
 func (s *Server) Grown() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.grown
 }
 
-// note remembers a request and returns how many of its id there were before.
+// note stores a request and returns the number of earlier requests with the same ID.
 func (s *Server) note(id string, seen Seen) int {
 	if id == "" {
 		return 0
@@ -124,7 +123,7 @@ func (s *Server) note(id string, seen Seen) int {
 	return before
 }
 
-// ServeHTTP answers one request.
+// ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if strings.EqualFold(r.Header.Get("upgrade"), "websocket") {
 		s.serveSocket(w, r)
@@ -132,7 +131,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	seen, err := see(s.Name, r)
 	if err != nil {
-		return // the client has gone, or what it sends is broken
+		return // the client disconnected or sent a malformed body
 	}
 	before := s.note(r.Header.Get(IDHeader), seen)
 	if !pause(r) {
@@ -153,7 +152,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	body, err := json.MarshalIndent(seen, "", "  ")
 	if err != nil {
-		return // strings and numbers can be encoded
+		return // unreachable: Seen holds only strings and numbers
 	}
 	body = append(body, '\n')
 	if text, given := r.Header["Echo-Body"]; given {
@@ -172,11 +171,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.WriteHeader(status)
 	if status != http.StatusNoContent && status != http.StatusNotModified {
-		_, _ = w.Write(body) // the client may have gone
+		_, _ = w.Write(body) // the client may have disconnected
 	}
 }
 
-// pause waits as the request asks; false: its client has gone meanwhile.
+// pause waits for the request's echo-delay. It returns false if the client disconnects first.
 func pause(r *http.Request) bool {
 	delay, err := time.ParseDuration(r.Header.Get("echo-delay"))
 	if err != nil {

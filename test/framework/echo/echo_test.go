@@ -41,7 +41,7 @@ func start(t *testing.T) (*echo.Server, *http.Transport) {
 	return s, transport
 }
 
-func TestOnePortSpeaksEveryProtocolAndSaysWhatItSaw(t *testing.T) {
+func TestEchoesEveryProtocolOnOnePort(t *testing.T) {
 	for name, tc := range map[string]struct {
 		scheme, protocol string
 		set              func(*http.Protocols)
@@ -74,19 +74,19 @@ func TestOnePortSpeaksEveryProtocolAndSaysWhatItSaw(t *testing.T) {
 				t.Fatal(err)
 			}
 			if resp.StatusCode != http.StatusTeapot || resp.Trailer.Get("x-end") != "yes" || resp.Header.Get(echo.BackendHeader) != "shop" {
-				t.Errorf("answered %s, trailers %v, headers %v", resp.Status, resp.Trailer, resp.Header)
+				t.Errorf("got response %s, trailers %v, headers %v", resp.Status, resp.Trailer, resp.Header)
 			}
 			if seen.Protocol != tc.protocol || seen.Path != "/a%2Fb?c=d" || seen.Body != "hello" || seen.BodyBytes != 5 || (seen.TLS != nil) != (tc.scheme == "https") {
 				t.Errorf("saw %+v", seen)
 			}
 			if got := s.Of("one"); len(got) != 1 || got[0].Path != seen.Path {
-				t.Errorf("remembers %+v", got)
+				t.Errorf("recorded requests: %+v", got)
 			}
 		})
 	}
 }
 
-func TestAFailureIsForTheFirstRequestsOfAnIdOnly(t *testing.T) {
+func TestEchoFailAffectsOnlyFirstRequests(t *testing.T) {
 	_, transport := start(t)
 	transport.Protocols.SetHTTP1(true)
 	var got []int
@@ -105,11 +105,11 @@ func TestAFailureIsForTheFirstRequestsOfAnIdOnly(t *testing.T) {
 		got = append(got, resp.StatusCode)
 	}
 	if fmt.Sprint(got) != "[503 503 200]" {
-		t.Errorf("answered %v", got)
+		t.Errorf("got response %v", got)
 	}
 }
 
-func TestAWebSocketSaysWhatItSawThenRepeatsWhatItIsSent(t *testing.T) {
+func TestWebSocketEchoesRequestThenMessages(t *testing.T) {
 	s, _ := start(t)
 	c, err := new(net.Dialer).DialContext(t.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", s.Port))
 	if err != nil {

@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// helloTimeout bounds the wait for a connection's first byte. Connections that are kept
-// ready for later send none for long.
+// helloTimeout limits the wait for a connection's first byte. It is long because pooled connections
+// can stay idle before their first request.
 const helloTimeout = time.Hour
 
-// sniffer accepts TLS and plain text on one port: a TLS connection begins with the byte
-// 0x16, and no request does.
+// sniffer accepts TLS and plaintext on one port. A TLS connection starts with the byte 0x16, which
+// cannot start an HTTP request.
 type sniffer struct {
 	net.Listener
 	config *tls.Config // nil: plain text only
 
 	ready chan net.Conn
 	mu    sync.Mutex
-	open  map[net.Conn]bool // that have sent nothing yet
+	open  map[net.Conn]bool // connections that have not sent a byte yet
 	done  chan struct{}
 	once  sync.Once
 }
@@ -31,7 +31,7 @@ func sniff(l net.Listener, config *tls.Config) *sniffer {
 	return s
 }
 
-// accept takes connections until the listener closes.
+// accept accepts connections until the listener closes.
 func (s *sniffer) accept() {
 	defer s.once.Do(func() { close(s.done) })
 	for {
@@ -50,9 +50,9 @@ func (s *sniffer) accept() {
 	}
 }
 
-// look waits for the first byte and decides what the connection is.
+// look reads the first byte to determine whether the connection uses TLS.
 func (s *sniffer) look(c net.Conn) {
-	_ = c.SetReadDeadline(time.Now().Add(helloTimeout)) // a connection without deadlines ends when it is closed
+	_ = c.SetReadDeadline(time.Now().Add(helloTimeout)) // if this fails, Close still unblocks the read
 	r := bufio.NewReader(c)
 	first, err := r.Peek(1)
 	s.mu.Lock()
@@ -78,7 +78,7 @@ func (s *sniffer) offer(c net.Conn) {
 	}
 }
 
-// Accept returns the next connection that has said what it is.
+// Accept returns the next connection whose protocol has been detected.
 func (s *sniffer) Accept() (net.Conn, error) {
 	select {
 	case c := <-s.ready:
@@ -88,7 +88,7 @@ func (s *sniffer) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends the listener and the connections that have said nothing.
+// Close closes the listener and any connections that have not sent data.
 func (s *sniffer) Close() error {
 	s.once.Do(func() { close(s.done) })
 	s.mu.Lock()
@@ -99,7 +99,7 @@ func (s *sniffer) Close() error {
 	return s.Listener.Close()
 }
 
-// peeked is a connection of which the beginning has been read.
+// peeked is a connection whose first bytes are already buffered in r.
 type peeked struct {
 	net.Conn
 	r *bufio.Reader

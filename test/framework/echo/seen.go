@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// maxBody bounds the part of a body that is reported. The rest is counted.
+// maxBody is the number of body bytes included in Seen. Further bytes are only counted.
 const maxBody = 64 << 10
 
 // Seen is a request as it arrived at a backend.
@@ -25,7 +25,7 @@ type Seen struct {
 	TLS       *TLS                `json:"tls,omitempty"` // nil: plain text
 }
 
-// TLS is what a backend knows of a TLS connection.
+// TLS describes the TLS connection that carried a request.
 type TLS struct {
 	Version    string `json:"version"`              // "TLS 1.3"
 	ServerName string `json:"serverName,omitempty"` // SNI
@@ -33,7 +33,7 @@ type TLS struct {
 	Client     string `json:"client,omitempty"` // common name of the client's certificate
 }
 
-// see reads the request to its end.
+// see reads the whole request and describes it.
 func see(backend string, r *http.Request) (Seen, error) {
 	s := Seen{
 		Backend: backend, Method: r.Method, Host: r.Host, Path: r.RequestURI, Protocol: r.Proto,

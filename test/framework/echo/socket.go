@@ -15,22 +15,22 @@ import (
 	"strings"
 )
 
-// maxFrame bounds a WebSocket message.
+// maxFrame limits the size of a WebSocket message, in bytes.
 const maxFrame = 1 << 20
 
-// The frames that are spoken (RFC 6455, section 5.2).
+// Supported frame opcodes (RFC 6455, section 5.2).
 const (
 	opText  = 1
 	opClose = 8
 )
 
-// AcceptKey is what a server answers to a client's Sec-WebSocket-Key.
+// AcceptKey returns the Sec-WebSocket-Accept value for a client's Sec-WebSocket-Key.
 func AcceptKey(key string) string {
 	sum := sha1.Sum([]byte(key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"))
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// serveSocket answers every text message with itself, after a first one, which is Seen.
+// serveSocket sends the upgrade request as a JSON-encoded Seen, then echoes each text message.
 func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
 	seen, err := see(s.Name, r)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
 	s.note(r.Header.Get(IDHeader), seen)
 	h, ok := w.(http.Hijacker)
 	if !ok {
-		http.Error(w, "WebSocket is spoken over HTTP/1.1", http.StatusNotImplemented)
+		http.Error(w, "WebSocket requires HTTP/1.1", http.StatusNotImplemented)
 		return
 	}
 	c, rw, err := h.Hijack()
@@ -54,7 +54,7 @@ func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
 	if err != nil || WriteText(c, string(first), false) != nil {
 		return
 	}
-	// Exits: the other side closes, or the server does.
+	// Echo until either side closes the connection.
 	for {
 		text, err := ReadText(rw.Reader)
 		if err != nil || WriteText(c, text, false) != nil {
@@ -73,7 +73,7 @@ func (s *Server) keep(c net.Conn, open bool) {
 	}
 }
 
-// WriteText writes one text message of less than maxFrame bytes. A client masks it.
+// WriteText writes one text message shorter than maxFrame. The message is masked if client is true.
 func WriteText(w io.Writer, text string, client bool) error {
 	frame := []byte{0x80 | opText}
 	mask := byte(0)
@@ -101,7 +101,7 @@ func WriteText(w io.Writer, text string, client bool) error {
 	return err
 }
 
-// ReadText reads one text message. Its error is io.EOF if the other side closed.
+// ReadText reads one text message. It returns io.EOF if the peer closed the connection.
 func ReadText(r *bufio.Reader) (string, error) {
 	var head [2]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -141,7 +141,7 @@ func ReadText(r *bufio.Reader) (string, error) {
 	case 0x80 | opClose:
 		return "", io.EOF
 	}
-	return "", errors.New("neither a text message in one frame nor a close")
+	return "", errors.New("unsupported frame: want an unfragmented text frame or a close frame")
 }
 
 func apply(body []byte, key [4]byte) {
@@ -150,9 +150,9 @@ func apply(body []byte, key [4]byte) {
 	}
 }
 
-// Upgrade asks for a WebSocket on a connection. request is the request's head but for
-// the lines of the upgrade itself, each line with its CRLF. The answer's body is not to
-// be read: messages follow, from r.
+// Upgrade performs the client side of a WebSocket handshake. request holds the request line and any
+// headers other than the upgrade headers, each terminated by CRLF. Afterwards, read messages from r
+// and not from the response body.
 func Upgrade(c net.Conn, r *bufio.Reader, request string) (*http.Response, error) {
 	key := base64.StdEncoding.EncodeToString([]byte("aether-feature-e"))
 	_, err := io.WriteString(c, request+strings.Join([]string{
@@ -166,7 +166,7 @@ func Upgrade(c net.Conn, r *bufio.Reader, request string) (*http.Response, error
 		return nil, err
 	}
 	if resp.StatusCode == http.StatusSwitchingProtocols && resp.Header.Get("sec-websocket-accept") != AcceptKey(key) {
-		return resp, errors.New("the answer to the WebSocket key is wrong")
+		return resp, errors.New("invalid Sec-WebSocket-Accept header")
 	}
 	return resp, nil
 }

@@ -11,16 +11,16 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-// ApplyTimeout bounds Apply. The controller itself gives up on proxies sooner.
+// ApplyTimeout limits Apply. It is longer than the controller's own deadline for proxy
+// acknowledgments.
 const ApplyTimeout = 30 * time.Second
 
-// Apply writes a manifest and waits until the controller reports what has become of the
-// change: that it is live in every proxy, or why not. A text that changes no object is
-// never reported.
+// Apply writes a manifest and waits until the controller reports that the change is live on every
+// proxy, or why it is not. If the text changes no object, there is no report and Apply times out.
 func (in *Instance) Apply(ctx context.Context, name, text string) (propagation.Entry, error) {
 	ctx, cancel := context.WithTimeout(ctx, ApplyTimeout)
 	defer cancel()
-	before := time.Now() // what comes of the file beside it may be noticed too, and first
+	before := time.Now() // the controller may notice the temporary file before the rename
 	if _, err := in.Write(name, text); err != nil {
 		return propagation.Entry{}, err
 	}
@@ -36,7 +36,7 @@ func (in *Instance) Apply(ctx context.Context, name, text string) (propagation.E
 		}
 	})
 	if found == nil {
-		return propagation.Entry{}, fmt.Errorf("no report of the change of %s within %s: %w", name, ApplyTimeout, err)
+		return propagation.Entry{}, fmt.Errorf("change to %s was not reported within %s: %w", name, ApplyTimeout, err)
 	}
 	return *found, nil
 }

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Backend is a small HTTP server on 127.0.0.1 that says its name.
+// Backend is an HTTP server on 127.0.0.1 that responds with its name.
 type Backend struct {
 	Name string
 	Port int
 	srv  *http.Server
 }
 
-// StartBackend serves on port, or on any free one if port is 0 or taken.
+// StartBackend starts a Backend. It picks a free port if port is 0 or in use.
 func StartBackend(name string, port int) (*Backend, error) {
 	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
@@ -28,7 +28,7 @@ func StartBackend(name string, port int) (*Backend, error) {
 	b.srv = &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, name)
 	})}
-	go func() { _ = b.srv.Serve(l) }() // ends with Close
+	go func() { _ = b.srv.Serve(l) }() // stopped by Close
 	return b, nil
 }
 

@@ -7,9 +7,9 @@ import (
 	"os/exec"
 )
 
-// WithPrograms builds all commands into a folder, has run use them, and removes the folder. It is
-// the body of a TestMain whose tests need an Envoy, the value of AETHER_ENVOY: it returns what
-// run does, or says what is missing on standard error and returns 1.
+// WithPrograms builds all commands into a temporary directory, calls run with it and returns run's
+// exit code. Call it from TestMain with the value of AETHER_ENVOY. If envoy is empty or the build
+// fails, it prints the error and returns 1.
 func WithPrograms(envoy string, run func(programs string) int) int {
 	code, err := withPrograms(envoy, run)
 	if err != nil {
@@ -21,7 +21,7 @@ func WithPrograms(envoy string, run func(programs string) int) int {
 
 func withPrograms(envoy string, run func(programs string) int) (int, error) {
 	if envoy == "" {
-		return 0, errors.New("AETHER_ENVOY does not name an Envoy: run make component")
+		return 0, errors.New("AETHER_ENVOY is not set: run make component")
 	}
 	dir, err := os.MkdirTemp("", "aether-test-bin-")
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package instance runs a standalone Aether for tests, the demo and benchmarks: the real
-// command as a process of its own, on a directory that the caller fills and edits.
+// Package instance runs "aetherctl standalone" as a child process for tests, the demo and benchmarks.
+// The caller writes and edits the manifests in its directory.
 package instance
 
 import (
@@ -23,21 +23,21 @@ import (
 	"aether.io/aether/internal/process/statedir"
 )
 
-// StartTimeout bounds the time until an instance is ready.
+// StartTimeout limits the wait for an instance to become ready.
 const StartTimeout = 60 * time.Second
 
-// Config is what an Instance is started from.
+// Config configures an Instance.
 type Config struct {
-	Aetherctl string    // path of the command
-	Envoy     string    // path of Envoy
-	Dir       string    // manifests
-	StateDir  string    // empty: the command's default
+	Aetherctl string    // path of the aetherctl binary
+	Envoy     string    // path of the Envoy binary
+	Dir       string    // manifest directory
+	StateDir  string    // empty uses aetherctl's default
 	Offset    int       // added to listener ports
-	Args      []string  // further flags
-	Out       io.Writer // gets the command's output, line by line; nil: none
+	Args      []string  // additional flags
+	Out       io.Writer // optional; receives aetherctl's output line by line
 }
 
-// Instance is a running command.
+// Instance is a running "aetherctl standalone" process.
 type Instance struct {
 	Dir   string
 	State statedir.Dir
@@ -49,7 +49,7 @@ type Instance struct {
 	lines []string // all output
 }
 
-// Start runs the command and waits until it says ready.
+// Start runs aetherctl and waits until it prints "ready".
 func Start(ctx context.Context, c Config) (*Instance, error) {
 	in := &Instance{Dir: c.Dir, c: c, done: make(chan struct{})}
 	var err error
@@ -71,7 +71,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	case <-ready:
 		return in, nil
 	case <-in.done:
-		return nil, fmt.Errorf("aetherctl standalone ended with %s:\n%s", in.cmd.ProcessState, in.Output())
+		return nil, fmt.Errorf("aetherctl standalone exited with %s:\n%s", in.cmd.ProcessState, in.Output())
 	case <-time.After(StartTimeout):
 	case <-ctx.Done():
 	}
@@ -80,7 +80,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	return nil, fmt.Errorf("not ready after %s:\n%s", StartTimeout, dump)
 }
 
-// read collects output until the command ends.
+// read collects output until aetherctl exits.
 func (in *Instance) read(r io.Reader, ready chan<- struct{}) {
 	s := bufio.NewScanner(r)
 	s.Buffer(nil, 1<<20)
@@ -98,14 +98,14 @@ func (in *Instance) read(r io.Reader, ready chan<- struct{}) {
 	}
 }
 
-// Output is all that the command has printed.
+// Output returns everything that aetherctl has printed.
 func (in *Instance) Output() string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return strings.Join(in.lines, "\n")
 }
 
-// Dump is what a person would look at when something is wrong.
+// Dump returns the output and the tail of each log, for diagnosing a failure.
 func (in *Instance) Dump() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "output:\n%s\n", in.Output())
@@ -119,7 +119,7 @@ func (in *Instance) Dump() string {
 	return b.String()
 }
 
-// PID is the pid of one of the instance's processes.
+// PID returns the PID of the named child process.
 func (in *Instance) PID(name string) (int, error) {
 	text, err := os.ReadFile(in.State.PIDFile(name))
 	if err != nil {
@@ -128,7 +128,7 @@ func (in *Instance) PID(name string) (int, error) {
 	return strconv.Atoi(strings.TrimSpace(string(text)))
 }
 
-// Supervisor is the command's own pid.
+// Supervisor returns the PID of aetherctl itself.
 func (in *Instance) Supervisor() int { return in.cmd.Process.Pid }
 
 // Signal sends sig to one of the instance's processes and returns its pid.
@@ -140,8 +140,8 @@ func (in *Instance) Signal(name string, sig syscall.Signal) (int, error) {
 	return pid, syscall.Kill(pid, sig)
 }
 
-// Write replaces a manifest as an editor would: written beside it, renamed into place.
-// It returns the moment of the rename.
+// Write atomically replaces a manifest by renaming a temporary file. It returns the time of the
+// rename.
 func (in *Instance) Write(name, text string) (time.Time, error) {
 	path := filepath.Join(in.Dir, name)
 	tmp := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".tmp")
@@ -152,26 +152,26 @@ func (in *Instance) Write(name, text string) (time.Time, error) {
 	return at, os.Rename(tmp, path)
 }
 
-// Stop asks the command to stop and waits; it kills it if it does not. One that has
-// ended already is stopped.
+// Stop sends SIGTERM and waits up to 60 seconds before killing aetherctl. It returns nil if aetherctl
+// has already exited.
 func (in *Instance) Stop() error {
 	select {
 	case <-in.done:
 		return nil
 	default:
 	}
-	_ = in.cmd.Process.Signal(syscall.SIGTERM) // it may have ended
+	_ = in.cmd.Process.Signal(syscall.SIGTERM) // the process may have just exited
 	return in.Wait(60 * time.Second)
 }
 
-// Kill ends the command without warning, and waits for it.
+// Kill sends SIGKILL to aetherctl and waits for it to exit.
 func (in *Instance) Kill() error {
 	_ = in.cmd.Process.Kill()
 	<-in.done
 	return nil
 }
 
-// Wait waits for the command's end.
+// Wait waits for aetherctl to exit and kills it after limit.
 func (in *Instance) Wait(limit time.Duration) error {
 	select {
 	case <-in.done:
@@ -181,12 +181,12 @@ func (in *Instance) Wait(limit time.Duration) error {
 		return errors.New("aetherctl standalone did not stop; killed")
 	}
 	if code := in.cmd.ProcessState.ExitCode(); code != 0 {
-		return fmt.Errorf("aetherctl standalone ended with %s", in.cmd.ProcessState)
+		return fmt.Errorf("aetherctl standalone exited with %s", in.cmd.ProcessState)
 	}
 	return nil
 }
 
-// Alive reports whether a process runs and is no zombie.
+// Alive reports whether a process exists and is not a zombie.
 func Alive(pid int) bool {
 	stat, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
 	if err != nil {
@@ -196,13 +196,11 @@ func Alive(pid int) bool {
 	return !strings.HasPrefix(rest, "Z")
 }
 
-// FreeOffset finds a port offset for which every one of the ports is free on 127.0.0.1.
-// It begins anywhere, so that others on the machine who look too find another one, and
-// stays below the ports of outgoing connections.
+// FreeOffset returns an offset at which all the ports are free on 127.0.0.1. The search starts at a
+// random offset so that concurrent tests rarely collide, and stays below the ephemeral port range.
 func FreeOffset(listenerPorts ...int) (int, error) {
 	const first, step, count = 10000, 7, 1900
 	begin := rand.IntN(count)
-	// Exits: an offset is found, or all have been tried.
 	for i := range count {
 		if offset := first + step*((begin+i)%count); free(offset, listenerPorts) {
 			return offset, nil
@@ -222,8 +220,8 @@ func free(offset int, listenerPorts []int) bool {
 	return true
 }
 
-// Get sends a GET for host to a listener's port (the offset is added) and returns the
-// status code, 0 if there was no answer, and the body.
+// Get sends a GET request for host to the listener port plus the offset. It returns the status code
+// and body, or 0 and the error text if the request fails.
 func (in *Instance) Get(ctx context.Context, c *http.Client, port int, host, path string) (code int, body string) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d%s", port+in.c.Offset, path), http.NoBody)
 	if err != nil {

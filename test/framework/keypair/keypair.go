@@ -1,5 +1,4 @@
-// Package keypair makes certificates for tests, each with a key of its own: whatever a test
-// wants, signed by itself or by another.
+// Package keypair creates self-signed and CA-signed certificates for tests, each with a new key.
 package keypair
 
 import (
@@ -23,9 +22,9 @@ type Pair struct {
 	Key  crypto.Signer
 }
 
-// New makes a pair as the template has it, signed by another, or by itself if that is nil. What
-// the template leaves out of its serial number and of its times is anything, and from an hour ago
-// to in a day.
+// New creates a key and a certificate from the template, signed by the given pair or self-signed if it
+// is nil. The serial number defaults to a random value, NotBefore to one hour ago and NotAfter to 24
+// hours from now.
 func New(t testing.TB, template *x509.Certificate, by *Pair) *Pair {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -40,7 +39,7 @@ func New(t testing.TB, template *x509.Certificate, by *Pair) *Pair {
 	return p
 }
 
-// Authority makes a pair that may sign others, and is signed as New has it.
+// Authority creates a CA, signed by the given pair or self-signed if it is nil.
 func Authority(t testing.TB, name string, by *Pair) *Pair {
 	t.Helper()
 	return New(t, &x509.Certificate{
@@ -48,7 +47,7 @@ func Authority(t testing.TB, name string, by *Pair) *Pair {
 	}, by)
 }
 
-// Sign makes a certificate, as New does, of somebody else's key.
+// Sign issues a certificate for an existing public key, with the same defaults as [New].
 func (p *Pair) Sign(t testing.TB, template *x509.Certificate, of crypto.PublicKey) *x509.Certificate {
 	t.Helper()
 	whole := *template
@@ -76,24 +75,24 @@ func (p *Pair) Sign(t testing.TB, template *x509.Certificate, of crypto.PublicKe
 	return cert
 }
 
-// TLS is the pair as one shows it who has it.
+// TLS returns the pair as a tls.Certificate.
 func (p *Pair) TLS() *tls.Certificate {
 	return &tls.Certificate{Certificate: [][]byte{p.Cert.Raw}, PrivateKey: p.Key, Leaf: p.Cert}
 }
 
-// Pool is what those trust who trust this one.
+// Pool returns a pool that contains only this certificate.
 func (p *Pair) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(p.Cert)
 	return pool
 }
 
-// CertPEM is the certificate.
+// CertPEM returns the PEM-encoded certificate.
 func (p *Pair) CertPEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.Cert.Raw})
 }
 
-// KeyDER is the key, by PKCS #8.
+// KeyDER returns the key as PKCS #8 DER.
 func (p *Pair) KeyDER(t testing.TB) []byte {
 	t.Helper()
 	der, err := x509.MarshalPKCS8PrivateKey(p.Key)
@@ -103,7 +102,7 @@ func (p *Pair) KeyDER(t testing.TB) []byte {
 	return der
 }
 
-// KeyPEM is the same as PEM.
+// KeyPEM returns the key as PKCS #8 PEM.
 func (p *Pair) KeyPEM(t testing.TB) []byte {
 	t.Helper()
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: p.KeyDER(t)})

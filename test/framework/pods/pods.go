@@ -1,6 +1,5 @@
-// Package pods is what tests with Aether's pods stand on: the cluster that make cluster-up
-// made, with Aether on it. A test has a namespace of its own there, and leaves Aether as it
-// found it.
+// Package pods is the fixture for tests that run against the Aether installation created by "make
+// cluster-up". Each test gets its own namespace and must undo any change to the installation.
 package pods
 
 import (
@@ -19,21 +18,21 @@ import (
 	"aether.io/aether/test/cluster/release"
 )
 
-// Patience is for each thing that is waited for.
+// Patience is the timeout for each wait in a test.
 const Patience = 2 * time.Minute
 
-// Rig is one test on the cluster.
+// Rig gives one test access to the cluster.
 type Rig struct {
 	testing.TB
 	release.Release
-	Namespace string // the test's own, where only restricted pods may be
-	Class     string // of the Gateways that it makes
+	Namespace string // the test's namespace; enforces the restricted Pod Security level
+	Class     string // GatewayClass used by the Gateway method
 
-	made *[]string // every namespace of the test
+	made *[]string // all namespaces created for the test
 }
 
-// New makes the namespace, which is removed when the test ends. It fails the test if there is
-// no cluster, and has the state of Aether logged if the test fails.
+// New creates a namespace that is deleted when the test ends. It fails the test if the cluster is not
+// running. If the test fails, Aether's state is logged.
 func New(t testing.TB) *Rig {
 	t.Helper()
 	root, err := build.Root(".")
@@ -64,7 +63,7 @@ func New(t testing.TB) *Rig {
 		t.Fatalf("there is no cluster: run make cluster-up (%v)", err)
 	}
 	if _, err := c.Kubectl(t.Context(), "", "get", "deployment/aether-controller", "--namespace="+release.Namespace); err != nil {
-		t.Fatalf("Aether is not on the cluster: run make cluster-up (%v)", err)
+		t.Fatalf("Aether is not installed in the cluster: run make cluster-up (%v)", err)
 	}
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())
@@ -85,8 +84,8 @@ func (r *Rig) makeNamespace() {
 	r.Apply(fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {pod-security.kubernetes.io/enforce: restricted}}}", r.Namespace))
 }
 
-// Another is the same test in one more namespace, which is removed together with its first, and
-// whose state is logged if the test fails.
+// Another creates an additional namespace and returns a Rig for it. The namespace is deleted with the
+// test's first one, and its state is logged if the test fails.
 func (r *Rig) Another(name string) *Rig {
 	r.Helper()
 	out := *r
@@ -100,8 +99,8 @@ func (r *Rig) Another(name string) *Rig {
 	return &out
 }
 
-// Kubectl runs kubectl in the test's namespace and returns what it printed. It may be used
-// while the test is cleaned up.
+// Kubectl runs kubectl in the test's namespace and returns its output. It also works during test
+// cleanup.
 func (r *Rig) Kubectl(args ...string) string {
 	r.Helper()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), 2*Patience)
@@ -127,7 +126,8 @@ func (r *Rig) Apply(manifest string) {
 	}
 }
 
-// Eventually waits until is says nothing; then what it said last fails the test.
+// Eventually polls the function until it returns an empty string. On timeout it fails the test with
+// the last string returned.
 func (r *Rig) Eventually(is func(context.Context) string) {
 	r.Helper()
 	ctx, cancel := context.WithTimeout(r.Context(), Patience)
@@ -173,16 +173,15 @@ metadata: {name: NAME}
 spec: {selector: {app: NAME}, ports: [{port: 80, targetPort: 8080}]}
 `
 
-// Backend makes a Service of two pods that answer as package echo does, on port 80, and
-// returns when both are ready.
+// Backend creates a Service on port 80 backed by two echo pods and waits until both are ready.
 func (r *Rig) Backend(name string) {
 	r.Helper()
 	r.Apply(strings.ReplaceAll(backend, "NAME", name))
 	r.Kubectl("rollout", "status", "deployment/"+name, "--timeout="+Patience.String())
 }
 
-// Gateway makes a Gateway with one HTTP listener, port 80, and a route that sends the host to
-// the Service of the route's name.
+// Gateway creates a Gateway with an HTTP listener on port 80, and an HTTPRoute from host to service.
+// The route is named after the Service.
 func (r *Rig) Gateway(name, host, service string) {
 	r.Helper()
 	r.Apply(fmt.Sprintf(`
@@ -198,8 +197,8 @@ spec: {parentRefs: [{name: %[1]s}], hostnames: [%[2]s], rules: [{backendRefs: [{
 `, name, host, service, r.Class))
 }
 
-// Address waits until the Gateway is programmed and returns where it is reached on port 80. The
-// network learns of a Service's address at its own pace, so that is waited for as well.
+// Address waits until the Gateway is programmed and returns its address with port 80. It also waits
+// until a connection succeeds, because Service routing is set up asynchronously.
 func (r *Rig) Address(gateway string) string {
 	r.Helper()
 	r.Kubectl("wait", "--for=condition=Programmed", "gateway/"+gateway, "--timeout="+Patience.String())
@@ -215,8 +214,8 @@ func (r *Rig) Address(gateway string) string {
 	return address
 }
 
-// Settled waits until the Deployment of the release's namespace has the pods that it wants, and
-// no other: the old ones have been drained and are gone.
+// Settled waits until a Deployment in the release namespace has rolled out and its old pods have
+// drained and been deleted.
 func (r *Rig) Settled(deployment, component string) {
 	r.Helper()
 	r.System("rollout", "status", "deployment/"+deployment, "--timeout="+Patience.String())

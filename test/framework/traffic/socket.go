@@ -12,14 +12,14 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// A session is a few messages over some two seconds: longer than a request, shorter than
-// any drain.
+// A WebSocket session lasts about two seconds, which is longer than a request and shorter than any
+// drain period.
 const (
 	messages = 20
 	between  = 100 * time.Millisecond
 )
 
-// session opens a WebSocket to an echo server, has its messages come back, and closes it.
+// session opens a WebSocket to an echo server, checks that messages are echoed and closes it.
 func session(ctx context.Context, address, host string) error {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -35,9 +35,9 @@ func session(ctx context.Context, address, host string) error {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusSwitchingProtocols {
-		return fmt.Errorf("open: answered %s", resp.Status)
+		return fmt.Errorf("open: unexpected status %s", resp.Status)
 	}
-	if _, err := echo.ReadText(r); err != nil { // what the server saw of the request
+	if _, err := echo.ReadText(r); err != nil { // the first message describes the upgrade request
 		return fmt.Errorf("first message: %w", err)
 	}
 	tick := time.NewTicker(between)

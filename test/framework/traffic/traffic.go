@@ -1,8 +1,6 @@
-// Package traffic is clients that ask all the time and count every answer, so that a test can
-// say that nothing was lost while something else was done. They are clients as there are
-// many: some keep a connection, some make a new one each time, some speak HTTP/2 in plain text, some
-// WebSocket. Like most, they ask again where a kept connection turns out to be closed before
-// anything of an answer came.
+// Package traffic sends continuous requests and counts failures, so that a test can check that an
+// operation loses no traffic. Its clients use HTTP/1.1 with and without keep-alive, h2c and WebSocket.
+// Like most real clients, they retry when a reused connection closes before any response arrives.
 package traffic
 
 import (
@@ -19,46 +17,46 @@ import (
 	"time"
 )
 
-// Kind is how a client speaks.
+// Kind is a client's protocol and connection behavior.
 type Kind string
 
 // The kinds of clients.
 const (
-	KeepAlive Kind = "HTTP/1.1, kept alive"
-	Fresh     Kind = "HTTP/1.1, a connection each"
+	KeepAlive Kind = "HTTP/1.1 keep-alive"
+	Fresh     Kind = "HTTP/1.1 without keep-alive"
 	HTTP2     Kind = "HTTP/2"
 	WebSocket Kind = "WebSocket"
-	// Once is a client that never asks again: its requests are not such as may be repeated.
-	Once Kind = "HTTP/1.1, kept alive, asked once"
+	// Once sends non-idempotent requests, so it does not retry.
+	Once Kind = "HTTP/1.1 keep-alive without retries"
 )
 
-// Kinds is those that ask again.
+// Kinds is the default set of clients: all kinds except Once.
 var Kinds = []Kind{KeepAlive, Fresh, HTTP2, WebSocket}
 
 const (
-	// pace is the time between two questions of a client; a pause, if an answer took longer.
+	// pace is the minimum interval between a client's requests.
 	pace = 10 * time.Millisecond
-	// each is how many clients of a kind there are: one server of several may get none of one's.
+	// each is the number of clients of each kind. A single client might reach only one replica.
 	each = 2
-	// patience is for one answer. It bounds how long Stop takes.
+	// patience limits one request, and therefore how long Stop can take.
 	patience = 15 * time.Second
-	// maxTold bounds how many losses are told one by one.
+	// maxTold limits how many failures are listed individually.
 	maxTold = 20
 )
 
-// Flow is clients at work.
+// Flow is a set of running clients.
 type Flow struct {
 	stop context.CancelFunc
 	work sync.WaitGroup
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	counts map[Kind]int
 	lost   []string
 	losses int
 }
 
-// Start has clients of these kinds, Kinds if none is given, ask the address, host:port, for the
-// host until Stop, or the test's end. It returns when each has had an answer that was right.
+// Start sends requests for host to address (host:port) until Stop is called or the test ends. kinds
+// defaults to [Kinds]. Start returns after each client has completed one successful request.
 func Start(t testing.TB, address, host string, kinds ...Kind) *Flow {
 	t.Helper()
 	if len(kinds) == 0 {
@@ -71,7 +69,7 @@ func Start(t testing.TB, address, host string, kinds ...Kind) *Flow {
 		for range each {
 			c := client{kind: k, address: address, host: host}
 			if err := c.ask(ctx); err != nil {
-				t.Fatalf("%s: before anything was done: %v", k, err)
+				t.Fatalf("%s: initial request failed: %v", k, err)
 			}
 			f.work.Go(func() { f.run(ctx, c) })
 		}
@@ -79,7 +77,7 @@ func Start(t testing.TB, address, host string, kinds ...Kind) *Flow {
 	return f
 }
 
-// run asks until ctx is done. What is under way then is not counted.
+// run sends requests until ctx is done. A request in flight at that point is not counted.
 func (f *Flow) run(ctx context.Context, c client) {
 	defer c.close()
 	tick := time.NewTicker(pace)
@@ -111,22 +109,21 @@ func (f *Flow) note(k Kind, began time.Time, err error) {
 	}
 }
 
-// Counts is how many answers each kind has had, the wrong ones too.
+// Counts returns the number of requests of each kind, including failed ones.
 func (f *Flow) Counts() map[Kind]int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return maps.Clone(f.counts)
 }
 
-// Losses is how many answers were missing or wrong.
+// Losses returns the number of failed requests.
 func (f *Flow) Losses() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.losses
 }
 
-// Stop ends the clients, and fails the test if an answer was missing or wrong, or if there were
-// none.
+// Stop stops the clients. It fails the test if any request failed or none was sent.
 func (f *Flow) Stop(t testing.TB) {
 	t.Helper()
 	f.stop()
@@ -134,17 +131,17 @@ func (f *Flow) Stop(t testing.TB) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.losses > 0 {
-		t.Errorf("%d answers were lost:\n%s", f.losses, strings.Join(f.lost, "\n"))
+		t.Errorf("%d requests failed:\n%s", f.losses, strings.Join(f.lost, "\n"))
 	}
 	for _, k := range slices.Sorted(maps.Keys(f.counts)) {
-		t.Logf("%s: %d answers", k, f.counts[k])
+		t.Logf("%s: %d requests", k, f.counts[k])
 	}
 	if len(f.counts) == 0 {
-		t.Error("nobody asked anything")
+		t.Error("no requests were sent")
 	}
 }
 
-// client asks one question at a time.
+// client sends one request at a time.
 type client struct {
 	kind          Kind
 	address, host string
@@ -157,8 +154,8 @@ func (c *client) close() {
 	}
 }
 
-// ask is one request, or one short session of WebSocket. Its error is whatever is not 200 with
-// an answer that is whole.
+// ask performs one request or one short WebSocket session. Anything other than a complete 200 response
+// to a request is an error.
 func (c *client) ask(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -188,10 +185,10 @@ func (c *client) ask(ctx context.Context) error {
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return fmt.Errorf("read the answer: %w", err)
+		return fmt.Errorf("read the response: %w", err)
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("answered %s: %.200s", resp.Status, text)
+		return fmt.Errorf("unexpected status %s: %.200s", resp.Status, text)
 	}
 	return nil
 }

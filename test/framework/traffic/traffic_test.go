@@ -11,7 +11,7 @@ import (
 	"aether.io/aether/test/framework/traffic"
 )
 
-// recorder is a test that may fail.
+// recorder records a failure without failing the real test.
 type recorder struct {
 	testing.TB
 	failed bool
@@ -30,20 +30,20 @@ func start(t *testing.T, port int) *echo.Server {
 	return s
 }
 
-func TestNothingIsLostWhereNothingIsDone(t *testing.T) {
+func TestHealthyServerLosesNoRequests(t *testing.T) {
 	s := start(t, 0)
 	f := traffic.Start(t, net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port)), "example.com")
 	for deadline := time.After(time.Minute); len(f.Counts()) < len(traffic.Kinds); {
 		select {
 		case <-deadline:
-			t.Fatalf("answers so far: %v", f.Counts())
+			t.Fatalf("timed out; requests so far: %v", f.Counts())
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
 	f.Stop(t)
 }
 
-func TestAServerThatGoesIsALossOfEachKind(t *testing.T) {
+func TestEveryKindDetectsStoppedServer(t *testing.T) {
 	for _, kind := range append(slices.Clone(traffic.Kinds), traffic.Once) {
 		t.Run(string(kind), func(t *testing.T) {
 			s := start(t, 0)
@@ -52,13 +52,13 @@ func TestAServerThatGoesIsALossOfEachKind(t *testing.T) {
 			for deadline := time.After(time.Minute); f.Losses() == 0; {
 				select {
 				case <-deadline:
-					t.Fatal("the client lost nothing")
+					t.Fatal("the client counted no failed request")
 				case <-time.After(10 * time.Millisecond):
 				}
 			}
 			r := &recorder{TB: t}
 			if f.Stop(r); !r.failed {
-				t.Error("the test did not fail")
+				t.Error("Stop did not fail the test")
 			}
 		})
 	}

@@ -1,39 +1,38 @@
-// Package example reads the folders of examples/features: manifests that show one
-// feature, and requests.yaml, which says what requests must come to. It sends nothing
-// and starts nothing. Reading is strict: a field that is misspelled, a pattern that
-// does not compile and an expectation that expects nothing are errors.
+// Package example parses the directories under examples/features. Each contains manifests that
+// demonstrate one feature and a requests.yaml file with requests and their expected results. Parsing
+// is strict: unknown fields, invalid patterns and empty expectations are errors.
 //
 // requests.yaml is one document:
 //
-//	apiVersion: features.aether.io/v1   # so that Aether, which reads the folder too,
-//	kind: Requests                      # knows that it is not for it
-//	features: [HTTPRouteMethodMatching] # names of the Gateway API's features shown here
+//	apiVersion: features.aether.io/v1    # Aether reads the same directory
+//	kind: Requests                       # and ignores this kind
+//	features: [HTTPRouteMethodMatching]  # Gateway API features that the example covers
 //
-//	authorities:                        # made anew for each run
-//	- name: public                      # the clients below trust these
-//	  configMap: default/public-ca      # if given: holds its certificate as ca.crt
+//	authorities:                         # CAs, generated for each run
+//	- name: public                       # trusted by the test clients
+//	  configMap: default/public-ca       # optional; receives the certificate as ca.crt
 //	certificates:
-//	- secret: default/shop              # the Secret of type kubernetes.io/tls to make
+//	- secret: default/shop               # kubernetes.io/tls Secret to generate
 //	  hosts: [shop.example.com]
-//	  authority: public                 # default: the first; "self": signed by itself
-//	clients:                            # certificates that requests may show
+//	  authority: public                  # defaults to the first CA; "self" is self-signed
+//	clients:                             # client certificates that requests can present
 //	- {name: ann, authority: staff}
 //
-//	backends:                           # what listens at the EndpointSlices' addresses:
-//	  shop: {}                          # an echo (test/framework/echo) each, named as the
-//	  dead: {absent: true}              # EndpointSlice is. Only exceptions are listed
-//	  safe: {hosts: [safe.internal], authority: public}   # speaks TLS too
+//	backends:                            # each EndpointSlice gets an echo server of the
+//	  shop: {}                           # same name (test/framework/echo); list only
+//	  dead: {absent: true}               # those that need other settings
+//	  safe: {hosts: [safe.internal], authority: public}   # also serves TLS
 //
 //	requests:
-//	- name: only POST is taken          # a sentence
+//	- name: POST matches                 # describes the expected behavior
 //	  send: POST http://shop.example.com/cart?x=1   # port: 8080, and 8443 for https
 //	  ...
 //	statuses:
 //	- object: HTTPRoute/default/shop
 //	  ...
 //
-// An expectation that is not given is the usual: status 200; every Gateway of ours
-// is Accepted and Programmed, every route Accepted with ResolvedRefs, at every parent.
+// By default, each request must return 200, each Gateway must be Accepted and Programmed, and each
+// route must be Accepted with ResolvedRefs for every parent.
 package example
 
 import (
@@ -46,18 +45,18 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The file of a folder that is not a manifest, and what it calls itself.
+// Special files in an example directory, and the type of requests.yaml.
 const (
 	File = "requests.yaml"
-	// MadeFile has the certificates while a person runs the example by hand.
+	// MadeFile holds the generated certificates when the example is run manually.
 	MadeFile   = "made.yaml"
 	apiVersion = "features.aether.io/v1"
 	kind       = "Requests"
 )
 
-// Example is one folder.
+// Example is a parsed example directory.
 type Example struct {
-	Name      string            // the folder's
+	Name      string            // directory name
 	Title     string            // the first comment line of requests.yaml
 	Manifests map[string]string // text by file name
 	Document
@@ -76,46 +75,47 @@ type Document struct {
 	Statuses     []Status           `json:"statuses,omitempty"`
 }
 
-// Authority signs certificates.
+// Authority is a CA to generate.
 type Authority struct {
 	Name      string `json:"name"`
 	ConfigMap string `json:"configMap,omitempty"` // namespace/name
 }
 
-// Certificate is a Secret to make.
+// Certificate is a TLS Secret to generate.
 type Certificate struct {
 	Secret    string   `json:"secret"` // namespace/name
 	Hosts     []string `json:"hosts"`
 	Authority string   `json:"authority,omitempty"`
 }
 
-// Client is a certificate that a request may show.
+// Client is a client certificate that a request can present.
 type Client struct {
 	Name      string `json:"name"`
 	Authority string `json:"authority"`
 }
 
-// Backend is how an echo differs from the others.
+// Backend overrides the default settings of an echo server.
 type Backend struct {
-	Absent    bool     `json:"absent,omitempty"` // nothing listens there
-	Hosts     []string `json:"hosts,omitempty"`  // with these in its certificate it speaks TLS
+	Absent    bool     `json:"absent,omitempty"` // leave the endpoint's port closed
+	Hosts     []string `json:"hosts,omitempty"`  // serve TLS with a certificate for these hosts
 	Authority string   `json:"authority,omitempty"`
-	Clients   string   `json:"clients,omitempty"` // the authority whose certificates clients must show
+	Clients   string   `json:"clients,omitempty"` // require client certificates from this CA
 }
 
-// Status is what must be said of an object. Conditions are by type, "True Accepted":
-// status and reason; "absent": there must be none. At least one of the rest is given.
+// Status is the expected status of an object. Conditions maps a condition type to its status and
+// reason, such as "True Accepted", or to "absent". At least one of Conditions, AttachedRoutes and
+// SupportedKinds must be set.
 type Status struct {
 	Object         string            `json:"object"`             // Kind/namespace/name, or Kind/name
-	Parent         string            `json:"parent,omitempty"`   // of a route or policy: its name, or name/section
-	Listener       string            `json:"listener,omitempty"` // of a Gateway or ListenerSet
+	Parent         string            `json:"parent,omitempty"`   // selects a route's parent or a policy's ancestor: name or name/section
+	Listener       string            `json:"listener,omitempty"` // selects a listener of a Gateway or ListenerSet
 	Conditions     map[string]string `json:"conditions,omitempty"`
 	AttachedRoutes *int32            `json:"attachedRoutes,omitempty"`
-	SupportedKinds []string          `json:"supportedKinds,omitempty"` // all of them
+	SupportedKinds []string          `json:"supportedKinds,omitempty"` // the complete list
 	Without        []string          `json:"without,omitempty"`        // see Request
 }
 
-// Read reads the folder.
+// Read parses the example in dir.
 func Read(dir string) (*Example, error) {
 	e := &Example{Name: filepath.Base(dir), Manifests: map[string]string{}}
 	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
@@ -143,7 +143,7 @@ func Read(dir string) (*Example, error) {
 	return e, nil
 }
 
-// ReadAll reads every folder in dir, sorted by name.
+// ReadAll parses every example under dir and returns them sorted by name.
 func ReadAll(dir string) ([]*Example, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*", File))
 	if err != nil {
@@ -164,7 +164,7 @@ func ReadAll(dir string) ([]*Example, error) {
 func (e *Example) parse(text string) error {
 	first, _, _ := strings.Cut(text, "\n")
 	if e.Title = strings.TrimSpace(strings.TrimPrefix(first, "#")); !strings.HasPrefix(first, "# ") || e.Title == "" {
-		return fmt.Errorf("the first line must be a comment that says what the example shows")
+		return fmt.Errorf("the first line must be a comment that describes the example")
 	}
 	if err := yaml.UnmarshalStrict([]byte(text), &e.Document); err != nil {
 		return err
@@ -186,7 +186,7 @@ func (d *Document) check() error {
 	for i := range d.Requests {
 		r := &d.Requests[i]
 		if r.Name == "" || names[r.Name] {
-			return fmt.Errorf("request %d needs a name of its own", i)
+			return fmt.Errorf("request %d needs a unique name", i)
 		}
 		names[r.Name] = true
 		if err := r.check(d); err != nil {
@@ -201,12 +201,12 @@ func (d *Document) check() error {
 	return nil
 }
 
-// checkNames finds names of authorities that are not there.
+// checkNames checks that every referenced CA is declared.
 func (d *Document) checkNames() error {
 	known := func(name string) error {
 		switch {
 		case len(d.Authorities) == 0:
-			return fmt.Errorf("there are certificates and no authorities")
+			return fmt.Errorf("no authorities are declared")
 		case name != "" && name != Self && d.authority(name) == nil:
 			return fmt.Errorf("no authority %q", name)
 		}
@@ -246,10 +246,10 @@ func (d *Document) authority(name string) *Authority {
 
 func (s Status) check() error {
 	if n := strings.Count(s.Object, "/"); n != 1 && n != 2 {
-		return fmt.Errorf("an object is Kind/namespace/name or Kind/name")
+		return fmt.Errorf("object must be Kind/namespace/name or Kind/name")
 	}
 	if len(s.Conditions) == 0 && s.AttachedRoutes == nil && s.SupportedKinds == nil {
-		return fmt.Errorf("it expects nothing")
+		return fmt.Errorf("the entry expects nothing: set conditions, attachedRoutes or supportedKinds")
 	}
 	for kind, want := range s.Conditions {
 		if want == Absent {
@@ -263,5 +263,5 @@ func (s Status) check() error {
 	return nil
 }
 
-// Absent stands for a condition that must not be there.
+// Absent is the expected value of a condition that must not be set.
 const Absent = "absent"

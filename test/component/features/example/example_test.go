@@ -22,32 +22,32 @@ func write(t *testing.T, text string) string {
 
 func TestReadingIsStrict(t *testing.T) {
 	for name, tc := range map[string]struct{ text, want string }{
-		"a field that is misspelled": {head + "requests: [{name: a, send: GET http://a/, expect: {statsu: 200}}]", "statsu"},
-		"no comment that says what it shows": {
+		"misspelled field": {head + "requests: [{name: a, send: GET http://a/, expect: {statsu: 200}}]", "statsu"},
+		"no title comment": {
 			"apiVersion: features.aether.io/v1\nkind: Requests\n", "first line",
 		},
-		"another kind":                         {"# a\napiVersion: v1\nkind: Requests\n", "apiVersion and kind"},
-		"nothing to do":                        {head, "no requests"},
-		"no URL":                               {head + "requests: [{name: a, send: GET /}]", "http"},
-		"one name twice":                       {head + "requests: [{name: a, send: GET http://a/}, {name: a, send: GET http://a/}]", "name of its own"},
-		"a pattern that does not compile":      {head + "requests: [{name: a, send: GET http://a/, expect: {body: '/^($/'}}]", "pattern"},
-		"a range that is upside down":          {head + "requests: [{name: a, send: GET http://a/, expect: {shares: {b: 9-1}}}]", "range"},
-		"a failure that does not exist":        {head + "requests: [{name: a, send: GET http://a/, expect: {fails: sometimes}}]", "unknown"},
-		"a client that nobody makes":           {head + "requests: [{name: a, send: GET https://a/, client: ann}]", "no client"},
-		"a certificate of an authority unmade": {head + "certificates: [{secret: a/b, hosts: [a], authority: c}]\nrequests: [{name: a, send: GET http://a/}]", "authorities"},
-		"a status that expects nothing":        {head + "statuses: [{object: HTTPRoute/default/a}]", "expects nothing"},
-		"a condition without a reason":         {head + "statuses: [{object: HTTPRoute/default/a, conditions: {Accepted: 'True'}}]", "a status and a reason"},
+		"another kind":                    {"# a\napiVersion: v1\nkind: Requests\n", "apiVersion and kind"},
+		"nothing to do":                   {head, "no requests"},
+		"no URL":                          {head + "requests: [{name: a, send: GET /}]", "http"},
+		"one name twice":                  {head + "requests: [{name: a, send: GET http://a/}, {name: a, send: GET http://a/}]", "unique name"},
+		"a pattern that does not compile": {head + "requests: [{name: a, send: GET http://a/, expect: {body: '/^($/'}}]", "pattern"},
+		"reversed range":                  {head + "requests: [{name: a, send: GET http://a/, expect: {shares: {b: 9-1}}}]", "range"},
+		"unknown failure type":            {head + "requests: [{name: a, send: GET http://a/, expect: {fails: sometimes}}]", "unknown"},
+		"undeclared client":               {head + "requests: [{name: a, send: GET https://a/, client: ann}]", "no client"},
+		"undeclared authority":            {head + "certificates: [{secret: a/b, hosts: [a], authority: c}]\nrequests: [{name: a, send: GET http://a/}]", "authorities"},
+		"a status that expects nothing":   {head + "statuses: [{object: HTTPRoute/default/a}]", "expects nothing"},
+		"a condition without a reason":    {head + "statuses: [{object: HTTPRoute/default/a, conditions: {Accepted: 'True'}}]", "a status and a reason"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := example.Read(write(t, tc.text))
 			if err == nil || !strings.Contains(err.Error(), tc.want) {
-				t.Errorf("error %v, want one that has %q", err, tc.want)
+				t.Errorf("got error %v, want it to contain %q", err, tc.want)
 			}
 		})
 	}
 }
 
-func TestWhatIsNotSaidIsTheUsual(t *testing.T) {
+func TestReadAppliesDefaults(t *testing.T) {
 	e, err := example.Read(write(t, head+`requests:
 - {name: plain, send: GET http://a.b}
 - {name: secure, send: "POST https://a.b/c?d", headers: {x: [a, b], y: c}, expect: {headers: {gone: null, z: "/^[0-9]+$/"}}}
@@ -68,9 +68,9 @@ func TestWhatIsNotSaidIsTheUsual(t *testing.T) {
 		t.Errorf("path %q, want /", path)
 	}
 	if gone := secure.Expect.Headers["gone"]; !gone.Match("", false) || gone.Match("x", true) {
-		t.Error("null stands for a header that is not there")
+		t.Error("null must match only an absent header")
 	}
 	if z := secure.Expect.Headers["z"]; !z.Match("12", true) || z.Match("12a", true) || z.Match("", false) {
-		t.Error("a pattern matches as a whole")
+		t.Error("a pattern must match the whole value")
 	}
 }

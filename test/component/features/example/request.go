@@ -9,54 +9,53 @@ import (
 	"strings"
 )
 
-// Request is something to send, and what must come of it.
+// Request is a request to send and its expected result.
 type Request struct {
 	Name     string            `json:"name"`
 	Send     string            `json:"send"`               // "METHOD URL"; the host is the Host header and the SNI
-	Port     int               `json:"port,omitempty"`     // the listener's; default 8080, and 8443 for https
-	Protocol string            `json:"protocol,omitempty"` // HTTP/1.0, HTTP/1.1 (default), HTTP/2; in plain text that is h2c
+	Port     int               `json:"port,omitempty"`     // listener port; defaults to 8080, or 8443 for https
+	Protocol string            `json:"protocol,omitempty"` // HTTP/1.0, HTTP/1.1 (default) or HTTP/2 (h2c without TLS)
 	Headers  map[string]Values `json:"headers,omitempty"`
 	Body     string            `json:"body,omitempty"`
 	Trailers map[string]string `json:"trailers,omitempty"` // HTTP/2 only
-	Socket   []string          `json:"socket,omitempty"`   // ask for a WebSocket, send these and expect each back
-	SNI      string            `json:"sni,omitempty"`      // "none": send none. Default: the URL's host
-	Client   string            `json:"client,omitempty"`   // whose certificate to show
-	// Without leaves out these objects (Kind/namespace/name) of the manifests, as if
-	// they had been deleted.
+	Socket   []string          `json:"socket,omitempty"`   // WebSocket messages to send; each must be echoed
+	SNI      string            `json:"sni,omitempty"`      // defaults to the URL's host; "none" omits SNI
+	Client   string            `json:"client,omitempty"`   // name of the client certificate to present
+	// Without lists objects (Kind/namespace/name) to remove before the request is sent.
 	Without []string `json:"without,omitempty"`
 	Times   int      `json:"times,omitempty"` // default 1
 	Expect  Expect   `json:"expect"`
 }
 
-// Expect is what must come of a request. All that is given must hold, for every answer
-// but for Shares and Copies, which count. A pattern is a text that must be equal, or, in
-// the form /^...$/, a regular expression that must match.
+// Expect is the expected result of a request. Shares and Copies are totals over all repetitions. Every
+// other field that is set must hold for each response. A pattern is an exact string, or a regular
+// expression written as /^...$/.
 type Expect struct {
 	Status   int                `json:"status,omitempty"`   // default 200; 101 with a socket
-	Backend  string             `json:"backend,omitempty"`  // that answered; "none": no backend saw it
-	Headers  map[string]Pattern `json:"headers,omitempty"`  // of the answer, several joined by ", "; null: it has none
-	Body     *Pattern           `json:"body,omitempty"`     // of the answer
-	Trailers map[string]Pattern `json:"trailers,omitempty"` // of the answer
-	Protocol string             `json:"protocol,omitempty"` // of the answer
-	Seen     *Seen              `json:"seen,omitempty"`     // by the backend that answered
-	Copies   map[string]Range   `json:"copies,omitempty"`   // requests that reached a backend, mirrored or repeated ones; all times together
-	Shares   map[string]Range   `json:"shares,omitempty"`   // answers by backend, or by status where no backend answered; the sum is Times
-	// Certificate is the first name in the certificate that the listener shows.
+	Backend  string             `json:"backend,omitempty"`  // backend that must respond; "none" if Envoy responds itself
+	Headers  map[string]Pattern `json:"headers,omitempty"`  // response headers; repeated values are joined by ", "; null means absent
+	Body     *Pattern           `json:"body,omitempty"`     // response body
+	Trailers map[string]Pattern `json:"trailers,omitempty"` // response trailers
+	Protocol string             `json:"protocol,omitempty"` // response protocol
+	Seen     *Seen              `json:"seen,omitempty"`     // the request as the responding backend received it
+	Copies   map[string]Range   `json:"copies,omitempty"`   // requests per backend, including mirrored and retried ones
+	Shares   map[string]Range   `json:"shares,omitempty"`   // responses per backend, or per status if no backend responded; sums to Times
+	// Certificate is the first DNS name in the listener's certificate.
 	Certificate string `json:"certificate,omitempty"`
-	// Fails is "connect" or "handshake", or "request" for a connection that is closed
-	// without an answer.
+	// Fails is the stage that must fail: "connect", "handshake", or "request" if the connection closes
+	// without a response.
 	Fails string `json:"fails,omitempty"`
-	// AccessLog is keys of the request's line in the access log.
+	// AccessLog lists the expected fields of the request's access log entry.
 	AccessLog map[string]Pattern `json:"accessLog,omitempty"`
 }
 
-// Seen is what a backend must have seen.
+// Seen describes the request that the backend must receive.
 type Seen struct {
 	Method     *Pattern           `json:"method,omitempty"`
 	Host       *Pattern           `json:"host,omitempty"`
 	Path       *Pattern           `json:"path,omitempty"` // with the query
 	Protocol   *Pattern           `json:"protocol,omitempty"`
-	Headers    map[string]Pattern `json:"headers,omitempty"` // null: it has none
+	Headers    map[string]Pattern `json:"headers,omitempty"` // null means absent
 	Body       *Pattern           `json:"body,omitempty"`
 	Trailers   map[string]Pattern `json:"trailers,omitempty"`
 	TLS        *bool              `json:"tls,omitempty"`
@@ -64,10 +63,10 @@ type Seen struct {
 	Client     *Pattern           `json:"client,omitempty"` // common name
 }
 
-// Values is one text or a list of them.
+// Values is a list of strings that can also be written as a single string.
 type Values []string
 
-// UnmarshalJSON reads either.
+// UnmarshalJSON accepts a string or a list of strings.
 func (v *Values) UnmarshalJSON(b []byte) error {
 	var one string
 	if json.Unmarshal(b, &one) == nil {
@@ -80,14 +79,14 @@ func (v *Values) UnmarshalJSON(b []byte) error {
 	return err
 }
 
-// Pattern is a text, a regular expression, or the absence of a value.
+// Pattern matches an exact string, a regular expression or an absent value.
 type Pattern struct {
 	text   string
 	re     *regexp.Regexp
 	absent bool
 }
 
-// UnmarshalJSON reads a text or null.
+// UnmarshalJSON accepts a string or null.
 func (p *Pattern) UnmarshalJSON(b []byte) error {
 	if string(b) == "null" {
 		p.absent = true
@@ -105,7 +104,7 @@ func (p *Pattern) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// String is the pattern as it is written.
+// String formats the pattern for failure messages.
 func (p Pattern) String() string {
 	if p.absent {
 		return "nothing"
@@ -113,7 +112,7 @@ func (p Pattern) String() string {
 	return strconv.Quote(p.text)
 }
 
-// Match reports whether a value, or the absence of one, is as wanted.
+// Match reports whether a possibly absent value matches the pattern.
 func (p Pattern) Match(value string, present bool) bool {
 	switch {
 	case p.absent:
@@ -124,10 +123,10 @@ func (p Pattern) Match(value string, present bool) bool {
 	return present && value == p.text
 }
 
-// Range is a number "3" or two "20-40", both included.
+// Range is an inclusive range, written as "3" or "20-40".
 type Range struct{ Low, High int }
 
-// UnmarshalJSON reads a number or a text of that form.
+// UnmarshalJSON accepts a number or a string such as "20-40".
 func (r *Range) UnmarshalJSON(b []byte) error {
 	low, high, two := strings.Cut(strings.Trim(string(b), `"`), "-")
 	if !two {
@@ -137,7 +136,7 @@ func (r *Range) UnmarshalJSON(b []byte) error {
 	r.Low, errs[0] = strconv.Atoi(low)
 	r.High, errs[1] = strconv.Atoi(high)
 	if errs[0] != nil || errs[1] != nil || r.Low > r.High || r.Low < 0 {
-		return fmt.Errorf("range %s: want a number, or two as in 20-40", b)
+		return fmt.Errorf("invalid range %s: want a number or a range such as 20-40", b)
 	}
 	return nil
 }
@@ -152,13 +151,13 @@ func (r Range) String() string {
 	return fmt.Sprintf("%d-%d", r.Low, r.High)
 }
 
-// What an Expect may name.
+// Keywords in requests.yaml.
 const (
 	FailsConnect   = "connect"
 	FailsHandshake = "handshake"
 	FailsRequest   = "request"
 	None           = "none"
-	Self           = "self" // in the place of an authority
+	Self           = "self" // authority name for a self-signed certificate
 )
 
 // The protocols of a Request.
@@ -168,7 +167,7 @@ const (
 	HTTP2  = "HTTP/2"
 )
 
-// check fills in defaults and finds what cannot be meant.
+// check applies defaults and validates the request.
 func (r *Request) check(d *Document) error {
 	_, scheme, authority, path := r.Target()
 	if scheme != "http" && scheme != "https" || authority == "" || strings.Contains(path, " ") {
@@ -195,20 +194,20 @@ func (r *Request) check(d *Document) error {
 	case !slices.Contains([]string{HTTP10, HTTP11, HTTP2}, r.Protocol):
 		return fmt.Errorf("protocol %q is unknown", r.Protocol)
 	case r.Socket != nil && r.Protocol != HTTP11:
-		return fmt.Errorf("a socket is asked for with HTTP/1.1")
+		return fmt.Errorf("socket requires protocol HTTP/1.1")
 	case len(r.Trailers) > 0 && r.Protocol != HTTP2:
-		return fmt.Errorf("trailers are sent with HTTP/2")
+		return fmt.Errorf("trailers require protocol HTTP/2")
 	case r.Client != "" && !slices.ContainsFunc(d.Clients, func(c Client) bool { return c.Name == r.Client }):
 		return fmt.Errorf("no client %q", r.Client)
 	case !slices.Contains([]string{"", FailsConnect, FailsHandshake, FailsRequest}, e.Fails):
 		return fmt.Errorf("fails: %q is unknown", e.Fails)
 	case e.Seen != nil && (e.Backend == None || e.Fails != ""):
-		return fmt.Errorf("no backend is expected to see it")
+		return fmt.Errorf("seen cannot be combined with fails or with backend: none")
 	}
 	return nil
 }
 
-// Target is the method and the URL's scheme, authority and path with query, as written.
+// Target splits Send into its parts without normalizing them. The path includes the query.
 func (r *Request) Target() (method, scheme, authority, path string) {
 	method, address, _ := strings.Cut(r.Send, " ")
 	scheme, rest, _ := strings.Cut(address, "://")

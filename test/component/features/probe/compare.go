@@ -12,8 +12,8 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// Differences says how one answer, and what its backend saw, differ from what was
-// expected. seen is empty if no backend saw it.
+// Differences compares a response and the requests that the backend received with the expectation.
+// seen is empty if the request reached no backend.
 func Differences(a Answer, seen []echo.Seen, want *example.Expect) []string {
 	d := &differences{}
 	if a.Fails != "" || want.Fails != "" {
@@ -49,7 +49,7 @@ func Differences(a Answer, seen []echo.Seen, want *example.Expect) []string {
 	return d.list
 }
 
-// Counts says which numbers are not in their ranges. What nobody expects must be 0.
+// Counts reports counts outside their expected ranges. A count without a range must be 0.
 func Counts(what string, want map[string]example.Range, got map[string]int) []string {
 	d := &differences{}
 	names := map[string]bool{}
@@ -67,7 +67,7 @@ func Counts(what string, want map[string]example.Range, got map[string]int) []st
 	return d.list
 }
 
-// Fields says how named values differ.
+// Fields reports the named values that do not match their patterns.
 func Fields(what string, want map[string]example.Pattern, got map[string]string) []string {
 	d := &differences{}
 	for _, name := range slices.Sorted(maps.Keys(want)) {

@@ -1,6 +1,6 @@
-// Package probe sends the requests of examples and compares what comes back with what
-// they expect. Each request has a connection of its own. HTTP/1 is written byte by byte,
-// so that nothing is sent but what the example says.
+// Package probe sends the requests of feature examples and checks the responses. Each request uses a
+// new connection. HTTP/1 requests are written directly to the connection so that no client library
+// adds headers.
 package probe
 
 import (
@@ -22,7 +22,7 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// limit bounds one request with its connection.
+// limit is the timeout for one request, including connection setup.
 const limit = 20 * time.Second
 
 // Prober sends requests to one instance.
@@ -32,22 +32,22 @@ type Prober struct {
 	Clients map[string]*tls.Certificate
 }
 
-// Answer is what came back.
+// Answer is the response to a request, or its failure.
 type Answer struct {
-	Fails       string // one of example's, if there is no answer
-	Why         string // of Fails
+	Fails       string // the stage that failed, such as example.FailsConnect; empty on success
+	Why         string // error text if Fails is set
 	Status      int
 	Protocol    string
 	Headers     http.Header
 	Trailers    http.Header
 	Body        string
-	Certificate string // first name in the one that was shown
+	Certificate string // first DNS name in the server certificate
 }
 
-// Backend is the echo that answered, empty if none did.
+// Backend returns the name of the echo server that responded, or "" if none did.
 func (a Answer) Backend() string { return a.Headers.Get(echo.BackendHeader) }
 
-// Send sends the request once, under an id that backends remember it by.
+// Send sends the request once. Backends record it under id.
 func (p *Prober) Send(ctx context.Context, r *example.Request, id string) Answer {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -58,7 +58,7 @@ func (p *Prober) Send(ctx context.Context, r *example.Request, id string) Answer
 	}
 	defer c.Close()
 	deadline, _ := ctx.Deadline()
-	_ = c.SetDeadline(deadline) // a connection that is open has one
+	_ = c.SetDeadline(deadline) // cannot fail on an open connection
 	if _, scheme, _, _ := r.Target(); scheme == "https" {
 		secure := tls.Client(c, p.config(r))
 		if err := secure.HandshakeContext(ctx); err != nil {
@@ -80,8 +80,8 @@ func (p *Prober) Send(ctx context.Context, r *example.Request, id string) Answer
 	return a
 }
 
-// config trusts only what the example has made. The name that is checked is the one
-// that is asked for, or the URL's where none is.
+// config returns a TLS configuration that trusts only the example's certificates. It verifies the
+// request's SNI, which defaults to the URL's host.
 func (p *Prober) config(r *example.Request) *tls.Config {
 	_, _, authority, _ := r.Target()
 	host := hostOf(authority)
@@ -92,7 +92,7 @@ func (p *Prober) config(r *example.Request) *tls.Config {
 	switch r.SNI {
 	case "":
 	case example.None:
-		c.ServerName, c.InsecureSkipVerify = "", true // the certificate is compared with the one expected
+		c.ServerName, c.InsecureSkipVerify = "", true // Expect.Certificate checks the certificate instead
 	default:
 		c.ServerName = r.SNI
 	}
@@ -109,7 +109,7 @@ func hostOf(authority string) string {
 	return authority
 }
 
-// http1 writes the request and reads the answer.
+// http1 writes an HTTP/1 request and reads the response.
 func (a *Answer) http1(c net.Conn, r *example.Request, id string) error {
 	method, _, authority, path := r.Target()
 	var head strings.Builder
@@ -136,7 +136,7 @@ func (a *Answer) http1(c net.Conn, r *example.Request, id string) error {
 	return a.read(resp)
 }
 
-// readResponse reads the final answer, past those of 1xx.
+// readResponse reads the final response and skips informational ones.
 func readResponse(r *bufio.Reader, method string) (*http.Response, error) {
 	for {
 		resp, err := http.ReadResponse(r, &http.Request{Method: method})
@@ -147,7 +147,7 @@ func readResponse(r *bufio.Reader, method string) (*http.Response, error) {
 	}
 }
 
-// socket asks for a WebSocket and expects every message back.
+// socket upgrades to WebSocket and checks that each message is echoed.
 func (a *Answer) socket(c net.Conn, reader *bufio.Reader, r *example.Request, head string) error {
 	resp, err := echo.Upgrade(c, reader, head)
 	if err != nil {
@@ -172,7 +172,7 @@ func (a *Answer) socket(c net.Conn, reader *bufio.Reader, r *example.Request, he
 	return nil
 }
 
-// http2 sends over a connection that is open already.
+// http2 sends an HTTP/2 request over the open connection c.
 func (a *Answer) http2(ctx context.Context, c net.Conn, r *example.Request, id string) error {
 	method, scheme, authority, path := r.Target()
 	t := &http.Transport{Protocols: &http.Protocols{}, DisableCompression: true}
@@ -190,7 +190,7 @@ func (a *Answer) http2(ctx context.Context, c net.Conn, r *example.Request, id s
 		return err
 	}
 	req.Header.Set(echo.IDHeader, id)
-	req.Header.Set("User-Agent", "") // none
+	req.Header.Set("User-Agent", "") // omits the header
 	for name, values := range r.Headers {
 		req.Header[http.CanonicalHeaderKey(name)] = values
 	}

@@ -17,13 +17,13 @@ import (
 	"aether.io/aether/test/component/features/example"
 )
 
-// lifetime is that of everything that is made here.
+// lifetime is the validity period of generated certificates.
 const lifetime = 24 * time.Hour
 
-// Certificates is what an example asked to have made.
+// Certificates holds the certificates generated for an example.
 type Certificates struct {
 	Objects []Object                    // Secrets and ConfigMaps
-	Trust   *x509.CertPool              // what clients trust: every authority, and what is signed by itself
+	Trust   *x509.CertPool              // all CA and self-signed certificates, for clients to trust
 	Clients map[string]*tls.Certificate // by name
 	signers map[string]*signer
 }
@@ -33,7 +33,7 @@ type signer struct {
 	key  *ecdsa.PrivateKey
 }
 
-// Make makes them, anew each time.
+// Make generates new certificates for the example.
 func Make(e *example.Example) (*Certificates, error) {
 	c := &Certificates{Trust: x509.NewCertPool(), Clients: map[string]*tls.Certificate{}, signers: map[string]*signer{}}
 	for _, a := range e.Authorities {
@@ -80,7 +80,7 @@ func Make(e *example.Example) (*Certificates, error) {
 	return c, nil
 }
 
-// Backend is the TLS side of a backend, nil if it has none.
+// Backend returns the TLS configuration of a backend, or nil if it serves only plaintext.
 func (c *Certificates) Backend(e *example.Example, name string) (*tls.Config, error) {
 	b := e.Backends[name]
 	if len(b.Hosts) == 0 {
@@ -99,7 +99,7 @@ func (c *Certificates) Backend(e *example.Example, name string) (*tls.Config, er
 	return config, nil
 }
 
-// serve issues a server's certificate, which a client may show too.
+// serve issues a server certificate that is also valid for client authentication.
 func (c *Certificates) serve(e *example.Example, hosts []string, authority string) (*tls.Certificate, error) {
 	if authority == "" {
 		authority = e.Authorities[0].Name
@@ -114,7 +114,7 @@ func (c *Certificates) serve(e *example.Example, hosts []string, authority strin
 	return pair, err
 }
 
-// issue makes a certificate; a nil signer has it sign itself.
+// issue creates a certificate. It is self-signed if the signer is nil.
 func issue(template *x509.Certificate, by *signer) (*tls.Certificate, *signer, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -130,7 +130,7 @@ func issue(template *x509.Certificate, by *signer) (*tls.Certificate, *signer, e
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, parent.cert, &key.PublicKey, parent.key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make certificate %s: %w", template.Subject.CommonName, err)
+		return nil, nil, fmt.Errorf("create certificate %s: %w", template.Subject.CommonName, err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {

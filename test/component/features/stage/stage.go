@@ -1,13 +1,12 @@
-// Package stage turns an example's folder into what a controller is to read. This is
-// the one place where what runs differs from what is written:
+// Package stage prepares an example's manifests for the controller. It makes the only changes between
+// the example as written and as run:
 //
-//   - the ports of EndpointSlices become those at which the backends listen;
-//   - every GatewayClass gets parameters that say how routes are cut into scopes, or the
-//     parameters that it has say it;
-//   - objects that a request is sent without are left out;
-//   - the Secrets and ConfigMaps that the example asks to have made are added;
-//   - a ConfigMap of its own is added that differs each time, so that the controller has
-//     something to report even where nothing else differs.
+//   - EndpointSlice ports are replaced with the backends' actual ports.
+//   - routeScopes is set for every GatewayClass, adding GatewayParameters if needed.
+//   - Objects in a request's Without list are removed.
+//   - The generated Secrets and ConfigMaps are added.
+//   - A ConfigMap with a serial number is added, so that the controller reports a change even if
+//     nothing else differs.
 package stage
 
 import (
@@ -30,10 +29,10 @@ import (
 // parameters is the name of the GatewayParameters that are added.
 const parameters = "route-scopes-of-the-test"
 
-// Object is a manifest's object.
+// Object is an unstructured object from a manifest.
 type Object map[string]any
 
-// Key is Kind/namespace/name, or Kind/name for what has no namespace.
+// Key returns Kind/namespace/name, or Kind/name for a cluster-scoped object.
 func (o Object) Key() string {
 	kind, _ := o["kind"].(string)
 	name, _ := at(o, "metadata", "name").(string)
@@ -47,7 +46,7 @@ func (o Object) Key() string {
 	return kind + "/" + namespace + "/" + name
 }
 
-// Kind is the object's kind.
+// Kind returns the object's kind.
 func (o Object) Kind() string { kind, _ := o["kind"].(string); return kind }
 
 // Objects reads the example's manifests.
@@ -75,15 +74,15 @@ func Objects(e *example.Example) ([]Object, error) {
 	return out, nil
 }
 
-// Place is where a backend is to listen.
+// Place is the address on which a backend must listen.
 type Place struct {
 	Slice   string // name of the EndpointSlice
 	Address string
 	Port    int
 }
 
-// Places lists where EndpointSlices say that backends are. A slice without an endpoint
-// names none, and of several addresses the first counts.
+// Places returns the first address of each EndpointSlice, once per port. It skips slices without
+// endpoints.
 func Places(objects []Object) []Place {
 	var out []Place
 	for _, o := range objects {
@@ -107,20 +106,20 @@ func Places(objects []Object) []Place {
 	return out
 }
 
-// Change says how what runs is to differ.
+// Change describes how to modify an example's manifests.
 type Change struct {
-	Scopes  string      // routeScopes, empty: as written
-	Ports   map[int]int // of EndpointSlices
-	Without []string    // keys of objects
+	Scopes  string      // routeScopes value; empty leaves it unchanged
+	Ports   map[int]int // maps EndpointSlice ports to actual ports
+	Without []string    // keys of objects to remove
 	Serial  int
 }
 
-// Text is the objects as they run, as one file.
+// Text applies the change and returns all objects as one YAML stream.
 func Text(objects []Object, made []Object, c Change) (string, error) {
 	all := slices.Concat(objects, made)
 	for _, key := range c.Without {
 		if !slices.ContainsFunc(all, func(o Object) bool { return o.Key() == key }) {
-			return "", fmt.Errorf("there is no %s to be without", key)
+			return "", fmt.Errorf("without: the example has no object %s", key)
 		}
 	}
 	added := []Object{{
@@ -152,7 +151,7 @@ func Text(objects []Object, made []Object, c Change) (string, error) {
 	return out.String(), nil
 }
 
-// change returns a copy of the object as it runs.
+// change returns a copy of the object with c applied.
 func change(o Object, c Change) (Object, error) {
 	text, err := yaml.Marshal(o)
 	if err != nil {
@@ -193,7 +192,7 @@ func ports(o Object) []map[string]any {
 	return out
 }
 
-// at is the value at a path, nil if there is none.
+// at returns the value at a field path, or nil if it does not exist.
 func at(o Object, path ...string) any {
 	var v any = map[string]any(o)
 	for _, name := range path {

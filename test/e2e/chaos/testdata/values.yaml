@@ -1,3 +1,3 @@
-# A drain that a test can wait for.
+# Shorten the drain period to keep the test fast.
 sharedProxy:
   drain: {delaySeconds: 5, timeoutSeconds: 20}

@@ -1,1 +1,1 @@
-# Nothing is set.
+# Default values.

@@ -1,4 +1,4 @@
-# Everything is another than by default.
+# Overrides as many defaults as possible.
 images:
   controller: {repository: registry.example.com/controller, digest: "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"}
   proxy: {repository: registry.example.com/proxy, tag: v1.2.3}

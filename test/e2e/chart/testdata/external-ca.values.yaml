@@ -1,4 +1,4 @@
-# The authority is somebody else's, and nothing is made beside the system itself.
+# An external CA, with all optional objects disabled.
 discovery: {ca: {mode: external, secretName: our-ca}, trustDomain: example.org, port: 15051, bootstrapPort: 15052}
 gatewayClass: {create: false}
 meshConfig: {createDefault: false}

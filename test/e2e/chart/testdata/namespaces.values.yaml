@@ -1,4 +1,4 @@
-# One of several releases.
+# A release that watches only some namespaces.
 watchNamespaces: [shop, billing]
 gatewayClass: {name: shops}
 webhook: {certificate: self}

@@ -1,3 +1,3 @@
-# The certificate of the webhook is SPIRE's.
+# SPIRE issues the webhook certificate.
 spire: {enabled: true}
 controller: {spireWorkloadSocket: "unix:///run/spire/agent/api.sock"}

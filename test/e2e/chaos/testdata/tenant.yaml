@@ -1,5 +1,5 @@
-# Two tenants, each with a Gateway, a backend and a route to it: NAMESPACE stands for the
-# tenant's, IMAGE for that of command probe.
+# One tenant with a Gateway, a backend and a route. The test substitutes the tenant's
+# namespace and the probe image for the upper-case placeholders.
 apiVersion: v1
 kind: Namespace
 metadata: {name: NAMESPACE, labels: {pod-security.kubernetes.io/enforce: restricted}}
