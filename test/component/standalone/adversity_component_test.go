@@ -203,12 +203,11 @@ func TestRemovedStateDirectoryLosesNoRequests(t *testing.T) {
 		return strings.Contains(out, "route.yaml"), out
 	})
 	stop := w.constantly("one.example.com")
-	if err := os.RemoveAll(w.State.Root()); err != nil {
-		t.Logf("%v", err) // something was written meanwhile
+	w.whilePaused(func() { // RemoveAll fails if a file is created concurrently
 		if err := os.RemoveAll(w.State.Root()); err != nil {
 			t.Fatal(err)
 		}
-	}
+	})
 	w.eventually("the output reports the removal", func() (bool, string) {
 		return strings.Contains(w.Output(), "was removed; it is made again"), w.Output()
 	})

@@ -414,7 +414,7 @@ func TestSecretsStayWhereTheyBelong(t *testing.T) {
 		t.Fatal(err)
 	}
 	allowed := map[string]bool{w.State.Token(): true, w.State.Tokens(): true}
-	err = filepath.WalkDir(w.State.Root(), func(path string, d os.DirEntry, err error) error {
+	check := func(path string, d os.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
@@ -433,7 +433,10 @@ func TestSecretsStayWhereTheyBelong(t *testing.T) {
 			t.Errorf("%s holds a key and has mode %v", path, info.Mode())
 		}
 		return nil
-	})
+	}
+	// A running instance renames temporary files during the walk, and stopping it deletes some files.
+	// Pausing it lets the walk check every file, including temporary ones.
+	w.whilePaused(func() { err = filepath.WalkDir(w.State.Root(), check) })
 	if err != nil {
 		t.Fatal(err)
 	}
