@@ -97,6 +97,11 @@ func (w *world) traffic(host string) *traffic {
 			}
 		})
 	}
+	w.eventually("the clients of "+host+" have a first response", func() (bool, string) {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		return len(f.sums) > 0, "no response"
+	})
 	return f
 }
 

@@ -136,7 +136,7 @@ func (m *mode) eventually(t *testing.T, what string, ok func() (bool, string)) {
 }
 
 // statusPatience limits the wait for statuses, mirrored requests and access log entries.
-const statusPatience = 5 * time.Second
+const statusPatience = 30 * time.Second
 
 // document holds the status fields that examples can check.
 type document struct {

@@ -82,9 +82,9 @@ func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
 		out := w.aetherctl("status")
 		return strings.Contains(out, "position.json"), out
 	})
-	if !strings.Contains(w.Output(), "position.json") {
-		t.Errorf("the output does not name the unwritable file:\n%s", w.Output())
-	}
+	w.eventually("the output names the unwritable file", func() (bool, string) {
+		return strings.Contains(w.Output(), "position.json"), w.Output()
+	})
 	for _, program := range []string{"aether-controller", "aether-proxy", filepath.Base(envoy)} {
 		w.kill(program)
 		name := "after-" + program

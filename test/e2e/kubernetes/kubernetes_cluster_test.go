@@ -400,7 +400,13 @@ func TestObjectsAreServedAndStatusesWritten(t *testing.T) {
 			internal[gw], _ = strconv.Atoi(r.jsonpath("service", namespace, service, "{.spec.ports[0].targetPort}"))
 			return internal[gw] > 0
 		})
-		if reason := r.jsonpath("gateway", "default", gw, `{.status.conditions[?(@.type=="Programmed")].reason}`); reason != "" && reason != "AddressNotAssigned" {
+		// The Service can appear before the controller replaces the CRD's default Pending status.
+		var reason string
+		r.eventually("the first status of Gateway "+gw, func(context.Context) bool {
+			reason = r.jsonpath("gateway", "default", gw, `{.status.conditions[?(@.type=="Programmed")].reason}`)
+			return reason != "" && reason != "Pending"
+		})
+		if reason != "AddressNotAssigned" {
 			t.Errorf("Gateway %s has no address yet, but its Programmed reason is %q", gw, reason)
 		}
 		r.kubectl("", "patch", "service", "-n", namespace, service, "--subresource=status", "--type=merge", "-p",

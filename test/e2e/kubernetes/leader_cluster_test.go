@@ -119,10 +119,12 @@ func (r *rig) write(leads, follows *replica, prefix string, n int) {
 		}
 		return done == n
 	})
-	now := r.statusWrites()
-	if got := now[leads.name] - before[leads.name]; got < n {
-		r.Errorf("the leader, %s, wrote %d statuses for %d routes", leads.name, got, n)
-	}
+	// The API server logs a write only after the write has become visible.
+	var now map[string]int
+	r.eventually("a status write by leader "+leads.name+" for each route in the audit log", func(context.Context) bool {
+		now = r.statusWrites()
+		return now[leads.name]-before[leads.name] >= n
+	})
 	if got := now[follows.name] - before[follows.name]; got != 0 {
 		r.Errorf("follower %s wrote %d statuses", follows.name, got)
 	}

@@ -132,10 +132,15 @@ func TestResetEpochAfterUndetectedRestore(t *testing.T) {
 	r.eventually("metrics count a proxy with a newer revision", func(ctx context.Context) bool {
 		return r.metric(ctx, metrics, "coxswain_discovery_clients_ahead") == "1"
 	})
-	log, err := os.ReadFile(filepath.Join(r.dir, controllerProgram+".log"))
-	const words = "aetherctl discovery reset-epoch --release-namespace aether-system"
-	if n := strings.Count(string(log), words); err != nil || n != 1 {
-		t.Errorf("the log has %d occurrences of %q, want 1 (%v)", n, words, err)
+	const command = "aetherctl discovery reset-epoch --release-namespace aether-system"
+	var logged int
+	r.eventually("the log suggests "+command, func(context.Context) bool {
+		log, err := os.ReadFile(filepath.Join(r.dir, controllerProgram+".log"))
+		logged = strings.Count(string(log), command)
+		return err == nil && logged > 0
+	})
+	if logged != 1 {
+		t.Errorf("the log has %d occurrences of %q, want 1", logged, command)
 	}
 	if !answers("lost.example.com", http.StatusOK)(t.Context()) || !answers("anew.example.com", http.StatusNotFound)(t.Context()) {
 		t.Error("the proxy did not keep its previous configuration")

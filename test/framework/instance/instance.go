@@ -65,8 +65,9 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 		return nil, err
 	}
 	ready := make(chan struct{})
-	go in.read(r, ready)
-	go func() { _ = in.cmd.Wait(); _ = w.Close(); close(in.done) }()
+	// done is closed only after the last line has been read, so that Output is then complete.
+	go func() { in.read(r, ready); close(in.done) }()
+	go func() { _ = in.cmd.Wait(); _ = w.Close() }()
 	select {
 	case <-ready:
 		return in, nil
@@ -96,6 +97,7 @@ func (in *Instance) read(r io.Reader, ready chan<- struct{}) {
 			close(ready)
 		}
 	}
+	_, _ = io.Copy(io.Discard, r) // the scanner stops early on an oversized line
 }
 
 // Output returns everything that aetherctl has printed.
