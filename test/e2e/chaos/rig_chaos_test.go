@@ -102,11 +102,9 @@ func newRig(t *testing.T) *rig {
 // before returns a release with the charts and binaries of the -previous revision.
 func (r *rig) before() release.Release {
 	r.Helper()
-	dir := r.TempDir()
-	script := "set -o pipefail; git -C \"$1\" archive \"$2\" | tar -x -C \"$3\" && make -C \"$3\" build VERSION=previous"
-	cmd := exec.CommandContext(r.Context(), "bash", "-c", script, "bash", r.root, *previous, dir)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		r.Fatalf("make revision %s (-previous names another): %v\n%s", *previous, err, out)
+	dir, err := build.Revision(r.Context(), r.root, *previous, r.Output())
+	if err != nil {
+		r.Fatalf("%v (use -previous to choose another revision)", err)
 	}
 	old := r.now
 	old.Root, old.Programs = dir, filepath.Join(dir, "bin")

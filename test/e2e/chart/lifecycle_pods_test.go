@@ -4,12 +4,11 @@ package chart_test
 
 import (
 	"context"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/framework/pods"
 	"aether.io/aether/test/framework/traffic"
@@ -98,22 +97,13 @@ func TestPodsUpgradeAndRollbackLoseNoRequests(t *testing.T) {
 	flow.Stop(t)
 }
 
-// previous is the release of the commit before this one: its charts, and its programs.
+// previous returns a release with the charts and binaries of the last released commit.
 func previous(r *pods.Rig) release.Release {
 	r.Helper()
-	dir := r.TempDir()
-	run := func(name string, args ...string) {
-		r.Helper()
-		cmd := exec.CommandContext(r.Context(), name, args...)
-		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-buildvcs=false", "GIT_DIR="+filepath.Join(r.Root, ".git"))
-		if out, err := cmd.CombinedOutput(); err != nil {
-			r.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
-		}
+	dir, err := build.Revision(r.Context(), r.Root, build.Released, r.Output())
+	if err != nil {
+		r.Fatal(err)
 	}
-	run("sh", "-c", "git archive HEAD~1 | tar -x")
-	run("sh", "-c", "cp "+filepath.Join(r.Root, "internal/source/crd/gateway-api")+"/* internal/source/crd/gateway-api/") // made by the build
-	run("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", "bin/", "./cmd/aether-controller", "./cmd/aether-proxy")
 	config := r.Config
 	config.Root, config.Programs = dir, filepath.Join(dir, "bin")
 	rel, err := release.New(config)
