@@ -59,6 +59,11 @@ func render(t *testing.T, args ...string) string {
 // made matches the certificates and keys that Helm generates on each render.
 var made = regexp.MustCompile(`((?:ca\.crt|tls\.crt|tls\.key|caBundle):) [A-Za-z0-9+/]{200,}=*`)
 
+// nonBlankLines splits text into lines and drops blank ones, which vary between Helm versions.
+func nonBlankLines(text string) []string {
+	return slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool { return strings.TrimSpace(line) == "" })
+}
+
 func TestGoldens(t *testing.T) {
 	const in, out = ".values.yaml", ".golden.yaml"
 	inputs, err := filepath.Glob("testdata/*" + in)
@@ -80,7 +85,7 @@ func TestGoldens(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got, "\n")); diff != "" {
+			if diff := cmp.Diff(nonBlankLines(string(want)), nonBlankLines(got)); diff != "" {
 				t.Errorf("-want +got (go test -tags cluster ./test/e2e/chart -run Goldens -update):\n%s", diff)
 			}
 		})
