@@ -202,7 +202,7 @@ func usual(key, kind string, byKey map[string]document) []string {
 	doc, ok := byKey[key]
 	want := map[string][]string{
 		"GatewayClass": {"Accepted"}, "Gateway": {"Accepted", "Programmed"}, "HTTPRoute": {"Accepted", "ResolvedRefs"},
-		"BackendTLSPolicy": {"Accepted", "ResolvedRefs"}, "ListenerSet": {"Accepted", "Programmed"},
+		"GRPCRoute": {"Accepted", "ResolvedRefs"}, "BackendTLSPolicy": {"Accepted", "ResolvedRefs"}, "ListenerSet": {"Accepted", "Programmed"},
 	}[kind]
 	switch {
 	case want == nil:
@@ -219,7 +219,7 @@ func usual(key, kind string, byKey map[string]document) []string {
 		}
 	}
 	switch kind {
-	case "HTTPRoute":
+	case "HTTPRoute", "GRPCRoute":
 		if len(doc.Parents) == 0 {
 			wrong = append(wrong, key+" has no parents")
 		}

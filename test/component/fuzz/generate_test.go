@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/source/manifest"
 	"aether.io/aether/test/framework/admit"
 )
@@ -88,7 +89,7 @@ func (g *generator) set(data []byte) []object.Object {
 	}
 	for i, kind := range g.kinds() {
 		d, ok := g.definitions[kind]
-		if !ok || !slices.Contains(object.Kinds(), object.Kind(kind)) {
+		if _, supported := routing.Describe(object.Kind(kind)); !ok || !supported {
 			continue
 		}
 		g.density, g.wild, g.budget = pick(g, 10, 30, 30, 60, 90), pick(g, 0, 0, 1, 5, 40), 400
@@ -118,7 +119,7 @@ func (g *generator) kinds() []string {
 	for range g.n(6) {
 		list = append(list, pick(g, "HTTPRoute", "HTTPRoute", "HTTPRoute", "Gateway", "ListenerSet", "BackendTLSPolicy", "ReferenceGrant", "GatewayParameters", "GatewayClass", "MeshConfig"))
 	}
-	return list
+	return append(list, "GRPCRoute")
 }
 
 func (g *generator) metadata(d definition) map[string]any {
