@@ -44,7 +44,7 @@ func TestServiceTypesAndEndpointConditions(t *testing.T) {
 	for host, want := range map[string]struct {
 		code    int
 		backend string
-		says    string
+		reason  string
 	}{
 		"h2c":        {200, "h2", "ResolvedRefs"},
 		"ws":         {200, "a", "ResolvedRefs"},
@@ -61,12 +61,12 @@ func TestServiceTypesAndEndpointConditions(t *testing.T) {
 		"nowhere":    {404, "", ""},
 	} {
 		for range 4 {
-			if got := w.answers(port, host, want.code); want.backend != "" && got.Backend != want.backend {
+			if got := w.waitForCode(port, host, want.code); want.backend != "" && got.Backend != want.backend {
 				t.Errorf("%s: %q answered, want %q", host, got.Backend, want.backend)
 			}
 		}
-		if want.says != "" {
-			w.says("httproute", host, want.says)
+		if want.reason != "" {
+			w.waitForStatus("httproute", host, want.reason)
 		}
 	}
 }
@@ -77,14 +77,14 @@ type traffic struct {
 	clients sync.WaitGroup
 	mu      sync.Mutex
 	codes   []int // status codes in arrival order, without consecutive duplicates
-	sums    map[int]int
+	counts  map[int]int
 }
 
-func (w *world) traffic(host string) *traffic {
-	f := &traffic{stop: make(chan struct{}), sums: map[int]int{}}
+func (w *rig) traffic(host string) *traffic {
+	f := &traffic{stop: make(chan struct{}), counts: map[int]int{}}
 	for range 4 {
 		f.clients.Go(func() { // returns when stop is closed
-			client := &http.Client{Transport: &http.Transport{}, Timeout: patience}
+			client := &http.Client{Transport: &http.Transport{}, Timeout: waitTimeout}
 			defer client.CloseIdleConnections()
 			for {
 				select {
@@ -100,7 +100,7 @@ func (w *world) traffic(host string) *traffic {
 	w.eventually("the clients of "+host+" have a first response", func() (bool, string) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		return len(f.sums) > 0, "no response"
+		return len(f.counts) > 0, "no response"
 	})
 	return f
 }
@@ -108,7 +108,7 @@ func (w *world) traffic(host string) *traffic {
 func (f *traffic) add(code int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.sums[code]++
+	f.counts[code]++
 	if len(f.codes) == 0 || f.codes[len(f.codes)-1] != code {
 		f.codes = append(f.codes, code)
 	}
@@ -118,14 +118,14 @@ func (f *traffic) add(code int) {
 func (f *traffic) end() map[int]int {
 	close(f.stop)
 	f.clients.Wait()
-	return f.sums
+	return f.counts
 }
 
 func TestEndpointChangesLoseNoRequests(t *testing.T) {
 	servers := []*server{serve(t, "0", false, nil), serve(t, "1", false, nil), serve(t, "2", false, nil)}
 	only := func(i int) string { return service("a", "http", servers[i].port, ready) }
 	w := start(t, map[string]string{"route.yaml": route("a", "a"), "a.yaml": only(0)})
-	w.answers(port, "a", 200)
+	w.waitForCode(port, "a", 200)
 
 	// A request in flight must complete even if its endpoint is removed.
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.url(port)+"/hold", http.NoBody)
@@ -144,12 +144,12 @@ func TestEndpointChangesLoseNoRequests(t *testing.T) {
 		i := (step + 1) % len(servers)
 		w.write("a.yaml", only(i))
 		w.eventually(fmt.Sprintf("backend for step %d is %d", step, i), func() (bool, string) {
-			_, got := w.ask(port, "a", "/")
+			_, got := w.request(port, "a", "/")
 			return got.Backend == fmt.Sprint(i), got.Backend
 		})
 	}
-	if sums := f.end(); len(sums) != 1 || sums[200] == 0 {
-		t.Errorf("responses by status: %v, want only 200", sums)
+	if counts := f.end(); len(counts) != 1 || counts[200] == 0 {
+		t.Errorf("responses by status: %v, want only 200", counts)
 	}
 	close(servers[0].hold)
 	var body bytes.Buffer
@@ -171,23 +171,23 @@ spec:
 		"all.yaml":   route("a", "vault/a") + service("vault/a", "http", a.port, ready) + route("b", "b") + service("b", "http", a.port, ready),
 		"grant.yaml": grant,
 	})
-	w.answers(port, "a", 200)
-	revoked, neighbour := w.traffic("a"), w.traffic("b")
+	w.waitForCode(port, "a", 200)
+	revoked, unrelated := w.traffic("a"), w.traffic("b")
 	w.remove("grant.yaml")
-	w.answers(port, "a", 500)
-	w.says("httproute", "a", "RefNotPermitted")
-	if sums := revoked.end(); len(sums) > 2 || sums[200] == 0 {
-		t.Errorf("responses by status while revoking the grant: %v, want 200 and then 500", sums)
+	w.waitForCode(port, "a", 500)
+	w.waitForStatus("httproute", "a", "RefNotPermitted")
+	if counts := revoked.end(); len(counts) > 2 || counts[200] == 0 {
+		t.Errorf("responses by status while revoking the grant: %v, want 200 and then 500", counts)
 	}
 	before := a.requests.Load()
 	again := w.traffic("a")
 	w.write("grant.yaml", grant)
-	w.answers(port, "a", 200)
-	if sums := again.end(); sums[200]+sums[500] == 0 || len(sums) > 2 || sums[503] > 0 || sums[404] > 0 {
-		t.Errorf("responses by status while restoring the grant: %v, want 500 and then 200", sums)
+	w.waitForCode(port, "a", 200)
+	if counts := again.end(); counts[200]+counts[500] == 0 || len(counts) > 2 || counts[503] > 0 || counts[404] > 0 {
+		t.Errorf("responses by status while restoring the grant: %v, want 500 and then 200", counts)
 	}
-	if sums := neighbour.end(); len(sums) != 1 || sums[200] == 0 {
-		t.Errorf("responses by status for the unrelated route: %v, want only 200", sums)
+	if counts := unrelated.end(); len(counts) != 1 || counts[200] == 0 {
+		t.Errorf("responses by status for the unrelated route: %v, want only 200", counts)
 	}
 	if before == 0 {
 		t.Error("the backend received no requests")
@@ -205,35 +205,35 @@ func TestBackendTLSPolicyChangesUnderTraffic(t *testing.T) {
 			route("b", "b") + service("b", "", b.port, ready) + policy("b", valid),
 		"policy.yaml": policy("a", valid),
 	})
-	w.answers(port, "a", 200)
+	w.waitForCode(port, "a", 200)
 
 	// Change the CA bundle under traffic. Existing connections keep working, and new ones succeed as
 	// long as the bundle contains the server's CA.
-	w.answers(port, "b", 503)
+	w.waitForCode(port, "b", 503)
 	f := w.traffic("a")
 	w.write("ca.yaml", configMap("ours", ours, next))
-	w.answers(port, "b", 200)
+	w.waitForCode(port, "b", 200)
 	for range 8 {
-		if code, _ := w.ask(port, "a", "/close"); code != 200 {
+		if code, _ := w.request(port, "a", "/close"); code != 200 {
 			t.Errorf("a new connection got %d", code)
 		}
 	}
-	if sums := f.end(); len(sums) != 1 || sums[200] == 0 {
-		t.Errorf("responses by status while the CA bundle changed: %v, want only 200", sums)
+	if counts := f.end(); len(counts) != 1 || counts[200] == 0 {
+		t.Errorf("responses by status while the CA bundle changed: %v, want only 200", counts)
 	}
 
 	// New connections fail once the server's CA is removed from the bundle.
 	w.write("ca.yaml", configMap("ours", next))
 	w.eventually("the server is no longer trusted", func() (bool, string) {
-		code, _ := w.ask(port, "a", "/close")
+		code, _ := w.request(port, "a", "/close")
 		return code == 503, fmt.Sprint(code)
 	})
 	// Without a CA bundle, the backend is invalid.
 	w.remove("ca.yaml")
-	w.answers(port, "a", 500)
-	w.says("backendtlspolicy", "a", "NoValidCACertificate")
+	w.waitForCode(port, "a", 500)
+	w.waitForStatus("backendtlspolicy", "a", "NoValidCACertificate")
 	w.write("ca.yaml", configMap("ours", ours))
-	w.answers(port, "a", 200)
+	w.waitForCode(port, "a", 200)
 	w.remove("policy.yaml")
-	w.answers(port, "a", 400) // without the policy, Envoy sends plaintext to the TLS server
+	w.waitForCode(port, "a", 400) // without the policy, Envoy sends plaintext to the TLS server
 }

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	port      = 8080 // listener of the Gateway "web"
-	otherPort = 8081 // listener of the Gateway "known", which has a backend client certificate
-	patience  = 30 * time.Second
+	port        = 8080 // listener of the Gateway "web"
+	otherPort   = 8081 // listener of the Gateway "known", which has a backend client certificate
+	waitTimeout = 30 * time.Second
 )
 
 var (
@@ -36,8 +36,8 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-// world is a standalone instance with an HTTP client.
-type world struct {
+// rig is a standalone instance with an HTTP client.
+type rig struct {
 	*instance.Instance
 	t      *testing.T
 	client *http.Client
@@ -66,7 +66,7 @@ spec:
 `
 
 // start runs an instance with both Gateways and the given manifests, keyed by file name.
-func start(t *testing.T, files map[string]string, args ...string) *world {
+func start(t *testing.T, files map[string]string, args ...string) *rig {
 	t.Helper()
 	work := t.TempDir()
 	dir := filepath.Join(work, "manifests")
@@ -89,7 +89,7 @@ func start(t *testing.T, files map[string]string, args ...string) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{Instance: in, t: t, client: &http.Client{Timeout: patience}, offset: offset}
+	w := &rig{Instance: in, t: t, client: &http.Client{Timeout: waitTimeout}, offset: offset}
 	t.Cleanup(func() {
 		w.client.CloseIdleConnections()
 		if t.Failed() {
@@ -142,8 +142,8 @@ endpoints: [%[4]s]
 
 const ready = `{addresses: [127.0.0.1]}`
 
-// ask sends a request to a listener port and returns the status code and the backend's report.
-func (w *world) ask(at int, host, path string) (int, seen) {
+// request sends a request to a listener port and returns the status code and the backend's report.
+func (w *rig) request(at int, host, path string) (int, seen) {
 	code, body := w.Get(w.t.Context(), w.client, at, host+".example.com", path)
 	var s seen
 	if json.Unmarshal([]byte(body), &s) != nil {
@@ -152,12 +152,12 @@ func (w *world) ask(at int, host, path string) (int, seen) {
 	return code, s
 }
 
-func (w *world) url(at int) string { return fmt.Sprintf("http://127.0.0.1:%d", at+w.offset) }
+func (w *rig) url(at int) string { return fmt.Sprintf("http://127.0.0.1:%d", at+w.offset) }
 
 // eventually polls until ok returns true. On timeout it fails with ok's last description.
-func (w *world) eventually(what string, ok func() (bool, string)) {
+func (w *rig) eventually(what string, ok func() (bool, string)) {
 	w.t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -172,34 +172,34 @@ func (w *world) eventually(what string, ok func() (bool, string)) {
 	}
 }
 
-// answers waits until requests for host return the status code.
-func (w *world) answers(at int, host string, code int) seen {
+// waitForCode waits until requests for host return the status code.
+func (w *rig) waitForCode(at int, host string, code int) seen {
 	w.t.Helper()
 	var last seen
 	w.eventually(fmt.Sprintf("%s at %d answers %d", host, at, code), func() (bool, string) {
 		var c int
-		c, last = w.ask(at, host, "/")
+		c, last = w.request(at, host, "/")
 		return c == code, fmt.Sprintf("%d %+v", c, last)
 	})
 	return last
 }
 
-func (w *world) write(name, text string) {
+func (w *rig) write(name, text string) {
 	w.t.Helper()
 	if _, err := w.Write(name, text); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) remove(name string) {
+func (w *rig) remove(name string) {
 	w.t.Helper()
 	if err := os.Remove(filepath.Join(w.Dir, name)); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-// says waits until the object's status file contains all the texts.
-func (w *world) says(kind, name string, texts ...string) {
+// waitForStatus waits until the object's status file contains all the texts.
+func (w *rig) waitForStatus(kind, name string, texts ...string) {
 	w.t.Helper()
 	path := filepath.Join(w.State.Status(), kind, "default", name+".yaml")
 	w.eventually(fmt.Sprintf("the status of %s %s contains %q", kind, name, texts), func() (bool, string) {

@@ -16,23 +16,23 @@ func TestTLSToBackends(t *testing.T) {
 	ours, theirs, machine := newAuthority(t, "ours"), newAuthority(t, "theirs"), newAuthority(t, "machine")
 	const refs = `caCertificateRefs: [{group: "", kind: ConfigMap, name: ours}]`
 	cases := map[string]struct {
-		config   *tls.Config // nil for a plaintext backend
-		h2       bool
-		protocol string
-		policy   string // the policy's validation field; empty for no policy
-		code     int
-		sni      string // SNI that the backend must see
-		silent   bool   // the backend must receive no requests
-		says     []string
-		route    string // reason expected in the route's status
+		config     *tls.Config // nil for a plaintext backend
+		h2         bool
+		protocol   string
+		policy     string // the policy's validation field; empty for no policy
+		code       int
+		sni        string // SNI that the backend must see
+		noRequests bool   // the backend must receive no requests
+		reasons    []string
+		route      string // reason expected in the route's status
 	}{
 		"right": {config: ours.server("right.test"), policy: `hostname: right.test, ` + refs, code: 200, sni: "right.test"},
 		"without-a-policy": {
-			config: ours.server("right.test"), protocol: "HTTPS", code: 500, silent: true, route: "UnsupportedProtocol",
+			config: ours.server("right.test"), protocol: "HTTPS", code: 500, noRequests: true, route: "UnsupportedProtocol",
 		},
-		"wrong-authority":     {config: theirs.server("right.test"), policy: `hostname: right.test, ` + refs, code: 503, silent: true},
-		"wrong-name":          {config: ours.server("wrong.test"), policy: `hostname: right.test, ` + refs, code: 503, silent: true},
-		"plaintext-backend":   {policy: `hostname: right.test, ` + refs, code: 503, silent: true},
+		"wrong-authority":     {config: theirs.server("right.test"), policy: `hostname: right.test, ` + refs, code: 503, noRequests: true},
+		"wrong-name":          {config: ours.server("wrong.test"), policy: `hostname: right.test, ` + refs, code: 503, noRequests: true},
+		"plaintext-backend":   {policy: `hostname: right.test, ` + refs, code: 503, noRequests: true},
 		"wildcard-of-backend": {config: ours.server("*.wild.test"), policy: `hostname: a.wild.test, ` + refs, code: 200, sni: "a.wild.test"},
 		"h2":                  {config: ours.server("right.test"), h2: true, protocol: "kubernetes.io/h2c", policy: `hostname: right.test, ` + refs, code: 200, sni: "right.test"},
 		"wss":                 {config: ours.server("right.test"), protocol: "kubernetes.io/wss", policy: `hostname: right.test, ` + refs, code: 200, sni: "right.test"},
@@ -41,11 +41,11 @@ func TestTLSToBackends(t *testing.T) {
 			policy: `hostname: right.test, subjectAltNames: [{type: Hostname, hostname: other.test}, {type: URI, uri: "spiffe://test/a"}], ` + refs,
 		},
 		"wrong-uri": {
-			config: ours.server("spiffe://test/a"), code: 503, silent: true,
+			config: ours.server("spiffe://test/a"), code: 503, noRequests: true,
 			policy: `hostname: right.test, subjectAltNames: [{type: URI, uri: "spiffe://test/b"}], ` + refs,
 		},
 		"hostname-is-not-among-them": {
-			config: ours.server("right.test"), code: 503, silent: true,
+			config: ours.server("right.test"), code: 503, noRequests: true,
 			policy: `hostname: right.test, subjectAltNames: [{type: Hostname, hostname: other.test}], ` + refs,
 		},
 		"wildcard-of-policy": {
@@ -53,23 +53,23 @@ func TestTLSToBackends(t *testing.T) {
 			policy: `hostname: right.test, subjectAltNames: [{type: Hostname, hostname: "*.pods.test"}], ` + refs,
 		},
 		"not-below-the-wildcard": {
-			config: ours.server("pods.test", "xpods.test"), code: 503, silent: true,
+			config: ours.server("pods.test", "xpods.test"), code: 503, noRequests: true,
 			policy: `hostname: right.test, subjectAltNames: [{type: Hostname, hostname: "*.pods.test"}], ` + refs,
 		},
 		"system":            {config: machine.server("right.test"), policy: `hostname: right.test, wellKnownCACertificates: System`, code: 200, sni: "right.test"},
-		"not-of-the-system": {config: ours.server("right.test"), policy: `hostname: right.test, wellKnownCACertificates: System`, code: 503, silent: true},
+		"not-of-the-system": {config: ours.server("right.test"), policy: `hostname: right.test, wellKnownCACertificates: System`, code: 503, noRequests: true},
 		"no-authority": {
-			policy: `hostname: right.test, caCertificateRefs: [{group: "", kind: ConfigMap, name: nowhere}]`, code: 500, silent: true,
-			says: []string{"NoValidCACertificate", "InvalidCACertificateRef"}, route: "InvalidBackendTLSPolicy",
+			policy: `hostname: right.test, caCertificateRefs: [{group: "", kind: ConfigMap, name: nowhere}]`, code: 500, noRequests: true,
+			reasons: []string{"NoValidCACertificate", "InvalidCACertificateRef"}, route: "InvalidBackendTLSPolicy",
 		},
 		"no-such-kind": {
-			policy: `hostname: right.test, caCertificateRefs: [{group: example.com, kind: Bucket, name: ours}]`, code: 500, silent: true,
-			says: []string{"NoValidCACertificate", "InvalidKind"}, route: "InvalidBackendTLSPolicy",
+			policy: `hostname: right.test, caCertificateRefs: [{group: example.com, kind: Bucket, name: ours}]`, code: 500, noRequests: true,
+			reasons: []string{"NoValidCACertificate", "InvalidKind"}, route: "InvalidBackendTLSPolicy",
 		},
 		"one-of-two": {
 			config: ours.server("right.test"), code: 200, sni: "right.test",
-			policy: `hostname: right.test, caCertificateRefs: [{group: "", kind: ConfigMap, name: nowhere}, {group: "", kind: ConfigMap, name: ours}]`,
-			says:   []string{"InvalidCACertificateRef"},
+			policy:  `hostname: right.test, caCertificateRefs: [{group: "", kind: ConfigMap, name: nowhere}, {group: "", kind: ConfigMap, name: ours}]`,
+			reasons: []string{"InvalidCACertificateRef"},
 		},
 	}
 	bundle := filepath.Join(t.TempDir(), "bundle.pem")
@@ -89,20 +89,20 @@ func TestTLSToBackends(t *testing.T) {
 	w := start(t, map[string]string{"all.yaml": text.String()}, "--controller-flag=--system-ca-file="+bundle)
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			w := &world{Instance: w.Instance, t: t, client: w.client}
-			got := w.answers(port, name, c.code)
+			w := &rig{Instance: w.Instance, t: t, client: w.client}
+			got := w.waitForCode(port, name, c.code)
 			proto := map[bool]string{false: "HTTP/1.1", true: "HTTP/2.0"}[c.h2]
 			if c.code == http.StatusOK && (got.SNI != c.sni || got.Proto != proto || got.Backend != name || got.Client != "") {
 				t.Errorf("the backend saw %+v, want SNI %s by %s and no certificate", got, c.sni, proto)
 			}
-			if n := servers[name].requests.Load(); c.silent && n > 0 {
+			if n := servers[name].requests.Load(); c.noRequests && n > 0 {
 				t.Errorf("the backend received %d requests, want 0", n)
 			}
-			if c.says != nil {
-				w.says("backendtlspolicy", name, c.says...)
+			if c.reasons != nil {
+				w.waitForStatus("backendtlspolicy", name, c.reasons...)
 			}
 			if c.route != "" {
-				w.says("httproute", name, c.route)
+				w.waitForStatus("httproute", name, c.route)
 			}
 		})
 	}
@@ -126,31 +126,31 @@ func TestBackendClientCertificateIsPerGateway(t *testing.T) {
 			service("plain", "http", plain.port, ready) + route("plain", "plain"),
 	})
 	for range 5 { // the Gateways must not share upstream connections
-		if got := w.answers(otherPort, "asks", 200); got.Client != "gateway known" {
+		if got := w.waitForCode(otherPort, "asks", 200); got.Client != "gateway known" {
 			t.Fatalf("Gateway \"known\" presented certificate %q", got.Client)
 		}
-		if got := w.answers(port, "asks", 200); got.Client != "" {
+		if got := w.waitForCode(port, "asks", 200); got.Client != "" {
 			t.Fatalf("Gateway \"web\" presented certificate %q, want none", got.Client)
 		}
 	}
-	w.answers(otherPort, "demands", 200)
-	w.answers(port, "demands", 503)
-	w.answers(otherPort, "plain", 200)
+	w.waitForCode(otherPort, "demands", 200)
+	w.waitForCode(port, "demands", 503)
+	w.waitForCode(otherPort, "plain", 200)
 
 	w.write("client.yaml", ours.client("client", "renewed"))
 	w.eventually("new connections present the new certificate", func() (bool, string) {
-		_, got := w.ask(otherPort, "asks", "/close")
+		_, got := w.request(otherPort, "asks", "/close")
 		return got.Client == "renewed", got.Client
 	})
 
 	w.remove("client.yaml")
-	w.answers(otherPort, "asks", 500)
-	w.answers(otherPort, "plain", 200)
-	w.answers(port, "asks", 200)
-	w.says("gateway", "known", "InvalidClientCertificateRef")
-	w.says("httproute", "asks", "InvalidClientCertificateRef")
+	w.waitForCode(otherPort, "asks", 500)
+	w.waitForCode(otherPort, "plain", 200)
+	w.waitForCode(port, "asks", 200)
+	w.waitForStatus("gateway", "known", "InvalidClientCertificateRef")
+	w.waitForStatus("httproute", "asks", "InvalidClientCertificateRef")
 	w.write("client.yaml", secret)
-	if got := w.answers(otherPort, "asks", 200); got.Client != "gateway known" {
+	if got := w.waitForCode(otherPort, "asks", 200); got.Client != "gateway known" {
 		t.Errorf("Gateway \"known\" presented certificate %q", got.Client)
 	}
 }

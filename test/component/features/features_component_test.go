@@ -69,17 +69,17 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// running is an example with its backends and generated certificates.
-type running struct {
+// fixture is an example with its backends and generated certificates.
+type fixture struct {
 	*example.Example
 	objects  []stage.Object
-	made     *stage.Certificates
+	certs    *stage.Certificates
 	backends map[string][]*echo.Server // by the EndpointSlice's name
 	ports    map[int]int
 }
 
 // prepare starts the example's backends.
-func prepare(t *testing.T, e *example.Example) *running {
+func prepare(t *testing.T, e *example.Example) *fixture {
 	t.Helper()
 	objects, err := stage.Objects(e)
 	if err != nil {
@@ -89,7 +89,7 @@ func prepare(t *testing.T, e *example.Example) *running {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &running{Example: e, objects: objects, made: made, backends: map[string][]*echo.Server{}, ports: map[int]int{}}
+	x := &fixture{Example: e, objects: objects, certs: made, backends: map[string][]*echo.Server{}, ports: map[int]int{}}
 	places := stage.Places(objects)
 	for name := range e.Backends {
 		if !slices.ContainsFunc(places, func(p stage.Place) bool { return p.Slice == name }) {
@@ -119,15 +119,15 @@ func prepare(t *testing.T, e *example.Example) *running {
 // record is the result of a request, which must be the same in both modes.
 type record struct {
 	Request string
-	Answer  probe.Answer
+	Answer  probe.Response
 	Seen    []echo.Seen
 }
 
 // run sends the example's requests in one mode.
-func (x *running) run(t *testing.T, m *mode) []record {
+func (x *fixture) run(t *testing.T, m *mode) []record {
 	var transcript []record
 	for _, without := range x.phases() {
-		text, err := stage.Text(x.objects, x.made.Objects, stage.Change{Scopes: m.scopes, Ports: x.ports, Without: without, Serial: m.next()})
+		text, err := stage.Text(x.objects, x.certs.Objects, stage.Change{Scopes: m.scopes, Ports: x.ports, Without: without, Serial: m.next()})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -144,7 +144,7 @@ func (x *running) run(t *testing.T, m *mode) []record {
 }
 
 // phases returns the example's distinct Without lists in order of first appearance.
-func (x *running) phases() [][]string {
+func (x *fixture) phases() [][]string {
 	var out [][]string
 	add := func(without []string) {
 		if !slices.ContainsFunc(out, func(o []string) bool { return slices.Equal(o, without) }) {
@@ -161,9 +161,9 @@ func (x *running) phases() [][]string {
 }
 
 // send sends a request r.Times times and reports unmet expectations.
-func (x *running) send(t *testing.T, m *mode, r *example.Request) []record {
+func (x *fixture) send(t *testing.T, m *mode, r *example.Request) []record {
 	t.Helper()
-	p := &probe.Prober{Offset: m.offset, Trust: x.made.Trust, Clients: x.made.Clients}
+	p := &probe.Prober{Offset: m.offset, Trust: x.certs.Trust, Clients: x.certs.Clients}
 	log := m.accessLogSize()
 	shares := map[string]int{}
 	var ids []string
@@ -171,9 +171,9 @@ func (x *running) send(t *testing.T, m *mode, r *example.Request) []record {
 	for i := range r.Times {
 		id := fmt.Sprintf("%s %s %d", m.scopes, r.Name, i)
 		a := p.Send(t.Context(), r, id)
-		seen := x.of(a.Backend(), id)
-		if wrong := probe.Differences(a, seen, &r.Expect); len(wrong) > 0 {
-			x.fail(t, r, wrong, a, seen)
+		seen := x.received(a.Backend(), id)
+		if diffs := probe.Differences(a, seen, &r.Expect); len(diffs) > 0 {
+			x.fail(t, r, diffs, a, seen)
 			if r.Times > 1 {
 				return nil
 			}
@@ -184,11 +184,11 @@ func (x *running) send(t *testing.T, m *mode, r *example.Request) []record {
 		}
 		shares[who]++
 		ids = append(ids, id)
-		out = append(out, normal(record{Request: r.Name, Answer: a, Seen: seen}))
+		out = append(out, normalize(record{Request: r.Name, Answer: a, Seen: seen}))
 	}
-	var wrong []string
+	var diffs []string
 	if r.Expect.Shares != nil {
-		wrong = append(wrong, probe.Counts("share of", r.Expect.Shares, shares)...)
+		diffs = append(diffs, probe.Counts("share of", r.Expect.Shares, shares)...)
 	}
 	if r.Expect.Copies != nil {
 		x.waitForCopies(t.Context(), r, ids)
@@ -196,13 +196,13 @@ func (x *running) send(t *testing.T, m *mode, r *example.Request) []record {
 		for name := range x.backends {
 			copies[name] = x.count(name, ids)
 		}
-		wrong = append(wrong, probe.Counts("requests at", r.Expect.Copies, copies)...)
+		diffs = append(diffs, probe.Counts("requests at", r.Expect.Copies, copies)...)
 	}
 	if r.Expect.AccessLog != nil {
-		wrong = append(wrong, m.logged(t, r, log)...)
+		diffs = append(diffs, m.accessLogDifferences(t, r, log)...)
 	}
-	if len(wrong) > 0 {
-		x.fail(t, r, wrong, probe.Answer{}, nil)
+	if len(diffs) > 0 {
+		x.fail(t, r, diffs, probe.Response{}, nil)
 	}
 	if r.Times > 1 {
 		return nil // backend selection is random, so the modes cannot be compared
@@ -210,8 +210,8 @@ func (x *running) send(t *testing.T, m *mode, r *example.Request) []record {
 	return out
 }
 
-// of returns the requests with the given ID that a backend received.
-func (x *running) of(backend, id string) []echo.Seen {
+// received returns the requests with the given ID that a backend received.
+func (x *fixture) received(backend, id string) []echo.Seen {
 	var out []echo.Seen
 	for _, s := range x.backends[backend] {
 		out = append(out, s.Of(id)...)
@@ -220,18 +220,18 @@ func (x *running) of(backend, id string) []echo.Seen {
 }
 
 // count returns how many requests with the given IDs a backend received.
-func (x *running) count(backend string, ids []string) int {
+func (x *fixture) count(backend string, ids []string) int {
 	n := 0
 	for _, id := range ids {
-		n += len(x.of(backend, id))
+		n += len(x.received(backend, id))
 	}
 	return n
 }
 
 // waitForCopies waits until each backend has received its minimum number of requests, because mirrored
 // requests arrive asynchronously. On timeout it returns and the caller reports the counts.
-func (x *running) waitForCopies(ctx context.Context, r *example.Request, ids []string) {
-	ctx, cancel := context.WithTimeout(ctx, statusPatience)
+func (x *fixture) waitForCopies(ctx context.Context, r *example.Request, ids []string) {
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	for name, want := range r.Expect.Copies {
 		for _, s := range x.backends[name] {
@@ -250,11 +250,11 @@ func (x *running) waitForCopies(ctx context.Context, r *example.Request, ids []s
 	}
 }
 
-func (x *running) fail(t *testing.T, r *example.Request, wrong []string, a probe.Answer, seen []echo.Seen) {
+func (x *fixture) fail(t *testing.T, r *example.Request, diffs []string, a probe.Response, seen []echo.Seen) {
 	t.Helper()
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s\n  sent: %s, %s to port %d\n", x.Name, r.Name, r.Send, r.Protocol, r.Port)
-	for _, w := range wrong {
+	for _, w := range diffs {
 		fmt.Fprintf(&b, "  %s\n", w)
 	}
 	if a.Status != 0 {
@@ -271,8 +271,8 @@ func (x *running) fail(t *testing.T, r *example.Request, wrong []string, a probe
 	t.Error(b.String())
 }
 
-// normal removes the values that vary between identical requests.
-func normal(r record) record {
+// normalize removes the values that vary between identical requests.
+func normalize(r record) record {
 	volatile := []string{"x-request-id", "date", echo.IDHeader, "x-envoy-upstream-service-time"}
 	clean := func(h map[string][]string) map[string][]string {
 		out := map[string][]string{}
@@ -298,8 +298,8 @@ func normal(r record) record {
 	return r
 }
 
-// logged returns the differences between the request's access log entry and the expected fields.
-func (m *mode) logged(t *testing.T, r *example.Request, from int64) []string {
+// accessLogDifferences returns the differences between the request's access log entry and the expected fields.
+func (m *mode) accessLogDifferences(t *testing.T, r *example.Request, from int64) []string {
 	t.Helper()
 	_, _, authority, _ := r.Target()
 	var line map[string]any

@@ -23,9 +23,9 @@ import (
 // file holds all manifests of the current example, so that replacing it switches examples atomically.
 const file = "example.yaml"
 
-// first is the initial manifest. It binds a listener port so that the next instance picks a different
+// initialManifest is the initial manifest. It binds a listener port so that the next instance picks a different
 // offset.
-const first = `apiVersion: gateway.networking.k8s.io/v1
+const initialManifest = `apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}
 spec: {controllerName: config.aether.io/gateway-controller}
@@ -53,7 +53,7 @@ func startMode(t *testing.T, scopes string) *mode {
 		t.Fatal(err)
 	}
 	m := &mode{scopes: scopes}
-	if err := os.WriteFile(filepath.Join(dir, file), []byte(first), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, file), []byte(initialManifest), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	var err error
@@ -104,22 +104,22 @@ func (m *mode) noProblems(t *testing.T) {
 }
 
 // expectStatuses waits until statuses are as expected.
-func (m *mode) expectStatuses(t *testing.T, x *running, without []string) {
+func (m *mode) expectStatuses(t *testing.T, x *fixture, without []string) {
 	t.Helper()
 	m.eventually(t, "statuses are as expected", func() (bool, string) {
 		var all inspect.Statuses
 		if err := m.client.Get(t.Context(), inspect.StatusPath, &all); err != nil {
 			return false, err.Error()
 		}
-		wrong := statusDifferences(x, without, all.Documents)
-		return all.Settled && len(wrong) == 0, fmt.Sprintf("settled: %t\n  %s", all.Settled, strings.Join(wrong, "\n  "))
+		diffs := statusDifferences(x, without, all.Documents)
+		return all.Settled && len(diffs) == 0, fmt.Sprintf("settled: %t\n  %s", all.Settled, strings.Join(diffs, "\n  "))
 	})
 }
 
 // eventually polls until ok returns true. On timeout it reports ok's last description.
 func (m *mode) eventually(t *testing.T, what string, ok func() (bool, string)) {
 	t.Helper()
-	deadline := time.Now().Add(statusPatience)
+	deadline := time.Now().Add(waitTimeout)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -135,8 +135,8 @@ func (m *mode) eventually(t *testing.T, what string, ok func() (bool, string)) {
 	}
 }
 
-// statusPatience limits the wait for statuses, mirrored requests and access log entries.
-const statusPatience = 30 * time.Second
+// waitTimeout limits the wait for statuses, mirrored requests and access log entries.
+const waitTimeout = 30 * time.Second
 
 // document holds the status fields that examples can check.
 type document struct {
@@ -162,8 +162,8 @@ type document struct {
 
 // statusDifferences compares the statuses with the example's expectations. Objects without an explicit
 // expectation must be healthy.
-func statusDifferences(x *running, without []string, docs []inspect.StatusDocument) []string {
-	var wrong []string
+func statusDifferences(x *fixture, without []string, docs []inspect.StatusDocument) []string {
+	var diffs []string
 	byKey := map[string]document{}
 	generation := map[string]int64{}
 	for _, d := range docs {
@@ -182,23 +182,23 @@ func statusDifferences(x *running, without []string, docs []inspect.StatusDocume
 		special[s.Object] = true
 		doc, ok := byKey[s.Object]
 		if !ok {
-			wrong = append(wrong, s.Object+" has no status")
+			diffs = append(diffs, s.Object+" has no status")
 			continue
 		}
-		wrong = append(wrong, compare(s, doc, generation[s.Object])...)
+		diffs = append(diffs, compare(s, doc, generation[s.Object])...)
 	}
 	for _, o := range x.objects {
 		key := o.Key()
 		if special[key] || slices.Contains(without, key) {
 			continue
 		}
-		wrong = append(wrong, usual(key, o.Kind(), byKey)...)
+		diffs = append(diffs, healthDifferences(key, o.Kind(), byKey)...)
 	}
-	return wrong
+	return diffs
 }
 
-// usual returns the differences between an object's status and a healthy status for its kind.
-func usual(key, kind string, byKey map[string]document) []string {
+// healthDifferences returns the differences between an object's status and a healthy status for its kind.
+func healthDifferences(key, kind string, byKey map[string]document) []string {
 	doc, ok := byKey[key]
 	want := map[string][]string{
 		"GatewayClass": {"Accepted"}, "Gateway": {"Accepted", "Programmed"}, "HTTPRoute": {"Accepted", "ResolvedRefs"},
@@ -210,25 +210,25 @@ func usual(key, kind string, byKey map[string]document) []string {
 	case !ok:
 		return []string{key + " has no status"}
 	}
-	var wrong []string
+	var diffs []string
 	check := func(where string, have []metav1.Condition) {
 		for _, name := range want {
 			if text, ok := find(have, name); !ok || !strings.HasPrefix(text, "True ") {
-				wrong = append(wrong, fmt.Sprintf("%s%s: %s is %s, want True", key, where, name, text))
+				diffs = append(diffs, fmt.Sprintf("%s%s: %s is %s, want True", key, where, name, text))
 			}
 		}
 	}
 	switch kind {
 	case "HTTPRoute", "GRPCRoute":
 		if len(doc.Parents) == 0 {
-			wrong = append(wrong, key+" has no parents")
+			diffs = append(diffs, key+" has no parents")
 		}
 		for _, p := range doc.Parents {
 			check(" at "+p.ParentRef.Name, p.Conditions)
 		}
 	case "BackendTLSPolicy":
 		if len(doc.Ancestors) == 0 {
-			wrong = append(wrong, key+" has no ancestors")
+			diffs = append(diffs, key+" has no ancestors")
 		}
 		for _, a := range doc.Ancestors {
 			check(" at "+a.AncestorRef.Name, a.Conditions)
@@ -236,7 +236,7 @@ func usual(key, kind string, byKey map[string]document) []string {
 	default:
 		check("", doc.Conditions)
 	}
-	return wrong
+	return diffs
 }
 
 // find returns the status, reason and message of a condition.
@@ -251,13 +251,13 @@ func find(list []metav1.Condition, kind string) (string, bool) {
 
 // compare returns the differences between an object's status and one expectation.
 func compare(s example.Status, doc document, generation int64) []string {
-	var wrong []string
+	var diffs []string
 	add := func(format string, args ...any) {
 		where := s.Object
 		if part := s.Parent + s.Listener; part != "" {
 			where += " (" + part + ")"
 		}
-		wrong = append(wrong, where+": "+fmt.Sprintf(format, args...))
+		diffs = append(diffs, where+": "+fmt.Sprintf(format, args...))
 	}
 	conditions, found := doc.Conditions, true
 	switch {
@@ -284,7 +284,7 @@ func compare(s example.Status, doc document, generation int64) []string {
 	}
 	if !found {
 		add("not listed in the object's status")
-		return wrong
+		return diffs
 	}
 	for kind, want := range s.Conditions {
 		got, present := find(conditions, kind)
@@ -303,7 +303,7 @@ func compare(s example.Status, doc document, generation int64) []string {
 			add("%s has observedGeneration %d, want %d", c.Type, c.ObservedGeneration, generation)
 		}
 	}
-	return wrong
+	return diffs
 }
 
 // parent returns the conditions for a parent or ancestor, given as "name" or "name/section".

@@ -23,7 +23,7 @@ import (
 
 // compiled is the routing graph's output for a set of objects.
 type compiled struct {
-	worlds   map[scope.Scope][]*resource.Resource
+	byScope  map[scope.Scope][]*resource.Resource
 	statuses map[object.Key]routing.Status
 }
 
@@ -41,9 +41,9 @@ func compile(objects []object.Object) compiled {
 		changes = append(changes, object.Change{Key: admit.Key(o), Object: o})
 	}
 	d := newGraph().Apply(changes)
-	out := compiled{worlds: map[scope.Scope][]*resource.Resource{}, statuses: map[object.Key]routing.Status{}}
+	out := compiled{byScope: map[scope.Scope][]*resource.Resource{}, statuses: map[object.Key]routing.Status{}}
 	for s, w := range d.Worlds {
-		out.worlds[s] = w.Changed
+		out.byScope[s] = w.Changed
 	}
 	for _, s := range d.Statuses {
 		out.statuses[s.Key] = s
@@ -52,38 +52,38 @@ func compile(objects []object.Object) compiled {
 }
 
 // check compiles the objects and verifies the resulting resources and statuses.
-func check(all map[string]definition, objects []object.Object) error {
+func check(all map[string]crdSchema, objects []object.Object) error {
 	c := compile(objects)
 	var errs []error
-	for s, world := range c.worlds {
-		for _, r := range world {
-			if err := wellFormed(r); err != nil {
+	for s, resources := range c.byScope {
+		for _, r := range resources {
+			if err := validateResource(r); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %s: %w", s, r.Name, err))
 			}
 		}
 	}
 	back := slices.Clone(objects)
 	slices.Reverse(back)
-	errs = append(errs, same(c, compile(back)), answered(objects, c.statuses), writable(all, c.statuses))
+	errs = append(errs, checkIdentical(c, compile(back)), checkStatuses(objects, c.statuses), checkStatusSchemas(all, c.statuses))
 	return errors.Join(errs...)
 }
 
-// same checks that two compilations produced byte-identical resources.
-func same(a, b compiled) error {
-	for _, s := range slices.Collect(maps.Keys(a.worlds)) {
-		if !slices.EqualFunc(a.worlds[s], b.worlds[s], func(x, y *resource.Resource) bool { return x.Name == y.Name && bytes.Equal(x.Payload, y.Payload) }) {
+// checkIdentical checks that two compilations produced byte-identical resources.
+func checkIdentical(a, b compiled) error {
+	for _, s := range slices.Collect(maps.Keys(a.byScope)) {
+		if !slices.EqualFunc(a.byScope[s], b.byScope[s], func(x, y *resource.Resource) bool { return x.Name == y.Name && bytes.Equal(x.Payload, y.Payload) }) {
 			return fmt.Errorf("%s: resources depend on the order of the objects", s)
 		}
 	}
 	return nil
 }
 
-// wellFormed decodes a resource and its nested messages and applies Envoy's protobuf validation rules.
-func wellFormed(r *resource.Resource) error {
-	return packed(r.Any())
+// validateResource decodes a resource and its nested messages and applies Envoy's protobuf validation rules.
+func validateResource(r *resource.Resource) error {
+	return validateAny(r.Any())
 }
 
-func packed(a *anypb.Any) error {
+func validateAny(a *anypb.Any) error {
 	m, err := a.UnmarshalNew()
 	if errors.Is(err, protoregistry.NotFound) {
 		return fmt.Errorf("unknown type %s", a.GetTypeUrl())
@@ -96,16 +96,16 @@ func packed(a *anypb.Any) error {
 			return err
 		}
 	}
-	return inside(m.ProtoReflect())
+	return validateNested(m.ProtoReflect())
 }
 
-func inside(m protoreflect.Message) (err error) {
+func validateNested(m protoreflect.Message) (err error) {
 	visit := func(v protoreflect.Value) {
 		sub := v.Message().Interface()
 		if a, ok := sub.(*anypb.Any); ok {
-			err = errors.Join(err, packed(a))
+			err = errors.Join(err, validateAny(a))
 		} else {
-			err = errors.Join(err, inside(sub.ProtoReflect()))
+			err = errors.Join(err, validateNested(sub.ProtoReflect()))
 		}
 	}
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
@@ -124,8 +124,8 @@ func inside(m protoreflect.Message) (err error) {
 	return err
 }
 
-// answered checks that Aether's Gateways, their listeners and their HTTPRoutes all have conditions.
-func answered(objects []object.Object, statuses map[object.Key]routing.Status) error {
+// checkStatuses checks that Aether's Gateways, their listeners and their HTTPRoutes all have conditions.
+func checkStatuses(objects []object.Object, statuses map[object.Key]routing.Status) error {
 	var errs []error
 	ours := map[string]bool{}
 	for _, o := range objects {
@@ -134,7 +134,7 @@ func answered(objects []object.Object, statuses map[object.Key]routing.Status) e
 		}
 	}
 	gateways := map[[2]string]bool{}
-	say := func(o object.Object, format string, args ...any) {
+	report := func(o object.Object, format string, args ...any) {
 		errs = append(errs, fmt.Errorf("status of %s: %s", admit.Key(o), fmt.Sprintf(format, args...)))
 	}
 	for _, o := range objects {
@@ -145,20 +145,20 @@ func answered(objects []object.Object, statuses map[object.Key]routing.Status) e
 		gateways[[2]string{g.Namespace, g.Name}] = true
 		s, ok := statuses[admit.Key(g)].Value.(*gatewayv1.GatewayStatus)
 		if !ok {
-			say(g, "not reported")
+			report(g, "not reported")
 			continue
 		}
-		say1 := func(err error) {
+		reportErr := func(err error) {
 			if err != nil {
-				say(g, "%v", err)
+				report(g, "%v", err)
 			}
 		}
-		say1(conditions(s.Conditions, g.Generation))
+		reportErr(checkConditions(s.Conditions, g.Generation))
 		if len(s.Listeners) != len(g.Spec.Listeners) {
-			say(g, "%d listeners, want %d", len(s.Listeners), len(g.Spec.Listeners))
+			report(g, "%d listeners, want %d", len(s.Listeners), len(g.Spec.Listeners))
 		}
 		for _, l := range s.Listeners {
-			say1(conditions(l.Conditions, g.Generation))
+			reportErr(checkConditions(l.Conditions, g.Generation))
 		}
 	}
 	for _, o := range objects {
@@ -181,19 +181,19 @@ func answered(objects []object.Object, statuses map[object.Key]routing.Status) e
 			s = &gatewayv1.RouteStatus{}
 		}
 		if len(s.Parents) < want {
-			say(r, "%d parents, want at least %d", len(s.Parents), want)
+			report(r, "%d parents, want at least %d", len(s.Parents), want)
 		}
 		for _, p := range s.Parents {
-			if err := conditions(p.Conditions, r.Generation); err != nil {
-				say(r, "%v", err)
+			if err := checkConditions(p.Conditions, r.Generation); err != nil {
+				report(r, "%v", err)
 			}
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// conditions checks that the list is not empty and that each observedGeneration is current.
-func conditions(list []metav1.Condition, generation int64) error {
+// checkConditions checks that the list is not empty and that each observedGeneration is current.
+func checkConditions(list []metav1.Condition, generation int64) error {
 	if len(list) == 0 {
 		return errors.New("there are no conditions")
 	}
@@ -205,8 +205,8 @@ func conditions(list []metav1.Condition, generation int64) error {
 	return nil
 }
 
-// writable checks each status against its CRD schema, as an API server would.
-func writable(all map[string]definition, statuses map[object.Key]routing.Status) error {
+// checkStatusSchemas checks each status against its CRD schema, as an API server would.
+func checkStatusSchemas(all map[string]crdSchema, statuses map[object.Key]routing.Status) error {
 	var errs []error
 	for k, s := range statuses {
 		d, ok := all[string(k.Kind)]
@@ -221,7 +221,7 @@ func writable(all map[string]definition, statuses map[object.Key]routing.Status)
 		if err := json.Unmarshal(text, &v); err != nil {
 			return err
 		}
-		for _, m := range misfits(d.status, v, "status") {
+		for _, m := range schemaViolations(d.status, v, "status") {
 			errs = append(errs, fmt.Errorf("%s: %s", k, m))
 		}
 	}

@@ -24,7 +24,7 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-const patience = time.Minute
+const waitTimeout = time.Minute
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
@@ -43,7 +43,7 @@ func newRig(t *testing.T, server *admit.Server, port int) *rig {
 	if path == "" {
 		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
-	r := &rig{t: t, port: port, client: &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}}
+	r := &rig{t: t, port: port, client: &http.Client{Timeout: waitTimeout, Transport: &http.Transport{DisableKeepAlives: true}}}
 	r.start(path)
 	backend, err := instance.StartBackend("control", 0)
 	if err != nil {
@@ -82,11 +82,11 @@ func (r *rig) start(path string) {
 // try compiles the objects and applies each scope's resources to Envoy in turn. It returns an error if
 // Envoy rejects a resource or the control route stops working.
 func (r *rig) try(objects []object.Object) error {
-	worlds := compile(append(slices.Clone(objects), r.control...)).worlds
+	byScope := compile(append(slices.Clone(objects), r.control...)).byScope
 	shared := scope.SharedPool()
-	for _, s := range append(slices.DeleteFunc(slices.Collect(maps.Keys(worlds)), func(s scope.Scope) bool { return s == shared }), shared) {
-		ctx, cancel := context.WithTimeout(r.t.Context(), patience)
-		outcome, err := r.plane.Replace(ctx, worlds[s])
+	for _, s := range append(slices.DeleteFunc(slices.Collect(maps.Keys(byScope)), func(s scope.Scope) bool { return s == shared }), shared) {
+		ctx, cancel := context.WithTimeout(r.t.Context(), waitTimeout)
+		outcome, err := r.plane.Replace(ctx, byScope[s])
 		cancel()
 		if err != nil {
 			return fmt.Errorf("scope %s: %w", s, err)
@@ -95,13 +95,13 @@ func (r *rig) try(objects []object.Object) error {
 			return fmt.Errorf("scope %s: Envoy rejected %s: %s", s, outcome.Refused[0].Name, outcome.Refused[0].Detail)
 		}
 	}
-	return r.controlAnswers()
+	return r.waitForControl()
 }
 
-// controlAnswers waits until the control route returns 200. Its listener is recreated after Envoy has
+// waitForControl waits until the control route returns 200. Its listener is recreated after Envoy has
 // run another scope.
-func (r *rig) controlAnswers() error {
-	deadline := time.NewTimer(patience)
+func (r *rig) waitForControl() error {
+	deadline := time.NewTimer(waitTimeout)
 	defer deadline.Stop()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
@@ -133,7 +133,7 @@ func TestEnvoyAcceptsAllAdmittedObjects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, all := newRig(t, server, base), definitions(t)
+	r, all := newRig(t, server, base), loadSchemas(t)
 	for i := range *sets {
 		seed := *firstSeed + uint64(i)
 		g := newGenerator(t, server, all)
@@ -176,7 +176,7 @@ func TestRigDetectsRejectionAndBrokenControlRoute(t *testing.T) {
 		t.Errorf("a scope without a key: %v, %v", outcome, err)
 	}
 	r.control = r.control[:2] // keep only the GatewayClass and the Gateway
-	if _, err := r.plane.Replace(t.Context(), compile(r.control).worlds[scope.SharedPool()]); err != nil {
+	if _, err := r.plane.Replace(t.Context(), compile(r.control).byScope[scope.SharedPool()]); err != nil {
 		t.Fatal(err)
 	}
 	resp, err := r.client.Get(fmt.Sprintf("http://127.0.0.1:%d/", r.port))

@@ -24,7 +24,7 @@ func FuzzObjects(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	all := definitions(f)
+	all := loadSchemas(f)
 	for seed := range uint64(2) {
 		f.Add(seeded(seed))
 	}
@@ -42,7 +42,7 @@ func TestAdmittedObjectsCompile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := definitions(t)
+	all := loadSchemas(t)
 	kinds := map[object.Kind]int{}
 	for i := range *sets {
 		seed := *firstSeed + uint64(i)

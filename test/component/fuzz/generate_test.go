@@ -31,21 +31,21 @@ const (
 // generator derives a set of objects from fuzz input, then from a seeded random source once the input
 // runs out.
 type generator struct {
-	tb          testing.TB
-	definitions map[string]definition
-	server      *admit.Server
-	data        []byte
-	rest        *rand.Rand
-	ports       []int32 // listener ports
-	density     int     // percent of the optional fields that are set
-	wild        int     // percent of the values that are unusual
-	budget      int     // values left for this object; lists are minimal once it runs out
+	tb      testing.TB
+	schemas map[string]crdSchema
+	server  *admit.Server
+	data    []byte
+	rest    *rand.Rand
+	ports   []int32 // listener ports
+	density int     // percent of the optional fields that are set
+	wild    int     // percent of the values that are unusual
+	budget  int     // values left for this object; lists are minimal once it runs out
 }
 
 func newRand(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) }
 
-func newGenerator(tb testing.TB, server *admit.Server, all map[string]definition) *generator {
-	return &generator{tb: tb, definitions: all, server: server, ports: []int32{80, 443, 8080, 1, 65535}}
+func newGenerator(tb testing.TB, server *admit.Server, all map[string]crdSchema) *generator {
+	return &generator{tb: tb, schemas: all, server: server, ports: []int32{80, 443, 8080, 1, 65535}}
 }
 
 // n returns a number from 0 to n-1.
@@ -88,7 +88,7 @@ func (g *generator) set(data []byte) []object.Object {
 		add(raw)
 	}
 	for i, kind := range g.kinds() {
-		d, ok := g.definitions[kind]
+		d, ok := g.schemas[kind]
 		if _, supported := routing.Describe(object.Kind(kind)); !ok || !supported {
 			continue
 		}
@@ -122,7 +122,7 @@ func (g *generator) kinds() []string {
 	return append(list, "GRPCRoute")
 }
 
-func (g *generator) metadata(d definition) map[string]any {
+func (g *generator) metadata(d crdSchema) map[string]any {
 	m := map[string]any{"name": pick(g, "a", "a", "a", "b", "b", "c", "d", "e", "a.b-c.d", strings.Repeat("n", 253), strings.Repeat("n.", 126)+"n")}
 	if d.namespaced {
 		m["namespace"] = g.namespace()

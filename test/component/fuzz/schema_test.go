@@ -17,17 +17,17 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// definition holds the schemas from a kind's CRD.
-type definition struct {
+// crdSchema holds the schemas from a kind's CRD.
+type crdSchema struct {
 	apiVersion, kind string
 	namespaced       bool
 	spec, status     *apiextensionsv1.JSONSchemaProps
 }
 
-// definitions reads the CustomResourceDefinitions that the product embeds, by kind.
-func definitions(tb testing.TB) map[string]definition {
+// loadSchemas reads the CustomResourceDefinitions that the product embeds, by kind.
+func loadSchemas(tb testing.TB) map[string]crdSchema {
 	tb.Helper()
-	out := map[string]definition{}
+	out := map[string]crdSchema{}
 	for _, dir := range []string{"../../../internal/source/crd/gateway-api", "../../../charts/crds/templates"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
 		if err != nil {
@@ -47,7 +47,7 @@ func definitions(tb testing.TB) map[string]definition {
 					continue
 				}
 				spec, status := v.Schema.OpenAPIV3Schema.Properties["spec"], v.Schema.OpenAPIV3Schema.Properties["status"]
-				out[crd.Spec.Names.Kind] = definition{
+				out[crd.Spec.Names.Kind] = crdSchema{
 					apiVersion: crd.Spec.Group + "/" + v.Name, kind: crd.Spec.Names.Kind,
 					namespaced: crd.Spec.Scope == apiextensionsv1.NamespaceScoped, spec: &spec, status: &status,
 				}
@@ -60,25 +60,25 @@ func definitions(tb testing.TB) map[string]definition {
 	return out
 }
 
-// misfits returns the schema violations in v. It ignores formats and CEL rules, and allows a missing
+// schemaViolations returns the schema violations in v. It ignores formats and CEL rules, and allows a missing
 // lastTransitionTime because the status writer sets it.
-func misfits(s *apiextensionsv1.JSONSchemaProps, v any, at string) (out []string) {
-	say := func(format string, args ...any) { out = append(out, at+": "+fmt.Sprintf(format, args...)) }
+func schemaViolations(s *apiextensionsv1.JSONSchemaProps, v any, at string) (out []string) {
+	report := func(format string, args ...any) { out = append(out, at+": "+fmt.Sprintf(format, args...)) }
 	switch v := v.(type) {
 	case map[string]any:
 		for _, name := range s.Required {
 			if _, there := v[name]; !there && name != "lastTransitionTime" {
-				say("%s is required", name)
+				report("%s is required", name)
 			}
 		}
 		for name, field := range v {
 			if p, ok := s.Properties[name]; ok && field != nil {
-				out = append(out, misfits(&p, field, at+"."+name)...)
+				out = append(out, schemaViolations(&p, field, at+"."+name)...)
 			}
 		}
 	case []any:
 		if s.MaxItems != nil && len(v) > int(*s.MaxItems) || s.MinItems != nil && len(v) < int(*s.MinItems) {
-			say("%d items", len(v))
+			report("%d items", len(v))
 		}
 		seen := map[string]bool{}
 		for i, item := range v {
@@ -88,25 +88,25 @@ func misfits(s *apiextensionsv1.JSONSchemaProps, v any, at string) (out []string
 					key += fmt.Sprint(fields[name], "|")
 				}
 				if seen[key] {
-					say("duplicate key %s", key)
+					report("duplicate key %s", key)
 				}
 				seen[key] = true
 			}
-			out = append(out, misfits(s.Items.Schema, item, fmt.Sprintf("%s[%d]", at, i))...)
+			out = append(out, schemaViolations(s.Items.Schema, item, fmt.Sprintf("%s[%d]", at, i))...)
 		}
 	case string:
 		n := utf8.RuneCountInString(v)
 		if s.MaxLength != nil && n > int(*s.MaxLength) || s.MinLength != nil && n < int(*s.MinLength) {
-			say("%d characters: %.60q", n, v)
+			report("%d characters: %.60q", n, v)
 		}
 		if s.Pattern != "" && !regexp.MustCompile(s.Pattern).MatchString(v) {
-			say("%.60q does not match %s", v, s.Pattern)
+			report("%.60q does not match %s", v, s.Pattern)
 		}
 		if len(s.Enum) > 0 && !slices.ContainsFunc(s.Enum, func(e apiextensionsv1.JSON) bool { return string(e.Raw) == strconv.Quote(v) }) {
-			say("%q is not an allowed value", v)
+			report("%q is not an allowed value", v)
 		}
 		if !utf8.ValidString(v) {
-			say("invalid UTF-8")
+			report("invalid UTF-8")
 		}
 	}
 	return out
@@ -162,13 +162,13 @@ func (g *generator) object(s *apiextensionsv1.JSONSchemaProps, path []string) an
 	slices.Sort(names)
 	for _, name := range names {
 		// Set all required fields and a random subset of the optional ones.
-		if slices.Contains(s.Required, name) || g.budget > 0 && g.chance(g.likely(name)) {
+		if slices.Contains(s.Required, name) || g.budget > 0 && g.chance(g.probability(name)) {
 			p := s.Properties[name]
 			out[name] = g.value(&p, append(slices.Clone(path), name)...)
 		}
 	}
 	g.choose(s, out, path)
-	g.agree(out, path)
+	g.makeConsistent(out, path)
 	if s.AdditionalProperties != nil && s.AdditionalProperties.Schema != nil {
 		for range g.n(3) {
 			out[pick(g, "example.com/key", "k", "a.b-c/d_e.F", strings.Repeat("x", 63))] = g.value(s.AdditionalProperties.Schema, append(slices.Clone(path), "*")...)
@@ -177,8 +177,8 @@ func (g *generator) object(s *apiextensionsv1.JSONSchemaProps, path []string) an
 	return out
 }
 
-// likely returns the probability, in percent, of setting an optional field.
-func (g *generator) likely(name string) int {
+// probability returns the probability, in percent, of setting an optional field.
+func (g *generator) probability(name string) int {
 	switch name {
 	case "parentRefs", "rules", "backendRefs", "matches", "path":
 		return 85
@@ -190,8 +190,8 @@ func (g *generator) likely(name string) int {
 	return g.density
 }
 
-// agree fixes up dependent fields that would rarely be consistent by chance.
-func (g *generator) agree(out map[string]any, path []string) {
+// makeConsistent fixes up dependent fields that would rarely be consistent by chance.
+func (g *generator) makeConsistent(out map[string]any, path []string) {
 	last := path[len(path)-1]
 	switch {
 	case last == "[]" && path[len(path)-2] == "listeners":

@@ -27,8 +27,8 @@ import (
 )
 
 // parameters returns GatewayParameters with the given routeScopes mode and additional spec fields.
-func parameters(cut, more string) string {
-	return fmt.Sprintf("apiVersion: config.aether.io/v1\nkind: GatewayParameters\nmetadata: {name: own, namespace: infra}\nspec: {routeScopes: %s%s}\n", cut, more)
+func parameters(mode, more string) string {
+	return fmt.Sprintf("apiVersion: config.aether.io/v1\nkind: GatewayParameters\nmetadata: {name: own, namespace: infra}\nspec: {routeScopes: %s%s}\n", mode, more)
 }
 
 // gateway returns a Gateway that uses the object returned by parameters.
@@ -42,19 +42,19 @@ spec:
 ` + more + "  listeners:\n" + listeners
 }
 
-func bothCuts(t *testing.T, f func(t *testing.T, cut string)) {
-	for _, cut := range []string{"Single", "PerHost"} {
-		t.Run(cut, func(t *testing.T) { f(t, cut) })
+func inBothModes(t *testing.T, f func(t *testing.T, mode string)) {
+	for _, mode := range []string{"Single", "PerHost"} {
+		t.Run(mode, func(t *testing.T) { f(t, mode) })
 	}
 }
 
 // The Gateway API documentation of Listener.hostname specifies 421 when a connection is reused for
 // another listener's host.
 func TestRequestsForHostsOfOtherListenersAreMisdirected(t *testing.T) {
-	bothCuts(t, func(t *testing.T, cut string) {
+	inBothModes(t, func(t *testing.T, mode string) {
 		w := start(t, 443)
 		root := issue(t, nil)
-		w.apply(class, parameters(cut, ""), issue(t, root, "example.org", "*.example.org").secret("infra", "cert"), serve(t, "one"), serve(t, "two"), serve(t, "wild"), serve(t, "four"),
+		w.apply(class, parameters(mode, ""), issue(t, root, "example.org", "*.example.org").secret("infra", "cert"), serve(t, "one"), serve(t, "two"), serve(t, "wild"), serve(t, "four"),
 			gateway("", `  - {name: any, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert}]}}
   - {name: second, port: 443, protocol: HTTPS, hostname: second-example.org, tls: {certificateRefs: [{name: cert}]}}
   - {name: wild, port: 443, protocol: HTTPS, hostname: "*.wildcard.org", tls: {certificateRefs: [{name: cert}]}}
@@ -83,7 +83,7 @@ func TestRequestsForHostsOfOtherListenersAreMisdirected(t *testing.T) {
 			{"unknown-example.org", "unknown-example.org", "404"},
 		} {
 			c := w.client(443, &tls.Config{ServerName: tc.sni, InsecureSkipVerify: true})
-			if got, _, err := answer(c, tc.host); got != tc.want {
+			if got, _, err := get(c, tc.host); got != tc.want {
 				t.Errorf("%s on a connection for %s: got %q (%v), want %q", tc.host, tc.sni, got, err, tc.want)
 			}
 		}
@@ -92,7 +92,7 @@ func TestRequestsForHostsOfOtherListenersAreMisdirected(t *testing.T) {
 
 // load sends continuous requests over both a reused connection and new ones. The returned function
 // stops it and fails the test if any response was unexpected.
-func (w *world) load(port uint32, config func() *tls.Config, host, want string) (stop func()) {
+func (w *rig) load(port uint32, config func() *tls.Config, host, want string) (stop func()) {
 	var failed, sent atomic.Int64
 	done := make(chan struct{})
 	var wg sync.WaitGroup
@@ -109,7 +109,7 @@ func (w *world) load(port uint32, config func() *tls.Config, host, want string) 
 					c.CloseIdleConnections()
 					c = w.client(port, config())
 				}
-				if got, _, err := answer(c, host); got != want {
+				if got, _, err := get(c, host); got != want {
 					failed.Add(1)
 					w.t.Logf("got %q, %v", got, err)
 				}
@@ -155,7 +155,7 @@ spec:
 	for range 5 {
 		next := issue(t, root, "b.example")
 		w.apply(next.secret("vault", "b"))
-		w.eventually("the next certificate", next.Cert.SerialNumber.String(), func() (string, error) { return w.shown(443, trusted("b.example")) })
+		w.eventually("the next certificate", next.Cert.SerialNumber.String(), func() (string, error) { return w.serverSerial(443, trusted("b.example")) })
 	}
 	key := object.Key{Kind: object.Gateway, Namespace: "infra", Name: "web"}
 	resolved := func(section string) string {
@@ -169,7 +169,7 @@ spec:
 		return "nothing"
 	}
 	for what, step := range map[string]struct {
-		breaks, heals func()
+		breaks, fixes func()
 		reason        string
 		served        string // expected response for b.example
 	}{
@@ -197,18 +197,18 @@ spec:
 			t.Errorf("%s: ResolvedRefs of the other listener is %s", what, got)
 		}
 		w.eventually(what+": b.example", step.served, func() (string, error) {
-			got, _, err := answer(w.client(443, trusted("b.example")), "b.example")
+			got, _, err := get(w.client(443, trusted("b.example")), "b.example")
 			return got, err
 		})
-		if _, err := w.shown(443, trusted("c.example")); err != nil {
+		if _, err := w.serverSerial(443, trusted("c.example")); err != nil {
 			t.Errorf("%s: c.example is also affected: %v", what, err)
 		}
-		step.heals()
+		step.fixes()
 		if got := resolved("several"); got != "True ResolvedRefs" {
 			t.Errorf("%s, after the fix: ResolvedRefs is %s", what, got)
 		}
 		w.eventually(what+", after the fix", "a", func() (string, error) {
-			got, _, err := answer(w.client(443, trusted("b.example")), "b.example")
+			got, _, err := get(w.client(443, trusted("b.example")), "b.example")
 			return got, err
 		})
 	}
@@ -238,7 +238,7 @@ func TestClientsAreVerifiedByPort(t *testing.T) {
 		if client != nil {
 			config.Certificates = client.client()
 		}
-		got, _, err := answer(w.client(port, config), "a.example")
+		got, _, err := get(w.client(port, config), "a.example")
 		if err != nil {
 			return "refused"
 		}
@@ -255,7 +255,7 @@ func TestClientsAreVerifiedByPort(t *testing.T) {
 			t.Errorf("port %d: got %s with a trusted certificate, %s with an untrusted one and %s with none", tc.port, g, f, n)
 		}
 	}
-	if got, _, _ := answer(w.client(80, nil), "a.example"); got != "a" {
+	if got, _, _ := get(w.client(80, nil), "a.example"); got != "a" {
 		t.Errorf("a plain listener answers %q", got)
 	}
 	// A new CA takes effect without a listener update. Without a CA, all clients are rejected.
@@ -292,7 +292,7 @@ func TestInvalidCertificateDoesNotBlockSharedListener(t *testing.T) {
 		"invalid common name": func(c *x509.Certificate) { c.Subject.CommonName = "\uffff" },
 	}
 	for i, what := range slices.Sorted(maps.Keys(odd)) {
-		w.apply(issueOdd(t, root, odd[what], fmt.Sprintf("n%d.example", i)).secret("apps", fmt.Sprintf("n%d", i)), set(i))
+		w.apply(issueModified(t, root, odd[what], fmt.Sprintf("n%d.example", i)).secret("apps", fmt.Sprintf("n%d", i)), set(i))
 		for _, l := range w.statuses[object.Key{Kind: object.ListenerSet, Namespace: "apps", Name: fmt.Sprintf("n%d", i)}].Value.(*gatewayv1.ListenerSetStatus).Listeners {
 			if c := l.Conditions[2]; c.Reason != string(gatewayv1.ListenerReasonInvalidCertificateRef) {
 				t.Errorf("%s: %s is %s %s", what, c.Type, c.Status, c.Reason)
@@ -301,7 +301,7 @@ func TestInvalidCertificateDoesNotBlockSharedListener(t *testing.T) {
 		for _, host := range []string{"b.example", "a.example"} { // listener updates must still apply
 			w.apply(own(host))
 			w.eventually(what+": "+host, "a", func() (string, error) {
-				got, _, err := answer(w.client(443, &tls.Config{RootCAs: root.Pool(), ServerName: host}), host)
+				got, _, err := get(w.client(443, &tls.Config{RootCAs: root.Pool(), ServerName: host}), host)
 				return got, err
 			})
 		}
@@ -309,7 +309,7 @@ func TestInvalidCertificateDoesNotBlockSharedListener(t *testing.T) {
 }
 
 func TestListenerSetChangesAndPrecedence(t *testing.T) {
-	bothCuts(t, func(t *testing.T, cut string) {
+	inBothModes(t, func(t *testing.T, mode string) {
 		w := start(t, 80, 443)
 		root := issue(t, nil)
 		set := func(name, listeners string) string {
@@ -318,7 +318,7 @@ func TestListenerSetChangesAndPrecedence(t *testing.T) {
 		namespace := func(team string) string {
 			return "apiVersion: v1\nkind: Namespace\nmetadata: {name: apps, labels: {team: " + team + "}}\n"
 		}
-		w.apply(class, parameters(cut, ""), serve(t, "gw"), serve(t, "old"), serve(t, "new"), namespace("red"),
+		w.apply(class, parameters(mode, ""), serve(t, "gw"), serve(t, "old"), serve(t, "new"), namespace("red"),
 			issue(t, root, "gw.example").secret("infra", "cert"), issue(t, root, "old.example").secret("apps", "old"), issue(t, root, "*.example").secret("apps", "wild"),
 			gateway("  allowedListeners: {namespaces: {from: Selector, selector: {matchLabels: {team: red}}}}\n", `  - {name: http, port: 80, protocol: HTTP, hostname: gw.example}
   - {name: https, port: 443, protocol: HTTPS, hostname: gw.example, tls: {certificateRefs: [{name: cert}]}}
@@ -333,22 +333,22 @@ func TestListenerSetChangesAndPrecedence(t *testing.T) {
 			route("apps", "old", "kind: ListenerSet, name: old", "", "old"),
 			route("apps", "new", "kind: ListenerSet, name: new", "", "new"))
 		plain := func(host string) func() (string, error) {
-			return func() (string, error) { got, _, err := answer(w.client(80, nil), host); return got, err }
+			return func() (string, error) { got, _, err := get(w.client(80, nil), host); return got, err }
 		}
 		secure := func(sni, host string) func() (string, error) {
 			return func() (string, error) {
-				got, _, err := answer(w.client(443, &tls.Config{ServerName: sni, RootCAs: root.Pool()}), host)
+				got, _, err := get(w.client(443, &tls.Config{ServerName: sni, RootCAs: root.Pool()}), host)
 				return got, err
 			}
 		}
 		stop := w.load(443, func() *tls.Config { return &tls.Config{ServerName: "gw.example", RootCAs: root.Pool()} }, "gw.example", "gw")
 		all := func(when string, want map[string]string) {
 			t.Helper()
-			for what, see := range map[string]func() (string, error){
+			for what, observe := range map[string]func() (string, error){
 				"gw": plain("gw.example"), "old": plain("old.example"), "gw by TLS": secure("gw.example", "gw.example"),
 				"old by TLS": secure("old.example", "old.example"), "wild by TLS": secure("x.example", "x.example"), "old on wild": secure("x.example", "old.example"),
 			} {
-				w.eventually(when+": "+what, want[what], see)
+				w.eventually(when+": "+what, want[what], observe)
 			}
 		}
 		all("both", map[string]string{"gw": "gw", "old": "old", "gw by TLS": "gw", "old by TLS": "old", "wild by TLS": "new", "old on wild": "421"})
@@ -363,12 +363,12 @@ func TestListenerSetChangesAndPrecedence(t *testing.T) {
 }
 
 func TestAllowedRoutesFollowNamespaceLabels(t *testing.T) {
-	bothCuts(t, func(t *testing.T, cut string) {
+	inBothModes(t, func(t *testing.T, mode string) {
 		w := start(t, 80)
 		labels := func(text string) string {
 			return "apiVersion: v1\nkind: Namespace\nmetadata: {name: apps, labels: {" + text + "}}\n"
 		}
-		w.apply(class, parameters(cut, ""), serve(t, "a"), gateway("", `  - name: selected
+		w.apply(class, parameters(mode, ""), serve(t, "a"), gateway("", `  - name: selected
     port: 80
     protocol: HTTP
     hostname: "*.selected.example"
@@ -384,12 +384,12 @@ func TestAllowedRoutesFollowNamespaceLabels(t *testing.T) {
 				w.apply(labels(step.labels))
 			}
 			for host, want := range map[string]string{"x.selected.example": step.selected, "x.same.example": "404", "x.all.example": "a", "x.by-name.example": "a"} {
-				w.eventually(step.labels+": "+host, want, func() (string, error) { got, _, err := answer(w.client(80, nil), host); return got, err })
+				w.eventually(step.labels+": "+host, want, func() (string, error) { got, _, err := get(w.client(80, nil), host); return got, err })
 			}
 		}
 		w.remove(object.Key{Kind: object.Namespace, Name: "apps"})
 		w.eventually("Namespace object deleted", "404", func() (string, error) {
-			got, _, err := answer(w.client(80, nil), "x.selected.example")
+			got, _, err := get(w.client(80, nil), "x.selected.example")
 			return got, err
 		})
 	})
@@ -404,14 +404,14 @@ func TestClientPolicy(t *testing.T) {
 		route("infra", "a", "name: web", "", "a"))
 	// The returned function writes a prefix and a request, and returns the X-Forwarded-For header that
 	// the backend received.
-	told := func(before, forwarded string) func() (string, error) {
+	forwardedFor := func(before, forwarded string) func() (string, error) {
 		return func() (string, error) {
 			conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", 80+w.offset))
 			if err != nil {
 				return "", err
 			}
 			defer conn.Close()
-			_ = conn.SetDeadline(time.Now().Add(patience))
+			_ = conn.SetDeadline(time.Now().Add(waitTimeout))
 			if forwarded != "" {
 				forwarded = "X-Forwarded-For: " + forwarded + "\r\n"
 			}
@@ -428,25 +428,25 @@ func TestClientPolicy(t *testing.T) {
 		}
 	}
 	const header = "PROXY TCP4 198.51.100.7 10.9.9.9 4711 80\r\n"
-	w.eventually("by default a forged address is dropped", "127.0.0.1", told("", "6.6.6.6"))
-	w.eventually("by default a PROXY header is rejected", "400 Bad Request", told(header, ""))
+	w.eventually("by default a forged address is dropped", "127.0.0.1", forwardedFor("", "6.6.6.6"))
+	w.eventually("by default a PROXY header is rejected", "400 Bad Request", forwardedFor(header, ""))
 	w.apply(parameters("Auto", ", clients: {trustedHops: 1}"))
-	w.eventually("one trusted hop", "6.6.6.6,127.0.0.1", told("", "6.6.6.6"))
+	w.eventually("one trusted hop", "6.6.6.6,127.0.0.1", forwardedFor("", "6.6.6.6"))
 	w.apply(parameters("Auto", `, clients: {proxyProtocol: {mode: Require}}`))
-	w.eventually("PROXY header required and sent", "198.51.100.7", told(header, ""))
-	w.eventually("PROXY header required but missing", "an error", told("", ""))
+	w.eventually("PROXY header required and sent", "198.51.100.7", forwardedFor(header, ""))
+	w.eventually("PROXY header required but missing", "an error", forwardedFor("", ""))
 	w.apply(parameters("Auto", `, clients: {proxyProtocol: {mode: Require, trustedCIDRs: ["192.0.2.0/24"]}}`))
-	w.eventually("PROXY header required, untrusted peer", "an error", told(header, ""))
+	w.eventually("PROXY header required, untrusted peer", "an error", forwardedFor(header, ""))
 	w.apply(parameters("Auto", `, clients: {proxyProtocol: {mode: Accept, trustedCIDRs: ["127.0.0.0/8"]}}`))
-	w.eventually("PROXY header optional and sent", "198.51.100.7", told(header, ""))
-	w.eventually("PROXY header optional and missing", "127.0.0.1", told("", ""))
+	w.eventually("PROXY header optional and sent", "198.51.100.7", forwardedFor(header, ""))
+	w.eventually("PROXY header optional and missing", "127.0.0.1", forwardedFor("", ""))
 	w.apply(parameters("Auto", `, clients: {proxyProtocol: {mode: Accept, trustedCIDRs: ["192.0.2.0/24"]}}`))
-	w.eventually("PROXY header optional, untrusted peer", "127.0.0.1", told(header, "6.6.6.6"))
+	w.eventually("PROXY header optional, untrusted peer", "127.0.0.1", forwardedFor(header, "6.6.6.6"))
 
 	w.apply(parameters("Auto", `, clients: {tls: {minVersion: "1.3"}}`))
 	old := &tls.Config{RootCAs: root.Pool(), ServerName: "a.example", MaxVersion: tls.VersionTLS12}
-	w.eventually("TLS 1.2 refused", "an error", func() (string, error) { return w.shown(443, old) })
-	if _, err := w.shown(443, &tls.Config{RootCAs: root.Pool(), ServerName: "a.example"}); err != nil {
+	w.eventually("TLS 1.2 refused", "an error", func() (string, error) { return w.serverSerial(443, old) })
+	if _, err := w.serverSerial(443, &tls.Config{RootCAs: root.Pool(), ServerName: "a.example"}); err != nil {
 		t.Errorf("TLS 1.3: %v", err)
 	}
 	w.apply(parameters("Auto", `, clients: {connectionLimit: 2}`))
@@ -454,7 +454,7 @@ func TestClientPolicy(t *testing.T) {
 		var live []*http.Client
 		for range 5 {
 			c := w.client(80, nil)
-			if got, _, err := answer(c, "a.example"); err != nil || got != "a" {
+			if got, _, err := get(c, "a.example"); err != nil || got != "a" {
 				break
 			}
 			live = append(live, c)
@@ -478,7 +478,7 @@ func TestUnchangedListenerSetEmitsNoStatus(t *testing.T) {
 	if len(v.Conditions) != 2 || v.Conditions[0].Status != metav1.ConditionTrue {
 		t.Fatalf("conditions %v", v.Conditions)
 	}
-	w.made = w.made.Add(-time.Second)
+	w.created = w.created.Add(-time.Second)
 	clear(w.statuses)
 	w.apply(set)
 	if len(w.statuses) > 0 {

@@ -35,27 +35,27 @@ import (
 	"aether.io/aether/test/framework/keypair"
 )
 
-const patience = time.Minute
+const waitTimeout = time.Minute
 
-// world is a routing graph connected to an Envoy.
-type world struct {
+// rig is a routing graph connected to an Envoy.
+type rig struct {
 	t        *testing.T
 	graph    *routing.Graph
 	plane    *dataplane.Plane
 	server   *admit.Server
 	offset   uint32
 	statuses map[object.Key]routing.Status
-	good     map[object.Key]object.Object // last known good versions, as a source would keep them
-	made     time.Time                    // latest creationTimestamp; advances one second per object
+	lastGood map[object.Key]object.Object // last known good versions, as a source would keep them
+	created  time.Time                    // latest creationTimestamp; advances one second per object
 }
 
-func start(t *testing.T, ports ...uint32) *world {
+func start(t *testing.T, ports ...uint32) *rig {
 	t.Helper()
 	binary := os.Getenv("AETHER_ENVOY")
 	if binary == "" {
 		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
-	w := &world{t: t, offset: freeOffset(t, ports), statuses: map[object.Key]routing.Status{}, good: map[object.Key]object.Object{}, made: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+	w := &rig{t: t, offset: freeOffset(t, ports), statuses: map[object.Key]routing.Status{}, lastGood: map[object.Key]object.Object{}, created: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	var err error
 	if w.server, err = admit.New(); err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func start(t *testing.T, ports ...uint32) *world {
 			t.Log(log.String())
 		}
 	})
-	w.take(w.graph.Apply(nil))
+	w.applyDelta(w.graph.Apply(nil))
 	return w
 }
 
@@ -101,7 +101,7 @@ search:
 
 // apply admits the manifests as an API server would and sends the resulting configuration to Envoy.
 // Like a source, it substitutes the last known good version for an invalid object.
-func (w *world) apply(manifests ...string) {
+func (w *rig) apply(manifests ...string) {
 	w.t.Helper()
 	var changes []object.Change
 	for text := range strings.SplitSeq(strings.Join(manifests, "\n---\n"), "\n---\n") {
@@ -116,39 +116,39 @@ func (w *world) apply(manifests ...string) {
 		if err != nil {
 			w.t.Fatalf("%v\n%s", err, text)
 		}
-		w.made = w.made.Add(time.Second)
-		o.SetCreationTimestamp(metav1.NewTime(w.made))
+		w.created = w.created.Add(time.Second)
+		o.SetCreationTimestamp(metav1.NewTime(w.created))
 		c := object.Change{Key: admit.Key(o), Refused: validate.Problem(o)}
 		if c.Refused == "" {
-			w.good[c.Key] = o
+			w.lastGood[c.Key] = o
 		}
-		c.Object = w.good[c.Key]
+		c.Object = w.lastGood[c.Key]
 		changes = append(changes, c)
 	}
-	w.take(w.graph.Apply(changes))
+	w.applyDelta(w.graph.Apply(changes))
 }
 
-func (w *world) remove(k object.Key) {
+func (w *rig) remove(k object.Key) {
 	w.t.Helper()
-	delete(w.good, k)
-	w.take(w.graph.Apply([]object.Change{{Key: k}}))
+	delete(w.lastGood, k)
+	w.applyDelta(w.graph.Apply([]object.Change{{Key: k}}))
 }
 
-func (w *world) take(d routing.Delta) {
+func (w *rig) applyDelta(d routing.Delta) {
 	w.t.Helper()
 	for _, s := range d.Statuses {
 		w.statuses[s.Key] = s
 	}
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), waitTimeout)
 	defer cancel()
 	out, err := w.plane.Apply(ctx, d.Worlds[scope.SharedPool()])
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.refused(out)
+	w.checkAccepted(out)
 }
 
-func (w *world) refused(out resource.Outcome) {
+func (w *rig) checkAccepted(out resource.Outcome) {
 	w.t.Helper()
 	for _, r := range out.Refused {
 		w.t.Errorf("Envoy rejected %s: %s", r.Name, r.Detail)
@@ -163,7 +163,7 @@ func serve(t *testing.T, name string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &http.Server{ReadHeaderTimeout: patience, Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+	s := &http.Server{ReadHeaderTimeout: waitTimeout, Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		w.Header().Set("X-Received-Forwarded-For", strings.Join(q.Header.Values("X-Forwarded-For"), " / "))
 		_, _ = io.WriteString(w, name)
 	})}
@@ -214,11 +214,11 @@ type pair struct{ *keypair.Pair }
 
 func issue(t *testing.T, by *pair, hosts ...string) *pair {
 	t.Helper()
-	return issueOdd(t, by, func(*x509.Certificate) {}, hosts...)
+	return issueModified(t, by, func(*x509.Certificate) {}, hosts...)
 }
 
-// issueOdd is like issue but lets the caller modify the certificate template.
-func issueOdd(t *testing.T, by *pair, odd func(*x509.Certificate), hosts ...string) *pair {
+// issueModified is like issue but lets the caller modify the certificate template.
+func issueModified(t *testing.T, by *pair, odd func(*x509.Certificate), hosts ...string) *pair {
 	t.Helper()
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: rand.Text()}, DNSNames: hosts, IsCA: by == nil, BasicConstraintsValid: true}
 	odd(template)
@@ -246,11 +246,11 @@ func (p *pair) configMap(namespace, name string) string {
 
 // client returns a client that sends all requests to one listener port. It uses HTTP/2 over TLS, or
 // plaintext HTTP/1 if config is nil.
-func (w *world) client(port uint32, config *tls.Config) *http.Client {
+func (w *rig) client(port uint32, config *tls.Config) *http.Client {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(config == nil)
 	protocols.SetHTTP2(config != nil)
-	c := &http.Client{Timeout: patience, Transport: &http.Transport{
+	c := &http.Client{Timeout: waitTimeout, Transport: &http.Transport{
 		TLSClientConfig: config, Protocols: protocols,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port+w.offset))
@@ -260,8 +260,8 @@ func (w *world) client(port uint32, config *tls.Config) *http.Client {
 	return c
 }
 
-// answer sends a request and returns the backend's name, or the status code if it is not 200.
-func answer(c *http.Client, host string) (string, http.Header, error) {
+// get sends a request and returns the backend's name, or the status code if it is not 200.
+func get(c *http.Client, host string) (string, http.Header, error) {
 	scheme := "http"
 	if c.Transport.(*http.Transport).TLSClientConfig != nil {
 		scheme = "https"
@@ -279,14 +279,14 @@ func answer(c *http.Client, host string) (string, http.Header, error) {
 }
 
 // eventually polls until the function returns want. Any error is compared as "an error".
-func (w *world) eventually(what, want string, see func() (string, error)) {
+func (w *rig) eventually(what, want string, observe func() (string, error)) {
 	w.t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(waitTimeout)
 	defer deadline.Stop()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		got, err := see()
+		got, err := observe()
 		if err != nil {
 			got = "an error"
 		}
@@ -301,8 +301,8 @@ func (w *world) eventually(what, want string, see func() (string, error)) {
 	}
 }
 
-// shown returns the serial number of the certificate that the listener presents.
-func (w *world) shown(port uint32, config *tls.Config) (string, error) {
+// serverSerial returns the serial number of the certificate that the listener presents.
+func (w *rig) serverSerial(port uint32, config *tls.Config) (string, error) {
 	conn, err := tls.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port+w.offset), config)
 	if err != nil {
 		return "", err
@@ -310,7 +310,7 @@ func (w *world) shown(port uint32, config *tls.Config) (string, error) {
 	defer conn.Close()
 	// In TLS 1.3, a client learns only after the handshake that the server rejected it, so send a
 	// request.
-	_ = conn.SetDeadline(time.Now().Add(patience))
+	_ = conn.SetDeadline(time.Now().Add(waitTimeout))
 	if _, err := io.WriteString(conn, "GET / HTTP/1.1\r\nHost: probe\r\nConnection: close\r\n\r\n"); err != nil {
 		return "", err
 	}

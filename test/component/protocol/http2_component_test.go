@@ -25,7 +25,7 @@ type session struct {
 	enc    *hpack.Encoder
 }
 
-func (w *world) session(t *testing.T) *session {
+func (w *rig) session(t *testing.T) *session {
 	t.Helper()
 	c, r := w.dial(t)
 	s := &session{Conn: c, framer: http2.NewFramer(c, r)}
@@ -119,8 +119,8 @@ func TestMalformedHTTP2RequestsAreRejected(t *testing.T) {
 		"CRLF in the method":                     replaced(":method", "GET / HTTP/1.1\r\nx-a: b\r\n"),
 		"no method":                              good[2:],
 	}
-	inBothModes(t, func(t *testing.T, w *world) {
-		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
+	inBothModes(t, func(t *testing.T, w *rig) {
+		b := startRaw(t, respondWith("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
 		w.route(t, "two.example.com", b.port, "")
 		s := w.session(t)
 		if err := s.send(1, true, good...); err != nil {
@@ -149,7 +149,7 @@ func TestMalformedHTTP2RequestsAreRejected(t *testing.T) {
 }
 
 func TestManyStreamsShareAConnection(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		const streams = 50
 		var all sync.WaitGroup
 		all.Add(streams)

@@ -16,7 +16,7 @@ import (
 )
 
 func TestHTTP10ResponseClosesConnection(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "old.example.com", startEcho(t).Port, "")
 		c, r := w.dial(t)
 		if _, err := io.WriteString(c, "GET /a HTTP/1.0\r\nHost: old.example.com\r\n\r\n"); err != nil {
@@ -41,8 +41,8 @@ func TestMissingOrDuplicateHostIsRejected(t *testing.T) {
 		"HTTP/1.1, two of them": "GET / HTTP/1.1\r\nHost: a.example.com\r\nHost: b.example.com\r\n\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBothModes(t, func(t *testing.T, w *world) {
-				resp, _, err := w.say(t, request)
+			inBothModes(t, func(t *testing.T, w *rig) {
+				resp, _, err := w.roundTrip(t, request)
 				if err == nil && resp.StatusCode < 400 {
 					t.Errorf("got response %s, want an error", resp.Status)
 				}
@@ -52,7 +52,7 @@ func TestMissingOrDuplicateHostIsRejected(t *testing.T) {
 }
 
 func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "pipe.example.com", startEcho(t).Port, "")
 		c, r := w.dial(t)
 		var all strings.Builder
@@ -63,7 +63,7 @@ func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 20 {
-			resp, body, err := answer(r, http.MethodPost)
+			resp, body, err := readResponse(r, http.MethodPost)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -76,10 +76,10 @@ func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
 }
 
 func TestTrailersGoBothWaysInHTTP1(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
-		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nTrailer: X-Sum\r\n\r\n2\r\nok\r\n0\r\nX-Sum: 2\r\n\r\n"))
+	inBothModes(t, func(t *testing.T, w *rig) {
+		b := startRaw(t, respondWith("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nTrailer: X-Sum\r\n\r\n2\r\nok\r\n0\r\nX-Sum: 2\r\n\r\n"))
 		w.route(t, "trailer.example.com", b.port, "")
-		resp, body, err := w.say(t, "POST / HTTP/1.1\r\nHost: trailer.example.com\r\nTransfer-Encoding: chunked\r\nTrailer: X-End\r\n\r\n5\r\nhello\r\n0\r\nX-End: yes\r\n\r\n")
+		resp, body, err := w.roundTrip(t, "POST / HTTP/1.1\r\nHost: trailer.example.com\r\nTransfer-Encoding: chunked\r\nTrailer: X-End\r\n\r\n5\r\nhello\r\n0\r\nX-End: yes\r\n\r\n")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,8 +93,8 @@ func TestTrailersGoBothWaysInHTTP1(t *testing.T) {
 }
 
 func TestHeaderNamesAreInLowerCaseOnBothSides(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
-		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\nX-Mixed-Case: Value\r\n\r\nok"))
+	inBothModes(t, func(t *testing.T, w *rig) {
+		b := startRaw(t, respondWith("HTTP/1.1 200 OK\r\nContent-Length: 2\r\nX-Mixed-Case: Value\r\n\r\nok"))
 		w.route(t, "case.example.com", b.port, "")
 		c, r := w.dial(t)
 		if _, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: case.example.com\r\nX-MIXED-case: Value\r\nConnection: close\r\n\r\n"); err != nil {
@@ -114,7 +114,7 @@ func TestHeaderNamesAreInLowerCaseOnBothSides(t *testing.T) {
 }
 
 func TestEquivalentHostSpellingsMatch(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "forms.example.com", startEcho(t).Port, "")
 		for name, request := range map[string]string{
 			"in other letter case":                     "GET / HTTP/1.1\r\nHost: FORMS.Example.com\r\n\r\n",
@@ -125,7 +125,7 @@ func TestEquivalentHostSpellingsMatch(t *testing.T) {
 			"with mixed case, a dot and a port":        "GET / HTTP/1.1\r\nHost: Forms.EXAMPLE.com.:8080\r\n\r\n",
 			"in an absolute URL, which overrides Host": "GET http://forms.example.com/ HTTP/1.1\r\nHost: other.example.com\r\n\r\n",
 		} {
-			resp, body, err := w.say(t, request)
+			resp, body, err := w.roundTrip(t, request)
 			if err != nil || resp.StatusCode != http.StatusOK {
 				t.Errorf("%s: %v %v %s", name, resp, err, body)
 			}
@@ -138,7 +138,7 @@ func TestEquivalentHostSpellingsMatch(t *testing.T) {
 			"with a slash":                "GET / HTTP/1.1\r\nHost: forms.example.com/x\r\n\r\n",
 			"with a space":                "GET / HTTP/1.1\r\nHost: forms.example.com evil.com\r\n\r\n",
 		} {
-			resp, body, err := w.say(t, request)
+			resp, body, err := w.roundTrip(t, request)
 			if err == nil && resp.StatusCode < 400 {
 				t.Errorf("%s: %s %s", name, resp.Status, body)
 			}
@@ -147,14 +147,14 @@ func TestEquivalentHostSpellingsMatch(t *testing.T) {
 }
 
 func TestHostIsForwardedUnchanged(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "sent.example.com", startEcho(t).Port, "")
 		w.route(t, "*.sent.example.com", startEcho(t).Port, "")
 		for _, host := range []string{
 			"sent.example.com", "sent.example.com:1", "Sent.EXAMPLE.com", "sent.example.com.", "SENT.example.com.:8080",
 			"a.sent.example.com", "a.sent.example.com.", "A.b.sent.example.com.:80",
 		} {
-			_, body, err := w.say(t, "GET / HTTP/1.1\r\nHost: "+host+"\r\n\r\n")
+			_, body, err := w.roundTrip(t, "GET / HTTP/1.1\r\nHost: "+host+"\r\n\r\n")
 			if err != nil {
 				t.Errorf("%s: %v", host, err)
 				continue
@@ -170,7 +170,7 @@ func TestHostIsForwardedUnchanged(t *testing.T) {
 // Dot segments are resolved before matching. Repeated slashes are preserved. %2F stays escaped and is
 // not a separator.
 func TestPathsAreNormalizedBeforeMatching(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "path.example.com", startEcho(t).Port, "")
 		for path, want := range map[string]string{
 			"/a/./b":         "/a/b",
@@ -188,7 +188,7 @@ func TestPathsAreNormalizedBeforeMatching(t *testing.T) {
 			"/a?b=c//d%2F":   "/a?b=c//d%2F",
 			"/%E2%82%AC?%41": "/%E2%82%AC?%41",
 		} {
-			_, body, err := w.say(t, "GET "+path+" HTTP/1.1\r\nHost: path.example.com\r\n\r\n")
+			_, body, err := w.roundTrip(t, "GET "+path+" HTTP/1.1\r\nHost: path.example.com\r\n\r\n")
 			if err != nil {
 				t.Errorf("%s: %v", path, err)
 				continue
@@ -199,7 +199,7 @@ func TestPathsAreNormalizedBeforeMatching(t *testing.T) {
 			}
 		}
 		for _, path := range []string{"a", "/a b", "/a\x00b", "/a\x7f", "*"} {
-			resp, body, err := w.say(t, "GET "+path+" HTTP/1.1\r\nHost: path.example.com\r\n\r\n")
+			resp, body, err := w.roundTrip(t, "GET "+path+" HTTP/1.1\r\nHost: path.example.com\r\n\r\n")
 			if err == nil && resp.StatusCode < 400 {
 				t.Errorf("%q: %s %s, want an error", path, resp.Status, body)
 			}
@@ -209,7 +209,7 @@ func TestPathsAreNormalizedBeforeMatching(t *testing.T) {
 
 // The lengths are the maximums that the HTTPRoute CRD allows.
 func TestMaximumLengthRegularExpressions(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		const host = "regex.example.com"
 		path, value, query := "/"+strings.Repeat("a", 1023), strings.Repeat("b", 4096), strings.Repeat("c", 1024)
 		matches := fmt.Sprintf(`rules: [{matches: [{
@@ -218,7 +218,7 @@ func TestMaximumLengthRegularExpressions(t *testing.T) {
   queryParams: [{type: RegularExpression, name: q, value: "%s"}]}], `, path, value, query)
 		w.apply(t, host+".yaml", strings.Replace(manifests(host, startEcho(t).Port, ""), "rules: [{", matches, 1))
 		for more, want := range map[string]int{"": http.StatusOK, "x": http.StatusNotFound} {
-			resp, _, err := w.say(t, fmt.Sprintf("GET %s%s?q=%s HTTP/1.1\r\nHost: %s\r\nX-Long: %s\r\n\r\n", path, more, query, host, value))
+			resp, _, err := w.roundTrip(t, fmt.Sprintf("GET %s%s?q=%s HTTP/1.1\r\nHost: %s\r\nX-Long: %s\r\n\r\n", path, more, query, host, value))
 			if err != nil || resp.StatusCode != want {
 				t.Errorf("with path suffix %q: got %v, %v, want %d", more, resp, err, want)
 			}
@@ -227,7 +227,7 @@ func TestMaximumLengthRegularExpressions(t *testing.T) {
 }
 
 func TestExpect100Continue(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "continue.example.com", startEcho(t).Port, "")
 		c, r := w.dial(t)
 		if _, err := io.WriteString(c, "POST / HTTP/1.1\r\nHost: continue.example.com\r\nContent-Length: 5\r\nExpect: 100-continue\r\n\r\n"); err != nil {
@@ -241,7 +241,7 @@ func TestExpect100Continue(t *testing.T) {
 		if _, err := io.WriteString(c, "hello"); err != nil {
 			t.Fatal(err)
 		}
-		resp, body, err := answer(r, http.MethodPost)
+		resp, body, err := readResponse(r, http.MethodPost)
 		if err != nil || resp.StatusCode != http.StatusOK || !strings.Contains(body, `"hello"`) {
 			t.Errorf("got response %v %s %v", resp, body, err)
 		}
@@ -249,7 +249,7 @@ func TestExpect100Continue(t *testing.T) {
 }
 
 func TestHEADAnd204ResponsesHaveNoBody(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "empty.example.com", startEcho(t).Port, "")
 		c, r := w.dial(t)
 		// An unexpected body would corrupt the next response on the connection.
@@ -260,7 +260,7 @@ func TestHEADAnd204ResponsesHaveNoBody(t *testing.T) {
 			method string
 			status int
 		}{{http.MethodHead, 200}, {http.MethodGet, 204}, {http.MethodGet, 200}} {
-			resp, _, err := answer(r, want.method)
+			resp, _, err := readResponse(r, want.method)
 			if err != nil || resp.StatusCode != want.status {
 				t.Fatalf("answer %d: %v, %v, want %d", i, resp, err, want.status)
 			}
@@ -269,10 +269,10 @@ func TestHEADAnd204ResponsesHaveNoBody(t *testing.T) {
 }
 
 func TestHopByHopHeadersAreRemoved(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
-		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\nKeep-Alive: timeout=9\r\nConnection: X-Hop\r\nX-Hop: 1\r\n\r\nok"))
+	inBothModes(t, func(t *testing.T, w *rig) {
+		b := startRaw(t, respondWith("HTTP/1.1 200 OK\r\nContent-Length: 2\r\nKeep-Alive: timeout=9\r\nConnection: X-Hop\r\nX-Hop: 1\r\n\r\nok"))
 		w.route(t, "hop.example.com", b.port, "")
-		resp, _, err := w.say(t, "GET / HTTP/1.1\r\nHost: hop.example.com\r\nConnection: keep-alive, X-Mine\r\nKeep-Alive: 5\r\nProxy-Connection: keep-alive\r\nX-Mine: secret\r\nTE: trailers, gzip\r\n\r\n")
+		resp, _, err := w.roundTrip(t, "GET / HTTP/1.1\r\nHost: hop.example.com\r\nConnection: keep-alive, X-Mine\r\nKeep-Alive: 5\r\nProxy-Connection: keep-alive\r\nX-Mine: secret\r\nTE: trailers, gzip\r\n\r\n")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -290,7 +290,7 @@ func TestHopByHopHeadersAreRemoved(t *testing.T) {
 
 // A missing, malformed or truncated backend response must reach the client as an error.
 func TestBrokenBackendResponses(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		b := startRaw(t, func(c net.Conn, r *bufio.Reader) {
 			req, err := http.ReadRequest(r)
 			if err != nil {
@@ -306,12 +306,12 @@ func TestBrokenBackendResponses(t *testing.T) {
 		})
 		w.route(t, "broken.example.com", b.port, "")
 		for path, want := range map[string]int{"/nothing": 503, "/nonsense": 502} {
-			resp, _, err := w.say(t, "GET "+path+" HTTP/1.1\r\nHost: broken.example.com\r\n\r\n")
+			resp, _, err := w.roundTrip(t, "GET "+path+" HTTP/1.1\r\nHost: broken.example.com\r\n\r\n")
 			if err != nil || resp.StatusCode != want {
 				t.Errorf("%s: %v, %v, want %d", path, resp, err, want)
 			}
 		}
-		if _, body, err := w.say(t, "GET /half HTTP/1.1\r\nHost: broken.example.com\r\n\r\n"); err == nil {
+		if _, body, err := w.roundTrip(t, "GET /half HTTP/1.1\r\nHost: broken.example.com\r\n\r\n"); err == nil {
 			t.Errorf("a truncated response appeared complete: %q", body)
 		}
 	})

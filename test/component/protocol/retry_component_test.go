@@ -19,8 +19,8 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// spread returns manifests that route host to a Service with one endpoint per port.
-func spread(host, appProtocol string, ports ...int) string {
+// multiEndpointManifests returns manifests that route host to a Service with one endpoint per port.
+func multiEndpointManifests(host, appProtocol string, ports ...int) string {
 	text := manifests(host, ports[0], appProtocol)
 	for i, port := range ports[1:] {
 		text += fmt.Sprintf(`---
@@ -35,8 +35,8 @@ endpoints: [{addresses: [127.0.0.1]}]
 	return text
 }
 
-// bound returns a socket bound to a free port. It is closed when the test ends.
-func bound(t *testing.T) (fd, port int) {
+// boundSocket returns a socket bound to a free port. It is closed when the test ends.
+func boundSocket(t *testing.T) (fd, port int) {
 	t.Helper()
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -53,18 +53,18 @@ func bound(t *testing.T) (fd, port int) {
 	return fd, at.(*syscall.SockaddrInet4).Port
 }
 
-// refusing returns a port that refuses connections, like a terminated pod.
-func refusing(t *testing.T) int {
+// closedPort returns a port that refuses connections, like a terminated pod.
+func closedPort(t *testing.T) int {
 	t.Helper()
-	_, port := bound(t)
+	_, port := boundSocket(t)
 	return port
 }
 
-// silent returns a port on which connection attempts hang, like an unreachable node. It fills the
+// blackholePort returns a port on which connection attempts hang, like an unreachable node. It fills the
 // listener's backlog and never accepts.
-func silent(t *testing.T) int {
+func blackholePort(t *testing.T) int {
 	t.Helper()
-	fd, port := bound(t)
+	fd, port := boundSocket(t)
 	if err := syscall.Listen(fd, 0); err != nil {
 		t.Fatal(err)
 	}
@@ -77,10 +77,10 @@ func silent(t *testing.T) int {
 }
 
 func TestDeadEndpointLosesNoRequests(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		for name, appProtocol := range map[string]string{"http1": "", "h2c": "kubernetes.io/h2c"} {
 			host := name + ".gone.example.com"
-			w.apply(t, host+".yaml", spread(host, appProtocol, startEcho(t).Port, refusing(t), refusing(t)))
+			w.apply(t, host+".yaml", multiEndpointManifests(host, appProtocol, startEcho(t).Port, closedPort(t), closedPort(t)))
 			for i := range 100 {
 				size := i % 2 * 16 << 10
 				resp, got := w.upload(t, host, size)
@@ -93,9 +93,9 @@ func TestDeadEndpointLosesNoRequests(t *testing.T) {
 }
 
 // upload sends a body of size bytes and returns how many the echo server received.
-func (w *world) upload(t *testing.T, host string, size int) (resp *http.Response, got int) {
+func (w *rig) upload(t *testing.T, host string, size int) (resp *http.Response, got int) {
 	t.Helper()
-	resp, body, err := w.say(t, fmt.Sprintf("POST / HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n%s", host, size, strings.Repeat("x", size)))
+	resp, body, err := w.roundTrip(t, fmt.Sprintf("POST / HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n%s", host, size, strings.Repeat("x", size)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,9 +111,9 @@ func (w *world) upload(t *testing.T, host string, size int) (resp *http.Response
 // A large body exceeds the retry buffer, so it cannot always be retried. It must either arrive
 // complete or fail with the usual 503.
 func TestLargeRequestArrivesCompleteOrFails(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		const host, size = "large.gone.example.com", 1 << 20
-		w.apply(t, host+".yaml", spread(host, "", startEcho(t).Port, refusing(t), refusing(t)))
+		w.apply(t, host+".yaml", multiEndpointManifests(host, "", startEcho(t).Port, closedPort(t), closedPort(t)))
 		for i := range 50 {
 			resp, got := w.upload(t, host, size)
 			if resp.StatusCode != http.StatusServiceUnavailable && (resp.StatusCode != http.StatusOK || got != size) {
@@ -137,16 +137,16 @@ func TestDeliveredRequestIsNotRetried(t *testing.T) {
 			}
 		},
 	}
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		for name, serve := range breaks {
 			for _, request := range []string{"GET /%d HTTP/1.1\r\nHost: %s\r\n\r\n", "POST /%d HTTP/1.1\r\nHost: %s\r\nContent-Length: 2\r\n\r\nok"} {
 				method, _, _ := strings.Cut(request, " ")
 				host := strings.ToLower(method) + "." + strings.ReplaceAll(name, " ", "-") + ".example.com"
 				one, other := startRaw(t, serve), startRaw(t, serve)
-				w.apply(t, host+".yaml", spread(host, "", one.port, other.port))
+				w.apply(t, host+".yaml", multiEndpointManifests(host, "", one.port, other.port))
 				const times = 10
 				for i := range times {
-					if resp, _, err := w.say(t, fmt.Sprintf(request, i, host)); err != nil || resp.StatusCode < 500 {
+					if resp, _, err := w.roundTrip(t, fmt.Sprintf(request, i, host)); err != nil || resp.StatusCode < 500 {
 						t.Errorf("%s %s: %v, %v, want an error", method, name, resp, err)
 					}
 				}
@@ -158,8 +158,8 @@ func TestDeliveredRequestIsNotRetried(t *testing.T) {
 	})
 }
 
-// refuse is an HTTP/2 backend that resets every stream with REFUSED_STREAM.
-func refuse(c net.Conn, r *bufio.Reader) {
+// refuseStreams is an HTTP/2 backend that resets every stream with REFUSED_STREAM.
+func refuseStreams(c net.Conn, r *bufio.Reader) {
 	if _, err := io.ReadFull(r, make([]byte, len(http2.ClientPreface))); err != nil {
 		return
 	}
@@ -189,12 +189,12 @@ func refuse(c net.Conn, r *bufio.Reader) {
 }
 
 func TestRefusedStreamIsRetriedOnAnotherEndpoint(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		const host = "refused.example.com"
-		full := startRaw(t, refuse)
-		w.apply(t, host+".yaml", spread(host, "kubernetes.io/h2c", startEcho(t).Port, full.port))
+		full := startRaw(t, refuseStreams)
+		w.apply(t, host+".yaml", multiEndpointManifests(host, "kubernetes.io/h2c", startEcho(t).Port, full.port))
 		for i := range 50 {
-			resp, body, err := w.say(t, "POST / HTTP/1.1\r\nHost: "+host+"\r\nContent-Length: 5\r\n\r\nhello")
+			resp, body, err := w.roundTrip(t, "POST / HTTP/1.1\r\nHost: "+host+"\r\nContent-Length: 5\r\n\r\nhello")
 			if err != nil || resp.StatusCode != http.StatusOK || !strings.Contains(body, `"hello"`) {
 				t.Fatalf("request %d: %v %s %v", i, resp, body, err)
 			}
@@ -209,11 +209,11 @@ func TestRefusedStreamIsRetriedOnAnotherEndpoint(t *testing.T) {
 func TestTimeoutCoversAllAttempts(t *testing.T) {
 	for _, limit := range []string{"request", "backendRequest"} {
 		t.Run(limit, func(t *testing.T) {
-			inBothModes(t, func(t *testing.T, w *world) {
+			inBothModes(t, func(t *testing.T, w *rig) {
 				host := strings.ToLower(limit) + ".limit.example.com"
-				text := spread(host, "", silent(t), silent(t))
+				text := multiEndpointManifests(host, "", blackholePort(t), blackholePort(t))
 				w.apply(t, host+".yaml", strings.Replace(text, "rules: [{", "rules: [{timeouts: {"+limit+": 300ms}, ", 1))
-				resp, _, err := w.say(t, "GET / HTTP/1.1\r\nHost: "+host+"\r\n\r\n")
+				resp, _, err := w.roundTrip(t, "GET / HTTP/1.1\r\nHost: "+host+"\r\n\r\n")
 				if err != nil || resp.StatusCode != http.StatusGatewayTimeout {
 					t.Errorf("got response %v, %v, want 504", resp, err)
 				}

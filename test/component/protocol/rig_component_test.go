@@ -26,17 +26,17 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-// patience limits each wait in a test.
-const patience = 30 * time.Second
+// waitTimeout limits each wait in a test.
+const waitTimeout = 30 * time.Second
 
-// world is a standalone instance that tests share. Each test adds its own routes.
-type world struct {
+// rig is a standalone instance that tests share. Each test adds its own routes.
+type rig struct {
 	in     *instance.Instance
 	offset int
 }
 
-// worlds holds one instance per routeScopes mode. TestMain starts and stops them.
-var worlds = map[string]*world{}
+// rigs holds one instance per routeScopes mode. TestMain starts and stops them.
+var rigs = map[string]*rig{}
 
 func TestMain(m *testing.M) {
 	code, err := run(m)
@@ -62,7 +62,7 @@ func run(m *testing.M) (int, error) {
 		return 1, fmt.Errorf("build the commands: %w\n%s", err, out)
 	}
 	defer func() {
-		for _, w := range worlds {
+		for _, w := range rigs {
 			_ = w.in.Stop()
 		}
 	}()
@@ -71,7 +71,7 @@ func run(m *testing.M) (int, error) {
 		if err != nil {
 			return 1, err
 		}
-		worlds[scopes] = w
+		rigs[scopes] = w
 	}
 	return m.Run(), nil
 }
@@ -94,7 +94,7 @@ metadata: {name: web}
 spec: {gatewayClassName: coxswain, listeners: [{name: http, protocol: HTTP, port: 8080}]}
 `
 
-func start(dir, aetherctl, envoy, scopes string) (*world, error) {
+func start(dir, aetherctl, envoy, scopes string) (*rig, error) {
 	manifests := filepath.Join(dir, "manifests")
 	if err := os.MkdirAll(manifests, 0o700); err != nil {
 		return nil, err
@@ -112,20 +112,20 @@ func start(dir, aetherctl, envoy, scopes string) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &world{in: in, offset: offset}, nil
+	return &rig{in: in, offset: offset}, nil
 }
 
 // inBothModes runs a test once per routeScopes mode.
-func inBothModes(t *testing.T, test func(t *testing.T, w *world)) {
+func inBothModes(t *testing.T, test func(t *testing.T, w *rig)) {
 	t.Helper()
 	for _, scopes := range []string{"Single", "PerHost"} {
-		t.Run(scopes, func(t *testing.T) { test(t, worlds[scopes]) })
+		t.Run(scopes, func(t *testing.T) { test(t, rigs[scopes]) })
 	}
 }
 
 // route routes host to the backend on port and waits until the route is live. No other test may use
 // the same host.
-func (w *world) route(t *testing.T, host string, port int, appProtocol string) {
+func (w *rig) route(t *testing.T, host string, port int, appProtocol string) {
 	t.Helper()
 	w.apply(t, host+".yaml", manifests(host, port, appProtocol))
 }
@@ -161,7 +161,7 @@ func appProtocolField(p string) string {
 	return ", appProtocol: " + p
 }
 
-func (w *world) apply(t *testing.T, file, text string) {
+func (w *rig) apply(t *testing.T, file, text string) {
 	t.Helper()
 	e, err := w.in.Apply(t.Context(), file, text)
 	if err != nil {
@@ -173,29 +173,29 @@ func (w *world) apply(t *testing.T, file, text string) {
 }
 
 // dial connects to the listener. The connection is closed when the test ends.
-func (w *world) dial(t *testing.T) (net.Conn, *bufio.Reader) {
+func (w *rig) dial(t *testing.T) (net.Conn, *bufio.Reader) {
 	t.Helper()
 	c, err := new(net.Dialer).DialContext(t.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", 8080+w.offset))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	_ = c.SetDeadline(time.Now().Add(patience))
+	_ = c.SetDeadline(time.Now().Add(waitTimeout))
 	return c, bufio.NewReader(c)
 }
 
-// say writes a raw request to a new connection and reads one response.
-func (w *world) say(t *testing.T, request string) (*http.Response, string, error) {
+// roundTrip writes a raw request to a new connection and reads one response.
+func (w *rig) roundTrip(t *testing.T, request string) (*http.Response, string, error) {
 	t.Helper()
 	c, r := w.dial(t)
 	if _, err := io.WriteString(c, request); err != nil {
 		return nil, "", err
 	}
-	return answer(r, http.MethodGet)
+	return readResponse(r, http.MethodGet)
 }
 
-// answer reads one response and its body.
-func answer(r *bufio.Reader, method string) (*http.Response, string, error) {
+// readResponse reads one response and its body.
+func readResponse(r *bufio.Reader, method string) (*http.Response, string, error) {
 	resp, err := http.ReadResponse(r, &http.Request{Method: method})
 	if err != nil {
 		return nil, "", err
@@ -216,8 +216,8 @@ func startEcho(t *testing.T) *echo.Server {
 	return s
 }
 
-// raw is a TCP backend that records the bytes it receives.
-type raw struct {
+// rawBackend is a TCP backend that records the bytes it receives.
+type rawBackend struct {
 	port int
 	l    net.Listener
 
@@ -227,13 +227,13 @@ type raw struct {
 }
 
 // startRaw starts a backend that calls serve for each connection and records the bytes read.
-func startRaw(t *testing.T, serve func(c net.Conn, r *bufio.Reader)) *raw {
+func startRaw(t *testing.T, serve func(c net.Conn, r *bufio.Reader)) *rawBackend {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &raw{port: l.Addr().(*net.TCPAddr).Port, l: l}
+	b := &rawBackend{port: l.Addr().(*net.TCPAddr).Port, l: l}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		// Accept until the listener is closed.
@@ -264,21 +264,21 @@ func startRaw(t *testing.T, serve func(c net.Conn, r *bufio.Reader)) *raw {
 }
 
 // Write records received bytes.
-func (b *raw) Write(p []byte) (int, error) {
+func (b *rawBackend) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.bytes.Write(p)
 }
 
 // seen returns the bytes received so far.
-func (b *raw) seen() string {
+func (b *rawBackend) seen() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.bytes.String()
 }
 
-// answerAll returns a handler that sends the same raw response to every request.
-func answerAll(response string) func(net.Conn, *bufio.Reader) {
+// respondWith returns a handler that sends the same raw response to every request.
+func respondWith(response string) func(net.Conn, *bufio.Reader) {
 	return func(c net.Conn, r *bufio.Reader) {
 		// Serve until the peer closes the connection or sends a malformed request.
 		for {

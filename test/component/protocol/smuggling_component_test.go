@@ -40,8 +40,8 @@ func TestAmbiguousRequestsAreRejected(t *testing.T) {
 		"a space before the first header":      "GET / HTTP/1.1\r\n X-A: b\r\n" + host + "\r\n",
 		"chunks in HTTP/1.0":                   "POST / HTTP/1.0\r\n" + host + "Transfer-Encoding: chunked\r\nContent-Length: 5\r\n\r\n0\r\n\r\n" + inner,
 	}
-	inBothModes(t, func(t *testing.T, w *world) {
-		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
+	inBothModes(t, func(t *testing.T, w *rig) {
+		b := startRaw(t, respondWith("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
 		w.route(t, "smuggle.example.com", b.port, "")
 		for name, request := range cases {
 			t.Run(name, func(t *testing.T) {
@@ -50,13 +50,13 @@ func TestAmbiguousRequestsAreRejected(t *testing.T) {
 				if _, err := io.WriteString(c, request); err != nil {
 					return // a closed connection counts as a rejection
 				}
-				resp, _, err := answer(r, http.MethodPost)
+				resp, _, err := readResponse(r, http.MethodPost)
 				if err == nil && resp.StatusCode < 400 {
 					t.Errorf("got %s, want a rejection; the backend saw\n%q", resp.Status, b.seen()[before:])
 				}
 				if err == nil {
 					_ = c.(*net.TCPConn).CloseWrite() // half-close so that the next read does not block
-					if second, _, err := answer(r, http.MethodGet); err == nil && second.StatusCode < 400 {
+					if second, _, err := readResponse(r, http.MethodGet); err == nil && second.StatusCode < 400 {
 						t.Errorf("the smuggled request got a response: %s", second.Status)
 					}
 				}
@@ -69,7 +69,7 @@ func TestAmbiguousRequestsAreRejected(t *testing.T) {
 }
 
 func TestUnusualButUnambiguousRequestsAreServed(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "odd.example.com", startEcho(t).Port, "")
 		for name, request := range map[string]string{
 			"spaces around a value":       "GET / HTTP/1.1\r\nHost:   odd.example.com  \r\n\r\n",
@@ -78,7 +78,7 @@ func TestUnusualButUnambiguousRequestsAreServed(t *testing.T) {
 			"a later minor version":       "GET / HTTP/1.7\r\nHost: odd.example.com\r\n\r\n",
 			"an empty line before":        "\r\nGET / HTTP/1.1\r\nHost: odd.example.com\r\n\r\n",
 		} {
-			resp, body, err := w.say(t, request)
+			resp, body, err := w.roundTrip(t, request)
 			if err != nil || resp.StatusCode != http.StatusOK {
 				t.Errorf("%s: %v %v %s", name, resp, err, body)
 			}
@@ -89,15 +89,15 @@ func TestUnusualButUnambiguousRequestsAreServed(t *testing.T) {
 // RFC 9112 lets a recipient reject or normalize these line breaks. Either way, the backend must not
 // see a second header.
 func TestFoldedLinesCannotInjectHeaders(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
-		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
+	inBothModes(t, func(t *testing.T, w *rig) {
+		b := startRaw(t, respondWith("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
 		w.route(t, "line.example.com", b.port, "")
 		for name, headers := range map[string]string{
 			"the next line begins with a space": "X-A: b\r\n X-Forged: c\r\n",
 			"the next line begins with a tab":   "X-A: b\r\n\tX-Forged: c\r\n",
 			"a carriage return alone":           "X-A: b\rX-Forged: c\r\n",
 		} {
-			if _, _, err := w.say(t, "GET / HTTP/1.1\r\nHost: line.example.com\r\n"+headers+"\r\n"); err != nil {
+			if _, _, err := w.roundTrip(t, "GET / HTTP/1.1\r\nHost: line.example.com\r\n"+headers+"\r\n"); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -108,8 +108,8 @@ func TestFoldedLinesCannotInjectHeaders(t *testing.T) {
 }
 
 func TestOversizedHeadersAreRejected(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
-		b := startRaw(t, answerAll("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
+	inBothModes(t, func(t *testing.T, w *rig) {
+		b := startRaw(t, respondWith("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
 		w.route(t, "large.example.com", b.port, "")
 		for name, headers := range map[string]string{
 			"one large header": "X-A: " + strings.Repeat("a", 1<<20) + "\r\n",
@@ -120,7 +120,7 @@ func TestOversizedHeadersAreRejected(t *testing.T) {
 			if err != nil {
 				continue // a closed connection counts as a rejection
 			}
-			resp, _, err := answer(r, http.MethodGet)
+			resp, _, err := readResponse(r, http.MethodGet)
 			if err == nil && resp.StatusCode != http.StatusRequestHeaderFieldsTooLarge {
 				t.Errorf("%s: %s, want 431", name, resp.Status)
 			}

@@ -22,13 +22,13 @@ import (
 const (
 	large = 64 << 20
 	piece = 64 << 10
-	// most limits Envoy's memory growth, in bytes, while it streams a large body. A stream buffers 1
+	// maxGrowth limits Envoy's memory growth, in bytes, while it streams a large body. A stream buffers 1
 	// MiB in each direction; the rest allows for allocator and thread overhead.
-	most = 24 << 20
+	maxGrowth = 24 << 20
 )
 
-// peak returns Envoy's peak resident memory in bytes.
-func (w *world) peak(t *testing.T) int {
+// peakMemory returns Envoy's peak resident memory in bytes.
+func (w *rig) peakMemory(t *testing.T) int {
 	t.Helper()
 	pid, err := w.in.PID("envoy")
 	if err != nil {
@@ -50,7 +50,7 @@ func (w *world) peak(t *testing.T) int {
 }
 
 func TestLargeBodiesUseBoundedMemory(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		l := serveHTTP(t, func(rw http.ResponseWriter, r *http.Request) {
 			n, err := io.Copy(io.Discard, r.Body)
 			if err != nil {
@@ -66,7 +66,7 @@ func TestLargeBodiesUseBoundedMemory(t *testing.T) {
 			}
 		})
 		w.route(t, "bulk.example.com", l, "")
-		before := w.peak(t)
+		before := w.peakMemory(t)
 		c, r := w.dial(t)
 		go func() {
 			fmt.Fprintf(c, "POST / HTTP/1.1\r\nHost: bulk.example.com\r\nContent-Length: %d\r\n\r\n", large)
@@ -86,8 +86,8 @@ func TestLargeBodiesUseBoundedMemory(t *testing.T) {
 		if err != nil || n != large || resp.Header.Get("x-received") != strconv.Itoa(large) {
 			t.Fatalf("%d bytes down, %s up, %v", n, resp.Header.Get("x-received"), err)
 		}
-		if grown := w.peak(t) - before; grown > most {
-			t.Errorf("Envoy grew by %d MiB, want %d at most", grown>>20, most>>20)
+		if grown := w.peakMemory(t) - before; grown > maxGrowth {
+			t.Errorf("Envoy grew by %d MiB, want %d at most", grown>>20, maxGrowth>>20)
 		}
 	})
 }
@@ -99,7 +99,7 @@ func serveHTTP(t *testing.T, h http.HandlerFunc) int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := &http.Server{Handler: h, ReadHeaderTimeout: patience}
+	srv := &http.Server{Handler: h, ReadHeaderTimeout: waitTimeout}
 	done := make(chan struct{})
 	go func() { defer close(done); _ = srv.Serve(l) }() // stopped by Close
 	t.Cleanup(func() { _ = srv.Close(); <-done })
@@ -108,7 +108,7 @@ func serveHTTP(t *testing.T, h http.HandlerFunc) int {
 
 // Each chunk must be echoed before the next is sent, so buffering a whole body would hang the test.
 func TestBodiesAreStreamedInBothDirections(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		l := serveHTTP(t, func(rw http.ResponseWriter, r *http.Request) {
 			flush := http.NewResponseController(rw)
 			_ = flush.EnableFullDuplex()
@@ -147,9 +147,9 @@ func TestBodiesAreStreamedInBothDirections(t *testing.T) {
 
 // Envoy's default route timeout of 15 seconds must not apply to Aether's routes.
 func TestResponseMayExceedEnvoyDefaultTimeout(t *testing.T) {
-	w := worlds["PerHost"]
+	w := rigs["PerHost"]
 	w.route(t, "poll.example.com", startEcho(t).Port, "")
-	resp, body, err := w.say(t, "GET / HTTP/1.1\r\nHost: poll.example.com\r\nEcho-Delay: 16s\r\n\r\n")
+	resp, body, err := w.roundTrip(t, "GET / HTTP/1.1\r\nHost: poll.example.com\r\nEcho-Delay: 16s\r\n\r\n")
 	if err != nil || resp.StatusCode != http.StatusOK {
 		t.Errorf("got response %v %s %v", resp, body, err)
 	}
@@ -159,14 +159,14 @@ func TestResponseMayExceedEnvoyDefaultTimeout(t *testing.T) {
 const edits = 100
 
 // edit updates the host's route to set the x-edit response header to n.
-func (w *world) edit(t *testing.T, host string, port, n int) {
+func (w *rig) edit(t *testing.T, host string, port, n int) {
 	t.Helper()
 	filter := fmt.Sprintf(`rules: [{filters: [{type: ResponseHeaderModifier, responseHeaderModifier: {set: [{name: x-edit, value: "%d"}]}}], `, n)
 	w.apply(t, host+".yaml", strings.Replace(manifests(host, port, ""), "rules: [{", filter, 1))
 }
 
 func TestWebSocketSurvivesRouteEdits(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		port := startEcho(t).Port
 		w.route(t, "live.example.com", port, "")
 		c, r := w.dial(t)
@@ -192,14 +192,14 @@ func TestWebSocketSurvivesRouteEdits(t *testing.T) {
 				t.Fatalf("after edit %d: %q, %v", i, got, err)
 			}
 		}
-		if resp, _, err := w.say(t, "GET / HTTP/1.1\r\nHost: live.example.com\r\n\r\n"); err != nil || resp.Header.Get("x-edit") != strconv.Itoa(edits-1) {
+		if resp, _, err := w.roundTrip(t, "GET / HTTP/1.1\r\nHost: live.example.com\r\n\r\n"); err != nil || resp.Header.Get("x-edit") != strconv.Itoa(edits-1) {
 			t.Errorf("the last edit is not live: %v, %v", resp, err)
 		}
 	})
 }
 
 func TestDownloadSurvivesRouteEdits(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		next := make(chan struct{})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()

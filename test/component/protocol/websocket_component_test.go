@@ -47,7 +47,7 @@ func (s *stream) Write(p []byte) (int, error) { return len(p), s.framer.WriteDat
 
 // Envoy translates the client's extended CONNECT (RFC 8441) into an HTTP/1.1 upgrade.
 func TestWebSocketOverHTTP2(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		w.route(t, "socket.example.com", startEcho(t).Port, "")
 		s := w.session(t)
 		if err := s.send(1, false, ":method", "CONNECT", ":protocol", "websocket", ":scheme", "http", ":authority", "socket.example.com", ":path", "/live",
@@ -76,7 +76,7 @@ func TestWebSocketOverHTTP2(t *testing.T) {
 // If an HTTP/2 backend does not advertise extended CONNECT, the upgrade must fail cleanly and other
 // requests must still work.
 func TestWebSocketFailsWithoutBackendExtendedConnect(t *testing.T) {
-	inBothModes(t, func(t *testing.T, w *world) {
+	inBothModes(t, func(t *testing.T, w *rig) {
 		const host = "h2c-socket.example.com"
 		w.route(t, host, startEcho(t).Port, "kubernetes.io/h2c")
 		c, r := w.dial(t)
@@ -87,7 +87,7 @@ func TestWebSocketFailsWithoutBackendExtendedConnect(t *testing.T) {
 		if err == nil && resp.StatusCode < 400 || err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("got response %v, %v, want an error", resp, err)
 		}
-		if resp, _, err := w.say(t, "GET / HTTP/1.1\r\nHost: "+host+"\r\n\r\n"); err != nil || resp.StatusCode != http.StatusOK {
+		if resp, _, err := w.roundTrip(t, "GET / HTTP/1.1\r\nHost: "+host+"\r\n\r\n"); err != nil || resp.StatusCode != http.StatusOK {
 			t.Errorf("afterwards: %v, %v", resp, err)
 		}
 	})

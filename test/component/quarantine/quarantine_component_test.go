@@ -31,12 +31,12 @@ func TestRejectedRouteDoesNotBlockOthers(t *testing.T) {
 				objects = append(objects, route(fmt.Sprintf("r%d", i), "old", 1, false))
 			}
 			r.apply(objects...)
-			r.answers("r0", "200 old")
+			r.waitForResponse("r0", "200 old")
 
 			// One bad edit, one good edit, one new route, in one batch.
 			r.apply(route("r3", "new", 2, true), route("r4", "new", 2, false), route("r9", "new", 1, false))
-			r.answers("r4", "200 new")
-			r.answers("r9", "200 new")
+			r.waitForResponse("r4", "200 new")
+			r.waitForResponse("r9", "200 new")
 			r.conditionBecomes("r3", "False RefusedByProxy at 2")
 			r.conditionBecomes("r4", "True")
 			r.conditionBecomes("r9", "True")
@@ -46,13 +46,13 @@ func TestRejectedRouteDoesNotBlockOthers(t *testing.T) {
 
 			// Edits to other routes still take effect.
 			r.apply(route("r5", "new", 2, false))
-			r.answers("r5", "200 new")
+			r.waitForResponse("r5", "200 new")
 			r.conditionBecomes("r5", "True")
 			r.conditionBecomes("r3", "False RefusedByProxy at 2")
 
 			// Fixing the route releases it from quarantine.
 			r.apply(route("r3", "new", 3, false))
-			r.answers("r3", "200 new")
+			r.waitForResponse("r3", "200 new")
 			r.conditionBecomes("r3", "True Programmed at 3")
 		})
 	}
@@ -67,7 +67,7 @@ func TestBadRoutesAtStartupAreIsolated(t *testing.T) {
 	}
 	r.apply(objects...)
 	for _, good := range []string{"r0", "r6", "r8", "r12", "r14", "r19"} {
-		r.answers(good, "200 b")
+		r.waitForResponse(good, "200 b")
 	}
 	r.conditionBecomes("r7", "False RefusedByProxy at 1")
 	r.conditionBecomes("r13", "False RefusedByProxy at 1")
@@ -85,52 +85,52 @@ func TestBisectionDoesNotInterruptWorkingRoutes(t *testing.T) {
 	}
 	r.apply(objects...)
 	for _, name := range all {
-		r.answers(name, "200 old")
+		r.waitForResponse(name, "200 old")
 	}
-	unharmed := func(what string, stop func() []string) {
+	checkNoFailures := func(what string, stop func() []string) {
 		t.Helper()
 		if bad := stop(); len(bad) > 0 {
 			t.Errorf("%s: %d requests failed, the first: %s", what, len(bad), bad[0])
 		}
 	}
 
-	stop := r.watch(all...)
+	stop := r.startTraffic(all...)
 	r.apply(route("r7", "new", 2, true), route("r8", "new", 2, false))
-	r.answers("r8", "200 new")
+	r.waitForResponse("r8", "200 new")
 	r.conditionBecomes("r7", "False RefusedByProxy at 2")
-	unharmed("a bad edit", stop)
+	checkNoFailures("a bad edit", stop)
 	if got := r.get("r7.example.com"); got != "200 old" {
 		t.Errorf("the rejected route returned %q, want 200 old from its last known good version", got)
 	}
-	r.eventually("the number of stored quarantine entries", "1", func() string { return fmt.Sprint(len(r.convictions())) })
+	r.eventually("the number of stored quarantine entries", "1", func() string { return fmt.Sprint(len(r.quarantined())) })
 
-	tries := r.tries.Load()
-	stop = r.watch(all...)
+	probes := r.probes.Load()
+	stop = r.startTraffic(all...)
 	r.restart()
 	r.conditionBecomes("r7", "False RefusedByProxy at 2")
 	r.conditionBecomes("r19", "True")
-	unharmed("a restart", stop)
-	if n := r.tries.Load() - tries; n > 0 {
+	checkNoFailures("a restart", stop)
+	if n := r.probes.Load() - probes; n > 0 {
 		t.Errorf("%d probes ran for a route that was already quarantined", n)
 	}
 
-	stop = r.watch(slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == "r12" })...)
+	stop = r.startTraffic(slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name == "r12" })...)
 	r.restart(route("r12", "new", 2, true))
 	r.conditionBecomes("r12", "False RefusedByProxy at 2")
 	r.conditionBecomes("r7", "False RefusedByProxy at 2")
 	r.conditionBecomes("r19", "True")
-	r.answers("r12", "404")
-	unharmed("a bad edit while no controller ran", stop)
+	r.waitForResponse("r12", "404")
+	checkNoFailures("a bad edit while no controller ran", stop)
 	if got := r.get("r7.example.com"); got != "200 old" {
 		t.Errorf("after the restart the rejected route returned %q, want 200 old", got)
 	}
-	if r.tries.Load() == tries {
+	if r.probes.Load() == probes {
 		t.Error("no probe ran")
 	}
 
 	r.apply(route("r12", "new", 3, false), route("r7", "new", 3, false))
-	r.answers("r12", "200 new")
-	r.answers("r7", "200 new")
+	r.waitForResponse("r12", "200 new")
+	r.waitForResponse("r7", "200 new")
 	r.conditionBecomes("r12", "True Programmed at 3")
 }
 
@@ -138,7 +138,7 @@ func TestBisectionDoesNotInterruptWorkingRoutes(t *testing.T) {
 // occasionally. Every route must keep serving throughout.
 func TestRandomEditsAndRestartsLoseNoRequests(t *testing.T) {
 	// More restarts would be slow, because the proxy's reconnect backoff grows with each one.
-	const seed, routes, rounds, mostRestarts = 1, 12, 25, 2
+	const seed, routes, rounds, maxRestarts = 1, 12, 25, 2
 	random := rand.New(rand.NewPCG(seed, seed))
 	r := start(t)
 	objects := append(gateway("Single"), append(service(t, "old"), service(t, "new")...)...)
@@ -149,7 +149,7 @@ func TestRandomEditsAndRestartsLoseNoRequests(t *testing.T) {
 	}
 	r.apply(objects...)
 	for _, name := range all {
-		r.answers(name, "200")
+		r.waitForResponse(name, "200")
 	}
 	bad := map[string]bool{}
 	edit := func(round int) *gatewayv1.HTTPRoute {
@@ -157,13 +157,13 @@ func TestRandomEditsAndRestartsLoseNoRequests(t *testing.T) {
 		bad[name] = random.IntN(3) == 0
 		return route(name, []string{"old", "new"}[random.IntN(2)], int64(2+round), bad[name])
 	}
-	stop := r.watch(all...)
+	stop := r.startTraffic(all...)
 	restarts := 0
 	for round := range rounds {
 		switch random.IntN(5) {
 		case 0: // wait until the quarantine entries are stored for the next controller
 			r.settled(bad)
-			if restarts < mostRestarts {
+			if restarts < maxRestarts {
 				restarts++
 				r.restart()
 			}
@@ -172,8 +172,8 @@ func TestRandomEditsAndRestartsLoseNoRequests(t *testing.T) {
 		}
 	}
 	r.settled(bad)
-	if restarts < mostRestarts || len(r.convictions()) == 0 {
-		t.Errorf("the seed gives too little coverage: %d restarts, quarantine entries %v", restarts, r.convictions())
+	if restarts < maxRestarts || len(r.quarantined()) == 0 {
+		t.Errorf("the seed gives too little coverage: %d restarts, quarantine entries %v", restarts, r.quarantined())
 	}
 	if failed := stop(); len(failed) > 0 {
 		t.Errorf("%d requests failed, the first: %s", len(failed), failed[0])

@@ -56,44 +56,44 @@ import (
 )
 
 const (
-	release  = "aether-system"
-	poison   = "/poison"
-	patience = 30 * time.Second
+	release     = "aether-system"
+	poison      = "/poison"
+	waitTimeout = 30 * time.Second
 )
 
 // poisoned is a routing graph that compiles any route with the poison path into a resource that Envoy
 // rejects. It simulates an error that Aether's validation misses.
 type poisoned struct {
 	*routing.Graph
-	tries *atomic.Int64
+	probes *atomic.Int64
 }
 
 func (p poisoned) Update(changes []object.Change, held map[object.Key]object.Object) routing.Delta {
-	return spoilAll(p.Graph.Update(changes, held))
+	return corruptAll(p.Graph.Update(changes, held))
 }
 
 func (p poisoned) Try(s scope.Scope, of resource.Name, held map[object.Key]object.Object) *resource.Resource {
-	p.tries.Add(1)
+	p.probes.Add(1)
 	r := p.Graph.Try(s, of, held)
 	if r != nil && bytes.Contains(r.Payload, []byte(poison)) {
-		return spoil(r)
+		return corrupt(r)
 	}
 	return r
 }
 
-func spoilAll(d routing.Delta) routing.Delta {
+func corruptAll(d routing.Delta) routing.Delta {
 	for _, w := range d.Worlds {
 		for i, r := range w.Changed {
 			if r.TypeURL == envoy.ScopedRouteType && bytes.Contains(r.Payload, []byte(poison)) {
-				w.Changed[i] = spoil(r)
+				w.Changed[i] = corrupt(r)
 			}
 		}
 	}
 	return d
 }
 
-// spoil gives the resource a route with a regular expression that does not parse.
-func spoil(r *resource.Resource) *resource.Resource {
+// corrupt gives the resource a route with a regular expression that does not parse.
+func corrupt(r *resource.Resource) *resource.Resource {
 	var m routev3.ScopedRouteConfiguration
 	if err := proto.Unmarshal(r.Payload, &m); err != nil {
 		panic(err)
@@ -110,53 +110,53 @@ func spoil(r *resource.Resource) *resource.Resource {
 	return out
 }
 
-// memory is an in-memory status sink.
-type memory struct {
+// statusSink is an in-memory status sink.
+type statusSink struct {
 	mu   sync.Mutex
 	docs map[object.Key]status.Document
 }
 
-func (m *memory) Write(_ context.Context, d status.Document) (bool, error) {
+func (m *statusSink) Write(_ context.Context, d status.Document) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.docs[d.Key] = d
 	return true, nil
 }
 
-func (m *memory) forget() {
+func (m *statusSink) forget() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.docs)
 }
 
-func (m *memory) Remove(_ context.Context, k object.Key, _ types.UID) error {
+func (m *statusSink) Remove(_ context.Context, k object.Key, _ types.UID) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.docs, k)
 	return nil
 }
 
-// nobody is a pipeline recorder that discards its input.
-type nobody struct{}
+// nopRecorder is a pipeline recorder that discards its input.
+type nopRecorder struct{}
 
-func (nobody) Record(pipeline.Batch, routing.Delta)                 {}
-func (nobody) Judged(map[object.Key]string, map[resource.Name]bool) {}
+func (nopRecorder) Record(pipeline.Batch, routing.Delta)                 {}
+func (nopRecorder) Judged(map[object.Key]string, map[resource.Name]bool) {}
 
 // rig runs the controller and proxy components in the test process, with a real Envoy. The controller
 // can be restarted.
 type rig struct {
-	t        *testing.T
-	dir      string
-	streams  string // stream address; empty until the first controller starts
-	boots    string // bootstrap address
-	pipeline *pipeline.Pipeline
-	statuses *memory
-	tries    atomic.Int64 // number of probe resources built
-	stop     func()       // stops the controller
-	port     int
-	client   *http.Client
-	sequence uint64
-	objects  map[object.Key]object.Object
+	t             *testing.T
+	dir           string
+	streamAddr    string // stream address; empty until the first controller starts
+	bootstrapAddr string // bootstrap address
+	pipeline      *pipeline.Pipeline
+	statuses      *statusSink
+	probes        atomic.Int64 // number of probe resources built
+	stop          func()       // stops the controller
+	port          int
+	client        *http.Client
+	sequence      uint64
+	objects       map[object.Key]object.Object
 }
 
 func must[T any](v T, err error) T {
@@ -181,7 +181,7 @@ func start(t *testing.T) *rig {
 		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
 	r := &rig{
-		t: t, dir: t.TempDir(), statuses: &memory{docs: map[object.Key]status.Document{}}, objects: map[object.Key]object.Object{},
+		t: t, dir: t.TempDir(), statuses: &statusSink{docs: map[object.Key]status.Document{}}, objects: map[object.Key]object.Object{},
 		client: &http.Client{Timeout: 5 * time.Second},
 	}
 	r.port = must(instance.FreeOffset(0))
@@ -196,9 +196,9 @@ func start(t *testing.T) *rig {
 	t.Cleanup(func() { r.stop() })
 	local := must(xds.New(xds.Config{Socket: r.at("xds.sock"), AdminSocket: r.at("admin.sock"), StateDir: r.at("last-good")}))
 	source := must(identity.New(identity.Config{
-		Endpoint: "https://" + r.boots, TokenPath: r.at("token"), BundlePath: r.at("ca.crt"), TrustDomain: td, ServerID: id,
+		Endpoint: "https://" + r.bootstrapAddr, TokenPath: r.at("token"), BundlePath: r.at("ca.crt"), TrustDomain: td, ServerID: id,
 	}))
-	stream := must(client.New(client.Config{Endpoint: "https://" + r.streams, Identity: source, Applier: local, Scope: scope.SharedPool(), NodeID: pod.Name}))
+	stream := must(client.New(client.Config{Endpoint: "https://" + r.streamAddr, Identity: source, Applier: local, Scope: scope.SharedPool(), NodeID: pod.Name}))
 	t.Cleanup(r.run(local.Run, source.Run, stream.Run))
 	r.envoy(path, r.dir)
 	return r
@@ -213,7 +213,7 @@ func (r *rig) controller() {
 	statuses := must(status.New(status.Config{Observer: w, Sink: r.statuses}))
 	graph := must(routing.New(routing.Config{ControllerName: "config.aether.io/gateway-controller", ReleaseNamespace: release, Address: "127.0.0.1", PortOffset: uint32(r.port)}))
 	p := must(pipeline.New(pipeline.Config{
-		Graph: poisoned{graph, &r.tries}, World: w, Statuses: statuses, Recorder: nobody{}, Store: store.File{Path: r.at("convictions.json")},
+		Graph: poisoned{graph, &r.probes}, World: w, Statuses: statuses, Recorder: nopRecorder{}, Store: store.File{Path: r.at("convictions.json")},
 	}))
 	issuer := must(bootstrap.New(bootstrap.Config{Attester: attest.NewTokenFile(r.at("tokens.json")), Allow: bootstrap.AllowList{ReleaseNamespace: release}, CA: authority, TrustDomain: td}))
 	streams := must(server.New(server.Config{
@@ -226,8 +226,8 @@ func (r *rig) controller() {
 		r.t.Fatal(err)
 	}
 	r.pipeline = p
-	streamListener, bootListener := must(net.Listen("tcp", or(r.streams, "127.0.0.1:0"))), must(net.Listen("tcp", or(r.boots, "127.0.0.1:0")))
-	r.streams, r.boots = streamListener.Addr().String(), bootListener.Addr().String()
+	streamListener, bootListener := must(net.Listen("tcp", or(r.streamAddr, "127.0.0.1:0"))), must(net.Listen("tcp", or(r.bootstrapAddr, "127.0.0.1:0")))
+	r.streamAddr, r.bootstrapAddr = streamListener.Addr().String(), bootListener.Addr().String()
 	ready := func(serve func(context.Context) error) func(context.Context) error {
 		return func(ctx context.Context) error {
 			select {
@@ -378,7 +378,7 @@ func (r *rig) get(host string) string {
 
 func (r *rig) eventually(what, want string, got func() string) {
 	r.t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -393,7 +393,7 @@ func (r *rig) eventually(what, want string, got func() string) {
 	}
 }
 
-func (r *rig) answers(name, want string) {
+func (r *rig) waitForResponse(name, want string) {
 	r.t.Helper()
 	r.eventually(name, want, func() string { return r.get(name + ".example.com") })
 }
@@ -420,9 +420,9 @@ func (r *rig) conditionBecomes(name, want string) {
 	r.eventually(name+"'s Programmed", want, func() string { return r.programmed(name) })
 }
 
-// watch sends continuous requests to the routes. stop ends the requests and returns the responses that
+// startTraffic sends continuous requests to the routes. stop ends the requests and returns the responses that
 // were not 200.
-func (r *rig) watch(names ...string) (stop func() []string) {
+func (r *rig) startTraffic(names ...string) (stop func() []string) {
 	done := make(chan struct{})
 	var asking sync.WaitGroup
 	var mu sync.Mutex
@@ -449,14 +449,14 @@ func (r *rig) watch(names ...string) (stop func() []string) {
 	return func() []string { close(done); asking.Wait(); return bad }
 }
 
-// convictions returns the stored quarantine entries.
-func (r *rig) convictions() map[object.Key]quarantine.Conviction {
+// quarantined returns the stored quarantine entries.
+func (r *rig) quarantined() map[object.Key]quarantine.Conviction {
 	r.t.Helper()
-	kept, err := store.File{Path: r.at("convictions.json")}.Load(r.t.Context())
+	entries, err := store.File{Path: r.at("convictions.json")}.Load(r.t.Context())
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	return kept
+	return entries
 }
 
 // settled waits until the statuses and the quarantine store show exactly the bad routes as rejected,
@@ -473,7 +473,7 @@ func (r *rig) settled(bad map[string]bool) {
 		}
 		r.conditionBecomes(k.Name, fmt.Sprintf("%s at %d:", status, o.GetGeneration()))
 		r.eventually("the presence of "+k.Name+" in the quarantine store", fmt.Sprint(bad[k.Name]), func() string {
-			v, is := r.convictions()[k]
+			v, is := r.quarantined()[k]
 			return fmt.Sprint(is && v.Content == quarantine.ContentOf(o))
 		})
 	}

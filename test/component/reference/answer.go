@@ -24,7 +24,7 @@ type Answer struct {
 func only(outcome, why string) Answer { return Answer{Outcomes: []string{outcome}, Why: why} }
 
 // Answer returns the permitted outcomes of the request.
-func (w *World) Answer(r Request) Answer {
+func (w *Model) Answer(r Request) Answer {
 	r = r.absolute()
 	protocol := gatewayv1.HTTPProtocolType
 	if r.TLS {
@@ -36,19 +36,19 @@ func (w *World) Answer(r Request) Answer {
 	}
 	l, found := choose(all, r.host())
 	if r.TLS {
-		shaken, ok := choose(all, strings.ToLower(strings.TrimSuffix(r.SNI, ".")))
+		bySNI, ok := choose(all, strings.ToLower(strings.TrimSuffix(r.SNI, ".")))
 		switch {
 		case !ok:
 			return only(Closed, "no listener for the server name")
 		case !found:
 			// "If no other Listener matches the Host, the Gateway MUST return a 404."
 			return only("404", "no listener for the host")
-		case !shaken.is(l):
+		case !bySNI.is(l):
 			// "If another Listener has an exact match or more specific wildcard entry, the
 			// Gateway SHOULD return a 421. If the current Listener (selected by SNI matching
 			// during ClientHello) does not match the Host: If another Listener does match the
 			// Host, the Gateway SHOULD return a 421."
-			return only("421", "listener "+string(l.Name)+" has the host, not "+string(shaken.Name))
+			return only("421", "listener "+string(l.Name)+" has the host, not "+string(bySNI.Name))
 		}
 	}
 	if !found {
@@ -69,7 +69,7 @@ type candidate struct {
 }
 
 // route selects the rule that handles a request among the listener's routes.
-func (w *World) route(l listener, r Request) Answer {
+func (w *Model) route(l listener, r Request) Answer {
 	var routes []candidate
 	for _, route := range w.routes {
 		if !w.attached(route, l) {
@@ -160,7 +160,7 @@ func satisfies(r Request, m gatewayv1.HTTPRouteMatch) bool {
 	switch kind {
 	case gatewayv1.PathMatchExact:
 		// "Matches the URL path exactly and with case sensitivity."
-		if sameCase(r.path()) != path {
+		if upperEscapes(r.path()) != path {
 			return false
 		}
 	case gatewayv1.PathMatchPathPrefix:
@@ -168,11 +168,11 @@ func satisfies(r Request, m gatewayv1.HTTPRouteMatch) bool {
 		// specified, a trailing `/` is ignored. For example, the paths `/abc`, `/abc/`, and
 		// `/abc/def` would all match the prefix `/abc`, but the path `/abcd` would not."
 		prefix := strings.TrimSuffix(path, "/")
-		if rest, ok := strings.CutPrefix(sameCase(r.path()), prefix); !ok || rest != "" && rest[0] != '/' {
+		if rest, ok := strings.CutPrefix(upperEscapes(r.path()), prefix); !ok || rest != "" && rest[0] != '/' {
 			return false
 		}
 	case gatewayv1.PathMatchRegularExpression:
-		if !whole(path, r.path()) {
+		if !fullMatch(path, r.path()) {
 			return false
 		}
 	default:
@@ -197,15 +197,15 @@ func satisfies(r Request, m gatewayv1.HTTPRouteMatch) bool {
 	return true
 }
 
-// whole reports whether a regular expression matches the entire text. Choice: RE2 syntax.
-func whole(pattern, text string) bool {
+// fullMatch reports whether a regular expression matches the entire text. Choice: RE2 syntax.
+func fullMatch(pattern, text string) bool {
 	re, err := regexp.Compile(`^(?:` + pattern + `)$`)
 	return err == nil && re.MatchString(text)
 }
 
 func same(regex bool, want, got string) bool {
 	if regex {
-		return whole(want, got)
+		return fullMatch(want, got)
 	}
 	return want == got
 }
@@ -218,7 +218,7 @@ func pathOf(m gatewayv1.HTTPRouteMatch) (path string, kind gatewayv1.PathMatchTy
 	}
 	path, kind = value(m.Path.Value, "/"), value(m.Path.Type, gatewayv1.PathMatchPathPrefix)
 	if kind != gatewayv1.PathMatchRegularExpression {
-		path = sameCase(resolved(path))
+		path = upperEscapes(normalizePath(path))
 	}
 	return path, kind
 }
@@ -291,7 +291,7 @@ func precedence(a, b candidate) int {
 }
 
 // outcomes returns the possible results of a rule.
-func (w *World) outcomes(route *gatewayv1.HTTPRoute, rule gatewayv1.HTTPRouteRule) Answer {
+func (w *Model) outcomes(route *gatewayv1.HTTPRoute, rule gatewayv1.HTTPRouteRule) Answer {
 	for _, f := range rule.Filters {
 		if f.RequestRedirect != nil {
 			return only(itoa(int32(value(f.RequestRedirect.StatusCode, 302))), "")

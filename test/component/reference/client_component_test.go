@@ -17,7 +17,7 @@ import (
 	"aether.io/aether/test/component/reference"
 )
 
-const patience = time.Minute
+const waitTimeout = time.Minute
 
 // startBackends listens on one port of n loopback addresses. Each backend identifies itself in the
 // X-Backend header.
@@ -25,7 +25,7 @@ func startBackends(t *testing.T, n int) (addresses []string, port int32) {
 	t.Helper()
 	type local struct{}
 	server := &http.Server{
-		ReadHeaderTimeout: patience,
+		ReadHeaderTimeout: waitTimeout,
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			return context.WithValue(ctx, local{}, c.LocalAddr().String())
 		},
@@ -81,8 +81,8 @@ func (c *client) send(r reference.Request) string {
 			return reference.Closed
 		}
 	}
-	_ = conn.SetDeadline(time.Now().Add(patience))
-	outcome, keep := conn.ask(r)
+	_ = conn.SetDeadline(time.Now().Add(waitTimeout))
+	outcome, keep := conn.roundTrip(r)
 	if keep {
 		c.open[key] = conn
 	} else {
@@ -93,13 +93,13 @@ func (c *client) send(r reference.Request) string {
 }
 
 func dial(r reference.Request) (*connection, error) {
-	raw, err := net.DialTimeout("tcp", fmt.Sprintf("127.0.0.1:%d", r.Port), patience)
+	raw, err := net.DialTimeout("tcp", fmt.Sprintf("127.0.0.1:%d", r.Port), waitTimeout)
 	if err != nil {
 		return nil, err
 	}
 	if r.TLS {
 		conn := tls.Client(raw, &tls.Config{ServerName: r.SNI, InsecureSkipVerify: true})
-		_ = raw.SetDeadline(time.Now().Add(patience))
+		_ = raw.SetDeadline(time.Now().Add(waitTimeout))
 		if err := conn.Handshake(); err != nil {
 			_ = raw.Close()
 			return nil, err
@@ -109,7 +109,7 @@ func dial(r reference.Request) (*connection, error) {
 	return &connection{Conn: raw, in: bufio.NewReader(raw)}, nil
 }
 
-func (c *connection) ask(r reference.Request) (outcome string, keep bool) {
+func (c *connection) roundTrip(r reference.Request) (outcome string, keep bool) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\n", r.Method, r.Target, r.Host)
 	for _, h := range r.Headers {

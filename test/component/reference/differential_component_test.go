@@ -66,7 +66,7 @@ func newRig(t *testing.T) *rig {
 		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
 	addresses, port := startBackends(t, backends)
-	ports := make([]int, 1+2*slots*portsOf)
+	ports := make([]int, 1+2*slots*portsPerSet)
 	for i := range ports {
 		ports[i] = i
 	}
@@ -92,7 +92,7 @@ func newRig(t *testing.T) *rig {
 		t.Fatal(err)
 	}
 	own := keypair.New(t, &x509.Certificate{DNSNames: []string{"*.test"}}, nil) // for every host that the sets use
-	r.shared = r.admit(world(addresses, port, own.CertPEM(), own.KeyPEM(t)))
+	r.shared = r.admit(sharedObjects(addresses, port, own.CertPEM(), own.KeyPEM(t)))
 	return r
 }
 
@@ -166,7 +166,7 @@ func (r *rig) passBarrier() {
 
 func (r *rig) await(what, want string, got func() string) {
 	r.t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(waitTimeout)
 	defer deadline.Stop()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
@@ -184,21 +184,21 @@ func (r *rig) await(what, want string, got func() string) {
 }
 
 // at returns the placement for a slot and GatewayClass.
-func (r *rig) at(slot int, class string) site {
-	port := r.port + 1 + int32(slot)*2*portsOf
+func (r *rig) at(slot int, class string) placement {
+	port := r.port + 1 + int32(slot)*2*portsPerSet
 	if class == "perhost" {
-		port += portsOf
+		port += portsPerSet
 	}
-	return site{prefix: fmt.Sprintf("%c%d", class[0], slot), class: class, port: port}
+	return placement{prefix: fmt.Sprintf("%c%d", class[0], slot), class: class, port: port}
 }
 
 // differs describes how Envoy and the reference disagree on a request, or returns "" if they agree.
 func (r *rig) differs(objects []object.Object, q reference.Request) string {
-	difference, _ := r.ask(objects, q)
+	difference, _ := r.compare(objects, q)
 	return difference
 }
 
-func (r *rig) ask(objects []object.Object, q reference.Request) (difference, got string) {
+func (r *rig) compare(objects []object.Object, q reference.Request) (difference, got string) {
 	want := reference.New(controller, append(slices.Clone(r.shared), objects...)...).Answer(q)
 	got = r.client.send(q)
 	if slices.Contains(want.Outcomes, got) {
@@ -218,10 +218,10 @@ func describe(q reference.Request) string {
 	return text
 }
 
-// trial is a generated route set with its placement and requests.
-type trial struct {
+// testCase is a generated route set with its placement and requests.
+type testCase struct {
 	seed     uint64
-	at       site
+	at       placement
 	objects  []object.Object
 	requests []reference.Request
 }
@@ -230,11 +230,11 @@ func TestDifferentialAgainstEnvoy(t *testing.T) {
 	r := newRig(t)
 	answers, wrongSeeds := map[string]int{}, map[uint64]bool{}
 	for done := 0; done < *sets && len(wrongSeeds) < *most; done += slots {
-		var trials []trial
+		var trials []testCase
 		var groups [][]object.Object
 		for i := range min(slots, *sets-done) {
 			for _, class := range []string{"single", "perhost"} {
-				one := trial{seed: *firstSeed + uint64(done+i), at: r.at(i, class)}
+				one := testCase{seed: *firstSeed + uint64(done+i), at: r.at(i, class)}
 				one.objects, one.requests = generate(one.seed, one.at)
 				one.objects = r.admit(one.objects)
 				trials, groups = append(trials, one), append(groups, one.objects)
@@ -242,10 +242,10 @@ func TestDifferentialAgainstEnvoy(t *testing.T) {
 		}
 		r.client.close()
 		r.run(groups...)
-		var wrong []trial
+		var wrong []testCase
 		for _, one := range trials {
 			for _, q := range one.requests {
-				difference, got := r.ask(one.objects, q)
+				difference, got := r.compare(one.objects, q)
 				answers[strings.Split(got, "/")[0]]++
 				if difference != "" {
 					one.requests = []reference.Request{q}
@@ -268,7 +268,7 @@ func TestDifferentialAgainstEnvoy(t *testing.T) {
 }
 
 // report minimizes a mismatch and fails the test with it.
-func (r *rig) report(one trial) {
+func (r *rig) report(one testCase) {
 	q := one.requests[0]
 	objects := r.reduce(one.objects, q)
 	r.t.Errorf("seed %d, %s: %s\n%s", one.seed, one.at.class, r.differs(objects, q), dump(objects...))

@@ -23,12 +23,12 @@ const (
 	pool        = "backends" // the namespace of the backends that all sets share
 	backends    = 40         // b0, b1 …; each rule of a set has its own
 	misdirected = true       // send requests whose Host differs from the SNI
-	portsOf     = 4          // ports per set: two HTTP, one HTTPS, and one HTTP for the second Gateway
+	portsPerSet = 4          // ports per set: two HTTP, one HTTPS, and one HTTP for the second Gateway
 )
 
-// site holds the namespaces, class and ports of a route set, so that copies of a set can run side by
+// placement holds the namespaces, class and ports of a route set, so that copies of a set can run side by
 // side.
-type site struct {
+type placement struct {
 	prefix string // namespace prefix; does not affect the namespaces' sort order
 	class  string
 	port   int32 // first port of the set
@@ -37,7 +37,7 @@ type site struct {
 // generator builds a route set from a small pool of names, so that conflicts are common.
 type generator struct {
 	*rand.Rand
-	site
+	placement
 	next  int      // index of the next backend
 	ports []int32  // listener ports, relative to the set's first port
 	hosts []string // hostnames used by listeners and routes
@@ -57,15 +57,15 @@ func maybe[T any](g *generator, percent int, v T) *T {
 
 // namespaces returns the set's namespaces. They exercise tie-breaking: "a" sorts before "a-b", but
 // "a-b/x" sorts before "a/x".
-func (s site) namespaces() []string {
+func (s placement) namespaces() []string {
 	return []string{s.prefix + "a", s.prefix + "a-b", s.prefix + "b"}
 }
 
 func (g *generator) namespace() string { return pick(g, g.namespaces()...) }
 
 // generate returns the objects and requests for a seed.
-func generate(seed uint64, at site) ([]object.Object, []reference.Request) {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), site: at}
+func generate(seed uint64, at placement) ([]object.Object, []reference.Request) {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), placement: at}
 	objects := make([]object.Object, 0, 16)
 	for _, ns := range g.namespaces() {
 		o := &corev1.Namespace{TypeMeta: kind("v1", "Namespace"), ObjectMeta: meta("", ns)}
@@ -202,7 +202,7 @@ func (g *generator) parent(namespace int) gatewayv1.ParentReference {
 		ref.SectionName = new(gatewayv1.SectionName(fmt.Sprint("l", g.IntN(4))))
 	}
 	if g.chance(10) {
-		ref.Port = new(g.port + g.Int32N(portsOf))
+		ref.Port = new(g.port + g.Int32N(portsPerSet))
 	}
 	return ref
 }
@@ -317,7 +317,7 @@ func (g *generator) request() reference.Request {
 
 // grant returns a ReferenceGrant for the shared certificate and backends. If services is false, b1 is
 // the only backend allowed.
-func grant(at site, services bool) *gatewayv1.ReferenceGrant {
+func grant(at placement, services bool) *gatewayv1.ReferenceGrant {
 	o := &gatewayv1.ReferenceGrant{TypeMeta: kind(gatewayAPI, "ReferenceGrant"), ObjectMeta: meta(pool, at.prefix)}
 	for _, ns := range at.namespaces() {
 		for _, k := range []gatewayv1.Kind{"Gateway", "HTTPRoute", "ListenerSet"} {
@@ -331,9 +331,9 @@ func grant(at site, services bool) *gatewayv1.ReferenceGrant {
 	return o
 }
 
-// world returns the objects that all route sets use: a GatewayClass per routeScopes mode, the backends
+// sharedObjects returns the objects that all route sets use: a GatewayClass per routeScopes mode, the backends
 // and a certificate.
-func world(addresses []string, port int32, cert, key []byte) []object.Object {
+func sharedObjects(addresses []string, port int32, cert, key []byte) []object.Object {
 	out := []object.Object{
 		&corev1.Namespace{TypeMeta: kind("v1", "Namespace"), ObjectMeta: meta("", pool)},
 		&corev1.Secret{TypeMeta: kind("v1", "Secret"), ObjectMeta: meta(pool, "cert"), Type: corev1.SecretTypeTLS, Data: map[string][]byte{corev1.TLSCertKey: cert, corev1.TLSPrivateKeyKey: key}},

@@ -32,7 +32,7 @@ func (l listener) is(o listener) bool {
 // Gateways onto a single set of Addresses if all Listeners across all Gateways are compatible", and
 // Aether treats Gateways that share a port as incompatible. A ListenerSet's request dates from when
 // both it and its Gateway existed.
-func (w *World) listeners(port int32) []listener {
+func (w *Model) listeners(port int32) []listener {
 	var first []listener
 	var since int64
 	for _, g := range slices.SortedFunc(slices.Values(w.gateways), func(a, b *gatewayv1.Gateway) int {
@@ -61,7 +61,7 @@ func ages(list []listener) (out []int64) {
 // ListenerSets using the following precedence: 1. "parent" Gateway 2. ListenerSet ordered by
 // creation time (oldest first) 3. ListenerSet ordered alphabetically by "{namespace}/{name}"."
 // GEP-1713 adds: "the first Listener in the precedence list MUST be accepted".
-func (w *World) merged(g *gatewayv1.Gateway, port int32) (served []listener) {
+func (w *Model) merged(g *gatewayv1.Gateway, port int32) (served []listener) {
 	var own []listener
 	for _, l := range g.Spec.Listeners {
 		own = append(own, listener{Listener: l, kind: "Gateway", namespace: g.Namespace, object: g.Name, created: g.CreationTimestamp.Unix()})
@@ -87,7 +87,7 @@ func (w *World) merged(g *gatewayv1.Gateway, port int32) (served []listener) {
 // belongs reports whether a ListenerSet is attached to a Gateway: "The ListenerSet is
 // selected by the Gateway's AllowedListeners field. The ListenerSet has a valid ParentRef
 // selecting the Gateway.".
-func (w *World) belongs(s *gatewayv1.ListenerSet, g *gatewayv1.Gateway) bool {
+func (w *Model) belongs(s *gatewayv1.ListenerSet, g *gatewayv1.Gateway) bool {
 	p := s.Spec.ParentRef
 	if value(p.Group, gatewayv1.GroupName) != gatewayv1.GroupName || value(p.Kind, "Gateway") != "Gateway" ||
 		string(value(p.Namespace, gatewayv1.Namespace(s.Namespace))) != g.Namespace || string(p.Name) != g.Name {
@@ -122,7 +122,7 @@ func distinct(before, own []listener, port int32) []listener {
 	return append(slices.Clone(before), own...)
 }
 
-func (w *World) ours(g *gatewayv1.Gateway) bool {
+func (w *Model) ours(g *gatewayv1.Gateway) bool {
 	for _, c := range w.classes {
 		if c.Name == string(g.Spec.GatewayClassName) {
 			return c.Spec.ControllerName == w.controller
@@ -135,7 +135,7 @@ func (w *World) ours(g *gatewayv1.Gateway) bool {
 // reference secrets/backends in its own namespace without a ReferenceGrant", and "ReferenceGrants
 // applied to a Gateway are not inherited by child ListenerSets". The Secret's contents are not
 // checked.
-func (w *World) resolved(l listener) bool {
+func (w *Model) resolved(l listener) bool {
 	if l.Protocol != gatewayv1.HTTPSProtocolType {
 		return true
 	}
@@ -180,7 +180,7 @@ func choose(all []listener, host string) (best listener, found bool) {
 
 // attached reports whether any parentRef attaches the route to the listener. Hostnames are matched
 // later, against the request.
-func (w *World) attached(route *gatewayv1.HTTPRoute, l listener) bool {
+func (w *Model) attached(route *gatewayv1.HTTPRoute, l listener) bool {
 	if !w.allows(l, route) {
 		return false
 	}
@@ -203,7 +203,7 @@ func (w *World) attached(route *gatewayv1.HTTPRoute, l listener) bool {
 }
 
 // allows reports whether the listener's AllowedRoutes permits the route.
-func (w *World) allows(l listener, route *gatewayv1.HTTPRoute) bool {
+func (w *Model) allows(l listener, route *gatewayv1.HTTPRoute) bool {
 	allowed := value(l.AllowedRoutes, gatewayv1.AllowedRoutes{})
 	// "When unspecified or empty, the kinds of Routes selected are determined using the
 	// Listener protocol."
@@ -219,7 +219,7 @@ func (w *World) allows(l listener, route *gatewayv1.HTTPRoute) bool {
 }
 
 // selects reports whether an object in namespace may attach to a parent in the namespace own.
-func (w *World) selects(from gatewayv1.FromNamespaces, selector *metav1.LabelSelector, own, namespace string) bool {
+func (w *Model) selects(from gatewayv1.FromNamespaces, selector *metav1.LabelSelector, own, namespace string) bool {
 	switch from {
 	case gatewayv1.NamespacesFromAll:
 		return true

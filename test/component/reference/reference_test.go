@@ -16,7 +16,7 @@ import (
 
 // example returns a model with one Gateway, the given listeners and route specs, and the Services one,
 // two and three.
-func example(t *testing.T, listeners string, routes ...string) *reference.World {
+func example(t *testing.T, listeners string, routes ...string) *reference.Model {
 	t.Helper()
 	read := func(into object.Object, text string) object.Object {
 		if err := yaml.UnmarshalStrict([]byte(text), into); err != nil {

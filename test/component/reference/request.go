@@ -46,15 +46,15 @@ func (r Request) host() string {
 // path returns the normalized path used for matching.
 func (r Request) path() string {
 	path, _, _ := strings.Cut(r.Target, "?")
-	return resolved(path)
+	return normalizePath(path)
 }
 
 // escape matches a percent-encoded octet.
 var escape = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
 
-// resolved normalizes a path. Choice: unreserved characters are decoded (RFC 3986, 6.2.2.2) and dot
+// normalizePath normalizes a path. Choice: unreserved characters are decoded (RFC 3986, 6.2.2.2) and dot
 // segments are removed (RFC 3986, 5.2.4). Duplicate and escaped slashes are preserved.
-func resolved(path string) string {
+func normalizePath(path string) string {
 	path = escape.ReplaceAllStringFunc(path, func(e string) string {
 		if plain, err := url.PathUnescape(e); err == nil && url.QueryEscape(plain) == plain {
 			return plain
@@ -83,9 +83,9 @@ func resolved(path string) string {
 	return out
 }
 
-// sameCase converts percent-encodings to upper case, because their case is not significant (RFC 3986,
+// upperEscapes converts percent-encodings to upper case, because their case is not significant (RFC 3986,
 // 6.2.2.1).
-func sameCase(path string) string { return escape.ReplaceAllStringFunc(path, strings.ToUpper) }
+func upperEscapes(path string) string { return escape.ReplaceAllStringFunc(path, strings.ToUpper) }
 
 // header returns the values of a header. "When a header is repeated in an HTTP request, it is
 // implementation-specific behavior as to how this is represented." Choice: values are matched

@@ -18,8 +18,8 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// World holds the objects that determine routing.
-type World struct {
+// Model holds the objects that determine routing.
+type Model struct {
 	controller gatewayv1.GatewayController
 	classes    []*gatewayv1.GatewayClass
 	gateways   []*gatewayv1.Gateway
@@ -33,8 +33,8 @@ type World struct {
 }
 
 // New returns a model of the objects. It ignores kinds that do not affect routing.
-func New(controller string, objects ...object.Object) *World {
-	w := &World{controller: gatewayv1.GatewayController(controller)}
+func New(controller string, objects ...object.Object) *Model {
+	w := &Model{controller: gatewayv1.GatewayController(controller)}
 	for _, o := range objects {
 		switch o := o.(type) {
 		case *gatewayv1.GatewayClass:
@@ -63,7 +63,7 @@ func New(controller string, objects ...object.Object) *World {
 // granted reports whether an object of kind in namespace from may refer to the core
 // object of kind to: "All cross-namespace references in Gateway API (with the exception of
 // cross-namespace Gateway-route attachment) require a ReferenceGrant".
-func (w *World) granted(kind, from, to, namespace, name string) bool {
+func (w *Model) granted(kind, from, to, namespace, name string) bool {
 	if from == namespace {
 		return true
 	}
@@ -87,7 +87,7 @@ func (w *World) granted(kind, from, to, namespace, name string) bool {
 
 // backend resolves a reference to "namespace/name:port", or to the status code returned if the backend
 // is unusable.
-func (w *World) backend(route *gatewayv1.HTTPRoute, ref gatewayv1.BackendObjectReference) string {
+func (w *Model) backend(route *gatewayv1.HTTPRoute, ref gatewayv1.BackendObjectReference) string {
 	namespace := route.Namespace
 	if ref.Namespace != nil {
 		namespace = string(*ref.Namespace)
@@ -120,7 +120,7 @@ func (w *World) backend(route *gatewayv1.HTTPRoute, ref gatewayv1.BackendObjectR
 	return "500"
 }
 
-func (w *World) ready(s *corev1.Service, p corev1.ServicePort) bool {
+func (w *Model) ready(s *corev1.Service, p corev1.ServicePort) bool {
 	for _, slice := range w.slices {
 		if slice.Namespace != s.Namespace || slice.Labels[discoveryv1.LabelServiceName] != s.Name {
 			continue

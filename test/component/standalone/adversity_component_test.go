@@ -69,15 +69,15 @@ func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
 	files := map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")}
 	dir := filepath.Join(t.TempDir(), "manifests")
 	first := startIn(t, dir, state, files)
-	first.answers("one.example.com", http.StatusOK, "a")
+	first.waitForResponse("one.example.com", http.StatusOK, "a")
 	if err := first.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	fill()
 	w := startIn(t, dir, state, nil)
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	w.write("two.yaml", route("two", "a"))
-	w.answers("two.example.com", http.StatusOK, "a")
+	w.waitForResponse("two.example.com", http.StatusOK, "a")
 	w.eventually("status names the unwritable file", func() (bool, string) {
 		out := w.aetherctl("status")
 		return strings.Contains(out, "position.json"), out
@@ -89,10 +89,10 @@ func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
 		w.kill(program)
 		name := "after-" + program
 		w.write(name+".yaml", route(name, "a"))
-		w.answers(name+".example.com", http.StatusOK, "a")
+		w.waitForResponse(name+".example.com", http.StatusOK, "a")
 	}
 	w.write("three.yaml", route("three", "a"))
-	w.answers("three.example.com", http.StatusOK, "a")
+	w.waitForResponse("three.example.com", http.StatusOK, "a")
 	free()
 	w.eventually("status reports no write errors", func() (bool, string) {
 		out := w.aetherctl("status")
@@ -104,12 +104,12 @@ func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
 	}
 	last := startIn(t, dir, state, nil)
 	last.write("four.yaml", route("four", "a"))
-	last.answers("four.example.com", http.StatusOK, "a")
+	last.waitForResponse("four.example.com", http.StatusOK, "a")
 }
 
 // kill sends SIGKILL to the supervisor's child that runs program. It scans /proc because a full disk
 // may have prevented writing the PID file.
-func (w *world) kill(program string) {
+func (w *rig) kill(program string) {
 	w.t.Helper()
 	found, err := filepath.Glob("/proc/[0-9]*/stat")
 	if err != nil {
@@ -146,9 +146,9 @@ func TestCorruptCAIsReportedUntilFixed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		text  []byte
-		shown bool
-		told  string
+		text     []byte
+		shown    bool
+		reported string
 	}{{[]byte("damaged"), true, "! " + w.State.CA() + ": CA does not parse"}, {good, false, "CA is good again"}} {
 		if err := os.WriteFile(key, c.text, 0o600); err != nil {
 			t.Fatal(err)
@@ -157,7 +157,7 @@ func TestCorruptCAIsReportedUntilFixed(t *testing.T) {
 			out := w.aetherctl("status")
 			return strings.Contains(out, w.State.CA()) == c.shown, out
 		})
-		w.eventually("the output reports the CA's state", func() (bool, string) { return strings.Contains(w.Output(), c.told), w.Output() })
+		w.eventually("the output reports the CA's state", func() (bool, string) { return strings.Contains(w.Output(), c.reported), w.Output() })
 	}
 }
 
@@ -176,33 +176,33 @@ func TestCrashLoopingEnvoyIsReportedRepeatedly(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	late := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
+	late := time.AfterFunc(waitTimeout, func() { _ = cmd.Process.Kill() })
 	defer late.Stop()
 	var all []string
-	told := false
-	for lines := bufio.NewScanner(out); !told && lines.Scan(); {
+	reported := false
+	for lines := bufio.NewScanner(out); !reported && lines.Scan(); {
 		all = append(all, lines.Text())
-		told = strings.Contains(lines.Text(), "envoy ended with exit status 3 and said last: cannot run on this machine") && strings.Contains(lines.Text(), "4 times in a row")
+		reported = strings.Contains(lines.Text(), "envoy ended with exit status 3 and said last: cannot run on this machine") && strings.Contains(lines.Text(), "4 times in a row")
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	_, _ = io.Copy(io.Discard, out) // drain the output written during shutdown
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
 	}
-	if text := strings.Join(all, "\n"); !told || strings.Contains(text, "<nil>") {
+	if text := strings.Join(all, "\n"); !reported || strings.Contains(text, "<nil>") {
 		t.Errorf("the output does not report the crash loop, or contains a nil error:\n%s", text)
 	}
 }
 
 func TestRemovedStateDirectoryLosesNoRequests(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	w.write("route.yaml", "a: [") // the route now depends on its last known good version
 	w.eventually("the file is rejected", func() (bool, string) {
 		out := w.aetherctl("status")
 		return strings.Contains(out, "route.yaml"), out
 	})
-	stop := w.constantly("one.example.com")
+	stop := w.startTraffic("one.example.com")
 	w.whilePaused(func() { // RemoveAll fails if a file is created concurrently
 		if err := os.RemoveAll(w.State.Root()); err != nil {
 			t.Fatal(err)
@@ -213,7 +213,7 @@ func TestRemovedStateDirectoryLosesNoRequests(t *testing.T) {
 	})
 	w.conditionBecomes("httproute/default/one.yaml", "config.aether.io/Programmed", "True")
 	w.write("two.yaml", route("two", "a"))
-	w.answers("two.example.com", http.StatusOK, "a")
+	w.waitForResponse("two.example.com", http.StatusOK, "a")
 	for _, path := range []string{w.State.Ready(), w.State.Settings(), w.State.TrustBundle(), w.State.Bootstrap(), filepath.Join(w.State.Root(), "source", "position.json")} {
 		w.eventually(path+" is recreated", func() (bool, string) { _, err := os.Stat(path); return err == nil, fmt.Sprint(err) })
 	}
@@ -221,16 +221,16 @@ func TestRemovedStateDirectoryLosesNoRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.write("three.yaml", route("three", "a"))
-	w.answers("three.example.com", http.StatusOK, "a")
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.waitForResponse("three.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	if bad := stop(); len(bad) > 0 {
 		t.Errorf("%d requests failed: %v", len(bad), bad[:min(len(bad), 5)])
 	}
 }
 
-// constantly sends a request every 10 ms. stop ends the requests and returns the responses that were
+// startTraffic sends a request every 10 ms. stop ends the requests and returns the responses that were
 // not 200.
-func (w *world) constantly(host string) (stop func() (bad []string)) {
+func (w *rig) startTraffic(host string) (stop func() (bad []string)) {
 	ending, done := make(chan struct{}), make(chan []string, 1)
 	go func() {
 		var bad []string

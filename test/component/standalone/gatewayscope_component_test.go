@@ -34,14 +34,14 @@ spec:
   listeners: [{name: http, protocol: HTTP, port: 8081}]
 `
 
-// agreeable stands in for Envoy and accepts every update.
-type agreeable struct {
+// fakeEnvoy stands in for Envoy and accepts every update.
+type fakeEnvoy struct {
 	mu      sync.Mutex
 	holding *snapshot.Holding
 	updates int
 }
 
-func (a *agreeable) Apply(_ context.Context, u resource.Update) (resource.Outcome, error) {
+func (a *fakeEnvoy) Apply(_ context.Context, u resource.Update) (resource.Outcome, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	_, err := a.holding.Apply(u)
@@ -49,15 +49,15 @@ func (a *agreeable) Apply(_ context.Context, u resource.Update) (resource.Outcom
 	return resource.Outcome{}, err
 }
 
-func (a *agreeable) Held() resource.Held {
+func (a *fakeEnvoy) Held() resource.Held {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return resource.Held{Version: a.holding.Version(), Resources: slices.Collect(a.holding.All())}
 }
 
-func (a *agreeable) Observe() <-chan struct{} { return nil }
+func (a *fakeEnvoy) Observe() <-chan struct{} { return nil }
 
-func (a *agreeable) Observed() resource.Observed {
+func (a *fakeEnvoy) Observed() resource.Observed {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return resource.Observed{Version: a.holding.Version(), EnvoyConnected: true, EnvoyVersion: "none", Configured: a.updates > 0}
@@ -65,7 +65,7 @@ func (a *agreeable) Observed() resource.Observed {
 
 // join registers a token for the ServiceAccount and uses it to run a discovery client that subscribes
 // to the Gateway default/private.
-func (w *world) join(account, pod string) *agreeable {
+func (w *rig) join(account, pod string) *fakeEnvoy {
 	w.t.Helper()
 	token := attest.NewToken()
 	w.addToken(attest.Entry{Token: token, Identity: svid.Workload{Namespace: "default", ServiceAccount: account, Pod: svid.Pod{Name: pod, UID: pod, Node: "node"}}})
@@ -96,7 +96,7 @@ func (w *world) join(account, pod string) *agreeable {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	applier := &agreeable{holding: &snapshot.Holding{}}
+	applier := &fakeEnvoy{holding: &snapshot.Holding{}}
 	stream, err := client.New(client.Config{Endpoint: "https://" + settings.StreamAddr, Identity: source, Applier: applier, Scope: own, NodeID: pod})
 	if err != nil {
 		w.t.Fatal(err)
@@ -110,7 +110,7 @@ func (w *world) join(account, pod string) *agreeable {
 }
 
 // addToken makes the controller accept e in addition to the shared proxy's token.
-func (w *world) addToken(e attest.Entry) {
+func (w *rig) addToken(e attest.Entry) {
 	w.t.Helper()
 	old, err := os.ReadFile(w.State.Token())
 	if err != nil {
@@ -130,12 +130,12 @@ func TestStandaloneIssuesNoDedicatedProxyIdentity(t *testing.T) {
 		t.Run(account, func(t *testing.T) {
 			w := start(t, map[string]string{"gateway.yaml": gateway, "private.yaml": private})
 			w.conditionBecomes("gateway/default/private.yaml", "Programmed", "True")
-			stranger := w.join(account, "private-2")
+			unauthorized := w.join(account, "private-2")
 			w.eventually("the rejection is recorded", func() (bool, string) {
 				out := w.aetherctl("get", "identity")
 				return strings.Contains(out, "NotAllowed"), out
 			})
-			if got := stranger.Held().Resources; len(got) != 0 {
+			if got := unauthorized.Held().Resources; len(got) != 0 {
 				t.Fatalf("an unauthorized client received %d resources", len(got))
 			}
 		})

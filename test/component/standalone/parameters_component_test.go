@@ -20,8 +20,8 @@ metadata: {name: own}
 spec: {mode: Dedicated}
 `
 
-// says waits until the Gateway's status contains all the strings.
-func (w *world) says(words ...string) {
+// waitForGatewayStatus waits until the Gateway's status contains all the strings.
+func (w *rig) waitForGatewayStatus(words ...string) {
 	w.t.Helper()
 	w.eventually("the Gateway's status contains "+strings.Join(words, ", "), func() (bool, string) {
 		out := w.aetherctl("status", "gateway", "web")
@@ -38,23 +38,23 @@ func TestGatewayKeepsLastGoodParameters(t *testing.T) {
 	work := t.TempDir()
 	dir, state := filepath.Join(work, "manifests"), filepath.Join(work, "state")
 	w := startIn(t, dir, state, map[string]string{"gateway.yaml": withParameters, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
-	w.says("InvalidParameters", "GatewayParameters default/own does not exist")
+	w.waitForGatewayStatus("InvalidParameters", "GatewayParameters default/own does not exist")
 	if strings.Contains(w.aetherctl("get", "resources"), "default/web/8080") {
 		t.Error("a Gateway whose parameters never existed is served with defaults")
 	}
 
 	w.write("own.yaml", dedicated)
-	w.answers("one.example.com", http.StatusOK, "a")
-	w.says("mode Dedicated of its parameters has no effect")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
+	w.waitForGatewayStatus("mode Dedicated of its parameters has no effect")
 
 	stop := w.load("one.example.com")
 	if err := os.Remove(filepath.Join(dir, "own.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	w.says("InvalidParameters", "it is served as it was last")
-	w.killAndAwaitSuccessor("controller")
+	w.waitForGatewayStatus("InvalidParameters", "it is served as it was last")
+	w.killAndAwaitRestart("controller")
 	w.write("late.yaml", route("late", "a"))
-	w.answers("late.example.com", http.StatusOK, "a")
+	w.waitForResponse("late.example.com", http.StatusOK, "a")
 	for code, n := range stop() {
 		if code != http.StatusOK {
 			t.Errorf("%d responses had status %d", n, code)
@@ -64,6 +64,6 @@ func TestGatewayKeepsLastGoodParameters(t *testing.T) {
 		t.Fatal(err)
 	}
 	w = startIn(t, dir, state, nil)
-	w.answers("late.example.com", http.StatusOK, "a")
-	w.says("InvalidParameters", "it is served as it was last")
+	w.waitForResponse("late.example.com", http.StatusOK, "a")
+	w.waitForGatewayStatus("InvalidParameters", "it is served as it was last")
 }

@@ -13,7 +13,7 @@ import (
 // whilePaused runs f while the supervisor, controller and proxy are suspended, so that they cannot
 // create, rename or delete files in the state directory. Envoy keeps serving: once it has started,
 // it only appends to its logs.
-func (w *world) whilePaused(f func()) {
+func (w *rig) whilePaused(f func()) {
 	w.t.Helper()
 	// The ready file is the last startup write and can appear after "ready" is printed.
 	w.eventually("the ready file exists", func() (bool, string) {

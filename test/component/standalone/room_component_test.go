@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// greedy returns a valid route with 16 hosts and 128 regular expressions, which would use over 1 GB of
+// oversizedRoute returns a valid route with 16 hosts and 128 regular expressions, which would use over 1 GB of
 // Envoy's memory.
-func greedy(name, backend string) string {
+func oversizedRoute(name, backend string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "apiVersion: gateway.networking.k8s.io/v1\nkind: HTTPRoute\nmetadata: {name: %s}\nspec:\n  parentRefs: [{name: web}]\n  hostnames:\n", name)
 	for i := range 16 {
@@ -28,11 +28,11 @@ func greedy(name, backend string) string {
 }
 
 func TestRouteOverQuotaDoesNotAffectOthers(t *testing.T) {
-	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "greedy.yaml": greedy("greedy", "a"), "route.yaml": route("one", "a")})
-	w.answers("one.example.com", http.StatusOK, "a")
+	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "greedy.yaml": oversizedRoute("greedy", "a"), "route.yaml": route("one", "a")})
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	w.conditionBecomes("httproute/default/greedy.yaml", "Accepted", "False TooMuchForSharedProxies: it would take about ")
-	w.answers("h1.greedy.example.com", http.StatusNotFound, "")
+	w.waitForResponse("h1.greedy.example.com", http.StatusNotFound, "")
 	w.write("greedy.yaml", route("greedy", "a"))
-	w.answers("greedy.example.com", http.StatusOK, "a")
+	w.waitForResponse("greedy.example.com", http.StatusOK, "a")
 	w.conditionBecomes("httproute/default/greedy.yaml", "Accepted", "True")
 }

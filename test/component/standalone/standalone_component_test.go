@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	port     = 8080
-	patience = 30 * time.Second
+	port        = 8080
+	waitTimeout = 30 * time.Second
 )
 
 var (
@@ -41,21 +41,21 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-// world is a standalone instance with an HTTP client.
-type world struct {
+// rig is a standalone instance with an HTTP client.
+type rig struct {
 	*instance.Instance
 	t      *testing.T
 	client *http.Client
 }
 
 // start runs an instance with the given manifests, keyed by file name.
-func start(t *testing.T, files map[string]string, args ...string) *world {
+func start(t *testing.T, files map[string]string, args ...string) *rig {
 	t.Helper()
 	work := t.TempDir()
 	return startIn(t, filepath.Join(work, "manifests"), filepath.Join(work, "state"), files, args...)
 }
 
-func startIn(t *testing.T, dir, state string, files map[string]string, args ...string) *world {
+func startIn(t *testing.T, dir, state string, files map[string]string, args ...string) *rig {
 	t.Helper()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func startIn(t *testing.T, dir, state string, files map[string]string, args ...s
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{Instance: in, t: t, client: &http.Client{Timeout: 5 * time.Second}}
+	w := &rig{Instance: in, t: t, client: &http.Client{Timeout: 5 * time.Second}}
 	t.Cleanup(func() {
 		w.client.CloseIdleConnections()
 		if t.Failed() {
@@ -135,14 +135,14 @@ spec:
 `, name, backend)
 }
 
-func (w *world) get(host string) (int, string) {
+func (w *rig) get(host string) (int, string) {
 	return w.Get(w.t.Context(), w.client, port, host, "/")
 }
 
 // eventually polls until ok returns true. On timeout it fails with ok's last description.
-func (w *world) eventually(what string, ok func() (bool, string)) {
+func (w *rig) eventually(what string, ok func() (bool, string)) {
 	w.t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -157,7 +157,7 @@ func (w *world) eventually(what string, ok func() (bool, string)) {
 	}
 }
 
-func (w *world) answers(host string, code int, body string) {
+func (w *rig) waitForResponse(host string, code int, body string) {
 	w.t.Helper()
 	w.eventually(fmt.Sprintf("%s answers %d %q", host, code, body), func() (bool, string) {
 		c, b := w.get(host)
@@ -165,7 +165,7 @@ func (w *world) answers(host string, code int, body string) {
 	})
 }
 
-func (w *world) write(name, text string) {
+func (w *rig) write(name, text string) {
 	w.t.Helper()
 	if _, err := w.Write(name, text); err != nil {
 		w.t.Fatal(err)
@@ -173,7 +173,7 @@ func (w *world) write(name, text string) {
 }
 
 // aetherctl runs the command against the instance.
-func (w *world) aetherctl(args ...string) string {
+func (w *rig) aetherctl(args ...string) string {
 	w.t.Helper()
 	out, err := exec.Command(filepath.Join(binaries, "aetherctl"), append(args, "--state-dir", w.State.Root())...).CombinedOutput()
 	if err != nil {
@@ -183,7 +183,7 @@ func (w *world) aetherctl(args ...string) string {
 }
 
 // condition returns the status, reason and message of a condition in a status file.
-func (w *world) condition(path, kind string) string {
+func (w *rig) condition(path, kind string) string {
 	text, err := os.ReadFile(filepath.Join(w.State.Status(), path))
 	if err != nil {
 		return err.Error()
@@ -210,7 +210,7 @@ func (w *world) condition(path, kind string) string {
 	return "no condition " + kind
 }
 
-func (w *world) conditionBecomes(path, kind, want string) {
+func (w *rig) conditionBecomes(path, kind, want string) {
 	w.t.Helper()
 	w.eventually(path+" has "+kind+" "+want, func() (bool, string) {
 		got := w.condition(path, kind)
@@ -220,7 +220,7 @@ func (w *world) conditionBecomes(path, kind, want string) {
 
 func TestManifestsBecomeTrafficAndStatus(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "b.yaml": backend(t, "b"), "route.yaml": route("one", "a")})
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	if code, _ := w.get("other.example.com"); code != http.StatusNotFound {
 		t.Errorf("an unknown host answered %d, want 404", code)
 	}
@@ -229,14 +229,14 @@ func TestManifestsBecomeTrafficAndStatus(t *testing.T) {
 	w.conditionBecomes("httproute/default/one.yaml", "config.aether.io/Programmed", "True")
 
 	w.write("route.yaml", route("one", "b"))
-	w.answers("one.example.com", http.StatusOK, "b")
+	w.waitForResponse("one.example.com", http.StatusOK, "b")
 	w.write("route.yaml", route("two", "a")) // replaces route "one"
-	w.answers("two.example.com", http.StatusOK, "a")
-	w.answers("one.example.com", http.StatusNotFound, "")
+	w.waitForResponse("two.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusNotFound, "")
 	if err := os.Remove(filepath.Join(w.Dir, "route.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	w.answers("two.example.com", http.StatusNotFound, "")
+	w.waitForResponse("two.example.com", http.StatusNotFound, "")
 	w.eventually("the status of the deleted route is gone", func() (bool, string) {
 		_, err := os.Stat(filepath.Join(w.State.Status(), "httproute/default/two.yaml"))
 		return os.IsNotExist(err), fmt.Sprint(err)
@@ -245,7 +245,7 @@ func TestManifestsBecomeTrafficAndStatus(t *testing.T) {
 
 func TestBrokenManifestIsReportedAndKeepsLastGood(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	for name, text := range map[string]string{
 		"invalid YAML":       "kind: [",
 		"an invalid object":  strings.Replace(route("one", "a"), "hostnames: [one.example.com]", "hostnames: ['not a host']", 1),
@@ -268,7 +268,7 @@ func TestBrokenManifestIsReportedAndKeepsLastGood(t *testing.T) {
 }
 
 // load sends continuous requests for host. stop ends them and returns the count per status code.
-func (w *world) load(host string) (stop func() map[int]int) {
+func (w *rig) load(host string) (stop func() map[int]int) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	codes := map[int]int{}
 	var done sync.WaitGroup
@@ -283,7 +283,7 @@ func (w *world) load(host string) (stop func() map[int]int) {
 	return func() map[int]int { cancel(); done.Wait(); return codes }
 }
 
-func (w *world) killAndAwaitSuccessor(name string) {
+func (w *rig) killAndAwaitRestart(name string) {
 	w.t.Helper()
 	old, err := w.Signal(name, syscall.SIGKILL)
 	if err != nil {
@@ -297,13 +297,13 @@ func (w *world) killAndAwaitSuccessor(name string) {
 
 func TestKillingControllerOrProxyLosesNoRequests(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	stop := w.load("one.example.com")
 	for i, name := range []string{"controller", "proxy", "controller", "proxy"} {
-		w.killAndAwaitSuccessor(name)
+		w.killAndAwaitRestart(name)
 		added := fmt.Sprintf("new%d", i)
 		w.write(added+".yaml", route(added, "a"))
-		w.answers(added+".example.com", http.StatusOK, "a")
+		w.waitForResponse(added+".example.com", http.StatusOK, "a")
 	}
 	codes := stop()
 	if len(codes) != 1 || codes[http.StatusOK] == 0 {
@@ -313,16 +313,16 @@ func TestKillingControllerOrProxyLosesNoRequests(t *testing.T) {
 
 func TestRestartedEnvoyIsReconfigured(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
-	w.killAndAwaitSuccessor("envoy")
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.killAndAwaitRestart("envoy")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	w.write("two.yaml", route("two", "a"))
-	w.answers("two.example.com", http.StatusOK, "a")
+	w.waitForResponse("two.example.com", http.StatusOK, "a")
 }
 
 func TestChildrenExitWithSupervisor(t *testing.T) {
-	cases := map[string]func(*world) error{
-		"after SIGTERM":                   func(w *world) error { return w.Stop() },
-		"after SIGKILL of the supervisor": func(w *world) error { return w.Kill() },
+	cases := map[string]func(*rig) error{
+		"after SIGTERM":                   func(w *rig) error { return w.Stop() },
+		"after SIGKILL of the supervisor": func(w *rig) error { return w.Kill() },
 	}
 	for name, end := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -351,12 +351,12 @@ func TestChildrenExitWithSupervisor(t *testing.T) {
 func TestTwoInstancesDoNotDisturbEachOther(t *testing.T) {
 	one := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
 	two := start(t, map[string]string{"gateway.yaml": gateway, "b.yaml": backend(t, "b"), "route.yaml": route("one", "b")})
-	one.answers("one.example.com", http.StatusOK, "a")
-	two.answers("one.example.com", http.StatusOK, "b")
+	one.waitForResponse("one.example.com", http.StatusOK, "a")
+	two.waitForResponse("one.example.com", http.StatusOK, "b")
 	if err := two.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	one.answers("one.example.com", http.StatusOK, "a")
+	one.waitForResponse("one.example.com", http.StatusOK, "a")
 }
 
 func TestStateDirectoryIsLocked(t *testing.T) {
@@ -372,7 +372,7 @@ func TestAccessLogsFollowTheMeshConfigLive(t *testing.T) {
 		return "apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default, namespace: aether-system}\nspec: {proxy: {accessLogsEnabled: " + enabled + "}}\n"
 	}
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a"), "mesh.yaml": mesh("false")})
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	w.write("mesh.yaml", mesh("true"))
 	w.eventually("a request is logged as JSON", func() (bool, string) {
 		w.get("one.example.com")
@@ -385,7 +385,7 @@ func TestAccessLogsFollowTheMeshConfigLive(t *testing.T) {
 
 func TestInspectionCommands(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
-	w.answers("one.example.com", http.StatusOK, "a")
+	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	for args, want := range map[string][]string{
 		"status":                       {"Gateway/default/web", "HTTPRoute/default/one", "GatewayClass/coxswain"},
 		"status httproute default/one": {"kind: HTTPRoute", "config.aether.io/Programmed"},

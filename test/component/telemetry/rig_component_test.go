@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	port     = 8080
-	patience = 60 * time.Second // metrics are sent every 10 s
+	port        = 8080
+	waitTimeout = 60 * time.Second // metrics are sent every 10 s
 )
 
 var (
@@ -90,21 +90,21 @@ func endpoint(c *collector.Collector) string { return fmt.Sprintf("%s:%d", c.Hos
 
 // await polls the function until it returns an empty string. On timeout it fails with the last string
 // returned.
-func await(t *testing.T, what string, lacks func() string) {
+func await(t *testing.T, what string, check func() string) {
 	t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(waitTimeout)
 	defer deadline.Stop()
-	look := time.NewTicker(200 * time.Millisecond)
-	defer look.Stop()
+	tick := time.NewTicker(200 * time.Millisecond)
+	defer tick.Stop()
 	for {
-		why := lacks()
+		why := check()
 		if why == "" {
 			return
 		}
 		select {
 		case <-deadline.C:
 			t.Fatalf("timed out waiting for %s: %s", what, why)
-		case <-look.C:
+		case <-tick.C:
 		}
 	}
 }

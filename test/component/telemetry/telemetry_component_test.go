@@ -20,35 +20,35 @@ const (
 	opening   = "open coxswain.discovery.v1.Discovery/Stream"
 )
 
-// is reports whether the resource attributes fully identify the program.
-func is(r collector.Attributes, program string) bool {
+// fromProgram reports whether the resource attributes fully identify the program.
+func fromProgram(r collector.Attributes, program string) bool {
 	return r["service.name"] == program && r["service.namespace"] == "aether-system" && r["service.version"] != "" && r["service.instance.id"] != ""
 }
 
-// metricsLack lists the expected controller and proxy metrics that have not arrived.
-func metricsLack(t *testing.T, c *collector.Collector) string {
+// missingMetrics lists the expected controller and proxy metrics that have not arrived.
+func missingMetrics(t *testing.T, c *collector.Collector) string {
 	t.Helper()
 	all := c.Metrics(t)
 	var out []string
 	for program, name := range map[string]string{"aether-controller": "coxswain_discovery_connected_clients", "aether-proxy": "coxswain_discovery_client_state"} {
-		if !slices.ContainsFunc(all, func(m collector.Metric) bool { return m.Name == name && is(m.Resource, program) }) {
+		if !slices.ContainsFunc(all, func(m collector.Metric) bool { return m.Name == name && fromProgram(m.Resource, program) }) {
 			out = append(out, name+" of "+program)
 		}
 	}
 	return strings.Join(out, ", ")
 }
 
-// joined returns the ID of a trace in which the proxy's client span is the parent of the controller's
+// linkedTrace returns the ID of a trace in which the proxy's client span is the parent of the controller's
 // server span, or "" if there is none.
-func joined(t *testing.T, c *collector.Collector, name string) string {
+func linkedTrace(t *testing.T, c *collector.Collector, name string) string {
 	t.Helper()
 	all := c.Spans(t)
 	for _, call := range all {
-		if call.Name != name || call.Kind != collector.KindClient || !is(call.Resource, "aether-proxy") {
+		if call.Name != name || call.Kind != collector.KindClient || !fromProgram(call.Resource, "aether-proxy") {
 			continue
 		}
 		for _, answer := range all {
-			if answer.Name == name && answer.Kind == collector.KindServer && is(answer.Resource, "aether-controller") &&
+			if answer.Name == name && answer.Kind == collector.KindServer && fromProgram(answer.Resource, "aether-controller") &&
 				answer.TraceID == call.TraceID && answer.ParentID == call.SpanID {
 				return call.TraceID
 			}
@@ -70,10 +70,10 @@ func spanNames(t *testing.T, c *collector.Collector) string {
 func TestControllerAndProxyExportTelemetry(t *testing.T) {
 	c := collector.Start(t, collector.Config{})
 	start(t, endpoint(c), map[string]string{"web.yaml": gateway})
-	await(t, "controller and proxy metrics", func() string { return metricsLack(t, c) })
+	await(t, "controller and proxy metrics", func() string { return missingMetrics(t, c) })
 	for _, name := range []string{bootstrap, opening} {
 		await(t, "a trace from proxy to controller: "+name, func() string {
-			if joined(t, c, name) == "" {
+			if linkedTrace(t, c, name) == "" {
 				return "received spans: " + spanNames(t, c)
 			}
 			return ""
@@ -88,10 +88,10 @@ func TestControllerAndProxyExportTelemetry(t *testing.T) {
 		}
 		return ""
 	})
-	trace := joined(t, c, bootstrap)
+	trace := linkedTrace(t, c, bootstrap)
 	await(t, "the SVID log record with its trace ID", func() string {
 		for _, l := range c.Logs(t) {
-			if is(l.Resource, "aether-controller") && string(l.Body["stringValue"]) == `"SVID issued"` && l.Severity == "INFO" && l.TraceID == trace && l.SpanID != "" {
+			if fromProgram(l.Resource, "aether-controller") && string(l.Body["stringValue"]) == `"SVID issued"` && l.Severity == "INFO" && l.TraceID == trace && l.SpanID != "" {
 				return ""
 			}
 		}
@@ -99,7 +99,7 @@ func TestControllerAndProxyExportTelemetry(t *testing.T) {
 	})
 	await(t, "a log record from the proxy", func() string {
 		for _, l := range c.Logs(t) {
-			if is(l.Resource, "aether-proxy") && string(l.Body["stringValue"]) == `"stream established"` {
+			if fromProgram(l.Resource, "aether-proxy") && string(l.Body["stringValue"]) == `"stream established"` {
 				return ""
 			}
 		}
@@ -122,7 +122,7 @@ func TestCollectorIsVerifiedWithCAFromConfigMap(t *testing.T) {
 	if _, err := in.Write("ca.yaml", ca); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "controller and proxy metrics over TLS", func() string { return metricsLack(t, c) })
+	await(t, "controller and proxy metrics over TLS", func() string { return missingMetrics(t, c) })
 	await(t, "any span", func() string {
 		if len(c.Spans(t)) == 0 {
 			return "none"
@@ -156,7 +156,7 @@ func TestExportRecoversFromHangingCollector(t *testing.T) {
 	})
 	_ = l.Close()
 	c := collector.Start(t, collector.Config{Port: uint16(number)})
-	await(t, "controller and proxy metrics", func() string { return metricsLack(t, c) })
+	await(t, "controller and proxy metrics", func() string { return missingMetrics(t, c) })
 	for name, pid := range pids {
 		if now, err := in.PID(name); err != nil || now != pid {
 			t.Errorf("%s restarted: PID changed from %d to %d (%v)", name, pid, now, err)

@@ -23,7 +23,7 @@ func (r *rig) upgrade() {
 		return r.field(ctx, "deployments", release.Namespace, "{.items[*].spec.template.spec['initContainers','containers'][*].image}")
 	}
 	was := images(r.Context())
-	if err := r.now.Up(r.Context()); err != nil {
+	if err := r.current.Up(r.Context()); err != nil {
 		r.Fatal(err)
 	}
 	if now := images(r.Context()); now == was || was == "" {
@@ -38,7 +38,7 @@ func (r *rig) upgrade() {
 // deletePod deletes a pod and returns when it is gone.
 func (r *rig) deletePod(name string) {
 	r.Helper()
-	r.kubectl("", "delete", "pod", "--namespace="+release.Namespace, name, "--timeout="+patience.String())
+	r.kubectl("", "delete", "pod", "--namespace="+release.Namespace, name, "--timeout="+waitTimeout.String())
 }
 
 func (r *rig) deleteController() {
@@ -47,7 +47,7 @@ func (r *rig) deleteController() {
 	}
 	// Each proxy must count the reconnect.
 	for _, proxy := range r.pods("shared-proxy") {
-		r.positive(proxy, "coxswain_discovery_client_reconnects_total")
+		r.waitForPositiveMetric(proxy, "coxswain_discovery_client_reconnects_total")
 	}
 }
 
@@ -58,22 +58,22 @@ func (r *rig) scaleController() {
 		r.kubectl("", "scale", "--namespace="+release.Namespace, "deployment/aether-controller", "--replicas="+n)
 	}
 	scale("0")
-	r.kubectl("", "wait", "--for=delete", "--namespace="+release.Namespace, "pod", "--selector=app.kubernetes.io/component=controller", "--timeout="+patience.String())
+	r.kubectl("", "wait", "--for=delete", "--namespace="+release.Namespace, "pod", "--selector=app.kubernetes.io/component=controller", "--timeout="+waitTimeout.String())
 	for _, proxy := range r.pods("shared-proxy") {
-		r.says(proxy+":8082", "/readyz", `"state":"Degraded"`)
+		r.waitForBody(proxy+":8082", "/readyz", `"state":"Degraded"`)
 	}
-	r.tells("Degraded")
+	r.waitForStatusOutput("Degraded")
 	scale("1")
 }
 
 func (r *rig) deleteProxy() {
-	name, _ := one(r.pods("shared-proxy"))
+	name, _ := anyPod(r.pods("shared-proxy"))
 	r.deletePod(name)
 }
 
-// spoilTrust deletes and then corrupts the trust bundle. The controller must restore it both times,
+// corruptTrustBundle deletes and then corrupts the trust bundle. The controller must restore it both times,
 // and a proxy that starts meanwhile must recover.
-func (r *rig) spoilTrust() {
+func (r *rig) corruptTrustBundle() {
 	const bundle = "coxswain-discovery-trust"
 	content := func(ctx context.Context) string {
 		return r.field(ctx, "configmap/"+bundle, release.Namespace, `{.data.ca\.crt}`)
@@ -82,16 +82,16 @@ func (r *rig) spoilTrust() {
 	if !strings.HasPrefix(good, "-----BEGIN CERTIFICATE-----") {
 		r.fatal(fmt.Errorf("the trust bundle is %q", good))
 	}
-	mended := func() {
+	waitForRestore := func() {
 		r.eventually("the trust bundle is restored", func(ctx context.Context) error { return want(content(ctx), good) })
 	}
 	r.kubectl("", "delete", "configmap", "--namespace="+release.Namespace, bundle)
-	mended()
-	name, _ := one(r.pods("shared-proxy"))
+	waitForRestore()
+	name, _ := anyPod(r.pods("shared-proxy"))
 	r.kubectl("", "delete", "pod", "--namespace="+release.Namespace, name, "--wait=false")
 	r.kubectl("", "patch", "configmap", "--namespace="+release.Namespace, bundle, "--type=merge", "--patch", `{"data":{"ca.crt":"nonsense","more":"nonsense"}}`)
-	mended()
-	r.kubectl("", "wait", "--for=delete", "--namespace="+release.Namespace, "pod/"+name, "--timeout="+patience.String())
+	waitForRestore()
+	r.kubectl("", "wait", "--for=delete", "--namespace="+release.Namespace, "pod/"+name, "--timeout="+waitTimeout.String())
 }
 
 // kill kills a process on the node and waits until it has restarted.
@@ -125,7 +125,7 @@ func (r *rig) kill(name string) {
 func (r *rig) killEtcd() {
 	r.kill("etcd")
 	r.eventually("the API server accepts writes", func(ctx context.Context) error {
-		_, err := r.cluster.Kubectl(ctx, "", "annotate", "--overwrite", "--request-timeout=5s", "namespace", stays, "example.com/written=again")
+		_, err := r.cluster.Kubectl(ctx, "", "annotate", "--overwrite", "--request-timeout=5s", "namespace", mainTenant, "example.com/written=again")
 		return err
 	})
 }
@@ -147,7 +147,7 @@ func (r *rig) killKubelet() {
 		}
 		return nil
 	})
-	r.kubectl("", "wait", "--for=condition=Ready", "node/node-1", "--timeout="+patience.String())
+	r.kubectl("", "wait", "--for=condition=Ready", "node/node-1", "--timeout="+waitTimeout.String())
 	if now := pods(); now != was {
 		r.Errorf("pods and their restarts are\n%s\nwere\n%s", now, was)
 	}
@@ -165,11 +165,11 @@ func (r *rig) deleteClass() {
 	r.deleteController()
 }
 
-// remakeClass removes the GatewayClass's finalizer, restarts the controller while the class does not
+// recreateClass removes the GatewayClass's finalizer, restarts the controller while the class does not
 // exist, and recreates the class.
-func (r *rig) remakeClass() {
+func (r *rig) recreateClass() {
 	r.kubectl("", "patch", class, "--type=merge", "--patch", `{"metadata":{"finalizers":null}}`)
-	r.kubectl("", "wait", "--for=delete", class, "--timeout="+patience.String())
+	r.kubectl("", "wait", "--for=delete", class, "--timeout="+waitTimeout.String())
 	r.deleteController()
 	r.kubectl(`{"apiVersion":"gateway.networking.k8s.io/v1","kind":"GatewayClass","metadata":{"name":"coxswain"},"spec":{"controllerName":"config.aether.io/gateway-controller"}}`, "create", "-f", "-")
 	r.eventually("the new class has the finalizer", func(ctx context.Context) error {
@@ -180,29 +180,29 @@ func (r *rig) remakeClass() {
 // deleteTenant deletes a tenant's namespace. The objects provisioned for it must be removed and its
 // address must stop responding.
 func (r *rig) deleteTenant() {
-	address := r.address(goes)
-	r.answers(address, shop, http.StatusOK)
-	service := "service/" + goes + "-web-coxswain"
+	address := r.address(deletedTenant)
+	r.waitForCode(address, shop, http.StatusOK)
+	service := "service/" + deletedTenant + "-web-coxswain"
 	port := r.kubectl("", "get", "--namespace="+release.Namespace, service, "--output=jsonpath={.spec.ports[0].targetPort}")
-	r.kubectl("", "delete", "namespace", goes, "--timeout="+patience.String())
+	r.kubectl("", "delete", "namespace", deletedTenant, "--timeout="+waitTimeout.String())
 	r.eventually("the tenant's Service is deleted", func(ctx context.Context) error {
 		_, err := r.cluster.Kubectl(ctx, "", "wait", "--for=delete", "--namespace="+release.Namespace, service, "--timeout=1s")
 		return err
 	})
 	for _, proxy := range r.pods("shared-proxy") {
 		r.eventually("the tenant's port is closed on "+proxy, func(ctx context.Context) error {
-			code, _, err := r.ask(ctx, "http://"+proxy+":"+port+"/", shop)
+			code, _, err := r.get(ctx, "http://"+proxy+":"+port+"/", shop)
 			if err == nil {
 				return fmt.Errorf("got status %d", code)
 			}
 			return nil
 		})
 	}
-	if _, _, err := r.ask(r.Context(), "http://"+address+"/", shop); err == nil {
+	if _, _, err := r.get(r.Context(), "http://"+address+"/", shop); err == nil {
 		r.Errorf("%s still responds", address)
 	}
 	all := r.kubectl("", "get", "services,configmaps,serviceaccounts,deployments", "--all-namespaces", "--selector=app.kubernetes.io/managed-by=aether-controller", "--output=yaml")
-	if strings.Contains(all, goes+"/web") {
+	if strings.Contains(all, deletedTenant+"/web") {
 		r.Errorf("objects of the deleted tenant remain:\n%s", all)
 	}
 }
@@ -216,7 +216,7 @@ func (r *rig) stopAPIServer() {
 	over := time.NewTimer(outage)
 	defer over.Stop()
 	for _, address := range controller {
-		r.says(address+":8082", "/healthz", "ok")
+		r.waitForBody(address+":8082", "/healthz", "ok")
 	}
 	select {
 	case <-over.C:
@@ -225,10 +225,10 @@ func (r *rig) stopAPIServer() {
 	}
 	// The controller stays ready with its cached objects and reports that they may be stale.
 	for _, address := range controller {
-		r.says(address+":8082", "/readyz", `"ready":true`)
-		r.positive(address, "aether_source_faults")
+		r.waitForBody(address+":8082", "/readyz", `"ready":true`)
+		r.waitForPositiveMetric(address, "aether_source_faults")
 	}
-	r.tells("the API server does not answer")
+	r.waitForStatusOutput("the API server does not answer")
 	if err := r.node().StartProgram(r.Context(), "kube-apiserver"); err != nil {
 		r.Fatal(err)
 	}

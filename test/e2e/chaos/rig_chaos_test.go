@@ -23,8 +23,8 @@ import (
 	"aether.io/aether/test/cluster/release"
 )
 
-// patience limits each wait, excluding the duration of the fault itself.
-const patience = 90 * time.Second
+// waitTimeout limits each wait, excluding the duration of the fault itself.
+const waitTimeout = 90 * time.Second
 
 var (
 	previous = flag.String("previous", "HEAD~1", "revision to upgrade from")
@@ -41,7 +41,7 @@ type rig struct {
 	*testing.T
 	root    string
 	cluster cluster.Cluster
-	now     release.Release // built from the working tree
+	current release.Release // built from the working tree
 	routes  *int            // number of health check routes created so far
 }
 
@@ -96,17 +96,17 @@ func newRig(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &rig{T: t, root: root, cluster: c, now: now, routes: new(int)}
+	return &rig{T: t, root: root, cluster: c, current: now, routes: new(int)}
 }
 
-// before returns a release with the charts and binaries of the -previous revision.
-func (r *rig) before() release.Release {
+// previousRelease returns a release with the charts and binaries of the -previous revision.
+func (r *rig) previousRelease() release.Release {
 	r.Helper()
 	dir, err := build.Revision(r.Context(), r.root, *previous, r.Output())
 	if err != nil {
 		r.Fatalf("%v (use -previous to choose another revision)", err)
 	}
-	old := r.now
+	old := r.current
 	old.Root, old.Programs = dir, filepath.Join(dir, "bin")
 	return old
 }
@@ -137,15 +137,15 @@ func (r *rig) field(ctx context.Context, object, namespace, path string) string 
 }
 
 // eventually polls the function until it returns nil.
-func (r *rig) eventually(what string, is func(context.Context) error) {
+func (r *rig) eventually(what string, check func(context.Context) error) {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
 	defer cancel()
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
 	var last error // prefers a real error to one caused by the deadline
 	for {
-		err := is(ctx)
+		err := check(ctx)
 		if err == nil {
 			return
 		}
@@ -154,7 +154,7 @@ func (r *rig) eventually(what string, is func(context.Context) error) {
 		}
 		select {
 		case <-ctx.Done():
-			r.fatal(fmt.Errorf("%s: timed out after %s: %w", what, patience, last))
+			r.fatal(fmt.Errorf("%s: timed out after %s: %w", what, waitTimeout, last))
 		case <-tick.C:
 		}
 	}
@@ -173,17 +173,17 @@ func (r *rig) fatal(err error) {
 	r.Helper()
 	programs, programsErr := r.node().Programs(context.WithoutCancel(r.Context()))
 	var tenants strings.Builder
-	for _, tenant := range []string{stays, goes} {
+	for _, tenant := range []string{mainTenant, deletedTenant} {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), 10*time.Second)
 		text, textErr := r.cluster.Kubectl(ctx, "", "get", "pods,endpointslices,httproutes,gateways", "--namespace="+tenant, "--output=wide", "--request-timeout=5s")
 		cancel()
 		fmt.Fprintf(&tenants, "\n--- %s: %v\n%s", tenant, textErr, text)
 	}
-	r.Fatalf("%v\n--- programs: %+v, %v%s%s", err, programs, programsErr, tenants.String(), r.now.State(r.Context()))
+	r.Fatalf("%v\n--- programs: %+v, %v%s%s", err, programs, programsErr, tenants.String(), r.current.State(r.Context()))
 }
 
-// ask sends a GET request and returns the status code and body.
-func (r *rig) ask(ctx context.Context, url, host string) (int, string, error) {
+// get sends a GET request and returns the status code and body.
+func (r *rig) get(ctx context.Context, url, host string) (int, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
@@ -200,11 +200,11 @@ func (r *rig) ask(ctx context.Context, url, host string) (int, string, error) {
 	return resp.StatusCode, string(body), err
 }
 
-// answers waits until requests for host at address return the status code.
-func (r *rig) answers(address, host string, code int) {
+// waitForCode waits until requests for host at address return the status code.
+func (r *rig) waitForCode(address, host string, code int) {
 	r.Helper()
 	r.eventually(fmt.Sprintf("%s at %s answers %d", host, address, code), func(ctx context.Context) error {
-		got, body, err := r.ask(ctx, "http://"+address+"/", host)
+		got, body, err := r.get(ctx, "http://"+address+"/", host)
 		if err == nil && got != code {
 			err = fmt.Errorf("got status %d: %.80s", got, body)
 		}
@@ -212,11 +212,11 @@ func (r *rig) answers(address, host string, code int) {
 	})
 }
 
-// says waits until a pod's HTTP endpoint returns a body that contains text.
-func (r *rig) says(address, path, text string) {
+// waitForBody waits until a pod's HTTP endpoint returns a body that contains text.
+func (r *rig) waitForBody(address, path, text string) {
 	r.Helper()
 	r.eventually(fmt.Sprintf("%s%s contains %s", address, path, text), func(ctx context.Context) error {
-		_, body, err := r.ask(ctx, "http://"+address+path, "")
+		_, body, err := r.get(ctx, "http://"+address+path, "")
 		if err == nil && !strings.Contains(body, text) {
 			err = errors.New(body)
 		}
@@ -224,11 +224,11 @@ func (r *rig) says(address, path, text string) {
 	})
 }
 
-// positive waits until an unlabeled metric of the pod is not zero.
-func (r *rig) positive(pod, metric string) {
+// waitForPositiveMetric waits until an unlabeled metric of the pod is not zero.
+func (r *rig) waitForPositiveMetric(pod, metric string) {
 	r.Helper()
 	r.eventually(metric+" of "+pod, func(ctx context.Context) error {
-		_, page, err := r.ask(ctx, "http://"+pod+":8080/metrics", "")
+		_, page, err := r.get(ctx, "http://"+pod+":8080/metrics", "")
 		if err != nil {
 			return err
 		}
@@ -241,8 +241,8 @@ func (r *rig) positive(pod, metric string) {
 	})
 }
 
-// tells waits until the output of "aetherctl status" contains text.
-func (r *rig) tells(text string) {
+// waitForStatusOutput waits until the output of "aetherctl status" contains text.
+func (r *rig) waitForStatusOutput(text string) {
 	r.Helper()
 	r.eventually("aetherctl status prints "+text, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 20*time.Second)

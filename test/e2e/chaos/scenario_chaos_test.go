@@ -19,17 +19,17 @@ import (
 
 // Tenant namespaces for testdata/tenant.yaml. Their Gateways use the same name, port and host.
 const (
-	stays = "stays" // exists throughout the test
-	goes  = "goes"  // deleted by one scenario
+	mainTenant    = "stays" // exists throughout the test
+	deletedTenant = "goes"  // deleted by one scenario
 )
 
 // scenario is one fault.
 type scenario struct {
 	name string
-	// cuts is the maximum number of long-lived WebSocket disconnects. A terminating proxy closes its
+	// disconnects is the maximum number of long-lived WebSocket disconnects. A terminating proxy closes its
 	// WebSockets when its drain period ends.
-	cuts  int
-	fault func(*rig)
+	disconnects int
+	fault       func(*rig)
 }
 
 // The order matters. The first scenario installs the version under test, and each must leave the
@@ -39,18 +39,18 @@ var scenarios = []scenario{
 	{"the controller's pod is deleted", 0, (*rig).deleteController},
 	{"there is no controller", 0, (*rig).scaleController},
 	{"a proxy's pod is deleted", 2, (*rig).deleteProxy},
-	{"the trust bundle is deleted and then corrupted", 2, (*rig).spoilTrust},
+	{"the trust bundle is deleted and then corrupted", 2, (*rig).corruptTrustBundle},
 	{"etcd is killed", 0, (*rig).killEtcd},
 	{"the node's kubelet is killed", 0, (*rig).killKubelet},
 	{"a tenant's namespace is deleted", 0, (*rig).deleteTenant},
 	{"the API server is down for two minutes", 0, (*rig).stopAPIServer},
 	{"the GatewayClass is deleted", 0, (*rig).deleteClass},
-	{"the GatewayClass is force-deleted and recreated", 0, (*rig).remakeClass},
+	{"the GatewayClass is force-deleted and recreated", 0, (*rig).recreateClass},
 }
 
 func TestNoRequestIsLostWhen(t *testing.T) {
 	r := newRig(t)
-	old := r.before()
+	old := r.previousRelease()
 	if err := old.Up(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -58,20 +58,20 @@ func TestNoRequestIsLostWhen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, tenant := range []string{stays, goes} {
+	for _, tenant := range []string{mainTenant, deletedTenant} {
 		r.kubectl(strings.NewReplacer("NAMESPACE", tenant, "IMAGE", release.ProbeImage).Replace(string(manifest)), "apply", "-f", "-")
 	}
-	for _, tenant := range []string{stays, goes} {
-		r.answers(r.address(tenant), shop, http.StatusOK)
+	for _, tenant := range []string{mainTenant, deletedTenant} {
+		r.waitForCode(r.address(tenant), shop, http.StatusOK)
 	}
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
 			r := r.on(t)
-			r.works()
-			load := send(t, r.address(stays))
+			r.checkHealthy()
+			load := send(t, r.address(mainTenant))
 			s.fault(r)
-			r.works()
-			load.check(t, s.cuts)
+			r.checkHealthy()
+			load.check(t, s.disconnects)
 		})
 	}
 }
@@ -90,9 +90,9 @@ func (r *rig) address(tenant string) string {
 	return address + ":80"
 }
 
-// works checks that a route can be added and removed, that all Aether pods are ready and that statuses
+// checkHealthy checks that a route can be added and removed, that all Aether pods are ready and that statuses
 // are current.
-func (r *rig) works() {
+func (r *rig) checkHealthy() {
 	r.Helper()
 	*r.routes++
 	name := "new-" + strconv.Itoa(*r.routes)
@@ -104,26 +104,26 @@ spec:
   parentRefs: [{name: web}]
   hostnames: [%s.example.com]
   rules: [{backendRefs: [{name: backend, port: 80}]}]
-`, name, stays, name)
-	address := r.address(stays)
+`, name, mainTenant, name)
+	address := r.address(mainTenant)
 	r.kubectl(route, "create", "-f", "-")
-	r.answers(address, name+".example.com", http.StatusOK)
+	r.waitForCode(address, name+".example.com", http.StatusOK)
 	r.eventually("the new route is accepted", func(ctx context.Context) error {
-		return want(r.field(ctx, "httproute/"+name, stays, `{.status.parents[0].conditions[?(@.type=="Accepted")].status}`), "True")
+		return want(r.field(ctx, "httproute/"+name, mainTenant, `{.status.parents[0].conditions[?(@.type=="Accepted")].status}`), "True")
 	})
-	r.kubectl("", "delete", "httproute", "--namespace="+stays, name)
-	r.answers(address, name+".example.com", http.StatusNotFound)
+	r.kubectl("", "delete", "httproute", "--namespace="+mainTenant, name)
+	r.waitForCode(address, name+".example.com", http.StatusNotFound)
 	for _, deployment := range []string{"aether-controller", "coxswain-shared-proxy"} {
-		r.kubectl("", "rollout", "status", "--namespace="+release.Namespace, "deployment/"+deployment, "--timeout="+patience.String())
+		r.kubectl("", "rollout", "status", "--namespace="+release.Namespace, "deployment/"+deployment, "--timeout="+waitTimeout.String())
 	}
 	r.eventually("Gateway stays/web is programmed", func(ctx context.Context) error {
-		return want(r.field(ctx, "gateway/web", stays, `{.status.conditions[?(@.type=="Programmed")].status} {.status.listeners[0].attachedRoutes}`), "True 1")
+		return want(r.field(ctx, "gateway/web", mainTenant, `{.status.conditions[?(@.type=="Programmed")].status} {.status.listeners[0].attachedRoutes}`), "True 1")
 	})
 	for _, address := range r.pods("shared-proxy") {
-		r.says(address+":8082", "/readyz", `"state":"Ready"`)
+		r.waitForBody(address+":8082", "/readyz", `"state":"Ready"`)
 	}
 	for _, address := range r.pods("controller") {
-		r.says(address+":8082", "/readyz", `"ready":true`)
+		r.waitForBody(address+":8082", "/readyz", `"ready":true`)
 	}
 }
 
@@ -144,8 +144,8 @@ func (r *rig) pods(component string) map[string]string {
 	return out
 }
 
-// one returns an arbitrary pod from the map.
-func one(pods map[string]string) (name, address string) {
+// anyPod returns an arbitrary pod from the map.
+func anyPod(pods map[string]string) (name, address string) {
 	for name, address = range pods {
 		break
 	}

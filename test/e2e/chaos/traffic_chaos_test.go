@@ -20,20 +20,20 @@ import (
 )
 
 const (
-	shop    = "shop.example.com"
-	pace    = 50 * time.Millisecond // interval between WebSocket messages
-	timeout = 15 * time.Second      // a slower response counts as lost
-	// minimum is the number of responses that each kind of client must receive. It is low because a
+	shop            = "shop.example.com"
+	messageInterval = 50 * time.Millisecond // interval between WebSocket messages
+	timeout         = 15 * time.Second      // a slower response counts as lost
+	// minResponses is the number of responses that each kind of client must receive. It is low because a
 	// WebSocket session takes two seconds and some faults last only five.
-	minimum = 2
+	minResponses = 2
 )
 
 // load is continuous requests and long-lived WebSockets to one Gateway.
 type load struct {
-	flow  *traffic.Flow
-	held  []*held
-	stop  context.CancelFunc
-	ended sync.WaitGroup
+	flow    *traffic.Flow
+	sockets []*longSocket
+	stop    context.CancelFunc
+	ended   sync.WaitGroup
 }
 
 // send sends traffic to the address until check is called or the test ends.
@@ -42,8 +42,8 @@ func send(t *testing.T, address string) *load {
 	ctx, cancel := context.WithCancel(t.Context())
 	l := &load{flow: traffic.Start(t, address, shop, append(slices.Clone(traffic.Kinds), traffic.Once)...), stop: cancel}
 	for range 2 {
-		h := &held{address: address}
-		l.held = append(l.held, h)
+		h := &longSocket{address: address}
+		l.sockets = append(l.sockets, h)
 		l.ended.Go(func() { h.run(ctx) })
 	}
 	t.Cleanup(func() { cancel(); l.ended.Wait() })
@@ -52,44 +52,44 @@ func send(t *testing.T, address string) *load {
 
 // check stops the traffic. It fails the test if a request was lost or the long-lived WebSockets were
 // disconnected more than cuts times.
-func (l *load) check(t *testing.T, cuts int) {
+func (l *load) check(t *testing.T, disconnects int) {
 	t.Helper()
 	l.stop()
 	l.ended.Wait()
 	l.flow.Stop(t)
 	for kind, n := range l.flow.Counts() {
-		if n < minimum {
+		if n < minResponses {
 			t.Errorf("%s: too few responses: %d", kind, n)
 		}
 	}
 	cut := 0
-	for _, h := range l.held {
-		t.Logf("long-lived WebSocket: %d responses, %d disconnects, last error: %v", h.answers, h.cuts, h.last)
-		if cut += h.cuts; h.lost != nil {
+	for _, h := range l.sockets {
+		t.Logf("long-lived WebSocket: %d responses, %d disconnects, last error: %v", h.answers, h.disconnects, h.last)
+		if cut += h.disconnects; h.lost != nil {
 			t.Errorf("long-lived WebSocket lost a response: %v", h.lost)
 		}
-		if h.answers < minimum {
+		if h.answers < minResponses {
 			t.Errorf("long-lived WebSocket: too few responses: %d", h.answers)
 		}
 	}
-	if cut > cuts {
-		t.Errorf("long-lived WebSockets were disconnected %d times, want at most %d", cut, cuts)
+	if cut > disconnects {
+		t.Errorf("long-lived WebSockets were disconnected %d times, want at most %d", cut, disconnects)
 	}
 }
 
-// held keeps a WebSocket open and reconnects when it closes. A message in flight at that moment counts
+// longSocket keeps a WebSocket open and reconnects when it closes. A message in flight at that moment counts
 // as a disconnect and not as a loss.
-type held struct {
+type longSocket struct {
 	address string
 
 	// run owns the fields below until it returns.
-	answers, cuts int
-	last          error // cause of the latest disconnect
-	lost          error // first timeout, wrong echo or failed upgrade
+	answers, disconnects int
+	last                 error // cause of the latest disconnect
+	lost                 error // first timeout, wrong echo or failed upgrade
 }
 
 // run returns when ctx is done or after the first loss.
-func (h *held) run(ctx context.Context) {
+func (h *longSocket) run(ctx context.Context) {
 	for ctx.Err() == nil && h.lost == nil {
 		conn, r, err := h.open(ctx)
 		if err != nil {
@@ -103,7 +103,7 @@ func (h *held) run(ctx context.Context) {
 	}
 }
 
-func (h *held) open(ctx context.Context) (net.Conn, *bufio.Reader, error) {
+func (h *longSocket) open(ctx context.Context) (net.Conn, *bufio.Reader, error) {
 	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", h.address)
 	if err != nil {
 		return nil, nil, err
@@ -127,8 +127,8 @@ func (h *held) open(ctx context.Context) (net.Conn, *bufio.Reader, error) {
 }
 
 // talk sends messages until the connection closes or ctx is done.
-func (h *held) talk(ctx context.Context, conn net.Conn, r *bufio.Reader) {
-	tick := time.NewTicker(pace)
+func (h *longSocket) talk(ctx context.Context, conn net.Conn, r *bufio.Reader) {
+	tick := time.NewTicker(messageInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -148,7 +148,7 @@ func (h *held) talk(ctx context.Context, conn net.Conn, r *bufio.Reader) {
 			h.lost = err
 			return
 		case err != nil:
-			h.cuts, h.last = h.cuts+1, err
+			h.disconnects, h.last = h.disconnects+1, err
 			return
 		case got != text:
 			h.lost = fmt.Errorf("%q came back as %q", text, got)

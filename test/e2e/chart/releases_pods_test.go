@@ -44,7 +44,7 @@ func install(r *pods.Rig, name, watches string, args ...string) *pods.Rig {
 	r.Helper()
 	ns := r.Namespace + "-" + name
 	r.Cleanup(func() {
-		if _, err := r.Release.Helm(context.WithoutCancel(r.Context()), removal(ns, "--ignore-not-found")...); err != nil {
+		if _, err := r.Release.Helm(context.WithoutCancel(r.Context()), uninstallArgs(ns, "--ignore-not-found")...); err != nil {
 			r.Error(err)
 		}
 	})
@@ -57,8 +57,8 @@ func install(r *pods.Rig, name, watches string, args ...string) *pods.Rig {
 	return a
 }
 
-// removal returns the Helm arguments that uninstall the release in a namespace.
-func removal(namespace string, args ...string) []string {
+// uninstallArgs returns the Helm arguments that uninstall the release in a namespace.
+func uninstallArgs(namespace string, args ...string) []string {
 	return append([]string{"uninstall", release.Name, "--namespace=" + namespace, "--wait", "--timeout", release.Patience.String()}, args...)
 }
 
@@ -99,9 +99,9 @@ func get(ctx context.Context, address, host, path string) (code int, text string
 	return resp.StatusCode, string(body)
 }
 
-// serves waits until address belongs to a Service in the release's namespace whose endpoints are
+// waitForOwnEndpoints waits until address belongs to a Service in the release's namespace whose endpoints are
 // exactly that release's proxies.
-func serves(r *pods.Rig, namespace, address string) {
+func waitForOwnEndpoints(r *pods.Rig, namespace, address string) {
 	r.Helper()
 	names := func(args ...string) []string {
 		list := strings.Fields(r.Kubectl(append([]string{"--namespace=" + namespace, "get"}, args...)...))
@@ -123,10 +123,10 @@ func serves(r *pods.Rig, namespace, address string) {
 	})
 }
 
-// keepsTo checks the audit log from offset since. The ServiceAccount must have written something, and
+// checkWriteScope checks the audit log from offset since. The ServiceAccount must have written something, and
 // attempted writes only to the given namespaces and GatewayClass. TokenReviews and
 // SubjectAccessReviews are exempt because they store nothing.
-func keepsTo(r *pods.Rig, since int64, account, class string, namespaces ...string) {
+func checkWriteScope(r *pods.Rig, since int64, account, class string, namespaces ...string) {
 	r.Helper()
 	all, err := audit.Since(r.Cluster.AuditLog(), since)
 	if err != nil {
@@ -178,8 +178,8 @@ func TestPodsReleasesOnOneCluster(t *testing.T) {
 	shop.Gateway("web", otherHost, "cart")
 	second := shop.Address("web")
 	others := traffic.Start(t, second, otherHost)
-	serves(r, release.Namespace, address)
-	serves(r, two.Namespace, second)
+	waitForOwnEndpoints(r, release.Namespace, address)
+	waitForOwnEndpoints(r, two.Namespace, second)
 	for at, asked := range map[string]string{address: otherHost, second: host} {
 		if code, text := get(t.Context(), at, asked, "/"); code != http.StatusNotFound {
 			t.Errorf("%s must return 404 for the other release's host %s, got %d %s", at, asked, code, text)
@@ -191,27 +191,27 @@ func TestPodsReleasesOnOneCluster(t *testing.T) {
 	shop.Apply(strings.ReplaceAll(late, "NAME", three.Class))
 	named := "release " + release.Name + " of namespace " + two.Namespace
 	r.Eventually(func(ctx context.Context) string {
-		if said := readiness(ctx, three); !strings.HasPrefix(said, "503 ") || !strings.Contains(said, named) || !strings.Contains(said, "namespace "+shop.Namespace) {
-			return "the third release must wait for " + named + ", but /readyz returned " + said
+		if response := readiness(ctx, three); !strings.HasPrefix(response, "503 ") || !strings.Contains(response, named) || !strings.Contains(response, "namespace "+shop.Namespace) {
+			return "the third release must wait for " + named + ", but /readyz returned " + response
 		}
 		return ""
 	})
-	statusSays(r, named, true, "--release-namespace="+three.Namespace)
+	waitForStatusOutput(r, named, true, "--release-namespace="+three.Namespace)
 	if ready := three.Kubectl("get", "deployment", "aether-controller", "--output=jsonpath={.status.readyReplicas}"); ready != "" {
 		t.Errorf("%s replicas of the third release are ready, want none", ready)
 	}
 	if reason := reason(shop, "late"); reason != "Pending" { // the CRD's default
 		t.Errorf("the third release's Gateway has Accepted reason %q, want Pending", reason)
 	}
-	keepsTo(r, began, account(three.Namespace), "", three.Namespace)
-	keepsTo(r, began, account(two.Namespace), two.Class, two.Namespace, shop.Namespace)
-	keepsTo(r, began, account(release.Namespace), r.Class, release.Namespace, r.Namespace)
+	checkWriteScope(r, began, account(three.Namespace), "", three.Namespace)
+	checkWriteScope(r, began, account(two.Namespace), two.Class, two.Namespace, shop.Namespace)
+	checkWriteScope(r, began, account(release.Namespace), r.Class, release.Namespace, r.Namespace)
 	others.Stop(t)
 
 	// Uninstalling the second release activates the third.
-	helmDo(r, removal(two.Namespace)...)
+	helmDo(r, uninstallArgs(two.Namespace)...)
 	three.Kubectl("rollout", "status", "deployment/aether-controller", "--timeout="+pods.Patience.String())
-	statusSays(r, named, false, "--release-namespace="+three.Namespace)
+	waitForStatusOutput(r, named, false, "--release-namespace="+three.Namespace)
 	r.Eventually(func(context.Context) string {
 		if reason := reason(shop, "late"); reason != "Accepted" {
 			return fmt.Sprintf("the third release is ready, but its Gateway has Accepted reason %q", reason)
@@ -223,9 +223,9 @@ func TestPodsReleasesOnOneCluster(t *testing.T) {
 	three.Kubectl("delete", "pods", "--selector=app.kubernetes.io/component=shared-proxy", "--wait=false")
 	third := shop.Address("late")
 	traffic.Start(t, third, lateHost).Stop(t)
-	serves(r, three.Namespace, third)
-	keepsTo(r, began, account(three.Namespace), three.Class, three.Namespace, shop.Namespace)
-	keepsTo(r, began, account(release.Namespace), r.Class, release.Namespace, r.Namespace)
+	waitForOwnEndpoints(r, three.Namespace, third)
+	checkWriteScope(r, began, account(three.Namespace), three.Class, three.Namespace, shop.Namespace)
+	checkWriteScope(r, began, account(release.Namespace), r.Class, release.Namespace, r.Namespace)
 	flow.Stop(t)
 }
 

@@ -56,8 +56,8 @@ func render(t *testing.T, args ...string) string {
 	return out
 }
 
-// made matches the certificates and keys that Helm generates on each render.
-var made = regexp.MustCompile(`((?:ca\.crt|tls\.crt|tls\.key|caBundle):) [A-Za-z0-9+/]{200,}=*`)
+// generated matches the certificates and keys that Helm generates on each render.
+var generated = regexp.MustCompile(`((?:ca\.crt|tls\.crt|tls\.key|caBundle):) [A-Za-z0-9+/]{200,}=*`)
 
 // nonBlankLines splits text into lines and drops blank ones, which vary between Helm versions.
 func nonBlankLines(text string) []string {
@@ -75,7 +75,7 @@ func TestGoldens(t *testing.T) {
 		golden := strings.TrimSuffix(input, in) + out
 		wanted = append(wanted, golden)
 		t.Run(filepath.Base(input), func(t *testing.T) {
-			got := made.ReplaceAllString(render(t, "--values", input), "$1 MADE")
+			got := generated.ReplaceAllString(render(t, "--values", input), "$1 MADE")
 			if *update {
 				if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
@@ -109,7 +109,7 @@ func TestGoldens(t *testing.T) {
 
 // Invalid values fail at render time with a message that names the value.
 func TestInvalidValuesAreRejected(t *testing.T) {
-	for value, complaint := range map[string]string{
+	for value, message := range map[string]string{
 		"discovry.port=1":                                    "'discovry' not allowed",
 		"discovery.prt=1":                                    "at '/discovery': additional properties 'prt' not allowed",
 		"discovery.port=high":                                "at '/discovery/port': got string, want integer",
@@ -153,8 +153,8 @@ func TestInvalidValuesAreRejected(t *testing.T) {
 		"gatewayClass.parameters.name=x": "at '/gatewayClass/parameters'",
 		"proxy.hostNetwork=true":         "at '/proxy': additional properties 'hostNetwork' not allowed",
 	} {
-		if out, err := helm(t, "template", "aether", "../../../charts/aether", "--set", value); err == nil || !strings.Contains(out, complaint) {
-			t.Errorf("%s: %v, %s\nwant %s", value, err, out, complaint)
+		if out, err := helm(t, "template", "aether", "../../../charts/aether", "--set", value); err == nil || !strings.Contains(out, message) {
+			t.Errorf("%s: %v, %s\nwant %s", value, err, out, message)
 		}
 	}
 }

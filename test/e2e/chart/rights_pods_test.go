@@ -19,9 +19,9 @@ const (
 	proxyAccount      = "system:serviceaccount:" + release.Namespace + ":coxswain-shared-proxy"
 )
 
-// may asks the API server whether the ServiceAccount has a permission. resource uses kubectl syntax,
+// canI asks the API server whether the ServiceAccount has a permission. resource uses kubectl syntax,
 // optionally followed by ":subresource".
-func may(r *pods.Rig, account, namespace, verb, resource string) bool {
+func canI(r *pods.Rig, account, namespace, verb, resource string) bool {
 	r.Helper()
 	resource, sub, _ := strings.Cut(resource, ":")
 	out, err := r.Cluster.Kubectl(r.Context(), "", "auth", "can-i", verb, resource, "--subresource="+sub, "--namespace="+namespace, "--as="+account)
@@ -65,7 +65,7 @@ func TestPodsRBAC(t *testing.T) {
 		{r.Namespace, "update", "leases.coordination.k8s.io/another", false},
 		{r.Namespace, "update", "gateways.gateway.networking.k8s.io", false},
 	} {
-		if got := may(r, controllerAccount, c.namespace, c.verb, c.resource); got != c.want {
+		if got := canI(r, controllerAccount, c.namespace, c.verb, c.resource); got != c.want {
 			t.Errorf("the controller may %s %s in %s: %v, want %v", c.verb, c.resource, c.namespace, got, c.want)
 		}
 	}
@@ -100,7 +100,7 @@ func TestPodsExternalCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	settled(r)
-	if may(r, controllerAccount, release.Namespace, "create", "secrets") {
+	if canI(r, controllerAccount, release.Namespace, "create", "secrets") {
 		t.Error("the controller may create Secrets in mode external")
 	}
 	r.System("delete", "secret", secret)

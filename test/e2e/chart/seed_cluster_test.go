@@ -13,16 +13,16 @@ import (
 	"aether.io/aether/test/cluster/release"
 )
 
-// site is an API server without nodes, with the CRDs and release namespace that the chart requires.
-type site struct {
+// seedRig is an API server without nodes, with the CRDs and release namespace that the chart requires.
+type seedRig struct {
 	*testing.T
 	server *apiserver.Server
 	chart  string // path of an editable copy of the chart
 }
 
-func newSite(t *testing.T) site {
+func newSeedRig(t *testing.T) seedRig {
 	t.Helper()
-	s := site{t, apiserver.Start(t), filepath.Join(t.TempDir(), "aether")}
+	s := seedRig{t, apiserver.Start(t), filepath.Join(t.TempDir(), "aether")}
 	t.Setenv("KUBECONFIG", s.server.Kubeconfig)
 	if err := os.CopyFS(s.chart, os.DirFS("../../../charts/aether")); err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func newSite(t *testing.T) site {
 	return s
 }
 
-func (s site) kubectl(input string, args ...string) string {
+func (s seedRig) kubectl(input string, args ...string) string {
 	s.Helper()
 	out, err := s.server.Kubectl(s.Context(), input, args...)
 	if err != nil {
@@ -42,7 +42,7 @@ func (s site) kubectl(input string, args ...string) string {
 	return strings.TrimSpace(out)
 }
 
-func (s site) helm(args ...string) string {
+func (s seedRig) helm(args ...string) string {
 	s.Helper()
 	out, err := helm(s.T, append(args, "--namespace", release.Namespace)...)
 	if err != nil {
@@ -53,21 +53,21 @@ func (s site) helm(args ...string) string {
 
 // seeded returns the name, spec and resourceVersion of the default MeshConfig, or "" if it does not
 // exist.
-func (s site) seeded() string {
+func (s seedRig) seeded() string {
 	s.Helper()
 	return s.kubectl("", "get", "meshconfigs", "-n", release.Namespace, "-o", "jsonpath={range .items[*]}{.metadata.name} {.spec} {.metadata.resourceVersion}{end}")
 }
 
-// is checks that the default MeshConfig exists with the given spec.
-func (s site) is(when, spec string) {
+// checkSpec checks that the default MeshConfig exists with the given spec.
+func (s seedRig) checkSpec(when, spec string) {
 	s.Helper()
 	if got := s.seeded(); !strings.HasPrefix(got, "default "+spec+" ") {
 		s.Errorf("%s: %q, want default with spec %s", when, got, spec)
 	}
 }
 
-// stays checks that f does not modify the default MeshConfig.
-func (s site) stays(when string, f func()) {
+// checkUnchanged checks that f does not modify the default MeshConfig.
+func (s seedRig) checkUnchanged(when string, f func()) {
 	s.Helper()
 	before := s.seeded()
 	f()
@@ -77,7 +77,7 @@ func (s site) stays(when string, f func()) {
 }
 
 // edit simulates a new chart version with a different default MeshConfig.
-func (s site) edit() {
+func (s seedRig) edit() {
 	s.Helper()
 	for file, change := range map[string][2]string{
 		"templates/meshconfig.yaml": {"\nspec: {}\n", "\nspec: {proxy: {tracingEnabled: true}}\n"},
@@ -98,8 +98,8 @@ func (s site) edit() {
 	}
 }
 
-// lead runs the seeder as a newly elected controller would.
-func (s site) lead() {
+// runSeeder runs the seeder as a newly elected controller would.
+func (s seedRig) runSeeder() {
 	s.Helper()
 	seeder, err := seed.New(seed.Config{Client: s.server.Config, Namespace: release.Namespace, Name: seed.Name(release.Name)})
 	if err != nil {
@@ -112,33 +112,33 @@ func (s site) lead() {
 
 const edited = `{"proxy":{"accessLogsEnabled":true}}`
 
-func (s site) change() {
+func (s seedRig) change() {
 	s.Helper()
 	s.kubectl("", "patch", "meshconfig", "default", "-n", release.Namespace, "--type=merge", "-p", `{"spec":`+edited+`}`)
 }
 
 func TestHelmSeedsOnlyOnInstall(t *testing.T) {
-	s := newSite(t)
+	s := newSeedRig(t)
 	s.helm("install", release.Name, s.chart)
-	s.is("installed", "{}")
+	s.checkSpec("installed", "{}")
 	s.change()
 	s.edit()
-	s.stays("an upgrade whose chart has another default", func() { s.helm("upgrade", release.Name, s.chart) })
-	s.is("upgraded", edited)
+	s.checkUnchanged("an upgrade whose chart has another default", func() { s.helm("upgrade", release.Name, s.chart) })
+	s.checkSpec("upgraded", edited)
 	// Revision 1 includes the MeshConfig, but its spec is empty, so a rollback overwrites nothing.
 	s.helm("rollback", release.Name, "1")
-	s.is("rolled back", edited)
-	s.stays("an upgrade that is forced", func() { s.helm("upgrade", release.Name, s.chart, "--force-conflicts") })
-	s.stays("the uninstallation", func() { s.helm("uninstall", release.Name) })
-	s.stays("reinstalling over the existing object", func() { s.helm("install", release.Name, s.chart) })
-	s.is("installed again", edited)
+	s.checkSpec("rolled back", edited)
+	s.checkUnchanged("an upgrade that is forced", func() { s.helm("upgrade", release.Name, s.chart, "--force-conflicts") })
+	s.checkUnchanged("the uninstallation", func() { s.helm("uninstall", release.Name) })
+	s.checkUnchanged("reinstalling over the existing object", func() { s.helm("install", release.Name, s.chart) })
+	s.checkSpec("installed again", edited)
 
 	s.kubectl("", "delete", "meshconfig", "default", "-n", release.Namespace)
-	s.stays("an upgrade after it was deleted", func() { s.helm("upgrade", release.Name, s.chart) })
+	s.checkUnchanged("an upgrade after it was deleted", func() { s.helm("upgrade", release.Name, s.chart) })
 }
 
 func TestControllerSeedsRenderedInstallation(t *testing.T) {
-	s := newSite(t)
+	s := newSeedRig(t)
 	values := []string{"--set", "meshConfig.seeder=controller"}
 	apply := func() {
 		s.Helper()
@@ -146,42 +146,42 @@ func TestControllerSeedsRenderedInstallation(t *testing.T) {
 		s.kubectl(manifest, "apply", "--server-side", "--force-conflicts", "-f", "-")
 	}
 	apply()
-	s.stays("applying the rendered chart", apply)
-	s.lead()
-	s.is("seeded by the leader", "{}")
+	s.checkUnchanged("applying the rendered chart", apply)
+	s.runSeeder()
+	s.checkSpec("seeded by the leader", "{}")
 	s.change()
 	s.edit()
-	s.stays("another chart is applied", apply)
-	s.stays("another leader", s.lead)
+	s.checkUnchanged("another chart is applied", apply)
+	s.checkUnchanged("another leader", s.runSeeder)
 	// GitOps tools prune objects that have the instance label but are not in the manifests.
 	if got := s.kubectl("", "get", "meshconfigs", "-n", release.Namespace, "-l", "app.kubernetes.io/instance="+release.Name, "-o", "name"); got != "" {
 		t.Errorf("%s has the instance label, so a GitOps tool would prune it", got)
 	}
 	s.kubectl("", "delete", "meshconfig", "default", "-n", release.Namespace)
-	s.stays("after it was deleted", func() { apply(); s.lead() })
+	s.checkUnchanged("after it was deleted", func() { apply(); s.runSeeder() })
 
 	// Managing the release with Helm must not recreate the MeshConfig either.
 	s.helm(append([]string{"install", release.Name, s.chart, "--take-ownership", "--force-conflicts"}, values...)...)
-	s.stays("an upgrade", func() { s.helm(append([]string{"upgrade", release.Name, s.chart}, values...)...) })
-	s.stays("a rollback", func() { s.helm("rollback", release.Name, "1") })
+	s.checkUnchanged("an upgrade", func() { s.helm(append([]string{"upgrade", release.Name, s.chart}, values...)...) })
+	s.checkUnchanged("a rollback", func() { s.helm("rollback", release.Name, "1") })
 }
 
 // With the Helm seeder, the rendered MeshConfig is reapplied with the other manifests. Its spec is
 // empty, so it cannot overwrite the user's fields.
 func TestReappliedMeshConfigKeepsUserFields(t *testing.T) {
-	s := newSite(t)
+	s := newSeedRig(t)
 	manifest := s.helm("template", release.Name, s.chart)
 	for range 2 {
 		s.kubectl(manifest, "apply", "--server-side", "--force-conflicts", "-f", "-")
 	}
-	s.is("applied", "{}")
+	s.checkSpec("applied", "{}")
 	s.change()
 	s.kubectl(manifest, "apply", "--server-side", "--force-conflicts", "-f", "-")
-	s.is("applied again", edited)
+	s.checkSpec("applied again", edited)
 }
 
 func TestCreateDefaultFalseDisablesSeeding(t *testing.T) {
-	s := newSite(t)
+	s := newSeedRig(t)
 	for _, seeder := range []string{"helm", "controller"} {
 		values := []string{"--set", "meshConfig.createDefault=false,meshConfig.seeder=" + seeder}
 		s.helm(append([]string{"install", release.Name, s.chart}, values...)...)

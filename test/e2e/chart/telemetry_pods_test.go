@@ -111,8 +111,8 @@ func delivered(r *pods.Rig, want string) {
 	})
 }
 
-// statusSays runs "aetherctl status" with args until text is present or absent, as requested.
-func statusSays(r *pods.Rig, text string, is bool, args ...string) {
+// waitForStatusOutput runs "aetherctl status" with args until text is present or absent, as requested.
+func waitForStatusOutput(r *pods.Rig, text string, is bool, args ...string) {
 	r.Helper()
 	r.Eventually(func(ctx context.Context) string {
 		cmd := exec.CommandContext(ctx, filepath.Join(r.Programs, "aetherctl"), append([]string{"status"}, args...)...)
@@ -129,19 +129,19 @@ func TestPodsTelemetryDeliveryIsReported(t *testing.T) {
 	r, address := serving(t)
 	endpoint, ca := runCollector(t, r)
 	restoreAfter(r)
-	authorities := "collector-" + r.Namespace
-	err := r.Install(t.Context(), release.Name, chart(r), "--set-string", "otel.endpoint="+endpoint, "--set", "otel.enabled=true", "--set", "otel.tls.enabled=true", "--set-string", "otel.tls.caConfigMap="+authorities)
+	caConfigMap := "collector-" + r.Namespace
+	err := r.Install(t.Context(), release.Name, chart(r), "--set-string", "otel.endpoint="+endpoint, "--set", "otel.enabled=true", "--set", "otel.tls.enabled=true", "--set-string", "otel.tls.caConfigMap="+caConfigMap)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.Apply(`{apiVersion: config.aether.io/v1, kind: MeshConfig, metadata: {name: default}, spec: {proxy: {accessLogsEnabled: true, accessLogSuccessSampleRate: 1, tracingEnabled: true, traceSampleRate: 0.01}}}`)
 	flow := traffic.Start(t, address, host, traffic.KeepAlive, traffic.HTTP2)
-	delivered(r, "False CollectorCAMissing: ConfigMap/aether-system/"+authorities+" does not exist")
+	delivered(r, "False CollectorCAMissing: ConfigMap/aether-system/"+caConfigMap+" does not exist")
 
-	r.System("create", "configmap", authorities, "--from-literal=ca.crt="+string(ca))
-	r.Cleanup(func() { r.System("delete", "configmap", authorities) })
+	r.System("create", "configmap", caConfigMap, "--from-literal=ca.crt="+string(ca))
+	r.Cleanup(func() { r.System("delete", "configmap", caConfigMap) })
 	delivered(r, "True Delivered: ")
-	statusSays(r, "Collector/"+endpoint, false)
+	waitForStatusOutput(r, "Collector/"+endpoint, false)
 	received := r.Kubectl("logs", "deployment/collector")
 	for _, want := range []string{`"resourceLogs"`, `"resourceSpans"`, r.Namespace + "/web/80"} {
 		if !strings.Contains(received, want) {
@@ -151,10 +151,10 @@ func TestPodsTelemetryDeliveryIsReported(t *testing.T) {
 
 	r.Kubectl("scale", "deployment/collector", "--replicas=0")
 	delivered(r, "False CollectorUnreachable: what ")
-	statusSays(r, "Collector/"+endpoint+": CollectorUnreachable: ", true)
+	waitForStatusOutput(r, "Collector/"+endpoint+": CollectorUnreachable: ", true)
 	r.Kubectl("scale", "deployment/collector", "--replicas=1")
 	delivered(r, "True Delivered: ")
-	statusSays(r, "Collector/"+endpoint, false)
+	waitForStatusOutput(r, "Collector/"+endpoint, false)
 
 	r.Apply(`{apiVersion: config.aether.io/v1, kind: MeshConfig, metadata: {name: default}, spec: {proxy: {accessLogsEnabled: false, tracingEnabled: false}}}`)
 	r.Eventually(func(context.Context) string {

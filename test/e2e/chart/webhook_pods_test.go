@@ -15,20 +15,20 @@ import (
 // The invalid spec uses protobuf's snake_case field names. The CRD schema does not validate those, so
 // only the webhook can reject it.
 const (
-	wrongSpec = "{proxy: {trace_sample_rate: 7, access_log_success_sample_rate: 101}}"
-	refusal   = "* spec.proxy.accessLogSuccessSampleRate: must be less than or equal to 100, got 101\n* spec.proxy.traceSampleRate: must be"
+	invalidSpec = "{proxy: {trace_sample_rate: 7, access_log_success_sample_rate: 101}}"
+	rejection   = "* spec.proxy.accessLogSuccessSampleRate: must be less than or equal to 100, got 101\n* spec.proxy.traceSampleRate: must be"
 )
 
 func meshConfig(namespace, spec string) string {
 	return fmt.Sprintf("apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default, namespace: %s}\nspec: %s\n", namespace, spec)
 }
 
-// refuses waits until the webhook rejects an invalid MeshConfig.
-func refuses(r *pods.Rig) {
+// waitForRejection waits until the webhook rejects an invalid MeshConfig.
+func waitForRejection(r *pods.Rig) {
 	r.Helper()
 	r.Eventually(func(ctx context.Context) string {
-		out, err := r.Cluster.Kubectl(ctx, meshConfig(r.Namespace, wrongSpec), "apply", "--dry-run=server", "-f", "-")
-		if err != nil && strings.Contains(err.Error(), refusal) {
+		out, err := r.Cluster.Kubectl(ctx, meshConfig(r.Namespace, invalidSpec), "apply", "--dry-run=server", "-f", "-")
+		if err != nil && strings.Contains(err.Error(), rejection) {
 			return ""
 		}
 		return fmt.Sprintf("the webhook did not reject an invalid MeshConfig: %s, %v", out, err)
@@ -40,25 +40,25 @@ func refuses(r *pods.Rig) {
 func TestPodsWebhookRejectsInvalidMeshConfig(t *testing.T) {
 	r := pods.New(t)
 	settled(r)
-	refuses(r)
+	waitForRejection(r)
 	out, err := r.Cluster.Kubectl(t.Context(), meshConfig(r.Namespace, "{proxy: {tracingEnable: true}}"), "apply", "--dry-run=server", "-f", "-")
 	if err != nil {
 		t.Errorf("an unknown field was rejected: %v %s", err, out)
 	}
-	made := func() string {
+	generated := func() string {
 		return r.System("get", "secret", "aether-controller-webhook", "--output=jsonpath={.data}") +
 			r.Kubectl("get", "validatingwebhookconfiguration", "aether-controller-webhook.aether-system", "--output=jsonpath={.webhooks[*].clientConfig.caBundle}")
 	}
-	before := made()
+	before := generated()
 	if err := r.Up(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	settled(r)
-	if made() != before {
+	if generated() != before {
 		t.Error("the upgrade replaced the webhook certificate")
 	}
-	refuses(r)
-	if may(r, controllerAccount, "", "patch", "validatingwebhookconfigurations.admissionregistration.k8s.io/aether-controller-webhook.aether-system") {
+	waitForRejection(r)
+	if canI(r, controllerAccount, "", "patch", "validatingwebhookconfigurations.admissionregistration.k8s.io/aether-controller-webhook.aether-system") {
 		t.Error("the controller may patch the Helm-managed webhook configuration")
 	}
 }
@@ -73,7 +73,7 @@ func TestPodsSelfManagedWebhookCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	settled(r)
-	refuses(r)
+	waitForRejection(r)
 	if secret := r.System("get", "secret", "aether-controller-webhook", "--ignore-not-found", "--output=name"); secret != "" {
 		t.Errorf("%s must not exist", secret)
 	}
@@ -88,7 +88,7 @@ func TestPodsSelfManagedWebhookCertificate(t *testing.T) {
 		{"create", "validatingwebhookconfigurations.admissionregistration.k8s.io", false},
 		{"list", "validatingwebhookconfigurations.admissionregistration.k8s.io", false},
 	} {
-		if got := may(r, controllerAccount, "", c.verb, c.resource); got != c.want {
+		if got := canI(r, controllerAccount, "", c.verb, c.resource); got != c.want {
 			t.Errorf("the controller may %s %s: %v, want %v", c.verb, c.resource, got, c.want)
 		}
 	}
@@ -96,8 +96,8 @@ func TestPodsSelfManagedWebhookCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	settled(r)
-	refuses(r)
-	if may(r, controllerAccount, "", "patch", config) {
+	waitForRejection(r)
+	if canI(r, controllerAccount, "", "patch", config) {
 		t.Error("the controller may still patch the Helm-managed webhook configuration")
 	}
 }

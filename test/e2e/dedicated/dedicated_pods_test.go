@@ -48,8 +48,8 @@ metadata: {name: shop}
 spec: {parentRefs: [{name: web}], hostnames: [shop.example.com], rules: [{backendRefs: [{name: shop, port: 80}]}]}
 `
 
-// mode applies the Gateway with the given proxy mode.
-func mode(r *pods.Rig, mode string) {
+// setMode applies the Gateway with the given proxy mode.
+func setMode(r *pods.Rig, mode string) {
 	r.Helper()
 	r.Apply(fmt.Sprintf(gateway, mode))
 }
@@ -71,16 +71,16 @@ func addresses(r *pods.Rig, n int) []string {
 	return list
 }
 
-// gone waits until the Gateway's objects of the given kinds are deleted from the test's namespace.
-func gone(r *pods.Rig, kinds string) {
+// waitForDeletion waits until the Gateway's objects of the given kinds are deleted from the test's namespace.
+func waitForDeletion(r *pods.Rig, kinds string) {
 	r.Helper()
 	r.Eventually(func(context.Context) string {
 		return r.Kubectl("get", kinds, "--selector=gateway.networking.k8s.io/gateway-name=web", "--output=name")
 	})
 }
 
-// hasten lowers controller.proxyOverlap for the duration of the test.
-func hasten(r *pods.Rig) {
+// shortenOverlap lowers controller.proxyOverlap for the duration of the test.
+func shortenOverlap(r *pods.Rig) {
 	r.Helper()
 	values := filepath.Join(r.TempDir(), "values.yaml")
 	if err := os.WriteFile(values, []byte("controller: {proxyOverlap: "+overlap+"}\n"), 0o600); err != nil {
@@ -88,7 +88,7 @@ func hasten(r *pods.Rig) {
 	}
 	config := r.Config
 	config.Values = append(slices.Clone(config.Values), values)
-	hasty, err := release.New(config)
+	shortened, err := release.New(config)
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -97,15 +97,15 @@ func hasten(r *pods.Rig) {
 			r.Error(err)
 		}
 	})
-	if err := hasty.Up(r.Context()); err != nil {
+	if err := shortened.Up(r.Context()); err != nil {
 		r.Fatal(err)
 	}
 	r.Settled("aether-controller", "controller")
 }
 
-// steady waits until the address accepts 40 consecutive connections. The Gateway's status ignores
+// waitForConnections waits until the address accepts 40 consecutive connections. The Gateway's status ignores
 // proxies that were disconnected when it was created, so they may get the listener slightly later.
-func steady(r *pods.Rig, address string) string {
+func waitForConnections(r *pods.Rig, address string) string {
 	r.Helper()
 	const connections = 40
 	r.Eventually(func(ctx context.Context) string {
@@ -123,18 +123,18 @@ func steady(r *pods.Rig, address string) string {
 
 func TestPodsProxyModeChangeLosesNoRequests(t *testing.T) {
 	r := pods.New(t)
-	hasten(r)
+	shortenOverlap(r)
 	r.Backend("shop")
-	mode(r, "Shared")
-	shared := steady(r, r.Address("web"))
+	setMode(r, "Shared")
+	shared := waitForConnections(r, r.Address("web"))
 	old := traffic.Start(t, shared, host)
 
-	mode(r, "Dedicated")
+	setMode(r, "Dedicated")
 	both := addresses(r, 2)
 	if both[1] != shared || both[0] == shared {
 		t.Fatalf("got addresses %v, want a new one and %s", both, shared)
 	}
-	now := traffic.Start(t, steady(r, both[0]), host)
+	now := traffic.Start(t, waitForConnections(r, both[0]), host)
 	r.System("delete", "pods", "--selector=app.kubernetes.io/component=controller", "--wait=false") // the next controller must finish the transition
 	if left := addresses(r, 1); left[0] != both[0] {
 		t.Fatalf("got addresses %v, want %s", left, both[0])
@@ -144,17 +144,17 @@ func TestPodsProxyModeChangeLosesNoRequests(t *testing.T) {
 		r.Kubectl("get", kind, "web-coxswain")
 	}
 
-	mode(r, "Shared")
+	setMode(r, "Shared")
 	back := addresses(r, 2)
 	if back[1] != both[0] {
 		t.Fatalf("got addresses %v, want a new one and %s", back, both[0])
 	}
-	again := traffic.Start(t, steady(r, back[0]), host)
+	again := traffic.Start(t, waitForConnections(r, back[0]), host)
 	if left := addresses(r, 1); left[0] != back[0] {
 		t.Fatalf("got addresses %v, want %s", left, back[0])
 	}
 	now.Stop(t)
-	gone(r, "deployments,services,serviceaccounts,poddisruptionbudgets")
+	waitForDeletion(r, "deployments,services,serviceaccounts,poddisruptionbudgets")
 	r.Eventually(func(context.Context) string {
 		return r.Kubectl("get", "configmap", "--field-selector=metadata.name=coxswain-discovery-trust", "--output=name")
 	})
@@ -166,8 +166,8 @@ func TestPodsProxyModeChangeLosesNoRequests(t *testing.T) {
 func TestPodsImpostorWithProxyServiceAccountGetsNoSVID(t *testing.T) {
 	r := pods.New(t)
 	r.Backend("shop")
-	mode(r, "Dedicated")
-	flow := traffic.Start(t, steady(r, r.Address("web")), host)
+	setMode(r, "Dedicated")
+	flow := traffic.Start(t, waitForConnections(r, r.Address("web")), host)
 
 	var template map[string]any
 	if err := json.Unmarshal([]byte(r.Kubectl("get", "deployment", "web-coxswain", "--output=jsonpath={.spec.template}")), &template); err != nil {
@@ -181,9 +181,9 @@ func TestPodsImpostorWithProxyServiceAccountGetsNoSVID(t *testing.T) {
 	}
 	r.Apply(string(impostor))
 	r.Eventually(func(context.Context) string {
-		said := r.Kubectl("get", "pods", "impostor", "--output=jsonpath={.status.initContainerStatuses[0].started}")
-		if said != "true" {
-			return "the impostor's proxy has not started: " + said
+		started := r.Kubectl("get", "pods", "impostor", "--output=jsonpath={.status.initContainerStatuses[0].started}")
+		if started != "true" {
+			return "the impostor's proxy has not started: " + started
 		}
 		if log := r.Kubectl("logs", "impostor", "--container=aether-proxy"); !strings.Contains(log, "may not have an SVID") {
 			return "the impostor has not been rejected yet:\n" + log
@@ -197,5 +197,5 @@ func TestPodsImpostorWithProxyServiceAccountGetsNoSVID(t *testing.T) {
 	// Deleting the Gateway deletes its proxies and all other provisioned objects.
 	flow.Stop(t)
 	r.Kubectl("delete", "gateway", "web", "--wait=false")
-	gone(r, "deployments,services,serviceaccounts,poddisruptionbudgets,pods")
+	waitForDeletion(r, "deployments,services,serviceaccounts,poddisruptionbudgets,pods")
 }

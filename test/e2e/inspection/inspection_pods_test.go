@@ -25,19 +25,19 @@ import (
 	"aether.io/aether/test/framework/pods"
 )
 
-// limit is a backstop for one command. Each command's own deadline is much shorter.
-const limit = time.Minute
+// commandTimeout is a backstop for one command. Each command's own deadline is much shorter.
+const commandTimeout = time.Minute
 
-// said holds a command's output and exit code.
-type said struct {
+// result holds a command's output and exit code.
+type result struct {
 	out, err string
 	code     int
 }
 
 // aetherctl runs aetherctl with the given kubeconfig.
-func aetherctl(ctx context.Context, r *pods.Rig, kubeconfig string, args ...string) said {
+func aetherctl(ctx context.Context, r *pods.Rig, kubeconfig string, args ...string) result {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(r.Programs, "aetherctl"), args...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+kubeconfig, "XDG_STATE_HOME="+r.TempDir())
@@ -47,12 +47,12 @@ func aetherctl(ctx context.Context, r *pods.Rig, kubeconfig string, args ...stri
 	if _, ended := errors.AsType[*exec.ExitError](err); err != nil && !ended {
 		r.Fatal(err)
 	}
-	return said{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
+	return result{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
 
-// as creates a ServiceAccount with the RBAC rules, which may be empty, and returns the path of its
+// kubeconfigFor creates a ServiceAccount with the RBAC rules, which may be empty, and returns the path of its
 // kubeconfig.
-func as(r *pods.Rig, account, rules string) string {
+func kubeconfigFor(r *pods.Rig, account, rules string) string {
 	r.Helper()
 	r.Apply("{apiVersion: v1, kind: ServiceAccount, metadata: {name: " + account + "}}")
 	if rules != "" {
@@ -89,8 +89,8 @@ subjects: [{kind: ServiceAccount, name: %[4]s, namespace: %[5]s}]
 	return file
 }
 
-// guidesRules returns the RBAC rules from the troubleshooting guide.
-func guidesRules(r *pods.Rig) string {
+// documentedRules returns the RBAC rules from the troubleshooting guide.
+func documentedRules(r *pods.Rig) string {
 	r.Helper()
 	text, err := os.ReadFile(filepath.Join(r.Root, "docs/guides/troubleshooting.md"))
 	if err != nil {
@@ -108,7 +108,7 @@ func TestPodsInspectionWithDocumentedPermissions(t *testing.T) {
 	r.Backend("shop")
 	r.Gateway("web", "shop.example.com", "shop")
 	r.Address("web")
-	viewer := as(r, "viewer", guidesRules(r))
+	viewer := kubeconfigFor(r, "viewer", documentedRules(r))
 
 	got := aetherctl(t.Context(), r, viewer, "status", "gateway", "-n", r.Namespace)
 	if got.code != 0 || !regexp.MustCompile(`Gateway/`+r.Namespace+`/web +1 +Accepted=True Programmed=True`).MatchString(got.out) {
@@ -195,7 +195,7 @@ func TestPodsMissingPermissionIsReported(t *testing.T) {
 		"lister": {`- {apiGroups: [""], resources: [pods], verbs: [list]}`, "needs the right to create pods/portforward in namespace aether-system"},
 	} {
 		t.Run(account, func(t *testing.T) {
-			got := aetherctl(t.Context(), r, as(r, account, test.rules), "status")
+			got := aetherctl(t.Context(), r, kubeconfigFor(r, account, test.rules), "status")
 			if got.code != 1 || !strings.Contains(got.err, test.want) || !strings.Contains(got.err, "forbidden") {
 				t.Errorf("got %+v, want %q", got, test.want)
 			}
@@ -209,16 +209,18 @@ func TestPodsMissingPermissionIsReported(t *testing.T) {
 
 func TestPodsMissingCRDIsReported(t *testing.T) {
 	r := pods.New(t)
-	const definition = "backendtlspolicies.gateway.networking.k8s.io"
+	const crd = "backendtlspolicies.gateway.networking.k8s.io"
 	r.Cleanup(func() {
 		if err := r.GatewayAPI(context.WithoutCancel(r.Context())); err != nil {
 			r.Error(err)
 		}
 	})
-	r.Kubectl("delete", "customresourcedefinition", definition)
-	asked := func(ctx context.Context) said { return aetherctl(ctx, r, r.Cluster.Kubeconfig(), "status", "--check") }
+	r.Kubectl("delete", "customresourcedefinition", crd)
+	status := func(ctx context.Context) result {
+		return aetherctl(ctx, r, r.Cluster.Kubeconfig(), "status", "--check")
+	}
 	r.Eventually(func(ctx context.Context) string {
-		if got := asked(ctx); got.code != 1 || !strings.Contains(got.out, definition+": is not installed") {
+		if got := status(ctx); got.code != 1 || !strings.Contains(got.out, crd+": is not installed") {
 			return fmt.Sprintf("status does not report the missing CRD: %+v", got)
 		}
 		return ""
@@ -227,7 +229,7 @@ func TestPodsMissingCRDIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Eventually(func(ctx context.Context) string {
-		if got := asked(ctx); strings.Contains(got.out, definition) {
+		if got := status(ctx); strings.Contains(got.out, crd) {
 			return fmt.Sprintf("status still reports the CRD: %+v", got)
 		}
 		return ""

@@ -31,10 +31,10 @@ import (
 )
 
 const (
-	namespace = "aether-system"
-	account   = "coxswain-shared-proxy"
-	patience  = 2 * time.Minute
-	host      = "shop.example.com"
+	namespace   = "aether-system"
+	account     = "coxswain-shared-proxy"
+	waitTimeout = 2 * time.Minute
+	host        = "shop.example.com"
 )
 
 // rigs counts the rigs created so far.
@@ -188,7 +188,7 @@ func (r *rig) start(name string, args ...string) *exec.Cmd {
 		r.Fatal(err)
 	}
 	r.Cleanup(func() {
-		end(cmd)
+		terminate(cmd)
 		_ = out.Close()
 		if r.Failed() {
 			text, _ := os.ReadFile(log)
@@ -198,8 +198,8 @@ func (r *rig) start(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// end sends SIGTERM and waits for the process, killing it after 20 seconds.
-func end(cmd *exec.Cmd) {
+// terminate sends SIGTERM and waits for the process, killing it after 20 seconds.
+func terminate(cmd *exec.Cmd) {
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	force := time.AfterFunc(20*time.Second, func() { _ = cmd.Process.Kill() })
 	_ = cmd.Wait()
@@ -261,10 +261,10 @@ func (r *rig) startProxy(pod string) (stop func()) {
 	r.eventually("Envoy's bootstrap", func(context.Context) bool { _, err := os.Stat(bootstrap); return err == nil })
 	program := os.Getenv("AETHER_ENVOY")
 	if program == "" {
-		r.Fatal("AETHER_ENVOY is not set: run make cluster-test")
+		r.Fatal("AETHER_ENVOY is not set: run make apiserver-test")
 	}
 	envoy := r.start(program, "--config-path", r.amend(bootstrap), "--log-level", "info", "--concurrency", "1", "--disable-hot-restart")
-	return func() { end(envoy); end(proxy) }
+	return func() { terminate(envoy); terminate(proxy) }
 }
 
 // amend applies r.change, if set, to the bootstrap file and returns the path for Envoy to use.
@@ -285,14 +285,14 @@ func (r *rig) amend(bootstrap string) string {
 
 func (r *rig) eventually(what string, is func(context.Context) bool) {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !is(ctx) {
 		select {
 		case <-ctx.Done():
-			r.Fatalf("%s: timed out after %s\n%s", what, patience, r.state())
+			r.Fatalf("%s: timed out after %s\n%s", what, waitTimeout, r.state())
 		case <-tick.C:
 		}
 	}

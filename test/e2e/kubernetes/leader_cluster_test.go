@@ -70,17 +70,17 @@ func (c *replica) leads(ctx context.Context) bool {
 func (c *replica) ready(ctx context.Context) bool { return c.page(ctx, c.health, "/readyz") != "" }
 
 // leader waits until exactly one of the two replicas is the leader.
-func (r *rig) leader(a, b *replica) (leads, follows *replica) {
+func (r *rig) leader(a, b *replica) (leads, follower *replica) {
 	r.Helper()
 	r.eventually("exactly one leader", func(ctx context.Context) bool {
 		one, two := a.leads(ctx), b.leads(ctx)
-		leads, follows = a, b
+		leads, follower = a, b
 		if two {
-			leads, follows = b, a
+			leads, follower = b, a
 		}
 		return one != two
 	})
-	return leads, follows
+	return leads, follower
 }
 
 // statusWrites counts Gateway API status writes per executable.
@@ -99,8 +99,8 @@ func (r *rig) statusWrites() map[string]int {
 	return out
 }
 
-// write creates n routes, waits for their statuses and checks that only the leader wrote them.
-func (r *rig) write(leads, follows *replica, prefix string, n int) {
+// createRoutes creates n routes, waits for their statuses and checks that only the leader wrote them.
+func (r *rig) createRoutes(leads, follower *replica, prefix string, n int) {
 	r.Helper()
 	before := r.statusWrites()
 	var all []string
@@ -125,8 +125,8 @@ func (r *rig) write(leads, follows *replica, prefix string, n int) {
 		now = r.statusWrites()
 		return now[leads.name]-before[leads.name] >= n
 	})
-	if got := now[follows.name] - before[follows.name]; got != 0 {
-		r.Errorf("follower %s wrote %d statuses", follows.name, got)
+	if got := now[follower.name] - before[follower.name]; got != 0 {
+		r.Errorf("follower %s wrote %d statuses", follower.name, got)
 	}
 }
 
@@ -145,24 +145,24 @@ func TestOnlyLeaderWritesAndAllReplicasServe(t *testing.T) {
 	for _, c := range []*replica{a, b} { // followers are ready too
 		r.eventually(c.name+" is ready", c.ready)
 	}
-	leads, follows := r.leader(a, b)
-	r.write(leads, follows, "first", 20)
+	leads, follower := r.leader(a, b)
+	r.createRoutes(leads, follower, "first", 20)
 
 	// If the leader crashes, the follower takes over when the Lease expires.
 	leads.kill()
 	old := leads
-	leads = follows
+	leads = follower
 	r.eventually("the follower becomes leader", leads.leads)
 	c := r.startReplica("controller-c")
 	r.eventually("the third replica is ready", c.ready)
-	follows = c
-	r.write(leads, follows, "second", 20)
+	follower = c
+	r.createRoutes(leads, follower, "second", 20)
 	if got := r.statusWrites()[old.name]; got == 0 {
 		t.Error("the audit log has no writes by the first leader")
 	}
 
 	// A follower also serves proxies.
-	r.stream, r.boot = follows.stream, follows.boot
+	r.stream, r.boot = follower.stream, follower.boot
 	r.startProxy("proxy-1")
 	internal := 0
 	r.eventually("the Service", func(context.Context) bool {
@@ -176,7 +176,7 @@ func TestOnlyLeaderWritesAndAllReplicasServe(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.eventually("no leader while the API server is down", func(ctx context.Context) bool { return !a.leads(ctx) && !b.leads(ctx) && !c.leads(ctx) })
-	for _, x := range []*replica{leads, follows} {
+	for _, x := range []*replica{leads, follower} {
 		if !x.ready(t.Context()) {
 			t.Errorf("%s is not ready without the API", x.name)
 		}
@@ -184,7 +184,7 @@ func TestOnlyLeaderWritesAndAllReplicasServe(t *testing.T) {
 	if code := r.get(t.Context(), internal, host); code != http.StatusOK {
 		t.Errorf("the route answers %d without the API", code)
 	}
-	if !strings.Contains(r.page(t.Context(), follows.metrics, "/metrics"), `coxswain_discovery_connected_clients{scope="SharedPool"} 1`) {
+	if !strings.Contains(r.page(t.Context(), follower.metrics, "/metrics"), `coxswain_discovery_connected_clients{scope="SharedPool"} 1`) {
 		t.Error("the proxy is not connected without the API")
 	}
 	if err := r.server.StartAll(); err != nil {
@@ -193,8 +193,8 @@ func TestOnlyLeaderWritesAndAllReplicasServe(t *testing.T) {
 	if err := r.server.Ready(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	leads, follows = r.leader(leads, follows)
-	r.write(leads, follows, "third", 20)
+	leads, follower = r.leader(leads, follower)
+	r.createRoutes(leads, follower, "third", 20)
 
 	// A leader that shuts down gracefully releases its Lease.
 	holder := r.jsonpath("lease", namespace, "aether-controller", "{.spec.holderIdentity}")
@@ -207,13 +207,13 @@ func TestOnlyLeaderWritesAndAllReplicasServe(t *testing.T) {
 	if now := r.jsonpath("lease", namespace, "aether-controller", "{.spec.holderIdentity}"); holder == "" || now == holder {
 		t.Errorf("the Lease was not released: holder %q before shutdown, %q after", holder, now)
 	}
-	r.eventually("the last replica becomes leader", follows.leads)
-	r.write(follows, leads, "fourth", 5)
-	r.rejected(follows)
+	r.eventually("the last replica becomes leader", follower.leads)
+	r.createRoutes(follower, leads, "fourth", 5)
+	r.checkBootstrapRejected(follower)
 }
 
-// rejected starts a proxy with an invalid token and checks the resulting Event.
-func (r *rig) rejected(c *replica) {
+// checkBootstrapRejected starts a proxy with an invalid token and checks the resulting Event.
+func (r *rig) checkBootstrapRejected(c *replica) {
 	r.Helper()
 	const token = "bm90LWEtdG9rZW4"
 	file := filepath.Join(r.dir, "bad-token")

@@ -45,9 +45,9 @@ spec:
   - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: pair}]}}
 `
 
-// refusedRoute passes Aether's validation, but Envoy rejects it because the test lowers the RE2
+// rejectedRoute passes Aether's validation, but Envoy rejects it because the test lowers the RE2
 // program size limit. It simulates an error that validation misses.
-const refusedRoute = `
+const rejectedRoute = `
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata: {name: edited, namespace: default}
@@ -117,8 +117,8 @@ func (r *rig) secure(ctx context.Context, port int, roots *x509.CertPool) int {
 	return resp.StatusCode
 }
 
-// left returns the value of a key in one of the controller's state ConfigMaps, or "" if it is missing.
-func (r *rig) left(ctx context.Context, name, key string) string {
+// storedState returns the value of a key in one of the controller's state ConfigMaps, or "" if it is missing.
+func (r *rig) storedState(ctx context.Context, name, key string) string {
 	m, err := r.core.ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return ""
@@ -162,15 +162,15 @@ func TestLastGoodAndQuarantineSurviveRestart(t *testing.T) {
 
 	// Break a Secret and a route.
 	r.kubectl(secret(cert, otherKey), "apply", "-f", "-")
-	r.kubectl(refusedRoute, "apply", "-f", "-")
+	r.kubectl(rejectedRoute, "apply", "-f", "-")
 	r.eventually("the Secret's last known good version is stored", func(ctx context.Context) bool {
-		return strings.Contains(r.left(ctx, "aether-last-good", "objects"), "Secret/default/pair\n")
+		return strings.Contains(r.storedState(ctx, "aether-last-good", "objects"), "Secret/default/pair\n")
 	})
 	r.eventually("the route's quarantine entry and last known good version are stored", func(ctx context.Context) bool {
-		text := r.left(ctx, "aether-quarantine", "convictions.json")
+		text := r.storedState(ctx, "aether-quarantine", "convictions.json")
 		return strings.Contains(text, "HTTPRoute/default/edited") && strings.Contains(text, `"instead"`)
 	})
-	if sealed := r.left(t.Context(), "aether-last-good", "sealed"); sealed == "" || strings.Contains(sealed, "PRIVATE KEY") || strings.Contains(sealed, "tls.key") {
+	if sealed := r.storedState(t.Context(), "aether-last-good", "sealed"); sealed == "" || strings.Contains(sealed, "PRIVATE KEY") || strings.Contains(sealed, "tls.key") {
 		t.Errorf("the stored Secret is %q, want encrypted data", sealed)
 	}
 
@@ -188,7 +188,7 @@ func TestLastGoodAndQuarantineSurviveRestart(t *testing.T) {
 				rounds++
 			}
 		})
-		end(controller)
+		terminate(controller)
 		controller = r.startController("--discovery-ca-mode=" + mode)
 		name := laterHost
 		if mode == "external" {

@@ -41,9 +41,9 @@ func TestMeshConfigIsAppliedAfterProxiesAcknowledge(t *testing.T) {
 		}
 		return out
 	}
-	says := func(namespace, want string) {
+	waitForStatus := func(namespace, want string) {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 		defer cancel()
 		for {
 			got, err := r.Kubectl(ctx, "", "get", "meshconfig", "default", "-n", namespace, "-o", "jsonpath="+applied)
@@ -76,18 +76,18 @@ func TestMeshConfigIsAppliedAfterProxiesAcknowledge(t *testing.T) {
 	before := updates()
 
 	kubectl(fmt.Sprintf(meshConfig, namespace, 10), "apply", "-f", "-")
-	says(namespace, "1 True Applied 1 10 "+namespace+"/default 1/1")
+	waitForStatus(namespace, "1 True Applied 1 10 "+namespace+"/default 1/1")
 
 	// Applied becomes True only after Envoy acknowledges the change.
 	if err := r.Signal("envoy", syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	kubectl(fmt.Sprintf(meshConfig, namespace, 20), "apply", "-f", "-")
-	says(namespace, "2 False Progressing 2 20 "+namespace+"/default 0/1 proxy-1:1:NotAcknowledged")
+	waitForStatus(namespace, "2 False Progressing 2 20 "+namespace+"/default 0/1 proxy-1:1:NotAcknowledged")
 	if err := r.Signal("envoy", syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	says(namespace, "2 True Applied 2 20 "+namespace+"/default 1/1")
+	waitForStatus(namespace, "2 True Applied 2 20 "+namespace+"/default 1/1")
 	if columns := strings.Fields(kubectl("", "get", "mc", "default", "-n", namespace, "--no-headers")); len(columns) < 4 || columns[1] != "1" && columns[2] != "1" {
 		t.Errorf("kubectl's columns: %q", columns)
 	}
@@ -105,16 +105,16 @@ func TestMeshConfigIsAppliedAfterProxiesAcknowledge(t *testing.T) {
 	if _, err := r.API.Core.Pods(namespace).UpdateStatus(t.Context(), ghost, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	says(namespace, "2 False Progressing 2 20 "+namespace+"/default 1/2 ghost:0:Disconnected")
+	waitForStatus(namespace, "2 False Progressing 2 20 "+namespace+"/default 1/2 ghost:0:Disconnected")
 	if err := r.API.Core.Pods(namespace).Delete(t.Context(), "ghost", metav1.DeleteOptions{GracePeriodSeconds: new(int64)}); err != nil {
 		t.Fatal(err)
 	}
-	says(namespace, "2 True Applied 2 20 "+namespace+"/default 1/1")
+	waitForStatus(namespace, "2 True Applied 2 20 "+namespace+"/default 1/1")
 
 	// A namespace's MeshConfig overrides the release's until it is deleted. Neither change requires a
 	// listener update.
 	kubectl(fmt.Sprintf(meshConfig, benchrig.Namespace, 30), "apply", "-f", "-")
-	says(benchrig.Namespace, "1 True Applied 1 30 "+benchrig.Namespace+"/default 1/1")
+	waitForStatus(benchrig.Namespace, "1 True Applied 1 30 "+benchrig.Namespace+"/default 1/1")
 	runtime, err := r.Envoy(t.Context(), "/runtime")
 	if err != nil {
 		t.Fatal(err)
@@ -131,9 +131,9 @@ func TestMeshConfigIsAppliedAfterProxiesAcknowledge(t *testing.T) {
 		t.Errorf("a rate of 200 percent: %v", err)
 	}
 	kubectl("", "delete", "meshconfig", "default", "-n", benchrig.Namespace)
-	says(namespace, "2 True Applied 2 20 "+namespace+"/default 1/1")
+	waitForStatus(namespace, "2 True Applied 2 20 "+namespace+"/default 1/1")
 
 	// A MeshConfig in a namespace without Gateways affects no proxies.
 	kubectl(fmt.Sprintf(meshConfig, "kube-public", 40), "apply", "-f", "-")
-	says("kube-public", "1 True Applied 1 40 kube-public/default 0/0")
+	waitForStatus("kube-public", "1 True Applied 1 40 kube-public/default 0/0")
 }

@@ -18,23 +18,23 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// front simulates the discovery Service. It forwards TCP connections to a controller replica that the
+// forwarder simulates the discovery Service. It forwards TCP connections to a controller replica that the
 // test can switch.
-type front struct {
+type forwarder struct {
 	listener net.Listener
 	mu       sync.Mutex // guards the target address
 	to       string
 	open     sync.WaitGroup // tracks the forwarding goroutines
 }
 
-// newFront forwards connections until the test ends.
-func (r *rig) newFront(port int) *front {
+// newForwarder forwards connections until the test ends.
+func (r *rig) newForwarder(port int) *forwarder {
 	r.Helper()
 	l, err := net.Listen("tcp", r.at(0))
 	if err != nil {
 		r.Fatal(err)
 	}
-	f := &front{listener: l, to: r.at(port)}
+	f := &forwarder{listener: l, to: r.at(port)}
 	f.open.Go(func() {
 		for { // Accept until the listener is closed.
 			c, err := l.Accept()
@@ -51,16 +51,16 @@ func (r *rig) newFront(port int) *front {
 	return f
 }
 
-func (f *front) port() int { return f.listener.Addr().(*net.TCPAddr).Port }
+func (f *forwarder) port() int { return f.listener.Addr().(*net.TCPAddr).Port }
 
-func (f *front) turn(to string) {
+func (f *forwarder) setTarget(to string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.to = to
 }
 
 // forward returns when either end has closed, or the test ends.
-func (f *front) forward(ctx context.Context, in net.Conn) {
+func (f *forwarder) forward(ctx context.Context, in net.Conn) {
 	defer in.Close()
 	f.mu.Lock()
 	to := f.to
@@ -82,8 +82,8 @@ func (f *front) forward(ctx context.Context, in net.Conn) {
 	<-done
 }
 
-// beside returns a copy of the rig for running another proxy against the same API server.
-func (r *rig) beside(stream, boot int) *rig {
+// forProxy returns a copy of the rig for running another proxy against the same API server.
+func (r *rig) forProxy(stream, boot int) *rig {
 	r.Helper()
 	dir, err := os.MkdirTemp("", "ak") // Unix socket paths must be short
 	if err != nil {
@@ -141,11 +141,11 @@ func TestMeshConfigIsPartlySeenWithTwoReplicas(t *testing.T) {
 	r.kubectl(objects, "create", "-f", "-")
 	r.kubectl("", "delete", "pod", "proxy-1", "-n", namespace, "--grace-period=0", "--force")
 	r.kubectl(replicaSlice(host, "the-other"), "create", "-f", "-") // each replica uses the hostname as its pod name
-	leads, follows := r.leader(r.startReplica("controller-a"), r.startReplica("controller-b"))
-	for _, c := range []*replica{leads, follows} {
+	leads, follower := r.leader(r.startReplica("controller-a"), r.startReplica("controller-b"))
+	for _, c := range []*replica{leads, follower} {
 		r.eventually(c.name+" is ready", c.ready)
 	}
-	says := func(when, want string) {
+	waitForStatus := func(when, want string) {
 		t.Helper()
 		r.eventually(when+", want "+want, func(context.Context) bool { return r.jsonpath("meshconfig", namespace, "default", applied) == want })
 	}
@@ -155,34 +155,34 @@ func TestMeshConfigIsPartlySeenWithTwoReplicas(t *testing.T) {
 			return strings.Contains(c.page(ctx, c.metrics, "/metrics"), `coxswain_discovery_connected_clients{scope="SharedPool"} 1`)
 		})
 	}
-	stream, boot := r.newFront(follows.stream), r.newFront(follows.boot)
+	stream, boot := r.newForwarder(follower.stream), r.newForwarder(follower.boot)
 	for _, name := range []string{"proxy-a", "proxy-b"} {
 		r.sharedProxy(name)
 	}
-	r.beside(leads.stream, leads.boot).startProxy("proxy-a")
+	r.forProxy(leads.stream, leads.boot).startProxy("proxy-a")
 	connected(leads)
-	r.beside(stream.port(), boot.port()).startProxy("proxy-b")
-	connected(follows)
+	r.forProxy(stream.port(), boot.port()).startProxy("proxy-b")
+	connected(follower)
 
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 10), "apply", "-f", "-")
-	says("one proxy is connected to the follower", "1 Unknown PartlySeen 1 10 "+namespace+"/default 1/2")
+	waitForStatus("one proxy is connected to the follower", "1 Unknown PartlySeen 1 10 "+namespace+"/default 1/2")
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 20), "apply", "-f", "-")
-	says("after an edit", "2 Unknown PartlySeen 2 20 "+namespace+"/default 1/2")
+	waitForStatus("after an edit", "2 Unknown PartlySeen 2 20 "+namespace+"/default 1/2")
 	message := r.jsonpath("meshconfig", namespace, "default", `{.status.conditions[?(@.type=="Applied")].message}`)
 	if want := "1 of 2 proxies are known to run it; 1 are not connected to the controller that writes this"; !strings.HasPrefix(message, want) {
 		t.Errorf("the Applied message is %q, want %q", message, want)
 	}
 
-	stream.turn(r.at(leads.stream))
-	boot.turn(r.at(leads.boot))
-	if err := follows.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	stream.setTarget(r.at(leads.stream))
+	boot.setTarget(r.at(leads.boot))
+	if err := follower.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if err := follows.cmd.Wait(); err != nil {
-		t.Errorf("%s exited with %v", follows.name, err)
+	if err := follower.cmd.Wait(); err != nil {
+		t.Errorf("%s exited with %v", follower.name, err)
 	}
 	r.kubectl(replicaSlice(host), "apply", "-f", "-")
-	says("both proxies are connected to the leader", "2 True Applied 2 20 "+namespace+"/default 2/2")
+	waitForStatus("both proxies are connected to the leader", "2 True Applied 2 20 "+namespace+"/default 2/2")
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 30), "apply", "-f", "-")
-	says("both proxies apply an edit", "3 True Applied 3 30 "+namespace+"/default 2/2")
+	waitForStatus("both proxies apply an edit", "3 True Applied 3 30 "+namespace+"/default 2/2")
 }

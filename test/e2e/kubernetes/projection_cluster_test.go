@@ -40,8 +40,8 @@ func (r *rig) projected(ctx context.Context) map[string]string {
 	return m.Data
 }
 
-// has waits until the ConfigMap's data equals want.
-func (r *rig) has(when string, want map[string]string) {
+// waitForProjection waits until the ConfigMap's data equals want.
+func (r *rig) waitForProjection(when string, want map[string]string) {
 	r.Helper()
 	r.eventually(when, func(ctx context.Context) bool { return maps.Equal(r.projected(ctx), want) })
 }
@@ -51,8 +51,8 @@ func (r *rig) condition(ns string) string {
 	return r.jsonpath("meshconfig", ns, "default", `{range .status.conditions[?(@.type=="Projected")]}{.status} {.reason} {.observedGeneration} {.message}{end}`)
 }
 
-// says waits until the Projected condition starts with want.
-func (r *rig) says(ns, want string) {
+// waitForProjected waits until the Projected condition starts with want.
+func (r *rig) waitForProjected(ns, want string) {
 	r.Helper()
 	got := ""
 	r.eventually("Projected of "+ns+" is "+want, func(context.Context) bool {
@@ -96,8 +96,8 @@ metadata: {name: web, namespace: team}
 spec: {gatewayClassName: coxswain, listeners: [{name: http, port: 80, protocol: HTTP}]}
 `
 
-// forbidding is an admission policy that denies writes to the projected ConfigMap.
-const forbidding = `
+// denyPolicy is an admission policy that denies writes to the projected ConfigMap.
+const denyPolicy = `
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: forbid-projection}
@@ -118,35 +118,35 @@ func TestMeshConfigsAreProjected(t *testing.T) {
 	r.kubectl(threeNamespaces, "create", "-f", "-")
 	controller := r.startController()
 	r.kubectl(mesh(namespace, 0)+"---"+mesh("team", 20), "create", "-f", "-")
-	r.has("both", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(20)})
-	r.says(namespace, "True Projected 1 key mesh-config.yaml of ConfigMap aether-system/aether-mesh-config")
-	r.says("team", "True Projected 1 key ns.team.yaml of ConfigMap aether-system/aether-mesh-config")
+	r.waitForProjection("both", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(20)})
+	r.waitForProjected(namespace, "True Projected 1 key mesh-config.yaml of ConfigMap aether-system/aether-mesh-config")
+	r.waitForProjected("team", "True Projected 1 key ns.team.yaml of ConfigMap aether-system/aether-mesh-config")
 	r.kubectl(mesh("team", 30), "apply", "--server-side", "--force-conflicts", "-f", "-")
-	r.has("an edit", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(30)})
-	r.says("team", "True Projected 2")
+	r.waitForProjection("an edit", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(30)})
+	r.waitForProjected("team", "True Projected 2")
 
 	// The controller reverts other writers' changes to its keys and preserves unrelated keys.
 	own := map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(30)}
 	theirs := maps.Clone(own)
 	theirs["notes.txt"] = "theirs"
 	r.kubectl("", "patch", "configmap", projectedName, "-n", namespace, "--type=merge", "-p", `{"data":{"ns.team.yaml":"proxy: {}","ns.ghost.yaml":"proxy: {}","notes.txt":"theirs"}}`)
-	r.has("a manual edit is reverted", theirs)
+	r.waitForProjection("a manual edit is reverted", theirs)
 	r.kubectl(fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s}\ndata: {mesh-config.yaml: \"{}\", ns.other.yaml: \"{}\"}\n", projectedName, namespace),
 		"apply", "--server-side", "--force-conflicts", "--field-manager=gitops", "-f", "-")
-	r.has("another field manager's edit is reverted", theirs)
+	r.waitForProjection("another field manager's edit is reverted", theirs)
 	r.kubectl("", "delete", "configmap", projectedName, "-n", namespace)
-	r.has("the ConfigMap is recreated", own)
+	r.waitForProjection("the ConfigMap is recreated", own)
 	r.kubectl("", "delete", "meshconfig", "default", "-n", "team")
-	r.has("a deleted MeshConfig is removed", map[string]string{"mesh-config.yaml": rateText(0)})
+	r.waitForProjection("a deleted MeshConfig is removed", map[string]string{"mesh-config.yaml": rateText(0)})
 
 	// The API server rejects writes to the ConfigMap.
-	r.kubectl(forbidding, "create", "-f", "-")
+	r.kubectl(denyPolicy, "create", "-f", "-")
 	r.eventually("the admission policy takes effect", func(ctx context.Context) bool {
 		_, err := r.server.Kubectl(ctx, "", "annotate", "configmap", projectedName, "-n", namespace, "--dry-run=server", "--overwrite", "a=b")
 		return err != nil && strings.Contains(err.Error(), "closed for today")
 	})
 	r.kubectl(mesh("team", 40), "create", "-f", "-")
-	r.says("team", "False ApplyFailed 1 write ConfigMap aether-system/aether-mesh-config: ")
+	r.waitForProjected("team", "False ApplyFailed 1 write ConfigMap aether-system/aether-mesh-config: ")
 	if got := r.condition("team"); !strings.Contains(got, "closed for today; will retry") {
 		t.Errorf("the condition does not include the cause: %s", got)
 	}
@@ -154,17 +154,17 @@ func TestMeshConfigsAreProjected(t *testing.T) {
 		t.Errorf("an already projected MeshConfig has condition %s, want True", got)
 	}
 	r.kubectl("", "delete", "validatingadmissionpolicybindings,validatingadmissionpolicies", "--all")
-	r.has("writes are allowed again", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(40)})
-	r.says("team", "True Projected 1")
+	r.waitForProjection("writes are allowed again", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(40)})
+	r.waitForProjected("team", "True Projected 1")
 
 	// Neither an idle controller nor a restart causes a write.
 	version := r.jsonpath("configmap", namespace, projectedName, "{.metadata.resourceVersion}")
-	end(controller)
+	terminate(controller)
 	r.startController()
 	r.kubectl(mesh("default", 50), "create", "-f", "-")
-	r.says("default", "True Projected 1")
+	r.waitForProjected("default", "True Projected 1")
 	r.kubectl("", "delete", "meshconfig", "default", "-n", "default")
-	r.has("the previous contents are restored", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(40)})
+	r.waitForProjection("the previous contents are restored", map[string]string{"mesh-config.yaml": rateText(0), "ns.team.yaml": rateText(40)})
 	if writes := r.writesSince(version); writes != 2 {
 		t.Errorf("%d writes for two changes and a restart", writes)
 	}
@@ -174,7 +174,7 @@ func TestMeshConfigsAreProjected(t *testing.T) {
 func (r *rig) writesSince(version string) int {
 	r.Helper()
 	// A watch from that version delivers one event per write.
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
 	defer cancel()
 	w, err := r.core.ConfigMaps(namespace).Watch(ctx, metav1.ListOptions{ResourceVersion: version, FieldSelector: "metadata.name=" + projectedName})
 	if err != nil {
@@ -208,7 +208,7 @@ func TestInvalidMeshConfigKeepsLastGoodAcrossRestart(t *testing.T) {
 	controller := r.startController()
 	r.kubectl(mesh(namespace, 10)+"---"+mesh("team", 20)+"---"+mesh("default", 25), "create", "-f", "-")
 	own := map[string]string{"mesh-config.yaml": rateText(10), "ns.team.yaml": rateText(20), "ns.default.yaml": rateText(25)}
-	r.has("all", own)
+	r.waitForProjection("all", own)
 
 	r.eventually("an invalid MeshConfig is admitted", func(ctx context.Context) bool { // the CRD change takes effect asynchronously
 		_, err := r.server.Kubectl(ctx, mesh(namespace, 200), "apply", "--server-side", "--force-conflicts", "-f", "-")
@@ -216,23 +216,23 @@ func TestInvalidMeshConfigKeepsLastGoodAcrossRestart(t *testing.T) {
 	})
 	r.kubectl(mesh("team", 300)+"---"+mesh("default", 400), "apply", "--server-side", "--force-conflicts", "-f", "-")
 	for _, ns := range []string{namespace, "team", "default"} {
-		r.says(ns, "False InvalidConfig 2 ")
+		r.waitForProjected(ns, "False InvalidConfig 2 ")
 		if got := r.condition(ns); !strings.Contains(got, "proxy.accessLogSuccessSampleRate") || !strings.Contains(got, "the last good version stays in effect") {
 			t.Errorf("Projected in %s does not mention the field and the last known good version: %s", ns, got)
 		}
 	}
 	// Only MeshConfigs in use are stored: the release's, and that of "team", which has a Gateway.
 	r.eventually("last known good versions are stored", func(ctx context.Context) bool {
-		return r.left(ctx, "aether-last-good", "objects") == "MeshConfig/"+namespace+"/default\nMeshConfig/team/default\n"
+		return r.storedState(ctx, "aether-last-good", "objects") == "MeshConfig/"+namespace+"/default\nMeshConfig/team/default\n"
 	})
-	r.has("nothing was written", own)
+	r.waitForProjection("nothing was written", own)
 
-	end(controller)
+	terminate(controller)
 	r.startController()
 	// Projecting a newer MeshConfig proves that the new controller has processed the older ones.
 	r.kubectl(mesh("later", 30), "create", "-f", "-")
 	own["ns.later.yaml"] = rateText(30)
-	r.has("after a restart", own)
+	r.waitForProjection("after a restart", own)
 	for ns, rate := range map[string]string{namespace: "10", "team": "20"} {
 		r.eventually("the last known good version is in effect", func(context.Context) bool {
 			return r.jsonpath("meshconfig", ns, "default", `{.status.effective.proxy.accessLogSuccessSampleRate.value}`) == rate
@@ -246,8 +246,8 @@ func TestInvalidMeshConfigKeepsLastGoodAcrossRestart(t *testing.T) {
 	delete(own, "ns.default.yaml")
 	r.kubectl(mesh(namespace, 11)+"---"+mesh("team", 22), "apply", "--server-side", "--force-conflicts", "-f", "-")
 	own["mesh-config.yaml"], own["ns.team.yaml"] = rateText(11), rateText(22)
-	r.has("the fixed MeshConfigs are projected", own)
-	r.says(namespace, "True Projected 3")
+	r.waitForProjection("the fixed MeshConfigs are projected", own)
+	r.waitForProjected(namespace, "True Projected 3")
 }
 
 // A leader that is paused while writing and resumes after losing its Lease must not overwrite newer
@@ -256,7 +256,7 @@ func TestProjectionSurvivesLeaderChanges(t *testing.T) {
 	r := newRig(t)
 	r.kubectl(threeNamespaces, "create", "-f", "-")
 	a, b := r.startReplica("controller-a"), r.startReplica("controller-b")
-	leads, follows := r.leader(a, b)
+	leads, follower := r.leader(a, b)
 	edits := 0
 	edit := func() {
 		edits++
@@ -278,23 +278,23 @@ func TestProjectionSurvivesLeaderChanges(t *testing.T) {
 	if err := leads.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("the follower becomes leader", follows.leads)
+	r.eventually("the follower becomes leader", follower.leads)
 	close(stop)
 	halted.Wait()
-	r.has("the new leader projects the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
+	r.waitForProjection("the new leader projects the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
 	if err := leads.cmd.Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
 	r.eventually("the old leader steps down", func(ctx context.Context) bool { return leads.ready(ctx) && !leads.leads(ctx) })
 	for range 5 {
 		edit()
-		r.has("the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
+		r.waitForProjection("the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
 	}
-	r.says("team", fmt.Sprintf("True Projected %d", edits))
-	follows.kill()
+	r.waitForProjected("team", fmt.Sprintf("True Projected %d", edits))
+	follower.kill()
 	edit()
 	r.eventually("the old leader is reelected", leads.leads)
-	r.has("the reelected leader projects the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
+	r.waitForProjection("the reelected leader projects the last edit", map[string]string{"ns.team.yaml": rateText(edits % 100)})
 }
 
 // specs returns every combination of fields, with unset, boundary and intermediate values.
@@ -385,10 +385,10 @@ func TestManyMeshConfigsRoundTrip(t *testing.T) {
 	if first, last := left[0], left[len(left)-1]; first != name(fits) || last != name(n-1) {
 		t.Errorf("omitted namespaces range from %s to %s, want %s to %s", first, last, name(fits), name(n-1))
 	}
-	r.says(name(n-1), "False ApplyFailed 1 there is no room for key ns."+name(n-1)+".yaml in ConfigMap aether-system/aether-mesh-config")
+	r.waitForProjected(name(n-1), "False ApplyFailed 1 there is no room for key ns."+name(n-1)+".yaml in ConfigMap aether-system/aether-mesh-config")
 	// The release namespace's MeshConfig is always included.
 	r.kubectl(mesh(namespace, 1), "create", "-f", "-")
-	r.says(namespace, "True Projected 1")
+	r.waitForProjected(namespace, "True Projected 1")
 	r.kubectl("", "patch", "configmap", projectedName, "-n", namespace, "--type=json", "-p", `[{"op":"remove","path":"/data/big"}]`)
 	r.eventually("all MeshConfigs fit again", func(context.Context) bool { return len(r.without(name, n, "Projected")) == 0 })
 }

@@ -118,9 +118,9 @@ func (r *rig) writes(program string) (out []audit.Write) {
 	return out
 }
 
-// keepsTo checks that the release wrote only to the given namespaces and GatewayClass and was never
+// checkWriteScope checks that the release wrote only to the given namespaces and GatewayClass and was never
 // denied a request. TokenReviews and SubjectAccessReviews are exempt because they store nothing.
-func (c *release) keepsTo(class string, namespaces ...string) {
+func (c *release) checkWriteScope(class string, namespaces ...string) {
 	c.Helper()
 	all := c.writes(c.name)
 	for _, w := range all {
@@ -147,9 +147,9 @@ func (c *release) keepsTo(class string, namespaces ...string) {
 	}
 }
 
-// leave simulates uninstalling the release. It stops the controller, checks that the Deployment owns
+// uninstall simulates uninstalling the release. It stops the controller, checks that the Deployment owns
 // the Leases and deletes them as the garbage collector would.
-func (c *release) leave() {
+func (c *release) uninstall() {
 	c.Helper()
 	if err := c.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		c.Fatal(err)
@@ -241,13 +241,13 @@ func TestSeveralReleasesInOneCluster(t *testing.T) {
 			t.Errorf("the waiting release wrote %s", w)
 		}
 	}
-	a.keepsTo("a", "team-a", "shop")
+	a.checkWriteScope("a", "team-a", "shop")
 
 	// Uninstall the older release.
-	a.leave()
+	a.uninstall()
 	r.eventually("the newer release is ready", func(ctx context.Context) bool { return c.ready(ctx) && c.leads(ctx) })
 	r.eventually("the newer release accepts its Gateway", func(context.Context) bool { return r.accepted("shop", "c") })
-	c.keepsTo("c", "team-c", "shop")
+	c.checkWriteScope("c", "team-c", "shop")
 
 	// Upgrade the second release so that it overlaps with the third. Its new replica must wait while
 	// the old one stays active.
@@ -264,7 +264,7 @@ func TestSeveralReleasesInOneCluster(t *testing.T) {
 	if next.ready(t.Context()) || next.leads(t.Context()) || !b.leads(t.Context()) || !c.ready(t.Context()) {
 		t.Errorf("want the new replica waiting, the old replica leading and the third release ready:\n%s", next.readiness(t.Context()))
 	}
-	b.keepsTo("b", "team-b", "billing")
+	b.checkWriteScope("b", "team-b", "billing")
 	if !b.ready(t.Context()) {
 		t.Errorf("the replica without an overlap is not ready:\n%s", b.readiness(t.Context()))
 	}

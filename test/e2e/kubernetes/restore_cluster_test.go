@@ -29,8 +29,8 @@ metadata:
 spec: {serviceAccountName: coxswain-shared-proxy, automountServiceAccountToken: false, containers: [{name: c, image: i}]}
 `
 
-// halted stops etcd and the API server, calls change with etcd's data directory and restarts them.
-func (r *rig) halted(change func(data string)) {
+// withEtcdStopped stops etcd and the API server, calls change with etcd's data directory and restarts them.
+func (r *rig) withEtcdStopped(change func(data string)) {
 	r.Helper()
 	for _, program := range []string{apiserver.APIServer, apiserver.Etcd} {
 		if err := r.server.Stop(program); err != nil {
@@ -109,7 +109,7 @@ func TestResetEpochAfterUndetectedRestore(t *testing.T) {
 	r.eventually("the route", answers(host, http.StatusOK))
 
 	backup := filepath.Join(t.TempDir(), "etcd")
-	r.halted(func(data string) {
+	r.withEtcdStopped(func(data string) {
 		if err := os.CopyFS(backup, os.DirFS(data)); err != nil {
 			t.Fatal(err)
 		}
@@ -118,8 +118,8 @@ func TestResetEpochAfterUndetectedRestore(t *testing.T) {
 	r.kubectl(route("lost", "lost.example.com"), "create", "-f", "-")
 	r.eventually("the route created after the backup", answers("lost.example.com", http.StatusOK))
 
-	end(controller)
-	r.halted(func(data string) {
+	terminate(controller)
+	r.withEtcdStopped(func(data string) {
 		if err := os.RemoveAll(data); err != nil {
 			t.Fatal(err)
 		}
@@ -128,7 +128,7 @@ func TestResetEpochAfterUndetectedRestore(t *testing.T) {
 		}
 	})
 	start()
-	r.kubectl(route("anew", "anew.example.com"), "create", "-f", "-")
+	r.kubectl(route("restored", "restored.example.com"), "create", "-f", "-")
 	r.eventually("metrics count a proxy with a newer revision", func(ctx context.Context) bool {
 		return r.metric(ctx, metrics, "coxswain_discovery_clients_ahead") == "1"
 	})
@@ -142,18 +142,18 @@ func TestResetEpochAfterUndetectedRestore(t *testing.T) {
 	if logged != 1 {
 		t.Errorf("the log has %d occurrences of %q, want 1", logged, command)
 	}
-	if !answers("lost.example.com", http.StatusOK)(t.Context()) || !answers("anew.example.com", http.StatusNotFound)(t.Context()) {
+	if !answers("lost.example.com", http.StatusOK)(t.Context()) || !answers("restored.example.com", http.StatusNotFound)(t.Context()) {
 		t.Error("the proxy did not keep its previous configuration")
 	}
 
 	before := epoch()
-	if said, err := aetherctl("discovery", "reset-epoch"); err != nil || !strings.Contains(said, "Nothing was done") || epoch() != before {
-		t.Fatalf("without --yes: %v\n%s\nthe epoch is %q, was %q", err, said, epoch(), before)
+	if output, err := aetherctl("discovery", "reset-epoch"); err != nil || !strings.Contains(output, "Nothing was done") || epoch() != before {
+		t.Fatalf("without --yes: %v\n%s\nthe epoch is %q, was %q", err, output, epoch(), before)
 	}
-	if said, err := aetherctl("discovery", "reset-epoch", "--yes"); err != nil || !strings.Contains(said, "It is raised") || epoch() == before {
-		t.Fatalf("with --yes: %v\n%s\nthe epoch is %q, was %q", err, said, epoch(), before)
+	if output, err := aetherctl("discovery", "reset-epoch", "--yes"); err != nil || !strings.Contains(output, "It is raised") || epoch() == before {
+		t.Fatalf("with --yes: %v\n%s\nthe epoch is %q, was %q", err, output, epoch(), before)
 	}
-	r.eventually("the route created after the restore", answers("anew.example.com", http.StatusOK))
+	r.eventually("the route created after the restore", answers("restored.example.com", http.StatusOK))
 	r.eventually("removal of the route created after the backup", answers("lost.example.com", http.StatusNotFound))
 	r.eventually("no proxy has a newer revision", func(ctx context.Context) bool {
 		return r.metric(ctx, metrics, "coxswain_discovery_clients_ahead") == "0"

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	ourController = "config.aether.io/gateway-controller"
-	atOnce        = 1000 // routes created in one burst
-	mostWrites    = 200  // limit on status writes to their Gateway
+	ourController    = "config.aether.io/gateway-controller"
+	burstSize        = 1000 // routes created in one burst
+	maxGatewayWrites = 200  // limit on status writes to their Gateway
 )
 
 // system builds the binaries and runs them against a new API server.
@@ -42,7 +42,7 @@ func system(t *testing.T) *benchrig.Rig {
 	}
 	envoy := os.Getenv("AETHER_ENVOY")
 	if envoy == "" {
-		t.Fatal("AETHER_ENVOY is not set: run make cluster-test")
+		t.Fatal("AETHER_ENVOY is not set: run make apiserver-test")
 	}
 	r, err := benchrig.Start(t.Context(), benchrig.Config{Programs: dir, Envoy: envoy, Dir: dir})
 	if err != nil {
@@ -54,16 +54,16 @@ func system(t *testing.T) *benchrig.Rig {
 
 func TestStatusWritesAreCoalescedAndPreserveOtherControllers(t *testing.T) {
 	r := system(t)
-	b, err := kube.CreateAtOnce(t.Context(), r, atOnce)
+	b, err := kube.CreateAtOnce(t.Context(), r, burstSize)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%+v", b)
-	if b.GatewayWrites == 0 || b.GatewayWrites > mostWrites {
-		t.Errorf("the Gateway's status was written %d times for %d routes, want at most %d", b.GatewayWrites, atOnce, mostWrites)
+	if b.GatewayWrites == 0 || b.GatewayWrites > maxGatewayWrites {
+		t.Errorf("the Gateway's status was written %d times for %d routes, want at most %d", b.GatewayWrites, burstSize, maxGatewayWrites)
 	}
-	if b.RouteWrites < atOnce || b.RouteWrites > 2*atOnce {
-		t.Errorf("statuses of %d routes were written %d times", atOnce, b.RouteWrites)
+	if b.RouteWrites < burstSize || b.RouteWrites > 2*burstSize {
+		t.Errorf("statuses of %d routes were written %d times", burstSize, b.RouteWrites)
 	}
 	if b.Foreign != 0 {
 		t.Errorf("%d writes to statuses of another controller's objects", b.Foreign)
@@ -90,7 +90,7 @@ func TestStatusWritesAreCoalescedAndPreserveOtherControllers(t *testing.T) {
 	if err := r.API.PutStatus(t.Context(), route); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	for both := false; !both; {
 		of := read(ctx)

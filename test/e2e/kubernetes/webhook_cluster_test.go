@@ -40,11 +40,11 @@ func TestAPIServerRejectsInvalidMeshConfigs(t *testing.T) {
 	}
 	put(secret.Data["tls.crt"], secret.Data["tls.key"])
 	a.apply(config)
-	if err := a.refuses(t.Context()); !errors.Is(err, errPassed) {
+	if err := a.checkRejects(t.Context()); !errors.Is(err, errAdmitted) {
 		t.Fatalf("before there is a webhook: %v", err)
 	}
 	controller := a.startController("--webhook-bind-address="+a.at(a.port), "--webhook-certificate-dir="+dir)
-	a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
+	a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.checkRejects(ctx) == nil })
 
 	t.Run("warnings arrive", func(t *testing.T) {
 		a := a.in(t)
@@ -63,7 +63,7 @@ func TestAPIServerRejectsInvalidMeshConfigs(t *testing.T) {
 
 	// Each misconfiguration stops the API server from calling the webhook. Detecting them proves that
 	// the check above can fail.
-	other, _, _, _ := a.material()
+	other, _, _, _ := a.newCertificates()
 	a.kubectl(fmt.Sprintf("{apiVersion: v1, kind: Service, metadata: {name: another, namespace: %s}, spec: {type: ExternalName, externalName: localhost}}", namespace), "create", "-f", "-")
 	for name, change := range map[string]func(*admissionregistrationv1.ValidatingWebhook){
 		"another scope": func(h *admissionregistrationv1.ValidatingWebhook) {
@@ -92,31 +92,31 @@ func TestAPIServerRejectsInvalidMeshConfigs(t *testing.T) {
 			bad := config.DeepCopy()
 			change(&bad.Webhooks[0])
 			a.apply(bad)
-			a.eventually(name+" is noticed", func(ctx context.Context) bool { return errors.Is(a.refuses(ctx), errPassed) })
+			a.eventually(name+" is noticed", func(ctx context.Context) bool { return errors.Is(a.checkRejects(ctx), errAdmitted) })
 			a.apply(config)
-			a.eventually("after "+name, func(ctx context.Context) bool { return a.refuses(ctx) == nil })
+			a.eventually("after "+name, func(ctx context.Context) bool { return a.checkRejects(ctx) == nil })
 		})
 	}
 
 	t.Run("certificate rotation under writes", func(t *testing.T) {
 		a := a.in(t)
-		ca, _, cert, key := a.material()
+		ca, _, cert, key := a.newCertificates()
 		both := config.DeepCopy()
 		both.Webhooks[0].ClientConfig.CABundle = slices.Concat(secret.Data["ca.crt"], ca)
 		a.underWrites(func() {
-			before := a.serves(t.Context(), a.port)
+			before := a.serverCertificate(t.Context(), a.port)
 			a.apply(both)
 			put(cert, key)
 			a.eventually("the new certificate is served", func(ctx context.Context) bool {
-				now := a.serves(ctx, a.port)
+				now := a.serverCertificate(ctx, a.port)
 				return now != nil && !now.Equal(before)
 			})
 		})
 	})
 
 	// While the webhook is down, writes succeed and CRD validation still applies.
-	end(controller)
-	a.eventually("writes succeed without the webhook", func(ctx context.Context) bool { return errors.Is(a.refuses(ctx), errPassed) })
+	terminate(controller)
+	a.eventually("writes succeed without the webhook", func(ctx context.Context) bool { return errors.Is(a.checkRejects(ctx), errAdmitted) })
 	if err := a.write(t.Context(), `{"proxy": {"traceSampleRate": 7}}`); err == nil || !strings.Contains(err.Error(), "spec.proxy.traceSampleRate") {
 		t.Errorf("out of range, without the webhook: %v", err)
 	}
@@ -138,7 +138,7 @@ func TestControllerMaintainsCABundle(t *testing.T) {
 		a.startReplica("controller-"+strconv.Itoa(port), args...)
 	}
 	a.apply(config)
-	a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
+	a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.checkRejects(ctx) == nil })
 	for _, f := range a.config().ManagedFields {
 		if f.Manager == "aether-controller" && strings.ReplaceAll(f.FieldsV1.GetRawString(), " ", "") != `{"f:webhooks":{"k:{\"name\":\"meshconfig.config.aether.io\"}":{".":{},"f:clientConfig":{"f:caBundle":{}},"f:name":{}}}}` {
 			t.Errorf("the controller owns unexpected fields: %s", f.FieldsV1.GetRawString())
@@ -156,7 +156,7 @@ func TestControllerMaintainsCABundle(t *testing.T) {
 		a := a.in(t)
 		a.kubectl("", "delete", "validatingwebhookconfiguration", hookConfig)
 		a.apply(config)
-		a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.refuses(ctx) == nil })
+		a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.checkRejects(ctx) == nil })
 	})
 	t.Run("applied again", func(t *testing.T) {
 		a := a.in(t)
@@ -167,9 +167,9 @@ func TestControllerMaintainsCABundle(t *testing.T) {
 	})
 	t.Run("CA rotation under writes", func(t *testing.T) {
 		a := a.in(t)
-		ca, key, _, _ := a.material()
+		ca, key, _, _ := a.newCertificates()
 		a.underWrites(func() {
-			before := []any{a.serves(t.Context(), one).Issuer.String(), a.serves(t.Context(), two).Issuer.String()}
+			before := []any{a.serverCertificate(t.Context(), one).Issuer.String(), a.serverCertificate(t.Context(), two).Issuer.String()}
 			secrets := a.core.Secrets(namespace)
 			if err := secrets.Delete(t.Context(), "coxswain-discovery-ca", metav1.DeleteOptions{}); err != nil {
 				t.Fatal(err)
@@ -184,7 +184,7 @@ func TestControllerMaintainsCABundle(t *testing.T) {
 			})
 			for i, port := range []int{one, two} {
 				a.eventually("a certificate from the new CA is served", func(ctx context.Context) bool {
-					now := a.serves(ctx, port)
+					now := a.serverCertificate(ctx, port)
 					return now != nil && now.Issuer.String() != before[i]
 				})
 			}
@@ -194,13 +194,13 @@ func TestControllerMaintainsCABundle(t *testing.T) {
 		a := a.in(t)
 		made := config.DeepCopy()
 		made.Annotations = nil
-		made.Webhooks[0].ClientConfig.CABundle, _, _, _ = a.material()
+		made.Webhooks[0].ClientConfig.CABundle, _, _, _ = a.newCertificates()
 		text := a.config()
 		text.Annotations, text.Webhooks[0].ClientConfig.CABundle = nil, made.Webhooks[0].ClientConfig.CABundle
 		if _, err := a.hooks.Update(t.Context(), text, metav1.UpdateOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		a.eventually("the API server no longer trusts the webhook", func(ctx context.Context) bool { return errors.Is(a.refuses(ctx), errPassed) })
+		a.eventually("the API server no longer trusts the webhook", func(ctx context.Context) bool { return errors.Is(a.checkRejects(ctx), errAdmitted) })
 		again := a.config()
 		if !bytes.Equal(again.Webhooks[0].ClientConfig.CABundle, made.Webhooks[0].ClientConfig.CABundle) {
 			t.Error("the controller overwrote a Helm-managed caBundle")

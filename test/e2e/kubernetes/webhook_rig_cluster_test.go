@@ -175,8 +175,8 @@ func (a *admission) config() *admissionregistrationv1.ValidatingWebhookConfigura
 
 // Both specs pass CRD validation, so only the webhook can reject the invalid one.
 const (
-	wrongSpec = `{"proxy": {"trace_sample_rate": 7, "access_log_success_sample_rate": 101}}`
-	rightSpec = `{"proxy": {"accessLogsEnabled": true, "accessLogSuccessSampleRate": 7}}`
+	invalidSpec = `{"proxy": {"trace_sample_rate": 7, "access_log_success_sample_rate": 101}}`
+	validSpec   = `{"proxy": {"accessLogsEnabled": true, "accessLogSuccessSampleRate": 7}}`
 )
 
 // write creates a MeshConfig in dry-run mode.
@@ -189,14 +189,14 @@ func (a *admission) write(ctx context.Context, spec string) error {
 	return err
 }
 
-var errPassed = errors.New("an invalid MeshConfig was not rejected")
+var errAdmitted = errors.New("an invalid MeshConfig was not rejected")
 
-// refuses returns nil if the webhook rejects an invalid MeshConfig and names each invalid field.
-func (a *admission) refuses(ctx context.Context) error {
-	err := a.write(ctx, wrongSpec)
+// checkRejects returns nil if the webhook rejects an invalid MeshConfig and names each invalid field.
+func (a *admission) checkRejects(ctx context.Context) error {
+	err := a.write(ctx, invalidSpec)
 	switch {
 	case err == nil:
-		return errPassed
+		return errAdmitted
 	case !strings.Contains(err.Error(), `admission webhook "meshconfig.config.aether.io" denied the request: spec.proxy.accessLogSuccessSampleRate: must be`),
 		!strings.Contains(err.Error(), "; spec.proxy.traceSampleRate: must be"):
 		return fmt.Errorf("rejected with an unexpected error: %w", err)
@@ -215,11 +215,11 @@ func (a *admission) underWrites(f func()) {
 	for range 2 {
 		writers.Go(func() { // stopped after f returns
 			for ctx.Err() == nil {
-				if err := a.refuses(context.WithoutCancel(ctx)); err != nil {
+				if err := a.checkRejects(context.WithoutCancel(ctx)); err != nil {
 					a.Errorf("after %d writes: %v", written.Load(), err)
 					return
 				}
-				if err := a.write(context.WithoutCancel(ctx), rightSpec); err != nil {
+				if err := a.write(context.WithoutCancel(ctx), validSpec); err != nil {
 					a.Errorf("a valid MeshConfig was rejected after %d writes: %v", written.Load(), err)
 					return
 				}
@@ -234,8 +234,8 @@ func (a *admission) underWrites(f func()) {
 	writers.Wait()
 }
 
-// serves returns the certificate presented on a port, or nil if the handshake fails.
-func (a *admission) serves(ctx context.Context, port int) *x509.Certificate {
+// serverCertificate returns the certificate presented on a port, or nil if the handshake fails.
+func (a *admission) serverCertificate(ctx context.Context, port int) *x509.Certificate {
 	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}
 	c, err := d.DialContext(ctx, "tcp", a.at(port))
 	if err != nil {
@@ -245,8 +245,8 @@ func (a *admission) serves(ctx context.Context, port int) *x509.Certificate {
 	return c.(*tls.Conn).ConnectionState().PeerCertificates[0]
 }
 
-// material returns a new CA and a webhook certificate signed by it, with their keys, as PEM.
-func (a *admission) material() (caCert, caKey, cert, key []byte) {
+// newCertificates returns a new CA and a webhook certificate signed by it, with their keys, as PEM.
+func (a *admission) newCertificates() (caCert, caKey, cert, key []byte) {
 	a.Helper()
 	issue := func(tmpl, parent *x509.Certificate, signer *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
 		own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -28,9 +28,9 @@ func exporting(c *collector.Collector) []string {
 	return []string{"--otel-enabled", "--logs-enabled", "--trace-export", "--trace-sample-rate=1", fmt.Sprintf("--otlp-endpoint=%s:%d", c.Host, c.Port)}
 }
 
-// told lists the attributes permitted on an admission review span. None contains object contents or
+// allowedAttributes lists the attributes permitted on an admission review span. None contains object contents or
 // credentials.
-var told = []string{
+var allowedAttributes = []string{
 	"http.request.method", "http.request.body.size", "http.response.status_code", "http.response.body.size", "url.scheme", "url.path",
 	"server.address", "server.port", "client.address", "network.peer.address", "network.peer.port", "network.protocol.version", "user_agent.original",
 }
@@ -46,19 +46,19 @@ func reviewSpans(a *admission, c *collector.Collector) (out []collector.Span) {
 	return out
 }
 
-// hidden is a marker placed in specs and credentials. It must never appear in telemetry.
-const hidden = "nobody-is-to-read-this"
+// secretMarker is a marker placed in specs and credentials. It must never appear in telemetry.
+const secretMarker = "nobody-is-to-read-this"
 
 // reviewsAreSpans sends one admission review through the API server and one, with trace context,
 // directly to the replica on port. Each must produce a span in c, and the second must join the
 // caller's trace.
 func (a *admission) reviewsAreSpans(c *collector.Collector, port int) {
 	a.Helper()
-	if err := a.write(a.Context(), `{"proxy": {"`+hidden+`": "`+hidden+`"}}`); err != nil {
+	if err := a.write(a.Context(), `{"proxy": {"`+secretMarker+`": "`+secretMarker+`"}}`); err != nil {
 		a.Fatal(err)
 	}
 	trace, parent := randomHex(16), randomHex(8)
-	a.askTraced(port, "00-"+trace+"-"+parent+"-01")
+	a.sendTracedReview(port, "00-"+trace+"-"+parent+"-01")
 
 	var direct, asked collector.Span
 	a.eventually("spans for both reviews", func(context.Context) bool {
@@ -89,25 +89,25 @@ func (a *admission) reviewsAreSpans(c *collector.Collector, port int) {
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(s.Attributes)) {
-			if !slices.Contains(told, name) {
+			if !slices.Contains(allowedAttributes, name) {
 				a.Errorf("a review's span has the unexpected attribute %s: %s", name, s.Attributes[name])
 			}
 		}
 	}
-	if bytes.Contains(c.Raw(a.T), []byte(hidden)) {
+	if bytes.Contains(c.Raw(a.T), []byte(secretMarker)) {
 		a.Error("exported telemetry contains object contents or credentials")
 	}
 }
 
-// askTraced sends an admission review with a traceparent header.
-func (a *admission) askTraced(port int, traceparent string) {
+// sendTracedReview sends an admission review with a traceparent header.
+func (a *admission) sendTracedReview(port int, traceparent string) {
 	a.Helper()
 	body, err := json.Marshal(admissionv1.AdmissionReview{
 		TypeMeta: metav1.TypeMeta{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview"},
 		Request: &admissionv1.AdmissionRequest{
 			UID: "traced", Kind: metav1.GroupVersionKind{Group: "config.aether.io", Version: "v1", Kind: "MeshConfig"}, Namespace: "default", Name: "default",
 			Operation: admissionv1.Create,
-			Object:    runtime.RawExtension{Raw: []byte(`{"apiVersion": "config.aether.io/v1", "kind": "MeshConfig", "metadata": {"name": "default"}, "spec": {"` + hidden + `": 1}}`)},
+			Object:    runtime.RawExtension{Raw: []byte(`{"apiVersion": "config.aether.io/v1", "kind": "MeshConfig", "metadata": {"name": "default"}, "spec": {"` + secretMarker + `": 1}}`)},
 		},
 	})
 	if err != nil {
@@ -117,15 +117,15 @@ func (a *admission) askTraced(port int, traceparent string) {
 	if !roots.AppendCertsFromPEM(a.config().Webhooks[0].ClientConfig.CABundle) {
 		a.Fatal("the webhook configuration has no CA certificate")
 	}
-	client := &http.Client{Timeout: patience, Transport: &http.Transport{
+	client := &http.Client{Timeout: waitTimeout, Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: webhookHost, MinVersion: tls.VersionTLS13}, DisableKeepAlives: true,
 	}}
-	req, err := http.NewRequestWithContext(a.Context(), http.MethodPost, "https://"+a.at(port)+"/validate?timeout=5s&"+hidden, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(a.Context(), http.MethodPost, "https://"+a.at(port)+"/validate?timeout=5s&"+secretMarker, bytes.NewReader(body))
 	if err != nil {
 		a.Fatal(err)
 	}
 	for name, value := range map[string]string{
-		"Content-Type": "application/json", "Traceparent": traceparent, "Baggage": "secret=" + hidden, "Authorization": "Bearer " + hidden, "Cookie": "session=" + hidden,
+		"Content-Type": "application/json", "Traceparent": traceparent, "Baggage": "secret=" + secretMarker, "Authorization": "Bearer " + secretMarker, "Cookie": "session=" + secretMarker,
 	} {
 		req.Header.Set(name, value)
 	}

@@ -92,8 +92,8 @@ func (r rig) use(ctx context.Context) {
 	r.Settled("aether-controller", "controller")
 }
 
-// logs waits until the controller's log contains the text.
-func (r rig) logs(words string) {
+// waitForLog waits until the controller's log contains the text.
+func (r rig) waitForLog(words string) {
 	r.Helper()
 	r.Eventually(func(context.Context) string {
 		if log := r.System("logs", "deployment/aether-controller"); !strings.Contains(log, words) {
@@ -186,7 +186,7 @@ func TestWebhookCertificateRotatesUnderWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.use(ctx)
-	r.logs("no new webhook certificate from SPIRE")
+	r.waitForLog("no new webhook certificate from SPIRE")
 	w := newWriter(r.Rig)
 	if err := w.patch(ctx, `{"spec": {"proxy": {"accessLogSuccessSampleRate": 1}}}`); err != nil {
 		t.Errorf("a valid write failed while the webhook was unavailable: %v", err)
@@ -194,7 +194,7 @@ func TestWebhookCertificateRotatesUnderWrites(t *testing.T) {
 	if err := r.Agents(ctx, true); err != nil {
 		t.Fatal(err)
 	}
-	r.logs("has not the DNS name " + webhook + "." + release.Namespace + ".svc")
+	r.waitForLog("has not the DNS name " + webhook + "." + release.Namespace + ".svc")
 
 	if err := r.Register(ctx, entry); err != nil {
 		t.Fatal(err)
@@ -206,7 +206,7 @@ func TestWebhookCertificateRotatesUnderWrites(t *testing.T) {
 	if n := r.trusted(); n != 1 {
 		t.Errorf("SPIRE has %d CA certificates, want 1", n)
 	}
-	r.Eventually(w.refused) // wait until the API server has loaded the new bundle
+	r.Eventually(w.checkRejects) // wait until the API server has loaded the new bundle
 
 	flow := w.start(t)
 	// The next CA must be trusted before it starts signing.

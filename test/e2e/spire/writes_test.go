@@ -23,9 +23,9 @@ import (
 // deadline is the timeout for one write.
 const deadline = 10 * time.Second
 
-// wrong is a patch that only the webhook rejects, because the CRD schema does not validate snake_case
+// invalidPatch is a patch that only the webhook rejects, because the CRD schema does not validate snake_case
 // field names.
-const wrong = `{"spec": {"proxy": {"trace_sample_rate": -1}}}`
+const invalidPatch = `{"spec": {"proxy": {"trace_sample_rate": -1}}}`
 
 // writer writes the test namespace's MeshConfig.
 type writer struct {
@@ -55,10 +55,10 @@ func (w writer) patch(ctx context.Context, patch string) error {
 	return err
 }
 
-// refused writes an invalid spec and returns "" if the webhook rejects it. Otherwise it describes the
+// checkRejects writes an invalid spec and returns "" if the webhook rejects it. Otherwise it describes the
 // problem, and reverts the write if it succeeded.
-func (w writer) refused(ctx context.Context) string {
-	err := w.patch(ctx, wrong)
+func (w writer) checkRejects(ctx context.Context) string {
+	err := w.patch(ctx, invalidPatch)
 	switch {
 	case err == nil:
 		if err := w.patch(ctx, `{"spec": {"proxy": null}}`); err != nil {
@@ -85,7 +85,7 @@ func (w writer) start(t *testing.T) *flow {
 	ctx, cancel := context.WithCancel(t.Context())
 	f := &flow{stop: cancel, done: make(chan struct{})}
 	t.Cleanup(cancel)
-	began := time.Now()
+	started := time.Now()
 	go func() {
 		defer close(f.done)
 		tick := time.NewTicker(100 * time.Millisecond)
@@ -95,10 +95,10 @@ func (w writer) start(t *testing.T) *flow {
 			// Stopping the flow must not fail a write in flight.
 			right := w.patch(context.WithoutCancel(ctx), fmt.Sprintf(`{"spec": {"proxy": {"accessLogSuccessSampleRate": %d}}}`, f.writes%101))
 			if right != nil {
-				f.problem(began, "a valid write failed: "+right.Error())
+				f.problem(started, "a valid write failed: "+right.Error())
 			}
-			if text := w.refused(context.WithoutCancel(ctx)); text != "" {
-				f.problem(began, text)
+			if text := w.checkRejects(context.WithoutCancel(ctx)); text != "" {
+				f.problem(started, text)
 			}
 			select {
 			case <-ctx.Done():
@@ -109,9 +109,9 @@ func (w writer) start(t *testing.T) *flow {
 	return f
 }
 
-func (f *flow) problem(began time.Time, text string) {
+func (f *flow) problem(started time.Time, text string) {
 	if len(f.problems) < 20 {
-		f.problems = append(f.problems, fmt.Sprintf("after %.1f s, write %d: %s", time.Since(began).Seconds(), f.writes, text))
+		f.problems = append(f.problems, fmt.Sprintf("after %.1f s, write %d: %s", time.Since(started).Seconds(), f.writes, text))
 	}
 }
 

@@ -25,8 +25,8 @@ func TestSinceReturnsCompleteLinesAfterOffset(t *testing.T) {
 		t.Fatal(err)
 	}
 	type row struct {
-		Said, User, Program string
-		Done                bool
+		Summary, User, Program string
+		Done                   bool
 	}
 	rows := func(at int64) (out []row) {
 		t.Helper()

@@ -17,8 +17,8 @@ import (
 	"aether.io/aether/test/cluster/build"
 )
 
-// patience limits the wait for the collector to start listening.
-const patience = 30 * time.Second
+// startTimeout limits the wait for the collector to start listening.
+const startTimeout = 30 * time.Second
 
 // Config configures the collector's listener.
 type Config struct {
@@ -105,7 +105,7 @@ func (c *Collector) path(name string) string { return filepath.Join(c.dir, name)
 
 func (c *Collector) await(t *testing.T) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(startTimeout)
 	var d net.Dialer
 	for {
 		conn, err := d.DialContext(t.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", c.Port))
@@ -134,10 +134,10 @@ func find(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var told bytes.Buffer
-	program, err := build.Collector(root).Make(t.Context(), cache, &told)
+	var buildLog bytes.Buffer
+	program, err := build.Collector(root).Make(t.Context(), cache, &buildLog)
 	if err != nil {
-		t.Fatalf("%v\n%s", err, told.String())
+		t.Fatalf("%v\n%s", err, buildLog.String())
 	}
 	return program
 }

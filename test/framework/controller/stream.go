@@ -134,29 +134,29 @@ func (s *Stream) Answer(t testing.TB) snapshot.Answer {
 }
 
 // Status waits for a NodeStatus that satisfies the predicate.
-func (s *Stream) Status(t testing.TB, what string, fits func(*discoveryv1.NodeStatus) bool) *discoveryv1.NodeStatus {
+func (s *Stream) Status(t testing.TB, what string, match func(*discoveryv1.NodeStatus) bool) *discoveryv1.NodeStatus {
 	t.Helper()
 	return s.Message(t, "a status: "+what, func(m *discoveryv1.ClientMessage) bool {
-		return m.GetNodeStatus() != nil && fits(m.GetNodeStatus())
+		return m.GetNodeStatus() != nil && match(m.GetNodeStatus())
 	}).GetNodeStatus()
 }
 
 // Message waits for a message that satisfies the predicate and discards earlier messages.
-func (s *Stream) Message(t testing.TB, what string, fits func(*discoveryv1.ClientMessage) bool) *discoveryv1.ClientMessage {
+func (s *Stream) Message(t testing.TB, what string, match func(*discoveryv1.ClientMessage) bool) *discoveryv1.ClientMessage {
 	t.Helper()
-	late := time.After(Patience)
-	var over []string
+	timeout := time.After(Patience)
+	var skipped []string
 	for {
 		select {
 		case m := <-s.received:
-			if fits(m) {
+			if match(m) {
 				return m
 			}
-			over = append(over, fmt.Sprint(m))
+			skipped = append(skipped, fmt.Sprint(m))
 		case <-s.Gone:
-			t.Fatalf("the stream ended before %s; received instead: %v", what, over)
-		case <-late:
-			t.Fatalf("timed out waiting for %s; received instead: %v", what, over)
+			t.Fatalf("the stream ended before %s; received instead: %v", what, skipped)
+		case <-timeout:
+			t.Fatalf("timed out waiting for %s; received instead: %v", what, skipped)
 		}
 	}
 }

@@ -33,14 +33,14 @@ type Config struct {
 
 // Plane is a running Envoy and its xDS server. It is not safe for concurrent use.
 type Plane struct {
-	dir    string
-	server *xds.Server
-	cmd    *exec.Cmd
-	cancel context.CancelFunc
-	served chan error    // receives the xDS server's result
-	ended  chan struct{} // closed when Envoy exits
-	held   map[resource.Name]*resource.Resource
-	set    resource.Set
+	dir       string
+	server    *xds.Server
+	cmd       *exec.Cmd
+	cancel    context.CancelFunc
+	served    chan error    // receives the xDS server's result
+	exited    chan struct{} // closed when Envoy exits
+	resources map[resource.Name]*resource.Resource
+	set       resource.Set
 }
 
 // Start starts Envoy with one worker thread, and its xDS server. Close stops both.
@@ -49,7 +49,7 @@ func Start(ctx context.Context, c Config) (*Plane, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a temporary directory: %w", err)
 	}
-	p := &Plane{dir: dir, held: map[resource.Name]*resource.Resource{}, served: make(chan error, 1), ended: make(chan struct{})}
+	p := &Plane{dir: dir, resources: map[resource.Name]*resource.Resource{}, served: make(chan error, 1), exited: make(chan struct{})}
 	if err := p.start(ctx, c); err != nil {
 		_ = os.RemoveAll(dir)
 		return nil, err
@@ -81,7 +81,7 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	go func() { p.served <- server.Run(ctx) }() // stopped by Close
 	go func() {                                 // returns when Envoy exits
 		_ = p.cmd.Wait()
-		close(p.ended)
+		close(p.exited)
 	}()
 	return nil
 }
@@ -93,7 +93,7 @@ func (p *Plane) admin() string { return filepath.Join(p.dir, "admin.sock") }
 func (p *Plane) Apply(ctx context.Context, d resource.Delta) (resource.Outcome, error) {
 	for _, r := range d.Changed {
 		p.forget(r.Name)
-		p.held[r.Name] = r
+		p.resources[r.Name] = r
 		p.set.Add(r.Name, r.Hash)
 	}
 	for _, n := range d.Removed {
@@ -108,7 +108,7 @@ func (p *Plane) Replace(ctx context.Context, all []*resource.Resource) (resource
 	want := map[resource.Name]bool{}
 	for _, r := range all {
 		want[r.Name] = true
-		if old := p.held[r.Name]; old == nil || old.Hash != r.Hash {
+		if old := p.resources[r.Name]; old == nil || old.Hash != r.Hash {
 			d.Changed = append(d.Changed, r)
 		}
 	}
@@ -121,15 +121,15 @@ func (p *Plane) Replace(ctx context.Context, all []*resource.Resource) (resource
 }
 
 func (p *Plane) forget(n resource.Name) {
-	if old := p.held[n]; old != nil {
+	if old := p.resources[n]; old != nil {
 		p.set.Remove(n, old.Hash)
-		delete(p.held, n)
+		delete(p.resources, n)
 	}
 }
 
 // Held returns Envoy's desired resources, sorted by name.
 func (p *Plane) Held() []*resource.Resource {
-	return slices.SortedFunc(maps.Values(p.held), func(a, b *resource.Resource) int { return a.Compare(b.Name) })
+	return slices.SortedFunc(maps.Values(p.resources), func(a, b *resource.Resource) int { return a.Compare(b.Name) })
 }
 
 func (p *Plane) update(ctx context.Context, u resource.Update) (resource.Outcome, error) {
@@ -139,7 +139,7 @@ func (p *Plane) update(ctx context.Context, u resource.Update) (resource.Outcome
 	defer close(done)
 	go func() { // returns when the update completes or Envoy exits
 		select {
-		case <-p.ended:
+		case <-p.exited:
 			cancel(ErrEnded)
 		case <-done:
 		}
@@ -152,7 +152,7 @@ func (p *Plane) update(ctx context.Context, u resource.Update) (resource.Outcome
 }
 
 // Ended returns a channel that is closed when Envoy exits for any reason.
-func (p *Plane) Ended() <-chan struct{} { return p.ended }
+func (p *Plane) Ended() <-chan struct{} { return p.exited }
 
 // Admin reads a page of Envoy's admin interface.
 func (p *Plane) Admin(ctx context.Context, page string) (string, error) {
@@ -181,7 +181,7 @@ func (p *Plane) Admin(ctx context.Context, page string) (string, error) {
 // Close stops Envoy and the xDS server.
 func (p *Plane) Close() error {
 	_ = p.cmd.Process.Kill()
-	<-p.ended
+	<-p.exited
 	p.cancel()
 	err := <-p.served
 	if errors.Is(err, context.Canceled) {

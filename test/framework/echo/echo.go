@@ -10,7 +10,7 @@
 //	echo-header: name: value   add a response header; may be repeated
 //	echo-trailer: name: value  add a response trailer; may be repeated
 //	echo-body: text            respond with this body instead of the JSON
-//	echo-id: text              record the request under this ID, for Server.Of
+//	echo-id: text              record the request under this ID
 //
 // Every response carries the server's name in the echo-backend header. An application/grpc request
 // receives the JSON as a single message, followed by the trailer grpc-status: 0.
@@ -52,10 +52,10 @@ type Server struct {
 	Port int
 	srv  *http.Server
 
-	mu     sync.Mutex
-	byID   map[string][]Seen // requests with an echo-id
-	grown  chan struct{}     // closed and replaced when a request is recorded
-	socket map[net.Conn]bool // WebSocket connections, which http.Server does not close
+	mu       sync.Mutex
+	byID     map[string][]Seen // requests with an echo-id
+	recorded chan struct{}     // closed and replaced when a request is recorded
+	socket   map[net.Conn]bool // WebSocket connections, which http.Server does not close
 }
 
 // Start starts a server that runs until Close is called.
@@ -67,7 +67,7 @@ func Start(ctx context.Context, c Config) (*Server, error) {
 	}
 	s := &Server{
 		Name: c.Name, Port: l.Addr().(*net.TCPAddr).Port,
-		byID: map[string][]Seen{}, grown: make(chan struct{}), socket: map[net.Conn]bool{},
+		byID: map[string][]Seen{}, recorded: make(chan struct{}), socket: map[net.Conn]bool{},
 	}
 	config := c.TLS
 	if config != nil {
@@ -106,11 +106,11 @@ func (s *Server) Of(id string) []Seen {
 func (s *Server) Grown() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.grown
+	return s.recorded
 }
 
-// note stores a request and returns the number of earlier requests with the same ID.
-func (s *Server) note(id string, seen Seen) int {
+// record stores a request and returns the number of earlier requests with the same ID.
+func (s *Server) record(id string, seen Seen) int {
 	if id == "" {
 		return 0
 	}
@@ -118,8 +118,8 @@ func (s *Server) note(id string, seen Seen) int {
 	defer s.mu.Unlock()
 	before := len(s.byID[id])
 	s.byID[id] = append(s.byID[id], seen)
-	close(s.grown)
-	s.grown = make(chan struct{})
+	close(s.recorded)
+	s.recorded = make(chan struct{})
 	return before
 }
 
@@ -129,11 +129,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.serveSocket(w, r)
 		return
 	}
-	seen, err := see(s.Name, r)
+	seen, err := readRequest(s.Name, r)
 	if err != nil {
 		return // the client disconnected or sent a malformed body
 	}
-	before := s.note(r.Header.Get(IDHeader), seen)
+	before := s.record(r.Header.Get(IDHeader), seen)
 	if !pause(r) {
 		return
 	}

@@ -46,12 +46,12 @@ func (s *sniffer) accept() {
 		s.mu.Lock()
 		s.open[c] = true
 		s.mu.Unlock()
-		go s.look(c)
+		go s.detect(c)
 	}
 }
 
-// look reads the first byte to determine whether the connection uses TLS.
-func (s *sniffer) look(c net.Conn) {
+// detect reads the first byte to determine whether the connection uses TLS.
+func (s *sniffer) detect(c net.Conn) {
 	_ = c.SetReadDeadline(time.Now().Add(helloTimeout)) // if this fails, Close still unblocks the read
 	r := bufio.NewReader(c)
 	first, err := r.Peek(1)

@@ -33,8 +33,8 @@ type TLS struct {
 	Client     string `json:"client,omitempty"` // common name of the client's certificate
 }
 
-// see reads the whole request and describes it.
-func see(backend string, r *http.Request) (Seen, error) {
+// readRequest reads the whole request and describes it.
+func readRequest(backend string, r *http.Request) (Seen, error) {
 	s := Seen{
 		Backend: backend, Method: r.Method, Host: r.Host, Path: r.RequestURI, Protocol: r.Proto,
 		Headers: lower(r.Header), TLS: describe(r.TLS),

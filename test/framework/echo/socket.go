@@ -32,11 +32,11 @@ func AcceptKey(key string) string {
 
 // serveSocket sends the upgrade request as a JSON-encoded Seen, then echoes each text message.
 func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
-	seen, err := see(s.Name, r)
+	seen, err := readRequest(s.Name, r)
 	if err != nil {
 		return
 	}
-	s.note(r.Header.Get(IDHeader), seen)
+	s.record(r.Header.Get(IDHeader), seen)
 	h, ok := w.(http.Hijacker)
 	if !ok {
 		http.Error(w, "WebSocket requires HTTP/1.1", http.StatusNotImplemented)
@@ -46,8 +46,8 @@ func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return
 	}
-	s.keep(c, true)
-	defer func() { s.keep(c, false); _ = c.Close() }()
+	s.trackSocket(c, true)
+	defer func() { s.trackSocket(c, false); _ = c.Close() }()
 	fmt.Fprintf(c, "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: %s\r\n%s: %s\r\n\r\n",
 		AcceptKey(r.Header.Get("sec-websocket-key")), BackendHeader, s.Name)
 	first, err := json.Marshal(seen)
@@ -63,7 +63,7 @@ func (s *Server) serveSocket(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Server) keep(c net.Conn, open bool) {
+func (s *Server) trackSocket(c net.Conn, open bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if open {
@@ -95,7 +95,7 @@ func WriteText(w io.Writer, text string, client bool) error {
 		var key [4]byte
 		_, _ = rand.Read(key[:]) // never fails
 		frame = append(frame, key[:]...)
-		apply(body, key)
+		applyMask(body, key)
 	}
 	_, err := w.Write(append(frame, body...))
 	return err
@@ -134,7 +134,7 @@ func ReadText(r *bufio.Reader) (string, error) {
 	if _, err := io.ReadFull(r, body); err != nil {
 		return "", err
 	}
-	apply(body, key)
+	applyMask(body, key)
 	switch head[0] {
 	case 0x80 | opText:
 		return string(body), nil
@@ -144,7 +144,7 @@ func ReadText(r *bufio.Reader) (string, error) {
 	return "", errors.New("unsupported frame: want an unfragmented text frame or a close frame")
 }
 
-func apply(body []byte, key [4]byte) {
+func applyMask(body []byte, key [4]byte) {
 	for i := range body {
 		body[i] ^= key[i%4]
 	}

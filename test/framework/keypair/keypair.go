@@ -25,46 +25,46 @@ type Pair struct {
 // New creates a key and a certificate from the template, signed by the given pair or self-signed if it
 // is nil. The serial number defaults to a random value, NotBefore to one hour ago and NotAfter to 24
 // hours from now.
-func New(t testing.TB, template *x509.Certificate, by *Pair) *Pair {
+func New(t testing.TB, template *x509.Certificate, issuer *Pair) *Pair {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
 	p := &Pair{Key: key}
-	if by == nil {
-		by = &Pair{Cert: template, Key: key}
+	if issuer == nil {
+		issuer = &Pair{Cert: template, Key: key}
 	}
-	p.Cert = by.Sign(t, template, key.Public())
+	p.Cert = issuer.Sign(t, template, key.Public())
 	return p
 }
 
 // Authority creates a CA, signed by the given pair or self-signed if it is nil.
-func Authority(t testing.TB, name string, by *Pair) *Pair {
+func Authority(t testing.TB, name string, issuer *Pair) *Pair {
 	t.Helper()
 	return New(t, &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}, by)
+	}, issuer)
 }
 
 // Sign issues a certificate for an existing public key, with the same defaults as [New].
-func (p *Pair) Sign(t testing.TB, template *x509.Certificate, of crypto.PublicKey) *x509.Certificate {
+func (p *Pair) Sign(t testing.TB, template *x509.Certificate, pub crypto.PublicKey) *x509.Certificate {
 	t.Helper()
-	whole := *template
-	if whole.SerialNumber == nil {
+	filled := *template
+	if filled.SerialNumber == nil {
 		n, err := rand.Int(rand.Reader, big.NewInt(math.MaxInt64))
 		if err != nil {
 			t.Fatal(err)
 		}
-		whole.SerialNumber = n
+		filled.SerialNumber = n
 	}
-	if whole.NotBefore.IsZero() {
-		whole.NotBefore = time.Now().Add(-time.Hour)
+	if filled.NotBefore.IsZero() {
+		filled.NotBefore = time.Now().Add(-time.Hour)
 	}
-	if whole.NotAfter.IsZero() {
-		whole.NotAfter = time.Now().Add(24 * time.Hour)
+	if filled.NotAfter.IsZero() {
+		filled.NotAfter = time.Now().Add(24 * time.Hour)
 	}
-	der, err := x509.CreateCertificate(rand.Reader, &whole, p.Cert, of, p.Key)
+	der, err := x509.CreateCertificate(rand.Reader, &filled, p.Cert, pub, p.Key)
 	if err != nil {
 		t.Fatal(err)
 	}

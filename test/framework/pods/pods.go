@@ -28,7 +28,7 @@ type Rig struct {
 	Namespace string // the test's namespace; enforces the restricted Pod Security level
 	Class     string // GatewayClass used by the Gateway method
 
-	made *[]string // all namespaces created for the test
+	namespaces *[]string // all namespaces created for the test
 }
 
 // New creates a namespace that is deleted when the test ends. It fails the test if the cluster is not
@@ -58,7 +58,7 @@ func New(t testing.TB) *Rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &Rig{TB: t, Release: rel, Namespace: "test-" + strings.ToLower(rand.Text()[:8]), Class: "coxswain", made: &[]string{}}
+	r := &Rig{TB: t, Release: rel, Namespace: "test-" + strings.ToLower(rand.Text()[:8]), Class: "coxswain", namespaces: &[]string{}}
 	if _, err := os.Stat(c.Kubeconfig()); err != nil {
 		t.Fatalf("there is no cluster: run make cluster-up (%v)", err)
 	}
@@ -70,17 +70,17 @@ func New(t testing.TB) *Rig {
 		if t.Failed() {
 			t.Log(rel.State(ctx))
 		}
-		if _, err := c.Kubectl(ctx, "", append([]string{"delete", "namespace", "--timeout=" + Patience.String()}, *r.made...)...); err != nil {
+		if _, err := c.Kubectl(ctx, "", append([]string{"delete", "namespace", "--timeout=" + Patience.String()}, *r.namespaces...)...); err != nil {
 			t.Error(err)
 		}
 	})
-	r.makeNamespace()
+	r.createNamespace()
 	return r
 }
 
-func (r *Rig) makeNamespace() {
+func (r *Rig) createNamespace() {
 	r.Helper()
-	*r.made = append(*r.made, r.Namespace)
+	*r.namespaces = append(*r.namespaces, r.Namespace)
 	r.Apply(fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {pod-security.kubernetes.io/enforce: restricted}}}", r.Namespace))
 }
 
@@ -90,7 +90,7 @@ func (r *Rig) Another(name string) *Rig {
 	r.Helper()
 	out := *r
 	out.Namespace = r.Namespace + "-" + name
-	out.makeNamespace()
+	out.createNamespace()
 	r.Cleanup(func() {
 		if r.Failed() {
 			r.Log(out.StateIn(context.WithoutCancel(r.Context()), out.Namespace))
@@ -128,20 +128,20 @@ func (r *Rig) Apply(manifest string) {
 
 // Eventually polls the function until it returns an empty string. On timeout it fails the test with
 // the last string returned.
-func (r *Rig) Eventually(is func(context.Context) string) {
+func (r *Rig) Eventually(check func(context.Context) string) {
 	r.Helper()
 	ctx, cancel := context.WithTimeout(r.Context(), Patience)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		wrong := is(ctx)
-		if wrong == "" {
+		problem := check(ctx)
+		if problem == "" {
 			return
 		}
 		select {
 		case <-ctx.Done():
-			r.Fatalf("after %s: %s", Patience, wrong)
+			r.Fatalf("after %s: %s", Patience, problem)
 		case <-tick.C:
 		}
 	}

@@ -15,8 +15,8 @@ import (
 // A WebSocket session lasts about two seconds, which is longer than a request and shorter than any
 // drain period.
 const (
-	messages = 20
-	between  = 100 * time.Millisecond
+	messages        = 20
+	messageInterval = 100 * time.Millisecond
 )
 
 // session opens a WebSocket to an echo server, checks that messages are echoed and closes it.
@@ -40,7 +40,7 @@ func session(ctx context.Context, address, host string) error {
 	if _, err := echo.ReadText(r); err != nil { // the first message describes the upgrade request
 		return fmt.Errorf("first message: %w", err)
 	}
-	tick := time.NewTicker(between)
+	tick := time.NewTicker(messageInterval)
 	defer tick.Stop()
 	for i := range messages {
 		text := strconv.Itoa(i)

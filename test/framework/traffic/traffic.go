@@ -34,14 +34,14 @@ const (
 var Kinds = []Kind{KeepAlive, Fresh, HTTP2, WebSocket}
 
 const (
-	// pace is the minimum interval between a client's requests.
-	pace = 10 * time.Millisecond
-	// each is the number of clients of each kind. A single client might reach only one replica.
-	each = 2
-	// patience limits one request, and therefore how long Stop can take.
-	patience = 15 * time.Second
-	// maxTold limits how many failures are listed individually.
-	maxTold = 20
+	// requestInterval is the minimum interval between a client's requests.
+	requestInterval = 10 * time.Millisecond
+	// clientsPerKind is the number of clients of each kind. A single client might reach only one replica.
+	clientsPerKind = 2
+	// requestTimeout limits one request, and therefore how long Stop can take.
+	requestTimeout = 15 * time.Second
+	// maxReported limits how many failures are listed individually.
+	maxReported = 20
 )
 
 // Flow is a set of running clients.
@@ -66,9 +66,9 @@ func Start(t testing.TB, address, host string, kinds ...Kind) *Flow {
 	f := &Flow{stop: cancel, counts: map[Kind]int{}}
 	t.Cleanup(func() { cancel(); f.work.Wait() })
 	for _, k := range kinds {
-		for range each {
+		for range clientsPerKind {
 			c := client{kind: k, address: address, host: host}
-			if err := c.ask(ctx); err != nil {
+			if err := c.send(ctx); err != nil {
 				t.Fatalf("%s: initial request failed: %v", k, err)
 			}
 			f.work.Go(func() { f.run(ctx, c) })
@@ -80,15 +80,15 @@ func Start(t testing.TB, address, host string, kinds ...Kind) *Flow {
 // run sends requests until ctx is done. A request in flight at that point is not counted.
 func (f *Flow) run(ctx context.Context, c client) {
 	defer c.close()
-	tick := time.NewTicker(pace)
+	tick := time.NewTicker(requestInterval)
 	defer tick.Stop()
 	for {
-		began := time.Now()
-		err := c.ask(ctx)
+		started := time.Now()
+		err := c.send(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		f.note(c.kind, began, err)
+		f.record(c.kind, started, err)
 		select {
 		case <-ctx.Done():
 			return
@@ -97,15 +97,15 @@ func (f *Flow) run(ctx context.Context, c client) {
 	}
 }
 
-func (f *Flow) note(k Kind, began time.Time, err error) {
+func (f *Flow) record(k Kind, started time.Time, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.counts[k]++
 	if err == nil {
 		return
 	}
-	if f.losses++; len(f.lost) < maxTold {
-		f.lost = append(f.lost, fmt.Sprintf("%s %s, after %s: %v", began.UTC().Format("15:04:05.000"), k, time.Since(began).Round(time.Millisecond), err))
+	if f.losses++; len(f.lost) < maxReported {
+		f.lost = append(f.lost, fmt.Sprintf("%s %s, after %s: %v", started.UTC().Format("15:04:05.000"), k, time.Since(started).Round(time.Millisecond), err))
 	}
 }
 
@@ -154,10 +154,10 @@ func (c *client) close() {
 	}
 }
 
-// ask performs one request or one short WebSocket session. Anything other than a complete 200 response
+// send performs one request or one short WebSocket session. Anything other than a complete 200 response
 // to a request is an error.
-func (c *client) ask(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (c *client) send(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if c.kind == WebSocket {
 		return session(ctx, c.address, c.host)

@@ -14,7 +14,7 @@ import (
 
 // Differences compares a response and the requests that the backend received with the expectation.
 // seen is empty if the request reached no backend.
-func Differences(a Answer, seen []echo.Seen, want *example.Expect) []string {
+func Differences(a Response, seen []echo.Seen, want *example.Expect) []string {
 	d := &differences{}
 	if a.Fails != "" || want.Fails != "" {
 		if a.Fails != want.Fails {

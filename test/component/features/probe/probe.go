@@ -22,8 +22,8 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// limit is the timeout for one request, including connection setup.
-const limit = 20 * time.Second
+// requestTimeout is the timeout for one request, including connection setup.
+const requestTimeout = 20 * time.Second
 
 // Prober sends requests to one instance.
 type Prober struct {
@@ -32,8 +32,8 @@ type Prober struct {
 	Clients map[string]*tls.Certificate
 }
 
-// Answer is the response to a request, or its failure.
-type Answer struct {
+// Response is the response to a request, or its failure.
+type Response struct {
 	Fails       string // the stage that failed, such as example.FailsConnect; empty on success
 	Why         string // error text if Fails is set
 	Status      int
@@ -45,16 +45,16 @@ type Answer struct {
 }
 
 // Backend returns the name of the echo server that responded, or "" if none did.
-func (a Answer) Backend() string { return a.Headers.Get(echo.BackendHeader) }
+func (a Response) Backend() string { return a.Headers.Get(echo.BackendHeader) }
 
 // Send sends the request once. Backends record it under id.
-func (p *Prober) Send(ctx context.Context, r *example.Request, id string) Answer {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+func (p *Prober) Send(ctx context.Context, r *example.Request, id string) Response {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	var a Answer
+	var a Response
 	c, err := new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", r.Port+p.Offset))
 	if err != nil {
-		return Answer{Fails: example.FailsConnect, Why: err.Error()}
+		return Response{Fails: example.FailsConnect, Why: err.Error()}
 	}
 	defer c.Close()
 	deadline, _ := ctx.Deadline()
@@ -62,7 +62,7 @@ func (p *Prober) Send(ctx context.Context, r *example.Request, id string) Answer
 	if _, scheme, _, _ := r.Target(); scheme == "https" {
 		secure := tls.Client(c, p.config(r))
 		if err := secure.HandshakeContext(ctx); err != nil {
-			return Answer{Fails: example.FailsHandshake, Why: err.Error()}
+			return Response{Fails: example.FailsHandshake, Why: err.Error()}
 		}
 		if names := secure.ConnectionState().PeerCertificates[0].DNSNames; len(names) > 0 {
 			a.Certificate = names[0]
@@ -110,7 +110,7 @@ func hostOf(authority string) string {
 }
 
 // http1 writes an HTTP/1 request and reads the response.
-func (a *Answer) http1(c net.Conn, r *example.Request, id string) error {
+func (a *Response) http1(c net.Conn, r *example.Request, id string) error {
 	method, _, authority, path := r.Target()
 	var head strings.Builder
 	fmt.Fprintf(&head, "%s %s %s\r\nhost: %s\r\n%s: %s\r\n", method, path, r.Protocol, authority, echo.IDHeader, id)
@@ -148,7 +148,7 @@ func readResponse(r *bufio.Reader, method string) (*http.Response, error) {
 }
 
 // socket upgrades to WebSocket and checks that each message is echoed.
-func (a *Answer) socket(c net.Conn, reader *bufio.Reader, r *example.Request, head string) error {
+func (a *Response) socket(c net.Conn, reader *bufio.Reader, r *example.Request, head string) error {
 	resp, err := echo.Upgrade(c, reader, head)
 	if err != nil {
 		return err
@@ -173,7 +173,7 @@ func (a *Answer) socket(c net.Conn, reader *bufio.Reader, r *example.Request, he
 }
 
 // http2 sends an HTTP/2 request over the open connection c.
-func (a *Answer) http2(ctx context.Context, c net.Conn, r *example.Request, id string) error {
+func (a *Response) http2(ctx context.Context, c net.Conn, r *example.Request, id string) error {
 	method, scheme, authority, path := r.Target()
 	t := &http.Transport{Protocols: &http.Protocols{}, DisableCompression: true}
 	dial := func(context.Context, string, string) (net.Conn, error) { return c, nil }
@@ -208,7 +208,7 @@ func (a *Answer) http2(ctx context.Context, c net.Conn, r *example.Request, id s
 	return a.read(resp)
 }
 
-func (a *Answer) read(resp *http.Response) error {
+func (a *Response) read(resp *http.Response) error {
 	defer resp.Body.Close()
 	a.Status, a.Protocol, a.Headers = resp.StatusCode, resp.Proto, resp.Header
 	var body bytes.Buffer

@@ -46,7 +46,7 @@ func Make(e *example.Example) (*Certificates, error) {
 		c.signers[a.Name] = s
 		c.Trust.AddCert(s.cert)
 		if a.ConfigMap != "" {
-			c.Objects = append(c.Objects, made("ConfigMap", a.ConfigMap, Object{
+			c.Objects = append(c.Objects, coreObject("ConfigMap", a.ConfigMap, Object{
 				"data": map[string]any{"ca.crt": encode("CERTIFICATE", s.cert.Raw)},
 			}))
 		}
@@ -60,7 +60,7 @@ func Make(e *example.Example) (*Certificates, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.Objects = append(c.Objects, made("Secret", w.Secret, Object{
+		c.Objects = append(c.Objects, coreObject("Secret", w.Secret, Object{
 			"type": "kubernetes.io/tls",
 			"data": map[string]any{
 				"tls.crt": base64.StdEncoding.EncodeToString([]byte(encode("CERTIFICATE", pair.Leaf.Raw))),
@@ -115,7 +115,7 @@ func (c *Certificates) serve(e *example.Example, hosts []string, authority strin
 }
 
 // issue creates a certificate. It is self-signed if the signer is nil.
-func issue(template *x509.Certificate, by *signer) (*tls.Certificate, *signer, error) {
+func issue(template *x509.Certificate, issuer *signer) (*tls.Certificate, *signer, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, err
@@ -124,7 +124,7 @@ func issue(template *x509.Certificate, by *signer) (*tls.Certificate, *signer, e
 		return nil, nil, err
 	}
 	template.NotBefore, template.NotAfter = time.Now().Add(-time.Minute), time.Now().Add(lifetime)
-	parent := by
+	parent := issuer
 	if parent == nil {
 		parent = &signer{cert: template, key: key}
 	}
@@ -143,7 +143,7 @@ func encode(kind string, der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 }
 
-func made(kind, key string, o Object) Object {
+func coreObject(kind, key string, o Object) Object {
 	namespace, name, _ := strings.Cut(key, "/")
 	o["apiVersion"], o["kind"] = "v1", kind
 	o["metadata"] = map[string]any{"namespace": namespace, "name": name}
