@@ -26,9 +26,8 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// graph makes one shared resource of all routes, one resource of each route beside it,
-// as a cluster would be, and one of each Gateway in its own scope. The content of the
-// shared one is the routes' names and generations.
+// graph is a fake routing graph. It builds one shared resource that lists every route's name and
+// generation, one resource per route (like a cluster), and one per Gateway in that Gateway's scope.
 type graph struct {
 	objects map[object.Key]object.Object
 	held    map[object.Key]object.Object
@@ -89,7 +88,7 @@ func (g *graph) made() map[resource.Name]*resource.Resource {
 	return out
 }
 
-// routes is what is compiled when these are held.
+// routes returns the routes with the held versions substituted.
 func (g *graph) routes(held map[object.Key]object.Object) map[object.Key]object.Object {
 	out := map[object.Key]object.Object{}
 	for k, o := range g.objects {
@@ -112,7 +111,7 @@ func inventory(name string, routes map[object.Key]object.Object) *resource.Resou
 	return must(resource.New(name, m, keys...))
 }
 
-// contents is what an inventory says.
+// contents returns the "name=generation" entries of a resource.
 func contents(r *resource.Resource) []string {
 	var m discoveryv1.Inventory
 	if err := r.Any().UnmarshalTo(&m); err != nil {
@@ -125,14 +124,14 @@ func contents(r *resource.Resource) []string {
 	return out
 }
 
-// statuses notes what it is told.
+// statuses is a pipeline.Statuses that records its calls.
 type statuses struct {
 	pulses chan struct{}
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	updates []object.Key
 	held    map[object.Key]string
-	refused []resource.Name // everything that was ever told
+	refused []resource.Name // accumulated over all calls
 }
 
 func (s *statuses) Update(list []routing.Status) {
@@ -170,14 +169,14 @@ func (s *statuses) toldRefused() []resource.Name {
 func (s *statuses) Pulse() {
 	select {
 	case s.pulses <- struct{}{}:
-	default: // whoever looks at each pulse has not come to the last one
+	default: // a signal is already pending
 	}
 }
 func (s *statuses) Rebound() {}
 
-// recorder notes what it is told.
+// recorder is a pipeline.Recorder that records its calls.
 type recorder struct {
-	mu          sync.Mutex // guards what follows
+	mu          sync.Mutex // guards the fields below
 	batches     int
 	quarantined map[object.Key]string
 	refused     map[resource.Name]bool
@@ -197,7 +196,7 @@ func (r *recorder) Judged(quarantined map[object.Key]string, refused map[resourc
 
 // store is a pipeline.Store in memory.
 type store struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	saved   map[object.Key]quarantine.Conviction
 	saves   int
 	failing error
@@ -233,19 +232,19 @@ func (s *store) has(k object.Key) bool {
 	return ok
 }
 
-// envoy is what one proxy runs, over restarts of the controller. It refuses what holds
-// something bad, whole, and keeps what it had.
+// envoy is a fake proxy whose state outlives controller restarts. It rejects a whole resource that
+// contains a bad route, and keeps the previous version.
 type envoy struct {
 	id     string
 	bad    func(content string) bool
-	refuse string // a resource that is refused whatever it holds; empty: none
+	refuse string // name of a resource to always reject, if any
 
-	mu    sync.Mutex        // guards what follows
+	mu    sync.Mutex        // guards the fields below
 	live  map[string]string // routes of the shared resource and their versions
 	gone  map[string]bool   // routes that were deleted
-	lost  []string          // routes that it ran and does not run any more
-	tried int               // copies that it was sent
-	turns chan struct{}     // it answers once for each; nil: at once
+	lost  []string          // live routes that were removed without being deleted
+	tried int               // number of probes received
+	turns chan struct{}     // if set, each response waits for a value
 }
 
 func refuser(id string, bad ...string) *envoy {
@@ -275,7 +274,7 @@ func (e *envoy) delete(k object.Key) {
 	e.gone[k.Name] = true
 }
 
-// take applies one resource, or says what is wrong with it.
+// apply applies one resource, or returns why it is rejected.
 func (e *envoy) take(r *resource.Resource) (detail string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -305,7 +304,7 @@ func (e *envoy) take(r *resource.Resource) (detail string) {
 	return ""
 }
 
-// drop notes that a resource is removed. That of a route that runs must not be.
+// drop handles a removed resource. Removing a live route's resource counts as a loss.
 func (e *envoy) drop(n resource.Name) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -314,14 +313,14 @@ func (e *envoy) drop(n resource.Name) {
 	}
 }
 
-// hold has it answer only when told to, until release.
+// hold pauses responses until answer or release is called.
 func (e *envoy) hold() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.turns = make(chan struct{})
 }
 
-// answer lets it answer once.
+// answer allows one response.
 func (e *envoy) answer(r *rig) {
 	r.t.Helper()
 	select {
@@ -352,7 +351,7 @@ func (e *envoy) turn(ctx context.Context) bool {
 	}
 }
 
-// serve answers everything that it is sent until ctx ends.
+// serve responds to snapshots until ctx is done.
 func (e *envoy) serve(ctx context.Context, s *cache.Subscription) error {
 	defer s.Close()
 	refused := map[resource.Name]resource.Refusal{}
@@ -397,12 +396,12 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// publisher is a world that looks at what is published: the shared resource has every
-// innocent route, as it is now, at every moment.
+// publisher wraps the snapshot cache and checks that every published shared resource contains the
+// latest version of every valid route.
 type publisher struct {
 	*cache.World
 	graph *graph
-	bad   func(content string) bool // nil: do not look
+	bad   func(content string) bool // nil disables the check
 	lacks func(content string)
 }
 
@@ -430,13 +429,13 @@ type rig struct {
 	recorder *recorder
 	store    *store
 	objects  map[object.Key]object.Object
-	unread   error               // of the store when the controller started
-	bad      func(string) bool   // what every proxy refuses; nil: not told
-	recalled map[object.Key]bool // what the store knew when the controller started
+	unread   error               // result of Restore at the last start
+	bad      func(string) bool   // content that every proxy rejects; may be nil
+	recalled map[object.Key]bool // entries in the store at the last start
 	seq      uint64
 	stop     func() // ends the controller and the proxies' streams
 	parts    *sync.WaitGroup
-	ctx      context.Context //nolint:containedctx // of the controller that runs now
+	ctx      context.Context //nolint:containedctx // context of the running controller
 }
 
 func newRig(t *testing.T) *rig {
@@ -444,7 +443,7 @@ func newRig(t *testing.T) *rig {
 	return newStrictRig(t, nil)
 }
 
-// newStrictRig fails the test if anything is published without an innocent route.
+// newStrictRig returns a rig that fails the test if a valid route is ever left out.
 func newStrictRig(t *testing.T, bad func(content string) bool) *rig {
 	t.Helper()
 	r := &rig{t: t, bad: bad, store: &store{}, objects: map[object.Key]object.Object{}}
@@ -453,12 +452,12 @@ func newStrictRig(t *testing.T, bad func(content string) bool) *rig {
 	return r
 }
 
-// start starts a controller that knows nothing but what is in the store.
+// start starts a controller whose only state is the store.
 func (r *rig) start() {
 	r.world, r.statuses, r.recorder = cache.New(cache.Config{}), &statuses{pulses: make(chan struct{}, 1)}, &recorder{}
 	g := newGraph()
 	w := publisher{World: r.world, graph: g, bad: r.bad, lacks: func(content string) {
-		r.t.Errorf("the shared resource was published without %s, which is innocent", content)
+		r.t.Errorf("the shared resource was published without the valid route %s", content)
 	}}
 	r.p = must(pipeline.New(pipeline.Config{Graph: g, World: w, Statuses: r.statuses, Recorder: r.recorder, Store: r.store}))
 	var cancel context.CancelFunc
@@ -474,8 +473,7 @@ func (r *rig) start() {
 	r.unread = p.Recall(ctx)
 }
 
-// restart stops the controller, makes edits that nobody sees, and starts another one,
-// to which the proxies connect.
+// restart stops the controller, makes the edits, starts a new controller and connects the proxies.
 func (r *rig) restart(edits map[int]int64, proxies ...*envoy) {
 	r.t.Helper()
 	r.stop()
@@ -491,7 +489,7 @@ func (r *rig) restart(edits map[int]int64, proxies ...*envoy) {
 	}
 }
 
-// excuse notes the bad routes of which the controller that has just started knows nothing.
+// excuse marks the bad routes for which the restarted controller has no entry. They may be lost.
 func (r *rig) excuse(excused map[string]bool) {
 	for k, o := range r.objects {
 		excused[k.Name] = excused[k.Name] || o.GetGeneration()%2 == 1 && !r.recalled[k]
@@ -514,7 +512,7 @@ func (r *rig) mark() resource.Watermark {
 	return resource.Watermark{Epoch: 1, Positions: map[string]uint64{"x": r.seq}}
 }
 
-// note makes edits; version 0 is none.
+// edit sets route versions and returns the changes. Version 0 deletes the route.
 func (r *rig) note(versions map[int]int64) []object.Change {
 	var out []object.Change
 	for i, v := range versions {
@@ -533,7 +531,7 @@ func (r *rig) apply(versions map[int]int64) {
 	r.p.Apply(pipeline.Batch{Synced: true, Mark: r.mark(), Changes: r.note(versions)})
 }
 
-// connect has a proxy subscribe and answer until the controller ends.
+// connect subscribes a proxy, which responds until the controller stops.
 func (r *rig) connect(e *envoy) {
 	r.t.Helper()
 	s, err := r.world.Subscribe(r.t.Context(), scope.SharedPool(), fleet.Peer{ID: e.id}, snapshot.Have{}, func() {})
@@ -548,7 +546,7 @@ func (r *rig) connect(e *envoy) {
 	})
 }
 
-// proxy connects a new proxy that refuses what holds one of these.
+// proxy connects a new proxy that rejects the given route versions.
 func (r *rig) proxy(bad ...string) *envoy {
 	r.t.Helper()
 	e := refuser("proxy", bad...)
@@ -556,7 +554,7 @@ func (r *rig) proxy(bad ...string) *envoy {
 	return e
 }
 
-// resource is one of the shared pool's, by name, or nil.
+// resource returns the named resource of the shared pool, or nil.
 func (r *rig) resource(name string) *resource.Resource {
 	for _, res := range r.world.Resources(scope.SharedPool()) {
 		if res.Name.Name == name {
@@ -566,7 +564,7 @@ func (r *rig) resource(name string) *resource.Resource {
 	return nil
 }
 
-// current is the shared resource's content in the world.
+// current returns the shared resource's content in the snapshot cache.
 func (r *rig) current() []string {
 	if res := r.resource("shared"); res != nil {
 		return contents(res)
@@ -574,7 +572,7 @@ func (r *rig) current() []string {
 	return nil
 }
 
-// verdict is what proxies say of the shared resource.
+// verdict returns the proxies' response to the shared resource.
 func (r *rig) verdict() fleet.Verdict {
 	if res := r.resource("shared"); res != nil {
 		return r.world.Verdict(scope.SharedPool(), []resource.Name{res.Name}, 0)
@@ -582,7 +580,7 @@ func (r *rig) verdict() fleet.Verdict {
 	return fleet.Verdict{}
 }
 
-// settled reports whether the proxy has taken all that is current.
+// settled reports whether the proxy has accepted the latest snapshot.
 func (r *rig) settled(id string) bool {
 	return slices.ContainsFunc(r.world.Proxies(), func(p fleet.Proxy) bool { return p.ID == id && p.Current && len(p.Refused) == 0 })
 }
@@ -591,14 +589,14 @@ func (r *rig) settled(id string) bool {
 func (r *rig) until(what string, ok func() bool) {
 	r.t.Helper()
 	late := time.After(20 * time.Second)
-	tick := time.NewTicker(5 * time.Millisecond) // for what the pipeline does without being observed
+	tick := time.NewTicker(5 * time.Millisecond) // not every state change causes a pulse
 	defer tick.Stop()
 	for !ok() {
 		select {
 		case <-r.statuses.pulses:
 		case <-tick.C:
 		case <-late:
-			r.t.Fatalf("gave up waiting until %s; the world has %v, held is %v", what, r.current(), r.statuses.quarantined())
+			r.t.Fatalf("gave up waiting until %s; the cache has %v, held is %v", what, r.current(), r.statuses.quarantined())
 		}
 	}
 }

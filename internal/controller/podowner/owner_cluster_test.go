@@ -23,7 +23,7 @@ import (
 
 const namespace = "default"
 
-// cluster is an API server without controllers: the test makes what they would.
+// cluster is an API server without controllers. The test creates ReplicaSets and pods itself.
 type cluster struct {
 	*testing.T
 	client kubernetes.Interface
@@ -76,7 +76,7 @@ func (c cluster) set(m metav1.ObjectMeta) *appsv1.ReplicaSet {
 	return s
 }
 
-// pod makes a pod and what its token would say of it.
+// pod creates a pod and returns the workload that its token would identify.
 func (c cluster) pod(m metav1.ObjectMeta) svid.Workload {
 	c.Helper()
 	p, err := c.client.CoreV1().Pods(namespace).Create(c.Context(), &corev1.Pod{ObjectMeta: m, Spec: corev1.PodSpec{
@@ -96,8 +96,7 @@ func deploymentRef(d *appsv1.Deployment) *metav1.OwnerReference {
 	return ref("apps/v1", "Deployment", d.Name, d.UID)
 }
 
-// Under one account there may be any pod: only those of our Deployment are the Gateway's
-// proxies, whatever the others claim.
+// Any pod can use the proxies' ServiceAccount, so only the ownership chain identifies a proxy.
 func TestOnlyPodsOfOurDeploymentAreTheGatewaysProxies(t *testing.T) {
 	server := apiserver.Start(t)
 	client, err := kubernetes.NewForConfig(server.Config)
@@ -135,9 +134,9 @@ func TestOnlyPodsOfOurDeploymentAreTheGatewaysProxies(t *testing.T) {
 		who svid.Workload
 		gw  podowner.Gateway
 	}{
-		"a pod of nobody":                             {c.pod(meta("a", nil)), gw},
+		"a pod without an owner":                      {c.pod(meta("a", nil)), gw},
 		"a pod that is only owned, not controlled":    {c.pod(meta("b", notControlled)), gw},
-		"a pod of a ReplicaSet of nobody":             {c.pod(meta("c", setRef(c.set(meta("c", nil))))), gw},
+		"a pod of an orphaned ReplicaSet":             {c.pod(meta("c", setRef(c.set(meta("c", nil))))), gw},
 		"a pod of another Deployment":                 {c.pod(meta("d", setRef(c.set(meta("d", deploymentRef(foreign)))))), gw},
 		"a pod of a Deployment without our label":     {c.pod(meta("e", setRef(c.set(meta("e", deploymentRef(unlabelled)))))), other("web2", gw.UID)},
 		"a pod of a Deployment of no Gateway":         {c.pod(meta("f", setRef(c.set(meta("f", deploymentRef(orphan)))))), other("web3", gw.UID)},
@@ -154,7 +153,7 @@ func TestOnlyPodsOfOurDeploymentAreTheGatewaysProxies(t *testing.T) {
 		}
 	}
 
-	// What cannot be known is no refusal, and no permission.
+	// An unreachable API server is an error, distinct from both denial and success.
 	blind, err := podowner.New(&rest.Config{Host: "https://127.0.0.1:1"})
 	if err != nil {
 		t.Fatal(err)

@@ -11,15 +11,15 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// fault keeps the first of a row of errors of one kind. The texts of the others may differ, by
-// an address, a time or the number of a request, and are no news to who reads a status.
+// fault remembers the first of several consecutive errors of one kind. Later ones may differ only in
+// an address, time or request ID, which is not worth a status update.
 type fault struct {
 	kind string
 	err  error
 }
 
-// next takes the error of a try in, nil if there was none, and returns the one to tell of, and
-// whether it is another than before.
+// next records the outcome of an attempt. It returns whether the error is of a new kind, and the error
+// to report.
 func (f *fault) next(err error) (news bool, tell error) {
 	switch kind := kindOf(err); {
 	case err == nil:
@@ -30,13 +30,12 @@ func (f *fault) next(err error) (news bool, tell error) {
 	return news, f.err
 }
 
-// kindOf is what errors have in common that are told of once: the API's reason and code, what
-// the system says, or else the text.
+// kindOf classifies an error by its API reason and code, its system error, or else its text.
 func kindOf(err error) string {
 	if err == nil {
 		return ""
 	}
-	var status apierrors.APIStatus // which is no error itself, as errors.AsType wants
+	var status apierrors.APIStatus // not an error type, so errors.AsType cannot be used
 	if errors.As(err, &status) && status.Status().Code != 0 {
 		return fmt.Sprintf("API %s %d", status.Status().Reason, status.Status().Code)
 	}

@@ -15,8 +15,8 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// An error whose text differs each time is told once, and another one again.
-func TestWhatFailsAgainIsToldOnce(t *testing.T) {
+// Errors of one kind are reported once even if their text varies. A new kind is reported again.
+func TestRepeatedFailureIsReportedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, newPlace())
 		refuse := func(err error) {
@@ -30,7 +30,7 @@ func TestWhatFailsAgainIsToldOnce(t *testing.T) {
 		r.Observe([]object.Change{written("shop", 1, 7)}, true)
 		settle()
 		if got := says(); !strings.Contains(got, "request 0 broke") {
-			t.Fatalf("it says %q", got)
+			t.Fatalf("condition is %q", got)
 		}
 		told := len(r.told)
 		for i := range 5 {
@@ -39,7 +39,7 @@ func TestWhatFailsAgainIsToldOnce(t *testing.T) {
 		}
 		settle()
 		if got := says(); !strings.Contains(got, "request 0 broke") || len(r.told) != told {
-			t.Errorf("told %d times more, at last %q", len(r.told)-told, got)
+			t.Errorf("%d more reports, the last is %q", len(r.told)-told, got)
 		}
 		reset := func(port int) error {
 			return &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: port}, Err: os.NewSyscallError("read", syscall.ECONNRESET)}
@@ -50,19 +50,19 @@ func TestWhatFailsAgainIsToldOnce(t *testing.T) {
 		}
 		settle()
 		if got := says(); !strings.Contains(got, "40000") || len(r.told) != told+1 {
-			t.Errorf("told %d times more, at last %q", len(r.told)-told, got)
+			t.Errorf("%d more reports, the last is %q", len(r.told)-told, got)
 		}
 		refuse(nil)
 		<-time.After(time.Minute)
 		settle()
 		if got := says(); !strings.HasPrefix(got, "Projected") {
-			t.Errorf("it says %q", got)
+			t.Errorf("condition is %q", got)
 		}
 		refuse(reset(50000))
 		r.Observe([]object.Change{written("shop", 1, 8)}, true)
 		settle()
 		if got := says(); !strings.Contains(got, "50000") {
-			t.Errorf("it fails anew, and says %q", got)
+			t.Errorf("condition after a new failure: %q", got)
 		}
 	})
 }

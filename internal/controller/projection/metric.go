@@ -4,7 +4,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics is what an engine counts.
 type metrics struct {
 	writes *prometheus.CounterVec
 	left   prometheus.Gauge
@@ -13,10 +12,10 @@ type metrics struct {
 func newMetrics() *metrics {
 	return &metrics{
 		writes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "aether_projection_writes_total", Help: "Writes of the ConfigMap with every MeshConfig, by result: written or failed.",
+			Name: "aether_projection_writes_total", Help: "Writes to the mesh configuration ConfigMap, by result: written or failed.",
 		}, []string{"result"}),
 		left: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "aether_projection_left_out", Help: "MeshConfigs for which there is no room in the ConfigMap.",
+			Name: "aether_projection_left_out", Help: "Number of MeshConfigs that do not fit in the mesh configuration ConfigMap.",
 		}),
 	}
 }
@@ -30,7 +29,7 @@ func (m *metrics) register(r prometheus.Registerer) error {
 	return nil
 }
 
-// count notes what came of one look.
+// count records the outcome of one sync.
 func (m *metrics) count(wrote bool, err error) {
 	switch {
 	case err != nil:

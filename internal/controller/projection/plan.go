@@ -14,20 +14,20 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// MaxStored is how much of a ConfigMap, with who owns each of its keys, etcd is given at
-// most, in bytes: it takes 1.5 MiB, and others may own keys too.
+// MaxStored limits the ConfigMap's size in etcd, in bytes, including managedFields. It leaves headroom
+// below etcd's 1.5 MiB for other field managers.
 const MaxStored = 1<<20 + 384<<10
 
-// ownership is what a key costs beside itself where the API server notes whose it is.
+// managedFieldOverhead is the size of a key's managedFields entry, excluding the key, in bytes.
 const ownership = 16
 
-// plan is what is to be in the ConfigMap.
+// plan is the desired content of the ConfigMap.
 type plan struct {
 	text map[string]string
-	left []string // namespaces for whose MeshConfig there is no room, sorted
+	left []string // namespaces whose MeshConfig does not fit, sorted
 }
 
-// keyOf is where the MeshConfig of a namespace is.
+// keyOf returns the ConfigMap key for a namespace.
 func keyOf(release, namespace string) string {
 	if namespace == release {
 		return ReleaseKey
@@ -35,9 +35,9 @@ func keyOf(release, namespace string) string {
 	return keyPrefix + namespace + keySuffix
 }
 
-// choose plans what fits beside what is somebody else's: first the release namespace's, from
-// which all inherit, then those of the others in the order of their names, up to the first
-// for which there is no room. So it is the same on every replica, and can be told in a sentence.
+// choose selects the MeshConfigs that fit, given the bytes used by other writers. It takes the release
+// namespace first, because all others inherit from it, then the rest by name, and stops at the first
+// that does not fit. Every replica therefore makes the same choice.
 func choose(entries map[string]*entry, release string, foreign int) plan {
 	names := slices.SortedFunc(maps.Keys(entries), func(a, b string) int {
 		if (a == release) != (b == release) {
@@ -67,13 +67,13 @@ func choose(entries map[string]*entry, release string, foreign int) plan {
 	return p
 }
 
-// same reports whether a ConfigMap has what it is to have of ours, and nothing more.
+// same reports whether the ConfigMap's managed keys are exactly want.
 func same(s configmap.State, want map[string]string) bool {
 	return len(s.Amiss) == 0 && maps.Equal(s.Text, want)
 }
 
-// write puts into words what an entry is projected as, once. Of one that is refused, with no
-// version before it known, that is what is there when it is first looked, if it is a MeshConfig.
+// render sets the entry's text, once. An invalid MeshConfig with no known earlier version adopts the
+// text first found in the ConfigMap, if that parses.
 func (n *entry) write(there string) error {
 	first := !n.looked
 	n.looked = true
@@ -94,17 +94,17 @@ func (n *entry) write(there string) error {
 	return nil
 }
 
-// verdict is what is known of the ConfigMap when it is found out what became of whom.
+// outcome is the state after one sync, from which each MeshConfig's condition is derived.
 type verdict struct {
-	at      string           // the ConfigMap
-	release string           // namespace
-	known   *configmap.State // nil: not known
-	left    map[string]bool  // namespaces for which there is no room
-	total   int              // MeshConfigs that are to be in it
-	fault   error            // why it is not as it is to be; nil: it is
+	at      string           // ConfigMap name, for messages
+	release string           // release namespace
+	known   *configmap.State // nil if unknown
+	left    map[string]bool  // namespaces that do not fit
+	total   int              // number of MeshConfigs to project
+	fault   error            // why the sync failed, or nil
 }
 
-// of is what became of an entry; known is false if that is open.
+// condition returns an entry's Projected condition. known is false if it is not decided yet.
 func (v verdict) of(namespace string, n *entry) (c metav1.Condition, known bool) {
 	key := keyOf(v.release, namespace)
 	there := v.known != nil && n.text != "" && v.known.Text[key] == n.text
@@ -113,28 +113,28 @@ func (v verdict) of(namespace string, n *entry) (c metav1.Condition, known bool)
 	}
 	switch {
 	case n.refused != "":
-		effect := "what is in " + v.at + " stays"
+		effect := v.at + " is left unchanged"
 		switch {
 		case there && n.inEffect:
 			effect = fmt.Sprintf("the last good version stays in effect, under key %s of %s", key, v.at)
 		case there:
-			effect = fmt.Sprintf("key %s of %s stays as it was before the controller started; gateways of the namespace inherit", key, v.at)
+			effect = fmt.Sprintf("key %s of %s stays as it was before the controller started; Gateways in the namespace use inherited settings", key, v.at)
 		case v.known != nil && n.text == "":
-			effect = "no earlier version is known: the namespace inherits"
+			effect = "no earlier version is known, so the namespace uses inherited settings"
 		}
 		return no(configv1.MeshConfigReasonInvalidConfig, "%s; %s", n.refused, effect)
 	case there:
 		return metav1.Condition{Status: metav1.ConditionTrue, Reason: configv1.MeshConfigReasonProjected, Message: fmt.Sprintf("key %s of %s", key, v.at)}, true
 	case n.text != "" && v.left[namespace]:
-		return no(configv1.MeshConfigReasonApplyFailed, "there is no room for key %s in %s, which takes %d of %d MeshConfigs: "+
-			"the release namespace's, then the others by name", key, v.at, v.total-len(v.left), v.total)
+		return no(configv1.MeshConfigReasonApplyFailed, "there is no room for key %s in %s, which holds %d of %d MeshConfigs: "+
+			"the release namespace is stored first, then the others in name order", key, v.at, v.total-len(v.left), v.total)
 	case v.fault != nil:
 		return no(configv1.MeshConfigReasonApplyFailed, "%v; will retry", v.fault)
 	}
 	return metav1.Condition{}, false
 }
 
-// all is what became of all entries, as far as it is known.
+// all returns every result that is decided.
 func (v verdict) all(entries map[string]*entry) map[object.Key]Told {
 	out := make(map[object.Key]Told, len(entries))
 	for ns, n := range entries {

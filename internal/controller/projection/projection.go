@@ -1,11 +1,10 @@
-// Package projection has every valid MeshConfig in one ConfigMap of the release namespace,
-// where those read it who do not ask the API: under mesh-config.yaml that of the release
-// namespace, under ns.<namespace>.yaml that of each other one. What is in effect where is
-// worked out by who reads it.
+// Package projection copies every valid MeshConfig into one ConfigMap in the release namespace, for
+// consumers without API access. The release namespace's MeshConfig has the key mesh-config.yaml, and
+// the others ns.<namespace>.yaml. Consumers resolve inheritance themselves.
 //
-// Objects come in by Observe and the ConfigMap, as others leave it, by Seen; the leader
-// writes (Run); and what became of each object goes out by Tell. It serves no proxy and
-// writes no status.
+// [Engine.Observe] receives MeshConfigs and [Engine.Seen] receives the ConfigMap. The leader writes in
+// [Engine.Run] and passes each object's result to Config.OnResult. The package writes no statuses
+// itself.
 package projection
 
 import (
@@ -26,90 +25,89 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// DefaultPause is how long after a write the next may come, so that many changes are few of them.
+// DefaultPause is the minimum time between writes. Changes in between are batched.
 const DefaultPause = 500 * time.Millisecond
 
-// Name is the ConfigMap of a release.
+// Name returns the name of a release's ConfigMap.
 func Name(release string) string { return release + "-mesh-config" }
 
-// ReleaseKey is where the MeshConfig of the release namespace is.
+// ReleaseKey is the key of the release namespace's MeshConfig.
 const ReleaseKey = "mesh-config.yaml"
 
-// Parts of the other keys. A namespace has no dot in its name.
+// The keys of other namespaces are unambiguous because namespace names contain no dots.
 const (
 	keyPrefix = "ns."
 	keySuffix = ".yaml"
 )
 
-// Ours reports whether an entry of that key is ours, whoever wrote it: readers take it for
-// a MeshConfig.
+// IsManagedKey reports whether consumers would read key as a MeshConfig. The engine manages all such
+// keys, whoever wrote them.
 func Ours(key string) bool {
 	ns, prefixed := strings.CutPrefix(key, keyPrefix)
 	ns, suffixed := strings.CutSuffix(ns, keySuffix)
 	return key == ReleaseKey || prefixed && suffixed && ns != "" && !strings.Contains(ns, ".")
 }
 
-// Place is the ConfigMap: a *configmap.Part.
+// Storage reads and writes the ConfigMap. [configmap.Part] implements it.
 type Place interface {
 	Look(ctx context.Context) (configmap.State, error)
 	Replace(ctx context.Context, was configmap.State, text map[string]string) (configmap.State, error)
 	Of(m *corev1.ConfigMap) configmap.State
 }
 
-// Config is what an Engine is made from.
+// Config configures an Engine.
 type Config struct {
 	Place     Place         // required
-	Namespace string        // required: the release's
-	Name      string        // required: the ConfigMap's
-	Pause     time.Duration // zero: DefaultPause
-	// Tell takes what became of an object, whenever that is something else than before, while
-	// Run runs. It must not block. Required.
+	Namespace string        // required: release namespace
+	Name      string        // required: ConfigMap name
+	Pause     time.Duration // defaults to DefaultPause
+	// OnResult is called from Run when an object's result changes. It must not block. Required.
 	Tell func(Told)
-	// Forget takes an object of which nothing is told any more. It must not block. Required.
+	// Forget withdraws an object's result. It must not block. Required.
 	Forget     func(object.Key)
-	Log        *slog.Logger          // nil: none
-	Registerer prometheus.Registerer // nil: no metrics
+	Log        *slog.Logger          // optional
+	Registerer prometheus.Registerer // optional
 }
 
-// Told is what became of an object.
+// Result is the outcome of projecting one MeshConfig.
 type Told struct {
 	Key        object.Key
 	UID        types.UID
 	Generation int64
-	Condition  metav1.Condition // Projected, without a time of transition
+	Condition  metav1.Condition // type Projected, without a transition time
 }
 
-// Engine keeps the ConfigMap as the objects are. One replica runs it at a time.
+// Engine keeps the ConfigMap in sync with the MeshConfigs. Only one replica runs it at a time.
 type Engine struct {
 	c       Config
 	at      object.Key    // the ConfigMap
 	wake    chan struct{} // capacity 1: there may be something to write
 	metrics *metrics
 
-	mu       sync.Mutex // guards what follows; not held while the API is called
-	complete bool       // entries is all there is
-	changed  bool       // since it was planned last
-	stale    bool       // the ConfigMap may not be as known
+	mu       sync.Mutex // guards the fields below; not held during API calls
+	complete bool       // the initial sync is done
+	changed  bool       // entries changed since the last plan
+	stale    bool       // known may be out of date
 	entries  map[string]*entry
-	known    *configmap.State    // what was there last; nil: not known
-	said     map[object.Key]Told // as it was told
+	known    *configmap.State    // last seen state of the ConfigMap; nil if unknown
+	said     map[object.Key]Told // results last passed to OnResult
 }
 
-// entry is the MeshConfig of one namespace. Of one that is in the engine only text and looked change.
+// entry is one namespace's MeshConfig. Once it is stored, only text and checked change.
 type entry struct {
-	spec       *configv1.MeshConfigSpec // in effect, if there is one
+	spec       *configv1.MeshConfigSpec // valid if inEffect
 	inEffect   bool
-	uid        types.UID // of the version that is refused, if that is known, or in effect; as the next
+	uid        types.UID // uid and generation of the rejected version if known, else of the effective one
 	generation int64
-	refused    string // why what is written now is not in effect; empty: it is
-	text       string // what it is projected as; empty: not known yet, or nothing
-	looked     bool   // the ConfigMap was looked at, for what is known of it
+	refused    string // why the latest version is invalid; empty if it is valid
+	text       string // rendered YAML; empty if there is none yet
+	looked     bool   // the ConfigMap was checked for an earlier version
 }
 
-// New checks c. The engine does nothing before Run.
+// New validates c. The engine does nothing until Run is called.
 func New(c Config) (*Engine, error) {
 	if c.Place == nil || c.Namespace == "" || c.Name == "" || c.Tell == nil || c.Forget == nil {
-		return nil, errors.New("projection needs a ConfigMap, its name and its namespace, and somebody to tell")
+		return nil, errors.New("projection needs a ConfigMap, its name and namespace, and the OnResult and Forget callbacks")
 	}
 	if c.Pause == 0 {
 		c.Pause = DefaultPause
@@ -129,8 +127,8 @@ func New(c Config) (*Engine, error) {
 	return e, nil
 }
 
-// Observe takes changes of objects, of which MeshConfigs count, and the end of the ConfigMap.
-// Before they are complete nothing is written: what is not known yet would be taken out.
+// Observe records MeshConfig changes and deletion of the ConfigMap. Nothing is written until complete
+// is true, because that would remove the keys of MeshConfigs not seen yet.
 func (e *Engine) Observe(changes []object.Change, complete bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -151,7 +149,7 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 	}
 }
 
-// set takes one MeshConfig in. The caller holds mu.
+// set records one MeshConfig change. The caller holds mu.
 func (e *Engine) set(c object.Change) {
 	e.changed = true
 	before := e.entries[c.Key.Namespace]
@@ -171,8 +169,8 @@ func (e *Engine) set(c object.Change) {
 	e.entries[c.Key.Namespace] = next
 }
 
-// Seen looks at a version of an object as it came from the API, all of it. Others may have
-// written to the ConfigMap. The object is not kept.
+// Seen detects other writers' changes to the ConfigMap. It takes untrimmed objects from the API server
+// and does not retain them.
 func (e *Engine) Seen(k object.Key, o object.Object) {
 	m, is := o.(*corev1.ConfigMap)
 	if !is || k != e.at {
@@ -184,7 +182,7 @@ func (e *Engine) Seen(k object.Key, o object.Object) {
 	if e.known != nil && (now.Version == e.known.Version || same(now, e.known.Text) && now.Foreign == e.known.Foreign) {
 		return
 	}
-	e.stale = true // or it is as it was before the last write, which costs a look
+	e.stale = true // if this version merely predates the last write, it costs one extra read
 	e.poke()
 }
 

@@ -26,10 +26,10 @@ func TestEveryMeshConfigHasAKey(t *testing.T) {
 		r.Observe([]object.Change{written("shop", 3, 0), written(release, 1, 20)}, false)
 		settle()
 		if got := r.place.data(); got != nil {
-			t.Fatalf("before all is known there is %q", got)
+			t.Fatalf("data before the initial sync: %q", got)
 		}
 		if got := r.says("shop", 3); got != "" {
-			t.Errorf("before all is known it says %q", got)
+			t.Errorf("condition before the initial sync: %q", got)
 		}
 
 		r.Observe([]object.Change{
@@ -42,20 +42,20 @@ func TestEveryMeshConfigHasAKey(t *testing.T) {
 			t.Errorf("%d writes, want 1", r.place.count())
 		}
 		if got := r.says("shop", 3); got != "Projected: key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config" {
-			t.Errorf("it says %q", got)
+			t.Errorf("condition is %q", got)
 		}
 		if got := r.says("shop", 2) + r.says("nowhere", 1); got != "" {
-			t.Errorf("of what it does not know it says %q", got)
+			t.Errorf("condition for an unknown object or generation: %q", got)
 		}
 		if want := []object.Key{of(release), of("shop")}; !slices.Equal(r.told, want) {
-			t.Errorf("it told of %v, want %v", r.told, want)
+			t.Errorf("reported %v, want %v", r.told, want)
 		}
 
-		// What differs in nothing that is projected is not written.
+		// A new generation with the same content causes no write.
 		r.Observe([]object.Change{written("shop", 4, 0)}, true)
 		settle()
 		if r.place.count() != 1 || !strings.HasPrefix(r.says("shop", 4), "Projected") {
-			t.Errorf("%d writes; it says %q", r.place.count(), r.says("shop", 4))
+			t.Errorf("%d writes; condition is %q", r.place.count(), r.says("shop", 4))
 		}
 
 		r.Observe([]object.Change{{Key: of("shop")}}, true)
@@ -65,7 +65,7 @@ func TestEveryMeshConfigHasAKey(t *testing.T) {
 		settle()
 		r.expect(map[string]string{})
 		if got := r.says("shop", 4); got != "" {
-			t.Errorf("of what is gone it says %q", got)
+			t.Errorf("condition after deletion: %q", got)
 		}
 	})
 }
@@ -82,7 +82,7 @@ func TestWithoutMeshConfigsThereIsNoConfigMap(t *testing.T) {
 	})
 }
 
-func TestManyChangesAreFewWrites(t *testing.T) {
+func TestChangesAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, newPlace())
 		r.lead()
@@ -95,23 +95,23 @@ func TestManyChangesAreFewWrites(t *testing.T) {
 		settle()
 		r.expect(map[string]string{"ns.shop.yaml": text((edits - 1) % 100)})
 		if n := r.place.count(); n > 14 {
-			t.Errorf("%d edits in 6 s were %d writes", edits, n)
+			t.Errorf("%d edits in 6s caused %d writes", edits, n)
 		}
 		if got := r.says("shop", edits-1); !strings.HasPrefix(got, "Projected") {
-			t.Errorf("it says %q", got)
+			t.Errorf("condition is %q", got)
 		}
 	})
 }
 
-func TestWhatIsInvalidReplacesNothing(t *testing.T) {
+func TestInvalidVersionIsNotProjected(t *testing.T) {
 	const complaint = "proxy.accessLogSuccessSampleRate: 200 is more than 100"
-	const generation = 5 // of what is refused
+	const generation = 5 // of the invalid version
 	refused := func(instead object.Object) object.Change {
 		return object.Change{Key: of("shop"), Object: instead, Refused: complaint, Generation: generation}
 	}
 	good := written("shop", 1, 7)
 	for name, tc := range map[string]struct {
-		there   map[string]string // before the controller started
+		there   map[string]string // ConfigMap data before the controller started
 		changes []object.Change
 		want    map[string]string
 		effect  string
@@ -121,26 +121,26 @@ func TestWhatIsInvalidReplacesNothing(t *testing.T) {
 			want:    map[string]string{"ns.shop.yaml": text(7)},
 			effect:  "the last good version stays in effect, under key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config",
 		},
-		"that which an earlier controller kept is written again": {
+		"a restored last good version is written": {
 			changes: []object.Change{refused(good.Object)},
 			want:    map[string]string{"ns.shop.yaml": text(7)},
 			effect:  "the last good version stays in effect, under key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config",
 		},
-		"where nothing was good nothing is written": {
+		"nothing is written without a good version": {
 			changes: []object.Change{refused(nil)},
-			effect:  "no earlier version is known: the namespace inherits",
+			effect:  "no earlier version is known, so the namespace uses inherited settings",
 		},
-		"what only the ConfigMap knows stays there": {
+		"a version found only in the ConfigMap stays": {
 			there:   map[string]string{"ns.shop.yaml": text(8)},
 			changes: []object.Change{refused(nil)},
 			want:    map[string]string{"ns.shop.yaml": text(8)},
-			effect:  "key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config stays as it was before the controller started; gateways of the namespace inherit",
+			effect:  "key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config stays as it was before the controller started; Gateways in the namespace use inherited settings",
 		},
-		"what nobody can read does not": {
+		"an unparsable version in the ConfigMap is removed": {
 			there:   map[string]string{"ns.shop.yaml": "proxy: 7"},
 			changes: []object.Change{refused(nil)},
 			want:    map[string]string{},
-			effect:  "no earlier version is known: the namespace inherits",
+			effect:  "no earlier version is known, so the namespace uses inherited settings",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -157,10 +157,10 @@ func TestWhatIsInvalidReplacesNothing(t *testing.T) {
 				}
 				r.expect(tc.want)
 				if got, want := r.says("shop", generation), "InvalidConfig: "+complaint+"; "+tc.effect; got != want {
-					t.Errorf("it says\n%s, want\n%s", got, want)
+					t.Errorf("condition is\n%s, want\n%s", got, want)
 				}
-				// It stays while the key is edited by hand, or the object is edited to something else
-				// that is not valid, and goes with the object.
+				// The result survives a manual edit of the key and another invalid update. Deleting
+				// the object removes the key.
 				r.byHand(func(m *corev1.ConfigMap) { m.Data["ns.shop.yaml"] = text(99) })
 				r.Observe([]object.Change{last}, true)
 				settle()
@@ -177,10 +177,10 @@ func TestWhatIsInvalidReplacesNothing(t *testing.T) {
 	}
 }
 
-func TestWhatOthersDoIsPutRight(t *testing.T) {
+func TestOtherWritersChangesAreReverted(t *testing.T) {
 	for name, tc := range map[string]struct {
 		do   func(*replica)
-		want map[string]string // beside what is to be there
+		want map[string]string // in addition to the managed keys
 	}{
 		"a key is changed": {do: func(r *replica) { r.byHand(func(m *corev1.ConfigMap) { m.Data["ns.shop.yaml"] = text(99) }) }},
 		"a key is removed": {do: func(r *replica) { r.byHand(func(m *corev1.ConfigMap) { delete(m.Data, "ns.shop.yaml") }) }},
@@ -193,7 +193,7 @@ func TestWhatOthersDoIsPutRight(t *testing.T) {
 				m.BinaryData = map[string][]byte{"ns.shop.yaml": {0xff}}
 			})
 		}},
-		"somebody else's key is theirs": {
+		"an unmanaged key is preserved": {
 			do:   func(r *replica) { r.byHand(func(m *corev1.ConfigMap) { m.Data["notes.txt"] = "mine" }) },
 			want: map[string]string{"notes.txt": "mine"},
 		},
@@ -215,7 +215,7 @@ func TestWhatOthersDoIsPutRight(t *testing.T) {
 				want := map[string]string{"ns.shop.yaml": text(1)}
 				maps.Copy(want, tc.want)
 				r.expect(want)
-				// And theirs stays when ours changes.
+				// Unmanaged keys also survive later writes.
 				r.Observe([]object.Change{written("shop", 2, 2)}, true)
 				settle()
 				want["ns.shop.yaml"] = text(2)
@@ -225,9 +225,8 @@ func TestWhatOthersDoIsPutRight(t *testing.T) {
 	}
 }
 
-// A tool that always puts back what it wants is not fought with ever more writes, and holds up
-// no change.
-func TestWhoInsistsIsLeftAloneEverLonger(t *testing.T) {
+// A tool that keeps overwriting the ConfigMap is reverted with backoff. Real changes are not delayed.
+func TestPersistentWriterIsRevertedWithBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, newPlace())
 		r.lead()
@@ -248,7 +247,7 @@ func TestWhoInsistsIsLeftAloneEverLonger(t *testing.T) {
 	})
 }
 
-func TestWhatCannotBeWrittenIsToldOfThoseWhomItConcerns(t *testing.T) {
+func TestWriteFailureIsReportedOnAffectedObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, newPlace())
 		r.lead()
@@ -271,7 +270,7 @@ func TestWhatCannotBeWrittenIsToldOfThoseWhomItConcerns(t *testing.T) {
 			t.Errorf("shop says %q", got)
 		}
 
-		// A controller that cannot even look.
+		// A new leader that cannot read the ConfigMap.
 		r.place.refusing(errors.New("read ConfigMap: forbidden"))
 		next := newReplica(t, r.place)
 		next.lead()
@@ -283,7 +282,7 @@ func TestWhatCannotBeWrittenIsToldOfThoseWhomItConcerns(t *testing.T) {
 	})
 }
 
-func TestWhoeverIsFirstIsLookedAt(t *testing.T) {
+func TestWriteConflictCausesReread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, newPlace())
 		r.lead()
@@ -298,8 +297,7 @@ func TestWhoeverIsFirstIsLookedAt(t *testing.T) {
 	})
 }
 
-// A leader whose write comes late, when another leads already, changes nothing.
-func TestAWriteThatComesLateChangesNothing(t *testing.T) {
+func TestLateWriteFromFormerLeaderHasNoEffect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPlace()
 		old, next := newReplica(t, p), newReplica(t, p)
@@ -309,7 +307,7 @@ func TestAWriteThatComesLateChangesNothing(t *testing.T) {
 		}
 		settle()
 		if got := next.says("shop", 1); got != "" {
-			t.Errorf("one that does not lead says %q", got)
+			t.Errorf("a follower reports %q", got)
 		}
 		hold := make(chan struct{})
 		p.mu.Lock()
@@ -318,7 +316,7 @@ func TestAWriteThatComesLateChangesNothing(t *testing.T) {
 		old.Observe([]object.Change{written("shop", 2, 2)}, true)
 		synctest.Wait()
 		<-time.After(time.Second)
-		synctest.Wait() // its write is under way
+		synctest.Wait() // the old leader's write is in flight
 		p.mu.Lock()
 		p.hold = nil
 		p.mu.Unlock()
@@ -330,10 +328,10 @@ func TestAWriteThatComesLateChangesNothing(t *testing.T) {
 		settle()
 		next.expect(map[string]string{"ns.shop.yaml": text(3)})
 		if got := next.says("shop", 3); !strings.HasPrefix(got, "Projected") {
-			t.Errorf("it says %q", got)
+			t.Errorf("condition is %q", got)
 		}
 		if got := old.says("shop", 2); got != "" {
-			t.Errorf("one that leads no more says %q", got)
+			t.Errorf("the former leader reports %q", got)
 		}
 	})
 }
@@ -368,7 +366,7 @@ func TestFiveThousandNamespacesFit(t *testing.T) {
 	})
 }
 
-func TestThoseForWhomThereIsNoRoomAreTold(t *testing.T) {
+func TestMeshConfigsThatDoNotFitAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, newPlace())
 		r.lead()
@@ -378,7 +376,7 @@ func TestThoseForWhomThereIsNoRoomAreTold(t *testing.T) {
 		for i := range n {
 			changes = append(changes, full(ns(i)))
 		}
-		changes = append(changes, full(release)) // comes after all of them by name
+		changes = append(changes, full(release)) // sorts last by name
 		r.Observe(changes, true)
 		settle()
 		data := r.place.data()
@@ -393,14 +391,14 @@ func TestThoseForWhomThereIsNoRoomAreTold(t *testing.T) {
 		for i := range n {
 			there := data["ns."+ns(i)+".yaml"] != ""
 			if there != (i < fit-1) {
-				t.Fatalf("%d fit, and of the namespace at place %d it is %t that it has a key", fit, i, there)
+				t.Fatalf("%d fit, but namespace %d has a key: %t", fit, i, there)
 			}
 		}
-		want := fmt.Sprintf("ApplyFailed: there is no room for key ns.%s.yaml in ConfigMap aether-system/aether-mesh-config, which takes %d of %d MeshConfigs: the release namespace's, then the others by name", ns(n-1), fit, n+1)
+		want := fmt.Sprintf("ApplyFailed: there is no room for key ns.%s.yaml in ConfigMap aether-system/aether-mesh-config, which holds %d of %d MeshConfigs: the release namespace is stored first, then the others in name order", ns(n-1), fit, n+1)
 		if got := r.says(ns(n-1), 0); got != want {
-			t.Errorf("it says\n%s, want\n%s", got, want)
+			t.Errorf("condition is\n%s, want\n%s", got, want)
 		}
-		// When there is room, they are in.
+		// Omitted MeshConfigs are added once they fit.
 		var gone []object.Change
 		for i := range n / 2 {
 			gone = append(gone, object.Change{Key: of(ns(i))})
@@ -408,24 +406,23 @@ func TestThoseForWhomThereIsNoRoomAreTold(t *testing.T) {
 		r.Observe(gone, true)
 		settle()
 		if got := r.says(ns(n-1), 0); !strings.HasPrefix(got, "Projected") || len(r.place.data()) != n/2+1 {
-			t.Errorf("it says %q of %d", got, len(r.place.data()))
+			t.Errorf("condition is %q of %d", got, len(r.place.data()))
 		}
 	})
 }
 
-func TestOfAllThatOthersHaveNothingIsTaken(t *testing.T) {
+func TestIsManagedKey(t *testing.T) {
 	for key, want := range map[string]bool{
 		projection.ReleaseKey: true, "ns.shop.yaml": true, "ns.a-b.yaml": true,
 		"": false, "ns..yaml": false, "ns.yaml": false, "ns.a.b.yaml": false, "ns.shop.yml": false, "mesh-config.yml": false, "notes.txt": false, "xns.a.yaml": false,
 	} {
 		if got := projection.Ours(key); got != want {
-			t.Errorf("%q is ours: %t", key, got)
+			t.Errorf("IsManagedKey(%q) = %t", key, got)
 		}
 	}
 }
 
-// What is projected is read back as what it was made from, whatever is set of it.
-func TestWhatIsProjectedReadsTheSame(t *testing.T) {
+func TestProjectedSpecsRoundTrip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReplica(t, newPlace())
 		r.lead()
@@ -454,7 +451,7 @@ func orEmpty(s *configv1.MeshConfigSpec) *configv1.MeshConfigSpec {
 	return s
 }
 
-// everySpec is a spec with every set of fields, each at its bounds and between.
+// everySpec returns all combinations of fields, each unset, at its bounds and in between.
 func everySpec() []*configv1.MeshConfigSpec {
 	out := []*configv1.MeshConfigSpec{nil, {}, {Proxy: &configv1.ProxyConfig{}}}
 	flags := []*bool{nil, new(bool), func() *bool { b := true; return &b }()}

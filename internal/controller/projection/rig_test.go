@@ -28,16 +28,16 @@ const (
 	name    = "aether-mesh-config"
 )
 
-// place is a ConfigMap in memory, as far as an engine sees it: that of an API server is in the
-// tests of package configmap and in test/e2e/kubernetes.
+// fakeStorage is an in-memory ConfigMap. Package configmap and test/e2e/kubernetes test against a real
+// API server.
 type place struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	now     *corev1.ConfigMap
 	version int
 	writes  int
-	refuse  error           // of the next reads and writes; nil: none
-	before  func(*place)    // somebody who is first, once; called with mu held
-	hold    <-chan struct{} // Replace waits for it; nil: it does not
+	refuse  error           // returned by reads and writes, if set
+	before  func(*place)    // simulates a concurrent writer, once; called with mu held
+	hold    <-chan struct{} // if set, Replace blocks on it
 }
 
 func newPlace() *place { return &place{} }
@@ -103,7 +103,7 @@ func (p *place) Replace(_ context.Context, was configmap.State, text map[string]
 	return p.Of(p.now), nil
 }
 
-// edit changes what is there, and makes it if there is nothing. The caller holds mu.
+// edit modifies the ConfigMap, creating it if needed. The caller holds mu.
 func (p *place) edit(f func(*corev1.ConfigMap)) {
 	next := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: release, Name: name}}
 	if p.now != nil {
@@ -118,7 +118,7 @@ func (p *place) edit(f func(*corev1.ConfigMap)) {
 	p.now = next
 }
 
-// data is a copy of what is there.
+// data returns a copy of the ConfigMap's data.
 func (p *place) data() map[string]string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -140,12 +140,12 @@ func (p *place) refusing(err error) {
 	p.refuse = err
 }
 
-// replica is an engine, and who is told by it.
+// replica is an engine and the results that it reported.
 type replica struct {
 	*testing.T
 	*projection.Engine
 	place *place
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	told  []object.Key
 	said  map[object.Key]projection.Told
 }
@@ -174,7 +174,7 @@ func newReplica(t *testing.T, p *place) *replica {
 	return r
 }
 
-// lead has it lead until the test ends, or the returned function is called.
+// lead runs the engine until the test ends or stop is called.
 func (r *replica) lead() (stop func()) {
 	ctx, cancel := context.WithCancel(r.Context())
 	done := make(chan error, 1)
@@ -192,7 +192,7 @@ func (r *replica) lead() (stop func()) {
 	return stop
 }
 
-// byHand has somebody else change the ConfigMap, and the engine see it.
+// byHand changes the ConfigMap as another writer and notifies the engine.
 func (r *replica) byHand(f func(*corev1.ConfigMap)) {
 	r.place.mu.Lock()
 	r.place.edit(f)
@@ -205,7 +205,7 @@ func at() object.Key {
 	return object.Key{Kind: object.ConfigMap, Namespace: release, Name: name}
 }
 
-// settle waits until all that is to be done now was.
+// settle advances the fake clock until pending writes are done.
 func settle() {
 	synctest.Wait()
 	<-time.After(2 * time.Second)
@@ -216,7 +216,7 @@ func of(namespace string) object.Key {
 	return object.Key{Kind: object.MeshConfig, Namespace: namespace, Name: configv1.MeshConfigName}
 }
 
-// written is a MeshConfig with a rate.
+// written returns a change that sets a MeshConfig's sample rate.
 func written(namespace string, generation int64, rate uint32) object.Change {
 	return object.Change{Key: of(namespace), Object: &configv1.MeshConfig{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: configv1.MeshConfigName, Generation: generation},
@@ -224,10 +224,10 @@ func written(namespace string, generation int64, rate uint32) object.Change {
 	}}
 }
 
-// text is what a MeshConfig with a rate is projected as.
+// text returns the projected YAML for a sample rate.
 func text(rate int) string { return fmt.Sprintf("proxy:\n  accessLogSuccessSampleRate: %d\n", rate) }
 
-// expect compares what is there.
+// expect checks the ConfigMap's data.
 func (r *replica) expect(want map[string]string) {
 	r.Helper()
 	if got := r.place.data(); !maps.Equal(got, want) {
@@ -235,7 +235,7 @@ func (r *replica) expect(want map[string]string) {
 	}
 }
 
-// says is reason and message of the condition of a generation, empty if none was told.
+// condition returns the reason and message reported for a generation, or "" if there is none.
 func (r *replica) says(namespace string, generation int64) string {
 	r.Helper()
 	r.mu.Lock()

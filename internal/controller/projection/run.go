@@ -15,24 +15,24 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-// Bounds of how often it is written.
+// Write backoff and retry limits.
 const (
-	firstRetry = time.Second // after a write that failed, doubled with each that follows
+	firstRetry = time.Second // after a failed write
 	lastRetry  = 10 * time.Second
-	firstTruce = time.Second // before what others change is put right again, doubled each time
+	firstTruce = time.Second // when another writer keeps changing the ConfigMap
 	lastTruce  = 5 * time.Minute
-	maxMoved   = 5 // tries of one write that another writer is ahead of
+	maxMoved   = 5 // attempts per write when the resourceVersion is stale
 )
 
-// pace is when to write next. It is Run's alone.
+// schedule decides when to write next. Only Run uses it.
 type pace struct {
-	next     time.Time // not before
-	failures int       // in a row
-	restored time.Time // when what others changed was last put right
-	quarrels int       // how often that was, one soon after the other
+	next     time.Time // earliest time of the next write
+	failures int       // consecutive failed writes
+	restored time.Time // when another writer's change was last reverted
+	quarrels int       // number of reverts in quick succession
 }
 
-// peace is not before when what others changed again is put right.
+// nextRestore returns the earliest time to revert another writer's change.
 func (p *pace) peace() time.Time { return p.restored.Add(p.truce()) }
 
 func (p *pace) truce() time.Duration {
@@ -42,7 +42,7 @@ func (p *pace) truce() time.Duration {
 	return min(firstTruce<<min(p.quarrels-1, 10), lastTruce)
 }
 
-// restore notes that what others changed was put right.
+// restore records that another writer's change was reverted.
 func (p *pace) restore(now time.Time) {
 	if now.Sub(p.restored) > 2*p.truce() {
 		p.quarrels = 0
@@ -60,8 +60,8 @@ func (p *pace) fail(now time.Time) time.Duration {
 	return wait
 }
 
-// Run writes until ctx is done. It is for the leader, and can be called again: what is there is
-// looked at anew each time, because others wrote meanwhile.
+// Run keeps the ConfigMap up to date until ctx is done. Only the leader calls it. Each call rereads
+// the ConfigMap, because another leader may have written it in between.
 func (e *Engine) Run(ctx context.Context) error {
 	e.begin()
 	defer e.end()
@@ -81,14 +81,14 @@ func (e *Engine) Run(ctx context.Context) error {
 			return time.Time{}
 		}
 		wait := p.fail(time.Now())
-		if news { // the same is told once, not with each try
-			e.c.Log.Error("project mesh configuration; will retry", logkey.Error, err, logkey.Wait, wait)
+		if news { // log once, not on every retry
+			e.c.Log.Error("cannot write the mesh configuration ConfigMap; will retry", logkey.Error, err, logkey.Wait, wait)
 		}
 		return p.next
 	})
 }
 
-// begin has everything looked at.
+// start schedules a full resync.
 func (e *Engine) begin() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -96,7 +96,7 @@ func (e *Engine) begin() {
 	e.poke()
 }
 
-// end forgets what only who writes can know.
+// stop discards the cached ConfigMap and withdraws all results, which only the leader can know.
 func (e *Engine) end() {
 	e.mu.Lock()
 	said := e.said
@@ -107,7 +107,7 @@ func (e *Engine) end() {
 	}
 }
 
-// due is when to look, if there is a reason to.
+// due returns the time of the next sync, and whether one is needed.
 func (e *Engine) due(p *pace) (at time.Time, pending bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -125,8 +125,8 @@ func (e *Engine) due(p *pace) (at time.Time, pending bool) {
 	return time.Time{}, false
 }
 
-// round brings the ConfigMap up to date, if it is not, and tells what became of whom. news
-// is whether an error is of another kind than that of the round before.
+// round updates the ConfigMap if needed and reports each MeshConfig's result. isNew says whether err
+// is of a different kind than in the previous round.
 func (e *Engine) round(ctx context.Context, p *pace, failing *fault) (news bool, err error) {
 	e.mu.Lock()
 	changed := e.changed
@@ -141,18 +141,18 @@ func (e *Engine) round(ctx context.Context, p *pace, failing *fault) (news bool,
 	e.metrics.count(wrote, err)
 	if err == nil && wrote && !changed {
 		p.restore(time.Now())
-		e.c.Log.Info("others changed the projected mesh configuration; it was put right", logkey.Object, e.at.String())
+		e.c.Log.Info("reverted another writer's change to the mesh configuration ConfigMap", logkey.Object, e.at.String())
 	}
 	news, tell := failing.next(err)
-	if ctx.Err() == nil { // else that is why, and nothing to tell
+	if ctx.Err() == nil { // errors caused by shutdown are not reported
 		e.settle(now, want, tell)
 	}
 	return news, err
 }
 
-// apply writes what is to be there. now is what is there after it, nil if that is not known.
+// apply writes the desired content and returns the resulting state, or nil if it is unknown.
 func (e *Engine) apply(ctx context.Context) (now *configmap.State, want plan, wrote bool, err error) {
-	// Exits: it is there; an error other than that somebody else was first; that too often.
+	// Only write conflicts are retried here.
 	for try := 1; ; try++ {
 		now, err = e.look(ctx)
 		if err != nil {
@@ -167,7 +167,7 @@ func (e *Engine) apply(ctx context.Context) (now *configmap.State, want plan, wr
 			return &next, want, true, nil
 		}
 		e.mu.Lock()
-		e.stale = true // it may have been written even so
+		e.stale = true // the write may have succeeded despite the error
 		e.mu.Unlock()
 		if !errors.Is(err, configmap.ErrMoved) || try == maxMoved {
 			return now, want, false, err
@@ -175,7 +175,7 @@ func (e *Engine) apply(ctx context.Context) (now *configmap.State, want plan, wr
 	}
 }
 
-// look is what is there: as it is known, if nobody else has written since.
+// read returns the ConfigMap's state, from the cache unless another writer may have changed it.
 func (e *Engine) look(ctx context.Context) (*configmap.State, error) {
 	e.mu.Lock()
 	known, stale := e.known, e.stale
@@ -201,7 +201,7 @@ func (e *Engine) note(s *configmap.State) {
 	e.known = s
 }
 
-// plan is what is to be there.
+// plan computes the desired content.
 func (e *Engine) plan(now configmap.State) (plan, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -213,7 +213,7 @@ func (e *Engine) plan(now configmap.State) (plan, error) {
 	return choose(e.entries, e.c.Namespace, now.Foreign), nil
 }
 
-// settle tells what became of whom.
+// reportResults reports the results that changed and withdraws those of deleted MeshConfigs.
 func (e *Engine) settle(there *configmap.State, want plan, fault error) {
 	v := verdict{at: "ConfigMap " + e.c.Namespace + "/" + e.c.Name, release: e.c.Namespace, known: there, left: map[string]bool{}, total: len(want.text) + len(want.left), fault: fault}
 	for _, ns := range want.left {
@@ -223,7 +223,7 @@ func (e *Engine) settle(there *configmap.State, want plan, fault error) {
 	e.mu.Lock()
 	before := e.said
 	e.said = v.all(e.entries)
-	for k, old := range before { // what is open is said as it was, of what the object was
+	for k, old := range before { // keep the previous result until the new one is known
 		if _, known := e.said[k]; !known && e.entries[k.Namespace] != nil {
 			e.said[k] = old
 		}

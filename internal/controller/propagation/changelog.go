@@ -1,6 +1,6 @@
-// Package propagation follows each batch of changes until it is live in the proxies that
-// it concerns, or Envoy has refused it and it is known which object is to blame, and tells
-// the journal: what changed, what that did, how long it took.
+// Package propagation tracks each batch of changes until it is live in the affected proxies, or Envoy
+// has rejected it and bisection has finished. It then records in the journal what changed, the outcome
+// and how long it took.
 package propagation
 
 import (
@@ -20,27 +20,26 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// Patience is how long an entry is kept open for proxies that do not answer.
+// Timeout is how long an entry waits for proxies to respond.
 const Patience = 10 * time.Second
 
-// lull is the least time from one look at proxies to the next. What many answer one after the
-// other is looked at once.
+// minCheckInterval batches the responses of many proxies into one check.
 const lull = 20 * time.Millisecond
 
-// maxOpen bounds the entries that wait for proxies; the oldest is closed to make room.
+// maxOpen limits the entries waiting for proxies. Beyond it, the oldest is closed as late.
 const maxOpen = 256
 
-// Progress says how far proxies have come.
+// Progress reports which updates proxies have applied.
 type Progress interface {
-	// Position is the scope's newest position.
+	// Position returns the sequence number of the scope's latest update.
 	Position(s scope.Scope) uint64
-	// Standing is how far the scope's proxies have come with what was published up to
-	// position, and with the present content of the named resources.
+	// Standing summarizes how the scope's proxies responded to updates up to position, and to the
+	// current content of the named resources.
 	Standing(s scope.Scope, position uint64, names []resource.Name) fleet.Standing
 	Observe() (events <-chan struct{}, stop func())
 }
 
-// open is an entry whose end is awaited.
+// open is an entry whose outcome is not known yet.
 type open struct {
 	Entry
 	targets map[scope.Scope]target
@@ -52,19 +51,19 @@ type target struct {
 	names    []resource.Name
 }
 
-// Log follows batches. It implements pipeline.Recorder.
+// Log tracks batches. It implements [pipeline.Recorder].
 type Log struct {
 	progress Progress
 	journal  *journal.Journal
 	now      func() time.Time
 
-	wake chan struct{} // capacity 1: something was judged
+	wake chan struct{} // capacity 1; signals a call to SetRejected
 
-	mu          sync.Mutex // guards what follows
+	mu          sync.Mutex // guards the fields below
 	open        []open     // oldest first
 	quarantined map[object.Key]string
-	refused     map[resource.Name]bool // for good
-	candidates  map[object.Key]bool    // that exist
+	refused     map[resource.Name]bool // rejected and not being bisected
+	candidates  map[object.Key]bool    // see Candidates
 	started     bool                   // the source's initial list was recorded
 }
 
@@ -86,7 +85,7 @@ func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 			delete(l.candidates, c.Key)
 		}
 		name := c.Key.String()
-		if c.Implied || c.Object == nil && c.Refused != "" { // nobody wrote it, or there was none before
+		if c.Implied || c.Object == nil && c.Refused != "" { // implicit object, or rejected with no earlier version
 			continue
 		}
 		if c.Object == nil {
@@ -127,32 +126,32 @@ func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 	}
 }
 
-// candidate reports whether objects of a kind get a status if what they refer to leads to a
-// GatewayClass of ours, and only then.
+// candidate reports whether objects of a kind get a status only when their references lead to one of
+// Aether's GatewayClasses.
 func candidate(k object.Kind) bool {
 	return k == object.Gateway || k == object.ListenerSet || strings.HasSuffix(string(k), "Route")
 }
 
-// Candidates are the objects that exist, and get a status if there is something of ours that
-// they lead to: without one, they have no effect. Sorted.
+// Candidates returns the existing Gateways, ListenerSets and routes, sorted. A candidate without a
+// status is not attached to one of Aether's GatewayClasses and has no effect.
 func (l *Log) Candidates() []object.Key {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.SortedFunc(maps.Keys(l.candidates), object.Key.Compare)
 }
 
-// Judged takes note of what is quarantined, and of what is refused with no search under way.
+// SetRejected records the quarantined objects, and the rejected resources not being bisected.
 func (l *Log) Judged(quarantined map[object.Key]string, refused map[resource.Name]bool) {
 	l.mu.Lock()
 	l.quarantined, l.refused = quarantined, refused
 	l.mu.Unlock()
 	select {
 	case l.wake <- struct{}{}:
-	default: // Run has not come to the last one yet, and will see this too
+	default: // a wake-up is already pending
 	}
 }
 
-// guilty lists those of the objects that are quarantined. The caller holds mu.
+// quarantinedAmong returns the quarantined objects in a sorted list. The caller holds mu.
 func (l *Log) guilty(objects []string) []string {
 	var out []string
 	for k := range l.quarantined {
@@ -170,8 +169,7 @@ func (l *Log) Run(ctx context.Context) error {
 	defer stop()
 	look := time.NewTimer(time.Second)
 	defer look.Stop()
-	var next time.Time // not before; of the clock that timers go by
-	// Exits: ctx is done.
+	var next time.Time // earliest next check, on the real clock rather than l.now
 	for {
 		select {
 		case <-ctx.Done():
@@ -187,11 +185,11 @@ func (l *Log) Run(ctx context.Context) error {
 		}
 		l.settle()
 		next = time.Now().Add(lull)
-		look.Reset(time.Second) // for entries nobody answers
+		look.Reset(time.Second) // to time out entries that get no response
 	}
 }
 
-// settle closes the entries that have come to an end.
+// closeFinished closes the entries whose outcome is known.
 func (l *Log) settle() {
 	now := l.now()
 	l.mu.Lock()
@@ -223,7 +221,7 @@ func (l *Log) settle() {
 				e.Refused = append(e.Refused, n.String())
 			}
 		}
-		if e.Start { // what it made of the objects proxies may have had already
+		if e.Start { // after a restart, proxies may already have most resources
 			e.Changed, e.Removed = of.Differed, 0
 		}
 		l.close(e)
@@ -231,18 +229,18 @@ func (l *Log) settle() {
 	})
 }
 
-// liveAt is when the last proxy came to run what was changed: it is found out a little later.
+// liveAt returns when the last proxy applied the change, which is slightly before it is noticed.
 func liveAt(of fleet.Standing, changed, now time.Time) time.Time {
 	if of.At.Before(changed) || of.At.After(now) {
-		return now // they ran it already, or clocks were set
+		return now // proxies already had this content, or the clock was adjusted
 	}
 	return of.At
 }
 
-// state is what has become of a batch, empty as long as that is open.
+// state returns the outcome of a batch, or "" if it is not known yet.
 func (l *Log) state(of fleet.Standing, late bool) State {
 	refused := len(of.Refused) > 0
-	// Until the search is over it may be that only a part is to blame.
+	// Wait for bisection, which may show that only part of the batch is at fault.
 	decided := !slices.ContainsFunc(of.Refused, func(n resource.Name) bool { return !l.refused[n] })
 	switch {
 	case of.Connected > 0 && of.Running == of.Connected:

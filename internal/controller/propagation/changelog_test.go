@@ -24,7 +24,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// proxies are as a test wants them.
+// proxies is a fake Progress.
 type proxies struct {
 	events chan struct{}
 
@@ -70,7 +70,7 @@ func batch(keys ...object.Key) pipeline.Batch {
 	return b
 }
 
-// play runs a log in a bubble of its own time; script returns after what it wants to see.
+// play runs script against a Log on a fake clock and returns the single resulting entry.
 func play(t *testing.T, script func(l *propagation.Log, p *proxies)) propagation.Entry {
 	t.Helper()
 	var entry propagation.Entry
@@ -98,7 +98,7 @@ func play(t *testing.T, script func(l *propagation.Log, p *proxies)) propagation
 	return entry
 }
 
-func TestAnEntrySaysWhatBecameOfTheBatch(t *testing.T) {
+func TestEntryDescribesOutcome(t *testing.T) {
 	rest := func() { time.Sleep(3 * time.Millisecond) }
 	refusedFor := map[resource.Name]bool{shared: true}
 	cases := map[string]struct {
@@ -123,11 +123,11 @@ func TestAnEntrySaysWhatBecameOfTheBatch(t *testing.T) {
 			},
 			propagation.Live, "-HTTPRoute/default/web: 1 resource changed, live in 1 proxy after 3ms",
 		},
-		"nothing was changed by it": {
+		"no resource changes": {
 			func(l *propagation.Log, _ *proxies) { l.Record(batch(web), routing.Delta{}) },
 			propagation.NoEffect, "HTTPRoute/default/web: no resource changes",
 		},
-		"nobody is connected": {
+		"no proxy is connected": {
 			func(l *propagation.Log, p *proxies) { p.set(fleet.Standing{}); l.Record(batch(web), effect) },
 			propagation.NoProxies, "HTTPRoute/default/web: 1 resource changed, no proxies (live in 0)",
 		},
@@ -138,39 +138,39 @@ func TestAnEntrySaysWhatBecameOfTheBatch(t *testing.T) {
 			},
 			propagation.Late, "HTTPRoute/default/web: 1 resource changed, late (live in 1)",
 		},
-		"Envoy refuses it, and nobody looks for the cause": {
+		"rejected without bisection": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
 				p.set(refusing)
 				l.Judged(nil, refusedFor)
 			},
-			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, refused by Envoy: Scope default/gw/80|*",
+			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
 		},
-		"that it is refused is known before the proxy's answer is looked at": {
+		"rejection is recorded before the proxy's response": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
 				l.Judged(nil, refusedFor)
 				p.set(refusing)
 			},
-			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, refused by Envoy: Scope default/gw/80|*",
+			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
 		},
-		"Envoy refuses it, and the search for the cause has no end": {
+		"rejected and bisection times out": {
 			func(l *propagation.Log, p *proxies) { l.Record(batch(web), effect); p.set(refusing) },
-			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, refused by Envoy: Scope default/gw/80|*",
+			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
 		},
-		"Envoy refuses it, and it is to blame": {
+		"the only object is quarantined": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
 				p.set(refusing)
 				rest()
 				l.Judged(guilty, nil)
-				p.set(silent) // what is published instead
+				p.set(silent) // the fallback is published
 				rest()
 				p.set(live)
 			},
-			propagation.Quarantined, "HTTPRoute/default/web: quarantined, Envoy refuses it",
+			propagation.Quarantined, "HTTPRoute/default/web: quarantined, rejected by Envoy",
 		},
-		"Envoy refuses a part of it": {
+		"one of two objects is quarantined": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web, shop), effect)
 				p.set(refusing)
@@ -180,9 +180,9 @@ func TestAnEntrySaysWhatBecameOfTheBatch(t *testing.T) {
 				rest()
 				p.set(live)
 			},
-			propagation.Quarantined, "HTTPRoute/default/shop, HTTPRoute/default/web: 1 resource changed, live in 1 proxy after 6ms; Envoy refuses HTTPRoute/default/web, quarantined",
+			propagation.Quarantined, "HTTPRoute/default/shop, HTTPRoute/default/web: 1 resource changed, live in 1 proxy after 6ms; quarantined HTTPRoute/default/web, rejected by Envoy",
 		},
-		"another object is to blame": {
+		"an object outside the batch is quarantined": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(shop), effect)
 				p.set(refusing)
@@ -192,12 +192,12 @@ func TestAnEntrySaysWhatBecameOfTheBatch(t *testing.T) {
 			},
 			propagation.Live, "HTTPRoute/default/shop: 1 resource changed, live in 1 proxy after 3ms",
 		},
-		"it is quarantined as it was": {
+		"the object stays quarantined": {
 			func(l *propagation.Log, _ *proxies) {
 				l.Judged(guilty, nil)
 				l.Record(batch(web), routing.Delta{})
 			},
-			propagation.Quarantined, "HTTPRoute/default/web: quarantined, Envoy refuses it",
+			propagation.Quarantined, "HTTPRoute/default/web: quarantined, rejected by Envoy",
 		},
 	}
 	for name, c := range cases {
@@ -213,16 +213,16 @@ func TestAnEntrySaysWhatBecameOfTheBatch(t *testing.T) {
 	}
 }
 
-func TestTheStartSaysWhatWasTakenUp(t *testing.T) {
+func TestInitialEntryCountsLoadedObjects(t *testing.T) {
 	cases := map[string]struct {
 		at   fleet.Standing
 		bad  map[object.Key]string
 		text string
 	}{
-		"proxies have all":                   {live, nil, "2 objects taken up: nothing differs"},
-		"a proxy has nothing":                {fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 7}, nil, "2 objects taken up: 7 resources differ, live in 1 proxy after 3ms"},
-		"what was quarantined is":            {live, guilty, "2 objects taken up: nothing differs; Envoy refuses HTTPRoute/default/web, quarantined"},
-		"nobody is there to take it from it": {fleet.Standing{}, nil, "2 objects taken up: no proxies (live in 0)"},
+		"proxies have all":             {live, nil, "2 objects loaded: proxies are up to date"},
+		"a proxy has nothing":          {fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 7}, nil, "2 objects loaded: 7 resources differ, live in 1 proxy after 3ms"},
+		"a route is still quarantined": {live, guilty, "2 objects loaded: proxies are up to date; quarantined HTTPRoute/default/web, rejected by Envoy"},
+		"no proxy is connected":        {fleet.Standing{}, nil, "2 objects loaded: no proxies (live in 0)"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -241,7 +241,7 @@ func TestTheStartSaysWhatWasTakenUp(t *testing.T) {
 	}
 }
 
-func TestOnlyTheFirstWholeListIsTheStart(t *testing.T) {
+func TestOnlyFirstSyncedBatchIsStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var j journal.Journal
 		l := propagation.New(&proxies{}, &j, time.Now)
@@ -258,29 +258,29 @@ func TestOnlyTheFirstWholeListIsTheStart(t *testing.T) {
 	})
 }
 
-func TestWhatIsRefusedAndWasNeverThereIsNoChange(t *testing.T) {
+func TestRejectedNewObjectIsNotAChange(t *testing.T) {
 	var j journal.Journal
 	l := propagation.New(&proxies{}, &j, time.Now)
 	b := batch()
 	b.Changes = []object.Change{{Key: web, Refused: "is odd"}}
 	l.Record(b, routing.Delta{Statuses: []routing.Status{{}}})
 	if got := j.Since(0); len(got) > 0 {
-		t.Errorf("told %v", got)
+		t.Errorf("journal = %v", got)
 	}
 }
 
-func TestWhatNobodyWroteIsNotNamed(t *testing.T) {
+func TestImpliedObjectsAreNotListed(t *testing.T) {
 	var j journal.Journal
 	l := propagation.New(&proxies{}, &j, time.Now)
 	b := batch(web)
 	b.Changes = append(b.Changes, object.Change{Key: object.Key{Kind: object.Namespace, Name: "default"}, Object: &corev1.Namespace{}, Implied: true})
 	l.Record(b, routing.Delta{})
 	if got := j.Since(0); len(got) != 1 || got[0].Message != "HTTPRoute/default/web: no resource changes" {
-		t.Errorf("told %v", got)
+		t.Errorf("journal = %v", got)
 	}
 }
 
-func TestCandidatesAreTheObjectsThatAreThere(t *testing.T) {
+func TestCandidatesAreExistingObjects(t *testing.T) {
 	l := propagation.New(&proxies{}, &journal.Journal{}, time.Now)
 	service := object.Key{Kind: object.Service, Namespace: "default", Name: "shop"}
 	l.Record(batch(web, service, shop), routing.Delta{})
@@ -290,6 +290,6 @@ func TestCandidatesAreTheObjectsThatAreThere(t *testing.T) {
 	}
 	l.Record(pipeline.Batch{Changes: []object.Change{{Key: web, Refused: "no"}}}, routing.Delta{})
 	if got := l.Candidates(); len(got) != 0 {
-		t.Errorf("what was never taken is there: %v", got)
+		t.Errorf("a rejected object is a candidate: %v", got)
 	}
 }

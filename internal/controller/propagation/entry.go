@@ -6,44 +6,44 @@ import (
 	"time"
 )
 
-// State is what became of a batch.
+// State is the outcome of a batch.
 type State string
 
 // The states of an entry.
 const (
-	Live        State = "live"        // every connected proxy concerned runs it
-	Refused     State = "refused"     // Envoy refuses a resource, and what it had before stays
-	Quarantined State = "quarantined" // Envoy refuses what objects of the batch make; the rest is live
+	Live        State = "live"        // all affected connected proxies applied it
+	Refused     State = "refused"     // Envoy rejected a resource and keeps its previous version
+	Quarantined State = "quarantined" // some objects were quarantined; the rest are live
 	NoEffect    State = "no effect"   // no resource changed
-	NoProxies   State = "no proxies"  // no proxy was connected within Patience
-	Late        State = "late"        // a proxy had not answered within Patience
+	NoProxies   State = "no proxies"  // no proxy connected within Timeout
+	Late        State = "late"        // a proxy did not respond within Timeout
 )
 
-// Entry is one batch.
+// Entry describes one batch and its outcome.
 type Entry struct {
 	At          time.Time     `json:"at"`
-	Cause       []string      `json:"cause,omitempty"`       // files
-	Objects     []string      `json:"objects"`               // Kind/namespace/name, sorted; "-" before one that is gone
-	Quarantined []string      `json:"quarantined,omitempty"` // those of Objects that are
-	Refused     []string      `json:"refused,omitempty"`     // resources, if State is Refused
-	Start       bool          `json:"start,omitempty"`       // it is all that the source has at the controller's start
-	Changed     int           `json:"changed"`               // resources sent; at the start, those by which proxies differed
-	Removed     int           `json:"removed"`               // resources taken away
-	Statuses    int           `json:"statuses"`              // statuses that differ
-	Compile     time.Duration `json:"compileNs"`             // until the resources were published
-	LiveAfter   time.Duration `json:"liveNs,omitempty"`      // until Envoy had answered, if Live or Quarantined
+	Cause       []string      `json:"cause,omitempty"`       // changed files
+	Objects     []string      `json:"objects"`               // Kind/namespace/name, sorted; a "-" prefix marks a deletion
+	Quarantined []string      `json:"quarantined,omitempty"` // subset of Objects
+	Refused     []string      `json:"refused,omitempty"`     // resources that Envoy rejected
+	Start       bool          `json:"start,omitempty"`       // this is the source's initial list
+	Changed     int           `json:"changed"`               // resources sent; if Start, those that proxies did not have yet
+	Removed     int           `json:"removed"`               // resources removed
+	Statuses    int           `json:"statuses"`              // statuses changed
+	Compile     time.Duration `json:"compileNs"`             // time until the resources were published
+	LiveAfter   time.Duration `json:"liveNs,omitempty"`      // time until Envoy acknowledged, if Live or Quarantined
 	State       State         `json:"state"`
-	Proxies     int           `json:"proxies"` // how many run it
+	Proxies     int           `json:"proxies"` // number of proxies that applied it
 }
 
-// String is the entry as one line for a person.
+// String returns a one-line summary.
 func (e Entry) String() string {
 	return e.subject() + ": " + e.outcome()
 }
 
 func (e Entry) subject() string {
 	if e.Start {
-		return fmt.Sprintf("%d %s taken up", len(e.Objects), plural(len(e.Objects), "object", "objects"))
+		return fmt.Sprintf("%d %s loaded", len(e.Objects), plural(len(e.Objects), "object", "objects"))
 	}
 	return list(e.Objects)
 }
@@ -55,23 +55,23 @@ func (e Entry) outcome() string {
 		return "no resource changes"
 	case Live:
 		if e.Start && e.Changed == 0 {
-			return "nothing differs"
+			return "proxies are up to date"
 		}
 		return e.effect() + ", " + live
 	case Quarantined:
-		blame := fmt.Sprintf("Envoy refuses %s, quarantined", list(e.Quarantined))
+		blame := fmt.Sprintf("quarantined %s, rejected by Envoy", list(e.Quarantined))
 		if len(e.Quarantined) == len(e.Objects) {
-			blame = "quarantined, Envoy refuses it"
+			blame = "quarantined, rejected by Envoy"
 		}
 		if e.Start && e.Changed == 0 {
-			return "nothing differs; " + blame
+			return "proxies are up to date; " + blame
 		}
 		if len(e.Quarantined) == len(e.Objects) || e.LiveAfter == 0 {
 			return blame
 		}
 		return e.effect() + ", " + live + "; " + blame
 	case Refused:
-		return e.effect() + ", refused by Envoy: " + list(e.Refused)
+		return e.effect() + ", rejected by Envoy: " + list(e.Refused)
 	case NoProxies, Late:
 	}
 	if e.Start {
@@ -92,7 +92,7 @@ func (e Entry) effect() string {
 	return s
 }
 
-// list names the first few.
+// list joins the first three names and counts the rest.
 func list(names []string) string {
 	const most = 3
 	if len(names) > most {

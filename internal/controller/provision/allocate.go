@@ -11,13 +11,13 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// allocations is, by Service, the internal port of each of its Gateway's ports. One that is
-// not in it could not have all that it needs.
+// allocations maps each Service to its Gateway ports and their internal ports. A Service is missing if
+// there were not enough free ports.
 type allocations map[key.Name]map[uint32]uint32
 
-// allocate gives every Service that is wanted, or is still there, its internal ports. The
-// Services in front of the shared proxies share one set of them, which is what the others
-// have too, each for itself.
+// allocate assigns internal ports to every desired Service, and to old Services that are being
+// migrated from. Services of the shared proxies draw from one pool. Each dedicated Service has its own
+// pool with the same range.
 func (p *planner) allocate(now, before map[key.Name]slot) allocations {
 	out := allocations{}
 	shared := pool{taken: map[uint32]bool{}, last: p.Last}
@@ -38,7 +38,7 @@ func (p *planner) allocate(now, before map[key.Name]slot) allocations {
 	}
 	p.reserve(&shared)
 	shared.recall(list)
-	if shared.last == 0 { // a process that knows nothing of those before it
+	if shared.last == 0 { // after a restart, continue from the highest port in use
 		for in := range shared.taken {
 			shared.last = max(shared.last, in)
 		}
@@ -50,7 +50,7 @@ func (p *planner) allocate(now, before map[key.Name]slot) allocations {
 	return out
 }
 
-// reserve keeps the ports of shared Gateways that are left as they are.
+// reserve marks the ports of frozen shared Gateways as taken.
 func (p *planner) reserve(shared *pool) {
 	for at, s := range p.there {
 		if at.Namespace != p.Namespace || !p.keeps(s) {
@@ -62,21 +62,20 @@ func (p *planner) reserve(shared *pool) {
 	}
 }
 
-// keeps reports whether a Service is of a Gateway that is to be left as it is.
+// isFrozen reports whether a Service belongs to a Gateway whose infrastructure must not change.
 func (p *planner) keeps(s *corev1.Service) bool {
 	return slices.ContainsFunc(p.Wanted, func(f infra.Front) bool { return f.Keep && infra.Ours(s, f.Gateway) })
 }
 
-// pool is the internal ports of proxies that have them in common.
+// pool allocates the internal ports of one set of proxies.
 type pool struct {
-	kept  map[key.Name]map[uint32]uint32 // of each Service: by its Gateway's port
+	kept  map[key.Name]map[uint32]uint32 // current allocations, by Service and Gateway port
 	taken map[uint32]bool
-	last  uint32 // handed out; 0: none
+	last  uint32 // most recently allocated port, or 0
 }
 
-// next is a port that is free, and false if there is none. It goes round: a port that was just
-// given back may still be where a load balancer, or a node, sends what is meant for the
-// Gateway that had it, or for the one that has its address now.
+// next returns a free port, or false if there is none. It allocates round-robin, because a load
+// balancer or node may still send the previous Gateway's traffic to a port that was just freed.
 func (a *pool) next() (uint32, bool) {
 	const all = infra.LastPort - infra.FirstPort + 1
 	for range all {
@@ -90,8 +89,8 @@ func (a *pool) next() (uint32, bool) {
 	return 0, false
 }
 
-// recall reads what was allocated out of the Services. Should two have one internal port,
-// the older keeps it.
+// restore reads existing allocations from the Services. If two use the same internal port, the older
+// one keeps it.
 func (a *pool) recall(list []slot) {
 	a.kept = map[key.Name]map[uint32]uint32{}
 	list = slices.DeleteFunc(slices.Clone(list), func(s slot) bool { return s.ours() == nil })
@@ -110,7 +109,7 @@ func (a *pool) recall(list []slot) {
 	}
 }
 
-// give is a Service's ports with their internal ones, which are allocated if need be.
+// assign adds a Service's port mapping to out, allocating internal ports as needed.
 func (a *pool) give(s slot, out allocations) {
 	mapped := map[uint32]uint32{}
 	for _, p := range slices.Compact(slices.Sorted(slices.Values(s.Front.Ports))) {

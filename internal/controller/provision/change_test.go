@@ -20,13 +20,13 @@ func dedicated(gw infra.Front) infra.Front {
 	return gw
 }
 
-// balance gives a Service an address and proxies.
+// balance gives a Service an address and a ready endpoint.
 func (c *cluster) balance(n key.Name) {
 	c.services[n].Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1"}}
 	c.ready[n] = true
 }
 
-// state is what a Service says of a change, in a word; empty: it is not there.
+// state returns a Service's migration phase, or "" if it does not exist.
 func (c *cluster) state(n key.Name) string {
 	s := c.services[n]
 	switch {
@@ -37,10 +37,10 @@ func (c *cluster) state(n key.Name) string {
 	case s.Annotations[infra.SupersededAnnotation] != "":
 		return "superseded"
 	}
-	return "counts"
+	return "active"
 }
 
-func TestAChangeOfProxiesTakesItsTime(t *testing.T) {
+func TestMigrationPhases(t *testing.T) {
 	c := newCluster()
 	shared := gateway("shop", "web", 80, 443)
 	own := dedicated(shared)
@@ -50,47 +50,47 @@ func TestAChangeOfProxiesTakesItsTime(t *testing.T) {
 		t.Helper()
 		p := c.reconcile(wanted)
 		if got := [2]string{c.state(at(shared)), c.state(ownAt(own))}; got != states {
-			t.Fatalf("%s: the shared and the own Service are %q, want %q", what, got, states)
+			t.Fatalf("%s: the shared and dedicated Services are %q, want %q", what, got, states)
 		}
 		var in time.Duration
 		if !p.Again.IsZero() {
 			in = p.Again.Sub(c.now)
 		}
 		if in != again {
-			t.Fatalf("%s: to be looked at again in %s, want %s", what, in, again)
+			t.Fatalf("%s: next reconcile in %s, want %s", what, in, again)
 		}
 		if stays := p.Stay[own.Gateway]; stays != (states[1] != "" && !wanted.Dedicated) {
-			t.Fatalf("%s: its own proxies are left as they are: %v", what, stays)
+			t.Fatalf("%s: dedicated proxies retained: %v", what, stays)
 		}
 	}
-	want("wanted", own, [2]string{"counts", "counts"}, 0)
+	want("wanted", own, [2]string{"active", "active"}, 0)
 	c.services[ownAt(own)].Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.2"}}
-	want("an address and no proxy", own, [2]string{"counts", "counts"}, 0)
+	want("an address and no proxy", own, [2]string{"active", "active"}, 0)
 	c.ready[ownAt(own)] = true
-	want("ready", own, [2]string{"superseded", "counts"}, overlap)
+	want("ready", own, [2]string{"superseded", "active"}, overlap)
 	c.now = c.now.Add(overlap - time.Second)
-	c.ready[ownAt(own)] = false // what has begun is not taken back
-	want("a second before", own, [2]string{"superseded", "counts"}, time.Second)
+	c.ready[ownAt(own)] = false // losing readiness does not undo a started migration
+	want("a second before", own, [2]string{"superseded", "active"}, time.Second)
 	c.now = c.now.Add(time.Second)
-	want("after the overlap", own, [2]string{"retired", "counts"}, linger)
+	want("after the overlap", own, [2]string{"retired", "active"}, linger)
 	c.now = c.now.Add(linger)
-	want("at the end", own, [2]string{"", "counts"}, 0)
+	want("at the end", own, [2]string{"", "active"}, 0)
 
-	// And back, with a change of mind.
+	// Migrate back, reversing direction twice on the way.
 	c.ready[ownAt(own)] = true
-	want("shared again", shared, [2]string{"counts", "counts"}, 0)
+	want("shared again", shared, [2]string{"active", "active"}, 0)
 	c.balance(at(shared))
-	want("the shared one is ready", shared, [2]string{"counts", "superseded"}, overlap)
+	want("the shared one is ready", shared, [2]string{"active", "superseded"}, overlap)
 	c.now = c.now.Add(time.Minute)
-	want("a change of mind", own, [2]string{"superseded", "counts"}, overlap)
-	want("another", shared, [2]string{"counts", "superseded"}, overlap)
+	want("a change of mind", own, [2]string{"superseded", "active"}, overlap)
+	want("another", shared, [2]string{"active", "superseded"}, overlap)
 	c.now = c.now.Add(overlap)
-	want("after the overlap", shared, [2]string{"counts", "retired"}, linger)
+	want("after the overlap", shared, [2]string{"active", "retired"}, linger)
 	c.now = c.now.Add(linger)
-	want("at the end", shared, [2]string{"counts", ""}, 0)
+	want("at the end", shared, [2]string{"active", ""}, 0)
 }
 
-func TestWhatCannotBeReadIsLeftAsItIs(t *testing.T) {
+func TestFrozenGatewaysAreLeftUnchanged(t *testing.T) {
 	c := newCluster()
 	a, b := gateway("shop", "web", 80), dedicated(gateway("shop", "own", 80))
 	c.reconcile(a, b)
@@ -102,12 +102,12 @@ func TestWhatCannotBeReadIsLeftAsItIs(t *testing.T) {
 		t.Errorf("plan %+v", p)
 	}
 	if got := c.ports(other)[80]; got == before[80] {
-		t.Errorf("another Gateway got the internal port %d of one that is left as it is", got)
+		t.Errorf("another Gateway got internal port %d of a frozen Gateway", got)
 	}
 	if c.services[ownAt(b)] == nil || !maps.Equal(c.ports(a), before) {
 		t.Errorf("Services %v", slices.Collect(maps.Keys(c.services)))
 	}
-	// A name that another has a right to is given up.
+	// A frozen Gateway gives up a Service name that another Gateway is entitled to.
 	twin := gateway("sho", "p-web", 80)
 	twin.Gateway = key.Name{Namespace: "shop-web", Name: "x"}
 	clash := infra.Front{Gateway: key.Name{Namespace: "shop", Name: "web-x"}, Class: "coxswain", Keep: true}
@@ -116,11 +116,11 @@ func TestWhatCannotBeReadIsLeftAsItIs(t *testing.T) {
 		t.Errorf("plan %+v", p)
 	}
 	if c.reconcile(clash, twin); c.services[at(twin)] == nil || !infra.Ours(c.services[at(twin)], twin.Gateway) {
-		t.Error("the one with the right to the name does not have it")
+		t.Error("the Gateway entitled to the name did not get it")
 	}
 }
 
-func TestNothingLeadsToProxiesThatCannotBeHad(t *testing.T) {
+func TestNoServiceForUnprovisionedProxies(t *testing.T) {
 	c := newCluster()
 	gw := dedicated(gateway("shop", "web", 80))
 	p := provision.Services(provision.Input{
@@ -132,9 +132,8 @@ func TestNothingLeadsToProxiesThatCannotBeHad(t *testing.T) {
 	}
 }
 
-// Whatever Gateways want, and whenever: one that has had a ready Service always has one that
-// leads to its proxies, and nothing is left when all are gone.
-func TestAGatewayIsAlwaysReachedThroughRandomChanges(t *testing.T) {
+// Once a Gateway has a ready Service, it always has one. No Service outlives its Gateway.
+func TestGatewayStaysReachableThroughRandomChanges(t *testing.T) {
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 3))
 		c := newCluster()
@@ -171,7 +170,7 @@ func TestAGatewayIsAlwaysReachedThroughRandomChanges(t *testing.T) {
 					reachable = reachable || c.services[n] != nil && c.ready[n] && c.state(n) != "retired"
 				}
 				if reached[id] && !reachable {
-					t.Fatalf("seed %d step %d: Gateway %s is reached no more: shared %q, own %q", seed, step, id, c.state(at(f)), c.state(ownAt(f)))
+					t.Fatalf("seed %d step %d: Gateway %s is unreachable: shared %q, dedicated %q", seed, step, id, c.state(at(f)), c.state(ownAt(f)))
 				}
 				reached[id] = reached[id] || reachable
 			}

@@ -28,39 +28,40 @@ import (
 const (
 	callTimeout = 10 * time.Second
 	maxRetry    = 30 * time.Second
-	// DefaultRetry is how long before what failed is tried again; each time it fails again
-	// that doubles, up to 30 s.
+	// DefaultRetry is the delay after a first failure. It doubles with each further failure, up to
+	// 30s.
 	DefaultRetry = time.Second
-	// DefaultOverlap is for how long both Services of a Gateway are published after a change
-	// between shared and dedicated proxies.
+	// DefaultOverlap is how long both of a Gateway's Services are published after it moves between
+	// shared and dedicated proxies.
 	DefaultOverlap = 5 * time.Minute
-	// lingerPart is which part of the overlap an old Service stays after that, unpublished.
+	// After the overlap, the old Service keeps working, unpublished, for overlap/lingerDivisor.
 	lingerPart = 5
-	// ReasonDropped is that of the Event that says what of a pod template is not allowed.
+	// ReasonDropped is the reason of the Event that lists disallowed pod template fields.
 	ReasonDropped = "PodTemplateFieldDropped"
 )
 
-// Config is what an Engine is made from.
+// Config configures an Engine.
 type Config struct {
-	// Client is required. Its rights: get, create, patch and delete on Services, ServiceAccounts,
-	// Deployments, PodDisruptionBudgets and HorizontalPodAutoscalers, and to list and watch the last four.
+	// Client is required. It needs get, create, patch and delete on Services, ServiceAccounts,
+	// Deployments, PodDisruptionBudgets and HorizontalPodAutoscalers, and list and watch on the last
+	// four.
 	Client    *rest.Config
-	Namespace string // required: the release's
-	// Namespaces are those in which dedicated Gateways are looked for. Empty: all.
+	Namespace string // required: release namespace
+	// Namespaces may contain dedicated Gateways. Empty means all.
 	Namespaces []string
 	Selector   map[string]string  // required: labels of the shared proxies
-	Template   *workload.Template // the proxies' pod; nil: Gateways cannot have proxies of their own
-	Overlap    time.Duration      // zero: DefaultOverlap
-	Retry      time.Duration      // zero: DefaultRetry
-	// OnLack takes why Gateways do not have what they need, all of them whenever that
-	// changes. It must not call the engine. Nil: nobody wants to know.
+	Template   *workload.Template // nil disables dedicated Gateways
+	Overlap    time.Duration      // defaults to DefaultOverlap
+	Retry      time.Duration      // defaults to DefaultRetry
+	// OnProblems receives all current provisioning problems whenever they change. It must not call the
+	// engine. Optional.
 	OnLack func(map[key.Name]condition.Problem)
-	// Tell takes an Event about a Gateway. It must not block. Nil: nobody wants to know.
+	// Warn emits a Warning Event about a Gateway. It must not block. Optional.
 	Tell func(about corev1.ObjectReference, reason, note string)
-	Log  *slog.Logger // nil: none
+	Log  *slog.Logger // optional
 }
 
-// Engine keeps Services and proxies as they are wanted. One replica runs it at a time.
+// Engine reconciles Services and dedicated proxies. Only one replica runs it at a time.
 type Engine struct {
 	c         Config
 	services  coreclient.ServicesGetter
@@ -68,29 +69,29 @@ type Engine struct {
 	inventory *inventory.Inventory
 	wake      chan struct{} // capacity 1: something changed
 
-	mu       sync.Mutex // guards what follows; not held while the API is called
-	complete bool       // what follows is all there is
+	mu       sync.Mutex // guards this group of fields; not held during API calls
+	complete bool       // the initial sync is done
 	fronts   map[key.Name]*infra.Front
 	seen     map[key.Name]*corev1.Service // every Service
-	ready    map[key.Name]map[string]bool // by Service of ours: its slices with an endpoint that is ready
+	ready    map[key.Name]map[string]bool // per managed Service, which EndpointSlices have a ready endpoint
 	trust    map[string]bool              // namespaces with a trust bundle
 
-	// What follows is Run's alone.
-	last    uint32 // the internal port that was handed out last
+	// Used only by Run.
+	last    uint32 // most recently allocated internal port
 	built   map[key.Name]built
 	applied map[inventory.Key]applied
-	told    map[key.Name]string // what was told to be dropped
+	told    map[key.Name]string // dropped pod template fields already reported
 	lacks   map[key.Name]condition.Problem
-	failed  int // rounds in a row
+	failed  int // consecutive failed reconciles
 }
 
-// New checks c. The engine does nothing before Run.
+// New validates c. The engine does nothing until Run is called.
 func New(c Config) (*Engine, error) {
 	if c.Client == nil || c.Namespace == "" || len(c.Selector) == 0 {
 		return nil, errors.New("provisioning needs a client configuration, a namespace and a selector")
 	}
 	if includes(workload.Selector(key.Name{Name: "any"}, "any"), c.Selector) {
-		return nil, fmt.Errorf("the labels %v of the shared proxies are those of dedicated ones too", c.Selector)
+		return nil, fmt.Errorf("the shared proxy selector %v also matches dedicated proxies; use more specific labels", c.Selector)
 	}
 	if c.Retry == 0 {
 		c.Retry = DefaultRetry
@@ -111,11 +112,11 @@ func New(c Config) (*Engine, error) {
 	one.Timeout = callTimeout
 	services, err := coreclient.NewForConfig(one)
 	if err != nil {
-		return nil, fmt.Errorf("client of Services: %w", err)
+		return nil, fmt.Errorf("create Service client: %w", err)
 	}
 	objects, err := dynamic.NewForConfig(one)
 	if err != nil {
-		return nil, fmt.Errorf("client of proxies' objects: %w", err)
+		return nil, fmt.Errorf("create dynamic client: %w", err)
 	}
 	e := &Engine{
 		c: c, services: services, objects: objects, wake: make(chan struct{}, 1),
@@ -126,9 +127,9 @@ func New(c Config) (*Engine, error) {
 	return e, err
 }
 
-// Update takes changes of objects, of which Services, their EndpointSlices and trust bundles
-// count, and fronts that changed; nil: none is wanted any more. Both at once, or a Service
-// could be taken for one that is in front of nothing. Until they are complete nothing is done.
+// Update records changes to Services, EndpointSlices and trust bundles, together with changes to the
+// desired infrastructure, where nil means removal. Both arrive in one call so that a Service never
+// looks orphaned. The engine does nothing until complete is true.
 func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Front, complete bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -160,8 +161,8 @@ func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Fron
 	e.complete = e.complete || complete
 }
 
-// observeService wakes the engine for Services of ours, and for those that may have been in
-// the way of one. The caller holds mu.
+// observeService records a Service, and wakes the engine if it is managed or may have occupied a
+// needed name. The caller holds mu.
 func (e *Engine) observeService(at key.Name, o object.Object) {
 	old := e.seen[at]
 	now, there := o.(*corev1.Service)
@@ -175,12 +176,12 @@ func (e *Engine) observeService(at key.Name, o object.Object) {
 	}
 }
 
-// observeSlice takes the slices of Services of ours, whose labels they have. The caller
-// holds mu.
+// observeSlice tracks the readiness of managed Services, whose EndpointSlices inherit their labels.
+// The caller holds mu.
 func (e *Engine) observeSlice(at key.Name, o object.Object) {
 	s, there := o.(*discoveryv1.EndpointSlice)
 	if !there || s.Labels[infra.ManagedByLabel] != infra.FieldManager {
-		for of, slices := range e.ready { // few: those in front of Gateways
+		for of, slices := range e.ready { // small: only the Services of Gateways
 			if _, was := slices[at.Name]; was && of.Namespace == at.Namespace {
 				delete(slices, at.Name)
 				e.poke()
@@ -202,12 +203,11 @@ func (e *Engine) observeSlice(at key.Name, o object.Object) {
 	e.ready[of][at.Name] = is
 }
 
-// Run makes what is wanted, and puts right what others change, until ctx is done. It can be
-// called again.
+// Run reconciles until ctx is done, and reverts other writers' changes. It can be called again.
 func (e *Engine) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
-	go func() { // ends with ctx
+	go func() {
 		defer close(done)
 		e.inventory.Run(ctx)
 	}()
@@ -215,7 +215,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	return run.Loop(ctx, e.wake, e.step)
 }
 
-// step makes what is wanted, and returns when to look even if nothing happens.
+// step reconciles once and returns when to run again even if nothing changes.
 func (e *Engine) step(ctx context.Context) (again time.Time) {
 	again, err := e.reconcile(ctx)
 	if err == nil {
@@ -227,14 +227,14 @@ func (e *Engine) step(ctx context.Context) (again time.Time) {
 	}
 	e.failed++
 	wait := min(e.c.Retry<<min(e.failed-1, 10), maxRetry)
-	e.c.Log.Error("provision; will retry", logkey.Error, err, logkey.Wait, wait)
+	e.c.Log.Error("cannot provision Gateway infrastructure; will retry", logkey.Error, err, logkey.Wait, wait)
 	if at := time.Now().Add(wait); again.IsZero() || at.Before(again) {
 		again = at
 	}
 	return again
 }
 
-// say hands out why Gateways do not have what they need, if that is news.
+// reportProblems calls OnProblems if the problems have changed.
 func (e *Engine) say(lacks map[key.Name]condition.Problem) {
 	if !maps.Equal(lacks, e.lacks) {
 		e.lacks = lacks

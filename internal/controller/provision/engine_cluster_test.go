@@ -39,15 +39,15 @@ const (
 	patience = time.Minute
 )
 
-// realCluster is an API server, and an engine that sees what is in it. What controllers would
-// make of Services the test makes.
+// realCluster runs an engine against a real API server. The test stands in for the load balancer and
+// EndpointSlice controllers.
 type realCluster struct {
 	*testing.T
 	client kubernetes.Interface
 	server *apiserver.Server
-	stop   func() // the engine
+	stop   func() // stops the engine
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	engine *provision.Engine
 	lacks  map[key.Name]condition.Problem
 	events []string
@@ -94,10 +94,10 @@ func newRealCluster(t *testing.T) *realCluster {
 	return c
 }
 
-// start runs an engine of which both Services of a Gateway stay for as long.
+// start runs a new engine with the given migration overlap.
 func (c *realCluster) start(overlap time.Duration) {
 	c.Helper()
-	text, err := os.ReadFile("pod/testdata/template.yaml")
+	text, err := os.ReadFile("workload/testdata/template.yaml")
 	if err != nil {
 		c.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func (c *realCluster) want(fronts ...infra.Front) {
 	c.engine.Update(nil, changed, true)
 }
 
-// eventually looks until nothing is wrong, or fails and says what is.
+// eventually polls until the check returns an empty string, or fails with its last result.
 func (c *realCluster) eventually(what string, wrong func() string) {
 	c.Helper()
 	ctx, cancel := context.WithTimeout(c.Context(), patience)
@@ -162,10 +162,10 @@ func (c *realCluster) eventually(what string, wrong func() string) {
 func (c *realCluster) state() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return fmt.Sprintf("lacks %v\n%s", c.lacks, c.log.String())
+	return fmt.Sprintf("problems %v\n%s", c.lacks, c.log.String())
 }
 
-// there is which of the objects of a Gateway's own proxies there are.
+// existing lists which of a dedicated Gateway's objects exist.
 func (c *realCluster) there(gw infra.Front) string {
 	var out []string
 	name := infra.DeploymentName(gw.Gateway, gw.Class)
@@ -209,13 +209,13 @@ func (c *realCluster) has(gw infra.Front, want string) func() string {
 	}
 }
 
-// lacking is whether the Gateway is said to lack something, in these words.
+// hasProblem returns a check that the Gateway's problem has the given reason and text.
 func (c *realCluster) lacking(gw infra.Front, reason, words string) func() string {
 	return func() string {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if p := c.lacks[gw.Gateway]; p.Reason != reason || !strings.Contains(p.Message, words) {
-			return fmt.Sprintf("it lacks %+v", p)
+			return fmt.Sprintf("problem is %+v", p)
 		}
 		return ""
 	}
@@ -262,18 +262,18 @@ func ownGateway(name string) infra.Front {
 
 const all = "account budget deployment service"
 
-func TestProxiesAreMadeAndKeptAsTheyAreWanted(t *testing.T) {
+func TestDedicatedProxiesAreReconciled(t *testing.T) {
 	c := newRealCluster(t)
 	gw := ownGateway("web")
 	gw.Proxies.Dropped = []string{"podTemplate.annotations x is dropped"}
 	c.want(gw)
 	c.eventually("it waits for the trust bundle", c.lacking(gw, "Pending", "shop/"+workload.TrustConfigMap))
 	if got := c.there(gw); got != "" {
-		t.Errorf("before it is there are %q", got)
+		t.Errorf("objects created before the trust bundle: %q", got)
 	}
 	c.trust()
-	c.eventually("all is made", c.has(gw, all))
-	c.eventually("nothing is lacking", c.lacking(gw, "", ""))
+	c.eventually("all objects exist", c.has(gw, all))
+	c.eventually("no problem is reported", c.lacking(gw, "", ""))
 	c.mu.Lock()
 	if len(c.events) != 1 || c.events[0] != "shop/web PodTemplateFieldDropped: podTemplate.annotations x is dropped" {
 		t.Errorf("events %q", c.events)
@@ -298,7 +298,7 @@ func TestProxiesAreMadeAndKeptAsTheyAreWanted(t *testing.T) {
 	}
 	image := "docker.io/envoyproxy/envoy:v1.40.0"
 
-	// Ours is put right, theirs stays.
+	// Managed fields are restored, and other writers' fields are preserved.
 	c.patch("deployment", shop, "web-coxswain", "", `{"metadata":{"labels":{"theirs":"x"}},"spec":{"minReadySeconds":3,"replicas":7}}`)
 	c.eventually("what others changed", is(image+" 3 2 x aether-controller"))
 	d, err := deployments.Get(t.Context(), "web-coxswain", metav1.GetOptions{})
@@ -325,7 +325,7 @@ func TestProxiesAreMadeAndKeptAsTheyAreWanted(t *testing.T) {
 		return ""
 	})
 
-	// A port that somebody adds to the Service is taken off, wherever it is put, as often as it comes.
+	// A port that another writer adds is removed every time, at any position in the list.
 	services := c.client.CoreV1().Services(shop)
 	untouched, err := services.Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 	if err != nil {
@@ -345,13 +345,13 @@ func TestProxiesAreMadeAndKeptAsTheyAreWanted(t *testing.T) {
 		})
 	}
 
-	// The replicas of an autoscaler are its own, from the first moment, and ours again without one.
+	// An autoscaler owns spec.replicas for exactly as long as it is configured.
 	scaled := gw
 	scaled.Proxies.Replicas, scaled.Proxies.Autoscaling = nil, &configv1.Autoscaling{MinReplicas: new(int32(2)), MaxReplicas: new(int32(9)), TargetCPUUtilizationPercentage: new(int32(50))}
 	c.want(scaled)
 	c.eventually("an autoscaler", c.has(gw, "account autoscaler budget deployment service"))
 	if got := deployment(); got != image+" 3 2 x aether-controller" {
-		t.Errorf("when it came the Deployment was %s", got)
+		t.Errorf("Deployment after enabling autoscaling: %s", got)
 	}
 	c.patch("deployment", shop, "web-coxswain", "scale", `{"spec":{"replicas":5}}`)
 	c.patch("deployment", shop, "web-coxswain", "", `{"metadata":{"labels":{"app.kubernetes.io/managed-by":"x"}}}`)
@@ -360,7 +360,7 @@ func TestProxiesAreMadeAndKeptAsTheyAreWanted(t *testing.T) {
 	c.eventually("the number is ours", is(image+" 3 2 x aether-controller"))
 	c.eventually("no autoscaler", c.has(gw, all))
 
-	// At rest nothing is written, nor by one who starts anew.
+	// Reconciling the Service does not rewrite an unchanged Deployment.
 	version := func() string {
 		d, err := deployments.Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 		if err != nil {
@@ -382,12 +382,12 @@ func TestProxiesAreMadeAndKeptAsTheyAreWanted(t *testing.T) {
 		t.Errorf("the Deployment was written, %s then %s", before, got)
 	}
 
-	// What is gone takes all with it.
+	// Removing the Gateway deletes all its objects.
 	c.engine.Update(nil, map[key.Name]*infra.Front{gw.Gateway: nil}, true)
 	c.eventually("the end", c.has(gw, ""))
 }
 
-// Pods come up where the strictest standard is enforced, whatever is asked for.
+// No parameters can make a pod violate the restricted Pod Security Standard.
 func TestDedicatedPodsMeetTheRestrictedStandard(t *testing.T) {
 	c := newRealCluster(t)
 	c.trust()
@@ -399,7 +399,7 @@ func TestDedicatedPodsMeetTheRestrictedStandard(t *testing.T) {
 		Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}, Env: []configv1.EnvVar{{Name: "TZ", Value: "$(POD_NAME)"}},
 	}
 	c.want(gw)
-	c.eventually("all is made", c.has(gw, all))
+	c.eventually("all objects exist", c.has(gw, all))
 	d, err := c.client.AppsV1().Deployments(shop).Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -425,7 +425,7 @@ func TestDedicatedPodsMeetTheRestrictedStandard(t *testing.T) {
 	}
 }
 
-func TestWhatIsSomebodyElsesIsLeftAndNamed(t *testing.T) {
+func TestForeignObjectIsReportedAndLeftAlone(t *testing.T) {
 	c := newRealCluster(t)
 	c.trust()
 	gw := ownGateway("web")
@@ -434,7 +434,7 @@ func TestWhatIsSomebodyElsesIsLeftAndNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.want(gw)
-	c.eventually("it says so", c.lacking(gw, "Invalid", "serviceaccounts shop/web-coxswain exists and is not this Gateway's"))
+	c.eventually("condition is so", c.lacking(gw, "Invalid", "serviceaccounts shop/web-coxswain exists and is not this Gateway's"))
 	a, err := c.client.CoreV1().ServiceAccounts(shop).Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 	if err != nil || len(a.OwnerReferences) > 0 || a.Labels[infra.ManagedByLabel] != "" {
 		t.Errorf("the account is %+v, %v", a, err)
@@ -443,9 +443,9 @@ func TestWhatIsSomebodyElsesIsLeftAndNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.eventually("when it is gone ours is made", c.has(gw, all))
-	c.eventually("nothing is lacking", c.lacking(gw, "", ""))
+	c.eventually("no problem is reported", c.lacking(gw, "", ""))
 
-	// What the API refuses is in the words of the API.
+	// A Gateway in a missing namespace stays pending.
 	far := ownGateway("web")
 	far.Gateway.Namespace = "nowhere"
 	far.Dedicated = true
@@ -453,8 +453,7 @@ func TestWhatIsSomebodyElsesIsLeftAndNamed(t *testing.T) {
 	c.eventually("no namespace", c.lacking(far, "Pending", "nowhere/"))
 }
 
-// A change of proxies goes on where it was when another engine takes over.
-func TestAChangeOfProxiesSurvivesWhoDecidesIt(t *testing.T) {
+func TestMigrationResumesAfterLeaderChange(t *testing.T) {
 	c := newRealCluster(t)
 	c.trust()
 	shared, own := gateway(shop, "web", 80), ownGateway("web")
@@ -493,7 +492,7 @@ func TestAChangeOfProxiesSurvivesWhoDecidesIt(t *testing.T) {
 	}
 	since := s.Annotations[infra.SupersededAnnotation]
 
-	// Another takes over: it neither begins anew nor ends what it does not know. It has less patience.
+	// A new engine with a shorter overlap continues the migration from the recorded time.
 	c.stop()
 	c.start(4 * time.Second)
 	c.replay()
@@ -516,7 +515,7 @@ func TestAChangeOfProxiesSurvivesWhoDecidesIt(t *testing.T) {
 		t.Errorf("there are %q", got)
 	}
 
-	// While the parameters cannot be read nothing changes, and back.
+	// Nothing changes while the parameters are unreadable. Then migrate back to shared proxies.
 	c.want(infra.Front{Gateway: own.Gateway, Class: own.Class, Keep: true})
 	c.stop()
 	c.start(2 * time.Second)
@@ -524,21 +523,21 @@ func TestAChangeOfProxiesSurvivesWhoDecidesIt(t *testing.T) {
 	c.want(infra.Front{Gateway: own.Gateway, Class: own.Class, Keep: true}, gateway("blog", "web", 80))
 	c.eventually("another Gateway's Service", exists(at(gateway("blog", "web", 80)), ""))
 	if got := c.there(own); got != all {
-		t.Errorf("of what is to be kept there are %q", got)
+		t.Errorf("objects of the frozen Gateway: %q", got)
 	}
 	c.want(shared)
 	c.eventually("the shared one comes back", exists(at(shared), ""))
 	if got := c.there(own); got != all {
-		t.Errorf("before it is ready there are %q", got)
+		t.Errorf("objects before the shared Service is ready: %q", got)
 	}
 	if err := c.client.DiscoveryV1().EndpointSlices(namespace).Delete(t.Context(), at(shared).Name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	c.balance(at(shared), "192.0.2.3")
-	c.eventually("its own are gone", c.has(own, ""))
+	c.eventually("the dedicated objects are deleted", c.has(own, ""))
 }
 
-// replay shows the engine all that there is, as a controller that starts is.
+// replay sends all existing objects to the engine, like an initial sync.
 func (c *realCluster) replay() {
 	c.Helper()
 	c.mu.Lock()

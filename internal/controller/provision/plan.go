@@ -1,8 +1,7 @@
-// Package provision makes what a Gateway needs beside configuration: a Service in front of
-// it, which maps its ports to internal ones, and, for a dedicated Gateway, the objects that
-// run its proxies. The Services are also the record of what was allocated and of how far
-// a change between shared and dedicated proxies has come, so there is nothing else to
-// keep: what was decided is what the API server has.
+// Package provision manages Gateway infrastructure: a Service that maps the Gateway's ports to
+// internal proxy ports and, for a dedicated Gateway, the objects that run its proxies. The Services
+// also record port allocations and the progress of a migration between shared and dedicated proxies,
+// so the package needs no other storage.
 package provision
 
 import (
@@ -19,39 +18,39 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Input is what is decided upon.
+// Input is the state from which a Plan is computed.
 type Input struct {
-	Namespace string            // the release's, where the Services in front of the shared proxies are
+	Namespace string            // release namespace, where the shared proxies' Services live
 	Selector  map[string]string // labels of the shared proxies
 	Wanted    []infra.Front
-	Existing  []*corev1.Service   // every one that is in a namespace of one of them, or ours
-	Ready     func(key.Name) bool // whether a Service leads to a proxy that serves
-	Refused   map[key.Name]bool   // Gateways whose proxies cannot be had, so that nothing is to lead to them
-	Last      uint32              // the internal port that shared proxies were given last; 0: not known
-	Now       time.Time           // to which Overlap and Linger are measured
-	Overlap   time.Duration       // for how long both Services are published after a change of proxies
-	Linger    time.Duration       // for how long after that the old one still leads to proxies
+	Existing  []*corev1.Service   // all managed Services, and any others that have a needed name
+	Ready     func(key.Name) bool // reports whether a Service has a ready endpoint
+	Refused   map[key.Name]bool   // Gateways whose proxies cannot be provisioned; they get no new Service
+	Last      uint32              // most recently allocated shared internal port; 0 if unknown
+	Now       time.Time
+	Overlap   time.Duration // how long both Services are published during a migration
+	Linger    time.Duration // how long the old Service keeps working after that
 }
 
-// Plan is what is to be done.
+// Plan lists the changes to make.
 type Plan struct {
-	Apply  []*coreac.ServiceApplyConfiguration // Services that do not exist or are not as wanted
-	Delete []*corev1.Service                   // of ours that are nobody's any more
-	Lacks  map[key.Name]condition.Problem      // why a Gateway cannot have what it needs
-	Stay   map[key.Name]bool                   // Gateways whose own proxies are to be left as they are
-	Again  time.Time                           // when to look again though nothing changed; zero: not
-	Last   uint32                              // the Last of the next Input
+	Apply  []*coreac.ServiceApplyConfiguration // missing or outdated Services
+	Delete []*corev1.Service                   // managed Services that no Gateway needs
+	Lacks  map[key.Name]condition.Problem      // why a Gateway cannot be provisioned
+	Stay   map[key.Name]bool                   // Gateways whose dedicated proxies must not be deleted
+	Again  time.Time                           // time of the next migration step; zero if none
+	Last   uint32                              // pass as Input.Last next time
 }
 
-// slot is one Service of a Gateway: where it is, what is there, and which of the two it is.
+// slot describes one of a Gateway's two possible Services, shared or dedicated.
 type slot struct {
 	infra.Front
 	at  key.Name
-	own bool // in front of its own proxies
+	own bool
 	now *corev1.Service
 }
 
-// ours is what is there, if it is this Gateway's.
+// ours returns the existing Service if it belongs to this Gateway, else nil.
 func (s slot) ours() *corev1.Service {
 	if s.now != nil && infra.Ours(s.now, s.Gateway) {
 		return s.now
@@ -59,21 +58,21 @@ func (s slot) ours() *corev1.Service {
 	return nil
 }
 
-// planner makes a plan.
+// planner holds the working state of one Services call.
 type planner struct {
 	Input
 	plan  Plan
 	there map[key.Name]*corev1.Service
 	used  map[key.Name]bool
-	named map[key.Name]string // the Gateway, as annotations have it, whose Service is to have the name
+	named map[key.Name]string // the Gateway (namespace/name) entitled to each Service name
 }
 
-// Services decides which Services there are to be. Those that are not ours are left alone,
-// and a Gateway whose name one of them has goes without.
+// Services plans the Services of all Gateways. It never changes a Service that Aether does not manage.
+// A Gateway whose Service name is taken gets a problem instead.
 //
-// A Gateway that changes between shared and dedicated proxies has two for a while: the old
-// one counts until the new one is ready, is then superseded, and after Overlap retired, and
-// after Linger gone. When each began is written on it.
+// A Gateway that moves between shared and dedicated proxies temporarily has two Services. The old one
+// is marked superseded once the new one is ready, marked retired after Overlap, and deleted after
+// Linger. Annotations on the old Service record when each phase began.
 func Services(in Input) Plan {
 	p := planner{
 		Input: in, there: map[key.Name]*corev1.Service{}, used: map[key.Name]bool{}, named: map[key.Name]string{},
@@ -114,12 +113,12 @@ func Services(in Input) Plan {
 	return p.plan
 }
 
-// managed reports whether a Service is one that we made, and that is still to be deleted.
+// managed reports whether Aether created a Service and it is not being deleted.
 func managed(s *corev1.Service) bool {
 	return s.Labels[infra.ManagedByLabel] == infra.FieldManager && s.Annotations[infra.OfAnnotation] != "" && s.DeletionTimestamp == nil
 }
 
-// slots are the two Services that a Gateway may have.
+// slots returns the two Services that a Gateway may have.
 func (p *planner) slots(gw infra.Front) (shared, own slot) {
 	shared = slot{Front: gw, at: key.Name{Namespace: p.Namespace, Name: infra.SharedName(gw.Gateway, gw.Class)}}
 	own = slot{Front: gw, at: key.Name{Namespace: gw.Gateway.Namespace, Name: infra.OwnName(gw.Gateway, gw.Class)}, own: true}
@@ -127,8 +126,8 @@ func (p *planner) slots(gw infra.Front) (shared, own slot) {
 	return shared, own
 }
 
-// keep leaves what is there of Gateways that are to be left as they are, but for what
-// another Gateway has a right to.
+// retainFrozen preserves the Services of Gateways whose infrastructure must not change. decide may
+// still delete one if another Gateway is entitled to its name.
 func (p *planner) keep() {
 	kept := map[string]key.Name{}
 	for _, gw := range p.Wanted {
@@ -148,8 +147,9 @@ func (p *planner) keep() {
 func (p *planner) decide(now, before slot, ports allocations) {
 	if now.now != nil && now.ours() == nil {
 		p.plan.Lacks[now.Gateway] = condition.Problemf(gatewayv1.GatewayReasonInvalid, "Service %s exists and is not this Gateway's", now.at)
-		// One of a Gateway that has no right to the name goes. The graph sees to it that no two
-		// Gateways want one name; if they do, this takes nothing from either.
+		// Delete a managed Service whose Gateway is not entitled to the name. The routing graph
+		// prevents two Gateways from wanting one name. If it happens anyway, the current owner keeps
+		// it.
 		if managed(now.now) && p.named[now.at] == now.Gateway.String() {
 			p.plan.Delete = append(p.plan.Delete, now.now)
 		}
@@ -161,7 +161,7 @@ func (p *planner) decide(now, before slot, ports allocations) {
 	}
 	stamps, over := p.pass(now, before)
 	if over {
-		return // it is used no more
+		return // left unmarked, so it is deleted
 	}
 	p.used[before.at] = true
 	if before.own {
@@ -170,8 +170,8 @@ func (p *planner) decide(now, before slot, ports allocations) {
 	p.apply(before, ports, stamps)
 }
 
-// pass is how far the change from one Service to the other has come: what is to be written
-// on the old one, or that it is over.
+// migrate advances a migration between Services. It returns the annotations for the old Service, and
+// whether the migration is over.
 func (p *planner) pass(now, before slot) (stamps map[string]string, over bool) {
 	superseded, is := stamp(before.now, infra.SupersededAnnotation)
 	if !is {
@@ -193,7 +193,7 @@ func (p *planner) pass(now, before slot) (stamps map[string]string, over bool) {
 	return stamps, !p.later(retired.Add(p.Linger))
 }
 
-// later reports whether a time is still to come, and has that looked at then.
+// waitUntil reports whether at is in the future, and if so schedules a reconcile for then.
 func (p *planner) later(at time.Time) bool {
 	if !at.After(p.Now) {
 		return false
@@ -204,7 +204,7 @@ func (p *planner) later(at time.Time) bool {
 	return true
 }
 
-// stamp reads when something began. What nobody can read did not.
+// stamp reads a timestamp annotation. An unparsable value counts as absent.
 func stamp(s *corev1.Service, annotation string) (time.Time, bool) {
 	at, err := time.Parse(time.RFC3339Nano, s.Annotations[annotation])
 	return at, err == nil

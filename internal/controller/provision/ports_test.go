@@ -9,8 +9,8 @@ import (
 	coreac "k8s.io/client-go/applyconfigurations/core/v1"
 )
 
-// Applying a Service leaves the ports that somebody else has put there.
-func TestPortsOfOthersAreTakenOff(t *testing.T) {
+// Server-side apply does not remove ports that another writer added.
+func TestForeignPortsAreRemoved(t *testing.T) {
 	want := coreac.Service("web", "ns").WithSpec(coreac.ServiceSpec().
 		WithPorts(coreac.ServicePort().WithPort(80).WithProtocol(corev1.ProtocolTCP), coreac.ServicePort().WithPort(443).WithProtocol(corev1.ProtocolTCP)))
 	port := func(number int32, protocol corev1.Protocol) corev1.ServicePort {
@@ -20,8 +20,8 @@ func TestPortsOfOthersAreTakenOff(t *testing.T) {
 		ports []corev1.ServicePort
 		want  []operation
 	}{
-		"none are there": {[]corev1.ServicePort{port(80, "TCP"), port(443, "TCP")}, nil},
-		"the last of them goes first, so that the others keep their place": {
+		"no foreign ports": {[]corev1.ServicePort{port(80, "TCP"), port(443, "TCP")}, nil},
+		"removed in reverse order to keep indexes valid": {
 			[]corev1.ServicePort{port(22, "TCP"), port(80, "TCP"), port(443, "UDP"), port(443, "TCP")},
 			[]operation{{"test", "/metadata/resourceVersion", "7"}, {"remove", "/spec/ports/2", nil}, {"remove", "/spec/ports/0", nil}},
 		},

@@ -27,20 +27,20 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// built is the objects that were made of a front.
+// built caches the objects generated from a Gateway's desired infrastructure.
 type built struct {
 	from    infra.Front
 	objects []workload.Object
 }
 
-// applied is what was applied last, and what the API had then.
+// applied holds the last applied object and the metadata that the API server returned.
 type applied struct {
 	object *unstructured.Unstructured
 	now    metav1.ObjectMeta
 }
 
-// makeProxies makes what runs the proxies of dedicated Gateways, and says why some cannot have
-// theirs.
+// applyProxies applies the workloads of dedicated Gateways. It returns the reason for each Gateway
+// whose proxies cannot be provisioned.
 func (e *Engine) makeProxies(ctx context.Context, wanted []infra.Front) (refused map[key.Name]condition.Problem, errs []error) {
 	refused = map[key.Name]condition.Problem{}
 	missing, complete := e.inventory.Complete()
@@ -49,13 +49,13 @@ func (e *Engine) makeProxies(ctx context.Context, wanted []infra.Front) (refused
 		case f.Keep || !f.Dedicated:
 			continue
 		case e.c.Template == nil:
-			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonNoResources, "the controller has no template of proxies' pods (--proxy-template)")
+			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonNoResources, "dedicated proxies are disabled because the controller has no pod template; set --proxy-template")
 			continue
 		case !e.trusts(f.Gateway.Namespace) && !e.runs(f):
-			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonPending, "ConfigMap %s/%s, the trust bundle, is not there yet", f.Gateway.Namespace, workload.TrustConfigMap)
+			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonPending, "waiting for the trust bundle, ConfigMap %s/%s", f.Gateway.Namespace, workload.TrustConfigMap)
 			continue
 		case !complete:
-			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonPending, "what runs dedicated proxies is not known yet: %s", missing)
+			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonPending, "waiting to list the existing objects of dedicated proxies: %s", missing)
 			continue
 		}
 		e.tell(f)
@@ -92,7 +92,7 @@ func (e *Engine) runs(f infra.Front) bool {
 	return e.inventory.Get(inventory.Key{Resource: workload.Deployments, Namespace: f.Gateway.Namespace, Name: infra.DeploymentName(f.Gateway, f.Class)}) != nil
 }
 
-// objectsOf makes the objects of a front, once.
+// objectsOf returns a Gateway's workload objects, rebuilding them only when f changes.
 func (e *Engine) objectsOf(f infra.Front) ([]workload.Object, error) {
 	if b, is := e.built[f.Gateway]; is && equality.Semantic.DeepEqual(b.from, f) {
 		return b.objects, nil
@@ -105,7 +105,7 @@ func (e *Engine) objectsOf(f infra.Front) ([]workload.Object, error) {
 	return objects, nil
 }
 
-// tell says, once, what of a Gateway's pod template is dropped.
+// reportDropped emits an Event when the set of disallowed fields in a Gateway's pod template changes.
 func (e *Engine) tell(f infra.Front) {
 	text := strings.Join(f.Proxies.Dropped, "; ")
 	if e.told[f.Gateway] == text {
@@ -120,29 +120,29 @@ func (e *Engine) tell(f infra.Front) {
 	}, ReasonDropped, text)
 }
 
-// errForeign says that something has a name that we need.
+// errForeign means that an unrelated object already has the required name.
 var errForeign = errors.New("exists and is not this Gateway's")
 
-// make applies an object if it is not there, or if it or what is wanted of it is not as it
-// was when it was applied last.
+// ensure applies an object if it is missing, or if its actual or desired state has changed since it
+// was last applied.
 func (e *Engine) make(ctx context.Context, f infra.Front, o workload.Object) error {
 	k := inventory.Key{Resource: o.Resource, Namespace: o.GetNamespace(), Name: o.GetName()}
 	now := e.inventory.Get(k)
-	if now == nil { // or it has lost our label, or is too young to be known
+	if now == nil { // it may exist without Aether's label, or be too new for the cache
 		var err error
 		now, err = e.inventory.Look(ctx, k)
 		switch {
 		case apierrors.IsNotFound(err):
 			now = nil
 		case err != nil:
-			return fmt.Errorf("look at %s: %w", k, err)
+			return fmt.Errorf("get %s: %w", k, err)
 		}
 	}
 	last := e.applied[k]
 	switch {
-	case now != nil && !infra.Ours(now, f.Gateway) && !ownedBy(now, f.UID): // what we made is ours though it has lost its label
+	case now != nil && !infra.Ours(now, f.Gateway) && !ownedBy(now, f.UID): // the owner reference counts even if the label was removed
 		return fmt.Errorf("%s %w", k, errForeign)
-	case now != nil && now.DeletionTimestamp != nil: // there will be word of its end
+	case now != nil && now.DeletionTimestamp != nil: // its deletion will trigger another reconcile
 		return nil
 	case now != nil && last.object == o.Unstructured && same(last.now, now.ObjectMeta):
 		return nil
@@ -152,7 +152,7 @@ func (e *Engine) make(ctx context.Context, f infra.Front, o workload.Object) err
 		return fmt.Errorf("apply %s: %w", k, err)
 	}
 	e.applied[k] = applied{object: o.Unstructured, now: metadataOf(made)}
-	e.c.Log.Info("object of proxies applied", logkey.Object, k.String())
+	e.c.Log.Info("dedicated proxy object applied", logkey.Object, k.String())
 	return nil
 }
 
@@ -160,7 +160,7 @@ func ownedBy(o metav1.Object, uid types.UID) bool {
 	return uid != "" && slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return r.UID == uid })
 }
 
-// apply applies an object and returns what it is then.
+// apply applies an object and returns the result.
 func (e *Engine) apply(ctx context.Context, f infra.Front, k inventory.Key, o *unstructured.Unstructured, exists bool) (*unstructured.Unstructured, error) {
 	if k.Resource != workload.Deployments {
 		return e.patch(ctx, k, o, infra.FieldManager)
@@ -171,8 +171,8 @@ func (e *Engine) apply(ctx context.Context, f infra.Front, k inventory.Key, o *u
 	return e.applyScaled(ctx, k, o, exists, int64(*f.Proxies.Autoscaling.MinReplicas))
 }
 
-// patch is server-side apply: fields that others have set and we have not stay theirs, those
-// of ours that others have changed are ours again.
+// patch performs a forced server-side apply. It takes back the fields in o and leaves other writers'
+// fields alone.
 func (e *Engine) patch(ctx context.Context, k inventory.Key, o *unstructured.Unstructured, manager string) (*unstructured.Unstructured, error) {
 	text, err := json.Marshal(o)
 	if err != nil {
@@ -182,7 +182,7 @@ func (e *Engine) patch(ctx context.Context, k inventory.Key, o *unstructured.Uns
 		Patch(ctx, k.Name, types.ApplyPatchType, text, metav1.PatchOptions{FieldManager: manager, Force: new(true)})
 }
 
-// sweep deletes what runs proxies that no Gateway has any more.
+// sweep deletes the workload objects that no Gateway needs.
 func (e *Engine) sweep(ctx context.Context, wanted []infra.Front, stay map[key.Name]bool) (errs []error) {
 	if _, complete := e.inventory.Complete(); !complete {
 		return nil
@@ -197,7 +197,7 @@ func (e *Engine) sweep(ctx context.Context, wanted []infra.Front, stay map[key.N
 				needed[inventory.Key{Resource: o.Resource, Namespace: o.GetNamespace(), Name: o.GetName()}] = true
 			}
 		} else {
-			stay[f.Gateway] = true // what it needs is not known
+			stay[f.Gateway] = true // its desired objects are not known yet
 		}
 	}
 	for k, o := range e.inventory.All() {
@@ -212,7 +212,7 @@ func (e *Engine) sweep(ctx context.Context, wanted []infra.Front, stay map[key.N
 			continue
 		}
 		delete(e.applied, k)
-		e.c.Log.Info("object of proxies deleted", logkey.Object, k.String())
+		e.c.Log.Info("dedicated proxy object deleted", logkey.Object, k.String())
 	}
 	for gw := range e.built {
 		if !live[gw] {
@@ -223,8 +223,8 @@ func (e *Engine) sweep(ctx context.Context, wanted []infra.Front, stay map[key.N
 	return errs
 }
 
-// same reports whether an object is as it was when it was applied last, or was read before
-// that. What has no generation is compared by its version.
+// same reports whether an object is unchanged since it was last applied, or the cached copy is older
+// than that. Objects without a generation are compared by resourceVersion.
 func same(then, now metav1.ObjectMeta) bool {
 	if then.UID != now.UID {
 		return false
@@ -243,8 +243,7 @@ func same(then, now metav1.ObjectMeta) bool {
 		slices.EqualFunc(then.OwnerReferences, now.OwnerReferences, func(a, b metav1.OwnerReference) bool { return equality.Semantic.DeepEqual(a, b) })
 }
 
-// before reports whether a resourceVersion is older than another; they are numbers that
-// grow (KEP-5504).
+// olderVersion reports whether resourceVersion a precedes b. They are increasing integers (KEP-5504).
 func before(a, b string) bool {
 	x, errA := strconv.ParseUint(a, 10, 64)
 	y, errB := strconv.ParseUint(b, 10, 64)

@@ -21,9 +21,9 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// reconcile does what is planned for what was seen last. What it does comes back by
-// Observe, so a plan on something old is made again on something newer. It returns when
-// there is something to do though nothing changed.
+// reconcile plans and applies changes for the latest observed state. Its writes come back through
+// Update, so a plan based on stale state is corrected later. It returns the time of the next scheduled
+// step, if any.
 func (e *Engine) reconcile(ctx context.Context) (again time.Time, err error) {
 	in, complete := e.gather()
 	if !complete {
@@ -45,7 +45,7 @@ func (e *Engine) reconcile(ctx context.Context) (again time.Time, err error) {
 	return p.Again, errors.Join(errs...)
 }
 
-// gather is what is known; incomplete before that is all there is.
+// gather copies the observed state. complete is false before the initial sync.
 func (e *Engine) gather() (in Input, complete bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -83,7 +83,7 @@ func (e *Engine) gather() (in Input, complete bool) {
 	return in, e.complete
 }
 
-// applyServices makes what is planned; what the API refuses for good is added to lacks.
+// applyServices applies the planned Services and adds permanent failures to problems.
 func (e *Engine) applyServices(ctx context.Context, p Plan, lacks map[key.Name]condition.Problem) (errs []error) {
 	for _, s := range p.Apply {
 		at := key.Name{Namespace: *s.Namespace, Name: *s.Name}
@@ -100,15 +100,15 @@ func (e *Engine) applyServices(ctx context.Context, p Plan, lacks map[key.Name]c
 			errs = append(errs, err)
 		}
 		e.mu.Lock()
-		e.seen[at] = made // its ports are taken from now on, not from when it is observed
+		e.seen[at] = made // reserve its ports now, before the watch reports it
 		e.mu.Unlock()
 		e.c.Log.Info("Service applied", logkey.Object, at.String())
 	}
 	return errs
 }
 
-// takePortsOff removes from a Service of ours, as it was just applied, the ports that others put
-// there, which applying leaves, and returns it as it is then.
+// removeForeignPorts removes ports that other writers added, which server-side apply leaves in place.
+// It returns the updated Service.
 func (e *Engine) takePortsOff(ctx context.Context, made *corev1.Service, want *coreac.ServiceApplyConfiguration) (*corev1.Service, error) {
 	patch := withoutOthersPorts(made, want)
 	if patch == nil {
@@ -120,9 +120,9 @@ func (e *Engine) takePortsOff(ctx context.Context, made *corev1.Service, want *c
 	}
 	now, err := e.services.Services(made.Namespace).Patch(ctx, made.Name, types.JSONPatchType, text, metav1.PatchOptions{FieldManager: infra.FieldManager})
 	if err != nil {
-		return made, fmt.Errorf("take ports off Service %s/%s: %w", made.Namespace, made.Name, err)
+		return made, fmt.Errorf("remove unmanaged ports from Service %s/%s: %w", made.Namespace, made.Name, err)
 	}
-	e.c.Log.Info("ports taken off that are not ours", logkey.Object, made.Namespace+"/"+made.Name, logkey.Count, len(patch)-1)
+	e.c.Log.Info("removed ports that another writer added to a Gateway's Service", logkey.Object, made.Namespace+"/"+made.Name, logkey.Count, len(patch)-1)
 	return now, nil
 }
 
@@ -139,12 +139,12 @@ func (e *Engine) deleteServices(ctx context.Context, p Plan) (errs []error) {
 	return errs
 }
 
-// gatewayOf reads whose an object is.
+// gatewayOf returns the Gateway that an object's annotations name as its owner.
 func gatewayOf(annotations map[string]string) (key.Name, bool) {
 	return key.ParseName(annotations[infra.OfAnnotation])
 }
 
-// final reports whether the API refuses something that no repetition alone will mend.
+// isPermanent reports whether retrying alone cannot fix an API error.
 func final(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsNotFound(err)
 }

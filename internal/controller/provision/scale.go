@@ -11,13 +11,11 @@ import (
 	"aether.io/aether/internal/routing/infra"
 )
 
-// scaleManager has a Deployment's number of replicas between us, who have it no more, and
-// the autoscaler, who takes it when it first changes it. A field that nobody has would fall
-// back to its default, which is one proxy.
+// scaleManager is the field manager that holds spec.replicas after Aether releases it and until the
+// autoscaler first changes it. Without an owner, the field would reset to one replica.
 const scaleManager = infra.FieldManager + "-scale"
 
-// applyScaled applies a Deployment whose replicas are an autoscaler's. A new one begins
-// with as many as it is to have at least.
+// applyScaled applies an autoscaled Deployment. A new one starts with minReplicas.
 func (e *Engine) applyScaled(ctx context.Context, k inventory.Key, o *unstructured.Unstructured, exists bool, least int64) (*unstructured.Unstructured, error) {
 	replicas, owned := int64(0), true
 	if exists {
@@ -50,7 +48,7 @@ func (e *Engine) applyScaled(ctx context.Context, k inventory.Key, o *unstructur
 	return e.patch(ctx, k, o, infra.FieldManager)
 }
 
-// ownsReplicas reports whether the number of replicas is ours.
+// ownsReplicas reports whether Aether's field manager owns spec.replicas.
 func ownsReplicas(o *unstructured.Unstructured) bool {
 	for _, f := range o.GetManagedFields() {
 		if f.Manager == infra.FieldManager && f.FieldsV1 != nil && strings.Contains(f.FieldsV1.GetRawString(), `"f:replicas"`) {

@@ -16,7 +16,7 @@ import (
 	"aether.io/aether/internal/routing/infra"
 )
 
-// service is the Service as it is to be.
+// service builds the desired Service.
 func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps map[string]string) *coreac.ServiceApplyConfiguration {
 	labels := maps.Clone(s.Labels)
 	if labels == nil {
@@ -30,7 +30,7 @@ func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps 
 		maps.Copy(annotations, m)
 	}
 	for _, ours := range []string{infra.SupersededAnnotation, infra.RetiredAnnotation} {
-		if _, is := stamps[ours]; !is { // nobody else says so
+		if _, is := stamps[ours]; !is { // users may not set these
 			delete(annotations, ours)
 		}
 	}
@@ -65,8 +65,8 @@ func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps 
 	return out
 }
 
-// has reports whether a Service has everything that is wanted of it. What it has beside
-// that is others' or the API server's.
+// upToDate reports whether a Service has all desired values. It ignores fields set by other writers or
+// by the API server.
 func has(now *corev1.Service, want *coreac.ServiceApplyConfiguration) bool {
 	spec := want.Spec
 	switch {
@@ -92,19 +92,19 @@ func has(now *corev1.Service, want *coreac.ServiceApplyConfiguration) bool {
 	return true
 }
 
-// operation is one of a JSON patch, RFC 6902.
+// operation is a JSON Patch operation (RFC 6902).
 type operation struct {
 	Op    string `json:"op"`
 	Path  string `json:"path"`
 	Value any    `json:"value,omitempty"`
 }
 
-// withoutOthersPorts is the patch that takes off a Service the ports that are not wanted, none of
-// which leads anywhere but to our proxies; nil: there are none. It is refused if the Service is not
-// as it was read: which port is which is a matter of their order.
+// foreignPortsPatch returns a patch that removes undesired ports, which would expose other ports of
+// the proxies, or nil if there are none. The patch addresses ports by index, so it fails if the
+// Service has changed since it was read.
 func withoutOthersPorts(now *corev1.Service, want *coreac.ServiceApplyConfiguration) []operation {
 	var off []operation
-	for i, is := range slices.Backward(now.Spec.Ports) { // so that those before keep their place
+	for i, is := range slices.Backward(now.Spec.Ports) { // backward, so that earlier indexes stay valid
 		wanted := slices.ContainsFunc(want.Spec.Ports, func(p coreac.ServicePortApplyConfiguration) bool {
 			return *p.Port == is.Port && *p.Protocol == is.Protocol
 		})
@@ -118,7 +118,7 @@ func withoutOthersPorts(now *corev1.Service, want *coreac.ServiceApplyConfigurat
 	return append([]operation{{Op: "test", Path: "/metadata/resourceVersion", Value: now.ResourceVersion}}, off...)
 }
 
-// owned reports whether a Service has the owner that it is to have.
+// owned reports whether a Service has the desired owner references.
 func owned(now *corev1.Service, want *coreac.ServiceApplyConfiguration) bool {
 	for _, w := range want.OwnerReferences {
 		if !slices.ContainsFunc(now.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == *w.UID }) {

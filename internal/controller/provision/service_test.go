@@ -27,13 +27,13 @@ func gateway(ns, name string, ports ...uint32) infra.Front {
 	return infra.Front{Gateway: key.Name{Namespace: ns, Name: name}, Class: "coxswain", Ports: ports, Type: corev1.ServiceTypeLoadBalancer}
 }
 
-// cluster is an API server as far as Services go: applying is merging.
+// cluster is a fake API server that stores only Services.
 type cluster struct {
 	services map[key.Name]*corev1.Service
-	ready    map[key.Name]bool // leads to proxies that serve
-	clock    int64             // by which Services are dated
+	ready    map[key.Name]bool // Services with a ready endpoint
+	clock    int64             // source of creation timestamps
 	now      time.Time
-	last     uint32 // the internal port that was given last
+	last     uint32 // most recently allocated internal port
 }
 
 const (
@@ -47,12 +47,12 @@ func newCluster() *cluster {
 
 func nameOf(s *corev1.Service) key.Name { return key.Name{Namespace: s.Namespace, Name: s.Name} }
 
-// at is the Service in front of the shared proxies.
+// at returns the name of a Gateway's shared Service.
 func at(gw infra.Front) key.Name {
 	return key.Name{Namespace: namespace, Name: infra.SharedName(gw.Gateway, gw.Class)}
 }
 
-// ownAt is the Service in front of a Gateway's own.
+// ownAt returns the name of a Gateway's dedicated Service.
 func ownAt(gw infra.Front) key.Name {
 	return key.Name{Namespace: gw.Gateway.Namespace, Name: infra.OwnName(gw.Gateway, gw.Class)}
 }
@@ -108,7 +108,7 @@ func (c *cluster) ports(gw infra.Front) map[uint32]uint32 {
 	return infra.Ports(s)
 }
 
-func TestGatewaysWithEqualPortsNeverCross(t *testing.T) {
+func TestEqualGatewayPortsGetDistinctInternalPorts(t *testing.T) {
 	c := newCluster()
 	a, b := gateway("shop", "web", 80, 443), gateway("blog", "web", 80)
 	c.reconcile(a, b)
@@ -116,7 +116,7 @@ func TestGatewaysWithEqualPortsNeverCross(t *testing.T) {
 	for _, gw := range []infra.Front{a, b} {
 		for p, in := range c.ports(gw) {
 			if seen[in] {
-				t.Errorf("internal port %d of %s port %d is another's too", in, gw.Gateway, p)
+				t.Errorf("internal port %d of %s port %d is allocated twice", in, gw.Gateway, p)
 			}
 			seen[in] = true
 		}
@@ -126,9 +126,9 @@ func TestGatewaysWithEqualPortsNeverCross(t *testing.T) {
 	}
 }
 
-// A node may send what is meant for an address to where it led a moment ago. Were that port
-// another Gateway's by now, its listener would answer.
-func TestAnInternalPortThatWasGivenBackIsNotGivenToTheNext(t *testing.T) {
+// A node may briefly keep sending traffic to a freed port. If another Gateway had that port, the wrong
+// listener would answer.
+func TestFreedInternalPortIsNotReusedImmediately(t *testing.T) {
 	c := newCluster()
 	seen := map[uint32]string{}
 	for i := range 50 {
@@ -140,13 +140,13 @@ func TestAnInternalPortThatWasGivenBackIsNotGivenToTheNext(t *testing.T) {
 		}
 		seen[in] = fmt.Sprint("g", i)
 	}
-	c.last = 0 // another process, which sees what there is
+	c.last = 0 // simulate a restart
 	stays, next := gateway("shop", "g49", 443), gateway("shop", "next", 443)
 	c.reconcile(stays, next)
 	if in := c.ports(next)[443]; seen[in] != "" {
 		t.Errorf("after a restart %s's internal port %d is handed out", seen[in], in)
 	}
-	// At the end it begins anew.
+	// Allocation wraps around at the end of the range.
 	c.last = infra.LastPort
 	more := gateway("shop", "more", 443)
 	c.reconcile(stays, more)
@@ -155,7 +155,7 @@ func TestAnInternalPortThatWasGivenBackIsNotGivenToTheNext(t *testing.T) {
 	}
 }
 
-func TestWhatIsAsWantedIsNotWritten(t *testing.T) {
+func TestOnlyOutdatedServicesAreWritten(t *testing.T) {
 	c := newCluster()
 	gw := gateway("shop", "web", 80)
 	gw.Address, gw.ExternalTrafficPolicy, gw.LoadBalancerClass = "192.0.2.1", corev1.ServiceExternalTrafficPolicyLocal, "example.com/lb"
@@ -170,7 +170,7 @@ func TestWhatIsAsWantedIsNotWritten(t *testing.T) {
 	}
 	s.Spec.Ports[0].TargetPort.IntVal++
 	if p := c.reconcile(gw); len(p.Apply) != 0 {
-		t.Error("an internal port that is free is as good as another: it was written")
+		t.Error("the Service was rewritten although its new internal port is free")
 	}
 	for name, lose := range map[string]func(){
 		"label":      func() { delete(s.Labels, infra.ManagedByLabel) },
@@ -179,16 +179,16 @@ func TestWhatIsAsWantedIsNotWritten(t *testing.T) {
 		lose()
 		p := c.reconcile(gw)
 		if len(p.Apply) != 1 || len(p.Delete)+len(p.Lacks) != 0 {
-			t.Errorf("a Service that has lost its %s: plan %+v, want it put right", name, p)
+			t.Errorf("a Service that lost its %s: plan %+v, want it restored", name, p)
 		}
 	}
 	s.Spec.Selector = map[string]string{"app": "evil"}
 	if p := c.reconcile(gw); len(p.Apply) != 1 {
-		t.Error("a selector that somebody changed was not put right")
+		t.Error("a modified selector was not restored")
 	}
 }
 
-func TestAServiceThatIsNotOursIsLeftAlone(t *testing.T) {
+func TestUnmanagedServiceIsLeftAlone(t *testing.T) {
 	c := newCluster()
 	gw := gateway("shop", "web", 80)
 	name := at(gw)
@@ -202,8 +202,8 @@ func TestAServiceThatIsNotOursIsLeftAlone(t *testing.T) {
 	}
 }
 
-// That two Gateways want one name is not to happen. If it does, what one has stays.
-func TestAServiceThatTwoWantIsNotTakenFromTheOneThatHasIt(t *testing.T) {
+// Two Gateways should never want the same Service name, but the planner must be safe if they do.
+func TestContestedServiceStaysWithItsOwner(t *testing.T) {
 	for name, has := range map[string]int{"the dedicated one": 0, "the shared one": 1} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster()
@@ -216,17 +216,17 @@ func TestAServiceThatTwoWantIsNotTakenFromTheOneThatHasIt(t *testing.T) {
 			p := c.reconcile(both...)
 			for _, a := range p.Apply {
 				if got := a.Annotations[infra.OfAnnotation]; got != both[has].Gateway.String() {
-					t.Errorf("it is made %s's", got)
+					t.Errorf("the Service was reassigned to %s", got)
 				}
 			}
 			if len(p.Delete) != 0 || p.Lacks[both[1-has].Gateway].Message == "" || p.Lacks[both[has].Gateway].Message != "" {
-				t.Errorf("plan %+v, want only a complaint of the other", p)
+				t.Errorf("plan %+v, want only a problem for the other Gateway", p)
 			}
 		})
 	}
 }
 
-func TestNamesAreValidAndToldApart(t *testing.T) {
+func TestServiceNamesAreValidAndDistinct(t *testing.T) {
 	long := strings.Repeat("x", 60)
 	seen := map[string]string{}
 	for _, gw := range []key.Name{{Namespace: "a", Name: "b"}, {Namespace: long, Name: "b"}, {Namespace: long, Name: "c"}, {Namespace: "a", Name: "b.c"}, {Namespace: "a", Name: "b-c"}, {Namespace: "1a", Name: "b"}} {
@@ -241,8 +241,7 @@ func TestNamesAreValidAndToldApart(t *testing.T) {
 	}
 }
 
-// Gateways and their ports come and go, the one who decides is replaced at any time: an
-// internal port never changes while it is needed, and is never two Gateways'.
+// While Gateways and ports come and go, an internal port in use never changes and is never shared.
 func TestAllocationsAreKeptThroughRandomChanges(t *testing.T) {
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -290,7 +289,7 @@ func TestAllocationsAreKeptThroughRandomChanges(t *testing.T) {
 	}
 }
 
-func TestOfTwoServicesWithOneInternalPortTheOlderKeepsIt(t *testing.T) {
+func TestOlderServiceKeepsContestedInternalPort(t *testing.T) {
 	c := newCluster()
 	a, b := gateway("z", "old", 80), gateway("a", "new", 80)
 	c.reconcile(a)

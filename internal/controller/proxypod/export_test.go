@@ -4,7 +4,7 @@ package proxypod
 
 import "k8s.io/apimachinery/pkg/types"
 
-// Stored reports whether a dedicated pod, namespace/name, is among those that there are.
+// Stored reports whether a dedicated pod, given as namespace/name, is in the informer cache.
 func (w *Watch) Stored(key string) bool {
 	for _, one := range w.dedicated {
 		if _, there, _ := one.GetStore().GetByKey(key); there {
@@ -14,7 +14,7 @@ func (w *Watch) Stored(key string) bool {
 	return false
 }
 
-// Leaked counts the pods that are kept as ours and are not there any more.
+// Leaked counts the deleted pods that are still marked as owned.
 func (w *Watch) Leaked() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()

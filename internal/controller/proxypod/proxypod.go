@@ -1,6 +1,6 @@
-// Package proxypod follows the pods that run proxies: those of the shared pool, and those of
-// the Deployments that we made for dedicated Gateways. So it is known of a proxy that it is
-// there while it is not connected. It knows nothing of what proxies run, and changes nothing.
+// Package proxypod watches the pods of shared and dedicated proxies, so that statuses can count
+// proxies that are running but not connected. It knows nothing about their configuration and never
+// writes.
 package proxypod
 
 import (
@@ -28,49 +28,49 @@ import (
 	"aether.io/aether/internal/routing/infra"
 )
 
-// How long after it was not found out whose a pod is that is asked again, doubled each time.
+// Backoff for rechecking a pod whose owner could not be confirmed.
 const (
 	minRetry = time.Second
 	maxRetry = 5 * time.Minute
 )
 
-// Config is what a Watch is made from. All but Namespaces and Log is required.
+// Config configures a Watch. All fields except Namespaces and Log are required.
 type Config struct {
-	Client    *rest.Config // its rights: list and watch on pods
-	Namespace string       // of the shared pool
-	Shared    string       // label selector of its pods
-	Dedicated string       // label selector of the pods of dedicated Gateways
-	// Namespaces are those in which there can be dedicated Gateways. Empty: all.
+	Client    *rest.Config // needs list and watch on pods
+	Namespace string       // namespace of the shared proxies
+	Shared    string       // label selector for shared proxy pods
+	Dedicated string       // label selector for dedicated proxy pods
+	// Namespaces may contain dedicated Gateways. Empty means all.
 	Namespaces []string
-	// Owned returns nil for a pod that is one of a dedicated Gateway's proxies: labels are
-	// anybody's to set.
+	// Owned returns nil if a pod really is a dedicated Gateway's proxy. Labels prove nothing, because
+	// anyone can set them.
 	Owned   func(context.Context, svid.Workload) error
 	Changed func() // called when something has changed; must not block
 	Log     *slog.Logger
 }
 
-// Watch is the pods that there are.
+// Watch tracks proxy pods.
 type Watch struct {
 	c         Config
 	shared    cache.SharedIndexInformer
-	dedicated map[string]cache.SharedIndexInformer         // by namespace; "": all
-	queue     workqueue.TypedRateLimitingInterface[string] // dedicated pods of which it is not known whose they are; bounded by the pods that there are
+	dedicated map[string]cache.SharedIndexInformer         // by namespace; "" covers all
+	queue     workqueue.TypedRateLimitingInterface[string] // dedicated pods whose owner is not confirmed yet
 
 	mu    sync.Mutex      // guards owned
-	owned map[string]bool // UIDs of pods that were found to be ours
+	owned map[string]bool // UIDs of pods that passed the Owned check
 }
 
-// New checks c. It does not call the API.
+// New validates c. It does not call the API server.
 func New(c Config) (*Watch, error) {
 	if c.Client == nil || c.Namespace == "" || c.Shared == "" || c.Dedicated == "" || c.Owned == nil || c.Changed == nil {
-		return nil, errors.New("a watch of proxies' pods needs a client configuration, a namespace, two selectors, and whom to ask and to tell")
+		return nil, errors.New("a proxy pod watch needs a client configuration, a namespace, two selectors, and the Owned and Changed callbacks")
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	client, err := kubernetes.NewForConfig(c.Client)
 	if err != nil {
-		return nil, fmt.Errorf("client of pods: %w", err)
+		return nil, fmt.Errorf("create pod client: %w", err)
 	}
 	w := &Watch{c: c, owned: map[string]bool{}, dedicated: map[string]cache.SharedIndexInformer{}}
 	of := func(namespace, selector string) cache.SharedIndexInformer {
@@ -88,7 +88,7 @@ func New(c Config) (*Watch, error) {
 	return w, nil
 }
 
-// trim leaves of a pod what is asked for.
+// trim keeps only the pod fields that this package reads.
 func trim(o any) (any, error) {
 	p, ok := o.(*corev1.Pod)
 	if !ok {
@@ -108,7 +108,7 @@ func trim(o any) (any, error) {
 	}, nil
 }
 
-// Run follows the pods until ctx is done. It is called once.
+// Run watches the pods until ctx is done. Call it only once.
 func (w *Watch) Run(ctx context.Context) error {
 	w.queue = workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry))
 	err := w.listen(ctx, w.shared, false)
@@ -118,7 +118,7 @@ func (w *Watch) Run(ctx context.Context) error {
 		synced = append(synced, one.HasSynced)
 	}
 	if err != nil {
-		return fmt.Errorf("follow pods: %w", err) // only of an informer that runs already
+		return fmt.Errorf("watch pods: %w", err) // only possible if an informer has already started
 	}
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -126,13 +126,13 @@ func (w *Watch) Run(ctx context.Context) error {
 	for _, one := range w.dedicated {
 		running.Go(func() { one.RunWithContext(ctx) })
 	}
-	running.Go(func() { // the lists are there, or ctx is done
+	running.Go(func() {
 		if cache.WaitForCacheSync(ctx.Done(), synced...) {
 			w.c.Changed()
 		}
 	})
 	running.Go(func() {
-		for w.identify(ctx) { // left when the queue is shut down
+		for w.identify(ctx) { // until the queue is shut down
 		}
 	})
 	<-ctx.Done()
@@ -151,7 +151,7 @@ func (w *Watch) listen(ctx context.Context, i cache.SharedIndexInformer, identif
 		AddFunc: changed, UpdateFunc: func(before, o any) {
 			was, is := before.(*corev1.Pod)
 			now, also := o.(*corev1.Pod)
-			if is && also && was.UID != now.UID { // the end of one and the start of another, seen at once
+			if is && also && was.UID != now.UID { // deleted and recreated between two observations
 				w.disown(was)
 			}
 			changed(o)
@@ -163,13 +163,13 @@ func (w *Watch) listen(ctx context.Context, i cache.SharedIndexInformer, identif
 	})
 	return errors.Join(err, i.SetWatchErrorHandlerWithContext(func(_ context.Context, _ *cache.Reflector, err error) {
 		if ctx.Err() == nil {
-			w.c.Log.Warn("pods of proxies cannot be followed; will retry", logkey.Error, err)
+			w.c.Log.Warn("cannot watch proxy pods; will retry", logkey.Error, err)
 		}
 	}))
 }
 
-// identify finds out of one pod whether it is ours; false if there will be no more. One that
-// is not is asked about ever less often: what it is of may not be known yet.
+// identify checks the owner of the next queued pod, and returns false once the queue is shut down. A
+// failed check is retried with backoff, because the pod's Gateway may not be known yet.
 func (w *Watch) identify(ctx context.Context) bool {
 	key, over := w.queue.Get()
 	if over {
@@ -204,7 +204,7 @@ func (w *Watch) identify(ctx context.Context) bool {
 	return true
 }
 
-// in is the informer of dedicated Gateways' pods in a namespace; nil: there can be none.
+// informerFor returns the dedicated pod informer for a namespace, or nil if it is not watched.
 func (w *Watch) in(namespace string) cache.SharedIndexInformer {
 	if all := w.dedicated[metav1.NamespaceAll]; all != nil {
 		return all
@@ -212,8 +212,8 @@ func (w *Watch) in(namespace string) cache.SharedIndexInformer {
 	return w.dedicated[namespace]
 }
 
-// own notes that a pod is ours, unless it has gone meanwhile: that may have been told already.
-// If it goes later, that is told after this.
+// own marks a pod as confirmed unless it was deleted during the check. In that case disown may already
+// have run, and the entry would leak.
 func (w *Watch) own(from cache.SharedIndexInformer, key string, p *corev1.Pod) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -244,8 +244,8 @@ func (w *Watch) isOwned(p *corev1.Pod) bool {
 
 func runs(p *corev1.Pod) bool { return p.Status.Phase == corev1.PodRunning }
 
-// Running returns the pods that run proxies of a scope, those that are about to end too;
-// known is false until all pods were listed.
+// Running returns a scope's running proxy pods, including terminating ones. known is false until all
+// informers have synced.
 func (w *Watch) Running(s scope.Scope) (pods []fleet.Pod, known bool) {
 	if !w.shared.HasSynced() {
 		return nil, false

@@ -25,7 +25,7 @@ const (
 	patience  = time.Minute
 )
 
-func TestRunningPodsAreKnownAsSoonAsTheyAreOurs(t *testing.T) {
+func TestRunningListsOnlyVerifiedPods(t *testing.T) {
 	server := apiserver.Start(t)
 	client, err := kubernetes.NewForConfig(server.Config)
 	if err != nil {
@@ -59,7 +59,7 @@ func TestRunningPodsAreKnownAsSoonAsTheyAreOurs(t *testing.T) {
 	var mu sync.Mutex // guards ours
 	ours := map[string]bool{"web-1": true}
 	changed := make(chan struct{}, 1)
-	asked, answer := make(chan struct{}), make(chan struct{}) // about gone-1
+	asked, answer := make(chan struct{}), make(chan struct{}) // pause the ownership check of gone-1
 	w, err := proxypod.New(proxypod.Config{
 		Client: server.Config, Namespace: namespace, Shared: "proxy=shared", Dedicated: "proxy=dedicated",
 		Owned: func(ctx context.Context, p svid.Workload) error {
@@ -100,7 +100,7 @@ func TestRunningPodsAreKnownAsSoonAsTheyAreOurs(t *testing.T) {
 			t.Errorf("Run: %v", err)
 		}
 		if n := w.Leaked(); n > 0 {
-			t.Errorf("%d pods that are gone are kept", n)
+			t.Errorf("%d deleted pods are still marked as owned", n)
 		}
 	}()
 	gateway, err := scope.Gateway(namespace, "web")
@@ -135,30 +135,30 @@ func TestRunningPodsAreKnownAsSoonAsTheyAreOurs(t *testing.T) {
 	create("starting", map[string]string{"proxy": "shared"})
 	create("other", nil)
 	create("web-1", of("web"))
-	create("web-2", of("web")) // somebody's who has set our labels
+	create("web-2", of("web")) // has the labels but fails the ownership check
 	create("shop-1", of("shop"))
-	want("what runs", scope.SharedPool(), "map[shared-1:false]")
-	want("what is ours", gateway, "map[web-1:false]")
+	want("running shared pods", scope.SharedPool(), "map[shared-1:false]")
+	want("verified dedicated pods", gateway, "map[web-1:false]")
 
 	mu.Lock()
 	ours["web-2"] = true // its Gateway was not known yet
 	mu.Unlock()
-	want("what is found out later", gateway, "map[web-1:false web-2:false]")
+	want("verified on retry", gateway, "map[web-1:false web-2:false]")
 	if err := pods.Delete(t.Context(), "web-1", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	want("one is about to end", gateway, "map[web-1:true web-2:false]")
+	want("terminating pod", gateway, "map[web-1:true web-2:false]")
 	if _, err := pods.Patch(t.Context(), "web-1", "application/merge-patch+json", []byte(`{"metadata":{"finalizers":null}}`), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	want("it has ended", gateway, "map[web-2:false]")
+	want("deleted pod", gateway, "map[web-2:false]")
 
-	// One that ends while it is asked whose it is.
+	// Delete a pod during its ownership check.
 	create("gone-1", of("gone"))
 	select {
 	case <-asked:
 	case <-time.After(patience):
-		t.Fatal("nobody asks whose gone-1 is")
+		t.Fatal("the owner of gone-1 was never checked")
 	}
 	remove := `{"metadata":{"finalizers":null}}`
 	if _, err := pods.Patch(t.Context(), "gone-1", "application/merge-patch+json", []byte(remove), metav1.PatchOptions{}); err != nil {
@@ -185,5 +185,5 @@ func TestRunningPodsAreKnownAsSoonAsTheyAreOurs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want("who was asked about after it", last, "map[last-1:false]")
+	want("pod queued after the deleted one", last, "map[last-1:false]")
 }

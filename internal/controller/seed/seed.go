@@ -1,7 +1,7 @@
-// Package seed makes the default MeshConfig of the release namespace once, for installations
-// by tools that only render templates: those can neither see what is there nor leave it alone.
-// That it was made is remembered in a ConfigMap, so what somebody deletes stays deleted. It
-// changes no object that is there, and makes no other.
+// Package seed creates the release namespace's default MeshConfig once. It is for tools that only
+// render Helm templates, and so cannot check whether the object already exists. A ConfigMap records
+// the seeding, so a MeshConfig that a user deletes stays deleted. An existing MeshConfig is never
+// modified.
 package seed
 
 import (
@@ -28,40 +28,40 @@ const (
 	fieldManager   = "aether-controller"
 	managedByLabel = "app.kubernetes.io/managed-by"
 	callTimeout    = 10 * time.Second
-	firstRetry     = time.Second // after a try that failed, doubled with each that follows
+	firstRetry     = time.Second // backoff after a failed attempt
 	lastRetry      = 10 * time.Second
 )
 
-// Key is what the ConfigMap has when there is nothing to be done any more.
+// Key is set in the ConfigMap once seeding is done.
 const Key = configv1.KindMeshConfig + "." + configv1.MeshConfigName
 
-// What it has there, for people.
+// Values of Key, for information only.
 const (
-	Made  = "made"  // by us
-	Found = "found" // somebody else had made it
+	Made  = "made"  // the controller created the MeshConfig
+	Found = "found" // the MeshConfig already existed
 )
 
-// Name is the ConfigMap of a release.
+// Name returns the name of a release's ConfigMap.
 func Name(release string) string { return release + "-seeded" }
 
-// Config is what a Seeder is made from.
+// Config configures a Seeder.
 type Config struct {
-	// Client is required; its rights: create on MeshConfigs of the namespace; get, create and
-	// patch on the ConfigMap.
+	// Client is required. It needs create on MeshConfigs in the namespace, and get, create and patch
+	// on the ConfigMap.
 	Client    *rest.Config
-	Namespace string       // required: the release's
-	Name      string       // required: the ConfigMap's
-	Log       *slog.Logger // nil: none
+	Namespace string       // required: release namespace
+	Name      string       // required: ConfigMap name
+	Log       *slog.Logger // optional
 }
 
-// Seeder makes the default MeshConfig.
+// Seeder creates the default MeshConfig.
 type Seeder struct {
 	c       Config
 	record  *configmap.Map
 	objects dynamic.ResourceInterface
 }
 
-// New checks c. It does not call the API.
+// New validates c. It does not call the API server.
 func New(c Config) (*Seeder, error) {
 	if c.Client == nil || c.Namespace == "" || c.Name == "" {
 		return nil, errors.New("seeding needs a client configuration, a namespace and a ConfigMap")
@@ -77,15 +77,14 @@ func New(c Config) (*Seeder, error) {
 	one.Timeout = callTimeout
 	client, err := dynamic.NewForConfig(one)
 	if err != nil {
-		return nil, fmt.Errorf("client of MeshConfigs: %w", err)
+		return nil, fmt.Errorf("create MeshConfig client: %w", err)
 	}
 	return &Seeder{c: c, record: record, objects: client.Resource(configv1.GroupVersion().WithResource("meshconfigs")).Namespace(c.Namespace)}, nil
 }
 
-// Run tries until it is done, and returns when ctx is done. It is for the leader.
+// Run retries Seed until it succeeds, then waits for ctx to be done. Only the leader calls it.
 func (s *Seeder) Run(ctx context.Context) error {
 	var fault run.Fault
-	// Exits: it is done; ctx is done.
 	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
 		err := s.Seed(ctx)
 		if err == nil {
@@ -95,7 +94,7 @@ func (s *Seeder) Run(ctx context.Context) error {
 			return ctx.Err()
 		}
 		if fault.Becomes(err) {
-			s.c.Log.Warn("the default MeshConfig is not made yet; will retry", logkey.Error, err, logkey.Wait, wait)
+			s.c.Log.Warn("cannot create the default MeshConfig; will retry", logkey.Error, err, logkey.Wait, wait)
 		}
 		if err := run.Sleep(ctx, wait/2+rand.N(wait/2)); err != nil {
 			return err
@@ -105,8 +104,9 @@ func (s *Seeder) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Seed tries once, and returns nil if it is done, now or before. It is remembered after it was
-// done: who ends in between finds it done, unless somebody was quick to delete it.
+// Seed makes one attempt and returns nil if seeding is done, now or earlier. It writes the ConfigMap
+// last. After a crash in between, the next attempt finds the MeshConfig, or recreates it if it was
+// deleted in the meantime.
 func (s *Seeder) Seed(ctx context.Context) error {
 	before, err := s.record.Load(ctx)
 	if err != nil {
@@ -121,17 +121,17 @@ func (s *Seeder) Seed(ctx context.Context) error {
 	case apierrors.IsAlreadyExists(err):
 		how = Found
 	case apierrors.IsNotFound(err):
-		return fmt.Errorf("make MeshConfig %s/%s: its definition is not there, or the namespace: %w", s.c.Namespace, configv1.MeshConfigName, err)
+		return fmt.Errorf("create MeshConfig %s/%s: the CRD or the namespace does not exist: %w", s.c.Namespace, configv1.MeshConfigName, err)
 	case err != nil:
-		return fmt.Errorf("make MeshConfig %s/%s: %w", s.c.Namespace, configv1.MeshConfigName, err)
+		return fmt.Errorf("create MeshConfig %s/%s: %w", s.c.Namespace, configv1.MeshConfigName, err)
 	default:
-		s.c.Log.Info("default MeshConfig made", logkey.Namespace, s.c.Namespace)
+		s.c.Log.Info("created the default MeshConfig", logkey.Namespace, s.c.Namespace)
 	}
 	return s.record.Save(ctx, configmap.Content{Text: map[string]string{Key: how}})
 }
 
-// object inherits everything. It has no label by which a tool takes it for its own: what such
-// a tool does not render it would remove.
+// object returns an empty MeshConfig, which inherits every setting. It omits release labels, because a
+// GitOps tool would prune a labeled object that it did not render.
 func (s *Seeder) object() *unstructured.Unstructured {
 	return &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": configv1.GroupVersion().String(), "kind": configv1.KindMeshConfig,

@@ -18,7 +18,7 @@ import (
 
 const patience = time.Minute
 
-// rights is what the chart gives, and get of ConfigMaps.
+// rbac grants the chart's permissions, plus get on ConfigMaps.
 const rights = `
 apiVersion: v1
 kind: Namespace
@@ -53,7 +53,7 @@ func (r rig) kubectl(input string, args ...string) string {
 	return strings.TrimSpace(out)
 }
 
-// get is a field of an object of the release namespace, empty if it is not there.
+// get returns a field of an object in the release namespace, or "" if it does not exist.
 func (r rig) get(kind, name, path string) string {
 	out, err := r.server.Kubectl(r.Context(), "", "get", kind, name, "-n", "aether-system", "-o", "jsonpath="+path)
 	if err != nil {
@@ -81,7 +81,7 @@ func (r rig) eventually(what string, is func() bool) {
 	}
 }
 
-// seeder is one of a new leader.
+// seeder returns a fresh Seeder, as a new leader would have.
 func (r rig) seeder() *seed.Seeder {
 	r.Helper()
 	client := rest.CopyConfig(r.server.Config)
@@ -93,20 +93,20 @@ func (r rig) seeder() *seed.Seeder {
 	return s
 }
 
-func TestTheDefaultMeshConfigIsMadeOnce(t *testing.T) {
+func TestDefaultMeshConfigIsCreatedOnce(t *testing.T) {
 	r := rig{t, apiserver.Start(t)}
 	r.kubectl(rights, "create", "-f", "-")
 	root, err := build.Root(".")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The definition may come later.
-	if err := r.seeder().Seed(t.Context()); err == nil || !strings.Contains(err.Error(), "its definition is not there") || r.record() != "" {
-		t.Fatalf("without a definition: %v; the record says %q", err, r.record())
+	// The CRD may be installed after the controller starts.
+	if err := r.seeder().Seed(t.Context()); err == nil || !strings.Contains(err.Error(), "the CRD or the namespace does not exist") || r.record() != "" {
+		t.Fatalf("without the CRD: %v; the record says %q", err, r.record())
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { done <- r.seeder().Run(ctx) }() // ends with ctx
+	go func() { done <- r.seeder().Run(ctx) }()
 	r.kubectl("", "apply", "--server-side", "-f", root+"/charts/crds/templates")
 	r.eventually("it is made", func() bool { return r.record() == seed.Made })
 	cancel()
@@ -120,7 +120,7 @@ func TestTheDefaultMeshConfigIsMadeOnce(t *testing.T) {
 		t.Errorf("its labels are %s", got)
 	}
 
-	// What somebody made of it stays, and what somebody deletes stays deleted, whoever leads.
+	// A new leader does not undo a user's edit or deletion.
 	again := func() {
 		t.Helper()
 		version := r.get("configmap", "aether-seeded", "{.metadata.resourceVersion}")
@@ -140,10 +140,10 @@ func TestTheDefaultMeshConfigIsMadeOnce(t *testing.T) {
 	r.kubectl("", "delete", "meshconfig", "default", "-n", "aether-system")
 	again()
 	if got := r.get("meshconfig", "default", "{.metadata.name}"); got != "" {
-		t.Error("what was deleted is there again")
+		t.Error("the deleted MeshConfig was recreated")
 	}
 
-	// One that was there first is left as it is, also if a leader ended before it could remember.
+	// An existing MeshConfig is left alone, even if a leader stopped before recording it.
 	r.kubectl("", "delete", "configmap", "aether-seeded", "-n", "aether-system")
 	r.kubectl("{apiVersion: config.aether.io/v1, kind: MeshConfig, metadata: {name: default, namespace: aether-system}, spec: {proxy: {tracingEnabled: true}}}", "create", "-f", "-")
 	if err := r.seeder().Seed(t.Context()); err != nil || r.record() != seed.Found {

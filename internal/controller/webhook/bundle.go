@@ -30,69 +30,67 @@ import (
 )
 
 const (
-	// Annotation of a ValidatingWebhookConfiguration gives the controller its caBundle to keep, if
-	// it has AnnotationValue. Without it nothing is written there.
+	// Annotation, set to AnnotationValue on the ValidatingWebhookConfiguration, allows the controller
+	// to write its caBundle.
 	Annotation = "config.aether.io/ca-bundle"
-	// AnnotationValue is the only one that means something.
+	// AnnotationValue is the only recognized value of Annotation.
 	AnnotationValue = "controller"
 	// HookName is the webhook's name in the configuration.
 	HookName = "meshconfig.config.aether.io"
 
 	fieldManager = "aether-controller"
 	callTimeout  = 10 * time.Second
-	// The pauses before a write or a watch that failed, doubled with each failure.
+	// Backoff after a failed write.
 	firstPause = 250 * time.Millisecond
 	lastPause  = 30 * time.Second
-	// What somebody takes away is put back at once, and ever later if they go on: after
-	// firstRestore, doubled up to lastRestore. Who left it alone for longer than that begins anew.
+	// Backoff when another writer keeps removing the caBundle. It resets once the caBundle has been
+	// left alone for twice the maximum.
 	firstRestore = time.Second
 	lastRestore  = 5 * time.Minute
 )
 
-// Roots is what API servers are to verify the webhook's certificate with: the roots of the
-// certificate that is served now, of the one that will be next as soon as they are known, and of
-// those before as long as one of a replica may be served.
+// Roots supplies the CA certificates that API servers must trust: the current ones, the next ones as
+// soon as they are known, and earlier ones while any replica may still use them.
 type Roots interface {
-	// Roots is the set as it is, empty while it is not known.
+	// Roots returns the current set, which is empty until it is known.
 	Roots() svid.Bundle
-	// Changed can be received from once the set has changed. Take it before reading the set. There
-	// is one reader.
+	// Changed signals a change to the set. Call it before Roots to avoid missing one. There is only
+	// one receiver.
 	Changed() <-chan struct{}
 }
 
-// BundleConfig is what a Bundle is made from.
+// BundleConfig configures a Bundle.
 type BundleConfig struct {
-	// Client is required; its rights on the configuration: get, list, watch and patch.
+	// Client is required. It needs get, list, watch and patch permissions on the configuration.
 	Client        *rest.Config
 	Configuration string                // required: name of the ValidatingWebhookConfiguration
 	Roots         Roots                 // required
-	Log           *slog.Logger          // nil: none
-	Registerer    prometheus.Registerer // nil: no metrics
+	Log           *slog.Logger          // optional
+	Registerer    prometheus.Registerer // optional
 }
 
-// Bundle keeps the caBundle of the configuration by which API servers call the webhook right,
-// and touches nothing else of it. Where the configuration is not there, has no webhook of
-// HookName or not the Annotation, it waits.
+// Bundle maintains the caBundle field of a ValidatingWebhookConfiguration and changes nothing else. It
+// waits until the configuration exists, contains [HookName] and has [Annotation].
 type Bundle struct {
 	c      BundleConfig
 	log    *slog.Logger
 	client admissionclient.ValidatingWebhookConfigurationInterface
 	writes *prometheus.CounterVec
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	now     seen
-	changed chan struct{} // closed and replaced when now changes
+	changed chan struct{} // closed and replaced when current changes
 }
 
-// seen is a configuration as the API has it.
+// observedConfig is the webhook configuration as last seen on the API server.
 type seen struct {
-	uid    types.UID // empty: there is none, or it is not known
-	ours   bool      // the caBundle is ours to keep
+	uid    types.UID // empty if it does not exist or was not seen yet
+	ours   bool      // the controller may write the caBundle
 	bundle []byte
-	pool   *x509.CertPool // of bundle
+	pool   *x509.CertPool // parsed form of bundle
 }
 
-// NewBundle checks c. It does not call the API.
+// NewBundle validates c. It does not call the API server.
 func NewBundle(c BundleConfig) (*Bundle, error) {
 	if c.Client == nil || c.Configuration == "" || c.Roots == nil {
 		return nil, errors.New("a caBundle needs a client configuration, the name of a configuration and roots")
@@ -100,7 +98,7 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	client, err := admissionclient.NewForConfig(rest.CopyConfig(c.Client)) // watches last: calls have deadlines of their own
+	client, err := admissionclient.NewForConfig(rest.CopyConfig(c.Client)) // no client timeout, which would cut off the watch
 	if err != nil {
 		return nil, err
 	}
@@ -120,8 +118,8 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 	return b, nil
 }
 
-// Trusts reports whether API servers verify a certificate, by what the API has: where nobody
-// calls, they do.
+// Trusts reports whether the published caBundle verifies cert. It returns true if the webhook is not
+// configured, because no API server calls it then.
 func (b *Bundle) Trusts(cert *tls.Certificate) bool {
 	b.mu.Lock()
 	pool := b.now.pool
@@ -139,7 +137,7 @@ func (b *Bundle) Trusts(cert *tls.Certificate) bool {
 	return err == nil
 }
 
-// Run follows the configuration until ctx is done. Each replica runs it.
+// Run watches the configuration until ctx is done. Every replica calls it.
 func (b *Bundle) Run(ctx context.Context) error {
 	selector := fields.OneTermEqualSelector(metav1.ObjectNameField, b.c.Configuration).String()
 	lw := &cache.ListWatch{
@@ -174,13 +172,11 @@ func (b *Bundle) Run(ctx context.Context) error {
 	}
 }
 
-// Lead writes the caBundle whenever it is not what it should be, until ctx is done. Of several
-// replicas only the leader runs it.
+// Lead keeps the caBundle up to date until ctx is done. Only the leader calls it.
 func (b *Bundle) Lead(ctx context.Context) error {
 	p := pace{}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	// Exits: ctx is done.
 	for {
 		rooted, changed := b.c.Roots.Changed(), b.next()
 		want, now := b.c.Roots.Roots().PEM(), b.seen()
@@ -191,7 +187,7 @@ func (b *Bundle) Lead(ctx context.Context) error {
 				p.wrote(want, time.Now(), b.write(ctx, now.uid, want))
 				wait = p.wait(want, time.Now())
 			}
-			timer.Reset(max(wait, firstPause)) // the watch tells sooner that it is right
+			timer.Reset(max(wait, firstPause)) // after a successful write the watch usually fires first
 			due = timer.C
 		}
 		select {
@@ -204,7 +200,7 @@ func (b *Bundle) Lead(ctx context.Context) error {
 	}
 }
 
-// write applies the one field. The uid keeps it from making a configuration that is not there.
+// write applies only the caBundle. The UID prevents it from recreating a deleted configuration.
 func (b *Bundle) write(ctx context.Context, uid types.UID, bundle []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -214,12 +210,12 @@ func (b *Bundle) write(ctx context.Context, uid types.UID, bundle []byte) error 
 	if err != nil {
 		b.writes.WithLabelValues("failed").Inc()
 		if ctx.Err() == nil {
-			b.log.Warn("the webhook's caBundle cannot be written; will retry", logkey.Object, b.c.Configuration, logkey.Error, err)
+			b.log.Warn("cannot update the webhook caBundle; will retry", logkey.Object, b.c.Configuration, logkey.Error, err)
 		}
 		return fmt.Errorf("write caBundle of %s: %w", b.c.Configuration, err)
 	}
 	b.writes.WithLabelValues("written").Inc()
-	b.log.Info("the webhook's caBundle is written", logkey.Object, b.c.Configuration)
+	b.log.Info("updated the webhook caBundle", logkey.Object, b.c.Configuration)
 	return nil
 }
 

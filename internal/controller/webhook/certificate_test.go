@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// files runs Files of a new directory until the test ends.
+// files watches a new, empty directory until the test ends.
 func files(t *testing.T) (f *Files, dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -35,7 +35,7 @@ func files(t *testing.T) (f *Files, dir string) {
 	return f, dir
 }
 
-// serves waits until the server shows a certificate.
+// serves waits until the server presents the given certificate.
 func (r *rig) serves(want *tls.Certificate) {
 	r.Helper()
 	deadline := time.Now().Add(patience)
@@ -47,20 +47,19 @@ func (r *rig) serves(want *tls.Certificate) {
 			return
 		}
 		if time.Now().After(deadline) {
-			r.Fatalf("it serves that of serial %s, want %s", got.SerialNumber, want.Leaf.SerialNumber)
+			r.Fatalf("serving serial %s, want %s", got.SerialNumber, want.Leaf.SerialNumber)
 		}
 	}
 }
 
-// A certificate is replaced while reviews come in: none is lost, and what is no certificate
-// replaces none.
-func TestFilesAreFollowed(t *testing.T) {
+// Certificate files may appear late, be corrupted and be replaced without any review failing.
+func TestFilesAreReloaded(t *testing.T) {
 	f, dir := files(t)
 	r := start(t, Config{System: on, Certificates: f})
 	if err := r.Usable(); err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Errorf("without files: %v", err)
 	}
-	r.eventually(r.Lacks) // open, certificate or not
+	r.eventually(r.Lacks) // listens even without a certificate
 	a := newAuthority(t)
 	one, two := a.issue(time.Now().Add(time.Hour)), a.issue(time.Now().Add(2*time.Hour))
 	write(t, dir, one)
@@ -107,9 +106,9 @@ func (r *rig) eventually(is func() error) {
 	}
 }
 
-// The certificate of a CA that API servers do not know yet waits until they do, unless there is
-// no other.
-func TestTheChoiceOfACertificate(t *testing.T) {
+// A certificate from a new CA is held back until API servers trust it, unless no other certificate is
+// valid.
+func TestCertificateSelection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		older, newer := newAuthority(t), newAuthority(t)
 		now := time.Now()
@@ -136,11 +135,11 @@ func TestTheChoiceOfACertificate(t *testing.T) {
 		from.cert, from.err = next, nil
 		is("nobody trusts the next", old)
 		time.Sleep(time.Minute)
-		is("a minute later neither", old)
+		is("still untrusted a minute later", old)
 		trusted = older.pool(newer)
 		is("both are trusted by now", old)
 		time.Sleep(settle)
-		is("and have been for a while", next)
+		is("after the propagation delay", next)
 		from.cert = renewed
 		trusted = older.pool()
 		is("only the other is trusted", renewed)
@@ -150,6 +149,6 @@ func TestTheChoiceOfACertificate(t *testing.T) {
 		from.cert = newer.issue(time.Now().Add(time.Hour))
 		is("the one before has expired", from.cert)
 		time.Sleep(2 * time.Hour)
-		is("all have", nil)
+		is("all certificates have expired", nil)
 	})
 }

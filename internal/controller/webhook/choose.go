@@ -10,22 +10,22 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// settle is for how long API servers are given to use a caBundle that can be read from one.
+// bundlePropagation is how long API servers get to start using an updated caBundle.
 const settle = 5 * time.Second
 
-// chooser picks the certificate of each handshake. One that API servers do not verify yet, as
-// its CA is new, is not served while the one before it is valid and verified.
+// chooser picks the certificate for each handshake. It holds back a certificate from a CA that API
+// servers do not trust yet, as long as the previous certificate is valid.
 type chooser struct {
 	from   Certificates
-	trusts func(*tls.Certificate) bool // nil: everything is
+	trusts func(*tls.Certificate) bool // nil trusts every certificate
 	now    func() time.Time
 	log    *slog.Logger
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	serving  *tls.Certificate
-	coming   *tls.Certificate // differs from serving
-	trusted  time.Time        // since when coming is, as far as is known; zero: it is not
-	complain string           // what is wrong with from, as it was told
+	coming   *tls.Certificate // waiting to replace serving
+	trusted  time.Time        // when pending was first seen to be trusted; zero if it is not
+	complain string           // last logged error from the certificate source
 }
 
 // choose returns the certificate to serve now.
@@ -48,14 +48,14 @@ func (c *chooser) choose() (*tls.Certificate, error) {
 		return nil, fmt.Errorf("the webhook's certificate expired at %s", next.Leaf.NotAfter)
 	case c.serving == nil || next == c.serving || c.ready(next, kept, now):
 		if next != c.serving {
-			c.log.Info("the webhook serves a certificate", logkey.NotAfter, next.Leaf.NotAfter)
+			c.log.Info("serving a new webhook certificate", logkey.NotAfter, next.Leaf.NotAfter)
 		}
 		c.serving, c.coming = next, nil
 	}
 	return c.serving, nil
 }
 
-// ready reports whether next can take the place of the one that is served.
+// ready reports whether next can replace the current certificate.
 func (c *chooser) ready(next *tls.Certificate, kept bool, now time.Time) bool {
 	if !kept || c.trusts == nil {
 		return true
@@ -69,14 +69,14 @@ func (c *chooser) ready(next *tls.Certificate, kept bool, now time.Time) bool {
 		c.trusted = time.Time{}
 		return false
 	case !was:
-		return true // the sooner the better
+		return true // API servers already reject the current certificate
 	case c.trusted.IsZero():
 		c.trusted = now
 	}
 	return now.Sub(c.trusted) >= settle
 }
 
-// tell logs what is wrong with the source of certificates once, and when it is over.
+// logSourceError logs each new error from the certificate source once, and logs recovery.
 func (c *chooser) tell(err error) {
 	text := ""
 	if err != nil {
@@ -87,8 +87,8 @@ func (c *chooser) tell(err error) {
 	}
 	c.complain = text
 	if err != nil {
-		c.log.Warn("the webhook has no certificate, or keeps the last one", logkey.Error, err)
+		c.log.Warn("cannot load the webhook certificate; serving the previous one if it is still valid", logkey.Error, err)
 	} else {
-		c.log.Info("the webhook's certificate is good again")
+		c.log.Info("the webhook certificate is available again")
 	}
 }

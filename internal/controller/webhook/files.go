@@ -12,29 +12,31 @@ import (
 	"time"
 )
 
-// The files of a certificate, as a Secret of type kubernetes.io/tls is mounted.
+// File names in a mounted Secret of type kubernetes.io/tls.
 const (
 	CertFile = "tls.crt"
 	KeyFile  = "tls.key"
 )
 
-// look is how often files are looked at.
+// pollInterval is how often the files are reread.
 const look = 2 * time.Second
 
-// Files is a certificate in a directory that somebody else writes, as the kubelet does with
-// that of a Secret. A new one is served as soon as it is seen to be whole; one that is not
-// replaces none that is.
+// Files loads a certificate from a directory, typically a mounted Secret. A new certificate is used as
+// soon as the two files form a valid pair.
+//
+// It polls instead of using the API server's dynamiccertificates package, which requires the files to
+// exist at startup and does not return later load errors to its caller.
 type Files struct {
 	dir string
 
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	read      bool
-	cert      *tls.Certificate // unless err
-	err       error            // what is wrong with what is there, nil if nothing
-	text, key []byte           // what was read last
+	cert      *tls.Certificate // valid if err is nil
+	err       error            // why the current files are unusable
+	text, key []byte           // file contents at the last read
 }
 
-// NewFiles takes the directory, which need not be there yet.
+// NewFiles returns a source for dir, which need not exist yet.
 func NewFiles(dir string) (*Files, error) {
 	if dir == "" {
 		return nil, errors.New("certificate files need a directory")
@@ -42,11 +44,10 @@ func NewFiles(dir string) (*Files, error) {
 	return &Files{dir: dir}, nil
 }
 
-// Run looks at the files until ctx is done.
+// Run polls the files until ctx is done.
 func (f *Files) Run(ctx context.Context) error {
 	tick := time.NewTicker(look)
 	defer tick.Stop()
-	// Exits: ctx is done.
 	for {
 		f.refresh()
 		select {
@@ -57,13 +58,13 @@ func (f *Files) Run(ctx context.Context) error {
 	}
 }
 
-// Certificate implements Certificates. While what is there is no certificate it is an error, and
-// the Server goes on with the last one.
+// Certificate implements [Certificates]. It returns an error while the files are missing or invalid,
+// and the Server then keeps its previous certificate.
 func (f *Files) Certificate() (*tls.Certificate, error) {
 	f.mu.Lock()
 	read := f.read
 	f.mu.Unlock()
-	if !read { // asked before Run has looked
+	if !read { // called before Run's first poll
 		f.refresh()
 	}
 	f.mu.Lock()
@@ -74,8 +75,7 @@ func (f *Files) Certificate() (*tls.Certificate, error) {
 	return f.cert, nil
 }
 
-// refresh reads the files. While they are replaced they may not be a pair: they are looked at
-// again.
+// refresh reads the files. They may not match while being replaced; the next poll resolves that.
 func (f *Files) refresh() {
 	text, err := os.ReadFile(filepath.Join(f.dir, CertFile))
 	key, err2 := os.ReadFile(filepath.Join(f.dir, KeyFile))

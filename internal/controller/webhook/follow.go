@@ -38,7 +38,7 @@ func (f follower) Replace(list []any, _ string) error {
 // Resync implements cache.ReflectorStore.
 func (f follower) Resync() error { return nil }
 
-// see takes the configuration as the API has it; nil: it has none.
+// observe records the current webhook configuration. Nil means that it does not exist.
 func (b *Bundle) see(c *admissionregistrationv1.ValidatingWebhookConfiguration) {
 	now := seen{}
 	if c != nil {
@@ -62,16 +62,16 @@ func (b *Bundle) see(c *admissionregistrationv1.ValidatingWebhookConfiguration) 
 	b.changed = make(chan struct{})
 }
 
-// pace says when to write. A bundle that was not written before is written at once; one that
-// failed, or that somebody takes away, ever later.
+// writeBackoff schedules caBundle writes. A new bundle is written immediately. Rewriting the same
+// bundle, after a failure or after another writer removed it, backs off exponentially.
 type pace struct {
-	bundle []byte    // what was written last, or tried
-	at     time.Time // when
+	bundle []byte    // bundle of the last attempt
+	at     time.Time // time of the last attempt
 	failed bool
-	pause  time.Duration // before it is written again
+	pause  time.Duration // delay before writing the same bundle again
 }
 
-// wait is for how long bundle is not to be written yet.
+// wait returns the time left before bundle may be written.
 func (p *pace) wait(bundle []byte, now time.Time) time.Duration {
 	if !bytes.Equal(bundle, p.bundle) {
 		return 0
@@ -79,7 +79,7 @@ func (p *pace) wait(bundle []byte, now time.Time) time.Duration {
 	return p.at.Add(p.pause).Sub(now)
 }
 
-// wrote notes that bundle was written, or that it could not be.
+// wrote records the outcome of an attempt to write bundle.
 func (p *pace) wrote(bundle []byte, now time.Time, err error) {
 	first, last := firstRestore, lastRestore
 	if err != nil {
@@ -88,7 +88,7 @@ func (p *pace) wrote(bundle []byte, now time.Time, err error) {
 	again := bytes.Equal(bundle, p.bundle) && p.failed == (err != nil) && now.Sub(p.at) <= 2*last
 	switch {
 	case !again && err == nil:
-		p.pause = 0 // the first to take it away does so once
+		p.pause = 0 // the first removal is undone immediately
 	case !again || p.pause == 0:
 		p.pause = first
 	default:

@@ -12,30 +12,29 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// Path is where reviews are answered.
+// Path is the URL path of the webhook.
 const Path = "/validate"
 
-// The bounds of a review. An object that can be stored has 1.5 MiB at most, and a review of an
-// update has two. A body above small waits for one of few places, so that strangers who send
-// large ones hold up each other and no review of ordinary size. Of a body there are up to three
-// copies while it is judged; of a spec, which is taken apart, up to sixty times its size, so one that
-// has no ordinary size is refused as it is.
+// Request limits. A stored object is at most 1.5 MiB, and an update review contains two. Bodies larger
+// than smallBody wait for a slot, so large requests delay only each other. Validation holds up to
+// three copies of a body, and parsing a spec takes up to sixty times its size, so an oversized spec is
+// denied without being parsed.
 const (
 	maxBody  = 2*(3<<19) + 256<<10
-	maxSpec  = 256 << 10 // as much as Kubernetes takes of annotations
+	maxSpec  = 256 << 10 // same as the Kubernetes limit for annotations
 	small    = 64 << 10
-	maxLarge = 1            // bodies above small that are in memory at once
-	wait     = deadline / 2 // for a place
-	// maxJudged is how many reviews are judged at a time; others wait as long as their caller does.
+	maxLarge = 1            // large bodies in memory at once
+	wait     = deadline / 2 // how long a large body waits for a slot
+	// maxConcurrent limits concurrent validations. Other requests wait until their caller gives up.
 	maxJudged = 16
 )
 
-// handler answers reviews over HTTP. Whoever calls is not known and learns nothing that is not
-// in what they sent, but for the release's MeshConfig being the reason of a warning.
+// handler serves admission reviews. Callers are not authenticated. Beyond what they sent, a response
+// reveals only whether the release's MeshConfig causes a warning.
 type handler struct {
 	*Server
-	large  chan struct{} // a place for each body above small
-	judged chan struct{} // a place for each review that is judged
+	large  chan struct{} // semaphore for large bodies
+	judged chan struct{} // semaphore for validations
 }
 
 // ServeHTTP answers one review.
@@ -70,21 +69,21 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if h.ending.Load() {
 		w.Header().Set("Connection", "close")
 	}
-	_, _ = w.Write(answer) // who is gone needs no answer
+	_, _ = w.Write(answer) // fails only if the caller has gone
 }
 
 func (h *handler) refuse(w http.ResponseWriter, r *http.Request, result string, code int, err error) {
 	h.metrics.requests.WithLabelValues(result).Inc()
-	h.log.Debug("a request is no review", logkey.Addr, r.RemoteAddr, logkey.Reason, err)
-	w.Header().Set("Connection", "close") // what is left of the body is not read
+	h.log.Debug("rejected a webhook request without validating it", logkey.Addr, r.RemoteAddr, logkey.Reason, err)
+	w.Header().Set("Connection", "close") // the rest of the body is not read
 	http.Error(w, err.Error(), code)
 }
 
-// read returns the body of a request, or the status to refuse it with. A body above small holds
-// a place in h.large, which the caller gives back.
+// read returns the request body, or an HTTP status code and an error. A body larger than smallBody
+// holds a slot in h.large, which the caller must release.
 func (h *handler) read(w http.ResponseWriter, r *http.Request) (body []byte, code int, err error) {
 	if r.URL.Path != Path {
-		return nil, http.StatusNotFound, fmt.Errorf("there is only %s", Path)
+		return nil, http.StatusNotFound, fmt.Errorf("unknown path; use %s", Path)
 	}
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -93,7 +92,7 @@ func (h *handler) read(w http.ResponseWriter, r *http.Request) (body []byte, cod
 	if media, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || media != "application/json" {
 		return nil, http.StatusUnsupportedMediaType, errors.New("want application/json")
 	}
-	tooLarge := fmt.Errorf("a body has at most %d bytes", maxBody)
+	tooLarge := fmt.Errorf("the request body must be at most %d bytes", maxBody)
 	if r.ContentLength > maxBody {
 		return nil, http.StatusRequestEntityTooLarge, tooLarge
 	}
@@ -108,10 +107,10 @@ func (h *handler) read(w http.ResponseWriter, r *http.Request) (body []byte, cod
 	defer cancel()
 	select {
 	case h.large <- struct{}{}:
-	case <-ctx.Done(): // or the caller has gone
+	case <-ctx.Done(): // timed out, or the caller has gone
 		return nil, http.StatusServiceUnavailable, errors.New("too many large reviews at once")
 	}
-	whole := bytes.NewBuffer(make([]byte, 0, max(r.ContentLength, 2*small)+bytes.MinRead)) // at once, and not by doubling
+	whole := bytes.NewBuffer(make([]byte, 0, max(r.ContentLength, 2*small)+bytes.MinRead)) // allocate once instead of growing
 	whole.Write(body)
 	_, err = whole.ReadFrom(io.LimitReader(r.Body, maxBody+1-int64(len(body))))
 	body = whole.Bytes()

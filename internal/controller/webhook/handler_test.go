@@ -30,9 +30,8 @@ func body(t testing.TB, r *admissionv1.AdmissionReview) string {
 	return string(text)
 }
 
-// What is no review of a MeshConfig gets an error and no verdict, and costs no more than its
-// bounds.
-func TestWhatIsNoReviewIsRefused(t *testing.T) {
+// A request that is not a MeshConfig review gets an HTTP error instead of an admission response.
+func TestMalformedRequestsAreRejected(t *testing.T) {
 	good := review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)
 	change := func(f func(*admissionv1.AdmissionReview)) string {
 		r := good.DeepCopy()
@@ -45,25 +44,25 @@ func TestWhatIsNoReviewIsRefused(t *testing.T) {
 		body, want string
 		code       int
 	}{
-		"nothing":            {"", "read AdmissionReview", 400},
-		"no JSON":            {"apiVersion: v1", "read AdmissionReview", 400},
-		"not all of it":      {body(t, good)[:100], "read AdmissionReview", 400},
-		"two of them":        {body(t, good) + body(t, good), "read AdmissionReview", 400},
-		"a list":             {"[]", "read AdmissionReview", 400},
-		"null":               {"null", "want admission.k8s.io/v1 AdmissionReview", 400},
-		"another version":    {change(func(r *admissionv1.AdmissionReview) { r.APIVersion = "admission.k8s.io/v1beta1" }), "want admission.k8s.io/v1 AdmissionReview", 400},
-		"another kind":       {change(func(r *admissionv1.AdmissionReview) { r.Kind = "TokenReview" }), `got "admission.k8s.io/v1" "TokenReview"`, 400},
-		"no request":         {change(func(r *admissionv1.AdmissionReview) { r.Request = nil }), "no request", 400},
-		"no uid":             {change(func(r *admissionv1.AdmissionReview) { r.Request.UID = "" }), "without uid", 400},
-		"of another kind":    {change(func(r *admissionv1.AdmissionReview) { r.Request.Kind.Kind = "Gateway" }), `"Gateway"`, 400},
-		"of another version": {change(func(r *admissionv1.AdmissionReview) { r.Request.Kind.Version = "v2" }), `"v2"`, 400},
-		"no object":          {change(func(r *admissionv1.AdmissionReview) { r.Request.Object.Raw = nil }), `"CREATE" without an object`, 400},
-		"an object of others": {change(func(r *admissionv1.AdmissionReview) {
+		"nothing":                     {"", "read AdmissionReview", 400},
+		"no JSON":                     {"apiVersion: v1", "read AdmissionReview", 400},
+		"truncated review":            {body(t, good)[:100], "read AdmissionReview", 400},
+		"two reviews":                 {body(t, good) + body(t, good), "read AdmissionReview", 400},
+		"a list":                      {"[]", "read AdmissionReview", 400},
+		"null":                        {"null", "want admission.k8s.io/v1 AdmissionReview", 400},
+		"another version":             {change(func(r *admissionv1.AdmissionReview) { r.APIVersion = "admission.k8s.io/v1beta1" }), "want admission.k8s.io/v1 AdmissionReview", 400},
+		"another kind":                {change(func(r *admissionv1.AdmissionReview) { r.Kind = "TokenReview" }), `got "admission.k8s.io/v1" "TokenReview"`, 400},
+		"no request":                  {change(func(r *admissionv1.AdmissionReview) { r.Request = nil }), "no request", 400},
+		"no uid":                      {change(func(r *admissionv1.AdmissionReview) { r.Request.UID = "" }), "without uid", 400},
+		"request for another kind":    {change(func(r *admissionv1.AdmissionReview) { r.Request.Kind.Kind = "Gateway" }), `"Gateway"`, 400},
+		"request for another version": {change(func(r *admissionv1.AdmissionReview) { r.Request.Kind.Version = "v2" }), `"v2"`, 400},
+		"no object":                   {change(func(r *admissionv1.AdmissionReview) { r.Request.Object.Raw = nil }), `"CREATE" without an object`, 400},
+		"object of another kind": {change(func(r *admissionv1.AdmissionReview) {
 			r.Request.Object.Raw = []byte(`{"apiVersion":"v1","kind":"Pod"}`)
 		}), `got "v1" "Pod"`, 400},
-		"an object that goes very deep":   {strings.Replace(body(t, good), `"spec":{}`, `"spec":`+deep, 1), "exceeded max depth", 400},
-		"as large as may be, and no JSON": {strings.Repeat("x", maxBody), "read AdmissionReview", 400},
-		"larger":                          {strings.Repeat("x", maxBody+1), "at most 3407872 bytes", 413},
+		"an object that goes very deep":  {strings.Replace(body(t, good), `"spec":{}`, `"spec":`+deep, 1), "exceeded max depth", 400},
+		"invalid JSON at the size limit": {strings.Repeat("x", maxBody), "read AdmissionReview", 400},
+		"larger":                         {strings.Repeat("x", maxBody+1), "at most 3407872 bytes", 413},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if code, text := r.post(strings.NewReader(tc.body)); code != tc.code || !strings.Contains(text, tc.want) {
@@ -100,17 +99,17 @@ func TestWhatIsNoReviewIsRefused(t *testing.T) {
 		})
 	}
 	if n := r.count(resultMalformed); n != 22 {
-		t.Errorf("%v were counted", n)
+		t.Errorf("counted %v malformed requests, want 22", n)
 	}
 	if got := r.ask(good); !got.Allowed {
-		t.Error("after all of these a good one is refused")
+		t.Error("a valid review was denied after the malformed ones")
 	}
 }
 
-func TestALargeReviewIsJudged(t *testing.T) {
+func TestLargeReviewIsValidated(t *testing.T) {
 	r := start(t, Config{System: on})
 	padding := strings.Repeat("x", 1<<20)
-	for range maxLarge + 2 { // a place is given back
+	for range maxLarge + 2 { // each request must release its slot
 		old := meshConfigJSON("shop", "default", "{}")
 		old = bytes.Replace(old, []byte(`"metadata":{`), fmt.Appendf(nil, `"metadata":{"padding":%q,`, padding), 1)
 		got := r.ask(review("UPDATE", bytes.Replace(old, []byte(`"spec":{}`), []byte(`"spec":{"proxy":{"traceSampleRate":2}}`), 1), old))
@@ -120,8 +119,8 @@ func TestALargeReviewIsJudged(t *testing.T) {
 	}
 }
 
-// A review is in memory many times over while it is judged, and whoever sends it is not known.
-func TestFewReviewsAreJudgedAtATime(t *testing.T) {
+// Validation uses a multiple of the request size, and callers are not authenticated.
+func TestConcurrentValidationsAreLimited(t *testing.T) {
 	begun, goOn := make(chan struct{}, 4*maxJudged), make(chan struct{})
 	var now, most atomic.Int32
 	r := start(t, Config{System: on, Release: func() *configv1.MeshConfig {
@@ -145,16 +144,16 @@ func TestFewReviewsAreJudgedAtATime(t *testing.T) {
 	for range maxJudged {
 		<-begun
 	}
-	for range 4 * maxJudged { // one ends, and one begins
+	for range 4 * maxJudged { // release one validation at a time
 		goOn <- struct{}{}
 	}
 	asking.Wait()
 	if most.Load() != maxJudged {
-		t.Errorf("%d were judged at a time, want %d", most.Load(), maxJudged)
+		t.Errorf("%d concurrent validations, want %d", most.Load(), maxJudged)
 	}
 }
 
-// dial is a connection of somebody who does not keep to what is usual.
+// dial opens a raw TLS connection to the server.
 func (r *rig) dial() net.Conn {
 	r.Helper()
 	d := tls.Dialer{NetDialer: &net.Dialer{Timeout: patience}, Config: &tls.Config{InsecureSkipVerify: true}}
@@ -169,9 +168,8 @@ func (r *rig) dial() net.Conn {
 	return c
 }
 
-// Strangers who begin bodies, small and large, and never end them keep nobody waiting who has
-// an ordinary review, and are cut off.
-func TestSlowBodiesHoldUpNobody(t *testing.T) {
+// Clients that never finish sending a body are disconnected, and do not delay ordinary reviews.
+func TestSlowBodiesDoNotBlockOtherReviews(t *testing.T) {
 	r := start(t, Config{System: on})
 	var slow []net.Conn
 	for i := range 4 * maxLarge {
@@ -191,24 +189,24 @@ func TestSlowBodiesHoldUpNobody(t *testing.T) {
 	for _, c := range slow {
 		if _, err := io.Copy(io.Discard, c); err != nil { // until it is closed
 			if timeout, is := errors.AsType[net.Error](err); is && timeout.Timeout() {
-				t.Fatal("a slow body is waited for without end")
+				t.Fatal("the server did not close a stalled connection")
 			}
 		}
 	}
 	if n := r.count(resultBusy); n == 0 {
-		t.Error("no large body waited for its place in vain")
+		t.Error("no large request timed out waiting for a slot")
 	}
 	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", fmt.Sprintf(`{"padding":%q}`, strings.Repeat("x", 2*small))), nil)); !got.Allowed {
 		t.Error("a large review is refused afterwards")
 	}
 }
 
-func TestOldTLSIsRefused(t *testing.T) {
+func TestOldTLSIsRejected(t *testing.T) {
 	r := start(t, Config{System: on})
 	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12}}
 	if c, err := d.DialContext(t.Context(), "tcp", r.address); err == nil {
 		_ = c.Close()
-		t.Error("TLS 1.2 is spoken")
+		t.Error("the server accepted TLS 1.2")
 	}
 	var plain net.Dialer
 	c, err := plain.DialContext(t.Context(), "tcp", r.address)
@@ -221,13 +219,13 @@ func TestOldTLSIsRefused(t *testing.T) {
 	}
 	text, _ := io.ReadAll(c)
 	if !bytes.HasPrefix(text, []byte("HTTP/1.0 400")) {
-		t.Errorf("without TLS it is answered %q", text)
+		t.Errorf("response to a plaintext request: %q", text)
 	}
 }
 
-// Reviews that are under way when the server is told to end are answered, and so are those that
-// come before who sends them has learned of it.
-func TestAnEndLosesNoReview(t *testing.T) {
+// During shutdown the server answers in-flight reviews, and new ones from clients that have not
+// noticed yet.
+func TestShutdownLosesNoReview(t *testing.T) {
 	r := startLingering(t, Config{System: on}, time.Second)
 	text := body(t, review("CREATE", meshConfigJSON("shop", "default", "{}"), nil))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -235,7 +233,7 @@ func TestAnEndLosesNoReview(t *testing.T) {
 	ending := make(chan struct{})
 	var wg sync.WaitGroup
 	for range 4 {
-		wg.Go(func() { // ends once the server says that connections end
+		wg.Go(func() { // until the server sends Connection: close
 			for ctx.Err() == nil {
 				req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+r.address+Path, strings.NewReader(text))
 				if err != nil {
@@ -260,6 +258,6 @@ func TestAnEndLosesNoReview(t *testing.T) {
 	<-ending
 	wg.Wait()
 	if err := r.Lacks(); err == nil {
-		t.Error("it says that it is open after its end")
+		t.Error("CheckListening succeeds after shutdown")
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics are a Server's.
 type metrics struct {
 	requests *prometheus.CounterVec
 }
@@ -14,7 +13,7 @@ type metrics struct {
 func newMetrics(to prometheus.Registerer, notAfter func() float64) (metrics, error) {
 	m := metrics{requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "aether_webhook_requests_total",
-		Help: "Reviews of MeshConfigs, by result: allowed, warned (and allowed), denied; malformed and busy got no verdict.",
+		Help: "MeshConfig admission reviews by result: allowed, warned (allowed with warnings) or denied. Requests counted as malformed or busy were not validated.",
 	}, []string{"result"})}
 	for _, r := range results() {
 		m.requests.WithLabelValues(r)
@@ -24,6 +23,6 @@ func newMetrics(to prometheus.Registerer, notAfter func() float64) (metrics, err
 	}
 	return m, errors.Join(to.Register(m.requests), to.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "aether_webhook_certificate_expiry_seconds",
-		Help: "When the webhook's certificate expires, in seconds since 1970; 0 if there is none, and every handshake fails.",
+		Help: "Expiry of the webhook certificate, as a Unix timestamp. 0 means there is no valid certificate and all handshakes fail.",
 	}, notAfter)))
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// What is taken away is put back at once, and later each time it is taken away again; another
-// bundle never waits, and who left it alone for long begins anew.
-func TestThePaceOfWrites(t *testing.T) {
+// A removed bundle is restored immediately the first time, then with backoff. A new bundle never
+// waits, and the backoff resets after a quiet period.
+func TestWriteBackoff(t *testing.T) {
 	one, two := []byte("one"), []byte("two")
 	now := time.Now()
 	var p pace
@@ -24,27 +24,27 @@ func TestThePaceOfWrites(t *testing.T) {
 			t.Errorf("%s: %s, want %s", why, got, want)
 		}
 	}
-	is("the first", write(one, nil), 0)
-	is("taken away once", write(one, nil), 0)
+	is("first write", write(one, nil), 0)
+	is("removed once", write(one, nil), 0)
 	is("twice", write(one, nil), firstRestore)
 	is("again", write(one, nil), 2*firstRestore)
 	is("another bundle", write(two, nil), 0)
 	for range 20 {
 		write(two, nil)
 	}
-	is("without end", write(two, nil), lastRestore)
+	is("restore delay is capped", write(two, nil), lastRestore)
 	now = now.Add(3 * lastRestore)
 	is("after a long time", write(two, nil), 0)
-	is("and then", write(two, nil), 0)
+	is("first removal after the reset", write(two, nil), 0)
 	failed := errors.New("forbidden")
 	now = now.Add(3 * lastRestore)
-	is("one that fails", write(two, failed), 0)
-	is("is tried again", write(two, failed), firstPause)
-	is("and again", write(two, failed), 2*firstPause)
+	is("first failure", write(two, failed), 0)
+	is("first retry", write(two, failed), firstPause)
+	is("second retry", write(two, failed), 2*firstPause)
 	for range 20 {
 		write(two, failed)
 	}
-	is("without end", write(two, failed), lastPause)
-	is("until it is written", write(two, nil), lastPause)
-	is("after which", write(two, nil), 0)
+	is("retry delay is capped", write(two, failed), lastPause)
+	is("successful retry", write(two, nil), lastPause)
+	is("after success", write(two, nil), 0)
 }

@@ -19,35 +19,35 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 )
 
-// What an API server passes on of warnings: 256 bytes of each, 4 KiB of all. Of more than
-// these the rest is counted.
+// The API server forwards at most 256 bytes per warning and 4 KiB in total. Warnings beyond
+// maxWarnings are replaced by a count.
 const (
 	maxWarnings = 15
 	maxWarning  = 250
 )
 
-// results of a review, as the metric has them.
+// Values of the result metric label.
 const (
 	resultAllowed   = "allowed"
-	resultWarned    = "warned" // and allowed
+	resultWarned    = "warned" // allowed with warnings
 	resultDenied    = "denied"
-	resultMalformed = "malformed" // no review of a MeshConfig: it got no verdict
-	resultBusy      = "busy"      // likewise: too many large ones at once
+	resultMalformed = "malformed" // not a MeshConfig review
+	resultBusy      = "busy"      // too many large reviews at once
 )
 
-// results lists all of them.
 func results() []string {
 	return []string{resultAllowed, resultWarned, resultDenied, resultMalformed, resultBusy}
 }
 
-// judge is what a MeshConfig is judged by.
+// validator holds the context needed to validate a MeshConfig.
 type judge struct {
 	system    meshconfig.System
-	namespace string                      // the release's
-	release   func() *configv1.MeshConfig // its MeshConfig as it is in effect, nil if there is none
+	namespace string                      // release namespace
+	release   func() *configv1.MeshConfig // its effective MeshConfig, or nil
 }
 
-// asked is what is read of an AdmissionReview: strangers send the rest for nothing.
+// partialReview is the part of an AdmissionReview that the webhook needs. Skipping the rest limits how
+// much memory an unauthenticated caller can make it allocate.
 type asked struct {
 	metav1.TypeMeta `json:",inline"`
 	Request         *request `json:"request"`
@@ -64,8 +64,8 @@ type request struct {
 	OldObject   json.RawMessage         `json:"oldObject"`
 }
 
-// review answers a review as bytes, and says what became of it. An error means that the bytes
-// are no review that can be answered; it is for whoever sent them.
+// review returns the encoded response to an encoded AdmissionReview, and its result label. An error
+// means that the request is malformed, and is safe to return to the caller.
 func (j judge) review(body []byte) (answer []byte, result string, err error) {
 	var in asked
 	if err := json.Unmarshal(body, &in); err != nil {
@@ -98,8 +98,7 @@ func (j judge) review(body []byte) (answer []byte, result string, err error) {
 	return answer, result, nil
 }
 
-// respond judges one request. What is neither made nor changed, as in a deletion, is none of
-// ours to judge.
+// respond validates a create or update request. It allows all other operations.
 func (j judge) respond(r *request) (*admissionv1.AdmissionResponse, error) {
 	gk := configv1.GroupVersion().WithKind(configv1.KindMeshConfig)
 	if r.Kind.Group != gk.Group || r.Kind.Version != gk.Version || r.Kind.Kind != gk.Kind {
@@ -123,22 +122,23 @@ func (j judge) respond(r *request) (*admissionv1.AdmissionResponse, error) {
 	case err != nil:
 		return nil, err
 	case len(wrong) == 0:
-		c.Namespace = r.Namespace // which an object may leave out
+		c.Namespace = r.Namespace // the object may omit its namespace
 		return &admissionv1.AdmissionResponse{Allowed: true, Warnings: bounded(j.warnings(c))}, nil
 	case r.Operation == admissionv1.Update && sameSpec(r.Object, r.OldObject):
-		// It is bad already, and could otherwise not even lose a label or a finalizer.
+		// The stored spec is already invalid. Denying the update would block even the removal of a
+		// label or finalizer.
 		return &admissionv1.AdmissionResponse{Allowed: true, Warnings: bounded(wrong)}, nil
 	}
 	return &admissionv1.AdmissionResponse{Result: refusal(r.Name, wrong)}, nil
 }
 
-// warnings is what its author should know of a valid MeshConfig.
+// warnings lists the unknown and ineffective fields of a valid MeshConfig.
 func (j judge) warnings(c *configv1.MeshConfig) []string {
 	var out []string
 	for _, path := range c.UnknownFields {
-		text := "spec." + path + " is not known here and has no effect"
+		text := "spec." + path + " is an unknown field and has no effect"
 		if known, ok := meshconfig.Suggest(path); ok {
-			text += "; is it spec." + known + "?"
+			text += "; did you mean spec." + known + "?"
 		}
 		out = append(out, text)
 	}
@@ -152,7 +152,8 @@ func (j judge) warnings(c *configv1.MeshConfig) []string {
 	return out
 }
 
-// bounded makes warnings what an API server passes on: printable, and not too many.
+// bounded makes warnings printable and limits their size and number, so that the API server forwards
+// them.
 func bounded(list []string) []string {
 	var out []string
 	for _, w := range list[:min(len(list), maxWarnings)] {
@@ -171,7 +172,7 @@ func bounded(list []string) []string {
 	return out
 }
 
-// refusal says what is wrong, whole in its message and field by field in its causes.
+// denial builds a status that lists all violations in its message, with one cause per field.
 func refusal(name string, wrong []string) *metav1.Status {
 	s := &metav1.Status{
 		Status: metav1.StatusFailure, Code: http.StatusUnprocessableEntity, Reason: metav1.StatusReasonInvalid,
@@ -185,20 +186,19 @@ func refusal(name string, wrong []string) *metav1.Status {
 	return s
 }
 
-// specOf is an object's spec as it is written, nil if there is none. An API server writes the same
-// spec always the same.
+// specOf returns an object's raw spec, or nil if it has none. The API server encodes equal specs
+// identically.
 func specOf(object []byte) json.RawMessage {
 	var in struct {
 		Spec json.RawMessage `json:"spec"`
 	}
-	if len(object) == 0 || kjson.UnmarshalCaseSensitivePreserveInts(object, &in) != nil { // as it is judged
+	if len(object) == 0 || kjson.UnmarshalCaseSensitivePreserveInts(object, &in) != nil { // case-sensitive, like validation
 		return nil
 	}
 	return in.Spec
 }
 
-// sameSpec reports whether two objects say the same in their specs, the first of which is no
-// longer than a spec may be.
+// sameSpec reports whether two objects have equal specs. The spec of a must not exceed maxSpec.
 func sameSpec(a, b []byte) bool {
 	one, two := specOf(a), specOf(b)
 	if bytes.Equal(one, two) {

@@ -42,20 +42,20 @@ func TestVerdicts(t *testing.T) {
 		want      verdict
 		asRelease bool // the object is the release namespace's
 	}{
-		"a good one is made":                  {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
-		"a good one that has no spec":         {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `null`), want: verdict{Allowed: true}},
-		"each violation is named":             {sys: on, op: "CREATE", obj: invalid, want: refused},
-		"in an update too":                    {sys: on, op: "UPDATE", obj: invalid, old: meshConfigJSON("shop", "default", `{}`), want: refused},
-		"another name":                        {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "mine", `{}`), want: verdict{Message: named, Causes: []string{named}}},
-		"under the other name of a field":     {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"trace_sample_rate":-1}}`), want: verdict{Message: "spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1", Causes: []string{"spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1"}}},
-		"a bad one may lose a finalizer":      {sys: on, op: "UPDATE", obj: invalid, old: invalid, want: verdict{Allowed: true, Warnings: refused.Causes}},
-		"a bad one may become a good one":     {sys: on, op: "UPDATE", obj: meshConfigJSON("shop", "default", `{}`), old: invalid, want: verdict{Allowed: true}},
-		"a deletion is nothing to judge":      {sys: on, op: "DELETE", old: invalid, want: verdict{Allowed: true}},
-		"a status is nothing to judge":        {sys: on, op: "UPDATE", sub: "status", obj: invalid, want: verdict{Allowed: true}},
-		"what is unknown is told":             {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"accessLogEnabled":true},"mesh":{"mtls":1}}`), want: verdict{Allowed: true, Warnings: []string{"spec.mesh is not known here and has no effect", "spec.proxy.accessLogEnabled is not known here and has no effect; is it spec.proxy.accessLogsEnabled?"}}},
-		"what has no effect is told":          {op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by system config"}}},
-		"as the release namespace has it":     {sys: on, op: "CREATE", release: "{proxy: {tracingEnabled: false}}", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by MeshConfig aether-system/default"}}},
-		"the release's object as it is to be": {sys: on, op: "UPDATE", release: "{proxy: {tracingEnabled: false}}", asRelease: true, obj: meshConfigJSON("aether-system", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
+		"valid create":                         {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
+		"no spec":                              {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `null`), want: verdict{Allowed: true}},
+		"each violation is named":              {sys: on, op: "CREATE", obj: invalid, want: refused},
+		"invalid update":                       {sys: on, op: "UPDATE", obj: invalid, old: meshConfigJSON("shop", "default", `{}`), want: refused},
+		"another name":                         {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "mine", `{}`), want: verdict{Message: named, Causes: []string{named}}},
+		"snake_case field name":                {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"trace_sample_rate":-1}}`), want: verdict{Message: "spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1", Causes: []string{"spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1"}}},
+		"unchanged invalid spec is allowed":    {sys: on, op: "UPDATE", obj: invalid, old: invalid, want: verdict{Allowed: true, Warnings: refused.Causes}},
+		"invalid spec can be fixed":            {sys: on, op: "UPDATE", obj: meshConfigJSON("shop", "default", `{}`), old: invalid, want: verdict{Allowed: true}},
+		"deletion is not validated":            {sys: on, op: "DELETE", old: invalid, want: verdict{Allowed: true}},
+		"status update is not validated":       {sys: on, op: "UPDATE", sub: "status", obj: invalid, want: verdict{Allowed: true}},
+		"unknown fields cause warnings":        {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"accessLogEnabled":true},"mesh":{"mtls":1}}`), want: verdict{Allowed: true, Warnings: []string{"spec.mesh is an unknown field and has no effect", "spec.proxy.accessLogEnabled is an unknown field and has no effect; did you mean spec.proxy.accessLogsEnabled?"}}},
+		"ineffective field causes a warning":   {op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by system config"}}},
+		"warning names the release MeshConfig": {sys: on, op: "CREATE", release: "{proxy: {tracingEnabled: false}}", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by MeshConfig aether-system/default"}}},
+		"release MeshConfig uses its new spec": {sys: on, op: "UPDATE", release: "{proxy: {tracingEnabled: false}}", asRelease: true, obj: meshConfigJSON("aether-system", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := start(t, Config{System: tc.sys, Release: func() *configv1.MeshConfig { return load(t, tc.release) }})
@@ -104,8 +104,7 @@ func load(t *testing.T, spec string) *configv1.MeshConfig {
 	return c
 }
 
-// However many unknown fields there are and however they are written, warnings are few, short
-// and printable: an API server drops others without a word.
+// Warnings must stay few, short and printable for any input, or the API server silently drops them.
 func TestWarningsAreBounded(t *testing.T) {
 	fields := map[string]any{"a\n\"b\x1b": 1, strings.Repeat("é", 400): 2}
 	for i := range 100 {

@@ -55,7 +55,7 @@ func (a authority) issue(notAfter time.Time) *tls.Certificate {
 	}, a.Pair).TLS()
 }
 
-// pool is of this authority and others.
+// pool returns a pool with this CA and the others.
 func (a authority) pool(others ...authority) *x509.CertPool {
 	p := a.Pool()
 	for _, one := range others {
@@ -64,7 +64,7 @@ func (a authority) pool(others ...authority) *x509.CertPool {
 	return p
 }
 
-// write puts a certificate in a directory as its two files.
+// write stores a certificate and its key in dir.
 func write(t testing.TB, dir string, c *tls.Certificate) {
 	t.Helper()
 	der, err := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
@@ -78,7 +78,7 @@ func write(t testing.TB, dir string, c *tls.Certificate) {
 	}
 }
 
-// fixed is Certificates of one certificate, or an error.
+// fixed implements Certificates with a constant result.
 type fixed struct {
 	cert *tls.Certificate
 	err  error
@@ -169,7 +169,7 @@ func (r *rig) send(req *http.Request) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
-// ask has a review answered.
+// ask sends a review and returns the response.
 func (r *rig) ask(review *admissionv1.AdmissionReview) *admissionv1.AdmissionResponse {
 	r.Helper()
 	body, err := json.Marshal(review)
@@ -187,7 +187,7 @@ func (r *rig) ask(review *admissionv1.AdmissionReview) *admissionv1.AdmissionRes
 	return out.Response
 }
 
-// count is of reviews with a result.
+// count returns the request counter for a result label.
 func (r *rig) count(result string) float64 {
 	r.Helper()
 	families, err := r.metrics.Gather()
@@ -205,12 +205,12 @@ func (r *rig) count(result string) float64 {
 	return 0
 }
 
-// object is a MeshConfig as an API server sends it.
+// meshConfigJSON returns a MeshConfig as an API server sends it.
 func meshConfigJSON(namespace, name, spec string) []byte {
 	return fmt.Appendf(nil, `{"apiVersion":"config.aether.io/v1","kind":"MeshConfig","metadata":{"name":%q,"namespace":%q,"managedFields":[{"manager":"kubectl","fieldsV1":{"f:spec":{}}}]},"spec":%s}`, name, namespace, spec)
 }
 
-// review asks about an object, and what it was before.
+// review builds an AdmissionReview for an object and its previous version.
 func review(op admissionv1.Operation, object, old []byte) *admissionv1.AdmissionReview {
 	return &admissionv1.AdmissionReview{
 		TypeMeta: metav1.TypeMeta{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview"},
@@ -222,5 +222,5 @@ func review(op admissionv1.Operation, object, old []byte) *admissionv1.Admission
 	}
 }
 
-// on is a system in which every setting has an effect.
+// on is a system configuration in which every MeshConfig setting has an effect.
 var on = meshconfig.System{OTelEnabled: true, OTelLogs: true, TraceExport: true, OTelEndpoint: "collector:4317", TraceSampleRate: 0.1}

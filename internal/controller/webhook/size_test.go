@@ -12,9 +12,8 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// A review takes a few times its size while it is judged, whatever is in it.
-func TestWhatAReviewTakesIsBoundedByItsSize(t *testing.T) {
-	keys := func(bytes int) string { // as many fields as there is room for
+func TestAllocationsAreProportionalToReviewSize(t *testing.T) {
+	keys := func(bytes int) string { // as many fields as fit
 		var b strings.Builder
 		for i := 0; b.Len() < bytes; i++ {
 			fmt.Fprintf(&b, `"%x":0,`, i)
@@ -31,19 +30,19 @@ func TestWhatAReviewTakesIsBoundedByItsSize(t *testing.T) {
 		}
 		return string(text)
 	}
-	const half = 3 << 19 // what etcd takes
+	const half = 3 << 19 // etcd's object size limit
 	j := judge{system: on, namespace: "aether-system", release: func() *configv1.MeshConfig { return nil }}
 	annotations := `,"annotations":{` + strings.ReplaceAll(keys(half), ":0", `:""`) + "}"
 	plain := marshal(review("CREATE", with("", "{}"), nil))
 	for name, body := range map[string]string{
-		"unknown fields":             marshal(review("CREATE", with("", "{"+keys(half)+"}"), nil)),
-		"two that differ":            marshal(review("UPDATE", with("", "{"+keys(half)+"}"), with("", "{"+keys(half-100)+"}"))),
-		"two that are the same":      marshal(review("UPDATE", with("", "{"+keys(half)+"}"), with("", "{"+keys(half)+"}"))),
-		"a bad spec after it":        marshal(review("UPDATE", with("", `{"proxy":7}`), with("", "{"+keys(half)+"}"))),
-		"one under another name too": marshal(review("CREATE", []byte(strings.Replace(string(with("", "{"+keys(half)+"}")), `"spec"`, `"SPEC":{},"spec"`, 1)), nil)),
-		"annotations":                marshal(review("UPDATE", with(annotations, "{}"), with("", "{}"))),
-		"what nobody reads":          strings.Replace(plain, `"request":{`, `"request":{"userInfo":{"extra":{`+strings.ReplaceAll(keys(5*half/3), ":0", ":[]")+`}},`, 1),
-		"a name":                     marshal(review("CREATE", []byte(strings.Replace(string(with("", "{}")), "default", strings.Repeat("é", half/2), 1)), nil)),
+		"unknown fields":                    marshal(review("CREATE", with("", "{"+keys(half)+"}"), nil)),
+		"different large specs":             marshal(review("UPDATE", with("", "{"+keys(half)+"}"), with("", "{"+keys(half-100)+"}"))),
+		"identical large specs":             marshal(review("UPDATE", with("", "{"+keys(half)+"}"), with("", "{"+keys(half)+"}"))),
+		"invalid spec replaces a large one": marshal(review("UPDATE", with("", `{"proxy":7}`), with("", "{"+keys(half)+"}"))),
+		"duplicate spec key in upper case":  marshal(review("CREATE", []byte(strings.Replace(string(with("", "{"+keys(half)+"}")), `"spec"`, `"SPEC":{},"spec"`, 1)), nil)),
+		"annotations":                       marshal(review("UPDATE", with(annotations, "{}"), with("", "{}"))),
+		"large unused field":                strings.Replace(plain, `"request":{`, `"request":{"userInfo":{"extra":{`+strings.ReplaceAll(keys(5*half/3), ":0", ":[]")+`}},`, 1),
+		"long name":                         marshal(review("CREATE", []byte(strings.Replace(string(with("", "{}")), "default", strings.Repeat("é", half/2), 1)), nil)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if len(body) > maxBody {
@@ -55,7 +54,7 @@ func TestWhatAReviewTakesIsBoundedByItsSize(t *testing.T) {
 			_, _, _ = j.review(text)
 			runtime.ReadMemStats(&after)
 			took := after.TotalAlloc - before.TotalAlloc
-			t.Logf("%d bytes for each of %d", took/uint64(len(body)), len(body))
+			t.Logf("allocated %d bytes per byte of a %d-byte review", took/uint64(len(body)), len(body))
 			if most := uint64(6 * len(body)); took > most {
 				t.Errorf("a review of %d bytes took %d, want %d at most", len(body), took, most)
 			}
@@ -63,13 +62,13 @@ func TestWhatAReviewTakesIsBoundedByItsSize(t *testing.T) {
 	}
 }
 
-// A spec of no ordinary size is refused, and one that is there already can be lived with.
-func TestASpecOfNoOrdinarySizeIsRefused(t *testing.T) {
+// An oversized spec is denied, unless it is already stored and unchanged.
+func TestOversizedSpecIsDenied(t *testing.T) {
 	large := meshConfigJSON("shop", "default", fmt.Sprintf(`{"padding":%q}`, strings.Repeat("x", maxSpec)))
 	const says = "spec: has 262158 bytes, want 262144 at most"
 	r := start(t, Config{System: on})
 	if got := r.ask(review("CREATE", large, nil)); got.Allowed || got.Result.Message != says {
-		t.Errorf("made: %+v", got)
+		t.Errorf("create: %+v", got)
 	}
 	if got := r.ask(review("UPDATE", large, meshConfigJSON("shop", "default", "{}"))); got.Allowed || got.Result.Message != says {
 		t.Errorf("changed: %+v", got)
@@ -78,6 +77,6 @@ func TestASpecOfNoOrdinarySizeIsRefused(t *testing.T) {
 		t.Errorf("left as it was: %+v", got)
 	}
 	if got := r.ask(review("UPDATE", meshConfigJSON("shop", "default", "{}"), large)); !got.Allowed || len(got.Warnings) != 0 {
-		t.Errorf("mended: %+v", got)
+		t.Errorf("fixed: %+v", got)
 	}
 }

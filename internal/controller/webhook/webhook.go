@@ -1,15 +1,12 @@
-// Package webhook is the admission of MeshConfigs: an API server asks it about each that is
-// made or changed, and it refuses what is wrong with the path of every field, and warns of
-// what has no effect. Reviews come in over TLS at Path, verdicts go out. It reads and stores
-// no object itself: what is in effect is asked of its Config.
+// Package webhook implements the validating admission webhook for MeshConfigs. It denies invalid
+// objects, naming each bad field, and warns about settings that have no effect. It does not read
+// MeshConfigs from the API server; [Config] supplies the effective configuration.
 //
-// The API server calls it by a ValidatingWebhookConfiguration, which has whom to trust. Where
-// the certificate comes from is a Certificates: Files for one that is made outside, the
-// discovery CA (internal/identity/ca.Named) for one that is made in the process, the SVID of a SPIRE
-// agent. For the last two a Bundle keeps the configuration's caBundle right.
+// The serving certificate comes from [Files], the discovery CA or SPIRE. For the last two, a [Bundle]
+// maintains the caBundle in the ValidatingWebhookConfiguration.
 //
-// It fails open (failurePolicy Ignore): a MeshConfig can be written while no replica runs, and
-// then its definition refuses the worst, and the reader of it the rest.
+// The webhook fails open (failurePolicy: Ignore). While no replica is running, the CRD schema rejects
+// the worst mistakes, and the controller catches the rest when it reads the object.
 package webhook
 
 import (
@@ -31,45 +28,44 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// The bounds of the listener. An API server calls over HTTP/1.1, one connection for each write
-// that is under way, of which it allows 200 by default.
+// Listener limits. An API server opens one HTTP/1.1 connection per in-flight write, and allows 200
+// such writes by default.
 const (
 	maxConnections = 1024
 	maxOfAddress   = 256
 	maxHeader      = 16 << 10
-	// deadline is for a request to come in and be answered. The configuration's timeoutSeconds
-	// is not longer.
+	// deadline limits reading and answering a request. It is at least the webhook configuration's
+	// timeoutSeconds.
 	deadline = 5 * time.Second
-	// idleTimeout is longer than an API server keeps a connection that it does not use, 90 s: it
-	// is not to find closed what it sends a review over.
+	// idleTimeout exceeds the API server's 90s idle timeout, so that the API server never sends a
+	// review on a connection that the webhook is closing.
 	idleTimeout = 2 * time.Minute
-	// linger is for how long reviews are answered after the end is near: API servers learn in
-	// that time where else to ask.
+	// linger is how long the webhook keeps serving after shutdown starts, while API servers switch to
+	// other replicas.
 	linger = 3 * time.Second
 )
 
-// Certificates is where the certificate comes from that the webhook serves.
+// Certificates supplies the webhook's serving certificate.
 type Certificates interface {
-	// Certificate is the one to serve in a handshake now, with its Leaf, or why there is none.
-	// It is asked in each handshake, by any goroutine, and must not block.
+	// Certificate returns the current certificate, with Leaf set. It is called concurrently on every
+	// handshake and must not block.
 	Certificate() (*tls.Certificate, error)
 }
 
-// Config is what a Server is made from.
+// Config configures a Server.
 type Config struct {
 	Address      string       // required: host:port to bind
 	Certificates Certificates // required
-	// Trusts reports whether API servers verify a certificate by now; nil: those that there
-	// are. While they do not, the one before it is served as long as it is valid.
+	// Trusts reports whether API servers trust a certificate yet. Until they do, the previous
+	// certificate is served while it is valid. Nil trusts every certificate.
 	Trusts           func(*tls.Certificate) bool
 	System           meshconfig.System
-	ReleaseNamespace string // required: whose MeshConfig every other inherits
-	// Release is the MeshConfig of that namespace as it is in effect, nil if there is none;
-	// nil: there is never one.
+	ReleaseNamespace string // required
+	// Release returns the release namespace's effective MeshConfig, or nil. Optional.
 	Release    func() *configv1.MeshConfig
-	Wrap       func(http.Handler) http.Handler // what requests pass through before they are answered; nil: nothing
-	Log        *slog.Logger                    // nil: none
-	Registerer prometheus.Registerer           // nil: no metrics
+	Wrap       func(http.Handler) http.Handler // optional middleware
+	Log        *slog.Logger                    // optional
+	Registerer prometheus.Registerer           // optional
 }
 
 // Server answers reviews.
@@ -84,7 +80,7 @@ type Server struct {
 	linger  time.Duration
 }
 
-// New checks c. It binds nothing.
+// New validates c. It does not open the listener.
 func New(c Config) (*Server, error) {
 	if c.Address == "" || c.Certificates == nil || c.ReleaseNamespace == "" {
 		return nil, errors.New("a webhook needs an address, certificates and the release namespace")
@@ -105,8 +101,8 @@ func New(c Config) (*Server, error) {
 	return s, err
 }
 
-// Run answers until ctx is done, and some seconds longer. The listener opens at once, certificate or not: a handshake
-// without one fails, and the API server goes on as its failurePolicy says.
+// Run serves reviews until a few seconds after ctx is done. It listens even without a certificate.
+// Handshakes then fail, and the API server applies its failurePolicy.
 func (s *Server) Run(ctx context.Context) error {
 	var lc net.ListenConfig
 	l, err := lc.Listen(ctx, "tcp", s.c.Address)
@@ -132,15 +128,14 @@ func (s *Server) serve(ctx context.Context, l net.Listener) error {
 			GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.chooser.choose() },
 			SessionTicketsDisabled: true, // a resumed session would outlive its certificate
 		},
-		BaseContext: func(net.Listener) context.Context { return context.WithoutCancel(ctx) }, // Shutdown waits for them
-		ErrorLog:    slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),                      // peers are not to fill the log
+		BaseContext: func(net.Listener) context.Context { return context.WithoutCancel(ctx) }, // let in-flight requests finish
+		ErrorLog:    slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),                      // callers must not be able to flood the log
 	}
 	served := make(chan error, 1)
 	go func() { served <- srv.ServeTLS(connlimit.New(l, maxConnections, maxOfAddress), "", "") }()
 	s.open.Store(true)
 	defer s.open.Store(false)
 	s.log.Debug("listening", logkey.Addr, l.Addr().String())
-	// Exits: serving ended, ctx is done.
 	select {
 	case err := <-served:
 		return fmt.Errorf("serve %s: %w", l.Addr(), err)
@@ -165,23 +160,22 @@ func (s *Server) serve(ctx context.Context, l net.Listener) error {
 	return ctx.Err()
 }
 
-// Lacks says why the webhook cannot be called, nil if it can: its listener is not open. That
-// there is no certificate is not among it, as replicas that are not ready serve no proxies
-// either: Usable says that.
+// CheckListening returns an error unless the listener is open. It ignores the certificate, because
+// failing readiness would also stop this replica from serving proxies.
 func (s *Server) Lacks() error {
 	if s.open.Load() {
 		return nil
 	}
-	return errors.New("it is not open yet")
+	return errors.New("not listening yet")
 }
 
-// Usable says why no handshake succeeds now, nil if one does.
+// CheckCertificate returns an error if there is no valid certificate to serve.
 func (s *Server) Usable() error {
 	_, err := s.chooser.choose()
 	return err
 }
 
-// notAfter is when the certificate that is served now expires, in seconds since 1970; 0: none is.
+// notAfter returns the serving certificate's expiry as a Unix timestamp, or 0 if there is none.
 func (s *Server) notAfter() float64 {
 	cert, err := s.chooser.choose()
 	if err != nil {

@@ -1,8 +1,9 @@
-// Package filestore remembers, where there are no Services that do, by what parameters each
-// Gateway was served last, so that a reference which leads nowhere does not end it, nor
-// have it served by defaults (ADR 0020). The graph says what that is (Update), a file keeps it
-// for the next process (Run), and it is put before what the source says (Before). It judges no
-// Gateway.
+// Package filestore persists the parameters that each Gateway was last served with, in standalone
+// mode. In a cluster, the Gateway's Service records them. A broken parametersRef then neither takes
+// the Gateway down nor resets it to defaults (ADR 0020).
+//
+// [Store.Update] receives parameters from the routing graph, [Store.Run] writes them to a file, and
+// [Store.Prepend] feeds them back to the graph.
 package filestore
 
 import (
@@ -23,56 +24,56 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// retry is after how long what could not be written is written again.
+// retry is the delay after a failed write.
 const retry = time.Second
 
-// Config is what a Record is made from.
+// Config configures a Store.
 type Config struct {
-	Path    string      // of the file, readable by its owner only; its directory must exist. Required
-	OnFault func(error) // called with why it is not kept; nil: it is. Must not block. Required
+	Path    string      // required; written with mode 0600, in a directory that must exist
+	OnFault func(error) // required; receives the result of each write and must not block
 }
 
-// Record is of all Gateways. Its methods may be called by any goroutine.
+// Store holds the last parameters of every Gateway. It is safe for concurrent use.
 type Record struct {
 	c    Config
-	wake chan struct{} // capacity 1: something is to be written
+	wake chan struct{} // capacity 1; tells Run to write the file
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	of       map[key.Name]served
-	pending  map[key.Name]bool // what Before has not handed out as it is now
-	recalled map[key.Name]bool // of an earlier process, and not confirmed; nil: that is over
+	pending  map[key.Name]bool // changed since Prepend last returned them
+	recalled map[key.Name]bool // loaded from the file and not seen since; nil after the initial sync
 }
 
-// served is by what a Gateway was served last.
+// served is the stored entry for one Gateway.
 type served struct {
 	Gateway    string `json:"gateway"` // namespace/name
 	Class      string `json:"class"`
-	Parameters string `json:"parameters"` // as a Front has them
+	Parameters string `json:"parameters"` // JSON, as the routing graph encodes it
 }
 
-// New checks c.
+// New validates c and returns an empty Store.
 func New(c Config) (*Record, error) {
 	if c.Path == "" || c.OnFault == nil {
-		return nil, errors.New("a record of how Gateways were served needs a file, and whom to tell of its faults")
+		return nil, errors.New("a Gateway parameter store needs a path and an OnFault callback")
 	}
 	return &Record{
 		c: c, wake: make(chan struct{}, 1), of: map[key.Name]served{}, pending: map[key.Name]bool{}, recalled: map[key.Name]bool{},
 	}, nil
 }
 
-// Recall takes what an earlier process left, if it left anything. What can be read is taken
-// with an error too. It comes before all else.
+// Restore loads the file, if it exists. On error it still loads the readable entries. Call it before
+// any other method.
 func (r *Record) Recall() error {
 	text, err := os.ReadFile(r.c.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("read how Gateways were served: %w", err)
+		return fmt.Errorf("read saved Gateway parameters: %w", err)
 	}
 	var list []served
 	if err := json.Unmarshal(text, &list); err != nil {
-		return fmt.Errorf("read how Gateways were served in %s: %w", r.c.Path, err)
+		return fmt.Errorf("read saved Gateway parameters in %s: %w", r.c.Path, err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -80,7 +81,7 @@ func (r *Record) Recall() error {
 	for _, s := range list {
 		gw, err := gatewayOf(s)
 		if err != nil {
-			bad = append(bad, fmt.Errorf("read how Gateways were served in %s: %w", r.c.Path, err))
+			bad = append(bad, fmt.Errorf("read saved Gateway parameters in %s: %w", r.c.Path, err))
 			continue
 		}
 		r.of[gw], r.pending[gw], r.recalled[gw] = s, true, true
@@ -100,9 +101,9 @@ func gatewayOf(s served) (key.Name, error) {
 	return gw, nil
 }
 
-// Before returns changes with what is on record, as far as it is not handed out, in front of
-// them: it counts when what they say of a Gateway cannot be followed. It is of no use by
-// itself, so without changes nothing is returned.
+// Prepend inserts the entries that changed since the last call before changes. The graph falls back to
+// them when a Gateway's parameters cannot be resolved. They have no effect on their own, so an empty
+// batch stays empty.
 func (r *Record) Before(changes []object.Change) []object.Change {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -113,7 +114,7 @@ func (r *Record) Before(changes []object.Change) []object.Change {
 	for _, gw := range slices.SortedFunc(maps.Keys(r.pending), key.Name.Compare) {
 		ch := object.Change{Key: gw.Object(infra.Kept), Implied: true}
 		if s, there := r.of[gw]; there {
-			ch, _ = infra.Keep(gw, s.Class, s.Parameters) // it was checked, or a Front has it
+			ch, _ = infra.Keep(gw, s.Class, s.Parameters) // already validated by Restore or the graph
 		}
 		out = append(out, ch)
 	}
@@ -121,8 +122,8 @@ func (r *Record) Before(changes []object.Change) []object.Change {
 	return append(out, changes...)
 }
 
-// Update takes by what Gateways are served, where it differs; nil: it is none of ours. When
-// the first list is complete, what is on record of Gateways that are not there is dropped.
+// Update records changed parameters. A nil value means that Aether no longer serves the Gateway. Once
+// the initial sync is complete, entries of Gateways that do not exist are dropped.
 func (r *Record) Update(_ []object.Change, wanted map[key.Name]*infra.Front, complete bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -158,21 +159,19 @@ func (r *Record) Update(_ []object.Change, wanted map[key.Name]*infra.Front, com
 	}
 }
 
-// Rewrite has the file written again: it may be gone.
+// Rewrite schedules a write, for when the file may have been deleted.
 func (r *Record) Rewrite() { r.poke() }
 
 func (r *Record) poke() {
 	select {
 	case r.wake <- struct{}{}:
-	default: // it will be
+	default: // a write is already pending
 	}
 }
 
-// Run keeps the file as the record is until ctx is done. What a process that ends in the
-// meantime does not write is what the next one does not know.
+// Run writes the file after each change until ctx is done. Changes not yet written by then are lost.
 func (r *Record) Run(ctx context.Context) error {
-	var again <-chan time.Time // nil: nothing is to be tried again
-	// Exits: ctx is done.
+	var again <-chan time.Time // nil unless a retry is pending
 	for {
 		select {
 		case <-ctx.Done():
@@ -197,7 +196,7 @@ func (r *Record) save() error {
 	r.mu.Unlock()
 	text, err := json.MarshalIndent(list, "", " ")
 	if err != nil {
-		return fmt.Errorf("encode how Gateways are served: %w", err)
+		return fmt.Errorf("encode Gateway parameters: %w", err)
 	}
 	return atomicfile.Write(r.c.Path, append(text, '\n'), 0o600)
 }

@@ -35,7 +35,7 @@ const (
 	single = `{"routeScopes":"Single"}`
 )
 
-// faults is what a record told of its file.
+// faults records the calls to OnFault.
 type faults struct {
 	mu  sync.Mutex
 	all []error
@@ -53,7 +53,7 @@ func (f *faults) list() []error {
 	return slices.Clone(f.all)
 }
 
-// process is a record that a process keeps until stop.
+// process restores and runs a store, as a new controller would, until stop is called.
 func process(t *testing.T, path string, told *faults) (r *filestore.Record, stop func()) {
 	t.Helper()
 	r, err := filestore.New(filestore.Config{Path: path, OnFault: told.add})
@@ -79,7 +79,7 @@ func served(gw key.Name, parameters string) map[key.Name]*infra.Front {
 	return map[key.Name]*infra.Front{gw: {Gateway: gw, Class: "coxswain", Parameters: parameters}}
 }
 
-// onRecord reads what is put before changes: by Gateway its parameters, or "-".
+// onRecord returns the parameters that Prepend adds, by Gateway name. "-" marks a removal.
 func onRecord(t *testing.T, r *filestore.Record) map[string]string {
 	t.Helper()
 	list := r.Before([]object.Change{change})
@@ -106,7 +106,7 @@ func want(t *testing.T, when string, got map[string]string, expected map[string]
 	}
 }
 
-func TestWhatAGatewayWasServedByOutlivesTheProcess(t *testing.T) {
+func TestParametersSurviveRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "served.json")
 		var told faults
@@ -126,7 +126,7 @@ func TestWhatAGatewayWasServedByOutlivesTheProcess(t *testing.T) {
 		stop()
 
 		r, stop = process(t, path, &told)
-		want(t, "of the process before", onRecord(t, r), map[string]string{"web": strict, "other": single})
+		want(t, "after a restart", onRecord(t, r), map[string]string{"web": strict, "other": single})
 		r.Update(nil, served(web, single), false)
 		want(t, "changed", onRecord(t, r), map[string]string{"web": single})
 		r.Update(nil, nil, true) // the list is complete, and other is not in it
@@ -147,7 +147,7 @@ func TestWhatAGatewayWasServedByOutlivesTheProcess(t *testing.T) {
 	})
 }
 
-func TestWhatCannotBeWrittenIsToldAndWrittenLater(t *testing.T) {
+func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "state")
 		var told faults
@@ -160,10 +160,10 @@ func TestWhatCannotBeWrittenIsToldAndWrittenLater(t *testing.T) {
 		if err := os.Mkdir(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(2 * time.Second) // of the bubble
+		time.Sleep(2 * time.Second) // fake clock
 		synctest.Wait()
 		if list := told.list(); list[len(list)-1] != nil {
-			t.Errorf("the last fault is not mended: %v", list)
+			t.Errorf("the retry did not succeed: %v", list)
 		}
 		if err := os.RemoveAll(dir); err != nil {
 			t.Fatal(err)
@@ -180,7 +180,7 @@ func TestWhatCannotBeWrittenIsToldAndWrittenLater(t *testing.T) {
 	})
 }
 
-func TestWhatCanBeReadIsRecalledBesideWhatCannot(t *testing.T) {
+func TestRestoreSkipsCorruptEntries(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "served.json")
 	text := `[{"gateway":"web","class":"coxswain","parameters":"{}"},
 {"gateway":"shop/other","class":"coxswain","parameters":"{"},

@@ -1,6 +1,6 @@
-// Package finalizer keeps GatewayClasses of ours that Gateways use: each has the Gateway API's
-// finalizer, so deleting it takes nothing down. It goes when the last Gateway has gone. What
-// there is comes in by Observe.
+// Package finalizer sets the Gateway API finalizer on each of Aether's GatewayClasses while Gateways
+// use it, so that deleting a class does not interrupt traffic. It removes the finalizer after the last
+// Gateway is deleted.
 package finalizer
 
 import (
@@ -27,7 +27,7 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-// Finalizer is the one of the specification.
+// Finalizer is the finalizer name that the Gateway API specifies.
 const Finalizer = gatewayv1.GatewayClassFinalizerGatewaysExist
 
 const (
@@ -38,30 +38,30 @@ const (
 
 var resource = schema.GroupVersion(gatewayv1.GroupVersion).WithResource("gatewayclasses")
 
-// Config is what an Engine is made from.
+// Config configures an Engine.
 type Config struct {
-	Client         *rest.Config  // required; its rights: get and patch on GatewayClasses
-	ControllerName string        // required: whose classes are ours
-	Retry          time.Duration // before what failed is tried again; zero: 1 s
-	Log            *slog.Logger  // nil: none
+	Client         *rest.Config  // required; needs get and patch on GatewayClasses
+	ControllerName string        // required; selects the classes to manage
+	Retry          time.Duration // delay after a failure; defaults to 1s
+	Log            *slog.Logger  // optional
 }
 
-// Engine holds classes. One replica runs it at a time.
+// Engine manages the finalizers. Only one replica runs it at a time.
 type Engine struct {
 	c       Config
 	classes dynamic.NamespaceableResourceInterface
 	wake    chan struct{} // capacity 1: something changed
 
-	mu       sync.Mutex // guards what follows; not held while the API is called
+	mu       sync.Mutex // guards the fields below; not held during API calls
 	ours     map[string]*gatewayv1.GatewayClass
-	gateways map[object.Key]string // the class that each names
-	complete bool                  // they are all that there are
+	gateways map[object.Key]string // class name of each Gateway
+	complete bool                  // the initial sync is done
 }
 
-// New checks c. The engine does nothing before Run.
+// New validates c. The engine does nothing until Run is called.
 func New(c Config) (*Engine, error) {
 	if c.Client == nil || c.ControllerName == "" {
-		return nil, errors.New("holding GatewayClasses needs a client configuration and the controller's name")
+		return nil, errors.New("GatewayClass finalizers need a client configuration and the controller name")
 	}
 	if c.Retry == 0 {
 		c.Retry = defaultRetry
@@ -73,7 +73,7 @@ func New(c Config) (*Engine, error) {
 	one.Timeout = callTimeout
 	client, err := dynamic.NewForConfig(one)
 	if err != nil {
-		return nil, fmt.Errorf("client of GatewayClasses: %w", err)
+		return nil, fmt.Errorf("create GatewayClass client: %w", err)
 	}
 	return &Engine{
 		c: c, classes: client.Resource(resource), wake: make(chan struct{}, 1),
@@ -81,8 +81,8 @@ func New(c Config) (*Engine, error) {
 	}, nil
 }
 
-// Observe takes changes of objects, of which Gateways and their classes count. Before they are
-// complete nothing is done: a class of which no Gateway is known would be let go.
+// Observe records changes to Gateways and GatewayClasses. The engine waits until complete is true,
+// because it would otherwise release classes whose Gateways it has not seen yet.
 func (e *Engine) Observe(changes []object.Change, complete bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -114,19 +114,19 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 	}
 }
 
-// Run holds and lets go until ctx is done. It can be called again.
+// Run adds and removes finalizers until ctx is done. It can be called again.
 func (e *Engine) Run(ctx context.Context) error {
 	return run.Loop(ctx, e.wake, func(ctx context.Context) (again time.Time) {
 		err := e.apply(ctx)
 		if err == nil || ctx.Err() != nil {
 			return time.Time{}
 		}
-		e.c.Log.Error("hold GatewayClasses; will retry", logkey.Error, err, logkey.Wait, e.c.Retry)
+		e.c.Log.Error("cannot update GatewayClass finalizers; will retry", logkey.Error, err, logkey.Wait, e.c.Retry)
 		return time.Now().Add(e.c.Retry)
 	})
 }
 
-// decide is which classes are not as they are to be: by name, whether they are to be held.
+// decide returns the classes that need an update, and whether each should have the finalizer.
 func decide(ours map[string]*gatewayv1.GatewayClass, gateways map[object.Key]string) map[string]bool {
 	used := map[string]bool{}
 	for _, class := range gateways {
@@ -141,11 +141,11 @@ func decide(ours map[string]*gatewayv1.GatewayClass, gateways map[object.Key]str
 	return out
 }
 
-// finalizers are those that a class is to have, and whether it has others.
+// finalizers returns a class's desired finalizers, and whether they differ from the current ones.
 func finalizers(class metav1.Object, hold bool) ([]string, bool) {
 	now := class.GetFinalizers()
 	switch held := slices.Contains(now, Finalizer); {
-	// What is being deleted takes no finalizer any more.
+	// The API server rejects new finalizers on an object that is being deleted.
 	case hold && !held && class.GetDeletionTimestamp().IsZero():
 		return append(slices.Clone(now), Finalizer), true
 	case !hold && held:
@@ -154,7 +154,7 @@ func finalizers(class metav1.Object, hold bool) ([]string, bool) {
 	return now, false
 }
 
-// apply does what is to be done about what was seen last.
+// apply updates finalizers to match the latest observed state.
 func (e *Engine) apply(ctx context.Context) error {
 	e.mu.Lock()
 	var edits map[string]bool
@@ -165,14 +165,14 @@ func (e *Engine) apply(ctx context.Context) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(edits)) {
 		if err := e.edit(ctx, name, edits[name]); err != nil {
-			errs = append(errs, fmt.Errorf("finalizers of GatewayClass %s: %w", name, err))
+			errs = append(errs, fmt.Errorf("update finalizers of GatewayClass %s: %w", name, err))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// edit reads the class first: what was seen may be older, as a status that was written since
-// is not seen here.
+// edit rereads the class before patching it. Status-only updates are not observed, so the cached
+// resourceVersion may be stale.
 func (e *Engine) edit(ctx context.Context, name string, hold bool) error {
 	now, err := e.classes.Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {

@@ -11,23 +11,23 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-func TestAClassIsHeldWhileAGatewayUsesIt(t *testing.T) {
+func TestFinalizerIsSetWhileClassIsInUse(t *testing.T) {
 	deleted := &metav1.Time{Time: time.Unix(1, 0)}
 	for name, tc := range map[string]struct {
 		has     []string
 		deleted *metav1.Time
 		used    bool
-		want    []string // nil: it is left alone
+		want    []string // nil means no update
 	}{
-		"a class that is not used is left alone":    {},
-		"one that is used is held":                  {used: true, want: []string{Finalizer}},
-		"what others put there stays":               {has: []string{"x"}, used: true, want: []string{"x", Finalizer}},
-		"one that is held and used is left alone":   {has: []string{Finalizer}, used: true},
-		"one that is not used any more is let go":   {has: []string{Finalizer}, want: []string{}},
-		"only what is ours is let go":               {has: []string{Finalizer, "x"}, want: []string{"x"}},
-		"one that is deleted is held while used":    {has: []string{Finalizer}, deleted: deleted, used: true},
-		"one that is deleted is let go after that":  {has: []string{Finalizer}, deleted: deleted, want: []string{}},
-		"the API takes no finalizer of one deleted": {has: []string{"x"}, deleted: deleted, used: true},
+		"a class that is not used is left alone":   {},
+		"added to a used class":                    {used: true, want: []string{Finalizer}},
+		"adding preserves other finalizers":        {has: []string{"x"}, used: true, want: []string{"x", Finalizer}},
+		"already set on a used class":              {has: []string{Finalizer}, used: true},
+		"removed from an unused class":             {has: []string{Finalizer}, want: []string{}},
+		"removing preserves other finalizers":      {has: []string{Finalizer, "x"}, want: []string{"x"}},
+		"stays on a terminating class in use":      {has: []string{Finalizer}, deleted: deleted, used: true},
+		"removed from an unused terminating class": {has: []string{Finalizer}, deleted: deleted, want: []string{}},
+		"not added to a terminating class":         {has: []string{"x"}, deleted: deleted, used: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			class := &gatewayv1.GatewayClass{ObjectMeta: metav1.ObjectMeta{Name: "c", Finalizers: tc.has, DeletionTimestamp: tc.deleted}}
@@ -53,7 +53,7 @@ func TestAClassIsHeldWhileAGatewayUsesIt(t *testing.T) {
 	}
 }
 
-func TestOnlyClassesOfOursAreSeen(t *testing.T) {
+func TestOtherControllersClassesAreIgnored(t *testing.T) {
 	e := &Engine{c: Config{ControllerName: "ours"}, wake: make(chan struct{}, 1), ours: map[string]*gatewayv1.GatewayClass{}, gateways: map[object.Key]string{}}
 	class := func(controller gatewayv1.GatewayController) *gatewayv1.GatewayClass {
 		return &gatewayv1.GatewayClass{Spec: gatewayv1.GatewayClassSpec{ControllerName: controller}}
@@ -65,6 +65,6 @@ func TestOnlyClassesOfOursAreSeen(t *testing.T) {
 	}
 	e.Observe([]object.Change{{Key: one}}, true)
 	if len(e.ours) != 0 {
-		t.Errorf("of what is gone is seen: %v", e.ours)
+		t.Errorf("classes after deletion: %v", e.ours)
 	}
 }

@@ -1,6 +1,5 @@
-// Package inventory knows the objects that run dedicated Gateways' proxies, as the API has
-// them: by their metadata, which is all that is needed to see that one is missing, is
-// somebody else's, or is not as it was made. It changes nothing.
+// Package inventory watches the objects that run dedicated proxies. It caches only metadata, which is
+// enough to detect that an object is missing, modified or owned by someone else. It never writes.
 package inventory
 
 import (
@@ -31,39 +30,38 @@ type Key struct {
 	Name      string
 }
 
-// String is the resource, the namespace and the name.
+// String returns "resource namespace/name".
 func (k Key) String() string {
 	return fmt.Sprintf("%s %s/%s", k.Resource.Resource, k.Namespace, k.Name)
 }
 
-// Config is what an Inventory is made from.
+// Config configures an Inventory.
 type Config struct {
-	Client *rest.Config // required; its rights: get, list and watch on the resources of package workload
-	// Namespaces are those that are looked at. Empty: all.
+	Client *rest.Config // required; needs get, list and watch on [workload.Resources]
+	// Namespaces to watch. Empty means all.
 	Namespaces []string
 	Changed    func()       // required: called when something has changed; it must not block
 	Log        *slog.Logger // required
 }
 
-// Inventory is the objects that have our label.
+// Inventory caches the objects that have Aether's managed-by label.
 type Inventory struct {
 	c      Config
 	client metadata.Interface
-	state  atomic.Pointer[running] // nil: it does not run
+	state  atomic.Pointer[running] // nil outside Run
 }
 
-// running is the informers of one Run.
+// running holds the informers of one Run call.
 type running struct {
 	informers map[feed]cache.SharedIndexInformer
 }
 
-// feed is a resource in a namespace, or in all.
+// watchTarget is a resource type in one namespace, or in all namespaces.
 type feed struct {
 	resource  schema.GroupVersionResource
 	namespace string
 }
 
-// feeds is what there is to follow.
 func (i *Inventory) feeds() []feed {
 	namespaces := i.c.Namespaces
 	if len(namespaces) == 0 {
@@ -78,7 +76,7 @@ func (i *Inventory) feeds() []feed {
 	return out
 }
 
-// of is the informer that has what is in a namespace; nil: that is not looked at.
+// informerFor returns the informer that covers a namespace, or nil if it is not watched.
 func (r *running) of(resource schema.GroupVersionResource, namespace string) cache.SharedIndexInformer {
 	if all := r.informers[feed{resource, metav1.NamespaceAll}]; all != nil {
 		return all
@@ -86,19 +84,19 @@ func (r *running) of(resource schema.GroupVersionResource, namespace string) cac
 	return r.informers[feed{resource, namespace}]
 }
 
-// New checks c. It does not call the API.
+// New validates c. It does not call the API server.
 func New(c Config) (*Inventory, error) {
 	if c.Client == nil || c.Changed == nil || c.Log == nil {
-		return nil, errors.New("an inventory needs a client configuration, somebody to tell and a log")
+		return nil, errors.New("an inventory needs a client configuration, a Changed callback and a logger")
 	}
 	client, err := metadata.NewForConfig(c.Client)
 	if err != nil {
-		return nil, fmt.Errorf("client of metadata: %w", err)
+		return nil, fmt.Errorf("create metadata client: %w", err)
 	}
 	return &Inventory{c: c, client: client}, nil
 }
 
-// Run follows the objects until ctx is done. It can be called again.
+// Run watches the objects until ctx is done. It can be called again.
 func (i *Inventory) Run(ctx context.Context) {
 	now := &running{informers: map[feed]cache.SharedIndexInformer{}}
 	var running sync.WaitGroup
@@ -111,15 +109,15 @@ func (i *Inventory) Run(ctx context.Context) {
 			informer.SetTransform(trim),
 			informer.SetWatchErrorHandlerWithContext(func(_ context.Context, _ *cache.Reflector, err error) {
 				if ctx.Err() == nil {
-					i.c.Log.Warn("objects of proxies cannot be followed; will retry", logkey.Resource, f.resource.Resource, logkey.Namespace, f.namespace, logkey.Error, err)
+					i.c.Log.Warn("cannot watch dedicated proxy objects; will retry", logkey.Resource, f.resource.Resource, logkey.Namespace, f.namespace, logkey.Error, err)
 				}
 			}),
 		)
 		_, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
 			AddFunc: func(any) { i.c.Changed() }, UpdateFunc: func(any, any) { i.c.Changed() }, DeleteFunc: func(any) { i.c.Changed() },
 		})
-		if errs = errors.Join(errs, err); errs != nil { // only of one that has been started
-			i.c.Log.Error("follow objects of proxies", logkey.Resource, f.resource.Resource, logkey.Error, errs)
+		if errs = errors.Join(errs, err); errs != nil { // only possible if the informer has already started
+			i.c.Log.Error("cannot set up the watch for dedicated proxy objects", logkey.Resource, f.resource.Resource, logkey.Error, errs)
 		}
 		now.informers[f] = informer
 		synced = append(synced, informer.HasSynced)
@@ -135,7 +133,7 @@ func (i *Inventory) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// trim drops what nobody reads.
+// trim drops large fields that are never read.
 func trim(o any) (any, error) {
 	if m, is := o.(*metav1.PartialObjectMetadata); is {
 		m.ManagedFields = nil
@@ -144,7 +142,7 @@ func trim(o any) (any, error) {
 	return o, nil
 }
 
-// Complete reports whether everything that there is is known; missing names what is not.
+// Complete reports whether all informers have synced. If not, missing names a pending resource.
 func (i *Inventory) Complete() (missing string, complete bool) {
 	now := i.state.Load()
 	if now == nil {
@@ -158,7 +156,7 @@ func (i *Inventory) Complete() (missing string, complete bool) {
 	return "", true
 }
 
-// Get is an object; nil: there is none with our label.
+// Get returns an object from the cache, or nil.
 func (i *Inventory) Get(k Key) *metav1.PartialObjectMetadata {
 	now := i.state.Load()
 	if now == nil {
@@ -176,7 +174,7 @@ func (i *Inventory) Get(k Key) *metav1.PartialObjectMetadata {
 	return m
 }
 
-// All is every object with our label.
+// All returns every cached object.
 func (i *Inventory) All() map[Key]*metav1.PartialObjectMetadata {
 	out := map[Key]*metav1.PartialObjectMetadata{}
 	now := i.state.Load()
@@ -193,7 +191,7 @@ func (i *Inventory) All() map[Key]*metav1.PartialObjectMetadata {
 	return out
 }
 
-// Look asks the API for an object, whether it has our label or not.
+// Fetch reads an object from the API server, whether or not it has Aether's label.
 func (i *Inventory) Look(ctx context.Context, k Key) (*metav1.PartialObjectMetadata, error) {
 	return i.client.Resource(k.Resource).Namespace(k.Namespace).Get(ctx, k.Name, metav1.GetOptions{})
 }

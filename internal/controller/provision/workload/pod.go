@@ -21,16 +21,16 @@ const (
 	componentLabel = "app.kubernetes.io/component"
 	component      = "dedicated-proxy"
 
-	// drainMargin is what a pod has beyond the drain to end in.
+	// drainMargin is the time a pod gets to exit after draining.
 	drainMargin = 15 * time.Second
 	waitMargin  = 5 * time.Second
 )
 
-// Every is the label selector of the pods that are made here, whichever Gateway's.
+// AllPods is the label selector for the pods of all dedicated Gateways.
 const Every = componentLabel + "=" + component + "," + infra.ManagedByLabel + "=" + infra.FieldManager
 
-// Selector is the labels by which a Gateway's own proxies are found. The shared ones, which
-// may be in the same namespace, have another component.
+// Selector returns the labels that select a Gateway's dedicated proxies. The component label excludes
+// shared proxies in the same namespace.
 func Selector(gw key.Name, class string) map[string]string {
 	return map[string]string{
 		componentLabel:                     component,
@@ -39,10 +39,9 @@ func Selector(gw key.Name, class string) map[string]string {
 	}
 }
 
-// For is the pod of a Gateway's own proxies. Of two that say something of one thing this
-// package goes before the template, the template before the Gateway's parameters, those
-// before its spec.infrastructure; where a thing can be said once only, the parameters
-// replace what the template has.
+// For returns the pod template for a dedicated Gateway. In merged fields, such as labels, the
+// precedence is: this package, the template, GatewayParameters, spec.infrastructure. In other fields,
+// GatewayParameters replace the template's value.
 func (t *Template) For(f infra.Front) corev1.PodTemplateSpec {
 	out := *t.template.DeepCopy()
 	selector := Selector(f.Gateway, f.Class)
@@ -73,8 +72,8 @@ func (t *Template) For(f infra.Front) corev1.PodTemplateSpec {
 	return out
 }
 
-// place says where the pods are to run. What the template says of its own pods is said of
-// these.
+// setScheduling applies the scheduling parameters. It also points the template's affinity and spread
+// selectors at the dedicated pods instead of the shared ones.
 func place(spec *corev1.PodSpec, in configv1.PodTemplate, selector map[string]string) {
 	these := &metav1.LabelSelector{MatchLabels: selector}
 	for i := range spec.TopologySpreadConstraints {
@@ -111,7 +110,7 @@ func place(spec *corev1.PodSpec, in configv1.PodTemplate, selector map[string]st
 			spec.TopologySpreadConstraints = append(spec.TopologySpreadConstraints, c)
 		}
 	}
-	if len(spec.TopologySpreadConstraints) == 0 { // neither has anything to say
+	if len(spec.TopologySpreadConstraints) == 0 { // default to spreading across nodes
 		spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{{
 			MaxSkew: 1, TopologyKey: corev1.LabelHostname, WhenUnsatisfiable: corev1.ScheduleAnyway, LabelSelector: these,
 		}}
@@ -149,20 +148,20 @@ func preferredAnti(a *corev1.PodAntiAffinity) []corev1.WeightedPodAffinityTerm {
 	return a.PreferredDuringSchedulingIgnoredDuringExecution
 }
 
-// additional is the environment that the template does not have already.
+// extraEnv returns the requested environment variables that the template does not already set.
 func additional(has []corev1.EnvVar, in configv1.PodTemplate) []corev1.EnvVar {
 	var out []corev1.EnvVar
 	for _, e := range in.Env {
 		if !slices.ContainsFunc(has, func(h corev1.EnvVar) bool { return h.Name == e.Name }) {
-			// A reference in a value could only be to the environment of this container.
+			// Escape $(VAR) references, which would expand to this container's own variables.
 			out = append(out, corev1.EnvVar{Name: e.Name, Value: strings.ReplaceAll(e.Value, "$(", "$$(")})
 		}
 	}
 	return out
 }
 
-// drain gives connections that long to end once the drain has begun: the proxy, which counts
-// the delay before it too, who waits for it, Envoy, and the kubelet that kills what is left.
+// drain gives connections the requested time to finish. It sets the matching timeouts of aether-proxy
+// (which include the drain delay), the preStop hook, Envoy and the kubelet.
 func (t *Template) drain(spec *corev1.PodSpec, proxy, envoy *corev1.Container, long time.Duration) {
 	long = max(long, time.Second)
 	whole := t.delay + long
@@ -179,8 +178,8 @@ func (t *Template) drain(spec *corev1.PodSpec, proxy, envoy *corev1.Container, l
 	spec.TerminationGracePeriodSeconds = new(int64((whole + drainMargin + time.Second - 1) / time.Second))
 }
 
-// set replaces the value of a flag, which it ends in =, in all its places; one that is not
-// there is added if so wanted.
+// setFlag replaces every value of flag, which must end in "=". If the flag is absent and add is true,
+// it is appended.
 func set(list []string, flag, value string, add bool) []string {
 	for i, arg := range list {
 		if strings.HasPrefix(arg, flag) {
@@ -194,8 +193,7 @@ func set(list []string, flag, value string, add bool) []string {
 	return list
 }
 
-// setPair replaces the value of a flag that is given as two words or as one, and reports
-// whether it is there.
+// setPair replaces the value in "flag value" or "flag=value", and reports whether it found the flag.
 func setPair(list []string, flag, value string) bool {
 	for i, arg := range list {
 		switch {
@@ -210,7 +208,7 @@ func setPair(list []string, flag, value string) bool {
 	return false
 }
 
-// first merges maps; of several values for one name the first stays.
+// merge combines maps. Earlier maps take precedence.
 func first(list ...map[string]string) map[string]string {
 	out := map[string]string{}
 	for _, m := range slices.Backward(list) {

@@ -42,10 +42,9 @@ func gateway() infra.Front {
 	return infra.Front{Gateway: key.Name{Namespace: "shop", Name: "web"}, Class: "coxswain", UID: "uid", Proxies: infra.Proxies{DrainSeconds: 600}}
 }
 
-// Nothing that can be asked for changes what gives a pod power: whatever is in the
-// parameters, and whatever they may yet be let say, all of it but the known additions is
-// the template's.
-func TestAPodGetsNothingButWhatIsListed(t *testing.T) {
+// Parameters must not be able to add privileges. Every field outside the allowed list must equal the
+// template, including fields that parameters may gain later.
+func TestParametersChangeOnlyAllowedPodFields(t *testing.T) {
 	plain := template(t).For(gateway())
 	f := gateway()
 	priority, zone := "web", "topology.kubernetes.io/zone"
@@ -54,7 +53,7 @@ func TestAPodGetsNothingButWhatIsListed(t *testing.T) {
 		"app.kubernetes.io/component": "shared-proxy", "gateway.networking.k8s.io/gateway-name": "other", "pod-template-hash": "x", "config.aether.io/gateway": "other/other",
 		"checksum/discovery": "2", "team": "shop",
 	}
-	// As it would be if nobody had looked at it before.
+	// Bypass the filtering that the routing graph normally does first.
 	f.Labels, f.Annotations = hostile, hostile
 	f.Proxies.Pod = configv1.PodTemplate{
 		Labels: hostile, Annotations: hostile, NodeSelector: map[string]string{"pool": "edge"}, PriorityClassName: &priority,
@@ -70,7 +69,7 @@ func TestAPodGetsNothingButWhatIsListed(t *testing.T) {
 		t.Errorf("(-template +got):\n%s", diff)
 	}
 	if got.Spec.NodeSelector["pool"] != "edge" || got.Spec.PriorityClassName != "web" || len(got.Spec.Tolerations) != 1 || got.Spec.Affinity == nil {
-		t.Errorf("what is allowed is not there: %+v", got.Spec)
+		t.Errorf("allowed fields were not applied: %+v", got.Spec)
 	}
 	if c := got.Spec.TopologySpreadConstraints; len(c) != 1 || c[0].TopologyKey != zone || c[0].LabelSelector.MatchLabels["gateway.networking.k8s.io/gateway-name"] != "web" {
 		t.Errorf("topology spread constraints %+v", c)
@@ -101,7 +100,7 @@ func TestAPodGetsNothingButWhatIsListed(t *testing.T) {
 	}
 }
 
-func TestAPodIsTheGatewaysOwn(t *testing.T) {
+func TestPodHasGatewayIdentityAndDrainTimes(t *testing.T) {
 	got := template(t).For(gateway())
 	proxy, envoy := got.Spec.InitContainers[0], got.Spec.Containers[0]
 	if got.Spec.ServiceAccountName != "web-coxswain" || !slices.Contains(proxy.Args, "--scope=shop/web") || slices.Contains(proxy.Args, "--scope=shared") {
@@ -118,19 +117,19 @@ func TestAPodIsTheGatewaysOwn(t *testing.T) {
 	}
 }
 
-func TestTemplatesThatCannotBeADedicatedGatewaysAreRefused(t *testing.T) {
+func TestUnusableTemplatesAreRejected(t *testing.T) {
 	for name, tt := range map[string]struct{ old, new, want string }{
-		"no YAML":                      {"metadata:", "{", "template"},
-		"an unknown field":             {"spec:\n", "spec:\n  hostNetwok: true\n", "hostNetwok"},
-		"no proxy":                     {"name: aether-proxy", "name: proxy", "there is no aether-proxy"},
-		"no Envoy":                     {"name: envoy", "name: other", "there is no envoy"},
-		"a proxy that ends":            {"restartPolicy: Always", "restartPolicy: Never", "restartPolicy"},
-		"a token of the API":           {"automountServiceAccountToken: false", "automountServiceAccountToken: true", "automountServiceAccountToken"},
-		"no scope":                     {"--scope=shared", "--scope=other", "0 times"},
-		"a Secret":                     {"configMap: {name: coxswain-discovery-trust, optional: true}", "secret: {secretName: x}", "trust-bundle"},
-		"a ConfigMap of its namespace": {"name: coxswain-discovery-trust", "name: other", "trust-bundle"},
-		"a path of the host":           {"emptyDir: {medium: Memory}", "hostPath: {path: /}", "run"},
-		"a delay that is none":         {"--drain-delay=5s", "--drain-delay=5", "drain-delay"},
+		"no YAML":                   {"metadata:", "{", "template"},
+		"an unknown field":          {"spec:\n", "spec:\n  hostNetwok: true\n", "hostNetwok"},
+		"no proxy":                  {"name: aether-proxy", "name: proxy", "there is no aether-proxy"},
+		"no Envoy":                  {"name: envoy", "name: other", "there is no envoy"},
+		"proxy is not a sidecar":    {"restartPolicy: Always", "restartPolicy: Never", "restartPolicy"},
+		"API token is mounted":      {"automountServiceAccountToken: false", "automountServiceAccountToken: true", "automountServiceAccountToken"},
+		"no scope":                  {"--scope=shared", "--scope=other", "0 times"},
+		"a Secret":                  {"configMap: {name: coxswain-discovery-trust, optional: true}", "secret: {secretName: x}", "trust-bundle"},
+		"namespace-local ConfigMap": {"name: coxswain-discovery-trust", "name: other", "trust-bundle"},
+		"hostPath volume":           {"emptyDir: {medium: Memory}", "hostPath: {path: /}", "run"},
+		"invalid drain delay":       {"--drain-delay=5s", "--drain-delay=5", "drain-delay"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := workload.ParseTemplate([]byte(strings.Replace(text(t), tt.old, tt.new, 1)))
@@ -141,8 +140,7 @@ func TestTemplatesThatCannotBeADedicatedGatewaysAreRefused(t *testing.T) {
 	}
 }
 
-// What the chart renders is a template: its goldens are.
-func TestTheChartsTemplateIsOne(t *testing.T) {
+func TestChartRendersUsableTemplate(t *testing.T) {
 	goldens, err := filepath.Glob("../../../../test/e2e/chart/testdata/*.golden.yaml")
 	if err != nil || len(goldens) == 0 {
 		t.Fatalf("goldens %v, %v", goldens, err)

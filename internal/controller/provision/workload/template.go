@@ -1,7 +1,3 @@
-// Package workload makes the pod of a dedicated Gateway's proxies out of the template by which
-// the shared ones are run, so that both are the same program run in the same way. It
-// changes whose pod it is, adds what of the Gateway's parameters is allowed (package
-// podtemplate), and nothing else: no volume, account, port or privilege can come in here.
 package workload
 
 import (
@@ -16,11 +12,11 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// TrustConfigMap is what a proxy's pod has the roots of the discovery channel from. One that
-// starts without it would get it with the kubelet's next look only.
+// TrustConfigMap holds the discovery channel's root certificates. It should exist before a proxy pod
+// starts, or the pod must wait for the kubelet's next volume sync.
 const TrustConfigMap = "coxswain-discovery-trust"
 
-// The contract with who renders the template.
+// Container names and flags that the Helm chart's pod template must use.
 const (
 	proxyContainer = "aether-proxy"
 	envoyContainer = "envoy"
@@ -29,24 +25,24 @@ const (
 	scopeFlag        = "--scope="
 	drainDelayFlag   = "--drain-delay="
 	drainTimeoutFlag = "--drain-timeout="
-	waitFlag         = "--timeout=" // of the command that asks for the drain and waits for it
+	waitFlag         = "--timeout=" // of the preStop command, which starts the drain and waits for it
 	envoyDrainFlag   = "--drain-time-s"
 
 	defaultDrainDelay = 5 * time.Second
 )
 
-// ErrTemplate is returned for a template that cannot be made a dedicated Gateway's.
-var ErrTemplate = errors.New("template of proxies' pods")
+// ErrTemplate is returned for a template that dedicated proxies cannot use.
+var ErrTemplate = errors.New("invalid proxy pod template")
 
-// Template is the pod of a shared proxy.
+// Template is the validated pod template of the shared proxies.
 type Template struct {
 	template corev1.PodTemplateSpec
-	delay    time.Duration // from the request to drain to the first connection that is drained
+	delay    time.Duration // time between a drain request and the start of draining
 }
 
-// Parse reads a corev1.PodTemplateSpec in YAML. It is to have an init container aether-proxy,
-// which outlives the container envoy, is told --scope=shared, and mounts nothing that is
-// only in its own namespace.
+// ParseTemplate parses a PodTemplateSpec in YAML. It must have a container named envoy and a sidecar
+// init container named aether-proxy with the argument --scope=shared. Its volumes must be available in
+// every namespace.
 func ParseTemplate(text []byte) (*Template, error) {
 	t := &Template{delay: defaultDrainDelay}
 	if err := yaml.UnmarshalStrict(text, &t.template); err != nil {
@@ -60,15 +56,15 @@ func ParseTemplate(text []byte) (*Template, error) {
 	case envoy == nil:
 		return nil, fmt.Errorf("%w: spec.containers: there is no %s", ErrTemplate, envoyContainer)
 	case ptr.Deref(proxy.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways:
-		return nil, fmt.Errorf("%w: spec.initContainers: %s is to have restartPolicy Always", ErrTemplate, proxyContainer)
+		return nil, fmt.Errorf("%w: spec.initContainers: %s must have restartPolicy Always", ErrTemplate, proxyContainer)
 	case ptr.Deref(spec.AutomountServiceAccountToken, true):
-		return nil, fmt.Errorf("%w: spec.automountServiceAccountToken is not false", ErrTemplate)
+		return nil, fmt.Errorf("%w: spec.automountServiceAccountToken must be false", ErrTemplate)
 	case count(proxy.Args, sharedScope) != 1:
 		return nil, fmt.Errorf("%w: the args of %s have %s %d times, want once", ErrTemplate, proxyContainer, sharedScope, count(proxy.Args, sharedScope))
 	}
 	for i := range spec.Volumes {
 		if v := &spec.Volumes[i]; !portable(v) {
-			return nil, fmt.Errorf("%w: spec.volumes: %s is not in every namespace", ErrTemplate, v.Name)
+			return nil, fmt.Errorf("%w: spec.volumes: %s is not available in every namespace", ErrTemplate, v.Name)
 		}
 	}
 	for _, arg := range proxy.Args {

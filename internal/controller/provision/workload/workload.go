@@ -1,7 +1,10 @@
-// Package workload is the objects that run a dedicated Gateway's proxies, as they are to
-// be: a Deployment and what goes with it, all in the Gateway's namespace, all owned by the
-// Gateway. The Service is not among them; it is the record of the Gateway's ports (package
-// provision).
+// Package workload builds the objects that run a dedicated Gateway's proxies: a Deployment, a
+// ServiceAccount, a PodDisruptionBudget and optionally an autoscaler. They live in the Gateway's
+// namespace and are owned by it. Package provision builds the Service.
+//
+// The pod derives from the shared proxies' template, so both kinds of proxy run the same way. Only its
+// identity and the allowed GatewayParameters fields differ. Parameters cannot add a volume,
+// ServiceAccount, port or privilege.
 package workload
 
 import (
@@ -22,7 +25,7 @@ import (
 	"aether.io/aether/internal/routing/infra"
 )
 
-// The resources that objects are made of, in the order in which they are made.
+// The API resources of a dedicated Gateway's objects.
 var (
 	ServiceAccounts = corev1.SchemeGroupVersion.WithResource("serviceaccounts")
 	Deployments     = appsv1.SchemeGroupVersion.WithResource("deployments")
@@ -30,12 +33,12 @@ var (
 	Autoscalers     = autoscalingv2.SchemeGroupVersion.WithResource("horizontalpodautoscalers")
 )
 
-// Resources lists them.
+// Resources returns those API resources in creation order.
 func Resources() []schema.GroupVersionResource {
 	return []schema.GroupVersionResource{ServiceAccounts, Deployments, Budgets, Autoscalers}
 }
 
-// Object is one object as it is to be applied: only the fields that are ours.
+// Object is a server-side apply configuration with only the fields that Aether manages.
 type Object struct {
 	Resource schema.GroupVersionResource
 	*unstructured.Unstructured
@@ -44,8 +47,8 @@ type Object struct {
 // revisions is how many of a Deployment's old ReplicaSets are kept.
 const revisions = 3
 
-// Objects is what runs a Gateway's own proxies, in the order in which it is to be made. With
-// autoscaling the Deployment does not say how many there are: that is the autoscaler's.
+// Objects returns a dedicated Gateway's objects in creation order. With autoscaling, the Deployment
+// leaves spec.replicas to the autoscaler.
 func Objects(f infra.Front, t *Template) ([]Object, error) {
 	name, selector := infra.DeploymentName(f.Gateway, f.Class), &metav1.LabelSelector{MatchLabels: Selector(f.Gateway, f.Class)}
 	template := t.For(f)
@@ -85,7 +88,7 @@ func Objects(f infra.Front, t *Template) ([]Object, error) {
 	for _, o := range list {
 		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o.object)
 		if err != nil {
-			return nil, fmt.Errorf("objects of Gateway %s: %w", f.Gateway, err)
+			return nil, fmt.Errorf("build objects for Gateway %s: %w", f.Gateway, err)
 		}
 		delete(fields, "status")
 		u := &unstructured.Unstructured{Object: fields}
@@ -111,9 +114,9 @@ func autoscaler(f infra.Front, name string) *autoscalingv2.HorizontalPodAutoscal
 	}
 }
 
-// meta is what every object of a Gateway has. What a Gateway's spec says of its
-// infrastructure is on all of them, but for what others act upon: a ServiceAccount's
-// annotations can be an identity.
+// meta returns the metadata common to a Gateway's objects. It includes the labels and annotations of
+// spec.infrastructure, except those that other controllers act on. For example, a ServiceAccount
+// annotation can grant a cloud identity.
 func meta(f infra.Front, name string) metav1.ObjectMeta {
 	labels := infra.FilterMetadata(f.Labels, infra.CheckLabel)
 	if labels == nil {

@@ -18,7 +18,7 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-var update = flag.Bool("update", false, "write the goldens anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 func objects(t *testing.T, f infra.Front) []workload.Object {
 	t.Helper()
@@ -37,7 +37,7 @@ func objects(t *testing.T, f infra.Front) []workload.Object {
 	return list
 }
 
-func TestObjectsAreAsTheGoldensHaveThem(t *testing.T) {
+func TestObjectsMatchGoldenFiles(t *testing.T) {
 	web := key.Name{Namespace: "shop", Name: "web"}
 	for name, f := range map[string]infra.Front{
 		"fixed": {
@@ -84,7 +84,7 @@ func TestObjectsAreAsTheGoldensHaveThem(t *testing.T) {
 	}
 }
 
-func TestNamesFitWhatTheyAreNamesOf(t *testing.T) {
+func TestGeneratedNamesAreValidAndDistinct(t *testing.T) {
 	seen := map[string]bool{}
 	for _, name := range []string{"web", strings.Repeat("x", 63), strings.Repeat("x", 240), strings.Repeat("x", 239) + "y", "a.b", "1a"} {
 		f := infra.Front{Gateway: key.Name{Namespace: "shop", Name: name}, Class: "coxswain", UID: "u", Proxies: infra.Proxies{Replicas: new(int32(1))}}

@@ -16,11 +16,11 @@ type chosen struct {
 	domain spiffeid.TrustDomain
 }
 
-// choose is the first SVID that has the DNS name. A workload may have several; one without the
-// name would only be refused by those who call.
+// choose returns the first SVID that has the DNS name. A workload may have several SVIDs, and clients
+// would reject one without the name.
 func choose(c *workloadapi.X509Context, name string) (chosen, error) {
 	if len(c.SVIDs) == 0 {
-		return chosen{}, errors.New("it gives this workload no SVID")
+		return chosen{}, errors.New("no SVID was issued to this workload")
 	}
 	ids := make([]string, len(c.SVIDs))
 	for i, s := range c.SVIDs {
@@ -35,5 +35,5 @@ func choose(c *workloadapi.X509Context, name string) (chosen, error) {
 		}
 		return out, nil
 	}
-	return chosen{}, fmt.Errorf("its SVID %s has not the DNS name %s: give it to the registration entry (dnsNames)", strings.Join(ids, ", "), name)
+	return chosen{}, fmt.Errorf("SVID %s lacks the DNS name %s: add it to the registration entry (dnsNames)", strings.Join(ids, ", "), name)
 }

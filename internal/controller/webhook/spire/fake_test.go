@@ -23,7 +23,7 @@ import (
 
 const id = "spiffe://spire.test/ns/aether-system/sa/aether-controller"
 
-// authority signs as SPIRE's server does.
+// authority is a CA that stands in for the SPIRE server.
 type authority struct{ *keypair.Pair }
 
 func newAuthority(t *testing.T) authority {
@@ -34,7 +34,7 @@ func newAuthority(t *testing.T) authority {
 	}, nil)}
 }
 
-// svid is an SVID with the DNS names, and the roots as the bundle.
+// svid issues an SVID with the given DNS names and trust bundle.
 func (a authority) svid(t *testing.T, serial int64, notAfter time.Time, roots []authority, names ...string) *workload.X509SVID {
 	t.Helper()
 	uri, err := url.Parse(id)
@@ -52,8 +52,8 @@ func (a authority) svid(t *testing.T, serial int64, notAfter time.Time, roots []
 	return &workload.X509SVID{SpiffeId: id, X509Svid: leaf.Cert.Raw, X509SvidKey: leaf.KeyDER(t), Bundle: bundle}
 }
 
-// agent is SPIRE's, as far as X.509 SVIDs go: each answer that it is given is sent to whom is
-// there. An error ends the call.
+// agent is a fake SPIRE agent. It streams each answer to the connected client. An error ends the
+// stream.
 type agent struct {
 	workload.UnimplementedSpiffeWorkloadAPIServer
 	answers chan any // *workload.X509SVIDResponse or error
@@ -82,12 +82,12 @@ func (a *agent) FetchX509SVID(_ *workload.X509SVIDRequest, stream grpc.ServerStr
 	}
 }
 
-// give has the agent answer with SVIDs.
+// send delivers SVIDs to the connected client.
 func (a *agent) give(svids ...*workload.X509SVID) {
 	a.answers <- &workload.X509SVIDResponse{Svids: svids}
 }
 
-// startAgent listens at the socket until the test or the function ends it.
+// startAgent serves on the socket until the test ends or stop is called.
 func startAgent(t *testing.T, socket string) (a *agent, stop func()) {
 	t.Helper()
 	l, err := (&net.ListenConfig{}).Listen(context.Background(), "unix", socket)
@@ -113,7 +113,7 @@ func startAgent(t *testing.T, socket string) (a *agent, stop func()) {
 // socketPath is a path short enough for a socket.
 func socketPath(t *testing.T) string {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "w") //nolint:usetesting // short: a socket is in it
+	dir, err := os.MkdirTemp("", "w") //nolint:usetesting // t.TempDir is too long for a socket path
 	if err != nil {
 		t.Fatal(err)
 	}

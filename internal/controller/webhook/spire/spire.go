@@ -1,10 +1,6 @@
-// Package spire has the webhook's certificate from SPIRE: the SVID of the workload that this
-// process is, and the authorities that clients are to trust, by the Workload API's socket. It
-// follows both for as long as it runs. SPIRE may be absent, slow or wrong about us: then there
-// is no certificate, and why is told; nothing else waits.
-//
-// Data come in by the socket, and leave when they are asked for: at each handshake, and by
-// whom Changed tells.
+// Package spire obtains the webhook's certificate and CA certificates from the SPIRE Workload API, and
+// watches both for changes. If SPIRE is absent, slow or misconfigured, the source returns an error
+// that says why. It never blocks the rest of the controller.
 package spire
 
 import (
@@ -22,33 +18,32 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// ErrNone is why there is no certificate; the error that wraps it says what SPIRE lacks.
+// ErrNone means that no valid certificate is available. The wrapping error gives the cause.
 var ErrNone = errors.New("no certificate from SPIRE")
 
-// Config is what a Source is made from.
+// Config configures a Source.
 type Config struct {
 	// Socket is the Workload API's address, as unix:///path. Required.
 	Socket string
-	// ServerName is the DNS name by which clients call us: a certificate without it is of no
-	// use. Required.
+	// ServerName is the DNS name that clients call. The certificate must contain it. Required.
 	ServerName string
-	// Now is the time that certificates are held to. Nil: time.Now.
+	// Now is the clock used to check expiry. It defaults to time.Now.
 	Now func() time.Time
 	Log *slog.Logger
 }
 
-// Source is the current certificate and the current roots. It is safe for use by several.
+// Source holds the current certificate and roots. It is safe for concurrent use.
 type Source struct {
 	Config
-	changed chan struct{} // capacity 1: roots or certificate are others
+	changed chan struct{} // capacity 1; signals a new certificate or new roots
 
-	mu    sync.Mutex // guards all below
+	mu    sync.Mutex // guards the fields below
 	cert  *tls.Certificate
 	roots svid.Bundle
-	why   error // what is wrong now; nil: nothing
+	why   error // nil if the last update succeeded
 }
 
-// New checks c and connects to nothing.
+// New validates c. It does not connect to SPIRE.
 func New(c Config) (*Source, error) {
 	if c.ServerName == "" {
 		return nil, errors.New("no server name")
@@ -59,11 +54,11 @@ func New(c Config) (*Source, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	return &Source{Config: c, changed: make(chan struct{}, 1), why: errors.New("it has not answered yet")}, nil
+	return &Source{Config: c, changed: make(chan struct{}, 1), why: errors.New("the agent has not responded yet")}, nil
 }
 
-// Certificate is the newest that has the server name, and implements webhook.Certificates. An
-// older one is kept while it is valid; else the error, an ErrNone, says what is wrong.
+// Certificate returns the newest certificate that has the server name. If there is none, or it has
+// expired, the error wraps [ErrNone].
 func (s *Source) Certificate() (*tls.Certificate, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,35 +68,35 @@ func (s *Source) Certificate() (*tls.Certificate, error) {
 	case !s.Now().After(s.cert.Leaf.NotAfter):
 		return s.cert, nil
 	}
-	err := fmt.Errorf("%w: the last one ended at %s", ErrNone, s.cert.Leaf.NotAfter.UTC().Format(time.RFC3339))
+	err := fmt.Errorf("%w: the last certificate expired at %s", ErrNone, s.cert.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	if s.why != nil {
-		err = fmt.Errorf("%w, and there is no other: %w", err, s.why)
+		err = fmt.Errorf("%w, and renewal failed: %w", err, s.why)
 	}
 	return nil, err
 }
 
-// Roots are the authorities of the certificate's trust domain; zero before there is one.
+// Roots returns the CA certificates of the SVID's trust domain. It is empty before the first SVID.
 func (s *Source) Roots() svid.Bundle {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.roots
 }
 
-// Changed tells, once for any number of times, that certificate or roots are others. It is for
-// one reader.
+// Changed signals that the certificate or the roots changed. Signals are coalesced, and there must be
+// only one receiver.
 func (s *Source) Changed() <-chan struct{} { return s.changed }
 
-// Run follows SPIRE until ctx is done, whatever SPIRE does.
+// Run watches SPIRE until ctx is done, retrying after any failure.
 func (s *Source) Run(ctx context.Context) error {
 	client, err := workloadapi.New(ctx, workloadapi.WithAddr(s.Socket), workloadapi.WithBackoffStrategy(patience{}))
 	if err != nil {
 		return fmt.Errorf("workload socket %q: %w", s.Socket, err)
 	}
 	defer client.Close()
-	// Exits: ctx is done. The client's watch also ends where it thinks that another try is in
-	// vain; SPIRE may be another by then.
+	// The client gives up on errors that it considers permanent. Retry anyway, because SPIRE may be
+	// reconfigured or replaced.
 	for ctx.Err() == nil {
-		_ = client.WatchX509Context(ctx, watcher{s}) // it has told the watcher
+		_ = client.WatchX509Context(ctx, watcher{s}) // the watcher already received the error
 		select {
 		case <-ctx.Done():
 		case <-time.After(retry):
@@ -110,8 +105,8 @@ func (s *Source) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// retry is how long after a failure the socket is tried again, whatever the failure: who waits
-// is an administrator, and the socket is of this node.
+// retry is the delay after any failure. It is constant because the socket is node-local and an
+// administrator may be waiting for a fix to take effect.
 const retry = 2 * time.Second
 
 // patience implements workloadapi.BackoffStrategy and workloadapi.Backoff.
@@ -138,7 +133,7 @@ func (w watcher) OnX509ContextUpdate(c *workloadapi.X509Context) {
 	}
 	roots := svid.NewBundle(bundle.X509Authorities()...)
 	if roots.IsZero() {
-		w.fail(fmt.Errorf("its bundle of %s is empty", cert.domain))
+		w.fail(fmt.Errorf("the trust bundle for %s is empty", cert.domain))
 		return
 	}
 	w.mu.Lock()
@@ -151,7 +146,7 @@ func (w watcher) OnX509ContextUpdate(c *workloadapi.X509Context) {
 	w.Log.Info("webhook certificate from SPIRE", logkey.Identity, cert.Leaf.URIs[0].String(), logkey.NotAfter, cert.Leaf.NotAfter, logkey.Count, len(roots.Certificates()))
 	select {
 	case w.changed <- struct{}{}:
-	default: // the reader has not come to the last one yet, and will see this too
+	default: // a signal is already pending
 	}
 }
 
@@ -162,7 +157,7 @@ func (w watcher) OnX509ContextWatchError(err error) {
 	}
 }
 
-// fail notes what is wrong, and says it if it was not wrong before.
+// fail records err and logs it unless it repeats the previous error.
 func (w watcher) fail(err error) {
 	w.mu.Lock()
 	known := w.why != nil && w.why.Error() == err.Error()

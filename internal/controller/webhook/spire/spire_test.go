@@ -42,13 +42,13 @@ func (o *output) String() string {
 	return o.b.String()
 }
 
-// rig is a Source that runs, at a socket where nothing listens yet.
+// rig runs a Source against a socket on which nothing listens yet.
 type rig struct {
 	*testing.T
 	*spire.Source
 	socket string
 	log    *output
-	ahead  atomic.Int64 // of the clock, in nanoseconds
+	ahead  atomic.Int64 // added to the clock, in nanoseconds
 }
 
 func start(t *testing.T) *rig {
@@ -68,13 +68,13 @@ func start(t *testing.T) *rig {
 	t.Cleanup(func() {
 		cancel()
 		if err := <-done; !errors.Is(err, context.Canceled) {
-			t.Errorf("it ended with %v", err)
+			t.Errorf("Run = %v", err)
 		}
 	})
 	return r
 }
 
-// await waits until is says nothing.
+// await polls until the check returns an empty string.
 func (r *rig) await(is func() string) {
 	r.Helper()
 	deadline := time.NewTimer(20 * time.Second)
@@ -94,7 +94,7 @@ func (r *rig) await(is func() string) {
 	}
 }
 
-// awaitReason waits until what is lacking is said with the words.
+// awaitReason waits until Certificate fails with an error containing words.
 func (r *rig) awaitReason(words string) {
 	r.Helper()
 	r.await(func() string {
@@ -102,7 +102,7 @@ func (r *rig) awaitReason(words string) {
 		if err != nil && errors.Is(err, spire.ErrNone) && strings.Contains(err.Error(), words) {
 			return ""
 		}
-		return "it lacks: " + errorText(err) + "; want " + words
+		return "Certificate error: " + errorText(err) + "; want " + words
 	})
 }
 
@@ -113,19 +113,18 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// awaitChange waits until it is told that something is another.
+// awaitChange waits for a signal on Changed.
 func (r *rig) awaitChange() {
 	r.Helper()
 	select {
 	case <-r.Changed():
 	case <-time.After(20 * time.Second):
 		_, err := r.Certificate()
-		r.Fatalf("no change was told; it lacks %s\nlog:\n%s", errorText(err), r.log)
+		r.Fatalf("no change was signaled; Certificate error: %s\nlog:\n%s", errorText(err), r.log)
 	}
 }
 
-// serial is that of the certificate that a client is shown which trusts the roots and calls by
-// the name.
+// serial performs a verified TLS handshake and returns the server certificate's serial number.
 func (r *rig) serial() int64 {
 	r.Helper()
 	a, b := net.Pipe()
@@ -146,7 +145,7 @@ func (r *rig) serial() int64 {
 
 func hour() time.Time { return time.Now().Add(time.Hour) }
 
-func TestWhileThereIsNoSPIRETheReasonIsToldAndItIsTakenUpWhenItComes(t *testing.T) {
+func TestAgentThatStartsLateIsUsed(t *testing.T) {
 	r := start(t)
 	r.awaitReason("no such file")
 	if !r.Roots().IsZero() {
@@ -164,7 +163,7 @@ func TestWhileThereIsNoSPIRETheReasonIsToldAndItIsTakenUpWhenItComes(t *testing.
 	}
 }
 
-func TestEachRotationIsServedAndTold(t *testing.T) {
+func TestEachRotationIsServedAndSignaled(t *testing.T) {
 	r := start(t)
 	a, _ := startAgent(t, r.socket)
 	first, second := newAuthority(t), newAuthority(t)
@@ -175,7 +174,7 @@ func TestEachRotationIsServedAndTold(t *testing.T) {
 	}{
 		{1, first, []authority{first}},
 		{2, first, []authority{first}},
-		{3, first, []authority{first, second}}, // prepared
+		{3, first, []authority{first, second}}, // the next root is announced
 		{4, second, []authority{first, second}},
 		{5, second, []authority{second}},
 	} {
@@ -187,7 +186,7 @@ func TestEachRotationIsServedAndTold(t *testing.T) {
 	}
 }
 
-func TestTheSameAgainIsNoChange(t *testing.T) {
+func TestIdenticalUpdateIsIgnored(t *testing.T) {
 	r := start(t)
 	a, _ := startAgent(t, r.socket)
 	ca := newAuthority(t)
@@ -195,51 +194,51 @@ func TestTheSameAgainIsNoChange(t *testing.T) {
 	a.give(same)
 	r.awaitChange()
 	a.give(same)
-	a.give(ca.svid(t, 2, hour(), []authority{ca}, name)) // after it, the one before has been seen
+	a.give(ca.svid(t, 2, hour(), []authority{ca}, name)) // once this arrives, the duplicate has been processed
 	r.awaitChange()
 	if n := strings.Count(r.log.String(), `msg="webhook certificate from SPIRE"`); n != 2 {
-		t.Errorf("%d certificates were told of, want 2:\n%s", n, r.log)
+		t.Errorf("%d certificates were logged, want 2:\n%s", n, r.log)
 	}
 }
 
-func TestAnSVIDWithoutTheNameIsNamedAndNotServed(t *testing.T) {
+func TestSVIDWithoutServerNameIsNotServed(t *testing.T) {
 	r := start(t)
 	a, _ := startAgent(t, r.socket)
 	ca := newAuthority(t)
 	a.give(ca.svid(t, 1, hour(), []authority{ca}, "another.aether-system.svc"))
-	r.awaitReason("its SVID " + id + " has not the DNS name " + name + ": give it to the registration entry (dnsNames)")
+	r.awaitReason("SVID " + id + " lacks the DNS name " + name + ": add it to the registration entry (dnsNames)")
 
-	// Of several, the one with the name is taken.
+	// Among several SVIDs, the one with the name is chosen.
 	a.give(ca.svid(t, 2, hour(), []authority{ca}), ca.svid(t, 3, hour(), []authority{ca}, name))
 	r.awaitChange()
 	if got := r.serial(); got != 3 {
 		t.Errorf("certificate %d", got)
 	}
 
-	// What was right is kept while it is valid.
+	// The last good certificate is served until it expires.
 	a.give(ca.svid(t, 4, hour(), []authority{ca}))
 	r.await(func() string {
 		if strings.Count(r.log.String(), "no new webhook certificate") == 2 {
 			return ""
 		}
-		return "it did not tell of the second that has not the name"
+		return "the second SVID without the name was not logged"
 	})
 	if got := r.serial(); got != 3 {
 		t.Errorf("certificate %d", got)
 	}
 	r.ahead.Store(int64(2 * time.Hour))
-	r.awaitReason("the last one ended at")
-	r.awaitReason("has not the DNS name")
+	r.awaitReason("the last certificate expired at")
+	r.awaitReason("lacks the DNS name")
 }
 
-func TestWithoutAnEntryTheReasonIsTheAgents(t *testing.T) {
+func TestAgentErrorIsReturned(t *testing.T) {
 	r := start(t)
 	a, _ := startAgent(t, r.socket)
 	a.answers <- status.Error(codes.PermissionDenied, "no identity issued")
 	r.awaitReason("no identity issued")
 }
 
-func TestAnAgentThatGoesAndComesBackIsFollowed(t *testing.T) {
+func TestReconnectsAfterAgentRestart(t *testing.T) {
 	r := start(t)
 	a, stop := startAgent(t, r.socket)
 	ca := newAuthority(t)
@@ -250,10 +249,10 @@ func TestAnAgentThatGoesAndComesBackIsFollowed(t *testing.T) {
 		if strings.Contains(r.log.String(), "no new webhook certificate") {
 			return ""
 		}
-		return "it did not tell that the agent has gone"
+		return "the disconnect was not logged"
 	})
 	if _, err := r.Certificate(); err != nil {
-		t.Errorf("what is valid is served no more: %v", err)
+		t.Errorf("the valid certificate is no longer served: %v", err)
 	}
 	a, _ = startAgent(t, r.socket)
 	a.give(ca.svid(t, 2, hour(), []authority{ca}, name))
@@ -263,8 +262,8 @@ func TestAnAgentThatGoesAndComesBackIsFollowed(t *testing.T) {
 	}
 }
 
-// The library takes this as a reason to give up.
-func TestAnAgentThatRefusesTheCallIsAskedAgain(t *testing.T) {
+// go-spiffe treats InvalidArgument as permanent and stops watching.
+func TestRetriesAfterPermanentError(t *testing.T) {
 	r := start(t)
 	a, _ := startAgent(t, r.socket)
 	a.answers <- status.Error(codes.InvalidArgument, "not like this")
@@ -274,7 +273,7 @@ func TestAnAgentThatRefusesTheCallIsAskedAgain(t *testing.T) {
 	r.awaitChange()
 }
 
-func TestABundleOfNobodyIsNotTaken(t *testing.T) {
+func TestEmptyBundleIsRejected(t *testing.T) {
 	r := start(t)
 	a, _ := startAgent(t, r.socket)
 	ca := newAuthority(t)
@@ -282,7 +281,7 @@ func TestABundleOfNobodyIsNotTaken(t *testing.T) {
 	r.awaitReason("is empty")
 }
 
-func TestWhatCannotBeASocketIsRefused(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	for socket, config := range map[string]spire.Config{
 		"no server name":  {Socket: "unix:///run/agent.sock"},
 		"workload socket": {Socket: "agent.sock", ServerName: name},
