@@ -143,7 +143,7 @@ func (k *cluster) setupPods() (err error) {
 	}
 	pods, err := proxypod.New(proxypod.Config{
 		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces,
-		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.Every,
+		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.AllPods,
 		Owned:   func(ctx context.Context, w svid.Workload) error { return k.accounts.Owned(ctx, w) },
 		Changed: func() { k.statuses.Pulse() },
 		Log:     k.cfg.Log,

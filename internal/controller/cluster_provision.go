@@ -34,9 +34,9 @@ func (k *cluster) setupProvisioning() error {
 	provisioner, err := provision.New(provision.Config{
 		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: cfg.Namespaces,
 		Selector: selector, Template: cfg.ProxyTemplate, Overlap: cfg.ProxyOverlap,
-		OnLack: k.reportProvisioning,
-		Tell:   func(about corev1.ObjectReference, reason, note string) { k.events.Warn(about, reason, note) },
-		Log:    k.cfg.Log,
+		OnProblems: k.reportProvisioning,
+		Warn:       func(about corev1.ObjectReference, reason, note string) { k.events.Warn(about, reason, note) },
+		Log:        k.cfg.Log,
 	})
 	if err != nil {
 		return err
@@ -60,13 +60,13 @@ func (k *cluster) reportProvisioning(problems map[key.Name]condition.Problem) {
 // each MeshConfig's status.
 func (k *cluster) setupProjection() error {
 	name := projection.Name(k.cfg.Cluster.ReleaseName)
-	storage, err := configmap.NewPart(k.configMap(name), projection.Ours)
+	storage, err := configmap.NewPart(k.configMap(name), projection.IsManagedKey)
 	if err != nil {
 		return err
 	}
 	k.projection, err = projection.New(projection.Config{
-		Place: storage, Namespace: k.cfg.ReleaseNamespace, Name: name,
-		Tell: func(r projection.Told) {
+		Storage: storage, Namespace: k.cfg.ReleaseNamespace, Name: name,
+		OnResult: func(r projection.Result) {
 			k.statuses.Add(r.Key, status.Addition{UID: r.UID, Generation: r.Generation, Condition: r.Condition})
 		},
 		Forget: func(id object.Key) { k.statuses.Withdraw(id, configv1.MeshConfigProjected) },

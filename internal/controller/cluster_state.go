@@ -71,7 +71,7 @@ func (k *cluster) setupQuarantineStore() error {
 	if err != nil {
 		return err
 	}
-	entries := store.Map{Place: storage, OnFault: func(err error) { k.problems.SetPersistence(storage.String(), err) }}
+	entries := store.ConfigMap{Storage: storage, OnFault: func(err error) { k.problems.SetPersistence(storage.String(), err) }}
 	k.platform.quarantine = leaderStore{entries, k.term}
 	return nil
 }

@@ -26,7 +26,7 @@ type batchFunc = func(context.Context, source.Batch) error
 type platform struct {
 	watch       func(context.Context, batchFunc) error // runs the source
 	quarantine  pipeline.Store
-	provisioner pipeline.Fronts
+	provisioner pipeline.Provisioner
 	statusSink  status.Sink
 
 	caLocation  string // file or Secret name, for messages

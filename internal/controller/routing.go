@@ -40,7 +40,7 @@ func (c *controller) setupRouting() error {
 		return err
 	}
 	c.pipeline, err = pipeline.New(pipeline.Config{
-		Graph: graph, World: c.cache, Store: c.platform.quarantine, Fronts: c.platform.provisioner,
+		Graph: graph, World: c.cache, Store: c.platform.quarantine, Provisioner: c.platform.provisioner,
 		Statuses: statusFanout{c.statuses, c.exportHealth},
 		Recorder: recorderFanout{c.propagation, c.events},
 		Tracer:   c.cfg.Telemetry.Tracer(pipelineTracer), Log: c.cfg.Log,

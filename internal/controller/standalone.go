@@ -47,9 +47,9 @@ func (c *controller) setupStandalone() error {
 	statuses := status.NewFiles(state.Status())
 	c.platform = platform{
 		watch: func(ctx context.Context, apply batchFunc) error {
-			report(parameters.Recall())
+			report(parameters.Restore())
 			return files.Run(ctx, func(ctx context.Context, b source.Batch) error {
-				b.Changes = parameters.Before(b.Changes)
+				b.Changes = parameters.Prepend(b.Changes)
 				return apply(ctx, b)
 			})
 		},

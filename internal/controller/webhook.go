@@ -40,7 +40,7 @@ func (c *controller) setupWebhook() error {
 		return err
 	}
 	c.platform.add("webhook", s.Run)
-	c.platform.readiness = append(c.platform.readiness, healthz.Part{Name: "webhook listener", Lacks: s.Lacks})
+	c.platform.readiness = append(c.platform.readiness, healthz.Part{Name: "webhook listener", Lacks: s.CheckListening})
 	return nil
 }
 

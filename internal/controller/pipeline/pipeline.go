@@ -41,7 +41,7 @@ type Graph interface {
 }
 
 // Cache is the snapshot cache. It distributes resources and tracks which ones proxies reject.
-type World interface {
+type Cache interface {
 	Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark)
 	SetSynced()
 	Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict
@@ -65,11 +65,11 @@ type Recorder interface {
 	// SetRejected receives the quarantined objects with their reasons, and the rejected resources that
 	// are not being bisected. It is called before fallbacks are published. The maps are not modified
 	// afterwards.
-	Judged(quarantined map[object.Key]string, refused map[resource.Name]bool)
+	Judged(quarantined map[object.Key]string, rejected map[resource.Name]bool)
 }
 
 // Provisioner manages Gateway infrastructure, such as Services.
-type Fronts interface {
+type Provisioner interface {
 	// Update receives object changes together with changes to the desired infrastructure, where nil
 	// means removal. They arrive in one call so that Services and Gateways stay consistent. Both are
 	// partial until complete reports that the initial sync is done.
@@ -80,7 +80,7 @@ type Fronts interface {
 type Store interface {
 	// Load returns the saved entries. On error it still returns the readable ones.
 	Load(ctx context.Context) (map[object.Key]quarantine.Conviction, error)
-	Save(ctx context.Context, convicted map[object.Key]quarantine.Conviction) error
+	Save(ctx context.Context, entries map[object.Key]quarantine.Conviction) error
 }
 
 // Batch is a set of changes that were observed together.
@@ -94,15 +94,15 @@ type Batch struct {
 
 // Config configures a Pipeline. Graph, Cache, Statuses and Recorder are required.
 type Config struct {
-	Graph    Graph
-	World    World
-	Statuses Statuses
-	Recorder Recorder
-	Fronts   Fronts        // optional
-	Store    Store         // nil keeps quarantine entries in memory only
-	Retry    time.Duration // delay before retrying a failed save; defaults to 1s
-	Tracer   trace.Tracer  // traces batches; optional
-	Log      *slog.Logger
+	Graph       Graph
+	World       Cache
+	Statuses    Statuses
+	Recorder    Recorder
+	Provisioner Provisioner   // optional
+	Store       Store         // nil keeps quarantine entries in memory only
+	Retry       time.Duration // delay before retrying a failed save; defaults to 1s
+	Tracer      trace.Tracer  // traces batches; optional
+	Log         *slog.Logger
 }
 
 // Pipeline carries changes from a source to proxies.
@@ -111,20 +111,20 @@ type Pipeline struct {
 
 	unsaved chan struct{} // capacity 1; tells persist to write the store
 
-	mu      sync.Mutex // serializes access to the graph and guards the fields below
-	court   *quarantine.Court
-	held    map[object.Key]object.Object // fallbacks last passed to the graph
-	objects map[object.Key]object.Object
-	mark    resource.Watermark
-	current map[scope.Scope]map[resource.Name]*resource.Resource
-	copies  map[scope.Scope]*resource.Resource   // published probes; not included in current
-	refused map[resource.Name]bool               // rejected and not being bisected, as of the last observe
-	bound   uint64                               // the cache's listener binding counter, as of the last observe
-	guilty  map[object.Key]string                // status message of each quarantined object
-	kept    map[object.Key]quarantine.Conviction // entries that are saved or about to be
-	known   bool                                 // Restore has run
-	shared  *resource.Resource                   // added to every scope; may be nil
-	synced  bool
+	mu        sync.Mutex // serializes access to the graph and guards the fields below
+	bisector  *quarantine.Bisector
+	held      map[object.Key]object.Object // fallbacks last passed to the graph
+	objects   map[object.Key]object.Object
+	mark      resource.Watermark
+	current   map[scope.Scope]map[resource.Name]*resource.Resource
+	probes    map[scope.Scope]*resource.Resource   // published probes; not included in current
+	rejected  map[resource.Name]bool               // rejected and not being bisected, as of the last observe
+	bound     uint64                               // the cache's listener binding counter, as of the last observe
+	messages  map[object.Key]string                // status message of each quarantined object
+	persisted map[object.Key]quarantine.Conviction // entries that are saved or about to be
+	restored  bool                                 // Restore has run
+	shared    *resource.Resource                   // added to every scope; may be nil
+	synced    bool
 }
 
 // New validates c and returns a Pipeline.
@@ -143,9 +143,9 @@ func New(c Config) (*Pipeline, error) {
 	}
 	p := &Pipeline{
 		c: c, unsaved: make(chan struct{}, 1), objects: map[object.Key]object.Object{},
-		current: map[scope.Scope]map[resource.Name]*resource.Resource{}, refused: map[resource.Name]bool{}, guilty: map[object.Key]string{},
+		current: map[scope.Scope]map[resource.Name]*resource.Resource{}, rejected: map[resource.Name]bool{}, messages: map[object.Key]string{},
 	}
-	p.court = quarantine.New(func(k object.Key) object.Object { return p.objects[k] })
+	p.bisector = quarantine.New(func(k object.Key) object.Object { return p.objects[k] })
 	return p, nil
 }
 
@@ -167,23 +167,23 @@ func (p *Pipeline) Apply(b Batch) {
 		}
 	}
 	p.mark = b.Mark
-	before := p.court.Changed(edits)
+	before := p.bisector.Changed(edits)
 	if b.Synced && !p.synced {
-		p.court.Forget()
+		p.bisector.Prune()
 	}
-	p.judge()
+	p.syncQuarantine()
 	delta := p.c.Graph.Update(b.Changes, p.held)
-	made := rebuilt(delta)
-	span.SetAttributes(attribute.Int("aether.resources.changed", len(made)), attribute.Int("aether.statuses", len(delta.Statuses)))
-	p.court.Rebuilt(made, before)
+	built := rebuilt(delta)
+	span.SetAttributes(attribute.Int("aether.resources.changed", len(built)), attribute.Int("aether.statuses", len(delta.Statuses)))
+	p.bisector.Rebuilt(built, before)
 	p.publish(delta)
 	if b.Synced && !p.synced {
 		p.synced = true
 		p.c.World.SetSynced()
 	}
 	p.c.Statuses.Update(delta.Statuses)
-	if p.c.Fronts != nil {
-		p.c.Fronts.Update(b.Changes, delta.Fronts, p.synced)
+	if p.c.Provisioner != nil {
+		p.c.Provisioner.Update(b.Changes, delta.Fronts, p.synced)
 	}
 	if len(b.Changes) > 0 {
 		p.c.Recorder.Record(b, delta)
@@ -203,11 +203,11 @@ func (p *Pipeline) Share(r *resource.Resource) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.shared = r
-	worlds := map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{r}}}
+	deltas := map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{r}}}
 	for s := range p.current {
-		worlds[s] = resource.Delta{Changed: []*resource.Resource{r}}
+		deltas[s] = resource.Delta{Changed: []*resource.Resource{r}}
 	}
-	p.c.World.Publish(worlds, p.mark)
+	p.c.World.Publish(deltas, p.mark)
 }
 
 // Object returns the latest version of an object, or nil if it does not exist.
@@ -288,13 +288,13 @@ func (p *Pipeline) Synced() bool {
 
 // publish sends changed resources and probes to the snapshot cache in one step.
 func (p *Pipeline) publish(d routing.Delta) {
-	worlds := make(map[scope.Scope]resource.Delta, len(d.Worlds)+1)
+	deltas := make(map[scope.Scope]resource.Delta, len(d.Worlds)+1)
 	for s, delta := range d.Worlds {
-		worlds[s] = resource.Delta{Changed: slices.Clone(delta.Changed), Removed: slices.Clone(delta.Removed)}
+		deltas[s] = resource.Delta{Changed: slices.Clone(delta.Changed), Removed: slices.Clone(delta.Removed)}
 		if p.current[s] == nil {
 			p.current[s] = map[resource.Name]*resource.Resource{}
 			if p.shared != nil {
-				change(worlds, s, p.shared)
+				change(deltas, s, p.shared)
 			}
 		}
 		for _, r := range delta.Changed {
@@ -307,18 +307,18 @@ func (p *Pipeline) publish(d routing.Delta) {
 			delete(p.current, s)
 		}
 	}
-	p.exhibit(worlds)
-	for _, w := range worlds {
+	p.updateProbes(deltas)
+	for _, w := range deltas {
 		slices.SortFunc(w.Changed, func(a, b *resource.Resource) int { return a.Name.Compare(b.Name) })
 		slices.SortFunc(w.Removed, resource.Name.Compare)
 	}
-	p.c.World.Publish(worlds, p.mark)
+	p.c.World.Publish(deltas, p.mark)
 }
 
 // updateProbes adds probe changes to deltas, so that a scope has a probe exactly when it contains the
 // resource being bisected.
-func (p *Pipeline) exhibit(worlds map[scope.Scope]resource.Delta) {
-	about, held, running := p.court.Trial()
+func (p *Pipeline) updateProbes(deltas map[scope.Scope]resource.Delta) {
+	about, held, running := p.bisector.Probe()
 	now := map[scope.Scope]*resource.Resource{}
 	for s, resources := range p.current {
 		if !running || resources[about] == nil {
@@ -329,39 +329,39 @@ func (p *Pipeline) exhibit(worlds map[scope.Scope]resource.Delta) {
 		}
 	}
 	for s, r := range now {
-		if old := p.copies[s]; old == nil || old.Name != r.Name || old.Hash != r.Hash {
-			change(worlds, s, r)
+		if old := p.probes[s]; old == nil || old.Name != r.Name || old.Hash != r.Hash {
+			change(deltas, s, r)
 		}
 	}
-	for s, old := range p.copies {
+	for s, old := range p.probes {
 		if r := now[s]; r == nil || r.Name != old.Name {
-			w := worlds[s]
+			w := deltas[s]
 			w.Removed = append(w.Removed, old.Name)
-			worlds[s] = w
+			deltas[s] = w
 		}
 	}
-	p.copies = now
+	p.probes = now
 }
 
-func change(worlds map[scope.Scope]resource.Delta, s scope.Scope, r *resource.Resource) {
-	w := worlds[s]
+func change(deltas map[scope.Scope]resource.Delta, s scope.Scope, r *resource.Resource) {
+	w := deltas[s]
 	w.Changed = append(w.Changed, r)
-	worlds[s] = w
+	deltas[s] = w
 }
 
 // Run processes reports from proxies and persists quarantine entries until ctx is done.
 func (p *Pipeline) Run(ctx context.Context) error {
 	events, stop := p.c.World.Observe()
 	defer stop()
-	kept := make(chan struct{})
+	persisted := make(chan struct{})
 	go func() {
-		defer close(kept)
-		p.keep(ctx)
+		defer close(persisted)
+		p.persist(ctx)
 	}()
 	for {
 		select {
 		case <-ctx.Done():
-			<-kept
+			<-persisted
 			return ctx.Err()
 		case <-events:
 			p.observe()
@@ -373,54 +373,54 @@ func (p *Pipeline) Run(ctx context.Context) error {
 func (p *Pipeline) observe() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.noteRefused()
-	for p.court.Step(p.ofOriginal, p.ofCopy) {
+	p.noteRejected()
+	for p.bisector.Step(p.askOriginal, p.askProbe) {
 		held := p.held
-		p.judge()
+		p.syncQuarantine()
 		delta := routing.Delta{}
 		if !maps.Equal(held, p.held) {
 			delta = p.c.Graph.Update(nil, p.held)
 		}
 		p.publish(delta)
 		p.c.Statuses.Update(delta.Statuses)
-		if p.c.Fronts != nil {
-			p.c.Fronts.Update(nil, delta.Fronts, p.synced)
+		if p.c.Provisioner != nil {
+			p.c.Provisioner.Update(nil, delta.Fronts, p.synced)
 		}
-		p.noteRefused()
+		p.noteRejected()
 	}
 	p.noteProxies()
 	p.c.Statuses.Pulse()
 }
 
 // noteRejected passes currently rejected resources to the bisector.
-func (p *Pipeline) noteRefused() {
+func (p *Pipeline) noteRejected() {
 	for _, r := range p.c.World.Reported().Refused {
 		if cur := p.current[r.Scope][r.Name]; cur != nil && cur.Hash == r.Hash {
-			p.court.Refused(cur)
+			p.bisector.NoteRejected(cur)
 		}
 	}
 }
 
 // syncQuarantine copies the bisector's entries, and reports each object once when it enters or leaves
 // quarantine.
-func (p *Pipeline) judge() {
-	convicted := p.court.Convicted()
-	p.held = make(map[object.Key]object.Object, len(convicted))
-	guilty := make(map[object.Key]string, len(convicted))
-	for k, v := range convicted {
-		p.held[k] = v.Instead
-		guilty[k] = sentence(v)
-		if _, known := p.guilty[k]; !known {
+func (p *Pipeline) syncQuarantine() {
+	entries := p.bisector.Entries()
+	p.held = make(map[object.Key]object.Object, len(entries))
+	messages := make(map[object.Key]string, len(entries))
+	for k, v := range entries {
+		p.held[k] = v.Fallback
+		messages[k] = quarantineMessage(v)
+		if _, known := p.messages[k]; !known {
 			p.c.Log.Warn("object quarantined: Envoy rejected its configuration", logkey.Object, k.String(), logkey.Resource, v.Resource.String(), logkey.Reason, v.Detail)
 		}
 	}
-	if !maps.Equal(guilty, p.guilty) {
-		p.guilty = guilty
-		p.c.Statuses.Hold(guilty)
-		p.c.Recorder.Judged(p.guilty, p.refused)
+	if !maps.Equal(messages, p.messages) {
+		p.messages = messages
+		p.c.Statuses.Hold(messages)
+		p.c.Recorder.Judged(p.messages, p.rejected)
 	}
-	if !maps.Equal(convicted, p.kept) {
-		p.kept = convicted
+	if !maps.Equal(entries, p.persisted) {
+		p.persisted = entries
 		select {
 		case p.unsaved <- struct{}{}:
 		default: // the pending write will include this change
@@ -429,9 +429,9 @@ func (p *Pipeline) judge() {
 }
 
 // quarantineMessage returns the status message for a quarantined object.
-func sentence(v quarantine.Conviction) string {
+func quarantineMessage(v quarantine.Conviction) string {
 	effect := "an earlier version, which Envoy accepts, stays in effect"
-	if v.Instead == nil {
+	if v.Fallback == nil {
 		effect = "it is left out, because no earlier version that Envoy accepts is known"
 	}
 	return effect + "; Envoy rejected this version: " + v.Detail
@@ -440,28 +440,28 @@ func sentence(v quarantine.Conviction) string {
 // noteProxies reports changes in proxy state since the last call. It skips resources that are being
 // bisected, because most of their routes are not at fault.
 func (p *Pipeline) noteProxies() {
-	reported, refused := p.c.World.Reported(), map[resource.Name]bool{}
+	reported, rejected := p.c.World.Reported(), map[resource.Name]bool{}
 	for _, r := range reported.Refused {
 		cur := p.current[r.Scope][r.Name]
-		if cur != nil && cur.Hash == r.Hash && !p.court.Searches(r.Name) { // ignore rejections of superseded content
-			refused[r.Name] = true
+		if cur != nil && cur.Hash == r.Hash && !p.bisector.Bisecting(r.Name) { // ignore rejections of superseded content
+			rejected[r.Name] = true
 		}
 	}
 	var changed []resource.Name
-	for n := range refused {
-		if !p.refused[n] {
+	for n := range rejected {
+		if !p.rejected[n] {
 			changed = append(changed, n)
 		}
 	}
-	for n := range p.refused {
-		if !refused[n] {
+	for n := range p.rejected {
+		if !rejected[n] {
 			changed = append(changed, n)
 		}
 	}
-	p.refused = refused
+	p.rejected = rejected
 	if len(changed) > 0 {
 		p.c.Statuses.Refused(changed)
-		p.c.Recorder.Judged(p.guilty, p.refused)
+		p.c.Recorder.Judged(p.messages, p.rejected)
 	}
 	if reported.Bindings != p.bound {
 		p.bound = reported.Bindings
@@ -470,19 +470,19 @@ func (p *Pipeline) noteProxies() {
 }
 
 // askOriginal returns the proxies' answer for a resource across all scopes that contain it.
-func (p *Pipeline) ofOriginal(n resource.Name) (quarantine.Answer, string) {
+func (p *Pipeline) askOriginal(n resource.Name) (quarantine.Answer, string) {
 	return p.ask(func(s scope.Scope) (resource.Name, bool) { return n, p.current[s][n] != nil })
 }
 
 // askProbe returns the proxies' answer for a resource's probes. An empty probe counts as accepted.
-func (p *Pipeline) ofCopy(n resource.Name) (quarantine.Answer, string) {
+func (p *Pipeline) askProbe(n resource.Name) (quarantine.Answer, string) {
 	answer, detail := p.ask(func(s scope.Scope) (resource.Name, bool) {
-		if r := p.copies[s]; r != nil {
+		if r := p.probes[s]; r != nil {
 			return r.Name, true
 		}
 		return resource.Name{}, false
 	})
-	for _, r := range p.copies { // users know the resource by its original name
+	for _, r := range p.probes { // users know the resource by its original name
 		detail = strings.ReplaceAll(detail, r.Name.Name, n.Name)
 	}
 	return answer, detail
@@ -501,11 +501,11 @@ func (p *Pipeline) ask(in func(scope.Scope) (resource.Name, bool)) (quarantine.A
 		v := p.c.World.Verdict(s, []resource.Name{n}, 0)
 		switch {
 		case v.Total > 0 && v.Refusing == v.Total:
-			return quarantine.Refused, v.Refused[0].Detail
+			return quarantine.Rejected, v.Refused[0].Detail
 		case v.Refusing > 0 && v.Live > 0:
-			answer, detail = quarantine.Disputed, v.Refused[0].Detail
+			answer, detail = quarantine.Mixed, v.Refused[0].Detail
 		case !v.IsLive() && answer == quarantine.Accepted:
-			answer = quarantine.Awaited
+			answer = quarantine.Pending
 		}
 	}
 	return answer, detail

@@ -19,15 +19,15 @@ import (
 
 func TestBatchReachesCacheStatusesAndRecorder(t *testing.T) {
 	r := newRig(t)
-	if r.world.Synced() {
+	if r.cache.Synced() {
 		t.Fatal("synced before anything was read")
 	}
 	r.apply(map[int]int64{1: 1, 2: 1})
 	if got := r.current(); !slices.Equal(got, []string{"r1=1", "r2=1"}) {
 		t.Errorf("the cache has %v", got)
 	}
-	if !r.world.Synced() || len(r.statuses.updates) != 2 || r.recorder.batches != 1 {
-		t.Errorf("synced %t, %d updates, %d records", r.world.Synced(), len(r.statuses.updates), r.recorder.batches)
+	if !r.cache.Synced() || len(r.statuses.updates) != 2 || r.recorder.batches != 1 {
+		t.Errorf("synced %t, %d updates, %d records", r.cache.Synced(), len(r.statuses.updates), r.recorder.batches)
 	}
 }
 
@@ -53,10 +53,10 @@ func TestRejectedRouteIsQuarantinedAndOthersGoLive(t *testing.T) {
 func TestRejectionByOneProxyQuarantinesNothing(t *testing.T) {
 	r := newRig(t)
 	r.apply(map[int]int64{1: 1, 2: 1})
-	good := refuser("good", "r2=2")
+	good := rejecter("good", "r2=2")
 	r.connect(good)
 	r.until("it runs", func() bool { return r.settled("good") })
-	r.connect(refuser("hostile", "r1=1", "r2=1", "r2=2", "r3=1"))
+	r.connect(rejecter("hostile", "r1=1", "r2=1", "r2=2", "r3=1"))
 	r.until("it is refused", func() bool { return r.verdict().Refusing == 1 })
 	if got := r.current(); !slices.Equal(got, []string{"r1=1", "r2=1"}) {
 		t.Errorf("the cache has %v", got)
@@ -147,7 +147,7 @@ func TestFailingStoreDoesNotBlockQuarantine(t *testing.T) {
 	r.proxy("r2=2")
 	r.apply(map[int]int64{2: 2})
 	r.until("r2 is held", func() bool { return r.statuses.quarantined()[route(2)] != "" && r.settled("proxy") })
-	if r.unread == nil {
+	if r.restoreErr == nil {
 		t.Error("Restore did not return the store's error")
 	}
 	r.store.fail(nil)
@@ -157,12 +157,12 @@ func TestFailingStoreDoesNotBlockQuarantine(t *testing.T) {
 func TestProxyCanConnectDuringBisection(t *testing.T) {
 	r := newRig(t)
 	r.apply(all(40, 1))
-	old := refuser("old", "r3=2", "r30=2")
+	old := rejecter("old", "r3=2", "r30=2")
 	r.connect(old)
 	r.until("all run", func() bool { return r.settled("old") })
 	r.apply(map[int]int64{3: 2, 30: 2, 20: 2})
 	for i := range 5 {
-		r.connect(refuser(fmt.Sprintf("new%d", i), "r3=2", "r30=2"))
+		r.connect(rejecter(fmt.Sprintf("new%d", i), "r3=2", "r30=2"))
 	}
 	r.until("both are held and the rest runs everywhere", func() bool {
 		for i := range 5 {
@@ -184,7 +184,7 @@ func TestBisectionDoesNotDelayBatches(t *testing.T) {
 	r.apply(all(10, 1))
 	gw := object.Key{Kind: object.Gateway, Namespace: "apps", Name: "own"}
 	own := must(scope.Gateway("apps", "own"))
-	e := refuser("proxy", "r3=2")
+	e := rejecter("proxy", "r3=2")
 	r.connect(e)
 	r.until("all run", func() bool { return r.settled("proxy") })
 	e.hold()
@@ -193,7 +193,7 @@ func TestBisectionDoesNotDelayBatches(t *testing.T) {
 	r.until("a copy is published", func() bool { return r.resource("shared:trial") != nil })
 
 	r.p.Apply(pipeline.Batch{Synced: true, Mark: r.mark(), Changes: []object.Change{{Key: gw, Object: &gatewayv1.Gateway{}}}})
-	if len(r.world.Resources(own)) != 1 {
+	if len(r.cache.Resources(own)) != 1 {
 		t.Error("the batch was delayed")
 	}
 	if r.resource("shared:trial") == nil {
@@ -222,7 +222,7 @@ func TestRejectionIsNotReportedDuringBisection(t *testing.T) {
 	r.until("all run", func() bool { return r.settled("proxy") })
 	r.apply(map[int]int64{3: 2})
 	r.until("r3 is held", func() bool { return r.statuses.quarantined()[route(3)] != "" && r.settled("proxy") })
-	if got := r.statuses.toldRefused(); len(got) > 0 {
+	if got := r.statuses.reportedRejected(); len(got) > 0 {
 		t.Errorf("%v was reported as rejected although only one route is at fault", got)
 	}
 }
@@ -230,12 +230,12 @@ func TestRejectionIsNotReportedDuringBisection(t *testing.T) {
 func TestUnexplainedRejectionIsReported(t *testing.T) {
 	r := newRig(t)
 	r.apply(all(3, 1))
-	e := &envoy{id: "proxy", bad: func(string) bool { return false }, refuse: "shared"}
+	e := &envoy{id: "proxy", bad: func(string) bool { return false }, reject: "shared"}
 	r.connect(e)
 	r.until("the rejection is reported", func() bool {
 		r.recorder.mu.Lock()
 		defer r.recorder.mu.Unlock()
-		return len(r.statuses.toldRefused()) > 0 && len(r.recorder.refused) == 1
+		return len(r.statuses.reportedRejected()) > 0 && len(r.recorder.rejected) == 1
 	})
 	if len(r.statuses.quarantined()) > 0 || len(r.current()) != 3 {
 		t.Errorf("held %v; the cache has %v", r.statuses.quarantined(), r.current())
@@ -306,7 +306,7 @@ func TestSharedResourceReachesEveryScope(t *testing.T) {
 	own := must(scope.Gateway("apps", "own"))
 	r.p.Apply(pipeline.Batch{Synced: true, Changes: []object.Change{{Key: gw, Object: &gatewayv1.Gateway{Spec: gatewayv1.GatewaySpec{GatewayClassName: "coxswain"}}}}})
 	for _, s := range []scope.Scope{scope.SharedPool(), own} {
-		if !slices.ContainsFunc(r.world.Resources(s), func(res *resource.Resource) bool { return res.Name == trust.Name }) {
+		if !slices.ContainsFunc(r.cache.Resources(s), func(res *resource.Resource) bool { return res.Name == trust.Name }) {
 			t.Errorf("%s lacks the shared resource", s)
 		}
 	}
@@ -319,7 +319,7 @@ func TestSharedResourceReachesEveryScope(t *testing.T) {
 
 	renewed := must(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{{2}}}))
 	r.p.Share(renewed)
-	for _, res := range r.world.Resources(own) {
+	for _, res := range r.cache.Resources(own) {
 		if res.Name == trust.Name && res.Hash != renewed.Hash {
 			t.Error("the scope has the old bundle")
 		}

@@ -37,7 +37,7 @@ func newGraph() *graph { return &graph{objects: map[object.Key]object.Object{}} 
 
 func (g *graph) Update(changes []object.Change, held map[object.Key]object.Object) routing.Delta {
 	d := routing.Delta{Worlds: map[scope.Scope]resource.Delta{}}
-	before := g.made()
+	before := g.built()
 	for _, c := range changes {
 		if g.objects[c.Key] = c.Object; c.Object == nil {
 			delete(g.objects, c.Key)
@@ -54,7 +54,7 @@ func (g *graph) Update(changes []object.Change, held map[object.Key]object.Objec
 	}
 	g.held = held
 	var pool resource.Delta
-	after := g.made()
+	after := g.built()
 	for n, r := range after {
 		if old := before[n]; old == nil || old.Hash != r.Hash {
 			pool.Changed = append(pool.Changed, r)
@@ -76,7 +76,7 @@ func (g *graph) Try(s scope.Scope, of resource.Name, held map[object.Key]object.
 	return inventory("shared:trial", g.routes(held))
 }
 
-func (g *graph) made() map[resource.Name]*resource.Resource {
+func (g *graph) built() map[resource.Name]*resource.Resource {
 	out := map[resource.Name]*resource.Resource{}
 	routes := g.routes(g.held)
 	shared := inventory("shared", routes)
@@ -128,10 +128,10 @@ func contents(r *resource.Resource) []string {
 type statuses struct {
 	pulses chan struct{}
 
-	mu      sync.Mutex // guards the fields below
-	updates []object.Key
-	held    map[object.Key]string
-	refused []resource.Name // accumulated over all calls
+	mu       sync.Mutex // guards the fields below
+	updates  []object.Key
+	held     map[object.Key]string
+	rejected []resource.Name // accumulated over all calls
 }
 
 func (s *statuses) Update(list []routing.Status) {
@@ -157,13 +157,13 @@ func (s *statuses) quarantined() map[object.Key]string {
 func (s *statuses) Refused(names []resource.Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.refused = append(s.refused, names...)
+	s.rejected = append(s.rejected, names...)
 }
 
-func (s *statuses) toldRefused() []resource.Name {
+func (s *statuses) reportedRejected() []resource.Name {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.refused)
+	return slices.Clone(s.rejected)
 }
 
 func (s *statuses) Pulse() {
@@ -179,7 +179,7 @@ type recorder struct {
 	mu          sync.Mutex // guards the fields below
 	batches     int
 	quarantined map[object.Key]string
-	refused     map[resource.Name]bool
+	rejected    map[resource.Name]bool
 }
 
 func (r *recorder) Record(pipeline.Batch, routing.Delta) {
@@ -188,10 +188,10 @@ func (r *recorder) Record(pipeline.Batch, routing.Delta) {
 	r.batches++
 }
 
-func (r *recorder) Judged(quarantined map[object.Key]string, refused map[resource.Name]bool) {
+func (r *recorder) Judged(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.quarantined, r.refused = quarantined, refused
+	r.quarantined, r.rejected = quarantined, rejected
 }
 
 // store is a pipeline.Store in memory.
@@ -208,14 +208,14 @@ func (s *store) Load(context.Context) (map[object.Key]quarantine.Conviction, err
 	return maps.Clone(s.saved), s.failing
 }
 
-func (s *store) Save(_ context.Context, convicted map[object.Key]quarantine.Conviction) error {
+func (s *store) Save(_ context.Context, entries map[object.Key]quarantine.Conviction) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.saves++
 	if s.failing != nil {
 		return s.failing
 	}
-	s.saved = maps.Clone(convicted)
+	s.saved = maps.Clone(entries)
 	return nil
 }
 
@@ -237,7 +237,7 @@ func (s *store) has(k object.Key) bool {
 type envoy struct {
 	id     string
 	bad    func(content string) bool
-	refuse string // name of a resource to always reject, if any
+	reject string // name of a resource to always reject, if any
 
 	mu    sync.Mutex        // guards the fields below
 	live  map[string]string // routes of the shared resource and their versions
@@ -247,7 +247,7 @@ type envoy struct {
 	turns chan struct{}     // if set, each response waits for a value
 }
 
-func refuser(id string, bad ...string) *envoy {
+func rejecter(id string, bad ...string) *envoy {
 	return &envoy{id: id, bad: func(content string) bool { return slices.Contains(bad, content) }, gone: map[string]bool{}}
 }
 
@@ -275,13 +275,13 @@ func (e *envoy) delete(k object.Key) {
 }
 
 // apply applies one resource, or returns why it is rejected.
-func (e *envoy) take(r *resource.Resource) (detail string) {
+func (e *envoy) apply(r *resource.Resource) (detail string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if r.Name.Name == "shared:trial" {
 		e.tried++
 	}
-	if r.Name.Name == e.refuse {
+	if r.Name.Name == e.reject {
 		return "no"
 	}
 	now := map[string]string{}
@@ -354,7 +354,7 @@ func (e *envoy) turn(ctx context.Context) bool {
 // serve responds to snapshots until ctx is done.
 func (e *envoy) serve(ctx context.Context, s *cache.Subscription) error {
 	defer s.Close()
-	refused := map[resource.Name]resource.Refusal{}
+	rejected := map[resource.Name]resource.Refusal{}
 	for {
 		snap, wait, err := s.Next()
 		if err != nil {
@@ -369,20 +369,20 @@ func (e *envoy) serve(ctx context.Context, s *cache.Subscription) error {
 			}
 		}
 		for _, n := range snap.Removed {
-			delete(refused, n)
+			delete(rejected, n)
 			e.drop(n)
 		}
 		for _, r := range snap.Changed {
-			delete(refused, r.Name)
-			if detail := e.take(r); detail != "" {
-				refused[r.Name] = resource.Refusal{Name: r.Name, Hash: r.Hash, Detail: detail}
+			delete(rejected, r.Name)
+			if detail := e.apply(r); detail != "" {
+				rejected[r.Name] = resource.Refusal{Name: r.Name, Hash: r.Hash, Detail: detail}
 			}
 		}
 		if !e.turn(ctx) {
 			return nil
 		}
 		a := snapshot.Answer{Nonce: snap.Nonce, Version: snap.Version}
-		a.Refused = slices.Collect(maps.Values(refused))
+		a.Refused = slices.Collect(maps.Values(rejected))
 		if err := s.Answer(a); err != nil {
 			return err
 		}
@@ -400,9 +400,9 @@ func must[T any](v T, err error) T {
 // latest version of every valid route.
 type publisher struct {
 	*cache.World
-	graph *graph
-	bad   func(content string) bool // nil disables the check
-	lacks func(content string)
+	graph     *graph
+	bad       func(content string) bool // nil disables the check
+	onMissing func(content string)
 }
 
 func (p publisher) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark) {
@@ -413,7 +413,7 @@ func (p publisher) Publish(deltas map[scope.Scope]resource.Delta, mark resource.
 		has := contents(r)
 		for k, o := range p.graph.objects { // the pipeline's lock is held
 			if c := fmt.Sprintf("%s=%d", k.Name, o.GetGeneration()); k.Kind == object.HTTPRoute && !p.bad(c) && !slices.Contains(has, c) {
-				p.lacks(c)
+				p.onMissing(c)
 			}
 		}
 	}
@@ -422,20 +422,20 @@ func (p publisher) Publish(deltas map[scope.Scope]resource.Delta, mark resource.
 
 // rig is a controller and its proxies.
 type rig struct {
-	t        *testing.T
-	p        *pipeline.Pipeline
-	world    *cache.World
-	statuses *statuses
-	recorder *recorder
-	store    *store
-	objects  map[object.Key]object.Object
-	unread   error               // result of Restore at the last start
-	bad      func(string) bool   // content that every proxy rejects; may be nil
-	recalled map[object.Key]bool // entries in the store at the last start
-	seq      uint64
-	stop     func() // ends the controller and the proxies' streams
-	parts    *sync.WaitGroup
-	ctx      context.Context //nolint:containedctx // context of the running controller
+	t          *testing.T
+	p          *pipeline.Pipeline
+	cache      *cache.World
+	statuses   *statuses
+	recorder   *recorder
+	store      *store
+	objects    map[object.Key]object.Object
+	restoreErr error               // result of Restore at the last start
+	bad        func(string) bool   // content that every proxy rejects; may be nil
+	restored   map[object.Key]bool // entries in the store at the last start
+	seq        uint64
+	stop       func() // ends the controller and the proxies' streams
+	parts      *sync.WaitGroup
+	ctx        context.Context //nolint:containedctx // context of the running controller
 }
 
 func newRig(t *testing.T) *rig {
@@ -454,9 +454,9 @@ func newStrictRig(t *testing.T, bad func(content string) bool) *rig {
 
 // start starts a controller whose only state is the store.
 func (r *rig) start() {
-	r.world, r.statuses, r.recorder = cache.New(cache.Config{}), &statuses{pulses: make(chan struct{}, 1)}, &recorder{}
+	r.cache, r.statuses, r.recorder = cache.New(cache.Config{}), &statuses{pulses: make(chan struct{}, 1)}, &recorder{}
 	g := newGraph()
-	w := publisher{World: r.world, graph: g, bad: r.bad, lacks: func(content string) {
+	w := publisher{World: r.cache, graph: g, bad: r.bad, onMissing: func(content string) {
 		r.t.Errorf("the shared resource was published without the valid route %s", content)
 	}}
 	r.p = must(pipeline.New(pipeline.Config{Graph: g, World: w, Statuses: r.statuses, Recorder: r.recorder, Store: r.store}))
@@ -466,18 +466,18 @@ func (r *rig) start() {
 	p, ctx, parts := r.p, r.ctx, r.parts
 	parts.Go(func() { _ = p.Run(ctx) })
 	r.stop = func() { cancel(); parts.Wait() }
-	r.recalled = map[object.Key]bool{}
+	r.restored = map[object.Key]bool{}
 	for k := range r.store.saved {
-		r.recalled[k] = true
+		r.restored[k] = true
 	}
-	r.unread = p.Recall(ctx)
+	r.restoreErr = p.Recall(ctx)
 }
 
 // restart stops the controller, makes the edits, starts a new controller and connects the proxies.
 func (r *rig) restart(edits map[int]int64, proxies ...*envoy) {
 	r.t.Helper()
 	r.stop()
-	r.note(edits)
+	r.edit(edits)
 	r.start()
 	b := pipeline.Batch{Synced: true, Mark: r.mark()}
 	for _, k := range slices.SortedFunc(maps.Keys(r.objects), object.Key.Compare) {
@@ -492,7 +492,7 @@ func (r *rig) restart(edits map[int]int64, proxies ...*envoy) {
 // excuse marks the bad routes for which the restarted controller has no entry. They may be lost.
 func (r *rig) excuse(excused map[string]bool) {
 	for k, o := range r.objects {
-		excused[k.Name] = excused[k.Name] || o.GetGeneration()%2 == 1 && !r.recalled[k]
+		excused[k.Name] = excused[k.Name] || o.GetGeneration()%2 == 1 && !r.restored[k]
 	}
 }
 
@@ -513,7 +513,7 @@ func (r *rig) mark() resource.Watermark {
 }
 
 // edit sets route versions and returns the changes. Version 0 deletes the route.
-func (r *rig) note(versions map[int]int64) []object.Change {
+func (r *rig) edit(versions map[int]int64) []object.Change {
 	var out []object.Change
 	for i, v := range versions {
 		k := route(i)
@@ -528,13 +528,13 @@ func (r *rig) note(versions map[int]int64) []object.Change {
 }
 
 func (r *rig) apply(versions map[int]int64) {
-	r.p.Apply(pipeline.Batch{Synced: true, Mark: r.mark(), Changes: r.note(versions)})
+	r.p.Apply(pipeline.Batch{Synced: true, Mark: r.mark(), Changes: r.edit(versions)})
 }
 
 // connect subscribes a proxy, which responds until the controller stops.
 func (r *rig) connect(e *envoy) {
 	r.t.Helper()
-	s, err := r.world.Subscribe(r.t.Context(), scope.SharedPool(), fleet.Peer{ID: e.id}, snapshot.Have{}, func() {})
+	s, err := r.cache.Subscribe(r.t.Context(), scope.SharedPool(), fleet.Peer{ID: e.id}, snapshot.Have{}, func() {})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -549,14 +549,14 @@ func (r *rig) connect(e *envoy) {
 // proxy connects a new proxy that rejects the given route versions.
 func (r *rig) proxy(bad ...string) *envoy {
 	r.t.Helper()
-	e := refuser("proxy", bad...)
+	e := rejecter("proxy", bad...)
 	r.connect(e)
 	return e
 }
 
 // resource returns the named resource of the shared pool, or nil.
 func (r *rig) resource(name string) *resource.Resource {
-	for _, res := range r.world.Resources(scope.SharedPool()) {
+	for _, res := range r.cache.Resources(scope.SharedPool()) {
 		if res.Name.Name == name {
 			return res
 		}
@@ -575,14 +575,14 @@ func (r *rig) current() []string {
 // verdict returns the proxies' response to the shared resource.
 func (r *rig) verdict() fleet.Verdict {
 	if res := r.resource("shared"); res != nil {
-		return r.world.Verdict(scope.SharedPool(), []resource.Name{res.Name}, 0)
+		return r.cache.Verdict(scope.SharedPool(), []resource.Name{res.Name}, 0)
 	}
 	return fleet.Verdict{}
 }
 
 // settled reports whether the proxy has accepted the latest snapshot.
 func (r *rig) settled(id string) bool {
-	return slices.ContainsFunc(r.world.Proxies(), func(p fleet.Proxy) bool { return p.ID == id && p.Current && len(p.Refused) == 0 })
+	return slices.ContainsFunc(r.cache.Proxies(), func(p fleet.Proxy) bool { return p.ID == id && p.Current && len(p.Refused) == 0 })
 }
 
 // until waits until ok is true.

@@ -20,14 +20,14 @@ type fault struct {
 
 // next records the outcome of an attempt. It returns whether the error is of a new kind, and the error
 // to report.
-func (f *fault) next(err error) (news bool, tell error) {
+func (f *fault) next(err error) (isNew bool, toReport error) {
 	switch kind := kindOf(err); {
 	case err == nil:
 		*f = fault{}
 	case f.err == nil || kind != f.kind:
-		*f, news = fault{kind, err}, true
+		*f, isNew = fault{kind, err}, true
 	}
-	return news, f.err
+	return isNew, f.err
 }
 
 // kindOf classifies an error by its API reason and code, its system error, or else its text.

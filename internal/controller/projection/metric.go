@@ -5,8 +5,8 @@ import (
 )
 
 type metrics struct {
-	writes *prometheus.CounterVec
-	left   prometheus.Gauge
+	writes  *prometheus.CounterVec
+	omitted prometheus.Gauge
 }
 
 func newMetrics() *metrics {
@@ -14,14 +14,14 @@ func newMetrics() *metrics {
 		writes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "aether_projection_writes_total", Help: "Writes to the mesh configuration ConfigMap, by result: written or failed.",
 		}, []string{"result"}),
-		left: prometheus.NewGauge(prometheus.GaugeOpts{
+		omitted: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "aether_projection_left_out", Help: "Number of MeshConfigs that do not fit in the mesh configuration ConfigMap.",
 		}),
 	}
 }
 
 func (m *metrics) register(r prometheus.Registerer) error {
-	for _, c := range []prometheus.Collector{m.writes, m.left} {
+	for _, c := range []prometheus.Collector{m.writes, m.omitted} {
 		if err := r.Register(c); err != nil {
 			return err
 		}

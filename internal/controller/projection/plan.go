@@ -19,12 +19,12 @@ import (
 const MaxStored = 1<<20 + 384<<10
 
 // managedFieldOverhead is the size of a key's managedFields entry, excluding the key, in bytes.
-const ownership = 16
+const managedFieldOverhead = 16
 
 // plan is the desired content of the ConfigMap.
 type plan struct {
-	text map[string]string
-	left []string // namespaces whose MeshConfig does not fit, sorted
+	text    map[string]string
+	omitted []string // namespaces whose MeshConfig does not fit, sorted
 }
 
 // keyOf returns the ConfigMap key for a namespace.
@@ -57,9 +57,9 @@ func choose(entries map[string]*entry, release string, foreign int) plan {
 		}
 		k := keyOf(release, ns)
 		content += len(k) + len(value)
-		stored += 2*len(k) + len(value) + ownership
-		if len(p.left) > 0 || content > configmap.MaxContent || stored > MaxStored {
-			p.left = append(p.left, ns)
+		stored += 2*len(k) + len(value) + managedFieldOverhead
+		if len(p.omitted) > 0 || content > configmap.MaxContent || stored > MaxStored {
+			p.omitted = append(p.omitted, ns)
 			continue
 		}
 		p.text[k] = value
@@ -74,9 +74,9 @@ func same(s configmap.State, want map[string]string) bool {
 
 // render sets the entry's text, once. An invalid MeshConfig with no known earlier version adopts the
 // text first found in the ConfigMap, if that parses.
-func (n *entry) write(there string) error {
-	first := !n.looked
-	n.looked = true
+func (n *entry) render(stored string) error {
+	first := !n.checked
+	n.checked = true
 	switch {
 	case n.text != "":
 		return nil
@@ -86,48 +86,48 @@ func (n *entry) write(there string) error {
 			return err
 		}
 		n.text = string(text)
-	case first && there != "":
-		if _, _, err := meshconfig.Parse([]byte(there)); err == nil {
-			n.text = there
+	case first && stored != "":
+		if _, _, err := meshconfig.Parse([]byte(stored)); err == nil {
+			n.text = stored
 		}
 	}
 	return nil
 }
 
 // outcome is the state after one sync, from which each MeshConfig's condition is derived.
-type verdict struct {
+type outcome struct {
 	at      string           // ConfigMap name, for messages
 	release string           // release namespace
 	known   *configmap.State // nil if unknown
-	left    map[string]bool  // namespaces that do not fit
+	omitted map[string]bool  // namespaces that do not fit
 	total   int              // number of MeshConfigs to project
 	fault   error            // why the sync failed, or nil
 }
 
 // condition returns an entry's Projected condition. known is false if it is not decided yet.
-func (v verdict) of(namespace string, n *entry) (c metav1.Condition, known bool) {
+func (v outcome) condition(namespace string, n *entry) (c metav1.Condition, known bool) {
 	key := keyOf(v.release, namespace)
-	there := v.known != nil && n.text != "" && v.known.Text[key] == n.text
+	stored := v.known != nil && n.text != "" && v.known.Text[key] == n.text
 	no := func(reason, format string, args ...any) (metav1.Condition, bool) {
 		return metav1.Condition{Status: metav1.ConditionFalse, Reason: reason, Message: fmt.Sprintf(format, args...)}, true
 	}
 	switch {
-	case n.refused != "":
+	case n.rejected != "":
 		effect := v.at + " is left unchanged"
 		switch {
-		case there && n.inEffect:
+		case stored && n.inEffect:
 			effect = fmt.Sprintf("the last good version stays in effect, under key %s of %s", key, v.at)
-		case there:
+		case stored:
 			effect = fmt.Sprintf("key %s of %s stays as it was before the controller started; Gateways in the namespace use inherited settings", key, v.at)
 		case v.known != nil && n.text == "":
 			effect = "no earlier version is known, so the namespace uses inherited settings"
 		}
-		return no(configv1.MeshConfigReasonInvalidConfig, "%s; %s", n.refused, effect)
-	case there:
+		return no(configv1.MeshConfigReasonInvalidConfig, "%s; %s", n.rejected, effect)
+	case stored:
 		return metav1.Condition{Status: metav1.ConditionTrue, Reason: configv1.MeshConfigReasonProjected, Message: fmt.Sprintf("key %s of %s", key, v.at)}, true
-	case n.text != "" && v.left[namespace]:
+	case n.text != "" && v.omitted[namespace]:
 		return no(configv1.MeshConfigReasonApplyFailed, "there is no room for key %s in %s, which holds %d of %d MeshConfigs: "+
-			"the release namespace is stored first, then the others in name order", key, v.at, v.total-len(v.left), v.total)
+			"the release namespace is stored first, then the others in name order", key, v.at, v.total-len(v.omitted), v.total)
 	case v.fault != nil:
 		return no(configv1.MeshConfigReasonApplyFailed, "%v; will retry", v.fault)
 	}
@@ -135,16 +135,16 @@ func (v verdict) of(namespace string, n *entry) (c metav1.Condition, known bool)
 }
 
 // all returns every result that is decided.
-func (v verdict) all(entries map[string]*entry) map[object.Key]Told {
-	out := make(map[object.Key]Told, len(entries))
+func (v outcome) all(entries map[string]*entry) map[object.Key]Result {
+	out := make(map[object.Key]Result, len(entries))
 	for ns, n := range entries {
-		c, known := v.of(ns, n)
+		c, known := v.condition(ns, n)
 		if !known {
 			continue
 		}
 		c.Type, c.ObservedGeneration = configv1.MeshConfigProjected, n.generation
 		k := object.Key{Kind: object.MeshConfig, Namespace: ns, Name: configv1.MeshConfigName}
-		out[k] = Told{Key: k, UID: n.uid, Generation: n.generation, Condition: c}
+		out[k] = Result{Key: k, UID: n.uid, Generation: n.generation, Condition: c}
 	}
 	return out
 }

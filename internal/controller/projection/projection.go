@@ -42,14 +42,14 @@ const (
 
 // IsManagedKey reports whether consumers would read key as a MeshConfig. The engine manages all such
 // keys, whoever wrote them.
-func Ours(key string) bool {
+func IsManagedKey(key string) bool {
 	ns, prefixed := strings.CutPrefix(key, keyPrefix)
 	ns, suffixed := strings.CutSuffix(ns, keySuffix)
 	return key == ReleaseKey || prefixed && suffixed && ns != "" && !strings.Contains(ns, ".")
 }
 
 // Storage reads and writes the ConfigMap. [configmap.Part] implements it.
-type Place interface {
+type Storage interface {
 	Look(ctx context.Context) (configmap.State, error)
 	Replace(ctx context.Context, was configmap.State, text map[string]string) (configmap.State, error)
 	Of(m *corev1.ConfigMap) configmap.State
@@ -57,12 +57,12 @@ type Place interface {
 
 // Config configures an Engine.
 type Config struct {
-	Place     Place         // required
+	Storage   Storage       // required
 	Namespace string        // required: release namespace
 	Name      string        // required: ConfigMap name
 	Pause     time.Duration // defaults to DefaultPause
 	// OnResult is called from Run when an object's result changes. It must not block. Required.
-	Tell func(Told)
+	OnResult func(Result)
 	// Forget withdraws an object's result. It must not block. Required.
 	Forget     func(object.Key)
 	Log        *slog.Logger          // optional
@@ -70,7 +70,7 @@ type Config struct {
 }
 
 // Result is the outcome of projecting one MeshConfig.
-type Told struct {
+type Result struct {
 	Key        object.Key
 	UID        types.UID
 	Generation int64
@@ -89,8 +89,8 @@ type Engine struct {
 	changed  bool       // entries changed since the last plan
 	stale    bool       // known may be out of date
 	entries  map[string]*entry
-	known    *configmap.State    // last seen state of the ConfigMap; nil if unknown
-	said     map[object.Key]Told // results last passed to OnResult
+	known    *configmap.State      // last seen state of the ConfigMap; nil if unknown
+	results  map[object.Key]Result // results last passed to OnResult
 }
 
 // entry is one namespace's MeshConfig. Once it is stored, only text and checked change.
@@ -99,14 +99,14 @@ type entry struct {
 	inEffect   bool
 	uid        types.UID // uid and generation of the rejected version if known, else of the effective one
 	generation int64
-	refused    string // why the latest version is invalid; empty if it is valid
+	rejected   string // why the latest version is invalid; empty if it is valid
 	text       string // rendered YAML; empty if there is none yet
-	looked     bool   // the ConfigMap was checked for an earlier version
+	checked    bool   // the ConfigMap was checked for an earlier version
 }
 
 // New validates c. The engine does nothing until Run is called.
 func New(c Config) (*Engine, error) {
-	if c.Place == nil || c.Namespace == "" || c.Name == "" || c.Tell == nil || c.Forget == nil {
+	if c.Storage == nil || c.Namespace == "" || c.Name == "" || c.OnResult == nil || c.Forget == nil {
 		return nil, errors.New("projection needs a ConfigMap, its name and namespace, and the OnResult and Forget callbacks")
 	}
 	if c.Pause == 0 {
@@ -117,7 +117,7 @@ func New(c Config) (*Engine, error) {
 	}
 	e := &Engine{
 		c: c, at: object.Key{Kind: object.ConfigMap, Namespace: c.Namespace, Name: c.Name}, wake: make(chan struct{}, 1),
-		metrics: newMetrics(), entries: map[string]*entry{}, said: map[object.Key]Told{},
+		metrics: newMetrics(), entries: map[string]*entry{}, results: map[object.Key]Result{},
 	}
 	if c.Registerer != nil {
 		if err := e.metrics.register(c.Registerer); err != nil {
@@ -134,7 +134,7 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 	defer e.mu.Unlock()
 	if complete && !e.complete {
 		e.complete, e.changed = true, true
-		e.poke()
+		e.notify()
 	}
 	for _, c := range changes {
 		switch {
@@ -145,7 +145,7 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 		default:
 			continue
 		}
-		e.poke()
+		e.notify()
 	}
 }
 
@@ -157,11 +157,11 @@ func (e *Engine) set(c object.Change) {
 		delete(e.entries, c.Key.Namespace)
 		return
 	}
-	next := &entry{refused: c.Refused}
+	next := &entry{rejected: c.Refused}
 	if o, is := c.Object.(*configv1.MeshConfig); is {
 		next.spec, next.inEffect, next.uid, next.generation = o.Spec, true, o.UID, o.Generation
 	} else if before != nil {
-		next.text, next.looked = before.text, before.looked
+		next.text, next.checked = before.text, before.checked
 	}
 	if c.Refused != "" && c.Generation > 0 {
 		next.uid, next.generation = c.UID, c.Generation
@@ -176,18 +176,18 @@ func (e *Engine) Seen(k object.Key, o object.Object) {
 	if !is || k != e.at {
 		return
 	}
-	now := e.c.Place.Of(m)
+	now := e.c.Storage.Of(m)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.known != nil && (now.Version == e.known.Version || same(now, e.known.Text) && now.Foreign == e.known.Foreign) {
 		return
 	}
 	e.stale = true // if this version merely predates the last write, it costs one extra read
-	e.poke()
+	e.notify()
 }
 
-// poke wakes Run.
-func (e *Engine) poke() {
+// notify wakes Run.
+func (e *Engine) notify() {
 	select {
 	case e.wake <- struct{}{}:
 	default: // a wake-up is pending and will see this too

@@ -21,14 +21,14 @@ import (
 
 func TestEveryMeshConfigHasAKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		r.Observe([]object.Change{written("shop", 3, 0), written(release, 1, 20)}, false)
 		settle()
-		if got := r.place.data(); got != nil {
+		if got := r.storage.data(); got != nil {
 			t.Fatalf("data before the initial sync: %q", got)
 		}
-		if got := r.says("shop", 3); got != "" {
+		if got := r.condition("shop", 3); got != "" {
 			t.Errorf("condition before the initial sync: %q", got)
 		}
 
@@ -38,24 +38,24 @@ func TestEveryMeshConfigHasAKey(t *testing.T) {
 		}, true)
 		settle()
 		r.expect(map[string]string{"mesh-config.yaml": text(20), "ns.shop.yaml": text(0)})
-		if r.place.count() != 1 {
-			t.Errorf("%d writes, want 1", r.place.count())
+		if r.storage.count() != 1 {
+			t.Errorf("%d writes, want 1", r.storage.count())
 		}
-		if got := r.says("shop", 3); got != "Projected: key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config" {
+		if got := r.condition("shop", 3); got != "Projected: key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config" {
 			t.Errorf("condition is %q", got)
 		}
-		if got := r.says("shop", 2) + r.says("nowhere", 1); got != "" {
+		if got := r.condition("shop", 2) + r.condition("nowhere", 1); got != "" {
 			t.Errorf("condition for an unknown object or generation: %q", got)
 		}
-		if want := []object.Key{of(release), of("shop")}; !slices.Equal(r.told, want) {
-			t.Errorf("reported %v, want %v", r.told, want)
+		if want := []object.Key{of(release), of("shop")}; !slices.Equal(r.reported, want) {
+			t.Errorf("reported %v, want %v", r.reported, want)
 		}
 
 		// A new generation with the same content causes no write.
 		r.Observe([]object.Change{written("shop", 4, 0)}, true)
 		settle()
-		if r.place.count() != 1 || !strings.HasPrefix(r.says("shop", 4), "Projected") {
-			t.Errorf("%d writes; condition is %q", r.place.count(), r.says("shop", 4))
+		if r.storage.count() != 1 || !strings.HasPrefix(r.condition("shop", 4), "Projected") {
+			t.Errorf("%d writes; condition is %q", r.storage.count(), r.condition("shop", 4))
 		}
 
 		r.Observe([]object.Change{{Key: of("shop")}}, true)
@@ -64,7 +64,7 @@ func TestEveryMeshConfigHasAKey(t *testing.T) {
 		r.Observe([]object.Change{{Key: of(release)}}, true)
 		settle()
 		r.expect(map[string]string{})
-		if got := r.says("shop", 4); got != "" {
+		if got := r.condition("shop", 4); got != "" {
 			t.Errorf("condition after deletion: %q", got)
 		}
 	})
@@ -72,11 +72,11 @@ func TestEveryMeshConfigHasAKey(t *testing.T) {
 
 func TestWithoutMeshConfigsThereIsNoConfigMap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		r.Observe(nil, true)
 		settle()
-		if got := r.place.data(); got != nil {
+		if got := r.storage.data(); got != nil {
 			t.Errorf("there is %q", got)
 		}
 	})
@@ -84,7 +84,7 @@ func TestWithoutMeshConfigsThereIsNoConfigMap(t *testing.T) {
 
 func TestChangesAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		r.Observe(nil, true)
 		const edits = 600
@@ -94,10 +94,10 @@ func TestChangesAreBatched(t *testing.T) {
 		}
 		settle()
 		r.expect(map[string]string{"ns.shop.yaml": text((edits - 1) % 100)})
-		if n := r.place.count(); n > 14 {
+		if n := r.storage.count(); n > 14 {
 			t.Errorf("%d edits in 6s caused %d writes", edits, n)
 		}
-		if got := r.says("shop", edits-1); !strings.HasPrefix(got, "Projected") {
+		if got := r.condition("shop", edits-1); !strings.HasPrefix(got, "Projected") {
 			t.Errorf("condition is %q", got)
 		}
 	})
@@ -106,48 +106,48 @@ func TestChangesAreBatched(t *testing.T) {
 func TestInvalidVersionIsNotProjected(t *testing.T) {
 	const complaint = "proxy.accessLogSuccessSampleRate: 200 is more than 100"
 	const generation = 5 // of the invalid version
-	refused := func(instead object.Object) object.Change {
+	rejected := func(instead object.Object) object.Change {
 		return object.Change{Key: of("shop"), Object: instead, Refused: complaint, Generation: generation}
 	}
 	good := written("shop", 1, 7)
 	for name, tc := range map[string]struct {
-		there   map[string]string // ConfigMap data before the controller started
+		stored  map[string]string // ConfigMap data before the controller started
 		changes []object.Change
 		want    map[string]string
 		effect  string
 	}{
 		"the last good version stays": {
-			changes: []object.Change{good, refused(good.Object)},
+			changes: []object.Change{good, rejected(good.Object)},
 			want:    map[string]string{"ns.shop.yaml": text(7)},
 			effect:  "the last good version stays in effect, under key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config",
 		},
 		"a restored last good version is written": {
-			changes: []object.Change{refused(good.Object)},
+			changes: []object.Change{rejected(good.Object)},
 			want:    map[string]string{"ns.shop.yaml": text(7)},
 			effect:  "the last good version stays in effect, under key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config",
 		},
 		"nothing is written without a good version": {
-			changes: []object.Change{refused(nil)},
+			changes: []object.Change{rejected(nil)},
 			effect:  "no earlier version is known, so the namespace uses inherited settings",
 		},
 		"a version found only in the ConfigMap stays": {
-			there:   map[string]string{"ns.shop.yaml": text(8)},
-			changes: []object.Change{refused(nil)},
+			stored:  map[string]string{"ns.shop.yaml": text(8)},
+			changes: []object.Change{rejected(nil)},
 			want:    map[string]string{"ns.shop.yaml": text(8)},
 			effect:  "key ns.shop.yaml of ConfigMap aether-system/aether-mesh-config stays as it was before the controller started; Gateways in the namespace use inherited settings",
 		},
 		"an unparsable version in the ConfigMap is removed": {
-			there:   map[string]string{"ns.shop.yaml": "proxy: 7"},
-			changes: []object.Change{refused(nil)},
+			stored:  map[string]string{"ns.shop.yaml": "proxy: 7"},
+			changes: []object.Change{rejected(nil)},
 			want:    map[string]string{},
 			effect:  "no earlier version is known, so the namespace uses inherited settings",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newReplica(t, newPlace())
-				if tc.there != nil {
-					r.place.edit(func(m *corev1.ConfigMap) { maps.Copy(m.Data, tc.there) })
+				r := newReplica(t, newStorage())
+				if tc.stored != nil {
+					r.storage.edit(func(m *corev1.ConfigMap) { maps.Copy(m.Data, tc.stored) })
 				}
 				r.lead()
 				last := tc.changes[len(tc.changes)-1]
@@ -156,7 +156,7 @@ func TestInvalidVersionIsNotProjected(t *testing.T) {
 					settle()
 				}
 				r.expect(tc.want)
-				if got, want := r.says("shop", generation), "InvalidConfig: "+complaint+"; "+tc.effect; got != want {
+				if got, want := r.condition("shop", generation), "InvalidConfig: "+complaint+"; "+tc.effect; got != want {
 					t.Errorf("condition is\n%s, want\n%s", got, want)
 				}
 				// The result survives a manual edit of the key and another invalid update. Deleting
@@ -198,15 +198,15 @@ func TestOtherWritersChangesAreReverted(t *testing.T) {
 			want: map[string]string{"notes.txt": "mine"},
 		},
 		"it is deleted": {do: func(r *replica) {
-			r.place.mu.Lock()
-			r.place.now = nil
-			r.place.mu.Unlock()
+			r.storage.mu.Lock()
+			r.storage.now = nil
+			r.storage.mu.Unlock()
 			r.Observe([]object.Change{{Key: at()}}, true)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newReplica(t, newPlace())
+				r := newReplica(t, newStorage())
 				r.lead()
 				r.Observe([]object.Change{written("shop", 1, 1)}, true)
 				settle()
@@ -228,17 +228,17 @@ func TestOtherWritersChangesAreReverted(t *testing.T) {
 // A tool that keeps overwriting the ConfigMap is reverted with backoff. Real changes are not delayed.
 func TestPersistentWriterIsRevertedWithBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		r.Observe([]object.Change{written("shop", 1, 1)}, true)
 		settle()
 		for range 600 {
-			if r.place.data()["ns.shop.yaml"] != text(99) {
+			if r.storage.data()["ns.shop.yaml"] != text(99) {
 				r.byHand(func(m *corev1.ConfigMap) { m.Data["ns.shop.yaml"] = text(99) })
 			}
 			<-time.After(time.Second)
 		}
-		if n := r.place.count(); n < 5 || n > 15 {
+		if n := r.storage.count(); n < 5 || n > 15 {
 			t.Errorf("%d writes in ten minutes", n)
 		}
 		r.Observe([]object.Change{written("shop", 2, 2)}, true)
@@ -249,34 +249,34 @@ func TestPersistentWriterIsRevertedWithBackoff(t *testing.T) {
 
 func TestWriteFailureIsReportedOnAffectedObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		r.Observe([]object.Change{written("shop", 1, 1), written("store", 1, 1)}, true)
 		settle()
-		r.place.refusing(errors.New("write ConfigMap: forbidden"))
+		r.storage.setError(errors.New("write ConfigMap: forbidden"))
 		r.Observe([]object.Change{written("shop", 2, 2)}, true)
 		settle()
-		if got := r.says("shop", 2); got != "ApplyFailed: write ConfigMap: forbidden; will retry" {
+		if got := r.condition("shop", 2); got != "ApplyFailed: write ConfigMap: forbidden; will retry" {
 			t.Errorf("shop says %q", got)
 		}
-		if got := r.says("store", 1); !strings.HasPrefix(got, "Projected: ") {
+		if got := r.condition("store", 1); !strings.HasPrefix(got, "Projected: ") {
 			t.Errorf("store says %q", got)
 		}
-		r.place.refusing(nil)
+		r.storage.setError(nil)
 		<-time.After(10 * time.Second)
 		settle()
 		r.expect(map[string]string{"ns.shop.yaml": text(2), "ns.store.yaml": text(1)})
-		if got := r.says("shop", 2); !strings.HasPrefix(got, "Projected: ") {
+		if got := r.condition("shop", 2); !strings.HasPrefix(got, "Projected: ") {
 			t.Errorf("shop says %q", got)
 		}
 
 		// A new leader that cannot read the ConfigMap.
-		r.place.refusing(errors.New("read ConfigMap: forbidden"))
-		next := newReplica(t, r.place)
+		r.storage.setError(errors.New("read ConfigMap: forbidden"))
+		next := newReplica(t, r.storage)
 		next.lead()
 		next.Observe([]object.Change{written("shop", 2, 2)}, true)
 		settle()
-		if got := next.says("shop", 2); got != "ApplyFailed: read ConfigMap: forbidden; will retry" {
+		if got := next.condition("shop", 2); got != "ApplyFailed: read ConfigMap: forbidden; will retry" {
 			t.Errorf("shop says %q", got)
 		}
 	})
@@ -284,13 +284,13 @@ func TestWriteFailureIsReportedOnAffectedObjects(t *testing.T) {
 
 func TestWriteConflictCausesReread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		r.Observe([]object.Change{written("shop", 1, 1)}, true)
 		settle()
-		r.place.mu.Lock()
-		r.place.before = func(p *place) { p.edit(func(m *corev1.ConfigMap) { m.Data["ns.ghost.yaml"] = "x" }) }
-		r.place.mu.Unlock()
+		r.storage.mu.Lock()
+		r.storage.before = func(p *fakeStorage) { p.edit(func(m *corev1.ConfigMap) { m.Data["ns.ghost.yaml"] = "x" }) }
+		r.storage.mu.Unlock()
 		r.Observe([]object.Change{written("shop", 2, 2)}, true)
 		settle()
 		r.expect(map[string]string{"ns.shop.yaml": text(2)})
@@ -299,14 +299,14 @@ func TestWriteConflictCausesReread(t *testing.T) {
 
 func TestLateWriteFromFormerLeaderHasNoEffect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPlace()
+		p := newStorage()
 		old, next := newReplica(t, p), newReplica(t, p)
 		stop := old.lead()
 		for _, r := range []*replica{old, next} {
 			r.Observe([]object.Change{written("shop", 1, 1)}, true)
 		}
 		settle()
-		if got := next.says("shop", 1); got != "" {
+		if got := next.condition("shop", 1); got != "" {
 			t.Errorf("a follower reports %q", got)
 		}
 		hold := make(chan struct{})
@@ -327,10 +327,10 @@ func TestLateWriteFromFormerLeaderHasNoEffect(t *testing.T) {
 		stop()
 		settle()
 		next.expect(map[string]string{"ns.shop.yaml": text(3)})
-		if got := next.says("shop", 3); !strings.HasPrefix(got, "Projected") {
+		if got := next.condition("shop", 3); !strings.HasPrefix(got, "Projected") {
 			t.Errorf("condition is %q", got)
 		}
-		if got := old.says("shop", 2); got != "" {
+		if got := old.condition("shop", 2); got != "" {
 			t.Errorf("the former leader reports %q", got)
 		}
 	})
@@ -346,7 +346,7 @@ func full(namespace string) object.Change {
 
 func TestFiveThousandNamespacesFit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		const n = 5000
 		var changes []object.Change
@@ -355,11 +355,11 @@ func TestFiveThousandNamespacesFit(t *testing.T) {
 		}
 		r.Observe(changes, true)
 		settle()
-		if got := len(r.place.data()); got != n {
+		if got := len(r.storage.data()); got != n {
 			t.Errorf("%d of %d have a key", got, n)
 		}
 		for _, c := range changes {
-			if got := r.says(c.Key.Namespace, 0); !strings.HasPrefix(got, "Projected: ") {
+			if got := r.condition(c.Key.Namespace, 0); !strings.HasPrefix(got, "Projected: ") {
 				t.Fatalf("%s says %q", c.Key.Namespace, got)
 			}
 		}
@@ -368,7 +368,7 @@ func TestFiveThousandNamespacesFit(t *testing.T) {
 
 func TestMeshConfigsThatDoNotFitAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		const n = 6000
 		var changes []object.Change
@@ -379,7 +379,7 @@ func TestMeshConfigsThatDoNotFitAreReported(t *testing.T) {
 		changes = append(changes, full(release)) // sorts last by name
 		r.Observe(changes, true)
 		settle()
-		data := r.place.data()
+		data := r.storage.data()
 		fit := len(data)
 		size := 0
 		for k, v := range data {
@@ -389,13 +389,13 @@ func TestMeshConfigsThatDoNotFitAreReported(t *testing.T) {
 			t.Fatalf("%d fit, %d bytes", fit, size)
 		}
 		for i := range n {
-			there := data["ns."+ns(i)+".yaml"] != ""
-			if there != (i < fit-1) {
-				t.Fatalf("%d fit, but namespace %d has a key: %t", fit, i, there)
+			stored := data["ns."+ns(i)+".yaml"] != ""
+			if stored != (i < fit-1) {
+				t.Fatalf("%d fit, but namespace %d has a key: %t", fit, i, stored)
 			}
 		}
 		want := fmt.Sprintf("ApplyFailed: there is no room for key ns.%s.yaml in ConfigMap aether-system/aether-mesh-config, which holds %d of %d MeshConfigs: the release namespace is stored first, then the others in name order", ns(n-1), fit, n+1)
-		if got := r.says(ns(n-1), 0); got != want {
+		if got := r.condition(ns(n-1), 0); got != want {
 			t.Errorf("condition is\n%s, want\n%s", got, want)
 		}
 		// Omitted MeshConfigs are added once they fit.
@@ -405,8 +405,8 @@ func TestMeshConfigsThatDoNotFitAreReported(t *testing.T) {
 		}
 		r.Observe(gone, true)
 		settle()
-		if got := r.says(ns(n-1), 0); !strings.HasPrefix(got, "Projected") || len(r.place.data()) != n/2+1 {
-			t.Errorf("condition is %q of %d", got, len(r.place.data()))
+		if got := r.condition(ns(n-1), 0); !strings.HasPrefix(got, "Projected") || len(r.storage.data()) != n/2+1 {
+			t.Errorf("condition is %q of %d", got, len(r.storage.data()))
 		}
 	})
 }
@@ -416,7 +416,7 @@ func TestIsManagedKey(t *testing.T) {
 		projection.ReleaseKey: true, "ns.shop.yaml": true, "ns.a-b.yaml": true,
 		"": false, "ns..yaml": false, "ns.yaml": false, "ns.a.b.yaml": false, "ns.shop.yml": false, "mesh-config.yml": false, "notes.txt": false, "xns.a.yaml": false,
 	} {
-		if got := projection.Ours(key); got != want {
+		if got := projection.IsManagedKey(key); got != want {
 			t.Errorf("IsManagedKey(%q) = %t", key, got)
 		}
 	}
@@ -424,7 +424,7 @@ func TestIsManagedKey(t *testing.T) {
 
 func TestProjectedSpecsRoundTrip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReplica(t, newPlace())
+		r := newReplica(t, newStorage())
 		r.lead()
 		specs := everySpec()
 		var changes []object.Change
@@ -433,7 +433,7 @@ func TestProjectedSpecsRoundTrip(t *testing.T) {
 		}
 		r.Observe(changes, true)
 		settle()
-		data := r.place.data()
+		data := r.storage.data()
 		for i, s := range specs {
 			key := fmt.Sprintf("ns.n%d.yaml", i)
 			got, unknown, err := meshconfig.Parse([]byte(data[key]))

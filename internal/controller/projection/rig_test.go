@@ -30,48 +30,48 @@ const (
 
 // fakeStorage is an in-memory ConfigMap. Package configmap and test/e2e/kubernetes test against a real
 // API server.
-type place struct {
-	mu      sync.Mutex // guards the fields below
-	now     *corev1.ConfigMap
-	version int
-	writes  int
-	refuse  error           // returned by reads and writes, if set
-	before  func(*place)    // simulates a concurrent writer, once; called with mu held
-	hold    <-chan struct{} // if set, Replace blocks on it
+type fakeStorage struct {
+	mu       sync.Mutex // guards the fields below
+	now      *corev1.ConfigMap
+	version  int
+	writes   int
+	failWith error           // returned by reads and writes, if set
+	before   func(*fakeStorage)    // simulates a concurrent writer, once; called with mu held
+	hold     <-chan struct{} // if set, Replace blocks on it
 }
 
-func newPlace() *place { return &place{} }
+func newStorage() *fakeStorage { return &fakeStorage{} }
 
-func (p *place) Of(m *corev1.ConfigMap) configmap.State {
+func (p *fakeStorage) Of(m *corev1.ConfigMap) configmap.State {
 	s := configmap.State{Version: m.ResourceVersion, Text: map[string]string{}}
 	for k, v := range m.Data {
-		if projection.Ours(k) {
+		if projection.IsManagedKey(k) {
 			s.Text[k] = v
 		} else {
 			s.Foreign += len(k) + len(v)
 		}
 	}
 	for k := range m.BinaryData {
-		if projection.Ours(k) {
+		if projection.IsManagedKey(k) {
 			s.Amiss = append(s.Amiss, k)
 		}
 	}
 	return s
 }
 
-func (p *place) Look(ctx context.Context) (configmap.State, error) {
+func (p *fakeStorage) Look(ctx context.Context) (configmap.State, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case p.refuse != nil:
-		return configmap.State{}, p.refuse
+	case p.failWith != nil:
+		return configmap.State{}, p.failWith
 	case p.now == nil:
 		return configmap.State{}, ctx.Err()
 	}
 	return p.Of(p.now), ctx.Err()
 }
 
-func (p *place) Replace(_ context.Context, was configmap.State, text map[string]string) (configmap.State, error) {
+func (p *fakeStorage) Replace(_ context.Context, was configmap.State, text map[string]string) (configmap.State, error) {
 	p.mu.Lock()
 	hold := p.hold
 	p.mu.Unlock()
@@ -89,22 +89,22 @@ func (p *place) Replace(_ context.Context, was configmap.State, text map[string]
 		version = p.now.ResourceVersion
 	}
 	switch {
-	case p.refuse != nil:
-		return configmap.State{}, p.refuse
+	case p.failWith != nil:
+		return configmap.State{}, p.failWith
 	case was.Version != "" && was.Version != version:
 		return configmap.State{}, fmt.Errorf("write: %w", configmap.ErrMoved)
 	}
 	p.writes++
 	p.edit(func(m *corev1.ConfigMap) {
-		maps.DeleteFunc(m.Data, func(k, _ string) bool { return projection.Ours(k) })
-		maps.DeleteFunc(m.BinaryData, func(k string, _ []byte) bool { return projection.Ours(k) })
+		maps.DeleteFunc(m.Data, func(k, _ string) bool { return projection.IsManagedKey(k) })
+		maps.DeleteFunc(m.BinaryData, func(k string, _ []byte) bool { return projection.IsManagedKey(k) })
 		maps.Copy(m.Data, text)
 	})
 	return p.Of(p.now), nil
 }
 
 // edit modifies the ConfigMap, creating it if needed. The caller holds mu.
-func (p *place) edit(f func(*corev1.ConfigMap)) {
+func (p *fakeStorage) edit(f func(*corev1.ConfigMap)) {
 	next := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: release, Name: name}}
 	if p.now != nil {
 		next = p.now.DeepCopy()
@@ -119,7 +119,7 @@ func (p *place) edit(f func(*corev1.ConfigMap)) {
 }
 
 // data returns a copy of the ConfigMap's data.
-func (p *place) data() map[string]string {
+func (p *fakeStorage) data() map[string]string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.now == nil {
@@ -128,44 +128,44 @@ func (p *place) data() map[string]string {
 	return maps.Clone(p.now.Data)
 }
 
-func (p *place) count() int {
+func (p *fakeStorage) count() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.writes
 }
 
-func (p *place) refusing(err error) {
+func (p *fakeStorage) setError(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.refuse = err
+	p.failWith = err
 }
 
 // replica is an engine and the results that it reported.
 type replica struct {
 	*testing.T
 	*projection.Engine
-	place *place
-	mu    sync.Mutex // guards the fields below
-	told  []object.Key
-	said  map[object.Key]projection.Told
+	storage    *fakeStorage
+	mu       sync.Mutex // guards the fields below
+	reported []object.Key
+	results  map[object.Key]projection.Result
 }
 
-func newReplica(t *testing.T, p *place) *replica {
+func newReplica(t *testing.T, p *fakeStorage) *replica {
 	t.Helper()
-	r := &replica{T: t, place: p, said: map[object.Key]projection.Told{}}
+	r := &replica{T: t, storage: p, results: map[object.Key]projection.Result{}}
 	var err error
 	r.Engine, err = projection.New(projection.Config{
-		Place: p, Namespace: release, Name: name,
-		Tell: func(of projection.Told) {
+		Storage: p, Namespace: release, Name: name,
+		OnResult: func(of projection.Result) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			r.told = append(r.told, of.Key)
-			r.said[of.Key] = of
+			r.reported = append(r.reported, of.Key)
+			r.results[of.Key] = of
 		},
 		Forget: func(k object.Key) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			delete(r.said, k)
+			delete(r.results, k)
 		},
 	})
 	if err != nil {
@@ -194,10 +194,10 @@ func (r *replica) lead() (stop func()) {
 
 // byHand changes the ConfigMap as another writer and notifies the engine.
 func (r *replica) byHand(f func(*corev1.ConfigMap)) {
-	r.place.mu.Lock()
-	r.place.edit(f)
-	now := r.place.now
-	r.place.mu.Unlock()
+	r.storage.mu.Lock()
+	r.storage.edit(f)
+	now := r.storage.now
+	r.storage.mu.Unlock()
 	r.Seen(at(), now)
 }
 
@@ -230,21 +230,21 @@ func text(rate int) string { return fmt.Sprintf("proxy:\n  accessLogSuccessSampl
 // expect checks the ConfigMap's data.
 func (r *replica) expect(want map[string]string) {
 	r.Helper()
-	if got := r.place.data(); !maps.Equal(got, want) {
+	if got := r.storage.data(); !maps.Equal(got, want) {
 		r.Errorf("the ConfigMap has %q, want %q", got, want)
 	}
 }
 
 // condition returns the reason and message reported for a generation, or "" if there is none.
-func (r *replica) says(namespace string, generation int64) string {
+func (r *replica) condition(namespace string, generation int64) string {
 	r.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	told, known := r.said[of(namespace)]
-	if !known || told.Generation != generation {
+	reported, known := r.results[of(namespace)]
+	if !known || reported.Generation != generation {
 		return ""
 	}
-	c := told.Condition
+	c := reported.Condition
 	if c.Type != "Projected" || c.ObservedGeneration != generation || (c.Status == metav1.ConditionTrue) != (c.Reason == "Projected") {
 		r.Errorf("the condition of %s is %+v", namespace, c)
 	}

@@ -12,7 +12,7 @@ type State string
 // The states of an entry.
 const (
 	Live        State = "live"        // all affected connected proxies applied it
-	Refused     State = "refused"     // Envoy rejected a resource and keeps its previous version
+	Rejected    State = "refused"     // Envoy rejected a resource and keeps its previous version
 	Quarantined State = "quarantined" // some objects were quarantined; the rest are live
 	NoEffect    State = "no effect"   // no resource changed
 	NoProxies   State = "no proxies"  // no proxy connected within Timeout
@@ -59,18 +59,18 @@ func (e Entry) outcome() string {
 		}
 		return e.effect() + ", " + live
 	case Quarantined:
-		blame := fmt.Sprintf("quarantined %s, rejected by Envoy", list(e.Quarantined))
+		rejection := fmt.Sprintf("quarantined %s, rejected by Envoy", list(e.Quarantined))
 		if len(e.Quarantined) == len(e.Objects) {
-			blame = "quarantined, rejected by Envoy"
+			rejection = "quarantined, rejected by Envoy"
 		}
 		if e.Start && e.Changed == 0 {
-			return "proxies are up to date; " + blame
+			return "proxies are up to date; " + rejection
 		}
 		if len(e.Quarantined) == len(e.Objects) || e.LiveAfter == 0 {
-			return blame
+			return rejection
 		}
-		return e.effect() + ", " + live + "; " + blame
-	case Refused:
+		return e.effect() + ", " + live + "; " + rejection
+	case Rejected:
 		return e.effect() + ", rejected by Envoy: " + list(e.Refused)
 	case NoProxies, Late:
 	}

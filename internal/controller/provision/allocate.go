@@ -27,24 +27,24 @@ func (p *planner) allocate(now, before map[key.Name]slot) allocations {
 			if gw.Keep || s.at == (key.Name{}) || s.at == before[gw.Gateway].at && s.ours() == nil {
 				continue
 			}
-			if !s.own {
+			if !s.dedicated {
 				list = append(list, s)
 				continue
 			}
 			alone := pool{taken: map[uint32]bool{}}
-			alone.recall([]slot{s})
-			alone.give(s, out)
+			alone.restore([]slot{s})
+			alone.assign(s, out)
 		}
 	}
 	p.reserve(&shared)
-	shared.recall(list)
+	shared.restore(list)
 	if shared.last == 0 { // after a restart, continue from the highest port in use
 		for in := range shared.taken {
 			shared.last = max(shared.last, in)
 		}
 	}
 	for _, s := range list {
-		shared.give(s, out)
+		shared.assign(s, out)
 	}
 	p.plan.Last = shared.last
 	return out
@@ -52,8 +52,8 @@ func (p *planner) allocate(now, before map[key.Name]slot) allocations {
 
 // reserve marks the ports of frozen shared Gateways as taken.
 func (p *planner) reserve(shared *pool) {
-	for at, s := range p.there {
-		if at.Namespace != p.Namespace || !p.keeps(s) {
+	for at, s := range p.services {
+		if at.Namespace != p.Namespace || !p.isFrozen(s) {
 			continue
 		}
 		for _, in := range infra.Ports(s) {
@@ -63,15 +63,15 @@ func (p *planner) reserve(shared *pool) {
 }
 
 // isFrozen reports whether a Service belongs to a Gateway whose infrastructure must not change.
-func (p *planner) keeps(s *corev1.Service) bool {
+func (p *planner) isFrozen(s *corev1.Service) bool {
 	return slices.ContainsFunc(p.Wanted, func(f infra.Front) bool { return f.Keep && infra.Ours(s, f.Gateway) })
 }
 
 // pool allocates the internal ports of one set of proxies.
 type pool struct {
-	kept  map[key.Name]map[uint32]uint32 // current allocations, by Service and Gateway port
-	taken map[uint32]bool
-	last  uint32 // most recently allocated port, or 0
+	existing map[key.Name]map[uint32]uint32 // current allocations, by Service and Gateway port
+	taken    map[uint32]bool
+	last     uint32 // most recently allocated port, or 0
 }
 
 // next returns a free port, or false if there is none. It allocates round-robin, because a load
@@ -91,29 +91,29 @@ func (a *pool) next() (uint32, bool) {
 
 // restore reads existing allocations from the Services. If two use the same internal port, the older
 // one keeps it.
-func (a *pool) recall(list []slot) {
-	a.kept = map[key.Name]map[uint32]uint32{}
+func (a *pool) restore(list []slot) {
+	a.existing = map[key.Name]map[uint32]uint32{}
 	list = slices.DeleteFunc(slices.Clone(list), func(s slot) bool { return s.ours() == nil })
 	slices.SortFunc(list, func(x, y slot) int {
-		return cmp.Or(x.now.CreationTimestamp.Compare(y.now.CreationTimestamp.Time), x.Gateway.Compare(y.Gateway))
+		return cmp.Or(x.existing.CreationTimestamp.Compare(y.existing.CreationTimestamp.Time), x.Gateway.Compare(y.Gateway))
 	})
 	for _, s := range list {
-		a.kept[s.at] = map[uint32]uint32{}
-		ports := infra.Ports(s.now)
+		a.existing[s.at] = map[uint32]uint32{}
+		ports := infra.Ports(s.existing)
 		for _, p := range slices.Sorted(maps.Keys(ports)) {
 			if slices.Contains(s.Front.Ports, p) && !a.taken[ports[p]] {
 				a.taken[ports[p]] = true
-				a.kept[s.at][p] = ports[p]
+				a.existing[s.at][p] = ports[p]
 			}
 		}
 	}
 }
 
 // assign adds a Service's port mapping to out, allocating internal ports as needed.
-func (a *pool) give(s slot, out allocations) {
+func (a *pool) assign(s slot, out allocations) {
 	mapped := map[uint32]uint32{}
 	for _, p := range slices.Compact(slices.Sorted(slices.Values(s.Front.Ports))) {
-		if kept, has := a.kept[s.at][p]; has {
+		if kept, has := a.existing[s.at][p]; has {
 			mapped[p] = kept
 			continue
 		}

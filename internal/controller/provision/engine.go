@@ -35,7 +35,7 @@ const (
 	// shared and dedicated proxies.
 	DefaultOverlap = 5 * time.Minute
 	// After the overlap, the old Service keeps working, unpublished, for overlap/lingerDivisor.
-	lingerPart = 5
+	lingerDivisor = 5
 	// ReasonDropped is the reason of the Event that lists disallowed pod template fields.
 	ReasonDropped = "PodTemplateFieldDropped"
 )
@@ -55,9 +55,9 @@ type Config struct {
 	Retry      time.Duration      // defaults to DefaultRetry
 	// OnProblems receives all current provisioning problems whenever they change. It must not call the
 	// engine. Optional.
-	OnLack func(map[key.Name]condition.Problem)
+	OnProblems func(map[key.Name]condition.Problem)
 	// Warn emits a Warning Event about a Gateway. It must not block. Optional.
-	Tell func(about corev1.ObjectReference, reason, note string)
+	Warn func(about corev1.ObjectReference, reason, note string)
 	Log  *slog.Logger // optional
 }
 
@@ -71,18 +71,18 @@ type Engine struct {
 
 	mu       sync.Mutex // guards this group of fields; not held during API calls
 	complete bool       // the initial sync is done
-	fronts   map[key.Name]*infra.Front
+	desired  map[key.Name]*infra.Front
 	seen     map[key.Name]*corev1.Service // every Service
 	ready    map[key.Name]map[string]bool // per managed Service, which EndpointSlices have a ready endpoint
 	trust    map[string]bool              // namespaces with a trust bundle
 
 	// Used only by Run.
-	last    uint32 // most recently allocated internal port
-	built   map[key.Name]built
-	applied map[inventory.Key]applied
-	told    map[key.Name]string // dropped pod template fields already reported
-	lacks   map[key.Name]condition.Problem
-	failed  int // consecutive failed reconciles
+	last     uint32 // most recently allocated internal port
+	built    map[key.Name]built
+	applied  map[inventory.Key]applied
+	dropped  map[key.Name]string // dropped pod template fields already reported
+	problems map[key.Name]condition.Problem
+	failed   int // consecutive failed reconciles
 }
 
 // New validates c. The engine does nothing until Run is called.
@@ -102,11 +102,11 @@ func New(c Config) (*Engine, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	if c.Tell == nil {
-		c.Tell = func(corev1.ObjectReference, string, string) {}
+	if c.Warn == nil {
+		c.Warn = func(corev1.ObjectReference, string, string) {}
 	}
-	if c.OnLack == nil {
-		c.OnLack = func(map[key.Name]condition.Problem) {}
+	if c.OnProblems == nil {
+		c.OnProblems = func(map[key.Name]condition.Problem) {}
 	}
 	one := rest.CopyConfig(c.Client)
 	one.Timeout = callTimeout
@@ -120,10 +120,10 @@ func New(c Config) (*Engine, error) {
 	}
 	e := &Engine{
 		c: c, services: services, objects: objects, wake: make(chan struct{}, 1),
-		fronts: map[key.Name]*infra.Front{}, seen: map[key.Name]*corev1.Service{}, ready: map[key.Name]map[string]bool{}, trust: map[string]bool{},
-		built: map[key.Name]built{}, applied: map[inventory.Key]applied{}, told: map[key.Name]string{}, lacks: map[key.Name]condition.Problem{},
+		desired: map[key.Name]*infra.Front{}, seen: map[key.Name]*corev1.Service{}, ready: map[key.Name]map[string]bool{}, trust: map[string]bool{},
+		built: map[key.Name]built{}, applied: map[inventory.Key]applied{}, dropped: map[key.Name]string{}, problems: map[key.Name]condition.Problem{},
 	}
-	e.inventory, err = inventory.New(inventory.Config{Client: c.Client, Namespaces: c.Namespaces, Changed: e.poke, Log: c.Log})
+	e.inventory, err = inventory.New(inventory.Config{Client: c.Client, Namespaces: c.Namespaces, Changed: e.notify, Log: c.Log})
 	return e, err
 }
 
@@ -143,20 +143,20 @@ func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Fron
 		case object.ConfigMap:
 			if at.Name == workload.TrustConfigMap && (c.Object != nil) != e.trust[at.Namespace] {
 				e.trust[at.Namespace] = c.Object != nil
-				e.poke()
+				e.notify()
 			}
 		default:
 		}
 	}
 	for gw, f := range wanted {
 		if f == nil {
-			delete(e.fronts, gw)
+			delete(e.desired, gw)
 		} else {
-			e.fronts[gw] = f
+			e.desired[gw] = f
 		}
 	}
 	if len(wanted) > 0 || complete && !e.complete {
-		e.poke()
+		e.notify()
 	}
 	e.complete = e.complete || complete
 }
@@ -172,7 +172,7 @@ func (e *Engine) observeService(at key.Name, o object.Object) {
 		delete(e.seen, at)
 	}
 	if old != nil && managed(old) || there && managed(now) || at.Namespace == e.c.Namespace || !there {
-		e.poke()
+		e.notify()
 	}
 }
 
@@ -184,7 +184,7 @@ func (e *Engine) observeSlice(at key.Name, o object.Object) {
 		for of, slices := range e.ready { // small: only the Services of Gateways
 			if _, was := slices[at.Name]; was && of.Namespace == at.Namespace {
 				delete(slices, at.Name)
-				e.poke()
+				e.notify()
 			}
 		}
 		return
@@ -198,7 +198,7 @@ func (e *Engine) observeSlice(at key.Name, o object.Object) {
 		e.ready[of] = map[string]bool{}
 	}
 	if e.ready[of][at.Name] != is {
-		e.poke()
+		e.notify()
 	}
 	e.ready[of][at.Name] = is
 }
@@ -235,15 +235,15 @@ func (e *Engine) step(ctx context.Context) (again time.Time) {
 }
 
 // reportProblems calls OnProblems if the problems have changed.
-func (e *Engine) say(lacks map[key.Name]condition.Problem) {
-	if !maps.Equal(lacks, e.lacks) {
-		e.lacks = lacks
-		e.c.OnLack(maps.Clone(lacks))
+func (e *Engine) reportProblems(problems map[key.Name]condition.Problem) {
+	if !maps.Equal(problems, e.problems) {
+		e.problems = problems
+		e.c.OnProblems(maps.Clone(problems))
 	}
 }
 
-// poke wakes Run.
-func (e *Engine) poke() {
+// notify wakes Run.
+func (e *Engine) notify() {
 	select {
 	case e.wake <- struct{}{}:
 	default: // a wake-up is pending and will see this too

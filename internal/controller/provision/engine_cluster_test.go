@@ -35,8 +35,8 @@ import (
 )
 
 const (
-	shop     = "shop"
-	patience = time.Minute
+	shop        = "shop"
+	testTimeout = time.Minute
 )
 
 // realCluster runs an engine against a real API server. The test stands in for the load balancer and
@@ -47,11 +47,11 @@ type realCluster struct {
 	server *apiserver.Server
 	stop   func() // stops the engine
 
-	mu     sync.Mutex // guards the fields below
-	engine *provision.Engine
-	lacks  map[key.Name]condition.Problem
-	events []string
-	log    bytes.Buffer
+	mu       sync.Mutex // guards the fields below
+	engine   *provision.Engine
+	problems map[key.Name]condition.Problem
+	events   []string
+	log      bytes.Buffer
 }
 
 func (c *realCluster) Write(p []byte) (int, error) {
@@ -107,12 +107,12 @@ func (c *realCluster) start(overlap time.Duration) {
 	}
 	engine, err := provision.New(provision.Config{
 		Client: c.server.Config, Namespace: namespace, Selector: selector(), Template: template, Overlap: overlap, Retry: 100 * time.Millisecond,
-		OnLack: func(lacks map[key.Name]condition.Problem) {
+		OnProblems: func(problems map[key.Name]condition.Problem) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			c.lacks = lacks
+			c.problems = problems
 		},
-		Tell: func(about corev1.ObjectReference, reason, note string) {
+		Warn: func(about corev1.ObjectReference, reason, note string) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.events = append(c.events, fmt.Sprintf("%s/%s %s: %s", about.Namespace, about.Name, reason, note))
@@ -131,9 +131,9 @@ func (c *realCluster) start(overlap time.Duration) {
 	c.stop = sync.OnceFunc(func() { cancel(); <-done })
 }
 
-func (c *realCluster) want(fronts ...infra.Front) {
+func (c *realCluster) want(desired ...infra.Front) {
 	changed := map[key.Name]*infra.Front{}
-	for _, f := range fronts {
+	for _, f := range desired {
 		changed[f.Gateway] = &f
 	}
 	c.engine.Update(nil, changed, true)
@@ -142,7 +142,7 @@ func (c *realCluster) want(fronts ...infra.Front) {
 // eventually polls until the check returns an empty string, or fails with its last result.
 func (c *realCluster) eventually(what string, wrong func() string) {
 	c.Helper()
-	ctx, cancel := context.WithTimeout(c.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.Context(), testTimeout)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -153,7 +153,7 @@ func (c *realCluster) eventually(what string, wrong func() string) {
 		}
 		select {
 		case <-ctx.Done():
-			c.Fatalf("%s: not after %s: %s\n%s", what, patience, why, c.state())
+			c.Fatalf("%s: not after %s: %s\n%s", what, testTimeout, why, c.state())
 		case <-tick.C:
 		}
 	}
@@ -162,11 +162,11 @@ func (c *realCluster) eventually(what string, wrong func() string) {
 func (c *realCluster) state() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return fmt.Sprintf("problems %v\n%s", c.lacks, c.log.String())
+	return fmt.Sprintf("problems %v\n%s", c.problems, c.log.String())
 }
 
 // existing lists which of a dedicated Gateway's objects exist.
-func (c *realCluster) there(gw infra.Front) string {
+func (c *realCluster) existing(gw infra.Front) string {
 	var out []string
 	name := infra.DeploymentName(gw.Gateway, gw.Class)
 	ns := gw.Gateway.Namespace
@@ -202,7 +202,7 @@ func (c *realCluster) there(gw infra.Front) string {
 
 func (c *realCluster) has(gw infra.Front, want string) func() string {
 	return func() string {
-		if got := c.there(gw); got != want {
+		if got := c.existing(gw); got != want {
 			return fmt.Sprintf("there are %q, want %q", got, want)
 		}
 		return ""
@@ -210,11 +210,11 @@ func (c *realCluster) has(gw infra.Front, want string) func() string {
 }
 
 // hasProblem returns a check that the Gateway's problem has the given reason and text.
-func (c *realCluster) lacking(gw infra.Front, reason, words string) func() string {
+func (c *realCluster) hasProblem(gw infra.Front, reason, words string) func() string {
 	return func() string {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if p := c.lacks[gw.Gateway]; p.Reason != reason || !strings.Contains(p.Message, words) {
+		if p := c.problems[gw.Gateway]; p.Reason != reason || !strings.Contains(p.Message, words) {
 			return fmt.Sprintf("problem is %+v", p)
 		}
 		return ""
@@ -267,13 +267,13 @@ func TestDedicatedProxiesAreReconciled(t *testing.T) {
 	gw := ownGateway("web")
 	gw.Proxies.Dropped = []string{"podTemplate.annotations x is dropped"}
 	c.want(gw)
-	c.eventually("it waits for the trust bundle", c.lacking(gw, "Pending", "shop/"+workload.TrustConfigMap))
-	if got := c.there(gw); got != "" {
+	c.eventually("it waits for the trust bundle", c.hasProblem(gw, "Pending", "shop/"+workload.TrustConfigMap))
+	if got := c.existing(gw); got != "" {
 		t.Errorf("objects created before the trust bundle: %q", got)
 	}
 	c.trust()
 	c.eventually("all objects exist", c.has(gw, all))
-	c.eventually("no problem is reported", c.lacking(gw, "", ""))
+	c.eventually("no problem is reported", c.hasProblem(gw, "", ""))
 	c.mu.Lock()
 	if len(c.events) != 1 || c.events[0] != "shop/web PodTemplateFieldDropped: podTemplate.annotations x is dropped" {
 		t.Errorf("events %q", c.events)
@@ -406,11 +406,11 @@ func TestDedicatedPodsMeetTheRestrictedStandard(t *testing.T) {
 	}
 	p := &corev1.Pod{ObjectMeta: d.Spec.Template.ObjectMeta, Spec: d.Spec.Template.Spec}
 	p.Name = "web-1"
-	made, err := c.client.CoreV1().Pods(shop).Create(t.Context(), p, metav1.CreateOptions{})
+	result, err := c.client.CoreV1().Pods(shop).Create(t.Context(), p, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := json.Marshal(made)
+	text, err := json.Marshal(result)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -420,8 +420,8 @@ func TestDedicatedPodsMeetTheRestrictedStandard(t *testing.T) {
 		}
 	}
 	a, err := c.client.CoreV1().ServiceAccounts(shop).Get(t.Context(), "web-coxswain", metav1.GetOptions{})
-	if err != nil || a.Annotations["eks.amazonaws.com/role-arn"] != "" || a.Labels["team"] != "shop" || made.Spec.ServiceAccountName != a.Name {
-		t.Errorf("account %+v, %v, of the pod %s", a, err, made.Spec.ServiceAccountName)
+	if err != nil || a.Annotations["eks.amazonaws.com/role-arn"] != "" || a.Labels["team"] != "shop" || result.Spec.ServiceAccountName != a.Name {
+		t.Errorf("account %+v, %v, of the pod %s", a, err, result.Spec.ServiceAccountName)
 	}
 }
 
@@ -434,7 +434,7 @@ func TestForeignObjectIsReportedAndLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.want(gw)
-	c.eventually("condition is so", c.lacking(gw, "Invalid", "serviceaccounts shop/web-coxswain exists and is not this Gateway's"))
+	c.eventually("condition is so", c.hasProblem(gw, "Invalid", "serviceaccounts shop/web-coxswain exists and is not this Gateway's"))
 	a, err := c.client.CoreV1().ServiceAccounts(shop).Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 	if err != nil || len(a.OwnerReferences) > 0 || a.Labels[infra.ManagedByLabel] != "" {
 		t.Errorf("the account is %+v, %v", a, err)
@@ -443,14 +443,14 @@ func TestForeignObjectIsReportedAndLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.eventually("when it is gone ours is made", c.has(gw, all))
-	c.eventually("no problem is reported", c.lacking(gw, "", ""))
+	c.eventually("no problem is reported", c.hasProblem(gw, "", ""))
 
 	// A Gateway in a missing namespace stays pending.
 	far := ownGateway("web")
 	far.Gateway.Namespace = "nowhere"
 	far.Dedicated = true
 	c.want(gw, far)
-	c.eventually("no namespace", c.lacking(far, "Pending", "nowhere/"))
+	c.eventually("no namespace", c.hasProblem(far, "Pending", "nowhere/"))
 }
 
 func TestMigrationResumesAfterLeaderChange(t *testing.T) {
@@ -511,7 +511,7 @@ func TestMigrationResumesAfterLeaderChange(t *testing.T) {
 		return ""
 	})
 	c.eventually("and gone", gone(at(shared)))
-	if got := c.there(own); got != all {
+	if got := c.existing(own); got != all {
 		t.Errorf("there are %q", got)
 	}
 
@@ -522,12 +522,12 @@ func TestMigrationResumesAfterLeaderChange(t *testing.T) {
 	c.replay()
 	c.want(infra.Front{Gateway: own.Gateway, Class: own.Class, Keep: true}, gateway("blog", "web", 80))
 	c.eventually("another Gateway's Service", exists(at(gateway("blog", "web", 80)), ""))
-	if got := c.there(own); got != all {
+	if got := c.existing(own); got != all {
 		t.Errorf("objects of the frozen Gateway: %q", got)
 	}
 	c.want(shared)
 	c.eventually("the shared one comes back", exists(at(shared), ""))
-	if got := c.there(own); got != all {
+	if got := c.existing(own); got != all {
 		t.Errorf("objects before the shared Service is ready: %q", got)
 	}
 	if err := c.client.DiscoveryV1().EndpointSlices(namespace).Delete(t.Context(), at(shared).Name, metav1.DeleteOptions{}); err != nil {

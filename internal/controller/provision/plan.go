@@ -25,7 +25,7 @@ type Input struct {
 	Wanted    []infra.Front
 	Existing  []*corev1.Service   // all managed Services, and any others that have a needed name
 	Ready     func(key.Name) bool // reports whether a Service has a ready endpoint
-	Refused   map[key.Name]bool   // Gateways whose proxies cannot be provisioned; they get no new Service
+	Blocked   map[key.Name]bool   // Gateways whose proxies cannot be provisioned; they get no new Service
 	Last      uint32              // most recently allocated shared internal port; 0 if unknown
 	Now       time.Time
 	Overlap   time.Duration // how long both Services are published during a migration
@@ -34,26 +34,26 @@ type Input struct {
 
 // Plan lists the changes to make.
 type Plan struct {
-	Apply  []*coreac.ServiceApplyConfiguration // missing or outdated Services
-	Delete []*corev1.Service                   // managed Services that no Gateway needs
-	Lacks  map[key.Name]condition.Problem      // why a Gateway cannot be provisioned
-	Stay   map[key.Name]bool                   // Gateways whose dedicated proxies must not be deleted
-	Again  time.Time                           // time of the next migration step; zero if none
-	Last   uint32                              // pass as Input.Last next time
+	Apply    []*coreac.ServiceApplyConfiguration // missing or outdated Services
+	Delete   []*corev1.Service                   // managed Services that no Gateway needs
+	Problems map[key.Name]condition.Problem      // why a Gateway cannot be provisioned
+	Stay     map[key.Name]bool                   // Gateways whose dedicated proxies must not be deleted
+	Again    time.Time                           // time of the next migration step; zero if none
+	Last     uint32                              // pass as Input.Last next time
 }
 
 // slot describes one of a Gateway's two possible Services, shared or dedicated.
 type slot struct {
 	infra.Front
-	at  key.Name
-	own bool
-	now *corev1.Service
+	at        key.Name
+	dedicated bool
+	existing  *corev1.Service
 }
 
 // ours returns the existing Service if it belongs to this Gateway, else nil.
 func (s slot) ours() *corev1.Service {
-	if s.now != nil && infra.Ours(s.now, s.Gateway) {
-		return s.now
+	if s.existing != nil && infra.Ours(s.existing, s.Gateway) {
+		return s.existing
 	}
 	return nil
 }
@@ -61,10 +61,10 @@ func (s slot) ours() *corev1.Service {
 // planner holds the working state of one Services call.
 type planner struct {
 	Input
-	plan  Plan
-	there map[key.Name]*corev1.Service
-	used  map[key.Name]bool
-	named map[key.Name]string // the Gateway (namespace/name) entitled to each Service name
+	plan     Plan
+	services map[key.Name]*corev1.Service
+	used     map[key.Name]bool
+	named    map[key.Name]string // the Gateway (namespace/name) entitled to each Service name
 }
 
 // Services plans the Services of all Gateways. It never changes a Service that Aether does not manage.
@@ -75,11 +75,11 @@ type planner struct {
 // Linger. Annotations on the old Service record when each phase began.
 func Services(in Input) Plan {
 	p := planner{
-		Input: in, there: map[key.Name]*corev1.Service{}, used: map[key.Name]bool{}, named: map[key.Name]string{},
-		plan: Plan{Lacks: map[key.Name]condition.Problem{}, Stay: map[key.Name]bool{}},
+		Input: in, services: map[key.Name]*corev1.Service{}, used: map[key.Name]bool{}, named: map[key.Name]string{},
+		plan: Plan{Problems: map[key.Name]condition.Problem{}, Stay: map[key.Name]bool{}},
 	}
 	for _, s := range in.Existing {
-		p.there[key.Name{Namespace: s.Namespace, Name: s.Name}] = s
+		p.services[key.Name{Namespace: s.Namespace, Name: s.Name}] = s
 	}
 	p.Wanted = slices.SortedFunc(slices.Values(in.Wanted), func(a, b infra.Front) int { return a.Gateway.Compare(b.Gateway) })
 	now, before := map[key.Name]slot{}, map[key.Name]slot{}
@@ -94,19 +94,19 @@ func Services(in Input) Plan {
 		}
 		at := now[gw.Gateway].at
 		p.used[at] = true
-		if old := p.there[at]; p.named[at] == "" || old != nil && infra.Ours(old, gw.Gateway) {
+		if old := p.services[at]; p.named[at] == "" || old != nil && infra.Ours(old, gw.Gateway) {
 			p.named[at] = gw.Gateway.String()
 		}
 	}
-	p.keep()
+	p.retainFrozen()
 	ports := p.allocate(now, before)
 	for _, gw := range p.Wanted {
 		if !gw.Keep {
 			p.decide(now[gw.Gateway], before[gw.Gateway], ports)
 		}
 	}
-	for _, at := range slices.SortedFunc(maps.Keys(p.there), key.Name.Compare) {
-		if s := p.there[at]; managed(s) && !p.used[at] {
+	for _, at := range slices.SortedFunc(maps.Keys(p.services), key.Name.Compare) {
+		if s := p.services[at]; managed(s) && !p.used[at] {
 			p.plan.Delete = append(p.plan.Delete, s)
 		}
 	}
@@ -121,14 +121,14 @@ func managed(s *corev1.Service) bool {
 // slots returns the two Services that a Gateway may have.
 func (p *planner) slots(gw infra.Front) (shared, own slot) {
 	shared = slot{Front: gw, at: key.Name{Namespace: p.Namespace, Name: infra.SharedName(gw.Gateway, gw.Class)}}
-	own = slot{Front: gw, at: key.Name{Namespace: gw.Gateway.Namespace, Name: infra.OwnName(gw.Gateway, gw.Class)}, own: true}
-	shared.now, own.now = p.there[shared.at], p.there[own.at]
+	own = slot{Front: gw, at: key.Name{Namespace: gw.Gateway.Namespace, Name: infra.OwnName(gw.Gateway, gw.Class)}, dedicated: true}
+	shared.existing, own.existing = p.services[shared.at], p.services[own.at]
 	return shared, own
 }
 
 // retainFrozen preserves the Services of Gateways whose infrastructure must not change. decide may
 // still delete one if another Gateway is entitled to its name.
-func (p *planner) keep() {
+func (p *planner) retainFrozen() {
 	kept := map[string]key.Name{}
 	for _, gw := range p.Wanted {
 		if gw.Keep {
@@ -136,7 +136,7 @@ func (p *planner) keep() {
 			p.plan.Stay[gw.Gateway] = true
 		}
 	}
-	for at, s := range p.there {
+	for at, s := range p.services {
 		if gw, is := kept[s.Annotations[infra.OfAnnotation]]; is && infra.Ours(s, gw) {
 			p.used[at] = true
 		}
@@ -145,26 +145,26 @@ func (p *planner) keep() {
 
 // decide plans for one Gateway.
 func (p *planner) decide(now, before slot, ports allocations) {
-	if now.now != nil && now.ours() == nil {
-		p.plan.Lacks[now.Gateway] = condition.Problemf(gatewayv1.GatewayReasonInvalid, "Service %s exists and is not this Gateway's", now.at)
+	if now.existing != nil && now.ours() == nil {
+		p.plan.Problems[now.Gateway] = condition.Problemf(gatewayv1.GatewayReasonInvalid, "Service %s exists and is not this Gateway's", now.at)
 		// Delete a managed Service whose Gateway is not entitled to the name. The routing graph
 		// prevents two Gateways from wanting one name. If it happens anyway, the current owner keeps
 		// it.
-		if managed(now.now) && p.named[now.at] == now.Gateway.String() {
-			p.plan.Delete = append(p.plan.Delete, now.now)
+		if managed(now.existing) && p.named[now.at] == now.Gateway.String() {
+			p.plan.Delete = append(p.plan.Delete, now.existing)
 		}
-	} else if !p.Refused[now.Gateway] || now.now != nil {
+	} else if !p.Blocked[now.Gateway] || now.existing != nil {
 		p.apply(now, ports, nil)
 	}
 	if before.ours() == nil {
 		return
 	}
-	stamps, over := p.pass(now, before)
+	stamps, over := p.migrate(now, before)
 	if over {
 		return // left unmarked, so it is deleted
 	}
 	p.used[before.at] = true
-	if before.own {
+	if before.dedicated {
 		p.plan.Stay[before.Gateway] = true
 	}
 	p.apply(before, ports, stamps)
@@ -172,29 +172,29 @@ func (p *planner) decide(now, before slot, ports allocations) {
 
 // migrate advances a migration between Services. It returns the annotations for the old Service, and
 // whether the migration is over.
-func (p *planner) pass(now, before slot) (stamps map[string]string, over bool) {
-	superseded, is := stamp(before.now, infra.SupersededAnnotation)
+func (p *planner) migrate(now, before slot) (stamps map[string]string, over bool) {
+	superseded, is := stamp(before.existing, infra.SupersededAnnotation)
 	if !is {
-		if now.ours() == nil || len(infra.Addresses(now.now)) == 0 || !p.Ready(now.at) {
+		if now.ours() == nil || len(infra.Addresses(now.existing)) == 0 || !p.Ready(now.at) {
 			return nil, false
 		}
 		superseded = p.Now
 	}
 	stamps = map[string]string{}
 	stamps[infra.SupersededAnnotation] = superseded.UTC().Format(time.RFC3339Nano)
-	retired, is := stamp(before.now, infra.RetiredAnnotation)
+	retired, is := stamp(before.existing, infra.RetiredAnnotation)
 	if !is {
-		if p.later(superseded.Add(p.Overlap)) {
+		if p.waitUntil(superseded.Add(p.Overlap)) {
 			return stamps, false
 		}
 		retired = p.Now
 	}
 	stamps[infra.RetiredAnnotation] = retired.UTC().Format(time.RFC3339Nano)
-	return stamps, !p.later(retired.Add(p.Linger))
+	return stamps, !p.waitUntil(retired.Add(p.Linger))
 }
 
 // waitUntil reports whether at is in the future, and if so schedules a reconcile for then.
-func (p *planner) later(at time.Time) bool {
+func (p *planner) waitUntil(at time.Time) bool {
 	if !at.After(p.Now) {
 		return false
 	}
@@ -214,7 +214,7 @@ func stamp(s *corev1.Service, annotation string) (time.Time, bool) {
 func (p *planner) apply(s slot, ports allocations, stamps map[string]string) {
 	mapped, ok := ports[s.at]
 	if !ok {
-		p.plan.Lacks[s.Gateway] = condition.Problemf(gatewayv1.GatewayReasonNoResources, "every internal port from %d to %d is taken", infra.FirstPort, infra.LastPort)
+		p.plan.Problems[s.Gateway] = condition.Problemf(gatewayv1.GatewayReasonNoResources, "every internal port from %d to %d is taken", infra.FirstPort, infra.LastPort)
 		return
 	}
 	if len(mapped) == 0 { // a Service must have a port
@@ -222,7 +222,7 @@ func (p *planner) apply(s slot, ports allocations, stamps map[string]string) {
 		return
 	}
 	next := service(s, p.Selector, mapped, stamps)
-	if s.now == nil || !has(s.now, next) {
+	if s.existing == nil || !upToDate(s.existing, next) {
 		p.plan.Apply = append(p.plan.Apply, next)
 	}
 }

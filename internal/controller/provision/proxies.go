@@ -41,35 +41,35 @@ type applied struct {
 
 // applyProxies applies the workloads of dedicated Gateways. It returns the reason for each Gateway
 // whose proxies cannot be provisioned.
-func (e *Engine) makeProxies(ctx context.Context, wanted []infra.Front) (refused map[key.Name]condition.Problem, errs []error) {
-	refused = map[key.Name]condition.Problem{}
+func (e *Engine) applyProxies(ctx context.Context, wanted []infra.Front) (blocked map[key.Name]condition.Problem, errs []error) {
+	blocked = map[key.Name]condition.Problem{}
 	missing, complete := e.inventory.Complete()
 	for _, f := range wanted {
 		switch {
 		case f.Keep || !f.Dedicated:
 			continue
 		case e.c.Template == nil:
-			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonNoResources, "dedicated proxies are disabled because the controller has no pod template; set --proxy-template")
+			blocked[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonNoResources, "dedicated proxies are disabled because the controller has no pod template; set --proxy-template")
 			continue
-		case !e.trusts(f.Gateway.Namespace) && !e.runs(f):
-			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonPending, "waiting for the trust bundle, ConfigMap %s/%s", f.Gateway.Namespace, workload.TrustConfigMap)
+		case !e.hasTrustBundle(f.Gateway.Namespace) && !e.hasDeployment(f):
+			blocked[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonPending, "waiting for the trust bundle, ConfigMap %s/%s", f.Gateway.Namespace, workload.TrustConfigMap)
 			continue
 		case !complete:
-			refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonPending, "waiting to list the existing objects of dedicated proxies: %s", missing)
+			blocked[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonPending, "waiting to list the existing objects of dedicated proxies: %s", missing)
 			continue
 		}
-		e.tell(f)
+		e.reportDropped(f)
 		objects, err := e.objectsOf(f)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		for _, o := range objects {
-			err := e.make(ctx, f, o)
-			if err != nil && refused[f.Gateway].IsZero() && (final(err) || errors.Is(err, errForeign)) {
-				refused[f.Gateway] = lack(err)
+			err := e.ensure(ctx, f, o)
+			if err != nil && blocked[f.Gateway].IsZero() && (isPermanent(err) || errors.Is(err, errForeign)) {
+				blocked[f.Gateway] = noResources(err)
 				if errors.Is(err, errForeign) {
-					refused[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonInvalid, "%v", err)
+					blocked[f.Gateway] = condition.Problemf(gatewayv1.GatewayReasonInvalid, "%v", err)
 				}
 			}
 			if err != nil {
@@ -77,18 +77,18 @@ func (e *Engine) makeProxies(ctx context.Context, wanted []infra.Front) (refused
 			}
 		}
 	}
-	return refused, errs
+	return blocked, errs
 }
 
-// trusts reports whether a namespace has the trust bundle.
-func (e *Engine) trusts(namespace string) bool {
+// hasTrustBundle reports whether a namespace has the trust bundle.
+func (e *Engine) hasTrustBundle(namespace string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.trust[namespace]
 }
 
-// runs reports whether a Gateway has its Deployment already.
-func (e *Engine) runs(f infra.Front) bool {
+// hasDeployment reports whether a Gateway has its Deployment already.
+func (e *Engine) hasDeployment(f infra.Front) bool {
 	return e.inventory.Get(inventory.Key{Resource: workload.Deployments, Namespace: f.Gateway.Namespace, Name: infra.DeploymentName(f.Gateway, f.Class)}) != nil
 }
 
@@ -106,16 +106,16 @@ func (e *Engine) objectsOf(f infra.Front) ([]workload.Object, error) {
 }
 
 // reportDropped emits an Event when the set of disallowed fields in a Gateway's pod template changes.
-func (e *Engine) tell(f infra.Front) {
+func (e *Engine) reportDropped(f infra.Front) {
 	text := strings.Join(f.Proxies.Dropped, "; ")
-	if e.told[f.Gateway] == text {
+	if e.dropped[f.Gateway] == text {
 		return
 	}
-	if e.told[f.Gateway] = text; text == "" {
-		delete(e.told, f.Gateway)
+	if e.dropped[f.Gateway] = text; text == "" {
+		delete(e.dropped, f.Gateway)
 		return
 	}
-	e.c.Tell(corev1.ObjectReference{
+	e.c.Warn(corev1.ObjectReference{
 		APIVersion: gatewayv1.GroupVersion.String(), Kind: string(object.Gateway), Namespace: f.Gateway.Namespace, Name: f.Gateway.Name, UID: f.UID,
 	}, ReasonDropped, text)
 }
@@ -125,12 +125,12 @@ var errForeign = errors.New("exists and is not this Gateway's")
 
 // ensure applies an object if it is missing, or if its actual or desired state has changed since it
 // was last applied.
-func (e *Engine) make(ctx context.Context, f infra.Front, o workload.Object) error {
+func (e *Engine) ensure(ctx context.Context, f infra.Front, o workload.Object) error {
 	k := inventory.Key{Resource: o.Resource, Namespace: o.GetNamespace(), Name: o.GetName()}
 	now := e.inventory.Get(k)
 	if now == nil { // it may exist without Aether's label, or be too new for the cache
 		var err error
-		now, err = e.inventory.Look(ctx, k)
+		now, err = e.inventory.Fetch(ctx, k)
 		switch {
 		case apierrors.IsNotFound(err):
 			now = nil
@@ -147,11 +147,11 @@ func (e *Engine) make(ctx context.Context, f infra.Front, o workload.Object) err
 	case now != nil && last.object == o.Unstructured && same(last.now, now.ObjectMeta):
 		return nil
 	}
-	made, err := e.apply(ctx, f, k, o.Unstructured, now != nil)
+	result, err := e.apply(ctx, f, k, o.Unstructured, now != nil)
 	if err != nil {
 		return fmt.Errorf("apply %s: %w", k, err)
 	}
-	e.applied[k] = applied{object: o.Unstructured, now: metadataOf(made)}
+	e.applied[k] = applied{object: o.Unstructured, now: metadataOf(result)}
 	e.c.Log.Info("dedicated proxy object applied", logkey.Object, k.String())
 	return nil
 }
@@ -217,7 +217,7 @@ func (e *Engine) sweep(ctx context.Context, wanted []infra.Front, stay map[key.N
 	for gw := range e.built {
 		if !live[gw] {
 			delete(e.built, gw)
-			delete(e.told, gw)
+			delete(e.dropped, gw)
 		}
 	}
 	return errs
@@ -229,7 +229,7 @@ func same(then, now metav1.ObjectMeta) bool {
 	if then.UID != now.UID {
 		return false
 	}
-	if before(now.ResourceVersion, then.ResourceVersion) || now.ResourceVersion == then.ResourceVersion {
+	if olderVersion(now.ResourceVersion, then.ResourceVersion) || now.ResourceVersion == then.ResourceVersion {
 		return true
 	}
 	own := func(m metav1.ObjectMeta) map[string]string {
@@ -244,7 +244,7 @@ func same(then, now metav1.ObjectMeta) bool {
 }
 
 // olderVersion reports whether resourceVersion a precedes b. They are increasing integers (KEP-5504).
-func before(a, b string) bool {
+func olderVersion(a, b string) bool {
 	x, errA := strconv.ParseUint(a, 10, 64)
 	y, errB := strconv.ParseUint(b, 10, 64)
 	return errA == nil && errB == nil && x < y

@@ -29,19 +29,19 @@ func (e *Engine) reconcile(ctx context.Context) (again time.Time, err error) {
 	if !complete {
 		return time.Time{}, nil
 	}
-	refused, errs := e.makeProxies(ctx, in.Wanted)
-	for gw := range refused {
-		in.Refused[gw] = true
+	blocked, errs := e.applyProxies(ctx, in.Wanted)
+	for gw := range blocked {
+		in.Blocked[gw] = true
 	}
 	in.Last = e.last
 	p := Services(in)
 	e.last = p.Last
-	lacks := p.Lacks
-	maps.Copy(lacks, refused)
-	errs = append(errs, e.applyServices(ctx, p, lacks)...)
+	problems := p.Problems
+	maps.Copy(problems, blocked)
+	errs = append(errs, e.applyServices(ctx, p, problems)...)
 	errs = append(errs, e.deleteServices(ctx, p)...)
 	errs = append(errs, e.sweep(ctx, in.Wanted, p.Stay)...)
-	e.say(lacks)
+	e.reportProblems(problems)
 	return p.Again, errors.Join(errs...)
 }
 
@@ -50,11 +50,11 @@ func (e *Engine) gather() (in Input, complete bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	in = Input{
-		Namespace: e.c.Namespace, Selector: e.c.Selector, Refused: map[key.Name]bool{},
-		Now: time.Now(), Overlap: e.c.Overlap, Linger: e.c.Overlap / lingerPart,
+		Namespace: e.c.Namespace, Selector: e.c.Selector, Blocked: map[key.Name]bool{},
+		Now: time.Now(), Overlap: e.c.Overlap, Linger: e.c.Overlap / lingerDivisor,
 	}
 	existing := map[key.Name]*corev1.Service{}
-	for _, f := range e.fronts {
+	for _, f := range e.desired {
 		in.Wanted = append(in.Wanted, *f)
 		for _, at := range []key.Name{
 			{Namespace: e.c.Namespace, Name: infra.SharedName(f.Gateway, f.Class)},
@@ -84,23 +84,23 @@ func (e *Engine) gather() (in Input, complete bool) {
 }
 
 // applyServices applies the planned Services and adds permanent failures to problems.
-func (e *Engine) applyServices(ctx context.Context, p Plan, lacks map[key.Name]condition.Problem) (errs []error) {
+func (e *Engine) applyServices(ctx context.Context, p Plan, problems map[key.Name]condition.Problem) (errs []error) {
 	for _, s := range p.Apply {
 		at := key.Name{Namespace: *s.Namespace, Name: *s.Name}
-		made, err := e.services.Services(at.Namespace).Apply(ctx, s, metav1.ApplyOptions{FieldManager: infra.FieldManager, Force: true})
+		result, err := e.services.Services(at.Namespace).Apply(ctx, s, metav1.ApplyOptions{FieldManager: infra.FieldManager, Force: true})
 		if err != nil {
 			err = fmt.Errorf("apply Service %s: %w", at, err)
 			errs = append(errs, err)
-			if gw, is := gatewayOf(s.Annotations); is && final(err) {
-				lacks[gw] = lack(err)
+			if gw, is := gatewayOf(s.Annotations); is && isPermanent(err) {
+				problems[gw] = noResources(err)
 			}
 			continue
 		}
-		if made, err = e.takePortsOff(ctx, made, s); err != nil {
+		if result, err = e.removeForeignPorts(ctx, result, s); err != nil {
 			errs = append(errs, err)
 		}
 		e.mu.Lock()
-		e.seen[at] = made // reserve its ports now, before the watch reports it
+		e.seen[at] = result // reserve its ports now, before the watch reports it
 		e.mu.Unlock()
 		e.c.Log.Info("Service applied", logkey.Object, at.String())
 	}
@@ -109,20 +109,20 @@ func (e *Engine) applyServices(ctx context.Context, p Plan, lacks map[key.Name]c
 
 // removeForeignPorts removes ports that other writers added, which server-side apply leaves in place.
 // It returns the updated Service.
-func (e *Engine) takePortsOff(ctx context.Context, made *corev1.Service, want *coreac.ServiceApplyConfiguration) (*corev1.Service, error) {
-	patch := withoutOthersPorts(made, want)
+func (e *Engine) removeForeignPorts(ctx context.Context, result *corev1.Service, want *coreac.ServiceApplyConfiguration) (*corev1.Service, error) {
+	patch := foreignPortsPatch(result, want)
 	if patch == nil {
-		return made, nil
+		return result, nil
 	}
 	text, err := json.Marshal(patch)
 	if err != nil {
-		return made, err
+		return result, err
 	}
-	now, err := e.services.Services(made.Namespace).Patch(ctx, made.Name, types.JSONPatchType, text, metav1.PatchOptions{FieldManager: infra.FieldManager})
+	now, err := e.services.Services(result.Namespace).Patch(ctx, result.Name, types.JSONPatchType, text, metav1.PatchOptions{FieldManager: infra.FieldManager})
 	if err != nil {
-		return made, fmt.Errorf("remove unmanaged ports from Service %s/%s: %w", made.Namespace, made.Name, err)
+		return result, fmt.Errorf("remove unmanaged ports from Service %s/%s: %w", result.Namespace, result.Name, err)
 	}
-	e.c.Log.Info("removed ports that another writer added to a Gateway's Service", logkey.Object, made.Namespace+"/"+made.Name, logkey.Count, len(patch)-1)
+	e.c.Log.Info("removed ports that another writer added to a Gateway's Service", logkey.Object, result.Namespace+"/"+result.Name, logkey.Count, len(patch)-1)
 	return now, nil
 }
 
@@ -145,10 +145,10 @@ func gatewayOf(annotations map[string]string) (key.Name, bool) {
 }
 
 // isPermanent reports whether retrying alone cannot fix an API error.
-func final(err error) bool {
+func isPermanent(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsNotFound(err)
 }
 
-func lack(err error) condition.Problem {
+func noResources(err error) condition.Problem {
 	return condition.Problemf(gatewayv1.GatewayReasonNoResources, "%v", err)
 }

@@ -16,7 +16,7 @@ import (
 const scaleManager = infra.FieldManager + "-scale"
 
 // applyScaled applies an autoscaled Deployment. A new one starts with minReplicas.
-func (e *Engine) applyScaled(ctx context.Context, k inventory.Key, o *unstructured.Unstructured, exists bool, least int64) (*unstructured.Unstructured, error) {
+func (e *Engine) applyScaled(ctx context.Context, k inventory.Key, o *unstructured.Unstructured, exists bool, minReplicas int64) (*unstructured.Unstructured, error) {
 	replicas, owned := int64(0), true
 	if exists {
 		now, err := e.objects.Resource(k.Resource).Namespace(k.Namespace).Get(ctx, k.Name, metav1.GetOptions{})
@@ -27,7 +27,7 @@ func (e *Engine) applyScaled(ctx context.Context, k inventory.Key, o *unstructur
 		owned = ownsReplicas(now)
 	} else {
 		first := o.DeepCopy()
-		replicas = least
+		replicas = minReplicas
 		if err := unstructured.SetNestedField(first.Object, replicas, "spec", "replicas"); err != nil {
 			return nil, err
 		}
@@ -36,12 +36,12 @@ func (e *Engine) applyScaled(ctx context.Context, k inventory.Key, o *unstructur
 		}
 	}
 	if owned {
-		hand := &unstructured.Unstructured{Object: map[string]any{
+		handover := &unstructured.Unstructured{Object: map[string]any{
 			"apiVersion": o.GetAPIVersion(), "kind": o.GetKind(),
 			"metadata": map[string]any{"name": k.Name, "namespace": k.Namespace},
 			"spec":     map[string]any{"replicas": replicas},
 		}}
-		if _, err := e.patch(ctx, k, hand, scaleManager); err != nil {
+		if _, err := e.patch(ctx, k, handover, scaleManager); err != nil {
 			return nil, err
 		}
 	}

@@ -37,7 +37,7 @@ func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps 
 	annotations[infra.OfAnnotation] = s.Gateway.String()
 	annotations[infra.ParametersAnnotation] = s.Parameters
 	selector := shared
-	if s.own {
+	if s.dedicated {
 		selector = workload.Selector(s.Gateway, s.Class)
 	}
 	spec := coreac.ServiceSpec().WithType(s.Type).WithSelector(selector)
@@ -58,7 +58,7 @@ func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps 
 		}
 	}
 	out := coreac.Service(s.at.Name, s.at.Namespace).WithLabels(labels).WithAnnotations(annotations).WithSpec(spec)
-	if s.own {
+	if s.dedicated {
 		out.WithOwnerReferences(metaac.OwnerReference().WithAPIVersion(gatewayv1.GroupVersion.String()).WithKind("Gateway").
 			WithName(s.Gateway.Name).WithUID(s.UID).WithController(true))
 	}
@@ -67,7 +67,7 @@ func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps 
 
 // upToDate reports whether a Service has all desired values. It ignores fields set by other writers or
 // by the API server.
-func has(now *corev1.Service, want *coreac.ServiceApplyConfiguration) bool {
+func upToDate(now *corev1.Service, want *coreac.ServiceApplyConfiguration) bool {
 	spec := want.Spec
 	switch {
 	case !includes(now.Labels, want.Labels), !includes(now.Annotations, want.Annotations), !maps.Equal(now.Spec.Selector, spec.Selector),
@@ -102,7 +102,7 @@ type operation struct {
 // foreignPortsPatch returns a patch that removes undesired ports, which would expose other ports of
 // the proxies, or nil if there are none. The patch addresses ports by index, so it fails if the
 // Service has changed since it was read.
-func withoutOthersPorts(now *corev1.Service, want *coreac.ServiceApplyConfiguration) []operation {
+func foreignPortsPatch(now *corev1.Service, want *coreac.ServiceApplyConfiguration) []operation {
 	var off []operation
 	for i, is := range slices.Backward(now.Spec.Ports) { // backward, so that earlier indexes stay valid
 		wanted := slices.ContainsFunc(want.Spec.Ports, func(p coreac.ServicePortApplyConfiguration) bool {

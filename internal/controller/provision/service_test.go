@@ -178,7 +178,7 @@ func TestOnlyOutdatedServicesAreWritten(t *testing.T) {
 	} {
 		lose()
 		p := c.reconcile(gw)
-		if len(p.Apply) != 1 || len(p.Delete)+len(p.Lacks) != 0 {
+		if len(p.Apply) != 1 || len(p.Delete)+len(p.Problems) != 0 {
 			t.Errorf("a Service that lost its %s: plan %+v, want it restored", name, p)
 		}
 	}
@@ -194,7 +194,7 @@ func TestUnmanagedServiceIsLeftAlone(t *testing.T) {
 	name := at(gw)
 	c.services[name] = &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name}}
 	p := c.reconcile(gw)
-	if len(p.Apply)+len(p.Delete) != 0 || !strings.Contains(p.Lacks[gw.Gateway].Message, name.String()) {
+	if len(p.Apply)+len(p.Delete) != 0 || !strings.Contains(p.Problems[gw.Gateway].Message, name.String()) {
 		t.Fatalf("plan %+v, want only a complaint that names %s", p, name)
 	}
 	if p := c.reconcile(); len(p.Delete) != 0 {
@@ -219,7 +219,7 @@ func TestContestedServiceStaysWithItsOwner(t *testing.T) {
 					t.Errorf("the Service was reassigned to %s", got)
 				}
 			}
-			if len(p.Delete) != 0 || p.Lacks[both[1-has].Gateway].Message == "" || p.Lacks[both[has].Gateway].Message != "" {
+			if len(p.Delete) != 0 || p.Problems[both[1-has].Gateway].Message == "" || p.Problems[both[has].Gateway].Message != "" {
 				t.Errorf("plan %+v, want only a problem for the other Gateway", p)
 			}
 		})
@@ -262,8 +262,8 @@ func TestAllocationsAreKeptThroughRandomChanges(t *testing.T) {
 				}
 				wanted[id] = gw
 			}
-			if p := c.reconcile(slices.Collect(maps.Values(wanted))...); len(p.Lacks) > 0 {
-				t.Fatalf("seed %d step %d: %v", seed, step, p.Lacks)
+			if p := c.reconcile(slices.Collect(maps.Values(wanted))...); len(p.Problems) > 0 {
+				t.Fatalf("seed %d step %d: %v", seed, step, p.Problems)
 			}
 			taken := map[uint32]string{}
 			for id, gw := range wanted {

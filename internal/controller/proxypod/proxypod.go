@@ -177,7 +177,7 @@ func (w *Watch) identify(ctx context.Context) bool {
 	}
 	defer w.queue.Done(key)
 	namespace, _, _ := strings.Cut(key, "/")
-	from := w.in(namespace)
+	from := w.informerFor(namespace)
 	if from == nil {
 		w.queue.Forget(key)
 		return true
@@ -205,7 +205,7 @@ func (w *Watch) identify(ctx context.Context) bool {
 }
 
 // informerFor returns the dedicated pod informer for a namespace, or nil if it is not watched.
-func (w *Watch) in(namespace string) cache.SharedIndexInformer {
+func (w *Watch) informerFor(namespace string) cache.SharedIndexInformer {
 	if all := w.dedicated[metav1.NamespaceAll]; all != nil {
 		return all
 	}
@@ -264,7 +264,7 @@ func (w *Watch) Running(s scope.Scope) (pods []fleet.Pod, known bool) {
 		}
 		return pods, true
 	}
-	from := w.in(namespace)
+	from := w.informerFor(namespace)
 	if from == nil {
 		return nil, true
 	}

@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	namespace = "default"
-	patience  = time.Minute
+	namespace   = "default"
+	testTimeout = time.Minute
 )
 
 func TestRunningListsOnlyVerifiedPods(t *testing.T) {
@@ -109,24 +109,24 @@ func TestRunningListsOnlyVerifiedPods(t *testing.T) {
 	}
 	want := func(when string, s scope.Scope, want string) {
 		t.Helper()
-		deadline := time.NewTimer(patience)
+		deadline := time.NewTimer(testTimeout)
 		defer deadline.Stop()
 		for {
 			list, known := w.Running(s)
-			said := map[string]bool{}
+			leaving := map[string]bool{}
 			for _, p := range list {
-				said[p.Name] = p.Leaving
+				leaving[p.Name] = p.Leaving
 				if p.UID == "" || p.Since.IsZero() {
 					t.Errorf("%s: %+v", when, p)
 				}
 			}
-			if got := fmt.Sprint(said); known && got == want {
+			if got := fmt.Sprint(leaving); known && got == want {
 				return
 			}
 			select {
 			case <-changed:
 			case <-deadline.C:
-				t.Fatalf("%s: %v %t, want %s", when, said, known, want)
+				t.Fatalf("%s: %v %t, want %s", when, leaving, known, want)
 			}
 		}
 	}
@@ -157,7 +157,7 @@ func TestRunningListsOnlyVerifiedPods(t *testing.T) {
 	create("gone-1", of("gone"))
 	select {
 	case <-asked:
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("the owner of gone-1 was never checked")
 	}
 	remove := `{"metadata":{"finalizers":null}}`
@@ -167,7 +167,7 @@ func TestRunningListsOnlyVerifiedPods(t *testing.T) {
 	if err := pods.Delete(t.Context(), "gone-1", metav1.DeleteOptions{GracePeriodSeconds: new(int64)}); err != nil {
 		t.Fatal(err)
 	}
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(testTimeout)
 	defer deadline.Stop()
 	for w.Stored(namespace + "/gone-1") {
 		select {

@@ -16,14 +16,14 @@ type history []object.Object
 // A long history retains its newest and its two oldest versions. After a restart the oldest is nil, so
 // the second is the one that proxies most likely run.
 const (
-	mostVersions = 8
-	oldestKept   = 2
+	maxVersions = 8
+	oldestKept  = 2
 )
 
 // with returns a copy of h with old appended.
-func (h history) then(old object.Object) history {
+func (h history) with(old object.Object) history {
 	out := append(slices.Clone(h), old)
-	if len(out) > mostVersions {
+	if len(out) > maxVersions {
 		out = slices.Delete(out, oldestKept, oldestKept+1)
 	}
 	return out

@@ -28,8 +28,8 @@ const (
 	fieldManager   = "aether-controller"
 	managedByLabel = "app.kubernetes.io/managed-by"
 	callTimeout    = 10 * time.Second
-	firstRetry     = time.Second // backoff after a failed attempt
-	lastRetry      = 10 * time.Second
+	minRetry       = time.Second // backoff after a failed attempt
+	maxRetry       = 10 * time.Second
 )
 
 // Key is set in the ConfigMap once seeding is done.
@@ -37,8 +37,8 @@ const Key = configv1.KindMeshConfig + "." + configv1.MeshConfigName
 
 // Values of Key, for information only.
 const (
-	Made  = "made"  // the controller created the MeshConfig
-	Found = "found" // the MeshConfig already existed
+	Created = "made"  // the controller created the MeshConfig
+	Found   = "found" // the MeshConfig already existed
 )
 
 // Name returns the name of a release's ConfigMap.
@@ -85,7 +85,7 @@ func New(c Config) (*Seeder, error) {
 // Run retries Seed until it succeeds, then waits for ctx to be done. Only the leader calls it.
 func (s *Seeder) Run(ctx context.Context) error {
 	var fault run.Fault
-	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+	for wait := minRetry; ; wait = min(2*wait, maxRetry) {
 		err := s.Seed(ctx)
 		if err == nil {
 			break
@@ -115,7 +115,7 @@ func (s *Seeder) Seed(ctx context.Context) error {
 	if before.Text[Key] != "" {
 		return nil
 	}
-	how := Made
+	how := Created
 	_, err = s.objects.Create(ctx, s.object(), metav1.CreateOptions{FieldManager: fieldManager})
 	switch {
 	case apierrors.IsAlreadyExists(err):

@@ -16,10 +16,10 @@ import (
 	"aether.io/aether/test/cluster/build"
 )
 
-const patience = time.Minute
+const testTimeout = time.Minute
 
 // rbac grants the chart's permissions, plus get on ConfigMaps.
-const rights = `
+const rbac = `
 apiVersion: v1
 kind: Namespace
 metadata: {name: aether-system}
@@ -68,14 +68,14 @@ func (r rig) record() string {
 
 func (r rig) eventually(what string, is func() bool) {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), testTimeout)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !is() {
 		select {
 		case <-ctx.Done():
-			r.Fatalf("%s: not after %s; the record says %q", what, patience, r.record())
+			r.Fatalf("%s: not after %s; the record says %q", what, testTimeout, r.record())
 		case <-tick.C:
 		}
 	}
@@ -95,7 +95,7 @@ func (r rig) seeder() *seed.Seeder {
 
 func TestDefaultMeshConfigIsCreatedOnce(t *testing.T) {
 	r := rig{t, apiserver.Start(t)}
-	r.kubectl(rights, "create", "-f", "-")
+	r.kubectl(rbac, "create", "-f", "-")
 	root, err := build.Root(".")
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestDefaultMeshConfigIsCreatedOnce(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- r.seeder().Run(ctx) }()
 	r.kubectl("", "apply", "--server-side", "-f", root+"/charts/crds/templates")
-	r.eventually("it is made", func() bool { return r.record() == seed.Made })
+	r.eventually("it is made", func() bool { return r.record() == seed.Created })
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Errorf("Run: %v", err)

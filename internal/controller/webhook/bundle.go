@@ -41,12 +41,12 @@ const (
 	fieldManager = "aether-controller"
 	callTimeout  = 10 * time.Second
 	// Backoff after a failed write.
-	firstPause = 250 * time.Millisecond
-	lastPause  = 30 * time.Second
+	minRetry = 250 * time.Millisecond
+	maxRetry = 30 * time.Second
 	// Backoff when another writer keeps removing the caBundle. It resets once the caBundle has been
 	// left alone for twice the maximum.
-	firstRestore = time.Second
-	lastRestore  = 5 * time.Minute
+	minRestore = time.Second
+	maxRestore = 5 * time.Minute
 )
 
 // Roots supplies the CA certificates that API servers must trust: the current ones, the next ones as
@@ -78,16 +78,16 @@ type Bundle struct {
 	writes *prometheus.CounterVec
 
 	mu      sync.Mutex // guards the fields below
-	now     seen
+	current observedConfig
 	changed chan struct{} // closed and replaced when current changes
 }
 
 // observedConfig is the webhook configuration as last seen on the API server.
-type seen struct {
-	uid    types.UID // empty if it does not exist or was not seen yet
-	ours   bool      // the controller may write the caBundle
-	bundle []byte
-	pool   *x509.CertPool // parsed form of bundle
+type observedConfig struct {
+	uid     types.UID // empty if it does not exist or was not seen yet
+	managed bool      // the controller may write the caBundle
+	bundle  []byte
+	pool    *x509.CertPool // parsed form of bundle
 }
 
 // NewBundle validates c. It does not call the API server.
@@ -122,18 +122,18 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 // configured, because no API server calls it then.
 func (b *Bundle) Trusts(cert *tls.Certificate) bool {
 	b.mu.Lock()
-	pool := b.now.pool
+	pool := b.current.pool
 	b.mu.Unlock()
 	if pool == nil {
 		return true
 	}
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, der := range cert.Certificate[1:] {
 		if c, err := x509.ParseCertificate(der); err == nil {
-			between.AddCert(c)
+			intermediates.AddCert(c)
 		}
 	}
-	_, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: pool, Intermediates: between})
+	_, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: pool, Intermediates: intermediates})
 	return err == nil
 }
 
@@ -153,13 +153,13 @@ func (b *Bundle) Run(ctx context.Context) error {
 		},
 	}
 	reflector := cache.NewReflectorWithOptions(lw, &admissionregistrationv1.ValidatingWebhookConfiguration{}, follower{b}, cache.ReflectorOptions{Name: "aether webhook"})
-	pause, told := firstPause, ""
+	pause, told := minRetry, ""
 	// Exits: ctx is done.
 	for {
 		began := time.Now()
 		err := reflector.ListAndWatchWithContext(ctx)
-		if time.Since(began) > lastPause {
-			pause, told = firstPause, ""
+		if time.Since(began) > maxRetry {
+			pause, told = minRetry, ""
 		}
 		if err != nil && ctx.Err() == nil && err.Error() != told {
 			told = err.Error()
@@ -168,32 +168,32 @@ func (b *Bundle) Run(ctx context.Context) error {
 		if err := run.Sleep(ctx, pause/2+rand.N(pause/2)); err != nil {
 			return err
 		}
-		pause = min(2*pause, lastPause)
+		pause = min(2*pause, maxRetry)
 	}
 }
 
 // Lead keeps the caBundle up to date until ctx is done. Only the leader calls it.
 func (b *Bundle) Lead(ctx context.Context) error {
-	p := pace{}
+	p := writeBackoff{}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		rooted, changed := b.c.Roots.Changed(), b.next()
-		want, now := b.c.Roots.Roots().PEM(), b.seen()
+		rootsChanged, changed := b.c.Roots.Changed(), b.next()
+		want, now := b.c.Roots.Roots().PEM(), b.observed()
 		var due <-chan time.Time
-		if now.uid != "" && now.ours && len(want) > 0 && !bytes.Equal(want, now.bundle) {
+		if now.uid != "" && now.managed && len(want) > 0 && !bytes.Equal(want, now.bundle) {
 			wait := p.wait(want, time.Now())
 			if wait <= 0 {
 				p.wrote(want, time.Now(), b.write(ctx, now.uid, want))
 				wait = p.wait(want, time.Now())
 			}
-			timer.Reset(max(wait, firstPause)) // after a successful write the watch usually fires first
+			timer.Reset(max(wait, minRetry)) // after a successful write the watch usually fires first
 			due = timer.C
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-rooted:
+		case <-rootsChanged:
 		case <-changed:
 		case <-due:
 		}
@@ -219,10 +219,10 @@ func (b *Bundle) write(ctx context.Context, uid types.UID, bundle []byte) error 
 	return nil
 }
 
-func (b *Bundle) seen() seen {
+func (b *Bundle) observed() observedConfig {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.now
+	return b.current
 }
 
 func (b *Bundle) next() <-chan struct{} {

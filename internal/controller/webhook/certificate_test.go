@@ -38,7 +38,7 @@ func files(t *testing.T) (f *Files, dir string) {
 // serves waits until the server presents the given certificate.
 func (r *rig) serves(want *tls.Certificate) {
 	r.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testTimeout)
 	for {
 		c := r.dial()
 		got := c.(*tls.Conn).ConnectionState().PeerCertificates[0]
@@ -56,14 +56,14 @@ func (r *rig) serves(want *tls.Certificate) {
 func TestFilesAreReloaded(t *testing.T) {
 	f, dir := files(t)
 	r := start(t, Config{System: on, Certificates: f})
-	if err := r.Usable(); err == nil || !strings.Contains(err.Error(), "no such file") {
+	if err := r.CheckCertificate(); err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Errorf("without files: %v", err)
 	}
-	r.eventually(r.Lacks) // listens even without a certificate
+	r.eventually(r.CheckListening) // listens even without a certificate
 	a := newAuthority(t)
 	one, two := a.issue(time.Now().Add(time.Hour)), a.issue(time.Now().Add(2*time.Hour))
 	write(t, dir, one)
-	r.eventually(func() error { return r.Usable() })
+	r.eventually(func() error { return r.CheckCertificate() })
 	r.serves(one)
 	if got := r.notAfter(); got != float64(one.Leaf.NotAfter.Unix()) {
 		t.Errorf("the metric says %v", got)
@@ -80,18 +80,18 @@ func TestFilesAreReloaded(t *testing.T) {
 	})
 	r.serves(one)
 	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)); !got.Allowed {
-		t.Error("refused")
+		t.Error("denied")
 	}
 	write(t, dir, two)
 	r.serves(two)
 	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)); !got.Allowed {
-		t.Error("refused over a connection that is older than the certificate")
+		t.Error("denied over a connection that is older than the certificate")
 	}
 }
 
 func (r *rig) eventually(is func() error) {
 	r.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testTimeout)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -138,7 +138,7 @@ func TestCertificateSelection(t *testing.T) {
 		is("still untrusted a minute later", old)
 		trusted = older.pool(newer)
 		is("both are trusted by now", old)
-		time.Sleep(settle)
+		time.Sleep(bundlePropagation)
 		is("after the propagation delay", next)
 		from.cert = renewed
 		trusted = older.pool()

@@ -11,7 +11,7 @@ import (
 )
 
 // bundlePropagation is how long API servers get to start using an updated caBundle.
-const settle = 5 * time.Second
+const bundlePropagation = 5 * time.Second
 
 // chooser picks the certificate for each handshake. It holds back a certificate from a CA that API
 // servers do not trust yet, as long as the previous certificate is valid.
@@ -21,11 +21,11 @@ type chooser struct {
 	now    func() time.Time
 	log    *slog.Logger
 
-	mu       sync.Mutex // guards the fields below
-	serving  *tls.Certificate
-	coming   *tls.Certificate // waiting to replace serving
-	trusted  time.Time        // when pending was first seen to be trusted; zero if it is not
-	complain string           // last logged error from the certificate source
+	mu        sync.Mutex // guards the fields below
+	serving   *tls.Certificate
+	pending   *tls.Certificate // waiting to replace serving
+	trusted   time.Time        // when pending was first seen to be trusted; zero if it is not
+	lastError string           // last logged error from the certificate source
 }
 
 // choose returns the certificate to serve now.
@@ -33,35 +33,35 @@ func (c *chooser) choose() (*tls.Certificate, error) {
 	next, err := c.from.Certificate()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.tell(err)
+	c.logSourceError(err)
 	now := c.now()
-	kept := c.serving != nil && now.Before(c.serving.Leaf.NotAfter)
+	stillValid := c.serving != nil && now.Before(c.serving.Leaf.NotAfter)
 	switch {
-	case err != nil && kept:
+	case err != nil && stillValid:
 		return c.serving, nil
 	case err != nil:
 		return nil, err
 	case now.After(next.Leaf.NotAfter):
-		if kept {
+		if stillValid {
 			return c.serving, nil
 		}
 		return nil, fmt.Errorf("the webhook's certificate expired at %s", next.Leaf.NotAfter)
-	case c.serving == nil || next == c.serving || c.ready(next, kept, now):
+	case c.serving == nil || next == c.serving || c.ready(next, stillValid, now):
 		if next != c.serving {
 			c.log.Info("serving a new webhook certificate", logkey.NotAfter, next.Leaf.NotAfter)
 		}
-		c.serving, c.coming = next, nil
+		c.serving, c.pending = next, nil
 	}
 	return c.serving, nil
 }
 
 // ready reports whether next can replace the current certificate.
-func (c *chooser) ready(next *tls.Certificate, kept bool, now time.Time) bool {
-	if !kept || c.trusts == nil {
+func (c *chooser) ready(next *tls.Certificate, stillValid bool, now time.Time) bool {
+	if !stillValid || c.trusts == nil {
 		return true
 	}
-	if next != c.coming {
-		c.coming, c.trusted = next, time.Time{}
+	if next != c.pending {
+		c.pending, c.trusted = next, time.Time{}
 	}
 	is, was := c.trusts(next), c.trusts(c.serving)
 	switch {
@@ -73,19 +73,19 @@ func (c *chooser) ready(next *tls.Certificate, kept bool, now time.Time) bool {
 	case c.trusted.IsZero():
 		c.trusted = now
 	}
-	return now.Sub(c.trusted) >= settle
+	return now.Sub(c.trusted) >= bundlePropagation
 }
 
 // logSourceError logs each new error from the certificate source once, and logs recovery.
-func (c *chooser) tell(err error) {
+func (c *chooser) logSourceError(err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	if text == c.complain {
+	if text == c.lastError {
 		return
 	}
-	c.complain = text
+	c.lastError = text
 	if err != nil {
 		c.log.Warn("cannot load the webhook certificate; serving the previous one if it is still valid", logkey.Error, err)
 	} else {

@@ -19,7 +19,7 @@ const (
 )
 
 // pollInterval is how often the files are reread.
-const look = 2 * time.Second
+const pollInterval = 2 * time.Second
 
 // Files loads a certificate from a directory, typically a mounted Secret. A new certificate is used as
 // soon as the two files form a valid pair.
@@ -46,7 +46,7 @@ func NewFiles(dir string) (*Files, error) {
 
 // Run polls the files until ctx is done.
 func (f *Files) Run(ctx context.Context) error {
-	tick := time.NewTicker(look)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
 		f.refresh()

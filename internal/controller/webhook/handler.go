@@ -20,13 +20,13 @@ const Path = "/validate"
 // three copies of a body, and parsing a spec takes up to sixty times its size, so an oversized spec is
 // denied without being parsed.
 const (
-	maxBody  = 2*(3<<19) + 256<<10
-	maxSpec  = 256 << 10 // same as the Kubernetes limit for annotations
-	small    = 64 << 10
-	maxLarge = 1            // large bodies in memory at once
-	wait     = deadline / 2 // how long a large body waits for a slot
+	maxBody     = 2*(3<<19) + 256<<10
+	maxSpec     = 256 << 10 // same as the Kubernetes limit for annotations
+	smallBody   = 64 << 10
+	maxLarge    = 1            // large bodies in memory at once
+	slotTimeout = deadline / 2 // how long a large body waits for a slot
 	// maxConcurrent limits concurrent validations. Other requests wait until their caller gives up.
-	maxJudged = 16
+	maxConcurrent = 16
 )
 
 // handler serves admission reviews. Callers are not authenticated. Beyond what they sent, a response
@@ -34,7 +34,7 @@ const (
 type handler struct {
 	*Server
 	large  chan struct{} // semaphore for large bodies
-	judged chan struct{} // semaphore for validations
+	active chan struct{} // semaphore for validations
 }
 
 // ServeHTTP answers one review.
@@ -45,34 +45,34 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if code == http.StatusServiceUnavailable {
 			result = resultBusy
 		}
-		h.refuse(w, r, result, code, err)
+		h.reject(w, r, result, code, err)
 		return
 	}
-	if len(body) > small {
+	if len(body) > smallBody {
 		defer func() { <-h.large }()
 	}
 	select {
-	case h.judged <- struct{}{}:
+	case h.active <- struct{}{}:
 	case <-r.Context().Done():
 		return // the caller has gone
 	}
 	answer, result, err := func() ([]byte, string, error) {
-		defer func() { <-h.judged }()
-		return h.judge.review(body)
+		defer func() { <-h.active }()
+		return h.validator.review(body)
 	}()
 	if err != nil {
-		h.refuse(w, r, result, http.StatusBadRequest, err)
+		h.reject(w, r, result, http.StatusBadRequest, err)
 		return
 	}
 	h.metrics.requests.WithLabelValues(result).Inc()
 	w.Header().Set("Content-Type", "application/json")
-	if h.ending.Load() {
+	if h.stopping.Load() {
 		w.Header().Set("Connection", "close")
 	}
 	_, _ = w.Write(answer) // fails only if the caller has gone
 }
 
-func (h *handler) refuse(w http.ResponseWriter, r *http.Request, result string, code int, err error) {
+func (h *handler) reject(w http.ResponseWriter, r *http.Request, result string, code int, err error) {
 	h.metrics.requests.WithLabelValues(result).Inc()
 	h.log.Debug("rejected a webhook request without validating it", logkey.Addr, r.RemoteAddr, logkey.Reason, err)
 	w.Header().Set("Connection", "close") // the rest of the body is not read
@@ -96,21 +96,21 @@ func (h *handler) read(w http.ResponseWriter, r *http.Request) (body []byte, cod
 	if r.ContentLength > maxBody {
 		return nil, http.StatusRequestEntityTooLarge, tooLarge
 	}
-	body, err = io.ReadAll(io.LimitReader(r.Body, small+1))
+	body, err = io.ReadAll(io.LimitReader(r.Body, smallBody+1))
 	if err != nil {
 		return nil, http.StatusBadRequest, fmt.Errorf("read the body: %w", err)
 	}
-	if len(body) <= small {
+	if len(body) <= smallBody {
 		return body, 0, nil
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), wait)
+	ctx, cancel := context.WithTimeout(r.Context(), slotTimeout)
 	defer cancel()
 	select {
 	case h.large <- struct{}{}:
 	case <-ctx.Done(): // timed out, or the caller has gone
 		return nil, http.StatusServiceUnavailable, errors.New("too many large reviews at once")
 	}
-	whole := bytes.NewBuffer(make([]byte, 0, max(r.ContentLength, 2*small)+bytes.MinRead)) // allocate once instead of growing
+	whole := bytes.NewBuffer(make([]byte, 0, max(r.ContentLength, 2*smallBody)+bytes.MinRead)) // allocate once instead of growing
 	whole.Write(body)
 	_, err = whole.ReadFrom(io.LimitReader(r.Body, maxBody+1-int64(len(body))))
 	body = whole.Bytes()

@@ -121,7 +121,7 @@ func TestLargeReviewIsValidated(t *testing.T) {
 
 // Validation uses a multiple of the request size, and callers are not authenticated.
 func TestConcurrentValidationsAreLimited(t *testing.T) {
-	begun, goOn := make(chan struct{}, 4*maxJudged), make(chan struct{})
+	begun, goOn := make(chan struct{}, 4*maxConcurrent), make(chan struct{})
 	var now, most atomic.Int32
 	r := start(t, Config{System: on, Release: func() *configv1.MeshConfig {
 		if n := now.Add(1); n > most.Load() {
@@ -134,35 +134,35 @@ func TestConcurrentValidationsAreLimited(t *testing.T) {
 	}})
 	text := body(t, review("CREATE", meshConfigJSON("shop", "default", "{}"), nil))
 	var asking sync.WaitGroup
-	for range 4 * maxJudged {
+	for range 4 * maxConcurrent {
 		asking.Go(func() {
 			if code, answer := r.post(strings.NewReader(text)); code != http.StatusOK {
 				t.Errorf("%d %s", code, answer)
 			}
 		})
 	}
-	for range maxJudged {
+	for range maxConcurrent {
 		<-begun
 	}
-	for range 4 * maxJudged { // release one validation at a time
+	for range 4 * maxConcurrent { // release one validation at a time
 		goOn <- struct{}{}
 	}
 	asking.Wait()
-	if most.Load() != maxJudged {
-		t.Errorf("%d concurrent validations, want %d", most.Load(), maxJudged)
+	if most.Load() != maxConcurrent {
+		t.Errorf("%d concurrent validations, want %d", most.Load(), maxConcurrent)
 	}
 }
 
 // dial opens a raw TLS connection to the server.
 func (r *rig) dial() net.Conn {
 	r.Helper()
-	d := tls.Dialer{NetDialer: &net.Dialer{Timeout: patience}, Config: &tls.Config{InsecureSkipVerify: true}}
+	d := tls.Dialer{NetDialer: &net.Dialer{Timeout: testTimeout}, Config: &tls.Config{InsecureSkipVerify: true}}
 	c, err := d.DialContext(r.Context(), "tcp", r.address)
 	if err != nil {
 		r.Fatal(err)
 	}
 	r.Cleanup(func() { _ = c.Close() })
-	if err := c.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(testTimeout)); err != nil {
 		r.Fatal(err)
 	}
 	return c
@@ -176,7 +176,7 @@ func TestSlowBodiesDoNotBlockOtherReviews(t *testing.T) {
 		c := r.dial()
 		text := "{"
 		if i%2 == 0 {
-			text = strings.Repeat("x", small+1)
+			text = strings.Repeat("x", smallBody+1)
 		}
 		if _, err := fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", Path, maxBody, text); err != nil {
 			t.Fatal(err)
@@ -184,7 +184,7 @@ func TestSlowBodiesDoNotBlockOtherReviews(t *testing.T) {
 		slow = append(slow, c)
 	}
 	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)); !got.Allowed {
-		t.Error("refused")
+		t.Error("denied")
 	}
 	for _, c := range slow {
 		if _, err := io.Copy(io.Discard, c); err != nil { // until it is closed
@@ -196,8 +196,8 @@ func TestSlowBodiesDoNotBlockOtherReviews(t *testing.T) {
 	if n := r.count(resultBusy); n == 0 {
 		t.Error("no large request timed out waiting for a slot")
 	}
-	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", fmt.Sprintf(`{"padding":%q}`, strings.Repeat("x", 2*small))), nil)); !got.Allowed {
-		t.Error("a large review is refused afterwards")
+	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", fmt.Sprintf(`{"padding":%q}`, strings.Repeat("x", 2*smallBody))), nil)); !got.Allowed {
+		t.Error("a large review is denied afterwards")
 	}
 }
 
@@ -230,7 +230,7 @@ func TestShutdownLosesNoReview(t *testing.T) {
 	text := body(t, review("CREATE", meshConfigJSON("shop", "default", "{}"), nil))
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	ending := make(chan struct{})
+	stopping := make(chan struct{})
 	var wg sync.WaitGroup
 	for range 4 {
 		wg.Go(func() { // until the server sends Connection: close
@@ -254,10 +254,10 @@ func TestShutdownLosesNoReview(t *testing.T) {
 			}
 		})
 	}
-	wg.Go(func() { close(ending); r.stop() })
-	<-ending
+	wg.Go(func() { close(stopping); r.stop() })
+	<-stopping
 	wg.Wait()
-	if err := r.Lacks(); err == nil {
+	if err := r.CheckListening(); err == nil {
 		t.Error("CheckListening succeeds after shutdown")
 	}
 }

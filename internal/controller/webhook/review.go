@@ -40,7 +40,7 @@ func results() []string {
 }
 
 // validator holds the context needed to validate a MeshConfig.
-type judge struct {
+type validator struct {
 	system    meshconfig.System
 	namespace string                      // release namespace
 	release   func() *configv1.MeshConfig // its effective MeshConfig, or nil
@@ -48,7 +48,7 @@ type judge struct {
 
 // partialReview is the part of an AdmissionReview that the webhook needs. Skipping the rest limits how
 // much memory an unauthenticated caller can make it allocate.
-type asked struct {
+type partialReview struct {
 	metav1.TypeMeta `json:",inline"`
 	Request         *request `json:"request"`
 }
@@ -66,8 +66,8 @@ type request struct {
 
 // review returns the encoded response to an encoded AdmissionReview, and its result label. An error
 // means that the request is malformed, and is safe to return to the caller.
-func (j judge) review(body []byte) (answer []byte, result string, err error) {
-	var in asked
+func (j validator) review(body []byte) (answer []byte, result string, err error) {
+	var in partialReview
 	if err := json.Unmarshal(body, &in); err != nil {
 		return nil, resultMalformed, fmt.Errorf("read AdmissionReview: %w", err)
 	}
@@ -99,7 +99,7 @@ func (j judge) review(body []byte) (answer []byte, result string, err error) {
 }
 
 // respond validates a create or update request. It allows all other operations.
-func (j judge) respond(r *request) (*admissionv1.AdmissionResponse, error) {
+func (j validator) respond(r *request) (*admissionv1.AdmissionResponse, error) {
 	gk := configv1.GroupVersion().WithKind(configv1.KindMeshConfig)
 	if r.Kind.Group != gk.Group || r.Kind.Version != gk.Version || r.Kind.Kind != gk.Kind {
 		return nil, fmt.Errorf("want a request for %s, got %.64q %.64q %.64q", gk, r.Kind.Group, r.Kind.Version, r.Kind.Kind)
@@ -111,29 +111,29 @@ func (j judge) respond(r *request) (*admissionv1.AdmissionResponse, error) {
 		return nil, fmt.Errorf("%.64q without an object", r.Operation)
 	}
 	if spec := specOf(r.Object); len(spec) > maxSpec {
-		wrong := []string{fmt.Sprintf("spec: has %d bytes, want %d at most", len(spec), maxSpec)}
+		violations := []string{fmt.Sprintf("spec: has %d bytes, want %d at most", len(spec), maxSpec)}
 		if r.Operation == admissionv1.Update && bytes.Equal(spec, specOf(r.OldObject)) {
-			return &admissionv1.AdmissionResponse{Allowed: true, Warnings: wrong}, nil
+			return &admissionv1.AdmissionResponse{Allowed: true, Warnings: violations}, nil
 		}
-		return &admissionv1.AdmissionResponse{Result: refusal(r.Name, wrong)}, nil
+		return &admissionv1.AdmissionResponse{Result: denial(r.Name, violations)}, nil
 	}
-	c, wrong, err := meshconfig.Judge(r.Object)
+	c, violations, err := meshconfig.Judge(r.Object)
 	switch {
 	case err != nil:
 		return nil, err
-	case len(wrong) == 0:
+	case len(violations) == 0:
 		c.Namespace = r.Namespace // the object may omit its namespace
 		return &admissionv1.AdmissionResponse{Allowed: true, Warnings: bounded(j.warnings(c))}, nil
 	case r.Operation == admissionv1.Update && sameSpec(r.Object, r.OldObject):
 		// The stored spec is already invalid. Denying the update would block even the removal of a
 		// label or finalizer.
-		return &admissionv1.AdmissionResponse{Allowed: true, Warnings: bounded(wrong)}, nil
+		return &admissionv1.AdmissionResponse{Allowed: true, Warnings: bounded(violations)}, nil
 	}
-	return &admissionv1.AdmissionResponse{Result: refusal(r.Name, wrong)}, nil
+	return &admissionv1.AdmissionResponse{Result: denial(r.Name, violations)}, nil
 }
 
 // warnings lists the unknown and ineffective fields of a valid MeshConfig.
-func (j judge) warnings(c *configv1.MeshConfig) []string {
+func (j validator) warnings(c *configv1.MeshConfig) []string {
 	var out []string
 	for _, path := range c.UnknownFields {
 		text := "spec." + path + " is an unknown field and has no effect"
@@ -173,13 +173,13 @@ func bounded(list []string) []string {
 }
 
 // denial builds a status that lists all violations in its message, with one cause per field.
-func refusal(name string, wrong []string) *metav1.Status {
+func denial(name string, violations []string) *metav1.Status {
 	s := &metav1.Status{
 		Status: metav1.StatusFailure, Code: http.StatusUnprocessableEntity, Reason: metav1.StatusReasonInvalid,
-		Message: strings.Join(wrong, "; "),
+		Message: strings.Join(violations, "; "),
 		Details: &metav1.StatusDetails{Group: configv1.GroupVersion().Group, Kind: configv1.KindMeshConfig, Name: name},
 	}
-	for _, w := range wrong {
+	for _, w := range violations {
 		field, message, _ := strings.Cut(w, ": ")
 		s.Details.Causes = append(s.Details.Causes, metav1.StatusCause{Type: metav1.CauseTypeFieldValueInvalid, Field: field, Message: message})
 	}

@@ -24,7 +24,7 @@ func TestVerdicts(t *testing.T) {
 		Warnings []string
 	}
 	invalid := meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":2,"tracingEnabled":"x","accessLogSuccessSampleRate":101}}`)
-	refused := verdict{
+	denied := verdict{
 		Message: `spec.proxy.accessLogSuccessSampleRate: must be less than or equal to 100, got 101; spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got 2; spec.proxy.tracingEnabled: want true or false, got "x"`,
 		Causes: []string{
 			"spec.proxy.accessLogSuccessSampleRate: must be less than or equal to 100, got 101",
@@ -44,11 +44,11 @@ func TestVerdicts(t *testing.T) {
 	}{
 		"valid create":                         {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
 		"no spec":                              {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `null`), want: verdict{Allowed: true}},
-		"each violation is named":              {sys: on, op: "CREATE", obj: invalid, want: refused},
-		"invalid update":                       {sys: on, op: "UPDATE", obj: invalid, old: meshConfigJSON("shop", "default", `{}`), want: refused},
+		"each violation is named":              {sys: on, op: "CREATE", obj: invalid, want: denied},
+		"invalid update":                       {sys: on, op: "UPDATE", obj: invalid, old: meshConfigJSON("shop", "default", `{}`), want: denied},
 		"another name":                         {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "mine", `{}`), want: verdict{Message: named, Causes: []string{named}}},
 		"snake_case field name":                {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"trace_sample_rate":-1}}`), want: verdict{Message: "spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1", Causes: []string{"spec.proxy.traceSampleRate: must be greater than or equal to 0 and less than or equal to 1, got -1"}}},
-		"unchanged invalid spec is allowed":    {sys: on, op: "UPDATE", obj: invalid, old: invalid, want: verdict{Allowed: true, Warnings: refused.Causes}},
+		"unchanged invalid spec is allowed":    {sys: on, op: "UPDATE", obj: invalid, old: invalid, want: verdict{Allowed: true, Warnings: denied.Causes}},
 		"invalid spec can be fixed":            {sys: on, op: "UPDATE", obj: meshConfigJSON("shop", "default", `{}`), old: invalid, want: verdict{Allowed: true}},
 		"deletion is not validated":            {sys: on, op: "DELETE", old: invalid, want: verdict{Allowed: true}},
 		"status update is not validated":       {sys: on, op: "UPDATE", sub: "status", obj: invalid, want: verdict{Allowed: true}},
@@ -69,7 +69,7 @@ func TestVerdicts(t *testing.T) {
 			if answer.Result != nil {
 				got.Message = answer.Result.Message
 				if answer.Result.Code != 422 || answer.Result.Reason != metav1.StatusReasonInvalid || answer.Result.Details.Name != "default" {
-					t.Errorf("refused with %+v", answer.Result)
+					t.Errorf("denied with %+v", answer.Result)
 				}
 				for _, c := range answer.Result.Details.Causes {
 					got.Causes = append(got.Causes, c.Field+": "+c.Message)
@@ -137,7 +137,7 @@ func FuzzReview(f *testing.F) {
 		}
 	}
 	f.Add([]byte(`{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"x"}}`))
-	j := judge{namespace: "aether-system", release: func() *configv1.MeshConfig { return nil }}
+	j := validator{namespace: "aether-system", release: func() *configv1.MeshConfig { return nil }}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		answer, result, err := j.review(body)
 		if (err == nil) != (result != resultMalformed) {
@@ -154,7 +154,7 @@ func FuzzReview(f *testing.F) {
 			t.Fatalf("%s is answered %s", body, answer)
 		}
 		if !out.Response.Allowed && (out.Response.Result == nil || out.Response.Result.Message == "") {
-			t.Fatalf("refused without a reason: %s", answer)
+			t.Fatalf("denied without a reason: %s", answer)
 		}
 	})
 }

@@ -31,8 +31,8 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const (
-	patience = 20 * time.Second
-	host     = "aether-controller-webhook.aether-system.svc"
+	testTimeout = 20 * time.Second
+	host        = "aether-controller-webhook.aether-system.svc"
 )
 
 // authority signs certificates for host.
@@ -125,7 +125,7 @@ func startLingering(t testing.TB, c Config, linger time.Duration) *rig {
 	done := make(chan error, 1)
 	go func() { done <- r.serve(ctx, l) }()
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: a.pool(), ServerName: host, MinVersion: tls.VersionTLS12}}
-	r.client = &http.Client{Transport: transport, Timeout: patience}
+	r.client = &http.Client{Transport: transport, Timeout: testTimeout}
 	ended := false
 	r.stop = func() {
 		if ended {

@@ -31,7 +31,7 @@ func TestAllocationsAreProportionalToReviewSize(t *testing.T) {
 		return string(text)
 	}
 	const half = 3 << 19 // etcd's object size limit
-	j := judge{system: on, namespace: "aether-system", release: func() *configv1.MeshConfig { return nil }}
+	j := validator{system: on, namespace: "aether-system", release: func() *configv1.MeshConfig { return nil }}
 	annotations := `,"annotations":{` + strings.ReplaceAll(keys(half), ":0", `:""`) + "}"
 	plain := marshal(review("CREATE", with("", "{}"), nil))
 	for name, body := range map[string]string{

@@ -32,7 +32,7 @@ import (
 // such writes by default.
 const (
 	maxConnections = 1024
-	maxOfAddress   = 256
+	maxPerAddress  = 256
 	maxHeader      = 16 << 10
 	// deadline limits reading and answering a request. It is at least the webhook configuration's
 	// timeoutSeconds.
@@ -70,14 +70,14 @@ type Config struct {
 
 // Server answers reviews.
 type Server struct {
-	c       Config
-	log     *slog.Logger
-	judge   judge
-	metrics metrics
-	chooser chooser
-	open    atomic.Bool
-	ending  atomic.Bool
-	linger  time.Duration
+	c         Config
+	log       *slog.Logger
+	validator validator
+	metrics   metrics
+	chooser   chooser
+	open      atomic.Bool
+	stopping  atomic.Bool
+	linger    time.Duration
 }
 
 // New validates c. It does not open the listener.
@@ -93,8 +93,8 @@ func New(c Config) (*Server, error) {
 	}
 	s := &Server{
 		c: c, log: c.Log, linger: linger,
-		judge:   judge{system: c.System, namespace: c.ReleaseNamespace, release: c.Release},
-		chooser: chooser{from: c.Certificates, trusts: c.Trusts, now: time.Now, log: c.Log},
+		validator: validator{system: c.System, namespace: c.ReleaseNamespace, release: c.Release},
+		chooser:   chooser{from: c.Certificates, trusts: c.Trusts, now: time.Now, log: c.Log},
 	}
 	var err error
 	s.metrics, err = newMetrics(c.Registerer, s.notAfter)
@@ -113,7 +113,7 @@ func (s *Server) Run(ctx context.Context) error {
 }
 
 func (s *Server) serve(ctx context.Context, l net.Listener) error {
-	h := &handler{Server: s, large: make(chan struct{}, maxLarge), judged: make(chan struct{}, maxJudged)}
+	h := &handler{Server: s, large: make(chan struct{}, maxLarge), active: make(chan struct{}, maxConcurrent)}
 	var answers http.Handler = h
 	if s.c.Wrap != nil {
 		answers = s.c.Wrap(h)
@@ -132,7 +132,7 @@ func (s *Server) serve(ctx context.Context, l net.Listener) error {
 		ErrorLog:    slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),                      // callers must not be able to flood the log
 	}
 	served := make(chan error, 1)
-	go func() { served <- srv.ServeTLS(connlimit.New(l, maxConnections, maxOfAddress), "", "") }()
+	go func() { served <- srv.ServeTLS(connlimit.New(l, maxConnections, maxPerAddress), "", "") }()
 	s.open.Store(true)
 	defer s.open.Store(false)
 	s.log.Debug("listening", logkey.Addr, l.Addr().String())
@@ -141,7 +141,7 @@ func (s *Server) serve(ctx context.Context, l net.Listener) error {
 		return fmt.Errorf("serve %s: %w", l.Addr(), err)
 	case <-ctx.Done():
 	}
-	s.ending.Store(true)
+	s.stopping.Store(true)
 	timer := time.NewTimer(s.linger)
 	defer timer.Stop()
 	select {
@@ -149,9 +149,9 @@ func (s *Server) serve(ctx context.Context, l net.Listener) error {
 		return fmt.Errorf("serve %s: %w", l.Addr(), err)
 	case <-timer.C:
 	}
-	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 	defer cancel()
-	if err := srv.Shutdown(ending); err != nil {
+	if err := srv.Shutdown(stopping); err != nil {
 		_ = srv.Close()
 	}
 	if err := <-served; !errors.Is(err, http.ErrServerClosed) {
@@ -162,7 +162,7 @@ func (s *Server) serve(ctx context.Context, l net.Listener) error {
 
 // CheckListening returns an error unless the listener is open. It ignores the certificate, because
 // failing readiness would also stop this replica from serving proxies.
-func (s *Server) Lacks() error {
+func (s *Server) CheckListening() error {
 	if s.open.Load() {
 		return nil
 	}
@@ -170,7 +170,7 @@ func (s *Server) Lacks() error {
 }
 
 // CheckCertificate returns an error if there is no valid certificate to serve.
-func (s *Server) Usable() error {
+func (s *Server) CheckCertificate() error {
 	_, err := s.chooser.choose()
 	return err
 }

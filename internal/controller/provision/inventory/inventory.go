@@ -53,35 +53,35 @@ type Inventory struct {
 
 // running holds the informers of one Run call.
 type running struct {
-	informers map[feed]cache.SharedIndexInformer
+	informers map[watchTarget]cache.SharedIndexInformer
 }
 
 // watchTarget is a resource type in one namespace, or in all namespaces.
-type feed struct {
+type watchTarget struct {
 	resource  schema.GroupVersionResource
 	namespace string
 }
 
-func (i *Inventory) feeds() []feed {
+func (i *Inventory) watchTargets() []watchTarget {
 	namespaces := i.c.Namespaces
 	if len(namespaces) == 0 {
 		namespaces = []string{metav1.NamespaceAll}
 	}
-	var out []feed
+	var out []watchTarget
 	for _, resource := range workload.Resources() {
 		for _, namespace := range namespaces {
-			out = append(out, feed{resource, namespace})
+			out = append(out, watchTarget{resource, namespace})
 		}
 	}
 	return out
 }
 
 // informerFor returns the informer that covers a namespace, or nil if it is not watched.
-func (r *running) of(resource schema.GroupVersionResource, namespace string) cache.SharedIndexInformer {
-	if all := r.informers[feed{resource, metav1.NamespaceAll}]; all != nil {
+func (r *running) informerFor(resource schema.GroupVersionResource, namespace string) cache.SharedIndexInformer {
+	if all := r.informers[watchTarget{resource, metav1.NamespaceAll}]; all != nil {
 		return all
 	}
-	return r.informers[feed{resource, namespace}]
+	return r.informers[watchTarget{resource, namespace}]
 }
 
 // New validates c. It does not call the API server.
@@ -98,10 +98,10 @@ func New(c Config) (*Inventory, error) {
 
 // Run watches the objects until ctx is done. It can be called again.
 func (i *Inventory) Run(ctx context.Context) {
-	now := &running{informers: map[feed]cache.SharedIndexInformer{}}
+	now := &running{informers: map[watchTarget]cache.SharedIndexInformer{}}
 	var running sync.WaitGroup
 	var synced []cache.InformerSynced
-	for _, f := range i.feeds() {
+	for _, f := range i.watchTargets() {
 		informer := metadatainformer.NewFilteredMetadataInformer(i.client, f.resource, f.namespace, 0, cache.Indexers{}, func(o *metav1.ListOptions) {
 			o.LabelSelector = infra.ManagedByLabel + "=" + infra.FieldManager
 		}).Informer()
@@ -148,7 +148,7 @@ func (i *Inventory) Complete() (missing string, complete bool) {
 	if now == nil {
 		return "every resource", false
 	}
-	for _, f := range i.feeds() {
+	for _, f := range i.watchTargets() {
 		if !now.informers[f].HasSynced() {
 			return f.resource.Resource, false
 		}
@@ -162,7 +162,7 @@ func (i *Inventory) Get(k Key) *metav1.PartialObjectMetadata {
 	if now == nil {
 		return nil
 	}
-	informer := now.of(k.Resource, k.Namespace)
+	informer := now.informerFor(k.Resource, k.Namespace)
 	if informer == nil {
 		return nil
 	}
@@ -192,6 +192,6 @@ func (i *Inventory) All() map[Key]*metav1.PartialObjectMetadata {
 }
 
 // Fetch reads an object from the API server, whether or not it has Aether's label.
-func (i *Inventory) Look(ctx context.Context, k Key) (*metav1.PartialObjectMetadata, error) {
+func (i *Inventory) Fetch(ctx context.Context, k Key) (*metav1.PartialObjectMetadata, error) {
 	return i.client.Resource(k.Resource).Namespace(k.Namespace).Get(ctx, k.Name, metav1.GetOptions{})
 }

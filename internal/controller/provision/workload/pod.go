@@ -27,7 +27,7 @@ const (
 )
 
 // AllPods is the label selector for the pods of all dedicated Gateways.
-const Every = componentLabel + "=" + component + "," + infra.ManagedByLabel + "=" + infra.FieldManager
+const AllPods = componentLabel + "=" + component + "," + infra.ManagedByLabel + "=" + infra.FieldManager
 
 // Selector returns the labels that select a Gateway's dedicated proxies. The component label excludes
 // shared proxies in the same namespace.
@@ -48,20 +48,20 @@ func (t *Template) For(f infra.Front) corev1.PodTemplateSpec {
 	own := maps.Clone(selector)
 	own[infra.ManagedByLabel] = infra.FieldManager
 	in := f.Proxies.Pod
-	out.Labels = first(own, out.Labels, infra.FilterMetadata(in.Labels, infra.CheckLabel), infra.FilterMetadata(f.Labels, infra.CheckLabel))
-	out.Annotations = first(
+	out.Labels = merge(own, out.Labels, infra.FilterMetadata(in.Labels, infra.CheckLabel), infra.FilterMetadata(f.Labels, infra.CheckLabel))
+	out.Annotations = merge(
 		map[string]string{infra.OfAnnotation: f.Gateway.String()}, out.Annotations,
 		infra.FilterMetadata(in.Annotations, infra.CheckAnnotation), infra.FilterMetadata(f.Annotations, infra.CheckAnnotation),
 	)
 	out.Spec.ServiceAccountName = infra.Account(f.Gateway, f.Class)
 	out.Spec.DeprecatedServiceAccount = ""
-	place(&out.Spec, in, selector)
+	setScheduling(&out.Spec, in, selector)
 	proxy, envoy := named(out.Spec.InitContainers, proxyContainer), named(out.Spec.Containers, envoyContainer)
 	if r := in.Resources; r != nil {
 		envoy.Resources = corev1.ResourceRequirements{Requests: maps.Clone(r.Requests), Limits: maps.Clone(r.Limits)}
 	}
 	for _, c := range []*corev1.Container{proxy, envoy} {
-		c.Env = append(c.Env, additional(c.Env, in)...)
+		c.Env = append(c.Env, extraEnv(c.Env, in)...)
 	}
 	for i, arg := range proxy.Args {
 		if arg == sharedScope {
@@ -74,7 +74,7 @@ func (t *Template) For(f infra.Front) corev1.PodTemplateSpec {
 
 // setScheduling applies the scheduling parameters. It also points the template's affinity and spread
 // selectors at the dedicated pods instead of the shared ones.
-func place(spec *corev1.PodSpec, in configv1.PodTemplate, selector map[string]string) {
+func setScheduling(spec *corev1.PodSpec, in configv1.PodTemplate, selector map[string]string) {
 	these := &metav1.LabelSelector{MatchLabels: selector}
 	for i := range spec.TopologySpreadConstraints {
 		spec.TopologySpreadConstraints[i].LabelSelector = these
@@ -149,7 +149,7 @@ func preferredAnti(a *corev1.PodAntiAffinity) []corev1.WeightedPodAffinityTerm {
 }
 
 // extraEnv returns the requested environment variables that the template does not already set.
-func additional(has []corev1.EnvVar, in configv1.PodTemplate) []corev1.EnvVar {
+func extraEnv(has []corev1.EnvVar, in configv1.PodTemplate) []corev1.EnvVar {
 	var out []corev1.EnvVar
 	for _, e := range in.Env {
 		if !slices.ContainsFunc(has, func(h corev1.EnvVar) bool { return h.Name == e.Name }) {
@@ -162,16 +162,16 @@ func additional(has []corev1.EnvVar, in configv1.PodTemplate) []corev1.EnvVar {
 
 // drain gives connections the requested time to finish. It sets the matching timeouts of aether-proxy
 // (which include the drain delay), the preStop hook, Envoy and the kubelet.
-func (t *Template) drain(spec *corev1.PodSpec, proxy, envoy *corev1.Container, long time.Duration) {
-	long = max(long, time.Second)
-	whole := t.delay + long
-	proxy.Args = set(proxy.Args, drainTimeoutFlag, whole.String(), true)
+func (t *Template) drain(spec *corev1.PodSpec, proxy, envoy *corev1.Container, timeout time.Duration) {
+	timeout = max(timeout, time.Second)
+	whole := t.delay + timeout
+	proxy.Args = setFlag(proxy.Args, drainTimeoutFlag, whole.String(), true)
 	for _, c := range []*corev1.Container{proxy, envoy} {
 		if l := c.Lifecycle; l != nil && l.PreStop != nil && l.PreStop.Exec != nil {
-			l.PreStop.Exec.Command = set(l.PreStop.Exec.Command, waitFlag, (whole + waitMargin).String(), false)
+			l.PreStop.Exec.Command = setFlag(l.PreStop.Exec.Command, waitFlag, (whole + waitMargin).String(), false)
 		}
 	}
-	seconds := strconv.Itoa(int(long / time.Second))
+	seconds := strconv.Itoa(int(timeout / time.Second))
 	if !setPair(envoy.Command, envoyDrainFlag, seconds) && !setPair(envoy.Args, envoyDrainFlag, seconds) {
 		envoy.Args = append(envoy.Args, envoyDrainFlag, seconds)
 	}
@@ -180,7 +180,7 @@ func (t *Template) drain(spec *corev1.PodSpec, proxy, envoy *corev1.Container, l
 
 // setFlag replaces every value of flag, which must end in "=". If the flag is absent and add is true,
 // it is appended.
-func set(list []string, flag, value string, add bool) []string {
+func setFlag(list []string, flag, value string, add bool) []string {
 	for i, arg := range list {
 		if strings.HasPrefix(arg, flag) {
 			list[i] = flag + value
@@ -209,7 +209,7 @@ func setPair(list []string, flag, value string) bool {
 }
 
 // merge combines maps. Earlier maps take precedence.
-func first(list ...map[string]string) map[string]string {
+func merge(list ...map[string]string) map[string]string {
 	out := map[string]string{}
 	for _, m := range slices.Backward(list) {
 		maps.Copy(out, m)

@@ -15,18 +15,18 @@ import (
 const Key = "convictions.json"
 
 // maxBytes limits the stored size to a little less than a ConfigMap can hold.
-const mostBytes = 900 << 10
+const maxBytes = 900 << 10
 
 // Storage reads and writes one ConfigMap.
-type Place interface {
+type Storage interface {
 	Await(ctx context.Context) (configmap.Content, error)
 	Save(ctx context.Context, c configmap.Content) error
 	String() string
 }
 
 // ConfigMap stores quarantine entries in a ConfigMap, which exists only while there are entries.
-type Map struct {
-	Place Place
+type ConfigMap struct {
+	Storage Storage
 	// OnFault is called after each save with an error naming the objects that did not fit, or nil if
 	// all did. Required.
 	OnFault func(error)
@@ -34,8 +34,8 @@ type Map struct {
 
 // Load waits for the API server and returns the saved entries. On error it still returns the readable
 // ones.
-func (m Map) Load(ctx context.Context) (map[object.Key]quarantine.Conviction, error) {
-	content, err := m.Place.Await(ctx)
+func (m ConfigMap) Load(ctx context.Context) (map[object.Key]quarantine.Conviction, error) {
+	content, err := m.Storage.Await(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read quarantine entries: %w", err)
 	}
@@ -43,20 +43,20 @@ func (m Map) Load(ctx context.Context) (map[object.Key]quarantine.Conviction, er
 	if text == "" {
 		return nil, nil //nolint:nilnil // a nil map is an empty one
 	}
-	return decode([]byte(text), m.Place.String())
+	return decode([]byte(text), m.Storage.String())
 }
 
 // Save replaces the saved entries. If they do not fit, it first drops fallback versions, largest
 // first: after a restart such a route is omitted, and other routes are unaffected. It then drops whole
 // entries, which a restarted controller must bisect again.
-func (m Map) Save(ctx context.Context, convicted map[object.Key]quarantine.Conviction) error {
-	entries, err := encode(convicted)
+func (m ConfigMap) Save(ctx context.Context, quarantined map[object.Key]quarantine.Conviction) error {
+	entries, err := encode(quarantined)
 	if err != nil {
 		return err
 	}
 	if len(entries) == 0 {
 		m.OnFault(nil)
-		return m.Place.Save(ctx, configmap.Content{})
+		return m.Storage.Save(ctx, configmap.Content{})
 	}
 	var left []string
 	for {
@@ -64,8 +64,8 @@ func (m Map) Save(ctx context.Context, convicted map[object.Key]quarantine.Convi
 		if err != nil {
 			return err
 		}
-		if len(text) <= mostBytes {
-			if err := m.Place.Save(ctx, configmap.Content{Text: map[string]string{Key: string(text)}}); err != nil {
+		if len(text) <= maxBytes {
+			if err := m.Storage.Save(ctx, configmap.Content{Text: map[string]string{Key: string(text)}}); err != nil {
 				return err
 			}
 			break
@@ -87,12 +87,12 @@ func (m Map) Save(ctx context.Context, convicted map[object.Key]quarantine.Convi
 func shorten(entries []entry) (rest []entry, of string) {
 	longest := 0
 	for i := range entries {
-		if len(entries[i].Instead) > len(entries[longest].Instead) {
+		if len(entries[i].Fallback) > len(entries[longest].Fallback) {
 			longest = i
 		}
 	}
-	if of = entries[longest].Object; len(entries[longest].Instead) > 0 {
-		entries[longest].Instead = nil
+	if of = entries[longest].Object; len(entries[longest].Fallback) > 0 {
+		entries[longest].Fallback = nil
 		return entries, of
 	}
 	last := len(entries) - 1

@@ -16,13 +16,13 @@ import (
 )
 
 // fakeStorage is an in-memory ConfigMap with the API server's size limit.
-type place struct{ content configmap.Content }
+type fakeStorage struct{ content configmap.Content }
 
-func (p *place) String() string { return "ConfigMap here" }
+func (p *fakeStorage) String() string { return "ConfigMap here" }
 
-func (p *place) Await(context.Context) (configmap.Content, error) { return p.content, nil }
+func (p *fakeStorage) Await(context.Context) (configmap.Content, error) { return p.content, nil }
 
-func (p *place) Save(_ context.Context, c configmap.Content) error {
+func (p *fakeStorage) Save(_ context.Context, c configmap.Content) error {
 	if n := len(c.Text[store.Key]); n > configmap.MaxContent-len(store.Key) {
 		return fmt.Errorf("%d bytes are too many", n)
 	}
@@ -31,24 +31,24 @@ func (p *place) Save(_ context.Context, c configmap.Content) error {
 }
 
 // newStore returns a store, its storage and the last error passed to OnFault.
-func book() (m store.Map, at *place, told *error) {
-	at, told = &place{}, new(error)
-	return store.Map{Place: at, OnFault: func(err error) { *told = err }}, at, told
+func newStore() (m store.ConfigMap, at *fakeStorage, reported *error) {
+	at, reported = &fakeStorage{}, new(error)
+	return store.ConfigMap{Storage: at, OnFault: func(err error) { *reported = err }}, at, reported
 }
 
 func TestConfigMapRoundTrip(t *testing.T) {
-	m, at, told := book()
+	m, at, reported := newStore()
 	if got, err := m.Load(t.Context()); err != nil || len(got) > 0 {
 		t.Fatalf("before anything was saved: %v, %v", got, err)
 	}
-	if err := m.Save(t.Context(), convictions()); err != nil {
+	if err := m.Save(t.Context(), sampleEntries()); err != nil {
 		t.Fatal(err)
 	}
 	got, err := m.Load(t.Context())
-	if err != nil || *told != nil {
-		t.Fatal(err, *told)
+	if err != nil || *reported != nil {
+		t.Fatal(err, *reported)
 	}
-	if diff := cmp.Diff(convictions(), got); diff != "" {
+	if diff := cmp.Diff(sampleEntries(), got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	at.content.Text[store.Key] = strings.ReplaceAll(at.content.Text[store.Key], "HTTPRoute/default/out", "out")
@@ -61,13 +61,13 @@ func TestConfigMapRoundTrip(t *testing.T) {
 }
 
 func TestOversizedEntriesAreReportedAndOthersSaved(t *testing.T) {
-	m, _, told := book()
-	all := convictions()
+	m, _, reported := newStore()
+	all := sampleEntries()
 	n := resource.Name{TypeURL: "type.googleapis.com/t", Name: "ns/web/80|*"}
 	big := route("big", strings.Repeat("x", 600<<10))
 	bigger := route("bigger", strings.Repeat("x", 700<<10))
 	for _, o := range []object.Object{big, bigger} {
-		all[key(o.GetName())] = quarantine.Conviction{Content: quarantine.ContentOf(o), Instead: o, Resource: n, Detail: "no"}
+		all[key(o.GetName())] = quarantine.Conviction{Content: quarantine.ContentOf(o), Fallback: o, Resource: n, Detail: "no"}
 	}
 	if err := m.Save(t.Context(), all); err != nil {
 		t.Fatal(err)
@@ -76,26 +76,26 @@ func TestOversizedEntriesAreReportedAndOthersSaved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *told == nil || !strings.Contains((*told).Error(), "HTTPRoute/default/bigger") || strings.Contains((*told).Error(), "HTTPRoute/default/big,") {
-		t.Errorf("reported %v, want only the largest object", *told)
+	if *reported == nil || !strings.Contains((*reported).Error(), "HTTPRoute/default/bigger") || strings.Contains((*reported).Error(), "HTTPRoute/default/big,") {
+		t.Errorf("reported %v, want only the largest object", *reported)
 	}
 	less := all[key("bigger")]
-	less.Instead = nil
+	less.Fallback = nil
 	all[key("bigger")] = less
 	if diff := cmp.Diff(all, got); diff != "" {
 		t.Errorf("(-want +got):\n%.2000s", diff)
 	}
 	delete(all, key("bigger"))
-	if err := m.Save(t.Context(), all); err != nil || *told != nil {
-		t.Errorf("Save of entries that fit: %v, reported %v", err, *told)
+	if err := m.Save(t.Context(), all); err != nil || *reported != nil {
+		t.Errorf("Save of entries that fit: %v, reported %v", err, *reported)
 	}
 	// Reasons can be long too.
 	all = map[object.Key]quarantine.Conviction{}
 	for i := range 4 {
 		all[key(fmt.Sprintf("r%d", i))] = quarantine.Conviction{Resource: n, Detail: strings.Repeat("x", 400<<10)}
 	}
-	if err := m.Save(t.Context(), all); err != nil || *told == nil {
-		t.Fatalf("%v, reported %v", err, *told)
+	if err := m.Save(t.Context(), all); err != nil || *reported == nil {
+		t.Fatalf("%v, reported %v", err, *reported)
 	}
 	if got, err := m.Load(t.Context()); err != nil || len(got) != 2 {
 		t.Errorf("%d are left, %v", len(got), err)

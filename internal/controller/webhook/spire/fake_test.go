@@ -83,7 +83,7 @@ func (a *agent) FetchX509SVID(_ *workload.X509SVIDRequest, stream grpc.ServerStr
 }
 
 // send delivers SVIDs to the connected client.
-func (a *agent) give(svids ...*workload.X509SVID) {
+func (a *agent) send(svids ...*workload.X509SVID) {
 	a.answers <- &workload.X509SVIDResponse{Svids: svids}
 }
 

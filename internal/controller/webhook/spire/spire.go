@@ -37,10 +37,10 @@ type Source struct {
 	Config
 	changed chan struct{} // capacity 1; signals a new certificate or new roots
 
-	mu    sync.Mutex // guards the fields below
-	cert  *tls.Certificate
-	roots svid.Bundle
-	why   error // nil if the last update succeeded
+	mu      sync.Mutex // guards the fields below
+	cert    *tls.Certificate
+	roots   svid.Bundle
+	lastErr error // nil if the last update succeeded
 }
 
 // New validates c. It does not connect to SPIRE.
@@ -54,7 +54,7 @@ func New(c Config) (*Source, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	return &Source{Config: c, changed: make(chan struct{}, 1), why: errors.New("the agent has not responded yet")}, nil
+	return &Source{Config: c, changed: make(chan struct{}, 1), lastErr: errors.New("the agent has not responded yet")}, nil
 }
 
 // Certificate returns the newest certificate that has the server name. If there is none, or it has
@@ -64,13 +64,13 @@ func (s *Source) Certificate() (*tls.Certificate, error) {
 	defer s.mu.Unlock()
 	switch {
 	case s.cert == nil:
-		return nil, fmt.Errorf("%w: %w", ErrNone, s.why)
+		return nil, fmt.Errorf("%w: %w", ErrNone, s.lastErr)
 	case !s.Now().After(s.cert.Leaf.NotAfter):
 		return s.cert, nil
 	}
 	err := fmt.Errorf("%w: the last certificate expired at %s", ErrNone, s.cert.Leaf.NotAfter.UTC().Format(time.RFC3339))
-	if s.why != nil {
-		err = fmt.Errorf("%w, and renewal failed: %w", err, s.why)
+	if s.lastErr != nil {
+		err = fmt.Errorf("%w, and renewal failed: %w", err, s.lastErr)
 	}
 	return nil, err
 }
@@ -88,7 +88,7 @@ func (s *Source) Changed() <-chan struct{} { return s.changed }
 
 // Run watches SPIRE until ctx is done, retrying after any failure.
 func (s *Source) Run(ctx context.Context) error {
-	client, err := workloadapi.New(ctx, workloadapi.WithAddr(s.Socket), workloadapi.WithBackoffStrategy(patience{}))
+	client, err := workloadapi.New(ctx, workloadapi.WithAddr(s.Socket), workloadapi.WithBackoffStrategy(constantBackoff{}))
 	if err != nil {
 		return fmt.Errorf("workload socket %q: %w", s.Socket, err)
 	}
@@ -109,12 +109,12 @@ func (s *Source) Run(ctx context.Context) error {
 // administrator may be waiting for a fix to take effect.
 const retry = 2 * time.Second
 
-// patience implements workloadapi.BackoffStrategy and workloadapi.Backoff.
-type patience struct{}
+// constantBackoff implements workloadapi.BackoffStrategy and workloadapi.Backoff.
+type constantBackoff struct{}
 
-func (patience) NewBackoff() workloadapi.Backoff { return patience{} }
-func (patience) Next() time.Duration             { return retry }
-func (patience) Reset()                          {}
+func (constantBackoff) NewBackoff() workloadapi.Backoff { return constantBackoff{} }
+func (constantBackoff) Next() time.Duration             { return retry }
+func (constantBackoff) Reset()                          {}
 
 // watcher implements workloadapi.X509ContextWatcher.
 type watcher struct{ *Source }
@@ -137,10 +137,10 @@ func (w watcher) OnX509ContextUpdate(c *workloadapi.X509Context) {
 		return
 	}
 	w.mu.Lock()
-	another := w.cert == nil || !w.cert.Leaf.Equal(cert.Leaf) || !w.roots.Equal(roots)
-	w.cert, w.roots, w.why = &cert.Certificate, roots, nil
+	changed := w.cert == nil || !w.cert.Leaf.Equal(cert.Leaf) || !w.roots.Equal(roots)
+	w.cert, w.roots, w.lastErr = &cert.Certificate, roots, nil
 	w.mu.Unlock()
-	if !another {
+	if !changed {
 		return
 	}
 	w.Log.Info("webhook certificate from SPIRE", logkey.Identity, cert.Leaf.URIs[0].String(), logkey.NotAfter, cert.Leaf.NotAfter, logkey.Count, len(roots.Certificates()))
@@ -160,8 +160,8 @@ func (w watcher) OnX509ContextWatchError(err error) {
 // fail records err and logs it unless it repeats the previous error.
 func (w watcher) fail(err error) {
 	w.mu.Lock()
-	known := w.why != nil && w.why.Error() == err.Error()
-	w.why = err
+	known := w.lastErr != nil && w.lastErr.Error() == err.Error()
+	w.lastErr = err
 	w.mu.Unlock()
 	if !known {
 		w.Log.Warn("no new webhook certificate from SPIRE", logkey.Error, err)

@@ -46,9 +46,9 @@ func (o *output) String() string {
 type rig struct {
 	*testing.T
 	*spire.Source
-	socket string
-	log    *output
-	ahead  atomic.Int64 // added to the clock, in nanoseconds
+	socket      string
+	log         *output
+	clockOffset atomic.Int64 // added to the clock, in nanoseconds
 }
 
 func start(t *testing.T) *rig {
@@ -56,7 +56,7 @@ func start(t *testing.T) *rig {
 	r := &rig{T: t, socket: socketPath(t), log: &output{}}
 	s, err := spire.New(spire.Config{
 		Socket: "unix://" + r.socket, ServerName: name, Log: slog.New(slog.NewTextHandler(r.log, nil)),
-		Now: func() time.Time { return time.Now().Add(time.Duration(r.ahead.Load())) },
+		Now: func() time.Time { return time.Now().Add(time.Duration(r.clockOffset.Load())) },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestAgentThatStartsLateIsUsed(t *testing.T) {
 	}
 	a, _ := startAgent(t, r.socket)
 	ca := newAuthority(t)
-	a.give(ca.svid(t, 7, hour(), []authority{ca}, name))
+	a.send(ca.svid(t, 7, hour(), []authority{ca}, name))
 	r.awaitChange()
 	if _, err := r.Certificate(); err != nil {
 		t.Error(err)
@@ -178,7 +178,7 @@ func TestEachRotationIsServedAndSignaled(t *testing.T) {
 		{4, second, []authority{first, second}},
 		{5, second, []authority{second}},
 	} {
-		a.give(step.by.svid(t, step.serial, hour(), step.roots, name))
+		a.send(step.by.svid(t, step.serial, hour(), step.roots, name))
 		r.awaitChange()
 		if got, roots := r.serial(), len(r.Roots().Certificates()); got != step.serial || roots != len(step.roots) {
 			t.Errorf("certificate %d with %d roots, want %d with %d", got, roots, step.serial, len(step.roots))
@@ -191,10 +191,10 @@ func TestIdenticalUpdateIsIgnored(t *testing.T) {
 	a, _ := startAgent(t, r.socket)
 	ca := newAuthority(t)
 	same := ca.svid(t, 1, hour(), []authority{ca}, name)
-	a.give(same)
+	a.send(same)
 	r.awaitChange()
-	a.give(same)
-	a.give(ca.svid(t, 2, hour(), []authority{ca}, name)) // once this arrives, the duplicate has been processed
+	a.send(same)
+	a.send(ca.svid(t, 2, hour(), []authority{ca}, name)) // once this arrives, the duplicate has been processed
 	r.awaitChange()
 	if n := strings.Count(r.log.String(), `msg="webhook certificate from SPIRE"`); n != 2 {
 		t.Errorf("%d certificates were logged, want 2:\n%s", n, r.log)
@@ -205,18 +205,18 @@ func TestSVIDWithoutServerNameIsNotServed(t *testing.T) {
 	r := start(t)
 	a, _ := startAgent(t, r.socket)
 	ca := newAuthority(t)
-	a.give(ca.svid(t, 1, hour(), []authority{ca}, "another.aether-system.svc"))
+	a.send(ca.svid(t, 1, hour(), []authority{ca}, "another.aether-system.svc"))
 	r.awaitReason("SVID " + id + " lacks the DNS name " + name + ": add it to the registration entry (dnsNames)")
 
 	// Among several SVIDs, the one with the name is chosen.
-	a.give(ca.svid(t, 2, hour(), []authority{ca}), ca.svid(t, 3, hour(), []authority{ca}, name))
+	a.send(ca.svid(t, 2, hour(), []authority{ca}), ca.svid(t, 3, hour(), []authority{ca}, name))
 	r.awaitChange()
 	if got := r.serial(); got != 3 {
 		t.Errorf("certificate %d", got)
 	}
 
 	// The last good certificate is served until it expires.
-	a.give(ca.svid(t, 4, hour(), []authority{ca}))
+	a.send(ca.svid(t, 4, hour(), []authority{ca}))
 	r.await(func() string {
 		if strings.Count(r.log.String(), "no new webhook certificate") == 2 {
 			return ""
@@ -226,7 +226,7 @@ func TestSVIDWithoutServerNameIsNotServed(t *testing.T) {
 	if got := r.serial(); got != 3 {
 		t.Errorf("certificate %d", got)
 	}
-	r.ahead.Store(int64(2 * time.Hour))
+	r.clockOffset.Store(int64(2 * time.Hour))
 	r.awaitReason("the last certificate expired at")
 	r.awaitReason("lacks the DNS name")
 }
@@ -242,7 +242,7 @@ func TestReconnectsAfterAgentRestart(t *testing.T) {
 	r := start(t)
 	a, stop := startAgent(t, r.socket)
 	ca := newAuthority(t)
-	a.give(ca.svid(t, 1, hour(), []authority{ca}, name))
+	a.send(ca.svid(t, 1, hour(), []authority{ca}, name))
 	r.awaitChange()
 	stop()
 	r.await(func() string {
@@ -255,7 +255,7 @@ func TestReconnectsAfterAgentRestart(t *testing.T) {
 		t.Errorf("the valid certificate is no longer served: %v", err)
 	}
 	a, _ = startAgent(t, r.socket)
-	a.give(ca.svid(t, 2, hour(), []authority{ca}, name))
+	a.send(ca.svid(t, 2, hour(), []authority{ca}, name))
 	r.awaitChange()
 	if got := r.serial(); got != 2 {
 		t.Errorf("certificate %d", got)
@@ -269,7 +269,7 @@ func TestRetriesAfterPermanentError(t *testing.T) {
 	a.answers <- status.Error(codes.InvalidArgument, "not like this")
 	r.awaitReason("not like this")
 	ca := newAuthority(t)
-	a.give(ca.svid(t, 1, hour(), []authority{ca}, name))
+	a.send(ca.svid(t, 1, hour(), []authority{ca}, name))
 	r.awaitChange()
 }
 
@@ -277,7 +277,7 @@ func TestEmptyBundleIsRejected(t *testing.T) {
 	r := start(t)
 	a, _ := startAgent(t, r.socket)
 	ca := newAuthority(t)
-	a.give(ca.svid(t, 1, hour(), nil, name))
+	a.send(ca.svid(t, 1, hour(), nil, name))
 	r.awaitReason("is empty")
 }
 

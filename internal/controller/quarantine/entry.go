@@ -11,7 +11,7 @@ import (
 // Entry records why an object is quarantined. It applies only while the object's content is unchanged.
 type Conviction struct {
 	Content  Content
-	Instead  object.Object // version served in its place; nil omits the object
+	Fallback object.Object // version served in its place; nil omits the object
 	Resource resource.Name // resource that Envoy rejected because of the object
 	Detail   string        // Envoy's error message
 }

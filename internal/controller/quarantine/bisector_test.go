@@ -20,12 +20,12 @@ import (
 // bench simulates the routing graph and Envoy for one shared resource and its probe. Either is
 // rejected while it contains a bad version of a route.
 type bench struct {
-	t       *testing.T
-	name    resource.Name
-	objects map[object.Key]*gatewayv1.HTTPRoute
-	court   *quarantine.Court
-	running map[object.Key]*gatewayv1.HTTPRoute // last accepted content of the original
-	tries   int                                 // number of probes answered
+	t        *testing.T
+	name     resource.Name
+	objects  map[object.Key]*gatewayv1.HTTPRoute
+	bisector *quarantine.Bisector
+	running  map[object.Key]*gatewayv1.HTTPRoute // last accepted content of the original
+	tries    int                                 // number of probes answered
 }
 
 // route encodes the version in the hostname, and in the generation for easy access.
@@ -52,7 +52,7 @@ func newBench(t *testing.T, n int) *bench {
 	for i := range n {
 		b.objects[key(i)] = route(i, 0)
 	}
-	b.court = quarantine.New(b.newest)
+	b.bisector = quarantine.New(b.newest)
 	b.running = b.content(nil)
 	return b
 }
@@ -67,8 +67,8 @@ func (b *bench) newest(k object.Key) object.Object {
 // held returns the fallback of each quarantined route.
 func (b *bench) held() map[object.Key]object.Object {
 	out := map[object.Key]object.Object{}
-	for k, v := range b.court.Convicted() {
-		out[k] = v.Instead
+	for k, v := range b.bisector.Entries() {
+		out[k] = v.Fallback
 	}
 	return out
 }
@@ -89,7 +89,7 @@ func (b *bench) content(held map[object.Key]object.Object) map[object.Key]*gatew
 	return out
 }
 
-func made(name resource.Name, content map[object.Key]*gatewayv1.HTTPRoute) *resource.Resource {
+func build(name resource.Name, content map[object.Key]*gatewayv1.HTTPRoute) *resource.Resource {
 	r := &resource.Resource{Name: name, Origin: slices.SortedFunc(maps.Keys(content), object.Key.Compare)}
 	text := ""
 	for _, k := range r.Origin {
@@ -99,7 +99,7 @@ func made(name resource.Name, content map[object.Key]*gatewayv1.HTTPRoute) *reso
 	return r
 }
 
-func (b *bench) original() *resource.Resource { return made(b.name, b.content(b.held())) }
+func (b *bench) original() *resource.Resource { return build(b.name, b.content(b.held())) }
 
 func (b *bench) change(versions map[int]int) {
 	edits := map[object.Key]quarantine.Edit{}
@@ -114,21 +114,21 @@ func (b *bench) change(versions map[int]int) {
 		}
 		edits[key(i)] = e
 	}
-	before := b.court.Changed(edits)
-	b.court.Rebuilt([]*resource.Resource{b.original()}, before)
-	b.requireInnocence()
+	before := b.bisector.Changed(edits)
+	b.bisector.Rebuilt([]*resource.Resource{b.original()}, before)
+	b.requireNoRouteLost()
 }
 
 func (b *bench) answer(content map[object.Key]*gatewayv1.HTTPRoute) (quarantine.Answer, string) {
 	for _, k := range slices.SortedFunc(maps.Keys(content), object.Key.Compare) {
 		if bad(content[k]) {
-			return quarantine.Refused, "bad " + k.Name
+			return quarantine.Rejected, "bad " + k.Name
 		}
 	}
 	return quarantine.Accepted, ""
 }
 
-func (b *bench) ofOriginal(resource.Name) (quarantine.Answer, string) {
+func (b *bench) askOriginal(resource.Name) (quarantine.Answer, string) {
 	content := b.content(b.held())
 	a, detail := b.answer(content)
 	if a == quarantine.Accepted {
@@ -137,8 +137,8 @@ func (b *bench) ofOriginal(resource.Name) (quarantine.Answer, string) {
 	return a, detail
 }
 
-func (b *bench) ofCopy(resource.Name) (quarantine.Answer, string) {
-	_, held, ok := b.court.Trial()
+func (b *bench) askProbe(resource.Name) (quarantine.Answer, string) {
+	_, held, ok := b.bisector.Probe()
 	if !ok {
 		b.t.Fatal("asked about a probe while no bisection is running")
 	}
@@ -147,17 +147,17 @@ func (b *bench) ofCopy(resource.Name) (quarantine.Answer, string) {
 }
 
 // requireNoRouteLost checks the invariant that bisection never removes a working route.
-func (b *bench) requireInnocence() {
+func (b *bench) requireNoRouteLost() {
 	b.t.Helper()
-	for k, v := range b.court.Convicted() {
-		instead, _ := v.Instead.(*gatewayv1.HTTPRoute)
+	for k, v := range b.bisector.Entries() {
+		fallback, _ := v.Fallback.(*gatewayv1.HTTPRoute)
 		switch {
 		case b.objects[k] == nil: // restored entry whose object may still arrive
 		case !bad(b.objects[k]):
 			b.t.Fatalf("%s is valid but quarantined", k)
-		case bad(instead):
+		case bad(fallback):
 			b.t.Fatalf("the fallback of %s is rejected too", k)
-		case instead == nil && b.running[k] != nil:
+		case fallback == nil && b.running[k] != nil:
 			b.t.Fatalf("%s is left out though Envoy runs an earlier version of it", k)
 		}
 	}
@@ -165,11 +165,11 @@ func (b *bench) requireInnocence() {
 
 func (b *bench) step() bool {
 	b.t.Helper()
-	if a, _ := b.ofOriginal(b.name); a == quarantine.Refused {
-		b.court.Refused(b.original())
+	if a, _ := b.askOriginal(b.name); a == quarantine.Rejected {
+		b.bisector.NoteRejected(b.original())
 	}
-	more := b.court.Step(b.ofOriginal, b.ofCopy)
-	b.requireInnocence()
+	more := b.bisector.Step(b.askOriginal, b.askProbe)
+	b.requireNoRouteLost()
 	return more
 }
 
@@ -177,7 +177,7 @@ func (b *bench) settle() {
 	b.t.Helper()
 	for range 10_000 {
 		if !b.step() {
-			if a, _ := b.ofOriginal(b.name); a != quarantine.Accepted {
+			if a, _ := b.askOriginal(b.name); a != quarantine.Accepted {
 				b.t.Fatal("bisection ended but the resource is still rejected")
 			}
 			return
@@ -186,9 +186,9 @@ func (b *bench) settle() {
 	b.t.Fatal("bisection does not end")
 }
 
-func (b *bench) convicted() []string {
+func (b *bench) quarantined() []string {
 	out := []string{}
-	for k := range b.court.Convicted() {
+	for k := range b.bisector.Entries() {
 		out = append(out, k.Name)
 	}
 	slices.Sort(out)
@@ -196,7 +196,7 @@ func (b *bench) convicted() []string {
 }
 
 // badRoutes returns the routes that should be quarantined.
-func (b *bench) guilty() []string {
+func (b *bench) badRoutes() []string {
 	out := []string{}
 	for k, o := range b.objects {
 		if bad(o) {
@@ -207,24 +207,24 @@ func (b *bench) guilty() []string {
 	return out
 }
 
-func (b *bench) requireJustice(context string) {
+func (b *bench) requireOnlyBadQuarantined(context string) {
 	b.t.Helper()
-	if got, want := b.convicted(), b.guilty(); !slices.Equal(got, want) {
+	if got, want := b.quarantined(), b.badRoutes(); !slices.Equal(got, want) {
 		b.t.Fatalf("%s: quarantined %v, want %v", context, got, want)
 	}
 }
 
 // requireFallback checks that route i is quarantined and pinned to version, or omitted if version is
 // gone.
-func (b *bench) requireInstead(i int, version int64) {
+func (b *bench) requireFallback(i int, version int64) {
 	b.t.Helper()
-	v, ok := b.court.Convicted()[key(i)]
+	v, ok := b.bisector.Entries()[key(i)]
 	if !ok {
-		b.t.Fatalf("%s is not quarantined; quarantined: %v", key(i), b.convicted())
+		b.t.Fatalf("%s is not quarantined; quarantined: %v", key(i), b.quarantined())
 	}
 	got := int64(gone)
-	if instead, ok := v.Instead.(*gatewayv1.HTTPRoute); ok {
-		got = instead.Generation
+	if fallback, ok := v.Fallback.(*gatewayv1.HTTPRoute); ok {
+		got = fallback.Generation
 	}
 	if got != version {
 		b.t.Fatalf("%s is held at version %d, want %d", key(i), got, version)
@@ -235,9 +235,9 @@ func TestBadRouteFallsBackToLastGoodVersion(t *testing.T) {
 	b := newBench(t, 5)
 	b.change(map[int]int{3: 1})
 	b.settle()
-	b.requireJustice("after the edit")
-	b.requireInstead(3, 0)
-	if v := b.court.Convicted()[key(3)]; v.Detail != "bad r003" || v.Resource != b.name {
+	b.requireOnlyBadQuarantined("after the edit")
+	b.requireFallback(3, 0)
+	if v := b.bisector.Entries()[key(3)]; v.Detail != "bad r003" || v.Resource != b.name {
 		t.Fatalf("quarantined for %s: %q", v.Resource, v.Detail)
 	}
 }
@@ -248,7 +248,7 @@ func TestFixReleasesRoute(t *testing.T) {
 	b.settle()
 	b.change(map[int]int{1: 2})
 	b.settle()
-	b.requireJustice("after the fix")
+	b.requireOnlyBadQuarantined("after the fix")
 }
 
 // The fallback must remain the running version, not the rejected one that the edit replaces.
@@ -257,7 +257,7 @@ func TestFurtherBadEditsKeepFallback(t *testing.T) {
 	for _, version := range []int{1, 3, 5} {
 		b.change(map[int]int{1: version})
 		b.settle()
-		b.requireInstead(1, 0)
+		b.requireFallback(1, 0)
 	}
 }
 
@@ -270,9 +270,9 @@ func TestEntryLastsWhileContentIsUnchanged(t *testing.T) {
 	relabeled.Labels, relabeled.Generation = map[string]string{"team": "red"}, 7
 	before := b.newest(key(1))
 	b.objects[key(1)] = relabeled
-	b.court.Rebuilt([]*resource.Resource{b.original()}, b.court.Changed(map[object.Key]quarantine.Edit{key(1): {Before: before, After: relabeled}}))
+	b.bisector.Rebuilt([]*resource.Resource{b.original()}, b.bisector.Changed(map[object.Key]quarantine.Edit{key(1): {Before: before, After: relabeled}}))
 	b.settle()
-	b.requireInstead(1, 0)
+	b.requireFallback(1, 0)
 	if b.tries != tries {
 		t.Errorf("%d more probes after a label-only change", b.tries-tries)
 	}
@@ -282,8 +282,8 @@ func TestRejectedNewRouteIsOmitted(t *testing.T) {
 	b := newBench(t, 2)
 	b.change(map[int]int{7: 1, 8: 2})
 	b.settle()
-	b.requireJustice("after adding routes")
-	b.requireInstead(7, gone)
+	b.requireOnlyBadQuarantined("after adding routes")
+	b.requireFallback(7, gone)
 }
 
 func TestDeletionDropsEntry(t *testing.T) {
@@ -292,7 +292,7 @@ func TestDeletionDropsEntry(t *testing.T) {
 	b.settle()
 	b.change(map[int]int{1: gone})
 	b.settle()
-	b.requireJustice("after it was deleted")
+	b.requireOnlyBadQuarantined("after it was deleted")
 }
 
 // Edits can arrive faster than proxies respond. The fallback must survive a long run of them.
@@ -302,7 +302,7 @@ func TestManyBadEditsFallBackToVersionBeforeThem(t *testing.T) {
 		b.change(map[int]int{1: 1 + 2*i})
 	}
 	b.settle()
-	b.requireInstead(1, 0)
+	b.requireFallback(1, 0)
 }
 
 // The first version that a restarted controller sees is probably the one that proxies run.
@@ -313,8 +313,8 @@ func TestHistoryRetainsFirstVersionAfterRestart(t *testing.T) {
 		b.change(map[int]int{1: 1 + 2*i})
 	}
 	b.settle()
-	b.requireJustice("after the edits")
-	b.requireInstead(1, 2)
+	b.requireOnlyBadQuarantined("after the edits")
+	b.requireFallback(1, 2)
 }
 
 func TestFallbackIsNewestAcceptedVersion(t *testing.T) {
@@ -332,7 +332,7 @@ func TestFallbackIsNewestAcceptedVersion(t *testing.T) {
 				b.change(map[int]int{1: version})
 			}
 			b.settle()
-			b.requireInstead(1, c.want)
+			b.requireFallback(1, c.want)
 		})
 	}
 }
@@ -350,7 +350,7 @@ func TestFindsBadRoutesWithoutHistory(t *testing.T) {
 			}
 		}
 		b.settle()
-		b.requireJustice(fmt.Sprintf("seed %d", seed))
+		b.requireOnlyBadQuarantined(fmt.Sprintf("seed %d", seed))
 	}
 }
 
@@ -362,9 +362,9 @@ func TestWideningPreservesHistory(t *testing.T) {
 	b.objects[key(4)] = route(4, 1)
 	b.running = map[object.Key]*gatewayv1.HTTPRoute{}
 	b.settle()
-	b.requireJustice("after both were found")
-	b.requireInstead(1, 0)
-	b.requireInstead(4, gone)
+	b.requireOnlyBadQuarantined("after both were found")
+	b.requireFallback(1, 0)
+	b.requireFallback(4, gone)
 }
 
 func TestRandomChangesQuarantineExactlyTheBadRoutes(t *testing.T) {
@@ -386,10 +386,10 @@ func TestRandomChangesQuarantineExactlyTheBadRoutes(t *testing.T) {
 				continue
 			}
 			b.settle()
-			b.requireJustice(fmt.Sprintf("seed %d", seed))
+			b.requireOnlyBadQuarantined(fmt.Sprintf("seed %d", seed))
 		}
 		b.settle()
-		b.requireJustice(fmt.Sprintf("seed %d, at the end", seed))
+		b.requireOnlyBadQuarantined(fmt.Sprintf("seed %d, at the end", seed))
 	}
 }
 
@@ -406,63 +406,63 @@ func TestRestartedBisectionSkipsAcceptedRoutes(t *testing.T) {
 	}
 	b.change(map[int]int{35: 2})
 	b.step()
-	if _, held, _ := b.court.Trial(); len(held) != 17 {
+	if _, held, _ := b.bisector.Probe(); len(held) != 17 {
 		t.Errorf("%d are suspected, want the other 16 and the one that has changed since", len(held))
 	}
 	b.settle()
-	b.requireJustice("in the end")
+	b.requireOnlyBadQuarantined("in the end")
 }
 
 // A proxy that rejects everything must not cause endless bisection.
 func TestUnexplainedRejectionIsBisectedOnce(t *testing.T) {
 	b := newBench(t, 5)
 	steps := 0
-	refuse := func(resource.Name) (quarantine.Answer, string) { return quarantine.Refused, "whatever" }
+	reject := func(resource.Name) (quarantine.Answer, string) { return quarantine.Rejected, "whatever" }
 	for range 1000 {
-		b.court.Refused(b.original())
-		if b.court.Step(refuse, refuse) {
+		b.bisector.NoteRejected(b.original())
+		if b.bisector.Step(reject, reject) {
 			steps++
 		}
 	}
-	if steps > 10 || len(b.convicted()) > 0 || b.court.Searches(b.name) {
-		t.Fatalf("%d steps, quarantined %v; want bisection to end with no entries", steps, b.convicted())
+	if steps > 10 || len(b.quarantined()) > 0 || b.bisector.Bisecting(b.name) {
+		t.Fatalf("%d steps, quarantined %v; want bisection to end with no entries", steps, b.quarantined())
 	}
 	b.change(map[int]int{3: 1})
 	b.settle()
-	b.requireJustice("after a change")
+	b.requireOnlyBadQuarantined("after a change")
 }
 
 // If Envoy rejects the resource but accepts every probe, there is no bad route to find.
 func TestBisectionWithoutResultIsNotRepeated(t *testing.T) {
 	b := newBench(t, 5)
 	steps := 0
-	refuse := func(resource.Name) (quarantine.Answer, string) { return quarantine.Refused, "whatever" }
+	reject := func(resource.Name) (quarantine.Answer, string) { return quarantine.Rejected, "whatever" }
 	accept := func(resource.Name) (quarantine.Answer, string) { return quarantine.Accepted, "" }
 	for range 1000 {
-		b.court.Refused(b.original())
-		if b.court.Step(refuse, accept) {
+		b.bisector.NoteRejected(b.original())
+		if b.bisector.Step(reject, accept) {
 			steps++
 		}
 	}
-	if steps > 10 || len(b.convicted()) > 0 {
-		t.Fatalf("%d steps, quarantined %v; want bisection to end with no entries", steps, b.convicted())
+	if steps > 10 || len(b.quarantined()) > 0 {
+		t.Fatalf("%d steps, quarantined %v; want bisection to end with no entries", steps, b.quarantined())
 	}
 }
 
 func TestBisectionEndsWhenProxyAcceptsResource(t *testing.T) {
-	for name, says := range map[string]quarantine.Answer{"all do": quarantine.Accepted, "one does": quarantine.Disputed} {
+	for name, says := range map[string]quarantine.Answer{"all do": quarantine.Accepted, "one does": quarantine.Mixed} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, 5)
 			b.change(map[int]int{3: 1})
-			if !b.step() || !b.court.Searches(b.name) {
+			if !b.step() || !b.bisector.Bisecting(b.name) {
 				t.Fatal("bisection did not start")
 			}
 			now := func(resource.Name) (quarantine.Answer, string) { return says, "" }
-			if !b.court.Step(now, b.ofCopy) {
+			if !b.bisector.Step(now, b.askProbe) {
 				t.Error("Step did not report the end of the bisection")
 			}
-			if _, _, ok := b.court.Trial(); ok || b.court.Searches(b.name) || len(b.convicted()) > 0 {
-				t.Errorf("still bisecting; quarantined %v", b.convicted())
+			if _, _, ok := b.bisector.Probe(); ok || b.bisector.Bisecting(b.name) || len(b.quarantined()) > 0 {
+				t.Errorf("still bisecting; quarantined %v", b.quarantined())
 			}
 		})
 	}
@@ -473,11 +473,11 @@ func TestBisectionEndsWhenResourceIsDeletedOrUnshared(t *testing.T) {
 	b.change(map[int]int{1: 1})
 	b.step()
 	b.change(map[int]int{0: gone})
-	if _, _, ok := b.court.Trial(); ok {
+	if _, _, ok := b.bisector.Probe(); ok {
 		t.Error("a resource with one route is still being bisected")
 	}
-	b.court.Refused(b.original())
-	if b.court.Step(func(resource.Name) (quarantine.Answer, string) { return quarantine.Refused, "" }, b.ofCopy) {
+	b.bisector.NoteRejected(b.original())
+	if b.bisector.Step(func(resource.Name) (quarantine.Answer, string) { return quarantine.Rejected, "" }, b.askProbe) {
 		t.Error("bisection started on a resource with one route")
 	}
 
@@ -485,14 +485,14 @@ func TestBisectionEndsWhenResourceIsDeletedOrUnshared(t *testing.T) {
 	b.change(map[int]int{1: 1})
 	b.step()
 	nowhere := func(resource.Name) (quarantine.Answer, string) { return quarantine.Accepted, "" }
-	if !b.court.Step(nowhere, b.ofCopy) || b.court.Searches(b.name) {
+	if !b.bisector.Step(nowhere, b.askProbe) || b.bisector.Bisecting(b.name) {
 		t.Error("bisection continues on a deleted resource")
 	}
 }
 
 func TestRestoredEntryAppliesOnlyToSameContent(t *testing.T) {
-	of := func(instead object.Object) map[object.Key]quarantine.Conviction {
-		return map[object.Key]quarantine.Conviction{key(1): {Content: quarantine.ContentOf(route(1, 1)), Instead: instead, Detail: "bad r001"}}
+	of := func(fallback object.Object) map[object.Key]quarantine.Conviction {
+		return map[object.Key]quarantine.Conviction{key(1): {Content: quarantine.ContentOf(route(1, 1)), Fallback: fallback, Detail: "bad r001"}}
 	}
 	cases := map[string]struct {
 		now   map[int]int
@@ -508,15 +508,15 @@ func TestRestoredEntryAppliesOnlyToSameContent(t *testing.T) {
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, 0)
-			b.court.Recall(of(route(1, 0)))
+			b.bisector.Restore(of(route(1, 0)))
 			b.change(c.now)
-			b.court.Forget()
+			b.bisector.Prune()
 			b.settle()
-			if got := b.convicted(); !slices.Equal(got, c.want) {
+			if got := b.quarantined(); !slices.Equal(got, c.want) {
 				t.Errorf("quarantined %v, want %v", got, c.want)
 			}
 			if len(c.want) > 0 {
-				b.requireInstead(1, 0)
+				b.requireFallback(1, 0)
 			}
 			if tried := b.tries > 0; tried != c.tried {
 				t.Errorf("bisected: %t, want %t", tried, c.tried)
@@ -538,10 +538,10 @@ func TestExactlyTheRouteKindsAreSuspects(t *testing.T) {
 		}
 	}
 	b := quarantine.New(func(object.Key) object.Object { return nil })
-	b.Refused(r)
-	reject := func(resource.Name) (quarantine.Answer, string) { return quarantine.Refused, "" }
+	b.NoteRejected(r)
+	reject := func(resource.Name) (quarantine.Answer, string) { return quarantine.Rejected, "" }
 	b.Step(reject, reject)
-	if _, got, _ := b.Trial(); !maps.Equal(got, want) {
+	if _, got, _ := b.Probe(); !maps.Equal(got, want) {
 		t.Errorf("the first probe omits %v, want %v", got, want)
 	}
 }

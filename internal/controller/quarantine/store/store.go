@@ -27,7 +27,7 @@ type File struct{ Path string }
 type entry struct {
 	Object   string          `json:"object"`            // Kind/namespace/name
 	Content  string          `json:"content"`           // hex hash of the rejected content
-	Instead  json.RawMessage `json:"instead,omitempty"` // fallback version; absent if the object is omitted
+	Fallback json.RawMessage `json:"instead,omitempty"` // fallback version; absent if the object is omitted
 	TypeURL  string          `json:"typeURL"`           // type of the rejected resource
 	Resource string          `json:"resource"`          // name of the rejected resource
 	Detail   string          `json:"detail"`            // Envoy's error message
@@ -47,8 +47,8 @@ func (f File) Load(context.Context) (map[object.Key]quarantine.Conviction, error
 }
 
 // Save replaces the saved entries.
-func (f File) Save(_ context.Context, convicted map[object.Key]quarantine.Conviction) error {
-	entries, err := encode(convicted)
+func (f File) Save(_ context.Context, quarantined map[object.Key]quarantine.Conviction) error {
+	entries, err := encode(quarantined)
 	if err != nil {
 		return err
 	}
@@ -60,16 +60,16 @@ func (f File) Save(_ context.Context, convicted map[object.Key]quarantine.Convic
 }
 
 // encode returns the entries in stored form, sorted by object key.
-func encode(convicted map[object.Key]quarantine.Conviction) ([]entry, error) {
-	entries := make([]entry, 0, len(convicted))
-	for k, v := range convicted {
+func encode(quarantined map[object.Key]quarantine.Conviction) ([]entry, error) {
+	entries := make([]entry, 0, len(quarantined))
+	for k, v := range quarantined {
 		e := entry{Object: k.String(), Content: hex.EncodeToString(v.Content[:]), TypeURL: v.Resource.TypeURL, Resource: v.Resource.Name, Detail: v.Detail}
-		if v.Instead != nil {
-			text, err := json.Marshal(v.Instead)
+		if v.Fallback != nil {
+			text, err := json.Marshal(v.Fallback)
 			if err != nil {
 				return nil, fmt.Errorf("encode quarantine entry for %s: %w", k, err)
 			}
-			e.Instead = text
+			e.Fallback = text
 		}
 		entries = append(entries, e)
 	}
@@ -86,17 +86,17 @@ func format(entries []entry) ([]byte, error) {
 }
 
 // decode parses stored entries. On error it still returns the readable ones.
-func decode(text []byte, place string) (map[object.Key]quarantine.Conviction, error) {
+func decode(text []byte, location string) (map[object.Key]quarantine.Conviction, error) {
 	var entries []entry
 	if err := json.Unmarshal(text, &entries); err != nil {
-		return nil, fmt.Errorf("read quarantine entries in %s: %w", place, err)
+		return nil, fmt.Errorf("read quarantine entries in %s: %w", location, err)
 	}
 	out := make(map[object.Key]quarantine.Conviction, len(entries))
 	var bad []error
 	for _, e := range entries {
 		k, v, err := e.decode()
 		if err != nil {
-			bad = append(bad, fmt.Errorf("read quarantine entries in %s: %w", place, err))
+			bad = append(bad, fmt.Errorf("read quarantine entries in %s: %w", location, err))
 			continue
 		}
 		out[k] = v
@@ -118,7 +118,7 @@ func (e entry) decode() (object.Key, quarantine.Conviction, error) {
 		return fail(fmt.Errorf("content %q: want %d hexadecimal digits", e.Content, 2*len(v.Content)))
 	}
 	v.Content = quarantine.Content(content)
-	if e.Instead == nil {
+	if e.Fallback == nil {
 		return k, v, nil
 	}
 	kind, _ := routing.Describe(k.Kind)
@@ -126,12 +126,12 @@ func (e entry) decode() (object.Key, quarantine.Conviction, error) {
 		return fail(errors.New("only routes can be quarantined"))
 	}
 	o := kind.New()
-	if err := json.Unmarshal(e.Instead, o); err != nil {
+	if err := json.Unmarshal(e.Fallback, o); err != nil {
 		return fail(fmt.Errorf("decode fallback version: %w", err))
 	}
 	if o.GetNamespace() != k.Namespace || o.GetName() != k.Name {
 		return fail(fmt.Errorf("fallback version belongs to another object, %s/%s", o.GetNamespace(), o.GetName()))
 	}
-	v.Instead = o
+	v.Fallback = o
 	return k, v, nil
 }

@@ -11,28 +11,28 @@ import (
 // bisection is the search for bad routes in one resource. The first probe omits all suspects. Once it
 // is accepted, the suspects are added back in halves, one probe each. When a single route is rejected,
 // its earlier versions are probed, newest first.
-type trial struct {
-	about     resource.Name
-	content   resource.Hash // hash of the rejected resource
-	routes    []object.Key  // its routes that were not already quarantined, sorted
-	suspects  map[object.Key]history
-	groups    [][]object.Key // groups of suspects still to probe
-	probation []object.Key   // suspects added back in the current probe; nil in the first
-	detail    string         // Envoy's error message for the bad route
-	earlier   history        // earlier versions of the bad route still to probe
-	convicted bool           // at least one route was quarantined
+type bisection struct {
+	target   resource.Name
+	content  resource.Hash // hash of the rejected resource
+	routes   []object.Key  // its routes that were not already quarantined, sorted
+	suspects map[object.Key]history
+	groups   [][]object.Key // groups of suspects still to probe
+	probing  []object.Key   // suspects added back in the current probe; nil in the first
+	detail   string         // Envoy's error message for the bad route
+	earlier  history        // earlier versions of the bad route still to probe
+	found    bool           // at least one route was quarantined
 }
 
 // start begins bisecting a rejected resource and reports whether it has any suspects. The suspects are
 // the routes with unconfirmed changes, or all routes if none changed.
-func (c *Court) begin(r *resource.Resource) bool {
-	t := &trial{about: r.Name, content: r.Hash, suspects: map[object.Key]history{}}
-	for _, k := range sharers(r) {
-		if _, convicted := c.convicted[k]; convicted {
+func (c *Bisector) start(r *resource.Resource) bool {
+	t := &bisection{target: r.Name, content: r.Hash, suspects: map[object.Key]history{}}
+	for _, k := range routesOf(r) {
+		if _, quarantined := c.entries[k]; quarantined {
 			continue
 		}
 		t.routes = append(t.routes, k)
-		if h, changed := c.open[r.Name][k]; changed {
+		if h, changed := c.unconfirmed[r.Name][k]; changed {
 			t.suspects[k] = h
 		}
 	}
@@ -40,13 +40,13 @@ func (c *Court) begin(r *resource.Resource) bool {
 	if len(t.suspects) == 0 && !t.widen() {
 		return false
 	}
-	c.trial = t
+	c.running = t
 	return true
 }
 
 // widen makes every route a suspect and reports whether that added any. The added routes have no known
 // earlier version.
-func (t *trial) widen() bool {
+func (t *bisection) widen() bool {
 	if len(t.suspects) == len(t.routes) {
 		return false
 	}
@@ -59,17 +59,17 @@ func (t *trial) widen() bool {
 	return true
 }
 
-func (t *trial) regroup() {
+func (t *bisection) regroup() {
 	t.groups = halves(slices.SortedFunc(maps.Keys(t.suspects), object.Key.Compare))
 }
 
 // held returns the version of each suspect to substitute in the probe. Nil omits the route.
-func (t *trial) held() map[object.Key]object.Object {
+func (t *bisection) held() map[object.Key]object.Object {
 	out := make(map[object.Key]object.Object, len(t.suspects))
 	for k := range t.suspects {
 		out[k] = nil
 	}
-	for _, k := range t.probation {
+	for _, k := range t.probing {
 		delete(out, k)
 		if len(t.earlier) > 0 {
 			out[k] = t.earlier[len(t.earlier)-1]

@@ -42,7 +42,7 @@ func TestFinalizerIsSetWhileClassIsInUse(t *testing.T) {
 				}
 				return
 			}
-			if hold, there := edits["c"]; !there || hold != tc.used {
+			if inUse, there := edits["c"]; !there || inUse != tc.used {
 				t.Fatalf("to be done: %v", edits)
 			}
 			got, _ := finalizers(class, tc.used)

@@ -112,7 +112,7 @@ func TestFrozenGatewaysAreLeftUnchanged(t *testing.T) {
 	twin.Gateway = key.Name{Namespace: "shop-web", Name: "x"}
 	clash := infra.Front{Gateway: key.Name{Namespace: "shop", Name: "web-x"}, Class: "coxswain", Keep: true}
 	c.reconcile(gateway("shop", "web-x", 80))
-	if p := c.reconcile(clash, twin); len(p.Delete) != 1 || p.Lacks[twin.Gateway].IsZero() {
+	if p := c.reconcile(clash, twin); len(p.Delete) != 1 || p.Problems[twin.Gateway].IsZero() {
 		t.Errorf("plan %+v", p)
 	}
 	if c.reconcile(clash, twin); c.services[at(twin)] == nil || !infra.Ours(c.services[at(twin)], twin.Gateway) {
@@ -125,7 +125,7 @@ func TestNoServiceForUnprovisionedProxies(t *testing.T) {
 	gw := dedicated(gateway("shop", "web", 80))
 	p := provision.Services(provision.Input{
 		Namespace: namespace, Selector: selector(), Wanted: []infra.Front{gw}, Ready: func(key.Name) bool { return false },
-		Refused: map[key.Name]bool{gw.Gateway: true}, Now: c.now, Overlap: overlap, Linger: linger,
+		Blocked: map[key.Name]bool{gw.Gateway: true}, Now: c.now, Overlap: overlap, Linger: linger,
 	})
 	if len(p.Apply) != 0 {
 		t.Errorf("applies %v", *p.Apply[0].Name)

@@ -17,13 +17,13 @@ func (f follower) Add(o any) error { return f.Update(o) }
 // Update implements cache.ReflectorStore.
 func (f follower) Update(o any) error {
 	c, _ := o.(*admissionregistrationv1.ValidatingWebhookConfiguration)
-	f.b.see(c)
+	f.b.observe(c)
 	return nil
 }
 
 // Delete implements cache.ReflectorStore.
 func (f follower) Delete(any) error {
-	f.b.see(nil)
+	f.b.observe(nil)
 	return nil
 }
 
@@ -39,13 +39,13 @@ func (f follower) Replace(list []any, _ string) error {
 func (f follower) Resync() error { return nil }
 
 // observe records the current webhook configuration. Nil means that it does not exist.
-func (b *Bundle) see(c *admissionregistrationv1.ValidatingWebhookConfiguration) {
-	now := seen{}
+func (b *Bundle) observe(c *admissionregistrationv1.ValidatingWebhookConfiguration) {
+	now := observedConfig{}
 	if c != nil {
 		now.uid = c.UID
 		for i := range c.Webhooks {
 			if c.Webhooks[i].Name == HookName {
-				now.ours = c.Annotations[Annotation] == AnnotationValue
+				now.managed = c.Annotations[Annotation] == AnnotationValue
 				now.bundle = c.Webhooks[i].ClientConfig.CABundle
 				now.pool = x509.NewCertPool()
 				now.pool.AppendCertsFromPEM(now.bundle)
@@ -54,17 +54,17 @@ func (b *Bundle) see(c *admissionregistrationv1.ValidatingWebhookConfiguration) 
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if now.uid == b.now.uid && now.ours == b.now.ours && bytes.Equal(now.bundle, b.now.bundle) {
+	if now.uid == b.current.uid && now.managed == b.current.managed && bytes.Equal(now.bundle, b.current.bundle) {
 		return
 	}
-	b.now = now
+	b.current = now
 	close(b.changed)
 	b.changed = make(chan struct{})
 }
 
 // writeBackoff schedules caBundle writes. A new bundle is written immediately. Rewriting the same
 // bundle, after a failure or after another writer removed it, backs off exponentially.
-type pace struct {
+type writeBackoff struct {
 	bundle []byte    // bundle of the last attempt
 	at     time.Time // time of the last attempt
 	failed bool
@@ -72,7 +72,7 @@ type pace struct {
 }
 
 // wait returns the time left before bundle may be written.
-func (p *pace) wait(bundle []byte, now time.Time) time.Duration {
+func (p *writeBackoff) wait(bundle []byte, now time.Time) time.Duration {
 	if !bytes.Equal(bundle, p.bundle) {
 		return 0
 	}
@@ -80,10 +80,10 @@ func (p *pace) wait(bundle []byte, now time.Time) time.Duration {
 }
 
 // wrote records the outcome of an attempt to write bundle.
-func (p *pace) wrote(bundle []byte, now time.Time, err error) {
-	first, last := firstRestore, lastRestore
+func (p *writeBackoff) wrote(bundle []byte, now time.Time, err error) {
+	first, last := minRestore, maxRestore
 	if err != nil {
-		first, last = firstPause, lastPause
+		first, last = minRetry, maxRetry
 	}
 	again := bytes.Equal(bundle, p.bundle) && p.failed == (err != nil) && now.Sub(p.at) <= 2*last
 	switch {

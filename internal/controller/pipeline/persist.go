@@ -15,11 +15,11 @@ func (p *Pipeline) Recall(ctx context.Context) error {
 	if p.c.Store == nil {
 		return nil
 	}
-	convicted, err := p.c.Store.Load(ctx)
+	entries, err := p.c.Store.Load(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.kept, p.known = convicted, true
-	p.court.Recall(convicted)
+	p.persisted, p.restored = entries, true
+	p.bisector.Restore(entries)
 	return err
 }
 
@@ -28,7 +28,7 @@ func (p *Pipeline) Recall(ctx context.Context) error {
 func (p *Pipeline) Save() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.known {
+	if !p.restored {
 		return
 	}
 	select {
@@ -38,7 +38,7 @@ func (p *Pipeline) Save() {
 }
 
 // persist saves the quarantine entries in the background whenever they change, until ctx is done.
-func (p *Pipeline) keep(ctx context.Context) {
+func (p *Pipeline) persist(ctx context.Context) {
 	if p.c.Store == nil {
 		return
 	}
@@ -53,17 +53,17 @@ func (p *Pipeline) keep(ctx context.Context) {
 		case <-retry.C:
 		}
 		p.mu.Lock()
-		convicted := p.kept
+		entries := p.persisted
 		p.mu.Unlock()
 		retry.Stop()
-		err := p.c.Store.Save(ctx, convicted)
-		news := fault.Becomes(err)
+		err := p.c.Store.Save(ctx, entries)
+		isNew := fault.Becomes(err)
 		switch {
 		case err == nil:
 			continue
 		case ctx.Err() != nil:
 			return
-		case news:
+		case isNew:
 			p.c.Log.Error("cannot save quarantine entries; will retry", logkey.Error, err, logkey.Wait, p.c.Retry)
 		}
 		retry.Reset(p.c.Retry)

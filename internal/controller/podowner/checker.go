@@ -68,9 +68,9 @@ func (c *Checker) Check(ctx context.Context, w svid.Workload, gw Gateway) error 
 	}
 	switch of := metav1.GetControllerOf(deployment); {
 	case deployment.Name != infra.DeploymentName(gw.Name, gw.Class) || !infra.Ours(deployment, gw.Name):
-		return refused("Deployment %s does not belong to Gateway %s", deployment.Name, gw.Name)
+		return notAllowed("Deployment %s does not belong to Gateway %s", deployment.Name, gw.Name)
 	case of == nil || of.Kind != "Gateway" || group(of.APIVersion) != gatewayv1.GroupName || of.UID != gw.UID:
-		return refused("Deployment %s is not controlled by the current Gateway %s", deployment.Name, gw.Name)
+		return notAllowed("Deployment %s is not controlled by the current Gateway %s", deployment.Name, gw.Name)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (c *Checker) Check(ctx context.Context, w svid.Workload, gw Gateway) error 
 func (c *Checker) controller(ctx context.Context, o *metav1.PartialObjectMetadata, kind, resource string) (*metav1.PartialObjectMetadata, error) {
 	ref := metav1.GetControllerOf(o)
 	if ref == nil || ref.Kind != kind || group(ref.APIVersion) != appsv1.GroupName {
-		return nil, refused("%s is not controlled by a %s", o.Name, kind)
+		return nil, notAllowed("%s is not controlled by a %s", o.Name, kind)
 	}
 	return c.get(ctx, appsv1.SchemeGroupVersion.WithResource(resource), o.Namespace, ref.Name, ref.UID)
 }
@@ -89,11 +89,11 @@ func (c *Checker) get(ctx context.Context, resource schema.GroupVersionResource,
 	o, err := c.client.Resource(resource).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return nil, refused("%s %s/%s does not exist", resource.Resource, namespace, name)
+		return nil, notAllowed("%s %s/%s does not exist", resource.Resource, namespace, name)
 	case err != nil:
 		return nil, fmt.Errorf("get %s %s/%s: %w", resource.Resource, namespace, name, err)
 	case uid == "" || o.UID != uid:
-		return nil, refused("%s %s/%s has a different UID", resource.Resource, namespace, name)
+		return nil, notAllowed("%s %s/%s has a different UID", resource.Resource, namespace, name)
 	}
 	return o, nil
 }
@@ -106,6 +106,6 @@ func group(apiVersion string) string {
 	return gv.Group
 }
 
-func refused(format string, args ...any) error {
+func notAllowed(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", svid.ErrNotAllowed, fmt.Sprintf(format, args...))
 }

@@ -54,13 +54,13 @@ func (f *faults) list() []error {
 }
 
 // process restores and runs a store, as a new controller would, until stop is called.
-func process(t *testing.T, path string, told *faults) (r *filestore.Record, stop func()) {
+func process(t *testing.T, path string, reported *faults) (r *filestore.Store, stop func()) {
 	t.Helper()
-	r, err := filestore.New(filestore.Config{Path: path, OnFault: told.add})
+	r, err := filestore.New(filestore.Config{Path: path, OnFault: reported.add})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Recall(); err != nil {
+	if err := r.Restore(); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -80,9 +80,9 @@ func served(gw key.Name, parameters string) map[key.Name]*infra.Front {
 }
 
 // onRecord returns the parameters that Prepend adds, by Gateway name. "-" marks a removal.
-func onRecord(t *testing.T, r *filestore.Record) map[string]string {
+func onRecord(t *testing.T, r *filestore.Store) map[string]string {
 	t.Helper()
-	list := r.Before([]object.Change{change})
+	list := r.Prepend([]object.Change{change})
 	if last := list[len(list)-1]; last.Key != change.Key {
 		t.Errorf("the last change is %v, want that of the source", last)
 	}
@@ -109,12 +109,12 @@ func want(t *testing.T, when string, got map[string]string, expected map[string]
 func TestParametersSurviveRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "served.json")
-		var told faults
-		r, stop := process(t, path, &told)
+		var reported faults
+		r, stop := process(t, path, &reported)
 		want(t, "at first", onRecord(t, r), map[string]string{})
 		r.Update(nil, served(web, strict), true)
 		r.Update(nil, served(other, single), true)
-		if got := r.Before(nil); got != nil {
+		if got := r.Prepend(nil); got != nil {
 			t.Errorf("without changes there are %v", got)
 		}
 		want(t, "served", onRecord(t, r), map[string]string{"web": strict, "other": single})
@@ -125,7 +125,7 @@ func TestParametersSurviveRestart(t *testing.T) {
 		synctest.Wait()
 		stop()
 
-		r, stop = process(t, path, &told)
+		r, stop = process(t, path, &reported)
 		want(t, "after a restart", onRecord(t, r), map[string]string{"web": strict, "other": single})
 		r.Update(nil, served(web, single), false)
 		want(t, "changed", onRecord(t, r), map[string]string{"web": single})
@@ -136,10 +136,10 @@ func TestParametersSurviveRestart(t *testing.T) {
 		synctest.Wait()
 		stop()
 
-		r, stop = process(t, path, &told)
+		r, stop = process(t, path, &reported)
 		want(t, "after that", onRecord(t, r), map[string]string{})
 		stop()
-		for _, err := range told.list() {
+		for _, err := range reported.list() {
 			if err != nil {
 				t.Error(err)
 			}
@@ -150,11 +150,11 @@ func TestParametersSurviveRestart(t *testing.T) {
 func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "state")
-		var told faults
-		r, stop := process(t, filepath.Join(dir, "served.json"), &told)
+		var reported faults
+		r, stop := process(t, filepath.Join(dir, "served.json"), &reported)
 		r.Update(nil, served(web, strict), true)
 		synctest.Wait()
-		if list := told.list(); len(list) != 1 || list[0] == nil {
+		if list := reported.list(); len(list) != 1 || list[0] == nil {
 			t.Fatalf("faults %v, want one: the directory is not there", list)
 		}
 		if err := os.Mkdir(dir, 0o700); err != nil {
@@ -162,7 +162,7 @@ func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second) // fake clock
 		synctest.Wait()
-		if list := told.list(); list[len(list)-1] != nil {
+		if list := reported.list(); list[len(list)-1] != nil {
 			t.Errorf("the retry did not succeed: %v", list)
 		}
 		if err := os.RemoveAll(dir); err != nil {
@@ -174,7 +174,7 @@ func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 		r.Rewrite()
 		synctest.Wait()
 		stop()
-		r, stop = process(t, filepath.Join(dir, "served.json"), &told)
+		r, stop = process(t, filepath.Join(dir, "served.json"), &reported)
 		want(t, "written again", onRecord(t, r), map[string]string{"web": strict})
 		stop()
 	})
@@ -192,7 +192,7 @@ func TestRestoreSkipsCorruptEntries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = r.Recall()
+	err = r.Restore()
 	for _, s := range []string{path, `"web" is not the name of a Gateway`, "parameters of shop/other"} {
 		if err == nil || !strings.Contains(err.Error(), s) {
 			t.Errorf("error %v, want one with %q", err, s)
@@ -202,7 +202,7 @@ func TestRestoreSkipsCorruptEntries(t *testing.T) {
 	if err := os.WriteFile(path, []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Recall(); err == nil || !strings.Contains(err.Error(), path) {
+	if err := r.Restore(); err == nil || !strings.Contains(err.Error(), path) {
 		t.Errorf("error %v, want one that names the file", err)
 	}
 }

@@ -29,10 +29,10 @@ func route(name, host string) *gatewayv1.HTTPRoute {
 	}
 }
 
-func convictions() map[object.Key]quarantine.Conviction {
+func sampleEntries() map[object.Key]quarantine.Conviction {
 	n := resource.Name{TypeURL: "type.googleapis.com/t", Name: "ns/web/80|*"}
 	return map[object.Key]quarantine.Conviction{
-		key("held"): {Content: quarantine.ContentOf(route("held", "b.example")), Instead: route("held", "a.example"), Resource: n, Detail: "no\nsuch <regex>"},
+		key("held"): {Content: quarantine.ContentOf(route("held", "b.example")), Fallback: route("held", "a.example"), Resource: n, Detail: "no\nsuch <regex>"},
 		key("out"):  {Content: quarantine.ContentOf(route("out", "c.example")), Resource: n, Detail: "no"},
 	}
 }
@@ -42,7 +42,7 @@ func TestFileRoundTrip(t *testing.T) {
 	if got, err := f.Load(t.Context()); err != nil || len(got) > 0 {
 		t.Fatalf("before anything was saved: %v, %v", got, err)
 	}
-	for _, want := range []map[object.Key]quarantine.Conviction{convictions(), {}} {
+	for _, want := range []map[object.Key]quarantine.Conviction{sampleEntries(), {}} {
 		if err := f.Save(t.Context(), want); err != nil {
 			t.Fatal(err)
 		}
@@ -62,7 +62,7 @@ func TestFileRoundTrip(t *testing.T) {
 
 func TestCorruptEntryDoesNotAffectOthers(t *testing.T) {
 	f := store.File{Path: filepath.Join(t.TempDir(), "convictions.json")}
-	if err := f.Save(t.Context(), convictions()); err != nil {
+	if err := f.Save(t.Context(), sampleEntries()); err != nil {
 		t.Fatal(err)
 	}
 	good, err := os.ReadFile(f.Path)
@@ -107,7 +107,7 @@ func TestRoutesOfEveryKindCanShareAName(t *testing.T) {
 			o := kind.New()
 			o.SetNamespace("default")
 			o.SetName("web")
-			want[object.Key{Kind: kind.Kind, Namespace: "default", Name: "web"}] = quarantine.Conviction{Instead: o, Detail: string(kind.Kind)}
+			want[object.Key{Kind: kind.Kind, Namespace: "default", Name: "web"}] = quarantine.Conviction{Fallback: o, Detail: string(kind.Kind)}
 		}
 	}
 	f := store.File{Path: filepath.Join(t.TempDir(), "convictions.json")}

@@ -86,7 +86,7 @@ func New(c Config) (*Engine, error) {
 func (e *Engine) Observe(changes []object.Change, complete bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	moved := complete && !e.complete
+	changed := complete && !e.complete
 	e.complete = e.complete || complete
 	for _, c := range changes {
 		switch c.Key.Kind {
@@ -103,9 +103,9 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 		default:
 			continue
 		}
-		moved = true
+		changed = true
 	}
-	if !moved {
+	if !changed {
 		return
 	}
 	select {
@@ -142,13 +142,13 @@ func decide(ours map[string]*gatewayv1.GatewayClass, gateways map[object.Key]str
 }
 
 // finalizers returns a class's desired finalizers, and whether they differ from the current ones.
-func finalizers(class metav1.Object, hold bool) ([]string, bool) {
+func finalizers(class metav1.Object, inUse bool) ([]string, bool) {
 	now := class.GetFinalizers()
-	switch held := slices.Contains(now, Finalizer); {
+	switch present := slices.Contains(now, Finalizer); {
 	// The API server rejects new finalizers on an object that is being deleted.
-	case hold && !held && class.GetDeletionTimestamp().IsZero():
+	case inUse && !present && class.GetDeletionTimestamp().IsZero():
 		return append(slices.Clone(now), Finalizer), true
-	case !hold && held:
+	case !inUse && present:
 		return slices.DeleteFunc(slices.Clone(now), func(f string) bool { return f == Finalizer }), true
 	}
 	return now, false
@@ -173,7 +173,7 @@ func (e *Engine) apply(ctx context.Context) error {
 
 // edit rereads the class before patching it. Status-only updates are not observed, so the cached
 // resourceVersion may be stale.
-func (e *Engine) edit(ctx context.Context, name string, hold bool) error {
+func (e *Engine) edit(ctx context.Context, name string, inUse bool) error {
 	now, err := e.classes.Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return nil
@@ -181,7 +181,7 @@ func (e *Engine) edit(ctx context.Context, name string, hold bool) error {
 	if err != nil {
 		return err
 	}
-	next, differs := finalizers(now, hold)
+	next, differs := finalizers(now, inUse)
 	if !differs {
 		return nil
 	}

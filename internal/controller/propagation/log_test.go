@@ -55,11 +55,11 @@ var (
 	shop   = object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "shop"}
 	shared = resource.Name{TypeURL: "type.googleapis.com/x.Scope", Name: "default/gw/80|*"}
 	effect = routing.Delta{Worlds: map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{{Name: shared}}}}}
-	guilty = map[object.Key]string{web: "no"}
+	quarantined = map[object.Key]string{web: "no"}
 
 	silent   = fleet.Standing{Connected: 1}
 	live     = fleet.Standing{Connected: 1, Reached: 1, Running: 1}
-	refusing = fleet.Standing{Connected: 1, Reached: 1, Refused: []resource.Name{shared}}
+	rejecting = fleet.Standing{Connected: 1, Reached: 1, Refused: []resource.Name{shared}}
 )
 
 func batch(keys ...object.Key) pipeline.Batch {
@@ -100,7 +100,7 @@ func play(t *testing.T, script func(l *propagation.Log, p *proxies)) propagation
 
 func TestEntryDescribesOutcome(t *testing.T) {
 	rest := func() { time.Sleep(3 * time.Millisecond) }
-	refusedFor := map[resource.Name]bool{shared: true}
+	rejectedShared := map[resource.Name]bool{shared: true}
 	cases := map[string]struct {
 		script func(l *propagation.Log, p *proxies)
 		state  propagation.State
@@ -141,29 +141,29 @@ func TestEntryDescribesOutcome(t *testing.T) {
 		"rejected without bisection": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
-				p.set(refusing)
-				l.Judged(nil, refusedFor)
+				p.set(rejecting)
+				l.Judged(nil, rejectedShared)
 			},
-			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
+			propagation.Rejected, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
 		},
 		"rejection is recorded before the proxy's response": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
-				l.Judged(nil, refusedFor)
-				p.set(refusing)
+				l.Judged(nil, rejectedShared)
+				p.set(rejecting)
 			},
-			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
+			propagation.Rejected, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
 		},
 		"rejected and bisection times out": {
-			func(l *propagation.Log, p *proxies) { l.Record(batch(web), effect); p.set(refusing) },
-			propagation.Refused, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
+			func(l *propagation.Log, p *proxies) { l.Record(batch(web), effect); p.set(rejecting) },
+			propagation.Rejected, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
 		},
 		"the only object is quarantined": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
-				p.set(refusing)
+				p.set(rejecting)
 				rest()
-				l.Judged(guilty, nil)
+				l.Judged(quarantined, nil)
 				p.set(silent) // the fallback is published
 				rest()
 				p.set(live)
@@ -173,9 +173,9 @@ func TestEntryDescribesOutcome(t *testing.T) {
 		"one of two objects is quarantined": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web, shop), effect)
-				p.set(refusing)
+				p.set(rejecting)
 				rest()
-				l.Judged(guilty, nil)
+				l.Judged(quarantined, nil)
 				p.set(silent)
 				rest()
 				p.set(live)
@@ -185,8 +185,8 @@ func TestEntryDescribesOutcome(t *testing.T) {
 		"an object outside the batch is quarantined": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(shop), effect)
-				p.set(refusing)
-				l.Judged(guilty, nil)
+				p.set(rejecting)
+				l.Judged(quarantined, nil)
 				rest()
 				p.set(live)
 			},
@@ -194,7 +194,7 @@ func TestEntryDescribesOutcome(t *testing.T) {
 		},
 		"the object stays quarantined": {
 			func(l *propagation.Log, _ *proxies) {
-				l.Judged(guilty, nil)
+				l.Judged(quarantined, nil)
 				l.Record(batch(web), routing.Delta{})
 			},
 			propagation.Quarantined, "HTTPRoute/default/web: quarantined, rejected by Envoy",
@@ -221,7 +221,7 @@ func TestInitialEntryCountsLoadedObjects(t *testing.T) {
 	}{
 		"proxies have all":             {live, nil, "2 objects loaded: proxies are up to date"},
 		"a proxy has nothing":          {fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 7}, nil, "2 objects loaded: 7 resources differ, live in 1 proxy after 3ms"},
-		"a route is still quarantined": {live, guilty, "2 objects loaded: proxies are up to date; quarantined HTTPRoute/default/web, rejected by Envoy"},
+		"a route is still quarantined": {live, quarantined, "2 objects loaded: proxies are up to date; quarantined HTTPRoute/default/web, rejected by Envoy"},
 		"no proxy is connected":        {fleet.Standing{}, nil, "2 objects loaded: no proxies (live in 0)"},
 	}
 	for name, c := range cases {

@@ -24,10 +24,10 @@ type Answer uint8
 
 // Answer values.
 const (
-	Awaited  Answer = iota
+	Pending  Answer = iota
 	Accepted        // all proxies accepted it
-	Refused         // all proxies rejected it, so the resource is at fault
-	Disputed        // some accepted it, so the proxies that rejected it are at fault
+	Rejected        // all proxies rejected it, so the resource is at fault
+	Mixed           // some accepted it, so the proxies that rejected it are at fault
 )
 
 // Ask returns the proxies' answer for a resource and, after a rejection, Envoy's error message. A
@@ -38,114 +38,114 @@ type Ask func(resource.Name) (Answer, string)
 type Edit struct{ Before, After object.Object }
 
 // Bisector decides which routes to quarantine. It is not safe for concurrent use.
-type Court struct {
+type Bisector struct {
 	newest func(object.Key) object.Object
 
 	// unconfirmed holds, for each shared resource awaiting acceptance, the routes that changed since
 	// the resource was last accepted.
-	open      map[resource.Name]map[object.Key]history
-	convicted map[object.Key]Conviction
-	queue     []*resource.Resource // rejected resources waiting to be bisected
-	trial     *trial
+	unconfirmed map[resource.Name]map[object.Key]history
+	entries     map[object.Key]Conviction
+	queue       []*resource.Resource // rejected resources waiting to be bisected
+	running     *bisection
 	// unexplained holds the hashes of rejected resources in which bisection found no bad route. The
 	// same content is not bisected again.
-	elsewhere map[resource.Name]resource.Hash
+	unexplained map[resource.Name]resource.Hash
 }
 
 // New returns a Bisector with no entries. newest returns the latest version of an object, even a
 // quarantined one, or nil if the object does not exist.
-func New(newest func(object.Key) object.Object) *Court {
-	return &Court{
-		newest: newest, open: map[resource.Name]map[object.Key]history{}, convicted: map[object.Key]Conviction{}, elsewhere: map[resource.Name]resource.Hash{},
+func New(newest func(object.Key) object.Object) *Bisector {
+	return &Bisector{
+		newest: newest, unconfirmed: map[resource.Name]map[object.Key]history{}, entries: map[object.Key]Conviction{}, unexplained: map[resource.Name]resource.Hash{},
 	}
 }
 
 // Restore adds the entries that a previous process saved. Call it before the first Changed, which
 // drops the entries of objects whose content has changed since.
-func (c *Court) Recall(convicted map[object.Key]Conviction) { maps.Copy(c.convicted, convicted) }
+func (c *Bisector) Restore(quarantined map[object.Key]Conviction) { maps.Copy(c.entries, quarantined) }
 
 // Prune drops the entries of objects that no longer exist. Call it after the initial sync.
-func (c *Court) Forget() {
-	maps.DeleteFunc(c.convicted, func(k object.Key, _ Conviction) bool { return c.newest(k) == nil })
+func (c *Bisector) Prune() {
+	maps.DeleteFunc(c.entries, func(k object.Key, _ Conviction) bool { return c.newest(k) == nil })
 }
 
 // Entries returns a copy of the quarantine entries.
-func (c *Court) Convicted() map[object.Key]Conviction { return maps.Clone(c.convicted) }
+func (c *Bisector) Entries() map[object.Key]Conviction { return maps.Clone(c.entries) }
 
 // Probe returns the resource being bisected and the object versions to substitute in its probe copy.
 // ok is false if no bisection is running.
-func (c *Court) Trial() (about resource.Name, held map[object.Key]object.Object, ok bool) {
-	if c.trial == nil {
+func (c *Bisector) Probe() (target resource.Name, held map[object.Key]object.Object, ok bool) {
+	if c.running == nil {
 		return resource.Name{}, nil, false
 	}
 	held = map[object.Key]object.Object{}
-	for k, v := range c.convicted {
-		held[k] = v.Instead
+	for k, v := range c.entries {
+		held[k] = v.Fallback
 	}
-	maps.Copy(held, c.trial.held())
-	return c.trial.about, held, true
+	maps.Copy(held, c.running.held())
+	return c.running.target, held, true
 }
 
 // Bisecting reports whether a bisection of the resource is running or queued.
-func (c *Court) Searches(n resource.Name) bool {
-	return c.trial != nil && (c.trial.about == n || c.queued(n) >= 0)
+func (c *Bisector) Bisecting(n resource.Name) bool {
+	return c.running != nil && (c.running.target == n || c.queued(n) >= 0)
 }
 
 // Changed records object changes and releases quarantined objects whose content changed. It returns
 // the versions that were in effect before, to be passed to Rebuilt.
-func (c *Court) Changed(edits map[object.Key]Edit) (before map[object.Key]object.Object) {
+func (c *Bisector) Changed(edits map[object.Key]Edit) (before map[object.Key]object.Object) {
 	before = make(map[object.Key]object.Object, len(edits))
 	for k, e := range edits {
 		before[k] = e.Before
-		v, convicted := c.convicted[k]
-		if !convicted {
+		v, quarantined := c.entries[k]
+		if !quarantined {
 			continue
 		}
-		before[k] = v.Instead
+		before[k] = v.Fallback
 		if e.After == nil || ContentOf(e.After) != v.Content {
-			delete(c.convicted, k)
+			delete(c.entries, k)
 		}
 	}
 	return before
 }
 
 // Rebuilt records the resources that were rebuilt for the edits passed to Changed.
-func (c *Court) Rebuilt(rebuilt []*resource.Resource, before map[object.Key]object.Object) {
+func (c *Bisector) Rebuilt(rebuilt []*resource.Resource, before map[object.Key]object.Object) {
 	for _, r := range rebuilt {
-		if c.trial != nil && c.trial.about == r.Name {
-			c.trial = nil // the content being bisected is obsolete
+		if c.running != nil && c.running.target == r.Name {
+			c.running = nil // the content being bisected is obsolete
 		}
 		c.suspect(r, before)
 	}
 }
 
 // suspect records which routes of a rebuilt resource changed.
-func (c *Court) suspect(r *resource.Resource, before map[object.Key]object.Object) {
-	routes := sharers(r)
+func (c *Bisector) suspect(r *resource.Resource, before map[object.Key]object.Object) {
+	routes := routesOf(r)
 	if len(routes) < 2 {
-		delete(c.open, r.Name)
+		delete(c.unconfirmed, r.Name)
 		return
 	}
 	for _, k := range routes {
 		old, changed := before[k]
-		if _, convicted := c.convicted[k]; !changed || convicted {
+		if _, quarantined := c.entries[k]; !changed || quarantined {
 			continue
 		}
-		if c.open[r.Name] == nil {
-			c.open[r.Name] = map[object.Key]history{}
+		if c.unconfirmed[r.Name] == nil {
+			c.unconfirmed[r.Name] = map[object.Key]history{}
 		}
-		c.open[r.Name][k] = c.open[r.Name][k].then(old)
-		delete(c.elsewhere, r.Name)
+		c.unconfirmed[r.Name][k] = c.unconfirmed[r.Name][k].with(old)
+		delete(c.unexplained, r.Name)
 	}
 	for k := range before { // a fallback must not bring back a route that has left r
 		if !slices.Contains(routes, k) {
-			delete(c.open[r.Name], k)
+			delete(c.unconfirmed[r.Name], k)
 		}
 	}
 }
 
 // routesOf returns the routes of any kind that contribute to r.
-func sharers(r *resource.Resource) []object.Key {
+func routesOf(r *resource.Resource) []object.Key {
 	var routes []object.Key
 	for _, k := range r.Origin {
 		if kind, _ := routing.Describe(k.Kind); kind.IsRoute() {
@@ -156,12 +156,12 @@ func sharers(r *resource.Resource) []object.Key {
 }
 
 // NoteRejected queues r for bisection after proxies rejected its current content.
-func (c *Court) Refused(r *resource.Resource) {
-	if content, known := c.elsewhere[r.Name]; known && content == r.Hash {
+func (c *Bisector) NoteRejected(r *resource.Resource) {
+	if content, known := c.unexplained[r.Name]; known && content == r.Hash {
 		return
 	}
 	switch i := c.queued(r.Name); {
-	case len(sharers(r)) < 2, c.trial != nil && c.trial.about == r.Name:
+	case len(routesOf(r)) < 2, c.running != nil && c.running.target == r.Name:
 	case i >= 0:
 		c.queue[i] = r
 	default:
@@ -169,30 +169,30 @@ func (c *Court) Refused(r *resource.Resource) {
 	}
 }
 
-func (c *Court) queued(n resource.Name) int {
+func (c *Bisector) queued(n resource.Name) int {
 	return slices.IndexFunc(c.queue, func(q *resource.Resource) bool { return q.Name == n })
 }
 
 // Step advances the bisection using the proxies' answers for the original resources and for the probe,
 // which is looked up by the original's name. It reports whether the entries or the probe may have
 // changed. If so, publish them and call Step again.
-func (c *Court) Step(original, copied Ask) bool {
-	for n := range c.open {
+func (c *Bisector) Step(original, probe Ask) bool {
+	for n := range c.unconfirmed {
 		if a, _ := original(n); a == Accepted {
-			delete(c.open, n)
+			delete(c.unconfirmed, n)
 		}
 	}
-	if c.trial != nil {
-		if a, _ := original(c.trial.about); a == Accepted || a == Disputed {
-			c.trial = nil // a proxy has accepted the original
+	if c.running != nil {
+		if a, _ := original(c.running.target); a == Accepted || a == Mixed {
+			c.running = nil // a proxy has accepted the original
 			return true
 		}
-		return c.try(copied)
+		return c.try(probe)
 	}
 	for len(c.queue) > 0 {
 		next := c.queue[0]
 		c.queue = c.queue[1:]
-		if a, _ := original(next.Name); a == Refused && c.begin(next) {
+		if a, _ := original(next.Name); a == Rejected && c.start(next) {
 			return true
 		}
 	}
@@ -200,62 +200,62 @@ func (c *Court) Step(original, copied Ask) bool {
 }
 
 // try advances the running bisection by one answer.
-func (c *Court) try(copied Ask) bool {
-	t := c.trial
-	a, detail := copied(t.about)
+func (c *Bisector) try(probe Ask) bool {
+	t := c.running
+	a, detail := probe(t.target)
 	switch {
-	case a == Awaited:
+	case a == Pending:
 		return false
-	case len(t.earlier) > 0 && a == Refused:
+	case len(t.earlier) > 0 && a == Rejected:
 		if t.earlier = t.earlier[:len(t.earlier)-1]; len(t.earlier) > 0 {
 			return true
 		}
-		c.convict(t, nil)
+		c.quarantine(t, nil)
 	case len(t.earlier) > 0:
-		c.convict(t, t.earlier[len(t.earlier)-1])
-	case a == Refused && t.probation == nil:
+		c.quarantine(t, t.earlier[len(t.earlier)-1])
+	case a == Rejected && t.probing == nil:
 		if !t.widen() {
 			c.close(t)
 		}
 		return true
-	case a == Refused && len(t.probation) > 1:
-		t.groups = append(halves(t.probation), t.groups...)
-	case a == Refused:
+	case a == Rejected && len(t.probing) > 1:
+		t.groups = append(halves(t.probing), t.groups...)
+	case a == Rejected:
 		t.detail = detail
-		if t.earlier = t.suspects[t.probation[0]].versions(); len(t.earlier) > 0 {
+		if t.earlier = t.suspects[t.probing[0]].versions(); len(t.earlier) > 0 {
 			return true
 		}
-		c.convict(t, nil)
+		c.quarantine(t, nil)
 	default: // a proxy accepted these routes, so a restarted bisection can skip them too
-		for _, k := range t.probation {
+		for _, k := range t.probing {
 			delete(t.suspects, k)
-			delete(c.open[t.about], k)
+			delete(c.unconfirmed[t.target], k)
 		}
 	}
-	t.probation = nil
+	t.probing = nil
 	if len(t.groups) == 0 {
 		c.close(t)
 		return true
 	}
 	// Probe even the last remaining group. Elimination identifies it as bad only in some cases, and
 	// proof costs a single round trip.
-	t.probation, t.groups = t.groups[0], t.groups[1:]
+	t.probing, t.groups = t.groups[0], t.groups[1:]
 	return true
 }
 
 // quarantine adds an entry for the one route being probed.
-func (c *Court) convict(t *trial, instead object.Object) {
-	k := t.probation[0]
-	c.convicted[k] = Conviction{Content: ContentOf(c.newest(k)), Instead: instead, Resource: t.about, Detail: t.detail}
+func (c *Bisector) quarantine(t *bisection, fallback object.Object) {
+	k := t.probing[0]
+	c.entries[k] = Conviction{Content: ContentOf(c.newest(k)), Fallback: fallback, Resource: t.target, Detail: t.detail}
 	delete(t.suspects, k)
-	t.earlier, t.convicted = nil, true
+	t.earlier, t.found = nil, true
 }
 
 // close ends a completed bisection.
-func (c *Court) close(t *trial) {
-	c.trial = nil
-	delete(c.open, t.about)
-	if !t.convicted {
-		c.elsewhere[t.about] = t.content
+func (c *Bisector) close(t *bisection) {
+	c.running = nil
+	delete(c.unconfirmed, t.target)
+	if !t.found {
+		c.unexplained[t.target] = t.content
 	}
 }

@@ -11,7 +11,7 @@ import (
 func TestWriteBackoff(t *testing.T) {
 	one, two := []byte("one"), []byte("two")
 	now := time.Now()
-	var p pace
+	var p writeBackoff
 	write := func(bundle []byte, err error) (waited time.Duration) {
 		waited = max(p.wait(bundle, now), 0)
 		now = now.Add(waited)
@@ -26,25 +26,25 @@ func TestWriteBackoff(t *testing.T) {
 	}
 	is("first write", write(one, nil), 0)
 	is("removed once", write(one, nil), 0)
-	is("twice", write(one, nil), firstRestore)
-	is("again", write(one, nil), 2*firstRestore)
+	is("twice", write(one, nil), minRestore)
+	is("again", write(one, nil), 2*minRestore)
 	is("another bundle", write(two, nil), 0)
 	for range 20 {
 		write(two, nil)
 	}
-	is("restore delay is capped", write(two, nil), lastRestore)
-	now = now.Add(3 * lastRestore)
+	is("restore delay is capped", write(two, nil), maxRestore)
+	now = now.Add(3 * maxRestore)
 	is("after a long time", write(two, nil), 0)
 	is("first removal after the reset", write(two, nil), 0)
 	failed := errors.New("forbidden")
-	now = now.Add(3 * lastRestore)
+	now = now.Add(3 * maxRestore)
 	is("first failure", write(two, failed), 0)
-	is("first retry", write(two, failed), firstPause)
-	is("second retry", write(two, failed), 2*firstPause)
+	is("first retry", write(two, failed), minRetry)
+	is("second retry", write(two, failed), 2*minRetry)
 	for range 20 {
 		write(two, failed)
 	}
-	is("retry delay is capped", write(two, failed), lastPause)
-	is("successful retry", write(two, nil), lastPause)
+	is("retry delay is capped", write(two, failed), maxRetry)
+	is("successful retry", write(two, nil), maxRetry)
 	is("after success", write(two, nil), 0)
 }

@@ -21,10 +21,10 @@ import (
 )
 
 // Timeout is how long an entry waits for proxies to respond.
-const Patience = 10 * time.Second
+const Timeout = 10 * time.Second
 
 // minCheckInterval batches the responses of many proxies into one check.
-const lull = 20 * time.Millisecond
+const minCheckInterval = 20 * time.Millisecond
 
 // maxOpen limits the entries waiting for proxies. Beyond it, the oldest is closed as late.
 const maxOpen = 256
@@ -62,7 +62,7 @@ type Log struct {
 	mu          sync.Mutex // guards the fields below
 	open        []open     // oldest first
 	quarantined map[object.Key]string
-	refused     map[resource.Name]bool // rejected and not being bisected
+	rejected    map[resource.Name]bool // rejected and not being bisected
 	candidates  map[object.Key]bool    // see Candidates
 	started     bool                   // the source's initial list was recorded
 }
@@ -112,7 +112,7 @@ func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 	}
 	if len(targets) == 0 {
 		e.State = NoEffect
-		if e.Quarantined = l.guilty(e.Objects); len(e.Quarantined) > 0 {
+		if e.Quarantined = l.quarantinedAmong(e.Objects); len(e.Quarantined) > 0 {
 			e.State = Quarantined
 		}
 		l.close(e)
@@ -141,9 +141,9 @@ func (l *Log) Candidates() []object.Key {
 }
 
 // SetRejected records the quarantined objects, and the rejected resources not being bisected.
-func (l *Log) Judged(quarantined map[object.Key]string, refused map[resource.Name]bool) {
+func (l *Log) Judged(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
 	l.mu.Lock()
-	l.quarantined, l.refused = quarantined, refused
+	l.quarantined, l.rejected = quarantined, rejected
 	l.mu.Unlock()
 	select {
 	case l.wake <- struct{}{}:
@@ -152,7 +152,7 @@ func (l *Log) Judged(quarantined map[object.Key]string, refused map[resource.Nam
 }
 
 // quarantinedAmong returns the quarantined objects in a sorted list. The caller holds mu.
-func (l *Log) guilty(objects []string) []string {
+func (l *Log) quarantinedAmong(objects []string) []string {
 	var out []string
 	for k := range l.quarantined {
 		if _, is := slices.BinarySearch(objects, k.String()); is {
@@ -167,8 +167,8 @@ func (l *Log) guilty(objects []string) []string {
 func (l *Log) Run(ctx context.Context) error {
 	events, stop := l.progress.Observe()
 	defer stop()
-	look := time.NewTimer(time.Second)
-	defer look.Stop()
+	timer := time.NewTimer(time.Second)
+	defer timer.Stop()
 	var next time.Time // earliest next check, on the real clock rather than l.now
 	for {
 		select {
@@ -176,53 +176,53 @@ func (l *Log) Run(ctx context.Context) error {
 			return ctx.Err()
 		case <-events:
 		case <-l.wake:
-		case <-look.C:
+		case <-timer.C:
 			next = time.Time{}
 		}
 		if wait := time.Until(next); wait > 0 {
-			look.Reset(wait)
+			timer.Reset(wait)
 			continue
 		}
-		l.settle()
-		next = time.Now().Add(lull)
-		look.Reset(time.Second) // to time out entries that get no response
+		l.closeFinished()
+		next = time.Now().Add(minCheckInterval)
+		timer.Reset(time.Second) // to time out entries that get no response
 	}
 }
 
 // closeFinished closes the entries whose outcome is known.
-func (l *Log) settle() {
+func (l *Log) closeFinished() {
 	now := l.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open = slices.DeleteFunc(l.open, func(o open) bool {
-		var of fleet.Standing
+		var progress fleet.Standing
 		for s, t := range o.targets {
 			in := l.progress.Standing(s, t.position, t.names)
-			of.Connected, of.Reached, of.Running = of.Connected+in.Connected, of.Reached+in.Reached, of.Running+in.Running
-			of.Refused, of.Differed = append(of.Refused, in.Refused...), max(of.Differed, in.Differed)
-			if in.At.After(of.At) {
-				of.At = in.At
+			progress.Connected, progress.Reached, progress.Running = progress.Connected+in.Connected, progress.Reached+in.Reached, progress.Running+in.Running
+			progress.Refused, progress.Differed = append(progress.Refused, in.Refused...), max(progress.Differed, in.Differed)
+			if in.At.After(progress.At) {
+				progress.At = in.At
 			}
 		}
 		e := o.Entry
-		e.State = l.state(of, now.Sub(e.At) >= Patience)
+		e.State = l.state(progress, now.Sub(e.At) >= Timeout)
 		if e.State == "" {
 			return false
 		}
-		e.Proxies = of.Running
+		e.Proxies = progress.Running
 		if e.State == Live {
-			e.LiveAfter = liveAt(of, e.At, now).Sub(e.At)
-			if e.Quarantined = l.guilty(e.Objects); len(e.Quarantined) > 0 {
+			e.LiveAfter = liveAt(progress, e.At, now).Sub(e.At)
+			if e.Quarantined = l.quarantinedAmong(e.Objects); len(e.Quarantined) > 0 {
 				e.State = Quarantined
 			}
 		}
-		if e.State == Refused {
-			for _, n := range of.Refused {
+		if e.State == Rejected {
+			for _, n := range progress.Refused {
 				e.Refused = append(e.Refused, n.String())
 			}
 		}
 		if e.Start { // after a restart, proxies may already have most resources
-			e.Changed, e.Removed = of.Differed, 0
+			e.Changed, e.Removed = progress.Differed, 0
 		}
 		l.close(e)
 		return true
@@ -230,29 +230,29 @@ func (l *Log) settle() {
 }
 
 // liveAt returns when the last proxy applied the change, which is slightly before it is noticed.
-func liveAt(of fleet.Standing, changed, now time.Time) time.Time {
-	if of.At.Before(changed) || of.At.After(now) {
+func liveAt(progress fleet.Standing, changed, now time.Time) time.Time {
+	if progress.At.Before(changed) || progress.At.After(now) {
 		return now // proxies already had this content, or the clock was adjusted
 	}
-	return of.At
+	return progress.At
 }
 
 // state returns the outcome of a batch, or "" if it is not known yet.
-func (l *Log) state(of fleet.Standing, late bool) State {
-	refused := len(of.Refused) > 0
+func (l *Log) state(progress fleet.Standing, late bool) State {
+	rejected := len(progress.Refused) > 0
 	// Wait for bisection, which may show that only part of the batch is at fault.
-	decided := !slices.ContainsFunc(of.Refused, func(n resource.Name) bool { return !l.refused[n] })
+	decided := !slices.ContainsFunc(progress.Refused, func(n resource.Name) bool { return !l.rejected[n] })
 	switch {
-	case of.Connected > 0 && of.Running == of.Connected:
+	case progress.Connected > 0 && progress.Running == progress.Connected:
 		return Live
-	case of.Connected > 0 && of.Reached == of.Connected && refused && decided:
-		return Refused
+	case progress.Connected > 0 && progress.Reached == progress.Connected && rejected && decided:
+		return Rejected
 	case !late:
 		return ""
-	case of.Connected == 0:
+	case progress.Connected == 0:
 		return NoProxies
-	case refused:
-		return Refused
+	case rejected:
+		return Rejected
 	}
 	return Late
 }

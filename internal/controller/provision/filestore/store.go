@@ -34,14 +34,14 @@ type Config struct {
 }
 
 // Store holds the last parameters of every Gateway. It is safe for concurrent use.
-type Record struct {
+type Store struct {
 	c    Config
 	wake chan struct{} // capacity 1; tells Run to write the file
 
 	mu       sync.Mutex // guards the fields below
-	of       map[key.Name]served
+	entries  map[key.Name]served
 	pending  map[key.Name]bool // changed since Prepend last returned them
-	recalled map[key.Name]bool // loaded from the file and not seen since; nil after the initial sync
+	restored map[key.Name]bool // loaded from the file and not seen since; nil after the initial sync
 }
 
 // served is the stored entry for one Gateway.
@@ -52,18 +52,18 @@ type served struct {
 }
 
 // New validates c and returns an empty Store.
-func New(c Config) (*Record, error) {
+func New(c Config) (*Store, error) {
 	if c.Path == "" || c.OnFault == nil {
 		return nil, errors.New("a Gateway parameter store needs a path and an OnFault callback")
 	}
-	return &Record{
-		c: c, wake: make(chan struct{}, 1), of: map[key.Name]served{}, pending: map[key.Name]bool{}, recalled: map[key.Name]bool{},
+	return &Store{
+		c: c, wake: make(chan struct{}, 1), entries: map[key.Name]served{}, pending: map[key.Name]bool{}, restored: map[key.Name]bool{},
 	}, nil
 }
 
 // Restore loads the file, if it exists. On error it still loads the readable entries. Call it before
 // any other method.
-func (r *Record) Recall() error {
+func (r *Store) Restore() error {
 	text, err := os.ReadFile(r.c.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -84,7 +84,7 @@ func (r *Record) Recall() error {
 			bad = append(bad, fmt.Errorf("read saved Gateway parameters in %s: %w", r.c.Path, err))
 			continue
 		}
-		r.of[gw], r.pending[gw], r.recalled[gw] = s, true, true
+		r.entries[gw], r.pending[gw], r.restored[gw] = s, true, true
 	}
 	return errors.Join(bad...)
 }
@@ -104,7 +104,7 @@ func gatewayOf(s served) (key.Name, error) {
 // Prepend inserts the entries that changed since the last call before changes. The graph falls back to
 // them when a Gateway's parameters cannot be resolved. They have no effect on their own, so an empty
 // batch stays empty.
-func (r *Record) Before(changes []object.Change) []object.Change {
+func (r *Store) Prepend(changes []object.Change) []object.Change {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(changes) == 0 || len(r.pending) == 0 {
@@ -113,7 +113,7 @@ func (r *Record) Before(changes []object.Change) []object.Change {
 	out := make([]object.Change, 0, len(r.pending)+len(changes))
 	for _, gw := range slices.SortedFunc(maps.Keys(r.pending), key.Name.Compare) {
 		ch := object.Change{Key: gw.Object(infra.Kept), Implied: true}
-		if s, there := r.of[gw]; there {
+		if s, there := r.entries[gw]; there {
 			ch, _ = infra.Keep(gw, s.Class, s.Parameters) // already validated by Restore or the graph
 		}
 		out = append(out, ch)
@@ -124,23 +124,23 @@ func (r *Record) Before(changes []object.Change) []object.Change {
 
 // Update records changed parameters. A nil value means that Aether no longer serves the Gateway. Once
 // the initial sync is complete, entries of Gateways that do not exist are dropped.
-func (r *Record) Update(_ []object.Change, wanted map[key.Name]*infra.Front, complete bool) {
+func (r *Store) Update(_ []object.Change, wanted map[key.Name]*infra.Front, complete bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var changed bool
 	put := func(gw key.Name, s served, there bool) {
-		if old, was := r.of[gw]; was == there && old == s {
+		if old, was := r.entries[gw]; was == there && old == s {
 			return
 		}
 		changed, r.pending[gw] = true, true
 		if there {
-			r.of[gw] = s
+			r.entries[gw] = s
 		} else {
-			delete(r.of, gw)
+			delete(r.entries, gw)
 		}
 	}
 	for gw, f := range wanted {
-		delete(r.recalled, gw)
+		delete(r.restored, gw)
 		switch {
 		case f == nil:
 			put(gw, served{}, false)
@@ -149,20 +149,20 @@ func (r *Record) Update(_ []object.Change, wanted map[key.Name]*infra.Front, com
 		}
 	}
 	if complete {
-		for gw := range r.recalled {
+		for gw := range r.restored {
 			put(gw, served{}, false)
 		}
-		r.recalled = nil
+		r.restored = nil
 	}
 	if changed {
-		r.poke()
+		r.notify()
 	}
 }
 
 // Rewrite schedules a write, for when the file may have been deleted.
-func (r *Record) Rewrite() { r.poke() }
+func (r *Store) Rewrite() { r.notify() }
 
-func (r *Record) poke() {
+func (r *Store) notify() {
 	select {
 	case r.wake <- struct{}{}:
 	default: // a write is already pending
@@ -170,7 +170,7 @@ func (r *Record) poke() {
 }
 
 // Run writes the file after each change until ctx is done. Changes not yet written by then are lost.
-func (r *Record) Run(ctx context.Context) error {
+func (r *Store) Run(ctx context.Context) error {
 	var again <-chan time.Time // nil unless a retry is pending
 	for {
 		select {
@@ -187,11 +187,11 @@ func (r *Record) Run(ctx context.Context) error {
 	}
 }
 
-func (r *Record) save() error {
+func (r *Store) save() error {
 	r.mu.Lock()
-	list := make([]served, 0, len(r.of))
-	for _, gw := range slices.SortedFunc(maps.Keys(r.of), key.Name.Compare) {
-		list = append(list, r.of[gw])
+	list := make([]served, 0, len(r.entries))
+	for _, gw := range slices.SortedFunc(maps.Keys(r.entries), key.Name.Compare) {
+		list = append(list, r.entries[gw])
 	}
 	r.mu.Unlock()
 	text, err := json.MarshalIndent(list, "", " ")
