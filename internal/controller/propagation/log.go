@@ -7,7 +7,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -129,7 +128,8 @@ func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 // candidate reports whether objects of a kind get a status only when their references lead to one of
 // Aether's GatewayClasses.
 func candidate(k object.Kind) bool {
-	return k == object.Gateway || k == object.ListenerSet || strings.HasSuffix(string(k), "Route")
+	kind, _ := routing.Describe(k)
+	return k == object.Gateway || k == object.ListenerSet || kind.IsRoute()
 }
 
 // Candidates returns the existing Gateways, ListenerSets and routes, sorted. A candidate without a

@@ -51,14 +51,14 @@ func (p *proxies) set(at fleet.Standing) {
 }
 
 var (
-	web    = object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "web"}
-	shop   = object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "shop"}
-	shared = resource.Name{TypeURL: "type.googleapis.com/x.Scope", Name: "default/gw/80|*"}
-	effect = routing.Delta{Worlds: map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{{Name: shared}}}}}
+	web         = object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "web"}
+	shop        = object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "shop"}
+	shared      = resource.Name{TypeURL: "type.googleapis.com/x.Scope", Name: "default/gw/80|*"}
+	effect      = routing.Delta{Worlds: map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{{Name: shared}}}}}
 	quarantined = map[object.Key]string{web: "no"}
 
-	silent   = fleet.Standing{Connected: 1}
-	live     = fleet.Standing{Connected: 1, Reached: 1, Running: 1}
+	silent    = fleet.Standing{Connected: 1}
+	live      = fleet.Standing{Connected: 1, Reached: 1, Running: 1}
 	rejecting = fleet.Standing{Connected: 1, Reached: 1, Refused: []resource.Name{shared}}
 )
 
