@@ -35,9 +35,9 @@ type fakeStorage struct {
 	now      *corev1.ConfigMap
 	version  int
 	writes   int
-	failWith error           // returned by reads and writes, if set
-	before   func(*fakeStorage)    // simulates a concurrent writer, once; called with mu held
-	hold     <-chan struct{} // if set, Replace blocks on it
+	failWith error              // returned by reads and writes, if set
+	before   func(*fakeStorage) // simulates a concurrent writer, once; called with mu held
+	hold     <-chan struct{}    // if set, Replace blocks on it
 }
 
 func newStorage() *fakeStorage { return &fakeStorage{} }
@@ -144,7 +144,7 @@ func (p *fakeStorage) setError(err error) {
 type replica struct {
 	*testing.T
 	*projection.Engine
-	storage    *fakeStorage
+	storage  *fakeStorage
 	mu       sync.Mutex // guards the fields below
 	reported []object.Key
 	results  map[object.Key]projection.Result

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"aether.io/aether/internal/kube/configmap"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 )
@@ -39,7 +39,7 @@ func (p *schedule) restoreDelay() time.Duration {
 	if p.reverts == 0 {
 		return 0
 	}
-	return min(minRestore<<min(p.reverts-1, 10), maxRestore)
+	return backoff.Delay(minRestore, maxRestore, p.reverts-1)
 }
 
 // restore records that another writer's change was reverted.
@@ -53,9 +53,8 @@ func (p *schedule) restore(now time.Time) {
 
 // fail notes a failure and returns how long to wait.
 func (p *schedule) fail(now time.Time) time.Duration {
-	wait := min(minRetry<<min(p.failures, 10), maxRetry)
+	wait := backoff.Jitter(backoff.Delay(minRetry, maxRetry, p.failures), 0.25)
 	p.failures++
-	wait -= rand.N(wait/4 + 1)
 	p.next = now.Add(wait)
 	return wait
 }

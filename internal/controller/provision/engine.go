@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/controller/provision/inventory"
 	"aether.io/aether/internal/controller/provision/workload"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing/condition"
@@ -82,7 +83,7 @@ type Engine struct {
 	applied  map[inventory.Key]applied
 	dropped  map[key.Name]string // dropped pod template fields already reported
 	problems map[key.Name]condition.Problem
-	failed   int // consecutive failed reconciles
+	retry    backoff.Backoff
 }
 
 // New validates c. The engine does nothing until Run is called.
@@ -119,7 +120,7 @@ func New(c Config) (*Engine, error) {
 		return nil, fmt.Errorf("create dynamic client: %w", err)
 	}
 	e := &Engine{
-		c: c, services: services, objects: objects, wake: make(chan struct{}, 1),
+		c: c, services: services, objects: objects, wake: make(chan struct{}, 1), retry: backoff.Exact(c.Retry, maxRetry),
 		desired: map[key.Name]*infra.Front{}, seen: map[key.Name]*corev1.Service{}, ready: map[key.Name]map[string]bool{}, trust: map[string]bool{},
 		built: map[key.Name]built{}, applied: map[inventory.Key]applied{}, dropped: map[key.Name]string{}, problems: map[key.Name]condition.Problem{},
 	}
@@ -219,14 +220,13 @@ func (e *Engine) Run(ctx context.Context) error {
 func (e *Engine) step(ctx context.Context) (again time.Time) {
 	again, err := e.reconcile(ctx)
 	if err == nil {
-		e.failed = 0
+		e.retry.Reset()
 		return again
 	}
 	if ctx.Err() != nil {
 		return time.Time{}
 	}
-	e.failed++
-	wait := min(e.c.Retry<<min(e.failed-1, 10), maxRetry)
+	wait := e.retry.Next()
 	e.c.Log.Error("cannot provision Gateway infrastructure; will retry", logkey.Error, err, logkey.Wait, wait)
 	if at := time.Now().Add(wait); again.IsZero() || at.Before(again) {
 		again = at

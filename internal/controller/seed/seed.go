@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -20,6 +19,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/kube/configmap"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 )
@@ -85,7 +85,8 @@ func New(c Config) (*Seeder, error) {
 // Run retries Seed until it succeeds, then waits for ctx to be done. Only the leader calls it.
 func (s *Seeder) Run(ctx context.Context) error {
 	var fault run.Fault
-	for wait := minRetry; ; wait = min(2*wait, maxRetry) {
+	retry := backoff.Jittered(minRetry, maxRetry)
+	for {
 		err := s.Seed(ctx)
 		if err == nil {
 			break
@@ -93,10 +94,11 @@ func (s *Seeder) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		wait := retry.Next()
 		if fault.Becomes(err) {
 			s.c.Log.Warn("cannot create the default MeshConfig; will retry", logkey.Error, err, logkey.Wait, wait)
 		}
-		if err := run.Sleep(ctx, wait/2+rand.N(wait/2)); err != nil {
+		if err := run.Sleep(ctx, wait); err != nil {
 			return err
 		}
 	}

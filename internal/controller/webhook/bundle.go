@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -26,7 +25,6 @@ import (
 
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/logkey"
-	"aether.io/aether/internal/process/run"
 )
 
 const (
@@ -152,24 +150,50 @@ func (b *Bundle) Run(ctx context.Context) error {
 			return b.client.Watch(ctx, o)
 		},
 	}
-	reflector := cache.NewReflectorWithOptions(lw, &admissionregistrationv1.ValidatingWebhookConfiguration{}, follower{b}, cache.ReflectorOptions{Name: "aether webhook"})
-	pause, told := minRetry, ""
-	// Exits: ctx is done.
-	for {
-		began := time.Now()
-		err := reflector.ListAndWatchWithContext(ctx)
-		if time.Since(began) > maxRetry {
-			pause, told = minRetry, ""
-		}
-		if err != nil && ctx.Err() == nil && err.Error() != told {
-			told = err.Error()
-			b.log.Warn("the webhook's configuration cannot be followed; will retry", logkey.Object, b.c.Configuration, logkey.Error, err)
-		}
-		if err := run.Sleep(ctx, pause/2+rand.N(pause/2)); err != nil {
-			return err
-		}
-		pause = min(2*pause, maxRetry)
+	informer := cache.NewSharedInformer(lw, &admissionregistrationv1.ValidatingWebhookConfiguration{}, 0)
+	update := func(o any) {
+		c, _ := o.(*admissionregistrationv1.ValidatingWebhookConfiguration)
+		b.observe(c)
 	}
+	_, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
+		AddFunc: update, UpdateFunc: func(_, o any) { update(o) }, DeleteFunc: func(any) { b.observe(nil) },
+	})
+	var logged string // the same error is logged again only after the watch has made progress
+	err = errors.Join(err, informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *cache.Reflector, err error) {
+		if failure := r.LastSyncResourceVersion() + err.Error(); ctx.Err() == nil && failure != logged {
+			logged = failure
+			b.log.Warn("cannot watch the ValidatingWebhookConfiguration; will retry", logkey.Object, b.c.Configuration, logkey.Error, err)
+		}
+	}))
+	if err != nil {
+		return fmt.Errorf("watch %s: %w", b.c.Configuration, err)
+	}
+	informer.RunWithContext(ctx)
+	return ctx.Err()
+}
+
+// observe records the current webhook configuration. Nil means that it does not exist.
+func (b *Bundle) observe(c *admissionregistrationv1.ValidatingWebhookConfiguration) {
+	now := observedConfig{}
+	if c != nil {
+		now.uid = c.UID
+		for i := range c.Webhooks {
+			if c.Webhooks[i].Name == HookName {
+				now.managed = c.Annotations[Annotation] == AnnotationValue
+				now.bundle = c.Webhooks[i].ClientConfig.CABundle
+				now.pool = x509.NewCertPool()
+				now.pool.AppendCertsFromPEM(now.bundle)
+			}
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if now.uid == b.current.uid && now.managed == b.current.managed && bytes.Equal(now.bundle, b.current.bundle) {
+		return
+	}
+	b.current = now
+	close(b.changed)
+	b.changed = make(chan struct{})
 }
 
 // Lead keeps the caBundle up to date until ctx is done. Only the leader calls it.
