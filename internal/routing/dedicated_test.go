@@ -291,7 +291,7 @@ func TestAGatewayIsServedOnWhenItsClassGoes(t *testing.T) {
 					t.Errorf("a graph %s has %d listeners", who, n)
 				}
 				for _, c := range gatewayStatus(t, g, web.Object(object.Gateway)).Conditions {
-					if c.Type == "Accepted" && (c.Status != "False" || !strings.Contains(c.Message, "GatewayClass coxswain does not exist; it is served as it was last")) {
+					if c.Type == "Accepted" && (c.Status != "False" || !strings.Contains(c.Message, "GatewayClass coxswain does not exist; the Gateway is still served with its last known good parameters")) {
 						t.Errorf("Accepted is %+v", c)
 					}
 				}

@@ -101,15 +101,15 @@ func New(c Config) (*Graph, error) {
 	case c.ReleaseNamespace == "":
 		return nil, errors.New("routing: no release namespace is configured")
 	case err != nil:
-		return nil, fmt.Errorf("routing: address to bind: %w", err)
+		return nil, fmt.Errorf("routing: parse bind address: %w", err)
 	case ip.Zone() != "":
-		return nil, fmt.Errorf("routing: address to bind %s: a zone is not supported", ip)
+		return nil, fmt.Errorf("routing: bind address %s: IPv6 zones are not supported", ip)
 	}
 	if c.Fronts && c.Pooled {
-		return nil, errors.New("routing: Gateways have Services in front of them, or they do not")
+		return nil, errors.New("routing: Gateway Services cannot be enabled in standalone mode")
 	}
 	if c.SharedMemory < 0 {
-		return nil, fmt.Errorf("routing: memory of shared proxies for a namespace: %d bytes are negative", c.SharedMemory)
+		return nil, fmt.Errorf("routing: the namespace memory quota must not be negative, got %d bytes", c.SharedMemory)
 	}
 	if err := c.Collector.Check(); err != nil {
 		return nil, fmt.Errorf("routing: %w", err)

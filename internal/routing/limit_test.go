@@ -102,7 +102,7 @@ func TestListenersSayWhenThereAreTooManyToKnowEachOther(t *testing.T) {
 	set.Spec.ParentRef.Name = "web"
 	set.Spec.Listeners = []gatewayv1.ListenerEntry{gatewayv1.ListenerEntry(*https.DeepCopy())}
 	r.apply(change(set, object.ListenerSet))
-	if said := r.accepted("web", "l7"); !strings.Contains(said, "gets 404 where 421 is meant") {
+	if said := r.accepted("web", "l7"); !strings.Contains(said, "gets 404 instead of 421") {
 		t.Errorf("one more: %s", said)
 	}
 	r.apply(object.Change{Key: object.Key{Kind: object.ListenerSet, Namespace: "infra", Name: "one-more"}})

@@ -48,7 +48,7 @@ func TestWhereThereIsOneProxyItServesDedicatedGatewaysAndSaysSo(t *testing.T) {
 	if r.listener() == nil || len(r.worlds[ownScope(t, web)]) > 0 {
 		t.Errorf("it is not served by the shared proxies, or by its own: %v", r.worlds)
 	}
-	r.wantAccepted(web, "True", "Accepted", "mode Dedicated of its parameters has no effect")
+	r.wantAccepted(web, "True", "Accepted", "mode Dedicated has no effect")
 }
 
 func TestWithoutServicesAGatewayIsServedAsItWasWhenItsParametersGo(t *testing.T) {
@@ -83,7 +83,7 @@ func TestWithoutServicesAGatewayIsServedAsItWasWhenItsParametersGo(t *testing.T)
 		t.Errorf("what is on record would be replaced: %+v", f)
 	}
 	asBefore("without its parameters", r)
-	r.wantAccepted(web, "False", "InvalidParameters", "GatewayParameters shop/p does not exist; it is served as it was last")
+	r.wantAccepted(web, "False", "InvalidParameters", "GatewayParameters shop/p does not exist; the Gateway is still served with its last known good parameters")
 
 	late := newPooled(t)
 	late.apply(kept, class, route, gw)

@@ -91,11 +91,11 @@ func TestWhatIsRefusedIsToldByWhatRefersToIt(t *testing.T) {
 			}
 			expect("at first", "True ResolvedRefs: every reference is resolved", true)
 			before := r.state()
-			refused := fmt.Sprintf("False %s: %s: is refused: data: too bad", c.reason, c.said)
+			refused := fmt.Sprintf("False %s: %s: was rejected: data: too bad", c.reason, c.said)
 			r.apply(object.Change{Key: c.key, Object: own.Object, Refused: "data: too bad"})
-			expect("refused", refused+"; the version before it is in effect", true)
+			expect("refused", refused+"; the last known good version is in effect", true)
 			// A policy has no authorities now that could be believed, and says that, too.
-			if want := "False NoValidCACertificate: " + c.said + ": is refused: data: too bad; the version before it is in effect"; c.by.Kind == object.BackendTLSPolicy {
+			if want := "False NoValidCACertificate: " + c.said + ": was rejected: data: too bad; the last known good version is in effect"; c.by.Kind == object.BackendTLSPolicy {
 				if got := said(r.statuses[c.by], "", "Accepted"); got != want {
 					t.Errorf("Accepted is\n%s, want\n%s", got, want)
 				}

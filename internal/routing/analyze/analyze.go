@@ -128,7 +128,7 @@ func (a *analysis) take(d *Document) {
 		return
 	}
 	if first, twice := a.written[d.Key]; twice {
-		a.add(d, Finding{Code: code.Twice, Severity: code.Error, Message: "is already written in " + place(first) + ", which counts here"})
+		a.add(d, Finding{Code: code.Twice, Severity: code.Error, Message: "is already defined in " + place(first) + "; only that definition is analyzed"})
 		return
 	}
 	a.written[d.Key] = d

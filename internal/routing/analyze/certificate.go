@@ -90,7 +90,7 @@ func (a *analysis) lintHostname(k object.Key, at string, hostname *gatewayv1.Hos
 		names = append(names, leaf.DNSNames...)
 	}
 	if len(names) > 0 {
-		a.say(k, code.CertificateHost, at+".hostname", "no certificate is for %s: they are for %s", *hostname, strings.Join(names, ", "))
+		a.say(k, code.CertificateHost, at+".hostname", "no certificate covers %s; the listener's certificates cover %s", *hostname, strings.Join(names, ", "))
 	}
 }
 

@@ -39,7 +39,7 @@ func (a *analysis) route() error {
 		SharedMemory: routing.DefaultSharedMemory, // what an installation has is not known
 	})
 	if err != nil {
-		return fmt.Errorf("make a routing graph: %w", err)
+		return fmt.Errorf("create routing graph: %w", err)
 	}
 	a.graph, a.statuses, a.tables = graph, map[object.Key]routing.Status{}, map[placed]*resource.Resource{}
 	changes := make([]object.Change, 0, len(a.objects))

@@ -30,9 +30,9 @@ func (a *analysis) lint() {
 		case isRoute(k.Kind):
 			a.lintRoute(k, a.routes[k])
 		case k.Kind == object.BackendTLSPolicy && !a.reported(k):
-			a.say(k, code.PolicyUnused, "spec.targetRefs", "no route that is attached to a Gateway sends requests to its target")
+			a.say(k, code.PolicyUnused, "spec.targetRefs", "no attached route sends requests to the policy's target")
 		case k.Kind == object.GatewayParameters && a.sees(object.Gateway, object.GatewayClass) && !a.used(k):
-			a.say(k, code.ParametersUnused, "", "neither a Gateway nor a GatewayClass refers to it")
+			a.say(k, code.ParametersUnused, "", "no Gateway or GatewayClass references these parameters")
 		case k.Kind == object.MeshConfig:
 			a.lintMeshConfig(k)
 		}
@@ -68,9 +68,9 @@ func (a *analysis) lintClass(k object.Key, o *gatewayv1.GatewayClass) {
 	}
 	switch {
 	case users > 0 && o.DeletionTimestamp != nil:
-		a.say(k, code.ClassGoes, "metadata.deletionTimestamp", "is being deleted since %s, and %d Gateways use it", o.DeletionTimestamp.UTC().Format("2006-01-02 15:04:05"), users)
+		a.say(k, code.ClassGoes, "metadata.deletionTimestamp", "deletion has been pending since %s, but %d Gateways still use this class", o.DeletionTimestamp.UTC().Format("2006-01-02 15:04:05"), users)
 	case users == 0 && a.sees(object.Gateway):
-		a.say(k, code.ClassUnused, "", "no Gateway is of this class")
+		a.say(k, code.ClassUnused, "", "no Gateway uses this class")
 	}
 }
 
@@ -107,5 +107,5 @@ func (a *analysis) lintGrant(k object.Key, o *gatewayv1.ReferenceGrant) {
 			return
 		}
 	}
-	a.say(k, code.GrantUnused, "", "no reference that it allows is there")
+	a.say(k, code.GrantUnused, "", "no reference uses this grant")
 }

@@ -28,12 +28,12 @@ func (a *analysis) lintMeshConfig(k object.Key) {
 		message := "has no effect: " + idle.Reason
 		if !a.c.SystemKnown && (strings.Contains(idle.Reason, "system config") || strings.Contains(idle.Reason, "otel.")) {
 			severity = code.Info // it is where nobody set that, which is all that is known
-			message = "has no effect where the installation's values are the defaults: " + idle.Reason
+			message = "has no effect with the default installation values: " + idle.Reason
 		}
 		a.sayAs(k, code.MeshIdle, severity, "spec."+idle.Path, "%s", message)
 	}
 	if k.Namespace != a.c.ReleaseNamespace && (a.sees(object.Gateway) || a.anyGateway("")) && !a.anyGateway(k.Namespace) {
-		a.say(k, code.MeshAlone, "metadata.namespace", "there is no Gateway of Aether's in namespace %s, so it concerns no proxy", k.Namespace)
+		a.say(k, code.MeshAlone, "metadata.namespace", "namespace %s has no Aether Gateway, so this MeshConfig affects no proxy", k.Namespace)
 	}
 }
 

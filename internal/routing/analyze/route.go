@@ -86,7 +86,7 @@ func (a *analysis) attachment(k object.Key, p *gatewayv1.RouteParentStatus, c me
 			a.say(k, code.Isolated, path, "%s", notes)
 		}
 	case c.Reason == string(gatewayv1.RouteReasonNotAllowedByListeners) && a.labelsUnknown(k, p):
-		a.sayAs(k, "AET2002", code.Info, path, "%s, unless its labels are what a listener selects: the namespace is not among what is analyzed", c.Message)
+		a.sayAs(k, "AET2002", code.Info, path, "%s, unless the namespace's labels match a listener's selector; add the Namespace to the input to check", c.Message)
 	default:
 		a.condition(k, path, c)
 	}
@@ -135,14 +135,14 @@ func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) b
 // lintRoute reports missing parents and rules without weight.
 func (a *analysis) lintRoute(k object.Key, r routeInfo) {
 	if len(r.Parents) == 0 {
-		a.say(k, code.Nowhere, "spec.parentRefs", "it has no parentRef")
+		a.say(k, code.Nowhere, "spec.parentRefs", "the route has no parentRefs")
 	}
 	for i, ref := range r.Parents {
 		path := fmt.Sprintf("spec.parentRefs[%d]", i)
 		parent, supported := route.ParentOf(k.Namespace, &ref)
 		switch to := parent.Object(parent.Kind); {
 		case !supported:
-			a.say(k, code.Nowhere, path, "a parent of kind %s of group %q is none of Aether's", to.Kind, ptr.Deref(ref.Group, gatewayv1.GroupName))
+			a.say(k, code.Nowhere, path, "Aether does not support parents of kind %s in group %q", to.Kind, ptr.Deref(ref.Group, gatewayv1.GroupName))
 		case a.sees(to.Kind) && !a.there(to):
 			a.sayAs(k, code.Nowhere, code.Error, path, "%s does not exist", to)
 		}

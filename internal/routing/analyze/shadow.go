@@ -70,17 +70,17 @@ func (a *analysis) tellShadow(m, by match, at map[string]bool) {
 	if more := len(hosts) - mostHosts; more > 0 {
 		hosts = append(hosts[:mostHosts], fmt.Sprintf("%d more", more))
 	}
-	why := "which is in front of it in the same route"
+	why := "it comes first in the same route"
 	switch {
 	case by.From == m.From:
 	case by.Created != m.Created:
-		why = "which is older"
+		why = "its route is older"
 	case a.c.Live:
-		why = "which is as old, and first by namespace and name"
+		why = "its route is the same age and sorts first by namespace and name"
 	default:
-		why = "which is first by name; of those that are applied the older one would be"
+		why = "its route sorts first by name (on a cluster, the older route wins)"
 	}
-	a.say(m.owner, code.Shadowed, matchPath(m), "gets no request for %s: %s of %s matches the same, %s",
+	a.say(m.owner, code.Shadowed, matchPath(m), "receives no requests for %s: the identical match %s of %s wins because %s",
 		strings.Join(hosts, ", "), matchPath(by), by.owner, why)
 }
 

@@ -42,26 +42,26 @@ func TestAMatchThatGetsNoRequestIsTold(t *testing.T) {
 	}{
 		"of two equal ones the second": {
 			[]string{routeWith("a", "shop.example.com", matching(cart)), routeWith("b", "shop.example.com", matching("{method: GET}", cart))},
-			[]string{"HTTPRoute/default/b spec.rules[0].matches[1] gets no request for shop.example.com: spec.rules[0].matches[0] of HTTPRoute/default/a matches the same, which is first by name; of those that are applied the older one would be"},
+			[]string{"HTTPRoute/default/b spec.rules[0].matches[1] receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route sorts first by name (on a cluster, the older route wins)"},
 		},
 		"of two that say nothing": {
 			[]string{routeWith("b", "shop.example.com", all), routeWith("a", "shop.example.com", all)},
-			[]string{"HTTPRoute/default/b spec.rules[0].matches[0] gets no request for shop.example.com: spec.rules[0].matches[0] of HTTPRoute/default/a matches the same, which is first by name; of those that are applied the older one would be"},
+			[]string{"HTTPRoute/default/b spec.rules[0].matches[0] receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route sorts first by name (on a cluster, the older route wins)"},
 		},
 		"only for the hosts of both": {
 			[]string{routeWith("a", "a.example.com, b.example.com", matching(cart)), routeWith("b", "b.example.com, c.example.com", matching(cart))},
-			[]string{"HTTPRoute/default/b spec.rules[0].matches[0] gets no request for b.example.com: spec.rules[0].matches[0] of HTTPRoute/default/a matches the same, which is first by name; of those that are applied the older one would be"},
+			[]string{"HTTPRoute/default/b spec.rules[0].matches[0] receives no requests for b.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route sorts first by name (on a cluster, the older route wins)"},
 		},
 		"in one route": {
 			[]string{routeWith("a", "a.example.com", matching(cart), matching("{path: {type: PathPrefix, value: /cart/}}"))},
-			[]string{"HTTPRoute/default/a spec.rules[1].matches[0] gets no request for a.example.com: spec.rules[0].matches[0] of HTTPRoute/default/a matches the same, which is in front of it in the same route"},
+			[]string{"HTTPRoute/default/a spec.rules[1].matches[0] receives no requests for a.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because it comes first in the same route"},
 		},
 		"whatever the order of headers, and what is done": {
 			[]string{
 				routeWith("a", "a.example.com", matching("{headers: [{name: X-A, value: a}, {name: x-b, value: b}]}")),
 				routeWith("b", "a.example.com", "{matches: [{path: {value: /}, headers: [{name: x-b, value: b}, {name: x-a, value: a}]}], filters: [{type: RequestRedirect, requestRedirect: {scheme: https}}]}"),
 			},
-			[]string{"HTTPRoute/default/b spec.rules[0].matches[0] gets no request for a.example.com: spec.rules[0].matches[0] of HTTPRoute/default/a matches the same, which is first by name; of those that are applied the older one would be"},
+			[]string{"HTTPRoute/default/b spec.rules[0].matches[0] receives no requests for a.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route sorts first by name (on a cluster, the older route wins)"},
 		},
 		"not if they differ in anything": {
 			routes: []string{
@@ -123,9 +123,9 @@ func TestOfEqualMatchesOnAClusterTheYoungerIsTold(t *testing.T) {
 		old  string
 		want string
 	}{
-		"the first by name is younger": {"b", "HTTPRoute/default/a: gets no request for shop.example.com: spec.rules[0].matches[0] of HTTPRoute/default/b matches the same, which is older"},
-		"the first by name is older":   {"a", "HTTPRoute/default/b: gets no request for shop.example.com: spec.rules[0].matches[0] of HTTPRoute/default/a matches the same, which is older"},
-		"they are as old":              {"", "HTTPRoute/default/b: gets no request for shop.example.com: spec.rules[0].matches[0] of HTTPRoute/default/a matches the same, which is as old, and first by namespace and name"},
+		"the first by name is younger": {"b", "HTTPRoute/default/a: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/b wins because its route is older"},
+		"the first by name is older":   {"a", "HTTPRoute/default/b: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route is older"},
+		"they are as old":              {"", "HTTPRoute/default/b: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route is the same age and sorts first by namespace and name"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			documents := read(t, gatewayOfOne+routeWith("a", "shop.example.com", matching(cart))+routeWith("b", "shop.example.com", matching(cart))+served)

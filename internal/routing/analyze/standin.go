@@ -65,16 +65,16 @@ func (a *analysis) tellAbsent(r reference) {
 	if r.To.Kind == object.GatewayClass && r.To.Name == DefaultClass {
 		return
 	}
-	what := "the analysis takes it to be there and good"
+	what := "assuming that it exists and is valid"
 	switch {
 	case r.To.Kind == object.Gateway || r.To.Kind == object.ListenerSet:
-		what = "whether it is Aether's, and has a listener for this, is not known"
+		what = "cannot check whether Aether manages it or whether it has a matching listener"
 	case r.To.Kind == object.GatewayClass:
-		what = "the analysis takes it to be Aether's"
+		what = "assuming that Aether manages it"
 	case r.cross():
-		what += fmt.Sprintf(", and a ReferenceGrant for it in namespace %s", r.To.Namespace)
+		what += fmt.Sprintf(", and that a ReferenceGrant in namespace %s allows the reference", r.To.Namespace)
 	}
-	a.say(r.From, code.Absent, r.Path, "%s is not among what is analyzed: %s", r.To, what)
+	a.say(r.From, code.Absent, r.Path, "%s is not in the input; %s", r.To, what)
 }
 
 // make makes what a reference leads to, or adds to it what this one needs of it.

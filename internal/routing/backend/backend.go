@@ -57,7 +57,7 @@ func (p Port) By(k key.Service, policy key.Name, invalid condition.Problem) Port
 	case !p.Invalid.IsZero():
 		return p
 	case policy == key.Name{} && p.Secure:
-		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol, "Service %s port %d: its appProtocol is spoken over TLS, for which it needs a BackendTLSPolicy", k.Service, k.Port)}
+		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol, "Service %s port %d: appProtocol requires TLS; add a BackendTLSPolicy for this port", k.Service, k.Port)}
 	case !invalid.IsZero():
 		return Port{Invalid: condition.Problemf(ReasonInvalidTLS, "Service %s port %d: BackendTLSPolicy %s: %s", k.Service, k.Port, policy, invalid.Message)}
 	}

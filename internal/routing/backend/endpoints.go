@@ -96,13 +96,13 @@ func (e *Endpoints) Lack(service key.Name, port Port) string {
 	case len(e.ready)+len(e.leaving) > 0:
 		return ""
 	case e.slices == 0 && port.Selector:
-		return fmt.Sprintf("no EndpointSlice in its namespace is labelled %s: %s, and none is made from its selector", discoveryv1.LabelServiceName, service.Name)
+		return fmt.Sprintf("no EndpointSlice in its namespace has the label %s=%s, and none has been generated from its selector", discoveryv1.LabelServiceName, service.Name)
 	case e.slices == 0:
-		return fmt.Sprintf("no EndpointSlice in its namespace is labelled %s: %s", discoveryv1.LabelServiceName, service.Name)
+		return fmt.Sprintf("no EndpointSlice in its namespace has the label %s=%s", discoveryv1.LabelServiceName, service.Name)
 	case e.ported == 0 && port.Name == "":
-		return "no EndpointSlice of it has a TCP port without a name, as the Service's is"
+		return "the Service port is unnamed, but none of its EndpointSlices has an unnamed TCP port"
 	case e.ported == 0:
-		return fmt.Sprintf("no EndpointSlice of it has a TCP port named %s, as the Service's is", port.Name)
+		return fmt.Sprintf("none of its EndpointSlices has a TCP port named %s to match the Service port", port.Name)
 	}
 	return "none of the addresses in its EndpointSlices is ready"
 }

@@ -76,7 +76,7 @@ func (p *Policies) Evaluate(c *incremental.Cell, o object.Object, gateways func(
 	n := key.Name{Namespace: o.GetNamespace(), Name: o.GetName()}
 	compiled := p.Get(c, n)
 	out := policy.Result{
-		Generation: o.GetGeneration(), Message: "backends are spoken to by TLS as it says",
+		Generation: o.GetGeneration(), Message: "connections to the target use TLS as specified",
 		Rejected: cmp.Or(compiled.Invalid, compiled.Behind), Refs: compiled.Refs, Gateways: map[key.Name]struct{}{},
 	}
 	for _, t := range compiled.Targets {
@@ -92,7 +92,7 @@ func (p *Policies) Evaluate(c *incremental.Cell, o object.Object, gateways func(
 			continue
 		}
 		if winner := p.index.Winner(c, t.indexKey()); winner != n {
-			out.Rejected = condition.Problemf(gatewayv1.PolicyReasonConflicted, "BackendTLSPolicy %s, which comes first, has the same target", winner)
+			out.Rejected = condition.Problemf(gatewayv1.PolicyReasonConflicted, "BackendTLSPolicy %s has the same target and takes precedence", winner)
 		}
 		out.Rejected = cmp.Or(out.Rejected, found.Invalid)
 	}

@@ -59,7 +59,7 @@ func Read(o *gatewayv1.BackendTLSPolicy, systemTrust string, find Finder) Policy
 	case len(o.Spec.TargetRefs) > 1:
 		// The specification advises against it: whether one is accepted and another one
 		// conflicts could not be said.
-		p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "more than one targetRef is not supported")
+		p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "more than one targetRef is not supported; create one policy per target")
 	case !p.Invalid.IsZero():
 	case len(o.Spec.Options) > 0: // what would be asked for with them is not known
 		p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "options are not supported")
@@ -81,7 +81,7 @@ func Read(o *gatewayv1.BackendTLSPolicy, systemTrust string, find Finder) Policy
 // Withhold is a policy of which nothing may be made for now. It keeps its targets.
 func (p Policy) Withhold() Policy {
 	p.TLS, p.Trust = envoy.UpstreamTLS{}, nil
-	p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "proxies refuse what is made of it")
+	p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "proxies rejected the configuration generated from this policy")
 	return p
 }
 
@@ -108,11 +108,11 @@ func subjectNames(v *gatewayv1.BackendTLSPolicyValidation) ([]envoy.SubjectName,
 func checkWellKnown(set *gatewayv1.WellKnownCACertificatesType, systemTrust string) condition.Problem {
 	switch {
 	case ptr.Deref(set, "") == "":
-		return condition.Problemf(gatewayv1.PolicyReasonInvalid, "neither caCertificateRefs nor wellKnownCACertificates is given")
+		return condition.Problemf(gatewayv1.PolicyReasonInvalid, "either caCertificateRefs or wellKnownCACertificates is required")
 	case *set != gatewayv1.WellKnownCACertificatesSystem:
-		return condition.Problemf(gatewayv1.PolicyReasonInvalid, "wellKnownCACertificates %s is not supported, want %s", *set, gatewayv1.WellKnownCACertificatesSystem)
+		return condition.Problemf(gatewayv1.PolicyReasonInvalid, "wellKnownCACertificates %s is not supported; use %s", *set, gatewayv1.WellKnownCACertificatesSystem)
 	case systemTrust == "":
-		return condition.Problemf(gatewayv1.PolicyReasonInvalid, "wellKnownCACertificates %s: the controller is not told where proxies have them", *set)
+		return condition.Problemf(gatewayv1.PolicyReasonInvalid, "wellKnownCACertificates %s: no system CA bundle is configured for proxies; use caCertificateRefs", *set)
 	}
 	return condition.Problem{}
 }
@@ -132,7 +132,7 @@ func (p *Policy) readRefs(n key.Name, refs []gatewayv1.LocalObjectReference, fin
 	for _, ref := range refs {
 		kind := object.Kind(ref.Kind)
 		if ref.Group != "" || kind != object.ConfigMap && kind != object.Secret {
-			reject(gatewayv1.BackendTLSPolicyReasonInvalidKind, "caCertificateRef %s: %s of group %q is not supported, want ConfigMap or Secret", ref.Name, ref.Kind, ref.Group)
+			reject(gatewayv1.BackendTLSPolicyReasonInvalidKind, "caCertificateRef %s: %s of group %q is not supported; use a ConfigMap or Secret", ref.Name, ref.Kind, ref.Group)
 			continue
 		}
 		from := key.Name{Namespace: n.Namespace, Name: string(ref.Name)}

@@ -44,7 +44,7 @@ func (t Target) Attach(s *corev1.Service) Attachment {
 	case there > 0 && tcp == 0:
 		return Attachment{Invalid: condition.Problemf(invalid, "Service %s: TLS needs a TCP port", t.Service)}
 	case tcp < there:
-		return Attachment{Warning: "; it has no effect on ports that are not TCP"}
+		return Attachment{Warning: "; the policy has no effect on non-TCP ports"}
 	}
 	return Attachment{}
 }

@@ -25,8 +25,8 @@ func (c Certificate) Behind(refused string) Certificate {
 	if refused == "" {
 		return c
 	}
-	if c.Problem = "is refused: " + refused; c.Resource != nil {
-		c.Problem += "; the version before it is in effect"
+	if c.Problem = "was rejected: " + refused; c.Resource != nil {
+		c.Problem += "; the last known good version is in effect"
 	}
 	return c
 }

@@ -25,8 +25,8 @@ func (b Bundle) Behind(refused string) Bundle {
 	if refused == "" {
 		return b
 	}
-	if b.Problem = "is refused: " + refused; b.Authorities != nil {
-		b.Problem += "; the version before it is in effect"
+	if b.Problem = "was rejected: " + refused; b.Authorities != nil {
+		b.Problem += "; the last known good version is in effect"
 	}
 	return b
 }

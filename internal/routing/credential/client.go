@@ -58,7 +58,7 @@ func (m *Credentials) computeClients(c *incremental.Cell, k key.Port) Clients {
 		out.Trust, err = model.Resource()
 	}
 	if err != nil || out.Trust == nil {
-		out.Trust, out.Rejected = nil, condition.Problemf(gatewayv1.ListenerReasonNoValidCACertificate, "no caCertificateRef is good, so no client can be verified")
+		out.Trust, out.Rejected = nil, condition.Problemf(gatewayv1.ListenerReasonNoValidCACertificate, "no caCertificateRef is valid, so client certificates cannot be verified")
 	}
 	return out
 }
@@ -68,7 +68,7 @@ func (m *Credentials) computeClients(c *incremental.Cell, k key.Port) Clients {
 func (m *Credentials) authorities(c *incremental.Cell, from string, n key.Name, ref *gatewayv1.ObjectReference) ([]byte, condition.Problem) {
 	switch {
 	case ref.Group != "" || ref.Kind != "ConfigMap":
-		return nil, condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateKind, "caCertificateRef %s: %s of group %q is not supported, want ConfigMap", n, ref.Kind, ref.Group)
+		return nil, condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateKind, "caCertificateRef %s: %s of group %q is not supported; use a ConfigMap", n, ref.Kind, ref.Group)
 	case !m.entries.Granted(c, object.Gateway, from, object.ConfigMap, n):
 		return nil, condition.Problemf(gatewayv1.ListenerReasonRefNotPermitted, "caCertificateRef %s: no ReferenceGrant in namespace %s allows it", n, n.Namespace)
 	}

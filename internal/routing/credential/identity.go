@@ -35,7 +35,7 @@ func (m *Credentials) computeIdentity(c *incremental.Cell, n key.Name) Identity 
 	invalid := gatewayv1.GatewayReasonInvalidClientCertificateRef
 	switch group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Secret"); {
 	case group != "" || kind != "Secret":
-		return Identity{Problem: condition.Problemf(invalid, "clientCertificateRef %s: %s of group %q is not supported, want Secret", to, kind, group)}
+		return Identity{Problem: condition.Problemf(invalid, "clientCertificateRef %s: %s of group %q is not supported; use a Secret", to, kind, group)}
 	case !m.entries.Granted(c, object.Gateway, n.Namespace, object.Secret, to):
 		return Identity{Problem: condition.Problemf(gatewayv1.GatewayReasonRefNotPermitted, "clientCertificateRef %s: no ReferenceGrant in namespace %s allows it", to, to.Namespace)}
 	}

@@ -28,7 +28,7 @@ func (m *Credentials) computeSecret(c *incremental.Cell, n key.Name) certs.Certi
 func (m *Credentials) Certificates(c *incremental.Cell, of key.Parent, refs []gatewayv1.SecretObjectReference) ([]key.Name, condition.Problem) {
 	invalid := gatewayv1.ListenerReasonInvalidCertificateRef
 	if len(refs) == 0 {
-		return nil, condition.Problemf(invalid, "no certificateRefs are given")
+		return nil, condition.Problemf(invalid, "an HTTPS listener requires tls.certificateRefs")
 	}
 	var list []key.Name
 	var bad []condition.Problem
@@ -66,7 +66,7 @@ func (m *Credentials) certificate(c *incremental.Cell, of key.Parent, n key.Name
 	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Secret")
 	switch {
 	case group != "" || kind != "Secret":
-		return false, condition.Problemf(invalid, "certificateRef %s: %s of group %q is not supported, want Secret", n, kind, group)
+		return false, condition.Problemf(invalid, "certificateRef %s: %s of group %q is not supported; use a Secret", n, kind, group)
 	case !m.entries.Granted(c, of.Kind, of.Namespace, object.Secret, n):
 		return false, condition.Problemf(gatewayv1.ListenerReasonRefNotPermitted, "certificateRef %s: no ReferenceGrant in namespace %s allows it", n, n.Namespace)
 	}

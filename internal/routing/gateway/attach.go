@@ -66,11 +66,11 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 	}
 	switch {
 	case !selected:
-		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingParent, "%s %s has no listener of that name and port", parent.Kind, parent.Name)
+		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingParent, "%s %s has no listener that matches the parentRef's sectionName and port", parent.Kind, parent.Name)
 	case !allowed:
-		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNotAllowedByListeners, "no listener allows %ss of namespace %s", r.Kind, r.Namespace)
+		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNotAllowedByListeners, "no listener allows %ss from namespace %s", r.Kind, r.Namespace)
 	case len(a.Sections) == 0:
-		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingListenerHostname, "no listener's hostname matches one of the route's")
+		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingListenerHostname, "none of the route's hostnames matches a listener hostname")
 	}
 	slices.SortFunc(a.Hosts, key.Host.Compare)
 	a.Hosts = slices.Compact(a.Hosts)

@@ -54,9 +54,9 @@ func within(list []Section) {
 			continue
 		}
 		if others := protocols[s.Table.Port.Port][index(!s.Secure)]; len(others) > 0 {
-			s.conflict(gatewayv1.ListenerReasonProtocolConflict, "the same port and another protocol as listener "+strings.Join(others, ", "))
+			s.conflict(gatewayv1.ListenerReasonProtocolConflict, "the port is also used with a different protocol by listener "+strings.Join(others, ", "))
 		} else if alike := hosts[claimed{s.Table.Port.Port, s.Host}]; len(alike) > 1 {
-			s.conflict(gatewayv1.ListenerReasonHostnameConflict, "the same port, protocol and hostname as listener "+strings.Join(without(alike, s.Name), ", "))
+			s.conflict(gatewayv1.ListenerReasonHostnameConflict, "the same port, protocol and hostname are also used by listener "+strings.Join(without(alike, s.Name), ", "))
 		}
 	}
 }
@@ -102,9 +102,9 @@ func (c claims) check(s *Section) {
 	switch {
 	case !there || !s.Accepted() && !unsupported || s.Set == key.Name{}:
 	case unsupported || secure != s.Secure:
-		s.conflict(gatewayv1.ListenerReasonProtocolConflict, "the same port and another protocol as a listener of the Gateway or of another ListenerSet")
+		s.conflict(gatewayv1.ListenerReasonProtocolConflict, "the port is already used with a different protocol by the Gateway or another ListenerSet")
 	case c.hosts[claimed{s.Table.Port.Port, s.Host}]:
-		s.conflict(gatewayv1.ListenerReasonHostnameConflict, "the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet")
+		s.conflict(gatewayv1.ListenerReasonHostnameConflict, "the same port, protocol and hostname are already used by the Gateway or another ListenerSet")
 	}
 }
 

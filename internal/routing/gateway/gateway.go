@@ -62,12 +62,12 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 	g.Wants = scope.SharedPool()
 	dedicated := p.set(&g)
 	if dedicated && site.Pooled {
-		g.Idle = append(g.Idle, "mode Dedicated of its parameters has no effect: here is one proxy, which serves all Gateways")
+		g.Idle = append(g.Idle, "GatewayParameters mode Dedicated has no effect in standalone mode, where one proxy serves all Gateways")
 	}
 	if dedicated && !site.Pooled {
 		g.Wants, g.Unusable = own, why
 	} else if p.drains {
-		g.Idle = append(g.Idle, "drainSeconds of its parameters has no effect on shared proxies, which drain as their installation says")
+		g.Idle = append(g.Idle, "GatewayParameters drainSeconds has no effect on shared proxies, which use the installation's drain time")
 	}
 	g.settle(g.Wants, own, site)
 	if slices.ContainsFunc(g.Places, func(p Place) bool { return p.Scope == own }) {
@@ -75,7 +75,7 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 	}
 	if from, selector := allowedSets(gw); from == gatewayv1.NamespacesFromSelector {
 		if _, err := metav1.LabelSelectorAsSelector(selector); err != nil {
-			g.Idle = append(g.Idle, fmt.Sprintf("allowedListeners.namespaces.selector selects nothing: %v", err))
+			g.Idle = append(g.Idle, fmt.Sprintf("allowedListeners.namespaces.selector is invalid and selects no namespace: %v", err))
 		}
 	}
 	if gw.Spec.TLS != nil {
@@ -135,7 +135,7 @@ func ownWorld(gw *gatewayv1.Gateway) (scope.Scope, condition.Problem) {
 	account := infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))
 	own, err := scope.Gateway(gw.Namespace, gw.Name)
 	if err != nil || len(account) > maxAccountName {
-		return scope.Scope{}, condition.Problemf(gatewayv1.GatewayReasonInvalid, "its proxies' ServiceAccount would have the name %s of %d characters, at most %d can be had", account, len(account), maxAccountName)
+		return scope.Scope{}, condition.Problemf(gatewayv1.GatewayReasonInvalid, "the proxy ServiceAccount name %s has %d characters, but the limit is %d; shorten the Gateway's name", account, len(account), maxAccountName)
 	}
 	return own, condition.Problem{}
 }
@@ -145,9 +145,9 @@ func ownWorld(gw *gatewayv1.Gateway) (scope.Scope, condition.Problem) {
 // it is not there.
 func unreachable(asked string) condition.Problem {
 	if asked != "" {
-		return condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s is asked for and has not been given: it may be taken, or none that this cluster has", asked)
+		return condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "the requested address %s has not been assigned; check that it is available in this cluster and not already in use", asked)
 	}
-	return condition.Problemf(gatewayv1.GatewayReasonAddressNotAssigned, "nothing has given it an address yet")
+	return condition.Problemf(gatewayv1.GatewayReasonAddressNotAssigned, "the Gateway's Service has not been assigned an address yet")
 }
 
 // checkAddresses: addresses are the installation's and cannot be chosen. What is in front of
@@ -160,9 +160,9 @@ func (g *Gateway) checkAddresses(gw *gatewayv1.Gateway, site Site) {
 		case site.Mapped && len(g.Addresses) == 0: // it may still come
 		case a.Value == "" || slices.Contains(g.published(site), a.Value):
 		case site.Mapped:
-			g.Unusable = condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s is asked for, and given is %s", a.Value, strings.Join(g.Addresses, ", "))
+			g.Unusable = condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s was requested, but the Gateway's Service was assigned %s", a.Value, strings.Join(g.Addresses, ", "))
 		default:
-			g.Unusable = condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s is not one of this installation's", a.Value)
+			g.Unusable = condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s is not published by this installation; correct or remove spec.addresses", a.Value)
 		}
 	}
 }

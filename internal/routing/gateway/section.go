@@ -104,9 +104,9 @@ func (s Section) reject(l *gatewayv1.Listener, site Site) condition.Problem {
 	case l.Protocol != gatewayv1.HTTPProtocolType && !s.Secure:
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedProtocol, "protocol %s is not supported", l.Protocol)
 	case !site.Mapped && (site.plain(s.Table.Port.Port) == 0 || site.plain(s.Table.Port.Port) > math.MaxUint16):
-		return condition.Problemf(gatewayv1.ListenerReasonPortUnavailable, "port %d would be bound as %d, which is no port", l.Port, site.plain(s.Table.Port.Port))
+		return condition.Problemf(gatewayv1.ListenerReasonPortUnavailable, "port %d plus the port offset is %d, which is outside the range 1-65535", l.Port, site.plain(s.Table.Port.Port))
 	case !hostname.Valid(s.Host):
-		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "%q is no hostname", s.Host)
+		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "%q is not a valid hostname", s.Host)
 	case badSelector(l) != nil:
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "allowedRoutes.namespaces.selector: %v", badSelector(l))
 	case !s.Secure:

@@ -27,7 +27,7 @@ func compileFilters(list []gatewayv1.HTTPRouteFilter, refs *references) (filters
 	for i := range list {
 		f := &list[i]
 		if seen[f.Type] && f.Type != gatewayv1.HTTPRouteFilterRequestMirror && f.Type != gatewayv1.HTTPRouteFilterExtensionRef {
-			return out, condition.Problemf(gatewayv1.RouteReasonIncompatibleFilters, "filter %s is there twice", f.Type)
+			return out, condition.Problemf(gatewayv1.RouteReasonIncompatibleFilters, "filter %s may be specified only once", f.Type)
 		}
 		seen[f.Type] = true
 		if why := out.add(f, refs); why != "" {
@@ -78,10 +78,10 @@ func (o *filters) add(f *gatewayv1.HTTPRouteFilter, refs *references) string {
 		o.CORS = compileCORS(f.CORS)
 	case f.Type == gatewayv1.HTTPRouteFilterExtensionRef && f.ExtensionRef != nil:
 		o.unresolved = true
-		refs.complain(condition.Problemf(gatewayv1.RouteReasonInvalidKind, "extensionRef %s: %s of group %q is no filter that is known",
+		refs.complain(condition.Problemf(gatewayv1.RouteReasonInvalidKind, "extensionRef %s: %s of group %q is not a supported filter",
 			f.ExtensionRef.Name, f.ExtensionRef.Kind, f.ExtensionRef.Group))
 	default:
-		return "is unknown, or there is nothing in it"
+		return "the type is unknown or its settings are missing"
 	}
 	return ""
 }
@@ -133,7 +133,7 @@ func compilePath(p *gatewayv1.HTTPPathModifier) (route.PathChange, string) {
 	case p.Type == gatewayv1.PrefixMatchHTTPPathModifier && p.ReplacePrefixMatch != nil:
 		return route.PathChange{Kind: route.ReplacePrefix, Value: *p.ReplacePrefixMatch}, ""
 	}
-	return route.PathChange{}, fmt.Sprintf("path type %s is unknown, or there is nothing in it", p.Type)
+	return route.PathChange{}, fmt.Sprintf("path type %s is unknown or its value is missing", p.Type)
 }
 
 // mirror adds a mirror. One to a backend that is not good is left out, and a condition

@@ -54,10 +54,10 @@ func (s Set) Problem() condition.Problem {
 func (s Set) Effect(rules ...InvalidRule) string {
 	var effects []string
 	if slices.ContainsFunc(rules, func(r InvalidRule) bool { return r.failing }) {
-		effects = append(effects, "requests that match get "+s.Protocol.InvalidStatus())
+		effects = append(effects, "matching requests get "+s.Protocol.InvalidStatus())
 	}
 	if slices.ContainsFunc(rules, func(r InvalidRule) bool { return r.omitted }) {
-		effects = append(effects, "what is not understood matches nothing, its requests go where the next match sends them, or get "+s.Protocol.NotFoundStatus())
+		effects = append(effects, "invalid matches are ignored, so their requests go to the next matching rule or get "+s.Protocol.NotFoundStatus())
 	}
 	return strings.Join(effects, "; ")
 }

@@ -80,7 +80,7 @@ func compileTimeouts(t *gatewayv1.HTTPRouteTimeouts) (time.Duration, condition.P
 		}
 		d, err := time.ParseDuration(string(*s))
 		if err != nil {
-			return 0, condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "timeout %q is no duration", *s)
+			return 0, condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "timeout %q is not a valid duration", *s)
 		}
 		if d != 0 && (limit == 0 || d < limit) {
 			limit = d

@@ -177,7 +177,7 @@ func NewFormula[K comparable, V any](s *Sheet, compute func(*Cell, K) V) *Formul
 // program and panics.
 func (f *Formula[K, V]) Get(by *Cell, k K) V {
 	if by.level <= f.level {
-		panic("sheet: a formula reads one that is not below it")
+		panic("incremental: a collection may read only collections that were created before it")
 	}
 	c := f.cells[k]
 	if c == nil {

@@ -26,7 +26,7 @@ func FilterPodTemplate(t configv1.PodTemplate) (kept configv1.PodTemplate, dropp
 	kept.Annotations = allowed(t.Annotations, CheckAnnotation, func(name, why string) { drop("annotations", name, why) })
 	if c := t.PriorityClassName; c != nil && strings.HasPrefix(*c, systemPriority) {
 		kept.PriorityClassName = nil
-		drop("priorityClassName", *c, "it is for what a cluster itself is made of")
+		drop("priorityClassName", *c, "system priority classes are reserved for cluster components")
 	}
 	if t.Resources != nil {
 		kept.Resources = &configv1.PodResources{
@@ -69,7 +69,7 @@ func amounts(all corev1.ResourceList, drop func(name, why string)) corev1.Resour
 		case corev1.ResourceCPU, corev1.ResourceMemory, corev1.ResourceEphemeralStorage:
 		default:
 			delete(out, name)
-			drop(string(name), "only cpu, memory and ephemeral-storage are not devices")
+			drop(string(name), "only cpu, memory and ephemeral-storage are allowed")
 		}
 	}
 	return out

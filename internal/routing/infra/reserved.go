@@ -10,11 +10,11 @@ const systemPriority = "system-"
 
 // Why something is not allowed.
 const (
-	whyOurs     = "it is Aether's"
-	whyCluster  = "its domain is Kubernetes', which acts upon it"
-	whyInjected = "it has others add containers, volumes, networks, devices or identities to a pod"
-	whyHash     = "it tells the pods of one Deployment from another's"
-	whyVariable = "it changes which code runs, or whom it talks to or trusts"
+	whyOurs     = "the name is reserved for Aether"
+	whyCluster  = "the prefix is reserved for Kubernetes"
+	whyInjected = "it can inject containers, volumes, networks, devices or identities into the pod"
+	whyHash     = "Kubernetes uses it to identify the pods of a workload revision"
+	whyVariable = "it can change the code that the proxy runs, or the peers that it contacts or trusts"
 )
 
 // safe is what of Kubernetes' own domains only says something of the pod to those who

@@ -56,7 +56,7 @@ func (a *Ancestors) Status(c *incremental.Cell, k object.Key, r Result) *gateway
 		return cmp.Or(cmp.Compare(a.created.Get(c, x), a.created.Get(c, y)), x.Compare(y))
 	})
 	if more := len(gateways) - MaxAncestors; more > 0 {
-		r.Message += fmt.Sprintf("; %d more Gateways do not fit into this list", more)
+		r.Message += fmt.Sprintf("; %d more Gateways are omitted because status.ancestors is full", more)
 	}
 	value := &gatewayv1.PolicyStatus{}
 	for i, gw := range gateways {

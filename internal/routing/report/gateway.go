@@ -45,7 +45,7 @@ func (g Gateway) Status() *gatewayv1.GatewayStatus {
 	list := []metav1.Condition{g.accepted(), g.programmed(), g.resolved()}
 	if g.Insecure() {
 		list = append(list, condition.True(gatewayv1.GatewayConditionInsecureFrontendValidationMode, gatewayv1.GatewayReasonConfigurationChanged,
-			"clients are served whether their certificate verifies or not"))
+			"clients are accepted even without a valid certificate"))
 	}
 	value.Conditions = condition.Of(g.Generation, list...)
 	return value
@@ -71,12 +71,12 @@ func addresses(published []string) []gatewayv1.GatewayStatusAddress {
 func (g Gateway) accepted() metav1.Condition {
 	notes := slices.Clone(g.Idle)
 	if len(g.Unlisted) > 0 {
-		notes = append(notes, fmt.Sprintf("%s apply to it, and their status has no room for another Gateway", policies(g.Unlisted)))
+		notes = append(notes, fmt.Sprintf("%s apply to this Gateway, but cannot list it because their status.ancestors is full", policies(g.Unlisted)))
 	}
 	kind, invalid := gatewayv1.GatewayConditionAccepted, gatewayv1.GatewayReasonListenersNotValid
 	good := named(g.Sections, func(s Section) bool { return s.Rejected.IsZero() })
 	bad := named(g.Sections, func(s Section) bool { return !s.Rejected.IsZero() })
-	listeners := fmt.Sprintf("listeners that are not valid: %s; accepted: %s", cmp.Or(bad, "none"), cmp.Or(good, "none"))
+	listeners := fmt.Sprintf("invalid listeners: %s; accepted: %s", cmp.Or(bad, "none"), cmp.Or(good, "none"))
 	switch {
 	case !g.Rejected.IsZero() && g.Rejected.Reason != string(invalid):
 		return condition.False(kind, g.Rejected.Reason, g.standing(g.Rejected.Message))
@@ -95,7 +95,7 @@ func (g Gateway) standing(message string) string {
 	if !g.Stands {
 		return message
 	}
-	return message + "; it is served as it was last"
+	return message + "; the Gateway is still served with its last known good parameters"
 }
 
 // maxNamed is the number of objects or hosts that a message names.
@@ -144,7 +144,7 @@ func (g Gateway) resolved() metav1.Condition {
 		return condition.False(kind, g.Client.Reason, g.Client.Message)
 	}
 	if bad := named(g.Sections, func(s Section) bool { return !s.Refs.IsZero() }); bad != "" {
-		return condition.False(kind, gatewayv1.GatewayReasonListenersNotResolved, "listeners with references that are not good: "+bad)
+		return condition.False(kind, gatewayv1.GatewayReasonListenersNotResolved, "listeners with unresolved references: "+bad)
 	}
 	return condition.True(kind, gatewayv1.GatewayReasonResolvedRefs, "every reference is resolved")
 }
@@ -163,7 +163,7 @@ func named(sections []Section, is func(Section) bool) string {
 func (s Section) status(generation int64, held bool) gatewayv1.ListenerStatus {
 	valid := "the listener is valid"
 	if s.Crowded {
-		valid += fmt.Sprintf("; there are more than %d HTTPS listeners on its port, so a request on its connections for a host of another one gets 404 where 421 is meant", gateway.MaxMutual)
+		valid += fmt.Sprintf("; its port has more than %d HTTPS listeners, so a request for another listener's hostname gets 404 instead of 421", gateway.MaxMutual)
 	}
 	list := []metav1.Condition{
 		condition.Unless(s.Rejected, gatewayv1.ListenerConditionAccepted, gatewayv1.ListenerReasonAccepted, valid),
@@ -173,7 +173,7 @@ func (s Section) status(generation int64, held bool) gatewayv1.ListenerStatus {
 	if s.Conflict {
 		list = append(list, condition.True(gatewayv1.ListenerConditionConflicted, s.Rejected.Reason, s.Rejected.Message))
 	} else {
-		list = append(list, condition.False(gatewayv1.ListenerConditionConflicted, gatewayv1.ListenerReasonNoConflicts, "no other listener is like this one"))
+		list = append(list, condition.False(gatewayv1.ListenerConditionConflicted, gatewayv1.ListenerReasonNoConflicts, "the listener does not conflict with any other"))
 	}
 	if len(s.Overlap) > 0 {
 		list = append(list, condition.True(gatewayv1.ListenerConditionOverlappingTLSConfig, gatewayv1.ListenerReasonOverlappingHostnames, "hostnames overlap with those of "+strings.Join(s.Overlap, ", ")))
@@ -192,7 +192,7 @@ func (s Section) programmed(held bool) metav1.Condition {
 	case s.Rejected.Reason == string(gatewayv1.ListenerReasonPortUnavailable), s.Conflict && s.Parent().Kind == object.ListenerSet:
 		return condition.False(kind, s.Rejected.Reason, s.Rejected.Message)
 	case s.Unmapped:
-		return condition.False(kind, gatewayv1.ListenerReasonPending, "what is in front of its Gateway has no port for it yet")
+		return condition.False(kind, gatewayv1.ListenerReasonPending, "the Gateway's Service does not expose this port yet")
 	case !s.Served && !held:
 		return condition.False(kind, gatewayv1.ListenerReasonInvalid, "the listener or its Gateway is not valid")
 	}

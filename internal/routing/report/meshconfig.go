@@ -15,7 +15,7 @@ func MeshConfig(o *configv1.MeshConfig, generation int64, e meshconfig.Effective
 	unknown := condition.False(configv1.MeshConfigUnknownFields, configv1.MeshConfigReasonNone, "every field is known")
 	if len(o.UnknownFields) > 0 {
 		unknown = condition.True(configv1.MeshConfigUnknownFields, configv1.MeshConfigReasonUnknownFields,
-			"not known to this version and without effect: "+strings.Join(o.UnknownFields, ", "))
+			"this version ignores these unknown fields: "+strings.Join(o.UnknownFields, ", "))
 	}
 	return &configv1.MeshConfigStatus{
 		ObservedGeneration: generation,
@@ -27,9 +27,9 @@ func MeshConfig(o *configv1.MeshConfig, generation int64, e meshconfig.Effective
 // Refused is the status of a MeshConfig that is not in effect as it is written, which the
 // reason says with what is in effect instead; o is nil if nothing of it ever was.
 func Refused(o *configv1.MeshConfig, generation int64, e meshconfig.Effective, why string) (status *configv1.MeshConfigStatus, reason string) {
-	instead := "what it would inherit is in effect"
+	instead := "the inherited settings are in effect"
 	if o != nil {
 		instead = fmt.Sprintf("generation %d stays in effect", o.Generation)
 	}
-	return &configv1.MeshConfigStatus{ObservedGeneration: generation, Effective: e.Status()}, fmt.Sprintf("it is not valid, and %s: %s", instead, why)
+	return &configv1.MeshConfigStatus{ObservedGeneration: generation, Effective: e.Status()}, fmt.Sprintf("the MeshConfig is invalid, so %s: %s", instead, why)
 }

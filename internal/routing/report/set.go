@@ -47,13 +47,13 @@ func (s Set) accepted() metav1.Condition {
 	bad := named(s.Sections, func(l Section) bool { return !s.good(l) })
 	switch {
 	case !s.Allowed:
-		return condition.False(kind, gatewayv1.ListenerSetReasonNotAllowed, "the Gateway's allowedListeners do not allow it")
+		return condition.False(kind, gatewayv1.ListenerSetReasonNotAllowed, "the Gateway's allowedListeners does not allow this ListenerSet")
 	case !s.Parent.IsZero():
 		return condition.False(kind, gatewayv1.ListenerSetReasonParentNotAccepted, "the Gateway is not accepted")
 	case !s.Accepted():
 		return condition.False(kind, invalid, "no listener is valid")
 	case bad != "":
-		return condition.True(kind, invalid, fmt.Sprintf("listeners that are not valid: %s; the others are accepted", bad))
+		return condition.True(kind, invalid, fmt.Sprintf("invalid listeners: %s; the others are accepted", bad))
 	}
 	return condition.True(kind, gatewayv1.ListenerSetReasonAccepted, "every listener is valid")
 }
@@ -63,7 +63,7 @@ func (s Set) programmed() metav1.Condition {
 	kind := gatewayv1.ListenerSetConditionProgrammed
 	switch {
 	case !s.Allowed:
-		return condition.False(kind, gatewayv1.ListenerSetReasonNotAllowed, "the Gateway's allowedListeners do not allow it")
+		return condition.False(kind, gatewayv1.ListenerSetReasonNotAllowed, "the Gateway's allowedListeners does not allow this ListenerSet")
 	case !s.Parent.IsZero(), !s.Unusable.IsZero():
 		return condition.False(kind, parentNotProgrammed, "the Gateway is not programmed")
 	case !s.Accepted():

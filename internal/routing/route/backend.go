@@ -72,11 +72,11 @@ func (r *Routes) servicePort(c *incremental.Cell, from object.Key, ref *gatewayv
 	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Service")
 	switch {
 	case group != "" || kind != "Service":
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "backendRef %s: %s of group %q is not supported, want Service", n, kind, group)
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "backendRef %s: %s of group %q is not supported; use a Service", n, kind, group)
 	case !r.config.Entries.Granted(c, from.Kind, from.Namespace, object.Service, n):
 		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows it", n, n.Namespace)
 	case ref.Port == nil:
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "backendRef %s: a Service needs a port", n)
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "backendRef %s: port is required for a Service", n)
 	}
 	return key.Service{Service: n, Port: uint32(*ref.Port)}, condition.Problem{}
 }

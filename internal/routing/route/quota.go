@@ -77,12 +77,12 @@ func (r *Routes) checkQuota(c *incremental.Cell, k object.Key, b binding) condit
 	if granted {
 		return condition.Problem{}
 	}
-	why := "with the older routes of namespace " + k.Namespace + " that is more"
+	why := "together with the older routes in namespace " + k.Namespace
 	if alone > r.config.SharedMemory {
-		why = "that is more"
+		why = "by itself"
 	}
-	return condition.Problemf(ReasonQuotaExceeded, "it would take about %s of the memory of each shared proxy, and %s than the %s that the routes of one namespace may take: "+
-		"give it fewer hostnames, matches, regular expressions, backends or authorities of backends, delete routes of the namespace that are not needed, or attach it to a Gateway with proxies of its own",
+	return condition.Problemf(ReasonQuotaExceeded, "the route needs about %s of memory on each shared proxy, which %s exceeds the namespace quota of %s; "+
+		"use fewer hostnames, matches, regular expressions, backends or backend CA certificates, delete unused routes in the namespace, or attach the route to a Gateway with dedicated proxies",
 		amount(alone), why, amount(r.config.SharedMemory))
 }
 

@@ -63,7 +63,7 @@ func (r *Routes) Status(c *incremental.Cell, k object.Key, tables *table.Tables)
 func (b binding) conditions(unreachable condition.Problem) []metav1.Condition {
 	attached := "the route is attached"
 	if len(b.Isolated) > 0 { // the other listener is not named: it may belong to another tenant
-		attached += "; requests for these of its hosts go to a more specific listener of the port: " + report.Abbreviate(b.Isolated)
+		attached += "; a more specific listener on the same port receives the requests for these hostnames: " + report.Abbreviate(b.Isolated)
 	}
 	list := []metav1.Condition{
 		condition.Unless(b.Rejected, gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, attached),
@@ -113,7 +113,7 @@ func (r *Routes) unreachable(c *incremental.Cell, b binding) condition.Problem {
 		}
 	}
 	for _, rule := range b.Rules.ZeroWeight {
-		list = append(list, condition.Problemf(ReasonNoWeight, "every backend of rule %s has weight 0, requests that match get %s", rule.Name, b.Rules.Protocol.InvalidStatus()))
+		list = append(list, condition.Problemf(ReasonNoWeight, "every backend of rule %s has weight 0, so matching requests get %s", rule.Name, b.Rules.Protocol.InvalidStatus()))
 	}
 	return condition.Several(list)
 }
@@ -123,7 +123,7 @@ func (r *Routes) noEndpoints(c *incremental.Cell, k key.Service, protocol httpru
 	if why == "" {
 		return condition.Problem{}
 	}
-	return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoint, what is sent to it gets %s: %s", k.Service, k.Port, protocol.UnavailableStatus(), why)
+	return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so requests to it get %s: %s", k.Service, k.Port, protocol.UnavailableStatus(), why)
 }
 
 // appendBackendCauses attributes backend problems to the fields that cause them. The first parent

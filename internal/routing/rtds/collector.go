@@ -35,9 +35,9 @@ func (t Collector) Check() error {
 	case t.IsZero():
 		return nil
 	case !t.TLS && (t.ServerName != "" || t.Authorities != ""):
-		return errors.New("collector: without TLS there is no server name and no authority")
+		return errors.New("collector: a server name or CA bundle requires TLS")
 	case t.TLS && t.Authorities == "" && t.TrustFile == "":
-		return errors.New("collector: TLS without authorities")
+		return errors.New("collector: TLS requires a CA bundle")
 	}
 	return t.model().Validate()
 }

@@ -45,9 +45,9 @@ func (u *Units) computeClass(c *incremental.Cell, n key.Name) class {
 func (u *Units) parameters(c *incremental.Cell, group gatewayv1.Group, kind gatewayv1.Kind, n key.Name) (gateway.Parameters, string) {
 	switch {
 	case group != configv1.GroupName || kind != configv1.KindGatewayParameters:
-		return gateway.Parameters{}, fmt.Sprintf("parametersRef: %s of group %q is not supported, want %s of %s", kind, group, configv1.KindGatewayParameters, configv1.GroupName)
+		return gateway.Parameters{}, fmt.Sprintf("parametersRef: %s of group %q is not supported; use %s of group %s", kind, group, configv1.KindGatewayParameters, configv1.GroupName)
 	case n.Namespace == "":
-		return gateway.Parameters{}, fmt.Sprintf("parametersRef: %s %s: no namespace is given", kind, n.Name)
+		return gateway.Parameters{}, fmt.Sprintf("parametersRef: %s %s: namespace is required", kind, n.Name)
 	}
 	o, there := store.Get[*configv1.GatewayParameters](u.entries, c, n.Object(object.GatewayParameters))
 	if !there {
@@ -197,13 +197,13 @@ type claim struct {
 func (u *Units) lost(c *incremental.Cell, n key.Name, gw ownGateway) condition.Problem {
 	if !gw.Wants.IsSharedPool() && gw.Account != (key.Name{}) {
 		if owner := u.owner.Get(c, claim{account: gw.Account}); owner != n {
-			return condition.Problemf(gatewayv1.GatewayReasonInvalid, "its proxies' ServiceAccount %s is that of the older Gateway %s", gw.Account.Name, owner)
+			return condition.Problemf(gatewayv1.GatewayReasonInvalid, "the proxy ServiceAccount name %s is already used by the older Gateway %s; rename this Gateway", gw.Account.Name, owner)
 		}
 	}
 	if u.config.Fronts && !gw.Wants.IsZero() {
 		at := u.service(n, gw.Front.Class, gw.Wants)
 		if owner := u.owner.Get(c, claim{service: at}); owner != n {
-			return condition.Problemf(gatewayv1.GatewayReasonInvalid, "its Service would have the name %s, which is that of the older Gateway %s", at, owner)
+			return condition.Problemf(gatewayv1.GatewayReasonInvalid, "the Service name %s is already used by the older Gateway %s; rename this Gateway", at, owner)
 		}
 	}
 	return condition.Problem{}

@@ -120,7 +120,7 @@ func (t socketTaken) from(s gateway.Section) condition.Problem {
 	if s.Set != (key.Name{}) {
 		by = "another Gateway"
 	}
-	return condition.Problemf(gatewayv1.ListenerReasonPortUnavailable, "port %d is bound by %s, which had it first", t.Port, by)
+	return condition.Problemf(gatewayv1.ListenerReasonPortUnavailable, "port %d is already in use by %s; choose a different port", t.Port, by)
 }
 
 // sockets is where a port of a Gateway is bound in some worlds, and where it cannot be.
