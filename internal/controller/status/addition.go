@@ -10,26 +10,22 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Addition is a condition of an object that somebody else than the graph and the proxies
-// decides, such as a MeshConfig's Projected. There is one writer of a status: who decides
-// a part of it hands that in.
+// Addition is a condition that another component contributes to a status, such as a MeshConfig's
+// Projected condition. Passing it to the engine keeps each status to a single writer.
 type Addition struct {
-	UID        types.UID // of the object that it is about: another of the name does not get it. Empty: not known
-	Generation int64     // of the object that was looked at, which the condition's observedGeneration will be
-	// Condition has its type, status, reason and message. When it last changed is the engine's to say.
+	UID        types.UID // excludes a recreated object with the same name; empty matches any object
+	Generation int64     // becomes the condition's observedGeneration
+	// Condition provides the type, status, reason and message. The engine sets the transition time.
 	Condition metav1.Condition
-	// Absent says that there is to be no condition of that type, whoever wrote one before.
+	// Absent removes the condition of this type, regardless of who wrote it.
 	Absent bool
-	// Minor says that it is about something that many objects have in common, such as a
-	// collector: what is new of it alone waits for its turn, as numbers do, unless it is said of
-	// another generation than before.
+	// Minor marks a condition that changes on many objects at once, for example when the collector
+	// goes down. Changes within one generation are written at the lowest priority.
 	Minor bool
 }
 
-// Add has an object's status say a, in the place of what was added under that type before.
-// It is said with what else is: not before the graph has said something of the object, as
-// long as the object is there, and of an older generation until something is added of the
-// newer one. What is the same as before is no change.
+// Add sets or replaces a contributed condition. The condition is written once [Engine.Update] has
+// delivered the object. It keeps its observedGeneration until it is replaced.
 func (e *Engine) Add(k object.Key, a Addition) {
 	a.Condition.ObservedGeneration, a.Condition.LastTransitionTime = a.Generation, metav1.Time{}
 	e.mu.Lock()
@@ -50,9 +46,8 @@ func (e *Engine) Add(k object.Key, a Addition) {
 	e.poke()
 }
 
-// Withdraw forgets what was added to an object under a type. Who adds to objects withdraws
-// it from those that are gone. It is said no more; what is in the API of it stays there, as
-// conditions do that nobody of this process has anything to say about.
+// Withdraw forgets a contributed condition. Callers must withdraw their conditions from deleted
+// objects. To remove a condition from the API, add it with Absent set instead.
 func (e *Engine) Withdraw(k object.Key, kind string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -75,9 +70,9 @@ func minors(added map[string]Addition) map[string]bool {
 	return out
 }
 
-// with adds conditions to a status, in the order of their types, and returns the types of those
-// that are to be absent.
-func with(status any, uid types.UID, added map[string]Addition) (absent []string) {
+// applyAdditions sets the contributed conditions on a status, ordered by type, and returns the types
+// to remove.
+func applyAdditions(status any, uid types.UID, added map[string]Addition) (absent []string) {
 	list := ownConditions(status)
 	if list == nil {
 		return nil

@@ -22,21 +22,21 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// api is where statuses are written, as an API server has them: slow, at times
-// unavailable, written by others too. It holds the engine to what it promises of its calls.
+// api is a Sink that behaves like an API server: it can be slow, fail, and have other writers. It
+// fails the test on concurrent calls for one object and on calls from a non-leader.
 type api struct {
 	t *testing.T
 
 	mu      sync.Mutex
 	engine  *status.Engine
-	slow    func() time.Duration // how long a call takes; nil: no time
+	slow    func() time.Duration // latency of a call; nil means none
 	hang    map[object.Key]chan struct{}
-	fail    func() error // nil: calls succeed
+	fail    func() error // nil means that calls succeed
 	shown   map[object.Key]status.Document
 	writes  map[object.Key]int
 	removed map[object.Key]types.UID
 	calling map[object.Key]bool
-	most    int // calls under way at a time
+	most    int // peak number of concurrent calls
 	lead    bool
 }
 
@@ -53,14 +53,14 @@ func (a *api) Position(scope.Scope) uint64 { return 0 }
 
 func (a *api) Roll(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
 
-// begin notes a call, waits as long as it takes and returns what it ends with.
+// begin records a call, simulates its latency and returns its error.
 func (a *api) begin(ctx context.Context, k object.Key) error {
 	a.mu.Lock()
 	if a.calling[k] {
-		a.t.Errorf("two calls about %s at a time", k)
+		a.t.Errorf("concurrent calls for %s", k)
 	}
 	if !a.lead {
-		a.t.Errorf("a call about %s by one that does not lead", k)
+		a.t.Errorf("call for %s from a non-leader", k)
 	}
 	a.calling[k] = true
 	a.most = max(a.most, len(a.calling))
@@ -114,7 +114,7 @@ func (a *api) Remove(ctx context.Context, k object.Key, uid types.UID) error {
 	return nil
 }
 
-// event shows the engine the object as it is.
+// event sends the engine a watch event with the stored status.
 func (a *api) event(k object.Key) {
 	a.mu.Lock()
 	now, there := a.shown[k]
@@ -122,8 +122,8 @@ func (a *api) event(k object.Key) {
 	a.engine.Seen(k, uidOf(k), there, func(d status.Document) bool { return there && equal(now, d) })
 }
 
-// foreign takes away what is shown.
-func (a *api) foreign(k object.Key) {
+// removeExternally deletes the stored status, as another controller might.
+func (a *api) removeExternally(k object.Key) {
 	a.mu.Lock()
 	delete(a.shown, k)
 	a.mu.Unlock()
@@ -156,7 +156,7 @@ func routeNamed(i int) object.Key {
 	return object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: fmt.Sprintf("r%d", i)}
 }
 
-func saying(k object.Key, generation int64, message string) routing.Status {
+func routeWithMessage(k object.Key, generation int64, message string) routing.Status {
 	return routing.Status{
 		Key: k, Generation: generation, UID: uidOf(k),
 		Value: &gatewayv1.RouteStatus{Parents: []gatewayv1.RouteParentStatus{{
@@ -165,8 +165,8 @@ func saying(k object.Key, generation int64, message string) routing.Status {
 	}
 }
 
-// against runs an engine that writes to an api, in a bubble of its own time.
-func against(t *testing.T, script func(t *testing.T, a *api, en *status.Engine)) {
+// runWithAPI runs an engine that writes to an api, in a synctest bubble.
+func runWithAPI(t *testing.T, script func(t *testing.T, a *api, en *status.Engine)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPI(t)
@@ -186,36 +186,36 @@ func against(t *testing.T, script func(t *testing.T, a *api, en *status.Engine))
 	})
 }
 
-func TestAWriteThatHangsHoldsUpNoOther(t *testing.T) {
-	against(t, func(t *testing.T, a *api, en *status.Engine) {
+func TestHangingWriteDoesNotBlockOthers(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		hung := make(chan struct{})
 		a.hang[routeNamed(0)] = hung
 		a.slow = func() time.Duration { return 10 * time.Millisecond }
 		var all []routing.Status
 		for i := range 500 {
-			all = append(all, saying(routeNamed(i), 1, "first"))
+			all = append(all, routeWithMessage(routeNamed(i), 1, "first"))
 		}
 		en.Update(all)
-		pass(2 * time.Second)
+		advance(2 * time.Second)
 		for i := 1; i < 500; i++ {
 			if a.count(routeNamed(i)) != 1 {
 				t.Fatalf("%s was written %d times", routeNamed(i), a.count(routeNamed(i)))
 			}
 		}
 		if a.most > status.DefaultInFlight || a.most < status.DefaultInFlight/2 {
-			t.Errorf("%d writes were under way at a time, want up to %d", a.most, status.DefaultInFlight)
+			t.Errorf("%d concurrent writes, want up to %d", a.most, status.DefaultInFlight)
 		}
 		if en.Settled() {
 			t.Error("settled while a write hangs")
 		}
-		// What it is to say by now is written when it comes back, and what it was to say is not again.
+		// When the write returns, only the latest of the intervening updates is written.
 		for i := range 10 {
-			en.Update([]routing.Status{saying(routeNamed(0), int64(2+i), fmt.Sprint(i))})
-			pass(100 * time.Millisecond)
+			en.Update([]routing.Status{routeWithMessage(routeNamed(0), int64(2+i), fmt.Sprint(i))})
+			advance(100 * time.Millisecond)
 		}
 		a.set(func() { delete(a.hang, routeNamed(0)) })
 		close(hung)
-		pass(time.Second)
+		advance(time.Second)
 		synctest.Wait()
 		if got := a.shown[routeNamed(0)]; a.count(routeNamed(0)) != 2 || accepted(got) != "9" || !en.Settled() {
 			t.Errorf("written %d times, shows %q, settled %t", a.count(routeNamed(0)), accepted(got), en.Settled())
@@ -223,17 +223,17 @@ func TestAWriteThatHangsHoldsUpNoOther(t *testing.T) {
 	})
 }
 
-// A Gateway of which a thousand routes are created says how many are attached, soon and not
-// a thousand times.
-func TestAStatusThatChangesAllTheTimeIsWrittenNowAndThen(t *testing.T) {
-	against(t, func(t *testing.T, a *api, en *status.Engine) {
+// Creating a thousand routes changes a Gateway's attachedRoutes a thousand times. That must not cause
+// a thousand writes.
+func TestWritesAreRateLimitedPerObject(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		k := routeNamed(0)
 		const changes, every = 1000, 5 * time.Millisecond
 		for i := range changes {
-			en.Update([]routing.Status{saying(k, 1, fmt.Sprint(i))})
-			pass(every)
+			en.Update([]routing.Status{routeWithMessage(k, 1, fmt.Sprint(i))})
+			advance(every)
 		}
-		pass(1100 * time.Millisecond)
+		advance(1100 * time.Millisecond)
 		synctest.Wait()
 		if got, most := a.count(k), 4+int(changes*every/time.Second)+1; got > most || got < 5 {
 			t.Errorf("%d writes, want at most %d", got, most)
@@ -241,168 +241,167 @@ func TestAStatusThatChangesAllTheTimeIsWrittenNowAndThen(t *testing.T) {
 		if got := accepted(a.shown[k]); got != fmt.Sprint(changes-1) || !en.Settled() {
 			t.Errorf("shows %s in the end, settled %t", got, en.Settled())
 		}
-		// Then it is as quick as ever.
-		pass(time.Minute)
-		en.Update([]routing.Status{saying(k, 1, "edit")})
-		lull()
+		// After a quiet period, an edit is written immediately again.
+		advance(time.Minute)
+		en.Update([]routing.Status{routeWithMessage(k, 1, "edit")})
+		nextBatch()
 		if got := accepted(a.shown[k]); got != "edit" {
 			t.Errorf("shows %s", got)
 		}
 	})
 }
 
-// An API that takes nothing is not asked more often because there is more and more to be written.
-func TestEditsDoNotMultiplyWhatFails(t *testing.T) {
-	against(t, func(t *testing.T, a *api, en *status.Engine) {
+func TestFailedWritesCountTowardRateLimit(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		calls := 0
-		a.fail = func() error { calls++; return errors.New("no room") }
+		a.fail = func() error { calls++; return errors.New("database is full") }
 		k := routeNamed(0)
 		for i := range 3000 { // half a minute
-			en.Update([]routing.Status{saying(k, int64(i), fmt.Sprint(i))})
-			pass(10 * time.Millisecond)
+			en.Update([]routing.Status{routeWithMessage(k, int64(i), fmt.Sprint(i))})
+			advance(10 * time.Millisecond)
 		}
 		if calls > 4+30+1 || calls < 10 {
 			t.Errorf("%d calls in half a minute", calls)
 		}
 		a.set(func() { a.fail = nil })
-		pass(10 * time.Second)
+		advance(10 * time.Second)
 		if got := accepted(a.shown[k]); got != "2999" {
 			t.Errorf("shows %q in the end", got)
 		}
 	})
 }
 
-func TestWhatOthersTakeAwayIsPutBackAndNeverFoughtOver(t *testing.T) {
-	against(t, func(t *testing.T, a *api, en *status.Engine) {
+func TestRemovedStatusIsRestoredWithBackoff(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		k := routeNamed(0)
-		en.Update([]routing.Status{saying(k, 1, "ours")})
-		lull()
-		a.foreign(k)
-		lull()
+		en.Update([]routing.Status{routeWithMessage(k, 1, "ours")})
+		nextBatch()
+		a.removeExternally(k)
+		nextBatch()
 		if _, there := a.shown[k]; !there || a.count(k) != 2 {
-			t.Fatalf("it is not put back at once: %d writes", a.count(k))
+			t.Fatalf("the status was not restored immediately: %d writes", a.count(k))
 		}
-		// Another controller takes it away as soon as it is back, for an hour.
+		// For an hour, another controller removes the status as soon as it is restored.
 		before := a.count(k)
 		for range 36000 {
-			pass(100 * time.Millisecond)
+			advance(100 * time.Millisecond)
 			synctest.Wait()
 			a.mu.Lock()
 			_, there := a.shown[k]
 			a.mu.Unlock()
 			if there {
-				a.foreign(k)
+				a.removeExternally(k)
 			}
 		}
 		if n := a.count(k) - before; n > 25 || n < 12 {
-			t.Errorf("it was put back %d times in an hour of fighting", n)
+			t.Errorf("the status was restored %d times in an hour, want 12 to 25", n)
 		}
-		// What is new is written at once all the same.
-		en.Update([]routing.Status{saying(k, 2, "news")})
-		pass(time.Second)
+		// The backoff does not delay a changed status.
+		en.Update([]routing.Status{routeWithMessage(k, 2, "news")})
+		advance(time.Second)
 		synctest.Wait()
 		if got, there := a.shown[k]; !there || accepted(got) != "news" {
-			t.Errorf("news are not written while others fight")
+			t.Errorf("the restore backoff delayed a changed status")
 		}
-		// When they have long given up, it is put back at once again.
-		pass(time.Hour)
-		a.foreign(k)
-		pass(time.Second)
+		// The backoff resets after a quiet period.
+		advance(time.Hour)
+		a.removeExternally(k)
+		advance(time.Second)
 		synctest.Wait()
 		if _, there := a.shown[k]; !there {
-			t.Error("it is not put back after an hour of peace")
+			t.Error("the status was not restored after a quiet hour")
 		}
 	})
 }
 
-// Deleted and made anew before anybody looked, it is as it was but for its UID, and nothing
-// has been said of it.
-func TestWhatTakesAnObjectsPlaceIsToldOf(t *testing.T) {
-	against(t, func(t *testing.T, a *api, en *status.Engine) {
+// An object that is deleted and recreated between two updates differs only in its UID, but has an
+// empty status.
+func TestRecreatedObjectGetsNewStatus(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		k := routeNamed(0)
-		en.Update([]routing.Status{saying(k, 1, "the same")})
-		lull()
+		en.Update([]routing.Status{routeWithMessage(k, 1, "the same")})
+		nextBatch()
 		first := a.shown[k].Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].LastTransitionTime
-		pass(time.Minute)
+		advance(time.Minute)
 		a.set(func() { delete(a.shown, k) })
-		next := saying(k, 1, "the same")
+		next := routeWithMessage(k, 1, "the same")
 		next.UID = "another"
 		en.Update([]routing.Status{next})
-		lull()
+		nextBatch()
 		got, there := a.shown[k]
 		if !there || got.UID != "another" || a.count(k) != 2 {
-			t.Fatalf("shown is %+v, after %d writes", got, a.count(k))
+			t.Fatalf("stored status is %+v after %d writes", got, a.count(k))
 		}
 		if at := got.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions[0].LastTransitionTime; !at.After(first.Time) {
-			t.Errorf("its condition changed at %s, when there was no such object", at)
+			t.Errorf("transition time %s predates the object", at)
 		}
 	})
 }
 
-func TestWhatAnEarlierProcessLeftOfAnObjectIsRemovedOnceAllAreKnown(t *testing.T) {
-	against(t, func(t *testing.T, a *api, en *status.Engine) {
+func TestOrphanedStatusIsRemovedAfterFirstUpdate(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		for _, k := range []object.Key{routeNamed(0), routeNamed(1)} {
 			en.Seen(k, uidOf(k), true, func(status.Document) bool { return false })
 		}
 		en.Seen(routeNamed(2), "another's", false, func(status.Document) bool { return false })
-		pass(time.Minute)
+		advance(time.Minute)
 		synctest.Wait()
 		if len(a.removed) > 0 {
-			t.Fatalf("removed %v before what there is was known", a.removed)
+			t.Fatalf("removed %v before the first Update", a.removed)
 		}
-		en.Update([]routing.Status{saying(routeNamed(1), 1, "ours")})
-		lull()
+		en.Update([]routing.Status{routeWithMessage(routeNamed(1), 1, "ours")})
+		nextBatch()
 		if len(a.removed) != 1 || a.removed[routeNamed(0)] != uidOf(routeNamed(0)) || a.count(routeNamed(1)) != 1 {
 			t.Errorf("removed %v, written %v", a.removed, a.writes)
 		}
 	})
 }
 
-func TestOneThatDoesNotLeadObservesAndWritesNothing(t *testing.T) {
-	against(t, func(t *testing.T, a *api, en *status.Engine) {
+func TestNonLeaderComputesButDoesNotWrite(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		a.lead = false
 		en.Lead(false)
 		stray := routeNamed(9)
 		en.Seen(stray, uidOf(stray), true, func(status.Document) bool { return false })
-		en.Update([]routing.Status{saying(routeNamed(0), 1, "one"), saying(routeNamed(1), 1, "two")})
+		en.Update([]routing.Status{routeWithMessage(routeNamed(0), 1, "one"), routeWithMessage(routeNamed(1), 1, "two")})
 		en.Update([]routing.Status{{Key: routeNamed(1)}})
-		pass(time.Minute)
+		advance(time.Minute)
 		synctest.Wait()
 		if got := en.Documents(); len(got) != 1 || got[0].Key != routeNamed(0) {
-			t.Errorf("known are %v", got)
+			t.Errorf("Documents = %v", got)
 		}
 		a.set(func() { a.lead = true })
 		en.Lead(true)
-		lull()
+		nextBatch()
 		if a.count(routeNamed(0)) != 1 || len(a.removed) != 1 {
 			t.Errorf("written %v, removed %v", a.writes, a.removed)
 		}
-		// It is deposed, another leads and takes its own view; when it leads again, it looks at all.
+		// Another leader changes a status. On regaining leadership, the engine checks every object.
 		en.Lead(false)
 		synctest.Wait()
 		a.set(func() { a.lead = false; delete(a.shown, routeNamed(0)) })
-		pass(time.Minute)
+		advance(time.Minute)
 		a.set(func() { a.lead = true })
 		en.Lead(true)
-		lull()
+		nextBatch()
 		if _, there := a.shown[routeNamed(0)]; !there {
-			t.Error("what another took away is not put back")
+			t.Error("the status that another leader removed was not restored")
 		}
 	})
 }
 
-// Whatever happens, in whatever order: in the end what is shown is what was said last, and
-// at no time is there more than one call about an object, or more calls than there may be.
-func TestInTheEndTheNewestIsShown(t *testing.T) {
+// After any sequence of events, the sink holds the latest status. Calls for one object never overlap,
+// and the concurrency limit is never exceeded.
+func TestRandomEventsConvergeOnLatestStatus(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			against(t, func(t *testing.T, a *api, en *status.Engine) {
+			runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 				random := rand.New(rand.NewPCG(seed, 1))
 				own := rand.New(rand.NewPCG(seed, 2))
-				troubled := true
+				failing := true
 				a.slow = func() time.Duration { return time.Duration(own.Int64N(int64(300 * time.Millisecond))) }
 				a.fail = func() error {
-					if troubled && own.IntN(4) == 0 {
+					if failing && own.IntN(4) == 0 {
 						return errors.New("the server has asked for fewer requests")
 					}
 					return nil
@@ -416,7 +415,7 @@ func TestInTheEndTheNewestIsShown(t *testing.T) {
 						delete(want, k)
 						en.Update([]routing.Status{{Key: k, UID: uidOf(k)}})
 					case 1:
-						a.foreign(k)
+						a.removeExternally(k)
 					case 2:
 						en.Pulse()
 					case 3:
@@ -425,12 +424,12 @@ func TestInTheEndTheNewestIsShown(t *testing.T) {
 						a.event(k)
 					default:
 						want[k] = fmt.Sprint(step)
-						en.Update([]routing.Status{saying(k, int64(step+1), want[k])})
+						en.Update([]routing.Status{routeWithMessage(k, int64(step+1), want[k])})
 					}
-					pass(time.Duration(random.Int64N(int64(50 * time.Millisecond))))
+					advance(time.Duration(random.Int64N(int64(50 * time.Millisecond))))
 				}
-				a.set(func() { troubled = false })
-				pass(time.Hour)
+				a.set(func() { failing = false })
+				advance(time.Hour)
 				synctest.Wait()
 				if !en.Settled() {
 					t.Error("not settled after an hour without a change")

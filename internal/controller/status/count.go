@@ -118,7 +118,7 @@ func (c *count) name(of *summary.Census, marks []mark, changed time.Time) {
 	if !c.refused {
 		behind = standing.Longest()
 		for _, m := range of.Refusing() {
-			c.refuses = append(c.refuses, m.Name+" refused it: "+m.Detail)
+			c.refuses = append(c.refuses, m.Name+" rejected the configuration: "+m.Detail)
 		}
 	}
 	for _, m := range behind {
@@ -180,17 +180,17 @@ func (c *count) outcome(held string) outcome {
 	case o.reason == ReasonRejected:
 		o.message = strings.Join(c.refuses, "; ")
 	case !c.concerned:
-		o.message = "it concerns no proxy: none serves a Gateway of its namespace"
+		o.message = "no proxies are affected: none serves a Gateway in this namespace"
 	case c.total == 0:
-		o.message = "no proxy that it concerns runs yet"
+		o.message = "no affected proxy is running yet"
 	case c.applied == c.total:
-		o.message = "every proxy that it concerns runs it"
+		o.message = "applied on all affected proxies"
 	case o.status == metav1.ConditionTrue:
-		o.message = fmt.Sprintf("every proxy that it concerns runs it, but for %d that began just now", c.fresh)
+		o.message = fmt.Sprintf("applied on all affected proxies except %d that just started", c.fresh)
 	case o.status == metav1.ConditionUnknown:
-		o.message = fmt.Sprintf("%d of %d proxies are known to run it; %s", c.applied, c.total, c.elsewhere())
+		o.message = fmt.Sprintf("applied on at least %d of %d proxies; %s", c.applied, c.total, c.elsewhere())
 	default:
-		o.message = fmt.Sprintf("%d of %d proxies run it; behind: %s", c.applied, c.total, c.behind())
+		o.message = fmt.Sprintf("applied on %d of %d proxies; lagging: %s", c.applied, c.total, c.behind())
 		if c.unseen > 0 {
 			o.message += "; " + c.elsewhere()
 		}
@@ -199,7 +199,7 @@ func (c *count) outcome(held string) outcome {
 }
 
 func (c *count) elsewhere() string {
-	return fmt.Sprintf("%d are not connected to the controller that writes this; there are others, and what is connected to them they do not tell", c.unseen)
+	return fmt.Sprintf("%d proxies are not connected to this controller replica; other replicas do not report their connections", c.unseen)
 }
 
 func (c *count) behind() string {

@@ -17,14 +17,14 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Files is a Sink that writes one YAML file an object: <dir>/<kind>/<namespace>/<name>.yaml,
-// or <dir>/<kind>/<name>.yaml for kinds without a namespace. Files are replaced atomically.
+// Files is a Sink that writes one YAML file per object: <dir>/<kind>/<namespace>/<name>.yaml, or
+// <dir>/<kind>/<name>.yaml for cluster-scoped kinds. It replaces files atomically.
 type Files struct{ dir string }
 
-// NewFiles returns a sink below dir, which is made when first needed.
+// NewFiles returns a sink that creates dir on its first write.
 func NewFiles(dir string) *Files { return &Files{dir: dir} }
 
-// file is what is written.
+// file is the content of a status file.
 type file struct {
 	Kind     string `json:"kind"`
 	Metadata struct {
@@ -35,7 +35,7 @@ type file struct {
 	Status any `json:"status"`
 }
 
-// Write replaces the object's file. The file is read anew each time: others may have changed it.
+// Write replaces the object's file unless its content on disk is already up to date.
 func (f *Files) Write(_ context.Context, d Document) (wrote bool, err error) {
 	out := file{Kind: string(d.Key.Kind), Status: d.Status}
 	out.Metadata.Namespace, out.Metadata.Name, out.Metadata.Generation = d.Key.Namespace, d.Key.Name, d.Generation
@@ -56,12 +56,12 @@ func (f *Files) Write(_ context.Context, d Document) (wrote bool, err error) {
 		err = os.Rename(tmp, path)
 	}
 	if err != nil {
-		_ = os.Remove(tmp) // a part of it would be taken for a status, and takes room
+		_ = os.Remove(tmp) // do not leave a partial file behind
 	}
 	return err == nil, err
 }
 
-// Remove deletes the object's file; that there is none is no error.
+// Remove deletes the object's file if it exists.
 func (f *Files) Remove(_ context.Context, k object.Key, _ types.UID) error {
 	if err := os.Remove(f.path(k)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -69,7 +69,7 @@ func (f *Files) Remove(_ context.Context, k object.Key, _ types.UID) error {
 	return nil
 }
 
-// KeepOnly deletes the files of all other objects. Nothing else may be in the directory.
+// KeepOnly deletes every file in the directory except the status files of keys.
 func (f *Files) KeepOnly(_ context.Context, keys []object.Key) error {
 	keep := make(map[string]bool, len(keys))
 	for _, k := range keys {
@@ -97,11 +97,11 @@ func (f *Files) path(k object.Key) string {
 	return filepath.Join(f.dir, strings.ToLower(string(k.Kind)), k.Namespace, fileName(k.Name)+".yaml")
 }
 
-// maxName is how long a file's name may be without its endings, in bytes.
+// maxName is the maximum length in bytes of a file name without its extensions.
 const maxName = 255 - len(".yaml.new")
 
-// fileName is the object's name, or its beginning and a hash where a file's name cannot
-// be as long as an object's. No object's name has a ~ in it.
+// fileName returns the object's name, or a prefix and a hash if the name is too long. The two forms
+// cannot collide, because object names never contain "~".
 func fileName(name string) string {
 	if len(name) <= maxName {
 		return name

@@ -38,7 +38,7 @@ func without(status any, lack condition.Problem) {
 		switch {
 		case c.Type != string(gatewayv1.GatewayConditionProgrammed):
 		case c.Status == metav1.ConditionTrue:
-			c.Message += "; but " + lack.Message
+			c.Message += "; however, " + lack.Message
 		case c.Status == metav1.ConditionUnknown, c.Reason == string(gatewayv1.GatewayReasonPending), c.Reason == string(gatewayv1.GatewayReasonAddressNotAssigned):
 			c.Status, c.Reason, c.Message = metav1.ConditionFalse, lack.Reason, lack.Message
 		}

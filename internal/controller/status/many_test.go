@@ -20,7 +20,7 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// many is the statuses of so many namespaces' MeshConfigs, of which all have a rate in effect.
+// many returns the statuses of n MeshConfigs with the same effective sample rate.
 func many(n, rate int) []routing.Status {
 	out := make([]routing.Status, n)
 	for i := range out {
@@ -30,8 +30,8 @@ func many(n, rate int) []routing.Status {
 	return out
 }
 
-// publish has all of so many MeshConfigs changed by an edit that they inherit.
-func (c *crowd) publish(n, rate int) {
+// publish simulates an edit that n MeshConfigs inherit.
+func (c *fakeFleet) publish(n, rate int) {
 	c.mu.Lock()
 	c.position++
 	c.mu.Unlock()
@@ -39,7 +39,7 @@ func (c *crowd) publish(n, rate int) {
 }
 
 // change publishes a generation of a namespace's MeshConfig.
-func (c *crowd) change(namespace string, generation int64, rate int) {
+func (c *fakeFleet) change(namespace string, generation int64, rate int) {
 	c.mu.Lock()
 	c.position++
 	c.mu.Unlock()
@@ -48,10 +48,10 @@ func (c *crowd) change(namespace string, generation int64, rate int) {
 	c.engine.Update([]routing.Status{s})
 }
 
-// since is what was written after the first writes, by kind: urgent, or numbers alone.
-func (c *crowd) since(first int) (urgent, minor int) {
-	c.edge.mu.Lock()
-	defer c.edge.mu.Unlock()
+// since counts the writes from index first on. Minor writes changed only proxy counts.
+func (c *fakeFleet) since(first int) (urgent, minor int) {
+	c.fakeEnv.mu.Lock()
+	defer c.fakeEnv.mu.Unlock()
 	last := map[object.Key]*configv1.MeshConfigStatus{}
 	for i, d := range c.written {
 		s := d.Status.(*configv1.MeshConfigStatus)
@@ -76,10 +76,10 @@ func applied(s *configv1.MeshConfigStatus) string {
 	return ""
 }
 
-// numbers is what was written last of each MeshConfig, and of how many.
-func (c *crowd) numbers() map[string]int {
-	c.edge.mu.Lock()
-	defer c.edge.mu.Unlock()
+// numbers counts MeshConfigs by their last written Applied condition and proxy counts.
+func (c *fakeFleet) numbers() map[string]int {
+	c.fakeEnv.mu.Lock()
+	defer c.fakeEnv.mu.Unlock()
 	last := map[object.Key]string{}
 	for _, d := range c.written {
 		s := d.Status.(*configv1.MeshConfigStatus)
@@ -92,10 +92,10 @@ func (c *crowd) numbers() map[string]int {
 	return out
 }
 
-// saying is of how many MeshConfigs a condition was written last with which status.
-func (c *crowd) saying(condition string) map[metav1.ConditionStatus]int {
-	c.edge.mu.Lock()
-	defer c.edge.mu.Unlock()
+// countByStatus counts MeshConfigs by the last written status of a condition.
+func (c *fakeFleet) countByStatus(condition string) map[metav1.ConditionStatus]int {
+	c.fakeEnv.mu.Lock()
+	defer c.fakeEnv.mu.Unlock()
 	last := map[object.Key]metav1.ConditionStatus{}
 	for _, d := range c.written {
 		last[d.Key] = ""
@@ -112,17 +112,17 @@ func (c *crowd) saying(condition string) map[metav1.ConditionStatus]int {
 	return out
 }
 
-// after is what was written after the first writes.
-func (c *crowd) after(first int) []status.Document {
-	c.edge.mu.Lock()
-	defer c.edge.mu.Unlock()
+// after returns the writes from index first on.
+func (c *fakeFleet) after(first int) []status.Document {
+	c.fakeEnv.mu.Lock()
+	defer c.fakeEnv.mu.Unlock()
 	return slices.Clone(c.written[first:])
 }
 
-// generation is of which generation something was written last.
-func (c *crowd) generation(k object.Key) int64 {
-	c.edge.mu.Lock()
-	defer c.edge.mu.Unlock()
+// generation returns the generation of an object's last written status.
+func (c *fakeFleet) generation(k object.Key) int64 {
+	c.fakeEnv.mu.Lock()
+	defer c.fakeEnv.mu.Unlock()
 	for _, d := range slices.Backward(c.written) {
 		if d.Key == k {
 			return d.Generation
@@ -131,18 +131,17 @@ func (c *crowd) generation(k object.Key) int64 {
 	return 0
 }
 
-func (c *crowd) wantNumbers(t *testing.T, when, want string, objects int) {
+func (c *fakeFleet) wantNumbers(t *testing.T, when, want string, objects int) {
 	t.Helper()
 	if got := c.numbers(); got[want] != objects || len(got) != 1 {
 		t.Errorf("%s: %v, want %d of %q", when, got, objects, want)
 	}
 }
 
-// Pods that join are counted in each MeshConfig that concerns them with one write, which no
-// condition flaps for, and not faster than an API server likes.
-func TestJoiningCostsEachMeshConfigOneWrite(t *testing.T) {
+// New pods cause about one rate-limited write per MeshConfig, and Applied does not flap.
+func TestScaleUpWritesEachMeshConfigOnce(t *testing.T) {
 	const configs, proxies, joining = 2000, 20, 5
-	gather(t, true, func(t *testing.T, c *crowd) {
+	runWithFleet(t, true, func(t *testing.T, c *fakeFleet) {
 		pod := func(i int) fleet.Pod {
 			return fleet.Pod{Name: fmt.Sprintf("p%02d", i), UID: fmt.Sprintf("p%02d", i), Since: time.Now()}
 		}
@@ -151,28 +150,28 @@ func TestJoiningCostsEachMeshConfigOneWrite(t *testing.T) {
 			pods = append(pods, pod(i))
 			c.see(at(pod(i).Name, 1))
 		}
-		c.runs(pods...)
+		c.setPods(pods...)
 		c.publish(configs, 1)
-		pass(time.Minute)
+		advance(time.Minute)
 		c.wantNumbers(t, "at first", "True/Applied g1 20/20", configs)
 		if n := c.writes(); n != configs {
 			t.Errorf("%d writes at first, want %d", n, configs)
 		}
 		before := c.writes()
-		for i := proxies; i < proxies+joining; i++ { // each pod starts, connects, and answers
+		for i := proxies; i < proxies+joining; i++ { // each pod starts, connects and acknowledges
 			pods = append(pods, pod(i))
-			c.runs(slices.Clone(pods)...)
-			pass(2 * time.Second)
+			c.setPods(slices.Clone(pods)...)
+			advance(2 * time.Second)
 			c.see(at(pod(i).Name, 0))
-			pass(time.Second)
+			advance(time.Second)
 			c.see(at(pod(i).Name, 1))
 		}
 		c.see(at(pod(proxies+joining-1).Name, 1))
-		pass(10 * time.Second)
+		advance(10 * time.Second)
 		if urgent, minor := c.since(before); urgent != 0 || minor > 10*30+60 {
 			t.Errorf("%d urgent writes and %d others in ten seconds", urgent, minor)
 		}
-		pass(10 * time.Minute)
+		advance(10 * time.Minute)
 		c.wantNumbers(t, "they have joined", "True/Applied g1 25/25", configs)
 		if urgent, minor := c.since(before); urgent != 0 || minor > configs+400 {
 			t.Errorf("%d urgent writes and %d others because %d pods joined", urgent, minor, joining)
@@ -181,50 +180,49 @@ func TestJoiningCostsEachMeshConfigOneWrite(t *testing.T) {
 			t.Error("not settled")
 		}
 		before = c.writes()
-		pass(time.Hour)
+		advance(time.Hour)
 		if n := c.writes() - before; n != 0 {
-			t.Errorf("%d writes at rest", n)
+			t.Errorf("%d writes while nothing changed", n)
 		}
 	})
 }
 
-// A pod that joins and never answers is a laggard when its time is over, of all that it concerns.
-func TestAPodThatNeverAnswersIsALaggardInTheEnd(t *testing.T) {
-	gather(t, true, func(t *testing.T, c *crowd) {
-		c.runs(fleet.Pod{Name: "a", UID: "a"})
+func TestNewProxyLagsAfterGracePeriod(t *testing.T) {
+	runWithFleet(t, true, func(t *testing.T, c *fakeFleet) {
+		c.setPods(fleet.Pod{Name: "a", UID: "a"})
 		c.see(at("a", 1))
 		c.edit(1)
-		pass(time.Minute)
+		advance(time.Minute)
 		c.want(t, "at first", "True/Applied g1 1/1")
-		c.runs(fleet.Pod{Name: "a", UID: "a"}, fleet.Pod{Name: "b", UID: "b", Since: time.Now()})
-		pass(status.DefaultGrace - time.Second)
-		c.want(t, "b has begun", "True/Applied g1 1/1")
+		c.setPods(fleet.Pod{Name: "a", UID: "a"}, fleet.Pod{Name: "b", UID: "b", Since: time.Now()})
+		advance(status.DefaultGrace - time.Second)
+		c.want(t, "b has started", "True/Applied g1 1/1")
 		if c.engine.Settled() {
 			t.Error("settled, though there is a proxy to be counted")
 		}
-		pass(2 * time.Second)
-		c.want(t, "b's time is over", "False/Progressing g1 1/2 b:0:Disconnected")
+		advance(2 * time.Second)
+		c.want(t, "b's grace period is over", "False/Progressing g1 1/2 b:0:Disconnected")
 		c.see(at("b", 1))
-		lull()
-		c.want(t, "b has come", "True/Applied g1 2/2")
+		nextBatch()
+		c.want(t, "b has connected", "True/Applied g1 2/2")
 	})
 }
 
-// While there is always somebody who has just begun, the others are counted all the same.
-func TestThoseWhoKeepJoiningAreCounted(t *testing.T) {
-	gather(t, false, func(t *testing.T, c *crowd) {
+// Counts are still written when some proxy is always within its grace period.
+func TestCountsAreWrittenDuringContinuousScaleUp(t *testing.T) {
+	runWithFleet(t, false, func(t *testing.T, c *fakeFleet) {
 		c.see(at("a", 1))
 		c.edit(1)
-		pass(time.Minute)
+		advance(time.Minute)
 		before := c.writes()
 		for i := range 60 { // ten minutes
 			c.see(at(fmt.Sprintf("p%02d", i), 0))
-			pass(5 * time.Second)
+			advance(5 * time.Second)
 			c.see(at(fmt.Sprintf("p%02d", i), 1), at(fmt.Sprintf("p%02d", i+1), 0))
-			pass(5 * time.Second)
+			advance(5 * time.Second)
 		}
 		if s := c.last(t).Status.(*configv1.MeshConfigStatus); s.Proxies.Total < 50 || s.Proxies.Applied < 50 {
-			t.Errorf("of 61 proxies there are %d of %d", s.Proxies.Applied, s.Proxies.Total)
+			t.Errorf("%d of %d proxies applied, want nearly all of 61", s.Proxies.Applied, s.Proxies.Total)
 		}
 		if urgent, minor := c.since(before); urgent != 0 || minor > 25 {
 			t.Errorf("%d urgent writes and %d others in ten minutes", urgent, minor)
@@ -232,28 +230,27 @@ func TestThoseWhoKeepJoiningAreCounted(t *testing.T) {
 	})
 }
 
-// An edit that thousands inherit is told of all of them, at a rate that leaves room, those first that
-// concern most; what one edits meanwhile does not wait for them.
-func TestWhatIsInheritedIsToldInTurn(t *testing.T) {
+// An inherited edit reaches every status at a limited rate. A direct edit overtakes the backlog.
+func TestInheritedEditsAreRateLimited(t *testing.T) {
 	const configs, edited = 2000, "n1999"
-	gather(t, false, func(t *testing.T, c *crowd) {
+	runWithFleet(t, false, func(t *testing.T, c *fakeFleet) {
 		c.see(at("a", 1))
 		c.publish(configs, 1)
-		pass(time.Minute)
+		advance(time.Minute)
 		before := c.writes()
 		c.publish(configs, 2)
 		c.see(at("a", 2))
-		pass(time.Second)
+		advance(time.Second)
 		if n := c.writes() - before; n < 200 || n > 310 {
 			t.Errorf("%d writes in a second", n)
 		}
 		c.change(edited, 2, 7)
 		c.see(at("a", 3))
-		lull()
+		nextBatch()
 		if got := c.numbers()["True/Applied g2 1/1"]; got != 1 {
-			t.Errorf("what was edited waits for its turn: %v", c.numbers())
+			t.Errorf("the direct edit was delayed: %v", c.numbers())
 		}
-		pass(20 * time.Second)
+		advance(20 * time.Second)
 		urgent, minor := c.since(before)
 		if urgent != configs || minor != 0 || !c.engine.Settled() {
 			t.Errorf("%d urgent writes and %d others, settled %t", urgent, minor, c.engine.Settled())
@@ -261,14 +258,14 @@ func TestWhatIsInheritedIsToldInTurn(t *testing.T) {
 	})
 }
 
-// While what thousands inherit is edited all the time, its own status is never far behind, and
-// all of theirs together take no more writes than ever.
-func TestAStormThatThousandsInheritIsBounded(t *testing.T) {
+// Under continuous edits of the root MeshConfig, its own status stays current and writes of the
+// inheriting MeshConfigs stay within the rate limit.
+func TestContinuousInheritedEditsStayWithinRateLimit(t *testing.T) {
 	const configs, storm, every = 2000, 6 * time.Second, 200 * time.Millisecond
-	gather(t, false, func(t *testing.T, c *crowd) {
+	runWithFleet(t, false, func(t *testing.T, c *fakeFleet) {
 		c.see(at("a", 1))
 		c.publish(configs, 1)
-		pass(time.Minute)
+		advance(time.Minute)
 		before := c.writes()
 		root := object.Key{Kind: object.MeshConfig, Namespace: "aether", Name: "default"}
 		edits := map[int64]time.Time{}
@@ -276,132 +273,130 @@ func TestAStormThatThousandsInheritIsBounded(t *testing.T) {
 			edits[i] = time.Now()
 			c.change(root.Namespace, i, int(i))
 			c.publish(configs, int(i))
-			pass(every / 2)
+			advance(every / 2)
 			c.see(at("a", uint64(2*i+3)))
-			pass(every / 2)
-			told := c.generation(root)
-			if since, untold := edits[told+1]; untold && time.Since(since) > 2*time.Second {
-				t.Fatalf("edit %d of %s ago is not told, but %d", told+1, time.Since(since), told)
+			advance(every / 2)
+			written := c.generation(root)
+			if since, unwritten := edits[written+1]; unwritten && time.Since(since) > 2*time.Second {
+				t.Fatalf("edit %d from %s ago is not written; the status is at %d", written+1, time.Since(since), written)
 			}
 		}
 		if n, most := c.writes()-before, 200+int(storm/(10*time.Millisecond))+4+int(storm/time.Second)+1; n > most {
 			t.Errorf("%d writes in %s, want at most %d", n, storm, most)
 		}
-		pass(21 * time.Second)
+		advance(21 * time.Second)
 		if !c.engine.Settled() {
 			t.Error("not settled")
 		}
 	})
 }
 
-// A collector that goes is news of each MeshConfig that exports: told of those that concern most
-// proxies first, at the rate of numbers. What comes back before its turn has come is not told.
-func TestWhatManyHaveInCommonIsToldInTurn(t *testing.T) {
+// A collector outage changes every exporting MeshConfig. These minor changes are rate limited and
+// ordered by affected proxies. A change that reverts while queued is not written.
+func TestMinorConditionsAreRateLimitedAndOrdered(t *testing.T) {
 	const configs = 1000
-	gather(t, false, func(t *testing.T, c *crowd) {
+	runWithFleet(t, false, func(t *testing.T, c *fakeFleet) {
 		c.see(at("a", 1))
 		all := many(configs, 1)
 		for i := range all {
 			if i%2 == 0 {
-				all[i].Live = nil // it concerns nobody
+				all[i].Live = nil // affects no proxies
 			}
 		}
-		all[0].Key.Namespace = "zoo" // the release's
-		say := func(s metav1.ConditionStatus) {
+		all[0].Key.Namespace = "zoo" // the release namespace
+		addAll := func(s metav1.ConditionStatus) {
 			for _, of := range all {
 				c.engine.Add(of.Key, status.Addition{UID: of.UID, Generation: 1, Minor: true, Condition: metav1.Condition{Type: "Common", Status: s, Reason: string(s)}})
 			}
 		}
 		c.engine.Update(all)
-		say(metav1.ConditionTrue)
-		pass(10 * time.Minute)
-		if got := c.saying("Common"); got[metav1.ConditionTrue] != configs {
+		addAll(metav1.ConditionTrue)
+		advance(10 * time.Minute)
+		if got := c.countByStatus("Common"); got[metav1.ConditionTrue] != configs {
 			t.Fatalf("at first: %v", got)
 		}
 
 		before := c.writes()
-		say(metav1.ConditionFalse)
-		pass(20 * time.Second)
+		addAll(metav1.ConditionFalse)
+		advance(20 * time.Second)
 		if n := c.writes() - before; n < 40+19*20 || n > 40+20*20+1 {
 			t.Errorf("%d writes in 20 s", n)
 		}
 		written := c.after(before)
 		if !slices.ContainsFunc(written[:40], func(d status.Document) bool { return d.Key == all[0].Key }) {
-			t.Errorf("%s was not told among the first", all[0].Key)
+			t.Errorf("%s was not in the first burst", all[0].Key)
 		}
 		for _, d := range written {
 			if d.Key != all[0].Key && d.Status.(*configv1.MeshConfigStatus).Proxies.Total == 0 {
-				t.Errorf("%s was told before those that concern proxies", d.Key)
+				t.Errorf("%s was written before MeshConfigs that affect proxies", d.Key)
 				break
 			}
 		}
 		edited := c.writes()
-		c.change("n0998", 2, 7) // one that has not been told
+		c.change("n0998", 2, 7) // still queued
 		c.see(at("a", 2))
-		lull()
+		nextBatch()
 		if written := c.after(edited); !slices.ContainsFunc(written, func(d status.Document) bool { return d.Key.Namespace == "n0998" && d.Generation == 2 }) {
-			t.Errorf("an edit waits: written are %v", written)
+			t.Errorf("the direct edit was delayed; writes: %v", written)
 		}
-		pass(2 * time.Minute)
-		if got := c.saying("Common"); got[metav1.ConditionFalse] != configs {
-			t.Errorf("it is gone for long: %v", got)
+		advance(2 * time.Minute)
+		if got := c.countByStatus("Common"); got[metav1.ConditionFalse] != configs {
+			t.Errorf("after a long outage: %v", got)
 		}
 
 		before = c.writes()
-		say(metav1.ConditionTrue)
-		pass(time.Second)
-		say(metav1.ConditionFalse)
-		pass(10 * time.Minute)
+		addAll(metav1.ConditionTrue)
+		advance(time.Second)
+		addAll(metav1.ConditionFalse)
+		advance(10 * time.Minute)
 		if n := c.writes() - before; n > 2*(40+20+1) {
-			t.Errorf("it came for a second, which took %d writes", n)
+			t.Errorf("a one-second recovery caused %d writes", n)
 		}
-		if got := c.saying("Common"); got[metav1.ConditionFalse] != configs || !c.engine.Settled() {
+		if got := c.countByStatus("Common"); got[metav1.ConditionFalse] != configs || !c.engine.Settled() {
 			t.Errorf("in the end: %v, settled %t", got, c.engine.Settled())
 		}
 	})
 }
 
-// What is added of an edited object is no number: it is told as the edit is.
-func TestWhatIsAddedOfAnEditDoesNotWait(t *testing.T) {
-	gather(t, false, func(t *testing.T, c *crowd) {
+func TestMinorConditionForNewGenerationIsNotDelayed(t *testing.T) {
+	runWithFleet(t, false, func(t *testing.T, c *fakeFleet) {
 		c.see(at("a", 1))
 		for generation := int64(1); generation < 4; generation++ {
 			c.edit(generation)
 			c.see(at("a", uint64(generation)))
-			pass(500 * time.Millisecond)
+			advance(500 * time.Millisecond)
 			before := c.writes()
 			c.engine.Add(meshKey, status.Addition{UID: "u", Generation: generation, Minor: true, Condition: metav1.Condition{Type: "Common", Status: "True", Reason: "True"}})
-			lull()
+			nextBatch()
 			if n := c.writes() - before; generation > 1 && n != 1 {
 				t.Errorf("generation %d: %d writes", generation, n)
 			}
-			pass(time.Minute)
+			advance(time.Minute)
 		}
 	})
 }
 
-// What one edits is told at once, though thousands wait for their numbers.
-func TestAnEditDoesNotWaitForNumbers(t *testing.T) {
+func TestEditOvertakesQueuedCountUpdates(t *testing.T) {
 	const configs = 2000
-	gather(t, false, func(t *testing.T, c *crowd) {
+	runWithFleet(t, false, func(t *testing.T, c *fakeFleet) {
 		c.see(at("a", 1))
 		c.publish(configs, 1)
-		pass(time.Minute)
-		c.see(at("b", 1)) // one write of each
-		pass(time.Second)
+		advance(time.Minute)
+		c.see(at("b", 1)) // changes the counts of every MeshConfig
+		advance(time.Second)
 		c.change("n1999", 2, 7)
 		c.see(at("a", 2), at("b", 2))
-		lull()
+		nextBatch()
 		if got := c.numbers(); got["True/Applied g2 2/2"] != 1 || got["True/Applied g1 1/1"] < configs/2 {
 			t.Errorf("%v", got)
 		}
 	})
 }
 
-// Where there are other controllers, who is not connected to this one is not said to lag.
-func TestWhoMayBeConnectedElsewhereIsNoLaggard(t *testing.T) {
+// With several controller replicas, a disconnected proxy may be connected to another one.
+func TestProxiesOnOtherReplicasAreNotLaggards(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &crowd{members: map[string]fleet.Member{}, pods: []fleet.Pod{{Name: "a", UID: "a"}, {Name: "b", UID: "b"}, {Name: "c", UID: "c"}}}
+		c := &fakeFleet{members: map[string]fleet.Member{}, pods: []fleet.Pod{{Name: "a", UID: "a"}, {Name: "b", UID: "b"}, {Name: "c", UID: "c"}}}
 		others := true
 		var err error
 		c.engine, err = status.New(status.Config{Observer: c, Sink: c, Pods: c, Elsewhere: func() bool { return others }})
@@ -413,48 +408,50 @@ func TestWhoMayBeConnectedElsewhereIsNoLaggard(t *testing.T) {
 		go func() { done <- c.engine.Run(ctx) }()
 		c.see(at("a", 1))
 		c.edit(1)
-		pass(time.Minute)
+		advance(time.Minute)
 		c.want(t, "b and c are elsewhere", "Unknown/PartlySeen g1 1/3")
-		const elsewhere = "2 are not connected to the controller that writes this; there are others, and what is connected to them they do not tell"
-		if got, want := c.message(t), "1 of 3 proxies are known to run it; "+elsewhere; got != want {
+		const elsewhere = "2 proxies are not connected to this controller replica; other replicas do not report their connections"
+		if got, want := c.message(t), "applied on at least 1 of 3 proxies; "+elsewhere; got != want {
 			t.Errorf("message %q, want %q", got, want)
 		}
 		c.edit(2)
-		pass(time.Minute)
+		advance(time.Minute)
 		c.want(t, "a does not answer", "False/Progressing g2 0/3 a:1:NotAcknowledged")
-		if got, want := c.message(t), "0 of 3 proxies run it; behind: a (NotAcknowledged); "+elsewhere; got != want {
+		if got, want := c.message(t), "applied on 0 of 3 proxies; lagging: a (NotAcknowledged); "+elsewhere; got != want {
 			t.Errorf("message %q, want %q", got, want)
 		}
 		c.see(at("a", 2), at("b", 2), at("c", 2))
-		lull()
+		nextBatch()
 		c.want(t, "all are here", "True/Applied g2 3/3")
 		away := at("b", 2)
 		away.Connected, away.Lag = false, fleet.LagNotConnected
 		c.see(away)
 		c.edit(3)
 		c.see(at("a", 3), at("c", 3))
-		pass(time.Minute)
+		advance(time.Minute)
 		c.want(t, "b has left, and there was an edit", "Unknown/PartlySeen g3 2/3")
 		others = false
 		c.engine.Pulse()
-		pass(time.Minute)
-		c.want(t, "there are no others any more", "False/Progressing g3 2/3 b:2:Disconnected")
+		advance(time.Minute)
+		c.want(t, "the other replicas are gone", "False/Progressing g3 2/3 b:2:Disconnected")
 		cancel()
 		<-done
 	})
 }
 
-// still is proxies that stand still, and a sink that takes everything.
-type still struct {
+// staticFleet is an Observer with a fixed proxy list and a Sink that accepts every write.
+type staticFleet struct {
 	members  []fleet.Member
 	position uint64
 }
 
-func (s *still) Position(scope.Scope) uint64 { return s.position }
+func (s *staticFleet) Position(scope.Scope) uint64 { return s.position }
 
-func (s *still) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict { return fleet.Verdict{} }
+func (s *staticFleet) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict {
+	return fleet.Verdict{}
+}
 
-func (s *still) Roll(_ scope.Scope, _ []resource.Name, position uint64) []fleet.Member {
+func (s *staticFleet) Roll(_ scope.Scope, _ []resource.Name, position uint64) []fleet.Member {
 	out := slices.Clone(s.members)
 	for i := range out {
 		out[i].Reached = min(out[i].Reached, position)
@@ -462,16 +459,16 @@ func (s *still) Roll(_ scope.Scope, _ []resource.Name, position uint64) []fleet.
 	return out
 }
 
-func (s *still) Write(context.Context, status.Document) (bool, error) { return true, nil }
+func (s *staticFleet) Write(context.Context, status.Document) (bool, error) { return true, nil }
 
-func (s *still) Remove(context.Context, object.Key, types.UID) error { return nil }
+func (s *staticFleet) Remove(context.Context, object.Key, types.UID) error { return nil }
 
-// What a proxy's answer, a pod that joins, an edit, and one that all inherit cost, by how many
-// MeshConfigs and proxies there are. One proxy is behind while answers come, so that they count.
+// BenchmarkManyMeshConfigs measures an acknowledgment, a new pod, a direct edit and an inherited edit,
+// for several numbers of MeshConfigs and proxies.
 func BenchmarkManyMeshConfigs(b *testing.B) {
 	for _, configs := range []int{10, 100, 2000} {
 		for _, proxies := range []int{10, 1000} {
-			s := &still{position: 1}
+			s := &staticFleet{position: 1}
 			for i := range proxies {
 				s.members = append(s.members, fleet.Member{Name: fmt.Sprintf("p%04d", i), UID: "u", Connected: true, Reached: 1})
 			}
@@ -526,7 +523,7 @@ func BenchmarkManyMeshConfigs(b *testing.B) {
 					for j := range s.members {
 						s.members[j].Reached = s.position
 					}
-					for settled := false; !settled; settled = e.Settled() { // so many are written at a time
+					for settled := false; !settled; settled = e.Settled() { // each step writes one second's worth of the rate limit
 						step()
 					}
 				}

@@ -16,10 +16,10 @@ func newMetrics(pending func() float64) *metrics {
 	return &metrics{
 		writes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "aether_status_writes_total",
-			Help: "Statuses that were written, by kind and by what came of it: written, restored (others had taken it away), unchanged, removed or failed.",
+			Help: "Status writes by kind and result: written, restored (after another writer removed the status), unchanged, removed or failed.",
 		}, []string{"kind", "result"}),
 		pending: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "aether_status_pending", Help: "Objects whose status is to be looked at, written, or tried again.",
+			Name: "aether_status_pending", Help: "Objects whose status is waiting to be evaluated, written or retried.",
 		}, pending),
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// The conditions that only observation decides. Routes have no such condition in the
-// Gateway API, so theirs carries our domain.
+// Condition types and reasons that depend on the state of proxies. The Gateway API defines no
+// Programmed condition for routes, so that type has Aether's domain as a prefix.
 const (
 	RouteProgrammed = "config.aether.io/Programmed"
 	MeshApplied     = "Applied"
@@ -28,21 +28,20 @@ const (
 	ReasonPartlySeen  = "PartlySeen"
 )
 
-// cannotBind is in what Envoy says of a listener whose port it cannot have, whether it is
-// taken, is only for root, or is at an address that the machine does not have:
-// "cannot bind '127.0.0.1:80': Permission denied".
+// cannotBind appears in Envoy's error when a port is in use, is privileged, or is on an address that
+// the host lacks. Example: "cannot bind '127.0.0.1:80': Permission denied".
 const cannotBind = "cannot bind"
 
-// openness is what is still to be learned about a status.
+// phase is the rollout state of a status. A status has the highest phase of its conditions.
 type openness uint8
 
 const (
-	settled  openness = iota // live, or never will be: nothing to wait for
-	awaited                  // proxies have not answered yet
-	troubled                 // refused or not bound: said at once, looked at again on each pulse
+	settled  openness = iota // nothing to wait for
+	awaited                  // proxies have not responded yet
+	troubled                 // a proxy rejected the configuration, or the object is invalid or quarantined
 )
 
-// outcome is one requirement as observed.
+// outcome is the observed value of one condition.
 type outcome struct {
 	open    openness
 	status  metav1.ConditionStatus
@@ -87,12 +86,12 @@ func observe(wanted routing.Status, of seen, held string, before *Document) (any
 				continue
 			}
 			parent := &next.Parents[r.Parent]
-			o := note(judge(verdicts[i], held, wasTrue(before, wanted.Generation, routePath(r.Parent), RouteProgrammed)))
+			o := note(programmedOutcome(verdicts[i], held, wasTrue(before, wanted.Generation, routePath(r.Parent), RouteProgrammed)))
 			setCondition(&parent.Conditions, RouteProgrammed, o, wanted.Generation)
 		}
 		for i := range next.Parents { // one that is left out altogether requires nothing, and says so
 			if held != "" {
-				setCondition(&next.Parents[i].Conditions, RouteProgrammed, note(judge(fleet.Verdict{}, held, false)), wanted.Generation)
+				setCondition(&next.Parents[i].Conditions, RouteProgrammed, note(programmedOutcome(fleet.Verdict{}, held, false)), wanted.Generation)
 			}
 		}
 		return next, open
@@ -113,13 +112,13 @@ func observe(wanted routing.Status, of seen, held string, before *Document) (any
 // the Gateway or ListenerSet that they are of: true if each of those is.
 func observeListeners(own *[]metav1.Condition, listeners map[string]*[]metav1.Condition, wanted routing.Status, verdicts []fleet.Verdict, before *Document, note func(outcome) outcome) {
 	programmed := string(gatewayv1.GatewayConditionProgrammed)
-	whole := outcome{status: metav1.ConditionTrue, reason: string(gatewayv1.GatewayReasonProgrammed), message: "every valid listener is live in every proxy that counts"}
+	whole := outcome{status: metav1.ConditionTrue, reason: string(gatewayv1.GatewayReasonProgrammed), message: "all valid listeners are live on all responsive proxies"}
 	for i, r := range wanted.Live {
 		list, path := listeners[r.Section], listenerPath(r.Section)
 		if list == nil { // another object's, which only the whole depends on
 			path = ""
 		}
-		o := note(judge(verdicts[i], "", wasTrue(before, wanted.Generation, path, programmed)))
+		o := note(programmedOutcome(verdicts[i], "", wasTrue(before, wanted.Generation, path, programmed)))
 		if list != nil {
 			setCondition(list, programmed, o, wanted.Generation)
 		}
@@ -138,8 +137,9 @@ func observeListeners(own *[]metav1.Condition, listeners map[string]*[]metav1.Co
 	}
 }
 
-// judge turns one verdict into a condition.
-func judge(v fleet.Verdict, held string, wasLive bool) outcome {
+// programmedOutcome derives a Programmed condition from the state of proxies. Configuration that was
+// live stays so until a proxy reports otherwise, because disconnected proxies keep serving it.
+func programmedOutcome(v fleet.Verdict, held string, wasLive bool) outcome {
 	switch {
 	case held != "":
 		return outcome{troubled, metav1.ConditionFalse, ReasonRefused, held}
@@ -150,15 +150,15 @@ func judge(v fleet.Verdict, held string, wasLive bool) outcome {
 		}
 		return outcome{troubled, metav1.ConditionFalse, reason, refusals(v.Refused)}
 	case len(v.Unbound) > 0:
-		// Ports are reported after answers: that one is not bound is believed after patience.
-		return outcome{awaited, metav1.ConditionFalse, ReasonUnavailable, "the port is not bound in " + names(v.Unbound)}
+		// Proxies report bound ports after they acknowledge, so this state may be transient.
+		return outcome{awaited, metav1.ConditionFalse, ReasonUnavailable, "the port is not bound on " + names(v.Unbound)}
 	case v.IsLive(), wasLive:
-		// Who is behind is not said: what is settled is not looked at again when they no longer are.
-		return outcome{settled, metav1.ConditionTrue, string(gatewayv1.GatewayReasonProgrammed), "live in every proxy that counts"}
+		// Do not name lagging proxies: a settled status is not updated when they catch up.
+		return outcome{settled, metav1.ConditionTrue, string(gatewayv1.GatewayReasonProgrammed), "live on all responsive proxies"}
 	case v.Total == 0:
 		return outcome{awaited, metav1.ConditionFalse, string(gatewayv1.GatewayReasonPending), "no proxy is connected and up to date yet" + behind(v)}
 	default:
-		return outcome{awaited, metav1.ConditionFalse, string(gatewayv1.GatewayReasonPending), fmt.Sprintf("live in %d of %d proxies", v.Live, v.Total) + behind(v)}
+		return outcome{awaited, metav1.ConditionFalse, string(gatewayv1.GatewayReasonPending), fmt.Sprintf("live on %d of %d proxies", v.Live, v.Total) + behind(v)}
 	}
 }
 
@@ -168,7 +168,7 @@ func refusals(refused []fleet.Refused) string {
 		if i > 0 {
 			b.WriteString("; ")
 		}
-		fmt.Fprintf(&b, "%s refused %s: %s", r.Proxy, r.Name, r.Detail)
+		fmt.Fprintf(&b, "%s rejected %s: %s", r.Proxy, r.Name, r.Detail)
 	}
 	return b.String()
 }
@@ -177,7 +177,7 @@ func behind(v fleet.Verdict) string {
 	if len(v.Laggards) == 0 {
 		return ""
 	}
-	return "; behind: " + names(v.Laggards)
+	return "; lagging: " + names(v.Laggards)
 }
 
 func names(laggards []fleet.Laggard) string {
@@ -188,7 +188,7 @@ func names(laggards []fleet.Laggard) string {
 	return strings.Join(part, ", ")
 }
 
-// wasTrue reports whether the condition stood at True for this generation already.
+// wasTrue reports whether the condition was already True for this generation.
 func wasTrue(before *Document, generation int64, path, condition string) bool {
 	if before == nil || before.Generation != generation {
 		return false
@@ -205,7 +205,7 @@ func setCondition(list *[]metav1.Condition, kind string, o outcome, generation i
 	put(list, metav1.Condition{Type: kind, Status: o.status, Reason: o.reason, Message: o.message, ObservedGeneration: generation})
 }
 
-// put sets a condition in the place of the one of its type.
+// put replaces the condition of the same type, or appends it.
 func put(list *[]metav1.Condition, c metav1.Condition) {
 	for i := range *list {
 		if (*list)[i].Type == c.Type {
@@ -218,7 +218,7 @@ func put(list *[]metav1.Condition, c metav1.Condition) {
 
 func listenerPath(section string) string { return "listeners/" + section }
 
-// ancestorPath names an entry by what makes it one: which Gateway it is about.
+// ancestorPath identifies a policy's ancestor entry by its Gateway, since its index can change.
 func ancestorPath(a gatewayv1.ParentReference) string {
 	return fmt.Sprintf("ancestors/%s/%s", ptr.Deref(a.Namespace, ""), a.Name)
 }

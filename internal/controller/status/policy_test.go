@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// policyStatus is of a policy that is accepted at these Gateways.
+// policyStatus returns the status of a policy with the given Gateways as ancestors.
 func policyStatus(generation int64, accepted metav1.ConditionStatus, gateways ...string) routing.Status {
 	v := &gatewayv1.PolicyStatus{}
 	for _, gw := range gateways {
@@ -24,17 +24,17 @@ func policyStatus(generation int64, accepted metav1.ConditionStatus, gateways ..
 	return routing.Status{Key: object.Key{Kind: object.BackendTLSPolicy, Namespace: "shop", Name: "tls"}, Generation: generation, Value: v}
 }
 
-func TestEachAncestorOfAPolicyKeepsItsTransitionTime(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, engine *status.Engine) {
+func TestPolicyAncestorsKeepTransitionTimes(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, engine *status.Engine) {
 		write := func(s routing.Status) map[string]time.Time {
 			t.Helper()
 			untouched := s.Value.(*gatewayv1.PolicyStatus).DeepCopy()
-			pass(time.Minute)
+			advance(time.Minute)
 			engine.Update([]routing.Status{s})
-			lull()
+			nextBatch()
 			for i, a := range s.Value.(*gatewayv1.PolicyStatus).Ancestors {
 				if a.Conditions[0] != untouched.Ancestors[i].Conditions[0] {
-					t.Fatal("the graph's own value was written to")
+					t.Fatal("the engine modified its input")
 				}
 			}
 			at := map[string]time.Time{}

@@ -264,7 +264,7 @@ func (e *Engine) prepare(k object.Key, en *entry) *job {
 		var next any
 		next, open = observe(wanted, seen, reason, before)
 		without(next, lack)
-		absent := with(next, wanted.UID, added)
+		absent := applyAdditions(next, wanted.UID, added)
 		stamp(next, now, written, before)
 		doc = &Document{Key: k, Generation: wanted.Generation, UID: wanted.UID, Status: next, Absent: absent}
 	}

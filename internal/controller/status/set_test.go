@@ -13,8 +13,8 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-func TestAListenerSetIsProgrammedWhenItsOwnListenersAreLive(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, engine *status.Engine) {
+func TestListenerSetIsProgrammedWhenItsListenersAreLive(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, engine *status.Engine) {
 		s := routing.Status{
 			Key: object.Key{Kind: object.ListenerSet, Namespace: "default", Name: "set"}, Generation: 1,
 			Value: &gatewayv1.ListenerSetStatus{
@@ -25,8 +25,8 @@ func TestAListenerSetIsProgrammedWhenItsOwnListenersAreLive(t *testing.T) {
 		}
 		e.set(waiting)
 		engine.Update([]routing.Status{s})
-		pass(time.Minute)
-		lull()
+		advance(time.Minute)
+		nextBatch()
 		read := func() (own, listener metav1.Condition, others int) {
 			v := e.last(t).Status.(*gatewayv1.ListenerSetStatus)
 			return programmed(t, v.Conditions), programmed(t, v.Listeners[0].Conditions), len(v.Listeners[1].Conditions)
@@ -36,10 +36,10 @@ func TestAListenerSetIsProgrammedWhenItsOwnListenersAreLive(t *testing.T) {
 		}
 		e.set(live)
 		engine.Pulse()
-		lull()
+		nextBatch()
 		own, listener, others := read()
 		if own.Status != metav1.ConditionTrue || own.ObservedGeneration != 1 || listener.Status != metav1.ConditionTrue || others != 0 {
-			t.Errorf("when all are live: %v, %v, %d of one that is not served", own, listener, others)
+			t.Errorf("when all are live: %v, %v, and %d conditions on the invalid listener", own, listener, others)
 		}
 		if own.LastTransitionTime.IsZero() || listener.LastTransitionTime.IsZero() {
 			t.Error("a condition has no transition time")
@@ -47,10 +47,10 @@ func TestAListenerSetIsProgrammedWhenItsOwnListenersAreLive(t *testing.T) {
 	})
 }
 
-// A Gateway of which nothing is served but what a ListenerSet brings is programmed when that
-// is live, and stays so while a proxy is away.
-func TestAGatewayIsProgrammedByTheListenersOfItsListenerSets(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, engine *status.Engine) {
+// A Gateway whose only valid listeners come from a ListenerSet is programmed when those are live. It
+// stays programmed while a proxy lags.
+func TestGatewayIsProgrammedByListenerSetListeners(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, engine *status.Engine) {
 		s := routing.Status{
 			Key: object.Key{Kind: object.Gateway, Namespace: "default", Name: "gw"}, Generation: 1,
 			Value: &gatewayv1.GatewayStatus{Listeners: []gatewayv1.ListenerStatus{{Name: "a"}}},
@@ -62,38 +62,37 @@ func TestAGatewayIsProgrammedByTheListenersOfItsListenerSets(t *testing.T) {
 		}
 		e.set(waiting)
 		engine.Update([]routing.Status{s})
-		pass(time.Minute)
-		lull()
+		advance(time.Minute)
+		nextBatch()
 		if own, _ := read(); own.Status != metav1.ConditionFalse {
 			t.Errorf("while a proxy is behind: %v", own)
 		}
 		e.set(live)
 		engine.Pulse()
-		lull()
+		nextBatch()
 		if own, listener := read(); own.Status != metav1.ConditionTrue || listener != 0 {
 			t.Errorf("when all are live: %v, and %d conditions of a listener of its own", own, listener)
 		}
 		e.set(waiting)
 		engine.Pulse()
-		pass(time.Minute)
-		lull()
+		advance(time.Minute)
+		nextBatch()
 		if own, _ := read(); own.Status != metav1.ConditionTrue {
 			t.Errorf("while a proxy is behind again: %v", own)
 		}
 	})
 }
 
-// A Gateway that nothing has given an address is not programmed, though proxies run it.
-func TestWhatIsFalseForAReasonOfItsOwnStaysSo(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, engine *status.Engine) {
+func TestGatewayWithoutAddressIsNotProgrammed(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, engine *status.Engine) {
 		s := gatewayStatus("a")
 		s.Value.(*gatewayv1.GatewayStatus).Conditions = []metav1.Condition{{
 			Type: "Programmed", Status: metav1.ConditionFalse, Reason: "AddressNotAssigned", ObservedGeneration: 1,
 		}}
 		e.set(live)
 		engine.Update([]routing.Status{s})
-		pass(time.Minute)
-		lull()
+		advance(time.Minute)
+		nextBatch()
 		v := e.last(t).Status.(*gatewayv1.GatewayStatus)
 		if own := programmed(t, v.Conditions); own.Status != metav1.ConditionFalse || own.Reason != "AddressNotAssigned" {
 			t.Errorf("the Gateway: %v", own)

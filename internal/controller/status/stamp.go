@@ -11,18 +11,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// maxMessage is the most characters that a condition's message may have: maxLength in the
-// definition of metav1.Condition.
+// maxMessage is the API's limit on the length of a condition message, in characters.
 const maxMessage = 32768
 
-// shortened is a message that every API server takes: valid UTF-8 of at most maxMessage
-// characters. What is cut off is said.
-func shortened(s string) string {
+// truncate returns s as valid UTF-8 of at most maxMessage characters, and marks a truncation.
+func truncate(s string) string {
 	s = strings.ToValidUTF8(s, "�")
-	if len(s) <= maxMessage || utf8.RuneCountInString(s) <= maxMessage { // no more characters than bytes
+	if len(s) <= maxMessage || utf8.RuneCountInString(s) <= maxMessage { // the byte length is a cheap upper bound
 		return s
 	}
-	const end = " … (cut off)"
+	const end = " … (truncated)"
 	left := maxMessage - utf8.RuneCountInString(end)
 	for at := range s {
 		if left == 0 {
@@ -33,10 +31,9 @@ func shortened(s string) string {
 	return s
 }
 
-// stamp makes the messages of next fit to be written, and gives each condition its
-// transition time: the one it had in the first of before in which its status is the same, else
-// now. What was written comes before what was seen since: what went and came back before it was
-// told is no transition.
+// stamp truncates the messages of next and sets its transition times. A condition takes its time from
+// the first document in before where it has the same status, and otherwise from now. Pass the written
+// document first, so that a change that reverted before being written is not a transition.
 func stamp(next any, now time.Time, before ...*Document) {
 	var old []map[string][]metav1.Condition
 	for _, d := range before {
@@ -48,7 +45,7 @@ func stamp(next any, now time.Time, before ...*Document) {
 	for path, list := range conditions(next) {
 		for i := range list {
 			list[i].LastTransitionTime = at
-			list[i].Message = shortened(list[i].Message)
+			list[i].Message = truncate(list[i].Message)
 			for _, was := range old {
 				if c := meta.FindStatusCondition(was[path], list[i].Type); c != nil && c.Status == list[i].Status {
 					list[i].LastTransitionTime = c.LastTransitionTime
@@ -59,7 +56,7 @@ func stamp(next any, now time.Time, before ...*Document) {
 	}
 }
 
-// same reports whether two documents say the same of the same object, times included.
+// same reports whether two documents are identical, including transition times.
 func same(a, b Document) bool {
 	return a.UID == b.UID && a.Generation == b.Generation && slices.Equal(a.Absent, b.Absent) && reflect.DeepEqual(a.Status, b.Status)
 }

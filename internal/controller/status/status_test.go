@@ -37,27 +37,27 @@ var (
 	waiting    = fleet.Verdict{Total: 2, Live: 1}
 )
 
-// edge is what surrounds an engine: proxies as observed, and what was written.
-type edge struct {
+// fakeEnv is an Observer with a settable verdict and a Sink that records its calls.
+type fakeEnv struct {
 	mu      sync.Mutex
 	verdict fleet.Verdict
 	fail    error
 	written []status.Document
 	removed []object.Key
-	kept    [][]object.Key // by sweep
+	swept   [][]object.Key // the keys passed to each sweep
 }
 
-func (e *edge) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict {
+func (e *fakeEnv) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.verdict
 }
 
-func (e *edge) Position(scope.Scope) uint64 { return 0 }
+func (e *fakeEnv) Position(scope.Scope) uint64 { return 0 }
 
-func (e *edge) Roll(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
+func (e *fakeEnv) Roll(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
 
-func (e *edge) Write(_ context.Context, d status.Document) (bool, error) {
+func (e *fakeEnv) Write(_ context.Context, d status.Document) (bool, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.fail != nil {
@@ -67,34 +67,34 @@ func (e *edge) Write(_ context.Context, d status.Document) (bool, error) {
 	return true, nil
 }
 
-func (e *edge) Remove(_ context.Context, k object.Key, _ types.UID) error {
+func (e *fakeEnv) Remove(_ context.Context, k object.Key, _ types.UID) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.removed = append(e.removed, k)
 	return nil
 }
 
-func (e *edge) sweep(_ context.Context, keys []object.Key) error {
+func (e *fakeEnv) sweep(_ context.Context, keys []object.Key) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.kept = append(e.kept, keys)
+	e.swept = append(e.swept, keys)
 	return e.fail
 }
 
-func (e *edge) set(v fleet.Verdict) {
+func (e *fakeEnv) set(v fleet.Verdict) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.verdict = v
 }
 
-// writes is how often something was written.
-func (e *edge) writes() int {
+// writes returns the number of successful writes.
+func (e *fakeEnv) writes() int {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return len(e.written)
 }
 
-func (e *edge) last(t *testing.T) status.Document {
+func (e *fakeEnv) last(t *testing.T) status.Document {
 	t.Helper()
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -142,11 +142,11 @@ func routeCondition(t *testing.T, d status.Document) metav1.Condition {
 	return programmed(t, d.Status.(*gatewayv1.RouteStatus).Parents[0].Conditions)
 }
 
-// play runs an engine in a bubble of its own time.
-func play(t *testing.T, script func(t *testing.T, e *edge, en *status.Engine)) {
+// runEngine runs an engine in a synctest bubble.
+func runEngine(t *testing.T, script func(t *testing.T, e *fakeEnv, en *status.Engine)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		e := &edge{verdict: live}
+		e := &fakeEnv{verdict: live}
 		en, err := status.New(status.Config{Observer: e, Sink: e, Sweep: e.sweep})
 		if err != nil {
 			t.Fatal(err)
@@ -162,69 +162,68 @@ func play(t *testing.T, script func(t *testing.T, e *edge, en *status.Engine)) {
 	})
 }
 
-// lull lets the engine do what it was told.
-func lull() {
+// nextBatch waits until the engine has processed pending events.
+func nextBatch() {
 	time.Sleep(status.DefaultLull)
 	synctest.Wait()
 }
 
-// pass lets the bubble's time go by, and what is due then be done.
-func pass(d time.Duration) {
+// advance moves the fake clock forward and waits until the engine is idle.
+func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-func TestWhatIsLiveIsWrittenOnceAndThenLeftAlone(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestUnchangedStatusIsWrittenOnce(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		en.Update([]routing.Status{routeStatus(1)})
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue || c.ObservedGeneration != 1 || c.LastTransitionTime.IsZero() {
 			t.Fatalf("got %+v", c)
 		}
 		en.Pulse()
 		en.Update([]routing.Status{routeStatus(1)})
 		time.Sleep(time.Hour)
-		lull()
+		nextBatch()
 		if len(e.written) != 1 {
 			t.Fatalf("%d writes, want 1", len(e.written))
 		}
 	})
 }
 
-func TestPatienceMakesTheUsualCaseOneWrite(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestFastRolloutNeedsOneWrite(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		e.set(waiting)
 		en.Update([]routing.Status{routeStatus(1)})
-		lull()
+		nextBatch()
 		if len(e.written) != 0 || en.Settled() {
 			t.Fatalf("%d writes before proxies could answer, settled: %t", len(e.written), en.Settled())
 		}
 		e.set(live)
 		en.Pulse()
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); len(e.written) != 1 || c.Status != metav1.ConditionTrue || !en.Settled() {
 			t.Fatalf("%d writes, the last %+v, settled: %t", len(e.written), c, en.Settled())
 		}
 	})
 }
 
-// meanwhile has something happen while an engine asks what proxies run.
-type meanwhile struct {
-	*edge
-	happens atomic.Pointer[func()] // once
+// hookedEnv runs a hook while the engine queries the Observer.
+type hookedEnv struct {
+	*fakeEnv
+	hook atomic.Pointer[func()] // called once
 }
 
-func (m *meanwhile) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
-	if happens := m.happens.Swap(nil); happens != nil {
-		(*happens)()
+func (m *hookedEnv) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
+	if hook := m.hook.Swap(nil); hook != nil {
+		(*hook)()
 	}
-	return m.edge.Verdict(s, names, port)
+	return m.fakeEnv.Verdict(s, names, port)
 }
 
-// There is as much patience with what comes while something else is being told.
-func TestPatienceIsNotSpentOnWhatWasBefore(t *testing.T) {
+func TestUpdateDuringEvaluationGetsFullRolloutWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &meanwhile{edge: &edge{verdict: waiting}}
+		m := &hookedEnv{fakeEnv: &fakeEnv{verdict: waiting}}
 		en, err := status.New(status.Config{Observer: m, Sink: m})
 		if err != nil {
 			t.Fatal(err)
@@ -233,16 +232,16 @@ func TestPatienceIsNotSpentOnWhatWasBefore(t *testing.T) {
 		done := make(chan error, 1)
 		go func() { done <- en.Run(ctx) }()
 		en.Update([]routing.Status{routeStatus(1)})
-		pass(status.DefaultPatience - time.Millisecond)
+		advance(status.DefaultPatience - time.Millisecond)
 		update := func() { en.Update([]routing.Status{routeStatus(2)}) }
-		m.happens.Store(&update)
-		pass(status.DefaultPatience / 2)
+		m.hook.Store(&update)
+		advance(status.DefaultPatience / 2)
 		if n := m.writes(); n != 1 || m.last(t).Generation != 1 {
 			t.Errorf("%d writes, want one of generation 1", n)
 		}
 		m.set(live)
 		en.Pulse()
-		lull()
+		nextBatch()
 		if c := routeCondition(t, m.last(t)); m.writes() != 2 || c.Status != metav1.ConditionTrue || c.ObservedGeneration != 2 {
 			t.Errorf("%d writes, the last %+v", m.writes(), c)
 		}
@@ -251,12 +250,12 @@ func TestPatienceIsNotSpentOnWhatWasBefore(t *testing.T) {
 	})
 }
 
-func TestProxiesThatDoNotAnswerAreToldAfterPatience(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestSlowProxiesAreReportedAfterRolloutWait(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		e.set(fleet.Verdict{Total: 2, Live: 1, Laggards: []fleet.Laggard{{Proxy: "slow", Reason: fleet.LagNoAck}}})
 		en.Update([]routing.Status{routeStatus(1)})
 		time.Sleep(2 * status.DefaultPatience)
-		lull()
+		nextBatch()
 		c := routeCondition(t, e.last(t))
 		if c.Status != metav1.ConditionFalse || c.Reason != "Pending" || !strings.Contains(c.Message, "slow (NotAcknowledged)") {
 			t.Fatalf("got %+v", c)
@@ -264,78 +263,77 @@ func TestProxiesThatDoNotAnswerAreToldAfterPatience(t *testing.T) {
 		first := c.LastTransitionTime
 		e.set(live)
 		en.Pulse()
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue || !c.LastTransitionTime.After(first.Add(-time.Second)) {
 			t.Fatalf("got %+v", c)
 		}
 	})
 }
 
-// What is live is not looked at again, so it must say nothing that ends by itself: that a
-// proxy was behind would stand there for good.
-func TestWhatIsLiveDoesNotNameWhoIsBehind(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+// A settled status is not evaluated again, so the name of a lagging proxy would never be removed.
+func TestProgrammedStatusDoesNotNameLaggards(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		e.set(fleet.Verdict{Total: 1, Live: 1, Laggards: []fleet.Laggard{{Proxy: "slow", Reason: fleet.LagNoAck}}})
 		en.Update([]routing.Status{routeStatus(1)})
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue || strings.Contains(c.Message, "slow") {
 			t.Fatalf("got %+v", c)
 		}
 	})
 }
 
-func TestARefusalIsToldAtOnceWithItsReasonAndClearsWhenItEnds(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestRejectionIsReportedImmediatelyAndCleared(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		en.Update([]routing.Status{routeStatus(1)})
-		lull()
+		nextBatch()
 		e.set(fleet.Verdict{Total: 1, Refused: []fleet.Refused{{Proxy: "p1", Refusal: resource.Refusal{Name: scopeName, Detail: "bad regex"}}}})
 		en.Refused([]resource.Name{scopeName})
-		lull()
+		nextBatch()
 		c := routeCondition(t, e.last(t))
-		if c.Status != metav1.ConditionFalse || c.Reason != status.ReasonRefused || !strings.Contains(c.Message, "p1 refused ScopedRouteConfiguration default/gw/80|*: bad regex") {
+		if c.Status != metav1.ConditionFalse || c.Reason != status.ReasonRefused || !strings.Contains(c.Message, "p1 rejected ScopedRouteConfiguration default/gw/80|*: bad regex") {
 			t.Fatalf("got %+v", c)
 		}
 		e.set(live)
 		en.Pulse()
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue {
 			t.Fatalf("got %+v", c)
 		}
 	})
 }
 
-func TestAQuarantinedObjectSaysWhatEnvoySaid(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestQuarantinedObjectReportsEnvoyError(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		en.Update([]routing.Status{routeStatus(1)})
 		en.Hold(map[object.Key]string{routeKey: "bad regex"})
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, "bad regex") {
 			t.Fatalf("got %+v", c)
 		}
 		en.Hold(nil)
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue {
 			t.Fatalf("got %+v", c)
 		}
 	})
 }
 
-// A proxy that is away keeps serving what it had.
-func TestWhatWasLiveStaysProgrammedWhileProxiesAreAway(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+// A disconnected proxy keeps serving its configuration.
+func TestRouteStaysProgrammedWhileProxiesAreDisconnected(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		en.Update([]routing.Status{routeStatus(1)})
-		lull()
+		nextBatch()
 		e.set(fleet.Verdict{})
 		en.Hold(map[object.Key]string{})
 		en.Refused([]resource.Name{scopeName})
 		time.Sleep(time.Minute)
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue {
 			t.Fatalf("got %+v", c)
 		}
-		en.Update([]routing.Status{routeStatus(2)}) // but a new generation has been seen nowhere
+		en.Update([]routing.Status{routeStatus(2)}) // no proxy has the new generation
 		time.Sleep(time.Minute)
-		lull()
+		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionFalse || c.ObservedGeneration != 2 {
 			t.Fatalf("got %+v", c)
 		}
@@ -346,7 +344,7 @@ func refused(detail string) fleet.Verdict {
 	return fleet.Verdict{Total: 1, Refused: []fleet.Refused{{Proxy: "p1", Refusal: resource.Refusal{Detail: detail}}}}
 }
 
-func TestAGatewayIsProgrammedWhenEachOfItsListenersIs(t *testing.T) {
+func TestGatewayIsProgrammedWhenAllListenersAre(t *testing.T) {
 	cases := map[string]struct {
 		verdict fleet.Verdict
 		status  metav1.ConditionStatus
@@ -354,18 +352,18 @@ func TestAGatewayIsProgrammedWhenEachOfItsListenersIs(t *testing.T) {
 	}{
 		"all live":                {live, metav1.ConditionTrue, "Programmed"},
 		"a port is not bound":     {fleet.Verdict{Total: 1, Unbound: []fleet.Laggard{{Proxy: "p1"}}}, metav1.ConditionFalse, "Invalid"},
-		"nobody is connected":     {fleet.Verdict{}, metav1.ConditionFalse, "Pending"},
+		"no proxy is connected":   {fleet.Verdict{}, metav1.ConditionFalse, "Pending"},
 		"a port is taken":         {refused("cannot bind '127.0.0.1:8080': Address already in use"), metav1.ConditionFalse, "Invalid"},
-		"a port is only for root": {refused("cannot bind '127.0.0.1:80': Permission denied"), metav1.ConditionFalse, "Invalid"},
-		"an address is nowhere":   {refused("cannot bind '[2001:db8::1]:80': Cannot assign requested address"), metav1.ConditionFalse, "Invalid"},
+		"a port is privileged":    {refused("cannot bind '127.0.0.1:80': Permission denied"), metav1.ConditionFalse, "Invalid"},
+		"an address is not local": {refused("cannot bind '[2001:db8::1]:80': Cannot assign requested address"), metav1.ConditionFalse, "Invalid"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			play(t, func(t *testing.T, e *edge, en *status.Engine) {
+			runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 				e.set(c.verdict)
 				en.Update([]routing.Status{gatewayStatus("http", "https")})
 				time.Sleep(time.Minute)
-				lull()
+				nextBatch()
 				got := e.last(t).Status.(*gatewayv1.GatewayStatus)
 				whole := programmed(t, got.Conditions)
 				if whole.Status != c.status || whole.Reason != c.reason {
@@ -380,25 +378,25 @@ func TestAGatewayIsProgrammedWhenEachOfItsListenersIs(t *testing.T) {
 	}
 }
 
-func TestAMessageIsCutToWhatAnAPIServerTakes(t *testing.T) {
-	const most = 32768 // characters: metav1.Condition
+func TestMessagesAreTruncatedToAPILimit(t *testing.T) {
+	const most = 32768 // limit of metav1.Condition, in characters
 	for name, c := range map[string]struct {
 		detail string
 		whole  bool
 	}{
-		"a short one":                          {"é", true},
-		"as many characters, in more bytes":    {strings.Repeat("é", most-200), true},
-		"too many characters":                  {strings.Repeat("é", most), false},
-		"too many characters, a byte each":     {strings.Repeat("e", 2*most), false},
-		"bytes that are no characters, a few":  {"\xff", false},
-		"bytes that are no characters, a lot":  {strings.Repeat("\xff\xfe", most), false},
-		"four bytes a character, cut anywhere": {strings.Repeat("𝄞", most+1), false},
+		"short": {"é", true},
+		"within the limit in characters but not in bytes": {strings.Repeat("é", most-200), true},
+		"too many characters":                             {strings.Repeat("é", most), false},
+		"too many ASCII characters":                       {strings.Repeat("e", 2*most), false},
+		"short invalid UTF-8":                             {"\xff", false},
+		"long invalid UTF-8":                              {strings.Repeat("\xff\xfe", most), false},
+		"too many four-byte characters":                   {strings.Repeat("𝄞", most+1), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			play(t, func(t *testing.T, e *edge, en *status.Engine) {
+			runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 				e.set(refused(c.detail))
 				en.Update([]routing.Status{routeStatus(1)})
-				lull()
+				nextBatch()
 				got := routeCondition(t, e.last(t)).Message
 				if n := utf8.RuneCountInString(got); n > most || !utf8.ValidString(got) || strings.Contains(got, c.detail) != c.whole {
 					t.Errorf("%d characters, valid %v, all of it %v", n, utf8.ValidString(got), strings.Contains(got, c.detail))
@@ -408,51 +406,51 @@ func TestAMessageIsCutToWhatAnAPIServerTakes(t *testing.T) {
 	}
 }
 
-func TestAWriteThatFailsIsTriedAgain(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestFailedWriteIsRetried(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		e.mu.Lock()
 		e.fail = errors.New("conflict")
 		e.mu.Unlock()
 		en.Update([]routing.Status{routeStatus(1)})
 		time.Sleep(10 * time.Second)
-		lull()
+		nextBatch()
 		e.mu.Lock()
 		e.fail = nil
 		e.mu.Unlock()
 		time.Sleep(10 * time.Second)
-		lull()
+		nextBatch()
 		if len(e.written) != 1 {
 			t.Fatalf("%d writes, want 1", len(e.written))
 		}
 	})
 }
 
-func TestEveryStatusIsWrittenAgainWhenAsked(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestRewriteWritesEveryStatusOnce(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		e.set(live)
 		en.Update([]routing.Status{routeStatus(1), gatewayStatus("http")})
-		pass(time.Minute)
-		lull()
+		advance(time.Minute)
+		nextBatch()
 		before := len(e.written)
 		en.Rewrite()
-		lull()
+		nextBatch()
 		if n := len(e.written) - before; n != 2 {
 			t.Fatalf("%d were written again, want 2", n)
 		}
-		pass(time.Minute)
-		lull()
+		advance(time.Minute)
+		nextBatch()
 		if n := len(e.written) - before; n != 2 {
 			t.Fatalf("%d were written in the end, want 2", n)
 		}
 	})
 }
 
-func TestAnObjectThatIsGoneLosesItsStatus(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestStatusOfDeletedObjectIsRemoved(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		en.Update([]routing.Status{routeStatus(1)})
-		lull()
+		nextBatch()
 		en.Update([]routing.Status{{Key: routeKey}})
-		lull()
+		nextBatch()
 		if len(e.removed) != 1 || e.removed[0] != routeKey || len(en.Documents()) != 0 {
 			t.Fatalf("removed %v, left %v", e.removed, en.Documents())
 		}
@@ -482,8 +480,8 @@ func TestFilesAreReplacedAndRemoved(t *testing.T) {
 	}
 }
 
-// An object's name may be 253 bytes long, a file's name only 255 with its endings.
-func TestEveryNameThatAnObjectMayHaveIsAFile(t *testing.T) {
+// Object names can have 253 bytes, but file names only 255 including extensions.
+func TestFilesSupportLongestObjectNames(t *testing.T) {
 	dir := t.TempDir()
 	sink := status.NewFiles(dir)
 	keys := []object.Key{
@@ -505,30 +503,29 @@ func TestEveryNameThatAnObjectMayHaveIsAFile(t *testing.T) {
 	}
 	files, err := os.ReadDir(filepath.Join(dir, "httproute", "default"))
 	if err != nil || len(files) != 1 || !strings.HasPrefix(files[0].Name(), "aaa") {
-		t.Fatalf("left are %v (%v), want that of the first", files, err)
+		t.Fatalf("remaining files: %v (%v), want only the first", files, err)
 	}
 }
 
-// Where statuses cannot be written they can be asked for all the same.
-func TestAStatusThatCannotBeWrittenIsKnown(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestDocumentsIncludesUnwrittenStatus(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		e.fail = errors.New("no space left on device")
 		en.Update([]routing.Status{routeStatus(1)})
-		lull()
+		nextBatch()
 		if got := en.Documents(); len(got) != 1 || got[0].Key != routeKey {
-			t.Fatalf("known are %v", got)
+			t.Fatalf("Documents = %v", got)
 		}
 	})
 }
 
-func TestWhatAnEarlierProcessLeftIsSweptAway(t *testing.T) {
-	play(t, func(t *testing.T, e *edge, en *status.Engine) {
+func TestSweepRemovesStatusesOfEarlierProcess(t *testing.T) {
+	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		for generation := range int64(3) {
 			en.Update([]routing.Status{routeStatus(generation)})
-			lull()
+			nextBatch()
 		}
-		if len(e.kept) != 1 || len(e.kept[0]) != 1 || e.kept[0][0] != routeKey {
-			t.Fatalf("swept %v, want once, keeping %s", e.kept, routeKey)
+		if len(e.swept) != 1 || len(e.swept[0]) != 1 || e.swept[0][0] != routeKey {
+			t.Fatalf("swept %v, want once, keeping %s", e.swept, routeKey)
 		}
 	})
 	dir := t.TempDir()
@@ -544,9 +541,9 @@ func TestWhatAnEarlierProcessLeftIsSweptAway(t *testing.T) {
 	}
 	left, err := filepath.Glob(filepath.Join(dir, "*", "*", "*"))
 	if err != nil || len(left) != 1 || filepath.Base(left[0]) != "web.yaml" {
-		t.Fatalf("left are %v (%v)", left, err)
+		t.Fatalf("remaining files: %v (%v)", left, err)
 	}
 	if err := status.NewFiles(filepath.Join(dir, "none")).KeepOnly(t.Context(), nil); err != nil {
-		t.Fatalf("of a directory that is not there: %v", err)
+		t.Fatalf("KeepOnly on a missing directory: %v", err)
 	}
 }

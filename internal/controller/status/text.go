@@ -23,78 +23,79 @@ func encode(v any) ([]byte, error) {
 	if err := in.Decode(&tree); err != nil {
 		return nil, fmt.Errorf("encode: %w", err)
 	}
-	var t text
-	t.fields(tree, 0, false)
-	return t.Bytes(), nil
+	var w yamlWriter
+	w.fields(tree, 0, false)
+	return w.Bytes(), nil
 }
 
-type text struct{ bytes.Buffer }
+type yamlWriter struct{ bytes.Buffer }
 
-func (t *text) indent(depth int) {
+func (w *yamlWriter) indent(depth int) {
 	for range depth {
-		t.WriteString("  ")
+		w.WriteString("  ")
 	}
 }
 
-// fields writes an object's fields, a line each; the first continues the present line if asked to.
-func (t *text) fields(m map[string]any, depth int, continues bool) {
+// fields writes a mapping, one key per line. If continues is set, the first key goes on the current
+// line.
+func (w *yamlWriter) fields(m map[string]any, depth int, continues bool) {
 	for i, k := range slices.Sorted(maps.Keys(m)) {
 		if i > 0 || !continues {
-			t.indent(depth)
+			w.indent(depth)
 		}
-		t.scalar(k)
-		t.WriteByte(':')
-		t.value(m[k], depth)
+		w.scalar(k)
+		w.WriteByte(':')
+		w.value(m[k], depth)
 	}
 }
 
-// value writes what stands behind a colon.
-func (t *text) value(v any, depth int) {
+// value writes the value that follows a key or a list marker.
+func (w *yamlWriter) value(v any, depth int) {
 	switch v := v.(type) {
 	case map[string]any:
 		if len(v) > 0 {
-			t.WriteByte('\n')
-			t.fields(v, depth+1, false)
+			w.WriteByte('\n')
+			w.fields(v, depth+1, false)
 			return
 		}
 	case []any:
 		if len(v) > 0 {
-			t.WriteByte('\n')
-			t.items(v, depth)
+			w.WriteByte('\n')
+			w.items(v, depth)
 			return
 		}
 	}
-	t.WriteByte(' ')
-	t.scalar(v)
-	t.WriteByte('\n')
+	w.WriteByte(' ')
+	w.scalar(v)
+	w.WriteByte('\n')
 }
 
-func (t *text) items(l []any, depth int) {
+func (w *yamlWriter) items(l []any, depth int) {
 	for _, v := range l {
-		t.indent(depth)
-		t.WriteByte('-')
+		w.indent(depth)
+		w.WriteByte('-')
 		if m, ok := v.(map[string]any); ok && len(m) > 0 {
-			t.WriteByte(' ')
-			t.fields(m, depth+1, true)
+			w.WriteByte(' ')
+			w.fields(m, depth+1, true)
 			continue
 		}
-		t.value(v, depth+1)
+		w.value(v, depth+1)
 	}
 }
 
-// scalar writes what fits on a line: a scalar, or an object or list of nothing.
-func (t *text) scalar(v any) {
+// scalar writes a scalar, an empty mapping or an empty list.
+func (w *yamlWriter) scalar(v any) {
 	if s, ok := v.(string); ok && plain(s) {
-		t.WriteString(s)
+		w.WriteString(s)
 		return
 	}
-	out := json.NewEncoder(&t.Buffer) // JSON's scalars are YAML's
+	out := json.NewEncoder(&w.Buffer) // JSON scalars are valid YAML
 	out.SetEscapeHTML(false)
-	_ = out.Encode(v)       // it came from JSON
-	t.Truncate(t.Len() - 1) // the line's end
+	_ = out.Encode(v)       // cannot fail: v was decoded from JSON
+	w.Truncate(w.Len() - 1) // drop the trailing newline
 }
 
-// plain reports whether a text needs no quotes; some that need none get them.
+// plain reports whether s is safe without quotes. It errs on the side of quoting.
 func plain(s string) bool {
 	for i := range len(s) {
 		c := s[i]

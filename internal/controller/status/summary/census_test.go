@@ -30,8 +30,7 @@ func names(list []fleet.Member) []string {
 	return out
 }
 
-// What a census says of a position is what looking at each proxy says of it.
-func TestACensusSaysWhatLookingAtEachProxySays(t *testing.T) {
+func TestSummaryMatchesBruteForce(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		const newest = 12
@@ -72,7 +71,7 @@ func TestACensusSaysWhatLookingAtEachProxySays(t *testing.T) {
 			}
 			slices.SortStableFunc(seen, func(a, b fleet.Member) int {
 				if a.Since.IsZero() != b.Since.IsZero() {
-					return cmp.Compare(b.Since.Unix(), a.Since.Unix()) // zero is before all
+					return cmp.Compare(b.Since.Unix(), a.Since.Unix()) // a zero time sorts last
 				}
 				return a.Since.Compare(b.Since)
 			})
@@ -87,62 +86,60 @@ func TestACensusSaysWhatLookingAtEachProxySays(t *testing.T) {
 	}
 }
 
-func TestACensusIsTheSameWhileNothingOfItDiffers(t *testing.T) {
+func TestUnchangedSummaryIsReused(t *testing.T) {
 	roll := []fleet.Member{member(0, 3), member(1, 3)}
 	c := summary.Take(nil, slices.Clone(roll), 3, rules(time.Minute))
 	if again := summary.Take(c, slices.Clone(roll), 3, rules(time.Hour)); again != c {
-		t.Error("another census of the same proxies")
+		t.Error("an unchanged proxy list produced a new summary")
 	}
 	for what, next := range map[string]*summary.Census{
-		"a position more":  summary.Take(c, slices.Clone(roll), 4, rules(time.Minute)),
-		"a proxy less":     summary.Take(c, slices.Clone(roll[:1]), 3, rules(time.Minute)),
-		"others elsewhere": summary.Take(c, slices.Clone(roll), 3, summary.Rules{Now: began, Elsewhere: true}),
+		"newer position": summary.Take(c, slices.Clone(roll), 4, rules(time.Minute)),
+		"fewer proxies":  summary.Take(c, slices.Clone(roll[:1]), 3, rules(time.Minute)),
+		"other replicas": summary.Take(c, slices.Clone(roll), 3, summary.Rules{Now: began, Elsewhere: true}),
 	} {
 		if next == c {
-			t.Errorf("%s, and the same census", what)
+			t.Errorf("%s: the summary was reused", what)
 		}
 	}
 }
 
-// Who has answered nothing is new from when it appears until its grace is over, and once only,
-// whether or not it connects again and again.
-func TestAProxyIsNewOnceAndForATime(t *testing.T) {
+// The grace period starts when a proxy first appears. Reconnecting does not restart it.
+func TestProxyGetsOneGracePeriod(t *testing.T) {
 	old := member(0, 3)
 	c := summary.Take(nil, []fleet.Member{old, member(1, 0)}, 3, rules(0))
 	if n := c.At(3).New; n != 0 {
-		t.Errorf("%d were new before anybody looked", n)
+		t.Errorf("%d new proxies in the first summary, want 0", n)
 	}
 	c = summary.Take(c, []fleet.Member{old, member(1, 0), member(2, 0)}, 3, rules(time.Second))
 	if n := c.At(3).New; n != 0 {
-		t.Errorf("%d were new while proxies come back", n)
+		t.Errorf("%d new proxies during the reconnect period, want 0", n)
 	}
 	c = summary.Take(c, []fleet.Member{old, member(3, 0)}, 3, rules(10*time.Second))
 	if s := c.At(3); s.New != 1 || s.Behind != 1 || !c.Grows().Equal(began.Add(40*time.Second)) {
-		t.Errorf("it appeared: %+v until %v", s, c.Grows())
+		t.Errorf("after a proxy appeared: %+v until %v", s, c.Grows())
 	}
 	again := member(3, 0)
 	again.Connected, again.Since = false, began.Add(30*time.Second)
 	c = summary.Take(c, []fleet.Member{old, again}, 3, rules(30*time.Second))
 	if n := c.At(3).New; n != 1 {
-		t.Errorf("it is away: %d new", n)
+		t.Errorf("after a disconnect: %d new, want 1", n)
 	}
 	grown := summary.Take(c, []fleet.Member{old, again}, 3, rules(40*time.Second))
 	if n := grown.At(3).New; n != 0 || grown == c || !grown.Grows().IsZero() {
-		t.Errorf("its grace is over: %d new", n)
+		t.Errorf("after the grace period: %d new, want 0", n)
 	}
 	c = summary.Take(grown, []fleet.Member{old, member(3, 0)}, 3, rules(41*time.Second))
 	if n := c.At(3).New; n != 0 {
-		t.Errorf("it is back, and has not answered since: %d new", n)
+		t.Errorf("after a reconnect: %d new, want 0", n)
 	}
 	another := member(3, 0)
 	another.UID = "another"
 	if c = summary.Take(c, []fleet.Member{old, another}, 3, rules(42*time.Second)); c.At(3).New != 1 {
-		t.Error("another pod of the name is not new")
+		t.Error("a recreated pod did not get a grace period")
 	}
 }
 
-// A fact that is told of those who are named changes the sum, and nothing else does.
-func TestTheSumIsOfWhatIsSaid(t *testing.T) {
+func TestHashCoversOnlyReportedProxies(t *testing.T) {
 	late := member(1, 2)
 	late.Lag, late.Since = fleet.LagNoAck, began
 	take := func(roll ...fleet.Member) summary.Standing {
@@ -150,19 +147,19 @@ func TestTheSumIsOfWhatIsSaid(t *testing.T) {
 	}
 	base := take(member(0, 3), late)
 	if base.Sum == 0 || take(member(2, 3), late).Sum != base.Sum {
-		t.Error("another sum, because of who is not behind")
+		t.Error("an up-to-date proxy changed the hash")
 	}
 	other := late
 	other.Reached = 1
 	if take(member(0, 3), other).Sum == base.Sum {
-		t.Error("the same sum, though it is further behind")
+		t.Error("a laggard's position did not change the hash")
 	}
 	other = late
 	other.Lag, other.Detail = fleet.LagRejected, "x"
 	refuses := take(member(0, 3), other)
 	other.Detail = "y"
 	if refuses.Sum == base.Sum || take(member(0, 3), other).Sum == refuses.Sum {
-		t.Error("the same sum, though another refusal is told")
+		t.Error("a different rejection did not change the hash")
 	}
 }
 
