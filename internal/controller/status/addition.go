@@ -29,60 +29,41 @@ type Addition struct {
 func (e *Engine) Add(k object.Key, a Addition) {
 	a.Condition.ObservedGeneration, a.Condition.LastTransitionTime = a.Generation, metav1.Time{}
 	e.mu.Lock()
-	of := e.added[k]
-	if old, known := of[a.Condition.Type]; known && old == a {
-		e.mu.Unlock()
+	defer e.mu.Unlock()
+	if e.added[k][a.Condition.Type] == a {
 		return
 	}
-	if of == nil {
-		of = map[string]Addition{}
-		e.added[k] = of
+	if e.added[k] == nil {
+		e.added[k] = map[string]Addition{}
 	}
-	of[a.Condition.Type] = a
-	if e.entries[k] != nil {
-		e.dirty[k] = true
+	e.added[k][a.Condition.Type] = a
+	if en := e.entries[k]; en != nil {
+		e.enqueue(en)
 	}
-	e.mu.Unlock()
-	e.poke()
 }
 
 // Withdraw forgets a contributed condition. Callers must withdraw their conditions from deleted
 // objects. To remove a condition from the API, add it with Absent set instead.
-func (e *Engine) Withdraw(k object.Key, kind string) {
+func (e *Engine) Withdraw(k object.Key, conditionType string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if delete(e.added[k], kind); len(e.added[k]) == 0 {
+	if delete(e.added[k], conditionType); len(e.added[k]) == 0 {
 		delete(e.added, k)
 	}
 }
 
-// minors is the types of those that are minor; nil: none.
-func minors(added map[string]Addition) map[string]bool {
-	var out map[string]bool
-	for kind, a := range added {
-		if a.Minor {
-			if out == nil {
-				out = map[string]bool{}
-			}
-			out[kind] = true
-		}
-	}
-	return out
-}
-
-// applyAdditions sets the contributed conditions on a status, ordered by type, and returns the types
+// applyAdditions sets the contributed conditions in list, ordered by type, and returns the types
 // to remove.
-func applyAdditions(status any, uid types.UID, added map[string]Addition) (absent []string) {
-	list := ownConditions(status)
+func applyAdditions(list *[]metav1.Condition, uid types.UID, added map[string]Addition) (absent []string) {
 	if list == nil {
 		return nil
 	}
-	for _, kind := range slices.Sorted(maps.Keys(added)) {
-		a := added[kind]
+	for _, conditionType := range slices.Sorted(maps.Keys(added)) {
+		a := added[conditionType]
 		switch {
 		case a.UID != uid && a.UID != "" && uid != "":
 		case a.Absent:
-			absent = append(absent, kind)
+			absent = append(absent, conditionType)
 		default:
 			put(list, a.Condition)
 		}

@@ -5,21 +5,12 @@ import (
 	"sync"
 )
 
-// Step does once what Run does each time that it looks, and waits for the writes.
+// Step processes one batch and waits for its writes.
 func (e *Engine) Step(ctx context.Context) {
-	e.recount()
-	e.look()
 	var writes sync.WaitGroup
-	for e.flight(ctx, &writes) { // left when there is nothing to write
+	e.planBatch(ctx, &writes)
+	for len(e.queue.batch) > 0 {
+		e.dispatch(ctx, &writes)
+		writes.Wait()
 	}
-}
-
-// flight begins writes, waits for them, and reports whether more may begin.
-func (e *Engine) flight(ctx context.Context, writes *sync.WaitGroup) bool {
-	e.launch(ctx, writes)
-	writes.Wait()
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	rationed := e.c.Now().Before(e.follow.next())
-	return len(e.ready[ownRank])+len(e.ready[manyRank])+len(e.ready[minorRank]) > 0 || len(e.ready[followRank]) > 0 && !rationed
 }

@@ -2,7 +2,6 @@ package status
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -33,37 +32,17 @@ func (m *metrics) register(r prometheus.Registerer) error {
 	return nil
 }
 
-func (m *metrics) count(j *job) {
+func (m *metrics) count(w write, wrote bool, err error) {
 	result := "unchanged"
 	switch {
-	case j.err != nil:
+	case err != nil:
 		result = "failed"
-	case j.doc == nil:
+	case w.doc == nil:
 		result = "removed"
-	case j.wrote && j.lost:
+	case wrote && w.restore:
 		result = "restored"
-	case j.wrote:
+	case wrote:
 		result = "written"
 	}
-	m.writes.WithLabelValues(string(j.key.Kind), result).Inc()
-}
-
-// quiet is how long after one failure others are counted and not told.
-const quiet = 10 * time.Second
-
-// silence keeps an outage, of which each object's write fails, from filling the log.
-type silence struct {
-	until      time.Time
-	suppressed int
-}
-
-// interrupt notes a failure and reports whether to tell of it, and how many were not told
-// since the last that was.
-func (s *silence) interrupt(now time.Time) (suppressed int, tell bool) {
-	if now.Before(s.until) {
-		s.suppressed++
-		return 0, false
-	}
-	suppressed, s.suppressed, s.until = s.suppressed, 0, now.Add(quiet)
-	return suppressed, true
+	m.writes.WithLabelValues(string(w.key.Kind), result).Inc()
 }

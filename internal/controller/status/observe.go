@@ -3,15 +3,16 @@ package status
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/condition"
 )
 
 // Condition types and reasons that depend on the state of proxies. The Gateway API defines no
@@ -33,240 +34,182 @@ const (
 const cannotBind = "cannot bind"
 
 // phase is the rollout state of a status. A status has the highest phase of its conditions.
-type openness uint8
+type phase uint8
 
 const (
-	settled  openness = iota // nothing to wait for
-	awaited                  // proxies have not responded yet
-	troubled                 // a proxy rejected the configuration, or the object is invalid or quarantined
+	settled     phase = iota // nothing to wait for
+	progressing              // proxies have not responded yet
+	rejected                 // a proxy rejected the configuration, or the object is invalid or quarantined
 )
 
 // outcome is the observed value of one condition.
 type outcome struct {
-	open    openness
+	phase   phase
 	status  metav1.ConditionStatus
 	reason  string
 	message string
 }
 
-// seen is what was observed for one status.
-type seen struct {
-	verdicts []fleet.Verdict // one of each requirement
-	count    count           // instead, of a status that counts proxies
+// inputs is a copy of the engine's state for one object, from which its status is computed.
+type inputs struct {
+	desired           routing.Status
+	rejection         string            // why the object is invalid or quarantined, if it is
+	infraProblem      condition.Problem // Gateways only
+	rollout           rolloutReport     // MeshConfigs only
+	added             map[string]Addition
+	previous, written *Document // the last computed and the last written status; may be nil
 }
 
-// observe returns a copy of wanted's value in which the observed conditions are filled
-// in. held says that the object is quarantined, and why; empty if it is not. before is what was
-// written last: what was live stays so until a proxy says otherwise, because a proxy
-// that is away keeps serving what it had.
-func observe(wanted routing.Status, of seen, held string, before *Document) (any, openness) {
-	open, verdicts := settled, of.verdicts
-	note := func(o outcome) outcome { open = max(open, o.open); return o }
-	switch v := wanted.Value.(type) {
+// compute completes the desired status with the state of proxies. It returns nil if the status
+// should be removed.
+func (in *inputs) compute(proxies Observer, now time.Time) (*Document, phase) {
+	d := &Document{Key: in.desired.Key, Generation: in.desired.Generation, UID: in.desired.UID, Status: in.desired.Value}
+	p := settled
+	switch v := in.desired.Value.(type) {
+	case nil:
+		return nil, settled
 	case *gatewayv1.GatewayStatus:
 		next := v.DeepCopy()
-		listeners := map[string]*[]metav1.Condition{}
-		for i := range next.Listeners {
-			listeners[string(next.Listeners[i].Name)] = &next.Listeners[i].Conditions
-		}
-		observeListeners(&next.Conditions, listeners, wanted, verdicts, before, note)
-		return next, open
+		d.Status, p = next, in.observeListeners(proxies, conditionLists(next))
+		applyInfraProblem(next, in.infraProblem)
 	case *gatewayv1.ListenerSetStatus:
 		next := v.DeepCopy()
-		listeners := map[string]*[]metav1.Condition{}
-		for i := range next.Listeners {
-			listeners[string(next.Listeners[i].Name)] = &next.Listeners[i].Conditions
-		}
-		observeListeners(&next.Conditions, listeners, wanted, verdicts, before, note)
-		return next, open
+		d.Status, p = next, in.observeListeners(proxies, conditionLists(next))
 	case *gatewayv1.RouteStatus:
 		next := v.DeepCopy()
-		for i, r := range wanted.Live {
-			if r.Parent >= len(next.Parents) {
-				continue
-			}
-			parent := &next.Parents[r.Parent]
-			o := note(programmedOutcome(verdicts[i], held, wasTrue(before, wanted.Generation, routePath(r.Parent), RouteProgrammed)))
-			setCondition(&parent.Conditions, RouteProgrammed, o, wanted.Generation)
-		}
-		for i := range next.Parents { // one that is left out altogether requires nothing, and says so
-			if held != "" {
-				setCondition(&next.Parents[i].Conditions, RouteProgrammed, note(programmedOutcome(fleet.Verdict{}, held, false)), wanted.Generation)
-			}
-		}
-		return next, open
+		d.Status, p = next, in.observeRoute(proxies, next.Parents)
 	case *configv1.MeshConfigStatus:
-		next := v.DeepCopy()
-		setCondition(&next.Conditions, MeshApplied, note(of.count.outcome(held)), wanted.Generation)
-		next.Proxies = of.count.status()
-		return next, open
+		next, r := v.DeepCopy(), in.rollout
+		next.Proxies = &configv1.MeshConfigProxies{Total: int32(r.total), Applied: int32(r.applied), Laggards: r.laggards}
+		o := r.condition(in.rejection)
+		in.set(&next.Conditions, MeshApplied, o)
+		d.Status, p = next, o.phase
 	case *gatewayv1.GatewayClassStatus:
-		return v.DeepCopy(), settled
+		d.Status = v.DeepCopy()
 	case *gatewayv1.PolicyStatus:
-		return v.DeepCopy(), settled
+		d.Status = v.DeepCopy()
 	}
-	return wanted.Value, settled
+	lists := conditionLists(d.Status)
+	d.Absent = applyAdditions(lists[topLevel], d.UID, in.added)
+	stamp(lists, now, in.written, in.previous)
+	return d, p
 }
 
-// observeListeners fills in Programmed of the listeners that can be programmed, and of
-// the Gateway or ListenerSet that they are of: true if each of those is.
-func observeListeners(own *[]metav1.Condition, listeners map[string]*[]metav1.Condition, wanted routing.Status, verdicts []fleet.Verdict, before *Document, note func(outcome) outcome) {
-	programmed := string(gatewayv1.GatewayConditionProgrammed)
-	whole := outcome{status: metav1.ConditionTrue, reason: string(gatewayv1.GatewayReasonProgrammed), message: "all valid listeners are live on all responsive proxies"}
-	for i, r := range wanted.Live {
-		list, path := listeners[r.Section], listenerPath(r.Section)
-		if list == nil { // another object's, which only the whole depends on
-			path = ""
+// observeRoute sets the Programmed condition for each parent of a route.
+func (in *inputs) observeRoute(proxies Observer, parents []gatewayv1.RouteParentStatus) (p phase) {
+	if in.rejection != "" {
+		for i := range parents {
+			in.set(&parents[i].Conditions, RouteProgrammed, outcome{rejected, metav1.ConditionFalse, ReasonRefused, in.rejection})
 		}
-		o := note(programmedOutcome(verdicts[i], "", wasTrue(before, wanted.Generation, path, programmed)))
-		if list != nil {
-			setCondition(list, programmed, o, wanted.Generation)
+		return rejected
+	}
+	for _, r := range in.desired.Live {
+		if r.Parent < len(parents) {
+			o := programmedOutcome(proxies.Verdict(r.Scope, r.Resources, r.Port), in.wasTrue(routePath(r.Parent), RouteProgrammed))
+			in.set(&parents[r.Parent].Conditions, RouteProgrammed, o)
+			p = max(p, o.phase)
 		}
-		if o.status != metav1.ConditionTrue && whole.status == metav1.ConditionTrue {
-			whole = o
-			whole.message = fmt.Sprintf("listener %s: %s", r.Section, o.message)
+	}
+	return p
+}
+
+// observeListeners sets Programmed on each valid listener and on their Gateway or ListenerSet,
+// which is programmed if all of those listeners are.
+func (in *inputs) observeListeners(proxies Observer, lists map[string]*[]metav1.Condition) (p phase) {
+	const programmed = string(gatewayv1.GatewayConditionProgrammed)
+	overall := outcome{settled, metav1.ConditionTrue, string(gatewayv1.GatewayReasonProgrammed), "all valid listeners are live on all responsive proxies"}
+	for _, r := range in.desired.Live {
+		path := listenerPath(r.Section)
+		if lists[path] == nil { // a ListenerSet's listener affects only the Gateway's top-level condition
+			path = topLevel
+		}
+		o := programmedOutcome(proxies.Verdict(r.Scope, r.Resources, r.Port), in.wasTrue(path, programmed))
+		p = max(p, o.phase)
+		if path != topLevel {
+			in.set(lists[path], programmed, o)
+		}
+		if o.status != metav1.ConditionTrue && overall.status == metav1.ConditionTrue {
+			overall = o
+			overall.message = fmt.Sprintf("listener %s: %s", r.Section, o.message)
 			if o.reason != string(gatewayv1.GatewayReasonPending) {
-				whole.reason = string(gatewayv1.GatewayReasonInvalid)
+				overall.reason = string(gatewayv1.GatewayReasonInvalid)
 			}
 		}
 	}
-	// What is false for a reason of its own, as without an address, no proxy makes true.
-	decided := meta.IsStatusConditionFalse(*own, programmed)
-	if len(wanted.Live) > 0 && !decided {
-		setCondition(own, programmed, whole, wanted.Generation)
+	// Keep a False condition from the routing graph, such as AddressNotAssigned.
+	if len(in.desired.Live) > 0 && !meta.IsStatusConditionFalse(*lists[topLevel], programmed) {
+		in.set(lists[topLevel], programmed, overall)
+	}
+	return p
+}
+
+// applyInfraProblem reports an infrastructure problem in a Gateway's Programmed condition. The
+// problem replaces a generic reason, such as Pending. A programmed Gateway stays programmed.
+func applyInfraProblem(gw *gatewayv1.GatewayStatus, problem condition.Problem) {
+	switch c := meta.FindStatusCondition(gw.Conditions, string(gatewayv1.GatewayConditionProgrammed)); {
+	case c == nil, problem.IsZero():
+	case c.Status == metav1.ConditionTrue:
+		c.Message += "; however, " + problem.Message
+	case c.Status == metav1.ConditionUnknown, c.Reason == string(gatewayv1.GatewayReasonPending), c.Reason == string(gatewayv1.GatewayReasonAddressNotAssigned):
+		c.Status, c.Reason, c.Message = metav1.ConditionFalse, problem.Reason, problem.Message
 	}
 }
 
 // programmedOutcome derives a Programmed condition from the state of proxies. Configuration that was
 // live stays so until a proxy reports otherwise, because disconnected proxies keep serving it.
-func programmedOutcome(v fleet.Verdict, held string, wasLive bool) outcome {
+func programmedOutcome(v fleet.Verdict, wasLive bool) outcome {
 	switch {
-	case held != "":
-		return outcome{troubled, metav1.ConditionFalse, ReasonRefused, held}
 	case len(v.Refused) > 0:
 		reason := ReasonRefused
 		if strings.Contains(v.Refused[0].Detail, cannotBind) {
 			reason = ReasonUnavailable
 		}
-		return outcome{troubled, metav1.ConditionFalse, reason, refusals(v.Refused)}
+		return outcome{rejected, metav1.ConditionFalse, reason, formatRejections(v.Refused)}
 	case len(v.Unbound) > 0:
 		// Proxies report bound ports after they acknowledge, so this state may be transient.
-		return outcome{awaited, metav1.ConditionFalse, ReasonUnavailable, "the port is not bound on " + names(v.Unbound)}
+		return outcome{progressing, metav1.ConditionFalse, ReasonUnavailable, "the port is not bound on " + formatLaggards(v.Unbound)}
 	case v.IsLive(), wasLive:
 		// Do not name lagging proxies: a settled status is not updated when they catch up.
 		return outcome{settled, metav1.ConditionTrue, string(gatewayv1.GatewayReasonProgrammed), "live on all responsive proxies"}
 	case v.Total == 0:
-		return outcome{awaited, metav1.ConditionFalse, string(gatewayv1.GatewayReasonPending), "no proxy is connected and up to date yet" + behind(v)}
+		return outcome{progressing, metav1.ConditionFalse, string(gatewayv1.GatewayReasonPending), "no proxy is connected and up to date yet" + laggingSuffix(v)}
 	default:
-		return outcome{awaited, metav1.ConditionFalse, string(gatewayv1.GatewayReasonPending), fmt.Sprintf("live on %d of %d proxies", v.Live, v.Total) + behind(v)}
+		return outcome{progressing, metav1.ConditionFalse, string(gatewayv1.GatewayReasonPending), fmt.Sprintf("live on %d of %d proxies", v.Live, v.Total) + laggingSuffix(v)}
 	}
 }
 
-func refusals(refused []fleet.Refused) string {
-	var b strings.Builder
-	for i, r := range refused {
-		if i > 0 {
-			b.WriteString("; ")
-		}
-		fmt.Fprintf(&b, "%s rejected %s: %s", r.Proxy, r.Name, r.Detail)
+func formatRejections(refused []fleet.Refused) string {
+	var parts []string
+	for _, r := range refused {
+		parts = append(parts, fmt.Sprintf("%s rejected %s: %s", r.Proxy, r.Name, r.Detail))
 	}
-	return b.String()
+	return strings.Join(parts, "; ")
 }
 
-func behind(v fleet.Verdict) string {
+func laggingSuffix(v fleet.Verdict) string {
 	if len(v.Laggards) == 0 {
 		return ""
 	}
-	return "; lagging: " + names(v.Laggards)
+	return "; lagging: " + formatLaggards(v.Laggards)
 }
 
-func names(laggards []fleet.Laggard) string {
-	var part []string
+func formatLaggards(laggards []fleet.Laggard) string {
+	var parts []string
 	for _, l := range laggards {
-		part = append(part, fmt.Sprintf("%s (%s)", l.Proxy, l.Reason))
+		parts = append(parts, fmt.Sprintf("%s (%s)", l.Proxy, l.Reason))
 	}
-	return strings.Join(part, ", ")
+	return strings.Join(parts, ", ")
 }
 
 // wasTrue reports whether the condition was already True for this generation.
-func wasTrue(before *Document, generation int64, path, condition string) bool {
-	if before == nil || before.Generation != generation {
+func (in *inputs) wasTrue(path, conditionType string) bool {
+	if in.previous == nil || in.previous.Generation != in.desired.Generation {
 		return false
 	}
-	for _, c := range conditions(before.Status)[path] {
-		if c.Type == condition {
-			return c.Status == metav1.ConditionTrue
-		}
-	}
-	return false
+	list := conditionLists(in.previous.Status)[path]
+	return list != nil && meta.IsStatusConditionTrue(*list, conditionType)
 }
 
-func setCondition(list *[]metav1.Condition, kind string, o outcome, generation int64) {
-	put(list, metav1.Condition{Type: kind, Status: o.status, Reason: o.reason, Message: o.message, ObservedGeneration: generation})
-}
-
-// put replaces the condition of the same type, or appends it.
-func put(list *[]metav1.Condition, c metav1.Condition) {
-	for i := range *list {
-		if (*list)[i].Type == c.Type {
-			(*list)[i] = c
-			return
-		}
-	}
-	*list = append(*list, c)
-}
-
-func listenerPath(section string) string { return "listeners/" + section }
-
-// ancestorPath identifies a policy's ancestor entry by its Gateway, since its index can change.
-func ancestorPath(a gatewayv1.ParentReference) string {
-	return fmt.Sprintf("ancestors/%s/%s", ptr.Deref(a.Namespace, ""), a.Name)
-}
-
-func routePath(parent int) string { return fmt.Sprintf("parents/%d", parent) }
-
-// ownConditions is a status's conditions of the object as a whole; nil if it has none.
-func ownConditions(status any) *[]metav1.Condition {
-	switch v := status.(type) {
-	case *gatewayv1.GatewayClassStatus:
-		return &v.Conditions
-	case *gatewayv1.GatewayStatus:
-		return &v.Conditions
-	case *gatewayv1.ListenerSetStatus:
-		return &v.Conditions
-	case *configv1.MeshConfigStatus:
-		return &v.Conditions
-	}
-	return nil
-}
-
-// conditions lists a status's conditions by where they stand in it. The slices are
-// the status's own, so that a caller can change them in place.
-func conditions(status any) map[string][]metav1.Condition {
-	out := map[string][]metav1.Condition{}
-	switch v := status.(type) {
-	case *gatewayv1.GatewayClassStatus:
-		out[""] = v.Conditions
-	case *gatewayv1.GatewayStatus:
-		out[""] = v.Conditions
-		for i := range v.Listeners {
-			out[listenerPath(string(v.Listeners[i].Name))] = v.Listeners[i].Conditions
-		}
-	case *gatewayv1.ListenerSetStatus:
-		out[""] = v.Conditions
-		for i := range v.Listeners {
-			out[listenerPath(string(v.Listeners[i].Name))] = v.Listeners[i].Conditions
-		}
-	case *gatewayv1.RouteStatus:
-		for i := range v.Parents {
-			out[routePath(i)] = v.Parents[i].Conditions
-		}
-	case *gatewayv1.PolicyStatus:
-		for i := range v.Ancestors {
-			out[ancestorPath(v.Ancestors[i].AncestorRef)] = v.Ancestors[i].Conditions
-		}
-	case *configv1.MeshConfigStatus:
-		out[""] = v.Conditions
-	}
-	return out
+func (in *inputs) set(list *[]metav1.Condition, conditionType string, o outcome) {
+	put(list, metav1.Condition{Type: conditionType, Status: o.status, Reason: o.reason, Message: o.message, ObservedGeneration: in.desired.Generation})
 }

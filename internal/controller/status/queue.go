@@ -2,132 +2,127 @@ package status
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
-	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing"
+	"golang.org/x/time/rate"
 )
 
-// The queues of those whose turn comes. One is served when those before it are empty or may not
-// be written yet.
-const (
-	ownRank    = iota // what a person watches: what was edited, and Gateways
-	followRank        // MeshConfigs of which there is news though nobody has edited them
-	manyRank          // what comes by the thousand
-	minorRank         // numbers, and what many objects have in common
-	ranks
-)
+// throttleInterval is how often a backlog that waits for a shared rate limit is revisited.
+const throttleInterval = 100 * time.Millisecond
 
-// How many statuses are written in all. An edit of what thousands inherit, and a proxy that lags,
-// is news of each of them: it is told soon, and leaves room for others at the API server. Of what
-// has no news but numbers an API server notices nothing.
-const (
-	followBurst = 200                   // in followRank, that do not wait
-	followEvery = 10 * time.Millisecond // between those that follow, and until one more need not wait
-	minorBurst  = 40                    // likewise in minorRank
-	minorEvery  = 50 * time.Millisecond
-)
-
-// ration says when the next of statuses that wait for each other may be written.
-type ration struct {
-	burst int
-	every time.Duration
-	full  time.Time // when a burst need not wait again
+// item is a request to evaluate one object.
+type item struct {
+	entry     *entry
+	priority  priority
+	rank      time.Time // order within a priority: the time queued, minus any head start
+	seq       uint64    // breaks ties in order of arrival
+	notBefore time.Time
 }
 
-// next is the earliest time of a write.
-func (r *ration) next() time.Time { return r.full.Add(-time.Duration(r.burst-1) * r.every) }
-
-// take takes a share for a write.
-func (r *ration) take(now time.Time) { r.full = later(r.full, now).Add(r.every) }
-
-// give gives back a share that was not needed.
-func (r *ration) give() { r.full = r.full.Add(-r.every) }
-
-// rank is which queue an object's turn is in. What an edit brings, be it only that proxies answer, does
-// not wait for those that nobody edited. The caller holds mu.
-func (e *Engine) rank(k object.Key, en *entry, now time.Time) int {
-	switch kind, _ := routing.Describe(k.Kind); {
-	case kind.IsRoute(), kind.IsPolicy():
-		return manyRank
-	case k.Kind == object.MeshConfig && (en.edited.IsZero() || now.Sub(en.edited) > e.c.Grace):
-		return followRank
-	}
-	return ownRank
+// queue holds the objects that need evaluating, each at most once. Like a client-go workqueue, it
+// does not hand out an object that is still being processed. Unlike one, it has priorities, and its
+// rate limits count only actual writes. Engine.mu guards it.
+type queue struct {
+	waiting   map[*entry]*item
+	batch     []*item             // items that were due at the last plan, in order
+	active    map[*entry]priority // between pop and done
+	maxActive int
+	limits    map[priority]*rate.Limiter
+	seq       uint64
 }
 
-// weight is how many proxies a status was about when it was looked at last, and more than any
-// of what concerns all that there are. The caller holds mu.
-func (e *Engine) weight(k object.Key) int {
-	if k.Kind == object.MeshConfig && k.Namespace == e.c.ReleaseNamespace {
-		return math.MaxInt32
-	}
-	if en := e.entries[k]; en != nil {
-		return en.glance.applied.total
-	}
-	return 0
+func newQueue(maxActive int) *queue {
+	return &queue{waiting: map[*entry]*item{}, active: map[*entry]priority{}, maxActive: maxActive, limits: sharedLimits()}
 }
 
-// order returns those whose turn comes at the same time, those first that concern most proxies. The
-// caller holds mu.
-func (e *Engine) order(of map[object.Key]bool) []object.Key {
-	type heavy struct {
-		key    object.Key
-		weight int
+// add queues an item, or merges it with the object's existing item, which keeps its rank.
+// A minor item never replaces a more urgent one.
+func (q *queue) add(it item) {
+	switch old := q.waiting[it.entry]; {
+	case old == nil:
+		q.seq++
+		it.seq = q.seq
+		q.waiting[it.entry] = &it
+	case old.priority == priorityMinor:
+		old.priority, old.notBefore = it.priority, it.notBefore
+	case it.priority != priorityMinor:
+		old.priority, old.notBefore = min(old.priority, it.priority), earlier(old.notBefore, it.notBefore)
 	}
-	list := make([]heavy, 0, len(of))
-	for k := range of {
-		list = append(list, heavy{k, e.weight(k)})
-	}
-	slices.SortFunc(list, func(a, b heavy) int { return cmp.Or(cmp.Compare(b.weight, a.weight), a.key.Compare(b.key)) })
-	keys := make([]object.Key, len(list))
-	for i, of := range list {
-		keys[i] = of.key
-	}
-	return keys
 }
 
-// enqueue has an object's turn come. One whose turn comes already, and later, comes up. The caller
-// holds mu.
-func (e *Engine) enqueue(k object.Key, en *entry, rank int) {
-	if en.queued {
-		if en.rank <= rank {
-			return
-		}
-		i := slices.Index(e.ready[en.rank], k)
-		e.ready[en.rank] = slices.Delete(e.ready[en.rank], i, i+1)
-	}
-	en.queued, en.rank = true, rank
-	e.ready[rank] = append(e.ready[rank], k)
+func (q *queue) remove(en *entry) { delete(q.waiting, en) }
+
+func (q *queue) has(en *entry) bool {
+	_, active := q.active[en]
+	return active || q.waiting[en] != nil
 }
 
-// pop takes the next of whom a write may begin; nil: none may.
-func (e *Engine) pop() (object.Key, *entry) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.flying >= e.c.InFlight || e.sweepDue() {
-		return object.Key{}, nil
-	}
-	room := e.flying < (e.c.InFlight+1)/2 // of those that may wait, so that there is some for others
-	for rank, queue := range e.ready {
-		switch {
-		case len(queue) == 0, !room && (rank == followRank || rank == minorRank):
+func (q *queue) size() int { return len(q.waiting) + len(q.active) }
+
+// plan sorts the items that are due into a new batch, and returns when to plan again.
+func (q *queue) plan(now time.Time) (next time.Time) {
+	q.batch, next = nil, now.Add(idleInterval)
+	for en, it := range q.waiting {
+		if _, active := q.active[en]; active {
 			continue
-		case rank == followRank:
-			if at := e.follow.next(); e.c.Now().Before(at) {
-				e.sooner(at)
-				continue
-			}
 		}
-		k := queue[0]
-		if e.ready[rank] = queue[1:]; len(queue) == 1 {
-			e.ready[rank] = nil // and with it what was taken
+		if due := later(it.notBefore, en.limit.next); due.After(now) {
+			next = earlier(next, due)
+			continue
 		}
-		en := e.entries[k]
-		en.queued = false
-		return k, en
+		q.batch = append(q.batch, it)
+		if q.limits[it.priority] != nil {
+			next = earlier(next, now.Add(throttleInterval))
+		}
 	}
-	return object.Key{}, nil
+	slices.SortFunc(q.batch, func(a, b *item) int {
+		return cmp.Or(cmp.Compare(a.priority, b.priority), a.rank.Compare(b.rank), cmp.Compare(a.seq, b.seq))
+	})
+	return next
+}
+
+// pop returns the next item of the batch, or nil if none can start. Items over their rate limit
+// wait for a later batch. The caller must call done for the returned item's entry.
+func (q *queue) pop(now time.Time) *item {
+	for len(q.batch) > 0 && len(q.active) < q.maxActive {
+		it := q.batch[0]
+		limit := q.limits[it.priority]
+		if limit != nil && 2*len(q.active) >= q.maxActive {
+			return nil // reserve half of the capacity for edits
+		}
+		q.batch = q.batch[1:]
+		// Tokens are taken in done, so set one aside for each active item.
+		if q.waiting[it.entry] == it && (limit == nil || limit.TokensAt(now) >= float64(1+len(q.active))) {
+			q.remove(it.entry)
+			q.active[it.entry] = it.priority
+			return it
+		}
+	}
+	return nil
+}
+
+// done ends the processing of an entry. If charge is set, it counts toward the rate limits.
+func (q *queue) done(en *entry, now time.Time, charge bool) {
+	if charge {
+		en.limit.record(now)
+		if limit := q.limits[q.active[en]]; limit != nil {
+			limit.ReserveN(now, 1)
+		}
+	}
+	delete(q.active, en)
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }

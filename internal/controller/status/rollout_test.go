@@ -168,7 +168,7 @@ func TestMeshConfigIsAppliedWhenAllProxiesAcknowledge(t *testing.T) {
 	runWithFleet(t, false, func(t *testing.T, c *fakeFleet) {
 		c.see(at("a", 0), at("b", 0))
 		c.edit(1)
-		advance(status.DefaultPatience + status.DefaultLull)
+		advance(status.DefaultRolloutWait + status.DefaultBatchDelay)
 		c.want(t, "no proxy has acknowledged", "False/Progressing g1 0/2 a:0:NotAcknowledged b:0:NotAcknowledged")
 		c.see(at("a", 1))
 		advance(time.Minute)

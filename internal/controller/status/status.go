@@ -1,22 +1,23 @@
-// Package status joins what the routing graph says of objects with what proxies are
-// observed to run, and writes the result where a user reads it. It decides no routing
-// and observes no proxy: both are handed in. At rest it writes nothing.
+// Package status combines the statuses computed by the routing graph with the observed state of
+// proxies, and writes the result to a [Sink].
 //
-// Writes run at the same time, up to a bound, those of one object one after the other. What is
-// written is what is known when the write begins, so of many changes only the newest is. A
-// write that does not come back holds up its own object and nothing else.
+// Every event (events.go) adds the affected objects to one priority queue (queue.go). A single
+// loop (run.go) takes objects from the queue, computes their status from the latest state
+// (observe.go, rollout.go), and writes it if it changed (write.go). Writes run concurrently, but
+// only one per object, so a write that hangs delays no other object.
 package status
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/types"
 
 	"aether.io/aether/internal/model/fleet"
@@ -27,34 +28,41 @@ import (
 	"aether.io/aether/internal/routing/condition"
 )
 
-// comeback is by how much more patience there is with proxies when a process begins.
-const comeback = 10
-
-// The defaults of a Config.
+// Defaults for zero fields of Config.
 const (
-	DefaultPatience = 500 * time.Millisecond
-	DefaultLull     = 20 * time.Millisecond
-	DefaultGrace    = 30 * time.Second
-	DefaultRetry    = time.Second
-	DefaultInFlight = 16
+	DefaultRolloutWait = 500 * time.Millisecond
+	DefaultBatchDelay  = 20 * time.Millisecond
+	DefaultGrace       = 30 * time.Second
+	DefaultRetry       = time.Second
+	DefaultInFlight    = 16
 )
 
-// Observer says what proxies run.
+// reconnectWait is how long proxies have to reconnect after the controller starts.
+const reconnectWait = 5 * time.Second
+
+// Observer reports the state of proxies.
 type Observer interface {
+	// Verdict reports whether a scope's proxies serve the resources and have bound the port.
 	Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict
-	// Position is up to where a scope has been published.
+	// Position returns the position of the latest change published to a scope.
 	Position(s scope.Scope) uint64
-	// Roll is every proxy of a scope, and how it stands to what was published up to a position.
+	// Roll returns a scope's proxies, sorted by name, with their progress toward position.
 	Roll(s scope.Scope, names []resource.Name, position uint64) []fleet.Member
 }
 
-// Sink is where statuses are written. Several calls are under way at a time, one of each
-// object; each ends by itself, within a bound.
+// Pods lists the pods that run proxies.
+type Pods interface {
+	// Running returns a scope's proxy pods. If the list is not available, known is false.
+	Running(s scope.Scope) (pods []fleet.Pod, known bool)
+}
+
+// Sink stores statuses. It is called concurrently for different objects and must enforce its
+// own timeouts.
 type Sink interface {
-	// Write brings what is ours of the object's status to what d says, and reports whether
-	// that took a write. Of an object with another UID than d's it writes nothing.
+	// Write sets Aether's part of an object's status and reports whether it had to change
+	// anything. It skips an object whose UID differs from the document's.
 	Write(ctx context.Context, d Document) (wrote bool, err error)
-	// Remove takes it out. Without a UID the object is known to be gone.
+	// Remove removes Aether's part of a status. An empty UID means that the object was deleted.
 	Remove(ctx context.Context, k object.Key, uid types.UID) error
 }
 
@@ -62,137 +70,112 @@ type Sink interface {
 type Document struct {
 	Key        object.Key
 	Generation int64
-	UID        types.UID // empty: not known
+	UID        types.UID // empty if unknown
 	Status     any       // a pointer to the API's status type; immutable
-	Absent     []string  // types of conditions of the object as a whole that there are to be none of; sorted
+	Absent     []string  // types of top-level conditions to remove; sorted
 }
 
-// Config is what an Engine is made from.
+// Config configures an Engine. Observer and Sink are required.
 type Config struct {
 	Observer Observer
 	Sink     Sink
-	Pods     Pods // nil: the proxies that are connected are all there are
-	// Patience is how long a status whose only open question is whether proxies have
-	// it live is held back, so that the usual case is one write and not two. What changes
-	// meanwhile does not make it longer.
-	Patience time.Duration
-	// Lull is how long the engine does nothing after it was told of something: what
-	// proxies have to be sent comes first, and mostly there is more to be told soon.
-	Lull time.Duration
-	// Grace is how long a proxy that has just begun is held against no status that counts it:
-	// the Ack deadline.
+	Pods     Pods // if nil, only connected proxies are counted
+	// RolloutWait is how long a status waits for proxies to respond, so that a typical edit needs
+	// only one write. Further edits do not extend the wait.
+	RolloutWait time.Duration
+	// BatchDelay is the delay between an event and its processing. It merges bursts of events and
+	// lets updates to proxies go first.
+	BatchDelay time.Duration
+	// Grace is the Ack deadline. For this long, a new proxy does not make Applied false, and an
+	// edited MeshConfig has the highest priority.
 	Grace time.Duration
-	// ReleaseNamespace is whose MeshConfig is told of before those of others; empty: none's.
+	// ReleaseNamespace is the namespace whose MeshConfig is written before the others.
 	ReleaseNamespace string
-	// Elsewhere reports whether there are other controllers that proxies can be connected to; nil:
-	// never. Pulse tells when that changes.
+	// Elsewhere, if set, reports whether proxies may be connected to other controller replicas.
+	// Call [Engine.Pulse] when its result changes.
 	Elsewhere func() bool
-	Retry     time.Duration // before a write that failed is tried again, doubled each time up to ten times as much
-	InFlight  int           // the most writes under way at a time
-	// Sweep removes what an earlier process left of objects that are not among keys. It is
-	// called when all are known, before anything is written, and again while it fails. Nil:
-	// such objects are Seen.
+	Retry     time.Duration // first delay after a failed write; doubles up to ten times this value
+	InFlight  int           // maximum number of concurrent writes
+	// Sweep removes the stored statuses of all objects not in keys. It runs before the first write
+	// and is retried until it succeeds. If nil, report leftover statuses through [Engine.Seen].
 	Sweep      func(ctx context.Context, keys []object.Key) error
 	Now        func() time.Time
 	Log        *slog.Logger
-	Registerer prometheus.Registerer // nil: no metrics
+	Registerer prometheus.Registerer // nil disables metrics
 }
 
-// Engine keeps the statuses of all objects.
+// Engine maintains the statuses of all objects. It is safe for concurrent use.
 type Engine struct {
-	c       Config
-	metrics *metrics
-	wake    chan struct{} // capacity 1: there is something to look at
-	ended   chan struct{} // capacity 1: a write ended, so another may begin
-	born    time.Time
+	c         Config
+	metrics   *metrics
+	started   time.Time
+	wake      chan struct{} // signals that a new batch is needed
+	writeDone chan struct{} // signals that another write can start
 
-	mu        sync.Mutex // guards what follows; never held while the sink or the observer is called
-	entries   map[object.Key]*entry
-	dirty     map[object.Key]bool // to be looked at
-	waiting   map[object.Key]bool // not live yet, or refused: looked at on each pulse
-	retry     map[object.Key]bool // writes that failed
-	users     map[resource.Name]map[object.Key]bool
-	ports     map[object.Key]bool // statuses that need a bound port
-	tallies   map[scope.Scope]*tally
-	held      map[object.Key]string
-	lacks     map[object.Key]condition.Problem   // of Gateways
-	added     map[object.Key]map[string]Addition // by type of condition
-	strays    map[object.Key]types.UID           // have something of ours, and no status
-	minors    map[object.Key]minority            // differ in numbers alone from what is written
-	ration    ration                             // of writes of those
-	ready     [ranks][]object.Key                // whose turn comes, each once
-	follow    ration                             // of writes of those in ready[followRank]
-	flying    int                                // writes under way
-	elsewhere bool                               // proxies may be connected to other controllers
-	pulsed    bool
-	recounts  bool      // as pulsed, for tallies
-	lookAt    time.Time // when to look, if nothing is told
-	told      bool      // there was an Update
-	idle      bool      // another replica writes
-	swept     bool      // or there is nothing to sweep
-	sweepAt   time.Time // not before
-	silence   silence
+	// mu guards the fields below and all entries. It is never held while calling the Sink or the
+	// Observer.
+	mu            sync.Mutex
+	entries       map[object.Key]*entry
+	queue         *queue
+	unsettled     map[*entry]bool // reevaluated when proxies change; excludes MeshConfigs
+	scopes        map[scope.Scope]*trackedScope
+	quarantined   map[object.Key]string
+	infraProblems map[object.Key]condition.Problem
+	added         map[object.Key]map[string]Addition // by condition type
+
+	proxiesChanged bool      // since the last batch
+	synced         bool      // Update has been called, so all objects are known
+	follower       bool      // another replica writes
+	sweepAt        time.Time // when to call Config.Sweep; zero if no sweep is needed
+	failureLog     *rate.Limiter
+	failures       int // failed writes since the last one was logged
 }
 
-// entry is what is known of one object. All of it is guarded by the engine's mutex.
+// entry is the engine's state for one object.
 type entry struct {
-	wanted  routing.Status
-	since   time.Time              // when wanted last changed
-	marks   map[scope.Scope][]mark // of one that counts proxies, by age: at least one of each scope
-	awaits  bool                   // what it counts is not what it will be
-	edited  time.Time              // when wanted last became another object or generation; zero: not in this process
-	untold  bool                   // wanted, or that it is open, has not been told
-	from    time.Time              // since when it was not, or was not last: patience began
-	back    time.Time              // before that, proxies have yet to come back to this process
-	looked  bool                   // glance is of when it was looked at last
-	glance  glance
-	paid    bool      // it has its share of the ration
-	late    bool      // there is something to write that patience holds back
-	shown   *Document // as it was observed last; nil: not yet
-	written *Document // nil: never written
-	forced  bool      // to be written though nothing has changed
-	lost    bool      // what was written was seen to be gone
-	queued  bool      // it is in ready
-	rank    int       // where
-	busy    bool      // a write is under way
-	flight  *Document // what it writes; nil: it removes
-	pace    pace
+	desired routing.Status // from the routing graph; a nil Value removes the status
+	orphan  bool           // found in the sink, but unknown to the routing graph
+
+	current  *Document // latest computed status
+	written  *Document // last successful write
+	inFlight *Document // write in progress
+	force    bool      // write even if nothing changed
+	lost     bool      // the sink no longer has the written status
+
+	phase     phase     // as of the last evaluation
+	waitUntil time.Time // end of Config.RolloutWait; zero if no wait is running
+	rollout   rollout   // used only for MeshConfigs
+
+	failures       int // consecutive failed writes
+	restoreBackoff cooldown
+	minorBackoff   cooldown
+	limit          writeLimit
 }
 
-// New checks c. The engine does nothing before Run.
+// New returns an Engine, which writes nothing until Run is called.
 func New(c Config) (*Engine, error) {
 	if c.Observer == nil || c.Sink == nil {
-		return nil, errors.New("status needs an observer and a sink")
+		return nil, errors.New("the status engine requires an observer and a sink")
 	}
-	if c.Patience == 0 {
-		c.Patience = DefaultPatience
-	}
-	if c.Lull == 0 {
-		c.Lull = DefaultLull
-	}
-	if c.Grace == 0 {
-		c.Grace = DefaultGrace
-	}
-	if c.Retry == 0 {
-		c.Retry = DefaultRetry
-	}
-	if c.InFlight == 0 {
-		c.InFlight = DefaultInFlight
-	}
+	c.RolloutWait = cmp.Or(c.RolloutWait, DefaultRolloutWait)
+	c.BatchDelay = cmp.Or(c.BatchDelay, DefaultBatchDelay)
+	c.Grace = cmp.Or(c.Grace, DefaultGrace)
+	c.Retry = cmp.Or(c.Retry, DefaultRetry)
+	c.InFlight = cmp.Or(c.InFlight, DefaultInFlight)
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
 	e := &Engine{
-		c: c, wake: make(chan struct{}, 1), ended: make(chan struct{}, 1), swept: c.Sweep == nil,
-		entries: map[object.Key]*entry{}, dirty: map[object.Key]bool{}, waiting: map[object.Key]bool{}, retry: map[object.Key]bool{}, minors: map[object.Key]minority{},
-		users: map[resource.Name]map[object.Key]bool{}, tallies: map[scope.Scope]*tally{}, ports: map[object.Key]bool{}, held: map[object.Key]string{}, strays: map[object.Key]types.UID{},
-		added: map[object.Key]map[string]Addition{}, born: c.Now(),
-		follow: ration{burst: followBurst, every: followEvery}, ration: ration{burst: minorBurst, every: minorEvery},
+		c: c, started: c.Now(), wake: make(chan struct{}, 1), writeDone: make(chan struct{}, 1),
+		entries: map[object.Key]*entry{}, queue: newQueue(c.InFlight), unsettled: map[*entry]bool{},
+		scopes: map[scope.Scope]*trackedScope{}, added: map[object.Key]map[string]Addition{},
+		failureLog: rate.NewLimiter(rate.Every(failureLogInterval), 1),
 	}
-	e.metrics = newMetrics(e.unwritten)
+	if c.Sweep != nil {
+		e.sweepAt = e.started
+	}
+	e.metrics = newMetrics(e.pending)
 	if c.Registerer != nil {
 		if err := e.metrics.register(c.Registerer); err != nil {
 			return nil, err
@@ -201,228 +184,30 @@ func New(c Config) (*Engine, error) {
 	return e, nil
 }
 
-// Update takes what the graph says anew. Call it after the resources that belong to it
-// have been published, so that what is observed is about them.
-func (e *Engine) Update(statuses []routing.Status) {
-	now, at := e.c.Now(), e.positions(statuses)
-	e.mu.Lock()
-	first := !e.told
-	e.told = true
-	for _, s := range statuses {
-		en := e.entries[s.Key]
-		if en == nil {
-			en = &entry{}
-			e.entries[s.Key] = en
-		}
-		switch {
-		case !first && (en.wanted.UID != s.UID || en.wanted.Generation != s.Generation):
-			en.edited = now
-		case first && counts(s):
-			en.back = now.Add(comeback * e.c.Patience)
-		}
-		e.index(en.wanted, false)
-		e.note(en, s, at)
-		en.wanted, en.since = s, now
-		if !en.untold { // else patience goes on: edits without end would never be told
-			en.untold, en.from = true, now
-		}
-		e.index(s, true)
-		e.dirty[s.Key] = true
-		delete(e.strays, s.Key)
-	}
-	e.mu.Unlock()
-	e.poke()
-}
-
-// Hold says which objects are quarantined, and to people why and what is in effect instead.
-func (e *Engine) Hold(held map[object.Key]string) {
-	e.mu.Lock()
-	for k := range e.held {
-		e.dirty[k] = true
-	}
-	for k := range held {
-		e.dirty[k] = true
-	}
-	e.held = maps.Clone(held)
-	e.mu.Unlock()
-	e.poke()
-}
-
-// Rewrite has every status written again, because what was written may be gone.
-func (e *Engine) Rewrite() {
-	e.mu.Lock()
-	e.rewrite()
-	e.mu.Unlock()
-	e.poke()
-}
-
-// rewrite forces every status. The caller holds mu.
-func (e *Engine) rewrite() {
-	for k, en := range e.entries {
-		e.dirty[k], en.forced = true, true
-	}
-}
-
-// Lead says whether this replica is the one that writes, as it is from the start. One that
-// is not goes on observing and writes nothing; what is under way ends. One that is again
-// looks at every status, as others wrote meanwhile.
-func (e *Engine) Lead(leads bool) {
-	e.mu.Lock()
-	if leads && e.idle {
-		e.rewrite()
-	}
-	e.idle = !leads
-	e.mu.Unlock()
-	e.poke()
-}
-
-// Seen says that an object was seen by whoever watches where statuses are written: shows
-// is whether a document is what it has of ours, ours whether it has anything of ours.
-// What was taken away, or left by an earlier process, is put right. An object that is seen as it
-// was before a write that has just ended is read once in vain.
-func (e *Engine) Seen(k object.Key, uid types.UID, ours bool, shows func(Document) bool) {
-	e.mu.Lock()
-	en := e.entries[k]
-	if en == nil {
-		if ours {
-			e.strays[k] = uid
-			e.dirty[k] = true
-		} else {
-			delete(e.strays, k)
-		}
-		e.mu.Unlock()
-		if ours {
-			e.poke()
-		}
-		return
-	}
-	written, flight := en.written, en.flight
-	e.mu.Unlock()
-	for _, d := range []*Document{written, flight} {
-		if d != nil && (d.UID != uid || shows(*d)) {
-			return // of another UID the graph tells
-		}
-	}
-	if written == nil && flight == nil {
-		return
-	}
-	e.mu.Lock()
-	if e.entries[k] == en {
-		en.lost = true
-		e.dirty[k] = true
-	}
-	e.mu.Unlock()
-	e.poke()
-}
-
-// Pulse says that proxies were observed to have changed.
-func (e *Engine) Pulse() {
-	e.mu.Lock()
-	e.pulsed, e.recounts = true, true
-	e.mu.Unlock()
-	e.poke()
-}
-
-// Refused says that proxies refuse these resources now: what depends on them is looked at.
-func (e *Engine) Refused(names []resource.Name) {
-	e.mu.Lock()
-	for _, n := range names {
-		for k := range e.users[n] {
-			e.dirty[k] = true
-		}
-	}
-	e.mu.Unlock()
-	e.poke()
-}
-
-// Rebound says that ports were bound or lost: what needs one is looked at.
-func (e *Engine) Rebound() {
-	e.mu.Lock()
-	for k := range e.ports {
-		e.dirty[k] = true
-	}
-	e.mu.Unlock()
-	e.poke()
-}
-
-// Documents returns what is known, sorted by key, whether or not it could be written.
+// Documents returns the latest statuses sorted by key, including those not yet written.
 func (e *Engine) Documents() []Document {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	var out []Document
 	for _, en := range e.entries {
-		if en.shown != nil {
-			out = append(out, *en.shown)
+		if en.current != nil {
+			out = append(out, *en.current)
 		}
 	}
 	slices.SortFunc(out, func(a, b Document) int { return a.Key.Compare(b.Key) })
 	return out
 }
 
-// Settled reports whether all that is known has been written: nothing is held back, being
-// written or to be tried again.
+// Settled reports whether all events have been processed and all resulting writes have succeeded.
 func (e *Engine) Settled() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !e.told || !e.swept || e.pending() > 0 || e.pulsed && len(e.waiting) > 0 || e.recounts && len(e.tallies) > 0 {
-		return false
-	}
-	for k := range e.waiting {
-		if en := e.entries[k]; en != nil && en.late {
-			return false
-		}
-	}
-	return true
+	outdated := e.proxiesChanged && len(e.unsettled)+len(e.scopes) > 0
+	return e.synced && e.sweepAt.IsZero() && e.queue.size() == 0 && !outdated
 }
 
-// pending is how many objects are to be looked at or written. The caller holds mu.
-func (e *Engine) pending() int {
-	n := len(e.dirty) + len(e.retry) + len(e.minors) + e.flying
-	for _, queue := range e.ready {
-		n += len(queue)
-	}
-	return n
-}
-
-func (e *Engine) unwritten() float64 {
+func (e *Engine) pending() float64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return float64(e.pending())
-}
-
-// index keeps users and ports in step with the requirements of s. The caller holds mu.
-func (e *Engine) index(s routing.Status, add bool) {
-	needsPort := false
-	for _, r := range s.Live {
-		needsPort = needsPort || r.Port != 0
-		for _, n := range r.Resources {
-			switch {
-			case add && e.users[n] == nil:
-				e.users[n] = map[object.Key]bool{s.Key: true}
-			case add:
-				e.users[n][s.Key] = true
-			default:
-				delete(e.users[n], s.Key)
-				if len(e.users[n]) == 0 {
-					delete(e.users, n)
-				}
-			}
-		}
-	}
-	setMember(e.ports, s.Key, add && needsPort)
-}
-
-func setMember(set map[object.Key]bool, k object.Key, in bool) {
-	if in {
-		set[k] = true
-	} else {
-		delete(set, k)
-	}
-}
-
-func (e *Engine) poke() {
-	select {
-	case e.wake <- struct{}{}:
-	default: // a wake-up is already pending and will see this too
-	}
+	return float64(e.queue.size())
 }

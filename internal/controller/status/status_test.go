@@ -164,7 +164,7 @@ func runEngine(t *testing.T, script func(t *testing.T, e *fakeEnv, en *status.En
 
 // nextBatch waits until the engine has processed pending events.
 func nextBatch() {
-	time.Sleep(status.DefaultLull)
+	time.Sleep(status.DefaultBatchDelay)
 	synctest.Wait()
 }
 
@@ -232,10 +232,10 @@ func TestUpdateDuringEvaluationGetsFullRolloutWait(t *testing.T) {
 		done := make(chan error, 1)
 		go func() { done <- en.Run(ctx) }()
 		en.Update([]routing.Status{routeStatus(1)})
-		advance(status.DefaultPatience - time.Millisecond)
+		advance(status.DefaultRolloutWait - time.Millisecond)
 		update := func() { en.Update([]routing.Status{routeStatus(2)}) }
 		m.hook.Store(&update)
-		advance(status.DefaultPatience / 2)
+		advance(status.DefaultRolloutWait / 2)
 		if n := m.writes(); n != 1 || m.last(t).Generation != 1 {
 			t.Errorf("%d writes, want one of generation 1", n)
 		}
@@ -254,7 +254,7 @@ func TestSlowProxiesAreReportedAfterRolloutWait(t *testing.T) {
 	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		e.set(fleet.Verdict{Total: 2, Live: 1, Laggards: []fleet.Laggard{{Proxy: "slow", Reason: fleet.LagNoAck}}})
 		en.Update([]routing.Status{routeStatus(1)})
-		time.Sleep(2 * status.DefaultPatience)
+		time.Sleep(2 * status.DefaultRolloutWait)
 		nextBatch()
 		c := routeCondition(t, e.last(t))
 		if c.Status != metav1.ConditionFalse || c.Reason != "Pending" || !strings.Contains(c.Message, "slow (NotAcknowledged)") {

@@ -1,199 +1,159 @@
-// Package summary boils the proxies of a scope down to what those who count them need, once
-// for all of them. A roll goes in each time that something may have changed; what comes out
-// is immutable, is the same value while nothing of it differs, and answers for any position
-// in a time that hardly grows with the proxies. It observes no proxy and writes nothing.
-//
-// What else statuses are to tell of each proxy of a scope belongs here too: made in Take of
-// all proxies, once, and read by each status that tells it.
+// Package summary condenses the proxy list of a scope, so that thousands of MeshConfig statuses
+// can read their rollout progress without each visiting every proxy.
 package summary
 
 import (
 	"cmp"
+	"hash/maphash"
 	"slices"
 	"time"
 
 	"aether.io/aether/internal/model/fleet"
 )
 
-// MaxNamed is how many proxies are named of those that something is wrong with.
+// MaxNamed is the maximum number of proxies that a status lists by name.
 const MaxNamed = 10
 
-// Rules is what a census goes by.
-type Rules struct {
+// seed is shared by all summaries, so that their hashes can be compared.
+var seed = maphash.MakeSeed()
+
+// Options controls how proxies that are behind are classified.
+type Options struct {
 	Now time.Time
-	// Grace is how long a proxy that has answered nothing yet is new, counted from when it was
-	// first on a roll.
+	// Grace is how long a proxy without any acknowledgment counts as new after it first appears.
 	Grace time.Duration
-	// Settled is until when those who appear are not new but come back: a process that begins
-	// knows nobody.
-	Settled time.Time
-	// Elsewhere says that who is not connected here may be connected to another controller,
-	// which alone knows what it runs.
-	Elsewhere bool
+	// ReconnectBy ends the controller's startup period. Proxies that appear earlier are not new.
+	ReconnectBy time.Time
+	// OtherReplicas is set if a disconnected proxy may be connected to another controller replica.
+	OtherReplicas bool
 }
 
-// Census is the proxies of one scope as they stand to all positions up to one.
-type Census struct {
-	position  uint64
-	elsewhere bool
-	roll      []fleet.Member // sorted by name
-	silent    map[string]silence
-	steps     []step    // by what it takes to be behind; the first has those who are behind anything
-	refusing  []int     // in roll: whose Envoys refuse it; at most MaxNamed
-	firsts    uint64    // the sum of what is said of First
-	grows     time.Time // when the next who is new is so no more; zero: nobody is
+// Progress is the state of a scope's proxies relative to one position. Do not modify its slices.
+type Progress struct {
+	Total     int
+	Behind    int
+	New       int            // proxies in Behind that are within their grace period
+	Unseen    int            // proxies in Behind that may be connected to another replica
+	Laggards  []fleet.Member // proxies in Behind but not Unseen; at most MaxNamed, longest lagging first
+	Rejecting []fleet.Member // at most MaxNamed, sorted by name
+	Hash      uint64         // of Laggards and Rejecting
 }
 
-// silence is since when a proxy is known that has answered nothing.
-type silence struct {
-	uid   string
-	from  time.Time
-	fresh bool // it is new
+// Summary is a snapshot of the proxies of one scope. It is not safe for concurrent use.
+type Summary struct {
+	options  Options
+	position uint64
+	proxies  []fleet.Member         // sorted by name
+	grace    map[string]gracePeriod // by name, for proxies without any acknowledgment
+	expiry   time.Time
+	reached  []uint64         // the distinct positions of the proxies, sorted
+	cache    map[int]Progress // by index in reached
 }
 
-// step is those who are behind every position above one: each has all of the one before it.
-type step struct {
-	reached uint64
-	behind  int
-	fresh   int    // of those, who is new
-	unseen  int    // of those, who may be connected elsewhere
-	longest []int  // in roll, of the others: at most MaxNamed, the longest first
-	sum     uint64 // of what is said of those in longest
+type gracePeriod struct {
+	uid string
+	end time.Time // zero if the proxy was never new
 }
 
-// Take makes a census of a roll, sorted by name, that was asked for up to a position. It is
-// before, the one that was taken last, if there is nothing new in it.
-func Take(before *Census, roll []fleet.Member, position uint64, r Rules) *Census {
-	if before != nil && before.position == position && before.elsewhere == r.Elsewhere &&
-		(before.grows.IsZero() || r.Now.Before(before.grows)) && slices.Equal(before.roll, roll) {
-		return before
+// Update summarizes proxies, which must be sorted by name and queried up to position. It returns
+// previous if nothing changed. For the first summary of a scope, previous is nil.
+func Update(previous *Summary, proxies []fleet.Member, position uint64, o Options) *Summary {
+	if previous != nil && previous.position == position && previous.options.OtherReplicas == o.OtherReplicas &&
+		!previous.Expired(o.Now) && slices.Equal(previous.proxies, proxies) {
+		return previous
 	}
-	c := &Census{position: position, elsewhere: r.Elsewhere, roll: roll}
-	c.listen(before, r)
-	b := builder{Census: c, sums: make([]uint64, len(roll))}
-	first := step{}
-	var behind []int
-	for i, m := range roll {
-		switch stuck := m.Behind(0); {
-		case stuck:
-			b.add(&first, i)
-		case m.Reached < position:
-			behind = append(behind, i)
-		}
-		if m.Lag == fleet.LagRejected && !c.unseen(m) && len(c.refusing) < MaxNamed {
-			c.refusing = append(c.refusing, i)
+	s := &Summary{options: o, position: position, proxies: proxies, grace: map[string]gracePeriod{}, cache: map[int]Progress{}}
+	for _, m := range proxies {
+		s.reached = append(s.reached, m.Reached)
+		if m.Reached == 0 {
+			end := graceEnd(previous, m, o)
+			s.grace[m.Name] = gracePeriod{m.UID, end}
+			if o.Now.Before(end) && (s.expiry.IsZero() || end.Before(s.expiry)) {
+				s.expiry = end
+			}
 		}
 	}
-	slices.SortStableFunc(behind, func(x, y int) int { return cmp.Compare(roll[x].Reached, roll[y].Reached) })
-	c.steps = append(c.steps, first)
-	for _, i := range behind {
-		last := c.steps[len(c.steps)-1]
-		if len(c.steps) == 1 || last.reached != roll[i].Reached {
-			last.reached, last.longest = roll[i].Reached, slices.Clone(last.longest)
-			c.steps = append(c.steps, last)
-		}
-		b.add(&c.steps[len(c.steps)-1], i)
-	}
-	for i := range c.steps {
-		b.seal(&c.steps[i])
-	}
-	for _, m := range c.First() {
-		c.firsts = c.firsts*prime + sum(fleet.Member{Name: m.Name, Reached: m.Reached})
-	}
-	return c
+	slices.Sort(s.reached)
+	s.reached = slices.Compact(s.reached)
+	return s
 }
 
-// listen notes who has answered nothing, since when that is known, and who of them is new.
-func (c *Census) listen(before *Census, r Rules) {
-	c.silent = map[string]silence{}
-	for _, m := range c.roll {
-		if m.Reached > 0 {
+// graceEnd returns when a proxy stops being new. Reconnecting does not restart the period.
+func graceEnd(previous *Summary, m fleet.Member, o Options) time.Time {
+	if previous == nil || o.Now.Before(o.ReconnectBy) {
+		return time.Time{}
+	}
+	if old, known := previous.grace[m.Name]; known && (old.uid == m.UID || old.uid == "" || m.UID == "") {
+		return old.end
+	}
+	return o.Now.Add(o.Grace)
+}
+
+// At returns the progress toward a position, which must not exceed [Summary.Position]. Positions
+// with the same proxies behind them share one cached result.
+func (s *Summary) At(position uint64) Progress {
+	key, _ := slices.BinarySearch(s.reached, position)
+	if p, ok := s.cache[key]; ok {
+		return p
+	}
+	p := Progress{Total: len(s.proxies)}
+	for _, m := range s.proxies {
+		if !m.Behind(position) {
 			continue
 		}
-		s := silence{uid: m.UID, from: r.Now}
-		if before == nil {
-			s.from = time.Time{} // it was there before anybody looked
-		} else if old, known := before.silent[m.Name]; known && (old.uid == m.UID || old.uid == "" || m.UID == "") {
-			s.from = old.from
+		p.Behind++
+		unseen := s.options.OtherReplicas && !m.Connected
+		if s.options.Now.Before(s.grace[m.Name].end) {
+			p.New++
+		} else if unseen {
+			p.Unseen++
+			continue
 		}
-		until := s.from.Add(r.Grace)
-		if s.fresh = !s.from.Before(r.Settled) && r.Now.Before(until); s.fresh && (c.grows.IsZero() || until.Before(c.grows)) {
-			c.grows = until
+		if m.Lag == fleet.LagRejected && !unseen && len(p.Rejecting) < MaxNamed {
+			p.Rejecting = append(p.Rejecting, m)
 		}
-		c.silent[m.Name] = s
-	}
-}
-
-// unseen reports whether what a proxy runs may be known elsewhere only.
-func (c *Census) unseen(m fleet.Member) bool { return c.elsewhere && !m.Connected }
-
-// builder is what a census is made with.
-type builder struct {
-	*Census
-	sums []uint64 // of what is said of each who is behind; 0: not known yet
-}
-
-// add counts one who is behind.
-func (b *builder) add(s *step, i int) {
-	m := b.roll[i]
-	s.behind++
-	switch {
-	case m.Reached == 0 && b.silent[m.Name].fresh:
-		s.fresh++
-	case b.unseen(m):
-		s.unseen++
-		return // it may be no laggard
-	}
-	at, _ := slices.BinarySearchFunc(s.longest, i, b.compare)
-	if at == MaxNamed {
-		return
-	}
-	s.longest = slices.Insert(s.longest, at, i)
-	s.longest = s.longest[:min(len(s.longest), MaxNamed)]
-}
-
-// compare orders proxies that are behind: the longest first, those last that are about to
-// be sent something.
-func (b *builder) compare(x, y int) int {
-	m, n := b.roll[x], b.roll[y]
-	if m.Since.IsZero() != n.Since.IsZero() {
-		if m.Since.IsZero() {
-			return 1
-		}
-		return -1
-	}
-	return cmp.Or(m.Since.Compare(n.Since), cmp.Compare(x, y))
-}
-
-// seal sums up what is said of those who are named.
-func (b *builder) seal(s *step) {
-	for _, list := range [][]int{s.longest, b.refusing} {
-		for _, i := range list {
-			if b.sums[i] == 0 {
-				b.sums[i] = sum(b.roll[i])
-			}
-			s.sum = s.sum*prime + b.sums[i]
+		if i, _ := slices.BinarySearchFunc(p.Laggards, m, compareLag); i < MaxNamed {
+			p.Laggards = slices.Insert(p.Laggards[:min(len(p.Laggards), MaxNamed-1)], i, m)
 		}
 	}
+	p.Hash = hash(p.Laggards) + hash(p.Rejecting)
+	s.cache[key] = p
+	return p
 }
 
-// prime and offset are those of FNV-1a.
-const (
-	prime  = 1099511628211
-	offset = 14695981039346656037
-)
+// Unpublished returns the progress of a change that was never published: every proxy is behind.
+func (s *Summary) Unpublished() Progress {
+	first := s.proxies[:min(len(s.proxies), MaxNamed)]
+	return Progress{Total: len(s.proxies), Behind: len(s.proxies), Laggards: first, Hash: hash(first)}
+}
 
-// sum is a hash of what is said of a proxy that is behind.
-func sum(m fleet.Member) uint64 {
-	h := uint64(offset)
-	for _, s := range []string{m.Name, m.Lag, m.Detail} {
-		for i := range len(s) {
-			h = (h ^ uint64(s[i])) * prime
-		}
-		h = (h ^ 0xff) * prime
+// Position returns the newest position that the summary covers.
+func (s *Summary) Position() uint64 { return s.position }
+
+// Expiry returns when the next grace period ends, or the zero time if no proxy is new.
+func (s *Summary) Expiry() time.Time { return s.expiry }
+
+// Expired reports whether a grace period has ended since the summary was created.
+func (s *Summary) Expired(now time.Time) bool { return !s.expiry.IsZero() && !now.Before(s.expiry) }
+
+// HasBetween reports whether any proxy is at a position in [from, to).
+func (s *Summary) HasBetween(from, to uint64) bool {
+	i, _ := slices.BinarySearch(s.reached, from)
+	return i < len(s.reached) && s.reached[i] < to
+}
+
+// compareLag puts the longest lagging proxy first, and proxies not yet sent the update last.
+func compareLag(a, b fleet.Member) int {
+	if a.Since.IsZero() != b.Since.IsZero() {
+		return b.Since.Compare(a.Since)
 	}
-	for _, n := range []uint64{m.Reached, uint64(m.Since.Unix())} {
-		h = (h ^ n) * prime
+	return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Name, b.Name))
+}
+
+func hash(proxies []fleet.Member) (sum uint64) {
+	for _, m := range proxies {
+		m.Since = m.Since.Truncate(time.Second).UTC() // the precision of a status
+		sum += maphash.Comparable(seed, m)
 	}
-	return h
+	return sum
 }
