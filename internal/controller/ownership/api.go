@@ -17,45 +17,45 @@ import (
 )
 
 const (
-	callTimeout = 5 * time.Second // of one request
-	pageSize    = 20              // Leases of one answer, each of up to 1.5 MiB if somebody fills it
+	callTimeout = 5 * time.Second // per request
+	pageSize    = 20              // small, because a single Lease can be 1.5 MiB
 )
 
-// API is Leases of the Kubernetes API. Its rights: list on Leases in all namespaces, create,
-// update and delete in the release's, get on the Deployment, and create on SubjectAccessReviews.
+// API is a Store backed by Kubernetes. It needs permission to list Leases in all namespaces, to
+// create, update and delete them in the release namespace, to get the controller's Deployment, and to
+// create SubjectAccessReviews.
 type API struct {
 	client     kubernetes.Interface
 	deployment string
-	owned      atomic.Bool // there was the Deployment
+	owned      atomic.Bool // the Deployment is known to have existed
 }
 
 var _ Store = (*API)(nil)
 
-// NewAPI checks its arguments and does not call the API. A Lease that it makes goes with the
-// Deployment of that name in the Lease's namespace, if there is one.
+// NewAPI returns an API without contacting the server. The named Deployment, if it exists, becomes the
+// owner of new Leases.
 func NewAPI(config *rest.Config, deployment string) (*API, error) {
 	if config == nil || deployment == "" {
-		return nil, errors.New("leases of releases need a client configuration and the name of a Deployment")
+		return nil, errors.New("the ownership Lease store requires a client configuration and a Deployment name")
 	}
-	own := rest.CopyConfig(config) // its requests wait for no others
+	own := rest.CopyConfig(config) // use a separate rate limiter, so that other requests cannot delay a renewal
 	own.Timeout, own.RateLimiter = callTimeout, nil
 	client, err := kubernetes.NewForConfig(own)
 	if err != nil {
-		return nil, fmt.Errorf("client of Leases: %w", err)
+		return nil, fmt.Errorf("create Lease client: %w", err)
 	}
 	return &API{client: client, deployment: deployment}, nil
 }
 
-// List implements Store. Without a resourceVersion it is answered from what is stored.
-func (a *API) List(ctx context.Context, take func([]coordinationv1.Lease) error) error {
+// List implements Store. It sets no resourceVersion, so the read is consistent.
+func (a *API) List(ctx context.Context, visit func([]coordinationv1.Lease) error) error {
 	options := metav1.ListOptions{LabelSelector: Label, Limit: pageSize}
-	// Exits: the last page; an error, as ctx is done; take wants no more.
 	for {
 		page, err := a.client.CoordinationV1().Leases(metav1.NamespaceAll).List(ctx, options)
 		if err != nil {
 			return err
 		}
-		if err := take(page.Items); err != nil {
+		if err := visit(page.Items); err != nil {
 			return err
 		}
 		if options.Continue = page.Continue; options.Continue == "" {
@@ -64,14 +64,14 @@ func (a *API) List(ctx context.Context, take func([]coordinationv1.Lease) error)
 	}
 }
 
-// Create implements Store. A Lease without a Deployment that goes before it is for processes that
-// are of none: while a release is removed its last pods would leave one behind.
+// Create implements Store. It fails once the Deployment has been deleted. Otherwise the last pods of
+// an uninstalled release would leave behind a Lease without an owner.
 func (a *API) Create(ctx context.Context, l *coordinationv1.Lease) error {
 	owner, err := a.client.AppsV1().Deployments(l.Namespace).Get(ctx, a.deployment, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err) && a.owned.Load():
-		return fmt.Errorf("its Deployment %s/%s is gone, and it with that", l.Namespace, a.deployment)
-	case apierrors.IsNotFound(err): // this process is not of a Deployment; somebody else deletes the Lease, or it ends
+		return fmt.Errorf("the owning Deployment %s/%s is gone", l.Namespace, a.deployment)
+	case apierrors.IsNotFound(err): // the controller runs outside a Deployment, so the Lease simply expires
 	case err != nil:
 		return err
 	default:
@@ -98,28 +98,28 @@ func (a *API) Delete(ctx context.Context, l *coordinationv1.Lease) error {
 	})
 }
 
-// Able reports whether a service account of a namespace has a right.
+// Able reports whether a ServiceAccount has a permission, using a SubjectAccessReview.
 func (a *API) Able(ctx context.Context, namespace, account string, right Right) (bool, error) {
-	asked := authorizationv1.ResourceAttributes{Verb: "create", Group: "authentication.k8s.io", Resource: "tokenreviews"}
+	attributes := authorizationv1.ResourceAttributes{Verb: "create", Group: "authentication.k8s.io", Resource: "tokenreviews"}
 	switch {
 	case right.Class != "":
-		asked = authorizationv1.ResourceAttributes{
+		attributes = authorizationv1.ResourceAttributes{
 			Verb: "update", Group: gatewayv1.GroupName, Resource: "gatewayclasses", Subresource: "status", Name: right.Class,
 		}
 	case right.Namespace == everywhere:
-		asked = authorizationv1.ResourceAttributes{Verb: "list", Group: gatewayv1.GroupName, Resource: "gateways"}
+		attributes = authorizationv1.ResourceAttributes{Verb: "list", Group: gatewayv1.GroupName, Resource: "gateways"}
 	case right.Namespace != "":
-		asked = authorizationv1.ResourceAttributes{Verb: "list", Group: gatewayv1.GroupName, Resource: "gateways", Namespace: right.Namespace}
+		attributes = authorizationv1.ResourceAttributes{Verb: "list", Group: gatewayv1.GroupName, Resource: "gateways", Namespace: right.Namespace}
 	}
 	review, err := a.client.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{
 		Spec: authorizationv1.SubjectAccessReviewSpec{
 			User:               "system:serviceaccount:" + namespace + ":" + account,
 			Groups:             []string{"system:serviceaccounts", "system:serviceaccounts:" + namespace, "system:authenticated"},
-			ResourceAttributes: &asked,
+			ResourceAttributes: &attributes,
 		},
 	}, metav1.CreateOptions{})
 	if err != nil {
-		return false, fmt.Errorf("ask what %s/%s may do: %w", namespace, account, err)
+		return false, fmt.Errorf("check the permissions of ServiceAccount %s/%s: %w", namespace, account, err)
 	}
 	return review.Status.Allowed, nil
 }

@@ -11,13 +11,13 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 )
 
-// A release is removed: first its Deployment goes, then its Lease with that, then its last pod.
-func TestALeaseIsNotMadeAgainOnceItsDeploymentIsGone(t *testing.T) {
+// An uninstall deletes the Deployment, then its Lease, and only then the last pod.
+func TestLeaseIsNotRecreatedAfterDeploymentIsDeleted(t *testing.T) {
 	owner := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "aether-controller", UID: "1"}}
 	fresh := func() *coordinationv1.Lease {
 		return &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: "aether-release-1"}}
 	}
-	for name, makes := range map[string]bool{"it made the Lease": true, "it renewed what one before it made": false} {
+	for name, makes := range map[string]bool{"this process created the Lease": true, "an earlier process created the Lease": false} {
 		t.Run(name, func(t *testing.T) {
 			client := fake.NewClientset(owner.DeepCopy())
 			first := &API{client: client, deployment: owner.Name}
@@ -46,7 +46,7 @@ func TestALeaseIsNotMadeAgainOnceItsDeploymentIsGone(t *testing.T) {
 				t.Errorf("%v", err)
 			}
 			if _, err := leases.Get(t.Context(), fresh().Name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
-				t.Errorf("there is one: %v", err)
+				t.Errorf("the Lease was recreated: %v", err)
 			}
 		})
 	}

@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -9,96 +10,102 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 )
 
 const (
-	// Label is on the Lease of each release, with the release's name.
+	// Label marks an ownership Lease. Its value is the release name.
 	Label = "config.aether.io/release"
-	// Annotation has what the release watches, as JSON.
+	// Annotation holds the release's Watches as JSON.
 	Annotation = "config.aether.io/watches"
-	// maxText bounds the annotation, in bytes: 65 namespaces of 63 have 4.3 KiB.
-	maxText = 8 << 10
 )
 
-// known is a Lease and how it is judged.
-type known struct {
-	lease coordinationv1.Lease
-	entry entry
+// reconcile renews the release's Lease and decides whether the release is active. It lists again
+// after acquiring the Lease, so if two releases acquire at once, at least one sees the other.
+func (c *Claim) reconcile(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
+	defer cancel()
+	for range maxSteps {
+		all, err := c.list(ctx)
+		if err != nil {
+			if all.own != nil { // no decision is possible, but the Lease must not expire
+				err = errors.Join(err, c.renew(ctx, all.own))
+			}
+			return err
+		}
+		if again, err := c.step(ctx, all); err != nil || !again {
+			return err
+		}
+	}
+	return fmt.Errorf("ownership Lease %s/%s keeps changing or lacks the label %s", c.c.Namespace, c.c.Watches.name(), Label)
 }
 
-// read is a Lease as it is judged. It is of no release, ok is false, unless its name is made of
-// what it says: an older one that is given the label later does not come before a release's.
-func read(l *coordinationv1.Lease) (e entry, ok bool) {
-	e = entry{
-		Namespace: l.Namespace, Release: l.Labels[Label], Name: l.Name,
-		Holds: l.Spec.HolderIdentity != nil && *l.Spec.HolderIdentity != "", Since: l.CreationTimestamp.Time,
+// step acts on one list of Leases, and reports whether another list is needed.
+func (c *Claim) step(ctx context.Context, all listing) (again bool, err error) {
+	held := all.own != nil && isHeld(all.own)
+	c.acquiring = c.acquiring || !held
+	if all.own == nil {
+		l := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: c.c.Namespace, Name: c.c.Watches.name()}}
+		if err := c.c.Store.Create(ctx, c.renewed(l, false)); err != nil && !apierrors.IsAlreadyExists(err) {
+			return false, fmt.Errorf("create ownership Lease %s/%s: %w", l.Namespace, l.Name, err)
+		}
+		return true, nil
 	}
-	text := l.Annotations[Annotation]
-	if len(text) > maxText || l.Name != nameOf(text) {
-		return e, false
+	if !c.acquiring {
+		// An active release yields only to a Lease that it has seen renewed. Otherwise every restart
+		// would wait a full lease duration for a Lease that expired long ago.
+		all.entries = slices.DeleteFunc(all.entries, func(e entry) bool { return !e.Renewed && e.Namespace != c.c.Namespace })
 	}
-	watches, err := parse(text)
-	if err != nil || watches.Class == "" || watches.Namespaces != nil && !slices.Contains(watches.Namespaces, l.Namespace) {
-		return e, false
+	overlap := overlapError(winners(all.entries, c.c.Namespace, c.c.Watches))
+	wins := overlap == nil
+	if wins && held && c.acquiring {
+		// Another release may have acquired its Lease at the same time. Keep this one, which has
+		// precedence, but stay inactive until the other release notices and yields.
+		overlap = overlapError(conflicts(all.entries, c.c.Namespace, c.c.Watches, func(other entry, _ item) bool { return other.Holds }))
 	}
-	e.Watches = watches
-	return e, true
+	if overlap != nil || held {
+		c.acquiring = c.acquiring && overlap != nil
+		c.setWaiting(overlap) // a release that lost must stop before it gives up the Lease
+	}
+	if wins == held {
+		return false, errors.Join(c.renew(ctx, all.own), c.deleteExpired(ctx, all.expired))
+	}
+	err = c.c.Store.Update(ctx, c.renewed(all.own, wins))
+	if err != nil && !apierrors.IsConflict(err) {
+		return false, fmt.Errorf("change the holder of Lease %s/%s: %w", all.own.Namespace, all.own.Name, err)
+	}
+	return wins || err != nil, nil
 }
 
-// lasts is for how long a Lease counts after it was renewed.
-func lasts(l *coordinationv1.Lease) time.Duration {
-	if l.Spec.LeaseDurationSeconds == nil {
-		return DefaultDuration
-	}
-	return min(max(time.Duration(*l.Spec.LeaseDurationSeconds)*time.Second, time.Second), maxDuration)
-}
+func isHeld(l *coordinationv1.Lease) bool { return ptr.Deref(l.Spec.HolderIdentity, "") != "" }
 
-// lease is what this process claims, when it is new: nothing is held yet.
-func (c *Claim) lease() *coordinationv1.Lease {
-	l := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: c.c.Namespace, Name: c.c.Watches.name()}}
-	c.fill(l)
+// renewed returns a copy of l with the current time, this release's claim, and a holder if hold is set.
+func (c *Claim) renewed(l *coordinationv1.Lease, hold bool) *coordinationv1.Lease {
+	l = l.DeepCopy()
+	metav1.SetMetaDataLabel(&l.ObjectMeta, Label, c.c.Release)
+	metav1.SetMetaDataAnnotation(&l.ObjectMeta, Annotation, c.c.Watches.encode())
+	l.Spec.RenewTime, l.Spec.LeaseDurationSeconds = new(metav1.NowMicro()), new(int32(leaseDuration/time.Second))
+	if !hold {
+		l.Spec.HolderIdentity, l.Spec.AcquireTime = nil, nil
+	} else if !isHeld(l) {
+		l.Spec.HolderIdentity, l.Spec.AcquireTime = new(c.c.Namespace+"/"+c.c.Release), l.Spec.RenewTime
+	}
 	return l
 }
 
-// fill says that a Lease is kept now, and what for, whatever others wrote there.
-func (c *Claim) fill(l *coordinationv1.Lease) {
-	metav1.SetMetaDataLabel(&l.ObjectMeta, Label, c.c.Release)
-	metav1.SetMetaDataAnnotation(&l.ObjectMeta, Annotation, c.c.Watches.encode())
-	now, seconds := metav1.NowMicro(), int32(c.c.Duration/time.Second)
-	l.Spec.RenewTime, l.Spec.LeaseDurationSeconds = &now, &seconds
-}
-
-// mark says whether this release acts.
-func (c *Claim) mark(ctx context.Context, own *known, holds bool) error {
-	l := own.lease.DeepCopy()
-	l.Spec.HolderIdentity, l.Spec.AcquireTime = nil, nil
-	c.fill(l)
-	if holds {
-		holder := c.c.Namespace + "/" + c.c.Release
-		l.Spec.HolderIdentity, l.Spec.AcquireTime = &holder, l.Spec.RenewTime
-	}
-	if err := c.c.Store.Update(ctx, l); err != nil { // a conflict is another replica's
-		return fmt.Errorf("mark Lease %s/%s: %w", l.Namespace, l.Name, err)
-	}
-	return nil
-}
-
-// renew says that the Lease is kept.
-func (c *Claim) renew(ctx context.Context, own *known) error {
-	l := own.lease.DeepCopy()
-	c.fill(l)
-	if err := c.c.Store.Update(ctx, l); err != nil && !apierrors.IsConflict(err) { // then another replica has
+// renew extends a Lease without changing its holder. A conflict means that another replica did so.
+func (c *Claim) renew(ctx context.Context, l *coordinationv1.Lease) error {
+	if err := c.c.Store.Update(ctx, c.renewed(l, isHeld(l))); err != nil && !apierrors.IsConflict(err) {
 		return fmt.Errorf("renew Lease %s/%s: %w", l.Namespace, l.Name, err)
 	}
 	return nil
 }
 
-// tidy deletes Leases of what this release claimed before its values changed.
-func (c *Claim) tidy(ctx context.Context, ended []coordinationv1.Lease) error {
-	for i := range ended {
-		l := &ended[i]
-		if err := c.c.Store.Delete(ctx, l); err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
-			return fmt.Errorf("delete Lease %s/%s, which has ended: %w", l.Namespace, l.Name, err)
+// deleteExpired deletes the Leases of this release's earlier claims.
+func (c *Claim) deleteExpired(ctx context.Context, expired []metav1.ObjectMeta) error {
+	for _, m := range expired {
+		if err := c.c.Store.Delete(ctx, &coordinationv1.Lease{ObjectMeta: m}); err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
+			return fmt.Errorf("delete expired Lease %s/%s: %w", m.Namespace, m.Name, err)
 		}
 	}
 	return nil

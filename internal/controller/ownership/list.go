@@ -3,121 +3,128 @@ package ownership
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 )
 
-// Leases with the label are anybody's to make who has rights in one namespace: of each no more is
-// kept than is judged, and of what is no release's nothing.
+// Any user with access to one namespace can create labeled Leases, so everything read is bounded.
 const (
-	maxLeases  = 5000 // with the label
-	maxEntries = 500  // that may be of releases
-	maxOfOne   = 8    // entries of one namespace: a release has one, and while its values change more
+	maxLeases       = 5000    // with the label
+	maxEntries      = 500     // well-formed and unexpired
+	maxPerNamespace = 8       // a release has one Lease, or a few during upgrades
+	maxAnnotation   = 8 << 10 // bytes; 65 namespaces of 63 characters take 4.3 KiB
+	maxDuration     = 5 * time.Minute
 )
 
-// id is one Lease object.
-type id struct {
-	types.NamespacedName
-	uid types.UID
+type leaseID struct {
+	namespace, name string
+	uid             types.UID
 }
 
-// sight is when a Lease was last seen to be renewed, by this process's clock.
-type sight struct {
-	version string // the Lease's
-	at      time.Time
-	renewed bool // it was seen to be; else it was there, and may have ended long ago
+// observation records, by the local clock, when a Lease last changed. Expiry is measured from that
+// time, so clock skew between releases does not matter.
+type observation struct {
+	resourceVersion string
+	at              time.Time
+	renewed         bool // false until this process has seen the Lease change
 }
 
-// listed is the Leases that there are.
-type listed struct {
-	own     *known                 // of what this process claims; nil: there is none
-	entries []entry                // that count
-	ended   []coordinationv1.Lease // of this release, which nobody renews: what names them
+// listing is the result of reading all ownership Leases.
+type listing struct {
+	own     *coordinationv1.Lease // for this replica's claim; nil if it does not exist
+	entries []entry               // own, then all other valid and unexpired Leases
+	expired []metav1.ObjectMeta   // in the release namespace
 }
 
-// list reads the Leases. One that is not renewed counts until it was seen not to be for as long
-// as it says. If which count is not found out it fails, with what else is known.
-func (c *Claim) list(ctx context.Context) (listed, error) {
-	r := reading{c: c, now: time.Now(), seen: map[id]sight{}, of: map[string]int{}}
-	if err := c.c.Store.List(ctx, r.page); err != nil {
-		return r.out, fmt.Errorf("list Leases of releases: %w", err)
+// list reads and validates all ownership Leases. On error, it still returns own if it was found.
+func (c *Claim) list(ctx context.Context) (listing, error) {
+	var out listing
+	now, ownName, total := time.Now(), c.c.Watches.name(), 0
+	seen, byNamespace := map[leaseID]observation{}, map[string][]entry{}
+	err := c.c.Store.List(ctx, func(page []coordinationv1.Lease) error {
+		for i := range page {
+			l := &page[i]
+			e, valid := toEntry(l)
+			if l.Namespace == c.c.Namespace && l.Name == ownName { // reuse it even if it expired or was edited
+				e.Watches = c.c.Watches
+				out.own, out.entries = l.DeepCopy(), []entry{e}
+				continue
+			}
+			if !valid {
+				continue
+			}
+			id := leaseID{l.Namespace, l.Name, l.UID}
+			last, known := c.seen[id]
+			if !known || last.resourceVersion != l.ResourceVersion {
+				last = observation{l.ResourceVersion, now, known}
+			}
+			seen[id], e.Renewed = last, last.renewed
+			if now.Sub(last.at) <= duration(l) {
+				byNamespace[l.Namespace] = oldest(append(byNamespace[l.Namespace], e))
+			} else if l.Namespace == c.c.Namespace {
+				out.expired = append(out.expired, metav1.ObjectMeta{Namespace: l.Namespace, Name: l.Name, UID: l.UID, ResourceVersion: l.ResourceVersion})
+			}
+		}
+		total += len(page)
+		return checkLimits(total, byNamespace)
+	})
+	if err != nil {
+		return out, fmt.Errorf("list ownership Leases: %w", err)
 	}
-	c.seen = r.seen
-	var err error
-	r.out.entries, err = c.counted(ctx, r.out.entries)
-	return r.out, err
-}
-
-// reading is one reading of all Leases.
-type reading struct {
-	c     *Claim
-	now   time.Time
-	seen  map[id]sight
-	of    map[string]int // by namespace, how many entries there are
-	count int            // Leases with the label
-	out   listed
-}
-
-// page takes some Leases in. It fails once there are too many.
-func (r *reading) page(leases []coordinationv1.Lease) error {
-	for i := range leases {
-		r.take(&leases[i])
+	c.seen = seen
+	for _, namespace := range slices.Sorted(maps.Keys(byNamespace)) {
+		for _, e := range byNamespace[namespace] {
+			if ok, err := c.authorized(ctx, e); err != nil {
+				return out, err
+			} else if ok {
+				out.entries = append(out.entries, e)
+			}
+		}
 	}
-	switch r.count += len(leases); {
-	case r.count > maxLeases:
-		return fmt.Errorf("more than %d have label %s", maxLeases, Label)
-	case len(r.out.entries) > maxEntries:
-		return fmt.Errorf("more than %d may be of releases", maxEntries)
+	return out, nil
+}
+
+// oldest returns up to maxPerNamespace entries, oldest first.
+func oldest(entries []entry) []entry {
+	slices.SortStableFunc(entries, func(a, b entry) int { return a.Since.Compare(b.Since) })
+	return entries[:min(len(entries), maxPerNamespace)]
+}
+
+func checkLimits(leases int, byNamespace map[string][]entry) error {
+	entries := 0
+	for _, list := range byNamespace {
+		entries += len(list)
+	}
+	switch {
+	case leases > maxLeases:
+		return fmt.Errorf("more than %d Leases have the label %s", maxLeases, Label)
+	case entries > maxEntries:
+		return fmt.Errorf("more than %d Leases claim to belong to a release", maxEntries)
 	}
 	return nil
 }
 
-func (r *reading) take(l *coordinationv1.Lease) {
-	us := &r.c.c
-	own := l.Namespace == us.Namespace && l.Name == us.Watches.name()
-	e, ok := read(l)
-	if !ok && !own {
-		return
+// toEntry parses a Lease. Its name must match its annotation, so that nobody can gain precedence
+// by adding the label to an old, unrelated Lease.
+func toEntry(l *coordinationv1.Lease) (e entry, valid bool) {
+	e = entry{Namespace: l.Namespace, Release: l.Labels[Label], Name: l.Name, Holds: isHeld(l), Since: l.CreationTimestamp.Time}
+	text := l.Annotations[Annotation]
+	if len(text) > maxAnnotation || l.Name != nameOf(text) {
+		return e, false
 	}
-	key := id{types.NamespacedName{Namespace: l.Namespace, Name: l.Name}, l.UID}
-	last, before := r.c.seen[key]
-	if !before || last.version != l.ResourceVersion {
-		last = sight{l.ResourceVersion, r.now, before}
-	}
-	e.Renewed = last.renewed
-	r.seen[key] = last
-	switch ended := r.now.Sub(last.at) > lasts(l); {
-	case own: // it is taken up, ended or not, whatever others wrote there
-		e.Watches = us.Watches
-		r.out.own = &known{*l.DeepCopy(), e}
-		r.out.entries = append(r.out.entries, e)
-	case ended && l.Namespace == us.Namespace:
-		r.out.ended = append(r.out.ended, coordinationv1.Lease{
-			ObjectMeta: metav1.ObjectMeta{Namespace: l.Namespace, Name: l.Name, UID: l.UID, ResourceVersion: l.ResourceVersion},
-		})
-	case !ended:
-		r.add(e)
-	}
+	var err error
+	e.Watches, err = parse(text)
+	return e, err == nil && e.Watches.Class != "" && e.Watches.has(item{namespace: l.Namespace})
 }
 
-// add keeps an entry, of too many of one namespace the oldest.
-func (r *reading) add(e entry) {
-	if r.of[e.Namespace]++; r.of[e.Namespace] <= maxOfOne {
-		r.out.entries = append(r.out.entries, e)
-		return
-	}
-	r.of[e.Namespace]--
-	youngest := -1
-	for i, other := range r.out.entries {
-		own := r.out.own != nil && other.Namespace == r.c.c.Namespace && other.Name == r.out.own.entry.Name
-		if other.Namespace == e.Namespace && !own && (youngest < 0 || other.Since.After(r.out.entries[youngest].Since)) {
-			youngest = i
-		}
-	}
-	if r.out.entries[youngest].Since.After(e.Since) {
-		r.out.entries[youngest] = e
-	}
+// duration returns how long a Lease stays valid after a renewal.
+func duration(l *coordinationv1.Lease) time.Duration {
+	seconds := ptr.Deref(l.Spec.LeaseDurationSeconds, int32(leaseDuration/time.Second))
+	return min(time.Duration(max(seconds, 1))*time.Second, maxDuration)
 }

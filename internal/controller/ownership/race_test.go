@@ -10,52 +10,52 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 )
 
-// gate is Leases of which each request waits until it is let through.
+// gate is a Store that blocks each request until the test releases it.
 type gate struct {
-	*shelf
+	*fakeStore
 	next chan struct{}
 }
 
-func (g gate) List(ctx context.Context, take func([]coordinationv1.Lease) error) error {
+func (g gate) List(ctx context.Context, visit func([]coordinationv1.Lease) error) error {
 	<-g.next
-	return g.shelf.List(ctx, take)
+	return g.fakeStore.List(ctx, visit)
 }
 
 func (g gate) Create(ctx context.Context, l *coordinationv1.Lease) error {
 	<-g.next
-	return g.shelf.Create(ctx, l)
+	return g.fakeStore.Create(ctx, l)
 }
 
 func (g gate) Update(ctx context.Context, l *coordinationv1.Lease) error {
 	<-g.next
-	return g.shelf.Update(ctx, l)
+	return g.fakeStore.Update(ctx, l)
 }
 
-// looker is a release that looks, request by request.
-type looker struct {
+// steppedClaim is a Claim whose reconciliation advances one request at a time.
+type steppedClaim struct {
 	*Claim
 	gate gate
-	done chan error // of the look under way; nil: there is none
+	done chan error // result of the current reconciliation
 }
 
-func newLooker(t *testing.T, s *shelf, namespace string) *looker {
+func newSteppedClaim(t *testing.T, s *fakeStore, namespace string) *steppedClaim {
 	t.Helper()
 	g := gate{s, make(chan struct{})}
 	c, err := New(Config{Store: g, Namespace: namespace, Release: "aether", Watches: Watches{Class: "coxswain"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &looker{Claim: c, gate: g}
+	return &steppedClaim{Claim: c, gate: g}
 }
 
-func (l *looker) begin(t *testing.T) {
+func (l *steppedClaim) begin(t *testing.T) {
 	l.done = make(chan error, 1)
-	go func() { l.done <- l.look(t.Context()) }()
+	go func() { l.done <- l.reconcile(t.Context()) }()
 	synctest.Wait()
 }
 
-// request lets one request through, if the look is not over.
-func (l *looker) request(t *testing.T) (over bool) {
+// request releases one request, or reports that the reconciliation has finished.
+func (l *steppedClaim) request(t *testing.T) (over bool) {
 	t.Helper()
 	synctest.Wait()
 	select {
@@ -71,47 +71,47 @@ func (l *looker) request(t *testing.T) (over bool) {
 	}
 }
 
-func (l *looker) finish(t *testing.T) {
+func (l *steppedClaim) finish(t *testing.T) {
 	t.Helper()
-	for over := false; !over; { // ends: a look has a bound of steps
+	for over := false; !over; { // maxSteps bounds this loop
 		over = l.request(t)
 	}
 }
 
-// Whatever the order of their requests, of two releases that are installed within one second never do both act, and
-// one does soon.
-func TestOfTwoThatBeginWithinASecondNeverDoBothAct(t *testing.T) {
-	const most = 12 // requests of two looks
+// Two releases are installed in the same second. For every interleaving of their requests, at most one
+// is active at any time, and one becomes active soon.
+func TestSimultaneousInstallsAreNeverBothActive(t *testing.T) {
+	const most = 12 // requests in two reconciliations
 	for schedule := range 1 << most {
 		synctest.Test(t, func(t *testing.T) {
-			s := &shelf{there: map[string]coordinationv1.Lease{}}
-			a, b := newLooker(t, s, "team-a"), newLooker(t, s, "team-b")
+			s := &fakeStore{leases: map[string]coordinationv1.Lease{}}
+			a, b := newSteppedClaim(t, s, "team-a"), newSteppedClaim(t, s, "team-b")
 			check := func(when string) {
 				t.Helper()
 				if a.Lacks() == nil && b.Lacks() == nil {
-					t.Fatalf("schedule %012b, %s: both act", schedule, when)
+					t.Fatalf("schedule %012b, %s: both are active", schedule, when)
 				}
 			}
 			a.begin(t)
 			b.begin(t)
 			for i := range most {
-				if one := map[bool]*looker{true: a, false: b}[schedule>>i&1 == 1]; !one.request(t) {
+				if one := map[bool]*steppedClaim{true: a, false: b}[schedule>>i&1 == 1]; !one.request(t) {
 					check(fmt.Sprintf("request %d", i))
 				}
 			}
 			a.finish(t)
 			b.finish(t)
-			check("the first looks")
+			check("after the first reconciliation")
 			for round := range 3 {
-				time.Sleep(DefaultEvery)
-				for _, one := range []*looker{a, b} {
+				time.Sleep(renewInterval)
+				for _, one := range []*steppedClaim{a, b} {
 					one.begin(t)
 					one.finish(t)
 					check(fmt.Sprintf("round %d", round))
 				}
 			}
 			if a.Lacks() != nil && b.Lacks() != nil {
-				t.Fatalf("schedule %012b: neither acts: %v; %v", schedule, a.Lacks(), b.Lacks())
+				t.Fatalf("schedule %012b: neither is active: %v; %v", schedule, a.Lacks(), b.Lacks())
 			}
 		})
 		if t.Failed() {

@@ -9,46 +9,46 @@ import (
 	"strings"
 )
 
-// Watches is what a release takes for its own.
+// Watches is the GatewayClass and the namespaces that a release claims.
 type Watches struct {
-	// Class is the name of the GatewayClass that it claims.
+	// Class is the name of the release's GatewayClass.
 	Class string `json:"gatewayClass"`
-	// Namespaces are those whose objects it reads and writes, that of the release with them,
-	// sorted. Nil: all, and then every class of Aether's.
+	// Namespaces is sorted and includes the release namespace. Nil claims all namespaces, and with
+	// them every GatewayClass that has Aether's controller name.
 	Namespaces []string `json:"namespaces,omitempty"`
 }
 
-// encode is Watches as an annotation.
+// encode returns the value of the Lease annotation.
 func (w Watches) encode() string {
 	out, _ := json.Marshal(w) //nolint:errchkjson // strings
 	return string(out)
 }
 
-// parse reads encode's output. Fields that it does not know are of a newer release.
+// parse decodes the Lease annotation. It ignores unknown fields, which newer versions may add.
 func parse(text string) (Watches, error) {
 	var w Watches
 	if err := json.Unmarshal([]byte(text), &w); err != nil {
-		return Watches{}, fmt.Errorf("read what a release watches: %w", err)
+		return Watches{}, fmt.Errorf("parse the watches annotation: %w", err)
 	}
 	slices.Sort(w.Namespaces)
 	w.Namespaces = slices.Compact(w.Namespaces)
 	return w, nil
 }
 
-// name is of a Lease: another for each other claim, so that a release whose values change
-// has one for what it was and one for what it is to be while the one replaces the other.
+// name returns the Lease name. It depends on the claim, so old and new replicas use separate Leases
+// during an upgrade that changes it.
 func (w Watches) name() string { return nameOf(w.encode()) }
 
-// nameOf is the name of the Lease with that annotation, whatever a newer release says in it.
+// nameOf hashes the raw annotation, so that it also covers fields unknown to this version.
 func nameOf(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return "aether-release-" + hex.EncodeToString(sum[:5])
 }
 
-// item is one thing that only one release can have. Its String is for people.
+// item is a GatewayClass or a namespace, which only one release can own.
 type item struct{ class, namespace string }
 
-// everywhere is all namespaces, which two releases have in common if both take all.
+// everywhere stands for all namespaces.
 const everywhere = "*"
 
 func (i item) String() string {
@@ -61,7 +61,7 @@ func (i item) String() string {
 	return "namespace " + i.namespace
 }
 
-// has reports whether an item is among what is watched.
+// has reports whether w claims an item.
 func (w Watches) has(i item) bool {
 	if i.class != "" {
 		return w.Class == i.class
@@ -69,7 +69,7 @@ func (w Watches) has(i item) bool {
 	return w.Namespaces == nil || slices.Contains(w.Namespaces, i.namespace)
 }
 
-// common is what two releases watch both, sorted.
+// common returns the items that both a and b claim, sorted.
 func common(a, b Watches) []item {
 	var out []item
 	if a.Class == b.Class && a.Class != "" {
@@ -89,10 +89,10 @@ func common(a, b Watches) []item {
 	return out
 }
 
-// maxNamed bounds the items that are named.
+// maxNamed limits the number of items listed in a message.
 const maxNamed = 5
 
-// names is items for people.
+// names formats items for a message.
 func names(items []item) string {
 	var out []string
 	for _, i := range items[:min(len(items), maxNamed)] {

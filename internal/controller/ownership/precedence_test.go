@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// at is an entry of a release, made so many seconds after the first.
+// at returns the entry of a Lease created at the given second.
 func at(second int, namespace, class string, namespaces ...string) entry {
 	e := entry{
 		Namespace: namespace, Release: "aether", Since: time.Unix(int64(second), 0),
@@ -21,13 +21,13 @@ func (e entry) holding() entry {
 	return e
 }
 
-func TestWhoHasIt(t *testing.T) {
+func TestPrecedence(t *testing.T) {
 	for name, c := range map[string]struct {
-		others []entry // of other releases, and of this one, which is in "b"
+		others []entry // further Leases; the release under test is in namespace "b"
 		own    entry
-		want   map[string]string // by namespace of the release, what it has
+		want   map[string]string // contested items, by namespace of the winning release
 	}{
-		"nobody else is there": {own: at(1, "b", "coxswain"), want: map[string]string{}},
+		"no other release": {own: at(1, "b", "coxswain"), want: map[string]string{}},
 		"two that share nothing": {
 			others: []entry{at(0, "a", "one", "a", "x").holding()}, own: at(1, "b", "two", "b", "y"), want: map[string]string{},
 		},
@@ -58,29 +58,29 @@ func TestWhoHasIt(t *testing.T) {
 			others: []entry{at(0, "a", "one", "a", "x").holding(), at(0, "c", "three", "c", "y").holding()}, own: at(1, "b", "two", "b", "x", "y"),
 			want: map[string]string{"a": "namespace x", "c": "namespace y"},
 		},
-		"the younger of two that hold is not minded":   {others: []entry{at(2, "a", "one").holding()}, own: at(1, "b", "two").holding(), want: map[string]string{}},
-		"the younger of two that wait is not minded":   {others: []entry{at(2, "a", "one")}, own: at(1, "b", "two"), want: map[string]string{}},
-		"the older of two that wait":                   {others: []entry{at(0, "a", "one")}, own: at(1, "b", "two"), want: map[string]string{"a": "all namespaces"}},
-		"of two made in one second by name, the first": {others: []entry{at(1, "a", "one")}, own: at(1, "b", "two"), want: map[string]string{"a": "all namespaces"}},
-		"of two made in one second by name, the last":  {others: []entry{at(1, "c", "one")}, own: at(1, "b", "two"), want: map[string]string{}},
-		"an older one that waits takes nothing":        {others: []entry{at(0, "a", "one")}, own: at(1, "b", "two").holding(), want: map[string]string{}},
-		"a younger one that holds keeps it":            {others: []entry{at(2, "a", "one").holding()}, own: at(1, "b", "two"), want: map[string]string{"a": "all namespaces"}},
-		"more is watched than before: what is new is whose it is": {
+		"a newer active release yields to an active one":   {others: []entry{at(2, "a", "one").holding()}, own: at(1, "b", "two").holding(), want: map[string]string{}},
+		"a newer waiting release yields to a waiting one":  {others: []entry{at(2, "a", "one")}, own: at(1, "b", "two"), want: map[string]string{}},
+		"the older of two waiting releases wins":           {others: []entry{at(0, "a", "one")}, own: at(1, "b", "two"), want: map[string]string{"a": "all namespaces"}},
+		"same age, the other namespace sorts first":        {others: []entry{at(1, "a", "one")}, own: at(1, "b", "two"), want: map[string]string{"a": "all namespaces"}},
+		"same age, the other namespace sorts last":         {others: []entry{at(1, "c", "one")}, own: at(1, "b", "two"), want: map[string]string{}},
+		"an older waiting release yields to an active one": {others: []entry{at(0, "a", "one")}, own: at(1, "b", "two").holding(), want: map[string]string{}},
+		"a newer active release beats a waiting one":       {others: []entry{at(2, "a", "one").holding()}, own: at(1, "b", "two"), want: map[string]string{"a": "all namespaces"}},
+		"an upgrade cannot take another release's namespace": {
 			others: []entry{at(5, "a", "one", "a", "x").holding(), at(1, "b", "two", "b", "y").holding()}, own: at(9, "b", "two", "b", "x", "y"),
 			want: map[string]string{"a": "namespace x"},
 		},
-		"less is watched than before: what stays is held already": {
+		"an upgrade keeps a namespace that it already owns": {
 			others: []entry{at(5, "a", "one", "a", "y"), at(1, "b", "two", "b", "x", "y").holding()}, own: at(9, "b", "two", "b", "y"),
 			want: map[string]string{},
 		},
-		"some instead of all": {
+		"an upgrade from all namespaces to some": {
 			others: []entry{at(5, "a", "one", "a", "y"), at(1, "b", "two").holding()}, own: at(9, "b", "two", "b", "y"),
 			want: map[string]string{},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := map[string]string{}
-			for _, r := range rivals(append(c.others, c.own), "b", c.own.Watches) {
+			for _, r := range winners(append(c.others, c.own), "b", c.own.Watches) {
 				got[r.Namespace] = names(r.items)
 			}
 			if diff := cmp.Diff(c.want, got); diff != "" {
@@ -90,8 +90,7 @@ func TestWhoHasIt(t *testing.T) {
 	}
 }
 
-// Of any two that both hold, or both wait, exactly one gives way.
-func TestOneOfTwoGivesWay(t *testing.T) {
+func TestExactlyOneOfTwoOverlappingReleasesYields(t *testing.T) {
 	sets := []Watches{{Class: "one"}, {Class: "two"}, {Class: "one", Namespaces: []string{"a", "x"}}, {Class: "two", Namespaces: []string{"b", "x", "y"}}, {Class: "one", Namespaces: []string{"b"}}}
 	for _, first := range sets {
 		for _, second := range sets {
@@ -102,7 +101,7 @@ func TestOneOfTwoGivesWay(t *testing.T) {
 					all := []entry{a, b}
 					waits := 0
 					for _, e := range all {
-						waits += min(len(rivals(all, e.Namespace, e.Watches)), 1)
+						waits += min(len(winners(all, e.Namespace, e.Watches)), 1)
 					}
 					if want := min(len(common(first, second)), 1); waits != want {
 						t.Errorf("%v and %v, since 1 and %d: %d wait, want %d", first, second, since, waits, want)
@@ -113,19 +112,19 @@ func TestOneOfTwoGivesWay(t *testing.T) {
 	}
 }
 
-func TestWhatIsWatchedIsReadAsItWasWritten(t *testing.T) {
+func TestWatchesRoundTrip(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
 		want Watches
 		fail bool
 	}{
-		"all":                 {text: `{"gatewayClass":"coxswain"}`, want: Watches{Class: "coxswain"}},
-		"some":                {text: `{"gatewayClass":"c","namespaces":["a","b"]}`, want: Watches{Class: "c", Namespaces: []string{"a", "b"}}},
-		"in another order":    {text: `{"gatewayClass":"c","namespaces":["b","a","b"]}`, want: Watches{Class: "c", Namespaces: []string{"a", "b"}}},
-		"of a newer release":  {text: `{"gatewayClass":"c","selector":{}}`, want: Watches{Class: "c"}},
-		"nothing":             {text: ``, fail: true},
-		"something else":      {text: `coxswain`, fail: true},
-		"a class of one type": {text: `{"gatewayClass":1}`, fail: true},
+		"all":                     {text: `{"gatewayClass":"coxswain"}`, want: Watches{Class: "coxswain"}},
+		"some":                    {text: `{"gatewayClass":"c","namespaces":["a","b"]}`, want: Watches{Class: "c", Namespaces: []string{"a", "b"}}},
+		"in another order":        {text: `{"gatewayClass":"c","namespaces":["b","a","b"]}`, want: Watches{Class: "c", Namespaces: []string{"a", "b"}}},
+		"unknown field":           {text: `{"gatewayClass":"c","selector":{}}`, want: Watches{Class: "c"}},
+		"nothing":                 {text: ``, fail: true},
+		"not JSON":                {text: `coxswain`, fail: true},
+		"class of the wrong type": {text: `{"gatewayClass":1}`, fail: true},
 	} {
 		got, err := parse(c.text)
 		if (err != nil) != c.fail {
