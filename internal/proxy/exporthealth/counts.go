@@ -7,139 +7,123 @@ import (
 	"aether.io/aether/internal/model/fleet"
 )
 
-// filter chooses, of Envoy's statistics, those that Read takes: what becomes of requests to
-// the collector, and the log records that were lost.
+// filter selects the Envoy statistics that read needs.
 const filter = `^cluster\.aether-otel(-metrics)?\.(upstream_(cx|rq)_|endpoint\.|http2\.keepalive_timeout|ssl\.|client_ssl_socket_factory\.)` +
 	`|^access_logs\.open_telemetry_access_log\..*\.logs_dropped$`
 
-// counts is what became, since an Envoy began, of what it had to send by one cluster.
-type counts struct {
-	arrived uint64 // requests that were answered as they should be
+// Indexes into counts.
+const (
+	succeeded     = iota // requests
+	errored              // requests with an error response or a failed connection
+	timedOut             // requests and keepalive pings
+	unresolved           // requests for which the cluster had no address
+	overflowed           // requests dropped by a circuit breaker
+	droppedLogs          // log records
+	connectFailed        // connections, for any reason, including the TLS failures below
+	caMissing
+	untrusted // the certificate has the wrong issuer or dates
+	wrongName
+	tlsFailed      // for any other reason
+	protocolError  // the peer does not speak HTTP/2
+	closedByRemote // with requests in progress
+	numCounts
+)
 
-	refused    uint64 // requests that were answered with an error, or whose connection failed
-	unanswered uint64 // requests, and connections with requests, that were given up
-	nowhere    uint64 // requests for which there was no address
-	overflown  uint64 // requests for which there was no room
-	lost       uint64 // log records
+// counts holds the export results of one Envoy cluster.
+type counts [numCounts]uint64
 
-	unconnected   uint64 // connections that could not be made, for one of the reasons that follow or another
-	noAuthorities uint64 // there is nothing to verify the collector by
-	unverified    uint64 // its certificate is nobody's who is believed, or not valid now
-	wrongName     uint64 // its certificate is for another name
-	noTLS         uint64 // TLS failed for another reason
-	babble        uint64 // connections on which something else than HTTP/2 was spoken
-	cut           uint64 // connections that it closed on requests
-}
-
-// read takes the counts of one cluster out of statistics.
+// read extracts one cluster's counts from Envoy's statistics.
 func read(stats map[string]uint64, cluster string) counts {
-	own := "cluster." + cluster + "."
+	prefix := "cluster." + cluster + "."
 	c := counts{
-		unanswered:    stats[own+"upstream_rq_max_duration_reached"] + stats[own+"upstream_rq_timeout"] + stats[own+"http2.keepalive_timeout"],
-		nowhere:       stats[own+"upstream_cx_none_healthy"],
-		overflown:     stats[own+"upstream_rq_pending_overflow"] + stats[own+"upstream_rq_active_overflow"],
-		unconnected:   stats[own+"upstream_cx_connect_fail"],
-		noAuthorities: stats[own+"client_ssl_socket_factory.upstream_context_secrets_not_ready"],
-		unverified:    stats[own+"ssl.fail_verify_error"] + stats[own+"ssl.fail_verify_cert_hash"],
-		wrongName:     stats[own+"ssl.fail_verify_san"],
-		noTLS:         stats[own+"ssl.connection_error"],
-		babble:        stats[own+"upstream_cx_protocol_error"],
-		cut:           stats[own+"upstream_cx_destroy_remote_with_active_rq"],
+		timedOut:       stats[prefix+"upstream_rq_max_duration_reached"] + stats[prefix+"upstream_rq_timeout"] + stats[prefix+"http2.keepalive_timeout"],
+		unresolved:     stats[prefix+"upstream_cx_none_healthy"],
+		overflowed:     stats[prefix+"upstream_rq_pending_overflow"] + stats[prefix+"upstream_rq_active_overflow"],
+		connectFailed:  stats[prefix+"upstream_cx_connect_fail"],
+		caMissing:      stats[prefix+"client_ssl_socket_factory.upstream_context_secrets_not_ready"],
+		untrusted:      stats[prefix+"ssl.fail_verify_error"] + stats[prefix+"ssl.fail_verify_cert_hash"],
+		wrongName:      stats[prefix+"ssl.fail_verify_san"],
+		tlsFailed:      stats[prefix+"ssl.connection_error"],
+		protocolError:  stats[prefix+"upstream_cx_protocol_error"],
+		closedByRemote: stats[prefix+"upstream_cx_destroy_remote_with_active_rq"],
 	}
 	for name, n := range stats {
-		switch {
-		case strings.HasPrefix(name, own+"endpoint."):
-			if strings.HasSuffix(name, ".rq_success") {
-				c.arrived += n
-			}
-			if strings.HasSuffix(name, ".rq_error") {
-				c.refused += n
-			}
-		case strings.HasPrefix(name, "access_logs.") && cluster == exports:
-			c.lost += n
+		switch endpoint := strings.HasPrefix(name, prefix+"endpoint."); {
+		case endpoint && strings.HasSuffix(name, ".rq_success"):
+			c[succeeded] += n
+		case endpoint && strings.HasSuffix(name, ".rq_error"):
+			c[errored] += n
+		case strings.HasPrefix(name, "access_logs.") && cluster == logsAndTracesCluster:
+			c[droppedLogs] += n
 		}
 	}
 	return c
 }
 
-// since is what came to be since other counts of the same Envoy. Those that have become
-// less began anew: the Envoy, or the address that they are of, is another.
+// since returns the increase over an earlier reading. A counter that decreased was reset, by an
+// Envoy restart or a new collector address, so its whole value is new.
 func (c counts) since(before counts) counts {
-	less := func(now, then uint64) uint64 {
-		if now < then {
-			return now
+	for i, n := range before {
+		if c[i] >= n {
+			c[i] -= n
 		}
-		return now - then
 	}
-	return counts{
-		less(c.arrived, before.arrived),
-		less(c.refused, before.refused), less(c.unanswered, before.unanswered), less(c.nowhere, before.nowhere),
-		less(c.overflown, before.overflown), less(c.lost, before.lost),
-		less(c.unconnected, before.unconnected), less(c.noAuthorities, before.noAuthorities), less(c.unverified, before.unverified),
-		less(c.wrongName, before.wrongName), less(c.noTLS, before.noTLS), less(c.babble, before.babble), less(c.cut, before.cut),
-	}
+	return c
 }
 
-// plus is what came to be in two whiles together.
 func (c counts) plus(d counts) counts {
-	return counts{
-		c.arrived + d.arrived,
-		c.refused + d.refused, c.unanswered + d.unanswered, c.nowhere + d.nowhere,
-		c.overflown + d.overflown, c.lost + d.lost,
-		c.unconnected + d.unconnected, c.noAuthorities + d.noAuthorities, c.unverified + d.unverified,
-		c.wrongName + d.wrongName, c.noTLS + d.noTLS, c.babble + d.babble, c.cut + d.cut,
+	for i, n := range d {
+		c[i] += n
 	}
+	return c
 }
 
-// outcome is what a while was like.
+// outcome classifies the exports of one polling interval. When outcomes are combined, the highest wins.
 type outcome uint8
 
 const (
-	idle outcome = iota // nothing was to be sent, or nothing has become of it yet
+	idle outcome = iota // no export finished
 	good
 	bad
 )
 
-// tolerated is the share of requests that may fail in a while that is good still: one in as
-// many. A collector that is restarted loses a few.
-const tolerated = 10
+// toleratedOneIn allows one request in ten to fail, as a few do when a collector restarts.
+const toleratedOneIn = 10
 
 func (c counts) outcome() outcome {
-	failed := c.refused + c.unanswered + c.nowhere + c.overflown
+	failed := c[errored] + c[timedOut] + c[unresolved] + c[overflowed]
 	switch {
-	case failed > 0 && failed*tolerated > c.arrived+failed:
+	case failed*toleratedOneIn > c[succeeded]+failed:
 		return bad
-	case failed == 0 && c.lost > 0: // an error that HTTP does not know, as of who may send
+	case failed == 0 && c[droppedLogs] > 0: // gRPC errors such as PermissionDenied count as HTTP successes
 		return bad
-	case c.arrived > 0:
+	case c[succeeded] > 0:
 		return good
 	}
 	return idle
 }
 
-// cause is that which explains best what failed, the most particular first.
+// cause returns the most specific explanation for the failures.
 func (c counts) cause() fleet.Cause {
-	switch {
-	case c.noAuthorities > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorCAMissing, "there are no authorities to verify it by"}
-	case c.wrongName > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorNotVerified, "its certificate is for another name"}
-	case c.unverified > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorNotVerified, "its certificate is of none of the authorities, or not valid now"}
-	case c.noTLS > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorNotVerified, "it does not speak TLS as it should"}
-	case c.nowhere > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorUnreachable, "its name does not resolve to an address"}
-	case c.unconnected > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorUnreachable, "it cannot be connected to"}
-	case c.babble > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorRefuses, "it does not speak OTLP over gRPC"}
-	case c.unanswered > 0 || c.overflown > 0 && c.arrived == 0 && c.cut == 0 && c.refused <= c.overflown: // nothing comes back
-		return fleet.Cause{configv1.MeshConfigReasonCollectorNotAnswering, "it does not answer in time"}
-	case c.overflown > 0 && c.arrived > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorOverloaded, "more is to be sent than it takes, and the rest is dropped"}
-	case c.cut > 0:
-		return fleet.Cause{configv1.MeshConfigReasonCollectorRefuses, "it closes connections without an answer, as one that wants TLS does"}
+	onlyOverflow := c[overflowed] > 0 && c[succeeded] == 0 && c[closedByRemote] == 0 && c[errored] <= c[overflowed]
+	for _, rule := range []struct {
+		applies      bool
+		reason, text string
+	}{
+		{c[caMissing] > 0, configv1.MeshConfigReasonCollectorCAMissing, "no CA certificates are available to verify the collector"},
+		{c[wrongName] > 0, configv1.MeshConfigReasonCollectorNotVerified, "the collector's certificate is for a different name"},
+		{c[untrusted] > 0, configv1.MeshConfigReasonCollectorNotVerified, "the collector's certificate is untrusted, expired or not yet valid"},
+		{c[tlsFailed] > 0, configv1.MeshConfigReasonCollectorNotVerified, "the TLS handshake with the collector failed"},
+		{c[unresolved] > 0, configv1.MeshConfigReasonCollectorUnreachable, "the collector's name does not resolve"},
+		{c[connectFailed] > 0, configv1.MeshConfigReasonCollectorUnreachable, "cannot connect to the collector"},
+		{c[protocolError] > 0, configv1.MeshConfigReasonCollectorRefuses, "the collector does not serve OTLP over gRPC"},
+		{c[timedOut] > 0 || onlyOverflow, configv1.MeshConfigReasonCollectorNotAnswering, "the collector does not respond in time"},
+		{c[overflowed] > 0 && c[succeeded] > 0, configv1.MeshConfigReasonCollectorOverloaded, "the collector cannot keep up, so some telemetry is dropped"},
+		{c[closedByRemote] > 0, configv1.MeshConfigReasonCollectorRefuses, "the collector closes connections without responding; it may require TLS"},
+	} {
+		if rule.applies {
+			return fleet.Cause{Reason: rule.reason, Text: rule.text}
+		}
 	}
-	return fleet.Cause{configv1.MeshConfigReasonCollectorRefuses, "it answers with errors"}
+	return fleet.Cause{Reason: configv1.MeshConfigReasonCollectorRefuses, Text: "the collector returns errors"}
 }

@@ -1,15 +1,14 @@
-// Package exporthealth watches whether what the Envoy beside a proxy exports arrives at the
-// collector. Statistics of Envoy come in, now and then, and a check of the proxy leaves. It
-// sends nothing to the collector itself, so of one to which nothing is sent it knows nothing.
-// What proxies say of it is put together in delivery/verdict.
+// Package exporthealth reports whether the local Envoy's telemetry reaches the collector. It polls
+// Envoy's statistics and never contacts the collector, so it has no result until Envoy exports
+// something. The controller's exporthealth package combines the results of all proxies.
 package exporthealth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -18,65 +17,59 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// The clusters by which Envoy exports: access logs and traces, and its metrics.
+// The Envoy clusters that export telemetry.
 const (
-	exports = "aether-otel"
-	metrics = "aether-otel-metrics"
+	logsAndTracesCluster = "aether-otel"
+	metricsCluster       = "aether-otel-metrics"
 )
 
-// DefaultEvery is how long after one look comes the next.
-const DefaultEvery = 5 * time.Second
+// Defaults for zero fields of Config.
+const (
+	DefaultEvery   = 5 * time.Second
+	DefaultConfirm = 10 * time.Second
+)
 
-// share is the most of Envoy's main thread that looking may take: one part in as many. With
-// thousands of clusters it takes Envoy a while to find the few statistics that are asked for.
-const share = 100
+// idleFactor stretches the interval after a slow poll, so that polling takes at most 1% of Envoy's
+// main thread. Filtering statistics is slow with thousands of clusters.
+const idleFactor = 100
 
-// Envoy is asked for its statistics.
+// Envoy provides Envoy's statistics.
 type Envoy interface {
-	// Counters returns the counters that are not 0 and whose names a regular expression matches.
+	// Counters returns the nonzero counters whose names match a regular expression.
 	Counters(ctx context.Context, filter string) (map[string]uint64, error)
 }
 
-// Config says whom to ask. Envoy and Exporting are required.
+// Config configures a Watch. Envoy and Exporting are required.
 type Config struct {
-	Envoy Envoy
-	// Exporting reports whether Envoy has a collector at present; while it has none it is not asked.
-	Exporting  func() bool
-	Every      time.Duration // between looks; default DefaultEvery
-	Confirm    time.Duration // how long it must be otherwise before something else is said; default DefaultConfirm
-	Log        *slog.Logger  // default: none
+	Envoy      Envoy
+	Exporting  func() bool   // reports whether a collector is configured; if not, Envoy is not polled
+	Every      time.Duration // polling interval
+	Confirm    time.Duration // how long failure or success must last before the check changes
+	Log        *slog.Logger
 	Registerer prometheus.Registerer
 }
 
-// Watch is a component. Its methods may be called at any time.
+// Watch maintains the proxy's telemetry check. It is safe for concurrent use.
 type Watch struct {
-	c     Config
-	gauge prometheus.Gauge
-	pulse chan struct{} // capacity 1: Checks may differ
+	c       Config
+	gauge   prometheus.Gauge
+	changed chan struct{}
+	check   atomic.Pointer[fleet.Check] // nil while there is no result
 
-	before map[string]counts // of each cluster, at the last look; nil: there was none. Of Run
-	judges map[string]*judge // by cluster. Of Run
-
-	mu    sync.Mutex // guards check
-	check *fleet.Check
+	// Only Run's goroutine uses these fields. The detectors are nil until the first poll.
+	previous               map[string]uint64
+	logsAndTraces, metrics *detector
 }
 
-// New checks c.
+// New returns a Watch, which polls nothing until Run is called.
 func New(c Config) (*Watch, error) {
 	if c.Envoy == nil || c.Exporting == nil {
-		return nil, errors.New("a watch of what is exported needs an Envoy, and whether it exports")
+		return nil, errors.New("the export health check requires Config.Envoy and Config.Exporting")
 	}
-	if c.Every <= 0 {
-		c.Every = DefaultEvery
-	}
-	if c.Confirm <= 0 {
-		c.Confirm = DefaultConfirm
-	}
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
-	w := &Watch{c: c, pulse: make(chan struct{}, 1), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "aether_telemetry_undelivered", Help: "1 while what Envoy exports does not arrive at the collector, as the check \"telemetry\" of /readyz says; else 0.",
+	c.Every, c.Confirm = cmp.Or(c.Every, DefaultEvery), cmp.Or(c.Confirm, DefaultConfirm)
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+	w := &Watch{c: c, changed: make(chan struct{}, 1), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "aether_telemetry_undelivered", Help: "1 while Envoy's telemetry does not reach the collector, otherwise 0. The telemetry check in /readyz gives the reason.",
 	})}
 	if c.Registerer != nil {
 		if err := c.Registerer.Register(w.gauge); err != nil {
@@ -86,113 +79,88 @@ func New(c Config) (*Watch, error) {
 	return w, nil
 }
 
-// Run looks until ctx is done, and returns nil then.
+// Run polls Envoy until ctx is done, then returns nil.
 func (w *Watch) Run(ctx context.Context) error {
-	look := time.NewTimer(w.c.Every)
-	defer look.Stop()
-	// Exits: ctx is done.
-	for {
+	for interval := w.c.Every; ; {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-look.C:
-			began := time.Now()
-			w.look(ctx, began)
-			look.Reset(max(w.c.Every, share*time.Since(began)))
+		case <-time.After(interval):
+			start := time.Now()
+			w.poll(ctx, start)
+			interval = max(w.c.Every, idleFactor*time.Since(start))
 		}
 	}
 }
 
-// Checks is at most one check: none while nothing is known of the collector, or none is
-// exported to.
+// Checks returns the telemetry check, or nothing if there is no collector or no result yet.
 func (w *Watch) Checks() []fleet.Check {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.check == nil {
-		return nil
+	if c := w.check.Load(); c != nil {
+		return []fleet.Check{*c}
 	}
-	return []fleet.Check{*w.check}
+	return nil
 }
 
-// Observe returns a channel that receives when Checks has changed. It is for one reader;
-// changes that it is late for are one.
-func (w *Watch) Observe() <-chan struct{} { return w.pulse }
+// Observe returns a channel that signals changes of Checks to a single reader. Signals coalesce.
+func (w *Watch) Observe() <-chan struct{} { return w.changed }
 
-// look takes one look at Envoy.
-func (w *Watch) look(ctx context.Context, now time.Time) {
+func (w *Watch) poll(ctx context.Context, now time.Time) {
 	if !w.c.Exporting() {
-		w.before, w.judges = nil, nil
-		w.say(nil)
+		w.logsAndTraces, w.metrics = nil, nil
+		w.publish(nil)
 		return
 	}
 	stats, err := w.c.Envoy.Counters(ctx, filter)
-	if err != nil { // it does not run, or is busy: what was is so until it says otherwise
-		w.c.Log.Debug("look at what is exported", logkey.Error, err)
+	if err != nil { // Envoy is down or busy; keep the last result
+		w.c.Log.Debug("cannot read Envoy's export statistics", logkey.Error, err)
 		return
 	}
-	w.take(now, stats)
+	if w.metrics == nil { // the first reading covers an unknown period, so it is only a baseline
+		w.logsAndTraces, w.metrics, w.previous = &detector{confirm: w.c.Confirm}, &detector{confirm: w.c.Confirm}, stats
+	}
+	w.logsAndTraces.record(now, read(stats, logsAndTracesCluster).since(read(w.previous, logsAndTracesCluster)))
+	w.metrics.record(now, read(stats, metricsCluster).since(read(w.previous, metricsCluster)))
+	w.previous = stats
+	w.publish(checkOf(w.logsAndTraces, w.metrics))
 }
 
-// take judges what statistics say of the time since the last ones.
-func (w *Watch) take(now time.Time, stats map[string]uint64) {
-	seen := map[string]counts{}
-	for _, cluster := range []string{exports, metrics} {
-		seen[cluster] = read(stats, cluster)
+// checkOf combines both detectors into a check, which fails if either of them does.
+func checkOf(logsAndTraces, metrics *detector) *fleet.Check {
+	worst := *logsAndTraces
+	if metrics.state > worst.state {
+		worst = *metrics
+	} else if metrics.state == worst.state && metrics.since.Before(worst.since) {
+		worst.since = metrics.since
 	}
-	if w.before == nil { // since when these are is not known
-		w.before, w.judges = seen, map[string]*judge{exports: {confirm: w.c.Confirm}, metrics: {confirm: w.c.Confirm}}
-		return
-	}
-	for cluster, j := range w.judges {
-		j.take(now, seen[cluster].since(w.before[cluster]))
-	}
-	w.before = seen
-	w.say(checkOf(w.judges[exports], w.judges[metrics]))
-}
-
-// checkOf is what two judgements are together: failed if one is, of which the reason tells.
-func checkOf(exports, metrics *judge) *fleet.Check {
-	c := fleet.Check{Name: fleet.CheckTelemetry, State: fleet.CheckOK}
-	of := []*judge{exports, metrics}
-	if slices.ContainsFunc(of, func(j *judge) bool { return j.said == bad }) {
-		of = slices.DeleteFunc(of, func(j *judge) bool { return j.said != bad })
-		c.State, c.Reason = fleet.CheckFailed, of[0].cause.String()
-		if of[0] == metrics && exports.said == good {
-			c.Reason += " (it is Envoy's metrics alone; access logs and traces arrive)"
-		}
-	}
-	for _, j := range of {
-		if j.said != idle && (c.Since.IsZero() || j.since.Before(c.Since)) {
-			c.Since = j.since
-		}
-	}
-	if c.Since.IsZero() {
+	if worst.state == idle {
 		return nil
 	}
-	c.Since = c.Since.UTC().Truncate(time.Second)
-	return &c
+	c := &fleet.Check{Name: fleet.CheckTelemetry, State: fleet.CheckOK, Since: worst.since.UTC().Truncate(time.Second)}
+	if worst.state == bad {
+		c.State, c.Reason = fleet.CheckFailed, worst.cause.String()
+		if logsAndTraces.state == good {
+			c.Reason += " (only Envoy's metrics are affected, not access logs or traces)"
+		}
+	}
+	return c
 }
 
-// say makes a check known, and tells the log when it begins and ceases to fail.
-func (w *Watch) say(c *fleet.Check) {
-	w.mu.Lock()
-	was := w.check
-	w.check = c
-	w.mu.Unlock()
-	if was == c || was != nil && c != nil && *was == *c {
-		return
-	}
-	failed := func(c *fleet.Check) bool { return c != nil && c.State == fleet.CheckFailed }
+// publish stores a check, and logs when a failure starts, changes its reason or ends.
+func (w *Watch) publish(c *fleet.Check) {
+	before, after := *cmp.Or(w.check.Swap(c), &fleet.Check{}), *cmp.Or(c, &fleet.Check{})
 	switch {
-	case failed(c) && (!failed(was) || was.Reason != c.Reason):
+	case before == after:
+		return
+	case before.Reason == after.Reason:
+	case after.State == fleet.CheckFailed:
 		w.gauge.Set(1)
-		w.c.Log.Warn("what is exported does not arrive at the collector; traffic goes on", logkey.Reason, c.Reason)
-	case failed(was) && !failed(c):
+		w.c.Log.Warn("cannot export telemetry to the collector; traffic is not affected", logkey.Reason, after.Reason)
+	default:
 		w.gauge.Set(0)
-		w.c.Log.Info("what is exported arrives at the collector again, or nothing is exported any more")
+		w.c.Log.Info("telemetry export has recovered or was disabled")
 	}
 	select {
-	case w.pulse <- struct{}{}:
-	default: // there is one that nobody has seen
+	case w.changed <- struct{}{}:
+	default:
 	}
 }

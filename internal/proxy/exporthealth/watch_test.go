@@ -12,13 +12,13 @@ import (
 	"aether.io/aether/internal/model/fleet"
 )
 
-// envoy answers with statistics that a test sets.
+// envoy is a fake Envoy with settable statistics.
 type envoy struct {
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	exporting bool
 	stats     map[string]uint64
 	err       error
-	asked     int
+	polls     int
 }
 
 func (e *envoy) exports() bool {
@@ -36,11 +36,11 @@ func (e *envoy) set(change func()) {
 func (e *envoy) Counters(context.Context, string) (map[string]uint64, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.asked++
+	e.polls++
 	return e.stats, e.err
 }
 
-func TestAWatchSaysWhatItSees(t *testing.T) {
+func TestWatchReportsExportHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &envoy{}
 		w, err := New(Config{Envoy: e, Exporting: e.exports})
@@ -59,9 +59,9 @@ func TestAWatchSaysWhatItSees(t *testing.T) {
 			}
 			return list[0].State + " " + list[0].Reason
 		}
-		// step adds to a statistic before each of so many looks.
-		step := func(looks int, name string, n uint64) {
-			for range looks {
+		// step increases a counter by n before each poll.
+		step := func(polls int, name string, n uint64) {
+			for range polls {
 				e.set(func() {
 					e.stats = maps.Clone(e.stats)
 					if e.stats == nil {
@@ -69,45 +69,45 @@ func TestAWatchSaysWhatItSees(t *testing.T) {
 					}
 					e.stats[name] += n
 				})
-				time.Sleep(DefaultEvery) // of the bubble's clock
+				time.Sleep(DefaultEvery) // fake clock
 				synctest.Wait()
 			}
 		}
 		const sent, failed = "cluster.aether-otel.endpoint.10.0.0.1_4317.rq_success", "cluster.aether-otel.upstream_cx_none_healthy"
 
 		step(3, sent, 1)
-		if got := state(); got != "" || e.asked != 0 {
-			t.Errorf("without a collector it says %q, and asked %d times", got, e.asked)
+		if got := state(); got != "" || e.polls != 0 {
+			t.Errorf("without a collector: check %q after %d polls", got, e.polls)
 		}
 		e.set(func() { e.exporting = true })
 		step(1, sent, 1)
 		if got := state(); got != "" {
-			t.Errorf("of what was before its time it says %q", got)
+			t.Errorf("after the baseline poll: check %q", got)
 		}
 		step(1, sent, 1)
 		if got := state(); got != fleet.CheckOK+" " {
-			t.Errorf("what arrived is %q", got)
+			t.Errorf("after a successful export: check %q", got)
 		}
-		const unreachable = fleet.CheckFailed + " CollectorUnreachable: its name does not resolve to an address"
+		const unreachable = fleet.CheckFailed + " CollectorUnreachable: the collector's name does not resolve"
 		step(3, failed, 2)
 		if got := state(); got != unreachable {
-			t.Errorf("what fails is %q", got)
+			t.Errorf("after failed exports: check %q", got)
 		}
 		since := w.Checks()[0].Since
 		e.set(func() { e.err = errors.New("no Envoy") })
 		step(5, sent, 1)
 		if got := state(); got != unreachable || !w.Checks()[0].Since.Equal(since) {
-			t.Errorf("while Envoy does not answer it says %q since %s, not %s", got, w.Checks()[0].Since, since)
+			t.Errorf("while Envoy is down: check %q since %s, want since %s", got, w.Checks()[0].Since, since)
 		}
-		e.set(func() { e.err, e.stats = nil, nil }) // another Envoy, that counts from the start
+		e.set(func() { e.err, e.stats = nil, nil }) // Envoy restarted, so its counters are reset
 		step(4, sent, 3)
 		if got := state(); got != fleet.CheckOK+" " {
-			t.Errorf("what arrives again is %q", got)
+			t.Errorf("after recovery: check %q", got)
 		}
 		e.set(func() { e.exporting = false })
 		step(1, sent, 1)
 		if got := state(); got != "" {
-			t.Errorf("without a collector again it says %q", got)
+			t.Errorf("after the collector was removed: check %q", got)
 		}
 		stop()
 		if err := <-done; err != nil {
@@ -116,19 +116,19 @@ func TestAWatchSaysWhatItSees(t *testing.T) {
 	})
 }
 
-func TestMetricsAloneThatDoNotArriveAreSaidSo(t *testing.T) {
+func TestMetricsOnlyFailureIsLabeled(t *testing.T) {
 	now := time.Unix(100, 0)
-	c := checkOf(&judge{said: good, since: now}, &judge{said: bad, since: now.Add(time.Second), cause: counts{refused: 1}.cause()})
-	if c.State != fleet.CheckFailed || c.Reason != "CollectorRefuses: it answers with errors (it is Envoy's metrics alone; access logs and traces arrive)" || c.Since.Unix() != 101 {
+	c := checkOf(&detector{state: good, since: now}, &detector{state: bad, since: now.Add(time.Second), cause: counts{errored: 1}.cause()})
+	if c.State != fleet.CheckFailed || c.Reason != "CollectorRefuses: the collector returns errors (only Envoy's metrics are affected, not access logs or traces)" || c.Since.Unix() != 101 {
 		t.Errorf("%+v", c)
 	}
 }
 
-func TestAnErrorThatHTTPDoesNotKnowIsOne(t *testing.T) {
-	if got := (counts{arrived: 10, lost: 3}).outcome(); got != bad {
-		t.Errorf("log records that were lost are %d", got)
+func TestOutcomeOfDroppedLogsAndRareErrors(t *testing.T) {
+	if got := (counts{succeeded: 10, droppedLogs: 3}).outcome(); got != bad {
+		t.Errorf("outcome with dropped log records = %d, want bad", got)
 	}
-	if got := (counts{arrived: 90, refused: 10}).outcome(); got != good {
-		t.Errorf("one of ten that fails is %d", got)
+	if got := (counts{succeeded: 90, errored: 10}).outcome(); got != good {
+		t.Errorf("outcome with one failure in ten = %d, want good", got)
 	}
 }

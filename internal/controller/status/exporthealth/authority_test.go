@@ -8,7 +8,7 @@ import (
 	"aether.io/aether/test/framework/keypair"
 )
 
-// authority is a certificate that is valid for so long, as PEM.
+// authority returns a PEM CA certificate that expires after the given duration.
 func authority(t *testing.T, valid time.Duration) string {
 	t.Helper()
 	now := time.Now()

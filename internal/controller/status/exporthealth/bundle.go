@@ -7,60 +7,47 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/certs"
 )
 
-// bundle is the authorities of the collector, as their ConfigMap has them.
+// bundle is the state of the collector's CA ConfigMap. The zero value reports no problem.
 type bundle struct {
-	problem string    // why there are none
-	missing bool      // there is no such ConfigMap, or no such entry in it
-	until   time.Time // when the last one expires
+	problem diagnosis
+	from    time.Time // when the problem takes effect: the expiry of a valid bundle, otherwise zero
 }
 
-// fault is what is wrong with the authorities. The zero fault is none.
-type fault struct{ reason, text string }
-
-// read takes in a ConfigMap; nil is one that is not there.
-func read(o object.Object) *bundle {
+// readBundle validates the CA ConfigMap, which is nil if it does not exist.
+func readBundle(k object.Key, o object.Object) bundle {
+	problem := func(reason, text string) diagnosis {
+		return diagnosis{metav1.ConditionFalse, reason, k.String() + text + "; proxies cannot verify the collector, so new connections to it fail"}
+	}
 	m, _ := o.(*corev1.ConfigMap)
-	of := certs.BundleFromConfigMap(m)
-	b := &bundle{problem: of.Problem, missing: m == nil}
-	if m != nil {
-		_, text := m.Data[certs.BundleKey]
-		_, binary := m.BinaryData[certs.BundleKey]
-		b.missing = !text && !binary
+	parsed := certs.BundleFromConfigMap(m)
+	if !hasBundleKey(m) {
+		return bundle{problem: problem(configv1.MeshConfigReasonCollectorCAMissing, " "+parsed.Problem)}
 	}
-	rest := of.Authorities
-	// Exits: no block is left.
-	for {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			return b
-		}
-		if c, err := x509.ParseCertificate(block.Bytes); err == nil && c.NotAfter.After(b.until) {
-			b.until = c.NotAfter
+	if parsed.Problem != "" {
+		return bundle{problem: problem(configv1.MeshConfigReasonCollectorCAInvalid, ": "+parsed.Problem)}
+	}
+	var expiry time.Time
+	for block, rest := pem.Decode(parsed.Authorities); block != nil; block, rest = pem.Decode(rest) {
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil && c.NotAfter.After(expiry) {
+			expiry = c.NotAfter
 		}
 	}
+	text := fmt.Sprintf(": every certificate in its %s has expired, the last one at %s", certs.BundleKey, expiry.UTC().Format(time.RFC3339))
+	return bundle{problem(configv1.MeshConfigReasonCollectorCAExpired, text), expiry}
 }
 
-// fault is what is wrong at a time, and how long after it that will be another; 0: never. A
-// nil bundle is not known, and nothing is wrong with it.
-func (b *bundle) fault(at object.Key, now time.Time) (fault, time.Duration) {
-	const without = "; without it proxies cannot verify the collector, and send nothing on new connections"
-	switch name := at.String(); {
-	case b == nil:
-	case b.problem != "" && b.missing:
-		return fault{configv1.MeshConfigReasonCollectorCAMissing, name + " " + b.problem + without}, 0
-	case b.problem != "":
-		return fault{configv1.MeshConfigReasonCollectorCAInvalid, name + ": " + b.problem + without}, 0
-	case !now.Before(b.until):
-		text := fmt.Sprintf("%s: every certificate in its %s has expired, the last one at %s", name, certs.BundleKey, b.until.UTC().Format(time.RFC3339))
-		return fault{configv1.MeshConfigReasonCollectorCAExpired, text + without}, 0
-	default:
-		return fault{}, b.until.Sub(now)
+func hasBundleKey(m *corev1.ConfigMap) bool {
+	if m == nil {
+		return false
 	}
-	return fault{}, 0
+	_, text := m.Data[certs.BundleKey]
+	_, binary := m.BinaryData[certs.BundleKey]
+	return text || binary
 }

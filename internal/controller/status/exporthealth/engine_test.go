@@ -24,7 +24,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// proxies are what a test says they are.
+// proxies is a fake Proxies with a settable list.
 type proxies struct {
 	mu     sync.Mutex // guards list
 	list   []fleet.Proxy
@@ -49,7 +49,8 @@ func (p *proxies) set(list ...fleet.Proxy) {
 	}
 }
 
-// proxy is a connected one of a scope whose check has a reason; "ok": it has none; "": there is no check.
+// proxy returns a connected proxy whose telemetry check failed with reason. The reason "ok" gives a
+// passing check, and an empty reason gives no check.
 func proxy(s scope.Scope, name, reason string) fleet.Proxy {
 	p := fleet.Proxy{Peer: fleet.Peer{ID: name}, Scope: s, Connected: true}
 	switch reason {
@@ -62,44 +63,44 @@ func proxy(s scope.Scope, name, reason string) fleet.Proxy {
 	return p
 }
 
-// rig is an engine that runs, and what it told.
+// rig is a running engine and its recorded output.
 type rig struct {
 	*Engine
 	proxies *proxies
 
-	mu    sync.Mutex // guards what follows
-	told  map[object.Key]Told
-	tolds int
-	said  string
-	log   strings.Builder
+	mu       sync.Mutex // guards the fields below
+	reported map[object.Key]Told
+	updates  int
+	problem  string
+	log      strings.Builder
 }
 
 const address = "otel.obs:4317"
 
 var ca = object.Key{Kind: object.ConfigMap, Namespace: "aether-system", Name: "collector-ca"}
 
-// start runs one in a bubble until the test ends.
+// start runs an engine until the test ends. Call it in a synctest bubble.
 func start(t *testing.T, of Collector) *rig {
 	t.Helper()
-	r := &rig{proxies: &proxies{events: make(chan struct{}, 1)}, told: map[object.Key]Told{}}
+	r := &rig{proxies: &proxies{events: make(chan struct{}, 1)}, reported: map[object.Key]Told{}}
 	var err error
 	r.Engine, err = New(Config{
 		Collector: of, ReleaseNamespace: "aether-system", Proxies: r.proxies,
 		Tell: func(t Told) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			r.told[t.Key] = t
-			r.tolds++
+			r.reported[t.Key] = t
+			r.updates++
 		},
 		Forget: func(k object.Key) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			delete(r.told, k)
+			delete(r.reported, k)
 		},
 		Say: func(s string) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			r.said = s
+			r.problem = s
 		},
 		Log: slog.New(slog.NewTextHandler(&r.log, nil)),
 	})
@@ -118,17 +119,17 @@ func start(t *testing.T, of Collector) *rig {
 	return r
 }
 
-// wait lets the bubble's clock go on.
+// wait advances the fake clock.
 func (r *rig) wait(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// says is what was told of a namespace's MeshConfig.
-func (r *rig) says(namespace string) string {
+// condition formats the last condition of a namespace's MeshConfig.
+func (r *rig) condition(namespace string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t, there := r.told[key(namespace)]
+	t, there := r.reported[key(namespace)]
 	switch {
 	case !there:
 		return ""
@@ -141,14 +142,14 @@ func (r *rig) says(namespace string) string {
 func (r *rig) count() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.tolds
+	return r.updates
 }
 
 func key(namespace string) object.Key {
 	return object.Key{Kind: object.MeshConfig, Namespace: namespace, Name: "default"}
 }
 
-// mesh is the status of a namespace's MeshConfig, that logs or does not, in scopes.
+// meshOf returns the status of a MeshConfig that affects scopes, with access logs on or off.
 func meshOf(namespace string, logs bool, scopes ...scope.Scope) routing.Status {
 	v := &configv1.MeshConfigStatus{Effective: &configv1.MeshConfigEffective{}}
 	v.Effective.Proxy.AccessLogsEnabled.Value = logs
@@ -159,7 +160,7 @@ func meshOf(namespace string, logs bool, scopes ...scope.Scope) routing.Status {
 	return s
 }
 
-func own(t *testing.T) scope.Scope {
+func dedicatedScope(t *testing.T) scope.Scope {
 	t.Helper()
 	s, err := scope.Gateway("shop", "web")
 	if err != nil {
@@ -168,56 +169,56 @@ func own(t *testing.T) scope.Scope {
 	return s
 }
 
-const down = "CollectorUnreachable: it cannot be connected to"
+const down = "CollectorUnreachable: cannot connect to the collector"
 
-func TestAConditionTellsOfThoseWhoSend(t *testing.T) {
+func TestConditionReflectsAffectedProxies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		shared, dedicated := scope.SharedPool(), own(t)
+		shared, dedicated := scope.SharedPool(), dedicatedScope(t)
 		r := start(t, Collector{Address: address})
 		r.Update([]routing.Status{meshOf("aether-system", false, shared, dedicated), meshOf("shop", true, dedicated), meshOf("cart", true, shared), meshOf("idle", true)})
 		r.proxies.set(proxy(shared, "a", ""), proxy(dedicated, "b", ""))
-		r.wait(DefaultComeback - time.Second)
+		r.wait(reconnectWait - time.Second)
 		if n := r.count(); n != 0 {
-			t.Errorf("%d were told before proxies came back", n)
+			t.Errorf("%d conditions were set before proxies could reconnect", n)
 		}
 		r.wait(2 * time.Second)
-		unknown := "Unknown NothingSent: no proxy has had anything to send to otel.obs:4317 yet"
+		unknown := "Unknown NothingSent: no proxy has exported telemetry to otel.obs:4317 yet"
 		for namespace, want := range map[string]string{"aether-system": "absent", "idle": "absent", "shop": unknown, "cart": unknown} {
-			if got := r.says(namespace); got != want {
+			if got := r.condition(namespace); got != want {
 				t.Errorf("%s: %s, want %s", namespace, got, want)
 			}
 		}
-		arrives := "True Delivered: what proxies send to otel.obs:4317 arrives"
+		delivered := "True Delivered: the collector at otel.obs:4317 accepts the proxies' telemetry"
 		r.proxies.set(proxy(shared, "a", "ok"), proxy(dedicated, "b", down), proxy(dedicated, "c", "ok"))
 		r.wait(2 * time.Second)
-		if got := r.says("cart"); got != arrives {
+		if got := r.condition("cart"); got != delivered {
 			t.Errorf("cart: %s", got)
 		}
-		if got, want := r.says("shop"), "False CollectorUnreachable: what 1 of 2 connected proxies send to otel.obs:4317 does not arrive: it cannot be connected to (b since 1970-01-01T00:01:00Z); their traffic goes on"; got != want {
+		if got, want := r.condition("shop"), "False CollectorUnreachable: 1 of 2 connected proxies cannot export telemetry to otel.obs:4317: cannot connect to the collector (b since 1970-01-01T00:01:00Z); traffic is not affected"; got != want {
 			t.Errorf("shop: %s", got)
 		}
-		if !strings.HasPrefix(r.said, "CollectorUnreachable: what 1 of 3") {
-			t.Errorf("on the whole: %s", r.said)
+		if !strings.HasPrefix(r.problem, "CollectorUnreachable: 1 of 3") {
+			t.Errorf("overall problem: %s", r.problem)
 		}
-		r.proxies.set(proxy(shared, "n", ""), proxy(dedicated, "m", "")) // all others
+		r.proxies.set(proxy(shared, "n", ""), proxy(dedicated, "m", "")) // all proxies are replaced
 		r.wait(2 * time.Second)
-		if got := r.says("shop"); !strings.HasPrefix(got, "False ") {
-			t.Errorf("shop, of which those who knew are gone: %s", got)
+		if got := r.condition("shop"); !strings.HasPrefix(got, "False ") {
+			t.Errorf("shop, after its proxies were replaced: %s", got)
 		}
 		r.Update([]routing.Status{meshOf("shop", false, dedicated)})
 		r.wait(2 * time.Second)
-		if got := r.says("shop"); got != "absent" {
+		if got := r.condition("shop"); got != "absent" {
 			t.Errorf("shop, which sends nothing now: %s", got)
 		}
 		r.Update([]routing.Status{{Key: key("cart")}})
 		r.wait(2 * time.Second)
-		if got := r.says("cart"); got != "" {
-			t.Errorf("cart is gone, and it says %s", got)
+		if got := r.condition("cart"); got != "" {
+			t.Errorf("the deleted MeshConfig still has condition %s", got)
 		}
 	})
 }
 
-func TestWhatAllSayAtOnceIsToldOnce(t *testing.T) {
+func TestSimultaneousFailuresAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shared := scope.SharedPool()
 		r := start(t, Collector{Address: address, Metrics: true})
@@ -227,7 +228,7 @@ func TestWhatAllSayAtOnceIsToldOnce(t *testing.T) {
 			list = append(list, proxy(shared, fmt.Sprintf("p%03d", i), "ok"))
 		}
 		r.proxies.set(list...)
-		r.wait(DefaultComeback + time.Second)
+		r.wait(reconnectWait + time.Second)
 		before := r.count()
 		for i := range list { // within a second
 			list[i] = proxy(shared, list[i].ID, down)
@@ -239,9 +240,9 @@ func TestWhatAllSayAtOnceIsToldOnce(t *testing.T) {
 		r.proxies.set(list...)
 		r.wait(2 * time.Second)
 		if n := r.count() - before; n > 2 {
-			t.Errorf("it took %d", n)
+			t.Errorf("%d updates, want at most 2", n)
 		}
-		if got := r.says("aether-system"); !strings.Contains(got, "what 1000 of 1000 connected") || !strings.Contains(got, "p000 since") || !strings.HasSuffix(got, "; and 997 more); their traffic goes on") {
+		if got := r.condition("aether-system"); !strings.Contains(got, "1000 of 1000 connected") || !strings.Contains(got, "p000 since") || !strings.HasSuffix(got, "; and 997 more); traffic is not affected") {
 			t.Errorf("%s", got)
 		}
 		if n := strings.Count(r.log.String(), "\n"); n != 1 {
@@ -253,41 +254,40 @@ func TestWhatAllSayAtOnceIsToldOnce(t *testing.T) {
 			r.wait(time.Second)
 		}
 		if n := r.count() - before; n != 0 {
-			t.Errorf("at rest it told %d", n)
+			t.Errorf("%d updates while nothing changed", n)
 		}
 	})
 }
 
-// What is told of an object that goes meanwhile is not told after it is forgotten: nothing would
-// ever take it back.
-func TestNothingIsToldOfWhatIsForgotten(t *testing.T) {
+// Without the lock, a condition could be set after its object was forgotten, and would never be
+// removed.
+func TestCallbacksRunUnderLock(t *testing.T) {
 	var e *Engine
-	told, forgotten := 0, 0
+	reported, forgotten := 0, 0
 	locked := func() {
 		if e.mu.TryLock() {
 			e.mu.Unlock()
-			t.Error("another may come between what is decided and what is told")
+			t.Error("a callback ran without the lock")
 		}
 	}
 	e, err := New(Config{
 		Collector: Collector{Address: address}, Proxies: &proxies{},
-		Tell:   func(Told) { locked(); told++ },
+		Tell:   func(Told) { locked(); reported++ },
 		Forget: func(object.Key) { locked(); forgotten++ },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	e.Update([]routing.Status{meshOf("cart", true, scope.SharedPool())})
-	e.pass(time.Now())
+	e.evaluate(time.Now())
 	e.Update([]routing.Status{{Key: key("cart")}})
-	e.pass(time.Now())
-	if told != 1 || forgotten != 1 {
-		t.Errorf("told %d, forgotten %d", told, forgotten)
+	e.evaluate(time.Now())
+	if reported != 1 || forgotten != 1 {
+		t.Errorf("reported %d, forgotten %d", reported, forgotten)
 	}
 }
 
-// What it takes to look at a collector that is gone, of as many MeshConfigs as a cluster may have.
-func BenchmarkACollectorThatIsGone(b *testing.B) {
+func BenchmarkCollectorOutage(b *testing.B) {
 	of := &proxies{}
 	e, err := New(Config{Collector: Collector{Address: address}, Proxies: of, Tell: func(Told) {}})
 	if err != nil {
@@ -303,22 +303,22 @@ func BenchmarkACollectorThatIsGone(b *testing.B) {
 	}
 	for i := range b.N {
 		of.list[0].Status.Checks[0].Since = time.Unix(int64(i), 0)
-		e.pass(time.Now())
+		e.evaluate(time.Now())
 	}
 }
 
-func TestMostSayWhatTheReasonIs(t *testing.T) {
+func TestMostCommonCauseIsReported(t *testing.T) {
 	shared := scope.SharedPool()
-	_, all := count([]fleet.Proxy{
-		proxy(shared, "a", "CollectorRefuses: it answers with errors"), proxy(shared, "b", down), proxy(shared, "c", down), {Peer: fleet.Peer{ID: "gone"}, Scope: shared},
-	})
-	want := "what 3 of 3 connected proxies send to x:1 does not arrive: it cannot be connected to (a since 1970-01-01T00:01:00Z, it answers with errors; b since 1970-01-01T00:01:00Z; c since 1970-01-01T00:01:00Z); their traffic goes on"
-	if got := all.message("x:1"); all.reason() != configv1.MeshConfigReasonCollectorUnreachable || got != want {
-		t.Errorf("%s: %s", all.reason(), got)
+	got, _ := diagnose([]fleet.Proxy{
+		proxy(shared, "a", "CollectorRefuses: the collector returns errors"), proxy(shared, "b", down), proxy(shared, "c", down), {Peer: fleet.Peer{ID: "gone"}, Scope: shared},
+	}, "x:1")
+	want := "3 of 3 connected proxies cannot export telemetry to x:1: cannot connect to the collector (a since 1970-01-01T00:01:00Z, the collector returns errors; b since 1970-01-01T00:01:00Z; c since 1970-01-01T00:01:00Z); traffic is not affected"
+	if got.reason != configv1.MeshConfigReasonCollectorUnreachable || got.message != want {
+		t.Errorf("%s: %s", got.reason, got.message)
 	}
 }
 
-func TestAuthoritiesThatAreNoneAreSaidUntilTheyAreMended(t *testing.T) {
+func TestCABundleProblemsAreReportedUntilFixed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shared := scope.SharedPool()
 		r := start(t, Collector{Address: address, CA: ca})
@@ -335,44 +335,44 @@ func TestAuthoritiesThatAreNoneAreSaidUntilTheyAreMended(t *testing.T) {
 		}
 		expect := func(what, reason string) {
 			t.Helper()
-			if got := r.says("cart"); !strings.HasPrefix(got, reason) {
+			if got := r.condition("cart"); !strings.HasPrefix(got, reason) {
 				t.Errorf("%s: %s, want %s", what, got, reason)
 			}
 		}
-		r.wait(DefaultComeback + time.Second)
-		expect("while it is not known", "True Delivered: ")
+		r.wait(reconnectWait + time.Second)
+		expect("before objects are synced", "True Delivered: ")
 		r.Observe(nil, true)
 		r.wait(2 * time.Second)
-		expect("there is none", "False CollectorCAMissing: ConfigMap/aether-system/collector-ca does not exist; ")
+		expect("missing ConfigMap", "False CollectorCAMissing: ConfigMap/aether-system/collector-ca does not exist; ")
 		put(map[string]string{"other": "x"})
-		expect("it has no entry", "False CollectorCAMissing: ConfigMap/aether-system/collector-ca has no entry ca.crt; ")
+		expect("missing key", "False CollectorCAMissing: ConfigMap/aether-system/collector-ca has no entry ca.crt; ")
 		put(map[string]string{"ca.crt": "nonsense"})
-		expect("it is nonsense", "False CollectorCAInvalid: ConfigMap/aether-system/collector-ca: ca.crt: there is no PEM certificate; ")
+		expect("invalid PEM", "False CollectorCAInvalid: ConfigMap/aether-system/collector-ca: ca.crt: there is no PEM certificate; ")
 		put(map[string]string{"ca.crt": authority(t, time.Hour)})
-		expect("it is mended", "True Delivered: ")
+		expect("valid bundle", "True Delivered: ")
 		r.wait(time.Hour)
-		expect("it has expired", "False CollectorCAExpired: ConfigMap/aether-system/collector-ca: every certificate in its ca.crt has expired, ")
-		if r.said == "" {
-			t.Error("on the whole nothing is wrong")
+		expect("expired bundle", "False CollectorCAExpired: ConfigMap/aether-system/collector-ca: every certificate in its ca.crt has expired, ")
+		if r.problem == "" {
+			t.Error("no overall problem was reported")
 		}
 		put(map[string]string{"ca.crt": authority(t, -time.Hour) + authority(t, time.Hour)})
-		expect("one has not", "True Delivered: ")
+		expect("one unexpired certificate", "True Delivered: ")
 		put(nil)
-		expect("it is deleted", "False CollectorCAMissing: ")
+		expect("deleted ConfigMap", "False CollectorCAMissing: ")
 		if n := strings.Count(r.log.String(), "level=WARN"); n != 4 { // missing, invalid, expired, missing
 			t.Errorf("%d warnings:\n%s", n, r.log.String())
 		}
 	})
 }
 
-func TestWithoutACollectorNothingIsTold(t *testing.T) {
+func TestNoConditionWithoutCollector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, Collector{})
 		r.Update([]routing.Status{meshOf("cart", true, scope.SharedPool())})
 		r.proxies.set(proxy(scope.SharedPool(), "a", down))
-		r.wait(DefaultComeback + 2*time.Second)
-		if got := r.says("cart"); got != "absent" || r.said != "" {
-			t.Errorf("%s; on the whole %q", got, r.said)
+		r.wait(reconnectWait + 2*time.Second)
+		if got := r.condition("cart"); got != "absent" || r.problem != "" {
+			t.Errorf("%s; overall problem %q", got, r.problem)
 		}
 	})
 }
