@@ -450,3 +450,35 @@ func TestRandomEventsConvergeOnLatestStatus(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusThatReturnsDuringRemovalIsWrittenAgain(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
+		k := routeNamed(0)
+		en.Update([]routing.Status{routeWithMessage(k, 1, "same")})
+		nextBatch()
+		a.set(func() { a.slow = func() time.Duration { return time.Second } })
+		en.Update([]routing.Status{{Key: k, UID: uidOf(k)}})
+		nextBatch()
+		en.Update([]routing.Status{routeWithMessage(k, 1, "same")})
+		advance(time.Minute)
+		if _, stored := a.shown[k]; !stored || len(a.removed) != 1 {
+			t.Errorf("stored = %t after %d removals, want true after 1", stored, len(a.removed))
+		}
+	})
+}
+
+func TestFollowerForgetsOrphanThatLeaderRemoved(t *testing.T) {
+	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
+		k := routeNamed(0)
+		en.Lead(false)
+		en.Update(nil)
+		en.Seen(k, uidOf(k), true, func(status.Document) bool { return false })
+		nextBatch()
+		a.removeExternally(k)
+		en.Lead(true)
+		advance(time.Minute)
+		if len(a.removed) != 0 || !en.Settled() {
+			t.Errorf("removed %v, settled %t", a.removed, en.Settled())
+		}
+	})
+}

@@ -9,9 +9,11 @@ import (
 	"strings"
 )
 
-// encode gives v, as JSON has it, as YAML in block style with sorted keys. It does not go
-// through a YAML library, which takes fifty times the memory, and there is a status for
-// each route.
+// encode converts the JSON form of v to block-style YAML with sorted keys.
+//
+// It avoids sigs.k8s.io/yaml because standalone mode writes one file per route, competing with
+// updates to proxies. For 3,000 routes, the library takes 1.2 s of CPU time and allocates 500 MB,
+// against 0.2 s and 36 MB here (BenchmarkEncode on one AMD EPYC core).
 func encode(v any) ([]byte, error) {
 	data, err := json.Marshal(v)
 	if err != nil {
