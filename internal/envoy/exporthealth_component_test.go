@@ -32,22 +32,22 @@ func TestCollectorFailuresAreDiagnosedFromStats(t *testing.T) {
 	}{
 		"healthy collector": {withTLS, ""},
 		"connection refused": {
-			func(t *testing.T) (envoy.Collector, []model) { return plain(freePort(t)) }, "CollectorUnreachable: it cannot be connected to",
+			func(t *testing.T) (envoy.Collector, []model) { return plain(freePort(t)) }, "CollectorUnreachable: cannot connect to the collector",
 		},
 		"name does not resolve": {
 			func(*testing.T) (envoy.Collector, []model) {
 				return envoy.Collector{Host: "collector.invalid", Port: 4317}, nil
-			}, "CollectorUnreachable: its name does not resolve",
+			}, "CollectorUnreachable: the collector's name does not resolve",
 		},
 		"no response": {
-			func(t *testing.T) (envoy.Collector, []model) { return plain(accept(t, func(net.Conn) {})) }, "CollectorNotAnswering: it does not answer in time",
+			func(t *testing.T) (envoy.Collector, []model) { return plain(accept(t, func(net.Conn) {})) }, "CollectorNotAnswering: the collector does not respond in time",
 		},
 		"wrong protocol": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				return plain(accept(t, func(c net.Conn) {
 					_, _ = io.WriteString(c, "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")
 				}))
-			}, "CollectorRefuses: it does not speak OTLP",
+			}, "CollectorRefuses: the collector does not serve OTLP",
 		},
 		"OTLP services not implemented": {
 			func(t *testing.T) (envoy.Collector, []model) {
@@ -66,41 +66,41 @@ func TestCollectorFailuresAreDiagnosedFromStats(t *testing.T) {
 					<-done
 				})
 				return plain(uint32(l.Addr().(*net.TCPAddr).Port))
-			}, "CollectorRefuses: it answers with errors",
+			}, "CollectorRefuses: the collector returns errors",
 		},
 		"collector requires TLS": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, _ := withTLS(t)
 				to.TLS = nil
 				return to, nil
-			}, "CollectorRefuses: it closes connections",
+			}, "CollectorRefuses: the collector closes connections",
 		},
 		"collector does not use TLS": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, trust := withTLS(t)
 				to.Port = uint32(collector.Start(t, collector.Config{}).Port)
 				return to, trust
-			}, "CollectorNotVerified: it does not speak TLS",
+			}, "CollectorNotVerified: the TLS handshake with the collector failed",
 		},
 		"certificate from an untrusted CA": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, _ := withTLS(t)
 				_, others := withTLS(t)
 				return to, others
-			}, "CollectorNotVerified: its certificate is of none of the authorities",
+			}, "CollectorNotVerified: the collector's certificate is untrusted",
 		},
 		"certificate for another name": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, trust := withTLS(t)
 				to.TLS = envoy.CollectorTLS("other.example", "")
 				return to, trust
-			}, "CollectorNotVerified: its certificate is for another name",
+			}, "CollectorNotVerified: the collector's certificate is for a different name",
 		},
 		"CA bundle missing": {
 			func(t *testing.T) (envoy.Collector, []model) {
 				to, _ := withTLS(t)
 				return to, nil
-			}, "CollectorCAMissing: there are no authorities",
+			}, "CollectorCAMissing: no CA certificates are available",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -347,7 +347,7 @@ func TestCABundleProblemsAreReportedUntilFixed(t *testing.T) {
 		put(map[string]string{"other": "x"})
 		expect("missing key", "False CollectorCAMissing: ConfigMap/aether-system/collector-ca has no entry ca.crt; ")
 		put(map[string]string{"ca.crt": "nonsense"})
-		expect("invalid PEM", "False CollectorCAInvalid: ConfigMap/aether-system/collector-ca: ca.crt: there is no PEM certificate; ")
+		expect("invalid PEM", "False CollectorCAInvalid: ConfigMap/aether-system/collector-ca: ca.crt: no PEM certificate found; ")
 		put(map[string]string{"ca.crt": authority(t, time.Hour)})
 		expect("valid bundle", "True Delivered: ")
 		r.wait(time.Hour)
