@@ -3,6 +3,7 @@ package store_test
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -99,5 +100,22 @@ func TestOversizedEntriesAreReportedAndOthersSaved(t *testing.T) {
 	}
 	if got, err := m.Load(t.Context()); err != nil || len(got) != 2 {
 		t.Errorf("%d are left, %v", len(got), err)
+	}
+}
+
+// A released controller wrote the fixture. Its format and content hashes must stay readable.
+func TestReleasedFormatLoads(t *testing.T) {
+	file := store.File{Path: "testdata/convictions.json"}
+	text, err := os.ReadFile(file.Path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, storage, _ := newStore()
+	storage.content.Text = map[string]string{"convictions.json": string(text)}
+	for name, load := range map[string]func(context.Context) (map[object.Key]quarantine.Conviction, error){"file": file.Load, "ConfigMap": m.Load} {
+		got, err := load(t.Context())
+		if diff := cmp.Diff(sampleEntries(), got); err != nil || diff != "" {
+			t.Errorf("%s: %v (-want +got):\n%s", name, err, diff)
+		}
 	}
 }
