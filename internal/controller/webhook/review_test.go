@@ -53,8 +53,8 @@ func TestVerdicts(t *testing.T) {
 		"deletion is not validated":            {sys: on, op: "DELETE", old: invalid, want: verdict{Allowed: true}},
 		"status update is not validated":       {sys: on, op: "UPDATE", sub: "status", obj: invalid, want: verdict{Allowed: true}},
 		"unknown fields cause warnings":        {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"accessLogEnabled":true},"mesh":{"mtls":1}}`), want: verdict{Allowed: true, Warnings: []string{"spec.mesh is an unknown field and has no effect", "spec.proxy.accessLogEnabled is an unknown field and has no effect; did you mean spec.proxy.accessLogsEnabled?"}}},
-		"ineffective field causes a warning":   {op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by system config"}}},
-		"warning names the release MeshConfig": {sys: on, op: "CREATE", release: "{proxy: {tracingEnabled: false}}", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is off, by MeshConfig aether-system/default"}}},
+		"ineffective field causes a warning":   {op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is disabled by system config"}}},
+		"warning names the release MeshConfig": {sys: on, op: "CREATE", release: "{proxy: {tracingEnabled: false}}", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true, Warnings: []string{"spec.proxy.traceSampleRate has no effect: tracing is disabled by MeshConfig aether-system/default"}}},
 		"release MeshConfig uses its new spec": {sys: on, op: "UPDATE", release: "{proxy: {tracingEnabled: false}}", asRelease: true, obj: meshConfigJSON("aether-system", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
