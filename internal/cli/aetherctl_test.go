@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/process/statedir"
 )
 
-func TestStatusPicksObjectsAsPeopleNameThem(t *testing.T) {
+func TestStatusSelectsObjects(t *testing.T) {
 	all := findings{idle: []string{"HTTPRoute/b/lost"}, problems: []problem{{Object: "HTTPRoute/b/new"}, {File: "a.yaml"}}, docs: []inspect.StatusDocument{
 		{Kind: "Gateway", Namespace: "default", Name: "web"},
 		{Kind: "GatewayClass", Name: "coxswain"},
@@ -36,14 +36,14 @@ func TestStatusPicksObjectsAsPeopleNameThem(t *testing.T) {
 		"-n b":                   "HTTPRoute/b/lost HTTPRoute/b/new HTTPRoute/b/shop",
 		"httproute lost":         "HTTPRoute/b/lost",
 		"httproute new":          "HTTPRoute/b/new",
-		"gateway nope":           "no gateway nope has a status; there are default/web",
-		"httproute -n c":         "no httproute in namespace c has a status; there are a/shop, b/lost, b/new, b/shop",
-		"HTTPRoute/default/shop": "no HTTPRoute default/shop has a status; there are a/shop, b/lost, b/new, b/shop",
-		"Service":                "no object of kind Service has a status; of these some have: Gateway, GatewayClass, HTTPRoute",
-		"httproutte":             "there is no kind httproutte; did you mean HTTPRoute? Of these some have a status: Gateway, GatewayClass, HTTPRoute",
-		"Collector":              "nothing called Collector has a status, or is known to be wrong; of these some have a status: Gateway, GatewayClass, HTTPRoute",
-		"-n B":                   `-n: "B" is not the name of a namespace; did you mean b?`,
-		"httproute a/shop -n b":  "httproute a/shop is in another namespace than -n b",
+		"gateway nope":           "no status found for gateway nope; available: default/web",
+		"httproute -n c":         "no status found for httproute in namespace c; available: a/shop, b/lost, b/new, b/shop",
+		"HTTPRoute/default/shop": "no status found for HTTPRoute default/shop; available: a/shop, b/lost, b/new, b/shop",
+		"Service":                "no object of kind Service has a status; kinds with a status: Gateway, GatewayClass, HTTPRoute",
+		"httproutte":             "unknown kind httproutte; did you mean HTTPRoute? Kinds with a status: Gateway, GatewayClass, HTTPRoute",
+		"Collector":              "no status or problem found for Collector; kinds with a status: Gateway, GatewayClass, HTTPRoute",
+		"-n B":                   `-n: "B" is not a valid namespace name; did you mean b?`,
+		"httproute a/shop -n b":  "the namespace in httproute a/shop conflicts with -n b",
 	} {
 		t.Run(typed, func(t *testing.T) {
 			args, namespace, _ := strings.Cut(typed, "-n ")
@@ -63,41 +63,41 @@ func TestStatusPicksObjectsAsPeopleNameThem(t *testing.T) {
 	}
 }
 
-func TestUsageErrorsSayWhatToDo(t *testing.T) {
+func TestUsageErrorsSuggestAFix(t *testing.T) {
 	empty := t.TempDir()
 	for args, want := range map[string]string{
 		"standalone":                           "aetherctl standalone DIR",
 		"standalone a b":                       "aetherctl standalone DIR",
-		"standalone " + empty + " -o yaml":     "there is json",
-		"standalone " + empty + " --drain -1s": "below 0",
+		"standalone " + empty + " -o yaml":     "use -o json",
+		"standalone " + empty + " --drain -1s": "must not be negative",
 		"get":                                  "processes, proxies, resources, identity",
 		"standalone " + empty + " --drain 5":   "as in 500ms, 5s, 1m",
-		"get nonsense":                         "get nonsense? There are processes, proxies, resources, identity",
-		"get proxies":                          "start one with",
+		"get nonsense":                         "unknown argument nonsense: use one of processes, proxies, resources, identity",
+		"get proxies":                          "start an instance with",
 		"get proxies --dir " + empty:           `aetherctl standalone ` + empty,
 		"get processes --dir " + empty:         `aetherctl standalone ` + empty,
-		"status --dir a --state-dir b":         "give one",
-		"get gateways":                         `of objects there is "aetherctl status gateways"`,
-		"status -o yaml":                       "there is json",
-		"status a b c":                         "Name a kind",
+		"status --dir a --state-dir b":         "cannot be combined",
+		"get gateways":                         `to show objects, run "aetherctl status gateways"`,
+		"status -o yaml":                       "use -o json",
+		"status a b c":                         "specify a kind",
 		"config dif mesh.yaml":                 `unknown command "dif" for "aetherctl config"; did you mean diff?`,
 		"discovery reset":                      "did you mean reset-epoch?",
-		"config get -o xml":                    "json and yaml",
+		"config get -o xml":                    "-o json or -o yaml",
 	} {
 		t.Run(args, func(t *testing.T) { refused(t, args, want) })
 	}
 }
 
-// refused runs aetherctl with arguments that it must not take, and say why.
+// wantError runs aetherctl and expects an error that contains want.
 func refused(t *testing.T, args, want string) {
 	t.Helper()
 	if out, _, err := try(t, "", strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("got %s %v, want a sentence with %q", out, err, want)
+		t.Errorf("got %s %v, want an error containing %q", out, err, want)
 	}
 }
 
-// A pid file outlives a supervisor that was killed, and its pid may be another process's.
-func TestAPidAloneIsNoInstance(t *testing.T) {
+// The settings file of a killed supervisor remains, and another process may reuse its PID.
+func TestReusedPIDIsNotARunningInstance(t *testing.T) {
 	base := t.TempDir()
 	state := filepath.Join(base, "aether", "x")
 	if err := os.MkdirAll(state, 0o700); err != nil {
@@ -111,11 +111,11 @@ func TestAPidAloneIsNoInstance(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d, err := theOneThatRuns(Environment{StateHome: base}); err == nil {
-		t.Fatalf("found %s, which this test is not", d.Root())
+		t.Fatalf("found instance %s, but its PID belongs to the test process", d.Root())
 	}
 }
 
-func TestAProblemSaysWhereItIs(t *testing.T) {
+func TestProblemsIncludeTheirLocation(t *testing.T) {
 	var b bytes.Buffer
 	f := findings{problems: []problem{
 		{Message: "is not there", Severity: "Refused"},
@@ -128,12 +128,12 @@ func TestAProblemSaysWhereItIs(t *testing.T) {
 	want := `OBJECT               GENERATION  CONDITIONS
 Gateway/default/web  -           none
 
-3 to look at:
-  Gateway/default/web: has no effect: its gatewayClassName names no GatewayClass that is ours
-  the directory of manifests: is not there
+Problems (3):
+  Gateway/default/web: has no effect: its gatewayClassName does not refer to a GatewayClass managed by Aether
+  manifest directory: is not there
   a.yaml (document 2): Secret/default/s: data: is required
 
-1 not read, which Aether has no use for:
+Ignored (1):
   b.yaml: is not read
 `
 	if got := b.String(); got != want {
@@ -141,8 +141,9 @@ Gateway/default/web  -           none
 	}
 }
 
-// What is refused is not in the status, which is that of the version before.
-func TestAnObjectThatIsNamedTellsWhatIsWrongWithItsFile(t *testing.T) {
+// The status describes the last good version, so errors in the current manifest must be listed
+// separately.
+func TestStatusOfOneObjectIncludesFileProblems(t *testing.T) {
 	f := findings{docs: []inspect.StatusDocument{{Kind: "HTTPRoute", Namespace: "default", Name: "shop", Status: json.RawMessage(`{}`)}}, problems: []problem{
 		{File: "a.yaml", Document: 1, Object: "HTTPRoute/default/shop", Path: "spec.rules", Message: "is bad", Severity: "Refused"},
 		{File: "a.yaml", Document: 2, Object: "HTTPRoute/default/other", Message: "is bad", Severity: "Refused"},
@@ -158,7 +159,7 @@ func TestAnObjectThatIsNamedTellsWhatIsWrongWithItsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `
-# 2 to look at:
+# Problems (2):
 #   a.yaml (document 1): HTTPRoute/default/shop: spec.rules: is bad
 #   b.yaml: is no YAML
 `
@@ -167,15 +168,15 @@ func TestAnObjectThatIsNamedTellsWhatIsWrongWithItsFile(t *testing.T) {
 	}
 }
 
-func TestAControllerThatIsStoppedIsNoMystery(t *testing.T) {
+func TestUnreachableControllerIsExplained(t *testing.T) {
 	d, err := statedir.Of(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	i := &instance{dir: d}
 	for err, want := range map[error]string{
-		fmt.Errorf("ask: %w", context.DeadlineExceeded): "the controller does not answer in time",
-		fmt.Errorf("ask: %w", os.ErrNotExist):           "no instance runs on the state directory",
+		fmt.Errorf("ask: %w", context.DeadlineExceeded): "timed out waiting for the controller",
+		fmt.Errorf("ask: %w", os.ErrNotExist):           "no instance is running with state directory",
 	} {
 		if got := i.explain(err); got == nil || !strings.Contains(got.Error(), want) {
 			t.Errorf("%v is explained as %v, want %q", err, got, want)
@@ -183,16 +184,16 @@ func TestAControllerThatIsStoppedIsNoMystery(t *testing.T) {
 	}
 }
 
-func TestAnEmptyTableSaysSo(t *testing.T) {
+func TestEmptyTablesPrintAMessage(t *testing.T) {
 	var b bytes.Buffer
 	proxyTable(&b, nil)
 	resourceTable(&b, nil)
-	if got, want := b.String(), "no proxy is connected yet\nthere is no resource yet\n"; got != want {
+	if got, want := b.String(), "no proxy is connected yet\nno resources have been generated yet\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestTheVersionIsACommandToo(t *testing.T) {
+func TestVersionCommand(t *testing.T) {
 	var b bytes.Buffer
 	cmd := NewCommand(isolatedEnvironment(t))
 	cmd.SetArgs([]string{"version"})
@@ -210,7 +211,7 @@ func TestTablesHaveNoEmptyCells(t *testing.T) {
 	}
 }
 
-func TestAMisspeltSubcommandIsNoCheckThatFoundNothing(t *testing.T) {
+func TestUnknownSubcommandExitsWith2(t *testing.T) {
 	for _, args := range []string{"config dif mesh.yaml", "discovery reset"} {
 		cmd := NewCommand(isolatedEnvironment(t))
 		cmd.SetArgs(strings.Fields(args))
@@ -222,17 +223,17 @@ func TestAMisspeltSubcommandIsNoCheckThatFoundNothing(t *testing.T) {
 	}
 }
 
-// What is wrong may be with what is no object.
-func TestTheStatusOfWhatHasNoneIsWhatIsWrongWithIt(t *testing.T) {
+// A problem's subject need not be a Kubernetes object. It can be a collector, for example.
+func TestStatusShowsProblemsOfSubjectsWithoutStatus(t *testing.T) {
 	all := findings{
 		settled:  true,
 		docs:     []inspect.StatusDocument{{Kind: "GatewayClass", Name: "coxswain"}},
 		problems: []problem{{Object: "Collector/otel.example:4317", Message: "nothing arrives", Severity: "Warning"}},
 	}
 	for args, want := range map[string]string{
-		"Collector":                   "\n1 to look at:\n  Collector/otel.example:4317: nothing arrives\n",
-		"collector":                   "\n1 to look at:\n  Collector/otel.example:4317: nothing arrives\n",
-		"Collector/otel.example:4317": "\n# 1 to look at:\n#   Collector/otel.example:4317: nothing arrives\n",
+		"Collector":                   "\nProblems (1):\n  Collector/otel.example:4317: nothing arrives\n",
+		"collector":                   "\nProblems (1):\n  Collector/otel.example:4317: nothing arrives\n",
+		"Collector/otel.example:4317": "\n# Problems (1):\n#   Collector/otel.example:4317: nothing arrives\n",
 	} {
 		q, err := ask(strings.Fields(args), "")
 		if err != nil {
@@ -253,7 +254,7 @@ func TestTheStatusOfWhatHasNoneIsWhatIsWrongWithIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := found.print(&b, "", q); err != nil || b.String() != "no object of namespace shop has a status\n" {
+	if err := found.print(&b, "", q); err != nil || b.String() != "no object in namespace shop has a status\n" {
 		t.Errorf("got %q and %v", b.String(), err)
 	}
 }

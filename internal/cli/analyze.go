@@ -23,14 +23,14 @@ import (
 	"aether.io/aether/internal/source/loader"
 )
 
-// controllerName is whose GatewayClasses are ours.
+// controllerName is the spec.controllerName of the GatewayClasses that Aether manages.
 const controllerName = "config.aether.io/gateway-controller"
 
-// analysis is what is to be analyzed, and what is done with what is found.
+// analysis holds the options of the analyze command.
 type analysis struct {
 	c      analyze.Config
-	all    bool   // a cluster, and no files
-	at     target // which
+	all    bool   // analyze a cluster instead of files
+	at     target // the cluster to analyze
 	failOn string
 	ignore []string
 	output string
@@ -41,25 +41,25 @@ func analyzeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "analyze FILE|DIR|-...|-A",
 		Aliases: []string{"check"},
-		Short:   "Find what is wrong with manifests before they are applied, or with a cluster",
-		Long: `Analyze manifests: the Gateway API's, MeshConfigs, and what they refer to. Files, folders with
-all .yaml, .yml and .json files below them, and the standard input (-) can be named. Documents
-are checked as an API server would, and then the controller's own routing graph is run over
-them: what it would write into their statuses is what is reported, and lints of what no status
-says. Nothing is asked of a cluster.
+		Short:   "Check manifests or a live cluster for configuration problems",
+		Long: `Check Gateway API objects, MeshConfigs and the objects they reference. Arguments can be files,
+directories (searched recursively for .yaml, .yml and .json files) or - for standard input.
 
-With -A the objects of a cluster are analyzed, with your own rights to list them, and by the
-settings of the controller there if it can be asked. What you may not list is told, and taken to
-be there.
+Each document is validated as an API server would validate it. The command then runs the
+controller's routing logic and reports the status errors that would result, along with likely
+mistakes that no status shows. No cluster is contacted.
 
-Each finding has a code, which "aetherctl explain CODE" explains and which never changes its
-meaning, and the file, the line and the field, where they are known.
+With -A, the command analyzes a live cluster using your credentials, and uses the controller's
+settings if it can reach the controller. Resources you lack permission to list are reported and
+assumed to exist.
 
-What is referred to and not among the manifests is taken to be there and good, and told as
-info, unless --complete says that they are all there is.
+Each finding has a stable code and, where known, a file, line and field. Run
+"aetherctl explain CODE" for details.
 
-Exit status: 0 if there is nothing, 1 if there is a finding as bad as --fail-on, 2 if the
-manifests could not be analyzed.`,
+A referenced object that is missing from the manifests is assumed to be valid and is reported
+as info. With --complete it is an error.
+
+Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could not run, otherwise 0.`,
 		Example: `  aetherctl analyze deploy/
   kustomize build . | aetherctl analyze -
   aetherctl analyze --fail-on warning --ignore AET1206 deploy/
@@ -69,9 +69,9 @@ manifests could not be analyzed.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			switch {
 			case a.all && len(args) > 0:
-				return errors.New("-A analyzes a cluster: name no files")
+				return errors.New("-A analyzes a cluster and cannot be combined with file arguments")
 			case !a.all && len(args) == 0:
-				return errors.New("analyze what? Name files or folders, - for the standard input, or -A for a cluster")
+				return errors.New("nothing to analyze: specify files or directories, - for standard input, or -A for a cluster")
 			}
 			return nil
 		},
@@ -91,7 +91,7 @@ manifests could not be analyzed.`,
 			if a.all {
 				documents, err = a.cluster(cmd.Context(), reader, cmd.ErrOrStderr())
 			} else if documents, err = reader.Read(cmd.Context(), args); err == nil && len(documents) == 0 {
-				err = fmt.Errorf("there is no manifest in %s", strings.Join(args, ", "))
+				err = fmt.Errorf("no manifests found in %s", strings.Join(args, ", "))
 			}
 			if err != nil {
 				return err
@@ -100,20 +100,20 @@ manifests could not be analyzed.`,
 		},
 	}
 	s := cmd.Flags()
-	s.BoolVarP(&a.all, "all", "A", false, "analyze the objects of all namespaces of a cluster")
-	s.StringVar(&a.at.kubeconfig, "kubeconfig", "", "with -A: the file that says how to reach the cluster (default: as kubectl)")
-	s.StringVar(&a.at.context, "context", "", "with -A: the context of the kubeconfig (default: its current one)")
-	s.BoolVar(&a.c.Complete, "complete", false, "the manifests are all that there is: what they refer to and lack is an error")
-	s.BoolVar(&a.c.Standalone, "standalone", false, "judge as for \"aetherctl standalone\": ports are bound as they are, and selectors of Services select nothing")
-	s.Uint32Var(&a.c.PortOffset, "port-offset", 0, "with --standalone: added to the port of each listener")
-	s.StringVar(&a.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "the namespace whose MeshConfig every other inherits")
-	s.BoolVar(&a.c.System.OTelEnabled, "otel-enabled", false, "what a MeshConfig inherits, as the controller's flag: otel.enabled")
-	s.StringVar(&a.c.System.OTelEndpoint, "otlp-endpoint", "", "the same: otel.endpoint")
-	s.BoolVar(&a.c.System.OTelLogs, "logs-enabled", false, "the same: otel.logs")
-	s.Float64Var(&a.c.System.TraceSampleRate, "trace-sample-rate", otlpflag.DefaultSampleRate, "the same: otel.traceSampleRate")
-	s.BoolVar(&a.c.System.TraceExport, "trace-export", false, "the same: otel.traceExport")
-	s.StringVar(&a.failOn, "fail-on", string(code.Error), "exit with 1 for findings that are as bad or worse: error, warning, info or never")
-	s.StringSliceVar(&a.ignore, "ignore", nil, "codes that are not reported")
+	s.BoolVarP(&a.all, "all", "A", false, "analyze all namespaces of a cluster instead of files")
+	s.StringVar(&a.at.kubeconfig, "kubeconfig", "", "with -A: path to the kubeconfig file (default: same as kubectl)")
+	s.StringVar(&a.at.context, "context", "", "with -A: kubeconfig context to use (default: the current context)")
+	s.BoolVar(&a.c.Complete, "complete", false, "treat the manifests as complete, so that a reference to a missing object is an error")
+	s.BoolVar(&a.c.Standalone, "standalone", false, "apply the rules of \"aetherctl standalone\": listener ports are bound directly and Service selectors match nothing")
+	s.Uint32Var(&a.c.PortOffset, "port-offset", 0, "with --standalone: offset added to every listener port")
+	s.StringVar(&a.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in; all other namespaces inherit its MeshConfig")
+	s.BoolVar(&a.c.System.OTelEnabled, "otel-enabled", false, "value of the chart's otel.enabled, which MeshConfigs inherit")
+	s.StringVar(&a.c.System.OTelEndpoint, "otlp-endpoint", "", "value of the chart's otel.endpoint, which MeshConfigs inherit")
+	s.BoolVar(&a.c.System.OTelLogs, "logs-enabled", false, "value of the chart's otel.logs, which MeshConfigs inherit")
+	s.Float64Var(&a.c.System.TraceSampleRate, "trace-sample-rate", otlpflag.DefaultSampleRate, "value of the chart's otel.traceSampleRate, which MeshConfigs inherit")
+	s.BoolVar(&a.c.System.TraceExport, "trace-export", false, "value of the chart's otel.traceExport, which MeshConfigs inherit")
+	s.StringVar(&a.failOn, "fail-on", string(code.Error), "lowest severity that causes exit status 1: error, warning, info or never")
+	s.StringSliceVar(&a.ignore, "ignore", nil, "finding codes to leave out of the report")
 	outputFlag(cmd, &a.output, ", a list of findings")
 	for _, only := range []string{"standalone", "complete", "port-offset"} {
 		cmd.MarkFlagsMutuallyExclusive("all", only)
@@ -121,10 +121,10 @@ manifests could not be analyzed.`,
 	return cmd
 }
 
-// system is the flags that say what MeshConfigs inherit.
+// systemFlags are the flags that set the system values that MeshConfigs inherit.
 var system = []string{"otel-enabled", "otlp-endpoint", "logs-enabled", "trace-sample-rate", "trace-export"}
 
-// checkSystem refuses what no installation would take.
+// checkSystem rejects system values that the controller would also reject.
 func (a *analysis) checkSystem() error {
 	errs := []error{otlpflag.CheckSampleRate(a.c.System.TraceSampleRate)}
 	if a.c.System.OTelEndpoint != "" {
@@ -133,7 +133,7 @@ func (a *analysis) checkSystem() error {
 	return errors.Join(errs...)
 }
 
-// cluster reads the objects of a cluster. What else there is to know is said on the side.
+// cluster lists the objects in a cluster. It writes warnings to stderr.
 func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, side io.Writer) ([]analyze.Document, error) {
 	a.at.release = a.c.ReleaseNamespace
 	i, err := a.at.dialCluster()
@@ -165,7 +165,7 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, side io.W
 	}
 	var live inspect.Config
 	if err := i.controller.Get(ctx, inspect.ConfigPath, &live); err != nil {
-		fmt.Fprintf(side, "aetherctl: what MeshConfigs inherit is taken to be the defaults: %v\n", i.explain(err))
+		fmt.Fprintf(side, "aetherctl: cannot read the controller's telemetry settings, assuming the defaults: %v\n", i.explain(err))
 		return out, nil
 	}
 	a.c.System, a.c.SystemKnown = live.System.Inherited(), true
@@ -177,7 +177,7 @@ func (a *analysis) check() error {
 		return err
 	}
 	if !slices.Contains([]string{string(code.Error), string(code.Warning), string(code.Info), "never"}, a.failOn) {
-		return fmt.Errorf("--fail-on %q is none of error, warning, info, never", a.failOn)
+		return fmt.Errorf("invalid --fail-on %q: use error, warning, info or never", a.failOn)
 	}
 	for _, id := range a.ignore {
 		if _, err := code.Find(id); err != nil {
@@ -188,7 +188,7 @@ func (a *analysis) check() error {
 	return nil
 }
 
-// report analyzes documents and says what is found.
+// report analyzes documents and prints the findings.
 func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 	list, err := analyze.Run(a.c, documents)
 	if err != nil {
@@ -208,7 +208,7 @@ func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 		fmt.Fprintln(out, summary(list, len(documents)))
 	}
 	if n := len(keep(list, a.fails)); n > 0 {
-		return found{fmt.Errorf("%s as bad as --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
+		return found{fmt.Errorf("%s at or above --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (a *analysis) fails(f analyze.Finding) bool {
 	return a.failOn != "never" && f.Severity.AtLeast(code.Severity(a.failOn))
 }
 
-// line is a finding as compilers write them, so that editors find the place.
+// formatFinding formats a finding like a compiler diagnostic, so that editors can jump to the line.
 func line(f analyze.Finding) string {
 	at := f.File
 	if f.Line > 0 {
@@ -240,7 +240,7 @@ func line(f analyze.Finding) string {
 	return text
 }
 
-// summary counts findings.
+// summary returns a line with the number of findings of each severity.
 func summary(list []analyze.Finding, documents int) string {
 	count := map[code.Severity]int{}
 	for _, f := range list {

@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// try runs a command as main does, and returns what it prints and its exit status.
+// execute runs a command as main does and returns its output and exit status.
 func try(t *testing.T, in string, args ...string) (out string, status int, err error) {
 	t.Helper()
 	var text bytes.Buffer
@@ -31,32 +31,32 @@ const (
 	vain     = "apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default, namespace: aether-system}\nspec: {proxy: {accessLogsEnabled: false, accessLogSuccessSampleRate: 5}}\n"
 )
 
-// What a pipeline relies on.
-func TestAnalyzeExitsByWhatItFinds(t *testing.T) {
+// CI pipelines depend on these exit statuses.
+func TestAnalyzeExitStatus(t *testing.T) {
 	for name, c := range map[string]struct {
 		in     string
 		args   string
 		status int
 		says   string
 	}{
-		"nothing":                         {in: good, args: "analyze -", status: 0},
-		"an unknown field":                {in: misspelt, args: "analyze -", status: 1, says: "1 finding as bad as --fail-on error"},
-		"check is the same":               {in: misspelt, args: "check -", status: 1, says: "1 finding"},
-		"an error that is ignored":        {in: misspelt, args: "analyze - --ignore aet4001", status: 0},
-		"an error, and nothing matters":   {in: misspelt, args: "analyze - --fail-on never", status: 0},
-		"a warning":                       {in: vain, args: "analyze -", status: 0},
-		"a warning that matters":          {in: vain, args: "analyze - --fail-on warning", status: 1, says: "1 finding"},
-		"a file that is not there":        {args: "analyze none.yaml", status: 2, says: "none.yaml"},
-		"no manifest":                     {in: "# nothing\n", args: "analyze -", status: 2, says: "no manifest"},
-		"nothing named":                   {args: "analyze", status: 2, says: "Name files"},
-		"a flag that is not known":        {args: "analyze - --strict", status: 2, says: "unknown flag"},
-		"a severity that is none":         {in: good, args: "analyze - --fail-on bad", status: 2, says: "none of error"},
-		"a code that is none":             {in: good, args: "analyze - --ignore AET9999", status: 2, says: `no code "AET9999"`},
-		"an output that is none":          {in: good, args: "analyze - -o yaml", status: 2, says: "there is json"},
-		"a collector that is none":        {in: good, args: "analyze - --otlp-endpoint=https://c:4317", status: 2, says: "is not host:port"},
-		"a collector with no name":        {in: good, args: "analyze - --otlp-endpoint=my_c:4317", status: 2, says: "neither a name nor an address"},
-		"a rate that is none":             {in: good, args: "analyze - --trace-sample-rate=2", status: 2, says: "--trace-sample-rate 2 is not in 0..1"},
-		"a code that cannot be explained": {args: "explain AET9999", status: 1, says: "lists those that there are"},
+		"nothing":                          {in: good, args: "analyze -", status: 0},
+		"an unknown field":                 {in: misspelt, args: "analyze -", status: 1, says: "1 finding at or above --fail-on error"},
+		"check is the same":                {in: misspelt, args: "check -", status: 1, says: "1 finding"},
+		"an error that is ignored":         {in: misspelt, args: "analyze - --ignore aet4001", status: 0},
+		"an error with --fail-on never":    {in: misspelt, args: "analyze - --fail-on never", status: 0},
+		"a warning":                        {in: vain, args: "analyze -", status: 0},
+		"a warning with --fail-on warning": {in: vain, args: "analyze - --fail-on warning", status: 1, says: "1 finding"},
+		"a file that is not there":         {args: "analyze none.yaml", status: 2, says: "none.yaml"},
+		"no manifest":                      {in: "# nothing\n", args: "analyze -", status: 2, says: "no manifest"},
+		"no arguments":                     {args: "analyze", status: 2, says: "specify files"},
+		"a flag that is not known":         {args: "analyze - --strict", status: 2, says: "unknown flag"},
+		"invalid severity":                 {in: good, args: "analyze - --fail-on bad", status: 2, says: "use error, warning, info or never"},
+		"unknown code":                     {in: good, args: "analyze - --ignore AET9999", status: 2, says: `no code "AET9999"`},
+		"unsupported output format":        {in: good, args: "analyze - -o yaml", status: 2, says: "use -o json"},
+		"collector given as a URL":         {in: good, args: "analyze - --otlp-endpoint=https://c:4317", status: 2, says: "is not host:port"},
+		"invalid collector host":           {in: good, args: "analyze - --otlp-endpoint=my_c:4317", status: 2, says: "neither a name nor an address"},
+		"sample rate out of range":         {in: good, args: "analyze - --trace-sample-rate=2", status: 2, says: "--trace-sample-rate 2 is not in 0..1"},
+		"a code that cannot be explained":  {args: "explain AET9999", status: 1, says: "to list all codes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, status, err := try(t, c.in, strings.Fields(c.args)...)
@@ -65,15 +65,15 @@ func TestAnalyzeExitsByWhatItFinds(t *testing.T) {
 				text = err.Error()
 			}
 			if status != c.status || !strings.Contains(text, c.says) {
-				t.Errorf("exit status %d, %q, want %d, %q; it said\n%s", status, text, c.status, c.says, out)
+				t.Errorf("exit status %d, %q, want %d, %q; output:\n%s", status, text, c.status, c.says, out)
 			}
 		})
 	}
 }
 
-func TestAFindingReadsAsACompilersDoes(t *testing.T) {
+func TestFindingFormats(t *testing.T) {
 	out, _, _ := try(t, misspelt, "analyze", "-")
-	want := "-:4: error AET4001: MeshConfig/aether-system/default: spec.proxy.accessLogEnabled: is not known and has no effect; did you mean spec.proxy.accessLogsEnabled?\n" +
+	want := "-:4: error AET4001: MeshConfig/aether-system/default: spec.proxy.accessLogEnabled: is not a known field and has no effect; did you mean spec.proxy.accessLogsEnabled?\n" +
 		"1 document analyzed: 1 error, 0 warnings, 0 info\n"
 	if out != want {
 		t.Errorf("got\n%s\nwant\n%s", out, want)
@@ -85,15 +85,15 @@ func TestAFindingReadsAsACompilersDoes(t *testing.T) {
 	}
 	out, _, _ = try(t, good, "analyze", "-", "-o", "json")
 	if out != "[]\n" {
-		t.Errorf("of nothing a program reads %q", out)
+		t.Errorf("JSON output without findings = %q, want an empty list", out)
 	}
 }
 
-func TestExplainSaysAllOfACode(t *testing.T) {
+func TestExplainPrintsEverySection(t *testing.T) {
 	out, _, err := try(t, "", "explain", "aet4001")
 	for _, want := range []string{"AET4001 (error): ", "To mend it: ", "Example:", "accessLogEnabled", "Mended:", "accessLogsEnabled"} {
 		if !strings.Contains(out, want) {
-			t.Errorf("%v: it lacks %q:\n%s", err, want, out)
+			t.Errorf("%v: output lacks %q:\n%s", err, want, out)
 		}
 	}
 	list, _, _ := try(t, "", "explain")

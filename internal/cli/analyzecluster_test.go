@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// apiServer lists what it is given, by path, a page an object, and refuses the rest. It returns
-// the kubeconfig by which it is reached.
+// apiServer starts a fake API server and returns its kubeconfig. It serves the given lists by path,
+// one object per page, and forbids all other requests.
 func apiServer(t *testing.T, lists map[string][]string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -47,7 +47,7 @@ func kubeconfig(t *testing.T, server *httptest.Server) string {
 	return file
 }
 
-func TestAClusterIsAnalyzedWithTheRightsThatThereAre(t *testing.T) {
+func TestAnalyzeClusterWithLimitedPermissions(t *testing.T) {
 	const gateway = "/apis/gateway.networking.k8s.io/v1/"
 	lists := map[string][]string{
 		"/api/v1/namespaces":                       {`{"metadata":{"name":"default","creationTimestamp":"2026-01-01T00:00:00Z"}}`},
@@ -75,29 +75,29 @@ func TestAClusterIsAnalyzedWithTheRightsThatThereAre(t *testing.T) {
 	for _, want := range []string{
 		"warning AET1002: GatewayClass/coxswain: metadata.deletionTimestamp: is being deleted since 2026-01-02 03:04:05, and 1 Gateways use it",
 		"error AET2101: HTTPRoute/default/shop: spec.rules[0].backendRefs[1]: Service default/none does not exist",
-		"info AET0007: Secret: cannot be listed: you lack the right to list it in all namespaces",
+		"info AET0007: Secret: cannot be listed: you do not have permission to list it in all namespaces",
 		"info AET0006: Gateway/default/web: spec.listeners[0].tls.certificateRefs[0]: Secret/default/shop is not among",
 		"warning AET1104: Gateway/default/web: spec: nothing has given it an address yet",
 		"AET4004: MeshConfig/default/default: spec.proxy.traceSampleRate: has no effect",
 	} {
 		if !strings.Contains(out, want) {
-			t.Errorf("it lacks %q:\n%s", want, out)
+			t.Errorf("output lacks %q:\n%s", want, out)
 		}
 	}
 	for _, not := range []string{"AET1207", "trafficPolicyOfTomorrow", "AET0099"} {
 		if strings.Contains(out, not) {
-			t.Errorf("it has %s:\n%s", not, out)
+			t.Errorf("output unexpectedly contains %s:\n%s", not, out)
 		}
 	}
 }
 
-func TestAClusterThatDoesNotAnswerCannotBeAnalyzed(t *testing.T) {
+func TestAnalyzeClusterErrors(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	server.Close()
 	file := kubeconfig(t, server)
 	for args, want := range map[string]string{
-		"analyze -A --kubeconfig " + file:            "the API server does not answer at " + server.URL,
-		"analyze -A a.yaml --kubeconfig " + file:     "name no files",
+		"analyze -A --kubeconfig " + file:            "the API server is unavailable at " + server.URL,
+		"analyze -A a.yaml --kubeconfig " + file:     "cannot be combined with file arguments",
 		"analyze -A --complete --kubeconfig " + file: "if any flags in the group",
 	} {
 		_, status, err := try(t, "", strings.Fields(args)...)

@@ -17,10 +17,10 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-// errNoCluster says that nothing tells which cluster to ask.
-var errNoCluster = errors.New("no kubeconfig says which cluster to ask")
+// errNoCluster means that no kubeconfig selects a cluster.
+var errNoCluster = errors.New("no kubeconfig found")
 
-// installation is what the flags and the kubeconfig say.
+// installation returns the cluster installation selected by the flags and the kubeconfig.
 func (t *target) installation() (*remote.Installation, error) {
 	config, current, err := t.client()
 	if err != nil {
@@ -29,15 +29,15 @@ func (t *target) installation() (*remote.Installation, error) {
 	return remote.New(remote.Config{Client: config, Namespace: t.release, Context: current})
 }
 
-// client is how the kubeconfig, read as kubectl does, says that the API server is reached, and by
-// which context.
+// client loads the kubeconfig as kubectl does. It returns the client configuration and the name of the
+// selected context.
 func (t *target) client() (config *rest.Config, current string, err error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = t.kubeconfig
 	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: t.context})
 	config, err = loader.ClientConfig()
 	if clientcmd.IsEmptyConfig(err) {
-		return nil, "", fmt.Errorf("%w: give --kubeconfig, or set KUBECONFIG", errNoCluster)
+		return nil, "", fmt.Errorf("%w: pass --kubeconfig or set KUBECONFIG", errNoCluster)
 	}
 	if err != nil {
 		return nil, "", fmt.Errorf("kubeconfig: %w", err)
@@ -57,15 +57,15 @@ func (t *target) dialCluster() (*instance, error) {
 	return &instance{cluster: there, controller: there.AskLeader()}, nil
 }
 
-// explainCluster says what it means that the controller does not answer.
+// explainCluster adds the controller's location to a timeout error.
 func (i *instance) explainCluster(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, remote.ErrUnreachable) {
-		return fmt.Errorf("the controller in %s does not answer in time: %w", i.cluster.Place(), err)
+		return fmt.Errorf("timed out waiting for the controller in %s: %w", i.cluster.Place(), err)
 	}
 	return err
 }
 
-// pods are the installation's processes.
+// pods returns the controller and proxy pods as rows for "get processes".
 func (i *instance) pods(ctx context.Context) ([]process, error) {
 	controllers, err := i.cluster.Controllers(ctx)
 	if err != nil {
@@ -86,14 +86,14 @@ func (i *instance) pods(ctx context.Context) ([]process, error) {
 	return out, nil
 }
 
-// proxyState is what a proxy says of itself.
+// proxyState is the health that a proxy reports when queried directly.
 type proxyState struct {
 	pod   remote.Pod
 	state health.State
-	err   error // why it is not known
+	err   error // why the query failed
 }
 
-// askProxies asks each proxy itself. It is for when the controller cannot be asked.
+// queryProxies queries each proxy directly. It is the fallback when no controller is available.
 func (i *instance) askProxies(ctx context.Context) ([]proxyState, error) {
 	pods, err := i.cluster.Proxies(ctx)
 	if err != nil {
@@ -109,7 +109,7 @@ func (i *instance) askProxies(ctx context.Context) ([]proxyState, error) {
 	return out, nil
 }
 
-// printProxyStates tells what proxies go on with, as of now.
+// printProxyStates prints a table of proxy health, with durations measured up to now.
 func printProxyStates(w io.Writer, list []proxyState, now time.Time) error {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	row(t, "PROXY", "POD", "RESTARTS", "STATE", "REASON", "FOR", "VERSION")
@@ -134,19 +134,19 @@ func printProxyStates(w io.Writer, list []proxyState, now time.Time) error {
 	return nil
 }
 
-// withoutController shows what is known while no controller can be asked, and returns why
-// it cannot.
+// withoutController prints the proxies' own view of their health after a controller query failed. The
+// returned error always includes that failure.
 func (i *instance) withoutController(ctx context.Context, w io.Writer, why error) error {
 	if i.cluster == nil || errors.Is(why, remote.ErrUnreachable) {
 		return why
 	}
 	states, err := i.askProxies(ctx)
 	switch {
-	case err != nil && err.Error() == why.Error(): // the same right is missing: once is enough
+	case err != nil && err.Error() == why.Error(): // report a missing permission only once
 		return why
 	case err != nil || len(states) == 0:
 		return errors.Join(why, err)
 	}
-	fmt.Fprintln(w, "What proxies say of themselves, as no controller can be asked:")
+	fmt.Fprintln(w, "No controller is available. State reported by the proxies:")
 	return errors.Join(why, printProxyStates(w, states, time.Now()))
 }

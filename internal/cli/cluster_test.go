@@ -14,18 +14,18 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-func TestWhoIsAskedIsSaidByFlagsOrByWhatThereIs(t *testing.T) {
+func TestTargetSelectionErrors(t *testing.T) {
 	for args, want := range map[string]string{
-		"status":                                   "no kubeconfig says which cluster to ask: start one with",
-		"status --release-namespace a":             "no kubeconfig says which cluster to ask: give --kubeconfig",
+		"status":                                   "no kubeconfig found: start an instance with",
+		"status --release-namespace a":             "no kubeconfig found: pass --kubeconfig",
 		"get proxies --kubeconfig /nonexistent":    "kubeconfig: ",
-		"get proxies --context a --state-dir /tmp": "give one",
+		"get proxies --context a --state-dir /tmp": "cannot be combined",
 	} {
 		t.Run(args, func(t *testing.T) { refused(t, args, want) })
 	}
 }
 
-func TestProxiesSayForThemselvesWhatTheyGoOnWith(t *testing.T) {
+func TestPrintProxyStates(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	var b bytes.Buffer
 	err := printProxyStates(&b, []proxyState{
@@ -46,7 +46,7 @@ proxy-b: nothing listens there
 	}
 }
 
-func TestWhatIsWrongOnAClusterIsNamed(t *testing.T) {
+func TestStatusListsClusterProblems(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	unknown := `{"conditions":[{"type":"UnknownFields","status":"True","reason":"UnknownFields","message":"proxy.new"}]}`
 	f := findings{settled: true, cluster: true, docs: []inspect.StatusDocument{
@@ -61,12 +61,12 @@ func TestWhatIsWrongOnAClusterIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `
-5 to look at:
+Problems (5):
   MeshConfig/shop/default: UnknownFields: proxy.new
   Secret aether-system/ca: CA Secret absent and mode=external
   CustomResourceDefinition/gateways.gateway.networking.k8s.io: is not installed
   watch of HTTPRoute: nothing was heard of it
-  proxy proxy-a: is behind since 2026-01-02T03:04:05Z: NotAcknowledged
+  proxy proxy-a: out of date since 2026-01-02T03:04:05Z: NotAcknowledged
 `
 	if got := b.String(); !strings.HasSuffix(got, want) {
 		t.Errorf("got\n%s, want at its end\n%s", got, want)

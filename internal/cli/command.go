@@ -13,11 +13,11 @@ import (
 	"aether.io/aether/internal/process/version"
 )
 
-// trouble is, in a command's annotations, the exit status of all errors that are not what the
-// command is there to find: of a command whose status 1 has a meaning, they have another.
+// errorStatusAnnotation is a command annotation that sets the exit status for operational errors.
+// Commands set it when they reserve status 1 for a failed check.
 const trouble = "exit-status-of-errors"
 
-// found is an error that says what a command was asked to find; its exit status is 1.
+// checkError means that a check ran and found problems or differences. Its exit status is 1.
 type found struct{ error }
 
 // ExitStatus returns the process exit status for an error from the command that ran.
@@ -35,7 +35,7 @@ func ExitStatus(ran *cobra.Command, err error) int {
 func NewCommand(env Environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:           "aetherctl",
-		Short:         "Run and look into Aether, a Kubernetes gateway and service mesh on stock Envoy",
+		Short:         "Run and inspect Aether, a Kubernetes gateway built on stock Envoy",
 		Version:       version.Get().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -44,8 +44,8 @@ func NewCommand(env Environment) *cobra.Command {
 	return cmd
 }
 
-// group is a command that is there for its subcommands. One that is misspelt is an error: with help
-// and status 0 a pipeline would take it for a check that found nothing.
+// group returns a command that only holds subcommands. An unknown subcommand is an error. By default
+// cobra prints help and exits with 0, which a CI pipeline would mistake for a passed check.
 func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short,
@@ -70,7 +70,7 @@ func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Short: "Show which version this is",
+		Short: "Print the aetherctl version",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			_, err := fmt.Fprintln(cmd.OutOrStdout(), version.Get())

@@ -21,7 +21,7 @@ import (
 )
 
 func configCommand(env Environment) *cobra.Command {
-	return group("config", "Show mesh configuration as it is in effect, and what a change of it would do", configGetCommand(env), configDiffCommand(env))
+	return group("config", "Show the live mesh configuration and preview changes to it", configGetCommand(env), configDiffCommand(env))
 }
 
 func configGetCommand(env Environment) *cobra.Command {
@@ -29,16 +29,18 @@ func configGetCommand(env Environment) *cobra.Command {
 	var effective bool
 	cmd := &cobra.Command{
 		Use:   "get [NAMESPACE]",
-		Short: "Show what MeshConfigs set, or what is in effect, and where each value comes from",
-		Long: `Show what the MeshConfig of a namespace sets, or those of all namespaces. With --effective every
-field is shown with its value in effect, whether the namespace has a MeshConfig or not; without
-NAMESPACE, of each namespace that has a MeshConfig or a Gateway, and of the release namespace.
+		Short: "Show mesh configuration values and where each one comes from",
+		Long: `Show the fields that MeshConfigs set, in one namespace or in all of them.
 
-FROM is the MeshConfig that sets the value (NAMESPACE/default), "system" with the values of the
-chart that it follows, or "default". A MeshConfig that is refused is shown as it was last good:
-that is what is in effect.
+With --effective, show the value of every field, even if the namespace has no MeshConfig.
+Without NAMESPACE, this covers the release namespace and every namespace that has a MeshConfig
+or a Gateway.
 
-Whom it asks is told by "aetherctl status --help".`,
+The FROM column shows the origin of each value: a MeshConfig (NAMESPACE/default), "system" with
+the Helm values it derives from, or "default". For a rejected MeshConfig, the command shows the
+last good version, which is still in effect.
+
+See "aetherctl status --help" for how the instance or cluster is selected.`,
 		Example: `  aetherctl config get
   aetherctl config get shop --effective
   aetherctl config get --effective -o json`,
@@ -47,14 +49,14 @@ Whom it asks is told by "aetherctl status --help".`,
 				return err
 			}
 			if namespace, _, more := strings.Cut(args[0], "/"); more {
-				return fmt.Errorf("%s is more than a namespace, of which each has one MeshConfig at most: aetherctl config get %s", args[0], strings.ToLower(namespace))
+				return fmt.Errorf("expected a namespace but got %s; a namespace has at most one MeshConfig, so run: aetherctl config get %s", args[0], strings.ToLower(namespace))
 			}
 			return checkNamespace(args[0])
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			asYAML := t.output == "yaml"
 			if !asYAML && checkOutput(t.output) != nil {
-				return fmt.Errorf("-o %q is not known: there are json and yaml, and without -o what people read", t.output)
+				return fmt.Errorf("unsupported output format %q: use -o json or -o yaml, or omit -o for text", t.output)
 			}
 			if asYAML {
 				t.output = "json"
@@ -87,26 +89,26 @@ Whom it asks is told by "aetherctl status --help".`,
 		},
 	}
 	t.flags(cmd)
-	cmd.Flags().Lookup("output").Usage = "json, yaml: for programs"
-	cmd.Flags().BoolVar(&effective, "effective", false, "show every field with its value in effect")
+	cmd.Flags().Lookup("output").Usage = "output format: json or yaml"
+	cmd.Flags().BoolVar(&effective, "effective", false, "show the effective value of every field, including inherited values and defaults")
 	return cmd
 }
 
-// meshValue is one field of one namespace.
+// meshValue is the value of one MeshConfig field in one namespace.
 type meshValue struct {
 	Namespace string `json:"namespace"`
 	meshconfig.Named
 }
 
-// meshLive is the mesh configuration that a controller goes by, and whom it concerns.
+// meshLive is the mesh configuration of a running controller and the scopes it applies to.
 type meshLive struct {
 	release string
 	system  meshconfig.System
 	objects map[string]*configv1.MeshConfig // by namespace
-	served  map[string][]string             // by namespace with Gateways: the scopes in which they are served
+	served  map[string][]string             // scopes that serve each namespace's Gateways
 }
 
-// meshConfig asks the controller.
+// meshConfig fetches the live mesh configuration from the controller.
 func (i *instance) meshConfig(ctx context.Context) (*meshLive, error) {
 	var c inspect.Config
 	if err := i.controller.Get(ctx, inspect.ConfigPath, &c); err != nil {
@@ -127,7 +129,7 @@ func readMesh(c inspect.Config, resources []inspect.Resource) (*meshLive, error)
 	for _, m := range c.MeshConfigs {
 		spec, _, err := meshconfig.Parse(m.Spec)
 		if err != nil {
-			return nil, fmt.Errorf("read what the controller says of the MeshConfig of %s: %w", m.Namespace, err)
+			return nil, fmt.Errorf("parse the controller's MeshConfig for namespace %s: %w", m.Namespace, err)
 		}
 		live.objects[m.Namespace] = newMesh(m.Namespace, spec)
 	}
@@ -149,7 +151,8 @@ func newMesh(namespace string, spec *configv1.MeshConfigSpec) *configv1.MeshConf
 	return &configv1.MeshConfig{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: configv1.MeshConfigName}, Spec: spec}
 }
 
-// namespaces are those of which there is something to say, sorted, the release namespace first.
+// namespaces returns the release namespace, followed in sorted order by every other namespace that has
+// a MeshConfig or a Gateway.
 func (l *meshLive) namespaces() []string {
 	var out []string
 	for n := range l.objects {
@@ -163,13 +166,13 @@ func (l *meshLive) namespaces() []string {
 	return append([]string{l.release}, out...)
 }
 
-// effective is what is in effect in a namespace.
+// effective returns a namespace's configuration after inheritance.
 func (l *meshLive) effective(namespace string) meshconfig.Effective {
 	return meshconfig.Resolve(l.system, l.objects[l.release], l.objects[namespace])
 }
 
-// values are the fields of namespaces: all that are in effect, or those that their own
-// MeshConfigs set.
+// values returns the fields that each namespace's own MeshConfig sets, or all fields if effective is
+// true.
 func (l *meshLive) values(namespaces []string, effective bool) []meshValue {
 	out := []meshValue{}
 	for _, n := range namespaces {
@@ -184,13 +187,13 @@ func (l *meshLive) values(namespaces []string, effective bool) []meshValue {
 
 func (l *meshLive) print(w io.Writer, namespaces []string, values []meshValue) error {
 	if len(values) == 0 {
-		text := "no MeshConfig sets anything"
+		text := "no MeshConfig sets any field"
 		if others := slices.Sorted(maps.Keys(l.objects)); len(namespaces) == 1 && l.objects[namespaces[0]] == nil && len(others) > 0 {
-			text = fmt.Sprintf("namespace %s has no MeshConfig; these have one: %s", namespaces[0], strings.Join(few(others), ", "))
+			text = fmt.Sprintf("namespace %s has no MeshConfig; namespaces that have one: %s", namespaces[0], strings.Join(few(others), ", "))
 		} else if len(namespaces) == 1 {
 			text += " in namespace " + namespaces[0]
 		}
-		_, err := fmt.Fprintln(w, text+". --effective shows what is inherited")
+		_, err := fmt.Fprintln(w, text+". Use --effective to show inherited values")
 		return err
 	}
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
@@ -201,7 +204,7 @@ func (l *meshLive) print(w io.Writer, namespaces []string, values []meshValue) e
 	return t.Flush()
 }
 
-// origin is where a value comes from, with what of the chart's it follows.
+// origin describes where a value comes from. For a system value it includes the Helm value names.
 func origin(v meshconfig.Named) string {
 	if system := meshconfig.SystemValue(v.Path); v.From == meshconfig.FromSystem && system != "" {
 		return fmt.Sprintf("%s (%s)", v.From, system)
@@ -209,10 +212,10 @@ func origin(v meshconfig.Named) string {
 	return v.From
 }
 
-// errNoMeshConfig says that files have nothing to compare.
-var errNoMeshConfig = errors.New("there is no MeshConfig in the files")
+// errNoMeshConfig means that the files given to "config diff" contain no MeshConfig.
+var errNoMeshConfig = errors.New("no MeshConfig found in")
 
-// short forms of a value for one cell.
+// valueWithOrigin formats a value and its origin for one table cell.
 func shown(v meshconfig.Named) string {
 	text, err := json.Marshal(v.Value)
 	if err != nil {

@@ -18,9 +18,9 @@ import (
 	"aether.io/aether/internal/process/statedir"
 )
 
-// answering is a state directory in which a controller answers as this one: the release
-// namespace has a MeshConfig, shop has one of its own; Gateways of shop and of blog are served by
-// the shared proxies, one of vault by its own.
+// fakeController serves the inspection API and returns its state directory. The release namespace and
+// shop have MeshConfigs. The Gateways in shop and blog use shared proxies, and the one in vault has a
+// dedicated proxy.
 func answering(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -67,7 +67,7 @@ func answering(t *testing.T) (dir string) {
 	return dir
 }
 
-func TestConfigGetSaysWhereEachValueComesFrom(t *testing.T) {
+func TestConfigGetShowsOrigins(t *testing.T) {
 	dir := answering(t)
 	for args, want := range map[string]string{
 		"": `NAMESPACE      FIELD                             VALUE  FROM
@@ -82,7 +82,7 @@ blog       proxy.tracingEnabled              false  system (otel.enabled and ote
 blog       proxy.traceSampleRate             0.1    system (otel.traceSampleRate)
 blog       proxy.emitStatsPod                false  default
 `,
-		"blog": "namespace blog has no MeshConfig; these have one: aether-system, shop. --effective shows what is inherited\n",
+		"blog": "namespace blog has no MeshConfig; namespaces that have one: aether-system, shop. Use --effective to show inherited values\n",
 		"shop -o yaml": `- field: proxy.accessLogSuccessSampleRate
   from: shop/default
   namespace: shop
@@ -114,7 +114,7 @@ func mesh(namespace, proxy string) string {
 	return "apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default, namespace: " + namespace + "}\nspec: {proxy: {" + proxy + "}}\n"
 }
 
-func TestConfigDiffSaysWhatWouldChangeAndWhom(t *testing.T) {
+func TestConfigDiffShowsChangesAndAffectedProxies(t *testing.T) {
 	dir := answering(t)
 	for name, c := range map[string]struct {
 		in, out, says string
@@ -124,27 +124,27 @@ func TestConfigDiffSaysWhatWouldChangeAndWhom(t *testing.T) {
 		"one namespace": {in: mesh("vault", "accessLogsEnabled: false"), status: 1, says: "1 difference", out: `NAMESPACE  FIELD                    LIVE                          FILE
 vault      proxy.accessLogsEnabled  true (aether-system/default)  false (vault/default)
 
-would touch 1 of the proxies that are known: vault-a
+affected proxies (1): vault-a
 `},
 		"what others inherit": {in: mesh("aether-system", "accessLogsEnabled: true, traceSampleRate: 0.5"), status: 1, says: "3 differences", out: `NAMESPACE      FIELD                  LIVE          FILE
 aether-system  proxy.traceSampleRate  0.1 (system)  0.5 (aether-system/default)
 blog           proxy.traceSampleRate  0.1 (system)  0.5 (aether-system/default)
 vault          proxy.traceSampleRate  0.1 (system)  0.5 (aether-system/default)
 
-would touch 3 of the proxies that are known: shared-a, shared-b, vault-a
+affected proxies (3): shared-a, shared-b, vault-a
 `},
 		"a value is pinned": {in: mesh("blog", "accessLogsEnabled: true"), status: 1, says: "1 difference", out: `NAMESPACE  FIELD                    LIVE                          FILE
 blog       proxy.accessLogsEnabled  true (aether-system/default)  true (blog/default)
 
-no proxy would be touched
+no proxies affected
 `},
 		"a field is taken out": {in: mesh("shop", "accessLogSuccessSampleRate: 0"), status: 1, says: "1 difference", out: `NAMESPACE  FIELD                  LIVE                FILE
 shop       proxy.traceSampleRate  0.5 (shop/default)  0.1 (system)
 
-would touch 2 of the proxies that are known: shared-a, shared-b
+affected proxies (2): shared-a, shared-b
 `},
 		"one that would be refused": {in: mesh("shop", "traceSampleRate: 7"), status: 2, says: "-:4: spec.proxy.traceSampleRate: "},
-		"nothing of ours":           {in: "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", status: 2, says: "no MeshConfig in the files -"},
+		"nothing of ours":           {in: "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", status: 2, says: "no MeshConfig found in -"},
 		"no YAML":                   {in: "a: [", status: 2, says: "-:1"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -163,7 +163,7 @@ would touch 2 of the proxies that are known: shared-a, shared-b
 	}
 }
 
-func TestConfigDiffReadsFilesAndTellsUnknownFields(t *testing.T) {
+func TestConfigDiffWarnsAboutUnknownFields(t *testing.T) {
 	dir := answering(t)
 	file := filepath.Join(t.TempDir(), "mesh.yaml")
 	if err := os.WriteFile(file, []byte(mesh("shop", "traceSampleRat: 1")), 0o600); err != nil {
@@ -180,16 +180,16 @@ func TestConfigDiffReadsFilesAndTellsUnknownFields(t *testing.T) {
 	if jsonErr := json.Unmarshal([]byte(out.String()), &d); jsonErr != nil || err == nil || len(d.Changes) != 2 {
 		t.Errorf("%v, %v: %s", err, jsonErr, out.String())
 	}
-	if want := file + ":4: spec.proxy.traceSampleRat: is not known"; !strings.Contains(complaints.String(), want) {
-		t.Errorf("it complains of %q, want %q", complaints.String(), want)
+	if want := file + ":4: spec.proxy.traceSampleRat: is not a known field"; !strings.Contains(complaints.String(), want) {
+		t.Errorf("stderr = %q, want %q", complaints.String(), want)
 	}
 }
 
-func TestConfigGetRefusesWhatIsNoNamespace(t *testing.T) {
+func TestConfigGetRejectsInvalidNamespace(t *testing.T) {
 	for arg, want := range map[string]string{
-		"Shop":         `"Shop" is not the name of a namespace; did you mean shop?`,
+		"Shop":         `"Shop" is not a valid namespace name; did you mean shop?`,
 		"Shop/default": "aetherctl config get shop",
-		"shop_1":       `"shop_1" is not the name of a namespace`,
+		"shop_1":       `"shop_1" is not a valid namespace name`,
 	} {
 		refused(t, "config get "+arg+" --state-dir "+t.TempDir(), want)
 	}

@@ -26,13 +26,14 @@ func configDiffCommand(env Environment) *cobra.Command {
 	t := target{env: env}
 	cmd := &cobra.Command{
 		Use:   "diff FILE|DIR|-...",
-		Short: "Show what MeshConfigs in files would change, and which proxies that would touch",
-		Long: `Compare the MeshConfigs in files with what is in effect: for each field and namespace the value in
-effect now and the one that would be, each with where it comes from, also in namespaces that
-inherit it; and the proxies whose configuration that would change. Nothing is applied. Documents
-of other kinds are left out. A MeshConfig that would be refused is an error.
+		Short: "Preview the effect of MeshConfig files and list the affected proxies",
+		Long: `Compare the MeshConfigs in files with the live configuration, without applying them.
 
-Exit status: 0 if nothing would change, 1 if something would, 2 if it could not be compared.`,
+The output shows the current and the new value of each changed field with their origins,
+including in namespaces that inherit the field. It also lists the proxies whose configuration
+would change. Other kinds are ignored. An invalid MeshConfig is an error.
+
+Exit status: 0 if nothing would change, 1 if there are differences, 2 if the comparison failed.`,
 		Example: `  aetherctl config diff mesh.yaml
   kustomize build . | aetherctl config diff -`,
 		Annotations: map[string]string{trouble: "2"},
@@ -66,8 +67,8 @@ Exit status: 0 if nothing would change, 1 if something would, 2 if it could not 
 	return cmd
 }
 
-// readMeshConfigs reads the MeshConfigs in files. What has no effect is told, what would be
-// refused is an error.
+// readMeshConfigs returns the MeshConfigs in the named files, by namespace. It prints warnings to
+// stderr and returns an error if a MeshConfig is invalid.
 func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.MeshConfig, error) {
 	reader, err := loader.New(cmd.InOrStdin())
 	if err != nil {
@@ -97,7 +98,7 @@ func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.M
 			continue
 		}
 		if out[d.Key.Namespace] != nil {
-			bad = append(bad, fmt.Errorf("%s is in the files twice", d.Key))
+			bad = append(bad, fmt.Errorf("%s is defined more than once in the input", d.Key))
 		}
 		out[d.Key.Namespace] = newMesh(d.Key.Namespace, o.Spec)
 	}
@@ -107,7 +108,7 @@ func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.M
 	return out, errors.Join(bad...)
 }
 
-// place is where something wrong is, for people.
+// location formats the file, line and field of a problem.
 func place(d analyze.Document, w analyze.Wrong) string {
 	at := d.File
 	if d.Line != nil {
@@ -121,20 +122,20 @@ func place(d analyze.Document, w analyze.Wrong) string {
 	return at
 }
 
-// difference is what a change of mesh configuration would do.
+// difference is the result of "config diff".
 type difference struct {
 	Changes []meshChange `json:"changes"`
-	Proxies []string     `json:"proxies"` // whose configuration would change, sorted
+	Proxies []string     `json:"proxies"` // sorted IDs of the proxies whose configuration would change
 }
 
-// meshChange is one field of one namespace whose value, or where that comes from, would differ.
+// meshChange is a field whose value or origin would change in one namespace.
 type meshChange struct {
 	Namespace string           `json:"namespace"`
 	Live      meshconfig.Named `json:"live"`
 	File      meshconfig.Named `json:"file"`
 }
 
-// compare finds out what would change if given were applied.
+// compare computes the effect of applying the given MeshConfigs.
 func (i *instance) compare(ctx context.Context, given map[string]*configv1.MeshConfig) (difference, error) {
 	live, err := i.meshConfig(ctx)
 	if err != nil {
@@ -190,9 +191,9 @@ func (d difference) print(w io.Writer) error {
 		return err
 	}
 	names := d.Proxies[:min(len(d.Proxies), mostOffered)]
-	text := "no proxy would be touched"
+	text := "no proxies affected"
 	if len(d.Proxies) > 0 {
-		text = fmt.Sprintf("would touch %d of the proxies that are known: %s", len(d.Proxies), strings.Join(names, ", "))
+		text = fmt.Sprintf("affected proxies (%d): %s", len(d.Proxies), strings.Join(names, ", "))
 		if more := len(d.Proxies) - len(names); more > 0 {
 			text += fmt.Sprintf(", and %d more", more)
 		}

@@ -16,11 +16,11 @@ import (
 	sourcekube "aether.io/aether/internal/source/kube"
 )
 
-// epochTimeout bounds each request for the epoch.
+// epochTimeout limits each API request that reads or writes the epoch.
 const epochTimeout = 10 * time.Second
 
 func discoveryCommand() *cobra.Command {
-	return group("discovery", "See to the channel between controllers and proxies, on a cluster", resetEpochCommand())
+	return group("discovery", "Manage the controller-to-proxy discovery channel in a cluster", resetEpochCommand())
 }
 
 func resetEpochCommand() *cobra.Command {
@@ -28,24 +28,25 @@ func resetEpochCommand() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "reset-epoch",
-		Short: "Have proxies take configuration that is older than theirs",
-		Long: `Have proxies take configuration that is older than theirs, after the API was restored from a backup.
+		Short: "Let proxies accept older configuration after an etcd restore",
+		Long: `Let proxies accept older configuration after etcd was restored from a backup.
 
-A proxy never goes back to what an API server had earlier: of a controller that is behind it, it takes nothing.
-Controllers notice a restore by themselves and raise the epoch, which supersedes all positions of before. If none of them
-has lived through the restore, none notices: proxies serve what they have and are Disconnected, and "aetherctl status", a
-warning in the controllers' logs and the metric coxswain_discovery_clients_ahead say that there are proxies ahead of them.
+A proxy never accepts configuration that is older than its own, unless the discovery epoch is
+higher. A running controller detects a restore and increments the epoch automatically. If no
+controller was running during the restore, proxies keep serving their current configuration
+and stay Disconnected. "aetherctl status", a warning in the controller log and the metric
+coxswain_discovery_clients_ahead then report proxies with a newer revision than the controller.
 
-This raises the epoch. Without --yes it says what it would do, and does nothing.`,
+This command increments the epoch. Without --yes it only prints the planned change.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return t.resetEpoch(cmd.Context(), cmd.OutOrStdout(), yes) },
 	}
 	t.clusterFlags(cmd, "")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do it")
+	cmd.Flags().BoolVar(&yes, "yes", false, "increment the epoch; without this flag the command is a dry run")
 	return cmd
 }
 
-// resetEpoch raises the epoch by one, or says that it would.
+// resetEpoch increments the epoch. Unless yes is set, it only prints the planned change.
 func (t *target) resetEpoch(ctx context.Context, out io.Writer, yes bool) error {
 	there, err := t.installation()
 	if err != nil {
@@ -55,8 +56,8 @@ func (t *target) resetEpoch(ctx context.Context, out io.Writer, yes bool) error 
 	if err != nil {
 		return err
 	}
-	if len(controllers) == 0 { // most likely another namespace was meant, and none is to get an epoch that has no Aether
-		return fmt.Errorf("no controller of Aether is in %s", there.Place())
+	if len(controllers) == 0 { // probably the wrong namespace, so do not create a ConfigMap there
+		return fmt.Errorf("no Aether controller found in %s; check --release-namespace and --context", there.Place())
 	}
 	client, _, err := t.client()
 	if err != nil {
@@ -78,16 +79,16 @@ func (t *target) resetEpoch(ctx context.Context, out io.Writer, yes bool) error 
 	}
 	next := now + 1
 	if next == 0 {
-		return errors.New("the epoch is the highest that there is")
+		return errors.New("cannot increment the epoch: it is already at its maximum value")
 	}
-	fmt.Fprintf(out, "%s: the epoch is %d, and %d supersedes it (annotation %s of ConfigMap %s).\n", there.Place(), now, next, sourcekube.EpochAnnotation, at.Name)
+	fmt.Fprintf(out, "%s: current epoch %d, next epoch %d (annotation %s of ConfigMap %s).\n", there.Place(), now, next, sourcekube.EpochAnnotation, at.Name)
 	if !yes {
-		_, err := fmt.Fprintln(out, "Nothing was done. With --yes it is raised: controllers see that within 30 s, and every proxy takes what they have, older or not.")
+		_, err := fmt.Fprintln(out, "Dry run: nothing was changed. Pass --yes to increment the epoch. Controllers detect it within 30 s, and every proxy then accepts their configuration even if it is older.")
 		return err
 	}
 	if err := epochs.Save(ctx, next); err != nil {
 		return there.Explain(err, "patch", "configmaps", at.Namespace)
 	}
-	_, err = fmt.Fprintln(out, "It is raised. Controllers see that within 30 s; aetherctl status shows which proxies have what they hand out then.")
+	_, err = fmt.Fprintln(out, "Epoch incremented. Controllers detect it within 30 s. Run \"aetherctl status\" to check that the proxies are up to date.")
 	return err
 }

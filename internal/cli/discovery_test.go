@@ -9,11 +9,11 @@ import (
 	"testing"
 )
 
-// release is the API of a cluster as far as the epoch goes.
+// release is a fake API server with the endpoints that reset-epoch uses.
 type release struct {
-	pods    string // items of the list
-	trust   string // the ConfigMap; empty: there is none
-	refuses string // the method that is forbidden
+	pods    string // JSON items of the pod list
+	trust   string // JSON of the trust ConfigMap; empty if it does not exist
+	refuses string // HTTP method that gets a 403
 	patches []string
 }
 
@@ -40,7 +40,7 @@ func (r *release) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-func TestTheEpochIsRaisedWhenThatIsMeant(t *testing.T) {
+func TestResetEpoch(t *testing.T) {
 	const pod = `{"metadata":{"name":"aether-controller-1","namespace":"aether-system"}}`
 	trust := func(epoch string) string {
 		return `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"coxswain-discovery-trust","annotations":{"config.aether.io/epoch":"` + epoch + `"}}}`
@@ -48,17 +48,17 @@ func TestTheEpochIsRaisedWhenThatIsMeant(t *testing.T) {
 	for name, test := range map[string]struct {
 		release
 		args    string
-		words   string // of what is printed, or of the error
-		written string // the epoch; empty: nothing is written
+		words   string // expected in the output or the error
+		written string // expected epoch; empty if no write is expected
 	}{
-		"without --yes nothing is done":     {release: release{pods: pod, trust: trust("3")}, words: "the epoch is 3, and 4 supersedes it"},
-		"with --yes it is raised":           {release: release{pods: pod, trust: trust("3")}, args: "--yes", words: "It is raised", written: "4"},
-		"from none there is a first":        {release: release{pods: pod}, args: "--yes", words: "the epoch is 0, and 1 supersedes it", written: "1"},
-		"not where there is no Aether":      {release: release{}, args: "--yes", words: "no controller of Aether is in namespace aether-system"},
-		"nothing is above the highest":      {release: release{pods: pod, trust: trust("18446744073709551615")}, args: "--yes", words: "the highest"},
-		"without the right that is said":    {release: release{pods: pod, trust: trust("3"), refuses: http.MethodPatch}, args: "--yes", words: "the right to patch configmaps in namespace aether-system"},
-		"and without that to read it, too":  {release: release{pods: pod, trust: trust("3"), refuses: http.MethodGet}, words: "the right to list pods"},
-		"words that are no flags are wrong": {release: release{pods: pod}, args: "yes", words: "unknown command"},
+		"without --yes nothing is done":  {release: release{pods: pod, trust: trust("3")}, words: "current epoch 3, next epoch 4"},
+		"with --yes it is raised":        {release: release{pods: pod, trust: trust("3")}, args: "--yes", words: "Epoch incremented", written: "4"},
+		"missing ConfigMap":              {release: release{pods: pod}, args: "--yes", words: "current epoch 0, next epoch 1", written: "1"},
+		"no controller in the namespace": {release: release{}, args: "--yes", words: "no Aether controller found in namespace aether-system"},
+		"epoch at its maximum":           {release: release{pods: pod, trust: trust("18446744073709551615")}, args: "--yes", words: "maximum value"},
+		"no permission to patch":         {release: release{pods: pod, trust: trust("3"), refuses: http.MethodPatch}, args: "--yes", words: "permission to patch configmaps in namespace aether-system"},
+		"no permission to read":          {release: release{pods: pod, trust: trust("3"), refuses: http.MethodGet}, words: "permission to list pods"},
+		"unexpected argument":            {release: release{pods: pod}, args: "yes", words: "unknown command"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := httptest.NewServer(&test.release)
@@ -66,7 +66,7 @@ func TestTheEpochIsRaisedWhenThatIsMeant(t *testing.T) {
 			file := kubeconfig(t, server)
 			out, _, err := try(t, "", append([]string{"discovery", "reset-epoch", "--kubeconfig", file}, strings.Fields(test.args)...)...)
 			if said := fmt.Sprint(out, err); !strings.Contains(said, test.words) {
-				t.Errorf("it says %s, want %q", said, test.words)
+				t.Errorf("got %s, want %q", said, test.words)
 			}
 			want := 0
 			if test.written != "" {
@@ -76,7 +76,7 @@ func TestTheEpochIsRaisedWhenThatIsMeant(t *testing.T) {
 				t.Errorf("written %q, want epoch %q", test.patches, test.written)
 			}
 			if want == 1 && !strings.HasPrefix(test.patches[0], "aether-controller-epoch ") {
-				t.Errorf("written by another manager than the controllers': %q", test.patches)
+				t.Errorf("the field manager differs from the controller's: %q", test.patches)
 			}
 		})
 	}

@@ -9,16 +9,16 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// explanation is a code as programs read it.
+// explanation is the JSON form of a finding code.
 type explanation struct {
 	Code     code.ID       `json:"code"`
-	Severity code.Severity `json:"severity"` // what it is mostly
+	Severity code.Severity `json:"severity"` // default severity
 	Title    string        `json:"title"`
 	Meaning  string        `json:"meaning"`
 	Mend     string        `json:"mend"`
-	Scope    code.Scope    `json:"scope,omitempty"`   // what must be known for it to be found
-	Example  string        `json:"example,omitempty"` // manifests that have it
-	Mended   string        `json:"mended,omitempty"`  // the same, mended
+	Scope    code.Scope    `json:"scope,omitempty"`   // the input needed to detect the problem
+	Example  string        `json:"example,omitempty"` // manifests that trigger the finding
+	Mended   string        `json:"mended,omitempty"`  // the example with the fix applied
 }
 
 func explained(list []code.Code) []explanation {
@@ -34,10 +34,10 @@ func explainCommand() *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "explain [CODE]",
-		Short: "Explain a code of aetherctl analyze: what it means, an example, how to mend it",
-		Long: `Explain a code that "aetherctl analyze" reports: what it means, how to mend it, and an example
-that has it, with the same mended. Without a code all are listed. A code never changes its
-meaning; one that is not reported any more is not used again.`,
+		Short: "Explain a finding code of aetherctl analyze, with an example and a fix",
+		Long: `Explain a code reported by "aetherctl analyze": its meaning, the fix, and an example before and
+after the fix. Without CODE, list all codes. The meaning of a code never changes, and retired
+codes are not reused.`,
 		Example: `  aetherctl explain
   aetherctl explain AET4001`,
 		Args: cobra.MaximumNArgs(1),
@@ -56,7 +56,7 @@ meaning; one that is not reported any more is not used again.`,
 			if len(args) == 1 {
 				c, err := code.Find(args[0])
 				if err != nil {
-					return fmt.Errorf("%w: \"aetherctl explain\" lists those that there are", err)
+					return fmt.Errorf("%w; run \"aetherctl explain\" to list all codes", err)
 				}
 				if list = []code.Code{c}; output == "" {
 					_, err = fmt.Fprint(out, c)

@@ -17,23 +17,23 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// findings is what is known of objects and of the manifests.
+// findings holds the object statuses and problems that a controller reports.
 type findings struct {
 	docs     []inspect.StatusDocument
-	idle     []string // objects without a status, that would have one if they had an effect
-	settled  bool     // nothing is still being worked out
+	idle     []string // objects that have no status because they are not attached to anything
+	settled  bool     // the controller has finished computing statuses
 	problems []problem
-	behind   []fleet.Proxy // proxies that do not run what they should
-	cluster  bool          // there are no files, whose problems would tell of unknown fields
+	behind   []fleet.Proxy // proxies that are not running the current configuration
+	cluster  bool          // on a cluster, unknown fields are reported only in status
 }
 
-// unsettled is how long it is waited for what is still being worked out.
+// settleTimeout is how long to wait for the controller to finish computing statuses.
 const unsettled = time.Second
 
-// findings asks until all is settled, or for a while.
+// findings fetches statuses, problems and lagging proxies. It waits up to settleTimeout for the
+// statuses to settle.
 func (i *instance) findings(ctx context.Context) (findings, error) {
 	var all inspect.Statuses
-	// Exits: all is settled, it has taken long, nobody answers, or ctx is done.
 	for began := time.Now(); ; {
 		all = inspect.Statuses{}
 		if err := i.controller.Get(ctx, inspect.StatusPath, &all); err != nil {
@@ -60,7 +60,7 @@ func (i *instance) findings(ctx context.Context) (findings, error) {
 	return f, nil
 }
 
-// toLookAt is what is wrong with objects and with files, a sentence each.
+// problemLines returns one line for each problem with an object, a file or a proxy.
 func (f findings) toLookAt() []string {
 	var list []string
 	for _, d := range f.docs {
@@ -85,12 +85,12 @@ func (f findings) toLookAt() []string {
 		}
 	}
 	for _, p := range f.behind {
-		list = append(list, fmt.Sprintf("proxy %s: is behind since %s: %s", p.ID, p.LaggardFrom.UTC().Format(time.RFC3339), p.Laggard))
+		list = append(list, fmt.Sprintf("proxy %s: out of date since %s: %s", p.ID, p.LaggardFrom.UTC().Format(time.RFC3339), p.Laggard))
 	}
 	return list
 }
 
-// unread is the documents that are none of ours.
+// ignoredLines returns one line for each document or optional CRD that Aether ignores.
 func (f findings) unread() []string {
 	var list []string
 	for _, p := range f.problems {
@@ -101,11 +101,11 @@ func (f findings) unread() []string {
 	return list
 }
 
-// query is which objects were asked for. What is empty does not matter.
+// query selects objects. An empty field matches everything.
 type query struct{ kind, namespace, name string }
 
-// ask reads a query from arguments as people type them: KIND, KIND NAME, KIND NAMESPACE/NAME,
-// or Kind/namespace/name as tables print it.
+// parseQuery accepts KIND, KIND NAME, KIND NAMESPACE/NAME, or Kind/namespace/name as printed in
+// tables.
 func ask(args []string, namespace string) (query, error) {
 	q := query{namespace: namespace}
 	if namespace != "" {
@@ -123,19 +123,19 @@ func ask(args []string, namespace string) (query, error) {
 	}
 	if ns, name, both := strings.Cut(q.name, "/"); both {
 		if namespace != "" && namespace != ns {
-			return q, fmt.Errorf("%s is in another namespace than -n %s", strings.Join(args, " "), namespace)
+			return q, fmt.Errorf("the namespace in %s conflicts with -n %s", strings.Join(args, " "), namespace)
 		}
 		q.namespace, q.name = ns, name
 	}
 	return q, nil
 }
 
-// checkNamespace refuses what no namespace can be called.
+// checkNamespace rejects an invalid namespace name.
 func checkNamespace(name string) error {
 	if len(validation.ValidateNamespaceName(name, false)) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("%q is not the name of a namespace", name)
+	text := fmt.Sprintf("%q is not a valid namespace name", name)
 	if lower := strings.ToLower(name); len(validation.ValidateNamespaceName(lower, false)) == 0 {
 		text += "; did you mean " + lower + "?"
 	}
@@ -147,7 +147,7 @@ func (q query) has(object string) bool {
 	return (q.kind == "" || sameKind(kind, q.kind)) && (q.namespace == "" || q.namespace == namespace) && (q.name == "" || q.name == name)
 }
 
-// parts takes Kind/namespace/name or Kind/name apart.
+// splitObjectName splits Kind/namespace/name or Kind/name.
 func parts(object string) (kind, namespace, name string) {
 	kind, name, _ = strings.Cut(object, "/")
 	if ns, n, both := strings.Cut(name, "/"); both {
@@ -156,7 +156,7 @@ func parts(object string) (kind, namespace, name string) {
 	return kind, "", name
 }
 
-// objects are all that something is known of.
+// objects returns the sorted names of all objects that the findings mention.
 func (f findings) objects() []string {
 	list := slices.Clone(f.idle)
 	for _, d := range f.docs {
@@ -171,8 +171,8 @@ func (f findings) objects() []string {
 	return slices.Compact(list)
 }
 
-// pick chooses what q asks for; there must be something. Of a file that is not read it is
-// not known which objects it has.
+// pick returns the findings that match q, or an error if q names a kind and nothing matches. It
+// includes problems with unreadable files, because such a file may contain a matching object.
 func (f findings) pick(q query) (findings, error) {
 	if q == (query{}) {
 		return f, nil
@@ -194,10 +194,10 @@ func keep[T any](list []T, is func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return !is(v) })
 }
 
-// mostOffered bounds what is named in place of what is not there.
+// maxListed limits the number of names listed in one message.
 const mostOffered = 10
 
-// nothing says that nothing is known of what q asks for, and of what something is.
+// notFound returns the error for a query that matched nothing, listing the alternatives.
 func (q query) nothing(objects []string) error {
 	var kinds, names []string
 	for _, o := range objects {
@@ -219,25 +219,25 @@ func (q query) nothing(objects []string) error {
 	if q.name == "" {
 		want = "in namespace " + q.namespace
 	}
-	return fmt.Errorf("no %s %s has a status; there are %s", q.kind, want, strings.Join(names, ", "))
+	return fmt.Errorf("no status found for %s %s; available: %s", q.kind, want, strings.Join(names, ", "))
 }
 
-// noKind says that nothing is known of objects of that kind, and of what kinds something is.
+// kindNotFound returns the error for a kind without objects, listing the kinds that have some.
 func (q query) noKind(kinds []string) error {
 	some := strings.Join(kinds, ", ")
 	var known []string
 	for _, k := range routing.Kinds() {
 		if known = append(known, string(k.Kind)); sameKind(string(k.Kind), q.kind) {
-			return fmt.Errorf("no object of kind %s has a status; of these some have: %s", q.kind, some)
+			return fmt.Errorf("no object of kind %s has a status; kinds with a status: %s", q.kind, some)
 		}
 	}
 	if like, near := spelling.Nearest(q.kind, known); near {
-		return fmt.Errorf("there is no kind %s; did you mean %s? Of these some have a status: %s", q.kind, like, some)
+		return fmt.Errorf("unknown kind %s; did you mean %s? Kinds with a status: %s", q.kind, like, some)
 	}
-	return fmt.Errorf("nothing called %s has a status, or is known to be wrong; of these some have a status: %s", q.kind, some)
+	return fmt.Errorf("no status or problem found for %s; kinds with a status: %s", q.kind, some)
 }
 
-// few is what of a list is named.
+// abbreviate replaces the entries after the first maxListed with their count.
 func few(list []string) []string {
 	if more := len(list) - mostOffered; more > 0 {
 		return append(slices.Clone(list[:mostOffered]), fmt.Sprintf("%d more", more))
@@ -245,12 +245,12 @@ func few(list []string) []string {
 	return list
 }
 
-// shortNames are what the definitions let people type for a kind.
+// shortNames maps the short names declared in CRDs to lowercase kinds.
 func shortNames() map[string]string {
 	return map[string]string{"gc": "gatewayclass", "gtw": "gateway", "lset": "listenerset", "btlspolicy": "backendtlspolicy", "mc": "meshconfig"}
 }
 
-// sameKind takes a kind as people type it: any case, singular or plural, or short.
+// sameKind reports whether typed is the singular, plural or short name of kind, ignoring case.
 func sameKind(kind, typed string) bool {
 	kind, typed = strings.ToLower(kind), strings.ToLower(typed)
 	return typed == kind || typed == kind+"s" || typed == kind+"es" || strings.TrimSuffix(kind, "y")+"ies" == typed || shortNames()[typed] == kind

@@ -25,22 +25,29 @@ func getCommand(env Environment) *cobra.Command {
 	t := target{env: env}
 	cmd := &cobra.Command{
 		Use:   "get processes|proxies|resources|identity",
-		Short: "Show what a running Aether is made of",
-		Long: `Show what a running Aether is made of:
+		Short: "List the processes, proxies, Envoy resources or identities of a running Aether",
+		Long: `Show one aspect of a running Aether:
 
-  processes   its processes, whether they run, their logs, and where its state is; of a
-              cluster, the pods of controller and proxies, and whether they are ready
-  proxies     which proxy runs which version of the configuration, and what it lacks or refuses
-  resources   what each scope is sent, and which objects each resource comes from
-  identity    who signs, and for whom it did or refused to
+  processes   standalone processes with their logs and state directory, or on a cluster,
+              controller and proxy pods with their readiness
+  proxies     each proxy's configuration version and its pending and rejected resources
+  resources   the Envoy resources sent to proxies and the objects they come from
+  identity    the CA and the certificate requests it granted or denied
 
-Of proxies: CURRENT is whether it runs the newest configuration, PENDING how many resources
-it has been sent and Envoy does not run yet, REFUSED how many Envoy refuses (named below the
-table), PORTS what Envoy listens on, SVID REMAINING how long its identity is valid, and
-LAGGARD why it is behind the others.
+Columns for proxies:
 
-Of resources: SCOPE is who is sent it (the shared proxies, or those of one Gateway), HASH its
-content, ORIGIN the objects that it comes from.`,
+  CURRENT          whether the proxy runs the latest configuration
+  PENDING          resources that were sent but are not yet active in Envoy
+  REFUSED          resources that Envoy rejected, listed below the table
+  PORTS            ports that Envoy listens on
+  SVID REMAINING   time until the proxy's certificate expires
+  LAGGARD          why the proxy is out of date
+
+Columns for resources:
+
+  SCOPE    the recipients: the shared proxies or the proxies of one Gateway
+  HASH     hash of the content
+  ORIGIN   the objects that the resource was generated from`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 1 && whatToGet(args[0]) != "" {
 				return nil
@@ -48,7 +55,7 @@ content, ORIGIN the objects that it comes from.`,
 			if len(args) == 1 {
 				return whatInstead(args[0])
 			}
-			return fmt.Errorf("get what? One of %s", strings.Join(getable(), ", "))
+			return fmt.Errorf("get needs exactly one argument: one of %s", strings.Join(getable(), ", "))
 		},
 		ValidArgs: getable(),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -73,19 +80,20 @@ content, ORIGIN the objects that it comes from.`,
 	return cmd
 }
 
-// whatInstead says what there is to get, and what shows objects.
+// unknownTopic returns the error for an invalid argument. If the argument is an object kind, the error
+// suggests "aetherctl status".
 func whatInstead(typed string) error {
-	text := fmt.Sprintf("get %s? There are %s", typed, strings.Join(getable(), ", "))
+	text := fmt.Sprintf("unknown argument %s: use one of %s", typed, strings.Join(getable(), ", "))
 	kind, _, _ := strings.Cut(typed, "/")
 	if slices.ContainsFunc(routing.Kinds(), func(d object.Descriptor) bool { return sameKind(string(d.Kind), kind) }) {
-		text += "; of objects there is \"aetherctl status " + typed + "\""
+		text += "; to show objects, run \"aetherctl status " + typed + "\""
 	}
 	return errors.New(text)
 }
 
 func getable() []string { return []string{"processes", "proxies", "resources", "identity"} }
 
-// whatToGet takes what people type, singular or plural; empty if there is no such thing.
+// parseTopic returns the topic with the given singular or plural name, or "" if there is none.
 func whatToGet(typed string) string {
 	typed = strings.ToLower(typed)
 	for _, what := range getable() {
@@ -96,7 +104,7 @@ func whatToGet(typed string) string {
 	return ""
 }
 
-// get returns what was asked for as a value for programs and a table for people.
+// get returns a topic as a value for JSON output and as a function that prints a table.
 func (i *instance) get(ctx context.Context, what string) (value any, table func(io.Writer), err error) {
 	switch what {
 	case "processes":
@@ -124,12 +132,12 @@ func (i *instance) get(ctx context.Context, what string) (value any, table func(
 	}
 }
 
-// process is one process of an instance.
+// process is a process of a standalone instance, or a pod of a cluster installation.
 type process struct {
 	Name    string `json:"name"`
 	PID     int    `json:"pid,omitempty"`
 	Running bool   `json:"running"`
-	Log     string `json:"log,omitempty"` // path of its log
+	Log     string `json:"log,omitempty"` // log file path, or the kubectl command that shows the log
 }
 
 func (i *instance) processes() []process {
@@ -137,7 +145,7 @@ func (i *instance) processes() []process {
 	for _, name := range []string{"controller", "proxy", "envoy"} {
 		p := process{Name: name, Log: i.dir.Log(name)}
 		if text, err := os.ReadFile(i.dir.PIDFile(name)); err == nil {
-			p.PID, _ = strconv.Atoi(strings.TrimSpace(string(text))) // 0 is told as not running
+			p.PID, _ = strconv.Atoi(strings.TrimSpace(string(text))) // an invalid PID becomes 0, shown as not running
 			p.Running = p.PID > 0 && syscall.Kill(p.PID, 0) == nil
 		}
 		out = append(out, p)
@@ -168,7 +176,7 @@ func proxyTable(w io.Writer, list []fleet.Proxy) {
 	}
 	for _, p := range list {
 		for _, r := range p.Refused {
-			fmt.Fprintf(w, "\n%s refuses %s: %s\n", p.ID, r.Name, r.Detail)
+			fmt.Fprintf(w, "\n%s rejected %s: %s\n", p.ID, r.Name, r.Detail)
 		}
 	}
 }
@@ -181,7 +189,7 @@ func ports(list []uint32) string {
 	return strings.Join(part, ",")
 }
 
-// remaining is a duration without what nobody looks at.
+// remaining formats a duration rounded to minutes.
 func remaining(d time.Duration) string {
 	return strings.TrimSuffix(d.Round(time.Minute).String(), "0s")
 }
@@ -190,7 +198,7 @@ func short(s string) string { return s[:min(12, len(s))] }
 
 func resourceTable(w io.Writer, list []inspect.Resource) {
 	if len(list) == 0 {
-		fmt.Fprintln(w, "there is no resource yet")
+		fmt.Fprintln(w, "no resources have been generated yet")
 		return
 	}
 	row(w, "SCOPE", "TYPE", "NAME", "HASH", "BYTES", "ORIGIN")
@@ -211,7 +219,7 @@ func identityTable(w io.Writer, v inspect.Identity) {
 	}
 }
 
-// row writes one row of a table. An empty cell is a dash: columns can be cut apart.
+// row writes a table row. Empty cells become dashes, so that scripts can split on whitespace.
 func row(w io.Writer, cells ...string) {
 	for i, c := range cells {
 		if c == "" {

@@ -19,7 +19,7 @@ import (
 	"aether.io/aether/internal/process/statedir"
 )
 
-// target is which instance or installation a command asks, and how it answers.
+// target holds the flags that select a running Aether and the output format.
 type target struct {
 	env Environment
 
@@ -30,44 +30,43 @@ type target struct {
 
 func (t *target) flags(cmd *cobra.Command) {
 	s := cmd.Flags()
-	s.StringVar(&t.dir, "dir", "", "the directory of manifests that the instance serves (default: the one instance that runs; if none does, the cluster of the kubeconfig)")
-	s.StringVar(&t.state, "state-dir", "", "the instance's state directory, in place of --dir")
+	s.StringVar(&t.dir, "dir", "", "manifest directory of the standalone instance to query (default: the only running instance, or the kubeconfig's cluster if none is running)")
+	s.StringVar(&t.state, "state-dir", "", "state directory of the standalone instance to query, instead of --dir")
 	t.clusterFlags(cmd, "on a cluster: ")
 	outputFlag(cmd, &t.output, "")
 }
 
-// clusterFlags are those of a cluster; when is said before what each is.
+// clusterFlags registers the flags that select a cluster. Each help text starts with prefix.
 func (t *target) clusterFlags(cmd *cobra.Command, when string) {
 	s := cmd.Flags()
-	s.StringVar(&t.kubeconfig, "kubeconfig", "", when+"the file that says how to reach it (default: as kubectl)")
-	s.StringVar(&t.context, "context", "", when+"the context of the kubeconfig (default: its current one)")
-	s.StringVar(&t.release, "release-namespace", "", when+"the namespace that Aether is installed in (default: "+remote.DefaultNamespace+")")
+	s.StringVar(&t.kubeconfig, "kubeconfig", "", when+"path to the kubeconfig file (default: same as kubectl)")
+	s.StringVar(&t.context, "context", "", when+"kubeconfig context to use (default: the current context)")
+	s.StringVar(&t.release, "release-namespace", "", when+"namespace that Aether is installed in (default: "+remote.DefaultNamespace+")")
 }
 
 func outputFlag(cmd *cobra.Command, output *string, what string) {
-	cmd.Flags().StringVarP(output, "output", "o", "", "json: for programs"+what)
+	cmd.Flags().StringVarP(output, "output", "o", "", "output format: json"+what)
 }
 
 func checkOutput(output string) error {
 	if output != "" && output != "json" {
-		return fmt.Errorf("-o %q is not known: there is json, and without -o what people read", output)
+		return fmt.Errorf("unsupported output format %q: use -o json, or omit -o for text", output)
 	}
 	return nil
 }
 
-// instance is a running Aether, asked from outside: a standalone instance, or an installation
-// on a cluster.
+// instance is a client for a running Aether, either standalone or on a cluster.
 type instance struct {
 	controller *inspect.Client
 
 	dir       statedir.Dir
-	settings  standalone.Settings // zero if it never ran
-	manifests string              // as they were named; may be empty
+	settings  standalone.Settings // zero if the instance has never run
+	manifests string              // value of --dir; may be empty
 
-	cluster *remote.Installation // nil: standalone
+	cluster *remote.Installation // nil for a standalone instance
 }
 
-// dial finds who is to be asked. Close the controller when done.
+// dial returns a client for the selected Aether. The caller must close its controller field.
 func (t *target) dial() (*instance, error) {
 	if err := checkOutput(t.output); err != nil {
 		return nil, err
@@ -75,7 +74,7 @@ func (t *target) dial() (*instance, error) {
 	local, far := t.state != "" || t.dir != "", t.kubeconfig != "" || t.context != "" || t.release != ""
 	switch {
 	case local && far:
-		return nil, errors.New("--dir and --state-dir name an instance on this machine, --kubeconfig, --context and --release-namespace one on a cluster: give one")
+		return nil, errors.New("--dir and --state-dir select a standalone instance and cannot be combined with --kubeconfig, --context or --release-namespace")
 	case far:
 		return t.dialCluster()
 	}
@@ -93,7 +92,7 @@ func (t *target) dialLocal() (*instance, error) {
 	var err error
 	switch {
 	case t.state != "" && t.dir != "":
-		return nil, errors.New("--state-dir and --dir both name the instance: give one")
+		return nil, errors.New("--state-dir and --dir cannot be combined")
 	case t.state == "" && t.dir == "":
 		i.dir, err = theOneThatRuns(t.env)
 	default:
@@ -110,10 +109,10 @@ func (t *target) dialLocal() (*instance, error) {
 	return i, nil
 }
 
-// errNoInstance says that none was named and none runs.
-var errNoInstance = errors.New("no instance runs")
+// errNoInstance means that no standalone instance was selected and none is running.
+var errNoInstance = errors.New("no standalone instance is running")
 
-// theOneThatRuns finds the instance to ask when none is named.
+// findRunningInstance returns the state directory of the only running standalone instance.
 func theOneThatRuns(env Environment) (statedir.Dir, error) {
 	base, err := env.stateBase()
 	if err != nil {
@@ -136,14 +135,15 @@ func theOneThatRuns(env Environment) (statedir.Dir, error) {
 	}
 	switch len(dirs) {
 	case 0:
-		return statedir.Dir{}, fmt.Errorf("%w below %s, and no kubeconfig says which cluster to ask: start one with \"aetherctl standalone DIR\", or name its --state-dir", errNoInstance, filepath.Join(base, "aether"))
+		return statedir.Dir{}, fmt.Errorf("%w under %s, and no kubeconfig found: start an instance with \"aetherctl standalone DIR\", or pass --state-dir", errNoInstance, filepath.Join(base, "aether"))
 	case 1:
 		return dirs[0], nil
 	}
-	return statedir.Dir{}, fmt.Errorf("%d instances run: name one%s", len(dirs), strings.Join(names, ""))
+	return statedir.Dir{}, fmt.Errorf("%d standalone instances are running; select one:%s", len(dirs), strings.Join(names, ""))
 }
 
-// running reports whether the supervisor lives: a process of its pid that is one.
+// running reports whether the instance's supervisor is alive. It checks the command line, because the
+// PID may have been reused.
 func running(s standalone.Settings) bool {
 	if s.Supervisor <= 0 {
 		return false
@@ -152,26 +152,26 @@ func running(s standalone.Settings) bool {
 	return err == nil && bytes.Contains(line, []byte("\x00standalone\x00"))
 }
 
-// explain says what it means that nobody answers.
+// explain turns a failure to reach the controller into an error that states the likely cause.
 func (i *instance) explain(err error) error {
 	if i.cluster != nil {
 		return i.explainCluster(err)
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("the controller does not answer in time: it is busy, or it was stopped; see %s", i.dir.Log("controller"))
+		return fmt.Errorf("timed out waiting for the controller, which is busy or suspended; see %s", i.dir.Log("controller"))
 	}
 	if !errors.Is(err, syscall.ECONNREFUSED) && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	if running(i.settings) {
-		return fmt.Errorf("the controller does not answer at present: it starts, or see why it does not in %s", i.dir.Log("controller"))
+		return fmt.Errorf("the controller is not accepting connections and may still be starting; see %s", i.dir.Log("controller"))
 	}
 	return i.notRunning()
 }
 
 func (i *instance) notRunning() error {
 	if i.manifests != "" {
-		return fmt.Errorf("no instance runs on %s: start one with \"aetherctl standalone %s\" (looked in the state directory %s)", i.manifests, i.manifests, i.dir.Root())
+		return fmt.Errorf("no instance is running for %s: start one with \"aetherctl standalone %s\" (checked state directory %s)", i.manifests, i.manifests, i.dir.Root())
 	}
-	return fmt.Errorf("no instance runs on the state directory %s", i.dir.Root())
+	return fmt.Errorf("no instance is running with state directory %s", i.dir.Root())
 }

@@ -24,10 +24,10 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-var update = flag.Bool("update", false, "write what the tests find to testdata")
+var update = flag.Bool("update", false, "update the golden files in testdata")
 
-// outputs are what -o json prints, by command, and the details of standalone's lines; every
-// field of them has a value.
+// outputs returns a fully populated sample of each command's JSON output and of the event details in
+// standalone mode.
 func outputs() map[string]any {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	name := resource.Name{TypeURL: "type.googleapis.com/envoy.config.cluster.v3.Cluster", Name: "default/shop/80"}
@@ -73,7 +73,7 @@ func outputs() map[string]any {
 	}
 }
 
-func TestJSONIsWhatProgramsRelyOn(t *testing.T) {
+func TestJSONOutputIsStable(t *testing.T) {
 	key := regexp.MustCompile(`"([^"]*)":`)
 	camel := regexp.MustCompile(`^[a-z][a-zA-Z0-9]*$`)
 	for name, v := range outputs() {
@@ -102,7 +102,7 @@ func TestJSONIsWhatProgramsRelyOn(t *testing.T) {
 	}
 }
 
-func TestAProxyReadsAsItWasWritten(t *testing.T) {
+func TestProxyJSONRoundTrip(t *testing.T) {
 	want := outputs()["get-proxies"].([]fleet.Proxy)
 	text, err := json.Marshal(want)
 	if err != nil {
@@ -112,7 +112,7 @@ func TestAProxyReadsAsItWasWritten(t *testing.T) {
 	if err := json.Unmarshal(text, &got); err != nil {
 		t.Fatal(err)
 	}
-	got[0].Scope = want[0].Scope // it is told as text
+	got[0].Scope = want[0].Scope // only ScopeName is serialized
 	if d := cmp.Diff(want, got, cmp.Comparer(func(a, b scope.Scope) bool { return a == b })); d != "" {
 		t.Error(d)
 	}

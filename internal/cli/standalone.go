@@ -23,24 +23,24 @@ func standaloneCommand(env Environment) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "standalone DIR",
-		Short: "Serve the manifests in a directory on this machine",
-		Long: `Serve the Gateway API manifests in DIR on this machine: the real controller, discovery
-channel, proxy and Envoy, as separate processes that stop with this command.
+		Short: "Run Aether on this machine from a directory of manifests",
+		Long: `Serve the Gateway API manifests in DIR on this machine. The controller, the proxy and Envoy run
+as child processes and stop with this command.
 
-DIR holds YAML or JSON files, also in sub-folders; edits take effect at once. The word
-"ready" alone on a line, and the file "ready" in the state directory, say that Envoy is
-configured. From then on each change is told when it is live, and each port when it is bound
-or given up; what begins with "!" needs a look, and "aetherctl status" shows what is wrong at
-present. Status of every object is also written below
-status/ in the state directory.
+DIR and its subdirectories hold YAML or JSON files. Edits take effect immediately.
 
-Ctrl-C or SIGTERM stops it once no request is active, or after --drain; a second Ctrl-C
-stops it at once.`,
+Once Envoy is configured, the command prints "ready" on a line of its own and creates the file
+"ready" in the state directory. It then reports each change when it takes effect, and each port
+when it opens or closes. Messages that start with "!" are problems; "aetherctl status" lists
+the current ones. Object statuses are also written to status/ in the state directory.
+
+On Ctrl-C or SIGTERM, the command waits up to --drain for active requests and then exits.
+A second Ctrl-C stops it immediately.`,
 		Example: `  aetherctl standalone examples/quickstart
-  aetherctl standalone examples/quickstart --port-offset 10000   # HTTP on 18080 in place of 8080`,
+  aetherctl standalone examples/quickstart --port-offset 10000   # HTTP on 18080 instead of 8080`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return fmt.Errorf("name one directory of manifests, not %d: aetherctl standalone DIR", len(args))
+				return fmt.Errorf("expected one manifest directory but got %d arguments; usage: aetherctl standalone DIR", len(args))
 			}
 			return nil
 		},
@@ -56,10 +56,10 @@ stops it at once.`,
 				return err
 			}
 			if drain < 0 {
-				return fmt.Errorf("--drain %s is below 0", &drain)
+				return fmt.Errorf("--drain %s must not be negative", &drain)
 			}
 			if drain == 0 {
-				drain = -1 // not the default
+				drain = -1 // in standalone.Config, zero selects the default
 			}
 			if envoy, err = env.findEnvoy(envoy); err != nil {
 				return err
@@ -84,24 +84,24 @@ stops it at once.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&state, "state-dir", "", "where state is kept (default: derived from DIR, below the user's state directory)")
-	f.StringVar(&bind, "bind", standalone.DefaultBind, "IP address that listeners bind")
-	f.IntVar(&offset, "port-offset", 0, "added to the port of each listener, e.g. when one is taken")
+	f.StringVar(&state, "state-dir", "", "directory for persistent state (default: derived from DIR, under the user's state directory)")
+	f.StringVar(&bind, "bind", standalone.DefaultBind, "IP address to bind listeners to")
+	f.IntVar(&offset, "port-offset", 0, "offset added to every listener port, to avoid ports that are in use")
 	f.StringVar(&envoy, "envoy", "", "path of the Envoy binary (default: $AETHER_ENVOY, the build's cache, or PATH)")
-	outputFlag(cmd, &output, ", one object a line")
-	f.Var(&drain, "drain", "how long active requests may go on when stopping; 0: not at all")
-	f.StringArrayVar(&extra, "controller-flag", nil, "flag handed on to the controller, e.g. --controller-flag=--otel-enabled")
-	f.BoolVar(&debug, "debug", false, "log what is of use only to a developer, here and in logs/")
+	outputFlag(cmd, &output, ", one object per line")
+	f.Var(&drain, "drain", "how long to wait for active requests on shutdown; 0 stops immediately")
+	f.StringArrayVar(&extra, "controller-flag", nil, "flag to pass to the controller, such as --controller-flag=--otel-enabled; can be repeated")
+	f.BoolVar(&debug, "debug", false, "enable debug logging, on stderr and in logs/ in the state directory")
 	return cmd
 }
 
-// answers refuses a directory that would keep whoever looks at it waiting for ever, as one on
-// a mount does whose server is gone. Whether it is there is another question.
+// checkResponsive returns an error if a stat of dir hangs, as it does on an unreachable network mount.
+// It does not check that dir exists.
 func answers(dir string) error {
 	d := timeout.New(timeout.Config{})
 	defer d.Close()
 	if _, err := timeout.Ask(d, dir, timeout.Follow, func() (os.FileInfo, error) { return os.Stat(dir) }); errors.Is(err, timeout.ErrNoAnswer) {
-		return fmt.Errorf("manifest directory %s: %w: is it on a mount whose server is gone?", dir, err)
+		return fmt.Errorf("manifest directory %s: %w; check whether it is on an unreachable network mount", dir, err)
 	}
 	return nil
 }

@@ -22,28 +22,29 @@ func statusCommand(env Environment) *cobra.Command {
 	var check bool
 	cmd := &cobra.Command{
 		Use:   "status [KIND [[NAMESPACE/]NAME]]",
-		Short: "Show the status of objects, and what is wrong with them and with the manifests",
-		Long: `Show the status of every object that has one, or of one kind, or of one object whole.
-Below it is what is not as it should be: conditions with their reasons, objects that have no
-effect, files and objects that could not be taken, proxies that are behind, and what is wrong with the
-controller itself; if an object is named, what is wrong with how it is written now, and files that are
-not read at all, which may have it.
+		Short: "Show object statuses and current problems",
+		Long: `Show the status of all objects or of one kind, or the full status of one object.
 
-Whom it asks: the instance that --dir or --state-dir names, or the one that runs on this machine; if
-none does, or one of --kubeconfig, --context and --release-namespace is given, the controller on a cluster,
-through the API server and with your own rights (list pods, create pods/portforward). While no controller
-can be asked, what the proxies there say of themselves is shown in its place.
+A list of problems follows: unhealthy conditions, objects that have no effect, rejected files
+and objects, out-of-date proxies and controller errors. For a single object, the list has the
+errors in its current manifest and any unreadable files that might contain it.
 
-The exit status is 0 whatever it finds, unless --check is given.`,
+The command queries the standalone instance selected by --dir or --state-dir, or else the one
+running on this machine. It queries a cluster if no instance is running, or if you pass
+--kubeconfig, --context or --release-namespace. On a cluster you need permission to list pods
+and create pods/portforward. If no controller is available, the command shows the state that
+the proxies report.
+
+Problems affect the exit status only with --check.`,
 		Example: `  aetherctl status
-  aetherctl status --check              # exits with 1 if there is something to look at
+  aetherctl status --check              # exit with status 1 if there are problems
   aetherctl status httproutes -n shop
   aetherctl status httproute shop
   aetherctl status HTTPRoute/default/shop -o json
-  aetherctl status --context production # of Aether on a cluster`,
+  aetherctl status --context production # query a cluster`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 2 {
-				return errors.New("status of what? Name a kind, and then an object: status httproute default/shop")
+				return errors.New("too many arguments: specify a kind and an optional name, as in: status httproute default/shop")
 			}
 			return nil
 		},
@@ -68,37 +69,37 @@ The exit status is 0 whatever it finds, unless --check is given.`,
 				return err
 			}
 			if n := len(found.toLookAt()); check && n > 0 {
-				return fmt.Errorf("%d to look at", n)
+				return fmt.Errorf("found %s", printer.Plural(n, "problem"))
 			}
 			return nil
 		},
 	}
 	t.flags(cmd)
-	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "only objects of this namespace")
-	cmd.Flags().BoolVar(&check, "check", false, "exit with 1 if there is something to look at")
+	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "show only objects in this namespace")
+	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there are problems")
 	return cmd
 }
 
-// print shows what was found, or what was found of the one object that was asked for.
+// print writes a table of statuses, or the full status if q names an object.
 func (f findings) print(w io.Writer, output string, q query) error {
 	if output == "json" {
 		return printJSON(w, append([]inspect.StatusDocument{}, f.docs...))
 	}
 	if q.name == "" {
 		f.printStatuses(w, q)
-		printList(w, "", "to look at", f.toLookAt())
-		printList(w, "", "not read, which Aether has no use for", f.unread())
+		printList(w, "", "Problems", f.toLookAt())
+		printList(w, "", "Ignored", f.unread())
 		return nil
 	}
 	if err := printWhole(w, f.docs); err != nil {
 		return err
 	}
-	f.docs = nil // are shown whole
-	printList(w, "# ", "to look at", f.toLookAt())
+	f.docs = nil // already printed in full
+	printList(w, "# ", "Problems", f.toLookAt())
 	return nil
 }
 
-// problem is what is shown of a source.Problem.
+// problem holds the fields of a source.Problem that the status command prints.
 type problem struct {
 	File     string `json:"file"`
 	Document int    `json:"document"`
@@ -108,17 +109,17 @@ type problem struct {
 	Severity string `json:"severity"`
 }
 
-// ignored is the severity of a document that is none of ours (source.Ignored).
+// ignored is the JSON value of source.Ignored.
 const ignored = "Ignored"
 
 func (f findings) printStatuses(w io.Writer, q query) {
 	if len(f.docs)+len(f.idle) == 0 {
 		switch {
-		case q.kind != "": // there is something wrong, which is told below
+		case q.kind != "": // the kind has only problems, which are printed after the table
 		case q.namespace != "":
-			fmt.Fprintln(w, "no object of namespace "+q.namespace+" has a status")
+			fmt.Fprintln(w, "no object in namespace "+q.namespace+" has a status")
 		default:
-			fmt.Fprintln(w, "no object has a status: there is no GatewayClass of ours, and no MeshConfig")
+			fmt.Fprintln(w, "no object has a status: found no GatewayClass managed by Aether and no MeshConfig")
 		}
 		return
 	}
@@ -133,7 +134,7 @@ func (f findings) printStatuses(w io.Writer, q query) {
 	_ = t.Flush()
 }
 
-// conditions is the object's own conditions, or those of each of its parents.
+// conditions formats the conditions of an object, or of each of its parents, on one line.
 func conditions(d inspect.StatusDocument) string {
 	parts, err := printer.Parts(d)
 	if err != nil {
@@ -143,7 +144,7 @@ func conditions(d inspect.StatusDocument) string {
 	for _, p := range parts {
 		kind, name, _ := strings.Cut(p.Part, " ")
 		switch kind {
-		case "listener": // what is wrong with it is told below the table
+		case "listener": // listener problems are printed after the table
 		case "":
 			out = append(out, printer.Conditions(p.Conditions))
 		default:
@@ -167,22 +168,22 @@ func printWhole(w io.Writer, docs []inspect.StatusDocument) error {
 	return nil
 }
 
-// printList lists what there is below a heading. Each line begins with mark.
+// printList prints a non-empty list under a heading. Every line starts with mark.
 func printList(w io.Writer, mark, what string, list []string) {
 	if len(list) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n%s%d %s:\n", mark, len(list), what)
+	fmt.Fprintf(w, "\n%s%s (%d):\n", mark, what, len(list))
 	for _, l := range list {
 		fmt.Fprintf(w, "%s  %s\n", mark, printer.OneLine(l))
 	}
 }
 
-// String is the problem as one line: where it is, and what.
+// String formats the location and the message on one line.
 func (p problem) String() string {
 	s := p.File
 	if s == "" && p.Object == "" {
-		s = "the directory of manifests"
+		s = "manifest directory"
 	}
 	if p.Document > 0 {
 		s += fmt.Sprintf(" (document %d)", p.Document)

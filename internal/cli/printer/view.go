@@ -1,6 +1,4 @@
-// Package printer is what an instance has to say of objects, as a person reads it on a terminal:
-// their statuses a line each, and what in them is not as it should be. It asks nobody and
-// writes nowhere: status documents go in, text comes out.
+// Package printer formats object statuses and their problems as text for a terminal. It does no I/O.
 package printer
 
 import (
@@ -16,14 +14,14 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-// Gateway is a Gateway as a person wants it on one line.
+// Gateway is a Gateway status that can be printed on one line.
 type Gateway struct {
 	Namespace, Name string
 	Status          gatewayv1.GatewayStatus
-	Raw             json.RawMessage // the status as it came
+	Raw             json.RawMessage // the status as the controller sent it
 }
 
-// Gateways picks the Gateways out of docs.
+// Gateways returns the Gateways among docs.
 func Gateways(docs []inspect.StatusDocument) []Gateway {
 	var out []Gateway
 	for _, d := range docs {
@@ -38,7 +36,7 @@ func Gateways(docs []inspect.StatusDocument) []Gateway {
 	return out
 }
 
-// Pending reports whether it is still to be seen if the Gateway works.
+// Pending reports whether the Programmed condition is missing or still has the reason Pending.
 func (g Gateway) Pending() bool {
 	for _, c := range g.Status.Conditions {
 		if c.Type == string(gatewayv1.GatewayConditionProgrammed) {
@@ -57,7 +55,7 @@ func (g Gateway) PortUnavailable() bool {
 	})
 }
 
-// String is the Gateway's address and conditions on one line.
+// String formats the Gateway's addresses, conditions and listeners on one line.
 func (g Gateway) String() string {
 	var addresses, listeners []string
 	for _, a := range g.Status.Addresses {
@@ -74,7 +72,7 @@ func (g Gateway) String() string {
 	}, "  ")
 }
 
-// wanted is the status that a condition should have. Most should be True.
+// healthyStatus returns the status that a condition type has when nothing is wrong.
 func wanted(kind string) metav1.ConditionStatus {
 	switch kind {
 	case string(gatewayv1.ListenerConditionConflicted), string(gatewayv1.ListenerConditionOverlappingTLSConfig),
@@ -84,8 +82,8 @@ func wanted(kind string) metav1.ConditionStatus {
 	return metav1.ConditionTrue
 }
 
-// Conditions is a list of conditions on one line. What is not as it should be says why;
-// of what should be False, nothing is said when it is.
+// Conditions formats conditions on one line, with the reason of each unhealthy one. It omits
+// conditions that are False and healthy, such as Conflicted=False.
 func Conditions(list []metav1.Condition) string {
 	var part []string
 	for _, c := range list {
@@ -100,13 +98,13 @@ func Conditions(list []metav1.Condition) string {
 	return strings.Join(part, " ")
 }
 
-// Conditioned is one holder of conditions in a status: the object itself, or a part of it.
+// ConditionGroup holds the conditions of an object or of one of its listeners, parents or ancestors.
 type Conditioned struct {
-	Part       string // "listener http", "parent web/http"; empty: the object itself
+	Part       string // such as "listener http" or "parent web/http"; empty for the object itself
 	Conditions []metav1.Condition
 }
 
-// Parts lists what of a status has conditions, the object itself first.
+// Parts returns the condition groups of a status, starting with the object's own.
 func Parts(d inspect.StatusDocument) ([]Conditioned, error) {
 	type ref struct{ Name, SectionName string }
 	var s struct {
@@ -144,12 +142,12 @@ func Parts(d inspect.StatusDocument) ([]Conditioned, error) {
 	return out, nil
 }
 
-// UnknownFields is what an object's status says of fields that have no effect. It is for where no
-// file is named for them.
+// UnknownFields returns the messages of an object's UnknownFields conditions. Use it for clusters. In
+// standalone mode, unknown fields are already reported as file problems.
 func UnknownFields(d inspect.StatusDocument) []string {
 	parts, err := Parts(d)
 	if err != nil {
-		return nil // Trouble has said so
+		return nil // Problems reports this error
 	}
 	var out []string
 	for _, p := range parts {
@@ -162,21 +160,20 @@ func UnknownFields(d inspect.StatusDocument) []string {
 	return out
 }
 
-// Trouble is what in an object's status is not as it should be, a sentence each. What
-// only follows from something more telling is left out, but for that a listener is not served
-// for it; and so is what another condition has said, and unknown fields: the file that has
-// them is named among the problems, as is once a collector that telemetry does not arrive at.
+// Problems returns one line for each unhealthy condition in a status. It omits duplicates and
+// conditions that only result from a more specific one, but notes when a listener is not served. It
+// also omits UnknownFields and TelemetryDelivered, which are reported separately.
 func Trouble(d inspect.StatusDocument) []string {
 	parts, err := Parts(d)
 	if err != nil {
-		return []string{"its status cannot be read: " + err.Error()}
+		return []string{"cannot parse the status: " + err.Error()}
 	}
 	bad := func(p Conditioned) []metav1.Condition {
 		return slices.DeleteFunc(slices.Clone(p.Conditions), func(c metav1.Condition) bool {
 			return c.Status == wanted(c.Type) || c.Type == configv1.MeshConfigUnknownFields || c.Type == configv1.MeshConfigTelemetryDelivered
 		})
 	}
-	inListeners := map[string]bool{} // types of conditions that a listener tells better than its Gateway
+	inListeners := map[string]bool{} // condition types that a listener reports in more detail than its Gateway
 	for _, p := range parts {
 		if strings.HasPrefix(p.Part, "listener ") {
 			for _, c := range bad(p) {
@@ -210,7 +207,7 @@ func Trouble(d inspect.StatusDocument) []string {
 	return out
 }
 
-// ObjectName is how an object is called everywhere: Kind/namespace/name.
+// ObjectName returns Kind/namespace/name, or Kind/name for a cluster-scoped object.
 func ObjectName(d inspect.StatusDocument) string {
 	if d.Namespace == "" {
 		return d.Kind + "/" + d.Name
@@ -218,13 +215,13 @@ func ObjectName(d inspect.StatusDocument) string {
 	return d.Kind + "/" + d.Namespace + "/" + d.Name
 }
 
-// WhyIdle is what an object that exists and has no status has to be told.
+// NoEffectReason explains why an existing object has no status.
 func WhyIdle(object string) string {
 	if strings.HasPrefix(object, "Gateway/") {
-		return "has no effect: its gatewayClassName names no GatewayClass that is ours"
+		return "has no effect: its gatewayClassName does not refer to a GatewayClass managed by Aether"
 	}
 	if strings.HasPrefix(object, "ListenerSet/") {
-		return "has no effect: its parentRef names no Gateway that is served"
+		return "has no effect: its parentRef does not refer to a Gateway managed by Aether"
 	}
-	return "has no effect: none of its parentRefs names a Gateway that is served"
+	return "has no effect: none of its parentRefs refers to a Gateway managed by Aether"
 }

@@ -7,8 +7,8 @@ import (
 	"unicode"
 )
 
-// OneLine is s as it may be shown on a terminal: what would start a new line, or be taken
-// for a command by the terminal, is escaped. Names and errors come from files of others.
+// OneLine escapes line breaks and terminal control characters in s. Object names and error messages
+// come from untrusted manifests.
 func OneLine(s string) string {
 	safe := func(r rune) bool { return unicode.IsPrint(r) && r != unicode.ReplacementChar }
 	if strings.IndexFunc(s, func(r rune) bool { return !safe(r) }) < 0 {
@@ -25,7 +25,7 @@ func OneLine(s string) string {
 	return b.String()
 }
 
-// Plural is a number of things, of which one is called one.
+// Plural formats a count with a regular noun, as in "1 route" or "2 routes".
 func Plural(n int, one string) string {
 	if n == 1 {
 		return "1 " + one

@@ -2,7 +2,7 @@ package printer
 
 import "testing"
 
-func TestOneLineIsOneLine(t *testing.T) {
+func TestOneLineEscapesControlCharacters(t *testing.T) {
 	for name, c := range map[string]struct{ in, want string }{
 		"plain text":          {"a ü b", "a ü b"},
 		"a line of its own":   {"x\nready\n", `x\nready\n`},

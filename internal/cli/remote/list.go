@@ -9,11 +9,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// pageSize bounds what one answer of the API has.
+// pageSize is the maximum number of objects in one list response.
 const pageSize = 500
 
-// NotListedError says that a kind cannot be listed, though the API server answers: the right is
-// missing, or the kind is not defined.
+// NotListedError means that the user may not list a kind, or that its CRD is not installed.
 type NotListedError struct {
 	Reason       string
 	NotInstalled bool // the API server does not serve the kind
@@ -21,13 +20,13 @@ type NotListedError struct {
 
 func (e *NotListedError) Error() string { return e.Reason }
 
-// List is every object of a kind in all namespaces, as JSON, in the order of the API. path is
-// the collection's, as /apis/gateway.networking.k8s.io/v1/gateways; selector is one of fields,
-// or empty. An error is an *NotListedError, or that nothing can be asked.
+// List returns all objects of a collection as JSON, in API order. An example of path is
+// /apis/gateway.networking.k8s.io/v1/gateways, and selector is an optional field selector. The error
+// is a [*NotListedError] if only this kind is unavailable.
 func (i *Installation) List(ctx context.Context, path, selector string) ([]json.RawMessage, error) {
 	var out []json.RawMessage
 	next := ""
-	// Exits: the last page, or an error; each page has a deadline of its own.
+	// Each page has its own timeout.
 	for {
 		request := i.core.RESTClient().Get().AbsPath(path).Param("limit", strconv.Itoa(pageSize))
 		if next != "" {
@@ -39,9 +38,9 @@ func (i *Installation) List(ctx context.Context, path, selector string) ([]json.
 		text, err := request.Do(ctx).Raw()
 		switch {
 		case apierrors.IsForbidden(err):
-			return nil, &NotListedError{Reason: "you lack the right to list it in all namespaces"}
+			return nil, &NotListedError{Reason: "you do not have permission to list it in all namespaces"}
 		case apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err):
-			return nil, &NotListedError{Reason: "its definition is not installed", NotInstalled: true}
+			return nil, &NotListedError{Reason: "its CRD is not installed", NotInstalled: true}
 		case err != nil:
 			return nil, i.Explain(err, "list", path, "")
 		}

@@ -9,21 +9,21 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// ErrNoController says that no replica of the controller can be asked.
-var ErrNoController = errors.New("no controller can be asked")
+// ErrNoController means that no controller replica is running.
+var ErrNoController = errors.New("no controller is available")
 
 // Pod is one pod of the installation.
 type Pod struct {
 	Namespace, Name string
 	Ready           bool
-	Running         bool   // its first container runs, so it may answer
-	State           string // in a word or two: Ready, Pending, CrashLoopBackOff, Terminating
-	Restarts        int    // of all its containers
-	Container       string // whose log is worth reading
+	Running         bool   // the first container is running, so the pod may answer queries
+	State           string // such as Ready, Pending, CrashLoopBackOff or Terminating
+	Restarts        int    // summed over all containers
+	Container       string // the container to suggest for "kubectl logs"
 }
 
-// read is a pod as it is told here. What its proxies' sidecar does is what counts, which is
-// the first container that is restarted always.
+// summarizePod converts a Kubernetes pod. Init containers count first, because aether-proxy runs as a
+// native sidecar.
 func read(p *corev1.Pod) Pod {
 	out := Pod{Namespace: p.Namespace, Name: p.Name, State: string(p.Status.Phase)}
 	for _, c := range p.Status.Conditions {
@@ -50,20 +50,20 @@ func read(p *corev1.Pod) Pod {
 	return out
 }
 
-// choose finds the replica to ask.
+// choose picks the replica to query: the Lease holder, else a ready replica, else a running one.
 func choose(all []Pod, holder, place string) (Pod, error) {
 	slices.SortFunc(all, func(a, b Pod) int { return strings.Compare(a.Name, b.Name) })
 	for _, fits := range []func(Pod) bool{
 		func(p Pod) bool { return p.Name == holder && p.Running },
 		func(p Pod) bool { return p.Ready },
-		func(p Pod) bool { return p.Running }, // it may say what it waits for
+		func(p Pod) bool { return p.Running }, // it can report why it is not ready
 	} {
 		if n := slices.IndexFunc(all, fits); n >= 0 {
 			return all[n], nil
 		}
 	}
 	if len(all) == 0 {
-		return Pod{}, fmt.Errorf("%w: there is none in %s: is Aether installed there? (--release-namespace, --context)", ErrNoController, place)
+		return Pod{}, fmt.Errorf("%w: found no controller pods in %s; check --release-namespace and --context", ErrNoController, place)
 	}
 	var states []string
 	for _, p := range all {

@@ -1,8 +1,8 @@
-// Package remote is an installation of Aether on a cluster, asked from outside: it finds the
-// installation's pods and reaches the port of loopback on which each answers questions,
-// through the API server and with the rights of whoever asks. It decides nothing about who may
-// look, which is Kubernetes' to do, and opens no port on this machine, which others could use
-// with those rights.
+// Package remote queries an Aether installation from outside its cluster. It finds the pods and
+// reaches their loopback inspection port by port forwarding through the API server.
+//
+// Requests use the caller's credentials, and Kubernetes RBAC alone decides access. The package opens
+// no local port, because other users of the machine could connect to it.
 package remote
 
 import (
@@ -24,12 +24,12 @@ import (
 )
 
 const (
-	// InspectPort is the port of loopback on which controllers and proxies answer.
+	// InspectPort is the loopback port of the inspection API in controller and proxy pods.
 	InspectPort = 8083
-	// DefaultNamespace is where Aether is installed if nobody says otherwise.
+	// DefaultNamespace is the default release namespace.
 	DefaultNamespace = "aether-system"
 
-	callTimeout = 10 * time.Second // of one request to the API
+	callTimeout = 10 * time.Second // per API request
 	leaseName   = "aether-controller"
 	name        = "app.kubernetes.io/name=aether,"
 	controllers = name + "app.kubernetes.io/component=controller"
@@ -37,24 +37,24 @@ const (
 	dedicated   = name + "app.kubernetes.io/component=dedicated-proxy"
 )
 
-// Config is what an Installation is made from.
+// Config configures an Installation.
 type Config struct {
-	Client    *rest.Config // required; its rights: list on pods and create on pods/portforward in the namespace
-	Namespace string       // empty: DefaultNamespace
-	Context   string       // of the kubeconfig, for people; empty: not known
+	Client    *rest.Config // required; needs list on pods and create on pods/portforward in Namespace
+	Namespace string       // defaults to DefaultNamespace
+	Context   string       // optional kubeconfig context name, used in messages
 }
 
-// Installation is Aether in a namespace.
+// Installation is a client for the Aether release in one namespace.
 type Installation struct {
 	c      Config
 	core   coreclient.CoreV1Interface
 	leases coordinationclient.LeaseInterface
 }
 
-// New checks c. It does not call the API.
+// New returns an Installation. It does not contact the API server.
 func New(c Config) (*Installation, error) {
 	if c.Client == nil {
-		return nil, errors.New("an installation is reached by a client configuration")
+		return nil, errors.New("remote: Config.Client is required")
 	}
 	if c.Namespace == "" {
 		c.Namespace = DefaultNamespace
@@ -63,16 +63,16 @@ func New(c Config) (*Installation, error) {
 	one.Timeout = callTimeout
 	core, err := coreclient.NewForConfig(one)
 	if err != nil {
-		return nil, fmt.Errorf("client of pods: %w", err)
+		return nil, fmt.Errorf("create the Pod client: %w", err)
 	}
 	leases, err := coordinationclient.NewForConfig(one)
 	if err != nil {
-		return nil, fmt.Errorf("client of Leases: %w", err)
+		return nil, fmt.Errorf("create the Lease client: %w", err)
 	}
 	return &Installation{c: c, core: core, leases: leases.Leases(c.Namespace)}, nil
 }
 
-// Place is where it is, for people.
+// Location describes the namespace and context for use in messages.
 func (i *Installation) Place() string {
 	if i.c.Context == "" {
 		return "namespace " + i.c.Namespace
@@ -80,13 +80,13 @@ func (i *Installation) Place() string {
 	return fmt.Sprintf("namespace %s of context %s", i.c.Namespace, i.c.Context)
 }
 
-// Controllers are the controller's replicas.
+// Controllers lists the controller pods.
 func (i *Installation) Controllers(ctx context.Context) ([]Pod, error) {
 	return i.pods(ctx, i.c.Namespace, controllers)
 }
 
-// Proxies are the shared proxies, and those of dedicated Gateways in all namespaces if whoever
-// asks may list pods there: who may not is not told of them.
+// Proxies lists the shared proxy pods. It includes dedicated proxy pods if the user may list pods in
+// all namespaces.
 func (i *Installation) Proxies(ctx context.Context) ([]Pod, error) {
 	out, err := i.pods(ctx, i.c.Namespace, shared)
 	if err != nil {
@@ -111,9 +111,9 @@ func (i *Installation) pods(ctx context.Context, namespace, selector string) ([]
 	return out, nil
 }
 
-// Leader is the replica to ask: the one that leads, else the first that is ready. All know
-// the same; the one that leads has written what it says. Who leads is not known to one who may
-// not read the Lease, and that is no error.
+// Leader returns the controller replica to query. All replicas have the same data, but the leader is
+// preferred because it writes the statuses. If the leader is down or the Lease is unreadable, Leader
+// returns another replica.
 func (i *Installation) Leader(ctx context.Context) (Pod, error) {
 	all, err := i.Controllers(ctx)
 	if err != nil {
@@ -126,7 +126,7 @@ func (i *Installation) Leader(ctx context.Context) (Pod, error) {
 	return choose(all, holder, i.Place())
 }
 
-// AskLeader asks the leader, who is found when something is asked. Close it when done.
+// LeaderClient returns a client that looks up the leader on each connection. The caller must close it.
 func (i *Installation) AskLeader() *inspect.Client {
 	return inspect.NewClientOver(func(ctx context.Context) (net.Conn, error) {
 		p, err := i.Leader(ctx)
@@ -137,7 +137,7 @@ func (i *Installation) AskLeader() *inspect.Client {
 	})
 }
 
-// Ask asks a pod. Close it when done.
+// PodClient returns a client for one pod. The caller must close it.
 func (i *Installation) Ask(p Pod) *inspect.Client {
 	return inspect.NewClientOver(func(ctx context.Context) (net.Conn, error) { return i.dial(ctx, p) })
 }

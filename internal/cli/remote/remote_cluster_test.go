@@ -10,16 +10,15 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 )
 
-// Whoever asks is told in one sentence, within the time that a request may take, whichever of the two
-// is away.
-func TestAnAPIServerInTroubleIsSaidToBe(t *testing.T) {
+// An outage of either etcd or the API server must produce the same clear error.
+func TestControlPlaneOutageIsExplained(t *testing.T) {
 	server := apiserver.Start(t)
 	i, err := New(Config{Client: server.Config})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if all, err := i.Controllers(t.Context()); err != nil || len(all) != 0 {
-		t.Fatalf("a sound one: %v, %v", all, err)
+		t.Fatalf("healthy API server: %v, %v", all, err)
 	}
 	for _, step := range []struct {
 		what string
@@ -36,7 +35,7 @@ func TestAnAPIServerInTroubleIsSaidToBe(t *testing.T) {
 			t.Errorf("%s: %v", step.what, err)
 			continue
 		}
-		for _, words := range []string{server.Config.Host, "nothing of the cluster can be asked", "proxies go on serving what they have"} {
+		for _, words := range []string{server.Config.Host, "the cluster cannot be queried", "proxies keep serving their current configuration"} {
 			if !strings.Contains(err.Error(), words) {
 				t.Errorf("%s: %v: want %q in it", step.what, err, words)
 			}

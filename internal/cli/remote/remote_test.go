@@ -24,23 +24,22 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// server is an API server as far as an Installation asks one. It forwards ports by SPDY
-// only, as old ones do.
+// server is a fake API server. Like older Kubernetes versions, it forwards ports only over SPDY.
 type server struct {
 	t         *testing.T
 	pods      []corev1.Pod
-	elsewhere []corev1.Pod // of dedicated Gateways
+	elsewhere []corev1.Pod // dedicated proxy pods
 	holder    string
-	refuse    map[string]int // status by what the path ends with
+	refuse    map[string]int // HTTP error status by path suffix
 	answers   map[string]string
-	closed    string // what is complained of when a port is opened; empty: it is answered
+	closed    string // port-forward error to send; empty for success
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	asked   []string   // pods that were reached
 	tunnels []httpstream.Connection
 }
 
-// start returns an installation that asks it.
+// start starts the server and returns a client for it.
 func (s *server) start() *Installation {
 	s.t.Helper()
 	http := httptest.NewServer(s)
@@ -96,7 +95,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// forward answers the port's HTTP requests itself.
+// forward accepts a port-forward tunnel and responds in place of the pod.
 func (s *server) forward(w http.ResponseWriter, r *http.Request) {
 	if _, err := httpstream.Handshake(r, w, []string{protocol}); err != nil {
 		return
@@ -165,7 +164,7 @@ func ask(i *Installation) (inspect.Identity, error) {
 	return got, err
 }
 
-func TestTheReplicaThatLeadsIsAsked(t *testing.T) {
+func TestLeaderSelection(t *testing.T) {
 	for name, test := range map[string]struct {
 		pods   []corev1.Pod
 		holder string
@@ -194,30 +193,30 @@ func TestTheReplicaThatLeadsIsAsked(t *testing.T) {
 	}
 }
 
-func TestWhatStandsInTheWayIsSaid(t *testing.T) {
+func TestErrorsExplainTheCause(t *testing.T) {
 	for name, test := range map[string]struct {
 		server *server
 		is     error
 		want   []string
 	}{
-		"nothing is installed": {&server{}, ErrNoController, []string{"there is none in namespace aether-system of context test", "--release-namespace"}},
+		"nothing is installed": {&server{}, ErrNoController, []string{"found no controller pods in namespace aether-system of context test", "--release-namespace"}},
 		"no replica runs": {
 			&server{pods: []corev1.Pod{replica("a", crashing)}}, ErrNoController, []string{"a is CrashLoopBackOff", "kubectl logs --namespace aether-system a"},
 		},
 		"pods may not be listed": {
-			&server{refuse: map[string]int{"/pods": 403}}, nil, []string{"needs the right to list pods in namespace aether-system", "you may not"},
+			&server{refuse: map[string]int{"/pods": 403}}, nil, []string{"need permission to list pods in namespace aether-system", "you may not"},
 		},
 		"ports may not be forwarded": {
 			&server{pods: []corev1.Pod{replica("a", nil)}, refuse: map[string]int{"/portforward": 403}}, nil,
-			[]string{"needs the right to create pods/portforward in namespace aether-system", "you may not"},
+			[]string{"need permission to create pods/portforward in namespace aether-system", "you may not"},
 		},
-		"the credential is no good": {&server{refuse: map[string]int{"/pods": 401}}, nil, []string{"does not know you"}},
-		"the API server is overrun": {&server{refuse: map[string]int{"/pods": 503}}, ErrUnreachable, []string{"proxies go on serving"}},
+		"the credential is no good": {&server{refuse: map[string]int{"/pods": 401}}, nil, []string{"rejected your credentials"}},
+		"the API server is overrun": {&server{refuse: map[string]int{"/pods": 503}}, ErrUnreachable, []string{"proxies keep serving"}},
 		"the API server has no etcd": {
-			&server{refuse: map[string]int{"/pods": 500}}, ErrUnreachable, []string{"with an error of its own", "proxies go on serving"},
+			&server{refuse: map[string]int{"/pods": 500}}, ErrUnreachable, []string{"because of a server error", "proxies keep serving"},
 		},
 		"nothing listens there": {
-			&server{pods: []corev1.Pod{replica("a", nil)}, closed: "connection refused"}, nil, []string{"the pod's node says: connection refused"},
+			&server{pods: []corev1.Pod{replica("a", nil)}, closed: "connection refused"}, nil, []string{"port forwarding failed on the pod's node: connection refused"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -235,14 +234,14 @@ func TestWhatStandsInTheWayIsSaid(t *testing.T) {
 	}
 }
 
-func TestProxiesOfDedicatedGatewaysAreForThoseWhoMaySeeThem(t *testing.T) {
+func TestDedicatedProxiesNeedClusterWidePermission(t *testing.T) {
 	own := replica("web-coxswain-1", func(p *corev1.Pod) { p.Namespace = "shop" })
 	for name, test := range map[string]struct {
 		refuse map[string]int
 		want   string
 	}{
-		"who may":     {nil, "[shop/web-coxswain-1]"},
-		"who may not": {map[string]int{"/api/v1/pods": 403}, "[]"},
+		"with permission":    {nil, "[shop/web-coxswain-1]"},
+		"without permission": {map[string]int{"/api/v1/pods": 403}, "[]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := (&server{t: t, elsewhere: []corev1.Pod{own}, refuse: test.refuse}).start().Proxies(t.Context())
@@ -257,7 +256,7 @@ func TestProxiesOfDedicatedGatewaysAreForThoseWhoMaySeeThem(t *testing.T) {
 	}
 }
 
-func TestAnAPIServerThatIsGoneIsSaidToBe(t *testing.T) {
+func TestUnreachableAPIServer(t *testing.T) {
 	s := httptest.NewServer(http.NotFoundHandler())
 	s.Close()
 	i, err := New(Config{Client: &rest.Config{Host: s.URL}})

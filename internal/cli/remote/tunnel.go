@@ -20,10 +20,10 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 )
 
-// protocol is what port-forwarding is called on the wire, in either carrier.
+// protocol is the port-forward subprotocol, over both WebSocket and SPDY.
 const protocol = portforward.PortForwardProtocolV1Name
 
-// dial connects to a port of a pod's loopback.
+// dial connects to a loopback port in a pod.
 func dial(ctx context.Context, config *rest.Config, pod types.NamespacedName, port uint16) (net.Conn, error) {
 	current, old, err := newDialers(config, pod)
 	if err != nil {
@@ -33,7 +33,7 @@ func dial(ctx context.Context, config *rest.Config, pod types.NamespacedName, po
 		tunnel httpstream.Connection
 		err    error
 	}
-	made := make(chan result, 1) // dialing knows no context: it is left to itself when ctx is done
+	made := make(chan result, 1) // buffered, because the dialers take no context and may outlive this call
 	go func() {
 		tunnel, err := either(current, old)
 		made <- result{tunnel, err}
@@ -58,9 +58,9 @@ func dial(ctx context.Context, config *rest.Config, pod types.NamespacedName, po
 	}
 }
 
-// either makes a tunnel over a WebSocket, or over SPDY where an API server, or what is in
-// front of it, knows no better, or asks another right for it. What an API server said in so
-// many words is what is told if neither can be made.
+// dialWithFallback opens a tunnel over WebSocket. It falls back to SPDY if the API server or a proxy
+// does not support WebSocket, or requires a different permission for it. If both fail, it prefers the
+// API server's status error.
 func either(current, old httpstream.Dialer) (httpstream.Connection, error) {
 	tunnel, _, err := current.Dial(protocol)
 	if !httpstream.IsUpgradeFailure(err) && !httpstream.IsHTTPSProxyError(err) {
@@ -85,7 +85,7 @@ func newDialers(config *rest.Config, pod types.NamespacedName) (current, old htt
 	}
 	at := core.RESTClient().Post().Resource("pods").Namespace(pod.Namespace).Name(pod.Name).SubResource("portforward").URL()
 	own := rest.CopyConfig(config)
-	own.Timeout = 0 // it would be that of the tunnel, too
+	own.Timeout = 0 // the timeout would also limit the lifetime of the tunnel
 	transport, upgrader, err := spdy.RoundTripperFor(own)
 	if err != nil {
 		return nil, nil, err
@@ -94,7 +94,7 @@ func newDialers(config *rest.Config, pod types.NamespacedName) (current, old htt
 	return current, spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, at), err
 }
 
-// open makes a connection to the port of a tunnel that has no other.
+// open creates the single connection that a tunnel carries.
 func open(tunnel httpstream.Connection, port uint16) (net.Conn, error) {
 	headers := http.Header{}
 	headers.Set(corev1.PortHeader, strconv.Itoa(int(port)))
@@ -102,41 +102,41 @@ func open(tunnel httpstream.Connection, port uint16) (net.Conn, error) {
 	headers.Set(corev1.StreamType, corev1.StreamTypeError)
 	complaints, err := tunnel.CreateStream(headers)
 	if err != nil {
-		return nil, fmt.Errorf("open the tunnel's errors: %w", err)
+		return nil, fmt.Errorf("open the port-forward error stream: %w", err)
 	}
-	_ = complaints.Close() // nothing is written to it
+	_ = complaints.Close() // close the unused write side
 	headers.Set(corev1.StreamType, corev1.StreamTypeData)
 	data, err := tunnel.CreateStream(headers)
 	if err != nil {
-		return nil, fmt.Errorf("open the tunnel's data: %w", err)
+		return nil, fmt.Errorf("open the port-forward data stream: %w", err)
 	}
 	c := &conn{Stream: data, tunnel: tunnel, complaint: make(chan error, 1)}
 	go c.listen(complaints)
 	return c, nil
 }
 
-// conn is one connection through a tunnel of its own. It has no deadlines: who uses it
-// closes it.
+// conn is a net.Conn that owns its tunnel. It ignores deadlines, so callers must close it to cancel
+// I/O.
 type conn struct {
 	httpstream.Stream
 	tunnel    httpstream.Connection
-	complaint chan error // capacity 1: what the other side says is wrong, then closed
+	complaint chan error // receives at most one error from the kubelet, then closes
 }
 
-// maxComplaint bounds what is read of it.
+// maxErrorBytes limits how much of the error stream is read.
 const maxComplaint = 4096
 
-// listen ends when the tunnel does.
+// watchErrors reads the error stream. It returns when the tunnel closes, at the latest.
 func (c *conn) listen(complaints io.Reader) {
 	defer close(c.complaint)
 	if text, _ := io.ReadAll(io.LimitReader(complaints, maxComplaint)); len(text) > 0 {
-		c.complaint <- fmt.Errorf("the pod's node says: %s", text)
-		_ = c.tunnel.Close() // nothing will come
+		c.complaint <- fmt.Errorf("port forwarding failed on the pod's node: %s", text)
+		_ = c.tunnel.Close() // no data will follow
 	}
 }
 
-// Read says, at the end, what the other side complained of, which may come after the end. It
-// waits for that until the tunnel is closed at the latest.
+// Read implements net.Conn. When the data stream ends, it waits for the error stream to close and
+// returns the kubelet's error, if any.
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Stream.Read(p)
 	if err == nil || n > 0 {
@@ -148,13 +148,13 @@ func (c *conn) Read(p []byte) (int, error) {
 	return 0, err
 }
 
-// Close ends the tunnel.
+// Close closes the tunnel.
 func (c *conn) Close() error {
-	_ = c.Reset() // what was not sent would hold up the end
+	_ = c.Reset() // unsent data would delay closing
 	return c.tunnel.Close()
 }
 
-// address is both ends' of a connection that has none.
+// address is a placeholder net.Addr for both ends of a tunnel.
 type address struct{}
 
 func (address) Network() string { return "tunnel" }

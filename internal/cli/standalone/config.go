@@ -1,8 +1,6 @@
-// Package standalone runs Aether on one machine from a directory of manifests: it starts
-// the real controller, proxy and Envoy as processes of their own, introduces them to each
-// other (control ports, a token, a trust bundle's place), keeps them running, and says to its
-// narrator what it does. It routes nothing and decides nothing about configuration, and what
-// a person reads is the narrator's.
+// Package standalone runs Aether on one machine from a directory of manifests. It supervises the
+// controller, the proxy and Envoy as child processes, and gives them the ports, token and trust bundle
+// path they need to connect. Package progress prints the output.
 package standalone
 
 import (
@@ -18,33 +16,33 @@ import (
 	"aether.io/aether/internal/process/statedir"
 )
 
-// The defaults of a Config.
+// Defaults for Config.
 const (
 	DefaultBind  = "127.0.0.1"
 	DefaultDrain = 10 * time.Second
 )
 
-// Config is what an Instance is made from.
+// Config configures an Instance.
 type Config struct {
-	Dir        string        // of manifests; must exist
-	State      statedir.Dir  // where everything is kept
-	Bind       string        // IP that listeners bind
+	Dir        string        // manifest directory; must exist
+	State      statedir.Dir  // holds sockets, logs and persistent state
+	Bind       string        // IP address to bind listeners to
 	PortOffset int           // added to each listener's port
 	Envoy      string        // path of the Envoy binary
 	Controller string        // path of aether-controller
 	Proxy      string        // path of aether-proxy
-	Extra      []string      // flags handed on to the controller; the proxy exports what it does
-	Drain      time.Duration // how long requests may go on when stopping; 0: DefaultDrain, below it: not at all
-	Debug      bool          // controller and proxy log what is of use only to a developer
-	Out        io.Writer     // what a person sees
-	JSON       bool          // one JSON object a line instead of prose
+	Extra      []string      // extra controller flags; the telemetry flags also go to the proxy
+	Drain      time.Duration // wait for active requests on shutdown; zero means DefaultDrain, negative means no wait
+	Debug      bool          // enable debug logs in the controller and the proxy
+	Out        io.Writer     // receives progress output
+	JSON       bool          // print one JSON object per line instead of text
 	Log        *slog.Logger
 }
 
-// Instance is one standalone Aether.
+// Instance supervises the processes of one standalone Aether.
 type Instance struct{ c Config }
 
-// New checks c against the machine: what it names must be there.
+// New validates c and checks that the manifest directory and the binaries exist.
 func New(c Config) (*Instance, error) {
 	if c.Bind == "" {
 		c.Bind = DefaultBind
@@ -57,13 +55,13 @@ func New(c Config) (*Instance, error) {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	if c.Out == nil {
-		return nil, errors.New("standalone needs an output")
+		return nil, errors.New("standalone: Config.Out is required")
 	}
 	if net.ParseIP(c.Bind) == nil {
 		return nil, fmt.Errorf("--bind %q is not an IP address", c.Bind)
 	}
 	if c.PortOffset < 0 || c.PortOffset > 65534 {
-		return nil, fmt.Errorf("--port-offset %d is not in 0..65534", c.PortOffset)
+		return nil, fmt.Errorf("--port-offset %d must be between 0 and 65534", c.PortOffset)
 	}
 	if info, err := os.Stat(c.Dir); err != nil {
 		return nil, fmt.Errorf("manifest directory: %w", err)
@@ -78,7 +76,7 @@ func New(c Config) (*Instance, error) {
 	if err := c.State.Apart(c.Dir); err != nil {
 		return nil, err
 	}
-	const beside = "; it belongs beside aetherctl, where \"make build\" puts it"
+	const beside = "; it must be in the same directory as aetherctl, where \"make build\" puts it"
 	for _, p := range []struct{ name, path, hint string }{
 		{"envoy", c.Envoy, ""}, {"aether-controller", c.Controller, beside}, {"aether-proxy", c.Proxy, beside},
 	} {

@@ -8,8 +8,8 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 )
 
-// drain asks Envoy to wind down and waits until no request is active, for at most the
-// instance's drain time. An Envoy that does not answer has nothing to drain.
+// drain drains Envoy's listeners and waits up to Config.Drain for active requests to finish. It
+// returns immediately if Envoy is unreachable.
 func (in *Instance) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, in.c.Drain)
 	defer cancel()
@@ -21,7 +21,6 @@ func (in *Instance) drain(ctx context.Context) {
 	}
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	// Exits: nothing is active, Envoy does not answer, or the drain time is over.
 	for {
 		active, err := admin.Requests(ctx)
 		if err != nil || active == 0 {
@@ -29,7 +28,7 @@ func (in *Instance) drain(ctx context.Context) {
 		}
 		select {
 		case <-ctx.Done():
-			in.c.Log.Warn("requests were still active when the drain time was over", logkey.Count, active)
+			in.c.Log.Warn("drain timed out with requests still active", logkey.Count, active)
 			return
 		case <-tick.C:
 		}

@@ -24,7 +24,7 @@ import (
 	"aether.io/aether/internal/process/statedir"
 )
 
-// The identity under which the one shared proxy of an instance joins.
+// The identity of the instance's single shared proxy.
 const (
 	ReleaseNamespace = "aether-system"
 	TrustDomain      = "cluster.local"
@@ -32,15 +32,15 @@ const (
 	nodeName         = "standalone"
 )
 
-// healthy is how long a process has to run for its next end to be a first one again.
+// healthy is how long a process must run before its restart backoff is reset.
 const healthy = 10 * time.Second
 
-// Settings are what an instance writes down for other commands.
+// Settings describes a running instance. Other commands read it from the state directory.
 type Settings struct {
 	Dir             string    `json:"dir"`
 	Bind            string    `json:"bind"`
 	PortOffset      int       `json:"portOffset"`
-	Supervisor      int       `json:"supervisor"` // pid
+	Supervisor      int       `json:"supervisor"` // PID of aetherctl
 	StreamAddr      string    `json:"streamAddr"`
 	BootstrapAddr   string    `json:"bootstrapAddr"`
 	Started         time.Time `json:"started"`
@@ -60,15 +60,15 @@ func (in *Instance) Run(ctx context.Context) error {
 	defer release()
 	n := in.narrator()
 	narrated := make(chan struct{})
-	narration, silence := context.WithCancel(context.WithoutCancel(ctx)) // it tells of the stop too
+	narration, silence := context.WithCancel(context.WithoutCancel(ctx)) // keep printing during shutdown
 	go func() {
 		defer close(narrated)
 		n.Run(narration)
 	}()
 	defer func() { silence(); <-narrated }()
-	n.Say("start", "starting on the manifests in %s; state in %s", in.c.Dir, in.c.State.Root())
-	// What an instance that was killed left would be taken for ours. All else that it left is
-	// good until there is something better: the disk may be full.
+	n.Say("start", "starting with manifests in %s; state in %s", in.c.Dir, in.c.State.Root())
+	// Remove the ready file that a killed instance may have left. Leave its other files until they are
+	// replaced, because the disk may be too full to write new ones.
 	_ = os.Remove(in.c.State.Ready())
 	defer func() { _ = os.Remove(in.c.State.Ready()) }()
 
@@ -89,7 +89,7 @@ func (in *Instance) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The processes outlive ctx by the drain: they are stopped in order, Envoy first.
+	// The child processes must outlive ctx until the drain ends. Envoy is then stopped first.
 	envoy, stopEnvoy := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopEnvoy()
 	control, stopControl := context.WithCancel(context.WithoutCancel(ctx))
@@ -108,7 +108,7 @@ func (in *Instance) Run(ctx context.Context) error {
 		return ctx.Err()
 	}}, run.Part{Name: "stop", Run: func(ctx context.Context) error {
 		<-ctx.Done()
-		n.Say("stopping", "stopping, once no request is active or after %s; Ctrl-C again stops at once", in.c.Drain)
+		n.Say("stopping", "stopping, waiting up to %s for active requests; press Ctrl-C again to stop immediately", in.c.Drain)
 		in.drain(context.WithoutCancel(ctx))
 		stopEnvoy()
 		stopControl()
@@ -121,23 +121,23 @@ func (in *Instance) Run(ctx context.Context) error {
 	return nil
 }
 
-// narrator tells of the instance from now on.
+// newPrinter returns a progress printer that measures startup time from now.
 func (in *Instance) narrator() *progress.Narrator {
 	return progress.New(progress.Config{
 		Dir: in.c.Dir, State: in.c.State, Bind: in.c.Bind, PortOffset: in.c.PortOffset, Out: in.c.Out, JSON: in.c.JSON,
 	})
 }
 
-// inUse says who has the state directory.
+// inUse adds to err which instance has locked the state directory.
 func (in *Instance) inUse(err error) error {
 	s, unread := ReadSettings(in.c.State)
 	if unread != nil {
 		return err
 	}
-	return fmt.Errorf("%w: pid %d, serving %s; stop that one, or give this one a --state-dir of its own", err, s.Supervisor, s.Dir)
+	return fmt.Errorf("%w: pid %d, serving %s; stop that instance or pass a different --state-dir", err, s.Supervisor, s.Dir)
 }
 
-// ReadSettings returns the settings of the instance that has d, or had it last.
+// ReadSettings returns the settings of the instance that most recently used d.
 func ReadSettings(d statedir.Dir) (Settings, error) {
 	var s Settings
 	text, err := os.ReadFile(d.Settings())
@@ -150,16 +150,16 @@ func ReadSettings(d statedir.Dir) (Settings, error) {
 	return s, nil
 }
 
-// parts lists everything that runs. Processes have contexts of their own because they
-// are stopped later than the rest.
+// parts returns the instance's components. Child processes use the control and envoy contexts, because
+// they stop later than the other components.
 func (in *Instance) parts(control, envoy context.Context, n *progress.Narrator, r *running, sockets *controlPorts, logs *logFiles) ([]run.Part, error) {
 	var parts []run.Part
 	add := func(own context.Context, name string, command func() *exec.Cmd) error {
-		usage := 0                // none ends the instance
-		if name == "controller" { // its flags are a person's. What the proxy has of them it refuses too, and is not the one that they were given to
+		usage := 0                // by default, restart after any exit status
+		if name == "controller" { // the user's --controller-flag values may be invalid, and a restart cannot fix that
 			usage = run.ExitUsage
 		}
-		var logged int64 // where in its log this run of the process began; child calls in turn
+		var logged int64 // log offset at the start of this run; the callbacks never run concurrently
 		p, err := child.New(child.Config{Name: name, PIDFile: in.c.State.PIDFile(name), Log: in.c.Log, Healthy: healthy, Usage: usage, Command: func() *exec.Cmd {
 			cmd := command()
 			log := logs.of(name)
@@ -202,8 +202,8 @@ func (in *Instance) parts(control, envoy context.Context, n *progress.Narrator, 
 	return parts, err
 }
 
-// controlPorts is the controller's two listening sockets. The supervisor keeps them open, so
-// that the ports stay ours while the controller restarts.
+// controlPorts holds the controller's two listening sockets. The supervisor keeps them open, so that
+// no other process can take the ports while the controller restarts.
 type controlPorts struct {
 	stream, bootstrap *net.TCPListener
 	files             []*os.File // in the order in which the controller inherits them
@@ -240,8 +240,8 @@ func (c *controlPorts) close() {
 	}
 }
 
-// introduce writes the token that stands for the proxy, at the controller's and at the
-// proxy's place. Where a new one cannot be written, that of before is as good, if it is whole.
+// issueToken creates the proxy's bootstrap token and writes it to the token files of the controller
+// and the proxy. If a write fails, a valid previous token stays in use.
 func (in *Instance) introduce(ctx context.Context, n *progress.Narrator) error {
 	before, known := in.introduced(ctx)
 	entry := attest.Entry{Token: attest.NewToken(), Identity: attest.Identity{
@@ -249,7 +249,7 @@ func (in *Instance) introduce(ctx context.Context, n *progress.Narrator) error {
 		Pod: svid.Pod{Name: ProxyName, UID: rand.Text(), Node: nodeName},
 	}}
 	accepted := []attest.Entry{entry}
-	if known { // both are accepted until the proxy has the new one
+	if known { // accept both tokens until the proxy's file is replaced
 		accepted = append(accepted, before)
 	}
 	err := attest.WriteTokenFile(in.c.State.Tokens(), accepted)
@@ -258,18 +258,18 @@ func (in *Instance) introduce(ctx context.Context, n *progress.Narrator) error {
 	}
 	switch {
 	case err != nil && known:
-		n.Say("state", "! the proxy keeps the token that it had: %v", err)
+		n.Say("state", "! cannot write a new proxy token, reusing the previous one: %v", err)
 	case err != nil:
-		return fmt.Errorf("introduce the proxy to the controller: %w", err)
+		return fmt.Errorf("write the proxy's bootstrap token: %w", err)
 	case known:
 		if err := attest.WriteTokenFile(in.c.State.Tokens(), accepted[:1]); err != nil {
-			n.Say("state", "! the proxy's token of before is still accepted: %v", err)
+			n.Say("state", "! cannot revoke the previous proxy token: %v", err)
 		}
 	}
 	return nil
 }
 
-// introduced is the token that an earlier start left, if it is at both places.
+// previousToken returns the proxy's token from an earlier run, if the controller still accepts it.
 func (in *Instance) introduced(ctx context.Context) (attest.Entry, bool) {
 	text, err := os.ReadFile(in.c.State.Token())
 	if err != nil {
@@ -280,7 +280,7 @@ func (in *Instance) introduced(ctx context.Context) (attest.Entry, bool) {
 	return attest.Entry{Token: token, Identity: id}, err == nil
 }
 
-// settings is what other commands want to know of this instance.
+// settings returns the instance's Settings as JSON.
 func (in *Instance) settings(c *controlPorts) ([]byte, error) {
 	text, err := json.MarshalIndent(Settings{
 		Dir: in.c.Dir, Bind: in.c.Bind, PortOffset: in.c.PortOffset, Supervisor: os.Getpid(),
@@ -324,19 +324,19 @@ func (in *Instance) debug() []string {
 }
 
 func (in *Instance) envoy() *exec.Cmd {
-	_ = os.Remove(in.c.State.AdminSocket()) // Envoy does not replace one that a killed Envoy left
+	_ = os.Remove(in.c.State.AdminSocket()) // Envoy does not replace a stale socket
 	return exec.Command(in.c.Envoy, "--config-path", in.c.State.Bootstrap(), "--log-level", "info",
 		"--concurrency", "2", "--disable-hot-restart", "--file-flush-interval-msec", "200",
 		"--drain-time-s", strconv.Itoa(int(in.c.Drain.Seconds())))
 }
 
-// logFiles is where each process's output goes.
+// logFiles holds the log file of each child process.
 type logFiles struct {
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards open
 	open map[string]*os.File
 }
 
-// reopen opens the files, in the place of those that were open. A process that runs keeps its own.
+// reopen replaces the open log files. Running processes keep writing to the files they inherited.
 func (l *logFiles) reopen(d statedir.Dir) error {
 	opened := map[string]*os.File{}
 	for _, name := range []string{"controller", "proxy", "envoy"} {
@@ -354,7 +354,7 @@ func (l *logFiles) reopen(d statedir.Dir) error {
 	return nil
 }
 
-// of is the file of one process.
+// of returns the log file of the named process.
 func (l *logFiles) of(name string) *os.File {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -373,8 +373,8 @@ func closeAll(files map[string]*os.File) {
 	}
 }
 
-// awaitBootstrap waits until Envoy's bootstrap is there and right: the proxy answers once it
-// has written it. What an earlier start left may be right too, but only the proxy knows.
+// awaitBootstrap waits until the proxy has written Envoy's bootstrap file. The file alone may be
+// stale, so it also waits for the proxy's socket, which opens after the write.
 func (in *Instance) awaitBootstrap(ctx context.Context) error {
 	var d net.Dialer
 	return progress.Until(ctx, func() bool {
@@ -388,7 +388,7 @@ func (in *Instance) awaitBootstrap(ctx context.Context) error {
 	})
 }
 
-// Binaries finds the programs that belong to the running one: beside it.
+// Binaries returns the paths of the controller and proxy binaries next to the running executable.
 func Binaries() (controller, proxy string, err error) {
 	self, err := os.Executable()
 	if err != nil {

@@ -13,22 +13,21 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// lookAtState is how often it is looked whether the state directory is still there.
+// stateCheckInterval is how often the supervisor checks that the state directory still exists.
 const lookAtState = time.Second
 
-// watchState makes the state directory anew if somebody removes it, until ctx is done. What
-// runs goes on: the controller writes again what it knows, and the proxy is started again,
-// for its sockets and its last good; Envoy is left alone, and with it all traffic.
+// watchState recreates the state directory whenever it is deleted, until ctx is done. The controller
+// rewrites its own files. The proxy is restarted to recreate its sockets and last known good store.
+// Envoy keeps running, so traffic is not interrupted.
 func (in *Instance) watchState(ctx context.Context, n *progress.Narrator, r *running, logs *logFiles, settings []byte) error {
 	made, err := in.c.State.Made()
-	if err != nil { // removed already: no directory is the same as none
-		in.c.Log.Debug("look at the state directory", logkey.Error, err)
+	if err != nil { // already deleted; the first check recreates it
+		in.c.Log.Debug("cannot stat the state directory", logkey.Error, err)
 	}
 	tick := time.NewTicker(lookAtState)
 	defer tick.Stop()
 	told, releaseAll := "", func() {}
 	defer func() { releaseAll() }()
-	// Exits: ctx is done.
 	for {
 		select {
 		case <-ctx.Done():
@@ -42,7 +41,7 @@ func (in *Instance) watchState(ctx context.Context, n *progress.Narrator, r *run
 		if err != nil {
 			if text := err.Error(); text != told {
 				told = text
-				n.Say("state", "! the state directory %s was removed and cannot be made again, will retry: %v", in.c.State.Root(), err)
+				n.Say("state", "! the state directory %s was removed and cannot be recreated, will retry: %v", in.c.State.Root(), err)
 			}
 			continue
 		}
@@ -50,12 +49,12 @@ func (in *Instance) watchState(ctx context.Context, n *progress.Narrator, r *run
 		releaseAll = func() { release(); before() }
 		told = ""
 		if made, err = in.c.State.Made(); err != nil {
-			continue // removed again
+			continue // deleted again
 		}
 	}
 }
 
-// remake makes the state directory with what the supervisor keeps in it.
+// recreateState recreates the state directory and the supervisor's files in it.
 func (in *Instance) remake(ctx context.Context, n *progress.Narrator, r *running, logs *logFiles, settings []byte) (release func(), err error) {
 	release, err = in.c.State.Open()
 	if err != nil {
@@ -68,7 +67,7 @@ func (in *Instance) remake(ctx context.Context, n *progress.Narrator, r *running
 		release()
 		return nil, err
 	}
-	n.Say("state", "! the state directory %s was removed; it is made again. The next restart begins with a new CA, and objects may be as old as now. Envoy goes on, without its log and its admin socket until it is started again", in.c.State.Root())
+	n.Say("state", "! the state directory %s was removed and has been recreated. The next restart will create a new CA and may reset object creation times. Envoy keeps serving, but has no log file or admin socket until it restarts", in.c.State.Root())
 	keep(ctx, n, in.c.State.Settings(), settings)
 	ready, pids := r.now()
 	if ready {
@@ -81,32 +80,31 @@ func (in *Instance) remake(ctx context.Context, n *progress.Narrator, r *running
 	}
 	if p, err := os.FindProcess(pids["proxy"]); err == nil && pids["proxy"] > 0 {
 		n.Expect("proxy", pids["proxy"])
-		_ = p.Signal(syscall.SIGTERM) // it may be starting anyway
+		_ = p.Signal(syscall.SIGTERM) // the proxy may already be restarting
 	}
 	return release, nil
 }
 
-// The back-off of a file that cannot be written.
+// Backoff limits for failed writes.
 const (
 	firstRetry = time.Second
 	lastRetry  = 30 * time.Second
 )
 
-// keep writes a file of the supervisor's own. A disk that is full is no reason to stop
-// serving: it is told, and tried again until ctx is done.
+// writeWithRetry writes a file, retrying until it succeeds or ctx is done. A full disk must not stop
+// the instance, so the first failure is only printed.
 func keep(ctx context.Context, n *progress.Narrator, path string, text []byte) {
 	retry := backoff.Exact(firstRetry, lastRetry)
-	// Exits: it is written, or ctx is done.
 	for {
 		err := atomicfile.Write(path, text, 0o600)
 		if err == nil && retry.Failures() > 0 {
-			n.Say("state", "%s is written now", path)
+			n.Say("state", "wrote %s after retrying", path)
 		}
 		if err == nil {
 			return
 		}
 		if retry.Failures() == 0 {
-			n.Say("state", "! %v; it is tried again", err)
+			n.Say("state", "! %v; will retry", err)
 		}
 		if retry.Wait(ctx) != nil {
 			return

@@ -19,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// state is a directory that an instance has made.
+// state creates and locks a state directory.
 func state(t *testing.T) statedir.Dir {
 	t.Helper()
 	d, err := statedir.Of(filepath.Join(t.TempDir(), "state"))
@@ -34,7 +34,7 @@ func state(t *testing.T) statedir.Dir {
 	return d
 }
 
-// accepted reports whether the token at the proxy's place is one that the controller takes.
+// accepted returns the proxy's token and whether the controller accepts it.
 func accepted(t *testing.T, d statedir.Dir) (token string, ok bool) {
 	t.Helper()
 	text, err := os.ReadFile(d.Token())
@@ -45,7 +45,7 @@ func accepted(t *testing.T, d statedir.Dir) (token string, ok bool) {
 	return string(text), err == nil
 }
 
-func TestTheProxyAlwaysHasATokenThatIsAccepted(t *testing.T) {
+func TestIssueTokenRotatesTheProxyToken(t *testing.T) {
 	d := state(t)
 	var out bytes.Buffer
 	in := &Instance{c: Config{State: d, Out: &out}}
@@ -64,19 +64,19 @@ func TestTheProxyAlwaysHasATokenThatIsAccepted(t *testing.T) {
 	must(in.introduce(t.Context(), n))
 	second, ok := accepted(t, d)
 	if !ok || second == first {
-		t.Errorf("a new start has the token of before (%v), or one that is not accepted (%v)", second == first, !ok)
+		t.Errorf("after a restart: token reused = %v, token rejected = %v", second == first, !ok)
 	}
 	if _, err := attest.NewTokenFile(d.Tokens()).Attest(t.Context(), svid.TokenFromString(first)); err == nil {
-		t.Error("the token of before is still accepted")
+		t.Error("the previous token is still accepted")
 	}
-	for _, path := range []string{d.Tokens(), d.Token()} { // neither can be replaced, each in turn
+	for _, path := range []string{d.Tokens(), d.Token()} { // make each file unwritable in turn
 		text, err := os.ReadFile(path)
 		must(err)
 		aside := path + ".aside"
 		must(os.Rename(path, aside))
 		must(os.MkdirAll(filepath.Join(path, "in the way"), 0o700))
 		if err := in.introduce(t.Context(), n); err == nil {
-			t.Errorf("%s is not there, and it goes on", path)
+			t.Errorf("issueToken succeeded although %s is unusable", path)
 		}
 		must(os.RemoveAll(path))
 		must(os.WriteFile(path, text, 0o600))
@@ -84,7 +84,7 @@ func TestTheProxyAlwaysHasATokenThatIsAccepted(t *testing.T) {
 	}
 }
 
-func TestThatReadyCannotBeWrittenStopsNothing(t *testing.T) {
+func TestReadyFileWriteIsRetried(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "d")
 	state, err := statedir.Of(root)
 	if err != nil {
@@ -99,17 +99,17 @@ func TestThatReadyCannotBeWrittenStopsNothing(t *testing.T) {
 	narrated := make(chan struct{})
 	go func() { defer close(narrated); n.Run(ctx) }()
 	defer func() { cancel(); <-narrated }()
-	<-told // the directory is not there
+	<-told // the first write failed, because the directory is missing
 	if err := os.Mkdir(root, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	<-done
 	if _, err := os.Stat(state.Ready()); err != nil {
-		t.Fatalf("the file is not made though it could be: %v", err)
+		t.Fatalf("the ready file was not written on retry: %v", err)
 	}
 }
 
-// writer calls itself for each write.
+// writer is an io.Writer that calls a function on each write.
 type writer func()
 
 func (w writer) Write(b []byte) (int, error) { w(); return len(b), nil }

@@ -12,15 +12,15 @@ import (
 	"aether.io/aether/internal/process/child"
 )
 
-func TestAnEndReadsAsProse(t *testing.T) {
+func TestExitMessage(t *testing.T) {
 	for want, c := range map[string]struct {
 		exit  child.Exit
 		words string
 	}{
-		"envoy ended with exit status 1 and said last: no such option (/log); it is started again":             {child.Exit{State: "exit status 1", InARow: 1}, "no such option"},
-		"envoy ended with exit status 1 and said last: nothing (/log); 3 times in a row, tried again in 400ms": {child.Exit{State: "exit status 1", InARow: 3, Wait: 400 * time.Millisecond}, ""},
-		"envoy was ended (signal: killed); it is started again":                                                {child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, "all is well"},
-		"envoy cannot be started: no such file; 2 times in a row, tried again in 200ms":                        {child.Exit{Err: errors.New("no such file"), InARow: 2, Wait: 200 * time.Millisecond}, ""},
+		"envoy ended with exit status 1; last log line: no such option (/log); restarting":                {child.Exit{State: "exit status 1", InARow: 1}, "no such option"},
+		"envoy ended with exit status 1; last log line: none (/log); 3 times in a row, retrying in 400ms": {child.Exit{State: "exit status 1", InARow: 3, Wait: 400 * time.Millisecond}, ""},
+		"envoy was terminated (signal: killed); restarting":                                               {child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, "all is well"},
+		"envoy cannot be started: no such file; 2 times in a row, retrying in 200ms":                      {child.Exit{Err: errors.New("no such file"), InARow: 2, Wait: 200 * time.Millisecond}, ""},
 	} {
 		if got := endProse("envoy", c.exit, c.words, "/log"); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -28,7 +28,7 @@ func TestAnEndReadsAsProse(t *testing.T) {
 	}
 }
 
-func TestOneThatEndsAgainAndAgainIsToldLessAndLess(t *testing.T) {
+func TestCrashLoopReportsAreRateLimited(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{State: state(t), Out: &out})
 	for i := 1; i <= 20; i++ {
@@ -36,17 +36,17 @@ func TestOneThatEndsAgainAndAgainIsToldLessAndLess(t *testing.T) {
 	}
 	n.flush(time.Time{})
 	if got := strings.Count(out.String(), "envoy ended"); got != 5 { // after 1, 2, 4, 8, 16
-		t.Errorf("told %d times:\n%s", got, out.String())
+		t.Errorf("reported %d exits, want 5:\n%s", got, out.String())
 	}
 	n.ended["envoy"] = time.Now().Add(-2 * endTold)
 	n.Ended("envoy", child.Exit{State: "exit status 1", InARow: 21}, 0)
 	n.flush(time.Time{})
 	if !strings.Contains(out.String(), "21 times in a row") {
-		t.Errorf("not told after a while:\n%s", out.String())
+		t.Errorf("exit not reported after the interval:\n%s", out.String())
 	}
 }
 
-func TestLastLineIsOfThisRun(t *testing.T) {
+func TestLastLineIgnoresEarlierRuns(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	before := "of an earlier run\n"
 	if err := os.WriteFile(path, []byte(before+strings.Repeat("x", 9000)+"\nunknown flag: --nope\n\n"), 0o600); err != nil {
@@ -59,6 +59,6 @@ func TestLastLineIsOfThisRun(t *testing.T) {
 		}
 	}
 	if got := lastLine(filepath.Join(t.TempDir(), "none"), 0); got != "" {
-		t.Errorf("no file has the line %q", got)
+		t.Errorf("last line of a missing file = %q, want empty", got)
 	}
 }

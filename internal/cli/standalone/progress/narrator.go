@@ -1,8 +1,6 @@
-// Package progress tells a person, or a program, what happens in an instance: what the
-// processes' journals say, what its supervisor says of itself, whose status turns bad, and
-// when the instance is ready. It starts and ends no process and makes no file: its
-// supervisor calls it, it asks the processes on their sockets and looks into their logs, and
-// lines go to an output.
+// Package progress prints what happens in a standalone instance, as text or JSON lines: process
+// events, supervisor messages, status changes and readiness. It only observes, by reading the
+// inspection sockets and logs of the processes.
 package progress
 
 import (
@@ -25,36 +23,36 @@ import (
 	"aether.io/aether/internal/process/statedir"
 )
 
-// Config is what a Narrator is made from.
+// Config configures a Printer.
 type Config struct {
-	Dir        string       // of manifests
-	State      statedir.Dir // where the sockets and the logs of the processes are
-	Bind       string       // IP that listeners bind
-	PortOffset int          // that was added to each listener's port
-	Out        io.Writer    // what is told; one write for each line
-	JSON       bool         // one JSON object a line instead of prose
+	Dir        string       // manifest directory
+	State      statedir.Dir // holds the sockets and logs of the processes
+	Bind       string       // IP address that listeners are bound to
+	PortOffset int          // offset added to every listener port
+	Out        io.Writer    // receives one Write per line
+	JSON       bool         // print one JSON object per line instead of text
 }
 
-// Narrator tells of one instance.
+// Printer prints the progress of one instance. It is safe for concurrent use.
 type Narrator struct {
 	c     Config
 	began time.Time
 
-	mu       sync.Mutex // lines do not mix
-	ready    bool       // changes are told only from then on: before, they are the start
+	mu       sync.Mutex // guards the fields below and writes to Out
+	ready    bool       // changes before readiness are the initial load and are not printed
 	troubles *troubles
-	ports    []uint32             // that were told to be bound, sorted
-	held     []line               // not written yet, oldest first
-	away     map[string]bool      // processes whose end was told, and not yet that they are back
-	asked    map[string]int       // the pids of processes that were asked to end
-	starts   map[string]int       // of each process
-	pids     map[string]int       // of each process, as it was started last
-	ended    map[string]time.Time // when the end of each process was told last
+	ports    []uint32             // bound ports as last reported, sorted
+	held     []line               // lines not yet written, oldest first
+	away     map[string]bool      // processes that exited and have not been reported as running again
+	asked    map[string]int       // PIDs that the supervisor is stopping on purpose
+	starts   map[string]int       // number of starts, by process
+	pids     map[string]int       // latest PID, by process
+	ended    map[string]time.Time // when each process's exit was last reported
 
-	look chan struct{} // capacity 1: statuses may have changed; taken by Watch
+	look chan struct{} // capacity 1; signals Watch that statuses may have changed
 }
 
-// New makes a Narrator whose instance starts now.
+// New returns a Printer. Startup lines show the time elapsed since this call.
 func New(c Config) *Narrator {
 	return &Narrator{c: c, began: time.Now(), troubles: newTroubles(), away: map[string]bool{}, asked: map[string]int{}, starts: map[string]int{}, pids: map[string]int{}, ended: map[string]time.Time{}, look: make(chan struct{}, 1)}
 }
@@ -68,18 +66,17 @@ type line struct {
 	Detail  json.RawMessage `json:"detail,omitempty"`
 }
 
-// Follow tells the events of one process, over its restarts, until ctx is done.
+// StreamEvents prints the events of one process until ctx is done. It reconnects after restarts.
 func (n *Narrator) Follow(ctx context.Context, process, socket string) error {
 	client := inspect.NewClient(socket)
 	defer client.Close()
 	var since uint64
 	run := 0
-	// Exits: ctx is done.
 	for {
 		if now := n.startsOf(process); now != run {
-			run, since = now, 0 // a new process counts its events anew
+			run, since = now, 0 // sequence numbers restart with the process
 		}
-		_ = client.Follow(ctx, since, func(e inspect.Event) { // it ends with the process, which is told by the supervisor's log
+		_ = client.Follow(ctx, since, func(e inspect.Event) { // fails when the process exits, which the supervisor reports
 			since = e.Seq
 			n.tell(process, e)
 		})
@@ -91,7 +88,7 @@ func (n *Narrator) Follow(ctx context.Context, process, socket string) error {
 	}
 }
 
-// Started notes that a process was started.
+// Started records that a process has started.
 func (n *Narrator) Started(process string, pid int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -99,15 +96,14 @@ func (n *Narrator) Started(process string, pid int) {
 	n.pids[process] = pid
 }
 
-// Expect notes that the process that has pid was asked to end, which was told: that it
-// ends is not.
+// ExpectExit suppresses the exit report for a process that the supervisor is about to stop.
 func (n *Narrator) Expect(process string, pid int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.asked[process] = pid
 }
 
-// startsOf is how often a process was started.
+// startsOf returns how many times a process has started.
 func (n *Narrator) startsOf(process string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -134,30 +130,30 @@ func (n *Narrator) tell(process string, e inspect.Event) {
 	n.print(l)
 }
 
-// Say tells something of the supervisor's own.
+// Printf prints a message from the supervisor.
 func (n *Narrator) Say(kind, format string, args ...any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.print(line{At: time.Now(), Kind: kind, Message: fmt.Sprintf(format, args...)})
 }
 
-// inOrder is how long a line is held back for those of other processes that are older, and
-// come later: each process's journal waits for company before it tells anything.
+// reorderWindow is how long lines are buffered to sort them by time. Each process batches its events,
+// so an older event can arrive after a newer one from another process.
 const inOrder = 60 * time.Millisecond
 
-// print has one line written in the order of time. The caller holds mu.
+// print queues a line in time order. The caller must hold mu.
 func (n *Narrator) print(l line) {
 	at, _ := slices.BinarySearchFunc(n.held, l.At, func(held line, at time.Time) int {
 		if held.At.After(at) {
 			return 1
 		}
-		return -1 // also of the same moment: it came first
+		return -1 // lines with equal times keep their arrival order
 	})
 	n.held = slices.Insert(n.held, at, l)
 }
 
-// flush writes the lines that are held and were before a moment; the zero time means all of
-// them. The caller holds mu.
+// flush writes the queued lines older than before, or all lines if before is zero. The caller must
+// hold mu.
 func (n *Narrator) flush(before time.Time) {
 	for len(n.held) > 0 && (before.IsZero() || n.held[0].At.Before(before)) {
 		n.write(n.held[0])
@@ -165,11 +161,10 @@ func (n *Narrator) flush(before time.Time) {
 	}
 }
 
-// Run writes lines until ctx is done, and then all that is still held.
+// Run writes queued lines until ctx is done, then flushes the rest.
 func (n *Narrator) Run(ctx context.Context) {
 	tick := time.NewTicker(inOrder / 3)
 	defer tick.Stop()
-	// Exits: ctx is done.
 	for {
 		select {
 		case <-ctx.Done():
@@ -203,19 +198,17 @@ func (n *Narrator) write(l line) {
 	fmt.Fprintf(n.c.Out, "%7.3fs  %s\n", l.At.Sub(n.began).Seconds(), printer.OneLine(l.Message))
 }
 
-// endTold is how often the end of a process is told that ends again and again, but for the
-// first few times.
+// exitReportInterval is how often the exits of a crash-looping process are reported.
 const endTold = time.Minute
 
-// Ended tells that a process ended by itself, and what it said last, which is often why.
-// from is where in its log this run of it began. One that ends again and again is told of
-// after 1, 2, 4, 8 and so on times, and once a minute.
+// Exited reports an unexpected exit with the last line that the process logged after offset from. In a
+// crash loop it reports exits number 1, 2, 4, 8 and so on, and otherwise one per exitReportInterval.
 func (n *Narrator) Ended(process string, e child.Exit, from int64) {
 	now := time.Now()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.away[process] = true
-	if pid := n.asked[process]; pid > 0 && pid == n.pids[process] { // by us, which was told
+	if pid := n.asked[process]; pid > 0 && pid == n.pids[process] { // the supervisor stopped it
 		return
 	}
 	if bits.OnesCount(uint(e.InARow)) > 1 && now.Sub(n.ended[process]) < endTold {
@@ -226,33 +219,33 @@ func (n *Narrator) Ended(process string, e child.Exit, from int64) {
 	n.print(line{At: now, Kind: "process-ended", Process: process, Message: "! " + endProse(process, e, lastLine(path, from), path)})
 }
 
-// endProse is the end of a process as a person reads it.
+// exitMessage describes the exit of a process.
 func endProse(process string, e child.Exit, words, path string) string {
 	var s string
 	switch {
 	case e.Err != nil:
 		s = fmt.Sprintf("%s cannot be started: %v", process, e.Err)
 	case e.Signaled:
-		s = fmt.Sprintf("%s was ended (%s)", process, e.State)
+		s = fmt.Sprintf("%s was terminated (%s)", process, e.State)
 	default:
-		s = fmt.Sprintf("%s ended with %s and said last: %s (%s)", process, e.State, cmp.Or(words, "nothing"), path)
+		s = fmt.Sprintf("%s ended with %s; last log line: %s (%s)", process, e.State, cmp.Or(words, "none"), path)
 		if process == "envoy" && e.State == "exit status 0" {
-			s += ", which Envoy does not do by itself: is it one?"
+			s += "; Envoy does not normally exit on its own, so check that this binary is Envoy"
 		}
 	}
 	if e.InARow == 1 {
-		return s + "; it is started again"
+		return s + "; restarting"
 	}
-	return s + fmt.Sprintf("; %d times in a row, tried again in %s", e.InARow, e.Wait)
+	return s + fmt.Sprintf("; %d times in a row, retrying in %s", e.InARow, e.Wait)
 }
 
-// LastWords is what a process said last in a run that began at an offset of its log.
+// LastLogLine returns the last line that a process logged after offset from, and the log's path.
 func (n *Narrator) LastWords(process string, from int64) string {
 	path := n.c.State.Log(process)
-	return fmt.Sprintf("%s (%s)", cmp.Or(lastLine(path, from), "it said nothing"), path)
+	return fmt.Sprintf("%s (%s)", cmp.Or(lastLine(path, from), "no log output"), path)
 }
 
-// lastLine is the last line of a file that is not empty, from an offset on.
+// lastLine returns up to 400 bytes of the last non-empty line after offset from.
 func lastLine(path string, from int64) string {
 	const most = 4096
 	f, err := os.Open(path)
@@ -266,7 +259,7 @@ func lastLine(path string, from int64) string {
 	}
 	from = max(from, info.Size()-most)
 	text := make([]byte, max(0, info.Size()-from))
-	read, _ := f.ReadAt(text, from) // what there is
+	read, _ := f.ReadAt(text, from) // a partial read is good enough
 	lines := strings.Split(strings.TrimSpace(string(text[:read])), "\n")
 	last := strings.TrimSpace(lines[len(lines)-1])
 	return last[:min(400, len(last))]

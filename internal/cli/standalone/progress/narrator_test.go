@@ -16,7 +16,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// state is a directory of which no process has made anything.
+// state returns a state directory that does not exist yet.
 func state(t *testing.T) statedir.Dir {
 	t.Helper()
 	d, err := statedir.Of(filepath.Join(t.TempDir(), "state"))
@@ -26,7 +26,7 @@ func state(t *testing.T) statedir.Dir {
 	return d
 }
 
-// told is what a narrator has told, without the times.
+// printed flushes the printer and returns its new lines without timestamps.
 func told(n *Narrator, out *bytes.Buffer) []string {
 	n.flush(time.Time{})
 	var list []string
@@ -45,7 +45,7 @@ func expect(t *testing.T, what string, got []string, want ...string) {
 	}
 }
 
-func TestPortsAreToldWheneverTheyDiffer(t *testing.T) {
+func TestPortChangesAreReported(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{Bind: "127.0.0.1", Out: &out})
 	now := time.Now()
@@ -61,7 +61,7 @@ func TestPortsAreToldWheneverTheyDiffer(t *testing.T) {
 	expect(t, "none is left", told(n, &out), "no longer listening on 127.0.0.1:8443", noListener)
 }
 
-func TestWhatHappenedFirstIsToldFirst(t *testing.T) {
+func TestEventsArePrintedInTimeOrder(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{Out: &out})
 	now := time.Now()
@@ -75,7 +75,7 @@ func TestWhatHappenedFirstIsToldFirst(t *testing.T) {
 	expect(t, "in order", told(n, &out), "first", "second", "third")
 }
 
-func TestAControllerThatEndedIsToldToBeBack(t *testing.T) {
+func TestControllerRestartIsReported(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{State: state(t), Out: &out})
 	ready := inspect.Event{At: time.Now(), Kind: "ca-ready", Message: "CA ready"}
@@ -83,10 +83,10 @@ func TestAControllerThatEndedIsToldToBeBack(t *testing.T) {
 	n.Ended("controller", child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, 0)
 	ready.At = time.Now()
 	n.tell("controller", ready)
-	expect(t, "it", told(n, &out), "CA ready", "! controller was ended (signal: killed); it is started again", "the controller is back")
+	expect(t, "it", told(n, &out), "CA ready", "! controller was terminated (signal: killed); restarting", "the controller is back")
 }
 
-func TestAnEndThatWasAskedForIsNotTold(t *testing.T) {
+func TestExpectedExitIsNotReported(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{State: state(t), Out: &out})
 	n.Started("proxy", 7)
@@ -95,21 +95,21 @@ func TestAnEndThatWasAskedForIsNotTold(t *testing.T) {
 	expect(t, "the one", told(n, &out))
 	n.Started("proxy", 8)
 	n.Ended("proxy", child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, 0)
-	expect(t, "the next", told(n, &out), "! proxy was ended (signal: killed); it is started again")
+	expect(t, "the next", told(n, &out), "! proxy was terminated (signal: killed); restarting")
 }
 
-// A manifest's author must not be able to say for us that we are ready.
-func TestNobodyElseSaysReady(t *testing.T) {
+// Scripts wait for the "ready" line, so manifest content must not be able to produce it.
+func TestEventCannotForgeReadyLine(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{Out: &out})
 	n.tell("controller", inspect.Event{At: time.Now(), Kind: "problem", Message: "HTTPRoute/x\nready\n: no"})
 	n.flush(time.Time{})
 	if out.Len() == 0 {
-		t.Fatal("nothing is told")
+		t.Fatal("nothing was printed")
 	}
 	for line := range strings.Lines(out.String()) {
 		if strings.TrimSpace(line) == "ready" {
-			t.Fatalf("it did: %q", out.String())
+			t.Fatalf("output contains a ready line: %q", out.String())
 		}
 	}
 }

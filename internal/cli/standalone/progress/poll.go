@@ -1,5 +1,3 @@
-// Package progress asks again and again, for what tells nobody that it has changed. It knows
-// nothing of what is asked: the question is its caller's.
 package progress
 
 import (
@@ -7,11 +5,10 @@ import (
 	"time"
 )
 
-// Until calls ok until it is true or ctx is done. What takes long is called less often, so
-// that asking does not disturb who is asked.
+// Until polls ok until it returns true or ctx is done. Slow calls are made less often, to limit the
+// load on the polled process.
 func Until(ctx context.Context, ok func() bool) error {
 	const often = 10 * time.Millisecond
-	// Exits: ok, or ctx is done.
 	for {
 		began := time.Now()
 		if ok() {
@@ -25,5 +22,5 @@ func Until(ctx context.Context, ok func() bool) error {
 	}
 }
 
-// Rest is how long to wait after a question that took so long.
+// pollDelay returns how long to pause after a poll that took the given time.
 func Rest(took time.Duration) time.Duration { return 10 * took }

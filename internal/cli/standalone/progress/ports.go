@@ -11,8 +11,8 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-// boundPorts are the ports that connected proxies have bound, sorted. Without a proxy that
-// says so they are not known.
+// boundPorts returns the sorted ports that proxies have bound. The result is known only if a proxy is
+// connected.
 func boundPorts(ctx context.Context, controller *inspect.Client) (ports []uint32, known bool) {
 	var list []struct {
 		Connected  bool
@@ -29,7 +29,7 @@ func boundPorts(ctx context.Context, controller *inspect.Client) (ports []uint32
 	return slices.Compact(ports), known
 }
 
-// tellPorts tells how ports differ from those that were told. The caller holds mu.
+// reportPorts prints the ports opened and closed since the last call. The caller must hold mu.
 func (n *Narrator) tellPorts(at time.Time, ports []uint32) {
 	without := func(list, other []uint32) []uint32 {
 		return slices.DeleteFunc(slices.Clone(list), func(p uint32) bool { return slices.Contains(other, p) })
@@ -48,10 +48,10 @@ func (n *Narrator) tellPorts(at time.Time, ports []uint32) {
 	}
 }
 
-// noListener is told when no port is bound.
+// noListener is printed when no port is bound.
 const noListener = "! no listener is bound: no traffic is served"
 
-// addresses is where ports of ours are reached.
+// addresses formats ports as a list of host:port addresses.
 func (n *Narrator) addresses(ports []uint32) string {
 	var where []string
 	for _, p := range ports {

@@ -9,8 +9,7 @@ import (
 	"aether.io/aether/internal/process/journal"
 )
 
-// prose is an event as a person reads it. What it does not know better than the process
-// that told it, it leaves in that process's words.
+// eventText formats an event for text output. Most events keep their original message.
 func prose(e inspect.Event) string {
 	kind := journal.Kind(e.Kind)
 	if kind == journal.Problem {
@@ -30,12 +29,12 @@ func prose(e inspect.Event) string {
 	return e.Message
 }
 
-// stateProse is a proxy's state as a sentence.
+// stateText describes a proxy's health state.
 func stateProse(s health.State) string {
 	switch {
 	case s.State == health.NotReady:
 		if s.Reason == health.Disconnected {
-			return "starting: the proxy connects to the controller"
+			return "starting: the proxy is connecting to the controller"
 		}
 		return "starting: " + reasonProse(s)
 	case s.State == health.Degraded:
@@ -45,11 +44,11 @@ func stateProse(s health.State) string {
 	}
 }
 
-// reasonProse is why a proxy is in a state.
+// reasonText describes the reason for a proxy's health state.
 func reasonProse(s health.State) string {
 	switch s.Reason {
 	case health.WireVersionMismatch:
-		return "the proxy and the controller speak different wire versions"
+		return "the proxy and the controller use different wire protocol versions"
 	case health.SVIDExpired:
 		return "the proxy's identity has expired"
 	case health.NoIdentity:
@@ -64,12 +63,12 @@ func reasonProse(s health.State) string {
 	return s.Reason
 }
 
-// goneObjects is the objects of a change that are gone, as Kind/namespace/name.
+// deletedObjects returns the objects that a change event deletes, as Kind/namespace/name.
 func goneObjects(e inspect.Event) []string {
 	var entry struct {
 		Objects []string `json:"objects"`
 	}
-	_ = json.Unmarshal(e.Detail, &entry) // what has no objects names none
+	_ = json.Unmarshal(e.Detail, &entry) // an event without details deletes nothing
 	var out []string
 	for _, o := range entry.Objects {
 		if name, gone := strings.CutPrefix(o, "-"); gone {

@@ -13,12 +13,11 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-// stillStarting is how long a start may take before it is told what it waits for, and how
-// often that is told again.
+// stillStarting is the interval between progress messages during a slow start.
 const stillStarting = 5 * time.Second
 
-// AwaitReady waits until the proxy is ready and Gateways have been looked at, and says so.
-// It returns when that was.
+// AwaitReady waits for the proxy to be configured and for Gateway statuses to settle. It then prints a
+// summary and the "ready" line, and returns the time of readiness.
 func (n *Narrator) AwaitReady(ctx context.Context) (time.Time, error) {
 	proxy, controller := inspect.NewClient(n.c.State.ProxySocket()), inspect.NewClient(n.c.State.ControllerSocket())
 	defer proxy.Close()
@@ -46,7 +45,7 @@ func (n *Narrator) AwaitReady(ctx context.Context) (time.Time, error) {
 	return now, nil
 }
 
-// awaitProxy waits until the proxy is configured. A wait that is long is explained.
+// awaitProxy waits until the proxy is configured, and periodically prints the cause of the delay.
 func (n *Narrator) awaitProxy(ctx context.Context, proxy *inspect.Client) error {
 	told := time.Now()
 	return Until(ctx, func() bool {
@@ -59,7 +58,7 @@ func (n *Narrator) awaitProxy(ctx context.Context, proxy *inspect.Client) error 
 			return false
 		}
 		told = time.Now()
-		why := "the proxy does not answer"
+		why := "the proxy is not responding"
 		if err == nil {
 			why = reasonProse(s)
 		}
@@ -68,7 +67,7 @@ func (n *Narrator) awaitProxy(ctx context.Context, proxy *inspect.Client) error 
 	})
 }
 
-// tellServed says what is served, and what is not. The caller holds mu.
+// printSummary prints the Gateways, their problems and the bound ports. The caller must hold mu.
 func (n *Narrator) tellServed(at time.Time, statuses answer, ports []uint32, known bool) {
 	say := func(text string) { n.print(line{At: at, Kind: "served", Message: text}) }
 	gateways := printer.Gateways(statuses.docs)
@@ -77,13 +76,13 @@ func (n *Narrator) tellServed(at time.Time, statuses answer, ports []uint32, kno
 	}
 	n.tellTroubles(at, statuses)
 	if slices.ContainsFunc(gateways, printer.Gateway.PortUnavailable) {
-		say("! a port cannot be bound, its listener says why: free it, or move all listeners with " + n.otherOffset() + "; ports below 1024 are usually for root only")
+		say("! a port cannot be bound (see the listener's status): free the port, or move all listeners with " + n.otherOffset() + "; ports below 1024 usually require root")
 	}
 	switch {
 	case !statuses.given:
-		say("! the controller does not answer; what was served last is served")
+		say("! the controller is not responding; serving the last known good configuration")
 	case len(gateways) == 0:
-		say("! no Gateway is served: there is none in " + n.c.Dir + ", or none of a class of ours")
+		say("! no Gateway is served: " + n.c.Dir + " contains no Gateway whose GatewayClass is managed by Aether")
 	case known && len(ports) == 0:
 		say(noListener)
 	default:
@@ -91,33 +90,32 @@ func (n *Narrator) tellServed(at time.Time, statuses answer, ports []uint32, kno
 	}
 }
 
-// otherOffset is the flag that would help, where the one that was given does not.
+// offsetHint suggests how to use --port-offset to avoid a port conflict.
 func (n *Narrator) otherOffset() string {
 	if n.c.PortOffset > 0 {
-		return "another --port-offset than " + strconv.Itoa(n.c.PortOffset)
+		return "a --port-offset other than " + strconv.Itoa(n.c.PortOffset)
 	}
 	return "--port-offset"
 }
 
-// answer is what the controller said of statuses.
+// statusResponse is the result of fetching statuses from the controller.
 type answer struct {
 	docs    []inspect.StatusDocument
-	idle    []string      // objects that have no effect, once settled
-	given   bool          // it said something
-	settled bool          // nothing is missing and nothing is still being worked out
-	took    time.Duration // to answer once
+	idle    []string      // objects without a status; if settled, they have no effect
+	given   bool          // the controller responded
+	settled bool          // the controller has finished computing statuses
+	took    time.Duration // duration of the last request
 }
 
-// patience is how long it is waited for statuses to settle.
+// settleTimeout is how long to wait for statuses to settle.
 const patience = 3 * time.Second
 
-// settledStatuses returns statuses as soon as all of them are known and no Gateway is
-// pending any more, or as they are after a while: one that cannot be programmed must not
-// hold up the rest. Without patience they are returned as they are.
+// settledStatuses polls until the statuses are stable or the timeout expires, so that one stuck
+// Gateway cannot block the output. With a zero timeout it fetches once.
 func settledStatuses(ctx context.Context, controller *inspect.Client, patience time.Duration) answer {
 	until := time.Now().Add(patience)
 	var a answer
-	_ = Until(ctx, func() bool { // a wait that ended early has what there is
+	_ = Until(ctx, func() bool { // on cancellation, return the latest response
 		began := time.Now()
 		var now inspect.Statuses
 		if controller.Get(ctx, inspect.StatusPath, &now) == nil {
@@ -128,7 +126,7 @@ func settledStatuses(ctx context.Context, controller *inspect.Client, patience t
 	return a
 }
 
-// calm reports whether nothing is about to change by itself, as far as is known.
+// stable reports whether all statuses are computed and no Gateway is pending.
 func (a answer) calm() bool {
 	return a.given && a.settled && !slices.ContainsFunc(printer.Gateways(a.docs), printer.Gateway.Pending)
 }

@@ -13,15 +13,15 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-// mostTold bounds the objects whose trouble is told at once; the rest is counted.
+// maxReported limits the status changes printed at once in text output. The rest are counted.
 const mostTold = 10
 
-// troubles compares what is wrong with objects with what was told of it.
+// problemTracker remembers which problems were reported, so that only changes are printed.
 type troubles struct{ told map[string]string } // by object
 
 func newTroubles() *troubles { return &troubles{told: map[string]string{}} }
 
-// verdict is news of one object.
+// statusChange is a new, changed or resolved problem of one object.
 type verdict struct {
 	object string
 	text   string
@@ -29,8 +29,8 @@ type verdict struct {
 	detail json.RawMessage
 }
 
-// news is whose trouble differs from what was told, sorted by object. What it returns
-// counts as told. That an object has no status says something only once all is settled.
+// update records the current problems and returns the changes: first new problems, then resolved ones,
+// each sorted by object. A missing status counts as a problem only after statuses have settled.
 func (t *troubles) news(a answer) []verdict {
 	now, detail := map[string]string{}, map[string]json.RawMessage{}
 	there := map[string]bool{}
@@ -56,28 +56,26 @@ func (t *troubles) news(a answer) []verdict {
 	}
 	for _, o := range slices.Sorted(maps.Keys(t.told)) {
 		if now[o] == "" && there[o] {
-			out = append(out, verdict{object: o, text: "all is well again"})
+			out = append(out, verdict{object: o, text: "all problems resolved"})
 		}
 	}
 	t.told = now
 	return out
 }
 
-// lookAtStatuses asks Watch to look. It does not block.
+// requestRefresh wakes Watch without blocking.
 func (n *Narrator) lookAtStatuses() {
 	select {
 	case n.look <- struct{}{}:
-	default: // it will
+	default: // a refresh is already pending
 	}
 }
 
-// lookEvery is how often it is looked for what changes with no change of an object behind
-// it: a port is free again, Envoy has refused something. Where an answer takes long it is
-// asked for less often, for a hundredth of the time at most.
+// refreshInterval is how often Watch polls for changes that have no event, such as a freed port or a
+// rejection by Envoy. If responses are slow, Watch polls less often, to use at most 1% of the time.
 const lookEvery = time.Second
 
-// Watch tells whose status turns bad, or good again, and which ports are bound, whenever
-// that changes, until ctx is done. It is for an instance that was told to be ready.
+// Watch prints changes to object problems and bound ports until ctx is done. Call it after AwaitReady.
 func (n *Narrator) Watch(ctx context.Context) error {
 	controller := inspect.NewClient(n.c.State.ControllerSocket())
 	defer controller.Close()
@@ -87,8 +85,7 @@ func (n *Narrator) Watch(ctx context.Context) error {
 func (n *Narrator) watch(ctx context.Context, controller *inspect.Client) error {
 	again := time.NewTimer(lookEvery)
 	defer again.Stop()
-	calm := true // at the last look; if it was not, there is nothing to wait for
-	// Exits: ctx is done.
+	calm := true // if statuses did not settle last time, periodic refreshes do not wait for them
 	for {
 		wait := patience
 		select {
@@ -123,12 +120,12 @@ func (n *Narrator) watch(ctx context.Context, controller *inspect.Client) error 
 	}
 }
 
-// tellTroubles tells what is new in statuses. The caller holds mu.
+// reportProblems prints the problems that changed since the last call. The caller must hold mu.
 func (n *Narrator) tellTroubles(at time.Time, statuses answer) {
 	news := n.troubles.news(statuses)
 	for i, v := range news {
 		if i == mostTold && !n.c.JSON {
-			n.print(line{At: at, Kind: "status", Message: fmt.Sprintf("! %s more; aetherctl status --dir %s shows all", printer.Plural(len(news)-i, "object"), n.c.Dir)})
+			n.print(line{At: at, Kind: "status", Message: fmt.Sprintf("! %s not shown; run aetherctl status --dir %s to see all", printer.Plural(len(news)-i, "object"), n.c.Dir)})
 			return
 		}
 		mark := ""

@@ -25,7 +25,7 @@ const (
 	dangling = `{"parents":[{"parentRef":{"name":"web","sectionName":"http"},"conditions":[{"type":"ResolvedRefs","status":"False","reason":"BackendNotFound","message":"no Service b"}]}]}`
 )
 
-func TestNewsIsToldOnceAndWhenItIsOver(t *testing.T) {
+func TestProblemAndResolutionAreEachReportedOnce(t *testing.T) {
 	tr := newTroubles()
 	idle, settled := []string{"HTTPRoute/default/lost"}, false
 	texts := func(docs ...inspect.StatusDocument) (out []string) {
@@ -35,9 +35,9 @@ func TestNewsIsToldOnceAndWhenItIsOver(t *testing.T) {
 		return out
 	}
 	bad, good := document(t, "HTTPRoute/default/shop", dangling), document(t, "HTTPRoute/default/shop", well)
-	lost := "HTTPRoute/default/lost: has no effect: none of its parentRefs names a Gateway that is served"
+	lost := "HTTPRoute/default/lost: has no effect: none of its parentRefs refers to a Gateway managed by Aether"
 	if got := texts(); got != nil {
-		t.Errorf("objects that have no status yet have news: %q", got)
+		t.Errorf("reported objects whose status is still being computed: %q", got)
 	}
 	settled = true
 	for _, step := range []struct {
@@ -45,10 +45,10 @@ func TestNewsIsToldOnceAndWhenItIsOver(t *testing.T) {
 		got  []string
 		want []string
 	}{
-		{"what is wrong is told", texts(bad), []string{lost, "HTTPRoute/default/shop: parent web/http: ResolvedRefs=False BackendNotFound: no Service b"}},
-		{"it is not told again", texts(bad), nil},
-		{"its end is told", texts(good), []string{"HTTPRoute/default/shop: all is well again"}},
-		{"its end is not told again", texts(good), nil},
+		{"new problem", texts(bad), []string{lost, "HTTPRoute/default/shop: parent web/http: ResolvedRefs=False BackendNotFound: no Service b"}},
+		{"unchanged problem", texts(bad), nil},
+		{"resolved problem", texts(good), []string{"HTTPRoute/default/shop: all problems resolved"}},
+		{"still resolved", texts(good), nil},
 	} {
 		if diff := cmp.Diff(step.want, step.got); diff != "" {
 			t.Errorf("%s: %s", step.what, diff)
@@ -56,6 +56,6 @@ func TestNewsIsToldOnceAndWhenItIsOver(t *testing.T) {
 	}
 	idle = nil
 	if got := texts(good); got != nil {
-		t.Errorf("an object that is gone has news: %q", got)
+		t.Errorf("reported a deleted object: %q", got)
 	}
 }

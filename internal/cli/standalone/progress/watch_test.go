@@ -15,10 +15,10 @@ import (
 	"aether.io/aether/internal/process/journal"
 )
 
-// controller answers what a test wants it to.
+// controller is a fake of the controller's inspection API.
 type controller struct {
-	mu     sync.Mutex // guards what follows
-	status string     // of the one Gateway
+	mu     sync.Mutex // guards the fields below
+	status string     // JSON status of the only Gateway
 	ports  []uint32
 }
 
@@ -44,13 +44,13 @@ func (c *controller) pages() map[string]inspect.Page {
 	}
 }
 
-// condition is a condition of a status, as JSON.
+// condition returns a status condition as JSON.
 func condition(kind, status, reason, message string) string {
 	return `{"type":"` + kind + `","status":"` + status + `","reason":"` + reason + `","message":"` + message + `"}`
 }
 
-// A port that another process gives up is bound with no change of an object.
-func TestWhatChangesByItselfIsTold(t *testing.T) {
+// When another process frees a port, Envoy binds it without any change event.
+func TestWatchReportsChangesWithoutEvents(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -60,13 +60,13 @@ func TestWhatChangesByItselfIsTold(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "s")
 	log := slog.New(slog.DiscardHandler)
 	running.Go(func() {
-		_ = inspect.Serve(ctx, log, socket, inspect.Handler(log, &journal.Journal{}, c.pages(), nil)) // that it was asked to end
+		_ = inspect.Serve(ctx, log, socket, inspect.Handler(log, &journal.Journal{}, c.pages(), nil)) // returns the cancellation error
 	})
 	lines := make(chan string, 16)
 	n := New(Config{Bind: "127.0.0.1", Out: sink(lines)})
 	client := inspect.NewClient(socket)
 	defer client.Close()
-	running.Go(func() { _ = n.watch(ctx, client) }) // that it was asked to end
+	running.Go(func() { _ = n.watch(ctx, client) }) // returns the cancellation error
 	running.Go(func() { n.Run(ctx) })
 	await := func(want string) {
 		t.Helper()
@@ -77,19 +77,19 @@ func TestWhatChangesByItselfIsTold(t *testing.T) {
 					return
 				}
 			case <-ctx.Done():
-				t.Fatalf("%q is not told", want)
+				t.Fatalf("timed out waiting for output %q", want)
 			}
 		}
 	}
 	await("listening on 127.0.0.1:8443")
 	c.set(`{"conditions":[`+condition("Programmed", "True", "Programmed", "live")+`]}`, 8080, 8443)
-	await("Gateway/default/web: all is well again")
+	await("Gateway/default/web: all problems resolved")
 	await("listening on 127.0.0.1:8080")
 	c.set(`{"conditions":[` + condition("Programmed", "True", "Programmed", "live") + `]}`)
 	await(noListener)
 }
 
-// sink takes lines.
+// sink sends each write to a channel.
 type sink chan<- string
 
 func (s sink) Write(b []byte) (int, error) { s <- string(b); return len(b), nil }
