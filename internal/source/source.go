@@ -1,10 +1,8 @@
-// Package source turns where configuration comes from into one stream of changes. Today
-// that is a directory of manifests (Directory); the Kubernetes API will give the same
-// batches. Manifests come in, typed objects with defaults and the metadata that a server
-// would set go out, together with everything that is wrong at present. Nothing downstream
-// knows which source it has.
+// Package source defines the stream of configuration changes that the controller consumes. Package
+// kube produces it from the Kubernetes API, and package file from a directory of manifests. Both emit
+// typed objects with defaults and server-set metadata, so consumers need not know which is in use.
 //
-// It does not interpret objects: a reference to nothing is none of its business.
+// Sources validate each object on its own. They do not resolve references between objects.
 package source
 
 import (
@@ -17,45 +15,45 @@ import (
 	"aether.io/aether/internal/source/manifest"
 )
 
-// Batch is what changed since the batch before. It is immutable.
+// Batch holds the changes since the previous batch. It is immutable.
 type Batch struct {
-	Changes  []object.Change    // at most one a key, in the order of object.Kinds, then namespace and name
+	Changes  []object.Change    // at most one per key, grouped by kind and sorted by namespace and name
 	Mark     resource.Watermark // position after these changes
-	Synced   bool               // the initial list is complete with this batch; true from then on
-	Problems []Problem          // everything that is wrong at present, sorted, not only what is new
-	Files    []string           // those whose content or existence caused the batch, sorted
-	Noticed  time.Time          // when the first of what caused it was noticed
+	Synced   bool               // true once the initial list is complete
+	Problems []Problem          // all current problems, not only new ones, sorted
+	Files    []string           // files whose changes caused the batch, sorted
+	Noticed  time.Time          // when the source saw the earliest of these changes
 }
 
-// Severity is what a problem means for what is in effect.
+// Severity describes how a problem affects the configuration in use.
 type Severity = manifest.Severity
 
-// The severities, the worst first.
+// Severities, most severe first.
 const (
-	Refused = manifest.Refused // what is written is not in effect; its last good version is, if there was one
-	Warning = manifest.Warning // it is in effect, but not as its author may think
-	Ignored = manifest.Ignored // a document of a kind that is not read
+	Refused = manifest.Refused // the object is rejected; its last good version, if any, stays in effect
+	Warning = manifest.Warning // the object is in effect but may not behave as intended
+	Ignored = manifest.Ignored // the kind is unsupported, or is optional and has no usable CRD
 )
 
-// Problem is one thing that is wrong with the source.
+// Problem is an error or warning about an object, a file or the source itself.
 type Problem struct {
 	Severity Severity  `json:"severity"`
-	File     string    `json:"file"`               // relative to the directory, or absolute if it is none of its; empty if it is about the directory itself
-	Document int       `json:"document,omitempty"` // place in the file, from 1; 0 if it is about the file
+	File     string    `json:"file"`               // relative to the manifest directory, or absolute if outside it; empty for the directory itself
+	Document int       `json:"document,omitempty"` // 1-based index in the file; 0 for the whole file
 	Object   string    `json:"object,omitempty"`   // Kind/namespace/name, if known
-	Path     string    `json:"path,omitempty"`     // of the field, if known
+	Path     string    `json:"path,omitempty"`     // field path, if known
 	Message  string    `json:"message"`
-	Since    time.Time `json:"since"` // when this process first saw it of what is written; an object that is written anew has it anew
+	Since    time.Time `json:"since"` // when this process first saw the problem; editing a manifest resets it
 }
 
-// String is the problem in one line, without Since.
+// String formats the problem on one line, without Since.
 func (p Problem) String() string {
 	s := p.File
 	if p.Document > 0 {
 		s += fmt.Sprintf(" document %d", p.Document)
 	}
 	if p.Object != "" {
-		s = strings.TrimPrefix(s+" "+p.Object, " ") // of what is in no file it is all there is
+		s = strings.TrimPrefix(s+" "+p.Object, " ") // objects from a cluster have no file
 	}
 	if s == "" {
 		s = "directory"

@@ -27,27 +27,27 @@ import (
 	"aether.io/aether/internal/source/crd/fastpath"
 )
 
-// version is one served version of one kind, compiled.
+// version is the compiled schema of one served version of a kind.
 type version struct {
-	hasStatus bool             // the status is a subresource: not written with the object
-	usesOld   bool             // some rule compares with the version before
-	screen    *fastpath.Screen // passes what is plainly good; nil: none
-	// library prunes, defaults, validates and explains. It is what counts; it is compiled
-	// when the first object comes that the screen does not pass.
+	hasStatus bool             // status is a subresource, so it is dropped on admission
+	usesOld   bool             // a CEL rule refers to oldSelf
+	screen    *fastpath.Screen // nil if usesOld is true
+	// library is the authoritative validator and the only source of error messages. It is compiled
+	// when the fast path first declines an object.
 	library func() (*library, error)
 }
 
-// library is a version as the API server's own code has it.
+// library validates a version with the API server's own code.
 type library struct {
 	schema *structural.Structural
 	values values
-	rules  *cel.Validator // nil if the schema has no rule
+	rules  *cel.Validator // nil if the schema has no CEL rules
 }
 
 func compile(props *apiextensions.JSONSchemaProps, hasStatus bool) (*version, error) {
 	s, err := structural.NewStructural(props)
 	if err != nil {
-		return nil, fmt.Errorf("make the schema structural: %w", err)
+		return nil, fmt.Errorf("build the structural schema: %w", err)
 	}
 	if err := defaulting.PruneDefaults(s); err != nil {
 		return nil, fmt.Errorf("prune the schema's defaults: %w", err)
@@ -58,21 +58,21 @@ func compile(props *apiextensions.JSONSchemaProps, hasStatus bool) (*version, er
 	}
 	if !v.usesOld {
 		if v.screen, err = fastpath.New(s); err != nil {
-			return nil, fmt.Errorf("make a screen: %w", err)
+			return nil, fmt.Errorf("compile the fast path: %w", err)
 		}
 	}
 	return v, nil
 }
 
 func compileLibrary(props *apiextensions.JSONSchemaProps, s *structural.Structural) (*library, error) {
-	// Not validation.NewSchemaValidator: that one compares with the old object to forgive
-	// old mistakes (ratcheting), which costs time and is not wanted here.
+	// Avoid validation.NewSchemaValidator. It tolerates errors that the old object already had
+	// (ratcheting), which is slower and not wanted here.
 	openAPI := &spec.Schema{}
 	if err := validation.ConvertJSONSchemaPropsWithPostProcess(props, openAPI, validation.StripUnsupportedFormatsPostProcess); err != nil {
-		return nil, fmt.Errorf("make the schema's validator: %w", err)
+		return nil, fmt.Errorf("build the schema validator: %w", err)
 	}
-	// Embedded means that type and metadata, which the schema does not list, are not
-	// pruned. Set once here, pruning does not copy the schema for each object.
+	// XEmbeddedResource protects apiVersion, kind and metadata from pruning. Setting it once here
+	// saves a copy of the schema for each object.
 	root := *s
 	root.XEmbeddedResource = true
 	return &library{
@@ -82,19 +82,18 @@ func compileLibrary(props *apiextensions.JSONSchemaProps, s *structural.Structur
 	}, nil
 }
 
-// values gives a schema's validator the signature that ValidateCustomResource wants.
+// values adapts a SchemaValidator to the interface that ValidateCustomResource takes.
 type values struct{ schema *validate.SchemaValidator }
 
 func (v values) Validate(value any, _ ...validation.ValidationOption) *validate.Result {
 	return v.schema.Validate(value)
 }
 
-// Admit prunes u, applies defaults to it and validates it, as creation or, if old is not
-// nil, as the update of old, which must have been admitted at the same version. It changes
-// u in place, also when it refuses it. A status is dropped where it is a subresource.
+// Admit prunes, defaults and validates u in place, and may modify it even if it is invalid. If old is
+// not nil, u is validated as an update of old, which must have been admitted at the same version. A
+// status subresource is dropped. Metadata is neither pruned nor validated.
 //
-// It returns the paths of the fields that were unknown and pruned, sorted, and what is
-// wrong. Metadata is neither pruned nor validated.
+// Admit returns the sorted paths of the pruned unknown fields, and the validation errors.
 func (v *Validator) Admit(ctx context.Context, u, old *unstructured.Unstructured) (unknown []string, errs field.ErrorList) {
 	ver, err := v.version(u)
 	if err != nil {
@@ -132,8 +131,7 @@ func (l *library) admit(ctx context.Context, obj map[string]any, old *unstructur
 	return unknown, errs
 }
 
-// UsesOld reports whether a rule of u's version compares an object with the one that it
-// replaces, that is, whether Admit makes use of old.
+// UsesOld reports whether u's schema has a transition rule, in which case Admit needs the old object.
 func (v *Validator) UsesOld(u *unstructured.Unstructured) bool {
 	ver, err := v.version(u)
 	return err == nil && ver.usesOld
@@ -168,11 +166,11 @@ func withGroup(group string, versions []string) []string {
 	return out
 }
 
-// blocksRules reports whether an error makes CEL rules meaningless: they are written for
-// objects of the right types and sizes. The list is the API server's.
+// blocksRules reports whether errs has a type or size error, after which CEL rules cannot be
+// evaluated. The error types match the API server's.
 func blocksRules(errs field.ErrorList) bool {
 	return slices.ContainsFunc(errs, func(e *field.Error) bool {
-		switch e.Type { //nolint:exhaustive // the rest does not block
+		switch e.Type { //nolint:exhaustive // other errors do not block CEL rules
 		case field.ErrorTypeNotSupported, field.ErrorTypeRequired, field.ErrorTypeTooLong,
 			field.ErrorTypeTooMany, field.ErrorTypeTypeInvalid:
 			return true
@@ -181,13 +179,13 @@ func blocksRules(errs field.ErrorList) bool {
 	})
 }
 
-// compareErrors orders by path, then text: the validators range over maps.
+// compareErrors orders errors by path and message, because the validators return them in map order.
 func compareErrors(a, b *field.Error) int {
 	return cmp.Or(cmp.Compare(a.Field, b.Field), cmp.Compare(a.ErrorBody(), b.ErrorBody()))
 }
 
-// usesOld reports whether some rule of s, or below, mentions oldSelf. It may say so of a
-// rule that does not (in a string, say), never the other way round.
+// usesOld reports whether any rule in s mentions oldSelf. It can give a false positive, for example
+// for a string literal, but never a false negative.
 func usesOld(s *structural.Structural) bool {
 	found := false
 	visitor := structural.Visitor{

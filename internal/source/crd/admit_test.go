@@ -76,7 +76,7 @@ func TestAdmit(t *testing.T) {
 	cases := map[string]struct {
 		in, old string
 		unknown []string
-		errors  []string // each a part of one error, in order
+		errors  []string // one substring per expected error, in order
 	}{
 		"an unknown field is pruned and named": {
 			in:      edit("{value: /a}", "{value: /a, kind: Exact}", "spec:", "sepc: {}\nspec:"),
@@ -170,7 +170,7 @@ func TestAdmitKeepsAMeshConfigsUnknownFields(t *testing.T) {
 	}
 }
 
-func TestUsesOldOnlyWhereSomeRuleDoes(t *testing.T) {
+func TestUsesOld(t *testing.T) {
 	v := validator(t)
 	for kind, want := range map[string]bool{"GatewayClass": true, "HTTPRoute": false, "Gateway": false} {
 		u := parse(t, "apiVersion: gateway.networking.k8s.io/v1\nkind: "+kind)
@@ -202,7 +202,7 @@ func TestEveryServedVersionCompiles(t *testing.T) {
 	}
 }
 
-func TestNewSaysWhatToDoWithoutTheGatewayAPI(t *testing.T) {
+func TestErrMissingNamesTheFix(t *testing.T) {
 	if !strings.Contains(ErrMissing.Error(), "make generate") || errors.Unwrap(ErrMissing) != nil {
 		t.Errorf("ErrMissing says %q", ErrMissing)
 	}

@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// usual are objects as people write them.
+// usual returns typical manifests.
 func usual() []string {
 	return []string{route, `
 apiVersion: gateway.networking.k8s.io/v1
@@ -67,7 +67,7 @@ spec: {routeScopes: PerHost}
 `}
 }
 
-func TestTheScreenPassesWhatIsUsual(t *testing.T) {
+func TestFastPathAcceptsTypicalObjects(t *testing.T) {
 	v := validator(t)
 	for _, doc := range usual() {
 		u := parse(t, doc)
@@ -76,12 +76,12 @@ func TestTheScreenPassesWhatIsUsual(t *testing.T) {
 			t.Fatal(err)
 		}
 		if lib, err := ver.library(); err != nil || !compare(t, ver, lib, u.Object) {
-			t.Errorf("this takes the slow way (%v): %s", err, doc)
+			t.Errorf("the fast path declined this object (%v): %s", err, doc)
 		}
 	}
 }
 
-func TestAScreenIsUsedBySeveralAtOnce(t *testing.T) {
+func TestFastPathIsSafeForConcurrentUse(t *testing.T) {
 	v := validator(t)
 	var running sync.WaitGroup
 	for range 4 {
@@ -98,9 +98,9 @@ func TestAScreenIsUsedBySeveralAtOnce(t *testing.T) {
 	running.Wait()
 }
 
-// TestTheScreenPassesOnlyWhatTheLibraryPasses makes objects by each schema, good ones and
-// ones with a mistake, and admits each with the screen and without.
-func TestTheScreenPassesOnlyWhatTheLibraryPasses(t *testing.T) {
+// TestFastPathAgreesWithLibrary generates valid and invalid objects for every schema, and compares
+// admission with and without the fast path.
+func TestFastPathAgreesWithLibrary(t *testing.T) {
 	v := validator(t)
 	for _, gvk := range slices.SortedFunc(maps.Keys(v.versions), func(a, b schema.GroupVersionKind) int { return strings.Compare(a.String(), b.String()) }) {
 		t.Run(gvk.Kind+"/"+gvk.Version, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestTheScreenPassesOnlyWhatTheLibraryPasses(t *testing.T) {
 			g := generator{r: rand.New(rand.NewPCG(1, 2)), fitting: map[string][]string{}}
 			passed, refused := 0, 0
 			try := func(obj map[string]any) {
-				// What it does not pass is decided by the library anyway: a sample will do.
+				// The library decides on declined objects anyway, so a sample of them is enough.
 				passes := ver.screen.Pass(runtime.DeepCopyJSON(obj))
 				if passes || g.chance(3) {
 					passes = compare(t, ver, lib, obj)
@@ -147,17 +147,17 @@ func TestTheScreenPassesOnlyWhatTheLibraryPasses(t *testing.T) {
 					}
 				}
 			}
-			t.Logf("%d objects passed the screen, %d did not", passed, refused)
+			t.Logf("%d objects passed the fast path, %d did not", passed, refused)
 		})
 	}
 }
 
-// transition checks a version that has no screen, because one of its rules compares with the
-// object before: what it admits is what such a rule lets through. GatewayClass is the only one.
+// transition tests a version that has a transition rule and therefore no fast path. Only GatewayClass
+// has one.
 func transition(t *testing.T, v *Validator, ver *version, gvk schema.GroupVersionKind) {
 	t.Helper()
 	if !ver.usesOld || gvk.Kind != "GatewayClass" {
-		t.Fatalf("it has no screen, and a rule that compares with the object before: %v", ver.usesOld)
+		t.Fatalf("unexpected version without a fast path; has a transition rule: %v", ver.usesOld)
 	}
 	class := func(controller, description string) *unstructured.Unstructured {
 		u := &unstructured.Unstructured{Object: map[string]any{
@@ -183,7 +183,8 @@ func transition(t *testing.T, v *Validator, ver *version, gvk schema.GroupVersio
 	}
 }
 
-// compare admits copies of obj with the screen and without, and reports whether it passed.
+// compare admits copies of obj with and without the fast path, and reports whether the fast path
+// accepted it.
 func compare(t *testing.T, ver *version, lib *library, obj map[string]any) (passed bool) {
 	t.Helper()
 	want := runtime.DeepCopyJSON(obj)
@@ -197,22 +198,22 @@ func compare(t *testing.T, ver *version, lib *library, obj map[string]any) (pass
 	}
 	var unknown []string
 	var errs field.ErrorList
-	if passed = ver.screen.Pass(got); !passed { // what it leaves behind must not change the verdict
+	if passed = ver.screen.Pass(got); !passed { // partially applied defaults must not change the library's result
 		unknown, errs = lib.admit(t.Context(), got, nil)
 	}
 	if d := cmp.Diff(fmt.Sprint(wantUnknown, wantErrs), fmt.Sprint(unknown, errs)); d != "" {
-		t.Errorf("of %v the screen (passed: %v) says otherwise than the library: %s", obj, passed, d)
+		t.Errorf("%v: errors differ with the fast path (passed: %v): %s", obj, passed, d)
 	}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("of %v the screen (passed: %v) makes something else: %s", obj, passed, d)
+		t.Errorf("%v: the object differs with the fast path (passed: %v): %s", obj, passed, d)
 	}
 	return passed
 }
 
-// generator makes values by schemas.
+// generator produces random values for schemas.
 type generator struct {
 	r       *rand.Rand
-	fitting map[string][]string // of texts, by pattern
+	fitting map[string][]string // sample strings that match each pattern
 }
 
 var texts = []string{
@@ -234,7 +235,7 @@ func (g *generator) resource(s *structural.Structural, gvk schema.GroupVersionKi
 	return obj
 }
 
-// value makes a value that fits s, but for its CEL rules.
+// value returns a value that matches s but may violate its CEL rules.
 func (g *generator) value(s *structural.Structural) any {
 	if s.Default.Object != nil && g.chance(50) {
 		return runtime.DeepCopyJSONValue(s.Default.Object)
@@ -314,7 +315,7 @@ func (g *generator) text(s *structural.Structural) any {
 	return pick(g, fits)
 }
 
-// spoilt is a copy of obj with one thing changed somewhere.
+// mutated returns a copy of obj with one random change.
 func (g *generator) spoilt(obj map[string]any) map[string]any {
 	out := runtime.DeepCopyJSON(obj)
 	if at := g.spoils(out); len(at) > 0 {
@@ -323,8 +324,8 @@ func (g *generator) spoilt(obj map[string]any) map[string]any {
 	return out
 }
 
-// spoils are ways to change one thing in the spec of obj, as many and in the same order
-// for an equal one.
+// mutations returns functions that each change one value in obj's spec. Equal objects yield the same
+// list.
 func (g *generator) spoils(obj map[string]any) []func() {
 	var out []func()
 	add := func(ways ...func()) { out = append(out, ways...) }

@@ -1,11 +1,8 @@
-// Package crd admits custom resources as a Kubernetes API server would: it prunes unknown
-// fields, applies the schema's defaults, and validates against schema and CEL rules.
-// The CustomResourceDefinitions are embedded: the Gateway API's (copied from its module by
-// go generate, not committed) and Aether's own (charts/crds). An unstructured object goes
-// in and is changed in place; what is unknown and what is wrong come out with field paths.
+// Package crd admits custom resources as a Kubernetes API server would. It prunes unknown fields,
+// applies defaults, and checks the schema and its CEL rules. It embeds Aether's CRDs from charts/crds,
+// and the Gateway API CRDs that go generate copies from their Go module.
 //
-// It does no metadata (names, labels), no conversion between versions, no ratcheting and
-// no core types.
+// It does not handle metadata, version conversion, validation ratcheting or built-in types.
 package crd
 
 import (
@@ -30,18 +27,17 @@ import (
 //go:embed gateway-api
 var gatewayAPI embed.FS
 
-// ErrMissing means that the binary, or the test, was built before go generate.
+// ErrMissing means that the program was built without first running go generate.
 var ErrMissing = errors.New("the Gateway API's CustomResourceDefinitions are not embedded: run \"make generate\" and build again")
 
-// Validator admits objects of the embedded CustomResourceDefinitions. It is safe for
-// concurrent use. A version's rules are compiled when its first object comes.
+// Validator admits objects against the embedded CRDs. It compiles each schema on first use and is safe
+// for concurrent use.
 type Validator struct {
 	versions map[schema.GroupVersionKind]func() (*version, error)
 	served   map[schema.GroupKind][]string
 }
 
-// New reads the embedded CustomResourceDefinitions. ErrMissing if the Gateway API's are
-// not among them.
+// New loads all embedded CRDs. It returns ErrMissing if the Gateway API CRDs are absent.
 func New() (*Validator, error) {
 	v := &Validator{
 		versions: map[schema.GroupVersionKind]func() (*version, error){},
@@ -59,7 +55,7 @@ func New() (*Validator, error) {
 	return v, nil
 }
 
-// Own reads our own CustomResourceDefinitions alone.
+// Own loads only Aether's own CRDs.
 func Own() (*Validator, error) {
 	v := &Validator{
 		versions: map[schema.GroupVersionKind]func() (*version, error){},
@@ -71,8 +67,7 @@ func Own() (*Validator, error) {
 	return v, nil
 }
 
-// Served lists the versions of a kind that an API server would serve, sorted; nil if the
-// kind is not among the embedded ones.
+// Served returns the sorted served versions of a kind, or nil if its CRD is not embedded.
 func (v *Validator) Served(gk schema.GroupKind) []string { return v.served[gk] }
 
 func (v *Validator) addAll(files fs.FS, dir string) error {
@@ -106,7 +101,7 @@ func (v *Validator) add(data []byte) error {
 		if !ver.Served {
 			continue
 		}
-		// The conversion moves a schema that all versions share to the top.
+		// The conversion moves a schema shared by all versions to the spec level.
 		props, sub := in.Spec.Validation, in.Spec.Subresources
 		if ver.Schema != nil {
 			props = ver.Schema

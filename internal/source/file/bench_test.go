@@ -13,7 +13,7 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-// BenchmarkChange is the time from renaming a route's file into place to the sink's call.
+// BenchmarkChange measures the time from renaming a route's file into place until the sink is called.
 func BenchmarkChange(b *testing.B) {
 	for _, n := range []int{10, 3000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

@@ -25,39 +25,39 @@ import (
 	"aether.io/aether/internal/source/manifest"
 )
 
-// DirectoryConfig is what a Directory is made from.
+// DirectoryConfig configures a Directory.
 type DirectoryConfig struct {
-	Dir       string         // the manifests
-	StateDir  string         // D; source/ and last-good/ in it are the source's. It must not be inside Dir, except hidden
-	Validator *crd.Validator // nil: the embedded definitions
-	Log       *slog.Logger   // nil: none
-	// Progress is told of a load that takes long, every few seconds, how many of its files are
-	// done; from any goroutine, one call at a time. nil: nobody.
+	Dir       string         // manifest directory
+	StateDir  string         // holds source/ and last-good/; must be outside Dir or a hidden directory in it
+	Validator *crd.Validator // defaults to the embedded CRDs
+	Log       *slog.Logger   // nil discards logs
+	// Progress, if set, is called every few seconds during a long load with the number of files done.
+	// Calls come from any goroutine but never overlap.
 	Progress func(done, of int)
-	Now      func() time.Time // nil: time.Now; for creation times and problems
+	Now      func() time.Time // timestamps objects and problems; defaults to time.Now
 }
 
-// Directory is a source of manifests in a directory.
+// Directory is a source that reads manifests from a directory.
 //
-// A manifest's own uid, resourceVersion, generation and creationTimestamp are dropped, as
-// an API server does: an object is as old as this state directory knows it, and its
-// generation counts the changes of all but its metadata.
+// Like an API server, it ignores the uid, resourceVersion, generation and creationTimestamp in a
+// manifest. An object's creation time is when it was first recorded in the state directory. Its
+// generation counts the changes outside its metadata.
 type Directory struct {
 	dir, state, journal, copies, position string
 
 	decoder *manifest.Decoder
-	disk    timeout.Config // how manifests are looked at; only tests change it
+	disk    timeout.Config // set only by tests
 	tell    func(done, of int)
-	rewrite chan struct{} // capacity 1: the state directory is another one
+	rewrite chan struct{} // capacity 1; signaled by Rewrite
 	log     *slog.Logger
 	now     func() time.Time
 }
 
-// NewDirectory checks cfg and compiles nothing yet. crd.ErrMissing if the binary lacks
-// the Gateway API's definitions.
+// NewDirectory validates cfg and returns a Directory. It returns [crd.ErrMissing] if the Gateway API
+// CRDs are not embedded.
 func NewDirectory(cfg DirectoryConfig) (*Directory, error) {
 	if cfg.Dir == "" || cfg.StateDir == "" {
-		return nil, errors.New("a directory source needs a directory of manifests and one for its state")
+		return nil, errors.New("file source: a manifest directory and a state directory are required")
 	}
 	dir, err := filepath.Abs(cfg.Dir)
 	if err != nil {
@@ -68,10 +68,10 @@ func NewDirectory(cfg DirectoryConfig) (*Directory, error) {
 		return nil, err
 	}
 	if inside, err := filepath.Rel(dir, state); err == nil && !strings.HasPrefix(inside, "..") && !strings.HasPrefix(inside, ".") {
-		return nil, fmt.Errorf("state directory %s is among the manifests in %s", state, dir)
+		return nil, fmt.Errorf("state directory %s must not be inside the manifest directory %s", state, dir)
 	}
 	if dir == state {
-		return nil, fmt.Errorf("state directory %s is that of the manifests", state)
+		return nil, fmt.Errorf("state directory %s must differ from the manifest directory", state)
 	}
 	if cfg.Validator == nil {
 		if cfg.Validator, err = crd.New(); err != nil {
@@ -98,19 +98,19 @@ func NewDirectory(cfg DirectoryConfig) (*Directory, error) {
 	}, nil
 }
 
-// Rewrite has all that is remembered written again, because the state directory was made anew.
+// Rewrite schedules a write of all persisted state. Call it after the state directory was recreated.
 func (d *Directory) Rewrite() {
 	select {
 	case d.rewrite <- struct{}{}:
-	default: // it will be
+	default: // a rewrite is already pending
 	}
 }
 
-// Run reads the directory and then follows it until ctx is done, which is no error. It
-// calls sink from this goroutine only: first with everything, then with each change, at
-// once if sink is idle and together with what else came meanwhile if not. It returns
-// early with sink's error, if it is not safe to use the state directory (memory.ErrUnsafe), or if at the start there is
-// neither a directory nor anything remembered of one.
+// Run watches the directory and calls sink with each batch, from the calling goroutine. The first
+// batch has all objects. Changes that arrive while sink is busy are merged into one batch.
+//
+// Run returns nil when ctx is done. It returns an error if sink fails, if the state directory is
+// unusable ([state.ErrUnsafe]), or if at startup the directory is unreadable and has no saved copies.
 func (d *Directory) Run(ctx context.Context, sink func(context.Context, source.Batch) error) error {
 	f, err := d.open()
 	if err != nil {
@@ -122,7 +122,7 @@ func (d *Directory) Run(ctx context.Context, sink func(context.Context, source.B
 		if err == nil && batch != nil {
 			err = sink(ctx, *batch)
 		}
-		f.keeper.Notify() // after the sink: what is kept may wait
+		f.keeper.Notify() // persist after the sink, to keep disk writes off the propagation path
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -130,7 +130,6 @@ func (d *Directory) Run(ctx context.Context, sink func(context.Context, source.B
 			return err
 		}
 		timer := time.NewTimer(next)
-		// Exits: ctx is done; something changed; something is due.
 		select {
 		case <-ctx.Done():
 			timer.Stop()
@@ -145,7 +144,7 @@ func (d *Directory) Run(ctx context.Context, sink func(context.Context, source.B
 	}
 }
 
-// following is one Run under way.
+// session holds the state of one call to Run.
 type following struct {
 	*Directory
 	tree     *watch.Tree
@@ -156,30 +155,30 @@ type following struct {
 	rank     map[object.Kind]int
 
 	synced   bool
-	problems []source.Problem // sorted; shared with batches, replaced when something changes
-	restored map[string]bool  // files known only by their copies, in folders that cannot be read
+	problems []source.Problem // sorted; shared with batches, so replaced and never modified
+	restored map[string]bool  // files loaded from saved copies because their directory is unreadable
 }
 
 func (d *Directory) open() (*following, error) {
 	if err := os.MkdirAll(d.state, 0o700); err != nil {
-		return nil, fmt.Errorf("open the state of the source: %w", err)
+		return nil, fmt.Errorf("create the state directory: %w", err)
 	}
 	position, lost, err := state.OpenPosition(d.position, d.now())
 	if err != nil {
-		return nil, fmt.Errorf("open the state of the source: %w", err)
+		return nil, fmt.Errorf("open the watermark file: %w", err)
 	}
 	if lost != nil {
-		d.log.Warn("the source's position is lost, a new epoch begins", logkey.File, d.position, logkey.Error, lost)
+		d.log.Warn("cannot read the watermark file; starting a new epoch", logkey.File, d.position, logkey.Error, lost)
 	}
 	records, lines, bad, err := state.ReadRecords(d.journal)
 	if err == nil && bad > 0 {
 		err = fmt.Errorf("%d of %d lines cannot be read", bad, lines)
 	}
 	if err != nil {
-		d.log.Warn("some of what was remembered of objects is lost", logkey.File, d.journal, logkey.Error, err)
-		lines = math.MaxInt32 // makes the keeper write it anew
+		d.log.Warn("cannot read all object records; affected objects get a new UID, generation and creation time", logkey.File, d.journal, logkey.Error, err)
+		lines = math.MaxInt32 // forces a rewrite of the journal
 	}
-	// A link to what the state is in must not make what is remembered be read as manifests.
+	// Exclude the state directory, so that a symlink to it does not turn saved copies into manifests.
 	t, err := watch.Open(watch.Config{Root: d.dir, Except: d.state, Disk: d.disk})
 	if err != nil {
 		return nil, err
@@ -198,8 +197,8 @@ func (f *following) close() {
 	f.keeper.Close()
 }
 
-// next takes what the tree has to say. The batch is nil if nothing changed; wait is how
-// long to do nothing if nothing happens.
+// next processes pending file changes. The batch is nil if nothing changed. The caller must call next
+// again after wait, even without an event.
 func (f *following) next(ctx context.Context) (batch *source.Batch, wait time.Duration, err error) {
 	seen, first, now := f.tree.Take(), !f.synced, f.now()
 	touched := newTouched()
@@ -209,7 +208,7 @@ func (f *following) next(ctx context.Context) (batch *source.Batch, wait time.Du
 		}
 	}
 	load := f.loadAll(ctx, f.withRestored(seen))
-	if err := ctx.Err(); err != nil { // not everything was loaded
+	if err := ctx.Err(); err != nil { // the load is incomplete
 		return nil, 0, err
 	}
 	var files []string
@@ -262,13 +261,13 @@ func (f *following) next(ctx context.Context) (batch *source.Batch, wait time.Du
 	}, wait, nil
 }
 
-// emit gives what is newly in effect the metadata that a server sets.
+// emit converts replacements to changes and assigns the metadata that an API server would set.
 func (f *following) emit(replacements []replaced, now time.Time) []object.Change {
 	changes := make([]object.Change, 0, len(replacements))
 	for _, r := range replacements {
 		changes = append(changes, object.Change{Key: r.key, Refused: r.refused, Implied: r.implied()})
 	}
-	slices.SortFunc(changes, compareChanges(f.rank)) // so that positions follow the order too
+	slices.SortFunc(changes, compareChanges(f.rank)) // sort first, so that positions increase in the same order
 	versions := make(map[object.Key]*version, len(replacements))
 	for _, r := range replacements {
 		versions[r.key] = r.now
@@ -299,10 +298,10 @@ func (f *following) emit(replacements []replaced, now time.Time) []object.Change
 	return changes
 }
 
-// stamped is the version's object with the metadata of its record.
+// stamped returns the version's object with the metadata from r and the resourceVersion at.
 func (v *version) stamped(r *state.Record, at uint64) object.Object {
 	o := v.object
-	if v.shared { // it has been in effect before, and whoever has it must not see it change
+	if v.shared { // emitted objects are immutable
 		o = o.DeepCopyObject().(object.Object)
 	}
 	v.object, v.shared = o, true
@@ -313,7 +312,7 @@ func (v *version) stamped(r *state.Record, at uint64) object.Object {
 	return o
 }
 
-// forget drops the records of objects that went while nobody looked.
+// forget drops the records and copies of objects deleted while the source was not running.
 func (f *following) forget() {
 	for key := range f.records {
 		if f.index.live[key] == nil {
@@ -324,7 +323,7 @@ func (f *following) forget() {
 	f.keeper.KeepOnly(slices.Collect(maps.Keys(f.index.files)))
 }
 
-// rewriteAll writes again what must outlive the process.
+// rewriteAll writes all persisted state again.
 func (f *following) rewriteAll() {
 	f.position.Rewrite()
 	f.keeper.Rewrite()
@@ -333,7 +332,7 @@ func (f *following) rewriteAll() {
 	}
 }
 
-// keepFile has the good versions of a file kept across restarts.
+// saveFile schedules a saved copy of the file's last good objects.
 func (f *following) keepFile(path string) {
 	file := f.index.files[path]
 	if file == nil {
@@ -349,7 +348,7 @@ func (f *following) keepFile(path string) {
 	f.keeper.KeepFile(path, raws)
 }
 
-// reviewFaults keeps the problems of folders that cannot be followed.
+// reviewFaults updates the problems of unreadable directories and reports whether they changed.
 func (f *following) reviewFaults(faults map[string]error, now time.Time) bool {
 	changed := false
 	for path := range f.index.problems {
@@ -358,14 +357,14 @@ func (f *following) reviewFaults(faults map[string]error, now time.Time) bool {
 		}
 	}
 	for folder, err := range faults {
-		p := source.Problem{Severity: source.Refused, File: folder, Message: fmt.Sprintf("%v; what was last read from it stays in effect", err)}
+		p := source.Problem{Severity: source.Refused, File: folder, Message: fmt.Sprintf("%v; the objects last read from it stay in effect", err)}
 		changed = setProblems(f.index.problems, folder+"/", []source.Problem{p}, nil, now) || changed
 	}
 	return changed
 }
 
-// reviewState keeps the problems of the state directory. They are under a name that no file
-// and no folder has.
+// reviewState updates the problems of the state directory and reports whether they changed. Their key
+// cannot collide with that of a manifest or directory.
 func (f *following) reviewState(now time.Time) bool {
 	const key = "state"
 	var problems []source.Problem
@@ -375,7 +374,7 @@ func (f *following) reviewState(now time.Time) bool {
 		}
 	}
 	f.position.Claim()
-	add(f.position.Fault(), "manifests are followed, and it is tried again; until then proxies cannot tell which of two changes came later")
-	add(f.keeper.Fault(), "manifests are followed, and it is tried again; if Aether restarts before, objects have the age and the last good version of before")
+	add(f.position.Fault(), "will retry; manifests still take effect, but until then proxies cannot determine the order of changes")
+	add(f.keeper.Fault(), "will retry; manifests still take effect, but a restart would restore outdated creation times and last good versions")
 	return setProblems(f.index.problems, key, problems, nil, now)
 }

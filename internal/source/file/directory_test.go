@@ -32,10 +32,10 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// crds compiles the definitions once for all tests.
+// crds loads the CRDs once for all tests.
 var crds = sync.OnceValues(crd.New)
 
-// rig is a directory that is followed, and the state that its batches add up to.
+// rig runs a Directory and accumulates its batches.
 type rig struct {
 	*testing.T
 	dir, state string
@@ -59,7 +59,7 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
-// start begins to follow the directory and waits for the first batch.
+// start runs the source and waits for the first batch.
 func (r *rig) start() *rig {
 	r.Helper()
 	v, err := crds()
@@ -95,7 +95,7 @@ func (r *rig) start() *rig {
 	return r
 }
 
-// restart stops and starts again, a day later.
+// restart restarts the source with the clock advanced by one day.
 func (r *rig) restart() *rig {
 	r.Helper()
 	r.stop()
@@ -113,7 +113,7 @@ func (r *rig) next(deadline <-chan time.Time) bool {
 	}
 }
 
-// apply adds a batch to the state, and checks what is promised of every batch.
+// apply adds a batch to the state and checks the invariants of every batch.
 func (r *rig) apply(b source.Batch) {
 	seen := map[object.Key]bool{}
 	for _, c := range b.Changes {
@@ -150,7 +150,7 @@ func (r *rig) until(what string, done func() bool) {
 	}
 }
 
-// keys lists the objects, without the namespaces that are only implied.
+// keys lists the objects, except for implied namespaces.
 func (r *rig) keys() []string {
 	var out []string
 	for k := range r.objects {
@@ -170,7 +170,7 @@ func (r *rig) want(keys ...string) {
 	r.until(fmt.Sprintf("want %v", keys), func() bool { return slices.Equal(r.keys(), keys) })
 }
 
-// problems waits until exactly the wanted problems are there, each given by a part of its line.
+// problems waits until there is exactly one problem for each wanted substring.
 func (r *rig) problems(want ...string) {
 	r.Helper()
 	r.until(fmt.Sprintf("want problems %q", want), func() bool {
@@ -245,7 +245,7 @@ const (
 	unnamed = "apiVersion: v1\nkind: ConfigMap\nmetadata: {}\n"
 )
 
-func TestEditsAreFollowed(t *testing.T) {
+func TestEditsTakeEffect(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"), route("r", "a.example"))
 	r.write("sub/deeper/b.json", `{"apiVersion":"v1","kind":"List","items":[{"apiVersion":"v1","kind":"Secret","metadata":{"name":"s","namespace":"shop"},"stringData":{"a":"b"}}]}`)
@@ -279,19 +279,19 @@ func TestEditsAreFollowed(t *testing.T) {
 	}
 }
 
-func TestOneBatchHoldsWhatComesWhileTheSinkIsBusy(t *testing.T) {
+func TestChangesAreMergedWhileSinkIsBusy(t *testing.T) {
 	r := newRig(t).start()
 	r.write("0.yaml", configMap("c0", "1"))
-	for i := range 50 { // nobody takes a batch meanwhile
+	for i := range 50 { // the sink is blocked during these writes
 		r.write(fmt.Sprintf("%d.yaml", i+1), configMap(fmt.Sprintf("c%d", i+1), "1"))
 	}
 	r.until("all are there", func() bool { return len(r.keys()) == 51 })
-	if got := len(r.all); got > 4 { // the first, that of 0.yaml, the rest; one to spare for a file read while it was being renamed
-		t.Errorf("%d batches, want what came meanwhile in one", got)
+	if got := len(r.all); got > 4 { // the initial batch, 0.yaml, the rest, and possibly one for a file read during its rename
+		t.Errorf("got %d batches, want at most 4", got)
 	}
 }
 
-func TestGenerationCountsContent(t *testing.T) {
+func TestGenerationCountsContentChanges(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", route("r", "a.example"))
 	r.start()
@@ -320,7 +320,7 @@ func TestGenerationCountsContent(t *testing.T) {
 	}
 
 	r.stop()
-	r.write("a.yaml", route("r", "c.example")) // while nobody looks
+	r.write("a.yaml", route("r", "c.example")) // while the source is stopped
 	r.restart()
 	at(3)
 
@@ -329,11 +329,11 @@ func TestGenerationCountsContent(t *testing.T) {
 	r.write("a.yaml", route("r", "c.example"))
 	r.want("HTTPRoute/default/r")
 	if made := at(1); made.GetUID() == first.GetUID() || !made.GetCreationTimestamp().Time.Equal(r.now) {
-		t.Errorf("made again it is the old object, created %v", made.GetCreationTimestamp())
+		t.Errorf("the recreated object kept its old identity, created %v", made.GetCreationTimestamp())
 	}
 }
 
-func TestObjectsThatComeTogetherAreOfOneAge(t *testing.T) {
+func TestCreationOrderSurvivesRestart(t *testing.T) {
 	r := newRig(t)
 	r.write("z.yaml", configMap("z", "1"))
 	r.start()
@@ -376,8 +376,9 @@ func TestAnInvalidObjectKeepsItsLastGoodVersion(t *testing.T) {
 	r.want()
 }
 
-// An API server would take these: what was in use stays so, and whoever uses it is told.
-func TestMaterialThatNobodyCouldUseDoesNotReplaceWhatIsInUse(t *testing.T) {
+// An API server would accept a malformed CA bundle. The source must keep the previous one and report
+// the error.
+func TestInvalidCABundleKeepsLastGoodVersion(t *testing.T) {
 	r := newRig(t)
 	ca := func(text string) string {
 		return fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ca}\ndata: {ca.crt: %q}\n", text)
@@ -396,30 +397,30 @@ func TestMaterialThatNobodyCouldUseDoesNotReplaceWhatIsInUse(t *testing.T) {
 	good := string(keypair.New(t, &x509.Certificate{}, nil).CertPEM())
 	r.write("a.yaml", ca("damaged"))
 	r.start()
-	r.until("told that there is none", told("no PEM certificate"))
+	r.until("missing certificate reported", told("no PEM certificate"))
 	if r.objects[key] != nil {
 		t.Error("it is in effect")
 	}
 	r.write("a.yaml", ca(good))
-	r.until("told that all is well", told(""))
+	r.until("rejection cleared", told(""))
 	r.want("ConfigMap/default/ca")
 	r.write("a.yaml", ca(good+"-----BEGIN CERTIFICATE-----\n"))
-	r.until("told that the newest is refused", told("cut off or damaged"))
+	r.until("latest version rejected", told("cut off or damaged"))
 	r.restart()
 	if !told("cut off or damaged")() {
-		t.Errorf("after a restart: told %v", r.last.Changes)
+		t.Errorf("after a restart: reported %v", r.last.Changes)
 	}
 	if got := r.object(key.String()).(*corev1.ConfigMap).Data["ca.crt"]; got != good {
 		t.Errorf("after a restart: in effect is %q", got)
 	}
 	r.problems("Refused a.yaml document 1 ConfigMap/default/ca: data: ca.crt: a PEM block is cut off or damaged")
 	r.remove("a.yaml")
-	r.until("told that it is gone", told(""))
+	r.until("deletion reported", told(""))
 	r.want()
 }
 
-// Who renames a file and makes a mistake in it must not get the defaults instead.
-func TestAnInvalidObjectKeepsItsLastGoodVersionInAnotherFileToo(t *testing.T) {
+// Renaming a file and breaking it in the same edit must not delete its objects.
+func TestLastGoodVersionMovesBetweenFiles(t *testing.T) {
 	r := newRig(t)
 	r.write("z.yaml", configMap("a", "1"))
 	r.start()
@@ -432,7 +433,7 @@ func TestAnInvalidObjectKeepsItsLastGoodVersionInAnotherFileToo(t *testing.T) {
 	r.restart()
 	r.wantValue("a", "1")
 	r.stop()
-	r.must(os.Rename(r.path("b.yaml"), r.path("y.yaml"))) // while nobody looks
+	r.must(os.Rename(r.path("b.yaml"), r.path("y.yaml"))) // while the source is stopped
 	r.restart()
 	r.wantValue("a", "1")
 	r.restart()
@@ -444,24 +445,23 @@ func TestAnInvalidObjectKeepsItsLastGoodVersionInAnotherFileToo(t *testing.T) {
 	r.want("ConfigMap/default/c")
 }
 
-// A generated file that is not what it should be must not drown all else.
-func TestARefusedObjectSaysWhatIsInEffectInstead(t *testing.T) {
+func TestRejectionNamesTheVersionInEffect(t *testing.T) {
 	r := newRig(t)
 	r.write("b.yaml", refused)
 	r.start()
-	r.problems("data: want string, got array; there is no good version of it, so it is not in effect")
+	r.problems("data: want string, got array; there is no good version to fall back to, so the object is not in effect")
 	r.write("b.yaml", configMap("a", "1"))
 	r.wantValue("a", "1")
 	r.problems()
 	r.write("b.yaml", refused)
 	r.problems("data: want string, got array; its last good version stays in effect")
 	r.write("c.yaml", configMap("a", "2"))
-	r.problems("; its last good version stays in effect", "is already in b.yaml, which comes first: what is written here has no effect")
+	r.problems("; its last good version stays in effect", "is already in b.yaml, which comes first in path order, so this duplicate is ignored")
 	r.write("a.yaml", refused)
 	r.problems("; the version in b.yaml is in effect", "; its last good version stays in effect", "is already in b.yaml")
 }
 
-func TestEachThingThatADocumentIsRefusedForIsToldUpToABound(t *testing.T) {
+func TestErrorsPerDocumentAreLimited(t *testing.T) {
 	r := newRig(t).start()
 	hosts := func(n int) string { return strings.TrimSuffix(strings.Repeat("7, ", n), ", ") }
 	r.write("a.yaml", route("r", hosts(3)))
@@ -472,7 +472,7 @@ func TestEachThingThatADocumentIsRefusedForIsToldUpToABound(t *testing.T) {
 	r.problems(want...)
 }
 
-func TestAProblemIsToldAnewWithEachEditOfItsObject(t *testing.T) {
+func TestProblemIsReportedAgainAfterEachEdit(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"))
 	r.write("b.yaml", configMap("a", "2"), configMap("b", "1"))
@@ -486,7 +486,7 @@ func TestAProblemIsToldAnewWithEachEditOfItsObject(t *testing.T) {
 	}
 }
 
-func TestAProblemHasTheTimeOfTheLastEditOfItsObject(t *testing.T) {
+func TestEditResetsProblemTime(t *testing.T) {
 	all, first, later := map[string][]source.Problem{}, time.Unix(1, 0), time.Unix(2, 0)
 	list := func() []source.Problem {
 		return []source.Problem{{Object: "a", Message: "x"}, {Object: "b", Message: "x"}}
@@ -500,7 +500,7 @@ func TestAProblemHasTheTimeOfTheLastEditOfItsObject(t *testing.T) {
 	}
 }
 
-func TestANamespaceThatNobodyWroteIsImplied(t *testing.T) {
+func TestNamespaceWithoutManifestIsImplied(t *testing.T) {
 	r := newRig(t).start()
 	namespace := func() (implied, known bool) {
 		for _, c := range r.last.Changes {
@@ -530,7 +530,7 @@ func TestANamespaceThatNobodyWroteIsImplied(t *testing.T) {
 	expect(true, "with its last object")
 }
 
-func TestTheProblemsOfOneFileAreBounded(t *testing.T) {
+func TestProblemsPerFileAreLimited(t *testing.T) {
 	r := newRig(t)
 	r.start()
 	for _, edit := range []string{"1", "2"} {
@@ -557,7 +557,7 @@ func TestAnUnreadableFileKeepsItsObjects(t *testing.T) {
 				t.Errorf("problem since %v, want %v", since, r.now)
 			}
 			r.restart()
-			r.problems("what was last read from the file stays in effect (objects: 2)")
+			r.problems("the file's previous content stays in effect (objects: 2)")
 			r.want("ConfigMap/default/a", "ConfigMap/default/b")
 
 			r.stop()
@@ -567,7 +567,7 @@ func TestAnUnreadableFileKeepsItsObjects(t *testing.T) {
 			r.want("ConfigMap/default/a")
 			r.problems()
 			r.stop()
-			r.write("a.yaml", bad) // while nobody looks
+			r.write("a.yaml", bad) // while the source is stopped
 			r.start()
 			r.problems("Refused a.yaml")
 			r.wantValue("a", "2")
@@ -575,7 +575,7 @@ func TestAnUnreadableFileKeepsItsObjects(t *testing.T) {
 	}
 }
 
-func TestAFileThatIsGoneLeavesNothing(t *testing.T) {
+func TestDeletedFileLeavesNoSavedCopy(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"))
 	r.start()
@@ -596,7 +596,7 @@ func TestAFileThatIsGoneLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestADocumentThatIsNoObjectHoldsBackRemovalsOnly(t *testing.T) {
+func TestUnidentifiedDocumentBlocksOnlyDeletions(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"), configMap("b", "1"))
 	r.start()
@@ -608,10 +608,10 @@ func TestADocumentThatIsNoObjectHoldsBackRemovalsOnly(t *testing.T) {
 	r.want("ConfigMap/default/a", "ConfigMap/default/b")
 	r.write("a.yaml", configMap("a", "2"), "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: d}")
 	r.want("ConfigMap/default/a")
-	r.problems("Ignored a.yaml document 2: apps/v1 Deployment is not a kind that is read")
+	r.problems("Ignored a.yaml document 2: apps/v1 Deployment is not a supported kind")
 }
 
-func TestTheFirstFileHasAnObject(t *testing.T) {
+func TestFirstFileOwnsDuplicateObject(t *testing.T) {
 	r := newRig(t)
 	r.write("m.yaml", configMap("a", "m"))
 	r.start()
@@ -630,16 +630,16 @@ func TestTheFirstFileHasAnObject(t *testing.T) {
 	r.wantValue("a", "z")
 	r.problems()
 	if r.object("ConfigMap/default/a").GetUID() != uid {
-		t.Error("the object is another one after it changed files")
+		t.Error("the UID changed when the object moved to another file")
 	}
-	r.write("c.yaml", refused) // has nothing good to offer
+	r.write("c.yaml", refused) // comes first but has no good version
 	r.problems("Refused c.yaml document 1 ConfigMap/default/a: data")
 	r.wantValue("a", "z")
 	r.write("z.yaml", configMap("a", "z"), configMap("a", "again"))
 	r.problems("Refused c.yaml", "Refused z.yaml document 2 ConfigMap/default/a: is already in document 1 of this file")
 }
 
-func TestARenamedFileIsNoChange(t *testing.T) {
+func TestRenamingAFileEmitsNoChange(t *testing.T) {
 	r := newRig(t)
 	r.write("b.yaml", configMap("a", "1"))
 	r.write("k.yaml", configMap("k", "1"))
@@ -688,7 +688,7 @@ func TestNamespacesThatAreReferredToExist(t *testing.T) {
 	r.want()
 }
 
-func TestTheDirectoryItselfGoesAndComesBack(t *testing.T) {
+func TestRootRemovedAndRecreated(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"))
 	r.write("sub/b.yaml", configMap("b", "1"))
@@ -697,7 +697,7 @@ func TestTheDirectoryItselfGoesAndComesBack(t *testing.T) {
 	r.problems("Refused directory: ")
 	r.want("ConfigMap/default/a", "ConfigMap/default/b")
 
-	r.restart() // without it
+	r.restart() // while the directory is missing
 	r.problems("Refused directory: ")
 	r.want("ConfigMap/default/a", "ConfigMap/default/b")
 	r.write("sub/b.yaml", configMap("b", "2"))
@@ -706,7 +706,7 @@ func TestTheDirectoryItselfGoesAndComesBack(t *testing.T) {
 	r.problems()
 }
 
-func TestADirectoryThatNeverWasIsAnError(t *testing.T) {
+func TestMissingDirectoryWithoutSavedCopiesIsAnError(t *testing.T) {
 	r := newRig(t)
 	v, err := crds()
 	r.must(err)
@@ -718,7 +718,7 @@ func TestADirectoryThatNeverWasIsAnError(t *testing.T) {
 	}
 }
 
-func TestNewDirectoryRefusesAStateAmongTheManifests(t *testing.T) {
+func TestStateDirectoryInsideManifestsIsRejected(t *testing.T) {
 	v, err := crds()
 	if err != nil {
 		t.Fatal(err)
@@ -735,8 +735,8 @@ func TestNewDirectoryRefusesAStateAmongTheManifests(t *testing.T) {
 	}
 }
 
-// What is remembered would else be read as manifests, and remembered in turn, without end.
-func TestALinkToTheStateDoesNotMakeItManifests(t *testing.T) {
+// Otherwise saved copies would be loaded as manifests and copied again, without end.
+func TestSymlinkToStateDirectoryIsIgnored(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"))
 	r.must(os.Symlink("..", r.path("up")))
@@ -753,7 +753,7 @@ func TestALinkToTheStateDoesNotMakeItManifests(t *testing.T) {
 	}
 }
 
-func TestTheSinksErrorEndsRun(t *testing.T) {
+func TestSinkErrorStopsRun(t *testing.T) {
 	r := newRig(t)
 	v, err := crds()
 	r.must(err)
@@ -765,7 +765,7 @@ func TestTheSinksErrorEndsRun(t *testing.T) {
 	}
 }
 
-func TestTheMarkNeverGoesBack(t *testing.T) {
+func TestWatermarkNeverDecreases(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"))
 	r.start()
@@ -818,7 +818,7 @@ func TestATornJournalLosesOneRecordOnly(t *testing.T) {
 	}
 }
 
-func TestSecretsAreKeptFromOthers(t *testing.T) {
+func TestStateFilesArePrivate(t *testing.T) {
 	r := newRig(t)
 	r.write("s.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData: {a: hush}")
 	r.start()
@@ -842,7 +842,7 @@ func TestSecretsAreKeptFromOthers(t *testing.T) {
 	}
 }
 
-func TestWhatWasGivenAwayDoesNotChange(t *testing.T) {
+func TestEmittedObjectsAreImmutable(t *testing.T) {
 	r := newRig(t)
 	r.write("b.yaml", configMap("a", "b"))
 	r.start()
@@ -856,11 +856,11 @@ func TestWhatWasGivenAwayDoesNotChange(t *testing.T) {
 		t.Errorf("generation %d, want 3", r.object("ConfigMap/default/a").GetGeneration())
 	}
 	if d := cmp.Diff(frozen, b); d != "" {
-		t.Error("an object changed after it was given away", d)
+		t.Error("an object changed after it was emitted", d)
 	}
 }
 
-func TestATransitionRuleComparesWithWhatIsInEffect(t *testing.T) {
+func TestTransitionRuleUsesTheLiveVersion(t *testing.T) {
 	class := func(controller string) string {
 		return "apiVersion: gateway.networking.k8s.io/v1\nkind: GatewayClass\nmetadata: {name: c}\nspec: {controllerName: " + controller + "}"
 	}
@@ -874,17 +874,17 @@ func TestATransitionRuleComparesWithWhatIsInEffect(t *testing.T) {
 	}
 }
 
-func TestAFileThatHoldsNoManifestIsNamedOnceAndQuietly(t *testing.T) {
+func TestNonManifestFileIsIgnored(t *testing.T) {
 	r := newRig(t)
 	r.write("values.yaml", "replicas: 1\n", "image: {}\n")
 	r.write("a.yaml", configMap("a", "1"), "stray: true\n")
 	r.start()
 	r.want("ConfigMap/default/a")
 	r.problems("Refused a.yaml document 2: apiVersion: is required",
-		"Ignored values.yaml: holds no manifest: nothing in it has an apiVersion or a kind")
+		"Ignored values.yaml: is not a manifest: no document has an apiVersion or a kind")
 	r.write("b.yaml", configMap("b", "1"))
 	r.want("ConfigMap/default/a", "ConfigMap/default/b")
-	r.write("b.yaml", "metadata: {name: b}\n") // it held an object: its first lines were lost
+	r.write("b.yaml", "metadata: {name: b}\n") // the file used to declare an object, so this is an error
 	r.problems("a.yaml", "Warning b.yaml ConfigMap/default/b: stays in effect", "Refused b.yaml document 1: apiVersion: is required", "values.yaml")
 	r.restart()
 	r.problems("a.yaml", "Warning b.yaml ConfigMap/default/b: stays in effect", "Refused b.yaml document 1: apiVersion: is required", "values.yaml")

@@ -15,10 +15,10 @@ import (
 	"aether.io/aether/internal/source/file/timeout"
 )
 
-// mount hangs for the paths that it is told to.
+// mount simulates a file system that hangs on selected paths.
 type mount struct {
 	mu   sync.Mutex
-	hung map[string]chan struct{} // by the end of the path
+	hung map[string]chan struct{} // by path suffix
 }
 
 func (m *mount) disk() timeout.Config {
@@ -68,7 +68,7 @@ func newMount(t *testing.T) (*rig, *mount) {
 func (r *rig) silent(file string) func() bool {
 	return func() bool {
 		for _, p := range r.last.Problems {
-			if p.File == file && strings.Contains(p.Message, "does not answer") {
+			if p.File == file && strings.Contains(p.Message, "timed out") {
 				return true
 			}
 		}
@@ -76,7 +76,7 @@ func (r *rig) silent(file string) func() bool {
 	}
 }
 
-func TestAFileThatDoesNotAnswerHoldsUpNoOther(t *testing.T) {
+func TestHungFileDoesNotBlockOthers(t *testing.T) {
 	r, m := newMount(t)
 	r.write("a.yaml", configMap("a", "1"))
 	r.write("b.yaml", configMap("b", "1"))
@@ -91,7 +91,7 @@ func TestAFileThatDoesNotAnswerHoldsUpNoOther(t *testing.T) {
 		r.wantValue("b", n)
 	}
 	if got := r.value("a"); got != "1" {
-		t.Errorf("a is %q while it does not answer, want what it was", got)
+		t.Errorf("a is %q while its file hangs, want the previous value", got)
 	}
 	m.answer("/a.yaml")
 	r.wantValue("a", "2")
@@ -100,7 +100,7 @@ func TestAFileThatDoesNotAnswerHoldsUpNoOther(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotAnswerAtTheStartIsWhatItWas(t *testing.T) {
+func TestPathHungAtStartupUsesSavedCopy(t *testing.T) {
 	for name, file := range map[string]string{"a file": "a.yaml", "a folder": "sub/x.yaml"} {
 		t.Run(name, func(t *testing.T) {
 			r, m := newMount(t)
@@ -127,14 +127,14 @@ func TestWhatDoesNotAnswerAtTheStartIsWhatItWas(t *testing.T) {
 	}
 }
 
-func TestAStateDirectoryThatIsRemovedIsWrittenAgain(t *testing.T) {
+func TestDeletedStateDirectoryIsRewritten(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"))
 	r.start()
 	r.write("a.yaml", broken)
 	r.problems("Refused a.yaml")
 	before := r.object("ConfigMap/default/a").GetUID()
-	// Something may be written into it while it is removed, so that it isn't empty in the end.
+	// A concurrent write can make the removal fail with "directory not empty".
 	err := os.RemoveAll(r.state)
 	for tries := 0; err != nil && tries < 100; tries++ {
 		err = os.RemoveAll(r.state)
@@ -146,19 +146,19 @@ func TestAStateDirectoryThatIsRemovedIsWrittenAgain(t *testing.T) {
 	r.restart()
 	r.wantValue("a", "1")
 	if now := r.object("ConfigMap/default/a").GetUID(); now != before {
-		t.Errorf("after a restart it is another object: %s, %s before", now, before)
+		t.Errorf("UID after a restart is %s, want %s", now, before)
 	}
 }
 
-func TestAStateDirectoryThatTakesNothingIsToldAndManifestsAreFollowed(t *testing.T) {
+func TestUnwritableStateDirectoryDoesNotBlockChanges(t *testing.T) {
 	r := newRig(t)
 	copies := filepath.Join(r.state, "last-good")
 	r.must(os.MkdirAll(r.state, 0o700))
-	r.must(os.WriteFile(copies, nil, 0o600)) // as when the disk is full: nothing can be made in it
+	r.must(os.WriteFile(copies, nil, 0o600)) // every copy fails to be written, as on a full disk
 	r.write("a.yaml", configMap("a", "1"))
 	r.start()
 	r.wantValue("a", "1")
-	r.until("it is told", func() bool {
+	r.until("the write failure is reported", func() bool {
 		return slices.ContainsFunc(r.last.Problems, func(p source.Problem) bool {
 			return p.File == r.state && strings.Contains(p.Message, "a.yaml")
 		})
@@ -169,5 +169,5 @@ func TestAStateDirectoryThatTakesNothingIsToldAndManifestsAreFollowed(t *testing
 	r.problems()
 	r.write("a.yaml", broken)
 	r.restart()
-	r.wantValue("a", "1") // from the copy that was made once it could be
+	r.wantValue("a", "1") // from the copy saved on retry
 }

@@ -17,53 +17,53 @@ import (
 	"aether.io/aether/internal/source/manifest"
 )
 
-// index knows which file claims which object and decides which claim is in effect. It is
-// pure and has one owner. The cost of a file's change is that of what the file holds.
+// index tracks which files declare which objects, and decides which declaration is in effect. It does
+// no I/O and is not safe for concurrent use. The cost of an update depends only on the changed file.
 //
-// The first file in path order that has a good version of an object has the object. A
-// file that is fading (gone, perhaps for a moment) gives way to any other.
+// The first file in path order with a good version of an object owns that object. A file that has just
+// vanished, and may reappear, yields to any other file.
 type index struct {
 	files    map[string]*file
-	claims   map[object.Key][]*claim     // sorted by file; one a file
-	spaces   map[string]int              // how many objects in effect each namespace holds
-	live     map[object.Key]*version     // what is in effect
-	refused  map[object.Key]string       // why that, or nothing, is in effect and not what is written
-	problems map[string][]source.Problem // by file; only files that have some
+	claims   map[object.Key][]*claim     // at most one per file, sorted by path
+	spaces   map[string]int              // number of live objects in each namespace
+	live     map[object.Key]*version     // the version in effect
+	refused  map[object.Key]string       // why the object's latest manifest was rejected
+	problems map[string][]source.Problem // by file; no entry for files without problems
 }
 
-// file is one file as it was last read.
+// file is the state of one manifest file.
 type file struct {
 	path   string
-	sum    [sha256.Size]byte // of the content that was last parsed
-	err    error             // why it cannot be read now; its claims are then those of before
-	doc    int               // document of err, if known
+	sum    [sha256.Size]byte // hash of the last parsed content
+	err    error             // why the file is unreadable; its previous declarations are retained
+	doc    int               // number of the document that caused err, if known
 	claims []*claim
-	loose  []source.Problem // about documents that are no claim
+	loose  []source.Problem // problems of documents that produced no declaration
 	fading bool
 }
 
-// claim is what one file says about one object.
+// declaration is one file's definition of one object.
 type claim struct {
 	key      object.Key
 	file     *file
-	number   int    // of the document; 0 if it is held from before
-	raw      []byte // as it is written
+	number   int    // document number; 0 if retained from earlier content
+	raw      []byte // the document as JSON
 	findings []manifest.Finding
-	good     *version // the newest admitted version, nil if there never was one
-	fresh    bool     // it was written since its problems were told last
+	good     *version // the latest valid version, or nil
+	fresh    bool     // edited since its problems were last reported
 }
 
-// version is one admitted version of an object.
+// version is a valid version of an object.
 type version struct {
 	object  object.Object
 	content [sha256.Size]byte
 	whole   [sha256.Size]byte
 	raw     []byte
-	shared  bool // object has left the source
-	implied bool // nobody wrote it
+	shared  bool // object has been emitted and must not be modified
+	implied bool // a Namespace that has no manifest
 }
 
-// loaded is a file as it was just read and parsed, before it is taken over.
+// loaded is a parsed file that has not been applied to the index yet.
 type loaded struct {
 	path      string
 	gone      bool
@@ -72,9 +72,9 @@ type loaded struct {
 	doc       int
 	sum       [sha256.Size]byte
 	documents []manifest.Document
-	admitted  []manifest.Admitted // beside documents; zero for those without a key
-	reuse     []*claim            // beside documents: the claim that says the same, already admitted
-	prior     []*claim            // of a file that is new to the index: what it last said that was good
+	admitted  []manifest.Admitted // parallel to documents; zero for those without a key
+	reuse     []*claim            // parallel to documents; the existing declaration, if unchanged
+	prior     []*claim            // restored from the saved copy, for a file that is new to the index
 }
 
 func newIndex() *index {
@@ -84,18 +84,18 @@ func newIndex() *index {
 	}
 }
 
-// touched collects what one batch may have changed.
+// touched collects the objects and files that one batch may have changed.
 type touched struct {
 	keys  map[object.Key]bool
-	files map[string]bool // those whose problems may have changed
-	heirs map[string]bool // those that keep an object in effect which another file said last
+	files map[string]bool // files whose problems may have changed
+	heirs map[string]bool // files that inherited a last good version from another file
 }
 
 func newTouched() *touched {
 	return &touched{keys: map[object.Key]bool{}, files: map[string]bool{}, heirs: map[string]bool{}}
 }
 
-// take takes over a file, and reports whether that may change anything.
+// apply adds a loaded file to the index and reports whether anything may have changed.
 func (x *index) take(l loaded, t *touched) bool {
 	f := x.files[l.path]
 	switch {
@@ -127,7 +127,7 @@ func (x *index) take(l loaded, t *touched) bool {
 	return true
 }
 
-// restore adds a file by what it last said that was good.
+// restore adds a file with the declarations from its saved copy.
 func (x *index) restore(path string, prior []*claim, t *touched) *file {
 	f := &file{path: path}
 	for _, c := range prior {
@@ -142,7 +142,7 @@ func newVersion(raw []byte, a manifest.Admitted) *version {
 	return &version{object: a.Object, content: a.Content, whole: a.Whole, raw: raw}
 }
 
-// fade marks a file that is not there at the moment.
+// markVanished marks a file that has disappeared but may be about to be replaced.
 func (x *index) fade(path string, t *touched) {
 	if f := x.files[path]; f != nil {
 		x.setFading(f, true, t)
@@ -159,12 +159,12 @@ func (x *index) setFading(f *file, fading bool, t *touched) {
 	}
 }
 
-// read makes the claims of what was parsed. incomplete means that some document does not
-// say which object it is, so nothing can be said to be missing.
+// read builds the declarations of a parsed file. The result is incomplete if a document cannot be
+// identified. In that case, a missing object must not be treated as deleted.
 func (f *file) read(l loaded) (claims []*claim, loose []source.Problem, incomplete bool) {
 	if len(f.claims) == 0 && foreign(l.documents) {
 		return nil, []source.Problem{problem(f.path, 0, "", manifest.Finding{
-			Severity: manifest.Ignored, Message: "holds no manifest: nothing in it has an apiVersion or a kind",
+			Severity: manifest.Ignored, Message: "is not a manifest: no document has an apiVersion or a kind",
 		})}, false
 	}
 	before := f.byKey()
@@ -203,13 +203,13 @@ func (f *file) read(l loaded) (claims []*claim, loose []source.Problem, incomple
 	return claims, loose, incomplete
 }
 
-// foreign reports whether no document of a file says that it is an object of any kind. If
-// the file never held one either, it is somebody else's.
+// foreign reports whether no document has an apiVersion or a kind. Unless the file previously declared
+// objects, it belongs to another tool.
 func foreign(documents []manifest.Document) bool {
 	return len(documents) > 0 && !slices.ContainsFunc(documents, func(d manifest.Document) bool { return !d.Nameless })
 }
 
-// hold adds the claims of before that are not among the new ones.
+// retain appends the file's previous valid declarations that the new ones lack.
 func (f *file) hold(claims []*claim) []*claim {
 	now := map[object.Key]bool{}
 	for _, c := range claims {
@@ -218,7 +218,7 @@ func (f *file) hold(claims []*claim) []*claim {
 	for _, c := range f.claims {
 		if !now[c.key] && c.good != nil {
 			claims = append(claims, &claim{key: c.key, file: f, raw: c.good.raw, good: c.good, findings: []manifest.Finding{{
-				Severity: source.Warning, Message: "stays in effect, though the file no longer says so: a document in it does not say which object it is",
+				Severity: source.Warning, Message: "stays in effect although it is no longer in the file, because the file has a document that cannot be identified",
 			}}})
 		}
 	}
@@ -251,7 +251,7 @@ func (x *index) setClaims(f *file, claims []*claim, t *touched) {
 	}
 }
 
-// owner is the claim that has the object, nil if none has a good version of it.
+// owner returns the declaration in effect for an object, or nil if none has a good version.
 func (x *index) owner(key object.Key) *claim {
 	var fading *claim
 	for _, c := range x.claims[key] {
@@ -266,8 +266,8 @@ func (x *index) owner(key object.Key) *claim {
 	return fading
 }
 
-// inherit has the first file that speaks of an object, if none has a good version of it, go
-// on with the one that was good: it does not matter to which file a mistake is moved.
+// inherit gives good to the first file that declares the object, if no file has a good version. An
+// invalid object thus keeps its last good version when it moves to another file.
 func (x *index) inherit(key object.Key, good *version, t *touched) {
 	claims := x.claims[key]
 	if good == nil || good.raw == nil || len(claims) == 0 || x.owner(key) != nil {
@@ -277,7 +277,7 @@ func (x *index) inherit(key object.Key, good *version, t *touched) {
 	t.heirs[claims[0].file.path] = true
 }
 
-// orphans are the touched objects of which some file speaks, but none has a good version.
+// orphans returns the touched objects that are declared but have no good version.
 func (x *index) orphans(t *touched) map[object.Key]bool {
 	out := map[object.Key]bool{}
 	for key := range t.keys {
@@ -288,8 +288,8 @@ func (x *index) orphans(t *touched) map[object.Key]bool {
 	return out
 }
 
-// wanted is the version that ought to be in effect, nil if there ought to be none. A
-// namespace that holds an object exists, with or without a manifest.
+// wanted returns the version that should be in effect, or nil. A namespace that contains an object
+// exists even without a manifest.
 func (x *index) wanted(key object.Key) *version {
 	if c := x.owner(key); c != nil {
 		return c.good
@@ -300,7 +300,7 @@ func (x *index) wanted(key object.Key) *version {
 	return nil
 }
 
-// implied is the namespace that an API server would have made.
+// implied returns a Namespace with the defaults that an API server would set.
 func implied(name string) *version {
 	ns := &corev1.Namespace{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: string(object.Namespace)},
@@ -309,8 +309,8 @@ func implied(name string) *version {
 	return &version{object: ns, content: sha256.Sum256([]byte(`{"kind":"Namespace"}`)), whole: sha256.Sum256([]byte("implied")), implied: true}
 }
 
-// refusal is why what is written of an object is not in effect; empty if it is. It is said
-// by the file that has the object, or, if none has, by the first that speaks of it.
+// rejection returns why an object's manifest was rejected, or "" if it was not. It uses the owning
+// file, or else the first file that declares the object.
 func (x *index) refusal(key object.Key) string {
 	c := x.owner(key)
 	if c == nil && len(x.claims[key]) > 0 {
@@ -328,20 +328,20 @@ func (x *index) refusal(key object.Key) string {
 	return strings.Join(list, "; ")
 }
 
-// replaced is one object whose version in effect changed, or why it is not what is
-// written; a nil now is gone.
+// replaced records a change to an object's version or rejection reason. If now is nil, no version is
+// in effect.
 type replaced struct {
 	key         object.Key
 	before, now *version
 	refused     string
 }
 
-// implied reports whether no manifest says, or said, that there is such an object.
+// implied reports whether the object has no manifest, either before or after the change.
 func (r replaced) implied() bool {
 	return r.refused == "" && (r.before == nil || r.before.implied) && (r.now == nil || r.now.implied)
 }
 
-// settle puts into effect what was touched, and says what that changed.
+// settle updates the live version of every touched object and returns the changes.
 func (x *index) settle(t *touched) []replaced {
 	var out []replaced
 	put := func(key object.Key) {
@@ -379,7 +379,7 @@ func (x *index) settle(t *touched) []replaced {
 			put(key)
 		}
 	}
-	for key := range t.keys { // now that it is known which namespaces hold something
+	for key := range t.keys { // namespaces go last, because they depend on the object counts
 		if key.Kind == object.Namespace {
 			put(key)
 		}
@@ -387,7 +387,7 @@ func (x *index) settle(t *touched) []replaced {
 	return out
 }
 
-// review works out the problems of what was touched, and reports whether they changed.
+// review recomputes the problems of the touched files and reports whether they changed.
 func (x *index) review(t *touched, now time.Time) bool {
 	changed := false
 	for path := range t.files {
@@ -405,10 +405,10 @@ func (x *index) review(t *touched, now time.Time) bool {
 	return changed
 }
 
-// setProblems replaces the problems of one file. Those that it had before keep their time,
-// unless they are of an object that is written anew.
+// setProblems replaces the problems of one file and reports whether they changed. An existing problem
+// keeps its Since time unless its object was edited.
 func setProblems(all map[string][]source.Problem, path string, problems []source.Problem, fresh map[string]bool, now time.Time) bool {
-	before := make(map[source.Problem]time.Time, len(all[path])) // without their times
+	before := make(map[source.Problem]time.Time, len(all[path])) // keyed with Since cleared
 	for _, p := range all[path] {
 		since := p.Since
 		p.Since = time.Time{}
@@ -433,16 +433,16 @@ func setProblems(all map[string][]source.Problem, path string, problems []source
 	return changed
 }
 
-// maxProblems is how many problems of one file are told.
+// maxProblems limits the problems reported for one file.
 const maxProblems = 100
 
-// foremost cuts the sorted problems of one file down to what is told, and says that it did.
+// truncateProblems keeps the first maxProblems problems of a file and adds a count of the rest.
 func foremost(problems []source.Problem) []source.Problem {
 	rest := len(problems) - maxProblems
 	if rest <= 1 {
 		return problems
 	}
-	more := source.Problem{Severity: source.Refused, File: problems[0].File, Message: fmt.Sprintf("has %d more problems than the %d that are told", rest, maxProblems)}
+	more := source.Problem{Severity: source.Refused, File: problems[0].File, Message: fmt.Sprintf("has %d more problems in addition to the %d shown", rest, maxProblems)}
 	return append([]source.Problem{more}, problems[:maxProblems]...)
 }
 
@@ -457,9 +457,9 @@ func (x *index) ofFile(f *file) []source.Problem {
 			}
 		}
 		if kept > 0 {
-			message += fmt.Sprintf("; what was last read from the file stays in effect (objects: %d)", kept)
+			message += fmt.Sprintf("; the file's previous content stays in effect (objects: %d)", kept)
 		}
-		// The findings of before are about what is no longer written.
+		// Earlier findings describe content that is no longer in the file.
 		return []source.Problem{{Severity: source.Refused, File: f.path, Document: f.doc, Message: message}}
 	}
 	for _, c := range f.claims {
@@ -470,11 +470,11 @@ func (x *index) ofFile(f *file) []source.Problem {
 	return out
 }
 
-// maxFindings is for how many reasons one document is told to be refused.
+// maxFindings limits the errors reported for one document.
 const maxFindings = 10
 
-// ofClaim is what there is to say of a claim. The last of the reasons for which it is
-// refused, in the order in which they are told, says what is in effect instead.
+// findingsOf returns the findings to report for a declaration. The last error also states which
+// version is in effect instead.
 func (x *index) ofClaim(c *claim) []manifest.Finding {
 	var refused, rest []manifest.Finding
 	for _, finding := range c.findings {
@@ -488,7 +488,7 @@ func (x *index) ofClaim(c *claim) []manifest.Finding {
 	if len(refused) == 0 {
 		if owner != nil && owner != c && !c.file.fading {
 			rest = append(rest, manifest.Finding{
-				Severity: source.Refused, Message: fmt.Sprintf("is already in %s, which comes first: what is written here has no effect", owner.file.path),
+				Severity: source.Refused, Message: fmt.Sprintf("is already in %s, which comes first in path order, so this duplicate is ignored", owner.file.path),
 			})
 		}
 		return rest
@@ -504,7 +504,7 @@ func (x *index) ofClaim(c *claim) []manifest.Finding {
 	}
 	switch owner {
 	case nil:
-		*last += "; there is no good version of it, so it is not in effect"
+		*last += "; there is no good version to fall back to, so the object is not in effect"
 	case c:
 		*last += "; its last good version stays in effect"
 	default:

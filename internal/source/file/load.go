@@ -25,8 +25,8 @@ import (
 	"aether.io/aether/internal/source/validate"
 )
 
-// loadAll reads, parses and admits files, several at a time if there are many; the index
-// is only read meanwhile. The order of paths is kept.
+// loadAll reads and validates files, in parallel if there are several. It does not modify the index.
+// Results are in the order of paths.
 func (f *following) loadAll(ctx context.Context, paths []string) []loaded {
 	out := make([]loaded, len(paths))
 	progress := &progress{of: len(paths), tell: f.tell, every: tellEvery, due: time.Now().Add(tellEvery)}
@@ -45,25 +45,25 @@ func (f *following) loadAll(ctx context.Context, paths []string) []loaded {
 			return nil
 		})
 	}
-	_ = group.Wait() // each outcome is in out
+	_ = group.Wait() // errors are recorded in out
 	return out
 }
 
-// tellEvery is how often it is told how far a load is.
+// progressInterval is the time between progress reports during a load.
 const tellEvery = 3 * time.Second
 
-// progress is how far a load is.
+// progress counts loaded files and reports the count periodically.
 type progress struct {
 	of    int
 	tell  func(done, of int)
 	every time.Duration
 
-	mu   sync.Mutex // guards what follows, and is held while telling
+	mu   sync.Mutex // guards the fields below and serializes reports
 	done int
-	due  time.Time // when to tell next
+	due  time.Time // time of the next report
 }
 
-// step says that one more is done.
+// step counts one loaded file.
 func (p *progress) step(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -74,7 +74,7 @@ func (p *progress) step(now time.Time) {
 	}
 }
 
-// load has no effect; index.take takes over what it returns.
+// load reads and validates one file without modifying the index.
 func (f *following) load(ctx context.Context, p string) loaded {
 	l := loaded{path: p}
 	data, err := f.tree.Read(p)
@@ -99,7 +99,7 @@ func (f *following) load(ctx context.Context, p string) loaded {
 	} else {
 		l.err = fmt.Errorf("cannot be read: %w", err)
 	}
-	if !whole && !f.synced { // what is wrong now may have been right before the restart
+	if !whole && !f.synced { // at startup, fall back to the copy saved before the restart
 		if objects, err := state.ReadCopy(f.copies, p); err == nil {
 			l.prior = f.admitCopy(ctx, objects)
 		}
@@ -114,9 +114,8 @@ func parse(p string, data []byte) ([]manifest.Document, error) {
 	return manifest.Parse(data)
 }
 
-// admit decodes the documents of a file, and reports whether all of them are good. Those
-// that say what the file said before are not admitted again, so that one object's change
-// in a file of many costs one admission.
+// admit validates a file's documents and reports whether it found no errors. It skips unchanged
+// documents, so editing one object in a large file costs one validation.
 func (f *following) admit(ctx context.Context, l *loaded) bool {
 	l.admitted = make([]manifest.Admitted, len(l.documents))
 	l.reuse = make([]*claim, len(l.documents))
@@ -131,7 +130,7 @@ func (f *following) admit(ctx context.Context, l *loaded) bool {
 			good = good && doc.Ignored()
 			continue
 		}
-		// A claim that is not of a document (0) has no findings of one.
+		// A retained declaration (number 0) lacks the document's findings and cannot be reused.
 		if c := before[doc.Key]; c != nil && c.number > 0 && bytes.Equal(c.raw, doc.Raw) {
 			l.reuse[i] = c
 			continue
@@ -146,7 +145,7 @@ func (f *following) admit(ctx context.Context, l *loaded) bool {
 	return good
 }
 
-// decode refuses what an API server would, and what nobody could use.
+// decode applies the API server's validation and the checks of package validate.
 func (f *following) decode(ctx context.Context, doc, old *manifest.Document) manifest.Admitted {
 	a := f.decoder.Decode(ctx, doc, old)
 	if a.Object == nil {
@@ -159,8 +158,7 @@ func (f *following) decode(ctx context.Context, doc, old *manifest.Document) man
 	return a
 }
 
-// admitCopy makes claims of a last good copy. What is not good any more, because the
-// definitions have changed, is left out.
+// admitCopy builds declarations from a saved copy. It skips objects that the current CRDs reject.
 func (f *following) admitCopy(ctx context.Context, objects []byte) []*claim {
 	documents, err := manifest.ParseJSON(objects)
 	if err != nil {
@@ -179,8 +177,8 @@ func (f *following) admitCopy(ctx context.Context, objects []byte) []*claim {
 	return out
 }
 
-// inheritCopies looks, at the start, in the copies of all files for the last good versions
-// of objects that are nowhere good any more: a file may have been renamed meanwhile.
+// inheritCopies runs at startup. For each object without a good version it searches all saved copies,
+// because the object's file may have been renamed while the source was stopped.
 func (f *following) inheritCopies(ctx context.Context, t *touched) {
 	orphans := f.index.orphans(t)
 	if len(orphans) == 0 {
@@ -188,7 +186,7 @@ func (f *following) inheritCopies(ctx context.Context, t *touched) {
 	}
 	copies, err := state.ReadCopies(f.copies)
 	if err != nil {
-		f.log.Warn("last good copies cannot be read", logkey.Error, err)
+		f.log.Warn("cannot read the saved copies of manifests", logkey.Error, err)
 		return
 	}
 	for _, p := range slices.Sorted(maps.Keys(copies)) {
@@ -201,8 +199,8 @@ func (f *following) inheritCopies(ctx context.Context, t *touched) {
 	}
 }
 
-// restoreUnder puts back, at the start, the files in folders that cannot be read, from
-// their copies. It is an error if the root is one of them and there is no copy at all.
+// restoreUnder runs at startup and restores the files of unreadable directories from their saved
+// copies. It fails if the root is unreadable and there are no copies.
 func (f *following) restoreUnder(ctx context.Context, faults map[string]error, t *touched) error {
 	copies, err := state.ReadCopies(f.copies)
 	if err != nil {
@@ -220,8 +218,8 @@ func (f *following) restoreUnder(ctx context.Context, faults map[string]error, t
 	return nil
 }
 
-// withRestored is what is to be looked at, with the files that were put back from copies
-// once their folder can be read: whether they are there is not known to the tree.
+// withRestored returns the files to load. It adds restored files whose directory has become readable,
+// because the watcher never saw them and cannot report their deletion.
 func (f *following) withRestored(seen watch.Seen) []string {
 	looks := seen.Look
 	for p := range f.restored {
@@ -236,7 +234,7 @@ func (f *following) withRestored(seen watch.Seen) []string {
 	return looks
 }
 
-// covered reports whether a file is in a folder that cannot be read.
+// covered reports whether a file is under an unreadable directory.
 func covered(p string, faults map[string]error) bool {
 	if faults[""] != nil {
 		return true

@@ -14,7 +14,7 @@ func compareProblems(a, b source.Problem) int {
 		cmp.Compare(a.Path, b.Path), cmp.Compare(a.Message, b.Message))
 }
 
-// compareChanges orders what is referred to before what refers to it.
+// compareChanges orders referenced kinds before the kinds that reference them.
 func compareChanges(rank map[object.Kind]int) func(a, b object.Change) int {
 	return func(a, b object.Change) int {
 		return cmp.Or(cmp.Compare(rank[a.Key.Kind], rank[b.Key.Kind]), a.Key.Compare(b.Key))

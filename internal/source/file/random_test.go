@@ -16,9 +16,9 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// TestRandom does random things to a directory. Wherever that leads, a restart comes to
-// the same, with every age and generation; and once nothing is wrong with any file any
-// more, a source that has never seen the directory before comes to the same objects.
+// TestRandom applies random edits to a directory. A restart must then yield the same objects, creation
+// times and generations. Once all files are valid, a source with empty state must yield the same
+// objects too.
 func TestRandom(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -49,10 +49,10 @@ func TestRandom(t *testing.T) {
 			r.last.Mark.Epoch = 0
 			r.start()
 			if d := cmp.Diff(objects, r.bare()); d != "" {
-				t.Errorf("following differs from reading afresh (-followed +fresh):\n%s", d)
+				t.Errorf("incremental result differs from a fresh load (-incremental +fresh):\n%s", d)
 			}
 			if d := cmp.Diff(problems, r.lines()); d != "" {
-				t.Errorf("problems differ from reading afresh (-followed +fresh):\n%s", d)
+				t.Errorf("problems differ from a fresh load (-incremental +fresh):\n%s", d)
 			}
 		})
 	}
@@ -60,7 +60,7 @@ func TestRandom(t *testing.T) {
 
 var files = []string{"a.yaml", "b.yaml", "sub/a.yaml", "sub/c.yml", "sub/sub/d.yaml", "e.yaml"}
 
-// good is a file with nothing wrong, but perhaps with what another file has, too.
+// good returns a valid manifest, which may duplicate objects from other files.
 func good(rnd *rand.Rand, salt int) string {
 	var docs []string
 	for _, name := range []string{"a", "b", "c"} {
@@ -100,8 +100,7 @@ func (r *rig) happen(rnd *rand.Rand) {
 	}
 }
 
-// settle waits until everything that has happened so far has had its effect: a file that
-// appears now and goes again is later than all of it.
+// settle waits for all earlier edits to take effect, by creating and deleting a marker file.
 func (r *rig) settle() {
 	r.Helper()
 	r.write("zz.yaml", configMap("last", "1"))
@@ -111,7 +110,7 @@ func (r *rig) settle() {
 	r.until("the last file is gone", func() bool { return r.objects[last] == nil })
 }
 
-// stamped is each object with its metadata, but for the position.
+// stamped returns all objects without their resourceVersion.
 func (r *rig) stamped() map[string]object.Object {
 	out := map[string]object.Object{}
 	for k, o := range r.objects {
@@ -122,7 +121,7 @@ func (r *rig) stamped() map[string]object.Object {
 	return out
 }
 
-// bare is each object without what depends on when it was seen.
+// bare returns all objects without the metadata that the source assigns.
 func (r *rig) bare() map[string]object.Object {
 	out := r.stamped()
 	for _, o := range out {

@@ -16,11 +16,10 @@ import (
 	"aether.io/aether/internal/source/crd"
 )
 
-// Our own objects are read one by one. Their definitions may be of another version, or may
-// have been weakened, so that one of them has a text where a number is meant: read as a list
-// of typed objects, it would keep all others of its kind from being read.
+// Aether's own kinds are decoded one object at a time. An outdated or modified CRD can admit a field
+// of the wrong type. With a typed list, that one object would make the whole list fail to decode.
 
-// addOwn registers our kinds as what they are in JSON.
+// addAetherKinds registers Aether's kinds as unstructured types.
 func addOwn(s *runtime.Scheme) error {
 	gv := configv1.GroupVersion()
 	for _, k := range []string{configv1.KindMeshConfig, configv1.KindGatewayParameters} {
@@ -31,13 +30,13 @@ func addOwn(s *runtime.Scheme) error {
 	return nil
 }
 
-// decoder makes typed objects of what came. why is what is wrong with one, with the path of
-// each field; the object has nothing but its metadata then.
+// decoder converts an unstructured object to its Go type. If the object is invalid, reason lists the
+// errors with their field paths, and only the metadata of the result is set.
 type decoder interface {
 	decode(u *unstructured.Unstructured) (o object.Object, why string)
 }
 
-// meshConfigs reads MeshConfigs: what is not known is left out.
+// meshConfigDecoder decodes MeshConfigs and drops unknown fields.
 type meshConfigs struct{}
 
 func (meshConfigs) decode(u *unstructured.Unstructured) (object.Object, string) {
@@ -56,8 +55,8 @@ func (meshConfigs) decode(u *unstructured.Unstructured) (object.Object, string) 
 	return c, ""
 }
 
-// parameters reads GatewayParameters by our definition, whatever the API server has: fields
-// that are not known are left out, known ones of a wrong type or value are errors.
+// parametersDecoder validates GatewayParameters against the embedded CRD, whichever CRD the cluster
+// has. It drops unknown fields and rejects invalid values.
 type parameters struct{ crds *crd.Validator }
 
 func (p parameters) decode(u *unstructured.Unstructured) (object.Object, string) {
@@ -82,7 +81,7 @@ func (p parameters) decode(u *unstructured.Unstructured) (object.Object, string)
 	return out, ""
 }
 
-// metadata reads an object's metadata. An API server has read them before, so they are good.
+// metadata decodes an object's metadata, which the API server has already validated.
 func metadata(u *unstructured.Unstructured, into *metav1.ObjectMeta) error {
 	if err := convert(u.Object["metadata"], into); err != nil {
 		*into = outline(u)
@@ -91,7 +90,7 @@ func metadata(u *unstructured.Unstructured, into *metav1.ObjectMeta) error {
 	return nil
 }
 
-// outline is what of metadata that cannot be read says which object it is.
+// identityMeta returns only the identifying metadata, for an object that cannot be decoded.
 func outline(u *unstructured.Unstructured) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: u.GetNamespace(), Name: u.GetName(), UID: u.GetUID(), ResourceVersion: u.GetResourceVersion(), Generation: u.GetGeneration()}
 }
@@ -99,12 +98,12 @@ func outline(u *unstructured.Unstructured) metav1.ObjectMeta {
 func convert(from, into any) error {
 	m, is := from.(map[string]any)
 	if !is {
-		return errors.New("want an object")
+		return errors.New("must be an object")
 	}
 	return runtime.DefaultUnstructuredConverter.FromUnstructured(m, into)
 }
 
-// maxErrors is how many of an object's errors are told.
+// maxErrors limits the errors reported for one object.
 const maxErrors = 8
 
 func explain(errs field.ErrorList) string {

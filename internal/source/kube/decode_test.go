@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// own is one of our objects as it comes.
+// own returns an Aether resource in the unstructured form that the API client produces.
 func own(t *testing.T, namespace, version, spec string) *unstructured.Unstructured {
 	t.Helper()
 	u := &unstructured.Unstructured{}
@@ -20,7 +20,7 @@ func own(t *testing.T, namespace, version, spec string) *unstructured.Unstructur
 	if err := yaml.Unmarshal([]byte(text), &u.Object); err != nil {
 		t.Fatal(err)
 	}
-	for _, number := range []string{"generation"} { // as a client reads it
+	for _, number := range []string{"generation"} { // the client decodes integers as int64
 		if f, is := u.Object["metadata"].(map[string]any)[number].(float64); is {
 			u.Object["metadata"].(map[string]any)[number] = int64(f)
 		}
@@ -28,19 +28,19 @@ func own(t *testing.T, namespace, version, spec string) *unstructured.Unstructur
 	return u
 }
 
-// One object that cannot be read, as definitions that were weakened let it be, keeps no other
-// from being read, and not the one that it was before from being in effect.
-func TestEachOfOurObjectsIsReadByItself(t *testing.T) {
+// A modified CRD can admit a malformed object. That must affect neither other objects nor the object's
+// last good version.
+func TestMalformedObjectDoesNotAffectOthers(t *testing.T) {
 	for name, tt := range map[string]struct {
 		kind      object.Kind
 		good, bad string
 		path      string
 	}{
-		"a MeshConfig with a text for a number":   {object.MeshConfig, "{proxy: {traceSampleRate: 0.5}}", "{proxy: {traceSampleRate: often}}", "spec.proxy.traceSampleRate"},
+		"a MeshConfig with a string for a number": {object.MeshConfig, "{proxy: {traceSampleRate: 0.5}}", "{proxy: {traceSampleRate: often}}", "spec.proxy.traceSampleRate"},
 		"a MeshConfig with a list for an object":  {object.MeshConfig, "{}", "{proxy: []}", "spec.proxy"},
 		"a MeshConfig with a value out of range":  {object.MeshConfig, "{}", "{proxy: {accessLogSuccessSampleRate: 101}}", "accessLogSuccessSampleRate"},
 		"a MeshConfig whose spec is a text":       {object.MeshConfig, "{}", "none", "spec"},
-		"parameters with a text for a number":     {object.GatewayParameters, "{drainSeconds: 5}", "{drainSeconds: long}", "spec.drainSeconds"},
+		"parameters with a string for a number":   {object.GatewayParameters, "{drainSeconds: 5}", "{drainSeconds: long}", "spec.drainSeconds"},
 		"parameters with a mode that is not one":  {object.GatewayParameters, "{mode: Shared}", "{mode: Both}", "spec.mode"},
 		"parameters with a number out of range":   {object.GatewayParameters, "{}", "{clients: {trustedHops: -1}}", "spec.clients.trustedHops"},
 		"parameters with an object for a list":    {object.GatewayParameters, "{}", "{clients: {proxyProtocol: {trustedCIDRs: {}}}}", "spec.clients.proxyProtocol.trustedCIDRs"},
@@ -53,7 +53,7 @@ func TestEachOfOurObjectsIsReadByItself(t *testing.T) {
 			}
 			b := r.collect()
 			if len(b.Changes) != 3 || b.Changes[0].Object == nil || b.Changes[1].Object != nil || b.Changes[2].Object == nil {
-				t.Fatalf("changes %+v, want of a and c their objects and of b none", b.Changes)
+				t.Fatalf("changes %+v, want objects for a and c only", b.Changes)
 			}
 			if c := b.Changes[1]; !strings.Contains(c.Refused, tt.path) || c.Generation != 1 || c.UID != "u-b" {
 				t.Errorf("b: %+v, want it refused for %s", c, tt.path)
@@ -67,7 +67,7 @@ func TestEachOfOurObjectsIsReadByItself(t *testing.T) {
 			}
 			c := r.changes(t)
 			if len(c) != 1 || c[0].Object == nil || c[0].Object.GetGeneration() != 1 || c[0].Generation != 6 || !strings.Contains(c[0].Refused, tt.path) {
-				t.Fatalf("a became bad: %+v, want what it was before", c)
+				t.Fatalf("after a became invalid: %+v, want its last good version", c)
 			}
 			if err := r.Update(own(t, "a", "7", tt.good)); err != nil {
 				t.Fatal(err)
@@ -80,8 +80,8 @@ func TestEachOfOurObjectsIsReadByItself(t *testing.T) {
 	}
 }
 
-// What a newer version may have written is read, without what is not known of it.
-func TestWhatIsNotKnownOfOurObjectsIsLeftOut(t *testing.T) {
+// An object written for a newer Aether release must still be usable.
+func TestUnknownFieldsAreDropped(t *testing.T) {
 	r := read(t, object.MeshConfig)
 	if err := r.Update(own(t, "a", "1", "{proxy: {accessLogsEnabled: false, traceSampleRate: 0, sampler: {kind: [1]}}, other: 7}")); err != nil {
 		t.Fatal(err)

@@ -15,19 +15,18 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-// definitionResource is where definitions are.
 const definitionResource = "customresourcedefinitions"
 
-// definitions follows which of our kinds the API server knows: a definition can be
-// missing, of another version, come later or go. It implements cache.ReflectorStore.
+// crdWatcher starts and stops the watch on each custom kind as its CRD is installed, changed or
+// deleted. It implements cache.ReflectorStore.
 type definitions struct {
-	kinds  map[string][]kind // by the definition's name: one, or one for each namespace
+	kinds  map[string][]kind // by CRD name; one entry per watched namespace, or one for all
 	intake *intake
-	start  func(kind)           // begins to follow a kind, or a kind in a namespace
-	stop   func(kind)           // ends it; what is known stays
-	served map[string]types.UID // definitions whose kind is followed
-	stale  map[string]bool      // those whose kind was, and whose objects stay as they were
-	listed bool                 // once
+	start  func(kind)           // starts a watch
+	stop   func(kind)           // stops a watch but keeps its objects
+	served map[string]types.UID // CRDs whose kind is being watched
+	stale  map[string]bool      // CRDs that became unavailable; their objects stay in effect
+	listed bool                 // the first list of CRDs has arrived
 }
 
 var _ cache.ReflectorStore = (*definitions)(nil)
@@ -37,14 +36,14 @@ func (d *definitions) Add(o any) error { return d.Update(o) }
 func (d *definitions) Update(o any) error {
 	def, ok := o.(*apiextensionsv1.CustomResourceDefinition)
 	if !ok {
-		return fmt.Errorf("%T came where a CustomResourceDefinition was expected", o)
+		return fmt.Errorf("expected a CustomResourceDefinition, got %T", o)
 	}
 	if len(d.kinds[def.Name]) == 0 {
 		return nil
 	}
 	k := d.kinds[def.Name][0]
 	if uid, followed := d.served[def.Name]; followed && uid != def.UID {
-		d.gone(k, "was replaced by another") // nobody saw it go
+		d.gone(k, "was deleted and recreated") // the watch missed the deletion
 	}
 	_, followed := d.served[def.Name]
 	switch why := unusable(def, k); {
@@ -67,7 +66,7 @@ func (d *definitions) Update(o any) error {
 func (d *definitions) Delete(o any) error {
 	def, ok := o.(*apiextensionsv1.CustomResourceDefinition)
 	if !ok {
-		return fmt.Errorf("%T came where a CustomResourceDefinition was expected", o)
+		return fmt.Errorf("expected a CustomResourceDefinition, got %T", o)
 	}
 	if list := d.kinds[def.Name]; len(list) > 0 {
 		d.gone(list[0], "is not installed any more")
@@ -75,7 +74,7 @@ func (d *definitions) Delete(o any) error {
 	return nil
 }
 
-// Replace takes in the whole list. After the first it is known which kinds exist.
+// Replace handles a full list of CRDs. The first list determines which kinds must sync.
 func (d *definitions) Replace(list []any, _ string) error {
 	missing := maps.Clone(d.kinds)
 	for _, o := range list {
@@ -98,8 +97,8 @@ func (d *definitions) Replace(list []any, _ string) error {
 
 func (d *definitions) Resync() error { return nil }
 
-// gone stops following a kind. What was known of its objects stays in effect, stale: that
-// somebody removes a definition must not take traffic down.
+// markUnavailable stops watching a kind and reports the reason. The last known objects stay in effect,
+// because deleting a CRD must not interrupt traffic.
 func (d *definitions) gone(k kind, why string) {
 	if _, followed := d.served[k.definition()]; followed {
 		delete(d.served, k.definition())
@@ -109,7 +108,7 @@ func (d *definitions) gone(k kind, why string) {
 		}
 	}
 	if d.stale[k.definition()] {
-		why += "; what was last known of its objects stays in effect"
+		why += "; the last known version of each object stays in effect"
 	}
 	for _, one := range d.kinds[k.definition()] {
 		d.intake.forget(one.feed())
@@ -124,7 +123,7 @@ func (d *definitions) gone(k kind, why string) {
 
 func about(definition string) string { return "CustomResourceDefinition/" + definition }
 
-// unusable is why a kind cannot be followed by its definition; empty: it can.
+// unusableReason returns why the kind cannot be watched with this CRD, or "" if it can.
 func unusable(def *apiextensionsv1.CustomResourceDefinition, k kind) string {
 	if def.DeletionTimestamp != nil {
 		return "is being deleted"
@@ -142,26 +141,26 @@ func unusable(def *apiextensionsv1.CustomResourceDefinition, k kind) string {
 		}
 	}
 	if !slices.Contains(served, k.Resource.Version) {
-		return fmt.Sprintf("serves versions %s, want %s: another release of it is installed", strings.Join(served, ", "), k.Resource.Version)
+		return fmt.Sprintf("serves versions %s, but Aether needs %s; install the CRDs that match this Aether release", strings.Join(served, ", "), k.Resource.Version)
 	}
 	return ""
 }
 
-// mismatch is what to say of a definition that can be used, but is of another release of
-// the Gateway API than the one whose meaning is implemented; empty: nothing.
+// versionMismatch returns a warning if the CRD comes from a different Gateway API release than Aether
+// implements, or "" otherwise.
 func mismatch(def *apiextensionsv1.CustomResourceDefinition) string {
 	is := def.Annotations[consts.BundleVersionAnnotation]
 	if is == "" || is == consts.BundleVersion {
 		return ""
 	}
-	return fmt.Sprintf("is of Gateway API %s; what is served is what %s means, and fields that one of them lacks are not there", is, consts.BundleVersion)
+	return fmt.Sprintf("is from Gateway API %s, but Aether implements %s; only fields present in both releases are available", is, consts.BundleVersion)
 }
 
-// watchDefinitions follows the definitions until ctx is done.
+// watchCRDs watches CRDs until ctx is done.
 func (s *Source) watchDefinitions(ctx context.Context, d *definitions) error {
 	client, err := s.client(apiextensionsv1.SchemeGroupVersion, false)
 	if err != nil {
-		return fmt.Errorf("watch definitions: %w", err)
+		return fmt.Errorf("watch CRDs: %w", err)
 	}
 	all := kind{Name: "CustomResourceDefinition", Cluster: true, Resource: apiextensionsv1.SchemeGroupVersion.WithResource(definitionResource)}
 	lw := s.listWatch(client, all, func(err error) { s.hear(all, err) })

@@ -15,18 +15,17 @@ import (
 	"aether.io/aether/internal/process/backoff"
 )
 
-// askTimeout is for one question about a definition.
+// requestTimeout limits one CRD lookup or epoch update.
 const askTimeout = 10 * time.Second
 
-// metadataOnly asks for what is needed of a definition, which may have a megabyte.
+// metadataOnly is an Accept header that omits the CRD's schema, which can be 1 MB.
 const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 
-// confirm lets deletions into effect until ctx is done, of which intact says, asked after they
-// were seen, that the definition is in order. Those of a definition that goes stay in doubt:
-// when it comes back a list says what is there.
+// confirmDeletions applies pending deletions until ctx is done. It applies a deletion only if a later
+// call to intact shows that the CRD still exists. Deletions caused by removing the CRD stay pending
+// until the CRD returns and the kind is listed again.
 func (m *mirror) confirm(ctx context.Context, intact func(context.Context) (bool, error)) {
 	retry := backoff.Exact(minBackoff, maxBackoff)
-	// Exits: ctx is done.
 	for {
 		select {
 		case <-ctx.Done():
@@ -52,11 +51,11 @@ func (m *mirror) confirm(ctx context.Context, intact func(context.Context) (bool
 	}
 }
 
-// doubt has confirm look again.
+// requestConfirmation wakes confirmDeletions without blocking.
 func (m *mirror) doubt() {
 	select {
 	case m.doubts <- struct{}{}:
-	default: // confirm has not come to the last one yet, and will see this too
+	default: // a wake-up is already pending
 	}
 }
 
@@ -66,8 +65,7 @@ func (m *mirror) inDoubt() map[object.Key]uint64 {
 	return maps.Clone(m.doubted)
 }
 
-// settle lets those deletions into effect that are still the last that was seen of their
-// objects.
+// applyDeletions applies the confirmed deletions, except for objects that have had a newer event.
 func (m *mirror) settle(confirmed map[object.Key]uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -82,9 +80,9 @@ func (m *mirror) settle(confirmed map[object.Key]uint64) {
 	m.tellListed()
 }
 
-// intact asks whether a kind's definition is there and is not being deleted. The API
-// server deletes the objects of a definition after it has marked that as being deleted; so an
-// object that was seen to go before a definition in order was read, went by itself.
+// crdCheck returns a function that reports whether the kind's CRD exists and is not being deleted. The
+// API server marks a CRD as deleted before it removes the objects. So if the check passes, any
+// deletion seen before it was deliberate.
 func (s *Source) intact(k kind) (func(context.Context) (bool, error), error) {
 	client, err := s.client(apiextensionsv1.SchemeGroupVersion, false)
 	if err != nil {
@@ -93,17 +91,17 @@ func (s *Source) intact(k kind) (func(context.Context) (bool, error), error) {
 	return func(ctx context.Context) (bool, error) {
 		ctx, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
-		// Without a resourceVersion it is the newest, not one that the API server has in memory.
+		// Omit resourceVersion to get a consistent read instead of a cached one.
 		body, err := client.Get().Resource(definitionResource).Name(k.definition()).SetHeader("Accept", metadataOnly).Do(ctx).Raw()
 		switch {
 		case apierrors.IsNotFound(err):
 			return false, nil
 		case err != nil:
-			return false, fmt.Errorf("read definition of %s: %w", k.Name, err)
+			return false, fmt.Errorf("get the CRD of %s: %w", k.Name, err)
 		}
 		var is metav1.PartialObjectMetadata
 		if err := json.Unmarshal(body, &is); err != nil {
-			return false, fmt.Errorf("read definition of %s: %w", k.Name, err)
+			return false, fmt.Errorf("decode the CRD of %s: %w", k.Name, err)
 		}
 		return is.DeletionTimestamp == nil, nil
 	}, nil

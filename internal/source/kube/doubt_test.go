@@ -25,7 +25,7 @@ func routeAt(name string, version uint64) *gatewayv1.HTTPRoute {
 	}
 }
 
-// effect is what a mirror of routes has handed out.
+// effect accumulates the routes and the position that a mirror has emitted.
 type effect struct {
 	reader
 	routes   map[string]bool
@@ -52,7 +52,7 @@ func (e *effect) collect(t *testing.T) {
 	}
 }
 
-func TestADeletionTakesEffectWhenItsDefinitionIsKnownToBeInOrder(t *testing.T) {
+func TestDeletionWaitsForCRDCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &effect{reader: read(t, object.HTTPRoute), routes: map[string]bool{}}
 		answers := make(chan func() (bool, error))
@@ -74,23 +74,24 @@ func TestADeletionTakesEffectWhenItsDefinitionIsKnownToBeInOrder(t *testing.T) {
 		synctest.Wait()
 		e.collect(t)
 		if !e.routes["a"] || e.position != 3 {
-			t.Fatalf("before the definition is known: %v at %d", e.routes, e.position)
+			t.Fatalf("before the CRD check: %v at %d", e.routes, e.position)
 		}
-		// The API server cannot be asked; then it can. What was deleted after it was asked is asked about again.
+		// The first check fails and the retry succeeds. A deletion during the check needs another
+		// check.
 		answers <- func() (bool, error) { return false, errors.New("connection refused") }
 		answers <- func() (bool, error) { return true, e.Delete(routeAt("c", 6)) }
 		synctest.Wait()
 		e.collect(t)
 		if e.routes["a"] || !e.routes["c"] || e.position >= 6 {
-			t.Fatalf("when the first is settled: %v at %d", e.routes, e.position)
+			t.Fatalf("after the first deletion is confirmed: %v at %d", e.routes, e.position)
 		}
 		answers <- func() (bool, error) { return true, nil }
 		synctest.Wait()
 		e.collect(t)
 		if e.routes["c"] || e.position != 6 {
-			t.Fatalf("when all are: %v at %d", e.routes, e.position)
+			t.Fatalf("after all deletions are confirmed: %v at %d", e.routes, e.position)
 		}
-		// One that comes back is there, whatever was asked about it.
+		// An object that is recreated during the check is not deleted.
 		if err := e.Delete(routeAt("b", 7)); err != nil {
 			t.Fatal(err)
 		}
@@ -98,9 +99,9 @@ func TestADeletionTakesEffectWhenItsDefinitionIsKnownToBeInOrder(t *testing.T) {
 		synctest.Wait()
 		e.collect(t)
 		if !e.routes["b"] || e.position != 8 {
-			t.Fatalf("when one has come back: %v at %d", e.routes, e.position)
+			t.Fatalf("after a route is recreated: %v at %d", e.routes, e.position)
 		}
-		// The definition goes: what goes with it stays, until a list says what is there.
+		// Objects deleted with their CRD stay in effect until the next list.
 		if err := e.Delete(routeAt("b", 9)); err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +109,7 @@ func TestADeletionTakesEffectWhenItsDefinitionIsKnownToBeInOrder(t *testing.T) {
 		synctest.Wait()
 		e.collect(t)
 		if !e.routes["b"] || e.position != 8 {
-			t.Fatalf("when the definition has gone: %v at %d", e.routes, e.position)
+			t.Fatalf("after the CRD is deleted: %v at %d", e.routes, e.position)
 		}
 		if err := e.Replace(nil, "12"); err != nil {
 			t.Fatal(err)
@@ -117,17 +118,16 @@ func TestADeletionTakesEffectWhenItsDefinitionIsKnownToBeInOrder(t *testing.T) {
 		synctest.Wait()
 		e.collect(t)
 		if len(e.routes) != 0 || e.position != 12 {
-			t.Fatalf("when it is back without objects: %v at %d", e.routes, e.position)
+			t.Fatalf("after the CRD is reinstalled: %v at %d", e.routes, e.position)
 		}
 		cancel()
 		confirming.Wait()
 	})
 }
 
-// Whenever the definition is marked as being deleted, and however late events and answers
-// come: what was deleted before is gone in the end, what goes with the definition stays, and
-// nobody claims a position before which something is still to be done.
-func TestNothingGoesWithItsDefinition(t *testing.T) {
+// This test randomizes the timing of events and CRD checks. Deliberate deletions must take effect,
+// objects deleted with the CRD must stay, and the position must never pass an unapplied deletion.
+func TestCRDDeletionNeverDeletesObjects(t *testing.T) {
 	for seed := range uint64(200) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 7))
@@ -147,7 +147,7 @@ func TestNothingGoesWithItsDefinition(t *testing.T) {
 			if err := e.Replace(nil, "1"); err != nil {
 				t.Fatal(err)
 			}
-			var late []*gatewayv1.HTTPRoute // deletions that were not seen yet, in order
+			var late []*gatewayv1.HTTPRoute // undelivered deletions, oldest first
 			see := func(n int) {
 				for ; n > 0 && len(late) > 0; n-- {
 					if err := e.Delete(late[0]); err != nil {
@@ -161,7 +161,7 @@ func TestNothingGoesWithItsDefinition(t *testing.T) {
 				version++
 				switch {
 				case random.IntN(2) == 0:
-					see(len(late)) // a watch is in order
+					see(len(late)) // a watch delivers events in order
 					api[name] = true
 					if err := e.Update(routeAt(name, version)); err != nil {
 						t.Fatal(err)
@@ -195,11 +195,11 @@ func TestNothingGoesWithItsDefinition(t *testing.T) {
 			synctest.Wait()
 			e.collect(t)
 			if len(e.routes) != len(api) {
-				t.Fatalf("seed %d: in effect are %v, want %v", seed, e.routes, api)
+				t.Fatalf("seed %d: live routes are %v, want %v", seed, e.routes, api)
 			}
 			for name := range api {
 				if !e.routes[name] {
-					t.Fatalf("seed %d: in effect are %v, want %v", seed, e.routes, api)
+					t.Fatalf("seed %d: live routes are %v, want %v", seed, e.routes, api)
 				}
 			}
 			cancel()

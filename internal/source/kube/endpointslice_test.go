@@ -11,8 +11,8 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Which pod an address is of has metrics by pod count it; what else is said of that is not kept.
-func TestAnEndpointKeepsThePodThatItIs(t *testing.T) {
+// Per-pod metrics need the pod's name. The rest of the reference is trimmed.
+func TestEndpointKeepsPodName(t *testing.T) {
 	r := read(t, object.EndpointSlice)
 	slice := &discoveryv1.EndpointSlice{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "cart-x", ResourceVersion: "1"},

@@ -14,22 +14,22 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// EpochAnnotation has the epoch in decimal.
+// EpochAnnotation is the ConfigMap annotation that stores the epoch as a decimal number.
 const EpochAnnotation = "config.aether.io/epoch"
 
 const epochManager = "aether-controller-epoch"
 
-// annotation is Epochs in an annotation of a ConfigMap.
+// annotation stores the epoch in a ConfigMap annotation.
 type annotation struct {
 	client coreclient.CoreV1Interface
 	at     types.NamespacedName
 }
 
-// EpochIn keeps the epoch as an annotation of a ConfigMap, which need not be there: its rights
-// are get, patch and create on it. It does not call the API.
+// EpochIn returns an epoch store backed by a ConfigMap, which is created if needed. The client needs
+// get, patch and create on it. This call does not contact the API server.
 func EpochIn(config *rest.Config, at types.NamespacedName) (Epochs, error) {
 	if config == nil || at.Name == "" {
-		return nil, errors.New("an epoch needs a client configuration and a ConfigMap")
+		return nil, errors.New("epoch store: a client configuration and a ConfigMap name are required")
 	}
 	client, err := coreclient.NewForConfig(config)
 	if err != nil {
@@ -38,7 +38,7 @@ func EpochIn(config *rest.Config, at types.NamespacedName) (Epochs, error) {
 	return annotation{client, at}, nil
 }
 
-// Load implements Epochs. What is no number counts as nothing: it is written anew.
+// Load returns the stored epoch. A missing or malformed annotation counts as 0.
 func (a annotation) Load(ctx context.Context) (uint64, error) {
 	m, err := a.client.ConfigMaps(a.at.Namespace).Get(ctx, a.at.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
@@ -50,8 +50,8 @@ func (a annotation) Load(ctx context.Context) (uint64, error) {
 	return position(m.Annotations[EpochAnnotation]), nil
 }
 
-// Save implements Epochs. It has a field manager of its own: who publishes the ConfigMap's
-// content neither takes it away nor need be first.
+// Save stores the epoch. It uses its own field manager, so that it and the writer of the ConfigMap's
+// data can apply in any order without removing each other's fields.
 func (a annotation) Save(ctx context.Context, epoch uint64) error {
 	apply := coreac.ConfigMap(a.at.Name, a.at.Namespace).WithAnnotations(map[string]string{EpochAnnotation: strconv.FormatUint(epoch, 10)})
 	if _, err := a.client.ConfigMaps(a.at.Namespace).Apply(ctx, apply, metav1.ApplyOptions{FieldManager: epochManager, Force: true}); err != nil {

@@ -9,26 +9,26 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Health is how well the API is followed.
+// Health describes the state of the source's watches.
 type Health struct {
-	Synced  bool     // everything was handed out once
-	Missing []string // kinds that exist and have not been listed yet, or not in a namespace, sorted
-	Faults  []Fault  // what is wrong at present, sorted
+	Synced  bool     // the first complete batch has been emitted
+	Missing []string // kinds, or kinds in a namespace, that have not been listed yet; sorted
+	Faults  []Fault  // current faults, sorted
 }
 
-// Fault is one thing by which what is in effect may be old: a kind that cannot be followed, has
-// not been heard of for long, or whose definition is missing or of another release.
+// Fault is a reason why the configuration may be out of date: a failed or stalled watch, or a CRD that
+// is missing or from another release.
 type Fault struct {
-	About   string // the resource, or its definition
+	About   string // the affected resource or CRD
 	Message string
 	Since   time.Time
 }
 
-// Health is safe for concurrent use and does not block.
+// Health returns the current health. It is safe for concurrent use and does not block.
 func (s *Source) Health() Health { return s.intake.health() }
 
-// Lacks is why no configuration has been handed out yet; nil: it has been. That the API cannot
-// be followed later is no reason not to serve what is known.
+// Lacks returns why the initial sync is incomplete, or nil once it is complete. Later watch failures
+// do not count, because the controller can keep serving the objects it has.
 func (s *Source) Lacks() error {
 	h := s.Health()
 	if h.Synced {
@@ -42,12 +42,12 @@ func (s *Source) Lacks() error {
 		why = append(why, "not listed yet: "+listing(h.Missing))
 	}
 	if len(why) == 0 {
-		why = []string{"it is not known yet which kinds there are"}
+		why = []string{"CRDs have not been listed yet"}
 	}
-	return fmt.Errorf("the Kubernetes API: %s", strings.Join(why, "; "))
+	return fmt.Errorf("waiting for the Kubernetes API: %s", strings.Join(why, "; "))
 }
 
-// maxListed bounds the kinds that are named.
+// maxListed limits the number of kinds named in one message.
 const maxListed = 15
 
 func listing(missing []string) string {
@@ -75,7 +75,7 @@ func (in *intake) health() Health {
 	return h
 }
 
-// metrics are collected from the intake when they are asked for.
+// metrics is a Prometheus collector that reads the batcher on each scrape.
 type metrics struct {
 	intake  *intake
 	heard   *prometheus.Desc
@@ -90,12 +90,12 @@ func newMetrics(in *intake) *metrics {
 	kind := []string{"kind"}
 	return &metrics{
 		intake:  in,
-		heard:   prometheus.NewDesc("aether_source_last_heard_seconds", "Since the API server last said anything of a kind that is followed: a list, an event, a bookmark. It sends a bookmark about every minute.", kind, nil),
-		synced:  prometheus.NewDesc("aether_source_synced", "Whether everything was listed and handed out once: 1 or 0.", nil, nil),
-		lists:   prometheus.NewDesc("aether_source_lists_total", "Complete lists of a kind: one at the start, and one each time that a watch could not be taken up where it ended.", kind, nil),
-		errors:  prometheus.NewDesc("aether_source_errors_total", "Lists and watches of a kind that the API server refused or did not answer.", kind, nil),
-		faults:  prometheus.NewDesc("aether_source_faults", "Kinds and definitions that cannot be followed as they should, at present.", nil, nil),
-		reached: prometheus.NewDesc("aether_source_position", "The resourceVersion up to which a resource was followed, or RESOURCE/NAMESPACE where not all namespaces are watched.", []string{"resource"}, nil),
+		heard:   prometheus.NewDesc("aether_source_last_heard_seconds", "Seconds since the last list, event or bookmark for a watched kind. The API server sends a bookmark about once a minute.", kind, nil),
+		synced:  prometheus.NewDesc("aether_source_synced", "1 once the initial list of every kind is complete, 0 before.", nil, nil),
+		lists:   prometheus.NewDesc("aether_source_lists_total", "Full lists of a kind. One is expected at startup, and one whenever a watch cannot resume.", kind, nil),
+		errors:  prometheus.NewDesc("aether_source_errors_total", "Failed list and watch requests for a kind.", kind, nil),
+		faults:  prometheus.NewDesc("aether_source_faults", "Current number of failed or stalled watches and of missing or mismatched CRDs.", nil, nil),
+		reached: prometheus.NewDesc("aether_source_position", "Latest resourceVersion processed for a resource. The label is RESOURCE/NAMESPACE when only some namespaces are watched.", []string{"resource"}, nil),
 	}
 }
 

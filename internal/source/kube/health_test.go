@@ -13,14 +13,14 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-func TestWhatCannotBeFollowedIsNamedAndMeasured(t *testing.T) {
+func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	s, err := New(Config{Client: &rest.Config{Host: "https://192.0.2.1"}, Now: func() time.Time { return now }})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Lacks(); err == nil || !strings.Contains(err.Error(), "not known yet which kinds") {
-		t.Errorf("at the start it lacks %v", err)
+	if err := s.Lacks(); err == nil || !strings.Contains(err.Error(), "CRDs have not been listed yet") {
+		t.Errorf("sync error at startup = %v", err)
 	}
 	of := func(name object.Kind) kind {
 		for _, k := range kinds(s.held, s.crds) {
@@ -37,10 +37,10 @@ func TestWhatCannotBeFollowedIsNamedAndMeasured(t *testing.T) {
 	s.intake.listed(0, feed{Kind: object.Service})
 	s.hear(of(object.Service), nil)
 	s.hear(of(object.Gateway), errors.New("forbidden"))
-	s.intake.report("Secret/shop/pair", source.Refused, "nobody could use it") // of an object: not about how the API is followed
-	if err := s.Lacks(); err == nil || !strings.Contains(err.Error(), "gateways.gateway.networking.k8s.io cannot be followed: forbidden") ||
+	s.intake.report("Secret/shop/pair", source.Refused, "nobody could use it") // an object problem is not a watch fault
+	if err := s.Lacks(); err == nil || !strings.Contains(err.Error(), "gateways.gateway.networking.k8s.io cannot be watched: forbidden") ||
 		!strings.Contains(err.Error(), "not listed yet: Gateway") {
-		t.Errorf("it lacks %v", err)
+		t.Errorf("sync error = %v", err)
 	}
 	if h := s.Health(); h.Synced || len(h.Faults) != 1 || !h.Faults[0].Since.Equal(now) {
 		t.Errorf("health %+v", h)
@@ -57,7 +57,7 @@ func TestWhatCannotBeFollowedIsNamedAndMeasured(t *testing.T) {
 	s.noteSilence()
 	h := s.Health()
 	if err := s.Lacks(); err != nil || !h.Synced || len(h.Faults) != 1 || !strings.Contains(h.Faults[0].About, "Service") || !h.Faults[0].Since.Equal(now) {
-		t.Errorf("when nothing was heard of Services since %s: lacks %v, health %+v", began, err, h)
+		t.Errorf("Service watch silent since %s: sync error %v, health %+v", began, err, h)
 	}
 	got := measured(t, s)
 	for name, want := range map[string]float64{
@@ -71,11 +71,11 @@ func TestWhatCannotBeFollowedIsNamedAndMeasured(t *testing.T) {
 	s.hear(of(object.Service), nil)
 	s.noteSilence()
 	if h := s.Health(); len(h.Faults) != 0 {
-		t.Errorf("when it was heard of: %+v", h)
+		t.Errorf("health after the watch recovered: %+v", h)
 	}
 }
 
-// measured is the metrics by name and kind.
+// measured returns metric values keyed by name and label value.
 func measured(t *testing.T, s *Source) map[string]float64 {
 	t.Helper()
 	r := prometheus.NewPedanticRegistry()

@@ -16,37 +16,37 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-// history is which history of the API is followed. After the API was restored from a backup
-// its positions begin anew from a lower one: that is another history, of a higher epoch. It is
-// guarded by the intake's mutex.
+// epochState tracks the discovery epoch. Restoring etcd from a backup makes resourceVersions go
+// backwards, so the source then increments the epoch and lists everything again. The batcher's mutex
+// guards all fields.
 type history struct {
 	epoch  uint64
-	known  bool          // epoch is this history's
-	again  bool          // everything is listed anew, and nothing is handed out until it is
-	turn   uint64        // how often everything was listed
-	turned chan struct{} // closed when a new turn begins
-	learn  chan struct{} // capacity 1: the epoch is not known
+	known  bool          // epoch is up to date
+	again  bool          // a restore was detected; changes are held until every kind is listed again
+	turn   uint64        // incremented by each restore, to recognize reflectors from before it
+	turned chan struct{} // closed when the round ends
+	learn  chan struct{} // capacity 1; wakes runEpochSync
 }
 
 func newHistory(epoch uint64) history {
 	return history{epoch: epoch, known: true, turned: make(chan struct{}), learn: make(chan struct{}, 1)}
 }
 
-// Epochs is where the number of the API's present history is kept, for all replicas and their
-// successors. Another number than is kept may be known to a replica that lived through a restore.
+// Epochs stores the epoch for all controller replicas. After an etcd restore, the stored value may be
+// lower than the value that a running replica has.
 type Epochs interface {
-	// Load returns what is kept, 0 if nothing is.
+	// Load returns the stored epoch, or 0 if there is none.
 	Load(ctx context.Context) (uint64, error)
-	// Save keeps a number that is higher than what is kept.
+	// Save stores an epoch that is higher than the current one.
 	Save(ctx context.Context, epoch uint64) error
 }
 
-// epochEvery is how often it is looked whether another replica, or a person, has raised the
-// epoch, or somebody has taken away where it is kept.
+// epochSyncInterval is how often the source checks whether the stored epoch was incremented or
+// deleted.
 const epochEvery = 30 * time.Second
 
-// regress begins another history: all that is followed is listed anew. It is idle while that
-// is under way.
+// beginRelist handles an etcd restore by listing every kind again. It returns false if that is already
+// in progress.
 func (in *intake) regress() (began bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -59,7 +59,7 @@ func (in *intake) regress() (began bool) {
 	return true
 }
 
-// turn has everything listed anew. The caller holds mu.
+// nextRound restarts all reflectors and clears their positions. The caller must hold mu.
 func (in *intake) turn() {
 	in.history.turn++
 	close(in.history.turned)
@@ -68,23 +68,22 @@ func (in *intake) turn() {
 	clear(in.positions)
 }
 
-// askEpoch has the epoch learned. The caller holds mu.
+// requestEpochSync wakes runEpochSync. The caller must hold mu.
 func (in *intake) askEpoch() {
 	select {
 	case in.history.learn <- struct{}{}:
-	default: // it is being learned
+	default: // a wake-up is already pending
 	}
 }
 
-// present is the turn under way, and a channel that is closed when the next begins.
+// currentRound returns the current round and a channel that is closed when it ends.
 func (in *intake) present() (turn uint64, ends <-chan struct{}) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.history.turn, in.history.turned
 }
 
-// settleEpoch says what the epoch is. One that others have raised supersedes ours, of the same
-// positions.
+// setEpoch sets the epoch. A new value is emitted in the next batch even if no position has changed.
 func (in *intake) settleEpoch(epoch uint64) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -95,7 +94,7 @@ func (in *intake) settleEpoch(epoch uint64) {
 	in.poke()
 }
 
-// unknownEpoch has nothing handed out before the epoch is learned.
+// invalidateEpoch holds back the initial sync until setEpoch is called.
 func (in *intake) unknownEpoch() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -108,15 +107,14 @@ func (in *intake) presentEpoch() (epoch uint64, known bool) {
 	return in.history.epoch, in.history.known
 }
 
-// keepEpoch learns the epoch, and raises it when another history has begun, until ctx is done.
+// runEpochSync keeps the local and the stored epoch equal until ctx is done.
 func (s *Source) keepEpoch(ctx context.Context) {
 	tick := time.NewTicker(epochEvery)
 	defer tick.Stop()
 	retry := backoff.Exact(minBackoff, maxBackoff)
-	// Exits: ctx is done.
 	for {
 		if err := s.agreeOnEpoch(ctx); err != nil {
-			s.intake.fault("epoch", source.Warning, fmt.Sprintf("which history of the API this is cannot be kept: %v", err))
+			s.intake.fault("epoch", source.Warning, fmt.Sprintf("cannot synchronize the discovery epoch: %v", err))
 			if retry.Wait(ctx) != nil {
 				return
 			}
@@ -133,9 +131,9 @@ func (s *Source) keepEpoch(ctx context.Context) {
 	}
 }
 
-// agreeOnEpoch takes over what is kept if it is higher than what is known here, and keeps what
-// is known if that is higher: of another history, one more. So replicas that notice a restore
-// each by themselves agree, whoever comes first.
+// syncEpoch sets the local and the stored epoch to the higher of the two. After a restore it first
+// increments the local epoch. Replicas that detect the same restore therefore reach the same value in
+// any order.
 func (s *Source) agreeOnEpoch(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -151,7 +149,7 @@ func (s *Source) agreeOnEpoch(ctx context.Context) error {
 		if err := s.epochs.Save(ctx, own); err != nil {
 			return err
 		}
-		s.log.Warn("the API's history has another number", logkey.Version, own)
+		s.log.Warn("discovery epoch changed", logkey.Version, own)
 	}
 	s.intake.settleEpoch(max(own, kept))
 	return nil
@@ -163,15 +161,15 @@ func (in *intake) isAgain() bool {
 	return in.history.again
 }
 
-// ahead fails if the API has not come as far as a position that it had been followed to. A
-// watch from there would say nothing until it has, and nothing of what happened until then.
+// detectRestore returns an error and starts a relist if the API server's resourceVersion is lower than
+// at. A watch from at would silently miss every change until the server caught up.
 func (s *Source) ahead(ctx context.Context, client rest.Interface, k kind, at string) error {
 	if position(at) == 0 || s.epochs == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	// Without a resourceVersion it is answered from what is stored.
+	// Omit resourceVersion to get a consistent read instead of a cached one.
 	list, err := get(client, k).VersionedParams(&metav1.ListOptions{Limit: 1}, metav1.ParameterCodec).Do(ctx).Get()
 	if err != nil {
 		return err
@@ -184,8 +182,8 @@ func (s *Source) ahead(ctx context.Context, client rest.Interface, k kind, at st
 		return nil
 	}
 	if s.intake.regress() {
-		s.log.Warn("the API went back to an earlier state: everything is listed anew", logkey.Type, k.about(),
+		s.log.Warn("resourceVersion went backwards, probably after an etcd restore; listing all objects again", logkey.Type, k.about(),
 			logkey.Version, now.GetResourceVersion())
 	}
-	return apierrors.NewResourceExpired("the API went back to an earlier state") // so the reflector lists
+	return apierrors.NewResourceExpired("resourceVersion went backwards") // makes the reflector list again
 }

@@ -12,29 +12,29 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-// intake gathers what all mirrors saw until it is collected. It is bounded by the number
-// of objects: of several changes to one key only the last is kept.
+// batcher accumulates the changes from all mirrors into the next batch. It keeps only the latest
+// change per key, so its size is bounded by the number of objects.
 type intake struct {
 	now  func() time.Time
-	wake chan struct{} // capacity 1: there is something to collect
+	wake chan struct{} // capacity 1; signals that collect has work
 
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	history   history
-	last      resource.Watermark // as it was handed out
+	last      resource.Watermark // watermark of the last batch
 	positions map[string]uint64
-	fresh     map[feed]time.Time // when each kind was last heard of
-	followed  map[feed]bool      // exist
-	awaited   map[feed]bool      // of those, have not been listed yet
-	ready     bool               // which kinds exist is known
+	fresh     map[feed]time.Time // time of the last response on each watch
+	followed  map[feed]bool      // all active watches
+	awaited   map[feed]bool      // active watches that have not completed a list
+	ready     bool               // CRDs have been listed, so all initial watches are registered
 	changes   map[object.Key]object.Change
-	lists     map[object.Kind]uint64    // how often each was listed
-	failures  map[object.Kind]uint64    // answers that were errors
-	problems  map[string]source.Problem // by what they are about
-	faults    map[string]bool           // those of problems that are about how the API is followed
-	told      bool                      // problems are as they were handed out
-	synced    bool                      // a complete batch was handed out
-	moved     bool                      // positions are ahead of those handed out
-	noticed   time.Time                 // when the first of what waits came
+	lists     map[object.Kind]uint64    // number of full lists
+	failures  map[object.Kind]uint64    // number of failed requests
+	problems  map[string]source.Problem // by subject
+	faults    map[string]bool           // subjects whose problems are watch or CRD faults
+	told      bool                      // problems have not changed since the last batch
+	synced    bool                      // a complete batch has been emitted
+	moved     bool                      // the watermark has advanced since the last batch
+	noticed   time.Time                 // when the oldest pending change arrived
 }
 
 func newIntake(epoch uint64, now func() time.Time) *intake {
@@ -45,7 +45,8 @@ func newIntake(epoch uint64, now func() time.Time) *intake {
 	}
 }
 
-// take adds changes that were seen up to a position of a turn; empty: the position stays.
+// add queues changes and advances the resource's position to at. The position is ignored if it is
+// empty or comes from an earlier round.
 func (in *intake) take(turn uint64, resource, at string, changes []object.Change) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -60,7 +61,7 @@ func (in *intake) take(turn uint64, resource, at string, changes []object.Change
 	}
 }
 
-// listed says that all of a kind was taken. From then on the kind is complete.
+// listed records that a full list has been added.
 func (in *intake) listed(turn uint64, k feed) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -74,14 +75,14 @@ func (in *intake) listed(turn uint64, k feed) {
 	}
 }
 
-// expect says that a kind exists and will be listed.
+// expect registers a watch. The initial sync waits for its first list.
 func (in *intake) expect(k feed) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.followed[k], in.awaited[k] = true, true
 }
 
-// forget says that a kind is not waited for: it does not exist, or no more.
+// forget unregisters a watch whose kind is unavailable.
 func (in *intake) forget(k feed) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -90,7 +91,7 @@ func (in *intake) forget(k feed) {
 	in.poke()
 }
 
-// complete says that all kinds that exist were expected.
+// complete records that all initial watches are registered.
 func (in *intake) complete() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -98,28 +99,29 @@ func (in *intake) complete() {
 	in.poke()
 }
 
-// heard notes that the API answered about a kind.
+// recordResponse records a successful response on a watch.
 func (in *intake) heard(k feed) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.fresh[k] = in.now()
 }
 
-// failed counts an answer about a kind that was an error.
+// failed counts a failed request.
 func (in *intake) failed(k feed) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.failures[k.Kind]++
 }
 
-// silence says that a kind is followed no more, so nothing is to be heard of it.
+// clearFreshness stops tracking a stopped watch, so that it is not reported as stalled.
 func (in *intake) silence(k feed) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	delete(in.fresh, k)
 }
 
-// freshness is how long ago each kind was heard of, in the namespace of which that is longest ago.
+// freshness returns the time since the last response for each kind. With several namespaces it returns
+// the longest.
 func (in *intake) freshness() map[object.Kind]time.Duration {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -130,7 +132,7 @@ func (in *intake) freshness() map[object.Kind]time.Duration {
 	return out
 }
 
-// fault is report of what is wrong with how the API is followed.
+// fault is like report, but the problem also counts as a Fault in Health.
 func (in *intake) fault(about string, s source.Severity, message string) bool {
 	in.mu.Lock()
 	in.faults[about] = true
@@ -138,8 +140,8 @@ func (in *intake) fault(about string, s source.Severity, message string) bool {
 	return in.report(about, s, message)
 }
 
-// report sets what is wrong with about; nothing if the message is empty. It reports
-// whether that is news.
+// report sets the problem of a subject, or clears it if message is empty. It returns whether anything
+// changed.
 func (in *intake) report(about string, s source.Severity, message string) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -161,10 +163,9 @@ func (in *intake) report(about string, s source.Severity, message string) bool {
 	return true
 }
 
-// collect returns what has come since it was last called, nil if nothing has; a batch
-// without changes is about problems or moves the position. Before every kind that exists
-// was listed once it returns problems and no changes: a part of the objects is not a
-// configuration.
+// collect returns the next batch, or nil if nothing has changed. A batch may carry only problems or a
+// new watermark. Changes are held until every kind has been listed, because a partial set of objects
+// would produce wrong configuration.
 func (in *intake) collect() *source.Batch {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -189,13 +190,13 @@ func (in *intake) collect() *source.Batch {
 	return b
 }
 
-// poke wakes the collector. The caller holds mu.
+// notify wakes the goroutine that calls collect. The caller must hold mu.
 func (in *intake) poke() {
 	if in.noticed.IsZero() {
 		in.noticed = in.now()
 	}
 	select {
 	case in.wake <- struct{}{}:
-	default: // a wake-up is pending and will see this too
+	default: // a wake-up is already pending
 	}
 }

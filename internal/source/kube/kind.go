@@ -20,41 +20,39 @@ import (
 	"aether.io/aether/internal/source/crd"
 )
 
-// kind is how objects of one kind are read.
+// kind describes how to watch and decode one kind.
 type kind struct {
 	Name     object.Kind
 	Resource schema.GroupVersionResource
 	New      func() object.Object
-	// Selector leaves objects out that can never be meant.
+	// Selector excludes objects that Aether never uses.
 	Selector fields.Selector
-	// Cluster says that its objects are in no namespace.
+	// Cluster is true for cluster-scoped kinds.
 	Cluster bool
 	// Optional is true if a cluster without the kind's CRD is healthy.
 	Optional bool
-	// Namespace is the only one that is followed; empty: all are.
+	// Namespace restricts the watch to one namespace. Empty means all namespaces.
 	Namespace string
-	// Trim takes from an object of which we are the only owner what nothing reads, so that
-	// it is not kept. What all kinds have is taken from them anyway.
+	// Trim removes unused kind-specific fields in place, to save memory. It may be nil.
 	Trim func(object.Object)
-	// Decoder makes an object of what came; nil: what came is one.
+	// Decoder converts unstructured objects. It is nil if the client returns typed objects.
 	Decoder decoder
 }
 
-// custom reports whether the kind is defined by a CustomResourceDefinition, which need
-// not be there.
+// custom reports whether the kind is defined by a CRD, which may not be installed.
 func (k kind) custom() bool {
 	return k.Resource.Group == gatewayv1.GroupName || k.Resource.Group == configv1.GroupName
 }
 
-// feed is a kind, or a kind in one namespace: what is listed and watched by itself.
+// watchKey identifies one watch: a kind in one namespace or in all of them.
 type feed struct {
 	Kind      object.Kind
-	Namespace string // empty: all
+	Namespace string // empty means all namespaces
 }
 
 func (k kind) feed() feed { return feed{k.Name, k.Namespace} }
 
-// String is for people.
+// String names the watch in messages.
 func (f feed) String() string {
 	if f.Namespace == "" {
 		return string(f.Kind)
@@ -62,7 +60,7 @@ func (f feed) String() string {
 	return string(f.Kind) + " of namespace " + f.Namespace
 }
 
-// about is what to call the feed where it is told what is wrong with it.
+// subject returns the name under which problems with the watch are reported.
 func (k kind) about() string {
 	if k.Namespace == "" {
 		return k.definition()
@@ -70,7 +68,7 @@ func (k kind) about() string {
 	return k.definition() + " of namespace " + k.Namespace
 }
 
-// position is under what it is kept how far the feed was followed.
+// positionKey returns the watch's key in watermarks. Proxies persist it, so it must not change.
 func (k kind) position() string {
 	if k.Namespace == "" {
 		return k.definition()
@@ -78,8 +76,8 @@ func (k kind) position() string {
 	return k.definition() + "/" + k.Namespace
 }
 
-// within is what to follow of kinds to see nothing but some namespaces, and of the classes one.
-// Without namespaces that is all.
+// restrict splits each namespaced kind into one watch per namespace, and limits GatewayClasses to the
+// named one. It changes nothing if namespaces is empty.
 func within(all []kind, namespaces []string, class string) []kind {
 	if len(namespaces) == 0 {
 		return all
@@ -102,7 +100,7 @@ func within(all []kind, namespaces []string, class string) []kind {
 	return out
 }
 
-// definition is the name of the kind's CustomResourceDefinition.
+// crdName returns the name of the kind's CRD, which is its resource and group.
 func (k kind) definition() string { return k.Resource.GroupResource().String() }
 
 // kinds returns every kind in the order of [routing.Kinds]. The content of the withheld Secret is
@@ -130,14 +128,13 @@ func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Valid
 	return k
 }
 
-// anything is an object before it is read.
 func anything() object.Object { return &unstructured.Unstructured{} }
 
-// newScheme is the types of all kinds.
+// newScheme returns a scheme with all watched types.
 func newScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, discoveryv1.AddToScheme, gatewayv1.Install, addOwn} {
-		utilruntime.Must(add(s)) // fails only if two types of one name are compiled in
+		utilruntime.Must(add(s)) // fails only if two types have the same name
 	}
 	return s
 }
@@ -181,7 +178,8 @@ func trimListenerSet(o object.Object) {
 	o.(*gatewayv1.ListenerSet).Status = gatewayv1.ListenerSetStatus{}
 }
 
-// trimService leaves the addresses of Services that are in front of Gateways.
+// trimService clears the status, except for the load balancer addresses of Services that Aether
+// creates for Gateways.
 func trimService(o object.Object) {
 	s := o.(*corev1.Service)
 	keep := corev1.ServiceStatus{}
@@ -191,7 +189,7 @@ func trimService(o object.Object) {
 	s.Status = keep
 }
 
-// trimEndpointSlice leaves addresses, ports, conditions and the names of pods.
+// trimEndpointSlice keeps only addresses, ports, conditions and pod names.
 func trimEndpointSlice(o object.Object) {
 	for i := range o.(*discoveryv1.EndpointSlice).Endpoints {
 		e := &o.(*discoveryv1.EndpointSlice).Endpoints[i]
@@ -204,11 +202,11 @@ func trimEndpointSlice(o object.Object) {
 	}
 }
 
-// authorities is the key under which Secrets and ConfigMaps hold certificate authorities.
+// caBundleKey is the entry that holds CA certificates in Secrets and ConfigMaps.
 const authorities = certs.BundleKey
 
-// trimSecret leaves certificates, their keys and authorities: other secrets are none of
-// our business and are not kept. The one that is withheld has nothing left.
+// trimSecret keeps only the TLS key pair and CA certificates, so that unrelated secrets are not held
+// in memory. It removes all data from the withheld Secret.
 func trimSecret(withheld types.NamespacedName) func(object.Object) {
 	return func(o object.Object) {
 		s := o.(*corev1.Secret)
@@ -225,7 +223,7 @@ func trimSecret(withheld types.NamespacedName) func(object.Object) {
 	}
 }
 
-// trimConfigMap leaves authorities.
+// trimConfigMap keeps only the CA certificates.
 func trimConfigMap(o object.Object) {
 	m := o.(*corev1.ConfigMap)
 	text, isText := m.Data[authorities]

@@ -1,10 +1,10 @@
-// Package kube is the Kubernetes API as a source of configuration: it watches every kind
-// that Aether reads and hands out what changed, with the position up to which it has
-// followed each resource. It keeps of each object only what is read. It writes nothing.
+// Package kube reads configuration from the Kubernetes API. It watches every supported kind, strips
+// unused fields, and emits batches of changes with the resourceVersion reached for each resource. The
+// only thing it writes is the discovery epoch.
 //
-// A kind whose definition is missing counts as empty and is followed when it comes. One
-// that goes, or an API that does not answer, leaves what was last known in effect; what
-// is wrong is a Problem of each batch until it is over.
+// A kind without a CRD counts as empty until the CRD is installed. If a CRD is deleted or the API
+// server is unavailable, the last known objects stay in effect. Every batch reports such a problem
+// until it is resolved.
 package kube
 
 import (
@@ -26,44 +26,43 @@ import (
 	"aether.io/aether/internal/source/crd"
 )
 
-// DefaultStale is how long a kind may not be heard of before that is told: the API server
-// sends a bookmark about every minute.
+// DefaultStale is how long a watch may be silent before it is reported as stalled. The API server
+// sends a bookmark about once a minute.
 const DefaultStale = 3 * time.Minute
 
-// MaxNamespaces bounds the namespaces that are followed by themselves: each costs a watch of
-// every kind, and a position of every kind in each message to a proxy.
+// MaxNamespaces limits Config.Namespaces. For every kind, each namespace adds one watch and one
+// watermark entry in each message to a proxy.
 const MaxNamespaces = 65
 
-// Config is what a Source is made from.
+// Config configures a Source.
 type Config struct {
-	// Client is required. Its rights: get, list and watch on every kind, in all namespaces or in
-	// those that are given, and on definitions.
+	// Client is required. It needs get, list and watch on CRDs, and on every supported kind in the
+	// watched namespaces.
 	Client *rest.Config
-	// Namespaces are those whose objects are read, at most MaxNamespaces; each is listed and
-	// watched by itself. Empty: all. Namespaces themselves are read all the same, and of
-	// GatewayClasses then only Class.
+	// Namespaces restricts the source to at most MaxNamespaces namespaces. Empty means all. When it is
+	// set, the source still reads all Namespace objects, but only the GatewayClass named Class.
 	Namespaces []string
 	Class      string
-	// Epochs keeps the epoch of the positions that are handed out. Nil: it is 0, and that the API
-	// was restored from a backup is not noticed.
+	// Epochs stores the watermark epoch. If nil, the epoch is 0 and etcd restores are not detected.
 	Epochs Epochs
-	Stale  time.Duration // zero: DefaultStale
-	// Withheld is a Secret whose content is not taken in, so that nothing that refers to it
-	// can carry it to a proxy: the CA's. Zero: none.
+	Stale  time.Duration // defaults to DefaultStale
+	// Withheld optionally names the CA Secret. Its data is discarded, so that a reference to it cannot
+	// send the CA key to a proxy.
 	Withheld types.NamespacedName
-	// Seen is shown each version of each object as it came, statuses and all, before what it
-	// differs in is handed out. It is called by several goroutines, must not keep or change the
-	// object, and must not block. Nil: nobody looks.
+	// Seen, if set, is called with every version of every object, before its status is trimmed and the
+	// change is emitted. It is called concurrently, and must not block, retain the object or modify
+	// it.
 	Seen func(object.Key, object.Object)
-	// Memory is asked before anything is followed; nil: this process begins with no past.
+	// Memory, if set, provides the last good versions from before a restart. It is read before any
+	// watch starts.
 	Memory Memory
-	Log    *slog.Logger     // nil: none
-	Now    func() time.Time // nil: time.Now
+	Log    *slog.Logger     // nil discards logs
+	Now    func() time.Time // defaults to time.Now
 
-	Registerer prometheus.Registerer // nil: no metrics
+	Registerer prometheus.Registerer // nil disables metrics
 }
 
-// Source follows a Kubernetes API.
+// Source watches the Kubernetes API for configuration.
 type Source struct {
 	config *rest.Config
 	scheme *runtime.Scheme
@@ -81,16 +80,16 @@ type Source struct {
 	class      string
 }
 
-// New checks c. It does not call the API.
+// New validates c and returns a Source. It does not contact the API server.
 func New(c Config) (*Source, error) {
 	if c.Client == nil {
-		return nil, errors.New("a Kubernetes source needs a client configuration")
+		return nil, errors.New("kube source: Config.Client is required")
 	}
 	if len(c.Namespaces) > MaxNamespaces {
-		return nil, fmt.Errorf("a Kubernetes source of %d namespaces: %d is the most", len(c.Namespaces), MaxNamespaces)
+		return nil, fmt.Errorf("kube source: cannot watch %d namespaces; the limit is %d", len(c.Namespaces), MaxNamespaces)
 	}
 	if len(c.Namespaces) > 0 && c.Class == "" {
-		return nil, errors.New("a Kubernetes source of some namespaces needs the name of a GatewayClass")
+		return nil, errors.New("kube source: Config.Class is required when Config.Namespaces is set")
 	}
 	if c.Stale == 0 {
 		c.Stale = DefaultStale
@@ -118,11 +117,12 @@ func New(c Config) (*Source, error) {
 	return &Source{config: c.Client, scheme: scheme, intake: in, epochs: c.Epochs, held: c.Withheld, seen: c.Seen, past: &past{memory: c.Memory}, crds: crds, stale: c.Stale, log: c.Log, now: c.Now, namespaces: c.Namespaces, class: c.Class}, nil
 }
 
-// Run follows the API until ctx is done, which is no error, and calls sink from this
-// goroutine only: first with everything, when every kind that exists has been listed; from
-// then on with what changed, at once if sink is idle and together with what else came
-// meanwhile if not. Batches before the first whole one have problems and no changes. It
-// returns early only with sink's error.
+// Run watches the API and calls sink with each batch, from the calling goroutine. Batches carry only
+// problems until every kind has been listed. The next batch has all objects, and later batches have
+// changes. Changes that arrive while sink is busy are merged into one batch.
+//
+// Run returns nil when ctx is done. It returns an error if sink fails or the CRD client cannot be
+// created.
 func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batch) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
@@ -149,12 +149,11 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 		s.intake.unknownEpoch()
 		running.Go(func() { s.keepEpoch(ctx) })
 	}
-	failed := make(chan error, 1) // the one watcher that can end by itself: by a client that cannot be made
+	failed := make(chan error, 1) // the CRD watch stops early only if its client cannot be created
 	running.Go(func() { failed <- s.watchDefinitions(ctx, d) })
 
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	// Exits: ctx is done; sink returns an error; definitions cannot be watched.
 	for {
 		select {
 		case <-ctx.Done():
@@ -165,7 +164,7 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 			}
 			return err
 		case <-s.intake.wake:
-		case <-tick.C: // positions move without a change, and silence makes no event
+		case <-tick.C: // bookmarks and stalled watches do not signal wake
 			s.noteSilence()
 		}
 		if b := s.intake.collect(); b != nil {
@@ -176,34 +175,33 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 	}
 }
 
-// Freshness is how long ago the API was last heard of about each kind that is followed.
+// Freshness returns the time since the API server's last response for each watched kind.
 func (s *Source) Freshness() map[object.Kind]time.Duration { return s.intake.freshness() }
 
-// noteSilence tells of kinds that have not been heard of for too long.
+// reportStalled reports watches that have been silent for longer than Config.Stale.
 func (s *Source) noteSilence() {
 	for k, age := range s.intake.freshness() {
 		message := ""
 		if age > s.stale {
-			message = fmt.Sprintf("nothing was heard of it for more than %s: the watch may have stalled", s.stale)
+			message = fmt.Sprintf("no events or bookmarks for more than %s; the watch may have stalled", s.stale)
 		}
 		s.intake.fault("watch of "+string(k), source.Warning, message)
 	}
 }
 
-// followers are the goroutines that follow a kind each. start and stop are called by one
-// goroutine at a time.
+// watchers runs one goroutine per watch. Calls to start and stop must not be concurrent.
 type followers struct {
 	source  *Source
 	running *sync.WaitGroup
 	kinds   map[feed]*follower
 }
 
-// follower is one kind, or a kind in one namespace. Its mirror outlives what fills it, so that a kind that comes back
-// is compared with what was last known of it.
+// watcher is the state of one watch. Its mirror outlives the goroutine, so that a restarted watch is
+// compared with the last known objects.
 type follower struct {
 	mirror *mirror
-	stop   context.CancelFunc // nil: it is not followed
-	done   chan struct{}      // closed when what filled the mirror last has ended
+	stop   context.CancelFunc // nil while stopped
+	done   chan struct{}      // closed when the latest goroutine has exited
 }
 
 func (f *followers) start(ctx context.Context, k kind) {
@@ -218,7 +216,7 @@ func (f *followers) start(ctx context.Context, k kind) {
 	ctx, one.stop = context.WithCancel(ctx)
 	f.running.Go(func() {
 		defer close(done)
-		<-before // it was told to stop before this one was started
+		<-before // wait for the previous goroutine, which is already canceled
 		err := f.source.follow(ctx, k, one.mirror)
 		if ctx.Err() == nil {
 			f.source.hear(k, err)

@@ -21,15 +21,14 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 )
 
-// patience is how long a test waits for what must come. It is long because it may run on a
-// busy machine, and because a reflector waits up to 30 s before it tries again.
+// waitTimeout is long because the machine may be busy and a reflector backs off for up to 30 s.
 const patience = 2 * time.Minute
 
-// follower is what a source has handed out so far.
+// recorder accumulates the batches that a source emits.
 type follower struct {
 	t *testing.T
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	more     chan struct{}
 	objects  map[object.Key]object.Object
 	changes  map[object.Key]int
@@ -76,7 +75,7 @@ func (f *follower) take(_ context.Context, b source.Batch) error {
 	return nil
 }
 
-// wait returns when is holds.
+// wait blocks until the condition is true.
 func (f *follower) wait(what string, is func() bool) {
 	f.t.Helper()
 	deadline := time.After(patience)
@@ -90,7 +89,7 @@ func (f *follower) wait(what string, is func() bool) {
 		select {
 		case <-more:
 		case <-deadline:
-			f.t.Fatalf("%s did not come; %s", what, f.dump())
+			f.t.Fatalf("timed out waiting for %s; %s", what, f.dump())
 		}
 	}
 }
@@ -107,7 +106,7 @@ func (f *follower) hasNot(k object.Key) func() bool {
 	return func() bool { return f.objects[k] == nil }
 }
 
-// complains is whether there is a problem about something with this text.
+// hasProblem returns a condition that matches a problem by substrings of its subject and message.
 func (f *follower) complains(about, text string) func() bool {
 	return func() bool {
 		return slices.ContainsFunc(f.problems, func(p source.Problem) bool {
@@ -147,7 +146,7 @@ stringData: {release: r}
 	definitions = "customresourcedefinition"
 )
 
-func TestARealServerIsFollowedThroughWhatHappensToIt(t *testing.T) {
+func TestSourceSurvivesOutagesAndCRDChanges(t *testing.T) {
 	r := newRig(t)
 	s, err := kube.New(kube.Config{Client: r.Config})
 	if err != nil {
@@ -157,19 +156,19 @@ func TestARealServerIsFollowedThroughWhatHappensToIt(t *testing.T) {
 	web := object.Key{Kind: object.Gateway, Namespace: "default", Name: "web"}
 	shop := object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "shop"}
 
-	// Without definitions.
+	// Start without CRDs.
 	f.wait("a first batch", func() bool { return f.synced })
 	f.wait("the namespaces", f.has(object.Key{Kind: object.Namespace, Name: "default"}))
-	f.wait("word of what is missing", f.complains("gateways.gateway.networking.k8s.io", "is not installed"))
+	f.wait("the missing CRD report", f.complains("gateways.gateway.networking.k8s.io", "is not installed"))
 
-	// They come later.
+	// Install the CRDs.
 	r.define()
-	f.wait("an end of complaints", f.content)
+	f.wait("all problems to clear", f.content)
 	r.kubectl(gateway+"---"+route, "create", "-f", "-")
 	f.wait("the Gateway", f.has(web))
 	f.wait("the route", f.has(shop))
 
-	// Secrets keep what is read and nothing else.
+	// Secrets are trimmed to the entries that Aether uses.
 	r.kubectl(secrets, "create", "-f", "-")
 	pair := object.Key{Kind: object.Secret, Namespace: "default", Name: "pair"}
 	f.wait("the Secret", f.has(pair))
@@ -178,7 +177,7 @@ func TestARealServerIsFollowedThroughWhatHappensToIt(t *testing.T) {
 		t.Errorf("the Secret has %v", slices.Collect(maps.Keys(data)))
 	}
 	if f.objects[object.Key{Kind: object.Secret, Namespace: "default", Name: "release"}] != nil {
-		t.Error("a Secret that is none of our business is kept")
+		t.Error("a Helm release Secret was not filtered out")
 	}
 	if o := f.objects[web]; len(o.GetManagedFields()) > 0 || o.GetObjectKind().GroupVersionKind().Kind != "Gateway" {
 		t.Errorf("the Gateway is %v with %d managed fields", o.GetObjectKind(), len(o.GetManagedFields()))
@@ -186,7 +185,7 @@ func TestARealServerIsFollowedThroughWhatHappensToIt(t *testing.T) {
 	before := f.changes[web]
 	f.mu.Unlock()
 
-	// A status is no change, a label is.
+	// A label update produces a change, but a status update does not.
 	r.kubectl("", "patch", "gateway", "web", "--subresource=status", "--type=merge", "-p", `{"status":{"addresses":[{"value":"192.0.2.1"}]}}`)
 	r.kubectl("", "label", "gateway", "web", "a=b")
 	f.wait("the label", func() bool { return f.objects[web] != nil && f.objects[web].GetLabels()["a"] == "b" })
@@ -196,34 +195,33 @@ func TestARealServerIsFollowedThroughWhatHappensToIt(t *testing.T) {
 	}
 	f.mu.Unlock()
 
-	// The server goes away and comes back; what was known stays, what changed comes.
+	// Objects survive an API server outage, and changes resume after it.
 	r.stop(apiserver.APIServer)
-	f.wait("word of the outage", f.complains("", "cannot be followed"))
+	f.wait("a problem about the outage", f.complains("", "cannot be watched"))
 	f.mu.Lock()
 	if f.objects[web] == nil {
-		t.Error("the Gateway went with the server")
+		t.Error("the Gateway was dropped during the outage")
 	}
 	f.mu.Unlock()
 	r.start()
 	r.kubectl("", "delete", "gateway", "web")
 	f.wait("the deletion", f.hasNot(web))
-	f.wait("an end of complaints", f.content)
+	f.wait("all problems to clear", f.content)
 
-	// A definition is taken away: its objects stay as they were, and what is true again
-	// when it comes back counts.
+	// Objects survive the deletion of their CRD until it is reinstalled.
 	r.kubectl("", "delete", definitions, "httproutes.gateway.networking.k8s.io")
-	f.wait("word of what was removed", f.complains("httproutes.gateway.networking.k8s.io", "stays in effect"))
+	f.wait("the deleted CRD report", f.complains("httproutes.gateway.networking.k8s.io", "stays in effect"))
 	f.mu.Lock()
 	if f.objects[shop] == nil {
-		t.Error("the route went with its definition")
+		t.Error("the route was dropped with its CRD")
 	}
 	f.mu.Unlock()
 	r.define()
-	f.wait("the route's end", f.hasNot(shop))
-	f.wait("an end of complaints", f.content)
+	f.wait("the route's deletion", f.hasNot(shop))
+	f.wait("all problems to clear", f.content)
 }
 
-func TestDefinitionsOfAnotherReleaseAreNamed(t *testing.T) {
+func TestMismatchedCRDsAreReported(t *testing.T) {
 	r := newRig(t)
 	r.define()
 	r.kubectl("", "annotate", definitions, "httproutes.gateway.networking.k8s.io", "--overwrite", "gateway.networking.k8s.io/bundle-version=v1.2.0")
@@ -234,6 +232,6 @@ func TestDefinitionsOfAnotherReleaseAreNamed(t *testing.T) {
 	}
 	f := follow(t, s)
 	f.wait("a first batch", func() bool { return f.synced })
-	f.wait("word of the older release", f.complains("httproutes.gateway.networking.k8s.io", "v1.2.0"))
-	f.wait("word of the version that is not served", f.complains("listenersets.gateway.networking.k8s.io", "want v1"))
+	f.wait("a problem about the older release", f.complains("httproutes.gateway.networking.k8s.io", "v1.2.0"))
+	f.wait("a problem about the version that is not served", f.complains("listenersets.gateway.networking.k8s.io", "Aether needs v1"))
 }

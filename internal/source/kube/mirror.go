@@ -14,30 +14,29 @@ import (
 	"aether.io/aether/internal/source/validate"
 )
 
-// mirror is the last known objects of one kind. A reflector fills it; what differs goes
-// on to the intake.
+// mirror is a reflector store that holds the last known objects of one watch and sends their changes
+// to the batcher.
 //
-// That an object of a custom kind was deleted says nothing of whether anybody wanted that:
-// with a definition all its objects go, and may be seen to go first. So such a deletion
-// is in doubt, and the object in effect, until the definition is known to be in order (ADR 0023).
+// Deleting a CRD deletes all its objects, and those events may arrive before the CRD's own. So the
+// deletion of a custom resource stays pending, and the object stays in effect, until the CRD is
+// confirmed to exist (ADR 0023).
 type mirror struct {
 	kind   kind
 	intake *intake
-	seen   func(object.Key, object.Object) // nil: nobody looks
+	seen   func(object.Key, object.Object) // may be nil
 	past   *past
-	doubts chan struct{} // capacity 1: there are deletions in doubt; taken by confirm
+	doubts chan struct{} // capacity 1; wakes confirmDeletions
 
-	mu      sync.Mutex                   // guards what follows
-	objects map[object.Key]object.Object // as the API has them, the first of versions that differ in nothing that is read
-	// behind is what is in effect of objects that are not admitted as they are now; nil:
-	// nothing was ever.
+	mu      sync.Mutex                   // guards the fields below
+	objects map[object.Key]object.Object // trimmed objects, valid or not; updates to unused fields do not replace them
+	// fallback holds the last good version of each currently invalid object, or nil if it has none.
 	behind  map[object.Key]object.Object
-	doubted map[object.Key]uint64 // deleted, but in effect; by a number of its own for each deletion
+	doubted map[object.Key]uint64 // sequence number of each unconfirmed deletion
 	number  uint64
-	// unlisted says that a list was taken in which is not told of yet.
+	// listPending is true if a list has arrived but is not yet reported to the batcher.
 	unlisted bool
-	turn     uint64 // of the reflector
-	reached  string // position up to which all was seen, but for those in doubt
+	turn     uint64 // the round in which the reflector started
+	reached  string // highest resourceVersion seen, including pending deletions
 }
 
 var (
@@ -52,10 +51,10 @@ func newMirror(k kind, in *intake, seen func(object.Key, object.Object), p *past
 	}
 }
 
-// Add takes in an object that is new, or that is new to us.
+// Add stores a new object.
 func (m *mirror) Add(o any) error { return m.Update(o) }
 
-// Update takes in an object's newest version.
+// Update stores the latest version of an object.
 func (m *mirror) Update(o any) error {
 	obj, why, err := m.receive(o)
 	if err != nil {
@@ -68,7 +67,7 @@ func (m *mirror) Update(o any) error {
 	return nil
 }
 
-// Delete takes out an object, or has it doubted whether it is to go.
+// Delete removes a built-in object, or marks a custom resource as pending deletion.
 func (m *mirror) Delete(o any) error {
 	obj, _, err := m.read(o)
 	if err != nil {
@@ -80,7 +79,7 @@ func (m *mirror) Delete(o any) error {
 	return nil
 }
 
-// Replace takes in a whole list, read at a position.
+// Replace applies a full list that was read at resourceVersion at.
 func (m *mirror) Replace(list []any, at string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -99,14 +98,14 @@ func (m *mirror) Replace(list []any, at string) error {
 			changes = m.remove(changes, k)
 		}
 	}
-	m.reached = at // it may have gone back
+	m.reached = at // may be lower than before, after an etcd restore
 	m.advance(at, changes)
 	m.unlisted = true
 	m.tellListed()
 	return nil
 }
 
-// Bookmark moves on to a position up to which nothing else has changed.
+// Bookmark advances the position without changing any object.
 func (m *mirror) Bookmark(at string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -114,9 +113,9 @@ func (m *mirror) Bookmark(at string) error {
 	return nil
 }
 
-// advance hands on changes that were seen up to a position. The position stands still
-// while a deletion before it is in doubt: who is at a position has done what came before it.
-// The caller holds mu.
+// advance sends changes and their position to the batcher. It withholds the position while a deletion
+// is pending, because a position promises that all earlier events are applied. The caller must hold
+// mu.
 func (m *mirror) advance(at string, changes []object.Change) {
 	if position(at) > position(m.reached) {
 		m.reached = at
@@ -127,7 +126,7 @@ func (m *mirror) advance(at string, changes []object.Change) {
 	m.intake.take(m.turn, m.kind.position(), at, changes)
 }
 
-// tellListed says that all was taken of a list, what was in doubt with it. The caller holds mu.
+// reportListed marks the last list as complete once no deletion is pending. The caller must hold mu.
 func (m *mirror) tellListed() {
 	if m.unlisted && len(m.doubted) == 0 {
 		m.unlisted = false
@@ -135,25 +134,25 @@ func (m *mirror) tellListed() {
 	}
 }
 
-// begin says that a reflector begins which belongs to a turn.
+// setRound records the round of a newly created reflector.
 func (m *mirror) begin(turn uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.turn = turn
 }
 
-// Resync does nothing: what has been taken in is taken in.
+// Resync implements cache.ReflectorStore and does nothing.
 func (m *mirror) Resync() error { return nil }
 
-// set keeps an object and adds a change to changes if it differs in anything that is
-// read: most updates are of statuses. What nobody could use does not replace what is in
-// effect (ADR 0016), nor does what could not be read, for which why is not empty.
+// set stores an object and appends a change if the trimmed object differs. Most updates touch only the
+// status and produce none. If the object is invalid, or reason holds a decoding error, the change
+// carries its last good version (ADR 0016).
 func (m *mirror) set(changes []object.Change, o object.Object, why string) []object.Change {
 	k := m.key(o)
 	delete(m.doubted, k)
 	old, known := m.objects[k]
 	if known && same(old, o) {
-		return changes // and what has been handed out is not kept twice
+		return changes // keep the emitted pointer instead of a second copy
 	}
 	m.objects[k] = o
 	if why == "" {
@@ -161,7 +160,7 @@ func (m *mirror) set(changes []object.Change, o object.Object, why string) []obj
 	}
 	if m.kind.custom() {
 		m.intake.report(k.String(), source.Refused, why)
-	} // else it is for those who refer to it to say: of what nobody refers to, a cluster has plenty
+	} // invalid Secrets and ConfigMaps are common, so only objects that reference them report it
 	if why == "" {
 		m.admit(k)
 		return append(changes, object.Change{Key: k, Object: o})
@@ -176,7 +175,8 @@ func (m *mirror) set(changes []object.Change, o object.Object, why string) []obj
 	return append(changes, object.Change{Key: k, Object: m.behind[k], Refused: why, Generation: o.GetGeneration(), UID: o.GetUID()})
 }
 
-// remove takes an object out, or has that doubted, and adds what changes.
+// remove appends the deletion of an object. For a known custom resource it only marks the deletion as
+// pending.
 func (m *mirror) remove(changes []object.Change, k object.Key) []object.Change {
 	if !m.kind.custom() || m.objects[k] == nil {
 		return append(changes, m.drop(k))
@@ -187,7 +187,7 @@ func (m *mirror) remove(changes []object.Change, k object.Key) []object.Change {
 	return changes
 }
 
-// drop forgets an object.
+// drop deletes an object and its problem, and returns the change.
 func (m *mirror) drop(k object.Key) object.Change {
 	delete(m.objects, k)
 	if m.admit(k) {
@@ -196,7 +196,7 @@ func (m *mirror) drop(k object.Key) object.Change {
 	return object.Change{Key: k}
 }
 
-// admit forgets what was in effect in an object's place; it reports whether something was.
+// clearFallback discards an object's last good version. It reports whether the object was invalid.
 func (m *mirror) admit(k object.Key) bool {
 	_, was := m.behind[k]
 	if was {
@@ -210,26 +210,26 @@ func (m *mirror) key(o object.Object) object.Key {
 	return object.Key{Kind: m.kind.Name, Namespace: o.GetNamespace(), Name: o.GetName()}
 }
 
-// read makes an object of what came; why is what is wrong with it.
+// read converts a value from the reflector to a typed object. If the object is invalid, reason says
+// why.
 func (m *mirror) read(o any) (obj object.Object, why string, err error) {
 	obj, ok := o.(object.Object)
 	if !ok {
-		return nil, "", fmt.Errorf("%T came where %s was expected", o, m.kind.Name)
+		return nil, "", fmt.Errorf("got an object of type %T, expected %s", o, m.kind.Name)
 	}
 	if m.kind.Decoder == nil {
 		return obj, "", nil
 	}
 	u, ok := o.(*unstructured.Unstructured)
 	if !ok {
-		return nil, "", fmt.Errorf("%T came where %s was to be read", o, m.kind.Name)
+		return nil, "", fmt.Errorf("got an object of type %T, expected an unstructured %s", o, m.kind.Name)
 	}
 	obj, why = m.kind.Decoder.decode(u)
 	return obj, why, nil
 }
 
-// receive takes an object over from the reflector, which keeps none, lets whoever wants to
-// see it as it came, and drops what nothing reads. A kind is set as a manifest has it;
-// decoders leave it empty.
+// receive decodes an object, shows it to the observer and trims it in place, which is safe because the
+// reflector does not retain it. It also sets the apiVersion and kind, which decoding leaves empty.
 func (m *mirror) receive(o any) (obj object.Object, why string, err error) {
 	obj, why, err = m.read(o)
 	if err != nil {
@@ -249,9 +249,8 @@ func (m *mirror) receive(o any) (obj object.Object, why string, err error) {
 	return obj, why, nil
 }
 
-// same reports whether two versions of an object differ in nothing but their version. The
-// version of b is put back before it returns; neither has left this goroutine's hands as
-// far as b is concerned.
+// same reports whether two objects are equal apart from their resourceVersion. It modifies b
+// temporarily, so b must not be shared with other goroutines.
 func same(a, b object.Object) bool {
 	if a.GetUID() != b.GetUID() || a.GetGeneration() != b.GetGeneration() {
 		return false
@@ -262,8 +261,8 @@ func same(a, b object.Object) bool {
 	return object.Alike(a, b)
 }
 
-// position is a resourceVersion as a number, 0 if it is none: they are comparable within
-// a resource type (KEP-5504).
+// position parses a resourceVersion, and returns 0 if it is not a number. The numbers are comparable
+// within one resource type (KEP-5504).
 func position(resourceVersion string) uint64 {
 	n, err := strconv.ParseUint(resourceVersion, 10, 64)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"aether.io/aether/internal/source/crd"
 )
 
-// reader is an intake and the mirror of one kind.
+// reader combines a batcher with the mirror of one kind.
 type reader struct {
 	*intake
 	*mirror
@@ -47,7 +47,7 @@ func (r reader) changes(t *testing.T) []object.Change {
 	return b.Changes
 }
 
-func TestAConfigMapThatNobodyCouldUseDoesNotReplaceWhatIsInEffect(t *testing.T) {
+func TestInvalidConfigMapKeepsLastGoodVersion(t *testing.T) {
 	r := read(t, object.ConfigMap)
 	config := func(version, other, text string) *corev1.ConfigMap {
 		return &corev1.ConfigMap{
@@ -55,7 +55,7 @@ func TestAConfigMapThatNobodyCouldUseDoesNotReplaceWhatIsInEffect(t *testing.T) 
 			Data:       map[string]string{"other": other, authorities: text},
 		}
 	}
-	// A ConfigMap without authorities is good for nothing that could be damaged.
+	// A ConfigMap without ca.crt is always valid.
 	good := config("1", "x", "")
 	delete(good.Data, authorities)
 	if err := r.Replace([]any{good}, "5"); err != nil {
@@ -72,9 +72,9 @@ func TestAConfigMapThatNobodyCouldUseDoesNotReplaceWhatIsInEffect(t *testing.T) 
 		t.Fatalf("a bad one gave %+v, want the good one and why", b.Changes)
 	}
 	if len(b.Problems) != 0 {
-		t.Fatalf("problems %+v, though nobody need refer to it", b.Problems)
+		t.Fatalf("problems %+v, want none for a ConfigMap that may be unreferenced", b.Problems)
 	}
-	// Another bad version changes nothing of what is in effect, and what is not read changes nothing.
+	// A second invalid version keeps the same fallback. Editing an unused entry produces no change.
 	if err := r.Update(config("7", "x", "nor this")); err != nil {
 		t.Fatal(err)
 	}
@@ -99,9 +99,9 @@ func TestAConfigMapThatNobodyCouldUseDoesNotReplaceWhatIsInEffect(t *testing.T) 
 	}
 }
 
-// Whoever may write a Gateway of that namespace could else have it show the CA's certificate,
-// and its key with it.
-func TestTheContentOfTheWithheldSecretIsNotTakenIn(t *testing.T) {
+// Otherwise anyone who can create a Gateway in the release namespace could have the CA key sent to a
+// proxy.
+func TestWithheldSecretHasNoData(t *testing.T) {
 	in := newIntake(1, time.Now)
 	in.complete()
 	all := kinds(types.NamespacedName{Namespace: "aether-system", Name: "ca"}, nil)
@@ -117,16 +117,16 @@ func TestTheContentOfTheWithheldSecretIsNotTakenIn(t *testing.T) {
 	}
 	b := r.collect()
 	if len(b.Problems) != 0 {
-		t.Errorf("problems %+v, though nobody need refer to any", b.Problems)
+		t.Errorf("problems %+v, want none for Secrets that may be unreferenced", b.Problems)
 	}
 	for _, c := range b.Changes {
 		if s, there := c.Object.(*corev1.Secret); c.Key.Namespace == "aether-system" && (!there || len(s.Data) > 0) {
-			t.Errorf("handed out %+v", c.Object)
+			t.Errorf("emitted %+v, want a Secret without data", c.Object)
 		}
 	}
 }
 
-func TestAListIsComparedWithWhatIsKnown(t *testing.T) {
+func TestRelistEmitsOnlyDifferences(t *testing.T) {
 	r := read(t, object.Service)
 	service := func(name, version, app string) *corev1.Service {
 		return &corev1.Service{
@@ -158,7 +158,7 @@ func TestAListIsComparedWithWhatIsKnown(t *testing.T) {
 	if touched.ResourceVersion != "11" {
 		t.Errorf("its version became %s", touched.ResourceVersion)
 	}
-	// Positions move without changes, and never back.
+	// Bookmarks advance the position but never lower it.
 	if err := r.Bookmark("20"); err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func TestAListIsComparedWithWhatIsKnown(t *testing.T) {
 	}
 }
 
-func TestEveryKindThatIsReadIsFollowed(t *testing.T) {
+func TestEveryKindIsWatched(t *testing.T) {
 	var got []object.Kind
 	for _, k := range kinds(types.NamespacedName{}, ownCRDs(t)) {
 		got = append(got, k.Name)

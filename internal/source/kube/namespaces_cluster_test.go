@@ -14,7 +14,8 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 )
 
-// rightsInOne are what one may do who may read in one namespace, and what is in none.
+// namespacedRBAC grants the cluster-scoped permissions, and defines a role to bind in each watched
+// namespace.
 const rightsInOne = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -45,7 +46,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: inside}
 subjects: [{kind: User, apiGroup: rbac.authorization.k8s.io, name: reader}]
 `
 
-func TestOnlySomeNamespacesAreRead(t *testing.T) {
+func TestWatchSelectedNamespaces(t *testing.T) {
 	r := newRig(t)
 	in := func(ns, manifest string) string {
 		return strings.ReplaceAll(manifest, "namespace: default", "namespace: "+ns)
@@ -63,7 +64,7 @@ func TestOnlySomeNamespacesAreRead(t *testing.T) {
 
 	config := rest.CopyConfig(r.Config)
 	config.Impersonate = rest.ImpersonationConfig{UserName: "reader"}
-	// One of them is not there: nothing is in it, and the others are served.
+	// A missing namespace counts as empty and does not block the sync.
 	s, err := kube.New(kube.Config{Client: config, Namespaces: []string{"also", "mine", "missing"}, Class: "coxswain"})
 	if err != nil {
 		t.Fatal(err)
@@ -77,30 +78,30 @@ func TestOnlySomeNamespacesAreRead(t *testing.T) {
 	f.wait("the namespaces, all", f.has(key(object.Namespace, "", "others")))
 	f.wait("the class", f.has(key(object.GatewayClass, "", "coxswain")))
 
-	// It comes later, with rights.
+	// Create the missing namespace and its RoleBinding.
 	r.kubectl("", "create", "namespace", "missing")
 	r.kubectl(bind("missing"), "create", "-f", "-")
 	r.kubectl(in("missing", gateway)+"---"+in("also", route), "create", "-f", "-")
 	f.wait("the Gateway of the one that came", f.has(key(object.Gateway, "missing", "web")))
 	f.wait("the route", f.has(key(object.HTTPRoute, "also", "shop")))
-	f.wait("an end of complaints", f.content)
+	f.wait("all problems to clear", f.content)
 
-	// What goes in one namespace leaves the other's alone.
+	// A deletion in one namespace does not affect another.
 	r.kubectl("", "delete", "gateway", "web", "--namespace=missing")
-	f.wait("its end", f.hasNot(key(object.Gateway, "missing", "web")))
+	f.wait("the deletion", f.hasNot(key(object.Gateway, "missing", "web")))
 
-	// One that is refused is named with its namespace, and holds nothing up.
+	// A forbidden watch is reported with its namespace and does not block the others.
 	r.kubectl("", "delete", "rolebinding", "inside", "--namespace=also")
 	r.stop(apiserver.APIServer)
 	r.start()
-	f.wait("word of what is refused", f.complains("httproutes.gateway.networking.k8s.io of namespace also", "cannot be followed"))
+	f.wait("the forbidden watch report", f.complains("httproutes.gateway.networking.k8s.io of namespace also", "cannot be watched"))
 	r.kubectl(in("mine", route), "create", "-f", "-")
 	f.wait("the other's route", f.has(key(object.HTTPRoute, "mine", "shop")))
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.objects[key(object.HTTPRoute, "also", "shop")] == nil {
-		t.Error("what cannot be read any more is not in effect any more")
+		t.Error("the route was dropped when its watch became forbidden")
 	}
 	for k := range f.objects {
 		if k.Namespace != "" && !slices.Contains([]string{"also", "mine", "missing"}, k.Namespace) || k.Kind == object.GatewayClass && k.Name != "coxswain" {

@@ -37,7 +37,7 @@ func ownClient(t *testing.T, config *rest.Config) rest.Interface {
 	return client
 }
 
-// anySpec is a spec of which each field is unset, its zero, or something else.
+// anySpec returns a random spec in which each field is unset, zero or non-zero.
 func anySpec(r *rand.Rand) *configv1.MeshConfigSpec {
 	flag := func() *bool { return []*bool{nil, ptr.To(false), ptr.To(true)}[r.IntN(3)] }
 	return &configv1.MeshConfigSpec{Proxy: &configv1.ProxyConfig{
@@ -47,14 +47,14 @@ func anySpec(r *rand.Rand) *configv1.MeshConfigSpec {
 	}}
 }
 
-// equal compares what is set. That an object without fields is there says nothing.
+// equal compares two specs, treating a missing proxy section as an empty one.
 func equal(a, b *configv1.MeshConfigSpec) bool {
 	return proto.Equal(meshconfig.Merge(a, &configv1.MeshConfigSpec{Proxy: &configv1.ProxyConfig{}}), meshconfig.Merge(b, &configv1.MeshConfigSpec{Proxy: &configv1.ProxyConfig{}}))
 }
 
-// What is unset stays unset and an explicit zero stays one, whichever way an object is
-// written, as a client reads it and as the source does.
-func TestPresenceIsKeptThroughTheAPI(t *testing.T) {
+// Unset fields and explicit zeros must stay distinct for every write method, both in a client and in
+// the source.
+func TestFieldPresenceSurvivesTheAPI(t *testing.T) {
 	server := newRig(t)
 	server.define()
 	client := ownClient(t, server.Config)
@@ -102,7 +102,7 @@ func TestPresenceIsKeptThroughTheAPI(t *testing.T) {
 	for ns := range writes {
 		server.kubectl("", "create", "namespace", ns)
 		if ns == "applied" {
-			continue // by applying it
+			continue // server-side apply creates it
 		}
 		if err := client.Post().Namespace(ns).Resource("meshconfigs").Body([]byte(`{` + head(ns) + `}`)).Do(t.Context()).Error(); err != nil {
 			t.Fatal(err)
@@ -130,9 +130,9 @@ func TestPresenceIsKeptThroughTheAPI(t *testing.T) {
 	}
 }
 
-// Definitions that let everything in do not keep the others of a kind from being read, when
-// a source begins and while it runs; what was in effect stays.
-func TestOneObjectThatCannotBeReadIsOne(t *testing.T) {
+// With a permissive CRD, one malformed object must not block the others, either at startup or later.
+// Its last good version stays in effect.
+func TestMalformedObjectIsIsolated(t *testing.T) {
 	server := newRig(t)
 	server.define()
 	for _, definition := range []string{"meshconfigs.config.aether.io", "gatewayparameters.config.aether.io"} {
@@ -155,7 +155,7 @@ func TestOneObjectThatCannotBeReadIsOne(t *testing.T) {
 	bad, good := object.Key{Kind: object.GatewayParameters, Namespace: "default", Name: "bad"}, object.Key{Kind: object.GatewayParameters, Namespace: "default", Name: "good"}
 	write := func(kind, resource, name, spec string) {
 		t.Helper()
-		running.wait("the weakened definition", func() bool { return put(kind, resource, name, spec) == nil })
+		running.wait("the permissive CRD", func() bool { return put(kind, resource, name, spec) == nil })
 	}
 	write("MeshConfig", "meshconfigs", "default", `{"proxy":{"traceSampleRate":0.5}}`)
 	write("GatewayParameters", "gatewayparameters", "good", `{"drainSeconds":7}`)
@@ -163,8 +163,8 @@ func TestOneObjectThatCannotBeReadIsOne(t *testing.T) {
 	running.wait("the parameters", running.has(good))
 	write("MeshConfig", "meshconfigs", "default", `{"proxy":{"traceSampleRate":"often"}}`)
 	write("GatewayParameters", "gatewayparameters", "bad", `{"drainSeconds":"long"}`)
-	running.wait("word of the MeshConfig", running.complains(mesh.String(), "spec.proxy.traceSampleRate"))
-	running.wait("word of the parameters", running.complains(bad.String(), "spec.drainSeconds"))
+	running.wait("a problem about the MeshConfig", running.complains(mesh.String(), "spec.proxy.traceSampleRate"))
+	running.wait("a problem about the parameters", running.complains(bad.String(), "spec.drainSeconds"))
 	running.mu.Lock()
 	if m, is := running.objects[mesh].(*configv1.MeshConfig); !is || m.Spec.GetProxy().GetTraceSampleRate() != 0.5 {
 		t.Errorf("in effect is %v", running.objects[mesh])
@@ -178,7 +178,7 @@ func TestOneObjectThatCannotBeReadIsOne(t *testing.T) {
 	later := follow(t, second)
 	later.wait("a first batch", func() bool { return later.synced })
 	later.wait("the good parameters", later.has(good))
-	later.wait("word of the bad ones", later.complains(bad.String(), "spec.drainSeconds"))
+	later.wait("a problem about the bad ones", later.complains(bad.String(), "spec.drainSeconds"))
 	write("MeshConfig", "meshconfigs", "default", `{"proxy":{"traceSampleRate":0.25}}`)
 	later.wait("the MeshConfig", func() bool {
 		m, is := later.objects[mesh].(*configv1.MeshConfig)

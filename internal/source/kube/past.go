@@ -10,23 +10,22 @@ import (
 	"aether.io/aether/internal/source/validate"
 )
 
-// Memory keeps, from one process to the next, what is in effect of objects that are not
-// admitted as they are now.
+// Memory persists the last good versions of invalid objects across restarts.
 type Memory interface {
-	// Recall returns what the last process left, and what there is of it with an error too.
+	// Recall returns the stored versions. It may return a partial result with an error.
 	Recall(ctx context.Context) (map[object.Key]object.Object, error)
-	// Keep says that o is in effect in the place of what is written under k, or with nil that
-	// nothing is any more. It must not block, and is called by several goroutines.
+	// Keep records o as the last good version of k, or removes the entry if o is nil. It is called
+	// concurrently and must not block.
 	Keep(k object.Key, o object.Object)
 }
 
-// past is what was in effect before this process. Once read it does not change.
+// lastGood holds the last good versions loaded at startup. It is read-only after load.
 type past struct {
-	memory Memory // nil: there is none
+	memory Memory // may be nil
 	left   map[object.Key]object.Object
 }
 
-// recall reads it. It returns an error only if ctx is done.
+// load reads the store and reports a failure as a problem. It returns an error only if ctx is done.
 func (p *past) recall(ctx context.Context, in *intake) error {
 	if p.memory == nil {
 		return nil
@@ -36,13 +35,13 @@ func (p *past) recall(ctx context.Context, in *intake) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		in.report("last good versions", source.Warning, "what was in effect before the restart, of objects that nobody can use as they are now, is not known: "+err.Error())
+		in.report("last good versions", source.Warning, "cannot restore the last good versions of invalid objects after the restart: "+err.Error())
 	}
 	return nil
 }
 
-// of is what was in effect of an object; nil if nothing is known, if that was of another
-// object of the same name, or if it would not be admitted today.
+// get returns the stored version of an object. It returns nil if there is none, if the UID differs, or
+// if that version is no longer valid.
 func (p *past) of(k object.Key, uid types.UID) object.Object {
 	o := p.left[k]
 	if o == nil || o.GetUID() != uid || validate.Problem(o) != "" {

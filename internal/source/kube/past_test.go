@@ -17,7 +17,7 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-// memory is what an earlier process left, and what this one keeps.
+// memory is a fake store of last good versions.
 type memory struct {
 	left map[object.Key]object.Object
 	err  error
@@ -51,7 +51,7 @@ func mesh(uid types.UID, version string, rate uint32) *configv1.MeshConfig {
 	}
 }
 
-// raw is an object of ours as it comes.
+// raw converts an object to the unstructured form that the API client produces.
 func raw(t *testing.T, o object.Object) *unstructured.Unstructured {
 	t.Helper()
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
@@ -68,8 +68,8 @@ func config(uid types.UID, version, text string) *corev1.ConfigMap {
 	}
 }
 
-// A definition of an earlier release may have let in what is refused today.
-func TestAMeshConfigThatIsRefusedDoesNotReplaceWhatIsInEffect(t *testing.T) {
+// An older CRD may have admitted a value that is now invalid.
+func TestInvalidMeshConfigKeepsLastGoodVersion(t *testing.T) {
 	k := object.Key{Kind: object.MeshConfig, Namespace: "shop", Name: "default"}
 	r, m := remember(t, object.MeshConfig, nil)
 	if err := r.Replace([]any{raw(t, mesh("u", "1", 10))}, "1"); err != nil {
@@ -83,9 +83,9 @@ func TestAMeshConfigThatIsRefusedDoesNotReplaceWhatIsInEffect(t *testing.T) {
 		t.Fatalf("a bad one gave %+v", got)
 	}
 	if m.kept[k] != good {
-		t.Fatalf("kept are %v", m.kept)
+		t.Fatalf("stored: %v", m.kept)
 	}
-	// The next process lists it bad.
+	// Restart while the object is still invalid.
 	left := maps.Clone(m.kept)
 	r, m = remember(t, object.MeshConfig, left)
 	if err := r.Replace([]any{raw(t, mesh("u", "3", 101))}, "3"); err != nil {
@@ -95,17 +95,17 @@ func TestAMeshConfigThatIsRefusedDoesNotReplaceWhatIsInEffect(t *testing.T) {
 		t.Fatalf("after a restart it gave %+v", got)
 	}
 	if m.kept[k] != good {
-		t.Fatalf("kept are %v", m.kept)
+		t.Fatalf("stored: %v", m.kept)
 	}
 	if err := r.Update(raw(t, mesh("u", "4", 20))); err != nil {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Refused != "" || len(m.kept) != 0 {
-		t.Fatalf("a good one gave %+v, kept are %v", got, m.kept)
+		t.Fatalf("a good one gave %+v, stored: %v", got, m.kept)
 	}
 }
 
-func TestOnlyTheSameObjectsGoodVersionIsRecalled(t *testing.T) {
+func TestStoredVersionMustMatchUIDAndBeValid(t *testing.T) {
 	k := object.Key{Kind: object.MeshConfig, Namespace: "shop", Name: "default"}
 	for name, left := range map[string]*configv1.MeshConfig{
 		"another object of the name":      mesh("v", "1", 10),
@@ -117,16 +117,16 @@ func TestOnlyTheSameObjectsGoodVersionIsRecalled(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := r.changes(t); len(got) != 1 || got[0].Object != nil || got[0].Refused == "" {
-				t.Errorf("it gave %+v", got)
+				t.Errorf("got %+v", got)
 			}
 			if len(m.kept) != 0 {
-				t.Errorf("kept are %v", m.kept)
+				t.Errorf("stored: %v", m.kept)
 			}
 		})
 	}
 }
 
-func TestWhatIsDeletedIsNotKept(t *testing.T) {
+func TestDeletionDiscardsLastGoodVersion(t *testing.T) {
 	k := object.Key{Kind: object.ConfigMap, Namespace: "shop", Name: "ca"}
 	good := config("u", "1", "")
 	delete(good.Data, authorities)
@@ -135,15 +135,15 @@ func TestWhatIsDeletedIsNotKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Object != good || m.kept[k] == nil {
-		t.Fatalf("it gave %+v, kept are %v", got, m.kept)
+		t.Fatalf("got %+v, stored: %v", got, m.kept)
 	}
 	if err := r.Delete(config("u", "3", "no certificate")); err != nil {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Object != nil || len(m.kept) != 0 {
-		t.Fatalf("its end gave %+v, kept are %v", got, m.kept)
+		t.Fatalf("the deletion gave %+v, stored: %v", got, m.kept)
 	}
-	// One of the name that comes later has no past.
+	// A new object with the same name does not inherit the stored version.
 	if err := r.Update(config("w", "4", "no certificate")); err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestWhatIsDeletedIsNotKept(t *testing.T) {
 	}
 }
 
-func TestAPastThatCannotBeReadIsTold(t *testing.T) {
+func TestUnreadableLastGoodStoreIsReported(t *testing.T) {
 	r := read(t, object.ConfigMap)
 	r.past.memory = &memory{err: errors.New("sealed")}
 	if err := r.past.recall(t.Context(), r.intake); err != nil {
@@ -160,11 +160,11 @@ func TestAPastThatCannotBeReadIsTold(t *testing.T) {
 	}
 	b := r.collect()
 	if b == nil || len(b.Problems) != 1 || b.Problems[0].Severity != source.Warning {
-		t.Fatalf("it gave %+v", b)
+		t.Fatalf("got %+v", b)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := r.past.recall(ctx, r.intake); !errors.Is(err, context.Canceled) {
-		t.Errorf("an end gave %v", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }

@@ -15,9 +15,8 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 )
 
-// After etcd was restored from a backup the API has another history, in which positions are
-// used again that proxies have seen in the one before.
-func TestARestoreFromABackupBeginsAnEpoch(t *testing.T) {
+// After an etcd restore, the API server reuses resourceVersions that proxies have already seen.
+func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 	r := newRig(t)
 	halted := func(change func()) {
 		t.Helper()
@@ -54,7 +53,7 @@ func TestARestoreFromABackupBeginsAnEpoch(t *testing.T) {
 	r.kubectl(strings.Replace(route, "shop", "later", 1), "create", "-f", "-")
 	r.kubectl("", "delete", "gateway", "web")
 	f.wait("the route that is in no backup", f.has(later))
-	f.wait("the Gateway's end", f.hasNot(web))
+	f.wait("the Gateway's deletion", f.hasNot(web))
 	var seen resource.Watermark
 	f.wait("a position", func() bool { seen = f.mark; return seen.Epoch == 0 && len(seen.Positions) > 0 })
 
@@ -71,7 +70,7 @@ func TestARestoreFromABackupBeginsAnEpoch(t *testing.T) {
 	f.wait("the Gateway of the backup", f.has(web))
 	f.mu.Lock()
 	if f.objects[shop] == nil {
-		t.Error("what was there all the time has gone")
+		t.Error("a route that is in the backup was dropped")
 	}
 	if f.mark.Behind(seen) {
 		t.Errorf("position %v is behind %v, which proxies have seen", f.mark, seen)
@@ -80,14 +79,14 @@ func TestARestoreFromABackupBeginsAnEpoch(t *testing.T) {
 	r.kubectl(strings.Replace(route, "shop", "anew", 1), "create", "-f", "-")
 	f.wait("a route that was written after", f.has(anew))
 
-	// Others know the epoch from where it is kept, also when somebody takes that away.
+	// Other replicas read the epoch from the ConfigMap, which is recreated if deleted.
 	if got := r.kubectl("", "get", "configmap", "trust", "-o", `jsonpath={.metadata.annotations.config\.aether\.io/epoch}`); got != "1" {
-		t.Errorf("kept is epoch %q", got)
+		t.Errorf("stored epoch = %q, want 1", got)
 	}
 	second := start()
 	second.wait("the epoch, in another replica", func() bool { return second.synced && second.mark.Epoch == 1 })
 	r.kubectl("", "delete", "configmap", "trust")
-	f.wait("an end of complaints", f.content)
+	f.wait("all problems to clear", f.content)
 	f.wait("the epoch, kept again", func() bool {
 		out, err := r.Kubectl(t.Context(), "", "get", "configmap", "trust", "-o", `jsonpath={.metadata.annotations.config\.aether\.io/epoch}`)
 		return err == nil && out == "1"

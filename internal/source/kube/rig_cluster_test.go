@@ -9,7 +9,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 )
 
-// rig is an API server that the test may do anything to.
+// rig is an API server owned by one test.
 type rig struct {
 	*testing.T
 	*apiserver.Server
@@ -29,7 +29,7 @@ func (r rig) kubectl(input string, args ...string) string {
 	return out
 }
 
-// define gives the server the definitions of all that is followed.
+// installCRDs installs the Gateway API and Aether CRDs.
 func (r rig) define() {
 	r.Helper()
 	root, err := build.Root(".")

@@ -23,12 +23,12 @@ import (
 )
 
 const (
-	listTimeout = time.Minute            // for one page of a list
-	minBackoff  = 250 * time.Millisecond // before a list or watch that failed is tried again, doubled
-	maxBackoff  = 30 * time.Second       // with each failure up to this
+	listTimeout = time.Minute            // per page of a list
+	minBackoff  = 250 * time.Millisecond // first retry delay after a failed request
+	maxBackoff  = 30 * time.Second       // longest retry delay
 )
 
-// follow keeps a kind's mirror up to date until ctx is done.
+// watchKind keeps a mirror up to date until ctx is done.
 func (s *Source) follow(ctx context.Context, k kind, into *mirror) error {
 	client, err := s.client(k.Resource.GroupVersion(), k.custom())
 	if err != nil {
@@ -43,22 +43,20 @@ func (s *Source) follow(ctx context.Context, k kind, into *mirror) error {
 		return fmt.Errorf("watch %s: %w", k.Resource.GroupResource(), err)
 	}
 	var confirming sync.WaitGroup
-	defer confirming.Wait() // reflect ends when ctx is done, as confirm does
+	defer confirming.Wait() // both loops stop when ctx is done
 	confirming.Go(func() { into.confirm(ctx, intact) })
 	return s.reflect(ctx, lw, k.New(), into)
 }
 
-// reflect lists and watches until ctx is done. A watch that ends in the usual way is taken
-// up again at once where it ended; one that did not last is after a pause, and listed anew
-// if need be.
+// reflect lists and watches until ctx is done. A watch that expires normally resumes immediately.
+// After a failure, the reflector restarts with backoff.
 func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Object, into cache.ReflectorStore) error {
 	var reflector *cache.Reflector
-	var since uint64 // the turn to which reflector belongs
+	var since uint64 // the round in which reflector was created
 	retry := backoff.Jittered(minBackoff, maxBackoff)
-	// Exits: ctx is done.
 	for {
 		turn, ends := s.intake.present()
-		if reflector == nil || turn != since { // one that has followed before would go on from there
+		if reflector == nil || turn != since { // an old reflector would resume from its resourceVersion
 			reflector, since = cache.NewReflectorWithOptions(lw, of, into, cache.ReflectorOptions{Name: "aether"}), turn
 			if m, ok := into.(*mirror); ok {
 				m.begin(turn)
@@ -66,14 +64,14 @@ func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Ob
 		}
 		started := time.Now()
 		one, cancel := context.WithCancel(ctx)
-		go func() { // ends with one
+		go func() { // cancel this attempt when the round ends
 			select {
 			case <-ends:
 				cancel()
 			case <-one.Done():
 			}
 		}()
-		// What goes wrong was told where it did: most of it the reflector retries by itself.
+		// The ListWatch has already reported any error.
 		_ = reflector.ListAndWatchWithContext(one)
 		cancel()
 		if time.Since(started) > maxBackoff {
@@ -85,7 +83,7 @@ func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Ob
 	}
 }
 
-// hear notes what the API answers about a kind.
+// recordResult updates the health of a watch after a response or an error.
 func (s *Source) hear(k kind, err error) {
 	if err == nil {
 		s.intake.heard(k.feed())
@@ -93,12 +91,12 @@ func (s *Source) hear(k kind, err error) {
 		return
 	}
 	s.intake.failed(k.feed())
-	if s.intake.fault(k.about(), source.Warning, fmt.Sprintf("cannot be followed: %v", err)) {
-		s.log.Warn("watch; will retry", logkey.Type, k.about(), logkey.Error, err)
+	if s.intake.fault(k.about(), source.Warning, fmt.Sprintf("cannot be watched: %v", err)) {
+		s.log.Warn("watch failed; will retry", logkey.Type, k.about(), logkey.Error, err)
 	}
 }
 
-// client is a client of one group and version, in the form that costs least.
+// client returns a REST client for one API group and version. It uses protobuf where possible.
 func (s *Source) client(gv schema.GroupVersion, custom bool) (rest.Interface, error) {
 	c := rest.CopyConfig(s.config)
 	c.GroupVersion = &gv
@@ -108,19 +106,20 @@ func (s *Source) client(gv schema.GroupVersion, custom bool) (rest.Interface, er
 	}
 	c.NegotiatedSerializer = serializer.NewCodecFactory(s.scheme).WithoutConversion()
 	c.ContentType = runtime.ContentTypeJSON
-	if !custom { // the API server serves no other objects so
+	if !custom { // custom resources are not served as protobuf
 		c.ContentType = runtime.ContentTypeProtobuf
 		c.AcceptContentTypes = runtime.ContentTypeProtobuf + "," + runtime.ContentTypeJSON
 	}
 	return rest.RESTClientFor(c)
 }
 
-// get begins a request for a kind's objects.
+// get starts a request for the kind's collection.
 func get(client rest.Interface, k kind) *rest.Request {
 	return client.Get().NamespaceIfScoped(k.Namespace, k.Namespace != "").Resource(k.Resource.Resource)
 }
 
-// listWatch lists and watches a kind, and calls answered with each answer of the API.
+// listWatch returns the ListWatch for a kind. It calls onResult for every response, event and failed
+// request.
 func (s *Source) listWatch(client rest.Interface, k kind, answered func(error)) *cache.ListWatch {
 	selector := k.Selector
 	if selector == nil {
@@ -162,8 +161,8 @@ func (s *Source) listWatch(client rest.Interface, k kind, answered func(error)) 
 	}
 }
 
-// absent reports whether it is known that there is no such namespace: with it the right to read
-// what is in it goes, too, and then nothing is in it.
+// namespaceMissing reports whether the API server confirms that a namespace does not exist. Such a
+// namespace has no RoleBindings, so listing it is forbidden, but it is known to be empty.
 func (s *Source) absent(ctx context.Context, namespace string) bool {
 	if namespace == "" {
 		return false
@@ -176,8 +175,7 @@ func (s *Source) absent(ctx context.Context, namespace string) bool {
 	return apierrors.IsNotFound(err)
 }
 
-// ignoreExpired returns nil for an answer by which the API asks for a new list, which is
-// part of the protocol.
+// ignoreExpired returns nil for the errors with which the API server routinely requests a new list.
 func ignoreExpired(err error) error {
 	if apierrors.IsResourceExpired(err) || apierrors.IsGone(err) {
 		return nil

@@ -1,8 +1,7 @@
-// Package lastgood is what a controller on Kubernetes remembers of objects that are not admitted
-// as they are now: the last good version of each, which is in effect in its place (ADR 0016).
-// The source says what that is (Keep); the leader writes it where the next controller finds
-// it (Run), sealed, because there are private keys in it; a source reads it before it hands
-// out anything (Recall). It judges no object, and knows not who refers to one.
+// Package lastgood persists the last good version of each currently invalid object, so that it stays
+// in effect across controller restarts on Kubernetes (ADR 0016). The source supplies the versions and
+// loads them at startup. The leader writes them to a ConfigMap, encrypted because they can contain
+// private keys. The package does not validate objects or track references.
 package lastgood
 
 import (
@@ -23,61 +22,60 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-// Bounds of what is kept. A pair is about 6 KB.
+// Limits on the stored objects. A TLS key pair takes about 6 KB.
 const (
 	MaxObjects = 256
-	MaxBytes   = 768 << 10 // of all as JSON, before it is sealed
+	MaxBytes   = 768 << 10 // total JSON size before encryption
 )
 
 // Keys of the ConfigMap.
 const (
-	NamesKey  = "objects" // Kind/namespace/name, one a line: for people, and for a new leader
-	SealedKey = "sealed"  // what is kept of them
+	NamesKey  = "objects" // one Kind/namespace/name per line, for operators and for the next leader
+	SealedKey = "sealed"  // the encrypted objects
 )
 
 const (
-	pause = time.Second      // between two writes
-	retry = 10 * time.Second // after one that did not succeed
+	pause = time.Second      // minimum time between writes
+	retry = 10 * time.Second // delay after a failed write
 )
 
-// Place is where it is written; a ConfigMap.
+// Place is the ConfigMap that holds the stored objects.
 type Place interface {
 	Await(ctx context.Context) (configmap.Content, error)
 	Save(ctx context.Context, c configmap.Content) error
 }
 
-// Config is what a Keeper is made from.
+// Config configures a [Keeper].
 type Config struct {
 	Place Place // required
-	// Key is the 32 bytes that it is sealed with, the same for every replica; an error while
-	// there are none. Required.
+	// Key returns the 32-byte encryption key that all replicas share, or an error if it is not
+	// available yet. Required.
 	Key func() ([]byte, error)
-	// Await returns when Key has one, or ctx is done. Required.
+	// Await blocks until the key is available or ctx is done. Required.
 	Await func(context.Context) error
-	// Used is which of the objects something in effect is made from. Required.
+	// Used reports which of the given objects the current configuration depends on. Required.
 	Used func([]object.Key) map[object.Key]bool
-	// Synced reports whether the source has handed out everything once, and Used counts it in.
-	// Required.
+	// Synced reports whether Used reflects the source's complete initial sync. Required.
 	Synced  func() bool
-	OnFault func(error)  // called with what is not kept, and why; nil: everything is. Must not block
-	Log     *slog.Logger // nil: none
+	OnFault func(error)  // called when objects cannot be saved, and with nil on recovery; must not block
+	Log     *slog.Logger // nil discards logs
 }
 
-// Keeper keeps last good versions. Keep, Recall and Look may be called by any goroutine.
+// Keeper persists last good versions. It is safe for concurrent use.
 type Keeper struct {
 	c    Config
-	wake chan struct{} // capacity 1: something may be to be written
+	wake chan struct{} // capacity 1; signals that a write may be needed
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	behind  map[object.Key]object.Object
 	fault   run.Fault
-	written map[object.Key]bool // what is at the place, as far as this process knows
+	written map[object.Key]bool // objects in the ConfigMap when it was last read or written
 }
 
-// New checks c.
+// New validates c and returns a [Keeper].
 func New(c Config) (*Keeper, error) {
 	if c.Place == nil || c.Key == nil || c.Await == nil || c.Used == nil || c.Synced == nil {
-		return nil, errors.New("a keeper of last good versions needs a place, a key, and what is in use")
+		return nil, errors.New("last good store: the ConfigMap and the Key, Await, Used and Synced functions are required")
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -88,8 +86,8 @@ func New(c Config) (*Keeper, error) {
 	return &Keeper{c: c, wake: make(chan struct{}, 1), behind: map[object.Key]object.Object{}, written: map[object.Key]bool{}}, nil
 }
 
-// Keep says that o is in effect in the place of what is written under k now, or with nil
-// that nothing is any more: the object is good, or gone. o is not changed any more.
+// Keep records o as the last good version of an invalid object. A nil o removes the entry, once the
+// object is fixed or deleted. The caller must not modify o afterwards.
 func (k *Keeper) Keep(key object.Key, o object.Object) {
 	k.mu.Lock()
 	if o == nil {
@@ -101,17 +99,17 @@ func (k *Keeper) Keep(key object.Key, o object.Object) {
 	k.Look()
 }
 
-// Look has it looked whether something is to be written: what is used, or the key, may have changed.
+// Look schedules a check for unsaved changes. Call it when the key or the set of used objects may have
+// changed.
 func (k *Keeper) Look() {
 	select {
 	case k.wake <- struct{}{}:
-	default: // it will be
+	default: // a wake-up is already pending
 	}
 }
 
-// Recall returns what an earlier process left. It returns when the API has answered and, if
-// something is kept, there is a key. What can be read is returned with an error too, which
-// is for people, unless it is ctx's.
+// Recall returns the stored versions. It blocks until the ConfigMap has been read and, if there is
+// data, until the key is available. If some records are corrupt, it returns the others with an error.
 func (k *Keeper) Recall(ctx context.Context) (map[object.Key]object.Object, error) {
 	content, err := k.c.Place.Await(ctx)
 	if err != nil {
@@ -120,22 +118,22 @@ func (k *Keeper) Recall(ctx context.Context) (map[object.Key]object.Object, erro
 	k.note(content)
 	sealed := content.Binary[SealedKey]
 	if len(sealed) == 0 {
-		return nil, nil //nolint:nilnil // a nil map is an empty one
+		return nil, nil //nolint:nilnil // a nil map is a valid empty result
 	}
 	if err := k.c.Await(ctx); err != nil {
 		return nil, err
 	}
 	key, err := k.c.Key()
 	if err != nil {
-		return nil, fmt.Errorf("open last good versions: %w", err)
+		return nil, fmt.Errorf("decrypt last good versions: %w", err)
 	}
 	text, err := open(key, sealed)
 	if err != nil {
-		return nil, fmt.Errorf("open last good versions: %w", err)
+		return nil, fmt.Errorf("decrypt last good versions: %w", err)
 	}
 	var records []record
 	if err := json.Unmarshal(text, &records); err != nil {
-		return nil, errors.New("read last good versions: they are of another form")
+		return nil, errors.New("read last good versions: unrecognized format")
 	}
 	out := make(map[object.Key]object.Object, len(records))
 	var bad []error
@@ -150,7 +148,7 @@ func (k *Keeper) Recall(ctx context.Context) (map[object.Key]object.Object, erro
 	return out, errors.Join(bad...)
 }
 
-// note takes over which objects are at the place.
+// recordWritten records which objects the ConfigMap contains.
 func (k *Keeper) note(c configmap.Content) {
 	written := map[object.Key]bool{}
 	for line := range strings.Lines(c.Text[NamesKey]) {
@@ -163,8 +161,8 @@ func (k *Keeper) note(c configmap.Content) {
 	k.written = written
 }
 
-// Run writes until ctx is done. It is for the leader; each time it leads, what is at the
-// place is looked at anew: others wrote meanwhile.
+// Run saves changes until ctx is done. Only the leader may call it. Each call first reads the
+// ConfigMap, which another leader may have changed.
 func (k *Keeper) Run(ctx context.Context) error {
 	content, err := k.c.Place.Await(ctx)
 	if err != nil {
@@ -173,7 +171,6 @@ func (k *Keeper) Run(ctx context.Context) error {
 	k.note(content)
 	last := ""
 	var fault run.Fault
-	// Exits: ctx is done.
 	for {
 		wait := pause
 		if k.c.Synced() {
@@ -186,9 +183,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if err != nil {
 			wait = retry
 			if news {
-				k.c.Log.Error("write last good versions; will retry", logkey.Error, err, logkey.Wait, retry)
+				k.c.Log.Error("cannot save last good versions; will retry", logkey.Error, err, logkey.Wait, retry)
 			}
-			k.tell(fmt.Errorf("a restart would lose them: %w", err))
+			k.tell(fmt.Errorf("cannot save last good versions, so a restart would lose them: %w", err))
 		}
 		if k.sleep(ctx, wait, err == nil) != nil {
 			return ctx.Err()
@@ -196,7 +193,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// sleep waits for d, and then, if quiet, until something may be to be written.
+// sleep waits for d. If untilNotified is true, it then also waits for a change.
 func (k *Keeper) sleep(ctx context.Context, d time.Duration, quiet bool) error {
 	if err := run.Sleep(ctx, d); err != nil || !quiet {
 		return err
@@ -209,7 +206,7 @@ func (k *Keeper) sleep(ctx context.Context, d time.Duration, quiet bool) error {
 	}
 }
 
-// write brings the place up to date, if it is not; last is what was written last.
+// write updates the ConfigMap if the key or the plaintext differs from *last, and then updates *last.
 func (k *Keeper) write(ctx context.Context, last *string) error {
 	text, names, left, err := k.choose()
 	if err != nil {
@@ -246,9 +243,8 @@ func (k *Keeper) write(ctx context.Context, last *string) error {
 	return nil
 }
 
-// choose is what is to be kept, as it is sealed, and whose it is; left says what there is no
-// room for. An object that is kept stays until it is good or gone, whoever refers to it;
-// else only what is in use is kept.
+// choose returns the plaintext to store and the keys of the objects in it. It selects objects that are
+// in use or already stored. The overflow error describes any that exceed the limits.
 func (k *Keeper) choose() (text []byte, names []object.Key, left, err error) {
 	k.mu.Lock()
 	behind, written := maps.Clone(k.behind), k.written
@@ -270,7 +266,7 @@ func (k *Keeper) choose() (text []byte, names []object.Key, left, err error) {
 		}
 		one, err := json.Marshal(r)
 		if err != nil {
-			return nil, nil, nil, fmt.Errorf("keep %s: %w", at, err)
+			return nil, nil, nil, fmt.Errorf("encode %s: %w", at, err)
 		}
 		if len(records) == MaxObjects || size+len(one) > MaxBytes {
 			without = append(without, at.String())
@@ -280,16 +276,16 @@ func (k *Keeper) choose() (text []byte, names []object.Key, left, err error) {
 		records, names = append(records, one), append(names, at)
 	}
 	if text, err = json.Marshal(records); err != nil {
-		return nil, nil, nil, fmt.Errorf("keep last good versions: %w", err)
+		return nil, nil, nil, fmt.Errorf("encode last good versions: %w", err)
 	}
 	if len(without) > 0 {
-		left = fmt.Errorf("a restart loses the last good versions of %d objects, which do not fit (at most %d, and %d bytes), the first: %s",
+		left = fmt.Errorf("a restart would lose the last good versions of %d objects because the store is full (limits: %d objects, %d bytes); fix the invalid objects, starting with %s",
 			len(without), MaxObjects, MaxBytes, without[0])
 	}
 	return text, names, left, nil
 }
 
-// rank puts what is in use first.
+// rank sorts objects that are in use first.
 func rank(used bool) int {
 	if used {
 		return 0
@@ -305,7 +301,7 @@ func lines(keys []object.Key) string {
 	return out.String()
 }
 
-// tell tells of a fault when it becomes another, and when it is over.
+// reportFault calls OnFault when the error changes or clears.
 func (k *Keeper) tell(err error) {
 	k.mu.Lock()
 	news := k.fault.Becomes(err)

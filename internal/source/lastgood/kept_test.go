@@ -28,17 +28,17 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// cluster is what is the same for controllers that come one after the other. The test holds
-// mu but while it settles, or starts and stops a controller.
+// cluster is the state shared by successive controllers. The test holds mu, except while it waits for,
+// starts or stops a controller.
 type cluster struct {
-	mu      sync.Mutex // guards what follows, and what processes told
+	mu      sync.Mutex // guards the fields below and process.faults
 	content configmap.Content
 	saves   int
 	refuse  error
-	key     []byte        // nil: there is no CA yet
-	ready   chan struct{} // closed when there is; the test replaces it while nobody reads it
+	key     []byte        // nil until the CA exists
+	ready   chan struct{} // closed once the CA exists; replaced only while no controller reads it
 	unused  bool
-	blind   bool // the source has not listed everything
+	blind   bool // the source's initial sync is incomplete
 }
 
 func newCluster() *cluster {
@@ -65,10 +65,10 @@ func (c *cluster) Save(_ context.Context, content configmap.Content) error {
 	return nil
 }
 
-// names is whose last good versions are kept.
+// names returns the list of stored objects.
 func (c *cluster) names() string { return c.content.Text[lastgood.NamesKey] }
 
-// process is a controller.
+// process simulates one controller process.
 type process struct {
 	*lastgood.Keeper
 	faults []error
@@ -122,7 +122,7 @@ func (c *cluster) start(t *testing.T) *process {
 	return p
 }
 
-// lead has a controller lead until the returned function is called.
+// lead runs p as the leader until stop is called.
 func (c *cluster) lead(t *testing.T, p *process) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -137,7 +137,7 @@ func (c *cluster) lead(t *testing.T, p *process) (stop func()) {
 	}
 }
 
-// settle waits until all that is to be done now was.
+// settle advances the fake clock until pending writes are done.
 func (c *cluster) settle() {
 	c.mu.Unlock()
 	<-time.After(time.Minute)
@@ -145,7 +145,7 @@ func (c *cluster) settle() {
 	c.mu.Lock()
 }
 
-// recall is a new controller and what it recalls.
+// recall starts a new controller and loads the stored versions.
 func (c *cluster) recall(t *testing.T) (p *process, got map[object.Key]object.Object, err error) {
 	c.mu.Unlock()
 	defer c.mu.Lock()
@@ -162,7 +162,7 @@ func key(k object.Kind, name string) object.Key {
 	return object.Key{Kind: k, Namespace: "shop", Name: name}
 }
 
-// objects is one of each kind that is kept.
+// objects returns one object of each storable kind.
 func objects() map[object.Key]object.Object {
 	rate := uint32(0)
 	return map[object.Key]object.Object{
@@ -189,7 +189,7 @@ func keep(p *process, all map[object.Key]object.Object) {
 	}
 }
 
-func TestTheNextControllerKnowsWhatTheLastHeld(t *testing.T) {
+func TestVersionsSurviveRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster()
 		first, got, err := c.recall(t)
@@ -206,7 +206,7 @@ func TestTheNextControllerKnowsWhatTheLastHeld(t *testing.T) {
 		}
 		for name, text := range c.content.Binary {
 			if bytes.Contains(text, []byte("private")) || bytes.Contains(text, []byte("tls.key")) {
-				t.Errorf("%s is to be read by anybody: %q", name, text)
+				t.Errorf("%s contains plaintext: %q", name, text)
 			}
 		}
 		stop()
@@ -218,14 +218,14 @@ func TestTheNextControllerKnowsWhatTheLastHeld(t *testing.T) {
 		if diff := cmp.Diff(objects(), got, cmpopts.IgnoreUnexported(configv1.MeshConfigSpec{}, configv1.ProxyConfig{})); diff != "" {
 			t.Errorf("(-kept +recalled):\n%s", diff)
 		}
-		// What is good, or gone, by now is removed when this one leads; the rest stays, used or not.
+		// The new leader removes fixed or deleted objects. The others stay, even if unused.
 		c.unused = true
 		pair := key(object.Secret, "pair")
 		next.Keep(pair, got[pair])
 		defer c.lead(t, next)()
 		c.settle()
 		if want := "Secret/shop/pair\n"; c.names() != want {
-			t.Errorf("kept are %q, want %q", c.names(), want)
+			t.Errorf("stored: %q, want %q", c.names(), want)
 		}
 		saves := c.saves
 		next.Look()
@@ -236,12 +236,12 @@ func TestTheNextControllerKnowsWhatTheLastHeld(t *testing.T) {
 		next.Keep(pair, nil)
 		c.settle()
 		if !c.content.IsZero() || len(next.faults) > 0 {
-			t.Errorf("left is %q, told %v", c.names(), next.faults)
+			t.Errorf("still stored: %q; faults: %v", c.names(), next.faults)
 		}
 	})
 }
 
-func TestWhatNobodyUsesIsNotKept(t *testing.T) {
+func TestUnusedObjectsAreNotStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster()
 		c.unused = true
@@ -250,19 +250,19 @@ func TestWhatNobodyUsesIsNotKept(t *testing.T) {
 		keep(p, objects())
 		c.settle()
 		if !c.content.IsZero() {
-			t.Fatalf("kept are %q", c.names())
+			t.Fatalf("stored: %q", c.names())
 		}
-		c.unused = false // a Gateway came that refers to it
+		c.unused = false // a new Gateway references the objects
 		p.Look()
 		c.settle()
 		if n := strings.Count(c.names(), "\n"); n != len(objects()) {
-			t.Errorf("kept are %q", c.names())
+			t.Errorf("stored: %q", c.names())
 		}
 	})
 }
 
-// Before everything was listed nothing seems to be used, and nothing to be bad.
-func TestNothingIsForgottenBeforeEverythingIsKnown(t *testing.T) {
+// Before the initial sync, every object appears unused and valid.
+func TestNothingIsRemovedBeforeInitialSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster()
 		first := c.start(t)
@@ -278,19 +278,19 @@ func TestNothingIsForgottenBeforeEverythingIsKnown(t *testing.T) {
 		next.Look()
 		c.settle()
 		if c.names() != before {
-			t.Fatalf("kept are %q", c.names())
+			t.Fatalf("stored: %q", c.names())
 		}
 		keep(next, objects())
 		c.blind = false
 		next.Look()
 		c.settle()
 		if c.names() != before {
-			t.Errorf("kept are %q", c.names())
+			t.Errorf("stored: %q", c.names())
 		}
 	})
 }
 
-func TestWhatIsSealedFollowsTheCA(t *testing.T) {
+func TestEncryptionFollowsTheCAKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster()
 		p := c.start(t)
@@ -318,7 +318,7 @@ func TestWhatIsSealedFollowsTheCA(t *testing.T) {
 				t.Fatalf("with byte %d changed %d, %v", i, len(got), err)
 			}
 		}
-		// Where there is no CA yet it is waited for.
+		// Loading waits for the CA.
 		c.ready = make(chan struct{})
 		done := make(chan int)
 		last := c.start(t)
@@ -330,17 +330,17 @@ func TestWhatIsSealedFollowsTheCA(t *testing.T) {
 		synctest.Wait()
 		select {
 		case <-done:
-			t.Error("it went on without a CA")
+			t.Error("loading returned before the CA existed")
 		default:
 		}
 		close(c.ready)
 		if n := <-done; n != len(objects()) {
-			t.Errorf("then %d", n)
+			t.Errorf("loaded %d objects once the CA existed", n)
 		}
 	})
 }
 
-func TestWhatCannotBeKeptIsTold(t *testing.T) {
+func TestWriteFailuresAndOverflowAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster()
 		c.refuse = errors.New("forbidden")
@@ -354,18 +354,18 @@ func TestWhatCannotBeKeptIsTold(t *testing.T) {
 		keep(p, all)
 		c.settle()
 		if len(p.faults) != 1 || !strings.Contains(p.faults[0].Error(), "forbidden") {
-			t.Fatalf("told %v", p.faults)
+			t.Fatalf("reported %v", p.faults)
 		}
 		c.refuse = nil
 		c.settle()
 		last := fmt.Sprintf("Secret/shop/s%04d", lastgood.MaxObjects)
 		if len(p.faults) != 2 || !strings.Contains(p.faults[1].Error(), last) {
-			t.Errorf("told %v, want one that names %s", p.faults, last)
+			t.Errorf("reported %v, want one that names %s", p.faults, last)
 		}
 		if n := strings.Count(c.names(), "\n"); n != lastgood.MaxObjects {
 			t.Errorf("%d are kept", n)
 		}
-		// Large ones leave room for small ones.
+		// An oversized object does not displace smaller ones.
 		for k := range maps.Clone(all) {
 			p.Keep(k, nil)
 		}
@@ -374,12 +374,12 @@ func TestWhatCannotBeKeptIsTold(t *testing.T) {
 		keep(p, objects())
 		c.settle()
 		if n := strings.Count(c.names(), "\n"); n != len(objects()) || !strings.Contains(p.faults[len(p.faults)-1].Error(), "Secret/shop/large") {
-			t.Errorf("kept are %q, told %v", c.names(), p.faults[len(p.faults)-1])
+			t.Errorf("stored: %q, reported %v", c.names(), p.faults[len(p.faults)-1])
 		}
 		p.Keep(key(object.Secret, "large"), nil)
 		c.settle()
 		if p.faults[len(p.faults)-1] != nil {
-			t.Errorf("told is still %v", p.faults[len(p.faults)-1])
+			t.Errorf("fault was not cleared: %v", p.faults[len(p.faults)-1])
 		}
 	})
 }

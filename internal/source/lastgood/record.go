@@ -11,16 +11,16 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// record is one object as it is written.
+// record is the stored form of one object.
 type record struct {
 	Object  string          `json:"object"`  // Kind/namespace/name
-	Version json.RawMessage `json:"version"` // the last good one
+	Version json.RawMessage `json:"version"` // the last good version
 }
 
-// keepable returns an empty object of a kind that is kept; nil for the others: nothing but
-// these is ever refused by a source that follows an API.
+// newStorable returns an empty object for the kinds that the Kubernetes source can reject, and nil for
+// all others.
 func keepable(k object.Kind) object.Object {
-	switch k { //nolint:exhaustive // the rest is not kept
+	switch k { //nolint:exhaustive // other kinds are never stored
 	case object.Secret:
 		return &corev1.Secret{}
 	case object.ConfigMap:
@@ -33,15 +33,16 @@ func keepable(k object.Kind) object.Object {
 	return nil
 }
 
-// encode writes an object, of its metadata only who it is: nothing else is read.
+// encode converts an object to a record. It keeps only the identifying metadata, since nothing reads
+// the rest.
 func encode(k object.Key, o object.Object) (record, error) {
 	if keepable(k.Kind) == nil {
-		return record{}, fmt.Errorf("keep %s: objects of that kind are not kept", k)
+		return record{}, fmt.Errorf("encode %s: unsupported kind", k)
 	}
 	c := o.DeepCopyObject().(object.Object)
 	meta, ok := c.(metav1.ObjectMetaAccessor).GetObjectMeta().(*metav1.ObjectMeta)
 	if !ok {
-		return record{}, fmt.Errorf("keep %s: its metadata are of another kind", k)
+		return record{}, fmt.Errorf("encode %s: unexpected metadata type", k)
 	}
 	*meta = metav1.ObjectMeta{
 		Namespace: meta.Namespace, Name: meta.Name, UID: meta.UID, ResourceVersion: meta.ResourceVersion,
@@ -49,12 +50,12 @@ func encode(k object.Key, o object.Object) (record, error) {
 	}
 	text, err := json.Marshal(c)
 	if err != nil {
-		return record{}, fmt.Errorf("keep %s: %w", k, err)
+		return record{}, fmt.Errorf("encode %s: %w", k, err)
 	}
 	return record{Object: k.String(), Version: text}, nil
 }
 
-// decode reads what encode wrote.
+// decode is the inverse of encode.
 func (r record) decode() (object.Key, object.Object, error) {
 	k, err := object.ParseKey(r.Object)
 	if err != nil {
@@ -62,13 +63,13 @@ func (r record) decode() (object.Key, object.Object, error) {
 	}
 	o := keepable(k.Kind)
 	if o == nil {
-		return k, nil, fmt.Errorf("%s: objects of that kind are not kept", k)
+		return k, nil, fmt.Errorf("%s: unsupported kind", k)
 	}
 	if err := json.Unmarshal(r.Version, o); err != nil {
-		return k, nil, fmt.Errorf("%s: it does not parse", k) // the error could have a part of a key in it
+		return k, nil, fmt.Errorf("%s: malformed JSON", k) // omit err, which could quote a private key
 	}
 	if o.GetNamespace() != k.Namespace || o.GetName() != k.Name || o.GetUID() == "" {
-		return k, nil, fmt.Errorf("%s: what is kept is another object", k)
+		return k, nil, fmt.Errorf("%s: the stored object has a different name or no UID", k)
 	}
 	return k, o, nil
 }

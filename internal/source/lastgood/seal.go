@@ -8,15 +8,15 @@ import (
 	"fmt"
 )
 
-// ErrSealed says that what is kept was sealed with another key, or was changed since.
-var ErrSealed = errors.New("sealed with another CA key, or changed since")
+// ErrSealed means that the stored data was encrypted with a different key or has been modified.
+var ErrSealed = errors.New("the data was encrypted with a different CA key or has been modified")
 
-// Purpose is what the key is to be derived for. It binds what is sealed to this use, and to
-// this form of it.
+// Purpose is the key derivation label and the AES-GCM additional data. Changing it makes stored data
+// unreadable.
 const Purpose = "aether.io/last-good/v1"
 
-// seal encrypts text with AES-GCM under a key of 32 bytes, a fresh nonce before it. A key
-// serves for as many as 2³² of them, which are written at most one a second.
+// encrypt encrypts text with AES-256-GCM and prepends a random nonce. One key is safe for 2³²
+// messages, and the store writes at most one per second.
 func seal(key, text []byte) ([]byte, error) {
 	aead, err := cipherOf(key)
 	if err != nil {
@@ -24,12 +24,12 @@ func seal(key, text []byte) ([]byte, error) {
 	}
 	nonce := make([]byte, aead.NonceSize())
 	if _, err := rand.Read(nonce); err != nil {
-		return nil, fmt.Errorf("make a nonce: %w", err)
+		return nil, fmt.Errorf("generate a nonce: %w", err)
 	}
 	return aead.Seal(nonce, nonce, text, []byte(Purpose)), nil
 }
 
-// open is the text that was sealed, or ErrSealed.
+// decrypt reverses encrypt. It returns [ErrSealed] if authentication fails.
 func open(key, sealed []byte) ([]byte, error) {
 	aead, err := cipherOf(key)
 	if err != nil {
@@ -47,7 +47,7 @@ func open(key, sealed []byte) ([]byte, error) {
 
 func cipherOf(key []byte) (cipher.AEAD, error) {
 	if len(key) != 32 {
-		return nil, fmt.Errorf("a key of %d bytes, want 32", len(key))
+		return nil, fmt.Errorf("encryption key is %d bytes long, want 32", len(key))
 	}
 	block, err := aes.NewCipher(key)
 	if err != nil {

@@ -1,7 +1,6 @@
-// Package loader reads manifests once, for an analysis: files, folders of files, a stream, or
-// objects as an API server lists them. Documents come out with everything that is wrong with
-// each and with the line that it is at. It follows nothing and keeps nothing: that is for the
-// source which serves manifests, and reads them by the same decoder.
+// Package loader reads manifests once for analysis, from files, directories, standard input or API
+// server lists. Each document comes with its problems and their line numbers. The package uses the
+// same decoder as the file source, but watches and stores nothing.
 package loader
 
 import (
@@ -22,16 +21,16 @@ import (
 	"aether.io/aether/internal/source/validate"
 )
 
-// Stdin is the name that stands for the standard input.
+// Stdin is the file name that selects standard input.
 const Stdin = "-"
 
-// Reader reads documents.
+// Reader loads manifests as documents for analysis.
 type Reader struct {
 	decoder *manifest.Decoder
 	stdin   io.Reader
 }
 
-// New compiles nothing yet. crd.ErrMissing if the binary lacks the Gateway API's definitions.
+// New returns a Reader. It returns [crd.ErrMissing] if the Gateway API CRDs are not embedded.
 func New(stdin io.Reader) (*Reader, error) {
 	v, err := crd.New()
 	if err != nil {
@@ -40,9 +39,9 @@ func New(stdin io.Reader) (*Reader, error) {
 	return &Reader{decoder: manifest.NewDecoder(v), stdin: stdin}, nil
 }
 
-// Read reads what is named: files, folders with all below them that standalone mode would read,
-// and Stdin. What is named and cannot be opened is an error; a file whose content is wrong is a
-// document that says so.
+// Read loads the named files, directories and Stdin. It searches directories recursively with the same
+// name rules as standalone mode. A path that cannot be read is an error. Invalid content is reported
+// in the returned documents.
 func (r *Reader) Read(ctx context.Context, names []string) ([]analyze.Document, error) {
 	var out []analyze.Document
 	for _, name := range names {
@@ -61,7 +60,7 @@ func (r *Reader) Read(ctx context.Context, names []string) ([]analyze.Document, 
 	return out, nil
 }
 
-// files is a file itself, and of a folder those below it, in the order of their paths.
+// files returns name itself, or the manifest files under it in lexical order if it is a directory.
 func files(name string) ([]string, error) {
 	if name == Stdin {
 		return []string{name}, nil
@@ -105,7 +104,7 @@ func (r *Reader) file(ctx context.Context, name string) ([]analyze.Document, err
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
 	if len(data) > watch.MaxFile {
-		return nil, fmt.Errorf("read %s: has more than the %d bytes that are read", name, watch.MaxFile)
+		return nil, fmt.Errorf("read %s: file exceeds the limit of %d bytes", name, watch.MaxFile)
 	}
 	parse := manifest.Parse
 	if strings.EqualFold(filepath.Ext(name), ".json") {
@@ -113,7 +112,7 @@ func (r *Reader) file(ctx context.Context, name string) ([]analyze.Document, err
 	}
 	docs, err := parse(data)
 	if errors.Is(err, manifest.ErrEmpty) {
-		return nil, nil // it holds nothing that could be wrong
+		return nil, nil // an empty file has nothing to analyze
 	}
 	where := &outline{text: data}
 	if syntax, is := errors.AsType[*manifest.SyntaxError](err); is {
@@ -134,7 +133,7 @@ func (r *Reader) file(ctx context.Context, name string) ([]analyze.Document, err
 	return out, nil
 }
 
-// decode reads one document as standalone mode would take it.
+// decode validates one document with the same rules as standalone mode.
 func (r *Reader) decode(ctx context.Context, doc *manifest.Document) analyze.Document {
 	d := analyze.Document{Key: doc.Key}
 	found := doc.Findings

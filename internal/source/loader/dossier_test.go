@@ -31,7 +31,7 @@ func read(t *testing.T, name, text string) []analyze.Document {
 	return documents
 }
 
-func TestAFieldIsFoundAtItsLine(t *testing.T) {
+func TestFieldLineNumbers(t *testing.T) {
 	for name, c := range map[string]struct {
 		file, text string
 		document   int
@@ -64,7 +64,7 @@ func TestAFieldIsFoundAtItsLine(t *testing.T) {
 	}
 }
 
-func TestFoldersAreReadAsStandaloneModeDoes(t *testing.T) {
+func TestDirectoriesAreReadLikeStandaloneMode(t *testing.T) {
 	dir := t.TempDir()
 	for name, object := range map[string]string{"b.yaml": "b", "a/a.yml": "a", "c.JSON": "c", ".hidden/h.yaml": "h", ".h.yaml": "h", "notes.txt": "n"} {
 		file := filepath.Join(dir, name)
@@ -95,15 +95,15 @@ func TestFoldersAreReadAsStandaloneModeDoes(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongIsToldApart(t *testing.T) {
+func TestProblemsAreClassified(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
 		want analyze.Wrong
 	}{
-		"a kind that is not read":       {"apiVersion: apps/v1\nkind: Deployment\n", analyze.Wrong{Message: "apps/v1 Deployment is not a kind that is read", Ignored: true}},
+		"a kind that is not read":       {"apiVersion: apps/v1\nkind: Deployment\n", analyze.Wrong{Message: "apps/v1 Deployment is not a supported kind", Ignored: true}},
 		"no kind":                       {"apiVersion: v1\n", analyze.Wrong{Path: "kind", Message: "is required", Refused: true}},
-		"an unknown field, refused":     {"apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\nspek: {}\n", analyze.Wrong{Path: "spek", Message: "is not known; did you mean spec?", Refused: true, Unknown: true}},
-		"an unknown field, not refused": {"apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default}\nspec: {proxi: {}}\n", analyze.Wrong{Path: "spec.proxi", Message: "is not known and has no effect; did you mean spec.proxy?", Unknown: true}},
+		"an unknown field, refused":     {"apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\nspek: {}\n", analyze.Wrong{Path: "spek", Message: "is not a known field; did you mean spec?", Refused: true, Unknown: true}},
+		"an unknown field, not refused": {"apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default}\nspec: {proxi: {}}\n", analyze.Wrong{Path: "spec.proxi", Message: "is not a known field and has no effect; did you mean spec.proxy?", Unknown: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := read(t, "a.yaml", c.text)[0]

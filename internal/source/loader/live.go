@@ -17,11 +17,11 @@ import (
 	"aether.io/aether/internal/source/manifest"
 )
 
-// Collection is where an API server has the objects of a kind.
+// Collection describes how to list one kind from an API server.
 type Collection struct {
 	Kind     object.Kind
-	Path     string // of all namespaces
-	Selector string // of fields: leaves out what can never be meant
+	Path     string // URL path across all namespaces
+	Selector string // field selector; may be empty
 	Optional bool   // see [source.Optional]
 }
 
@@ -43,15 +43,15 @@ func Collections() []Collection {
 	return out
 }
 
-// Live reads objects as an API server lists them. Core objects were judged by it, it may know
-// fields that are not known here, and most of them are none of Aether's business; custom ones are judged as files are, by the definitions of
-// the version that this is.
+// Live converts the items of an API server list. Built-in objects are not validated again: the server
+// has done that, it may know newer fields, and most are unrelated to Aether. Custom resources are
+// validated against the embedded CRDs, like files.
 func (r *Reader) Live(ctx context.Context, kind object.Kind, items []json.RawMessage) ([]analyze.Document, error) {
 	out := make([]analyze.Document, 0, len(items))
 	for _, item := range items {
 		d, err := r.live(ctx, kind, item)
 		if err != nil {
-			return nil, fmt.Errorf("read a %s as the API server lists it: %w", kind, err)
+			return nil, fmt.Errorf("decode a %s from the API server: %w", kind, err)
 		}
 		out = append(out, d...)
 	}
@@ -83,7 +83,7 @@ func (r *Reader) live(ctx context.Context, kind object.Kind, item json.RawMessag
 	return out, nil
 }
 
-// core is an empty object of a kind that an API server has by itself; nil of any other.
+// newBuiltin returns an empty object of a built-in kind, or nil for a custom resource.
 func core(kind object.Kind) object.Object {
 	d, ok := routing.Describe(kind)
 	if !ok || d.Resource.Group != corev1.GroupName && d.Resource.Group != discoveryv1.GroupName {
@@ -92,8 +92,8 @@ func core(kind object.Kind) object.Object {
 	return d.New()
 }
 
-// known gives an object what a server sets and a manifest cannot: which of two is older decides
-// who has a port.
+// copyServerMetadata restores the server-set metadata that decoding drops. Analysis needs it because,
+// for example, the older Gateway wins a port conflict.
 func known(o object.Object, raw []byte) error {
 	var of struct {
 		Metadata metav1.ObjectMeta `json:"metadata"`

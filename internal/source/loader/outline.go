@@ -13,18 +13,18 @@ import (
 	"aether.io/aether/internal/source/manifest"
 )
 
-// outline knows the lines of a file. It is made when the first is asked for: most files have
-// nothing wrong with them.
+// lineIndex maps field paths to line numbers in a file. It parses the file on first use, because most
+// files have no findings.
 type outline struct {
 	text []byte
 	once sync.Once
-	docs []*yaml.Node // those that are not empty, as package manifest counts them
+	docs []*yaml.Node // non-empty documents, numbered as in package manifest
 }
 
 func (o *outline) read() []*yaml.Node {
 	o.once.Do(func() {
 		in := yaml.NewDecoder(bytes.NewReader(o.text))
-		// Exits: the end, or what this reader cannot read, of which no line is known then.
+		// Documents after a syntax error get no line numbers.
 		for {
 			var doc yaml.Node
 			if in.Decode(&doc) != nil {
@@ -38,7 +38,7 @@ func (o *outline) read() []*yaml.Node {
 	return o.docs
 }
 
-// of is the lines of the fields of one document, or of the item of a List that has the key.
+// of returns the line lookup for a document. If the document is a List, k selects the item.
 func (o *outline) of(number int, k object.Key) func(path string) int {
 	return func(path string) int {
 		docs := o.read()
@@ -56,7 +56,7 @@ func (o *outline) of(number int, k object.Key) func(path string) int {
 	}
 }
 
-// item is the object of a List that has the key.
+// item returns the List item with the given key, or nil.
 func item(list *yaml.Node, k object.Key) *yaml.Node {
 	for _, n := range list.Content {
 		kind, meta := child(n, "kind"), child(n, "metadata")
@@ -71,7 +71,7 @@ func item(list *yaml.Node, k object.Key) *yaml.Node {
 	return nil
 }
 
-// line is where the field at a path begins, or the deepest of what has it that is there.
+// line returns the line of the field at path, or of its closest existing parent.
 func line(n *yaml.Node, path string) int {
 	at := n.Line
 	for _, step := range strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' || r == ']' }) {
@@ -91,7 +91,7 @@ func line(n *yaml.Node, path string) int {
 				next = n.Content[i]
 				at = next.Line
 			}
-		default: // it has nothing below it
+		default: // scalars have no children
 		}
 		if next == nil {
 			return at
@@ -113,7 +113,8 @@ func child(n *yaml.Node, name string) *yaml.Node {
 	return nil
 }
 
-// broken is the line that an error names, else the one at which its document begins.
+// ofSyntaxError returns a lookup for the line in the error message, or else for the start of the
+// document.
 func (o *outline) broken(err *manifest.SyntaxError) func(string) int {
 	if m := regexp.MustCompile(`\bline (\d+)`).FindStringSubmatch(err.Err.Error()); m != nil {
 		if n, convErr := strconv.Atoi(m[1]); convErr == nil {

@@ -7,24 +7,24 @@ import (
 	goyaml "go.yaml.in/yaml/v2"
 )
 
-// maxExpanded bounds what a document may say with its aliases replaced, in bytes.
+// maxExpanded is the maximum size of a document in bytes after expanding YAML aliases.
 const maxExpanded = 32 << 20
 
-// bounded refuses a document whose aliases would make it grow beyond all measure as JSON.
-// The YAML reader bounds how many aliases it follows, but not how long what they stand for is.
+// checkAliasExpansion rejects a document that expands beyond maxExpanded. The YAML library limits the
+// number of aliases but not the size of their targets.
 func bounded(text []byte) error {
 	if bytes.IndexByte(text, '&') < 0 || bytes.IndexByte(text, '*') < 0 {
 		return nil
 	}
 	var content any
-	// Text that is no YAML is found out by whoever converts it.
+	// Syntax errors are reported later, by the conversion to JSON.
 	if err := goyaml.Unmarshal(text, &content); err == nil && sizeOf(content, maxExpanded) <= 0 {
-		return fmt.Errorf("says more than %d bytes with its aliases replaced", maxExpanded)
+		return fmt.Errorf("exceeds %d bytes after expanding YAML aliases", maxExpanded)
 	}
 	return nil
 }
 
-// sizeOf returns what is left of room after v; strings that are shared count each time.
+// subtractSize returns budget minus the expanded size of v. It stops early once the budget is used up.
 func sizeOf(v any, room int) int {
 	switch v := v.(type) {
 	case string:

@@ -39,8 +39,7 @@ func benchDecoder(b *testing.B) (decode func(i int)) {
 	}
 }
 
-// BenchmarkRouteAtRest is BenchmarkHTTPRoute in a process that does nothing most of the time, and
-// finds the processor's caches full of what others do.
+// BenchmarkRouteAtRest measures decoding with cold CPU caches, as in a mostly idle controller.
 func BenchmarkRouteAtRest(b *testing.B) {
 	decode := benchDecoder(b)
 	decode(0)

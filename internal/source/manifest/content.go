@@ -10,7 +10,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// read returns what a document says, as JSON and decoded. Lines in its error are the file's.
+// read returns the document both as JSON and as a decoded value. Line numbers in errors refer to the
+// whole file.
 func (c chunk) read() (js []byte, value any, err error) {
 	if err := bounded(c.text); err != nil {
 		return nil, nil, err
@@ -27,7 +28,7 @@ func (c chunk) read() (js []byte, value any, err error) {
 	return js, value, err
 }
 
-// fromJSON reads JSON as an API server does: integers are integers, no field comes twice.
+// fromJSON decodes JSON as an API server does. It preserves integers and rejects duplicate fields.
 func fromJSON(js []byte) (value any, err error) {
 	twice, err := kjson.UnmarshalStrict(js, &value, kjson.DisallowDuplicateFields)
 	if err != nil || len(twice) > 0 {
@@ -36,9 +37,9 @@ func fromJSON(js []byte) (value any, err error) {
 	return value, nil
 }
 
-// direct decodes a document without a way through JSON, if it holds nothing but what both
-// mean the same by: texts, truths, integers, and objects with texts for keys. The rest, and
-// whatever is wrong, is for that way, which converts and explains.
+// direct decodes YAML without the slower conversion to JSON. It handles only values that are the same
+// in both formats: null, strings, booleans, integers, lists and maps with string keys. For anything
+// else, including errors, it returns false.
 func direct(text []byte) (value any, ok bool) {
 	if goyaml.UnmarshalStrict(text, &value) != nil {
 		return nil, false

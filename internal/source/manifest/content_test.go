@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// sameAsThroughJSON checks that what is decoded directly is what JSON would have given.
+// sameAsThroughJSON checks that direct decoding matches decoding through JSON.
 func sameAsThroughJSON(t *testing.T, text []byte) (was bool) {
 	t.Helper()
 	got, ok := direct(text)
@@ -33,7 +33,7 @@ func sameAsThroughJSON(t *testing.T, text []byte) (was bool) {
 	return true
 }
 
-// documents are YAML in its variety, and whether it is decoded directly.
+// documents maps sample YAML documents to whether they can be decoded directly.
 func documents() map[string]bool {
 	return map[string]bool{
 		"a: b":                            true,
@@ -62,7 +62,7 @@ func documents() map[string]bool {
 	}
 }
 
-func TestWhatIsDecodedDirectlyIsWhatJSONGives(t *testing.T) {
+func TestDirectDecodingMatchesJSON(t *testing.T) {
 	for text, want := range documents() {
 		if got := sameAsThroughJSON(t, []byte(text)); got != want {
 			t.Errorf("decoded directly: %t, want %t, of %q", got, want, text)
@@ -77,7 +77,7 @@ func FuzzDirect(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) { sameAsThroughJSON(t, text) })
 }
 
-func TestUsualMetadataAreWhatADecoderGives(t *testing.T) {
+func TestSimpleMetadataMatchesFullDecoder(t *testing.T) {
 	for text, want := range map[string]bool{
 		"{}":                      true,
 		"{name: a, namespace: b}": true,

@@ -17,9 +17,9 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// What follows is the part of the API server's defaults and validation of core types that
-// matters to a gateway. Loopback endpoints, which an API server refuses, are allowed: on
-// one machine they are where backends are.
+// This file implements the defaulting and validation of built-in types that matter to a gateway.
+// Unlike an API server it allows loopback endpoints, because standalone backends often run on the same
+// machine.
 
 // check collects findings.
 type check []Finding
@@ -28,7 +28,7 @@ func (c *check) refuse(path, format string, args ...any) {
 	*c = append(*c, Finding{Severity: Refused, Path: path, Message: fmt.Sprintf(format, args...)})
 }
 
-// valid refuses a value for each reason in problems.
+// valid adds a rejection for each message in problems.
 func (c *check) valid(path string, value any, problems []string) {
 	for _, p := range problems {
 		c.refuse(path, "Invalid value: %q: %s", fmt.Sprint(value), p)
@@ -88,7 +88,7 @@ func (c *check) servicePort(at string, p *corev1.ServicePort, several bool, name
 	}
 	switch {
 	case p.Name == "" && several:
-		c.refuse(at+".name", "Required value: a Service of several ports names each")
+		c.refuse(at+".name", "Required value: every port needs a name when a Service has more than one")
 	case p.Name != "":
 		c.valid(at+".name", p.Name, validation.IsDNS1123Label(p.Name))
 	}
@@ -162,7 +162,7 @@ func admitSecret(o object.Object) []Finding {
 	var c check
 	s := o.(*corev1.Secret)
 	s.Type = cmp.Or(s.Type, corev1.SecretTypeOpaque)
-	for key, value := range s.StringData { // as on a server, it wins over data
+	for key, value := range s.StringData { // stringData overrides data, as on an API server
 		if s.Data == nil {
 			s.Data = map[string][]byte{}
 		}
@@ -187,16 +187,17 @@ func admitSecret(o object.Object) []Finding {
 	return c
 }
 
-// base64 names the entry that is not base64, which a decoding error does not.
+// base64 rejects Secret entries that are not base64. The JSON decoder's error would not name the
+// entry.
 func (r *reading) base64() {
 	data, _ := r.doc.content["data"].(map[string]any)
 	for _, key := range sortedKeys(data) {
 		text, ok := data[key].(string)
 		if !ok {
-			continue // the decoding error says so
+			continue // the decoder reports the wrong type
 		}
 		if _, err := base64.StdEncoding.DecodeString(text); err != nil {
-			r.refuse("data["+key+"]", "is not base64; plain text goes into stringData")
+			r.refuse("data["+key+"]", "is not base64; use stringData for plain text")
 		}
 	}
 }
@@ -224,7 +225,7 @@ func (c *check) protocol(path string, p corev1.Protocol) {
 	c.oneOf(path, string(p), string(corev1.ProtocolTCP), string(corev1.ProtocolUDP), string(corev1.ProtocolSCTP))
 }
 
-// address refuses what is not an IP address in its usual spelling.
+// address parses an IP address. It rejects zones and IPv4-mapped IPv6 addresses.
 func (c *check) address(path, text string) netip.Addr {
 	ip, err := netip.ParseAddr(text)
 	if err != nil || ip.Zone() != "" || ip.Is4In6() {

@@ -30,24 +30,24 @@ type Decoder struct {
 	crds *crd.Validator
 }
 
-// NewDecoder returns a Decoder that admits custom resources by crds.
+// NewDecoder returns a Decoder that validates custom resources against crds.
 func NewDecoder(crds *crd.Validator) *Decoder { return &Decoder{crds: crds} }
 
-// Admitted is what became of a document.
+// Admitted is the result of decoding a document.
 type Admitted struct {
-	Object   object.Object // nil if the document is refused
-	Content  [32]byte      // hash of all but metadata: equal content is the same generation
-	Whole    [32]byte      // hash of everything
+	Object   object.Object // nil if the document is rejected
+	Content  [32]byte      // hash without metadata; the generation increases when it changes
+	Whole    [32]byte      // hash including metadata
 	Findings []Finding
 }
 
-// Decode applies defaults to a document and validates it, as the update of old if old is
-// not nil. The document must have a key; it can be decoded once.
+// Decode defaults and validates a document, as an update if old is not nil. The document must have a
+// key and can be decoded only once.
 func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admitted {
 	group := groupOf(doc.content["apiVersion"].(string))
 	k, ok := lookup(group, string(doc.Key.Kind))
 	if !ok {
-		return Admitted{Findings: []Finding{{Severity: Refused, Path: "kind", Message: "is not a kind that is read"}}}
+		return Admitted{Findings: []Finding{{Severity: Refused, Path: "kind", Message: "is not a supported kind"}}}
 	}
 	r := reading{Admitted: Admitted{Findings: doc.Findings}, kind: k, doc: doc, decoder: d}
 	meta := r.metadata()
@@ -69,13 +69,13 @@ func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admi
 	return r.Admitted
 }
 
-// reading is one Decode under way.
+// decoding holds the state of one call to Decode.
 type reading struct {
 	Admitted
 	kind    kind
 	doc     *Document
 	decoder *Decoder
-	usual   bool // the metadata are names, labels and annotations
+	usual   bool // the metadata has only a name, namespace, labels and annotations
 }
 
 func (r *reading) refuse(path, message string) {
@@ -92,11 +92,11 @@ func (r *reading) addErrors(errs field.ErrorList) {
 	}
 }
 
-// quoteIt is said of a value that YAML takes for something else than text: y, 1.0, null.
+// quoteHint is appended when YAML parsed an intended string, such as y or 1.0, as another type.
 const quoteIt = ": put quotes around it"
 
-// explain says what is wrong with a field: without its path, which is told with it, and with
-// its value where the definitions' validator has only the value's type.
+// explain formats a field error without its path, which is reported separately. For a type error it
+// shows the offending value, where the CRD validator gives only its type.
 func (r *reading) explain(e *field.Error) string {
 	about := *e
 	about.Detail = strings.TrimPrefix(e.Detail, e.Field+" in body ")
@@ -120,9 +120,9 @@ func (r *reading) explain(e *field.Error) string {
 	return text
 }
 
-// unknown is a finding of a field that is not known.
+// unknown adds a finding for an unknown field, and suggests a similar known field.
 func (r *reading) unknown(s Severity, path string) {
-	message := "is not known"
+	message := "is not a known field"
 	if s == Warning {
 		message += " and has no effect"
 	}
@@ -145,7 +145,7 @@ func (r *reading) refused() bool {
 	return false
 }
 
-// metadata reads and validates what an author may set; what a server sets is dropped.
+// metadata decodes and validates the metadata, after dropping the fields that a server sets.
 func (r *reading) metadata() *metav1.ObjectMeta {
 	fields, _ := r.doc.content["metadata"].(map[string]any)
 	for _, server := range []string{
@@ -161,7 +161,7 @@ func (r *reading) metadata() *metav1.ObjectMeta {
 	}
 	meta.Name, meta.Namespace = r.doc.Key.Name, r.doc.Key.Namespace
 	name := apivalidation.NameIsDNSSubdomain
-	switch r.kind.Kind { //nolint:exhaustive // the rest are subdomains
+	switch r.kind.Kind { //nolint:exhaustive // other kinds use DNS subdomain names
 	case object.Namespace:
 		name = apivalidation.NameIsDNSLabel
 	case object.Service:
@@ -171,12 +171,12 @@ func (r *reading) metadata() *metav1.ObjectMeta {
 	return meta
 }
 
-// usual sets what fields say, without a decoder for all that they could say; false if
-// they say more than names, labels and annotations.
+// decodeSimpleMeta is a fast path that copies labels and annotations to meta. It returns false if
+// fields holds anything other than those, a name and a namespace.
 func usual(fields map[string]any, meta *metav1.ObjectMeta) bool {
 	for name, v := range fields {
 		switch name {
-		case "name", "namespace": // checked when the document was identified
+		case "name", "namespace": // already checked by identify
 		case "labels", "annotations":
 			given, ok := v.(map[string]any)
 			texts := make(map[string]string, len(given))
@@ -199,14 +199,14 @@ func usual(fields map[string]any, meta *metav1.ObjectMeta) bool {
 	return true
 }
 
-// custom admits a custom resource by its definition.
+// custom validates a custom resource against its CRD.
 func (r *reading) custom(ctx context.Context, old *Document) {
 	u := &unstructured.Unstructured{Object: r.doc.content}
 	var before *unstructured.Unstructured
 	if old != nil && r.decoder.crds.UsesOld(u) {
 		before = r.decoder.before(ctx, old, u)
 	}
-	// Rules of a definition may read these two of the metadata, no others.
+	// The name and namespace are the only metadata that CRD rules can read.
 	u.SetName(r.doc.Key.Name)
 	if r.doc.Key.Namespace != "" {
 		u.SetNamespace(r.doc.Key.Namespace)
@@ -214,7 +214,7 @@ func (r *reading) custom(ctx context.Context, old *Document) {
 	unknown, errs := r.decoder.crds.Admit(ctx, u, before)
 	delete(u.Object, "metadata")
 	severity := Warning
-	if r.kind.Kind == object.GatewayParameters { // a typo there would change how a proxy is run
+	if r.kind.Kind == object.GatewayParameters { // an ignored typo would change how a proxy is deployed
 		severity = Refused
 	}
 	r.addErrors(errs)
@@ -230,7 +230,7 @@ func (r *reading) custom(ctx context.Context, old *Document) {
 	}
 }
 
-// before is old as it was admitted; nil if it is of another version or was not.
+// before returns old with defaults applied, or nil if it is invalid or has a different API version.
 func (d *Decoder) before(ctx context.Context, old *Document, now *unstructured.Unstructured) *unstructured.Unstructured {
 	u := &unstructured.Unstructured{}
 	if _, err := kjson.UnmarshalStrict(old.Raw, &u.Object); err != nil || u.GetAPIVersion() != now.GetAPIVersion() {
@@ -243,7 +243,7 @@ func (d *Decoder) before(ctx context.Context, old *Document, now *unstructured.U
 	return u
 }
 
-// meshConfig leaves a MeshConfig to its one validator.
+// meshConfig validates a MeshConfig with package meshconfig.
 func (r *reading) meshConfig() {
 	c, err := meshconfig.Load(r.doc.Raw)
 	if invalid, ok := errors.AsType[*meshconfig.Invalid](err); ok {
@@ -261,7 +261,7 @@ func (r *reading) meshConfig() {
 			continue
 		}
 		meant, ok := spelling.Nearest(name, meshConfigFields)
-		if known, is := meshconfig.Suggest(name); !ok && is { // what belongs into the spec
+		if known, is := meshconfig.Suggest(name); !ok && is { // a spec field at the top level
 			meant, ok = "spec."+known, true
 		}
 		r.unknownTo(name, meant, ok)
@@ -273,19 +273,19 @@ func (r *reading) meshConfig() {
 	r.Object = c
 }
 
-// meshConfigFields is what a MeshConfig has beside its spec.
+// meshConfigFields lists the top-level fields of a MeshConfig.
 var meshConfigFields = []string{"apiVersion", "kind", "metadata", "spec", "status"}
 
-// unknownTo notes a field that this version does not know, and which one may be meant.
+// warnUnknown adds a warning for an unknown field, with a suggestion if ok is true.
 func (r *reading) unknownTo(path, meant string, ok bool) {
-	message := "is not known and has no effect"
+	message := "is not a known field and has no effect"
 	if ok {
 		message += "; did you mean " + meant + "?"
 	}
 	r.Findings = append(r.Findings, Finding{Severity: Warning, Path: path, Message: message, Unknown: true})
 }
 
-// core decodes a core type strictly, as kubectl does by default.
+// core decodes a built-in type and rejects unknown fields, as kubectl does by default.
 func (r *reading) core() {
 	if v, _ := r.doc.content["apiVersion"].(string); !strings.HasSuffix("/"+v, "/v1") {
 		r.refuse("apiVersion", fmt.Sprintf("%q is not served; use v1", v))
@@ -305,7 +305,7 @@ func (r *reading) core() {
 	}
 }
 
-// into decodes fields; unknown ones are findings of the given severity.
+// into decodes fields into out, and reports unknown fields with the given severity.
 func (r *reading) into(fields map[string]any, out any, unknown Severity, at string) {
 	data, err := json.Marshal(fields)
 	if err != nil {
@@ -333,12 +333,12 @@ func (r *reading) into(fields map[string]any, out any, unknown Severity, at stri
 	}
 }
 
-// finish puts the parts together and hashes them.
+// finish sets the object's type and metadata and computes its hashes.
 func (r *reading) finish(meta *metav1.ObjectMeta) {
 	if r.kind.Kind == object.Namespace {
 		metav1.SetMetaDataLabel(meta, corev1.LabelMetadataName, meta.Name)
 	}
-	// The served version may be older than the type that comes out; they differ in name only.
+	// Older served versions have the same schema, so they are normalized to the current one.
 	r.Object.GetObjectKind().SetGroupVersionKind(r.kind.gvk())
 	delete(r.doc.content, "apiVersion")
 	content, err := json.Marshal(r.doc.content)

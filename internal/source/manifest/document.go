@@ -1,11 +1,9 @@
-// Package manifest reads Kubernetes manifests as an API server would take them: bytes go
-// in, typed objects with defaults come out, or findings that name the document and the
-// field. Every version that is served comes out as one Go type: the Gateway API's of
-// sigs.k8s.io/gateway-api/apis/v1, Aether's of api/config/v1, the core ones of k8s.io/api.
+// Package manifest parses and validates Kubernetes manifests as an API server would. It returns typed
+// objects with defaults, or findings that name the document and field. All served versions of a kind
+// decode to the same Go type.
 //
-// It opens no file, keeps nothing between calls and knows no time: what the server would
-// set (uid, resourceVersion, generation, creationTimestamp) is dropped here and set by
-// the source, and a status is dropped because it is not the manifest's to say.
+// The package is stateless and does no I/O. It drops the status and the metadata that a server sets
+// (uid, resourceVersion, generation, creationTimestamp). The source then assigns that metadata.
 package manifest
 
 import (
@@ -22,45 +20,45 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Severity says what a finding means for the object.
+// Severity describes how a finding affects the object.
 type Severity string
 
 const (
-	// Refused means that what is written is not in effect.
+	// Refused means that the document is rejected and does not take effect.
 	Refused Severity = "Refused"
-	// Warning means that the object is in effect, but not as its author may think.
+	// Warning means that the object takes effect but may not behave as intended.
 	Warning Severity = "Warning"
-	// Ignored means that the document is of a kind that is not read.
+	// Ignored means that Aether does not support the document's kind.
 	Ignored Severity = "Ignored"
 )
 
-// Finding is one thing to say about a document.
+// Finding is an error, warning or note about a document.
 type Finding struct {
 	Severity Severity
-	Path     string // of the field, as in spec.rules[0].name; empty if it is about the whole
-	Message  string // what is wrong, without the path
-	Unknown  bool   // what is wrong is that the field is not known
+	Path     string // field path such as spec.rules[0].name; empty for the whole document
+	Message  string // does not repeat the path
+	Unknown  bool   // the finding is about an unknown field
 }
 
-// Document is one object as it is written in a file.
+// Document is one parsed object that has not been validated yet.
 type Document struct {
-	Number   int        // place in the file, from 1; the items of a List share it
-	Key      object.Key // zero if it is no object that is read; Findings then say why
+	Number   int        // 1-based index in the file; the items of a List share it
+	Key      object.Key // zero if the document is not a supported object; see Findings
 	Raw      []byte     // the object as JSON
 	Findings []Finding
-	Nameless bool // it has neither an apiVersion nor a kind: perhaps it was never meant to be an object
+	Nameless bool // apiVersion and kind are both missing, so this may not be a manifest
 
-	content map[string]any // Raw decoded; Decode consumes it
+	content map[string]any // the decoded form of Raw; Decode modifies it
 }
 
-// Ignored reports whether a document without a key is merely of a kind that is not read.
+// Ignored reports whether an unsupported kind is the only reason that a document has no key.
 func (d *Document) Ignored() bool {
 	return !slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.Severity != Ignored })
 }
 
-// SyntaxError is a file that cannot be read as a whole.
+// SyntaxError means that a file cannot be parsed. None of its documents are used.
 type SyntaxError struct {
-	Document int // the first one that cannot be read, from 1
+	Document int // 1-based index of the first malformed document
 	Err      error
 }
 
@@ -68,12 +66,12 @@ func (e *SyntaxError) Error() string { return fmt.Sprintf("document %d: %v", e.D
 
 func (e *SyntaxError) Unwrap() error { return e.Err }
 
-// ErrEmpty means that a file holds no object at all. That is taken for a file that is
-// being written: to remove objects, remove their documents or the file.
-var ErrEmpty = errors.New("holds no document; remove the file to remove its objects")
+// ErrEmpty means that a file has no documents. Such a file may be in the middle of a write, so the
+// file source does not delete its objects.
+var ErrEmpty = errors.New("contains no documents; to delete its objects, delete the file")
 
-// Parse splits YAML (documents between lines of ---) and finds out which object each
-// document is. The items of a List are documents. Its error is a *SyntaxError, or ErrEmpty.
+// Parse splits a YAML stream into documents and identifies the object in each. Every item of a List
+// becomes a document. The error is a [*SyntaxError] or ErrEmpty.
 func Parse(data []byte) ([]Document, error) {
 	var docs []Document
 	number := 0
@@ -82,7 +80,7 @@ func Parse(data []byte) ([]Document, error) {
 		if err != nil {
 			return nil, &SyntaxError{Document: number + 1, Err: err}
 		}
-		if bytes.Equal(js, []byte("null")) { // nothing, or only comments
+		if bytes.Equal(js, []byte("null")) { // empty or only comments
 			continue
 		}
 		number++
@@ -96,7 +94,7 @@ func Parse(data []byte) ([]Document, error) {
 	return docs, nil
 }
 
-// ParseJSON is Parse for a stream of JSON objects.
+// ParseJSON is like Parse for a stream of JSON objects.
 func ParseJSON(data []byte) ([]Document, error) {
 	var docs []Document
 	stream := json.NewDecoder(bytes.NewReader(data))
@@ -122,7 +120,7 @@ func ParseJSON(data []byte) ([]Document, error) {
 	}
 }
 
-// expand appends the object that value is, or the items of the List; js is the same as JSON.
+// expand appends value as a document, or its items if it is a List. The JSON form of value is js.
 func expand(docs []Document, number int, js []byte, value any) ([]Document, error) {
 	fields, ok := value.(map[string]any)
 	if !ok {
@@ -164,11 +162,10 @@ func listItems(fields map[string]any) ([]any, bool) {
 
 type chunk struct {
 	text []byte
-	line int // number of lines before it
+	line int // number of preceding lines in the file
 }
 
-// split cuts at YAML's document markers. A directive (%YAML) stands before the first
-// marker and is no document.
+// split divides data at YAML document markers. It skips directives such as %YAML.
 func split(data []byte) []chunk {
 	var out []chunk
 	start, startLine, line := 0, 0, 0
@@ -184,7 +181,7 @@ func split(data []byte) []chunk {
 		}
 		if marker := data[at:next]; isMarker(marker, "---") || isMarker(marker, "...") {
 			cut(at)
-			start, startLine = at+len("---"), line // what follows the marker belongs to the document
+			start, startLine = at+len("---"), line // the document may start on the marker's line
 		}
 		at = next
 	}
@@ -197,7 +194,7 @@ func isMarker(line []byte, marker string) bool {
 	return ok && (len(rest) == 0 || bytes.IndexByte([]byte(" \t\r\n"), rest[0]) >= 0)
 }
 
-// shiftLines makes the line numbers in a YAML error those of the file.
+// shiftLines converts line numbers in a YAML error from document-relative to file-relative.
 func shiftLines(err error, by int) error {
 	text := regexp.MustCompile(`\bline \d+`).ReplaceAllStringFunc(err.Error(), func(s string) string {
 		n, convErr := strconv.Atoi(strings.TrimPrefix(s, "line "))

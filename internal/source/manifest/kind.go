@@ -14,11 +14,11 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// kind is how one kind is read.
+// kind describes how to decode one kind.
 type kind struct {
 	object.Descriptor
-	// defaults and validates a core type after decoding; nil for a custom resource,
-	// which its definition defaults and validates.
+	// admit defaults and validates a built-in type. It is nil for custom resources, which use their
+	// CRD.
 	admit func(object.Object) []Finding
 }
 
@@ -49,7 +49,7 @@ func builtinAdmitter(k object.Kind) func(object.Object) []Finding {
 	}
 }
 
-// groupOf is the API group of an apiVersion; the core group has no name.
+// groupOf returns the API group of an apiVersion, or "" for the core group.
 func groupOf(apiVersion string) string {
 	if group, _, ok := strings.Cut(apiVersion, "/"); ok {
 		return group
@@ -57,7 +57,7 @@ func groupOf(apiVersion string) string {
 	return ""
 }
 
-// identify sets Key, or the findings that say why there is none.
+// identify sets the document's Key, or adds a finding that explains why it has none.
 func identify(d Document) Document {
 	refuse := func(path, message string) Document {
 		d.Findings = append(d.Findings, Finding{Severity: Refused, Path: path, Message: message})
@@ -78,23 +78,23 @@ func identify(d Document) Document {
 		if path, message := misnamed(group, name); path != "" {
 			return refuse(path, message)
 		}
-		d.Findings = append(d.Findings, Finding{Severity: Ignored, Message: fmt.Sprintf("%s %s is not a kind that is read", apiVersion, name)})
+		d.Findings = append(d.Findings, Finding{Severity: Ignored, Message: fmt.Sprintf("%s %s is not a supported kind", apiVersion, name)})
 		return d
 	}
 	meta, ok := d.content["metadata"].(map[string]any)
 	if !ok {
-		return refuse("metadata", "is required and is an object")
+		return refuse("metadata", "is required and must be an object")
 	}
 	key := object.Key{Kind: k.Kind}
 	if key.Name, ok = meta["name"].(string); !ok || key.Name == "" {
-		return refuse("metadata.name", "is required and is a string (generateName is not for files)")
+		return refuse("metadata.name", "is required and must be a string (generateName is not supported in files)")
 	}
 	if key.Namespace, ok = meta["namespace"].(string); !ok && meta["namespace"] != nil {
-		return refuse("metadata.namespace", "is a string")
+		return refuse("metadata.namespace", "must be a string")
 	}
 	switch {
 	case !k.Kind.Namespaced() && key.Namespace != "":
-		d.Findings = append(d.Findings, Finding{Severity: Warning, Path: "metadata.namespace", Message: fmt.Sprintf("is dropped: a %s is not in a namespace", k.Kind)})
+		d.Findings = append(d.Findings, Finding{Severity: Warning, Path: "metadata.namespace", Message: fmt.Sprintf("is dropped because a %s is cluster-scoped", k.Kind)})
 		key.Namespace = ""
 	case k.Kind.Namespaced() && key.Namespace == "":
 		key.Namespace = corev1.NamespaceDefault
@@ -103,18 +103,18 @@ func identify(d Document) Document {
 	return d
 }
 
-// maxGroupDistance is how many letters a group may differ in from the one that is meant: a part
-// of its name may be missing (gateway.networking.io).
+// maxGroupDistance is the largest edit distance at which a group counts as misspelled. It covers a
+// missing "k8s.", as in gateway.networking.io.
 const maxGroupDistance = 4
 
-// misnamed says which kind is meant where a name is almost that of one that is read, and where
-// in the document; nothing if it is another program's. What was meant to be read and is not
-// would otherwise be taken for an object that is gone. Names of kinds may differ by a letter,
-// and by letter case: TCPRoute is no misspelt HTTPRoute.
+// misnamed detects a misspelled kind or group, and returns the field and a suggestion. It returns
+// empty strings for unrelated kinds. Without this check, a typo would make the document ignored and so
+// delete its object. A kind may differ by case and by one letter only, so that TCPRoute is not
+// mistaken for HTTPRoute.
 func misnamed(group, name string) (path, message string) {
 	for _, k := range routing.Kinds() {
 		if k.Resource.Group != gatewayv1.GroupName && k.Resource.Group != configv1.GroupName {
-			continue // so many things are called like a Service
+			continue // many other projects reuse built-in names such as Service
 		}
 		sameKind := string(k.Kind) == name
 		nearGroup := spelling.Distance(group, k.Resource.Group) <= maxGroupDistance
@@ -128,7 +128,7 @@ func misnamed(group, name string) (path, message string) {
 	return "", ""
 }
 
-// gvk is the type that comes out, whichever served version came in.
+// gvk returns the type of decoded objects, regardless of the version in the manifest.
 func (k kind) gvk() schema.GroupVersionKind {
 	return k.Resource.GroupVersion().WithKind(string(k.Kind))
 }

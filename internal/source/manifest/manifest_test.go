@@ -25,7 +25,7 @@ func decoder(t testing.TB) *Decoder {
 	return NewDecoder(v)
 }
 
-// decode reads the one document in text.
+// decode decodes the only document in text.
 func decode(t testing.TB, d *Decoder, text string) Admitted {
 	t.Helper()
 	docs, err := Parse([]byte(text))
@@ -61,18 +61,18 @@ func TestParse(t *testing.T) {
 		in   string
 		want []string // keys
 	}{
-		"one document":                        {service, []string{"Service/default/a"}},
-		"documents between markers":           {service + "---\n" + strings.ReplaceAll(service, "name: a", "name: b"), []string{"Service/default/a", "Service/default/b"}},
-		"empty documents are none":            {"---\n# nothing\n---\n" + service + "---\n\n", []string{"Service/default/a"}},
-		"Windows line ends":                   {strings.ReplaceAll("---\n"+service+"---\n"+service, "\n", "\r\n"), []string{"Service/default/a", "Service/default/a"}},
-		"a directive, a comment, an end":      {"%YAML 1.1\n--- # one\n" + service + "...\n", []string{"Service/default/a"}},
-		"a document on the marker's line":     {`--- {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}`, []string{"Namespace/n"}},
-		"a marker inside a text is indented":  {"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c, namespace: shop}\ndata:\n  a: |\n    ---\n    b\n", []string{"ConfigMap/shop/c"}},
-		"a List's items":                      {"apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n- {apiVersion: v1, kind: Secret, metadata: {name: s, namespace: shop}}\n", []string{"Namespace/shop", "Secret/shop/s"}},
-		"a typed list's items":                {"apiVersion: gateway.networking.k8s.io/v1\nkind: GatewayList\nitems:\n- {apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: g}}\n", []string{"Gateway/default/g"}},
-		"an empty List":                       {"apiVersion: v1\nkind: List\nitems: []\n", nil},
-		"no namespace where there can be one": {"apiVersion: gateway.networking.k8s.io/v1\nkind: GatewayClass\nmetadata: {name: c, namespace: shop}", []string{"GatewayClass/c"}},
-		"a stream of JSON":                    {`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"a"}}` + "\n" + `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"b"}}`, []string{"Namespace/a", "Namespace/b"}},
+		"one document":                              {service, []string{"Service/default/a"}},
+		"documents between markers":                 {service + "---\n" + strings.ReplaceAll(service, "name: a", "name: b"), []string{"Service/default/a", "Service/default/b"}},
+		"empty documents are none":                  {"---\n# nothing\n---\n" + service + "---\n\n", []string{"Service/default/a"}},
+		"Windows line ends":                         {strings.ReplaceAll("---\n"+service+"---\n"+service, "\n", "\r\n"), []string{"Service/default/a", "Service/default/a"}},
+		"a directive, a comment, an end":            {"%YAML 1.1\n--- # one\n" + service + "...\n", []string{"Service/default/a"}},
+		"a document on the marker's line":           {`--- {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}`, []string{"Namespace/n"}},
+		"a marker inside a text is indented":        {"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c, namespace: shop}\ndata:\n  a: |\n    ---\n    b\n", []string{"ConfigMap/shop/c"}},
+		"a List's items":                            {"apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n- {apiVersion: v1, kind: Secret, metadata: {name: s, namespace: shop}}\n", []string{"Namespace/shop", "Secret/shop/s"}},
+		"a typed list's items":                      {"apiVersion: gateway.networking.k8s.io/v1\nkind: GatewayList\nitems:\n- {apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: g}}\n", []string{"Gateway/default/g"}},
+		"an empty List":                             {"apiVersion: v1\nkind: List\nitems: []\n", nil},
+		"a cluster-scoped kind loses its namespace": {"apiVersion: gateway.networking.k8s.io/v1\nkind: GatewayClass\nmetadata: {name: c, namespace: shop}", []string{"GatewayClass/c"}},
+		"a stream of JSON":                          {`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"a"}}` + "\n" + `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"b"}}`, []string{"Namespace/a", "Namespace/b"}},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -91,7 +91,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseErrors(t *testing.T) {
 	cases := map[string]struct{ in, want string }{
 		"what is not YAML, with the file's line": {service + "---\na: b\nc: [\n", "document 2: line "},
 		"a key written twice":                    {"apiVersion: v1\napiVersion: v1\n", `document 1: line 2: key "apiVersion" already set in map`},
@@ -129,26 +129,26 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-func TestDocumentsThatAreNoObject(t *testing.T) {
+func TestUnidentifiedDocuments(t *testing.T) {
 	cases := map[string]struct{ in, want string }{
 		"a misspelt kind of ours":      {"apiVersion: config.aether.io/v1\nkind: Meshconfig\nmetadata: {name: default}", `Refused kind: config.aether.io has no kind "Meshconfig"; did you mean MeshConfig?`},
 		"a misspelt kind of a route":   {"apiVersion: gateway.networking.k8s.io/v1\nkind: HttpRoutes\nmetadata: {name: x}", `Refused kind: gateway.networking.k8s.io has no kind "HttpRoutes"; did you mean HTTPRoute?`},
 		"a misspelt group":             {"apiVersion: gateway.networking.io/v1\nkind: HTTPRoute\nmetadata: {name: x}", `Refused apiVersion: group "gateway.networking.io" has no kind HTTPRoute; did you mean gateway.networking.k8s.io/v1?`},
-		"a route that is not read":     {"apiVersion: gateway.networking.k8s.io/v1alpha2\nkind: SCTPRoute\nmetadata: {name: x}", "Ignored : gateway.networking.k8s.io/v1alpha2 SCTPRoute is not a kind that is read"},
-		"another program's kind":       {"apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: x}", "Ignored : apps/v1 Deployment is not a kind that is read"},
-		"another group's Gateway":      {"apiVersion: networking.istio.io/v1\nkind: Gateway\nmetadata: {name: x}", "Ignored : networking.istio.io/v1 Gateway is not a kind that is read"},
-		"a List of unknown things":     {"apiVersion: x.io/v1\nkind: ThingList", "Ignored : x.io/v1 ThingList is not a kind that is read"},
+		"a route that is not read":     {"apiVersion: gateway.networking.k8s.io/v1alpha2\nkind: SCTPRoute\nmetadata: {name: x}", "Ignored : gateway.networking.k8s.io/v1alpha2 SCTPRoute is not a supported kind"},
+		"another program's kind":       {"apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: x}", "Ignored : apps/v1 Deployment is not a supported kind"},
+		"another group's Gateway":      {"apiVersion: networking.istio.io/v1\nkind: Gateway\nmetadata: {name: x}", "Ignored : networking.istio.io/v1 Gateway is not a supported kind"},
+		"a List of unknown things":     {"apiVersion: x.io/v1\nkind: ThingList", "Ignored : x.io/v1 ThingList is not a supported kind"},
 		"no kind":                      {"apiVersion: v1\nmetadata: {name: x}", "Refused kind: is required"},
 		"no apiVersion":                {"kind: Service\nmetadata: {name: x}", "Refused apiVersion: is required"},
-		"no metadata":                  {"apiVersion: v1\nkind: Service", "Refused metadata: is required and is an object"},
-		"no name":                      {"apiVersion: v1\nkind: Service\nmetadata: {generateName: x}", "Refused metadata.name: is required and is a string (generateName is not for files)"},
-		"a number for a name":          {"apiVersion: v1\nkind: Service\nmetadata: {name: 7}", "Refused metadata.name: is required and is a string (generateName is not for files)"},
-		"a number for a namespace":     {"apiVersion: v1\nkind: Service\nmetadata: {name: x, namespace: 7}", "Refused metadata.namespace: is a string"},
+		"no metadata":                  {"apiVersion: v1\nkind: Service", "Refused metadata: is required and must be an object"},
+		"no name":                      {"apiVersion: v1\nkind: Service\nmetadata: {generateName: x}", "Refused metadata.name: is required and must be a string (generateName is not supported in files)"},
+		"a number for a name":          {"apiVersion: v1\nkind: Service\nmetadata: {name: 7}", "Refused metadata.name: is required and must be a string (generateName is not supported in files)"},
+		"a number for a namespace":     {"apiVersion: v1\nkind: Service\nmetadata: {name: x, namespace: 7}", "Refused metadata.namespace: must be a string"},
 		"settings of something else":   {"replicas: 3", "Refused apiVersion: is required"},
-		"Kustomize's own file, say":    {"apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization", "Ignored : kustomize.config.k8s.io/v1beta1 Kustomization is not a kind that is read"},
+		"Kustomize's own file, say":    {"apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization", "Ignored : kustomize.config.k8s.io/v1beta1 Kustomization is not a supported kind"},
 		"a kind that is not a string":  {"apiVersion: v1\nkind: [Service]", "Refused kind: is required"},
 		"a List item without a kind":   {"apiVersion: v1\nkind: List\nitems: [{apiVersion: v1}]", "Refused kind: is required"},
-		"metadata that is not a table": {"apiVersion: v1\nkind: Service\nmetadata: [name]", "Refused metadata: is required and is an object"},
+		"metadata that is not a table": {"apiVersion: v1\nkind: Service\nmetadata: [name]", "Refused metadata: is required and must be an object"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -175,27 +175,27 @@ func TestDecodeFindings(t *testing.T) {
 	}{
 		"a misspelt field of a core type": {
 			"apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {prots: [], ports: [{port: 80, tragetPort: 1}]}",
-			[]string{"Refused spec.ports[0].tragetPort: is not known; did you mean spec.ports[0].targetPort?", "Refused spec.prots: is not known; did you mean spec.ports?"},
+			[]string{"Refused spec.ports[0].tragetPort: is not a known field; did you mean spec.ports[0].targetPort?", "Refused spec.prots: is not a known field; did you mean spec.ports?"},
 		},
 		"a misspelt field of the metadata": {
 			"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, lables: {}}",
-			[]string{"Warning metadata.lables: is not known and has no effect; did you mean metadata.labels?"},
+			[]string{"Warning metadata.lables: is not a known field and has no effect; did you mean metadata.labels?"},
 		},
 		"a misspelt field of a route": {
 			"apiVersion: gateway.networking.k8s.io/v1\nkind: HTTPRoute\nmetadata: {name: a}\nspec: {hostname: [a.example]}",
-			[]string{"Warning spec.hostname: is not known and has no effect; did you mean spec.hostnames?"},
+			[]string{"Warning spec.hostname: is not a known field and has no effect; did you mean spec.hostnames?"},
 		},
 		"a misspelt field that has a default": {
 			route + "spec: {rules: [{backendRefs: [{name: a, port: 80, wieght: 90}]}]}",
-			[]string{"Warning spec.rules[0].backendRefs[0].wieght: is not known and has no effect; did you mean spec.rules[0].backendRefs[0].weight, which is 1 now?"},
+			[]string{"Warning spec.rules[0].backendRefs[0].wieght: is not a known field and has no effect; did you mean spec.rules[0].backendRefs[0].weight, which is 1 now?"},
 		},
-		"a field that nothing is like": {
+		"an unknown field without a suggestion": {
 			route + "spec: {banana: 1}",
-			[]string{"Warning spec.banana: is not known and has no effect"},
+			[]string{"Warning spec.banana: is not a known field and has no effect"},
 		},
 		"a field of another channel": {
 			route + "spec: {rules: [{retry: {attempts: 1}}]}",
-			[]string{"Warning spec.rules[0].retry: is not known and has no effect"},
+			[]string{"Warning spec.rules[0].retry: is not a known field and has no effect"},
 		},
 		"values of the wrong type, each": {
 			route + "spec: {hostnames: [7], rules: [{name: y, backendRefs: [{name: true, port: 80, weight: ten}, {name: a, port: [80]}]}]}",
@@ -207,32 +207,32 @@ func TestDecodeFindings(t *testing.T) {
 				`Refused spec.rules[0].name: must be of type string, not true: put quotes around it`,
 			},
 		},
-		"rules of a definition that are broken": {
+		"violated CEL rules": {
 			route + "spec: {rules: [{matches: [{path: {value: /a//b}}], timeouts: {request: 1s, backendRequest: 2s}}]}",
 			[]string{
 				`Refused spec.rules[0].matches[0].path: Invalid value: must not contain '//' when type one of ['Exact', 'PathPrefix']`,
 				`Refused spec.rules[0].timeouts: Invalid value: backendRequest timeout cannot be longer than request timeout`,
 			},
 		},
-		"a value out of the bounds of a definition": {
+		"a value out of range": {
 			route + "spec: {rules: [{backendRefs: [{name: a, port: 70000}]}]}",
 			[]string{`Refused spec.rules[0].backendRefs[0].port: Invalid value: 70000: should be less than or equal to 65535`},
 		},
 		"a misspelt field of GatewayParameters": {
 			"apiVersion: config.aether.io/v1\nkind: GatewayParameters\nmetadata: {name: a}\nspec: {drainSecond: 1}",
-			[]string{"Refused spec.drainSecond: is not known; did you mean spec.drainSeconds?"},
+			[]string{"Refused spec.drainSecond: is not a known field; did you mean spec.drainSeconds?"},
 		},
 		"a misspelt field of a MeshConfig": {
 			"apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default}\nspec: {proxy: {accessLogEnabled: true}}",
-			[]string{"Warning spec.proxy.accessLogEnabled: is not known and has no effect; did you mean spec.proxy.accessLogsEnabled?"},
+			[]string{"Warning spec.proxy.accessLogEnabled: is not a known field and has no effect; did you mean spec.proxy.accessLogsEnabled?"},
 		},
 		"misspelt fields beside the spec of a MeshConfig": {
 			"apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default}\nspecs: {}\nproxy: {}\nSpec: {proxy: {traceSampleRate: 2}}\nabout: {}",
 			[]string{
-				"Warning Spec: is not known and has no effect; did you mean spec?",
-				"Warning about: is not known and has no effect",
-				"Warning proxy: is not known and has no effect; did you mean spec.proxy?",
-				"Warning specs: is not known and has no effect; did you mean spec?",
+				"Warning Spec: is not a known field and has no effect; did you mean spec?",
+				"Warning about: is not a known field and has no effect",
+				"Warning proxy: is not a known field and has no effect; did you mean spec.proxy?",
+				"Warning specs: is not a known field and has no effect; did you mean spec?",
 			},
 		},
 		"a value out of range in a MeshConfig": {
@@ -251,15 +251,15 @@ func TestDecodeFindings(t *testing.T) {
 			"apiVersion: discovery.k8s.io/v1beta1\nkind: EndpointSlice\nmetadata: {name: a}",
 			[]string{`Refused apiVersion: "discovery.k8s.io/v1beta1" is not served; use v1`},
 		},
-		"a name that is none": {
+		"an invalid name": {
 			"apiVersion: v1\nkind: Service\nmetadata: {name: A_b}\nspec: {ports: [{port: 80}]}",
 			[]string{"Refused metadata.name: Invalid value: \"A_b\": a DNS-1035 label must consist of"},
 		},
-		"a namespace that is none": {
+		"an invalid namespace": {
 			"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: a.b}",
 			[]string{"Refused metadata.namespace: Invalid value: \"a.b\": "},
 		},
-		"a label that is none": {
+		"an invalid label": {
 			"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, labels: {a b: c}}",
 			[]string{"Refused metadata.labels: Invalid value: \"a b\": "},
 		},
@@ -305,15 +305,15 @@ func TestDecodeFindings(t *testing.T) {
 		},
 		"a Secret in plain text": {
 			"apiVersion: v1\nkind: Secret\nmetadata: {name: a}\ndata: {b: 'hello world'}",
-			[]string{"Refused data[b]: is not base64; plain text goes into stringData"},
+			[]string{"Refused data[b]: is not base64; use stringData for plain text"},
 		},
 		"a ConfigMap's keys": {
 			"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {a/b: c, d: e}\nbinaryData: {d: aGk=}",
 			[]string{"Refused data[a/b]: Invalid value", "Refused binaryData[d]: Duplicate value"},
 		},
-		"a namespace where there can be none": {
+		"a namespace on a cluster-scoped kind": {
 			"apiVersion: v1\nkind: Namespace\nmetadata: {name: a, namespace: b}",
-			[]string{"Warning metadata.namespace: is dropped: a Namespace is not in a namespace"},
+			[]string{"Warning metadata.namespace: is dropped because a Namespace is cluster-scoped"},
 		},
 	}
 	d := decoder(t)
@@ -358,7 +358,7 @@ func TestDecodeDefaultsCoreTypes(t *testing.T) {
 	}
 }
 
-func TestDecodeDropsWhatAServerSets(t *testing.T) {
+func TestDecodeDropsServerSetFields(t *testing.T) {
 	got := decode(t, decoder(t), `
 apiVersion: gateway.networking.k8s.io/v1beta1
 kind: Gateway
@@ -393,20 +393,20 @@ status: {addresses: [{value: 10.0.0.1}]}
 	}
 }
 
-func TestHashesTellContentFromMetadata(t *testing.T) {
+func TestContentHashIgnoresMetadata(t *testing.T) {
 	d := decoder(t)
 	a := decode(t, d, service)
 	spaced := decode(t, d, "# x\n"+strings.Replace(service, "80}", "80,  }", 1))
 	labelled := decode(t, d, strings.Replace(service, "name: a", "name: a, labels: {a: b}", 1))
 	changed := decode(t, d, strings.Replace(service, "80", "81", 1))
 	if a.Content != spaced.Content || a.Whole != spaced.Whole {
-		t.Error("the hashes depend on how it is written")
+		t.Error("the hashes depend on formatting")
 	}
 	if a.Content != labelled.Content || a.Whole == labelled.Whole {
-		t.Error("a label changes the content, or nothing")
+		t.Error("a label must change Whole but not Content")
 	}
 	if a.Content == changed.Content || a.Whole == changed.Whole {
-		t.Error("a port changes nothing")
+		t.Error("changing a port did not change the hashes")
 	}
 }
 
@@ -460,23 +460,23 @@ func FuzzParseAndDecode(f *testing.F) {
 			for i := range docs {
 				if docs[i].Key == (object.Key{}) {
 					if len(docs[i].Findings) == 0 {
-						t.Fatalf("document %d is no object and nothing says why", i)
+						t.Fatalf("document %d has neither a key nor a finding", i)
 					}
 					continue
 				}
 				got := d.Decode(t.Context(), &docs[i], nil)
 				if got.Object == nil && len(got.Findings) == 0 {
-					t.Fatalf("%s is refused and nothing says why", docs[i].Key)
+					t.Fatalf("%s is rejected without a finding", docs[i].Key)
 				}
 				if got.Object != nil && (got.Object.GetName() != docs[i].Key.Name || got.Object.GetNamespace() != docs[i].Key.Namespace) {
 					t.Fatalf("%s came out as %s/%s", docs[i].Key, got.Object.GetNamespace(), got.Object.GetName())
 				}
 				again, err := ParseJSON(docs[i].Raw)
 				if err != nil || len(again) != 1 || again[0].Key != docs[i].Key {
-					t.Fatalf("what is kept of %s reads back as %v, %v", docs[i].Key, again, err)
+					t.Fatalf("the raw JSON of %s parses as %v, %v", docs[i].Key, again, err)
 				}
 				if back := d.Decode(t.Context(), &again[0], nil); back.Whole != got.Whole {
-					t.Fatalf("what is kept of %s is another object", docs[i].Key)
+					t.Fatalf("the raw JSON of %s decodes to a different object", docs[i].Key)
 				}
 			}
 		}
@@ -516,8 +516,8 @@ spec:
 	}
 }
 
-// A few hundred kilobytes must not become gigabytes, and with them the end of the process.
-func TestAliasesDoNotMakeADocumentGrowBeyondMeasure(t *testing.T) {
+// A few hundred kilobytes of aliases must not expand to gigabytes and exhaust memory.
+func TestAliasExpansionIsLimited(t *testing.T) {
 	head := "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\n"
 	for name, c := range map[string]struct {
 		text string

@@ -11,13 +11,13 @@ import (
 	"aether.io/aether/internal/model/spelling"
 )
 
-// steps takes the path of a field apart: spec.rules[0].name is spec, rules, 0, name. A key
-// that has a dot or a bracket in it comes out as several steps, which lead nowhere.
+// steps splits a field path, so that spec.rules[0].name becomes spec, rules, 0, name. A map key that
+// contains a dot or bracket is split too, and then matches nothing.
 func steps(path string) []string {
 	return strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' || r == ']' })
 }
 
-// valueAt is what is written at a path.
+// valueAt returns the value at a path in decoded JSON.
 func valueAt(content any, path []string) (any, bool) {
 	for _, step := range path {
 		switch in := content.(type) {
@@ -40,7 +40,7 @@ func valueAt(content any, path []string) (any, bool) {
 	return content, true
 }
 
-// typeAt is the type of what is at a path in a value of type t; nil if there can be nothing.
+// typeAt returns the type at a path within t, or nil if the path does not exist.
 func typeAt(t reflect.Type, path []string) reflect.Type {
 	for _, step := range path {
 		switch t = pointedAt(t); t.Kind() {
@@ -64,7 +64,7 @@ func pointedAt(t reflect.Type) reflect.Type {
 	return t
 }
 
-// fields are the types of a struct's fields by the names that JSON has for them.
+// fields returns the types of a struct's fields by JSON name.
 func fields(t reflect.Type) map[string]reflect.Type {
 	out := map[string]reflect.Type{}
 	for f := range t.Fields() {
@@ -80,8 +80,8 @@ func fields(t reflect.Type) map[string]reflect.Type {
 	return out
 }
 
-// meant is the field of an object of type t that its author most likely meant by an unknown
-// one; empty if none is near.
+// suggestField returns the path of the field in t whose name is closest to an unknown field, or "" if
+// none is close.
 func meant(t reflect.Type, unknown string) string {
 	at := steps(unknown)
 	if len(at) == 0 {
@@ -93,7 +93,7 @@ func meant(t reflect.Type, unknown string) string {
 		return ""
 	}
 	known := fields(parent)
-	delete(known, misspelt) // the type has more than is served
+	delete(known, misspelt) // the Go type also has experimental fields that the CRD lacks
 	name, ok := spelling.Nearest(misspelt, slices.Sorted(maps.Keys(known)))
 	if !ok {
 		return ""
@@ -101,10 +101,10 @@ func meant(t reflect.Type, unknown string) string {
 	return strings.TrimSuffix(unknown, misspelt) + name
 }
 
-// mostShown bounds a value that is shown, in bytes.
+// maxShownBytes limits the size of a value quoted in a message.
 const mostShown = 60
 
-// show is a value in a message.
+// show formats a value for a message. It returns "" if the value is too long.
 func show(v any) string {
 	data, err := json.Marshal(v)
 	if err != nil || len(data) > mostShown {

@@ -1,8 +1,7 @@
-// Package validate says whether a Secret, a ConfigMap or a MeshConfig is good for what it is
-// there for. An API server takes a certificate with another one's key, authorities that are
-// no certificates, and what a definition allowed when it was written; to put them in the
-// place of good ones would end what works. So every source asks here before it lets such an
-// object into effect, and goes on with the version before it if the answer is no.
+// Package validate detects unusable Secrets, ConfigMaps and MeshConfigs that an API server accepts.
+// Examples are a certificate with the wrong key, a malformed CA bundle, and a value that an older CRD
+// allowed. Every source runs these checks and keeps the previous version of an object that fails them,
+// so that a bad update cannot break working traffic.
 package validate
 
 import (
@@ -15,10 +14,12 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Problem is why nobody could use the object, with nothing of a key in it; empty: it can be
-// used, or it is of no kind that is judged here. A MeshConfig is judged by its values. A ConfigMap is if it has an entry ca.crt. A Secret is
-// judged by its type: one of kubernetes.io/tls by its pair alone, whatever authorities come
-// with it, which are mostly none; any other by its entry ca.crt, if there is something in it.
+// Problem returns why an object is unusable, or "" if it is usable or not checked here. The message
+// never contains key material. The checks are:
+//   - MeshConfig: its field values.
+//   - ConfigMap: the ca.crt entry, if present.
+//   - Secret of type kubernetes.io/tls: the key pair only, because its ca.crt is often empty.
+//   - Any other Secret: the ca.crt entry, if not empty.
 func Problem(o object.Object) string {
 	switch o := o.(type) {
 	case *configv1.MeshConfig:

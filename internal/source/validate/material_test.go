@@ -13,7 +13,7 @@ import (
 	"aether.io/aether/test/framework/keypair"
 )
 
-func TestOnlyWhatCanBeUsedReplacesWhatIsInUse(t *testing.T) {
+func TestProblem(t *testing.T) {
 	one, other := newPair(t), newPair(t)
 	meta := metav1.ObjectMeta{Namespace: "shop", Name: "a"}
 	secret := func(kind corev1.SecretType, data map[string]string) object.Object {
@@ -26,22 +26,22 @@ func TestOnlyWhatCanBeUsedReplacesWhatIsInUse(t *testing.T) {
 	config := func(data map[string]string) object.Object { return &corev1.ConfigMap{ObjectMeta: meta, Data: data} }
 	for name, c := range map[string]struct {
 		object object.Object
-		want   string // a part of the problem; empty: there is none
+		want   string // substring of the problem; empty if the object is valid
 	}{
-		"a pair":                            {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert, "tls.key": one.Key}), ""},
-		"a pair without authorities":        {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert, "tls.key": one.Key, "ca.crt": ""}), ""},
-		"a pair with authorities of no use": {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert, "tls.key": one.Key, "ca.crt": "x"}), ""},
-		"another one's key":                 {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert, "tls.key": other.Key}), "does not match"},
-		"a certificate that is cut off":     {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert[:100], "tls.key": one.Key}), "certificate"},
-		"nothing at all":                    {secret(corev1.SecretTypeTLS, nil), "certificate"},
-		"a pair that is Opaque":             {secret(corev1.SecretTypeOpaque, map[string]string{"tls.crt": "x", "tls.key": "y"}), ""},
-		"authorities in a Secret":           {secret(corev1.SecretTypeOpaque, map[string]string{"ca.crt": one.Cert}), ""},
-		"a key among authorities":           {secret(corev1.SecretTypeOpaque, map[string]string{"ca.crt": one.Cert + one.Key}), "PRIVATE KEY"},
-		"authorities in a ConfigMap":        {config(map[string]string{"ca.crt": one.Cert + other.Cert}), ""},
-		"authorities that are no PEM":       {config(map[string]string{"ca.crt": "x"}), "no PEM certificate"},
-		"an entry ca.crt that is empty":     {config(map[string]string{"ca.crt": ""}), "no PEM certificate"},
-		"a ConfigMap of something else":     {config(map[string]string{"settings": "x"}), ""},
-		"an object of another kind":         {&corev1.Service{ObjectMeta: meta}, ""},
+		"a pair":                          {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert, "tls.key": one.Key}), ""},
+		"a pair without CA certificates":  {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert, "tls.key": one.Key, "ca.crt": ""}), ""},
+		"a pair with a malformed ca.crt":  {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert, "tls.key": one.Key, "ca.crt": "x"}), ""},
+		"another one's key":               {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert, "tls.key": other.Key}), "does not match"},
+		"a certificate that is cut off":   {secret(corev1.SecretTypeTLS, map[string]string{"tls.crt": one.Cert[:100], "tls.key": one.Key}), "certificate"},
+		"nothing at all":                  {secret(corev1.SecretTypeTLS, nil), "certificate"},
+		"a pair that is Opaque":           {secret(corev1.SecretTypeOpaque, map[string]string{"tls.crt": "x", "tls.key": "y"}), ""},
+		"CA certificates in a Secret":     {secret(corev1.SecretTypeOpaque, map[string]string{"ca.crt": one.Cert}), ""},
+		"a key among CA certificates":     {secret(corev1.SecretTypeOpaque, map[string]string{"ca.crt": one.Cert + one.Key}), "PRIVATE KEY"},
+		"CA certificates in a ConfigMap":  {config(map[string]string{"ca.crt": one.Cert + other.Cert}), ""},
+		"CA certificates that are no PEM": {config(map[string]string{"ca.crt": "x"}), "no PEM certificate"},
+		"an entry ca.crt that is empty":   {config(map[string]string{"ca.crt": ""}), "no PEM certificate"},
+		"a ConfigMap of something else":   {config(map[string]string{"settings": "x"}), ""},
+		"an object of another kind":       {&corev1.Service{ObjectMeta: meta}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := validate.Problem(c.object)
@@ -49,13 +49,13 @@ func TestOnlyWhatCanBeUsedReplacesWhatIsInUse(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 			if strings.Contains(got, strings.Split(one.Key, "\n")[1]) {
-				t.Errorf("it tells the key: %q", got)
+				t.Errorf("the message leaks the private key: %q", got)
 			}
 		})
 	}
 }
 
-// pair is a certificate with its key, both PEM.
+// pair is a PEM certificate and its key.
 type pair struct{ Cert, Key string }
 
 func newPair(t *testing.T) pair {

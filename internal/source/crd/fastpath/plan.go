@@ -13,7 +13,7 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/strfmt"
 )
 
-// node compiles a schema. A node of kind nothing stands for what is not known here.
+// node compiles a schema. If the schema uses an unimplemented feature, the node's kind is unsupported.
 func (p *planner) node(s *schema) (*node, error) {
 	n := &node{max: math.MaxInt64, schema: s}
 	of := s.structural()
@@ -61,14 +61,14 @@ func (p *planner) root(of *structural.Structural) (*node, error) {
 	return n, err
 }
 
-// anyObject reports whether s takes every object as it is.
+// anyObject reports whether s accepts any object unchanged.
 func anyObject(s *structural.Structural) bool {
 	return s.Type == "object" && known(s) && s.Default.Object == nil && len(s.XValidations) == 0 &&
 		len(s.Properties) == 0 && s.AdditionalProperties == nil &&
 		(s.ValueValidation == nil || equality.Semantic.DeepEqual(*s.ValueValidation, structural.ValueValidation{}))
 }
 
-// known reports whether s itself has nothing that the screen has no code for.
+// supported reports whether s uses only implemented features. It does not check nested schemas.
 func known(s *structural.Structural) bool {
 	if s.XPreserveUnknownFields || s.XEmbeddedResource || s.XIntOrString {
 		return false
@@ -173,7 +173,7 @@ func (p *planner) text(n *node, v *structural.ValueValidation) {
 	n.kind = text
 }
 
-// pattern compiles a pattern once for all that have it; nil: it does not compile.
+// pattern compiles and caches a regular expression. It returns nil if the expression is invalid.
 func (p *planner) pattern(text string) *regexp.Regexp {
 	if known := p.patterns[text]; known != nil {
 		return known
@@ -216,7 +216,7 @@ func (n *node) ofInteger(v *structural.ValueValidation) {
 	}
 }
 
-// asInteger converts a number of a schema if nothing is lost.
+// asInteger converts a number from a schema and reports whether the conversion is exact.
 func asInteger(v any) (int64, bool) {
 	switch v := v.(type) {
 	case int64:
@@ -227,7 +227,7 @@ func asInteger(v any) (int64, bool) {
 	return 0, false
 }
 
-// enumerated converts the values of an enumeration, nil if there is none.
+// enumerated converts enum values to T. The list is nil if the schema has no enum.
 func enumerated[T any](enum []structural.JSON, convert func(any) (T, bool)) (list []T, ok bool) {
 	for _, e := range enum {
 		v, ok := convert(e.Object)

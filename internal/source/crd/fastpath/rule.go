@@ -21,29 +21,28 @@ import (
 	"k8s.io/apiserver/pkg/cel/library"
 )
 
-// The rules are compiled in the environment that the API server compiles them in, but
-// planned without its counting of costs, which is most of what evaluation costs there. In
-// its place each rule has the most that it can cost, as the API server estimates it from the
-// bounds of the schema, which values keep to before rules see them: what might cost more
-// than the API server lets it does not pass.
+// Rules are compiled in the API server's CEL environment but run without cost tracking, which takes
+// most of the evaluation time there. Instead, each rule is charged its worst-case cost, estimated from
+// the schema's size limits as the API server does. Those limits are checked before a rule runs. An
+// object that might exceed the API server's cost budget does not pass.
 
 const selfName = "self"
 
-// rule is one planned CEL rule. Evaluating it is safe from several goroutines at once.
+// rule is a compiled CEL rule. It is safe for concurrent use.
 type rule struct {
 	interpreter.InterpretableV2
-	cost uint64 // at most, of one evaluation, in CEL's units
+	cost uint64 // worst-case cost of one evaluation, in CEL cost units
 }
 
-// costly reports whether the API server might refuse to evaluate a rule to its end.
+// costly reports whether any rule might exceed the API server's per-call cost limit.
 func costly(rules []rule) bool {
 	return slices.ContainsFunc(rules, func(r rule) bool { return r.cost > celconfig.PerCallLimit })
 }
 
-// planner plans the rules of one schema.
+// planner compiles one schema and its rules.
 type planner struct {
 	base *environment.EnvSet
-	// The functions are those of the base environment in every extension of it.
+	// functions is shared by all rules, because extending the environment adds no functions.
 	functions interpreter.Dispatcher
 	patterns  map[string]*regexp.Regexp
 }
@@ -66,7 +65,7 @@ func newPlanner() (*planner, error) {
 	return p, nil
 }
 
-// rules plans those of s itself.
+// rules compiles the rules declared directly on s.
 func (p *planner) rules(s *schema, root bool) ([]rule, error) {
 	written := s.structural().XValidations
 	if len(written) == 0 {
@@ -101,11 +100,11 @@ func (p *planner) rules(s *schema, root bool) ([]rule, error) {
 	return out, nil
 }
 
-// env is where rules of s are compiled, and the type of what they call self.
+// env returns the CEL environment for the rules of s, and the type of self.
 func (p *planner) env(s *structural.Structural, root bool) (*cel.Env, *apicel.DeclType, error) {
 	declared := model.SchemaDeclType(s, root)
 	if declared == nil {
-		return nil, nil, fmt.Errorf("rules on a %q of which CEL has no type", s.Type)
+		return nil, nil, fmt.Errorf("schema type %q has rules but no CEL type", s.Type)
 	}
 	declared = declared.MaybeAssignTypeName("selfType")
 	set, err := p.base.Extend(environment.VersionedOptions{
@@ -114,13 +113,12 @@ func (p *planner) env(s *structural.Structural, root bool) (*cel.Env, *apicel.De
 		DeclTypes:         []*apicel.DeclType{declared},
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("declare the types of rules: %w", err)
+		return nil, nil, fmt.Errorf("declare CEL types: %w", err)
 	}
 	return set.StoredExpressionsEnv(), declared, nil
 }
 
-// sizes tells how large values of a type can be, by their path from it. It is what the API
-// server has for the same.
+// sizes estimates the maximum size of the value at a path, like the API server's estimator.
 type sizes struct{ of *apicel.DeclType }
 
 // EstimateSize implements checker.CostEstimator.
@@ -129,7 +127,7 @@ func (s sizes) EstimateSize(element checker.AstNode) *checker.SizeEstimate {
 		return nil
 	}
 	at := s.of
-	for _, name := range element.Path()[1:] { // the first is self
+	for _, name := range element.Path()[1:] { // skip "self"
 		switch name {
 		case "@items", "@values":
 			at = at.ElemType
@@ -154,11 +152,11 @@ func (sizes) EstimateCallCost(string, string, *checker.AstNode, []checker.AstNod
 	return nil
 }
 
-// obeys reports whether every rule of n holds for v; one that cannot be evaluated does not,
-// and neither does one after which the object's rules might have cost too much together.
+// satisfies reports whether v satisfies every rule of n. It returns false if a rule cannot be
+// evaluated, or if the object's worst-case cost exceeds the budget.
 func (w *walk) obeys(n *node, v any) (ok bool) {
 	defer func() {
-		if recover() != nil { // as cel.Program does: a rule may meet what it was not written for
+		if recover() != nil { // a rule can panic on unexpected input; cel.Program recovers too
 			ok = false
 		}
 	}()
@@ -176,7 +174,7 @@ func (w *walk) obeys(n *node, v any) (ok bool) {
 	return true
 }
 
-// self resolves the one variable of a rule.
+// self binds the only variable that rules can use.
 type self struct{ value ref.Val }
 
 // ResolveName implements interpreter.Activation.

@@ -6,13 +6,12 @@ import (
 	"k8s.io/apiserver/pkg/cel/common"
 )
 
-// schema is model.Structural with its parts made once: CEL asks for them at each field
-// that a rule reads.
+// schema is a model.Structural with cached child schemas. CEL requests them on every field access.
 type schema struct {
 	model.Structural
 	items      *schema
-	properties map[string]common.Schema // each a *schema
-	more       *schema                  // of fields that it does not name
+	properties map[string]common.Schema // values are *schema
+	more       *schema                  // schema of additionalProperties
 }
 
 func newSchema(s *structural.Structural) *schema {
@@ -32,7 +31,7 @@ func newSchema(s *structural.Structural) *schema {
 	return out
 }
 
-// structural is what the schema was made from.
+// structural returns the underlying schema.
 func (s *schema) structural() *structural.Structural { return s.Structural.Structural }
 
 // Items implements common.Schema.
@@ -54,7 +53,7 @@ func (s *schema) AdditionalProperties() common.SchemaOrBool {
 	return more{s}
 }
 
-// more is what the schema says of fields that it does not name.
+// additional adapts a schema's additionalProperties to common.SchemaOrBool.
 type more struct{ of *schema }
 
 // Schema implements common.SchemaOrBool.

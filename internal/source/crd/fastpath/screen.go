@@ -1,13 +1,10 @@
-// Package fastpath passes objects that are plainly good: of known fields only, defaulted,
-// and valid by their structural schema and its CEL rules. It is for the usual case, which
-// it decides in one walk and without making anything but the defaults. It says nothing of
-// the rest, not even that it is bad: that is the library's part, which is slower and
-// explains.
+// Package fastpath defaults and validates typical custom resources faster than the API server's
+// library does (ADR 0035). It checks the structural schema and its CEL rules in a single pass, with
+// few allocations.
 //
-// So it may be narrow but must not be lax. What it has no code for (a null, a number that
-// is no integer, anyOf, a large object), and whatever differs, does not pass.
-//
-// A schema goes in once; objects go in and are given their defaults in place.
+// It may decline a valid object, but it must never accept an invalid one. It declines unknown fields
+// and anything it does not implement, such as nulls, floats, anyOf and very large objects. The caller
+// then falls back to the library, which also produces all error messages.
 package fastpath
 
 import (
@@ -20,15 +17,15 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/strfmt"
 )
 
-// MaxValues is how many values an object may have. It bounds the time that one takes.
+// MaxValues is the number of JSON values above which an object is declined. It bounds the time spent
+// on one object.
 const MaxValues = 4096
 
-// Screen is the screen of one schema. It is immutable and safe for concurrent use.
+// Validator is the compiled form of one schema. It is immutable and safe for concurrent use.
 type Screen struct{ root *node }
 
-// New compiles the schema of a whole resource. Where it holds what the screen does not
-// know, objects with a value there will not pass. Its error is about a rule that does not
-// compile.
+// New compiles the schema of a resource. It fails if a CEL rule does not compile. Unsupported schema
+// features are not an error, but objects that set such a field do not pass.
 func New(s *structural.Structural) (*Screen, error) {
 	p, err := newPlanner()
 	if err != nil {
@@ -41,18 +38,18 @@ func New(s *structural.Structural) (*Screen, error) {
 	return &Screen{root: root}, nil
 }
 
-// Pass reports whether obj is plainly good. If it is, obj has its defaults set and nothing
-// of it is to be pruned. If not, obj may have some of its defaults.
+// Pass reports whether obj is certainly valid and needs no pruning. It applies defaults in place: all
+// of them if it returns true, and possibly some if it returns false.
 func (s *Screen) Pass(obj map[string]any) bool {
 	w := walk{left: MaxValues}
 	return w.pass(s.root, obj)
 }
 
-// kind is what a node takes.
+// kind is the JSON type that a node accepts.
 type kind uint8
 
 const (
-	nothing kind = iota // not known here: no value passes
+	nothing kind = iota // no value passes
 	object
 	array
 	text
@@ -60,41 +57,41 @@ const (
 	boolean
 )
 
-// node is one node of a schema.
+// node is the compiled schema of one value.
 type node struct {
 	kind     kind
-	min, max int64 // of an integer, of the runes of a text, the items of an array, the fields of an object
+	min, max int64 // bounds on an integer's value, or on the number of runes, items or fields
 
-	root     bool // of the resource: its type and metadata are not the schema's
+	root     bool // the resource itself, whose metadata is not validated
 	fields   map[string]*node
-	rest     *node // of fields that have no name in the schema; nil: there may be none
+	rest     *node // schema of additionalProperties; nil if they are not allowed
 	presets  []preset
 	required []string
 
 	items  *node
-	unique bool     // no two items are equal
-	keys   []string // no two items are equal in these fields
+	unique bool     // items must be unique
+	keys   []string // items must be unique in these fields
 
-	format   string // if not empty, one that strfmt knows
+	format   string // empty, or a format that strfmt supports
 	pattern  *regexp.Regexp
-	texts    []string // if not nil, the only ones
-	integers []int64  // if not nil, the only ones
-	good     *string  // a text that is known to be: the default
+	texts    []string // enum values; nil allows any
+	integers []int64  // enum values; nil allows any
+	good     *string  // the default, which is known to be valid and needs no check
 
 	rules  []rule
-	schema *schema // by which the rules see values
+	schema *schema // converts values for CEL
 }
 
-// preset is the default of a field.
+// fieldDefault is the default value of a field.
 type preset struct {
 	field string
 	value any
 }
 
-// walk is one Pass under way.
+// walk holds the state of one call to Pass.
 type walk struct {
-	left  int    // values that may still come
-	spent uint64 // at most, by the rules so far
+	left  int    // values left before MaxValues is reached
+	spent uint64 // worst-case cost of the rules evaluated so far
 	self  self
 }
 
@@ -175,7 +172,7 @@ func (n *node) text(s string) bool {
 	if n.good != nil && s == *n.good {
 		return true
 	}
-	if n.min > 0 || n.max < int64(len(s)) { // no more runes than bytes
+	if n.min > 0 || n.max < int64(len(s)) { // skip counting runes if the byte length already fits
 		if !n.sized(utf8.RuneCountInString(s)) {
 			return false
 		}
@@ -193,7 +190,7 @@ func (n *node) integer(i int64) bool {
 	return i >= n.min && i <= n.max && (n.integers == nil || slices.Contains(n.integers, i))
 }
 
-// distinct compares each item with each: lists are short, and those that are not do not pass.
+// distinct reports whether all items are unique. It takes quadratic time, so it declines long lists.
 func (n *node) distinct(l []any) bool {
 	const short = 64
 	if len(l) > short {
@@ -209,8 +206,8 @@ func (n *node) distinct(l []any) bool {
 	return true
 }
 
-// same compares items that have passed: scalars if unique, objects if there are keys, of
-// which none holds but scalars.
+// same reports whether two validated items are duplicates. Set items and map keys are always scalars,
+// so == cannot panic.
 func (n *node) same(a, b any) bool {
 	if n.unique {
 		return a == b

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// of makes a screen for resources whose field v has that schema.
+// of compiles a resource schema whose field v has the given schema.
 func of(t *testing.T, v string) *Screen {
 	t.Helper()
 	var external apiextensionsv1.JSONSchemaProps
@@ -38,8 +38,8 @@ func passes(s *Screen, v any) bool {
 
 func list(n int) []any { return slices.Repeat([]any{int64(1)}, n) }
 
-// Each constraint is what alone keeps the second value out.
-func TestEachConstraintIsKept(t *testing.T) {
+// In each case, the second value violates only the named constraint.
+func TestEachConstraintIsEnforced(t *testing.T) {
 	fields := func(m map[string]any) any { return m }
 	for name, c := range map[string]struct {
 		schema    string
@@ -53,10 +53,10 @@ func TestEachConstraintIsKept(t *testing.T) {
 		"a pattern":                  {`{type: string, pattern: "^a+$"}`, "aa", "ab"},
 		"an enumeration":             {`{type: string, enum: [a, b]}`, "a", "c"},
 		"an enumeration of integers": {`{type: integer, enum: [1, 2]}`, int64(1), int64(3)},
-		"the least length, in runes": {`{type: string, minLength: 2}`, "éé", "é"},
-		"the most length, in runes":  {`{type: string, maxLength: 2}`, "éé", "ééé"},
-		"the least":                  {`{type: integer, minimum: 2}`, int64(2), int64(1)},
-		"the most":                   {`{type: integer, maximum: 2}`, int64(2), int64(3)},
+		"minLength counts runes":     {`{type: string, minLength: 2}`, "éé", "é"},
+		"maxLength counts runes":     {`{type: string, maxLength: 2}`, "éé", "ééé"},
+		"minimum":                    {`{type: integer, minimum: 2}`, int64(2), int64(1)},
+		"maximum":                    {`{type: integer, maximum: 2}`, int64(2), int64(3)},
 		"32 bits":                    {`{type: integer, format: int32}`, int64(1<<31 - 1), int64(1 << 31)},
 		"the fewest items":           {`{type: array, minItems: 2, items: {type: integer}}`, list(2), list(1)},
 		"the most items":             {`{type: array, maxItems: 2, items: {type: integer}}`, list(2), list(3)},
@@ -93,9 +93,9 @@ func TestALargeObjectDoesNotPass(t *testing.T) {
 	}
 }
 
-// The API server stops a rule that costs too much, and all rules of an object once they do
-// together; the screen does not count and so must not pass what might.
-func TestWhatRulesMightCostIsBounded(t *testing.T) {
+// The API server limits CEL cost per rule and per object. The fast path does not track actual cost, so
+// it must decline anything that might exceed a limit.
+func TestWorstCaseRuleCostIsLimited(t *testing.T) {
 	const cubic = `, items: {type: integer}, x-kubernetes-validations: [{rule: "self.all(a, self.all(b, self.all(c, a + b + c > 0)))"}]}`
 	if s := of(t, `{type: array, maxItems: 10`+cubic); !passes(s, list(10)) {
 		t.Error("a rule on a short list does not pass")

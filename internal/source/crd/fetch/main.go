@@ -1,6 +1,5 @@
-// Command fetch copies the standard channel's CustomResourceDefinitions of the Gateway
-// API out of its Go module, at the version that go.mod requires, into the directory that
-// internal/source/crd embeds. It needs the module in Go's module cache or the means to get it.
+// Command fetch copies the standard-channel Gateway API CRDs from their Go module into the directory
+// that internal/source/crd embeds. It uses the version in go.mod and downloads the module if needed.
 package main
 
 import (
@@ -19,7 +18,7 @@ import (
 const module = "sigs.k8s.io/gateway-api"
 
 func main() {
-	dir := flag.String("dir", "internal/source/crd/gateway-api", "directory to fill; YAML files that are no longer wanted are removed")
+	dir := flag.String("dir", "internal/source/crd/gateway-api", "output directory; other YAML files in it are deleted")
 	flag.Parse()
 	if err := run(*dir); err != nil {
 		fmt.Fprintln(os.Stderr, "fetch:", err)
@@ -64,9 +63,9 @@ func run(dir string) error {
 	return prune(dir, kept)
 }
 
-// locate asks the go command where the module is and which version it has.
+// locate returns the module's directory and version.
 func locate() (dir, version string, err error) {
-	// Download first: list alone leaves Dir empty when the module is not in the cache.
+	// "go list" would leave Dir empty if the module were not in the cache.
 	out, err := exec.Command("go", "mod", "download", "-json", module).Output()
 	var m struct{ Dir, Version, Error string }
 	if jsonErr := json.Unmarshal(out, &m); jsonErr == nil && m.Error != "" {
@@ -76,19 +75,18 @@ func locate() (dir, version string, err error) {
 		return "", "", fmt.Errorf("locate module %s: %w", module, err)
 	}
 	if m.Dir == "" {
-		return "", "", fmt.Errorf("locate module %s: the go command names no directory", module)
+		return "", "", fmt.Errorf("locate module %s: go mod download returned no directory", module)
 	}
 	return m.Dir, m.Version, nil
 }
 
-// check reports whether data is a CustomResourceDefinition, and refuses one that does not
-// say it is of the standard channel of that version.
+// check reports whether data is a CRD. It returns an error for a CRD from another channel or version.
 func check(data []byte, version string) (bool, error) {
 	var head struct {
 		Kind     string
 		Metadata struct{ Annotations map[string]string }
 	}
-	// A file of several documents is no CustomResourceDefinition of this module.
+	// The module's CRD files all hold a single document.
 	if bytes.Contains(bytes.TrimPrefix(data, []byte("---")), []byte("\n---")) {
 		return false, nil
 	}
@@ -109,7 +107,7 @@ func check(data []byte, version string) (bool, error) {
 	return true, nil
 }
 
-// write leaves an equal file alone, so that its time does not make builds run again.
+// write skips unchanged files, so that their modification times do not trigger a rebuild.
 func write(path string, data []byte) error {
 	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, data) {
 		return nil

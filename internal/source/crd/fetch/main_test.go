@@ -17,11 +17,11 @@ func TestCheck(t *testing.T) {
 		data, version string
 		ok, refused   bool
 	}{
-		"a definition of that version":      {data: definition, version: "v1.2.3", ok: true},
-		"a definition of another version":   {data: definition, version: "v1.2.4", refused: true},
-		"something else, such as a policy":  {data: "kind: ValidatingAdmissionPolicy", version: "v1.2.3"},
-		"a definition that says no version": {data: "kind: CustomResourceDefinition", version: "v1.2.3", refused: true},
-		"several documents":                 {data: "kind: A\n---\nkind: B", version: "v1.2.3"},
+		"a CRD of that version":            {data: definition, version: "v1.2.3", ok: true},
+		"a CRD of another version":         {data: definition, version: "v1.2.4", refused: true},
+		"something else, such as a policy": {data: "kind: ValidatingAdmissionPolicy", version: "v1.2.3"},
+		"a CRD that says no version":       {data: "kind: CustomResourceDefinition", version: "v1.2.3", refused: true},
+		"several documents":                {data: "kind: A\n---\nkind: B", version: "v1.2.3"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -33,7 +33,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestPruneRemovesWhatIsNoLongerWanted(t *testing.T) {
+func TestPruneRemovesStaleCRDs(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"a.yaml", "b.yaml", "README.md"} {
 		if err := write(filepath.Join(dir, name), []byte("x")); err != nil {

@@ -13,20 +13,20 @@ import (
 	"strings"
 )
 
-// copyName is the file that keeps the last good copy of a manifest file.
+// copyName returns the file name of a manifest's saved copy.
 func copyName(path string) string {
 	sum := sha256.Sum256([]byte(path))
 	return hex.EncodeToString(sum[:12]) + ".json"
 }
 
-// isCopy reports whether a name is one that copyName makes, or is written on the way to one.
+// isCopy reports whether name is a saved copy or its temporary file.
 func isCopy(name string) bool {
 	hash, ok := strings.CutSuffix(strings.TrimPrefix(name, ".new-"), ".json")
 	_, err := hex.DecodeString(hash)
 	return ok && err == nil && len(hash) == 24
 }
 
-// encodeCopy is a line that names the file, then its objects as they were written.
+// encodeCopy returns a header line with the manifest's path, followed by one JSON object per line.
 func encodeCopy(path string, raws [][]byte) ([]byte, error) {
 	head, err := json.Marshal(map[string]string{"file": path})
 	if err != nil {
@@ -42,7 +42,7 @@ func encodeCopy(path string, raws [][]byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// decodeCopy splits what encodeCopy made.
+// decodeCopy splits a saved copy into the manifest's path and its objects.
 func decodeCopy(data []byte) (path string, objects []byte, err error) {
 	line, rest, _ := bytes.Cut(data, []byte("\n"))
 	var head struct{ File string }
@@ -50,13 +50,13 @@ func decodeCopy(data []byte) (path string, objects []byte, err error) {
 		return "", nil, err
 	}
 	if head.File == "" {
-		return "", nil, errors.New("names no file")
+		return "", nil, errors.New("saved copy has no file name in its header")
 	}
 	return head.File, rest, nil
 }
 
-// replaceFile is atomicfile.Write without waiting for the disk, which would take minutes
-// for thousands of copies. A copy that a power cut destroys is noticed when it is read.
+// replaceFile is like atomicfile.Write without fsync, which would take minutes for thousands of
+// copies. A copy corrupted by a power failure is detected when it is read.
 func replaceFile(path string, data []byte) error {
 	temp := filepath.Join(filepath.Dir(path), ".new-"+filepath.Base(path))
 	err := os.WriteFile(temp, data, 0o600)
@@ -64,13 +64,13 @@ func replaceFile(path string, data []byte) error {
 		err = os.Rename(temp, path)
 	}
 	if err != nil {
-		_ = os.Remove(temp) // a part of it would take the room that there is
+		_ = os.Remove(temp) // a partial file would waste space on a full disk
 	}
 	return err
 }
 
-// ReadCopies reads every copy: the files that it names, with their objects. There are none
-// where there is no directory.
+// ReadCopies returns the objects of every saved copy, by manifest path. A missing directory counts as
+// empty.
 func ReadCopies(dir string) (map[string][]byte, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -89,7 +89,7 @@ func ReadCopies(dir string) (map[string][]byte, error) {
 	return out, nil
 }
 
-// ReadCopy returns the last good objects of a file, as a stream of JSON.
+// ReadCopy returns the last good objects of one manifest file as a JSON stream.
 func ReadCopy(dir, path string) ([]byte, error) {
 	_, objects, err := readFile(filepath.Join(dir, copyName(path)))
 	return objects, err

@@ -21,45 +21,42 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// lull is how long a Keeper leaves the disk alone after it was told of something: what
-// is made of the change comes first.
+// writeDelay postpones disk writes, so that they do not compete with propagating the change.
 const lull = 20 * time.Millisecond
 
-// Keeper writes to the state directory what must outlive the process: records of objects
-// and the last good copies of files. It does so in a goroutine of its own, so that no
-// batch waits for it; what it has not written when the process is killed is as if it had
-// happened after the kill. What cannot be written stays pending and is tried again. A
-// position is never kept this way.
+// Writer persists object records and last good copies in the background, so that batches never wait
+// for the disk. It retries failed writes. If the process is killed, unwritten changes are treated as
+// edits made while it was stopped. Positions need a stronger guarantee; see [Position].
 type Keeper struct {
-	journal string // file of records
-	copies  string // directory of copies
+	journal string // path of the record journal
+	copies  string // directory of saved copies
 	log     *slog.Logger
-	wake    chan struct{} // capacity 1: something is pending
-	news    chan struct{} // capacity 1: Fault has changed
+	wake    chan struct{} // capacity 1; signaled by Notify
+	news    chan struct{} // capacity 1; signals that Fault has changed
 	stop    chan struct{} // closed by Close
 	done    chan struct{} // closed when Run has returned
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below, except lines
 	records map[object.Key]Record
-	files   map[string][][]byte // by path; nil removes the copy
+	files   map[string][][]byte // pending copies by manifest path; nil deletes the copy
 	all     map[object.Key]Record
-	prune   map[string]bool // names of the copies to keep, once
-	fault   error           // why something is not written
-	rewrite bool            // the journal is to be written anew
+	prune   map[string]bool // if not nil, the next write deletes all copies not named here
+	fault   error           // error from the last write
+	rewrite bool            // the whole journal must be rewritten
 
-	lines int // of the journal; Run's own
+	lines int // length of the journal; used only by Run
 }
 
-// KeeperConfig is what a Keeper is made from.
+// WriterConfig configures a Writer.
 type KeeperConfig struct {
-	Journal string                 // file of records
-	Copies  string                 // directory of copies; made when first needed
-	Records map[object.Key]*Record // as read from the journal
-	Lines   int                    // of the journal; more than it has makes it be written anew
-	Log     *slog.Logger           // nil: none
+	Journal string                 // path of the record journal
+	Copies  string                 // directory of saved copies; created on first use
+	Records map[object.Key]*Record // the result of ReadRecords
+	Lines   int                    // length of the journal; a very large value forces a rewrite
+	Log     *slog.Logger           // nil discards logs
 }
 
-// NewKeeper returns a Keeper whose Run must be started once, and ended by Close.
+// NewWriter returns a Writer. The caller must start Run exactly once and stop it with Close.
 func NewKeeper(cfg KeeperConfig) *Keeper {
 	k := &Keeper{
 		journal: cfg.Journal, copies: cfg.Copies, lines: cfg.Lines, log: cfg.Log,
@@ -75,17 +72,17 @@ func NewKeeper(cfg KeeperConfig) *Keeper {
 	return k
 }
 
-// Fault is why something is not on disk; nil if nothing is wrong.
+// Fault returns the error from the last write, or nil.
 func (k *Keeper) Fault() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.fault
 }
 
-// News has a value when Fault has changed.
+// FaultChanged returns a channel that receives a value when Fault changes.
 func (k *Keeper) News() <-chan struct{} { return k.news }
 
-// KeepRecord remembers a record; the keeper has its own copy.
+// SaveRecord queues a record for writing.
 func (k *Keeper) KeepRecord(key object.Key, r Record) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -97,21 +94,21 @@ func (k *Keeper) KeepRecord(key object.Key, r Record) {
 	}
 }
 
-// KeepFile remembers what is good of a file; nothing forgets the file.
+// SaveFile queues the last good objects of a manifest file. An empty list deletes the copy.
 func (k *Keeper) KeepFile(path string, raws [][]byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.files[path] = raws
 }
 
-// Rewrite writes all records again, where the journal may be gone.
+// Rewrite queues all records again. Call it if the journal may have been deleted.
 func (k *Keeper) Rewrite() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.rewrite = true
 }
 
-// KeepOnly removes the copies of all other files.
+// KeepOnly queues the deletion of all copies except those of the given manifests.
 func (k *Keeper) KeepOnly(paths []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -121,7 +118,7 @@ func (k *Keeper) KeepOnly(paths []string) {
 	}
 }
 
-// Notify has what is pending written soon.
+// Notify schedules a write of everything queued.
 func (k *Keeper) Notify() {
 	select {
 	case k.wake <- struct{}{}:
@@ -129,25 +126,24 @@ func (k *Keeper) Notify() {
 	}
 }
 
-// Close writes what is pending and waits for Run.
+// Close flushes pending writes and waits for Run to return.
 func (k *Keeper) Close() {
 	close(k.stop)
 	<-k.done
 }
 
-// Run writes until Close; it always leaves with everything written, or its failure told.
+// Run writes queued changes until Close is called, then makes one final attempt.
 func (k *Keeper) Run() {
 	defer close(k.done)
-	var retry <-chan time.Time // nil: all that was pending is written
+	var retry <-chan time.Time // nil unless the last write failed
 	delays := backoff.Exact(firstRetry, lastRetry)
-	// Exits: stopped, with nothing pending.
 	for stopped := false; !stopped; {
 		select {
 		case <-k.stop:
 			stopped = true
 		case <-retry:
 		case <-k.wake:
-			if retry != nil { // that will have it too
+			if retry != nil { // the retry will include this change
 				continue
 			}
 			select {
@@ -165,7 +161,7 @@ func (k *Keeper) Run() {
 	}
 }
 
-// write writes all that is pending. What fails is pending again, unless there is newer.
+// write writes everything queued and requeues what fails.
 func (k *Keeper) write() error {
 	k.mu.Lock()
 	records, files, prune := k.records, k.files, k.prune
@@ -178,16 +174,16 @@ func (k *Keeper) write() error {
 		again(k.records, records)
 		k.mu.Unlock()
 	}
-	if prune != nil { // first: files may have come since then
+	if prune != nil { // prune first, because files may have been queued after KeepOnly
 		if err := k.pruneCopies(prune); err != nil {
-			k.log.Warn("copies of files that are gone are left behind", logkey.File, k.copies, logkey.Error, err)
+			k.log.Warn("cannot delete the saved copies of removed manifests", logkey.File, k.copies, logkey.Error, err)
 		}
 	}
 	failed := map[string][][]byte{}
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		if err := k.copy(path, files[path]); err != nil {
 			failed[path] = files[path]
-			fault = cmp.Or(fault, fmt.Errorf("keep a copy of %s in %s: %w", path, k.copies, cause(err)))
+			fault = cmp.Or(fault, fmt.Errorf("save a copy of %s in %s: %w", path, k.copies, cause(err)))
 		}
 	}
 	k.mu.Lock()
@@ -196,7 +192,7 @@ func (k *Keeper) write() error {
 	return fault
 }
 
-// again adds to what is pending what was not written.
+// requeue adds failed entries to pending, unless pending has a newer value.
 func again[K comparable, V any](pending, failed map[K]V) {
 	for key, v := range failed {
 		if _, newer := pending[key]; !newer {
@@ -205,7 +201,7 @@ func again[K comparable, V any](pending, failed map[K]V) {
 	}
 }
 
-// cause is an error without the names of files that nobody knows.
+// cause strips file paths from an error, because internal file names mean nothing to users.
 func cause(err error) error {
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		return p.Err
@@ -216,7 +212,7 @@ func cause(err error) error {
 	return err
 }
 
-// tell says that something cannot be written, or that all is written again.
+// setFault records the result of a write, and logs and signals it if it changed.
 func (k *Keeper) tell(fault error) {
 	k.mu.Lock()
 	before := k.fault
@@ -226,9 +222,9 @@ func (k *Keeper) tell(fault error) {
 	case fault == nil && before == nil, fault != nil && before != nil && fault.Error() == before.Error():
 		return
 	case fault == nil:
-		k.log.Info("what the source remembers is on disk again")
+		k.log.Info("manifest state saved after an earlier failure")
 	default:
-		k.log.Warn("what the source remembers is not up to date on disk", logkey.Error, fault)
+		k.log.Warn("cannot save manifest state; will retry", logkey.Error, fault)
 	}
 	select {
 	case k.news <- struct{}{}:
@@ -236,7 +232,7 @@ func (k *Keeper) tell(fault error) {
 	}
 }
 
-// append adds records to the journal, or writes it anew when most of it is history.
+// append adds records to the journal. It compacts the journal when most lines are obsolete.
 func (k *Keeper) append(records map[object.Key]Record) error {
 	k.mu.Lock()
 	if len(records) == 0 && !k.rewrite {
@@ -275,7 +271,7 @@ func (k *Keeper) append(records map[object.Key]Record) error {
 	}
 	_, err = f.Write(lines.Bytes())
 	if err = errors.Join(err, f.Close()); err != nil {
-		k.lines = math.MaxInt32 // its last line may be a part of one: it is written anew
+		k.lines = math.MaxInt32 // force a rewrite, because the last line may be incomplete
 		return err
 	}
 	k.lines += len(records)

@@ -23,10 +23,10 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var when = time.Unix(1_700_000_000, 0).UTC()
 
-func TestAPositionIsClaimedBeforeItIsUsed(t *testing.T) {
+func TestPositionIsReservedBeforeUse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "position.json")
 	var last uint64
-	for range 3 { // each is killed without any farewell
+	for range 3 { // simulate restarts without a clean shutdown
 		p, lost, err := OpenPosition(path, when)
 		if err != nil || lost != nil {
 			t.Fatal(err, lost)
@@ -53,11 +53,11 @@ func TestACeilingIsRaisedWhenItIsReached(t *testing.T) {
 	p.next = p.Ceiling
 	at := p.Advance(object.Gateway)
 	if again, _, err := OpenPosition(path, when); err != nil || again.next <= at {
-		t.Errorf("after a kill at %d it goes on at %d, %v", at, again.next, err)
+		t.Errorf("after a kill at %d it resumes at %d, %v", at, again.next, err)
 	}
 }
 
-// full is a disk with no room, until it has some.
+// full simulates a disk that can be switched between full and writable.
 type full struct {
 	room bool
 	at   time.Time
@@ -73,13 +73,13 @@ func (d *full) open(path string, now time.Time) (p *Position, lost, err error) {
 	return p.open(now)
 }
 
-func TestWhereNothingCanBeClaimedThePositionStandsStill(t *testing.T) {
+func TestPositionStopsWhenReservationFails(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "position.json")
 	before, _, err := OpenPosition(path, when)
 	if err != nil {
 		t.Fatal(err)
 	}
-	before.next = before.Ceiling // as far as any proxy can have seen
+	before.next = before.Ceiling // the highest position that a proxy can have seen
 	before.mark.Positions["Gateway"] = before.next
 	disk := &full{at: when}
 	p, lost, err := disk.open(path, when.Add(time.Hour))
@@ -92,30 +92,30 @@ func TestWhereNothingCanBeClaimedThePositionStandsStill(t *testing.T) {
 	still := p.Mark()
 	for range 3 {
 		if at := p.Advance(object.Gateway); at != before.Ceiling {
-			t.Errorf("position %d, want that of the last claim, %d", at, before.Ceiling)
+			t.Errorf("position %d, want the reserved ceiling %d", at, before.Ceiling)
 		}
 	}
 	if p.Mark().Behind(before.Mark()) || p.Mark().Behind(still) || still.Behind(p.Mark()) {
 		t.Errorf("mark %v, then %v, where proxies have seen %v", still, p.Mark(), before.Mark())
 	}
 	if next, _, err := OpenPosition(path, when); err != nil || next.Mark().Behind(p.Mark()) {
-		t.Errorf("whoever starts next is at %v, behind %v, %v", next.Mark(), p.Mark(), err)
+		t.Errorf("the next process starts at %v, behind %v, %v", next.Mark(), p.Mark(), err)
 	}
 	disk.room = true
 	if at := p.Advance(object.Gateway); at != before.Ceiling {
-		t.Errorf("position %d: it was tried again at once", at)
+		t.Errorf("position %d: the reservation was retried without backoff", at)
 	}
 	disk.at = disk.at.Add(time.Minute)
 	at := p.Advance(object.Gateway)
 	if p.Fault() != nil || at <= before.Ceiling {
-		t.Errorf("position %d after %d, %v, though there is room", at, before.Ceiling, p.Fault())
+		t.Errorf("position %d after %d, %v, although the disk is writable again", at, before.Ceiling, p.Fault())
 	}
 	if next, _, err := OpenPosition(path, when); err != nil || next.next <= at {
-		t.Errorf("after a kill at %d it goes on at %d, %v", at, next.next, err)
+		t.Errorf("after a kill at %d it resumes at %d, %v", at, next.next, err)
 	}
 }
 
-func TestAClaimThatIsGoneIsWrittenAgain(t *testing.T) {
+func TestDeletedReservationIsRewritten(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "source", "position.json")
 	disk := &full{at: when, room: true}
 	p, _, err := disk.open(path, when)
@@ -129,7 +129,7 @@ func TestAClaimThatIsGoneIsWrittenAgain(t *testing.T) {
 	disk.room = false
 	p.Rewrite()
 	if p.Fault() == nil || p.Retry().IsZero() {
-		t.Error("that it is not on disk is not told")
+		t.Error("the failed write is not reported")
 	}
 	disk.room, disk.at = true, disk.at.Add(time.Minute)
 	if p.Claim(); p.Fault() != nil {
@@ -140,11 +140,11 @@ func TestAClaimThatIsGoneIsWrittenAgain(t *testing.T) {
 	}
 }
 
-func TestAnEpochThatIsNotOnDiskIsNeverGoneBelow(t *testing.T) {
+func TestEpochNeverDecreasesOnFullDisk(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "position.json")
 	disk := &full{at: when}
 	var last *Position
-	for i := range 3 { // the first start of all, then restarts; at the end there is room
+	for i := range 3 { // the disk is full except on the last start
 		disk.room = i == 2
 		p, lost, err := disk.open(path, when.Add(time.Duration(i)*time.Second))
 		if err != nil || lost != nil {
@@ -158,17 +158,17 @@ func TestAnEpochThatIsNotOnDiskIsNeverGoneBelow(t *testing.T) {
 	}
 	p, _, err := disk.open(path, when)
 	if err != nil || p.Mark().Behind(last.Mark()) {
-		t.Errorf("once on disk it goes on at %v, behind %v, %v", p.Mark(), last.Mark(), err)
+		t.Errorf("once on disk it resumes at %v, behind %v, %v", p.Mark(), last.Mark(), err)
 	}
 }
 
-func TestARecordThatCanNeitherBeReadNorReplacedIsNotSafe(t *testing.T) {
+func TestUnreadableAndUnwritablePositionIsUnsafe(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "position.json")
 	if err := os.MkdirAll(filepath.Join(path, "in the way"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := OpenPosition(path, when); !errors.Is(err, ErrUnsafe) {
-		t.Errorf("got %v, want that it is not safe", err)
+		t.Errorf("got %v, want ErrUnsafe", err)
 	}
 }
 
@@ -189,7 +189,7 @@ func TestALostPositionBeginsAHigherEpoch(t *testing.T) {
 	}
 }
 
-func TestTheJournalRemembers(t *testing.T) {
+func TestJournalRoundTripAndCompaction(t *testing.T) {
 	dir := t.TempDir()
 	journal := filepath.Join(dir, "objects.jsonl")
 	key := func(i int) object.Key {
@@ -238,7 +238,7 @@ func TestTheJournalRemembers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(journal, bytes.Repeat(data, 200), 0o600); err != nil { // mostly history
+	if err := os.WriteFile(journal, bytes.Repeat(data, 200), 0o600); err != nil { // mostly obsolete lines
 		t.Fatal(err)
 	}
 	got = run(func(k *Keeper) { k.KeepRecord(key(4), *want[key(4)]) })
@@ -261,7 +261,7 @@ func TestUIDsDifferByNameAndAge(t *testing.T) {
 	}
 }
 
-func TestCopiesComeBack(t *testing.T) {
+func TestCopiesRoundTrip(t *testing.T) {
 	dir := t.TempDir()
 	keep := func(work func(k *Keeper)) {
 		k := NewKeeper(KeeperConfig{Journal: filepath.Join(dir, "j"), Copies: filepath.Join(dir, "copies")})
@@ -281,10 +281,10 @@ func TestCopiesComeBack(t *testing.T) {
 		k.KeepFile("c.yaml", nil)
 		k.KeepFile("never.yaml", nil)
 		k.KeepOnly([]string{"a/b.yaml", "c.yaml"})
-		k.KeepFile("e.yaml", [][]byte{[]byte("[]")}) // it came after that
+		k.KeepFile("e.yaml", [][]byte{[]byte("[]")}) // queued after KeepOnly, so it must survive
 	})
 	if _, err := os.Stat(filepath.Join(dir, "copies", "another.json")); err != nil {
-		t.Errorf("what is no copy was removed: %v", err)
+		t.Errorf("an unrelated file was removed: %v", err)
 	}
 	copies, err := ReadCopies(filepath.Join(dir, "copies"))
 	if err != nil {
@@ -302,7 +302,7 @@ func TestCopiesComeBack(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeWrittenIsToldAndWrittenLater(t *testing.T) {
+func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 	dir := t.TempDir()
 	journal, copies := filepath.Join(dir, "source", "objects.jsonl"), filepath.Join(dir, "copies")
 	for _, inTheWay := range []string{filepath.Join(dir, "source"), copies} {
@@ -322,10 +322,10 @@ func TestWhatCannotBeWrittenIsToldAndWrittenLater(t *testing.T) {
 		select {
 		case <-k.News():
 		case <-time.After(20 * time.Second):
-			t.Fatalf("%s is not told of", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
-	news("a disk that takes nothing")
+	news("the write failure")
 	if err := k.Fault(); err == nil || !strings.Contains(err.Error(), "a.yaml") && !strings.Contains(err.Error(), "objects.jsonl") {
 		t.Errorf("fault %v does not say what is not written", err)
 	}
@@ -334,7 +334,7 @@ func TestWhatCannotBeWrittenIsToldAndWrittenLater(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	news("that all is written again")
+	news("the recovery")
 	if err := k.Fault(); err != nil {
 		t.Error(err)
 	}

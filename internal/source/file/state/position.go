@@ -1,7 +1,6 @@
-// Package state is what the directory source remembers across restarts, in its state
-// directory: its position, which is on disk before it is used; the age and generation of
-// each object, and the last good copy of each file, which a goroutine writes afterwards.
-// It knows nothing of what is in an object.
+// Package state persists the file source's state across restarts. Watermark positions are reserved on
+// disk before they are used. Object creation times, generations and the last good copy of each file
+// are written in the background. The package does not interpret objects.
 package state
 
 import (
@@ -20,28 +19,27 @@ import (
 	"aether.io/aether/internal/routing"
 )
 
-// reserve is how many positions are claimed at a time. A position is on disk before it is
-// used, so that a process that is killed never starts again behind what proxies have seen;
-// with this many, that is one write at the start.
+// reservationSize is the number of positions reserved per write. Reserving ahead ensures that a killed
+// process never restarts below a position that proxies have seen. At this size, the write at startup
+// is normally the only one.
 const reserve = 1 << 20
 
-// The back-off of what could not be written.
+// Backoff limits for failed writes.
 const (
 	firstRetry = time.Second
 	lastRetry  = 10 * time.Second
 )
 
-// ErrUnsafe means that there may be a record of positions, which cannot be read, and that it
-// cannot be replaced: any position might be one that proxies have seen already, or an epoch
-// below theirs.
-var ErrUnsafe = errors.New("it is not known which positions are used")
+// ErrUnsafe means that the position file can be neither read nor replaced. Continuing could reuse a
+// position, or an epoch lower than the one proxies have seen.
+var ErrUnsafe = errors.New("cannot determine which watermark positions are already used")
 
-// Position is the epoch and sequence of a state directory. It has one owner.
+// Position allocates watermark positions for a state directory. All kinds share one sequence, so the
+// stored format does not depend on the list of kinds. It is not safe for concurrent use.
 //
-// Where no more can be claimed, because the disk is full say, the position stands still at
-// the ceiling of the last claim. That is safe: nobody has seen a position above it, and
-// whoever starts next begins there or above. What is lost is that later changes compare as
-// later, and only until a claim succeeds.
+// If a reservation fails, for example on a full disk, the position stops at the reserved ceiling. This
+// is safe, because no proxy has seen a higher position and the next process starts at or above it.
+// Until a reservation succeeds, new changes have equal positions and cannot be ordered.
 type Position struct {
 	Epoch   uint64 `json:"epoch"`
 	Ceiling uint64 `json:"ceiling"` // no position above it has been used
@@ -50,16 +48,16 @@ type Position struct {
 	next uint64 // the last position used
 	mark resource.Watermark
 
-	fault   error // why nothing can be claimed; nil: nothing is wrong
+	fault   error // error from the last reservation
 	retryAt time.Time
 	delays  backoff.Backoff
-	now     func() time.Time                                       // time.Now, but in tests
-	write   func(path string, data []byte, mode os.FileMode) error // atomicfile.Write, but in tests
+	now     func() time.Time                                       // replaced in tests
+	write   func(path string, data []byte, mode os.FileMode) error // replaced in tests
 }
 
-// OpenPosition continues after everything that was used before. With no record, or one
-// that cannot be read, a new epoch begins: the time, so it is above those before. What made
-// it so is lost. The error is ErrUnsafe.
+// OpenPosition resumes after all previously used positions. If the file is missing or corrupt, it
+// starts a new epoch from the current time, which exceeds earlier epochs. For a corrupt or unreadable
+// file, lost holds the cause. A non-nil err wraps ErrUnsafe.
 func OpenPosition(path string, now time.Time) (p *Position, lost, err error) {
 	p = &Position{path: path, now: time.Now, write: atomicfile.Write}
 	return p.open(now)
@@ -84,11 +82,11 @@ func (p *Position) open(now time.Time) (opened *Position, lost, err error) {
 	}
 	p.next = p.Ceiling
 	p.Claim()
-	if p.fault != nil && unread != nil && !absent { // a later start may be able to read it
+	if p.fault != nil && unread != nil && !absent { // a later start might read the old file and return to its epoch
 		return nil, lost, fmt.Errorf("%w: %w; %w", ErrUnsafe, unread, p.fault)
 	}
 	if p.fault == nil {
-		p.next++ // the state at the start is itself later than anything before
+		p.next++ // manifests may have changed while the source was stopped
 	} else {
 		p.next = max(p.next, 1)
 		p.Ceiling = p.next
@@ -100,8 +98,8 @@ func (p *Position) open(now time.Time) (opened *Position, lost, err error) {
 	return p, lost, nil
 }
 
-// Claim claims positions if there is none left, or if the last claim is not on disk, unless
-// that failed a moment ago.
+// Reserve writes a reservation if the current one is exhausted or is not on disk. It does nothing
+// during the backoff after a failure.
 func (p *Position) Claim() {
 	if p.fault == nil && p.next < p.Ceiling || p.now().Before(p.retryAt) {
 		return
@@ -118,15 +116,15 @@ func (p *Position) Claim() {
 	p.delays.Reset()
 }
 
-// Rewrite writes the claim again, where the file of the last one may be gone.
+// Rewrite writes the current reservation again. Call it if the file may have been deleted.
 func (p *Position) Rewrite() {
-	p.fault, p.retryAt = errRewrite, time.Time{} // if it stays so, whoever starts next begins a later epoch
+	p.fault, p.retryAt = errRewrite, time.Time{} // if the write never succeeds, the next process starts a higher epoch
 	p.Claim()
 }
 
-var errRewrite = errors.New("the last claim is to be written again")
+var errRewrite = errors.New("the position reservation must be rewritten")
 
-// record writes that no position above a ceiling has been used.
+// record writes the epoch and ceiling to disk.
 func (p *Position) record(ceiling uint64) error {
 	data, err := json.Marshal(Position{Epoch: p.Epoch, Ceiling: ceiling})
 	if err != nil {
@@ -138,17 +136,17 @@ func (p *Position) record(ceiling uint64) error {
 	return p.write(p.path, append(data, '\n'), 0o600)
 }
 
-// Fault is why nothing can be claimed; nil if nothing is wrong.
+// Fault returns the error from the last reservation, or nil.
 func (p *Position) Fault() error { return p.fault }
 
-// Retry is when to try to claim again; zero if nothing is wrong.
+// Retry returns when Reserve should be called again, or the zero time if there is no fault.
 func (p *Position) Retry() time.Time { return p.retryAt }
 
-// Mark is the position as others compare it; a copy.
+// Mark returns a copy of the current watermark.
 func (p *Position) Mark() resource.Watermark { return p.mark.Clone() }
 
-// Advance uses the next position for a change of an object of that kind, or the last one
-// again where none can be claimed.
+// Advance allocates the next position for a change to the given kind. It repeats the last position if
+// no more can be reserved.
 func (p *Position) Advance(k object.Kind) uint64 {
 	p.Claim()
 	if p.next < p.Ceiling {

@@ -17,16 +17,16 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Record is what is remembered of one object across restarts.
+// Record is the persisted metadata of one object.
 type Record struct {
 	Key        string    `json:"key"`
 	Generation int64     `json:"generation,omitempty"`
 	Created    time.Time `json:"created,omitzero"`
-	Content    string    `json:"content,omitempty"` // hash, hexadecimal
-	Gone       bool      `json:"gone,omitempty"`    // there is nothing to remember any more
+	Content    string    `json:"content,omitempty"` // content hash in hexadecimal
+	Gone       bool      `json:"gone,omitempty"`    // the object was deleted
 }
 
-// Update makes r the record of an object whose content is now that.
+// Update records the object's content hash, and increments the generation if the hash changed.
 func (r *Record) Update(content [sha256.Size]byte, now time.Time) {
 	hash := hex.EncodeToString(content[:])
 	if r.Generation == 0 {
@@ -38,17 +38,16 @@ func (r *Record) Update(content [sha256.Size]byte, now time.Time) {
 	r.Content = hash
 }
 
-// UID is stable as long as the object is remembered, and another one if it is made again.
+// UID returns an identifier that survives restarts and changes when the object is recreated.
 func (r *Record) UID() types.UID {
 	h := sha256.Sum256(fmt.Appendf(nil, "%s|%d", r.Key, r.Created.UnixNano()))
-	h[6] = h[6]&0x0f | 0x80 // version 8: made up by rules of our own
+	h[6] = h[6]&0x0f | 0x80 // UUID version 8 (custom)
 	h[8] = h[8]&0x3f | 0x80
 	return types.UID(fmt.Sprintf("%x-%x-%x-%x-%x", h[0:4], h[4:6], h[6:8], h[8:10], h[10:16]))
 }
 
-// ReadRecords reads a journal: a record a line, a later one in the place of an earlier
-// one. Lines that cannot be read, such as one that was cut short, are counted as bad. There
-// are records, if none, also with an error.
+// ReadRecords reads a journal with one record per line, in which later lines override earlier ones. It
+// skips malformed lines and counts them in bad. The map is never nil, even with an error.
 func ReadRecords(path string) (records map[object.Key]*Record, lines, bad int, err error) {
 	records = map[object.Key]*Record{}
 	data, err := os.ReadFile(path)
@@ -56,7 +55,7 @@ func ReadRecords(path string) (records map[object.Key]*Record, lines, bad int, e
 		return records, 0, 0, nil
 	}
 	if err != nil {
-		return records, 0, 0, fmt.Errorf("read what is remembered of objects: %w", err)
+		return records, 0, 0, fmt.Errorf("read object records: %w", err)
 	}
 	for line := range bytes.Lines(data) {
 		lines++

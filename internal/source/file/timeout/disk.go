@@ -1,10 +1,9 @@
-// Package timeout looks at files for somebody who must not wait: an operation that the kernel
-// does not answer in time, as on a mount whose server is gone, is given up, and its path is
-// told later, when it answers after all. Paths and functions go in; what they return, or
-// ErrNoAnswer, comes out.
+// Package timeout runs file system operations with a time limit, so that a hung network mount cannot
+// block the caller. An operation that takes too long returns ErrTimeout, and its path is reported
+// later if it completes.
 //
-// What was given up goes on in a goroutine, which nothing can end but the kernel. There are
-// at most a few of them, and never two for one path.
+// A system call cannot be canceled, so its goroutine stays blocked. The number of such goroutines is
+// limited, and no new operation starts on a path that is still hung.
 package timeout
 
 import (
@@ -18,53 +17,51 @@ import (
 	"aether.io/aether/internal/process/backoff"
 )
 
-// The defaults of a Config.
+// Defaults for Config.
 const (
 	Patience = 2 * time.Second
 	Retry    = time.Second
 )
 
 const (
-	// most bounds the operations that are unanswered at once. Those that follow a link, which
-	// may lead many files to one place, are refused at half of it: files that are where they
-	// seem to be go on being read.
+	// maxHung limits the operations that may hang at once. Operations that follow symlinks are limited
+	// to half, because many links can point to one hung mount and regular files must stay readable.
 	most = 64
-	// hasty divides Patience while something is unanswered: what is asked then is likely to
-	// be as silent, and those who wait behind it should not wait for each.
+	// hungDivisor shortens the timeout while any operation is hung. Further operations are then likely
+	// to hang too, and their delays would add up.
 	hasty = 8
-	// retryMost is the longest wait before a file that kept its reader waiting is read again.
+	// maxRetry is the longest delay before a timed-out read is retried.
 	retryMost = 5 * time.Minute
-	// patienceMost is the longest that is waited for a path that was slow before.
+	// maxTimeout limits the extended timeout of a path that was slow before.
 	patienceMost = time.Minute
 )
 
-// ErrNoAnswer means that a file or folder is not known to be there or not: the operating
-// system did not answer in time.
-var ErrNoAnswer = errors.New("does not answer")
+// ErrTimeout means that the file system did not respond in time. The path may or may not exist.
+var ErrNoAnswer = errors.New("file system operation timed out")
 
-// Config is what a Disk is made from.
+// Config configures a Disk.
 type Config struct {
-	Patience time.Duration // for one operation, longer for a path that was slow before; 0: Patience
-	Retry    time.Duration // before a file that kept its reader waiting is read again, doubled each time; 0: Retry
-	Wake     func()        // called, from any goroutine, when Answered has something to tell; nil: nothing
-	// Before is called before each operation, in its goroutine; nil: nothing. It is how a
-	// test makes a mount hang.
+	Patience time.Duration // per operation, extended for slow paths; defaults to DefaultTimeout
+	Retry    time.Duration // first delay before retrying a timed-out read; defaults to DefaultRetry
+	Wake     func()        // optional; called from any goroutine when Recovered has new paths
+	// Before, if set, runs before each operation in that operation's goroutine. Tests use it to
+	// simulate a hung mount.
 	Before func(path string)
 }
 
-// Disk does operations. Its methods may be called at any time, by any goroutine.
+// Disk runs file system operations with a timeout. It is safe for concurrent use.
 type Disk struct {
 	cfg  Config
 	stop chan struct{} // closed by Close
 
-	mu       sync.Mutex               // guards what follows
-	silent   map[string]bool          // paths whose operation was given up and has not returned
-	waiting  map[string]bool          // paths that were refused because too many are silent
-	slow     map[string]time.Duration // how long a path took last, if longer than patience
-	answered []string                 // paths to ask again
+	mu       sync.Mutex               // guards the fields below
+	silent   map[string]bool          // paths whose operation timed out and has not returned
+	waiting  map[string]bool          // paths skipped because too many operations were hung
+	slow     map[string]time.Duration // extended timeouts of paths that were slow
+	answered []string                 // paths that are ready to retry
 }
 
-// New returns a Disk with nothing under way.
+// New returns a Disk.
 func New(cfg Config) *Disk {
 	if cfg.Patience == 0 {
 		cfg.Patience = Patience
@@ -81,11 +78,10 @@ func New(cfg Config) *Disk {
 	}
 }
 
-// Close ends what is not in the kernel's hands. Nothing is told of afterwards.
+// Close stops all retries. It cannot interrupt a blocked system call.
 func (d *Disk) Close() { close(d.stop) }
 
-// Answered returns the paths that were given up, or refused because of others, and can be
-// asked again, each once.
+// Recovered returns and clears the paths that timed out or were skipped and can now be retried.
 func (d *Disk) Answered() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -95,18 +91,18 @@ func (d *Disk) Answered() []string {
 	return slices.Compact(out)
 }
 
-// Sort says how an operation treats a link.
+// LinkMode specifies whether an operation may follow a symlink.
 type Sort bool
 
-// The sorts of operations.
+// Link modes.
 const (
-	Here   Sort = false // it ends where the path says
-	Follow Sort = true  // it may end anywhere
+	Here   Sort = false // the operation accesses only the path itself
+	Follow Sort = true  // the operation may reach another file system
 )
 
-// Ask does an operation on a path and returns its result. If it takes too long, or one on
-// the same path still does, or too many do, the error is ErrNoAnswer. do must change nothing
-// that outlives it: it may still run when Ask has returned.
+// Do runs an operation on a path. It returns ErrTimeout if the operation takes too long, if the path
+// is still hung, or if too many operations are hung. The function may keep running after Do returns,
+// so it must not modify shared state.
 func Ask[T any](d *Disk, path string, sort Sort, do func() (T, error)) (T, error) {
 	var none T
 	patience, err := d.begin(path, sort)
@@ -140,7 +136,7 @@ func Ask[T any](d *Disk, path string, sort Sort, do func() (T, error)) (T, error
 	return a.value, a.err
 }
 
-// begin says how long to wait, or why not to ask.
+// begin returns the timeout for an operation, or an error if the operation must be skipped.
 func (d *Disk) begin(path string, sort Sort) (time.Duration, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -153,28 +149,27 @@ func (d *Disk) begin(path string, sort Sort) (time.Duration, error) {
 		return 0, ErrNoAnswer
 	case n >= bound:
 		d.waiting[path] = true
-		return 0, fmt.Errorf("is not looked at, because others do not answer (%d): %w", n, ErrNoAnswer)
+		return 0, fmt.Errorf("skipped because %d other operations are hung: %w", n, ErrNoAnswer)
 	case n > 0:
 		return max(d.cfg.Patience/hasty, d.slow[path]), nil
 	}
 	return max(d.cfg.Patience, d.slow[path]), nil
 }
 
-// call is one operation under way.
+// call is one running operation.
 type call struct {
 	disk  *Disk
 	path  string
 	began time.Time
 
-	given, ended bool // up by who asked; guarded by disk.mu
+	given, ended bool // guarded by disk.mu
 }
 
-// persist does the operation, again and again while it is a read that gave up by itself. It
-// reports false if the disk was closed meanwhile.
+// run performs the operation, and retries it with backoff while it fails with a read deadline. It
+// returns false if the Disk is closed first.
 func (c *call) persist(do func() error) bool {
 	d := c.disk
 	retry := backoff.Exact(d.cfg.Retry, retryMost)
-	// Exits: the operation returned, or the disk is closed.
 	for {
 		if d.cfg.Before != nil {
 			d.cfg.Before(c.path)
@@ -192,7 +187,7 @@ func (c *call) persist(do func() error) bool {
 	}
 }
 
-// end hands the result to who asked, or says that asking again is worth it.
+// end delivers the result. If the caller has timed out, it marks the path as recovered instead.
 func (c *call) end(hand func()) {
 	d := c.disk
 	d.mu.Lock()
@@ -200,7 +195,7 @@ func (c *call) end(hand func()) {
 	c.ended = true
 	if !c.given {
 		delete(d.slow, c.path)
-		hand() // does not block: the channel has room for it
+		hand() // the channel is buffered, so this does not block
 		return
 	}
 	d.slow[c.path] = min(2*time.Since(c.began), patienceMost)
@@ -213,7 +208,7 @@ func (c *call) end(hand func()) {
 	d.cfg.Wake()
 }
 
-// giveUp reports whether the operation is still under way, which is then its own affair.
+// giveUp marks the operation as hung and returns true, unless it has just finished.
 func (c *call) giveUp() bool {
 	d := c.disk
 	d.mu.Lock()

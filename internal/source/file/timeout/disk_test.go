@@ -17,13 +17,13 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// hung is a Disk on which operations below /hung/ are answered only once it is released.
+// hung is a Disk on which operations under /hung/ block until released.
 type hung struct {
 	*Disk
 	t       *testing.T
 	wake    chan struct{}
 	release chan struct{}
-	under   atomic.Int32 // operations that wait
+	under   atomic.Int32 // number of blocked operations
 	most    atomic.Int32
 }
 
@@ -56,7 +56,7 @@ func (h *hung) ask(path string, sort Sort) error {
 	return err
 }
 
-// told waits until all of these have been told of.
+// awaitRecovered waits until Recovered has returned all the wanted paths.
 func (h *hung) told(want []string) {
 	h.t.Helper()
 	deadline := time.After(20 * time.Second)
@@ -68,7 +68,7 @@ func (h *hung) told(want []string) {
 		select {
 		case <-h.wake:
 		case <-deadline:
-			h.t.Fatalf("never told of %v", missing())
+			h.t.Fatalf("paths never recovered: %v", missing())
 		}
 		for _, p := range h.Answered() {
 			got[p] = true
@@ -76,11 +76,11 @@ func (h *hung) told(want []string) {
 	}
 }
 
-func TestWhatIsNotAnsweredIsGivenUpAndToldOfLater(t *testing.T) {
+func TestHungOperationTimesOutAndRecovers(t *testing.T) {
 	h := newHung(t)
 	for range 3 {
 		if err := h.ask("/hung/a", Here); !errors.Is(err, ErrNoAnswer) {
-			t.Fatalf("got %v, want no answer", err)
+			t.Fatalf("got %v, want ErrTimeout", err)
 		}
 	}
 	if n := h.under.Load(); n != 1 {
@@ -90,7 +90,7 @@ func TestWhatIsNotAnsweredIsGivenUpAndToldOfLater(t *testing.T) {
 		t.Errorf("another path: %v", err)
 	}
 	if list := h.Answered(); list != nil {
-		t.Errorf("told of %v too early", list)
+		t.Errorf("%v recovered too early", list)
 	}
 	close(h.release)
 	h.told([]string{"/hung/a"})
@@ -99,7 +99,7 @@ func TestWhatIsNotAnsweredIsGivenUpAndToldOfLater(t *testing.T) {
 	}
 }
 
-func TestOnlySoManyWait(t *testing.T) {
+func TestHungOperationsAreLimited(t *testing.T) {
 	h := newHung(t)
 	var all []string
 	for _, sort := range []Sort{Follow, Here} {
@@ -107,14 +107,14 @@ func TestOnlySoManyWait(t *testing.T) {
 			path := fmt.Sprintf("/hung/%v/%d", sort, i)
 			all = append(all, path)
 			if err := h.ask(path, sort); !errors.Is(err, ErrNoAnswer) {
-				t.Fatalf("got %v, want no answer", err)
+				t.Fatalf("got %v, want ErrTimeout", err)
 			}
 		}
 		want := most
 		if sort == Follow {
 			want /= 2
 			if err := h.ask("/fine/a", Here); err != nil {
-				t.Errorf("a file that is where it seems to be is not looked at for the sake of links: %v", err)
+				t.Errorf("hung symlinks blocked a regular file: %v", err)
 			}
 		}
 		if n := int(h.under.Load()); n != want {
@@ -125,7 +125,7 @@ func TestOnlySoManyWait(t *testing.T) {
 	h.told(all)
 }
 
-func TestAReadThatGaveUpByItselfIsTriedAgain(t *testing.T) {
+func TestReadDeadlineIsRetried(t *testing.T) {
 	h := newHung(t)
 	tries := make(chan int)
 	go func() {
@@ -141,22 +141,22 @@ func TestAReadThatGaveUpByItselfIsTriedAgain(t *testing.T) {
 		return struct{}{}, nil
 	})
 	if !errors.Is(err, ErrNoAnswer) {
-		t.Fatalf("got %v, want no answer", err)
+		t.Fatalf("got %v, want ErrTimeout", err)
 	}
 	close(h.release)
 	h.told([]string{"/fine/slow"})
 }
 
-func TestCloseEndsWhatIsTriedAgain(t *testing.T) {
+func TestCloseStopsRetries(t *testing.T) {
 	d := New(Config{Patience: time.Millisecond, Retry: time.Hour})
 	if _, err := Ask(d, "a", Here, func() (int, error) { return 0, os.ErrDeadlineExceeded }); !errors.Is(err, ErrNoAnswer) {
 		t.Fatal(err)
 	}
-	d.Close() // or else the goroutine is found at the end
+	d.Close() // the leak check fails if the goroutine keeps retrying
 }
 
-// A path that needs longer than is waited for would otherwise never be read.
-func TestWhatWasSlowGetsMoreTime(t *testing.T) {
+// Otherwise a path that is always slower than the timeout could never be read.
+func TestSlowPathGetsLongerTimeout(t *testing.T) {
 	h := newHung(t)
 	if err := h.ask("/hung/a", Here); !errors.Is(err, ErrNoAnswer) {
 		t.Fatal(err)
@@ -191,8 +191,8 @@ func TestRead(t *testing.T) {
 		at("none"): ErrGone.Error(), at("file") + "/below": ErrGone.Error(), at("folder"): ErrGone.Error(),
 		at("pipe"): "is a pipe, not a regular file", at("link to a pipe"): "is a pipe, not a regular file",
 		at("link to a device"): "is a device, not a regular file",
-		at("link to nothing"):  "is a link to what is not there: stat: no such file or directory",
-		"/proc/self/status":    "has at least 5 bytes, and at most 4 are read", // its size is said to be 0
+		at("link to nothing"):  "is a dangling symlink: stat: no such file or directory",
+		"/proc/self/status":    "is too large: at least 5 bytes, but the limit is 4", // stat reports size 0
 	} {
 		data, err := d.Read(name, Follow, 4)
 		got := string(data)
@@ -204,6 +204,6 @@ func TestRead(t *testing.T) {
 		}
 	}
 	if errors.Is(ErrGone, ErrNoAnswer) {
-		t.Error("what is gone did answer")
+		t.Error("a missing file was reported as a timeout")
 	}
 }

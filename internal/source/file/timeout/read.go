@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// ErrGone means that there is no file of that name, or that it is a folder.
-var ErrGone = errors.New("the file is gone")
+// ErrGone means that the path does not exist or is a directory.
+var ErrGone = errors.New("the file does not exist")
 
-// Read returns the content of a file of at most that many bytes. ErrGone if there is none; a
-// link to nothing is there and cannot be read. What is no regular file is refused without
-// being opened: opening a pipe or a device may have effects. A regular file whose reader has
-// to wait, as some of /proc's have, gives ErrNoAnswer.
+// Read returns the content of a regular file of at most limit bytes. It returns ErrGone for a missing
+// file, but a different error for a dangling symlink. It rejects pipes and devices without opening
+// them, because opening can have side effects. A read that blocks, as some in /proc do, returns
+// ErrTimeout.
 func (d *Disk) Read(path string, sort Sort, most int64) ([]byte, error) {
 	return Ask(d, path, sort, func() ([]byte, error) { return read(path, most, d.cfg.Patience) })
 }
@@ -28,7 +28,7 @@ func read(path string, most int64, patience time.Duration) ([]byte, error) {
 		if _, gone := os.Lstat(path); gone != nil {
 			return nil, ErrGone
 		}
-		return nil, fmt.Errorf("is a link to what is not there: %w", plain(err))
+		return nil, fmt.Errorf("is a dangling symlink: %w", plain(err))
 	}
 	if err != nil {
 		return nil, plain(err)
@@ -36,7 +36,7 @@ func read(path string, most int64, patience time.Duration) ([]byte, error) {
 	if err := readable(info, most); err != nil {
 		return nil, err
 	}
-	// It may have become something else since.
+	// The file may have been replaced since the stat, so open it without blocking and check again.
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOCTTY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrGone
@@ -44,14 +44,14 @@ func read(path string, most int64, patience time.Duration) ([]byte, error) {
 	if err != nil {
 		return nil, plain(err)
 	}
-	defer func() { _ = f.Close() }() // read only: nothing to lose
+	defer func() { _ = f.Close() }() // a close error is harmless after reading
 	if info, err = f.Stat(); err != nil {
 		return nil, plain(err)
 	}
 	if err := readable(info, most); err != nil {
 		return nil, err
 	}
-	// Most files have no deadlines, and are read without waiting for anybody.
+	// Ordinary disk files do not support deadlines.
 	if err := f.SetReadDeadline(time.Now().Add(patience)); err != nil && !errors.Is(err, os.ErrNoDeadline) {
 		return nil, plain(err)
 	}
@@ -65,7 +65,7 @@ func read(path string, most int64, patience time.Duration) ([]byte, error) {
 	return data.Bytes(), nil
 }
 
-// readable says why a file is not to be read, if so.
+// readable returns an error unless info describes a regular file within the size limit.
 func readable(info fs.FileInfo, most int64) error {
 	switch {
 	case info.IsDir():
@@ -79,7 +79,7 @@ func readable(info fs.FileInfo, most int64) error {
 }
 
 func tooLarge(size int, most int64) error {
-	return fmt.Errorf("has at least %d bytes, and at most %d are read", size, most)
+	return fmt.Errorf("is too large: at least %d bytes, but the limit is %d", size, most)
 }
 
 func kind(mode fs.FileMode) string {
@@ -91,10 +91,10 @@ func kind(mode fs.FileMode) string {
 	case mode&fs.ModeDevice != 0:
 		return "a device"
 	}
-	return "something else"
+	return "a special file"
 }
 
-// plain is an error without the path, which who asked knows.
+// withoutPath strips the path from an error, because the caller reports it.
 func plain(err error) error {
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("%s: %w", p.Op, p.Err)

@@ -11,7 +11,7 @@ import (
 	"aether.io/aether/internal/source/file/timeout"
 )
 
-// The operations on paths of the tree. Each may end with disk.ErrNoAnswer.
+// This file wraps file system calls with a timeout. Each can return timeout.ErrTimeout.
 
 func (t *Tree) lstat(p string) (fs.FileInfo, error) {
 	name := t.abs(p)
@@ -28,19 +28,19 @@ func (t *Tree) entries(p string) ([]fs.DirEntry, error) {
 	return timeout.Ask(t.disk, name, timeout.Here, func() ([]fs.DirEntry, error) { return os.ReadDir(name) })
 }
 
-// real is where p is once links have been followed.
+// real returns the absolute path of p with symlinks resolved.
 func (t *Tree) real(p string) (string, error) {
 	name := t.abs(p)
 	return timeout.Ask(t.disk, name, timeout.Follow, func() (string, error) { return filepath.EvalSymlinks(name) })
 }
 
-// add watches a directory for the sake of p.
+// add starts an inotify watch on dir. A timeout is attributed to p.
 func (t *Tree) add(p, dir string) (int, error) {
 	return timeout.Ask(t.disk, t.abs(p), timeout.Here, func() (int, error) { return t.notes.add(dir) })
 }
 
-// leadsToFolder reports whether a link, in folder d, leads to a folder. Where there is no
-// answer it leads to what it led to; if that is not known, its name decides.
+// linksToDir reports whether a symlink in d points to a directory. On a timeout it uses the previous
+// result, or else guesses from the file extension.
 func (t *Tree) leadsToFolder(d *dir, at string) bool {
 	info, err := t.stat(at)
 	if errors.Is(err, timeout.ErrNoAnswer) {
@@ -50,7 +50,7 @@ func (t *Tree) leadsToFolder(d *dir, at string) bool {
 	return err == nil && info.IsDir()
 }
 
-// answered looks again at a path for which there was no answer.
+// recheck examines a path again after it has recovered from a timeout.
 func (t *Tree) answered(name string) {
 	if name == t.root {
 		t.rescan = true

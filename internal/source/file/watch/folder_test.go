@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// A file that is read in a folder of which the tree has not been told is one whose end
-// nobody would tell either: until it is told, the file is gone, as it was.
-func TestAFileInAFolderThatIsNotKnownYetIsGone(t *testing.T) {
+// The deletion of a file in an unwatched directory would go unnoticed, so the file must not be
+// readable until the directory is watched.
+func TestFileInUnwatchedDirectoryIsGone(t *testing.T) {
 	root := t.TempDir()
 	write := func() {
 		t.Helper()
@@ -44,9 +44,9 @@ func TestAFileInAFolderThatIsNotKnownYetIsGone(t *testing.T) {
 	}
 	until("the folder is forgotten", func(Seen) bool { return tr.dirs["sub"] == nil })
 
-	write() // and its events have not been taken
+	write() // Take has not processed these events yet
 	if _, err := tr.Read("sub/a.yaml"); !errors.Is(err, ErrGone) {
-		t.Fatalf("before the tree is told of the folder: %v, want ErrGone", err)
+		t.Fatalf("before the directory is watched: %v, want ErrGone", err)
 	}
 	until("the new file is seen", func(s Seen) bool { return slices.Contains(s.Look, "sub/a.yaml") })
 	if data, err := tr.Read("sub/a.yaml"); err != nil || string(data) != "a" {

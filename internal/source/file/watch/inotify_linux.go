@@ -14,25 +14,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mask is what is asked of a directory. Not IN_MODIFY: a file that is written in place is
-// whole when its writer closes it, and half before. ATTRIB is how a file that could not
-// be read becomes readable.
+// mask selects the events to watch. It omits IN_MODIFY, because a file is incomplete until its writer
+// closes it. IN_ATTRIB detects an unreadable file becoming readable.
 const mask = unix.IN_CLOSE_WRITE | unix.IN_MOVED_TO | unix.IN_MOVED_FROM | unix.IN_CREATE |
 	unix.IN_DELETE | unix.IN_ATTRIB | unix.IN_DELETE_SELF | unix.IN_MOVE_SELF | unix.IN_ONLYDIR
 
-// maxQueued bounds the events that wait for Take; past it they are dropped and the whole
-// tree is read again, as when the kernel's own queue overflows.
+// maxQueued limits the events waiting for Take. Beyond it, events are dropped and the tree is
+// rescanned, as after a kernel queue overflow.
 const maxQueued = 1 << 16
 
-// notifier reads events from the kernel as they come, so that its queue stays short.
+// notifier reads inotify events continuously, so that the kernel's queue does not overflow.
 type notifier struct {
 	fd   int
 	file *os.File
-	wake chan struct{} // capacity 1: something is in the queue
+	wake chan struct{} // capacity 1; signals queued events
 	now  func() time.Time
-	done chan struct{} // closed when the reader has gone
+	done chan struct{} // closed when read returns
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	queue    []event
 	first    time.Time // when the oldest event in the queue was read
 	overflow bool
@@ -54,7 +53,7 @@ func newNotifier(now func() time.Time) (*notifier, error) {
 	return n, nil
 }
 
-// read ends when close makes reading fail.
+// read queues events until the notifier is closed.
 func (n *notifier) read() {
 	defer close(n.done)
 	buf := make([]byte, 64<<10)
@@ -83,7 +82,7 @@ func (n *notifier) push(events []event) {
 	n.poke()
 }
 
-// poke wakes who takes.
+// notify wakes the consumer without blocking.
 func (n *notifier) poke() {
 	select {
 	case n.wake <- struct{}{}:
@@ -91,7 +90,7 @@ func (n *notifier) poke() {
 	}
 }
 
-// take empties the queue.
+// take returns and clears the queued events.
 func (n *notifier) take() (events []event, first time.Time, overflow bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -100,7 +99,7 @@ func (n *notifier) take() (events []event, first time.Time, overflow bool) {
 	return events, first, overflow
 }
 
-// add watches a directory, following symbolic links; the same directory has the same number.
+// add watches a directory, following symlinks. Adding a directory twice returns the same descriptor.
 func (n *notifier) add(path string) (int, error) {
 	wd, err := unix.InotifyAddWatch(n.fd, path, mask)
 	if errors.Is(err, unix.ENOSPC) {
@@ -112,7 +111,7 @@ func (n *notifier) add(path string) (int, error) {
 	return wd, nil
 }
 
-// remove may come too late for a directory that is gone; that is fine.
+// remove stops a watch. It ignores errors, because deleting a directory also removes its watch.
 func (n *notifier) remove(wd int) {
 	_, _ = unix.InotifyRmWatch(n.fd, uint32(wd))
 }
@@ -153,7 +152,7 @@ func parseEvents(buf []byte) []event {
 	return out
 }
 
-// links is the number of names that a file has.
+// links returns a file's hard link count.
 func links(info fs.FileInfo) uint64 {
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
 		return uint64(s.Nlink) //nolint:unconvert // its width differs between architectures

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// notifier exists on Linux only, like the Envoy that standalone mode runs.
+// notifier is a stub. Standalone mode needs Linux, as does the Envoy binary it runs.
 type notifier struct{ wake chan struct{} }
 
 func newNotifier(func() time.Time) (*notifier, error) {

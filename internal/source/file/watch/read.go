@@ -6,19 +6,16 @@ import (
 	"aether.io/aether/internal/source/file/timeout"
 )
 
-// MaxFile is the size in bytes of the largest file that is read.
+// MaxFile is the maximum size of a manifest file in bytes.
 const MaxFile = 32 << 20
 
-// ErrGone means that there is no file of that name any more.
+// ErrGone means that the file no longer exists.
 var ErrGone = timeout.ErrGone
 
-// Read returns the content of a file. ErrGone if it is no more, or is a folder now; a
-// link to nothing is there and cannot be read. What is no regular file is refused, and so
-// is, with disk.ErrNoAnswer, what does not answer.
+// Read returns the content of a file, with the errors of [timeout.Disk.Read].
 //
-// A file in a folder that the tree does not know is gone as well: the folder has been
-// made anew, the event that says so is still to be taken, and until then nothing would
-// tell that the file goes again.
+// It also returns ErrGone for a file in a new directory that Take has not processed yet. That
+// directory is not watched, so a later deletion of the file would go unnoticed.
 func (t *Tree) Read(p string) ([]byte, error) {
 	d := t.dirs[parent(p)]
 	if d == nil {

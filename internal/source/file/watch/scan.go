@@ -11,8 +11,8 @@ import (
 	"aether.io/aether/internal/source/file/timeout"
 )
 
-// scan reads folder p and those below it and notes every file to be looked at. It watches
-// before it reads, so nothing falls between.
+// scan reads directory p recursively and marks every manifest as changed. It adds each watch before
+// listing the directory, so that no change is missed.
 func (t *Tree) scan(p string) {
 	delete(t.faults, p)
 	if strings.Count(p, "/") > maxDepth {
@@ -27,7 +27,7 @@ func (t *Tree) scan(p string) {
 		d = newDir()
 		t.dirs[p] = d
 	}
-	if errors.Is(err, timeout.ErrNoAnswer) { // nor is it known whether it is to be read
+	if errors.Is(err, timeout.ErrNoAnswer) { // without the real path, cycles and exclusions cannot be checked
 		t.faults[p] = err
 		return
 	}
@@ -42,13 +42,13 @@ func (t *Tree) scan(p string) {
 	}
 	entries, err := t.entries(p)
 	if err != nil {
-		t.faults[p] = err // its files stay as they were
+		t.faults[p] = err // keep the previously known files
 		return
 	}
 	t.compare(p, d, entries)
 }
 
-// compare takes over what a folder holds now.
+// compare updates d to match a new directory listing.
 func (t *Tree) compare(p string, d *dir, entries []fs.DirEntry) {
 	now := newDir()
 	for _, e := range entries {
@@ -112,8 +112,8 @@ func (d *dir) forget(name string) {
 	delete(d.links, name)
 }
 
-// circular reports whether p, which is real, leads back to a folder that it is in, or to
-// the one that is not read.
+// circular reports whether p, whose resolved path is real, points to one of its ancestors or to the
+// excluded directory.
 func (t *Tree) circular(p, real string) bool {
 	if p == "" {
 		return false
@@ -130,7 +130,7 @@ func (t *Tree) circular(p, real string) bool {
 	return false
 }
 
-// drop forgets folder p and those below it; their files fade.
+// drop stops tracking directory p and its subdirectories, and marks their files as vanished.
 func (t *Tree) drop(p string) {
 	if up := t.dirs[parent(p)]; up != nil && p != "" {
 		up.forget(path.Base(p))
@@ -182,15 +182,15 @@ func (t *Tree) unregister(p string) {
 	d.wd = 0
 }
 
-// detach ends the watch on every folder, keeping what is known of them: the root has gone
-// elsewhere, and what happens there is none of ours.
+// detach removes all directory watches but keeps the file lists. It is used when the root has moved,
+// because events at its new location are irrelevant.
 func (t *Tree) detach() {
 	for p := range t.dirs {
 		t.unregister(p)
 	}
 }
 
-// release ends a watch that nothing needs.
+// release removes a watch if nothing uses it any more.
 func (t *Tree) release(wd int, w *watch) {
 	if len(w.dirs) == 0 && len(w.targets) == 0 && w.parent == "" {
 		t.notes.remove(wd)
@@ -198,19 +198,20 @@ func (t *Tree) release(wd int, w *watch) {
 	}
 }
 
-// follow keeps a watch on where a link leads, if p is one.
+// watchTarget watches the target of p if p is a symlink, and releases the watch on its previous
+// target.
 func (t *Tree) follow(p string) {
 	real := ""
 	if d := t.dirs[parent(p)]; d != nil && d.links[path.Base(p)] {
 		var err error
 		if real, err = t.real(p); errors.Is(err, timeout.ErrNoAnswer) {
 			return
-		} // a link to nothing is found out when it is read
+		} // Read reports a dangling symlink
 	}
 	if t.linked[p] == real {
 		return
 	}
-	for wd, w := range t.watch { // links are few and change seldom
+	for wd, w := range t.watch { // a linear scan is fine, because symlinks rarely change
 		name := filepath.Base(t.linked[p])
 		if !slices.Contains(w.targets[name], p) {
 			continue
@@ -227,7 +228,7 @@ func (t *Tree) follow(p string) {
 	}
 	wd, err := t.add(p, filepath.Dir(real))
 	if err != nil {
-		return // looked at again when something beside the link changes
+		return // retried when a non-manifest entry next to the symlink changes
 	}
 	w, name := t.watched(wd), filepath.Base(real)
 	w.targets[name] = append(w.targets[name], p)

@@ -1,20 +1,17 @@
-// Package watch follows a directory and tells which of its files deserve a look. It
-// decides nothing about their content. The kernel's notifications come in
-// (inotify: Linux only), sets of paths go out; paths are relative to the directory, with
-// slashes.
+// Package watch reports which manifest files in a directory tree may have changed. It uses inotify, so
+// it works only on Linux. Paths are slash-separated and relative to the root.
 //
-// Files end in .yaml, .yml or .json and have no name on their path that starts with a
-// dot. Symbolic links are followed, to files and to directories, and a link is looked at
-// again when its target is written, when it is replaced, and when something hidden beside
-// it changes, which is how a mounted ConfigMap is updated (..data). What is not noticed
-// is the replacement of a link in the middle of a chain of links outside the directory.
+// Manifest files end in .yaml, .yml or .json, and no part of their path starts with a dot. Symlinks to
+// files and directories are followed. A symlink is checked again when it is replaced, when its target
+// is written, or when a hidden entry next to it changes, such as ..data in a mounted ConfigMap.
+// Replacing an intermediate symlink outside the tree is not detected.
 //
-// A file that is created but not yet closed, or that is gone, is looked at only after a
-// moment (Settle): editors write by removing and creating. A file that is renamed into
-// place or closed after writing is looked at at once.
+// A file that is renamed into place or closed after writing is reported immediately. A file that is
+// deleted, or created but not closed, is reported after [Settle], because editors save by deleting and
+// recreating.
 //
-// What the operating system does not answer for in time is as it was: a folder is a fault, a
-// file cannot be read, and both are looked at again when there is an answer. See package disk.
+// If the file system hangs, the affected directory is reported as a fault and affected files are
+// unreadable. Both are checked again when it recovers.
 package watch
 
 import (
@@ -30,29 +27,29 @@ import (
 	"aether.io/aether/internal/source/file/timeout"
 )
 
-// Settle is how long a file that vanished or appeared empty-handed is left alone.
+// Settle is the default delay before a deleted or unclosed file is reported.
 const Settle = 50 * time.Millisecond
 
-// absentRetry is how often a missing root is looked for.
+// absentRetry is the polling interval while the root is missing.
 const absentRetry = 100 * time.Millisecond
 
-// maxDepth bounds folders in folders, and with it links in circles.
+// maxDepth limits directory nesting, which also bounds symlink cycles.
 const maxDepth = 32
 
-// Config says what to follow.
+// Config configures a Tree.
 type Config struct {
-	Root   string           // the directory
-	Except string           // a folder that is not read, whichever way leads to it; "": none
-	Settle time.Duration    // 0: Settle
-	Now    func() time.Time // nil: time.Now
-	Disk   timeout.Config   // how files are looked at; its Wake is the tree's own
+	Root   string           // directory to watch
+	Except string           // optional directory to skip, even if reached through a symlink
+	Settle time.Duration    // defaults to Settle
+	Now    func() time.Time // defaults to time.Now
+	Disk   timeout.Config   // file system timeouts; Open overwrites Wake
 }
 
-// Tree follows one directory. All methods but Wake and Read belong to one goroutine; Read
-// may be called by several between two calls of Take.
+// Tree watches one directory recursively. Only Wake and Read may be called from several goroutines,
+// and Read must not overlap with Take.
 type Tree struct {
 	root   string
-	except string // its real path
+	except string // Config.Except with symlinks resolved
 	settle time.Duration
 	now    func() time.Time
 	notes  *notifier
@@ -60,32 +57,32 @@ type Tree struct {
 
 	dirs   map[string]*dir // by path; "" is the root
 	watch  map[int]*watch
-	linked map[string]string // file that is a link → real path of its target
+	linked map[string]string // resolved target of each symlinked file
 
-	rescan  bool                 // the whole tree is to be read again
-	absent  error                // why the root cannot be followed
-	retry   time.Time            // when to look for it again
-	faults  map[string]error     // by folder that cannot be followed
-	look    map[string]bool      // files to look at now
+	rescan  bool                 // the next Take must scan the whole tree
+	absent  error                // why the root cannot be watched
+	retry   time.Time            // when to try the root again
+	faults  map[string]error     // why a directory cannot be watched, by path
+	look    map[string]bool      // files to report in the next Take
 	fading  map[string]bool      // files that vanished since the last Take
-	waiting map[string]time.Time // files and folders to look at later
+	waiting map[string]time.Time // when to check each path that is settling
 }
 
-// dir is one folder as it is known.
+// dir is the last known content of a directory.
 type dir struct {
-	wd    int // 0: not watched
+	wd    int // watch descriptor; 0 if not watched
 	real  string
-	files map[string]bool // by name
-	subs  map[string]bool // by name
-	links map[string]bool // names among both that are links; few
+	files map[string]bool // names of manifest files
+	subs  map[string]bool // names of subdirectories
+	links map[string]bool // the files and subdirectories that are symlinks
 }
 
-// watch is what one watched directory is here: folders of the tree (several if links
-// lead to it), and targets of links by their name.
+// watch records the users of one inotify watch: the tree paths that lead to the directory, and the
+// symlinks that point to files in it, by target name.
 type watch struct {
 	dirs    []string
 	targets map[string][]string
-	parent  string // the root's own name, if this is the directory that a linked root is in
+	parent  string // the root's base name, if the root is a symlink in this directory
 }
 
 type what int
@@ -96,8 +93,8 @@ const (
 	created
 	removed
 	touched
-	self  // the watched directory itself moved or went
-	ended // the watch is no more
+	self  // the watched directory was moved or deleted
+	ended // the kernel removed the watch
 )
 
 type event struct {
@@ -108,16 +105,16 @@ type event struct {
 	what what
 }
 
-// Seen is what became of the tree since the last Take.
+// Changes describes what happened since the last Take.
 type Seen struct {
-	Look   []string         // files to read now, sorted; one that is not there, or is a folder, is gone
-	Fading []string         // files that are not there at the moment, sorted; do not act yet
-	Faults map[string]error // folders that cannot be followed now, by path; "" is the root, and then nothing is known of any file
-	First  time.Time        // when the oldest of the events was read; zero if there was none
-	Next   time.Time        // when to Take again without being woken; zero if not at all
+	Look   []string         // sorted files to read now; Read returns ErrGone for deleted ones
+	Fading []string         // sorted files that just disappeared and may still be replaced
+	Faults map[string]error // directories that cannot be watched, by path; "" is the root
+	First  time.Time        // arrival time of the oldest event; zero if there was none
+	Next   time.Time        // when to call Take even without a wake-up; zero if not needed
 }
 
-// Open starts to follow cfg.Root, which need not exist. The first Take names every file.
+// Open starts watching cfg.Root, which need not exist. The first Take reports every file.
 func Open(cfg Config) (*Tree, error) {
 	root, err := filepath.Abs(cfg.Root)
 	if err != nil {
@@ -147,16 +144,16 @@ func Open(cfg Config) (*Tree, error) {
 	return t, nil
 }
 
-// Close stops following.
+// Close stops watching.
 func (t *Tree) Close() {
 	t.disk.Close()
 	t.notes.close()
 }
 
-// Wake has a value when Take has something to say.
+// Wake returns a channel that receives a value when Take should be called.
 func (t *Tree) Wake() <-chan struct{} { return t.notes.wake }
 
-// Take tells what changed since the last Take.
+// Take processes pending events and returns the changes since the last call.
 func (t *Tree) Take() Seen {
 	events, first, overflow := t.notes.take()
 	for _, e := range events {
@@ -201,7 +198,7 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// due is for a path whose time to settle is over.
+// due checks a path whose settle delay has expired.
 func (t *Tree) due(p string) {
 	if t.dirs[p] != nil {
 		t.scan(p)
@@ -247,7 +244,7 @@ func (t *Tree) handle(e event) {
 	}
 }
 
-// entry handles what happened to a name in folder p.
+// entry handles an event for one entry of directory p.
 func (t *Tree) entry(p string, e event) {
 	d, at := t.dirs[p], path.Join(p, e.name)
 	if d == nil {
@@ -278,7 +275,7 @@ func (t *Tree) entry(p string, e event) {
 	}
 }
 
-// appeared handles a name that was created, written or moved to its place.
+// appeared handles an entry that was created, written or renamed into place.
 func (t *Tree) appeared(d *dir, at string, e event) {
 	name := path.Base(at)
 	info, err := t.lstat(at)
@@ -303,14 +300,14 @@ func (t *Tree) appeared(d *dir, at string, e event) {
 	case e.what == written || link || links(info) > 1:
 		d.addFile(name, link)
 		t.atOnce(at)
-	default: // being written; closing it comes as another event, but not for every way of creating
+	default: // probably still being written; check later in case no close event follows
 		d.addFile(name, link)
 		t.later(at)
 	}
 }
 
-// beside handles a change, in folder p, of something that is no manifest: links that are
-// beside it may lead through it.
+// recheckLinks checks the symlinks in directory p after a non-manifest entry changed, because they may
+// resolve through that entry.
 func (t *Tree) beside(p string, d *dir) {
 	for _, name := range slices.Sorted(maps.Keys(d.links)) {
 		if at := path.Join(p, name); d.subs[name] {
@@ -348,7 +345,7 @@ func parent(p string) string {
 	return ""
 }
 
-// wanted reports whether a file of that name is a manifest.
+// isManifest reports whether name is a manifest file name.
 func wanted(name string) bool {
 	if strings.HasPrefix(name, ".") {
 		return false
@@ -360,7 +357,7 @@ func wanted(name string) bool {
 	return false
 }
 
-// readAll reads the tree from its root, which may be another directory than before.
+// readAll scans the whole tree. The root path may now refer to a different directory.
 func (t *Tree) readAll(now time.Time) {
 	t.rescan, t.absent = false, nil
 	info, err := t.stat("")
@@ -380,7 +377,7 @@ func (t *Tree) readAll(now time.Time) {
 	}
 }
 
-// watchParent watches for another link in the place of a root that is a link.
+// watchParent watches the parent of a symlinked root, to detect when the symlink is replaced.
 func (t *Tree) watchParent() error {
 	info, err := t.lstat("")
 	if err != nil || !isLink(info) {

@@ -22,13 +22,13 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// follower reads what its tree says deserves a look, as a source would.
+// consumer reads the files that a Tree reports, as the file source does.
 type follower struct {
 	*testing.T
 	root    string
 	tree    *Tree
 	content map[string]string // by path
-	fading  map[string]bool   // every file that was ever said to fade
+	fading  map[string]bool   // every file ever reported as vanished
 	looks   int
 	faults  map[string]error
 	next    time.Time
@@ -64,7 +64,7 @@ func (f *follower) take() {
 	f.faults, f.next = seen.Faults, seen.Next
 }
 
-// step waits until the tree has something to say, or something is due, and takes it.
+// step waits for a wake-up or a timer and then processes the changes.
 func (f *follower) step(deadline time.Time) bool {
 	due := deadline
 	if !f.next.IsZero() && f.next.Before(due) {
@@ -80,7 +80,7 @@ func (f *follower) step(deadline time.Time) bool {
 	return time.Now().Before(deadline)
 }
 
-// until takes until done says so.
+// until processes changes until done returns true.
 func (f *follower) until(what string, done func() bool) {
 	f.Helper()
 	deadline := time.Now().Add(10 * time.Second)
@@ -119,7 +119,7 @@ func (f *follower) place(p, text string) {
 	f.must(os.Rename(f.path(temp), f.path(p)))
 }
 
-func TestFollowsWhatHappensToFiles(t *testing.T) {
+func TestFileOperationsAreDetected(t *testing.T) {
 	cases := map[string]func(f *follower){
 		"a file renamed into place": func(f *follower) {
 			f.place("a.yaml", "1")
@@ -145,7 +145,7 @@ func TestFollowsWhatHappensToFiles(t *testing.T) {
 			f.must(os.Rename(f.path("a.yaml"), f.path("b.yaml")))
 			f.want(map[string]string{"b.yaml": "1"})
 		},
-		"a file with another suffix is a manifest no more": func(f *follower) {
+		"a file renamed to another extension": func(f *follower) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
 			f.must(os.Rename(f.path("a.yaml"), f.path("a.yaml.off")))
@@ -177,7 +177,7 @@ func TestFollowsWhatHappensToFiles(t *testing.T) {
 			f.write("z/b/c.yaml", "2")
 			f.want(map[string]string{"z/b/c.yaml": "2"})
 		},
-		"a folder moved away is followed no more": func(f *follower) {
+		"a folder moved out of the tree": func(f *follower) {
 			f.write("a/c.yaml", "1")
 			f.want(map[string]string{"a/c.yaml": "1"})
 			away := filepath.Join(f.TempDir(), "away")
@@ -285,7 +285,7 @@ func TestFollowsWhatHappensToFiles(t *testing.T) {
 	}
 }
 
-func TestARootThatIsALinkMayLeadElsewhere(t *testing.T) {
+func TestSymlinkedRootCanBeRetargeted(t *testing.T) {
 	base := t.TempDir()
 	for i, dir := range []string{"one", "two"} {
 		if err := os.Mkdir(filepath.Join(base, dir), 0o755); err != nil {
@@ -305,7 +305,7 @@ func TestARootThatIsALinkMayLeadElsewhere(t *testing.T) {
 	f.want(map[string]string{"two.yaml": "2"})
 }
 
-func TestReadRefusesWithoutWaiting(t *testing.T) {
+func TestReadRejectsSpecialFilesWithoutBlocking(t *testing.T) {
 	f := follow(t, t.TempDir())
 	f.must(syscall.Mkfifo(f.path("pipe.yaml"), 0o600))
 	f.must(os.Symlink("nowhere", f.path("link.yaml")))
@@ -318,7 +318,7 @@ func TestReadRefusesWithoutWaiting(t *testing.T) {
 	}
 }
 
-func TestARootThatComesLater(t *testing.T) {
+func TestRootCreatedLater(t *testing.T) {
 	f := follow(t, filepath.Join(t.TempDir(), "late"))
 	if f.faults[""] == nil {
 		t.Fatal("a missing root is no fault")
@@ -327,12 +327,12 @@ func TestARootThatComesLater(t *testing.T) {
 	f.want(map[string]string{"a.yaml": "1"})
 }
 
-func TestAFileThatAnEditorReplacesIsNeverGone(t *testing.T) {
+func TestEditorSaveDoesNotReportDeletion(t *testing.T) {
 	f := follow(t, t.TempDir())
 	f.write("a.yaml", "1")
 	f.want(map[string]string{"a.yaml": "1"})
 	f.must(os.Rename(f.path("a.yaml"), f.path("a.yaml~")))
-	f.until("the file fades", func() bool {
+	f.until("the file vanishes", func() bool {
 		if len(f.content) != 1 {
 			t.Fatal("the file is gone at once")
 		}
@@ -348,7 +348,7 @@ func TestAFileThatAnEditorReplacesIsNeverGone(t *testing.T) {
 	})
 }
 
-func TestOneFilesChangeLooksAtOneFile(t *testing.T) {
+func TestOneChangeReadsOneFile(t *testing.T) {
 	root := t.TempDir()
 	for i := range 300 {
 		if err := os.WriteFile(filepath.Join(root, fmt.Sprintf("%03d.yaml", i)), []byte("1"), 0o644); err != nil {
@@ -363,17 +363,17 @@ func TestOneFilesChangeLooksAtOneFile(t *testing.T) {
 	f.place("007.yaml", "2")
 	f.until("the change is seen", func() bool { return f.content["007.yaml"] == "2" })
 	if got := f.looks - before; got != 1 {
-		t.Errorf("%d looks for one file renamed into place, want 1", got)
+		t.Errorf("%d reads for one file renamed into place, want 1", got)
 	}
 }
 
-func TestLostEventsMakeTheTreeReadAgain(t *testing.T) {
+func TestLostEventsTriggerRescan(t *testing.T) {
 	f := follow(t, t.TempDir())
 	f.write("a.yaml", "1")
 	f.write("b.yaml", "1")
 	f.want(map[string]string{"a.yaml": "1", "b.yaml": "1"})
 
-	// The kernel's queue overflows: what happened meanwhile is told by nobody.
+	// Simulate a kernel queue overflow that drops the following events.
 	f.must(os.Remove(f.path("a.yaml")))
 	f.must(os.WriteFile(f.path("b.yaml"), []byte("2"), 0o644))
 	f.until("the events are queued", func() bool {
@@ -415,8 +415,7 @@ func TestAFolderThatCannotBeReadKeepsItsFiles(t *testing.T) {
 	f.want(map[string]string{"a/b.yaml": "1", "z.yaml": "1"})
 }
 
-// TestRandom does random things to a tree of files and then compares what was followed
-// with what is there.
+// TestRandom applies random file operations and compares the watched content with the disk.
 func TestRandom(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -455,7 +454,7 @@ func TestRandom(t *testing.T) {
 				}
 			}
 			want := present(t, f.root)
-			f.until("what is followed is what is there", func() bool { return cmp.Equal(f.content, want) })
+			f.until("the watched content matches the disk", func() bool { return cmp.Equal(f.content, want) })
 			if t.Failed() {
 				t.Log(strings.Join(log, "\n"))
 			}
@@ -463,7 +462,7 @@ func TestRandom(t *testing.T) {
 	}
 }
 
-// present reads every manifest under root by walking.
+// present walks root and returns the content of every manifest.
 func present(t *testing.T, root string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
