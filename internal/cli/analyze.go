@@ -65,7 +65,7 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
   aetherctl analyze --fail-on warning --ignore AET1206 deploy/
   aetherctl analyze -A --context production
   aetherctl analyze --complete --standalone examples/quickstart`,
-		Annotations: map[string]string{trouble: "2"},
+		Annotations: map[string]string{errorStatusAnnotation: "2"},
 		Args: func(_ *cobra.Command, args []string) error {
 			switch {
 			case a.all && len(args) > 0:
@@ -76,7 +76,7 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			a.c.SystemKnown = slices.ContainsFunc(system, cmd.Flags().Changed)
+			a.c.SystemKnown = slices.ContainsFunc(systemFlags, cmd.Flags().Changed)
 			if err := a.check(); err != nil {
 				return err
 			}
@@ -122,7 +122,7 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 }
 
 // systemFlags are the flags that set the system values that MeshConfigs inherit.
-var system = []string{"otel-enabled", "otlp-endpoint", "logs-enabled", "trace-sample-rate", "trace-export"}
+var systemFlags = []string{"otel-enabled", "otlp-endpoint", "logs-enabled", "trace-sample-rate", "trace-export"}
 
 // checkSystem rejects system values that the controller would also reject.
 func (a *analysis) checkSystem() error {
@@ -134,7 +134,7 @@ func (a *analysis) checkSystem() error {
 }
 
 // cluster lists the objects in a cluster. It writes warnings to stderr.
-func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, side io.Writer) ([]analyze.Document, error) {
+func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io.Writer) ([]analyze.Document, error) {
 	a.at.release = a.c.ReleaseNamespace
 	i, err := a.at.dialCluster()
 	if err != nil {
@@ -165,7 +165,7 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, side io.W
 	}
 	var live inspect.Config
 	if err := i.controller.Get(ctx, inspect.ConfigPath, &live); err != nil {
-		fmt.Fprintf(side, "aetherctl: cannot read the controller's telemetry settings, assuming the defaults: %v\n", i.explain(err))
+		fmt.Fprintf(stderr, "aetherctl: cannot read the controller's telemetry settings, assuming the defaults: %v\n", i.explain(err))
 		return out, nil
 	}
 	a.c.System, a.c.SystemKnown = live.System.Inherited(), true
@@ -194,7 +194,7 @@ func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 	if err != nil {
 		return err
 	}
-	list = keep(list, func(f analyze.Finding) bool {
+	list = filter(list, func(f analyze.Finding) bool {
 		return !slices.ContainsFunc(a.ignore, func(id string) bool { c, _ := code.Find(id); return c.ID == f.Code })
 	})
 	if a.output == "json" {
@@ -203,12 +203,12 @@ func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 		}
 	} else {
 		for _, f := range list {
-			fmt.Fprintln(out, printer.OneLine(line(f)))
+			fmt.Fprintln(out, printer.OneLine(formatFinding(f)))
 		}
 		fmt.Fprintln(out, summary(list, len(documents)))
 	}
-	if n := len(keep(list, a.fails)); n > 0 {
-		return found{fmt.Errorf("%s at or above --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
+	if n := len(filter(list, a.fails)); n > 0 {
+		return checkError{fmt.Errorf("%s at or above --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func (a *analysis) fails(f analyze.Finding) bool {
 }
 
 // formatFinding formats a finding like a compiler diagnostic, so that editors can jump to the line.
-func line(f analyze.Finding) string {
+func formatFinding(f analyze.Finding) string {
 	at := f.File
 	if f.Line > 0 {
 		at += fmt.Sprintf(":%d", f.Line)

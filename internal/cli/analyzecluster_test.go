@@ -68,7 +68,7 @@ func TestAnalyzeClusterWithLimitedPermissions(t *testing.T) {
 		"/apis/config.aether.io/v1/gatewayparameters": nil,
 		"/apis/config.aether.io/v1/meshconfigs":       {`{"apiVersion":"config.aether.io/v1","kind":"MeshConfig","metadata":{"name":"default","namespace":"default"},"spec":{"proxy":{"traceSampleRate":0.5}}}`},
 	}
-	out, status, err := try(t, "", "analyze", "-A", "--kubeconfig", apiServer(t, lists))
+	out, status, err := execute(t, "", "analyze", "-A", "--kubeconfig", apiServer(t, lists))
 	if status != 1 {
 		t.Errorf("exit status %d: %v", status, err)
 	}
@@ -100,7 +100,7 @@ func TestAnalyzeClusterErrors(t *testing.T) {
 		"analyze -A a.yaml --kubeconfig " + file:     "cannot be combined with file arguments",
 		"analyze -A --complete --kubeconfig " + file: "if any flags in the group",
 	} {
-		_, status, err := try(t, "", strings.Fields(args)...)
+		_, status, err := execute(t, "", strings.Fields(args)...)
 		if status != 2 || err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: exit status %d, %v, want 2, %q", args, status, err, want)
 		}

@@ -50,17 +50,17 @@ func (t *target) client() (config *rest.Config, current string, err error) {
 }
 
 func (t *target) dialCluster() (*instance, error) {
-	there, err := t.installation()
+	installation, err := t.installation()
 	if err != nil {
 		return nil, err
 	}
-	return &instance{cluster: there, controller: there.AskLeader()}, nil
+	return &instance{cluster: installation, controller: installation.LeaderClient()}, nil
 }
 
 // explainCluster adds the controller's location to a timeout error.
 func (i *instance) explainCluster(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, remote.ErrUnreachable) {
-		return fmt.Errorf("timed out waiting for the controller in %s: %w", i.cluster.Place(), err)
+		return fmt.Errorf("timed out waiting for the controller in %s: %w", i.cluster.Location(), err)
 	}
 	return err
 }
@@ -94,14 +94,14 @@ type proxyState struct {
 }
 
 // queryProxies queries each proxy directly. It is the fallback when no controller is available.
-func (i *instance) askProxies(ctx context.Context) ([]proxyState, error) {
+func (i *instance) queryProxies(ctx context.Context) ([]proxyState, error) {
 	pods, err := i.cluster.Proxies(ctx)
 	if err != nil {
 		return nil, err
 	}
 	out := make([]proxyState, len(pods))
 	for n, p := range pods {
-		c := i.cluster.Ask(p)
+		c := i.cluster.PodClient(p)
 		out[n].pod = p
 		out[n].err = c.Get(ctx, inspect.ReadyPath, &out[n].state)
 		c.Close()
@@ -140,7 +140,7 @@ func (i *instance) withoutController(ctx context.Context, w io.Writer, why error
 	if i.cluster == nil || errors.Is(why, remote.ErrUnreachable) {
 		return why
 	}
-	states, err := i.askProxies(ctx)
+	states, err := i.queryProxies(ctx)
 	switch {
 	case err != nil && err.Error() == why.Error(): // report a missing permission only once
 		return why

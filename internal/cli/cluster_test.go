@@ -21,7 +21,7 @@ func TestTargetSelectionErrors(t *testing.T) {
 		"get proxies --kubeconfig /nonexistent":    "kubeconfig: ",
 		"get proxies --context a --state-dir /tmp": "cannot be combined",
 	} {
-		t.Run(args, func(t *testing.T) { refused(t, args, want) })
+		t.Run(args, func(t *testing.T) { wantError(t, args, want) })
 	}
 }
 
@@ -55,7 +55,7 @@ func TestStatusListsClusterProblems(t *testing.T) {
 		{File: "Secret aether-system/ca", Message: "CA Secret absent and mode=external", Severity: "Refused"},
 		{Object: "CustomResourceDefinition/gateways.gateway.networking.k8s.io", Message: "is not installed", Severity: "Refused"},
 		{Object: "watch of HTTPRoute", Message: "nothing was heard of it", Severity: "Warning"},
-	}, behind: []fleet.Proxy{{Peer: fleet.Peer{ID: "proxy-a"}, Laggard: fleet.LagNoAck, LaggardFrom: at}}}
+	}, lagging: []fleet.Proxy{{Peer: fleet.Peer{ID: "proxy-a"}, Laggard: fleet.LagNoAck, LaggardFrom: at}}}
 	var b bytes.Buffer
 	if err := f.print(&b, "", query{}); err != nil {
 		t.Fatal(err)

@@ -15,17 +15,17 @@ import (
 
 // errorStatusAnnotation is a command annotation that sets the exit status for operational errors.
 // Commands set it when they reserve status 1 for a failed check.
-const trouble = "exit-status-of-errors"
+const errorStatusAnnotation = "exit-status-of-errors"
 
 // checkError means that a check ran and found problems or differences. Its exit status is 1.
-type found struct{ error }
+type checkError struct{ error }
 
 // ExitStatus returns the process exit status for an error from the command that ran.
 func ExitStatus(ran *cobra.Command, err error) int {
-	if _, is := errors.AsType[found](err); is || ran == nil {
+	if _, is := errors.AsType[checkError](err); is || ran == nil {
 		return 1
 	}
-	if status, convErr := strconv.Atoi(ran.Annotations[trouble]); convErr == nil {
+	if status, convErr := strconv.Atoi(ran.Annotations[errorStatusAnnotation]); convErr == nil {
 		return status
 	}
 	return 1
@@ -61,7 +61,7 @@ func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 		},
 		RunE:                       func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SuggestionsMinimumDistance: 2,
-		Annotations:                map[string]string{trouble: "2"},
+		Annotations:                map[string]string{errorStatusAnnotation: "2"},
 	}
 	cmd.AddCommand(subcommands...)
 	return cmd

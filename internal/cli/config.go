@@ -138,7 +138,7 @@ func readMesh(c inspect.Config, resources []inspect.Resource) (*meshLive, error)
 			continue
 		}
 		for _, o := range r.Origin {
-			kind, namespace, _ := parts(o)
+			kind, namespace, _ := splitObjectName(o)
 			if kind == "Gateway" && !slices.Contains(live.served[namespace], r.Scope) {
 				live.served[namespace] = append(live.served[namespace], r.Scope)
 			}
@@ -189,7 +189,7 @@ func (l *meshLive) print(w io.Writer, namespaces []string, values []meshValue) e
 	if len(values) == 0 {
 		text := "no MeshConfig sets any field"
 		if others := slices.Sorted(maps.Keys(l.objects)); len(namespaces) == 1 && l.objects[namespaces[0]] == nil && len(others) > 0 {
-			text = fmt.Sprintf("namespace %s has no MeshConfig; namespaces that have one: %s", namespaces[0], strings.Join(few(others), ", "))
+			text = fmt.Sprintf("namespace %s has no MeshConfig; namespaces that have one: %s", namespaces[0], strings.Join(abbreviate(others), ", "))
 		} else if len(namespaces) == 1 {
 			text += " in namespace " + namespaces[0]
 		}
@@ -216,7 +216,7 @@ func origin(v meshconfig.Named) string {
 var errNoMeshConfig = errors.New("no MeshConfig found in")
 
 // valueWithOrigin formats a value and its origin for one table cell.
-func shown(v meshconfig.Named) string {
+func valueWithOrigin(v meshconfig.Named) string {
 	text, err := json.Marshal(v.Value)
 	if err != nil {
 		text = []byte(fmt.Sprint(v.Value))

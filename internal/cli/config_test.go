@@ -21,7 +21,7 @@ import (
 // fakeController serves the inspection API and returns its state directory. The release namespace and
 // shop have MeshConfigs. The Gateways in shop and blog use shared proxies, and the one in vault has a
 // dedicated proxy.
-func answering(t *testing.T) (dir string) {
+func fakeController(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	d, err := statedir.Of(dir)
@@ -68,7 +68,7 @@ func answering(t *testing.T) (dir string) {
 }
 
 func TestConfigGetShowsOrigins(t *testing.T) {
-	dir := answering(t)
+	dir := fakeController(t)
 	for args, want := range map[string]string{
 		"": `NAMESPACE      FIELD                             VALUE  FROM
 aether-system  proxy.accessLogsEnabled           true   aether-system/default
@@ -94,7 +94,7 @@ blog       proxy.emitStatsPod                false  default
 `,
 	} {
 		t.Run(args, func(t *testing.T) {
-			out, _, err := try(t, "", append([]string{"config", "get", "--state-dir", dir}, strings.Fields(args)...)...)
+			out, _, err := execute(t, "", append([]string{"config", "get", "--state-dir", dir}, strings.Fields(args)...)...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -103,7 +103,7 @@ blog       proxy.emitStatsPod                false  default
 			}
 		})
 	}
-	out, _, err := try(t, "", "config", "get", "--effective", "--state-dir", dir, "-o", "json")
+	out, _, err := execute(t, "", "config", "get", "--effective", "--state-dir", dir, "-o", "json")
 	var values []meshValue
 	if jsonErr := json.Unmarshal([]byte(out), &values); err != nil || jsonErr != nil || len(values) != 4*5 {
 		t.Errorf("%v, %v: want five fields of each of four namespaces, got %s", err, jsonErr, out)
@@ -115,46 +115,46 @@ func mesh(namespace, proxy string) string {
 }
 
 func TestConfigDiffShowsChangesAndAffectedProxies(t *testing.T) {
-	dir := answering(t)
+	dir := fakeController(t)
 	for name, c := range map[string]struct {
-		in, out, says string
-		status        int
+		in, out, wantErr string
+		status           int
 	}{
 		"the same": {in: mesh("aether-system", "accessLogsEnabled: true"), out: "nothing would change\n"},
-		"one namespace": {in: mesh("vault", "accessLogsEnabled: false"), status: 1, says: "1 difference", out: `NAMESPACE  FIELD                    LIVE                          FILE
+		"one namespace": {in: mesh("vault", "accessLogsEnabled: false"), status: 1, wantErr: "1 difference", out: `NAMESPACE  FIELD                    LIVE                          FILE
 vault      proxy.accessLogsEnabled  true (aether-system/default)  false (vault/default)
 
 affected proxies (1): vault-a
 `},
-		"what others inherit": {in: mesh("aether-system", "accessLogsEnabled: true, traceSampleRate: 0.5"), status: 1, says: "3 differences", out: `NAMESPACE      FIELD                  LIVE          FILE
+		"what others inherit": {in: mesh("aether-system", "accessLogsEnabled: true, traceSampleRate: 0.5"), status: 1, wantErr: "3 differences", out: `NAMESPACE      FIELD                  LIVE          FILE
 aether-system  proxy.traceSampleRate  0.1 (system)  0.5 (aether-system/default)
 blog           proxy.traceSampleRate  0.1 (system)  0.5 (aether-system/default)
 vault          proxy.traceSampleRate  0.1 (system)  0.5 (aether-system/default)
 
 affected proxies (3): shared-a, shared-b, vault-a
 `},
-		"a value is pinned": {in: mesh("blog", "accessLogsEnabled: true"), status: 1, says: "1 difference", out: `NAMESPACE  FIELD                    LIVE                          FILE
+		"a value is pinned": {in: mesh("blog", "accessLogsEnabled: true"), status: 1, wantErr: "1 difference", out: `NAMESPACE  FIELD                    LIVE                          FILE
 blog       proxy.accessLogsEnabled  true (aether-system/default)  true (blog/default)
 
 no proxies affected
 `},
-		"a field is taken out": {in: mesh("shop", "accessLogSuccessSampleRate: 0"), status: 1, says: "1 difference", out: `NAMESPACE  FIELD                  LIVE                FILE
+		"a field is taken out": {in: mesh("shop", "accessLogSuccessSampleRate: 0"), status: 1, wantErr: "1 difference", out: `NAMESPACE  FIELD                  LIVE                FILE
 shop       proxy.traceSampleRate  0.5 (shop/default)  0.1 (system)
 
 affected proxies (2): shared-a, shared-b
 `},
-		"one that would be refused": {in: mesh("shop", "traceSampleRate: 7"), status: 2, says: "-:4: spec.proxy.traceSampleRate: "},
-		"nothing of ours":           {in: "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", status: 2, says: "no MeshConfig found in -"},
-		"no YAML":                   {in: "a: [", status: 2, says: "-:1"},
+		"one that would be refused": {in: mesh("shop", "traceSampleRate: 7"), status: 2, wantErr: "-:4: spec.proxy.traceSampleRate: "},
+		"nothing of ours":           {in: "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", status: 2, wantErr: "no MeshConfig found in -"},
+		"no YAML":                   {in: "a: [", status: 2, wantErr: "-:1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			out, status, err := try(t, c.in, "config", "diff", "-", "--state-dir", dir)
+			out, status, err := execute(t, c.in, "config", "diff", "-", "--state-dir", dir)
 			text := ""
 			if err != nil {
 				text = err.Error()
 			}
-			if status != c.status || !strings.Contains(text, c.says) {
-				t.Errorf("exit status %d, %q, want %d, %q", status, text, c.status, c.says)
+			if status != c.status || !strings.Contains(text, c.wantErr) {
+				t.Errorf("exit status %d, %q, want %d, %q", status, text, c.status, c.wantErr)
 			}
 			if d := cmp.Diff(c.out, out); d != "" {
 				t.Error(d)
@@ -164,24 +164,24 @@ affected proxies (2): shared-a, shared-b
 }
 
 func TestConfigDiffWarnsAboutUnknownFields(t *testing.T) {
-	dir := answering(t)
+	dir := fakeController(t)
 	file := filepath.Join(t.TempDir(), "mesh.yaml")
 	if err := os.WriteFile(file, []byte(mesh("shop", "traceSampleRat: 1")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var complaints strings.Builder
+	var stderr strings.Builder
 	cmd := NewCommand(isolatedEnvironment(t))
 	cmd.SetArgs([]string{"config", "diff", file, "--state-dir", dir, "-o", "json"})
 	var out strings.Builder
 	cmd.SetOut(&out)
-	cmd.SetErr(&complaints)
+	cmd.SetErr(&stderr)
 	err := cmd.ExecuteContext(context.Background())
 	var d difference
 	if jsonErr := json.Unmarshal([]byte(out.String()), &d); jsonErr != nil || err == nil || len(d.Changes) != 2 {
 		t.Errorf("%v, %v: %s", err, jsonErr, out.String())
 	}
-	if want := file + ":4: spec.proxy.traceSampleRat: is not a known field"; !strings.Contains(complaints.String(), want) {
-		t.Errorf("stderr = %q, want %q", complaints.String(), want)
+	if want := file + ":4: spec.proxy.traceSampleRat: is not a known field"; !strings.Contains(stderr.String(), want) {
+		t.Errorf("stderr = %q, want %q", stderr.String(), want)
 	}
 }
 
@@ -191,6 +191,6 @@ func TestConfigGetRejectsInvalidNamespace(t *testing.T) {
 		"Shop/default": "aetherctl config get shop",
 		"shop_1":       `"shop_1" is not a valid namespace name`,
 	} {
-		refused(t, "config get "+arg+" --state-dir "+t.TempDir(), want)
+		wantError(t, "config get "+arg+" --state-dir "+t.TempDir(), want)
 	}
 }

@@ -36,7 +36,7 @@ would change. Other kinds are ignored. An invalid MeshConfig is an error.
 Exit status: 0 if nothing would change, 1 if there are differences, 2 if the comparison failed.`,
 		Example: `  aetherctl config diff mesh.yaml
   kustomize build . | aetherctl config diff -`,
-		Annotations: map[string]string{trouble: "2"},
+		Annotations: map[string]string{errorStatusAnnotation: "2"},
 		Args:        cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			given, err := readMeshConfigs(cmd, args)
@@ -58,7 +58,7 @@ Exit status: 0 if nothing would change, 1 if there are differences, 2 if the com
 				err = d.print(cmd.OutOrStdout())
 			}
 			if err == nil && len(d.Changes) > 0 {
-				err = found{fmt.Errorf("%s", printer.Plural(len(d.Changes), "difference"))}
+				err = checkError{fmt.Errorf("%s", printer.Plural(len(d.Changes), "difference"))}
 			}
 			return err
 		},
@@ -85,7 +85,7 @@ func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.M
 			continue
 		}
 		for _, w := range d.Wrong {
-			text := fmt.Sprintf("%s: %s", place(d, w), w.Message)
+			text := fmt.Sprintf("%s: %s", location(d, w), w.Message)
 			switch {
 			case w.Refused:
 				bad = append(bad, errors.New(text))
@@ -109,7 +109,7 @@ func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.M
 }
 
 // location formats the file, line and field of a problem.
-func place(d analyze.Document, w analyze.Wrong) string {
+func location(d analyze.Document, w analyze.Wrong) string {
 	at := d.File
 	if d.Line != nil {
 		if line := d.Line(w.Path); line > 0 {
@@ -185,12 +185,12 @@ func (d difference) print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	row(t, "NAMESPACE", "FIELD", "LIVE", "FILE")
 	for _, c := range d.Changes {
-		row(t, c.Namespace, c.Live.Path, shown(c.Live), shown(c.File))
+		row(t, c.Namespace, c.Live.Path, valueWithOrigin(c.Live), valueWithOrigin(c.File))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	names := d.Proxies[:min(len(d.Proxies), mostOffered)]
+	names := d.Proxies[:min(len(d.Proxies), maxListed)]
 	text := "no proxies affected"
 	if len(d.Proxies) > 0 {
 		text = fmt.Sprintf("affected proxies (%d): %s", len(d.Proxies), strings.Join(names, ", "))

@@ -48,16 +48,16 @@ This command increments the epoch. Without --yes it only prints the planned chan
 
 // resetEpoch increments the epoch. Unless yes is set, it only prints the planned change.
 func (t *target) resetEpoch(ctx context.Context, out io.Writer, yes bool) error {
-	there, err := t.installation()
+	installation, err := t.installation()
 	if err != nil {
 		return err
 	}
-	controllers, err := there.Controllers(ctx)
+	controllers, err := installation.Controllers(ctx)
 	if err != nil {
 		return err
 	}
 	if len(controllers) == 0 { // probably the wrong namespace, so do not create a ConfigMap there
-		return fmt.Errorf("no Aether controller found in %s; check --release-namespace and --context", there.Place())
+		return fmt.Errorf("no Aether controller found in %s; check --release-namespace and --context", installation.Location())
 	}
 	client, _, err := t.client()
 	if err != nil {
@@ -75,19 +75,19 @@ func (t *target) resetEpoch(ctx context.Context, out io.Writer, yes bool) error 
 	}
 	now, err := epochs.Load(ctx)
 	if err != nil {
-		return there.Explain(err, "get", "configmaps", at.Namespace)
+		return installation.Explain(err, "get", "configmaps", at.Namespace)
 	}
 	next := now + 1
 	if next == 0 {
 		return errors.New("cannot increment the epoch: it is already at its maximum value")
 	}
-	fmt.Fprintf(out, "%s: current epoch %d, next epoch %d (annotation %s of ConfigMap %s).\n", there.Place(), now, next, sourcekube.EpochAnnotation, at.Name)
+	fmt.Fprintf(out, "%s: current epoch %d, next epoch %d (annotation %s of ConfigMap %s).\n", installation.Location(), now, next, sourcekube.EpochAnnotation, at.Name)
 	if !yes {
 		_, err := fmt.Fprintln(out, "Dry run: nothing was changed. Pass --yes to increment the epoch. Controllers detect it within 30 s, and every proxy then accepts their configuration even if it is older.")
 		return err
 	}
 	if err := epochs.Save(ctx, next); err != nil {
-		return there.Explain(err, "patch", "configmaps", at.Namespace)
+		return installation.Explain(err, "patch", "configmaps", at.Namespace)
 	}
 	_, err = fmt.Fprintln(out, "Epoch incremented. Controllers detect it within 30 s. Run \"aetherctl status\" to check that the proxies are up to date.")
 	return err

@@ -64,9 +64,9 @@ func TestResetEpoch(t *testing.T) {
 			server := httptest.NewServer(&test.release)
 			defer server.Close()
 			file := kubeconfig(t, server)
-			out, _, err := try(t, "", append([]string{"discovery", "reset-epoch", "--kubeconfig", file}, strings.Fields(test.args)...)...)
-			if said := fmt.Sprint(out, err); !strings.Contains(said, test.words) {
-				t.Errorf("got %s, want %q", said, test.words)
+			out, _, err := execute(t, "", append([]string{"discovery", "reset-epoch", "--kubeconfig", file}, strings.Fields(test.args)...)...)
+			if output := fmt.Sprint(out, err); !strings.Contains(output, test.words) {
+				t.Errorf("got %s, want %q", output, test.words)
 			}
 			want := 0
 			if test.written != "" {

@@ -15,10 +15,10 @@ type explanation struct {
 	Severity code.Severity `json:"severity"` // default severity
 	Title    string        `json:"title"`
 	Meaning  string        `json:"meaning"`
-	Mend     string        `json:"mend"`
+	Fix      string        `json:"mend"`
 	Scope    code.Scope    `json:"scope,omitempty"`   // the input needed to detect the problem
 	Example  string        `json:"example,omitempty"` // manifests that trigger the finding
-	Mended   string        `json:"mended,omitempty"`  // the example with the fix applied
+	Fixed    string        `json:"mended,omitempty"`  // the example with the fix applied
 }
 
 func explained(list []code.Code) []explanation {

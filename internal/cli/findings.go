@@ -23,12 +23,12 @@ type findings struct {
 	idle     []string // objects that have no status because they are not attached to anything
 	settled  bool     // the controller has finished computing statuses
 	problems []problem
-	behind   []fleet.Proxy // proxies that are not running the current configuration
+	lagging  []fleet.Proxy // proxies that are not running the current configuration
 	cluster  bool          // on a cluster, unknown fields are reported only in status
 }
 
 // settleTimeout is how long to wait for the controller to finish computing statuses.
-const unsettled = time.Second
+const settleTimeout = time.Second
 
 // findings fetches statuses, problems and lagging proxies. It waits up to settleTimeout for the
 // statuses to settle.
@@ -39,13 +39,13 @@ func (i *instance) findings(ctx context.Context) (findings, error) {
 		if err := i.controller.Get(ctx, inspect.StatusPath, &all); err != nil {
 			return findings{}, err
 		}
-		if all.Settled || time.Since(began) > unsettled {
+		if all.Settled || time.Since(began) > settleTimeout {
 			break
 		}
 		select {
 		case <-ctx.Done():
 			return findings{}, ctx.Err()
-		case <-time.After(unsettled / 20):
+		case <-time.After(settleTimeout / 20):
 		}
 	}
 	f := findings{docs: all.Documents, idle: all.Idle, settled: all.Settled, cluster: i.cluster != nil}
@@ -56,26 +56,26 @@ func (i *instance) findings(ctx context.Context) (findings, error) {
 	if err := i.controller.Get(ctx, inspect.ProxiesPath, &proxies); err != nil {
 		return f, err
 	}
-	f.behind = keep(proxies, func(p fleet.Proxy) bool { return p.Laggard != "" })
+	f.lagging = filter(proxies, func(p fleet.Proxy) bool { return p.Laggard != "" })
 	return f, nil
 }
 
 // problemLines returns one line for each problem with an object, a file or a proxy.
-func (f findings) toLookAt() []string {
+func (f findings) problemLines() []string {
 	var list []string
 	for _, d := range f.docs {
-		trouble := printer.Trouble(d)
+		lines := printer.Problems(d)
 		if f.cluster {
-			trouble = append(trouble, printer.UnknownFields(d)...)
+			lines = append(lines, printer.UnknownFields(d)...)
 		}
-		for _, t := range trouble {
+		for _, t := range lines {
 			list = append(list, printer.ObjectName(d)+": "+t)
 		}
 	}
 	for _, o := range f.idle {
 		why := "has no status yet"
 		if f.settled {
-			why = printer.WhyIdle(o)
+			why = printer.NoEffectReason(o)
 		}
 		list = append(list, o+": "+why)
 	}
@@ -84,14 +84,14 @@ func (f findings) toLookAt() []string {
 			list = append(list, p.String())
 		}
 	}
-	for _, p := range f.behind {
+	for _, p := range f.lagging {
 		list = append(list, fmt.Sprintf("proxy %s: out of date since %s: %s", p.ID, p.LaggardFrom.UTC().Format(time.RFC3339), p.Laggard))
 	}
 	return list
 }
 
 // ignoredLines returns one line for each document or optional CRD that Aether ignores.
-func (f findings) unread() []string {
+func (f findings) ignoredLines() []string {
 	var list []string
 	for _, p := range f.problems {
 		if p.Severity == ignored {
@@ -106,7 +106,7 @@ type query struct{ kind, namespace, name string }
 
 // parseQuery accepts KIND, KIND NAME, KIND NAMESPACE/NAME, or Kind/namespace/name as printed in
 // tables.
-func ask(args []string, namespace string) (query, error) {
+func parseQuery(args []string, namespace string) (query, error) {
 	q := query{namespace: namespace}
 	if namespace != "" {
 		if err := checkNamespace(namespace); err != nil {
@@ -142,13 +142,13 @@ func checkNamespace(name string) error {
 	return errors.New(text)
 }
 
-func (q query) has(object string) bool {
-	kind, namespace, name := parts(object)
+func (q query) matches(object string) bool {
+	kind, namespace, name := splitObjectName(object)
 	return (q.kind == "" || sameKind(kind, q.kind)) && (q.namespace == "" || q.namespace == namespace) && (q.name == "" || q.name == name)
 }
 
 // splitObjectName splits Kind/namespace/name or Kind/name.
-func parts(object string) (kind, namespace, name string) {
+func splitObjectName(object string) (kind, namespace, name string) {
 	kind, name, _ = strings.Cut(object, "/")
 	if ns, n, both := strings.Cut(name, "/"); both {
 		return kind, ns, n
@@ -178,30 +178,30 @@ func (f findings) pick(q query) (findings, error) {
 		return f, nil
 	}
 	objects := f.objects()
-	if q.kind != "" && !slices.ContainsFunc(objects, q.has) {
-		return f, q.nothing(objects)
+	if q.kind != "" && !slices.ContainsFunc(objects, q.matches) {
+		return f, q.notFound(objects)
 	}
 	return findings{
 		settled:  f.settled,
 		cluster:  f.cluster,
-		docs:     keep(f.docs, func(d inspect.StatusDocument) bool { return q.has(printer.ObjectName(d)) }),
-		idle:     keep(f.idle, q.has),
-		problems: keep(f.problems, func(p problem) bool { return p.Severity != ignored && (p.Object == "" || q.has(p.Object)) }),
+		docs:     filter(f.docs, func(d inspect.StatusDocument) bool { return q.matches(printer.ObjectName(d)) }),
+		idle:     filter(f.idle, q.matches),
+		problems: filter(f.problems, func(p problem) bool { return p.Severity != ignored && (p.Object == "" || q.matches(p.Object)) }),
 	}, nil
 }
 
-func keep[T any](list []T, is func(T) bool) []T {
+func filter[T any](list []T, is func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return !is(v) })
 }
 
 // maxListed limits the number of names listed in one message.
-const mostOffered = 10
+const maxListed = 10
 
 // notFound returns the error for a query that matched nothing, listing the alternatives.
-func (q query) nothing(objects []string) error {
+func (q query) notFound(objects []string) error {
 	var kinds, names []string
 	for _, o := range objects {
-		kind, namespace, name := parts(o)
+		kind, namespace, name := splitObjectName(o)
 		kinds = append(kinds, kind)
 		if sameKind(kind, q.kind) {
 			names = append(names, strings.TrimPrefix(namespace+"/"+name, "/"))
@@ -212,9 +212,9 @@ func (q query) nothing(objects []string) error {
 		return errors.New("no object has a status")
 	}
 	if len(names) == 0 {
-		return q.noKind(kinds)
+		return q.kindNotFound(kinds)
 	}
-	names = few(names)
+	names = abbreviate(names)
 	want := strings.Trim(q.namespace+"/"+q.name, "/")
 	if q.name == "" {
 		want = "in namespace " + q.namespace
@@ -223,7 +223,7 @@ func (q query) nothing(objects []string) error {
 }
 
 // kindNotFound returns the error for a kind without objects, listing the kinds that have some.
-func (q query) noKind(kinds []string) error {
+func (q query) kindNotFound(kinds []string) error {
 	some := strings.Join(kinds, ", ")
 	var known []string
 	for _, k := range routing.Kinds() {
@@ -238,9 +238,9 @@ func (q query) noKind(kinds []string) error {
 }
 
 // abbreviate replaces the entries after the first maxListed with their count.
-func few(list []string) []string {
-	if more := len(list) - mostOffered; more > 0 {
-		return append(slices.Clone(list[:mostOffered]), fmt.Sprintf("%d more", more))
+func abbreviate(list []string) []string {
+	if more := len(list) - maxListed; more > 0 {
+		return append(slices.Clone(list[:maxListed]), fmt.Sprintf("%d more", more))
 	}
 	return list
 }

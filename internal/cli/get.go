@@ -49,22 +49,22 @@ Columns for resources:
   HASH     hash of the content
   ORIGIN   the objects that the resource was generated from`,
 		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) == 1 && whatToGet(args[0]) != "" {
+			if len(args) == 1 && parseTopic(args[0]) != "" {
 				return nil
 			}
 			if len(args) == 1 {
-				return whatInstead(args[0])
+				return unknownTopic(args[0])
 			}
-			return fmt.Errorf("get needs exactly one argument: one of %s", strings.Join(getable(), ", "))
+			return fmt.Errorf("get needs exactly one argument: one of %s", strings.Join(topics(), ", "))
 		},
-		ValidArgs: getable(),
+		ValidArgs: topics(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			i, err := t.dial()
 			if err != nil {
 				return err
 			}
 			defer i.controller.Close()
-			value, table, err := i.get(cmd.Context(), whatToGet(args[0]))
+			value, table, err := i.get(cmd.Context(), parseTopic(args[0]))
 			if err != nil {
 				return i.explain(err)
 			}
@@ -82,8 +82,8 @@ Columns for resources:
 
 // unknownTopic returns the error for an invalid argument. If the argument is an object kind, the error
 // suggests "aetherctl status".
-func whatInstead(typed string) error {
-	text := fmt.Sprintf("unknown argument %s: use one of %s", typed, strings.Join(getable(), ", "))
+func unknownTopic(typed string) error {
+	text := fmt.Sprintf("unknown argument %s: use one of %s", typed, strings.Join(topics(), ", "))
 	kind, _, _ := strings.Cut(typed, "/")
 	if slices.ContainsFunc(routing.Kinds(), func(d object.Descriptor) bool { return sameKind(string(d.Kind), kind) }) {
 		text += "; to show objects, run \"aetherctl status " + typed + "\""
@@ -91,12 +91,12 @@ func whatInstead(typed string) error {
 	return errors.New(text)
 }
 
-func getable() []string { return []string{"processes", "proxies", "resources", "identity"} }
+func topics() []string { return []string{"processes", "proxies", "resources", "identity"} }
 
 // parseTopic returns the topic with the given singular or plural name, or "" if there is none.
-func whatToGet(typed string) string {
+func parseTopic(typed string) string {
 	typed = strings.ToLower(typed)
-	for _, what := range getable() {
+	for _, what := range topics() {
 		if typed == what || sameKind(typed, what) || typed == "proxy" && what == "proxies" {
 			return what
 		}

@@ -37,11 +37,11 @@ func (t *target) flags(cmd *cobra.Command) {
 }
 
 // clusterFlags registers the flags that select a cluster. Each help text starts with prefix.
-func (t *target) clusterFlags(cmd *cobra.Command, when string) {
+func (t *target) clusterFlags(cmd *cobra.Command, prefix string) {
 	s := cmd.Flags()
-	s.StringVar(&t.kubeconfig, "kubeconfig", "", when+"path to the kubeconfig file (default: same as kubectl)")
-	s.StringVar(&t.context, "context", "", when+"kubeconfig context to use (default: the current context)")
-	s.StringVar(&t.release, "release-namespace", "", when+"namespace that Aether is installed in (default: "+remote.DefaultNamespace+")")
+	s.StringVar(&t.kubeconfig, "kubeconfig", "", prefix+"path to the kubeconfig file (default: same as kubectl)")
+	s.StringVar(&t.context, "context", "", prefix+"kubeconfig context to use (default: the current context)")
+	s.StringVar(&t.release, "release-namespace", "", prefix+"namespace that Aether is installed in (default: "+remote.DefaultNamespace+")")
 }
 
 func outputFlag(cmd *cobra.Command, output *string, what string) {
@@ -71,17 +71,17 @@ func (t *target) dial() (*instance, error) {
 	if err := checkOutput(t.output); err != nil {
 		return nil, err
 	}
-	local, far := t.state != "" || t.dir != "", t.kubeconfig != "" || t.context != "" || t.release != ""
+	local, onCluster := t.state != "" || t.dir != "", t.kubeconfig != "" || t.context != "" || t.release != ""
 	switch {
-	case local && far:
+	case local && onCluster:
 		return nil, errors.New("--dir and --state-dir select a standalone instance and cannot be combined with --kubeconfig, --context or --release-namespace")
-	case far:
+	case onCluster:
 		return t.dialCluster()
 	}
 	i, err := t.dialLocal()
 	if errors.Is(err, errNoInstance) {
-		if there, clusterErr := t.dialCluster(); !errors.Is(clusterErr, errNoCluster) {
-			return there, clusterErr
+		if installation, clusterErr := t.dialCluster(); !errors.Is(clusterErr, errNoCluster) {
+			return installation, clusterErr
 		}
 	}
 	return i, err
@@ -94,7 +94,7 @@ func (t *target) dialLocal() (*instance, error) {
 	case t.state != "" && t.dir != "":
 		return nil, errors.New("--state-dir and --dir cannot be combined")
 	case t.state == "" && t.dir == "":
-		i.dir, err = theOneThatRuns(t.env)
+		i.dir, err = findRunningInstance(t.env)
 	default:
 		i.dir, err = t.env.stateDir(t.state, t.dir)
 	}
@@ -113,7 +113,7 @@ func (t *target) dialLocal() (*instance, error) {
 var errNoInstance = errors.New("no standalone instance is running")
 
 // findRunningInstance returns the state directory of the only running standalone instance.
-func theOneThatRuns(env Environment) (statedir.Dir, error) {
+func findRunningInstance(env Environment) (statedir.Dir, error) {
 	base, err := env.stateBase()
 	if err != nil {
 		return statedir.Dir{}, err

@@ -45,7 +45,7 @@ A second Ctrl-C stops it immediately.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := answers(args[0]); err != nil {
+			if err := checkResponsive(args[0]); err != nil {
 				return err
 			}
 			dir, err := env.stateDir(state, args[0])
@@ -97,10 +97,10 @@ A second Ctrl-C stops it immediately.`,
 
 // checkResponsive returns an error if a stat of dir hangs, as it does on an unreachable network mount.
 // It does not check that dir exists.
-func answers(dir string) error {
+func checkResponsive(dir string) error {
 	d := timeout.New(timeout.Config{})
 	defer d.Close()
-	if _, err := timeout.Ask(d, dir, timeout.Follow, func() (os.FileInfo, error) { return os.Stat(dir) }); errors.Is(err, timeout.ErrNoAnswer) {
+	if _, err := timeout.Do(d, dir, timeout.Follow, func() (os.FileInfo, error) { return os.Stat(dir) }); errors.Is(err, timeout.ErrTimeout) {
 		return fmt.Errorf("manifest directory %s: %w; check whether it is on an unreachable network mount", dir, err)
 	}
 	return nil

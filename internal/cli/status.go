@@ -58,7 +58,7 @@ Problems affect the exit status only with --check.`,
 			if err != nil {
 				return i.withoutController(cmd.Context(), cmd.OutOrStdout(), i.explain(err))
 			}
-			q, err := ask(args, namespace)
+			q, err := parseQuery(args, namespace)
 			if err != nil {
 				return err
 			}
@@ -68,7 +68,7 @@ Problems affect the exit status only with --check.`,
 			if err := found.print(cmd.OutOrStdout(), t.output, q); err != nil {
 				return err
 			}
-			if n := len(found.toLookAt()); check && n > 0 {
+			if n := len(found.problemLines()); check && n > 0 {
 				return fmt.Errorf("found %s", printer.Plural(n, "problem"))
 			}
 			return nil
@@ -87,15 +87,15 @@ func (f findings) print(w io.Writer, output string, q query) error {
 	}
 	if q.name == "" {
 		f.printStatuses(w, q)
-		printList(w, "", "Problems", f.toLookAt())
-		printList(w, "", "Ignored", f.unread())
+		printList(w, "", "Problems", f.problemLines())
+		printList(w, "", "Ignored", f.ignoredLines())
 		return nil
 	}
-	if err := printWhole(w, f.docs); err != nil {
+	if err := printYAML(w, f.docs); err != nil {
 		return err
 	}
 	f.docs = nil // already printed in full
-	printList(w, "# ", "Problems", f.toLookAt())
+	printList(w, "# ", "Problems", f.problemLines())
 	return nil
 }
 
@@ -154,7 +154,7 @@ func conditions(d inspect.StatusDocument) string {
 	return strings.Join(out, "; ")
 }
 
-func printWhole(w io.Writer, docs []inspect.StatusDocument) error {
+func printYAML(w io.Writer, docs []inspect.StatusDocument) error {
 	for i, d := range docs {
 		text, err := yaml.Marshal(d)
 		if err != nil {

@@ -31,5 +31,5 @@ func (i *Installation) Explain(err error, verb, resource, namespace string) erro
 	case apierrors.IsInternalError(err), apierrors.IsServerTimeout(err), apierrors.IsTooManyRequests(err): // typically an etcd outage
 		return fmt.Errorf("%w at %s because of a server error, so the cluster cannot be queried; proxies keep serving their current configuration: %w", ErrUnreachable, i.c.Client.Host, err)
 	}
-	return fmt.Errorf("%s %s in %s: %w", verb, resource, i.Place(), err)
+	return fmt.Errorf("%s %s in %s: %w", verb, resource, i.Location(), err)
 }

@@ -24,7 +24,7 @@ type Pod struct {
 
 // summarizePod converts a Kubernetes pod. Init containers count first, because aether-proxy runs as a
 // native sidecar.
-func read(p *corev1.Pod) Pod {
+func summarizePod(p *corev1.Pod) Pod {
 	out := Pod{Namespace: p.Namespace, Name: p.Name, State: string(p.Status.Phase)}
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue {

@@ -73,7 +73,7 @@ func New(c Config) (*Installation, error) {
 }
 
 // Location describes the namespace and context for use in messages.
-func (i *Installation) Place() string {
+func (i *Installation) Location() string {
 	if i.c.Context == "" {
 		return "namespace " + i.c.Namespace
 	}
@@ -106,7 +106,7 @@ func (i *Installation) pods(ctx context.Context, namespace, selector string) ([]
 	}
 	out := make([]Pod, 0, len(list.Items))
 	for n := range list.Items {
-		out = append(out, read(&list.Items[n]))
+		out = append(out, summarizePod(&list.Items[n]))
 	}
 	return out, nil
 }
@@ -123,11 +123,11 @@ func (i *Installation) Leader(ctx context.Context) (Pod, error) {
 	if lease, err := i.leases.Get(ctx, leaseName, metav1.GetOptions{}); err == nil && lease.Spec.HolderIdentity != nil {
 		holder, _, _ = strings.Cut(*lease.Spec.HolderIdentity, "_")
 	}
-	return choose(all, holder, i.Place())
+	return choose(all, holder, i.Location())
 }
 
 // LeaderClient returns a client that looks up the leader on each connection. The caller must close it.
-func (i *Installation) AskLeader() *inspect.Client {
+func (i *Installation) LeaderClient() *inspect.Client {
 	return inspect.NewClientOver(func(ctx context.Context) (net.Conn, error) {
 		p, err := i.Leader(ctx)
 		if err != nil {
@@ -138,7 +138,7 @@ func (i *Installation) AskLeader() *inspect.Client {
 }
 
 // PodClient returns a client for one pod. The caller must close it.
-func (i *Installation) Ask(p Pod) *inspect.Client {
+func (i *Installation) PodClient(p Pod) *inspect.Client {
 	return inspect.NewClientOver(func(ctx context.Context) (net.Conn, error) { return i.dial(ctx, p) })
 }
 

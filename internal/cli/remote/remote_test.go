@@ -157,7 +157,7 @@ func crashing(p *corev1.Pod) {
 func unready(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse }
 
 func ask(i *Installation) (inspect.Identity, error) {
-	c := i.AskLeader()
+	c := i.LeaderClient()
 	defer c.Close()
 	var got inspect.Identity
 	err := c.Get(context.Background(), inspect.IdentityPath, &got)

@@ -25,7 +25,7 @@ const protocol = portforward.PortForwardProtocolV1Name
 
 // dial connects to a loopback port in a pod.
 func dial(ctx context.Context, config *rest.Config, pod types.NamespacedName, port uint16) (net.Conn, error) {
-	current, old, err := newDialers(config, pod)
+	overWebSocket, overSPDY, err := newDialers(config, pod)
 	if err != nil {
 		return nil, err
 	}
@@ -33,13 +33,13 @@ func dial(ctx context.Context, config *rest.Config, pod types.NamespacedName, po
 		tunnel httpstream.Connection
 		err    error
 	}
-	made := make(chan result, 1) // buffered, because the dialers take no context and may outlive this call
+	dialed := make(chan result, 1) // buffered, because the dialers take no context and may outlive this call
 	go func() {
-		tunnel, err := either(current, old)
-		made <- result{tunnel, err}
+		tunnel, err := dialWithFallback(overWebSocket, overSPDY)
+		dialed <- result{tunnel, err}
 	}()
 	select {
-	case r := <-made:
+	case r := <-dialed:
 		if r.err != nil {
 			return nil, r.err
 		}
@@ -50,7 +50,7 @@ func dial(ctx context.Context, config *rest.Config, pod types.NamespacedName, po
 		return conn, nil
 	case <-ctx.Done():
 		go func() {
-			if r := <-made; r.err == nil {
+			if r := <-dialed; r.err == nil {
 				_ = r.tunnel.Close()
 			}
 		}()
@@ -61,24 +61,24 @@ func dial(ctx context.Context, config *rest.Config, pod types.NamespacedName, po
 // dialWithFallback opens a tunnel over WebSocket. It falls back to SPDY if the API server or a proxy
 // does not support WebSocket, or requires a different permission for it. If both fail, it prefers the
 // API server's status error.
-func either(current, old httpstream.Dialer) (httpstream.Connection, error) {
-	tunnel, _, err := current.Dial(protocol)
+func dialWithFallback(overWebSocket, overSPDY httpstream.Dialer) (httpstream.Connection, error) {
+	tunnel, _, err := overWebSocket.Dial(protocol)
 	if !httpstream.IsUpgradeFailure(err) && !httpstream.IsHTTPSProxyError(err) {
 		return tunnel, err
 	}
-	tunnel, _, again := old.Dial(protocol)
-	if again == nil {
+	tunnel, _, fallbackErr := overSPDY.Dial(protocol)
+	if fallbackErr == nil {
 		return tunnel, nil
 	}
 	if upgrade, is := errors.AsType[*httpstream.UpgradeFailureError](err); is {
-		if said, is := errors.AsType[*apierrors.StatusError](upgrade.Cause); is {
-			return nil, said
+		if status, is := errors.AsType[*apierrors.StatusError](upgrade.Cause); is {
+			return nil, status
 		}
 	}
-	return nil, again
+	return nil, fallbackErr
 }
 
-func newDialers(config *rest.Config, pod types.NamespacedName) (current, old httpstream.Dialer, err error) {
+func newDialers(config *rest.Config, pod types.NamespacedName) (overWebSocket, overSPDY httpstream.Dialer, err error) {
 	core, err := coreclient.NewForConfig(config)
 	if err != nil {
 		return nil, nil, err
@@ -90,8 +90,8 @@ func newDialers(config *rest.Config, pod types.NamespacedName) (current, old htt
 	if err != nil {
 		return nil, nil, err
 	}
-	current, err = portforward.NewSPDYOverWebsocketDialerForStreaming(at, own)
-	return current, spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, at), err
+	overWebSocket, err = portforward.NewSPDYOverWebsocketDialerForStreaming(at, own)
+	return overWebSocket, spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, at), err
 }
 
 // open creates the single connection that a tunnel carries.
@@ -100,18 +100,18 @@ func open(tunnel httpstream.Connection, port uint16) (net.Conn, error) {
 	headers.Set(corev1.PortHeader, strconv.Itoa(int(port)))
 	headers.Set(corev1.PortForwardRequestIDHeader, "0")
 	headers.Set(corev1.StreamType, corev1.StreamTypeError)
-	complaints, err := tunnel.CreateStream(headers)
+	errorStream, err := tunnel.CreateStream(headers)
 	if err != nil {
 		return nil, fmt.Errorf("open the port-forward error stream: %w", err)
 	}
-	_ = complaints.Close() // close the unused write side
+	_ = errorStream.Close() // close the unused write side
 	headers.Set(corev1.StreamType, corev1.StreamTypeData)
 	data, err := tunnel.CreateStream(headers)
 	if err != nil {
 		return nil, fmt.Errorf("open the port-forward data stream: %w", err)
 	}
-	c := &conn{Stream: data, tunnel: tunnel, complaint: make(chan error, 1)}
-	go c.listen(complaints)
+	c := &conn{Stream: data, tunnel: tunnel, remoteErr: make(chan error, 1)}
+	go c.watchErrors(errorStream)
 	return c, nil
 }
 
@@ -120,17 +120,17 @@ func open(tunnel httpstream.Connection, port uint16) (net.Conn, error) {
 type conn struct {
 	httpstream.Stream
 	tunnel    httpstream.Connection
-	complaint chan error // receives at most one error from the kubelet, then closes
+	remoteErr chan error // receives at most one error from the kubelet, then closes
 }
 
 // maxErrorBytes limits how much of the error stream is read.
-const maxComplaint = 4096
+const maxErrorBytes = 4096
 
 // watchErrors reads the error stream. It returns when the tunnel closes, at the latest.
-func (c *conn) listen(complaints io.Reader) {
-	defer close(c.complaint)
-	if text, _ := io.ReadAll(io.LimitReader(complaints, maxComplaint)); len(text) > 0 {
-		c.complaint <- fmt.Errorf("port forwarding failed on the pod's node: %s", text)
+func (c *conn) watchErrors(errorStream io.Reader) {
+	defer close(c.remoteErr)
+	if text, _ := io.ReadAll(io.LimitReader(errorStream, maxErrorBytes)); len(text) > 0 {
+		c.remoteErr <- fmt.Errorf("port forwarding failed on the pod's node: %s", text)
 		_ = c.tunnel.Close() // no data will follow
 	}
 }
@@ -142,8 +142,8 @@ func (c *conn) Read(p []byte) (int, error) {
 	if err == nil || n > 0 {
 		return n, err
 	}
-	if complaint, told := <-c.complaint; told {
-		return 0, complaint
+	if remoteErr, ok := <-c.remoteErr; ok {
+		return 0, remoteErr
 	}
 	return 0, err
 }

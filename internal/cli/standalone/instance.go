@@ -58,15 +58,15 @@ func (in *Instance) Run(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	n := in.narrator()
-	narrated := make(chan struct{})
-	narration, silence := context.WithCancel(context.WithoutCancel(ctx)) // keep printing during shutdown
+	n := in.newPrinter()
+	printerDone := make(chan struct{})
+	printerCtx, stopPrinter := context.WithCancel(context.WithoutCancel(ctx)) // keep printing during shutdown
 	go func() {
-		defer close(narrated)
-		n.Run(narration)
+		defer close(printerDone)
+		n.Run(printerCtx)
 	}()
-	defer func() { silence(); <-narrated }()
-	n.Say("start", "starting with manifests in %s; state in %s", in.c.Dir, in.c.State.Root())
+	defer func() { stopPrinter(); <-printerDone }()
+	n.Printf("start", "starting with manifests in %s; state in %s", in.c.Dir, in.c.State.Root())
 	// Remove the ready file that a killed instance may have left. Leave its other files until they are
 	// replaced, because the disk may be too full to write new ones.
 	_ = os.Remove(in.c.State.Ready())
@@ -82,7 +82,7 @@ func (in *Instance) Run(ctx context.Context) error {
 		return err
 	}
 	defer sockets.close()
-	if err := in.introduce(ctx, n); err != nil {
+	if err := in.issueToken(ctx, n); err != nil {
 		return err
 	}
 	settings, err := in.settings(sockets)
@@ -103,12 +103,12 @@ func (in *Instance) Run(ctx context.Context) error {
 	parts = append(parts, run.Part{Name: "state directory", Run: func(ctx context.Context) error {
 		return in.watchState(ctx, n, r, logs, settings)
 	}}, run.Part{Name: "settings", Run: func(ctx context.Context) error {
-		keep(ctx, n, in.c.State.Settings(), settings)
+		writeWithRetry(ctx, n, in.c.State.Settings(), settings)
 		<-ctx.Done()
 		return ctx.Err()
 	}}, run.Part{Name: "stop", Run: func(ctx context.Context) error {
 		<-ctx.Done()
-		n.Say("stopping", "stopping, waiting up to %s for active requests; press Ctrl-C again to stop immediately", in.c.Drain)
+		n.Printf("stopping", "stopping, waiting up to %s for active requests; press Ctrl-C again to stop immediately", in.c.Drain)
 		in.drain(context.WithoutCancel(ctx))
 		stopEnvoy()
 		stopControl()
@@ -117,12 +117,12 @@ func (in *Instance) Run(ctx context.Context) error {
 	if err := run.All(ctx, in.c.Log, in.c.Drain+3*child.DefaultGrace, parts...); err != nil {
 		return err
 	}
-	n.Say("stopped", "stopped")
+	n.Printf("stopped", "stopped")
 	return nil
 }
 
 // newPrinter returns a progress printer that measures startup time from now.
-func (in *Instance) narrator() *progress.Narrator {
+func (in *Instance) newPrinter() *progress.Printer {
 	return progress.New(progress.Config{
 		Dir: in.c.Dir, State: in.c.State, Bind: in.c.Bind, PortOffset: in.c.PortOffset, Out: in.c.Out, JSON: in.c.JSON,
 	})
@@ -130,8 +130,8 @@ func (in *Instance) narrator() *progress.Narrator {
 
 // inUse adds to err which instance has locked the state directory.
 func (in *Instance) inUse(err error) error {
-	s, unread := ReadSettings(in.c.State)
-	if unread != nil {
+	s, readErr := ReadSettings(in.c.State)
+	if readErr != nil {
 		return err
 	}
 	return fmt.Errorf("%w: pid %d, serving %s; stop that instance or pass a different --state-dir", err, s.Supervisor, s.Dir)
@@ -152,7 +152,7 @@ func ReadSettings(d statedir.Dir) (Settings, error) {
 
 // parts returns the instance's components. Child processes use the control and envoy contexts, because
 // they stop later than the other components.
-func (in *Instance) parts(control, envoy context.Context, n *progress.Narrator, r *running, sockets *controlPorts, logs *logFiles) ([]run.Part, error) {
+func (in *Instance) parts(control, envoy context.Context, n *progress.Printer, r *running, sockets *controlPorts, logs *logFiles) ([]run.Part, error) {
 	var parts []run.Part
 	add := func(own context.Context, name string, command func() *exec.Cmd) error {
 		usage := 0                // by default, restart after any exit status
@@ -171,7 +171,7 @@ func (in *Instance) parts(control, envoy context.Context, n *progress.Narrator, 
 		}, OnStart: func(pid int) {
 			n.Started(name, pid)
 			r.started(name, pid)
-		}, OnExit: func(e child.Exit) { n.Ended(name, e, logged) }})
+		}, OnExit: func(e child.Exit) { n.Exited(name, e, logged) }})
 		if err != nil {
 			return err
 		}
@@ -183,7 +183,7 @@ func (in *Instance) parts(control, envoy context.Context, n *progress.Narrator, 
 			}
 			err := p.Run(own)
 			if errors.Is(err, child.ErrUsage) {
-				return fmt.Errorf("%w: %s", err, n.LastWords(name, logged))
+				return fmt.Errorf("%w: %s", err, n.LastLogLine(name, logged))
 			}
 			return err
 		}})
@@ -195,8 +195,10 @@ func (in *Instance) parts(control, envoy context.Context, n *progress.Narrator, 
 		add(envoy, "envoy", in.envoy),
 	)
 	parts = append(parts,
-		run.Part{Name: "controller events", Run: func(ctx context.Context) error { return n.Follow(ctx, "controller", in.c.State.ControllerSocket()) }},
-		run.Part{Name: "proxy events", Run: func(ctx context.Context) error { return n.Follow(ctx, "proxy", in.c.State.ProxySocket()) }},
+		run.Part{Name: "controller events", Run: func(ctx context.Context) error {
+			return n.StreamEvents(ctx, "controller", in.c.State.ControllerSocket())
+		}},
+		run.Part{Name: "proxy events", Run: func(ctx context.Context) error { return n.StreamEvents(ctx, "proxy", in.c.State.ProxySocket()) }},
 		run.Part{Name: "readiness", Run: func(ctx context.Context) error { return in.readiness(ctx, n, r) }},
 	)
 	return parts, err
@@ -242,8 +244,8 @@ func (c *controlPorts) close() {
 
 // issueToken creates the proxy's bootstrap token and writes it to the token files of the controller
 // and the proxy. If a write fails, a valid previous token stays in use.
-func (in *Instance) introduce(ctx context.Context, n *progress.Narrator) error {
-	before, known := in.introduced(ctx)
+func (in *Instance) issueToken(ctx context.Context, n *progress.Printer) error {
+	before, known := in.previousToken(ctx)
 	entry := attest.Entry{Token: attest.NewToken(), Identity: attest.Identity{
 		Namespace: ReleaseNamespace, ServiceAccount: svid.SharedProxyAccount,
 		Pod: svid.Pod{Name: ProxyName, UID: rand.Text(), Node: nodeName},
@@ -258,19 +260,19 @@ func (in *Instance) introduce(ctx context.Context, n *progress.Narrator) error {
 	}
 	switch {
 	case err != nil && known:
-		n.Say("state", "! cannot write a new proxy token, reusing the previous one: %v", err)
+		n.Printf("state", "! cannot write a new proxy token, reusing the previous one: %v", err)
 	case err != nil:
 		return fmt.Errorf("write the proxy's bootstrap token: %w", err)
 	case known:
 		if err := attest.WriteTokenFile(in.c.State.Tokens(), accepted[:1]); err != nil {
-			n.Say("state", "! cannot revoke the previous proxy token: %v", err)
+			n.Printf("state", "! cannot revoke the previous proxy token: %v", err)
 		}
 	}
 	return nil
 }
 
 // previousToken returns the proxy's token from an earlier run, if the controller still accepts it.
-func (in *Instance) introduced(ctx context.Context) (attest.Entry, bool) {
+func (in *Instance) previousToken(ctx context.Context) (attest.Entry, bool) {
 	text, err := os.ReadFile(in.c.State.Token())
 	if err != nil {
 		return attest.Entry{}, false
@@ -295,7 +297,7 @@ func (in *Instance) controller(c *controlPorts) *exec.Cmd {
 	cmd := exec.Command(in.c.Controller, append([]string{
 		"--directory=" + in.c.Dir, "--state-dir=" + s.Root(), "--bind=" + in.c.Bind,
 		"--port-offset=" + strconv.Itoa(in.c.PortOffset), "--release-namespace=" + ReleaseNamespace,
-		"--access-log=" + s.Log("access"), "--system-ca-file=" + systemAuthorities(), "--stream-fd=3", "--bootstrap-fd=4",
+		"--access-log=" + s.Log("access"), "--system-ca-file=" + systemCAFile(), "--stream-fd=3", "--bootstrap-fd=4",
 	}, in.c.Extra...)...)
 	cmd.ExtraFiles = c.files
 	cmd.Args = append(cmd.Args, in.debug()...)

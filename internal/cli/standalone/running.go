@@ -22,14 +22,14 @@ func (r *running) started(process string, pid int) {
 	r.pids[process] = pid
 }
 
-func (r *running) isReady() {
+func (r *running) markReady() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ready = true
 }
 
 // snapshot returns a copy of the state.
-func (r *running) now() (ready bool, pids map[string]int) {
+func (r *running) snapshot() (ready bool, pids map[string]int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.ready, maps.Clone(r.pids)
@@ -37,17 +37,17 @@ func (r *running) now() (ready bool, pids map[string]int) {
 
 // readiness waits until the instance is ready, writes the ready file, and then prints status changes
 // until ctx is done.
-func (in *Instance) readiness(ctx context.Context, n *progress.Narrator, r *running) error {
+func (in *Instance) readiness(ctx context.Context, n *progress.Printer, r *running) error {
 	at, err := n.AwaitReady(ctx)
 	if err != nil {
 		return err
 	}
-	r.isReady()
+	r.markReady()
 	ctx, cancel := context.WithCancel(ctx)
 	marked := make(chan struct{})
 	go func() {
 		defer close(marked)
-		keep(ctx, n, in.c.State.Ready(), []byte(at.UTC().Format(time.RFC3339Nano)+"\n"))
+		writeWithRetry(ctx, n, in.c.State.Ready(), []byte(at.UTC().Format(time.RFC3339Nano)+"\n"))
 	}()
 	defer func() { cancel(); <-marked }()
 	return n.Watch(ctx)

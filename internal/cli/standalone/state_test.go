@@ -49,19 +49,19 @@ func TestIssueTokenRotatesTheProxyToken(t *testing.T) {
 	d := state(t)
 	var out bytes.Buffer
 	in := &Instance{c: Config{State: d, Out: &out}}
-	n := in.narrator()
+	n := in.newPrinter()
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	must(in.introduce(t.Context(), n))
+	must(in.issueToken(t.Context(), n))
 	first, ok := accepted(t, d)
 	if !ok {
 		t.Fatal("the first token is not accepted")
 	}
-	must(in.introduce(t.Context(), n))
+	must(in.issueToken(t.Context(), n))
 	second, ok := accepted(t, d)
 	if !ok || second == first {
 		t.Errorf("after a restart: token reused = %v, token rejected = %v", second == first, !ok)
@@ -75,7 +75,7 @@ func TestIssueTokenRotatesTheProxyToken(t *testing.T) {
 		aside := path + ".aside"
 		must(os.Rename(path, aside))
 		must(os.MkdirAll(filepath.Join(path, "in the way"), 0o700))
-		if err := in.introduce(t.Context(), n); err == nil {
+		if err := in.issueToken(t.Context(), n); err == nil {
 			t.Errorf("issueToken succeeded although %s is unusable", path)
 		}
 		must(os.RemoveAll(path))
@@ -90,16 +90,16 @@ func TestReadyFileWriteIsRetried(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	told := make(chan struct{})
-	n := progress.New(progress.Config{State: state, Out: writer(sync.OnceFunc(func() { close(told) }))})
+	reported := make(chan struct{})
+	n := progress.New(progress.Config{State: state, Out: writer(sync.OnceFunc(func() { close(reported) }))})
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	done := make(chan struct{})
-	go func() { defer close(done); keep(ctx, n, state.Ready(), nil) }()
-	narrated := make(chan struct{})
-	go func() { defer close(narrated); n.Run(ctx) }()
-	defer func() { cancel(); <-narrated }()
-	<-told // the first write failed, because the directory is missing
+	go func() { defer close(done); writeWithRetry(ctx, n, state.Ready(), nil) }()
+	printerDone := make(chan struct{})
+	go func() { defer close(printerDone); n.Run(ctx) }()
+	defer func() { cancel(); <-printerDone }()
+	<-reported // the first write failed, because the directory is missing
 	if err := os.Mkdir(root, 0o700); err != nil {
 		t.Fatal(err)
 	}

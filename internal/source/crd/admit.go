@@ -29,9 +29,9 @@ import (
 
 // version is the compiled schema of one served version of a kind.
 type version struct {
-	hasStatus bool             // status is a subresource, so it is dropped on admission
-	usesOld   bool             // a CEL rule refers to oldSelf
-	screen    *fastpath.Screen // nil if usesOld is true
+	hasStatus bool                // status is a subresource, so it is dropped on admission
+	usesOld   bool                // a CEL rule refers to oldSelf
+	fastPath  *fastpath.Validator // nil if usesOld is true
 	// library is the authoritative validator and the only source of error messages. It is compiled
 	// when the fast path first declines an object.
 	library func() (*library, error)
@@ -57,7 +57,7 @@ func compile(props *apiextensions.JSONSchemaProps, hasStatus bool) (*version, er
 		library: sync.OnceValues(func() (*library, error) { return compileLibrary(props, s) }),
 	}
 	if !v.usesOld {
-		if v.screen, err = fastpath.New(s); err != nil {
+		if v.fastPath, err = fastpath.New(s); err != nil {
 			return nil, fmt.Errorf("compile the fast path: %w", err)
 		}
 	}
@@ -102,7 +102,7 @@ func (v *Validator) Admit(ctx context.Context, u, old *unstructured.Unstructured
 	if ver.hasStatus {
 		delete(u.Object, "status")
 	}
-	if ver.screen != nil && ver.screen.Pass(u.Object) {
+	if ver.fastPath != nil && ver.fastPath.Pass(u.Object) {
 		return nil, nil
 	}
 	lib, wrong := ver.library()

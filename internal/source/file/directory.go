@@ -45,12 +45,12 @@ type DirectoryConfig struct {
 type Directory struct {
 	dir, state, journal, copies, position string
 
-	decoder *manifest.Decoder
-	disk    timeout.Config // set only by tests
-	tell    func(done, of int)
-	rewrite chan struct{} // capacity 1; signaled by Rewrite
-	log     *slog.Logger
-	now     func() time.Time
+	decoder    *manifest.Decoder
+	disk       timeout.Config // set only by tests
+	onProgress func(done, of int)
+	rewrite    chan struct{} // capacity 1; signaled by Rewrite
+	log        *slog.Logger
+	now        func() time.Time
 }
 
 // NewDirectory validates cfg and returns a Directory. It returns [crd.ErrMissing] if the Gateway API
@@ -94,7 +94,7 @@ func NewDirectory(cfg DirectoryConfig) (*Directory, error) {
 		position: filepath.Join(state, "source", "position.json"),
 		copies:   filepath.Join(state, "last-good"),
 		decoder:  manifest.NewDecoder(cfg.Validator),
-		log:      cfg.Log, now: cfg.Now, tell: cfg.Progress, rewrite: make(chan struct{}, 1),
+		log:      cfg.Log, now: cfg.Now, onProgress: cfg.Progress, rewrite: make(chan struct{}, 1),
 	}, nil
 }
 
@@ -122,7 +122,7 @@ func (d *Directory) Run(ctx context.Context, sink func(context.Context, source.B
 		if err == nil && batch != nil {
 			err = sink(ctx, *batch)
 		}
-		f.keeper.Notify() // persist after the sink, to keep disk writes off the propagation path
+		f.writer.Notify() // persist after the sink, to keep disk writes off the propagation path
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -135,7 +135,7 @@ func (d *Directory) Run(ctx context.Context, sink func(context.Context, source.B
 			timer.Stop()
 			return nil
 		case <-f.tree.Wake():
-		case <-f.keeper.News():
+		case <-f.writer.FaultChanged():
 		case <-d.rewrite:
 			f.rewriteAll()
 		case <-timer.C:
@@ -145,13 +145,13 @@ func (d *Directory) Run(ctx context.Context, sink func(context.Context, source.B
 }
 
 // session holds the state of one call to Run.
-type following struct {
+type session struct {
 	*Directory
 	tree     *watch.Tree
 	index    *index
 	records  map[object.Key]*state.Record
 	position *state.Position
-	keeper   *state.Keeper
+	writer   *state.Writer
 	rank     map[object.Kind]int
 
 	synced   bool
@@ -159,7 +159,7 @@ type following struct {
 	restored map[string]bool  // files loaded from saved copies because their directory is unreadable
 }
 
-func (d *Directory) open() (*following, error) {
+func (d *Directory) open() (*session, error) {
 	if err := os.MkdirAll(d.state, 0o700); err != nil {
 		return nil, fmt.Errorf("create the state directory: %w", err)
 	}
@@ -183,23 +183,23 @@ func (d *Directory) open() (*following, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &following{
+	f := &session{
 		Directory: d, tree: t, index: newIndex(), records: records, position: position,
-		keeper: state.NewKeeper(state.KeeperConfig{Journal: d.journal, Copies: d.copies, Records: records, Lines: lines, Log: d.log}),
+		writer: state.NewWriter(state.WriterConfig{Journal: d.journal, Copies: d.copies, Records: records, Lines: lines, Log: d.log}),
 		rank:   ranks(), restored: map[string]bool{},
 	}
-	go f.keeper.Run()
+	go f.writer.Run()
 	return f, nil
 }
 
-func (f *following) close() {
+func (f *session) close() {
 	f.tree.Close()
-	f.keeper.Close()
+	f.writer.Close()
 }
 
 // next processes pending file changes. The batch is nil if nothing changed. The caller must call next
 // again after wait, even without an event.
-func (f *following) next(ctx context.Context) (batch *source.Batch, wait time.Duration, err error) {
+func (f *session) next(ctx context.Context) (batch *source.Batch, wait time.Duration, err error) {
 	seen, first, now := f.tree.Take(), !f.synced, f.now()
 	touched := newTouched()
 	if first && len(seen.Faults) > 0 {
@@ -213,22 +213,22 @@ func (f *following) next(ctx context.Context) (batch *source.Batch, wait time.Du
 	}
 	var files []string
 	for i := range load {
-		if f.index.take(load[i], touched) {
+		if f.index.apply(load[i], touched) {
 			files = append(files, load[i].path)
 		}
 	}
-	for _, path := range seen.Fading {
-		f.index.fade(path, touched)
+	for _, path := range seen.Vanished {
+		f.index.markVanished(path, touched)
 	}
 	if first {
 		f.inheritCopies(ctx, touched)
 	}
 	settled := f.index.settle(touched)
 	for _, path := range files {
-		f.keepFile(path)
+		f.saveFile(path)
 	}
-	for path := range touched.heirs {
-		f.keepFile(path)
+	for path := range touched.inherited {
+		f.saveFile(path)
 	}
 	changes := f.emit(settled, now)
 	problems := f.index.review(touched, now)
@@ -262,7 +262,7 @@ func (f *following) next(ctx context.Context) (batch *source.Batch, wait time.Du
 }
 
 // emit converts replacements to changes and assigns the metadata that an API server would set.
-func (f *following) emit(replacements []replaced, now time.Time) []object.Change {
+func (f *session) emit(replacements []replaced, now time.Time) []object.Change {
 	changes := make([]object.Change, 0, len(replacements))
 	for _, r := range replacements {
 		changes = append(changes, object.Change{Key: r.key, Refused: r.refused, Implied: r.implied()})
@@ -279,7 +279,7 @@ func (f *following) emit(replacements []replaced, now time.Time) []object.Change
 		if v == nil {
 			if f.records[key] != nil {
 				delete(f.records, key)
-				f.keeper.KeepRecord(key, state.Record{Key: key.String(), Gone: true})
+				f.writer.SaveRecord(key, state.Record{Key: key.String(), Gone: true})
 			}
 			continue
 		}
@@ -291,7 +291,7 @@ func (f *following) emit(replacements []replaced, now time.Time) []object.Change
 		before := *r
 		r.Update(v.content, now)
 		if *r != before {
-			f.keeper.KeepRecord(key, *r)
+			f.writer.SaveRecord(key, *r)
 		}
 		changes[i].Object = v.stamped(r, at)
 	}
@@ -313,43 +313,43 @@ func (v *version) stamped(r *state.Record, at uint64) object.Object {
 }
 
 // forget drops the records and copies of objects deleted while the source was not running.
-func (f *following) forget() {
+func (f *session) forget() {
 	for key := range f.records {
 		if f.index.live[key] == nil {
 			delete(f.records, key)
-			f.keeper.KeepRecord(key, state.Record{Key: key.String(), Gone: true})
+			f.writer.SaveRecord(key, state.Record{Key: key.String(), Gone: true})
 		}
 	}
-	f.keeper.KeepOnly(slices.Collect(maps.Keys(f.index.files)))
+	f.writer.KeepOnly(slices.Collect(maps.Keys(f.index.files)))
 }
 
 // rewriteAll writes all persisted state again.
-func (f *following) rewriteAll() {
+func (f *session) rewriteAll() {
 	f.position.Rewrite()
-	f.keeper.Rewrite()
+	f.writer.Rewrite()
 	for path := range f.index.files {
-		f.keepFile(path)
+		f.saveFile(path)
 	}
 }
 
 // saveFile schedules a saved copy of the file's last good objects.
-func (f *following) keepFile(path string) {
+func (f *session) saveFile(path string) {
 	file := f.index.files[path]
 	if file == nil {
-		f.keeper.KeepFile(path, nil)
+		f.writer.SaveFile(path, nil)
 		return
 	}
 	var raws [][]byte
-	for _, c := range file.claims {
+	for _, c := range file.declarations {
 		if c.good != nil {
 			raws = append(raws, c.good.raw)
 		}
 	}
-	f.keeper.KeepFile(path, raws)
+	f.writer.SaveFile(path, raws)
 }
 
 // reviewFaults updates the problems of unreadable directories and reports whether they changed.
-func (f *following) reviewFaults(faults map[string]error, now time.Time) bool {
+func (f *session) reviewFaults(faults map[string]error, now time.Time) bool {
 	changed := false
 	for path := range f.index.problems {
 		if folder, ok := strings.CutSuffix(path, "/"); ok && faults[folder] == nil {
@@ -365,7 +365,7 @@ func (f *following) reviewFaults(faults map[string]error, now time.Time) bool {
 
 // reviewState updates the problems of the state directory and reports whether they changed. Their key
 // cannot collide with that of a manifest or directory.
-func (f *following) reviewState(now time.Time) bool {
+func (f *session) reviewState(now time.Time) bool {
 	const key = "state"
 	var problems []source.Problem
 	add := func(err error, consequence string) {
@@ -373,8 +373,8 @@ func (f *following) reviewState(now time.Time) bool {
 			problems = append(problems, source.Problem{Severity: source.Warning, File: f.state, Message: err.Error() + "; " + consequence})
 		}
 	}
-	f.position.Claim()
+	f.position.Reserve()
 	add(f.position.Fault(), "will retry; manifests still take effect, but until then proxies cannot determine the order of changes")
-	add(f.keeper.Fault(), "will retry; manifests still take effect, but a restart would restore outdated creation times and last good versions")
+	add(f.writer.Fault(), "will retry; manifests still take effect, but a restart would restore outdated creation times and last good versions")
 	return setProblems(f.index.problems, key, problems, nil, now)
 }

@@ -384,7 +384,7 @@ func TestInvalidCABundleKeepsLastGoodVersion(t *testing.T) {
 		return fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ca}\ndata: {ca.crt: %q}\n", text)
 	}
 	key := object.Key{Kind: object.ConfigMap, Namespace: "default", Name: "ca"}
-	told := func(part string) func() bool {
+	reported := func(part string) func() bool {
 		return func() bool {
 			for _, c := range r.last.Changes {
 				if c.Key == key {
@@ -397,17 +397,17 @@ func TestInvalidCABundleKeepsLastGoodVersion(t *testing.T) {
 	good := string(keypair.New(t, &x509.Certificate{}, nil).CertPEM())
 	r.write("a.yaml", ca("damaged"))
 	r.start()
-	r.until("missing certificate reported", told("no PEM certificate"))
+	r.until("missing certificate reported", reported("no PEM certificate"))
 	if r.objects[key] != nil {
 		t.Error("it is in effect")
 	}
 	r.write("a.yaml", ca(good))
-	r.until("rejection cleared", told(""))
+	r.until("rejection cleared", reported(""))
 	r.want("ConfigMap/default/ca")
 	r.write("a.yaml", ca(good+"-----BEGIN CERTIFICATE-----\n"))
-	r.until("latest version rejected", told("cut off or damaged"))
+	r.until("latest version rejected", reported("cut off or damaged"))
 	r.restart()
-	if !told("cut off or damaged")() {
+	if !reported("cut off or damaged")() {
 		t.Errorf("after a restart: reported %v", r.last.Changes)
 	}
 	if got := r.object(key.String()).(*corev1.ConfigMap).Data["ca.crt"]; got != good {
@@ -415,7 +415,7 @@ func TestInvalidCABundleKeepsLastGoodVersion(t *testing.T) {
 	}
 	r.problems("Refused a.yaml document 1 ConfigMap/default/ca: data: ca.crt: a PEM block is cut off or damaged")
 	r.remove("a.yaml")
-	r.until("deletion reported", told(""))
+	r.until("deletion reported", reported(""))
 	r.want()
 }
 

@@ -22,7 +22,7 @@ type mount struct {
 }
 
 func (m *mount) disk() timeout.Config {
-	return timeout.Config{Patience: 50 * time.Millisecond, Before: func(path string) {
+	return timeout.Config{Timeout: 50 * time.Millisecond, Before: func(path string) {
 		m.mu.Lock()
 		var wait chan struct{}
 		for end, c := range m.hung {

@@ -23,34 +23,34 @@ import (
 // The first file in path order with a good version of an object owns that object. A file that has just
 // vanished, and may reappear, yields to any other file.
 type index struct {
-	files    map[string]*file
-	claims   map[object.Key][]*claim     // at most one per file, sorted by path
-	spaces   map[string]int              // number of live objects in each namespace
-	live     map[object.Key]*version     // the version in effect
-	refused  map[object.Key]string       // why the object's latest manifest was rejected
-	problems map[string][]source.Problem // by file; no entry for files without problems
+	files        map[string]*file
+	declarations map[object.Key][]*declaration // at most one per file, sorted by path
+	namespaces   map[string]int                // number of live objects in each namespace
+	live         map[object.Key]*version       // the version in effect
+	refused      map[object.Key]string         // why the object's latest manifest was rejected
+	problems     map[string][]source.Problem   // by file; no entry for files without problems
 }
 
 // file is the state of one manifest file.
 type file struct {
-	path   string
-	sum    [sha256.Size]byte // hash of the last parsed content
-	err    error             // why the file is unreadable; its previous declarations are retained
-	doc    int               // number of the document that caused err, if known
-	claims []*claim
-	loose  []source.Problem // problems of documents that produced no declaration
-	fading bool
+	path             string
+	sum              [sha256.Size]byte // hash of the last parsed content
+	err              error             // why the file is unreadable; its previous declarations are retained
+	doc              int               // number of the document that caused err, if known
+	declarations     []*declaration
+	documentProblems []source.Problem // problems of documents that produced no declaration
+	vanished         bool
 }
 
 // declaration is one file's definition of one object.
-type claim struct {
+type declaration struct {
 	key      object.Key
 	file     *file
 	number   int    // document number; 0 if retained from earlier content
 	raw      []byte // the document as JSON
 	findings []manifest.Finding
 	good     *version // the latest valid version, or nil
-	fresh    bool     // edited since its problems were last reported
+	edited   bool     // edited since its problems were last reported
 }
 
 // version is a valid version of an object.
@@ -73,68 +73,68 @@ type loaded struct {
 	sum       [sha256.Size]byte
 	documents []manifest.Document
 	admitted  []manifest.Admitted // parallel to documents; zero for those without a key
-	reuse     []*claim            // parallel to documents; the existing declaration, if unchanged
-	prior     []*claim            // restored from the saved copy, for a file that is new to the index
+	reuse     []*declaration      // parallel to documents; the existing declaration, if unchanged
+	prior     []*declaration      // restored from the saved copy, for a file that is new to the index
 }
 
 func newIndex() *index {
 	return &index{
-		files: map[string]*file{}, claims: map[object.Key][]*claim{}, spaces: map[string]int{},
+		files: map[string]*file{}, declarations: map[object.Key][]*declaration{}, namespaces: map[string]int{},
 		live: map[object.Key]*version{}, refused: map[object.Key]string{}, problems: map[string][]source.Problem{},
 	}
 }
 
 // touched collects the objects and files that one batch may have changed.
 type touched struct {
-	keys  map[object.Key]bool
-	files map[string]bool // files whose problems may have changed
-	heirs map[string]bool // files that inherited a last good version from another file
+	keys      map[object.Key]bool
+	files     map[string]bool // files whose problems may have changed
+	inherited map[string]bool // files that inherited a last good version from another file
 }
 
 func newTouched() *touched {
-	return &touched{keys: map[object.Key]bool{}, files: map[string]bool{}, heirs: map[string]bool{}}
+	return &touched{keys: map[object.Key]bool{}, files: map[string]bool{}, inherited: map[string]bool{}}
 }
 
 // apply adds a loaded file to the index and reports whether anything may have changed.
-func (x *index) take(l loaded, t *touched) bool {
+func (x *index) apply(l loaded, t *touched) bool {
 	f := x.files[l.path]
 	switch {
 	case l.gone && f == nil:
 		return false
 	case l.gone:
-		x.setClaims(f, nil, t)
+		x.setDeclarations(f, nil, t)
 		delete(x.files, l.path)
 		t.files[l.path] = true
 		return true
 	case f == nil:
 		f = x.restore(l.path, l.prior, t)
-	case l.unchanged && f.err == nil && !f.fading:
+	case l.unchanged && f.err == nil && !f.vanished:
 		return false
 	}
 	t.files[l.path] = true
-	x.setFading(f, false, t)
+	x.setVanished(f, false, t)
 	f.err, f.doc = l.err, l.doc
 	if l.err != nil || l.unchanged {
 		return true
 	}
 	f.sum = l.sum
-	claims, loose, incomplete := f.read(l)
+	declarations, documentProblems, incomplete := f.read(l)
 	if incomplete {
-		claims = f.hold(claims)
+		declarations = f.retain(declarations)
 	}
-	f.loose = loose
-	x.setClaims(f, claims, t)
+	f.documentProblems = documentProblems
+	x.setDeclarations(f, declarations, t)
 	return true
 }
 
 // restore adds a file with the declarations from its saved copy.
-func (x *index) restore(path string, prior []*claim, t *touched) *file {
+func (x *index) restore(path string, prior []*declaration, t *touched) *file {
 	f := &file{path: path}
 	for _, c := range prior {
 		c.file = f
 	}
 	x.files[path] = f
-	x.setClaims(f, prior, t)
+	x.setDeclarations(f, prior, t)
 	return f
 }
 
@@ -143,26 +143,26 @@ func newVersion(raw []byte, a manifest.Admitted) *version {
 }
 
 // markVanished marks a file that has disappeared but may be about to be replaced.
-func (x *index) fade(path string, t *touched) {
+func (x *index) markVanished(path string, t *touched) {
 	if f := x.files[path]; f != nil {
-		x.setFading(f, true, t)
+		x.setVanished(f, true, t)
 	}
 }
 
-func (x *index) setFading(f *file, fading bool, t *touched) {
-	if f.fading == fading {
+func (x *index) setVanished(f *file, vanished bool, t *touched) {
+	if f.vanished == vanished {
 		return
 	}
-	f.fading = fading
-	for _, c := range f.claims {
+	f.vanished = vanished
+	for _, c := range f.declarations {
 		t.keys[c.key] = true
 	}
 }
 
 // read builds the declarations of a parsed file. The result is incomplete if a document cannot be
 // identified. In that case, a missing object must not be treated as deleted.
-func (f *file) read(l loaded) (claims []*claim, loose []source.Problem, incomplete bool) {
-	if len(f.claims) == 0 && foreign(l.documents) {
+func (f *file) read(l loaded) (declarations []*declaration, documentProblems []source.Problem, incomplete bool) {
+	if len(f.declarations) == 0 && foreign(l.documents) {
 		return nil, []source.Problem{problem(f.path, 0, "", manifest.Finding{
 			Severity: manifest.Ignored, Message: "is not a manifest: no document has an apiVersion or a kind",
 		})}, false
@@ -173,23 +173,23 @@ func (f *file) read(l loaded) (claims []*claim, loose []source.Problem, incomple
 		doc := &l.documents[i]
 		if doc.Key == (object.Key{}) {
 			for _, finding := range doc.Findings {
-				loose = append(loose, problem(f.path, doc.Number, "", finding))
+				documentProblems = append(documentProblems, problem(f.path, doc.Number, "", finding))
 				incomplete = incomplete || finding.Severity == source.Refused
 			}
 			continue
 		}
 		if first, twice := seen[doc.Key]; twice {
-			loose = append(loose, problem(f.path, doc.Number, doc.Key.String(), manifest.Finding{
+			documentProblems = append(documentProblems, problem(f.path, doc.Number, doc.Key.String(), manifest.Finding{
 				Severity: source.Refused, Message: fmt.Sprintf("is already in document %d of this file", first),
 			}))
 			continue
 		}
 		seen[doc.Key] = doc.Number
-		c := &claim{key: doc.Key, file: f, number: doc.Number, raw: doc.Raw}
+		c := &declaration{key: doc.Key, file: f, number: doc.Number, raw: doc.Raw}
 		if same := l.reuse[i]; same != nil {
 			c.findings, c.good = same.findings, same.good
 		} else {
-			c.fresh = true
+			c.edited = true
 			a := l.admitted[i]
 			c.findings = a.Findings
 			if a.Object != nil {
@@ -198,9 +198,9 @@ func (f *file) read(l loaded) (claims []*claim, loose []source.Problem, incomple
 				c.good = old.good
 			}
 		}
-		claims = append(claims, c)
+		declarations = append(declarations, c)
 	}
-	return claims, loose, incomplete
+	return declarations, documentProblems, incomplete
 }
 
 // foreign reports whether no document has an apiVersion or a kind. Unless the file previously declared
@@ -210,78 +210,78 @@ func foreign(documents []manifest.Document) bool {
 }
 
 // retain appends the file's previous valid declarations that the new ones lack.
-func (f *file) hold(claims []*claim) []*claim {
+func (f *file) retain(declarations []*declaration) []*declaration {
 	now := map[object.Key]bool{}
-	for _, c := range claims {
+	for _, c := range declarations {
 		now[c.key] = true
 	}
-	for _, c := range f.claims {
+	for _, c := range f.declarations {
 		if !now[c.key] && c.good != nil {
-			claims = append(claims, &claim{key: c.key, file: f, raw: c.good.raw, good: c.good, findings: []manifest.Finding{{
+			declarations = append(declarations, &declaration{key: c.key, file: f, raw: c.good.raw, good: c.good, findings: []manifest.Finding{{
 				Severity: source.Warning, Message: "stays in effect although it is no longer in the file, because the file has a document that cannot be identified",
 			}}})
 		}
 	}
-	return claims
+	return declarations
 }
 
-func (f *file) byKey() map[object.Key]*claim {
-	out := make(map[object.Key]*claim, len(f.claims))
-	for _, c := range f.claims {
+func (f *file) byKey() map[object.Key]*declaration {
+	out := make(map[object.Key]*declaration, len(f.declarations))
+	for _, c := range f.declarations {
 		out[c.key] = c
 	}
 	return out
 }
 
-func (x *index) setClaims(f *file, claims []*claim, t *touched) {
-	for _, c := range f.claims {
+func (x *index) setDeclarations(f *file, declarations []*declaration, t *touched) {
+	for _, c := range f.declarations {
 		t.keys[c.key] = true
-		rest := slices.DeleteFunc(x.claims[c.key], func(o *claim) bool { return o.file == f })
+		rest := slices.DeleteFunc(x.declarations[c.key], func(o *declaration) bool { return o.file == f })
 		if len(rest) == 0 {
-			delete(x.claims, c.key)
+			delete(x.declarations, c.key)
 		} else {
-			x.claims[c.key] = rest
+			x.declarations[c.key] = rest
 		}
 	}
-	f.claims = claims
-	for _, c := range claims {
+	f.declarations = declarations
+	for _, c := range declarations {
 		t.keys[c.key] = true
-		at, _ := slices.BinarySearchFunc(x.claims[c.key], f.path, func(o *claim, path string) int { return strings.Compare(o.file.path, path) })
-		x.claims[c.key] = slices.Insert(x.claims[c.key], at, c)
+		at, _ := slices.BinarySearchFunc(x.declarations[c.key], f.path, func(o *declaration, path string) int { return strings.Compare(o.file.path, path) })
+		x.declarations[c.key] = slices.Insert(x.declarations[c.key], at, c)
 	}
 }
 
 // owner returns the declaration in effect for an object, or nil if none has a good version.
-func (x *index) owner(key object.Key) *claim {
-	var fading *claim
-	for _, c := range x.claims[key] {
+func (x *index) owner(key object.Key) *declaration {
+	var vanished *declaration
+	for _, c := range x.declarations[key] {
 		switch {
 		case c.good == nil:
-		case !c.file.fading:
+		case !c.file.vanished:
 			return c
-		case fading == nil:
-			fading = c
+		case vanished == nil:
+			vanished = c
 		}
 	}
-	return fading
+	return vanished
 }
 
 // inherit gives good to the first file that declares the object, if no file has a good version. An
 // invalid object thus keeps its last good version when it moves to another file.
 func (x *index) inherit(key object.Key, good *version, t *touched) {
-	claims := x.claims[key]
-	if good == nil || good.raw == nil || len(claims) == 0 || x.owner(key) != nil {
+	declarations := x.declarations[key]
+	if good == nil || good.raw == nil || len(declarations) == 0 || x.owner(key) != nil {
 		return
 	}
-	claims[0].good = good
-	t.heirs[claims[0].file.path] = true
+	declarations[0].good = good
+	t.inherited[declarations[0].file.path] = true
 }
 
 // orphans returns the touched objects that are declared but have no good version.
 func (x *index) orphans(t *touched) map[object.Key]bool {
 	out := map[object.Key]bool{}
 	for key := range t.keys {
-		if len(x.claims[key]) > 0 && x.owner(key) == nil {
+		if len(x.declarations[key]) > 0 && x.owner(key) == nil {
 			out[key] = true
 		}
 	}
@@ -294,7 +294,7 @@ func (x *index) wanted(key object.Key) *version {
 	if c := x.owner(key); c != nil {
 		return c.good
 	}
-	if key.Kind == object.Namespace && x.spaces[key.Name] > 0 {
+	if key.Kind == object.Namespace && x.namespaces[key.Name] > 0 {
 		return implied(key.Name)
 	}
 	return nil
@@ -311,10 +311,10 @@ func implied(name string) *version {
 
 // rejection returns why an object's manifest was rejected, or "" if it was not. It uses the owning
 // file, or else the first file that declares the object.
-func (x *index) refusal(key object.Key) string {
+func (x *index) rejection(key object.Key) string {
 	c := x.owner(key)
-	if c == nil && len(x.claims[key]) > 0 {
-		c = x.claims[key][0]
+	if c == nil && len(x.declarations[key]) > 0 {
+		c = x.declarations[key][0]
 	}
 	if c == nil {
 		return ""
@@ -345,11 +345,11 @@ func (r replaced) implied() bool {
 func (x *index) settle(t *touched) []replaced {
 	var out []replaced
 	put := func(key object.Key) {
-		for _, c := range x.claims[key] {
+		for _, c := range x.declarations[key] {
 			t.files[c.file.path] = true
 		}
 		x.inherit(key, x.live[key], t)
-		before, now, refused := x.live[key], x.wanted(key), x.refusal(key)
+		before, now, refused := x.live[key], x.wanted(key), x.rejection(key)
 		unchanged := before == nil && now == nil || before != nil && now != nil && before.whole == now.whole
 		if unchanged && x.refused[key] == refused {
 			return
@@ -364,12 +364,12 @@ func (x *index) settle(t *touched) []replaced {
 			x.live[key] = now
 		}
 		if key.Namespace != "" && (before == nil) != (now == nil) {
-			x.spaces[key.Namespace]++
+			x.namespaces[key.Namespace]++
 			if now == nil {
-				x.spaces[key.Namespace] -= 2
+				x.namespaces[key.Namespace] -= 2
 			}
-			if x.spaces[key.Namespace] == 0 {
-				delete(x.spaces, key.Namespace)
+			if x.namespaces[key.Namespace] == 0 {
+				delete(x.namespaces, key.Namespace)
 			}
 			t.keys[object.Key{Kind: object.Namespace, Name: key.Namespace}] = true
 		}
@@ -392,22 +392,22 @@ func (x *index) review(t *touched, now time.Time) bool {
 	changed := false
 	for path := range t.files {
 		var problems []source.Problem
-		fresh := map[string]bool{}
+		edited := map[string]bool{}
 		if f := x.files[path]; f != nil {
-			problems = x.ofFile(f)
-			for _, c := range f.claims {
-				fresh[c.key.String()] = c.fresh
-				c.fresh = false
+			problems = x.problemsOf(f)
+			for _, c := range f.declarations {
+				edited[c.key.String()] = c.edited
+				c.edited = false
 			}
 		}
-		changed = setProblems(x.problems, path, problems, fresh, now) || changed
+		changed = setProblems(x.problems, path, problems, edited, now) || changed
 	}
 	return changed
 }
 
 // setProblems replaces the problems of one file and reports whether they changed. An existing problem
 // keeps its Since time unless its object was edited.
-func setProblems(all map[string][]source.Problem, path string, problems []source.Problem, fresh map[string]bool, now time.Time) bool {
+func setProblems(all map[string][]source.Problem, path string, problems []source.Problem, edited map[string]bool, now time.Time) bool {
 	before := make(map[source.Problem]time.Time, len(all[path])) // keyed with Since cleared
 	for _, p := range all[path] {
 		since := p.Since
@@ -415,11 +415,11 @@ func setProblems(all map[string][]source.Problem, path string, problems []source
 		before[p] = since
 	}
 	slices.SortFunc(problems, compareProblems)
-	problems = foremost(problems)
+	problems = truncateProblems(problems)
 	changed := len(all[path]) != len(problems)
 	for i := range problems {
 		since, known := before[problems[i]]
-		if !known || fresh[problems[i].Object] {
+		if !known || edited[problems[i].Object] {
 			changed = true
 			since = now
 		}
@@ -437,7 +437,7 @@ func setProblems(all map[string][]source.Problem, path string, problems []source
 const maxProblems = 100
 
 // truncateProblems keeps the first maxProblems problems of a file and adds a count of the rest.
-func foremost(problems []source.Problem) []source.Problem {
+func truncateProblems(problems []source.Problem) []source.Problem {
 	rest := len(problems) - maxProblems
 	if rest <= 1 {
 		return problems
@@ -446,12 +446,12 @@ func foremost(problems []source.Problem) []source.Problem {
 	return append([]source.Problem{more}, problems[:maxProblems]...)
 }
 
-func (x *index) ofFile(f *file) []source.Problem {
-	out := slices.Clone(f.loose)
+func (x *index) problemsOf(f *file) []source.Problem {
+	out := slices.Clone(f.documentProblems)
 	if f.err != nil {
 		message := f.err.Error()
 		kept := 0
-		for _, c := range f.claims {
+		for _, c := range f.declarations {
 			if c.good != nil {
 				kept++
 			}
@@ -462,8 +462,8 @@ func (x *index) ofFile(f *file) []source.Problem {
 		// Earlier findings describe content that is no longer in the file.
 		return []source.Problem{{Severity: source.Refused, File: f.path, Document: f.doc, Message: message}}
 	}
-	for _, c := range f.claims {
-		for _, finding := range x.ofClaim(c) {
+	for _, c := range f.declarations {
+		for _, finding := range x.findingsOf(c) {
 			out = append(out, problem(f.path, c.number, c.key.String(), finding))
 		}
 	}
@@ -475,7 +475,7 @@ const maxFindings = 10
 
 // findingsOf returns the findings to report for a declaration. The last error also states which
 // version is in effect instead.
-func (x *index) ofClaim(c *claim) []manifest.Finding {
+func (x *index) findingsOf(c *declaration) []manifest.Finding {
 	var refused, rest []manifest.Finding
 	for _, finding := range c.findings {
 		if finding.Severity == source.Refused {
@@ -486,7 +486,7 @@ func (x *index) ofClaim(c *claim) []manifest.Finding {
 	}
 	owner := x.owner(c.key)
 	if len(refused) == 0 {
-		if owner != nil && owner != c && !c.file.fading {
+		if owner != nil && owner != c && !c.file.vanished {
 			rest = append(rest, manifest.Finding{
 				Severity: source.Refused, Message: fmt.Sprintf("is already in %s, which comes first in path order, so this duplicate is ignored", owner.file.path),
 			})

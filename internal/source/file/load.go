@@ -27,9 +27,9 @@ import (
 
 // loadAll reads and validates files, in parallel if there are several. It does not modify the index.
 // Results are in the order of paths.
-func (f *following) loadAll(ctx context.Context, paths []string) []loaded {
+func (f *session) loadAll(ctx context.Context, paths []string) []loaded {
 	out := make([]loaded, len(paths))
-	progress := &progress{of: len(paths), tell: f.tell, every: tellEvery, due: time.Now().Add(tellEvery)}
+	progress := &progress{of: len(paths), onProgress: f.onProgress, every: progressInterval, due: time.Now().Add(progressInterval)}
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for i, p := range paths {
@@ -50,13 +50,13 @@ func (f *following) loadAll(ctx context.Context, paths []string) []loaded {
 }
 
 // progressInterval is the time between progress reports during a load.
-const tellEvery = 3 * time.Second
+const progressInterval = 3 * time.Second
 
 // progress counts loaded files and reports the count periodically.
 type progress struct {
-	of    int
-	tell  func(done, of int)
-	every time.Duration
+	of         int
+	onProgress func(done, of int)
+	every      time.Duration
 
 	mu   sync.Mutex // guards the fields below and serializes reports
 	done int
@@ -70,12 +70,12 @@ func (p *progress) step(now time.Time) {
 	p.done++
 	if now.After(p.due) && p.done < p.of {
 		p.due = now.Add(p.every)
-		p.tell(p.done, p.of)
+		p.onProgress(p.done, p.of)
 	}
 }
 
 // load reads and validates one file without modifying the index.
-func (f *following) load(ctx context.Context, p string) loaded {
+func (f *session) load(ctx context.Context, p string) loaded {
 	l := loaded{path: p}
 	data, err := f.tree.Read(p)
 	if errors.Is(err, watch.ErrGone) {
@@ -116,10 +116,10 @@ func parse(p string, data []byte) ([]manifest.Document, error) {
 
 // admit validates a file's documents and reports whether it found no errors. It skips unchanged
 // documents, so editing one object in a large file costs one validation.
-func (f *following) admit(ctx context.Context, l *loaded) bool {
+func (f *session) admit(ctx context.Context, l *loaded) bool {
 	l.admitted = make([]manifest.Admitted, len(l.documents))
-	l.reuse = make([]*claim, len(l.documents))
-	var before map[object.Key]*claim
+	l.reuse = make([]*declaration, len(l.documents))
+	var before map[object.Key]*declaration
 	if known := f.index.files[l.path]; known != nil {
 		before = known.byKey()
 	}
@@ -146,7 +146,7 @@ func (f *following) admit(ctx context.Context, l *loaded) bool {
 }
 
 // decode applies the API server's validation and the checks of package validate.
-func (f *following) decode(ctx context.Context, doc, old *manifest.Document) manifest.Admitted {
+func (f *session) decode(ctx context.Context, doc, old *manifest.Document) manifest.Admitted {
 	a := f.decoder.Decode(ctx, doc, old)
 	if a.Object == nil {
 		return a
@@ -159,19 +159,19 @@ func (f *following) decode(ctx context.Context, doc, old *manifest.Document) man
 }
 
 // admitCopy builds declarations from a saved copy. It skips objects that the current CRDs reject.
-func (f *following) admitCopy(ctx context.Context, objects []byte) []*claim {
+func (f *session) admitCopy(ctx context.Context, objects []byte) []*declaration {
 	documents, err := manifest.ParseJSON(objects)
 	if err != nil {
 		return nil
 	}
-	var out []*claim
+	var out []*declaration
 	for i := range documents {
 		doc := &documents[i]
 		if doc.Key == (object.Key{}) {
 			continue
 		}
 		if a := f.decode(ctx, doc, nil); a.Object != nil {
-			out = append(out, &claim{key: doc.Key, raw: doc.Raw, good: newVersion(doc.Raw, a)})
+			out = append(out, &declaration{key: doc.Key, raw: doc.Raw, good: newVersion(doc.Raw, a)})
 		}
 	}
 	return out
@@ -179,7 +179,7 @@ func (f *following) admitCopy(ctx context.Context, objects []byte) []*claim {
 
 // inheritCopies runs at startup. For each object without a good version it searches all saved copies,
 // because the object's file may have been renamed while the source was stopped.
-func (f *following) inheritCopies(ctx context.Context, t *touched) {
+func (f *session) inheritCopies(ctx context.Context, t *touched) {
 	orphans := f.index.orphans(t)
 	if len(orphans) == 0 {
 		return
@@ -201,7 +201,7 @@ func (f *following) inheritCopies(ctx context.Context, t *touched) {
 
 // restoreUnder runs at startup and restores the files of unreadable directories from their saved
 // copies. It fails if the root is unreadable and there are no copies.
-func (f *following) restoreUnder(ctx context.Context, faults map[string]error, t *touched) error {
+func (f *session) restoreUnder(ctx context.Context, faults map[string]error, t *touched) error {
 	copies, err := state.ReadCopies(f.copies)
 	if err != nil {
 		return err
@@ -220,18 +220,18 @@ func (f *following) restoreUnder(ctx context.Context, faults map[string]error, t
 
 // withRestored returns the files to load. It adds restored files whose directory has become readable,
 // because the watcher never saw them and cannot report their deletion.
-func (f *following) withRestored(seen watch.Seen) []string {
-	looks := seen.Look
+func (f *session) withRestored(seen watch.Changes) []string {
+	paths := seen.Changed
 	for p := range f.restored {
 		if covered(p, seen.Faults) {
 			continue
 		}
 		delete(f.restored, p)
-		if _, already := slices.BinarySearch(seen.Look, p); !already {
-			looks = append(looks, p)
+		if _, already := slices.BinarySearch(seen.Changed, p); !already {
+			paths = append(paths, p)
 		}
 	}
-	return looks
+	return paths
 }
 
 // covered reports whether a file is under an unreadable directory.

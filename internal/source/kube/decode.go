@@ -20,7 +20,7 @@ import (
 // of the wrong type. With a typed list, that one object would make the whole list fail to decode.
 
 // addAetherKinds registers Aether's kinds as unstructured types.
-func addOwn(s *runtime.Scheme) error {
+func addAetherKinds(s *runtime.Scheme) error {
 	gv := configv1.GroupVersion()
 	for _, k := range []string{configv1.KindMeshConfig, configv1.KindGatewayParameters} {
 		s.AddKnownTypeWithName(gv.WithKind(k), &unstructured.Unstructured{})
@@ -33,20 +33,20 @@ func addOwn(s *runtime.Scheme) error {
 // decoder converts an unstructured object to its Go type. If the object is invalid, reason lists the
 // errors with their field paths, and only the metadata of the result is set.
 type decoder interface {
-	decode(u *unstructured.Unstructured) (o object.Object, why string)
+	decode(u *unstructured.Unstructured) (o object.Object, reason string)
 }
 
 // meshConfigDecoder decodes MeshConfigs and drops unknown fields.
-type meshConfigs struct{}
+type meshConfigDecoder struct{}
 
-func (meshConfigs) decode(u *unstructured.Unstructured) (object.Object, string) {
+func (meshConfigDecoder) decode(u *unstructured.Unstructured) (object.Object, string) {
 	text, err := u.MarshalJSON()
 	if err != nil {
-		return &configv1.MeshConfig{ObjectMeta: outline(u)}, oneLine(err)
+		return &configv1.MeshConfig{ObjectMeta: identityMeta(u)}, oneLine(err)
 	}
 	c, err := configv1.DecodeMeshConfig(text)
 	if c == nil {
-		return &configv1.MeshConfig{ObjectMeta: outline(u)}, "metadata: " + oneLine(err)
+		return &configv1.MeshConfig{ObjectMeta: identityMeta(u)}, "metadata: " + oneLine(err)
 	}
 	c.TypeMeta = metav1.TypeMeta{}
 	if err != nil {
@@ -57,9 +57,9 @@ func (meshConfigs) decode(u *unstructured.Unstructured) (object.Object, string) 
 
 // parametersDecoder validates GatewayParameters against the embedded CRD, whichever CRD the cluster
 // has. It drops unknown fields and rejects invalid values.
-type parameters struct{ crds *crd.Validator }
+type parametersDecoder struct{ crds *crd.Validator }
 
-func (p parameters) decode(u *unstructured.Unstructured) (object.Object, string) {
+func (p parametersDecoder) decode(u *unstructured.Unstructured) (object.Object, string) {
 	o := &configv1.GatewayParameters{}
 	if err := metadata(u, &o.ObjectMeta); err != nil {
 		return o, err.Error()
@@ -71,7 +71,7 @@ func (p parameters) decode(u *unstructured.Unstructured) (object.Object, string)
 	admitted.SetName(o.Name)
 	_, errs := p.crds.Admit(context.Background(), admitted, nil)
 	if len(errs) > 0 {
-		return o, explain(errs)
+		return o, formatErrors(errs)
 	}
 	out := &configv1.GatewayParameters{}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(admitted.Object, out); err != nil {
@@ -84,14 +84,14 @@ func (p parameters) decode(u *unstructured.Unstructured) (object.Object, string)
 // metadata decodes an object's metadata, which the API server has already validated.
 func metadata(u *unstructured.Unstructured, into *metav1.ObjectMeta) error {
 	if err := convert(u.Object["metadata"], into); err != nil {
-		*into = outline(u)
+		*into = identityMeta(u)
 		return fmt.Errorf("metadata: %w", err)
 	}
 	return nil
 }
 
 // identityMeta returns only the identifying metadata, for an object that cannot be decoded.
-func outline(u *unstructured.Unstructured) metav1.ObjectMeta {
+func identityMeta(u *unstructured.Unstructured) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: u.GetNamespace(), Name: u.GetName(), UID: u.GetUID(), ResourceVersion: u.GetResourceVersion(), Generation: u.GetGeneration()}
 }
 
@@ -106,16 +106,16 @@ func convert(from, into any) error {
 // maxErrors limits the errors reported for one object.
 const maxErrors = 8
 
-func explain(errs field.ErrorList) string {
-	told := make([]string, 0, maxErrors+1)
+func formatErrors(errs field.ErrorList) string {
+	reported := make([]string, 0, maxErrors+1)
 	for i, e := range errs {
 		if i == maxErrors {
-			told = append(told, fmt.Sprintf("and %d more", len(errs)-maxErrors))
+			reported = append(reported, fmt.Sprintf("and %d more", len(errs)-maxErrors))
 			break
 		}
-		told = append(told, e.Error())
+		reported = append(reported, e.Error())
 	}
-	return strings.Join(told, "; ")
+	return strings.Join(reported, "; ")
 }
 
 func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }

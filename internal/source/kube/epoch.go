@@ -2,60 +2,188 @@ package kube
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strconv"
+	"maps"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	coreac "k8s.io/client-go/applyconfigurations/core/v1"
-	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
+
+	"aether.io/aether/internal/process/backoff"
+	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/source"
 )
 
-// EpochAnnotation is the ConfigMap annotation that stores the epoch as a decimal number.
-const EpochAnnotation = "config.aether.io/epoch"
-
-const epochManager = "aether-controller-epoch"
-
-// annotation stores the epoch in a ConfigMap annotation.
-type annotation struct {
-	client coreclient.CoreV1Interface
-	at     types.NamespacedName
+// epochState tracks the discovery epoch. Restoring etcd from a backup makes resourceVersions go
+// backwards, so the source then increments the epoch and lists everything again. The batcher's mutex
+// guards all fields.
+type epochState struct {
+	epoch      uint64
+	known      bool          // epoch is up to date
+	relisting  bool          // a restore was detected; changes are held until every kind is listed again
+	round      uint64        // incremented by each restore, to recognize reflectors from before it
+	roundEnded chan struct{} // closed when the round ends
+	wake       chan struct{} // capacity 1; wakes runEpochSync
 }
 
-// EpochIn returns an epoch store backed by a ConfigMap, which is created if needed. The client needs
-// get, patch and create on it. This call does not contact the API server.
-func EpochIn(config *rest.Config, at types.NamespacedName) (Epochs, error) {
-	if config == nil || at.Name == "" {
-		return nil, errors.New("epoch store: a client configuration and a ConfigMap name are required")
+func newEpochState(epoch uint64) epochState {
+	return epochState{epoch: epoch, known: true, roundEnded: make(chan struct{}), wake: make(chan struct{}, 1)}
+}
+
+// Epochs stores the epoch for all controller replicas. After an etcd restore, the stored value may be
+// lower than the value that a running replica has.
+type Epochs interface {
+	// Load returns the stored epoch, or 0 if there is none.
+	Load(ctx context.Context) (uint64, error)
+	// Save stores an epoch that is higher than the current one.
+	Save(ctx context.Context, epoch uint64) error
+}
+
+// epochSyncInterval is how often the source checks whether the stored epoch was incremented or
+// deleted.
+const epochSyncInterval = 30 * time.Second
+
+// beginRelist handles an etcd restore by listing every kind again. It returns false if that is already
+// in progress.
+func (in *batcher) beginRelist() (began bool) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.epochState.relisting {
+		return false
 	}
-	client, err := coreclient.NewForConfig(config)
+	in.epochState.relisting, in.epochState.known = true, false
+	in.nextRound()
+	in.requestEpochSync()
+	return true
+}
+
+// nextRound restarts all reflectors and clears their positions. The caller must hold mu.
+func (in *batcher) nextRound() {
+	in.epochState.round++
+	close(in.epochState.roundEnded)
+	in.epochState.roundEnded = make(chan struct{})
+	in.awaited = maps.Clone(in.watched)
+	clear(in.positions)
+}
+
+// requestEpochSync wakes runEpochSync. The caller must hold mu.
+func (in *batcher) requestEpochSync() {
+	select {
+	case in.epochState.wake <- struct{}{}:
+	default: // a wake-up is already pending
+	}
+}
+
+// currentRound returns the current round and a channel that is closed when it ends.
+func (in *batcher) currentRound() (round uint64, ends <-chan struct{}) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.epochState.round, in.epochState.roundEnded
+}
+
+// setEpoch sets the epoch. A new value is emitted in the next batch even if no position has changed.
+func (in *batcher) setEpoch(epoch uint64) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.epochState.known && epoch == in.epochState.epoch {
+		return
+	}
+	in.epochState.epoch, in.epochState.known, in.moved = epoch, true, true
+	in.notify()
+}
+
+// invalidateEpoch holds back the initial sync until setEpoch is called.
+func (in *batcher) invalidateEpoch() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.epochState.known = false
+}
+
+func (in *batcher) currentEpoch() (epoch uint64, known bool) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.epochState.epoch, in.epochState.known
+}
+
+// runEpochSync keeps the local and the stored epoch equal until ctx is done.
+func (s *Source) runEpochSync(ctx context.Context) {
+	tick := time.NewTicker(epochSyncInterval)
+	defer tick.Stop()
+	retry := backoff.Exact(minBackoff, maxBackoff)
+	for {
+		if err := s.syncEpoch(ctx); err != nil {
+			s.batcher.fault("epoch", source.Warning, fmt.Sprintf("cannot synchronize the discovery epoch: %v", err))
+			if retry.Wait(ctx) != nil {
+				return
+			}
+			continue
+		}
+		retry.Reset()
+		s.batcher.fault("epoch", source.Warning, "")
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.batcher.epochState.wake:
+		case <-tick.C:
+		}
+	}
+}
+
+// syncEpoch sets the local and the stored epoch to the higher of the two. After a restore it first
+// increments the local epoch. Replicas that detect the same restore therefore reach the same value in
+// any order.
+func (s *Source) syncEpoch(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	stored, err := s.epochs.Load(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return annotation{client, at}, nil
-}
-
-// Load returns the stored epoch. A missing or malformed annotation counts as 0.
-func (a annotation) Load(ctx context.Context) (uint64, error) {
-	m, err := a.client.ConfigMaps(a.at.Namespace).Get(ctx, a.at.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
-		return 0, nil
+	own, known := s.batcher.currentEpoch()
+	if !known && s.batcher.isRelisting() {
+		own++
 	}
-	if err != nil {
-		return 0, fmt.Errorf("read epoch: %w", err)
+	if own > stored {
+		if err := s.epochs.Save(ctx, own); err != nil {
+			return err
+		}
+		s.log.Warn("discovery epoch changed", logkey.Version, own)
 	}
-	return position(m.Annotations[EpochAnnotation]), nil
-}
-
-// Save stores the epoch. It uses its own field manager, so that it and the writer of the ConfigMap's
-// data can apply in any order without removing each other's fields.
-func (a annotation) Save(ctx context.Context, epoch uint64) error {
-	apply := coreac.ConfigMap(a.at.Name, a.at.Namespace).WithAnnotations(map[string]string{EpochAnnotation: strconv.FormatUint(epoch, 10)})
-	if _, err := a.client.ConfigMaps(a.at.Namespace).Apply(ctx, apply, metav1.ApplyOptions{FieldManager: epochManager, Force: true}); err != nil {
-		return fmt.Errorf("write epoch: %w", err)
-	}
+	s.batcher.setEpoch(max(own, stored))
 	return nil
+}
+
+func (in *batcher) isRelisting() bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.epochState.relisting
+}
+
+// detectRestore returns an error and starts a relist if the API server's resourceVersion is lower than
+// at. A watch from at would silently miss every change until the server caught up.
+func (s *Source) detectRestore(ctx context.Context, client rest.Interface, k kind, at string) error {
+	if position(at) == 0 || s.epochs == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	// Omit resourceVersion to get a consistent read instead of a cached one.
+	list, err := get(client, k).VersionedParams(&metav1.ListOptions{Limit: 1}, metav1.ParameterCodec).Do(ctx).Get()
+	if err != nil {
+		return err
+	}
+	now, err := meta.ListAccessor(list)
+	if err != nil {
+		return err
+	}
+	if position(now.GetResourceVersion()) >= position(at) {
+		return nil
+	}
+	if s.batcher.beginRelist() {
+		s.log.Warn("resourceVersion went backwards, probably after an etcd restore; listing all objects again", logkey.Type, k.subject(),
+			logkey.Version, now.GetResourceVersion())
+	}
+	return apierrors.NewResourceExpired("resourceVersion went backwards") // makes the reflector list again
 }

@@ -25,7 +25,7 @@ type Fault struct {
 }
 
 // Health returns the current health. It is safe for concurrent use and does not block.
-func (s *Source) Health() Health { return s.intake.health() }
+func (s *Source) Health() Health { return s.batcher.health() }
 
 // Lacks returns why the initial sync is incomplete, or nil once it is complete. Later watch failures
 // do not count, because the controller can keep serving the objects it has.
@@ -34,17 +34,17 @@ func (s *Source) Lacks() error {
 	if h.Synced {
 		return nil
 	}
-	var why []string
+	var reason []string
 	for _, f := range h.Faults {
-		why = append(why, f.About+" "+f.Message)
+		reason = append(reason, f.About+" "+f.Message)
 	}
 	if len(h.Missing) > 0 {
-		why = append(why, "not listed yet: "+listing(h.Missing))
+		reason = append(reason, "not listed yet: "+listing(h.Missing))
 	}
-	if len(why) == 0 {
-		why = []string{"CRDs have not been listed yet"}
+	if len(reason) == 0 {
+		reason = []string{"CRDs have not been listed yet"}
 	}
-	return fmt.Errorf("waiting for the Kubernetes API: %s", strings.Join(why, "; "))
+	return fmt.Errorf("waiting for the Kubernetes API: %s", strings.Join(reason, "; "))
 }
 
 // maxListed limits the number of kinds named in one message.
@@ -58,7 +58,7 @@ func listing(missing []string) string {
 	return named
 }
 
-func (in *intake) health() Health {
+func (in *batcher) health() Health {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	h := Health{Synced: in.synced}
@@ -77,7 +77,7 @@ func (in *intake) health() Health {
 
 // metrics is a Prometheus collector that reads the batcher on each scrape.
 type metrics struct {
-	intake  *intake
+	batcher *batcher
 	heard   *prometheus.Desc
 	synced  *prometheus.Desc
 	lists   *prometheus.Desc
@@ -86,10 +86,10 @@ type metrics struct {
 	reached *prometheus.Desc
 }
 
-func newMetrics(in *intake) *metrics {
+func newMetrics(in *batcher) *metrics {
 	kind := []string{"kind"}
 	return &metrics{
-		intake:  in,
+		batcher: in,
 		heard:   prometheus.NewDesc("aether_source_last_heard_seconds", "Seconds since the last list, event or bookmark for a watched kind. The API server sends a bookmark about once a minute.", kind, nil),
 		synced:  prometheus.NewDesc("aether_source_synced", "1 once the initial list of every kind is complete, 0 before.", nil, nil),
 		lists:   prometheus.NewDesc("aether_source_lists_total", "Full lists of a kind. One is expected at startup, and one whenever a watch cannot resume.", kind, nil),
@@ -108,7 +108,7 @@ func (m *metrics) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (m *metrics) Collect(out chan<- prometheus.Metric) {
-	h, heard := m.intake.health(), m.intake.freshness()
+	h, heard := m.batcher.health(), m.batcher.freshness()
 	synced := 0.0
 	if h.Synced {
 		synced = 1
@@ -118,15 +118,15 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	for k, age := range heard {
 		out <- prometheus.MustNewConstMetric(m.heard, prometheus.GaugeValue, age.Seconds(), string(k))
 	}
-	m.intake.mu.Lock()
-	defer m.intake.mu.Unlock()
-	for k, n := range m.intake.lists {
+	m.batcher.mu.Lock()
+	defer m.batcher.mu.Unlock()
+	for k, n := range m.batcher.lists {
 		out <- prometheus.MustNewConstMetric(m.lists, prometheus.CounterValue, float64(n), string(k))
 	}
-	for k, n := range m.intake.failures {
+	for k, n := range m.batcher.failures {
 		out <- prometheus.MustNewConstMetric(m.errors, prometheus.CounterValue, float64(n), string(k))
 	}
-	for resource, at := range m.intake.positions {
+	for resource, at := range m.batcher.positions {
 		out <- prometheus.MustNewConstMetric(m.reached, prometheus.GaugeValue, float64(at), resource)
 	}
 }

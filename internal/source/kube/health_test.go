@@ -23,7 +23,7 @@ func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 		t.Errorf("sync error at startup = %v", err)
 	}
 	of := func(name object.Kind) kind {
-		for _, k := range kinds(s.held, s.crds) {
+		for _, k := range kinds(s.withheld, s.crds) {
 			if k.Name == name {
 				return k
 			}
@@ -31,13 +31,13 @@ func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 		t.Fatalf("no kind %s", name)
 		return kind{}
 	}
-	s.intake.complete()
-	s.intake.expect(feed{Kind: object.Gateway})
-	s.intake.expect(feed{Kind: object.Service})
-	s.intake.listed(0, feed{Kind: object.Service})
-	s.hear(of(object.Service), nil)
-	s.hear(of(object.Gateway), errors.New("forbidden"))
-	s.intake.report("Secret/shop/pair", source.Refused, "nobody could use it") // an object problem is not a watch fault
+	s.batcher.complete()
+	s.batcher.expect(watchKey{Kind: object.Gateway})
+	s.batcher.expect(watchKey{Kind: object.Service})
+	s.batcher.listed(0, watchKey{Kind: object.Service})
+	s.recordResult(of(object.Service), nil)
+	s.recordResult(of(object.Gateway), errors.New("forbidden"))
+	s.batcher.report("Secret/shop/pair", source.Refused, "nobody could use it") // an object problem is not a watch fault
 	if err := s.Lacks(); err == nil || !strings.Contains(err.Error(), "gateways.gateway.networking.k8s.io cannot be watched: forbidden") ||
 		!strings.Contains(err.Error(), "not listed yet: Gateway") {
 		t.Errorf("sync error = %v", err)
@@ -46,15 +46,15 @@ func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 		t.Errorf("health %+v", h)
 	}
 
-	s.intake.listed(0, feed{Kind: object.Gateway})
-	s.hear(of(object.Gateway), nil)
-	if b := s.intake.collect(); b == nil || !b.Synced {
+	s.batcher.listed(0, watchKey{Kind: object.Gateway})
+	s.recordResult(of(object.Gateway), nil)
+	if b := s.batcher.collect(); b == nil || !b.Synced {
 		t.Fatalf("batch %+v", b)
 	}
 	began := now
 	now = now.Add(DefaultStale + time.Second)
-	s.hear(of(object.Gateway), nil)
-	s.noteSilence()
+	s.recordResult(of(object.Gateway), nil)
+	s.reportStalled()
 	h := s.Health()
 	if err := s.Lacks(); err != nil || !h.Synced || len(h.Faults) != 1 || !strings.Contains(h.Faults[0].About, "Service") || !h.Faults[0].Since.Equal(now) {
 		t.Errorf("Service watch silent since %s: sync error %v, health %+v", began, err, h)
@@ -64,12 +64,12 @@ func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 		"aether_source_faults": 1, "aether_source_synced": 1, "aether_source_errors_total Gateway": 1, "aether_source_lists_total Gateway": 1,
 		"aether_source_last_heard_seconds Gateway": 0, "aether_source_last_heard_seconds Service": 181,
 	} {
-		if value, there := got[name]; !there || value != want {
-			t.Errorf("%s is %v (there: %t), want %v", name, value, there, want)
+		if value, present := got[name]; !present || value != want {
+			t.Errorf("%s is %v (there: %t), want %v", name, value, present, want)
 		}
 	}
-	s.hear(of(object.Service), nil)
-	s.noteSilence()
+	s.recordResult(of(object.Service), nil)
+	s.reportStalled()
 	if h := s.Health(); len(h.Faults) != 0 {
 		t.Errorf("health after the watch recovered: %+v", h)
 	}
@@ -79,7 +79,7 @@ func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 func measured(t *testing.T, s *Source) map[string]float64 {
 	t.Helper()
 	r := prometheus.NewPedanticRegistry()
-	r.MustRegister(newMetrics(s.intake))
+	r.MustRegister(newMetrics(s.batcher))
 	families, err := r.Gather()
 	if err != nil {
 		t.Fatal(err)

@@ -45,15 +45,15 @@ func (k kind) custom() bool {
 }
 
 // watchKey identifies one watch: a kind in one namespace or in all of them.
-type feed struct {
+type watchKey struct {
 	Kind      object.Kind
 	Namespace string // empty means all namespaces
 }
 
-func (k kind) feed() feed { return feed{k.Name, k.Namespace} }
+func (k kind) watchKey() watchKey { return watchKey{k.Name, k.Namespace} }
 
 // String names the watch in messages.
-func (f feed) String() string {
+func (f watchKey) String() string {
 	if f.Namespace == "" {
 		return string(f.Kind)
 	}
@@ -61,24 +61,24 @@ func (f feed) String() string {
 }
 
 // subject returns the name under which problems with the watch are reported.
-func (k kind) about() string {
+func (k kind) subject() string {
 	if k.Namespace == "" {
-		return k.definition()
+		return k.crdName()
 	}
-	return k.definition() + " of namespace " + k.Namespace
+	return k.crdName() + " of namespace " + k.Namespace
 }
 
 // positionKey returns the watch's key in watermarks. Proxies persist it, so it must not change.
-func (k kind) position() string {
+func (k kind) positionKey() string {
 	if k.Namespace == "" {
-		return k.definition()
+		return k.crdName()
 	}
-	return k.definition() + "/" + k.Namespace
+	return k.crdName() + "/" + k.Namespace
 }
 
 // restrict splits each namespaced kind into one watch per namespace, and limits GatewayClasses to the
 // named one. It changes nothing if namespaces is empty.
-func within(all []kind, namespaces []string, class string) []kind {
+func restrict(all []kind, namespaces []string, class string) []kind {
 	if len(namespaces) == 0 {
 		return all
 	}
@@ -101,7 +101,7 @@ func within(all []kind, namespaces []string, class string) []kind {
 }
 
 // crdName returns the name of the kind's CRD, which is its resource and group.
-func (k kind) definition() string { return k.Resource.GroupResource().String() }
+func (k kind) crdName() string { return k.Resource.GroupResource().String() }
 
 // kinds returns every kind in the order of [routing.Kinds]. The content of the withheld Secret is
 // discarded.
@@ -120,20 +120,20 @@ func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Valid
 	}
 	switch d.Kind {
 	case object.GatewayParameters:
-		k.New, k.Decoder = anything, parameters{crds}
+		k.New, k.Decoder = newUnstructured, parametersDecoder{crds}
 	case object.MeshConfig:
-		k.New, k.Decoder = anything, meshConfigs{}
+		k.New, k.Decoder = newUnstructured, meshConfigDecoder{}
 	default:
 	}
 	return k
 }
 
-func anything() object.Object { return &unstructured.Unstructured{} }
+func newUnstructured() object.Object { return &unstructured.Unstructured{} }
 
 // newScheme returns a scheme with all watched types.
 func newScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, discoveryv1.AddToScheme, gatewayv1.Install, addOwn} {
+	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, discoveryv1.AddToScheme, gatewayv1.Install, addAetherKinds} {
 		utilruntime.Must(add(s)) // fails only if two types have the same name
 	}
 	return s
@@ -203,36 +203,36 @@ func trimEndpointSlice(o object.Object) {
 }
 
 // caBundleKey is the entry that holds CA certificates in Secrets and ConfigMaps.
-const authorities = certs.BundleKey
+const caBundleKey = certs.BundleKey
 
 // trimSecret keeps only the TLS key pair and CA certificates, so that unrelated secrets are not held
 // in memory. It removes all data from the withheld Secret.
 func trimSecret(withheld types.NamespacedName) func(object.Object) {
 	return func(o object.Object) {
 		s := o.(*corev1.Secret)
-		kept := map[string][]byte{}
-		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey, authorities} {
+		stored := map[string][]byte{}
+		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey, caBundleKey} {
 			if value, has := s.Data[key]; has {
-				kept[key] = value
+				stored[key] = value
 			}
 		}
 		if s.Namespace == withheld.Namespace && s.Name == withheld.Name {
-			kept, s.Type = nil, corev1.SecretTypeOpaque
+			stored, s.Type = nil, corev1.SecretTypeOpaque
 		}
-		s.Data, s.StringData = kept, nil
+		s.Data, s.StringData = stored, nil
 	}
 }
 
 // trimConfigMap keeps only the CA certificates.
 func trimConfigMap(o object.Object) {
 	m := o.(*corev1.ConfigMap)
-	text, isText := m.Data[authorities]
-	binary, isBinary := m.BinaryData[authorities]
+	text, isText := m.Data[caBundleKey]
+	binary, isBinary := m.BinaryData[caBundleKey]
 	m.Data, m.BinaryData = nil, nil
 	if isText {
-		m.Data = map[string]string{authorities: text}
+		m.Data = map[string]string{caBundleKey: text}
 	}
 	if isBinary {
-		m.BinaryData = map[string][]byte{authorities: binary}
+		m.BinaryData = map[string][]byte{caBundleKey: binary}
 	}
 }

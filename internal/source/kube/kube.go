@@ -64,17 +64,17 @@ type Config struct {
 
 // Source watches the Kubernetes API for configuration.
 type Source struct {
-	config *rest.Config
-	scheme *runtime.Scheme
-	intake *intake
-	epochs Epochs
-	held   types.NamespacedName
-	seen   func(object.Key, object.Object)
-	past   *past
-	crds   *crd.Validator
-	stale  time.Duration
-	log    *slog.Logger
-	now    func() time.Time
+	config   *rest.Config
+	scheme   *runtime.Scheme
+	batcher  *batcher
+	epochs   Epochs
+	withheld types.NamespacedName
+	seen     func(object.Key, object.Object)
+	lastGood *lastGood
+	crds     *crd.Validator
+	stale    time.Duration
+	log      *slog.Logger
+	now      func() time.Time
 
 	namespaces []string
 	class      string
@@ -108,13 +108,13 @@ func New(c Config) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := newIntake(0, c.Now)
+	in := newBatcher(0, c.Now)
 	if c.Registerer != nil {
 		if err := c.Registerer.Register(newMetrics(in)); err != nil {
 			return nil, fmt.Errorf("register source metrics: %w", err)
 		}
 	}
-	return &Source{config: c.Client, scheme: scheme, intake: in, epochs: c.Epochs, held: c.Withheld, seen: c.Seen, past: &past{memory: c.Memory}, crds: crds, stale: c.Stale, log: c.Log, now: c.Now, namespaces: c.Namespaces, class: c.Class}, nil
+	return &Source{config: c.Client, scheme: scheme, batcher: in, epochs: c.Epochs, withheld: c.Withheld, seen: c.Seen, lastGood: &lastGood{store: c.Memory}, crds: crds, stale: c.Stale, log: c.Log, now: c.Now, namespaces: c.Namespaces, class: c.Class}, nil
 }
 
 // Run watches the API and calls sink with each batch, from the calling goroutine. Batches carry only
@@ -129,28 +129,28 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 	defer running.Wait()
 	defer cancel()
 
-	if err := s.past.recall(ctx, s.intake); err != nil {
+	if err := s.lastGood.load(ctx, s.batcher); err != nil {
 		return nil
 	}
-	f := &followers{source: s, running: &running, kinds: map[feed]*follower{}}
-	d := &definitions{
-		kinds: map[string][]kind{}, intake: s.intake, served: map[string]types.UID{}, stale: map[string]bool{},
+	f := &watchers{source: s, running: &running, kinds: map[watchKey]*watcher{}}
+	d := &crdWatcher{
+		kinds: map[string][]kind{}, batcher: s.batcher, served: map[string]types.UID{}, stale: map[string]bool{},
 		start: func(k kind) { f.start(ctx, k) }, stop: f.stop,
 	}
-	for _, k := range within(kinds(s.held, s.crds), s.namespaces, s.class) {
+	for _, k := range restrict(kinds(s.withheld, s.crds), s.namespaces, s.class) {
 		if k.custom() {
-			d.kinds[k.definition()] = append(d.kinds[k.definition()], k)
+			d.kinds[k.crdName()] = append(d.kinds[k.crdName()], k)
 			continue
 		}
-		s.intake.expect(k.feed())
+		s.batcher.expect(k.watchKey())
 		f.start(ctx, k)
 	}
 	if s.epochs != nil {
-		s.intake.unknownEpoch()
-		running.Go(func() { s.keepEpoch(ctx) })
+		s.batcher.invalidateEpoch()
+		running.Go(func() { s.runEpochSync(ctx) })
 	}
 	failed := make(chan error, 1) // the CRD watch stops early only if its client cannot be created
-	running.Go(func() { failed <- s.watchDefinitions(ctx, d) })
+	running.Go(func() { failed <- s.watchCRDs(ctx, d) })
 
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -163,11 +163,11 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 				return nil
 			}
 			return err
-		case <-s.intake.wake:
+		case <-s.batcher.wake:
 		case <-tick.C: // bookmarks and stalled watches do not signal wake
-			s.noteSilence()
+			s.reportStalled()
 		}
-		if b := s.intake.collect(); b != nil {
+		if b := s.batcher.collect(); b != nil {
 			if err := sink(ctx, *b); err != nil {
 				return err
 			}
@@ -176,40 +176,40 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 }
 
 // Freshness returns the time since the API server's last response for each watched kind.
-func (s *Source) Freshness() map[object.Kind]time.Duration { return s.intake.freshness() }
+func (s *Source) Freshness() map[object.Kind]time.Duration { return s.batcher.freshness() }
 
 // reportStalled reports watches that have been silent for longer than Config.Stale.
-func (s *Source) noteSilence() {
-	for k, age := range s.intake.freshness() {
+func (s *Source) reportStalled() {
+	for k, age := range s.batcher.freshness() {
 		message := ""
 		if age > s.stale {
 			message = fmt.Sprintf("no events or bookmarks for more than %s; the watch may have stalled", s.stale)
 		}
-		s.intake.fault("watch of "+string(k), source.Warning, message)
+		s.batcher.fault("watch of "+string(k), source.Warning, message)
 	}
 }
 
 // watchers runs one goroutine per watch. Calls to start and stop must not be concurrent.
-type followers struct {
+type watchers struct {
 	source  *Source
 	running *sync.WaitGroup
-	kinds   map[feed]*follower
+	kinds   map[watchKey]*watcher
 }
 
 // watcher is the state of one watch. Its mirror outlives the goroutine, so that a restarted watch is
 // compared with the last known objects.
-type follower struct {
+type watcher struct {
 	mirror *mirror
 	stop   context.CancelFunc // nil while stopped
 	done   chan struct{}      // closed when the latest goroutine has exited
 }
 
-func (f *followers) start(ctx context.Context, k kind) {
-	one := f.kinds[k.feed()]
+func (f *watchers) start(ctx context.Context, k kind) {
+	one := f.kinds[k.watchKey()]
 	if one == nil {
-		one = &follower{mirror: newMirror(k, f.source.intake, f.source.seen, f.source.past), done: make(chan struct{})}
+		one = &watcher{mirror: newMirror(k, f.source.batcher, f.source.seen, f.source.lastGood), done: make(chan struct{})}
 		close(one.done)
-		f.kinds[k.feed()] = one
+		f.kinds[k.watchKey()] = one
 	}
 	before, done := one.done, make(chan struct{})
 	one.done = done
@@ -217,17 +217,17 @@ func (f *followers) start(ctx context.Context, k kind) {
 	f.running.Go(func() {
 		defer close(done)
 		<-before // wait for the previous goroutine, which is already canceled
-		err := f.source.follow(ctx, k, one.mirror)
+		err := f.source.watchKind(ctx, k, one.mirror)
 		if ctx.Err() == nil {
-			f.source.hear(k, err)
+			f.source.recordResult(k, err)
 		}
 	})
 }
 
-func (f *followers) stop(k kind) {
-	if one := f.kinds[k.feed()]; one != nil && one.stop != nil {
+func (f *watchers) stop(k kind) {
+	if one := f.kinds[k.watchKey()]; one != nil && one.stop != nil {
 		one.stop()
 		one.stop = nil
 	}
-	f.source.intake.silence(k.feed())
+	f.source.batcher.clearFreshness(k.watchKey())
 }

@@ -22,10 +22,10 @@ import (
 )
 
 // waitTimeout is long because the machine may be busy and a reflector backs off for up to 30 s.
-const patience = 2 * time.Minute
+const waitTimeout = 2 * time.Minute
 
 // recorder accumulates the batches that a source emits.
-type follower struct {
+type recorder struct {
 	t *testing.T
 
 	mu       sync.Mutex // guards the fields below
@@ -37,9 +37,9 @@ type follower struct {
 	mark     resource.Watermark
 }
 
-func follow(t *testing.T, s *kube.Source) *follower {
+func record(t *testing.T, s *kube.Source) *recorder {
 	t.Helper()
-	f := &follower{t: t, more: make(chan struct{}), objects: map[object.Key]object.Object{}, changes: map[object.Key]int{}}
+	f := &recorder{t: t, more: make(chan struct{}), objects: map[object.Key]object.Object{}, changes: map[object.Key]int{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx, f.take) }()
@@ -52,7 +52,7 @@ func follow(t *testing.T, s *kube.Source) *follower {
 	return f
 }
 
-func (f *follower) take(_ context.Context, b source.Batch) error {
+func (f *recorder) take(_ context.Context, b source.Batch) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !b.Synced && len(b.Changes) > 0 {
@@ -76,9 +76,9 @@ func (f *follower) take(_ context.Context, b source.Batch) error {
 }
 
 // wait blocks until the condition is true.
-func (f *follower) wait(what string, is func() bool) {
+func (f *recorder) wait(what string, is func() bool) {
 	f.t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(waitTimeout)
 	for {
 		f.mu.Lock()
 		ok, more := is(), f.more
@@ -94,20 +94,20 @@ func (f *follower) wait(what string, is func() bool) {
 	}
 }
 
-func (f *follower) dump() string {
+func (f *recorder) dump() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return fmt.Sprintf("objects %v, problems %v", slices.Collect(maps.Keys(f.objects)), f.problems)
 }
 
-func (f *follower) has(k object.Key) func() bool { return func() bool { return f.objects[k] != nil } }
+func (f *recorder) has(k object.Key) func() bool { return func() bool { return f.objects[k] != nil } }
 
-func (f *follower) hasNot(k object.Key) func() bool {
+func (f *recorder) hasNot(k object.Key) func() bool {
 	return func() bool { return f.objects[k] == nil }
 }
 
 // hasProblem returns a condition that matches a problem by substrings of its subject and message.
-func (f *follower) complains(about, text string) func() bool {
+func (f *recorder) hasProblem(about, text string) func() bool {
 	return func() bool {
 		return slices.ContainsFunc(f.problems, func(p source.Problem) bool {
 			return strings.Contains(p.Object, about) && strings.Contains(p.Message, text)
@@ -115,7 +115,7 @@ func (f *follower) complains(about, text string) func() bool {
 	}
 }
 
-func (f *follower) content() bool { return len(f.problems) == 0 }
+func (f *recorder) noProblems() bool { return len(f.problems) == 0 }
 
 const (
 	gateway = `
@@ -143,7 +143,7 @@ metadata: {name: release, namespace: default}
 type: helm.sh/release.v1
 stringData: {release: r}
 `
-	definitions = "customresourcedefinition"
+	crdResource = "customresourcedefinition"
 )
 
 func TestSourceSurvivesOutagesAndCRDChanges(t *testing.T) {
@@ -152,18 +152,18 @@ func TestSourceSurvivesOutagesAndCRDChanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := follow(t, s)
+	f := record(t, s)
 	web := object.Key{Kind: object.Gateway, Namespace: "default", Name: "web"}
 	shop := object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "shop"}
 
 	// Start without CRDs.
 	f.wait("a first batch", func() bool { return f.synced })
 	f.wait("the namespaces", f.has(object.Key{Kind: object.Namespace, Name: "default"}))
-	f.wait("the missing CRD report", f.complains("gateways.gateway.networking.k8s.io", "is not installed"))
+	f.wait("the missing CRD report", f.hasProblem("gateways.gateway.networking.k8s.io", "is not installed"))
 
 	// Install the CRDs.
-	r.define()
-	f.wait("all problems to clear", f.content)
+	r.installCRDs()
+	f.wait("all problems to clear", f.noProblems)
 	r.kubectl(gateway+"---"+route, "create", "-f", "-")
 	f.wait("the Gateway", f.has(web))
 	f.wait("the route", f.has(shop))
@@ -197,7 +197,7 @@ func TestSourceSurvivesOutagesAndCRDChanges(t *testing.T) {
 
 	// Objects survive an API server outage, and changes resume after it.
 	r.stop(apiserver.APIServer)
-	f.wait("a problem about the outage", f.complains("", "cannot be watched"))
+	f.wait("a problem about the outage", f.hasProblem("", "cannot be watched"))
 	f.mu.Lock()
 	if f.objects[web] == nil {
 		t.Error("the Gateway was dropped during the outage")
@@ -206,32 +206,32 @@ func TestSourceSurvivesOutagesAndCRDChanges(t *testing.T) {
 	r.start()
 	r.kubectl("", "delete", "gateway", "web")
 	f.wait("the deletion", f.hasNot(web))
-	f.wait("all problems to clear", f.content)
+	f.wait("all problems to clear", f.noProblems)
 
 	// Objects survive the deletion of their CRD until it is reinstalled.
-	r.kubectl("", "delete", definitions, "httproutes.gateway.networking.k8s.io")
-	f.wait("the deleted CRD report", f.complains("httproutes.gateway.networking.k8s.io", "stays in effect"))
+	r.kubectl("", "delete", crdResource, "httproutes.gateway.networking.k8s.io")
+	f.wait("the deleted CRD report", f.hasProblem("httproutes.gateway.networking.k8s.io", "stays in effect"))
 	f.mu.Lock()
 	if f.objects[shop] == nil {
 		t.Error("the route was dropped with its CRD")
 	}
 	f.mu.Unlock()
-	r.define()
+	r.installCRDs()
 	f.wait("the route's deletion", f.hasNot(shop))
-	f.wait("all problems to clear", f.content)
+	f.wait("all problems to clear", f.noProblems)
 }
 
 func TestMismatchedCRDsAreReported(t *testing.T) {
 	r := newRig(t)
-	r.define()
-	r.kubectl("", "annotate", definitions, "httproutes.gateway.networking.k8s.io", "--overwrite", "gateway.networking.k8s.io/bundle-version=v1.2.0")
-	r.kubectl("", "patch", definitions, "listenersets.gateway.networking.k8s.io", "--type=json", "-p", `[{"op":"replace","path":"/spec/versions/0/served","value":false}]`)
+	r.installCRDs()
+	r.kubectl("", "annotate", crdResource, "httproutes.gateway.networking.k8s.io", "--overwrite", "gateway.networking.k8s.io/bundle-version=v1.2.0")
+	r.kubectl("", "patch", crdResource, "listenersets.gateway.networking.k8s.io", "--type=json", "-p", `[{"op":"replace","path":"/spec/versions/0/served","value":false}]`)
 	s, err := kube.New(kube.Config{Client: r.Config})
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := follow(t, s)
+	f := record(t, s)
 	f.wait("a first batch", func() bool { return f.synced })
-	f.wait("a problem about the older release", f.complains("httproutes.gateway.networking.k8s.io", "v1.2.0"))
-	f.wait("a problem about the version that is not served", f.complains("listenersets.gateway.networking.k8s.io", "Aether needs v1"))
+	f.wait("a problem about the older release", f.hasProblem("httproutes.gateway.networking.k8s.io", "v1.2.0"))
+	f.wait("a problem about the version that is not served", f.hasProblem("listenersets.gateway.networking.k8s.io", "Aether needs v1"))
 }

@@ -21,22 +21,22 @@ import (
 // deletion of a custom resource stays pending, and the object stays in effect, until the CRD is
 // confirmed to exist (ADR 0023).
 type mirror struct {
-	kind   kind
-	intake *intake
-	seen   func(object.Key, object.Object) // may be nil
-	past   *past
-	doubts chan struct{} // capacity 1; wakes confirmDeletions
+	kind        kind
+	batcher     *batcher
+	seen        func(object.Key, object.Object) // may be nil
+	lastGood    *lastGood
+	confirmWake chan struct{} // capacity 1; wakes confirmDeletions
 
 	mu      sync.Mutex                   // guards the fields below
 	objects map[object.Key]object.Object // trimmed objects, valid or not; updates to unused fields do not replace them
 	// fallback holds the last good version of each currently invalid object, or nil if it has none.
-	behind  map[object.Key]object.Object
-	doubted map[object.Key]uint64 // sequence number of each unconfirmed deletion
-	number  uint64
+	fallback map[object.Key]object.Object
+	pending  map[object.Key]uint64 // sequence number of each unconfirmed deletion
+	number   uint64
 	// listPending is true if a list has arrived but is not yet reported to the batcher.
-	unlisted bool
-	turn     uint64 // the round in which the reflector started
-	reached  string // highest resourceVersion seen, including pending deletions
+	listPending bool
+	round       uint64 // the round in which the reflector started
+	reached     string // highest resourceVersion seen, including pending deletions
 }
 
 var (
@@ -44,10 +44,10 @@ var (
 	_ cache.ReflectorBookmarkStore = (*mirror)(nil)
 )
 
-func newMirror(k kind, in *intake, seen func(object.Key, object.Object), p *past) *mirror {
+func newMirror(k kind, in *batcher, seen func(object.Key, object.Object), p *lastGood) *mirror {
 	return &mirror{
-		kind: k, intake: in, seen: seen, past: p, doubts: make(chan struct{}, 1),
-		objects: map[object.Key]object.Object{}, behind: map[object.Key]object.Object{}, doubted: map[object.Key]uint64{},
+		kind: k, batcher: in, seen: seen, lastGood: p, confirmWake: make(chan struct{}, 1),
+		objects: map[object.Key]object.Object{}, fallback: map[object.Key]object.Object{}, pending: map[object.Key]uint64{},
 	}
 }
 
@@ -56,14 +56,14 @@ func (m *mirror) Add(o any) error { return m.Update(o) }
 
 // Update stores the latest version of an object.
 func (m *mirror) Update(o any) error {
-	obj, why, err := m.receive(o)
+	obj, reason, err := m.receive(o)
 	if err != nil {
 		return err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.advance(obj.GetResourceVersion(), m.set(nil, obj, why))
-	m.tellListed()
+	m.advance(obj.GetResourceVersion(), m.set(nil, obj, reason))
+	m.reportListed()
 	return nil
 }
 
@@ -84,24 +84,24 @@ func (m *mirror) Replace(list []any, at string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var changes []object.Change
-	there := make(map[object.Key]bool, len(list))
+	present := make(map[object.Key]bool, len(list))
 	for _, o := range list {
-		obj, why, err := m.receive(o)
+		obj, reason, err := m.receive(o)
 		if err != nil {
 			return err
 		}
-		there[m.key(obj)] = true
-		changes = m.set(changes, obj, why)
+		present[m.key(obj)] = true
+		changes = m.set(changes, obj, reason)
 	}
 	for k := range m.objects {
-		if !there[k] {
+		if !present[k] {
 			changes = m.remove(changes, k)
 		}
 	}
 	m.reached = at // may be lower than before, after an etcd restore
 	m.advance(at, changes)
-	m.unlisted = true
-	m.tellListed()
+	m.listPending = true
+	m.reportListed()
 	return nil
 }
 
@@ -120,25 +120,25 @@ func (m *mirror) advance(at string, changes []object.Change) {
 	if position(at) > position(m.reached) {
 		m.reached = at
 	}
-	if len(m.doubted) > 0 {
+	if len(m.pending) > 0 {
 		at = ""
 	}
-	m.intake.take(m.turn, m.kind.position(), at, changes)
+	m.batcher.add(m.round, m.kind.positionKey(), at, changes)
 }
 
 // reportListed marks the last list as complete once no deletion is pending. The caller must hold mu.
-func (m *mirror) tellListed() {
-	if m.unlisted && len(m.doubted) == 0 {
-		m.unlisted = false
-		m.intake.listed(m.turn, m.kind.feed())
+func (m *mirror) reportListed() {
+	if m.listPending && len(m.pending) == 0 {
+		m.listPending = false
+		m.batcher.listed(m.round, m.kind.watchKey())
 	}
 }
 
 // setRound records the round of a newly created reflector.
-func (m *mirror) begin(turn uint64) {
+func (m *mirror) setRound(round uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.turn = turn
+	m.round = round
 }
 
 // Resync implements cache.ReflectorStore and does nothing.
@@ -147,32 +147,32 @@ func (m *mirror) Resync() error { return nil }
 // set stores an object and appends a change if the trimmed object differs. Most updates touch only the
 // status and produce none. If the object is invalid, or reason holds a decoding error, the change
 // carries its last good version (ADR 0016).
-func (m *mirror) set(changes []object.Change, o object.Object, why string) []object.Change {
+func (m *mirror) set(changes []object.Change, o object.Object, reason string) []object.Change {
 	k := m.key(o)
-	delete(m.doubted, k)
+	delete(m.pending, k)
 	old, known := m.objects[k]
 	if known && same(old, o) {
 		return changes // keep the emitted pointer instead of a second copy
 	}
 	m.objects[k] = o
-	if why == "" {
-		why = validate.Problem(o)
+	if reason == "" {
+		reason = validate.Problem(o)
 	}
 	if m.kind.custom() {
-		m.intake.report(k.String(), source.Refused, why)
+		m.batcher.report(k.String(), source.Refused, reason)
 	} // invalid Secrets and ConfigMaps are common, so only objects that reference them report it
-	if why == "" {
-		m.admit(k)
+	if reason == "" {
+		m.clearFallback(k)
 		return append(changes, object.Change{Key: k, Object: o})
 	}
-	if _, already := m.behind[k]; !already {
+	if _, already := m.fallback[k]; !already {
 		if !known {
-			old = m.past.of(k, o.GetUID())
+			old = m.lastGood.get(k, o.GetUID())
 		}
-		m.behind[k] = old
-		m.past.keep(k, old)
+		m.fallback[k] = old
+		m.lastGood.set(k, old)
 	}
-	return append(changes, object.Change{Key: k, Object: m.behind[k], Refused: why, Generation: o.GetGeneration(), UID: o.GetUID()})
+	return append(changes, object.Change{Key: k, Object: m.fallback[k], Refused: reason, Generation: o.GetGeneration(), UID: o.GetUID()})
 }
 
 // remove appends the deletion of an object. For a known custom resource it only marks the deletion as
@@ -182,26 +182,26 @@ func (m *mirror) remove(changes []object.Change, k object.Key) []object.Change {
 		return append(changes, m.drop(k))
 	}
 	m.number++
-	m.doubted[k] = m.number
-	m.doubt()
+	m.pending[k] = m.number
+	m.requestConfirmation()
 	return changes
 }
 
 // drop deletes an object and its problem, and returns the change.
 func (m *mirror) drop(k object.Key) object.Change {
 	delete(m.objects, k)
-	if m.admit(k) {
-		m.intake.report(k.String(), "", "")
+	if m.clearFallback(k) {
+		m.batcher.report(k.String(), "", "")
 	}
 	return object.Change{Key: k}
 }
 
 // clearFallback discards an object's last good version. It reports whether the object was invalid.
-func (m *mirror) admit(k object.Key) bool {
-	_, was := m.behind[k]
+func (m *mirror) clearFallback(k object.Key) bool {
+	_, was := m.fallback[k]
 	if was {
-		delete(m.behind, k)
-		m.past.keep(k, nil)
+		delete(m.fallback, k)
+		m.lastGood.set(k, nil)
 	}
 	return was
 }
@@ -212,7 +212,7 @@ func (m *mirror) key(o object.Object) object.Key {
 
 // read converts a value from the reflector to a typed object. If the object is invalid, reason says
 // why.
-func (m *mirror) read(o any) (obj object.Object, why string, err error) {
+func (m *mirror) read(o any) (obj object.Object, reason string, err error) {
 	obj, ok := o.(object.Object)
 	if !ok {
 		return nil, "", fmt.Errorf("got an object of type %T, expected %s", o, m.kind.Name)
@@ -224,14 +224,14 @@ func (m *mirror) read(o any) (obj object.Object, why string, err error) {
 	if !ok {
 		return nil, "", fmt.Errorf("got an object of type %T, expected an unstructured %s", o, m.kind.Name)
 	}
-	obj, why = m.kind.Decoder.decode(u)
-	return obj, why, nil
+	obj, reason = m.kind.Decoder.decode(u)
+	return obj, reason, nil
 }
 
 // receive decodes an object, shows it to the observer and trims it in place, which is safe because the
 // reflector does not retain it. It also sets the apiVersion and kind, which decoding leaves empty.
-func (m *mirror) receive(o any) (obj object.Object, why string, err error) {
-	obj, why, err = m.read(o)
+func (m *mirror) receive(o any) (obj object.Object, reason string, err error) {
+	obj, reason, err = m.read(o)
 	if err != nil {
 		return nil, "", err
 	}
@@ -246,7 +246,7 @@ func (m *mirror) receive(o any) (obj object.Object, why string, err error) {
 		m.kind.Trim(obj)
 	}
 	obj.GetObjectKind().SetGroupVersionKind(m.kind.Resource.GroupVersion().WithKind(string(m.kind.Name)))
-	return obj, why, nil
+	return obj, reason, nil
 }
 
 // same reports whether two objects are equal apart from their resourceVersion. It modifies b

@@ -16,7 +16,7 @@ import (
 
 // reader combines a batcher with the mirror of one kind.
 type reader struct {
-	*intake
+	*batcher
 	*mirror
 }
 
@@ -31,11 +31,11 @@ func ownCRDs(t *testing.T) *crd.Validator {
 
 func read(t *testing.T, name object.Kind) reader {
 	t.Helper()
-	in := newIntake(1, time.Now)
+	in := newBatcher(1, time.Now)
 	in.complete()
 	all := kinds(types.NamespacedName{}, ownCRDs(t))
 	i := slices.IndexFunc(all, func(k kind) bool { return k.Name == name })
-	return reader{in, newMirror(all[i], in, nil, &past{})}
+	return reader{in, newMirror(all[i], in, nil, &lastGood{})}
 }
 
 func (r reader) changes(t *testing.T) []object.Change {
@@ -52,12 +52,12 @@ func TestInvalidConfigMapKeepsLastGoodVersion(t *testing.T) {
 	config := func(version, other, text string) *corev1.ConfigMap {
 		return &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "ca", ResourceVersion: version},
-			Data:       map[string]string{"other": other, authorities: text},
+			Data:       map[string]string{"other": other, caBundleKey: text},
 		}
 	}
 	// A ConfigMap without ca.crt is always valid.
 	good := config("1", "x", "")
-	delete(good.Data, authorities)
+	delete(good.Data, caBundleKey)
 	if err := r.Replace([]any{good}, "5"); err != nil {
 		t.Fatal(err)
 	}
@@ -102,10 +102,10 @@ func TestInvalidConfigMapKeepsLastGoodVersion(t *testing.T) {
 // Otherwise anyone who can create a Gateway in the release namespace could have the CA key sent to a
 // proxy.
 func TestWithheldSecretHasNoData(t *testing.T) {
-	in := newIntake(1, time.Now)
+	in := newBatcher(1, time.Now)
 	in.complete()
 	all := kinds(types.NamespacedName{Namespace: "aether-system", Name: "ca"}, nil)
-	r := reader{in, newMirror(all[slices.IndexFunc(all, func(k kind) bool { return k.Name == object.Secret })], in, nil, &past{})}
+	r := reader{in, newMirror(all[slices.IndexFunc(all, func(k kind) bool { return k.Name == object.Secret })], in, nil, &lastGood{})}
 	secret := func(namespace string) *corev1.Secret {
 		return &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "ca", ResourceVersion: "1"}, Type: corev1.SecretTypeTLS,
@@ -120,7 +120,7 @@ func TestWithheldSecretHasNoData(t *testing.T) {
 		t.Errorf("problems %+v, want none for Secrets that may be unreferenced", b.Problems)
 	}
 	for _, c := range b.Changes {
-		if s, there := c.Object.(*corev1.Secret); c.Key.Namespace == "aether-system" && (!there || len(s.Data) > 0) {
+		if s, present := c.Object.(*corev1.Secret); c.Key.Namespace == "aether-system" && (!present || len(s.Data) > 0) {
 			t.Errorf("emitted %+v, want a Secret without data", c.Object)
 		}
 	}

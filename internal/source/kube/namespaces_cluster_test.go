@@ -16,7 +16,7 @@ import (
 
 // namespacedRBAC grants the cluster-scoped permissions, and defines a role to bind in each watched
 // namespace.
-const rightsInOne = `
+const namespacedRBAC = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: outside}
@@ -55,11 +55,11 @@ func TestWatchSelectedNamespaces(t *testing.T) {
 	class := func(name string) string {
 		return "{apiVersion: gateway.networking.k8s.io/v1, kind: GatewayClass, metadata: {name: " + name + "}, spec: {controllerName: config.aether.io/gateway-controller}}\n"
 	}
-	r.define()
+	r.installCRDs()
 	for _, ns := range []string{"mine", "also", "others"} {
 		r.kubectl("", "create", "namespace", ns)
 	}
-	r.kubectl(rightsInOne+"---"+bind("mine")+"---"+bind("also"), "create", "-f", "-")
+	r.kubectl(namespacedRBAC+"---"+bind("mine")+"---"+bind("also"), "create", "-f", "-")
 	r.kubectl(in("mine", gateway)+"---"+in("others", gateway)+"---\n"+class("coxswain")+"---\n"+class("another"), "create", "-f", "-")
 
 	config := rest.CopyConfig(r.Config)
@@ -69,7 +69,7 @@ func TestWatchSelectedNamespaces(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := follow(t, s)
+	f := record(t, s)
 	key := func(kind object.Kind, ns, name string) object.Key {
 		return object.Key{Kind: kind, Namespace: ns, Name: name}
 	}
@@ -84,7 +84,7 @@ func TestWatchSelectedNamespaces(t *testing.T) {
 	r.kubectl(in("missing", gateway)+"---"+in("also", route), "create", "-f", "-")
 	f.wait("the Gateway of the one that came", f.has(key(object.Gateway, "missing", "web")))
 	f.wait("the route", f.has(key(object.HTTPRoute, "also", "shop")))
-	f.wait("all problems to clear", f.content)
+	f.wait("all problems to clear", f.noProblems)
 
 	// A deletion in one namespace does not affect another.
 	r.kubectl("", "delete", "gateway", "web", "--namespace=missing")
@@ -94,7 +94,7 @@ func TestWatchSelectedNamespaces(t *testing.T) {
 	r.kubectl("", "delete", "rolebinding", "inside", "--namespace=also")
 	r.stop(apiserver.APIServer)
 	r.start()
-	f.wait("the forbidden watch report", f.complains("httproutes.gateway.networking.k8s.io of namespace also", "cannot be watched"))
+	f.wait("the forbidden watch report", f.hasProblem("httproutes.gateway.networking.k8s.io of namespace also", "cannot be watched"))
 	r.kubectl(in("mine", route), "create", "-f", "-")
 	f.wait("the other's route", f.has(key(object.HTTPRoute, "mine", "shop")))
 

@@ -56,13 +56,13 @@ func equal(a, b *configv1.MeshConfigSpec) bool {
 // the source.
 func TestFieldPresenceSurvivesTheAPI(t *testing.T) {
 	server := newRig(t)
-	server.define()
+	server.installCRDs()
 	client := ownClient(t, server.Config)
 	s, err := kube.New(kube.Config{Client: server.Config})
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := follow(t, s)
+	f := record(t, s)
 	r := rand.New(rand.NewPCG(1, 7))
 	head := func(ns string) string {
 		return fmt.Sprintf(`"apiVersion":"config.aether.io/v1","kind":"MeshConfig","metadata":{"name":"default","namespace":%q}`, ns)
@@ -134,7 +134,7 @@ func TestFieldPresenceSurvivesTheAPI(t *testing.T) {
 // Its last good version stays in effect.
 func TestMalformedObjectIsIsolated(t *testing.T) {
 	server := newRig(t)
-	server.define()
+	server.installCRDs()
 	for _, definition := range []string{"meshconfigs.config.aether.io", "gatewayparameters.config.aether.io"} {
 		server.kubectl("", "patch", "customresourcedefinition", definition, "--type=json", "-p",
 			`[{"op":"replace","path":"/spec/versions/0/schema/openAPIV3Schema/properties/spec","value":{"x-kubernetes-preserve-unknown-fields":true}}]`)
@@ -149,7 +149,7 @@ func TestMalformedObjectIsIsolated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	running := follow(t, first)
+	running := record(t, first)
 	running.wait("a first batch", func() bool { return running.synced })
 	mesh := object.Key{Kind: object.MeshConfig, Namespace: "default", Name: "default"}
 	bad, good := object.Key{Kind: object.GatewayParameters, Namespace: "default", Name: "bad"}, object.Key{Kind: object.GatewayParameters, Namespace: "default", Name: "good"}
@@ -163,8 +163,8 @@ func TestMalformedObjectIsIsolated(t *testing.T) {
 	running.wait("the parameters", running.has(good))
 	write("MeshConfig", "meshconfigs", "default", `{"proxy":{"traceSampleRate":"often"}}`)
 	write("GatewayParameters", "gatewayparameters", "bad", `{"drainSeconds":"long"}`)
-	running.wait("a problem about the MeshConfig", running.complains(mesh.String(), "spec.proxy.traceSampleRate"))
-	running.wait("a problem about the parameters", running.complains(bad.String(), "spec.drainSeconds"))
+	running.wait("a problem about the MeshConfig", running.hasProblem(mesh.String(), "spec.proxy.traceSampleRate"))
+	running.wait("a problem about the parameters", running.hasProblem(bad.String(), "spec.drainSeconds"))
 	running.mu.Lock()
 	if m, is := running.objects[mesh].(*configv1.MeshConfig); !is || m.Spec.GetProxy().GetTraceSampleRate() != 0.5 {
 		t.Errorf("in effect is %v", running.objects[mesh])
@@ -175,10 +175,10 @@ func TestMalformedObjectIsIsolated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	later := follow(t, second)
+	later := record(t, second)
 	later.wait("a first batch", func() bool { return later.synced })
 	later.wait("the good parameters", later.has(good))
-	later.wait("a problem about the bad ones", later.complains(bad.String(), "spec.drainSeconds"))
+	later.wait("a problem about the bad ones", later.hasProblem(bad.String(), "spec.drainSeconds"))
 	write("MeshConfig", "meshconfigs", "default", `{"proxy":{"traceSampleRate":0.25}}`)
 	later.wait("the MeshConfig", func() bool {
 		m, is := later.objects[mesh].(*configv1.MeshConfig)

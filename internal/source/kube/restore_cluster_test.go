@@ -24,10 +24,10 @@ func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 		change()
 		r.start()
 	}
-	r.define()
+	r.installCRDs()
 	r.kubectl(gateway+"---"+route, "create", "-f", "-")
 
-	start := func() *follower {
+	start := func() *recorder {
 		epochs, err := kube.EpochIn(r.Config, types.NamespacedName{Namespace: "default", Name: "trust"})
 		if err != nil {
 			t.Fatal(err)
@@ -36,13 +36,13 @@ func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return follow(t, s)
+		return record(t, s)
 	}
 	f := start()
 	web := object.Key{Kind: object.Gateway, Namespace: "default", Name: "web"}
 	shop := object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "shop"}
 	later := object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "later"}
-	anew := object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "anew"}
+	recent := object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "recent"}
 	f.wait("the route", f.has(shop))
 	data, backup := r.Dir+"/etcd", t.TempDir()+"/etcd"
 	halted(func() {
@@ -76,8 +76,8 @@ func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 		t.Errorf("position %v is behind %v, which proxies have seen", f.mark, seen)
 	}
 	f.mu.Unlock()
-	r.kubectl(strings.Replace(route, "shop", "anew", 1), "create", "-f", "-")
-	f.wait("a route that was written after", f.has(anew))
+	r.kubectl(strings.Replace(route, "shop", "recent", 1), "create", "-f", "-")
+	f.wait("a route that was written after", f.has(recent))
 
 	// Other replicas read the epoch from the ConfigMap, which is recreated if deleted.
 	if got := r.kubectl("", "get", "configmap", "trust", "-o", `jsonpath={.metadata.annotations.config\.aether\.io/epoch}`); got != "1" {
@@ -86,7 +86,7 @@ func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 	second := start()
 	second.wait("the epoch, in another replica", func() bool { return second.synced && second.mark.Epoch == 1 })
 	r.kubectl("", "delete", "configmap", "trust")
-	f.wait("all problems to clear", f.content)
+	f.wait("all problems to clear", f.noProblems)
 	f.wait("the epoch, kept again", func() bool {
 		out, err := r.Kubectl(t.Context(), "", "get", "configmap", "trust", "-o", `jsonpath={.metadata.annotations.config\.aether\.io/epoch}`)
 		return err == nil && out == "1"

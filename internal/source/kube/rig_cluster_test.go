@@ -30,7 +30,7 @@ func (r rig) kubectl(input string, args ...string) string {
 }
 
 // installCRDs installs the Gateway API and Aether CRDs.
-func (r rig) define() {
+func (r rig) installCRDs() {
 	r.Helper()
 	root, err := build.Root(".")
 	if err != nil {

@@ -29,22 +29,22 @@ const (
 )
 
 // watchKind keeps a mirror up to date until ctx is done.
-func (s *Source) follow(ctx context.Context, k kind, into *mirror) error {
+func (s *Source) watchKind(ctx context.Context, k kind, into *mirror) error {
 	client, err := s.client(k.Resource.GroupVersion(), k.custom())
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", k.Resource.GroupResource(), err)
 	}
-	lw := s.listWatch(client, k, func(err error) { s.hear(k, err) })
+	lw := s.listWatch(client, k, func(err error) { s.recordResult(k, err) })
 	if !k.custom() {
 		return s.reflect(ctx, lw, k.New(), into)
 	}
-	intact, err := s.intact(k)
+	intact, err := s.crdCheck(k)
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", k.Resource.GroupResource(), err)
 	}
 	var confirming sync.WaitGroup
 	defer confirming.Wait() // both loops stop when ctx is done
-	confirming.Go(func() { into.confirm(ctx, intact) })
+	confirming.Go(func() { into.confirmDeletions(ctx, intact) })
 	return s.reflect(ctx, lw, k.New(), into)
 }
 
@@ -55,11 +55,11 @@ func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Ob
 	var since uint64 // the round in which reflector was created
 	retry := backoff.Jittered(minBackoff, maxBackoff)
 	for {
-		turn, ends := s.intake.present()
-		if reflector == nil || turn != since { // an old reflector would resume from its resourceVersion
-			reflector, since = cache.NewReflectorWithOptions(lw, of, into, cache.ReflectorOptions{Name: "aether"}), turn
+		round, ends := s.batcher.currentRound()
+		if reflector == nil || round != since { // an old reflector would resume from its resourceVersion
+			reflector, since = cache.NewReflectorWithOptions(lw, of, into, cache.ReflectorOptions{Name: "aether"}), round
 			if m, ok := into.(*mirror); ok {
-				m.begin(turn)
+				m.setRound(round)
 			}
 		}
 		started := time.Now()
@@ -84,15 +84,15 @@ func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Ob
 }
 
 // recordResult updates the health of a watch after a response or an error.
-func (s *Source) hear(k kind, err error) {
+func (s *Source) recordResult(k kind, err error) {
 	if err == nil {
-		s.intake.heard(k.feed())
-		s.intake.fault(k.about(), "", "")
+		s.batcher.recordResponse(k.watchKey())
+		s.batcher.fault(k.subject(), "", "")
 		return
 	}
-	s.intake.failed(k.feed())
-	if s.intake.fault(k.about(), source.Warning, fmt.Sprintf("cannot be watched: %v", err)) {
-		s.log.Warn("watch failed; will retry", logkey.Type, k.about(), logkey.Error, err)
+	s.batcher.failed(k.watchKey())
+	if s.batcher.fault(k.subject(), source.Warning, fmt.Sprintf("cannot be watched: %v", err)) {
+		s.log.Warn("watch failed; will retry", logkey.Type, k.subject(), logkey.Error, err)
 	}
 }
 
@@ -120,7 +120,7 @@ func get(client rest.Interface, k kind) *rest.Request {
 
 // listWatch returns the ListWatch for a kind. It calls onResult for every response, event and failed
 // request.
-func (s *Source) listWatch(client rest.Interface, k kind, answered func(error)) *cache.ListWatch {
+func (s *Source) listWatch(client rest.Interface, k kind, onResult func(error)) *cache.ListWatch {
 	selector := k.Selector
 	if selector == nil {
 		selector = fields.Everything()
@@ -134,26 +134,26 @@ func (s *Source) listWatch(client rest.Interface, k kind, answered func(error)) 
 			ctx, cancel := context.WithTimeout(ctx, listTimeout)
 			defer cancel()
 			list, err := request(o).Do(ctx).Get()
-			if apierrors.IsForbidden(err) && s.absent(ctx, k.Namespace) {
+			if apierrors.IsForbidden(err) && s.namespaceMissing(ctx, k.Namespace) {
 				list, err = &metav1.List{}, nil
 			}
-			answered(ignoreExpired(err))
+			onResult(ignoreExpired(err))
 			return list, err
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			if err := s.ahead(ctx, client, k, o.ResourceVersion); err != nil {
-				answered(ignoreExpired(err))
+			if err := s.detectRestore(ctx, client, k, o.ResourceVersion); err != nil {
+				onResult(ignoreExpired(err))
 				return nil, err
 			}
 			o.Watch = true
 			w, err := request(o).Watch(ctx)
-			answered(ignoreExpired(err))
+			onResult(ignoreExpired(err))
 			if err != nil {
 				return nil, err
 			}
 			return watch.Filter(w, func(e watch.Event) (watch.Event, bool) {
 				if e.Type != watch.Error {
-					answered(nil)
+					onResult(nil)
 				}
 				return e, true
 			}), nil
@@ -163,7 +163,7 @@ func (s *Source) listWatch(client rest.Interface, k kind, answered func(error)) 
 
 // namespaceMissing reports whether the API server confirms that a namespace does not exist. Such a
 // namespace has no RoleBindings, so listing it is forbidden, but it is known to be empty.
-func (s *Source) absent(ctx context.Context, namespace string) bool {
+func (s *Source) namespaceMissing(ctx context.Context, namespace string) bool {
 	if namespace == "" {
 		return false
 	}

@@ -19,7 +19,7 @@ type record struct {
 
 // newStorable returns an empty object for the kinds that the Kubernetes source can reject, and nil for
 // all others.
-func keepable(k object.Kind) object.Object {
+func newStorable(k object.Kind) object.Object {
 	switch k { //nolint:exhaustive // other kinds are never stored
 	case object.Secret:
 		return &corev1.Secret{}
@@ -36,7 +36,7 @@ func keepable(k object.Kind) object.Object {
 // encode converts an object to a record. It keeps only the identifying metadata, since nothing reads
 // the rest.
 func encode(k object.Key, o object.Object) (record, error) {
-	if keepable(k.Kind) == nil {
+	if newStorable(k.Kind) == nil {
 		return record{}, fmt.Errorf("encode %s: unsupported kind", k)
 	}
 	c := o.DeepCopyObject().(object.Object)
@@ -61,7 +61,7 @@ func (r record) decode() (object.Key, object.Object, error) {
 	if err != nil {
 		return k, nil, err
 	}
-	o := keepable(k.Kind)
+	o := newStorable(k.Kind)
 	if o == nil {
 		return k, nil, fmt.Errorf("%s: unsupported kind", k)
 	}

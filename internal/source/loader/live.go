@@ -59,7 +59,7 @@ func (r *Reader) Live(ctx context.Context, kind object.Kind, items []json.RawMes
 }
 
 func (r *Reader) live(ctx context.Context, kind object.Kind, item json.RawMessage) ([]analyze.Document, error) {
-	if o := core(kind); o != nil {
+	if o := newBuiltin(kind); o != nil {
 		if err := json.Unmarshal(item, o); err != nil {
 			return nil, err
 		}
@@ -74,7 +74,7 @@ func (r *Reader) live(ctx context.Context, kind object.Kind, item json.RawMessag
 		raw := docs[i].Raw
 		d := r.decode(ctx, &docs[i])
 		if d.Object != nil {
-			if err := known(d.Object, raw); err != nil {
+			if err := copyServerMetadata(d.Object, raw); err != nil {
 				return nil, err
 			}
 		}
@@ -84,7 +84,7 @@ func (r *Reader) live(ctx context.Context, kind object.Kind, item json.RawMessag
 }
 
 // newBuiltin returns an empty object of a built-in kind, or nil for a custom resource.
-func core(kind object.Kind) object.Object {
+func newBuiltin(kind object.Kind) object.Object {
 	d, ok := routing.Describe(kind)
 	if !ok || d.Resource.Group != corev1.GroupName && d.Resource.Group != discoveryv1.GroupName {
 		return nil
@@ -94,7 +94,7 @@ func core(kind object.Kind) object.Object {
 
 // copyServerMetadata restores the server-set metadata that decoding drops. Analysis needs it because,
 // for example, the older Gateway wins a port conflict.
-func known(o object.Object, raw []byte) error {
+func copyServerMetadata(o object.Object, raw []byte) error {
 	var of struct {
 		Metadata metav1.ObjectMeta `json:"metadata"`
 	}

@@ -12,33 +12,33 @@ const maxExpanded = 32 << 20
 
 // checkAliasExpansion rejects a document that expands beyond maxExpanded. The YAML library limits the
 // number of aliases but not the size of their targets.
-func bounded(text []byte) error {
+func checkAliasExpansion(text []byte) error {
 	if bytes.IndexByte(text, '&') < 0 || bytes.IndexByte(text, '*') < 0 {
 		return nil
 	}
 	var content any
 	// Syntax errors are reported later, by the conversion to JSON.
-	if err := goyaml.Unmarshal(text, &content); err == nil && sizeOf(content, maxExpanded) <= 0 {
+	if err := goyaml.Unmarshal(text, &content); err == nil && subtractSize(content, maxExpanded) <= 0 {
 		return fmt.Errorf("exceeds %d bytes after expanding YAML aliases", maxExpanded)
 	}
 	return nil
 }
 
 // subtractSize returns budget minus the expanded size of v. It stops early once the budget is used up.
-func sizeOf(v any, room int) int {
+func subtractSize(v any, budget int) int {
 	switch v := v.(type) {
 	case string:
-		return room - len(v)
+		return budget - len(v)
 	case []any:
-		for i := 0; i < len(v) && room > 0; i++ {
-			room = sizeOf(v[i], room)
+		for i := 0; i < len(v) && budget > 0; i++ {
+			budget = subtractSize(v[i], budget)
 		}
 	case map[any]any:
 		for key, value := range v {
-			if room = sizeOf(value, sizeOf(key, room)); room <= 0 {
+			if budget = subtractSize(value, subtractSize(key, budget)); budget <= 0 {
 				break
 			}
 		}
 	}
-	return room - 1
+	return budget - 1
 }

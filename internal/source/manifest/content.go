@@ -13,7 +13,7 @@ import (
 // read returns the document both as JSON and as a decoded value. Line numbers in errors refer to the
 // whole file.
 func (c chunk) read() (js []byte, value any, err error) {
-	if err := bounded(c.text); err != nil {
+	if err := checkAliasExpansion(c.text); err != nil {
 		return nil, nil, err
 	}
 	if value, ok := direct(c.text); ok {

@@ -94,15 +94,15 @@ func TestSimpleMetadataMatchesFullDecoder(t *testing.T) {
 		}
 		fields := value.(map[string]any)
 		var got, decoded metav1.ObjectMeta
-		if is := usual(fields, &got); is != want {
+		if is := decodeSimpleMeta(fields, &got); is != want {
 			t.Errorf("usual: %t, want %t, of %s", is, want, text)
 		} else if !is {
 			continue
 		}
-		r := reading{}
+		r := decoding{}
 		r.into(fields, &decoded, Refused, "metadata")
 		decoded.Name, decoded.Namespace = "", ""
-		if d := cmp.Diff(decoded, got); d != "" || r.refused() {
+		if d := cmp.Diff(decoded, got); d != "" || r.rejected() {
 			t.Errorf("%s: %v (-decoder +usual): %s", text, r.Findings, d)
 		}
 	}

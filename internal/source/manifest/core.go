@@ -24,20 +24,20 @@ import (
 // check collects findings.
 type check []Finding
 
-func (c *check) refuse(path, format string, args ...any) {
+func (c *check) reject(path, format string, args ...any) {
 	*c = append(*c, Finding{Severity: Refused, Path: path, Message: fmt.Sprintf(format, args...)})
 }
 
 // valid adds a rejection for each message in problems.
 func (c *check) valid(path string, value any, problems []string) {
 	for _, p := range problems {
-		c.refuse(path, "Invalid value: %q: %s", fmt.Sprint(value), p)
+		c.reject(path, "Invalid value: %q: %s", fmt.Sprint(value), p)
 	}
 }
 
 func (c *check) oneOf(path, value string, supported ...string) {
 	if !slices.Contains(supported, value) {
-		c.refuse(path, "Unsupported value: %q: supported values: %s", value, strings.Join(supported, ", "))
+		c.reject(path, "Unsupported value: %q: supported values: %s", value, strings.Join(supported, ", "))
 	}
 }
 
@@ -54,7 +54,7 @@ func admitService(o object.Object) []Finding {
 		c.valid("spec.externalName", spec.ExternalName, validation.IsDNS1123Subdomain(strings.TrimSuffix(spec.ExternalName, ".")))
 	}
 	if len(spec.Ports) == 0 && spec.Type != corev1.ServiceTypeExternalName && spec.ClusterIP != corev1.ClusterIPNone {
-		c.refuse("spec.ports", "Required value")
+		c.reject("spec.ports", "Required value")
 	}
 	if spec.ClusterIP != "" && spec.ClusterIP != corev1.ClusterIPNone {
 		c.address("spec.clusterIP", spec.ClusterIP)
@@ -88,17 +88,17 @@ func (c *check) servicePort(at string, p *corev1.ServicePort, several bool, name
 	}
 	switch {
 	case p.Name == "" && several:
-		c.refuse(at+".name", "Required value: every port needs a name when a Service has more than one")
+		c.reject(at+".name", "Required value: every port needs a name when a Service has more than one")
 	case p.Name != "":
 		c.valid(at+".name", p.Name, validation.IsDNS1123Label(p.Name))
 	}
 	if p.Name != "" && names[p.Name] {
-		c.refuse(at+".name", "Duplicate value: %q", p.Name)
+		c.reject(at+".name", "Duplicate value: %q", p.Name)
 	}
 	names[p.Name] = true
 	number := fmt.Sprintf("%d/%s", p.Port, p.Protocol)
 	if numbers[number] {
-		c.refuse(at, "Duplicate value: %s", number)
+		c.reject(at, "Duplicate value: %s", number)
 	}
 	numbers[number] = true
 }
@@ -107,17 +107,17 @@ func admitEndpointSlice(o object.Object) []Finding {
 	var c check
 	slice := o.(*discoveryv1.EndpointSlice)
 	if slice.AddressType == "" {
-		c.refuse("addressType", "Required value")
+		c.reject("addressType", "Required value")
 	} else {
 		c.oneOf("addressType", string(slice.AddressType), string(discoveryv1.AddressTypeIPv4), string(discoveryv1.AddressTypeIPv6), string(discoveryv1.AddressTypeFQDN))
 	}
 	if len(slice.Endpoints) > 1000 {
-		c.refuse("endpoints", "Too many: %d: must have at most 1000 items", len(slice.Endpoints))
+		c.reject("endpoints", "Too many: %d: must have at most 1000 items", len(slice.Endpoints))
 	}
 	for i := range slice.Endpoints {
 		at := fmt.Sprintf("endpoints[%d].addresses", i)
 		if n := len(slice.Endpoints[i].Addresses); n == 0 || n > 100 {
-			c.refuse(at, "must have 1 to 100 items, has %d", n)
+			c.reject(at, "must have 1 to 100 items, has %d", n)
 		}
 		for j, address := range slice.Endpoints[i].Addresses {
 			c.endpoint(fmt.Sprintf("%s[%d]", at, j), slice.AddressType, address)
@@ -140,7 +140,7 @@ func admitEndpointSlice(o object.Object) []Finding {
 			c.valid(at+".name", *p.Name, validation.IsDNS1123Label(*p.Name))
 		}
 		if names[*p.Name] {
-			c.refuse(at+".name", "Duplicate value: %q", *p.Name)
+			c.reject(at+".name", "Duplicate value: %q", *p.Name)
 		}
 		names[*p.Name] = true
 	}
@@ -154,7 +154,7 @@ func (c *check) endpoint(at string, t discoveryv1.AddressType, address string) {
 	}
 	ip := c.address(at, address)
 	if ip.IsValid() && ip.Is4() != (t == discoveryv1.AddressTypeIPv4) {
-		c.refuse(at, "Invalid value: %q: is not of addressType %s", address, t)
+		c.reject(at, "Invalid value: %q: is not of addressType %s", address, t)
 	}
 }
 
@@ -175,12 +175,12 @@ func admitSecret(o object.Object) []Finding {
 		size += len(s.Data[key])
 	}
 	if size > corev1.MaxSecretSize {
-		c.refuse("data", "Too long: must have at most %d bytes", corev1.MaxSecretSize)
+		c.reject("data", "Too long: must have at most %d bytes", corev1.MaxSecretSize)
 	}
 	if s.Type == corev1.SecretTypeTLS {
 		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey} {
 			if _, ok := s.Data[key]; !ok {
-				c.refuse("data["+key+"]", "Required value")
+				c.reject("data["+key+"]", "Required value")
 			}
 		}
 	}
@@ -189,7 +189,7 @@ func admitSecret(o object.Object) []Finding {
 
 // base64 rejects Secret entries that are not base64. The JSON decoder's error would not name the
 // entry.
-func (r *reading) base64() {
+func (r *decoding) base64() {
 	data, _ := r.doc.content["data"].(map[string]any)
 	for _, key := range sortedKeys(data) {
 		text, ok := data[key].(string)
@@ -197,7 +197,7 @@ func (r *reading) base64() {
 			continue // the decoder reports the wrong type
 		}
 		if _, err := base64.StdEncoding.DecodeString(text); err != nil {
-			r.refuse("data["+key+"]", "is not base64; use stringData for plain text")
+			r.reject("data["+key+"]", "is not base64; use stringData for plain text")
 		}
 	}
 }
@@ -211,7 +211,7 @@ func admitConfigMap(o object.Object) []Finding {
 	for _, key := range sortedKeys(m.BinaryData) {
 		c.valid("binaryData["+key+"]", key, validation.IsConfigMapKey(key))
 		if _, twice := m.Data[key]; twice {
-			c.refuse("binaryData["+key+"]", "Duplicate value: is also in data")
+			c.reject("binaryData["+key+"]", "Duplicate value: is also in data")
 		}
 	}
 	return c
@@ -229,7 +229,7 @@ func (c *check) protocol(path string, p corev1.Protocol) {
 func (c *check) address(path, text string) netip.Addr {
 	ip, err := netip.ParseAddr(text)
 	if err != nil || ip.Zone() != "" || ip.Is4In6() {
-		c.refuse(path, "Invalid value: %q: is not an IP address", text)
+		c.reject(path, "Invalid value: %q: is not an IP address", text)
 		return netip.Addr{}
 	}
 	return ip

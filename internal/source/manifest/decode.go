@@ -49,7 +49,7 @@ func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admi
 	if !ok {
 		return Admitted{Findings: []Finding{{Severity: Refused, Path: "kind", Message: "is not a supported kind"}}}
 	}
-	r := reading{Admitted: Admitted{Findings: doc.Findings}, kind: k, doc: doc, decoder: d}
+	r := decoding{Admitted: Admitted{Findings: doc.Findings}, kind: k, doc: doc, decoder: d}
 	meta := r.metadata()
 	delete(doc.content, "metadata")
 	delete(doc.content, "status")
@@ -61,7 +61,7 @@ func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admi
 	default:
 		r.core()
 	}
-	if r.refused() {
+	if r.rejected() {
 		r.Object = nil
 		return r.Admitted
 	}
@@ -70,34 +70,34 @@ func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admi
 }
 
 // decoding holds the state of one call to Decode.
-type reading struct {
+type decoding struct {
 	Admitted
-	kind    kind
-	doc     *Document
-	decoder *Decoder
-	usual   bool // the metadata has only a name, namespace, labels and annotations
+	kind       kind
+	doc        *Document
+	decoder    *Decoder
+	simpleMeta bool // the metadata has only a name, namespace, labels and annotations
 }
 
-func (r *reading) refuse(path, message string) {
+func (r *decoding) reject(path, message string) {
 	r.Findings = append(r.Findings, Finding{Severity: Refused, Path: path, Message: message})
 }
 
-func (r *reading) addErrors(errs field.ErrorList) {
+func (r *decoding) addErrors(errs field.ErrorList) {
 	for _, e := range errs {
 		path := e.Field
 		if path == "<nil>" {
 			path = ""
 		}
-		r.refuse(path, r.explain(e))
+		r.reject(path, r.explain(e))
 	}
 }
 
 // quoteHint is appended when YAML parsed an intended string, such as y or 1.0, as another type.
-const quoteIt = ": put quotes around it"
+const quoteHint = ": put quotes around it"
 
 // explain formats a field error without its path, which is reported separately. For a type error it
 // shows the offending value, where the CRD validator gives only its type.
-func (r *reading) explain(e *field.Error) string {
+func (r *decoding) explain(e *field.Error) string {
 	about := *e
 	about.Detail = strings.TrimPrefix(e.Detail, e.Field+" in body ")
 	want, _, isType := strings.Cut(about.Detail, ": ")
@@ -114,21 +114,21 @@ func (r *reading) explain(e *field.Error) string {
 	case string, map[string]any, []any, nil:
 	default:
 		if want == "must be of type string" {
-			text += quoteIt
+			text += quoteHint
 		}
 	}
 	return text
 }
 
 // unknown adds a finding for an unknown field, and suggests a similar known field.
-func (r *reading) unknown(s Severity, path string) {
+func (r *decoding) unknown(s Severity, path string) {
 	message := "is not a known field"
 	if s == Warning {
 		message += " and has no effect"
 	}
-	if field := meant(reflect.TypeOf(r.kind.New()), path); field != "" {
+	if field := suggestField(reflect.TypeOf(r.kind.New()), path); field != "" {
 		message += "; did you mean " + field
-		if value, is := valueAt(r.doc.content, steps(field)); is && !r.refused() && show(value) != "" {
+		if value, is := valueAt(r.doc.content, steps(field)); is && !r.rejected() && show(value) != "" {
 			message += ", which is " + show(value) + " now"
 		}
 		message += "?"
@@ -136,7 +136,7 @@ func (r *reading) unknown(s Severity, path string) {
 	r.Findings = append(r.Findings, Finding{Severity: s, Path: path, Message: message, Unknown: true})
 }
 
-func (r *reading) refused() bool {
+func (r *decoding) rejected() bool {
 	for _, f := range r.Findings {
 		if f.Severity == Refused {
 			return true
@@ -146,7 +146,7 @@ func (r *reading) refused() bool {
 }
 
 // metadata decodes and validates the metadata, after dropping the fields that a server sets.
-func (r *reading) metadata() *metav1.ObjectMeta {
+func (r *decoding) metadata() *metav1.ObjectMeta {
 	fields, _ := r.doc.content["metadata"].(map[string]any)
 	for _, server := range []string{
 		"uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp",
@@ -155,7 +155,7 @@ func (r *reading) metadata() *metav1.ObjectMeta {
 		delete(fields, server)
 	}
 	meta := &metav1.ObjectMeta{}
-	if r.usual = usual(fields, meta); !r.usual {
+	if r.simpleMeta = decodeSimpleMeta(fields, meta); !r.simpleMeta {
 		*meta = metav1.ObjectMeta{}
 		r.into(fields, meta, Warning, "metadata")
 	}
@@ -173,7 +173,7 @@ func (r *reading) metadata() *metav1.ObjectMeta {
 
 // decodeSimpleMeta is a fast path that copies labels and annotations to meta. It returns false if
 // fields holds anything other than those, a name and a namespace.
-func usual(fields map[string]any, meta *metav1.ObjectMeta) bool {
+func decodeSimpleMeta(fields map[string]any, meta *metav1.ObjectMeta) bool {
 	for name, v := range fields {
 		switch name {
 		case "name", "namespace": // already checked by identify
@@ -200,7 +200,7 @@ func usual(fields map[string]any, meta *metav1.ObjectMeta) bool {
 }
 
 // custom validates a custom resource against its CRD.
-func (r *reading) custom(ctx context.Context, old *Document) {
+func (r *decoding) custom(ctx context.Context, old *Document) {
 	u := &unstructured.Unstructured{Object: r.doc.content}
 	var before *unstructured.Unstructured
 	if old != nil && r.decoder.crds.UsesOld(u) {
@@ -221,12 +221,12 @@ func (r *reading) custom(ctx context.Context, old *Document) {
 	for _, path := range unknown {
 		r.unknown(severity, path)
 	}
-	if r.refused() {
+	if r.rejected() {
 		return
 	}
 	r.Object = r.kind.New()
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, r.Object); err != nil {
-		r.refuse("", err.Error())
+		r.reject("", err.Error())
 	}
 }
 
@@ -244,16 +244,16 @@ func (d *Decoder) before(ctx context.Context, old *Document, now *unstructured.U
 }
 
 // meshConfig validates a MeshConfig with package meshconfig.
-func (r *reading) meshConfig() {
+func (r *decoding) meshConfig() {
 	c, err := meshconfig.Load(r.doc.Raw)
 	if invalid, ok := errors.AsType[*meshconfig.Invalid](err); ok {
 		for _, f := range invalid.Fields {
-			r.refuse(strings.TrimSuffix("spec."+f.Path, "."), f.Detail)
+			r.reject(strings.TrimSuffix("spec."+f.Path, "."), f.Detail)
 		}
 		return
 	}
 	if err != nil {
-		r.refuse("", err.Error())
+		r.reject("", err.Error())
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.doc.content)) {
@@ -264,11 +264,11 @@ func (r *reading) meshConfig() {
 		if known, is := meshconfig.Suggest(name); !ok && is { // a spec field at the top level
 			meant, ok = "spec."+known, true
 		}
-		r.unknownTo(name, meant, ok)
+		r.warnUnknown(name, meant, ok)
 	}
 	for _, path := range c.UnknownFields {
 		known, ok := meshconfig.Suggest(path)
-		r.unknownTo("spec."+path, "spec."+known, ok)
+		r.warnUnknown("spec."+path, "spec."+known, ok)
 	}
 	r.Object = c
 }
@@ -277,7 +277,7 @@ func (r *reading) meshConfig() {
 var meshConfigFields = []string{"apiVersion", "kind", "metadata", "spec", "status"}
 
 // warnUnknown adds a warning for an unknown field, with a suggestion if ok is true.
-func (r *reading) unknownTo(path, meant string, ok bool) {
+func (r *decoding) warnUnknown(path, meant string, ok bool) {
 	message := "is not a known field and has no effect"
 	if ok {
 		message += "; did you mean " + meant + "?"
@@ -286,30 +286,30 @@ func (r *reading) unknownTo(path, meant string, ok bool) {
 }
 
 // core decodes a built-in type and rejects unknown fields, as kubectl does by default.
-func (r *reading) core() {
+func (r *decoding) core() {
 	if v, _ := r.doc.content["apiVersion"].(string); !strings.HasSuffix("/"+v, "/v1") {
-		r.refuse("apiVersion", fmt.Sprintf("%q is not served; use v1", v))
+		r.reject("apiVersion", fmt.Sprintf("%q is not served; use v1", v))
 		return
 	}
 	if r.kind.Kind == object.Secret {
 		r.base64()
 	}
-	if r.refused() {
+	if r.rejected() {
 		return
 	}
 	r.Object = r.kind.New()
 	r.into(r.doc.content, r.Object, Refused, "")
-	if !r.refused() {
+	if !r.rejected() {
 		r.Object.SetName(r.doc.Key.Name)
 		r.Findings = append(r.Findings, r.kind.admit(r.Object)...)
 	}
 }
 
 // into decodes fields into out, and reports unknown fields with the given severity.
-func (r *reading) into(fields map[string]any, out any, unknown Severity, at string) {
+func (r *decoding) into(fields map[string]any, out any, unknown Severity, at string) {
 	data, err := json.Marshal(fields)
 	if err != nil {
-		r.refuse(at, err.Error())
+		r.reject(at, err.Error())
 		return
 	}
 	strict, err := kjson.UnmarshalStrict(data, out)
@@ -323,18 +323,18 @@ func (r *reading) into(fields map[string]any, out any, unknown Severity, at stri
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		message := fmt.Sprintf("want %s, got %s", wrong.Type, wrong.Value)
 		if wrong.Type.Kind() == reflect.String && (wrong.Value == "bool" || strings.HasPrefix(wrong.Value, "number")) {
-			message += quoteIt
+			message += quoteHint
 		}
-		r.refuse(strings.TrimPrefix(at+"."+wrong.Field, "."), message)
+		r.reject(strings.TrimPrefix(at+"."+wrong.Field, "."), message)
 		return
 	}
 	if err != nil {
-		r.refuse(at, err.Error())
+		r.reject(at, err.Error())
 	}
 }
 
 // finish sets the object's type and metadata and computes its hashes.
-func (r *reading) finish(meta *metav1.ObjectMeta) {
+func (r *decoding) finish(meta *metav1.ObjectMeta) {
 	if r.kind.Kind == object.Namespace {
 		metav1.SetMetaDataLabel(meta, corev1.LabelMetadataName, meta.Name)
 	}
@@ -343,17 +343,17 @@ func (r *reading) finish(meta *metav1.ObjectMeta) {
 	delete(r.doc.content, "apiVersion")
 	content, err := json.Marshal(r.doc.content)
 	if err != nil {
-		r.refuse("", err.Error())
+		r.reject("", err.Error())
 		r.Object = nil
 		return
 	}
 	var whole any = meta
-	if r.usual {
+	if r.simpleMeta {
 		whole = []any{meta.Name, meta.Namespace, meta.Labels, meta.Annotations}
 	}
 	about, err := json.Marshal(whole)
 	if err != nil {
-		r.refuse("metadata", err.Error())
+		r.reject("metadata", err.Error())
 		r.Object = nil
 		return
 	}

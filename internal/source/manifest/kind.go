@@ -59,7 +59,7 @@ func groupOf(apiVersion string) string {
 
 // identify sets the document's Key, or adds a finding that explains why it has none.
 func identify(d Document) Document {
-	refuse := func(path, message string) Document {
+	reject := func(path, message string) Document {
 		d.Findings = append(d.Findings, Finding{Severity: Refused, Path: path, Message: message})
 		return d
 	}
@@ -67,30 +67,30 @@ func identify(d Document) Document {
 	name, _ := d.content["kind"].(string)
 	if apiVersion == "" {
 		d.Nameless = d.content["apiVersion"] == nil && d.content["kind"] == nil
-		return refuse("apiVersion", "is required")
+		return reject("apiVersion", "is required")
 	}
 	if name == "" {
-		return refuse("kind", "is required")
+		return reject("kind", "is required")
 	}
 	group := groupOf(apiVersion)
 	k, ok := lookup(group, name)
 	if !ok {
 		if path, message := misnamed(group, name); path != "" {
-			return refuse(path, message)
+			return reject(path, message)
 		}
 		d.Findings = append(d.Findings, Finding{Severity: Ignored, Message: fmt.Sprintf("%s %s is not a supported kind", apiVersion, name)})
 		return d
 	}
 	meta, ok := d.content["metadata"].(map[string]any)
 	if !ok {
-		return refuse("metadata", "is required and must be an object")
+		return reject("metadata", "is required and must be an object")
 	}
 	key := object.Key{Kind: k.Kind}
 	if key.Name, ok = meta["name"].(string); !ok || key.Name == "" {
-		return refuse("metadata.name", "is required and must be a string (generateName is not supported in files)")
+		return reject("metadata.name", "is required and must be a string (generateName is not supported in files)")
 	}
 	if key.Namespace, ok = meta["namespace"].(string); !ok && meta["namespace"] != nil {
-		return refuse("metadata.namespace", "must be a string")
+		return reject("metadata.namespace", "must be a string")
 	}
 	switch {
 	case !k.Kind.Namespaced() && key.Namespace != "":

@@ -82,7 +82,7 @@ func fields(t reflect.Type) map[string]reflect.Type {
 
 // suggestField returns the path of the field in t whose name is closest to an unknown field, or "" if
 // none is close.
-func meant(t reflect.Type, unknown string) string {
+func suggestField(t reflect.Type, unknown string) string {
 	at := steps(unknown)
 	if len(at) == 0 {
 		return ""
@@ -102,12 +102,12 @@ func meant(t reflect.Type, unknown string) string {
 }
 
 // maxShownBytes limits the size of a value quoted in a message.
-const mostShown = 60
+const maxShownBytes = 60
 
 // show formats a value for a message. It returns "" if the value is too long.
 func show(v any) string {
 	data, err := json.Marshal(v)
-	if err != nil || len(data) > mostShown {
+	if err != nil || len(data) > maxShownBytes {
 		return ""
 	}
 	return string(data)

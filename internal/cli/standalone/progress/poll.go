@@ -17,10 +17,10 @@ func Until(ctx context.Context, ok func() bool) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(max(often, Rest(time.Since(began)))):
+		case <-time.After(max(often, pollDelay(time.Since(began)))):
 		}
 	}
 }
 
 // pollDelay returns how long to pause after a poll that took the given time.
-func Rest(took time.Duration) time.Duration { return 10 * took }
+func pollDelay(took time.Duration) time.Duration { return 10 * took }

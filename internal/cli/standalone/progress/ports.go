@@ -30,21 +30,21 @@ func boundPorts(ctx context.Context, controller *inspect.Client) (ports []uint32
 }
 
 // reportPorts prints the ports opened and closed since the last call. The caller must hold mu.
-func (n *Narrator) tellPorts(at time.Time, ports []uint32) {
+func (n *Printer) reportPorts(at time.Time, ports []uint32) {
 	without := func(list, other []uint32) []uint32 {
 		return slices.DeleteFunc(slices.Clone(list), func(p uint32) bool { return slices.Contains(other, p) })
 	}
 	fresh, gone := without(ports, n.ports), without(n.ports, ports)
 	n.ports = ports
-	say := func(text string) { n.print(line{At: at, Kind: "served", Message: text}) }
+	report := func(text string) { n.print(line{At: at, Kind: "served", Message: text}) }
 	if len(gone) > 0 {
-		say("no longer listening on " + n.addresses(gone))
+		report("no longer listening on " + n.addresses(gone))
 	}
 	if len(fresh) > 0 {
-		say("listening on " + n.addresses(fresh))
+		report("listening on " + n.addresses(fresh))
 	}
 	if len(gone) > 0 && len(ports) == 0 {
-		say(noListener)
+		report(noListener)
 	}
 }
 
@@ -52,7 +52,7 @@ func (n *Narrator) tellPorts(at time.Time, ports []uint32) {
 const noListener = "! no listener is bound: no traffic is served"
 
 // addresses formats ports as a list of host:port addresses.
-func (n *Narrator) addresses(ports []uint32) string {
+func (n *Printer) addresses(ports []uint32) string {
 	var where []string
 	for _, p := range ports {
 		where = append(where, net.JoinHostPort(n.c.Bind, strconv.FormatUint(uint64(p), 10)))

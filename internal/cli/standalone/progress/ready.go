@@ -18,14 +18,14 @@ const stillStarting = 5 * time.Second
 
 // AwaitReady waits for the proxy to be configured and for Gateway statuses to settle. It then prints a
 // summary and the "ready" line, and returns the time of readiness.
-func (n *Narrator) AwaitReady(ctx context.Context) (time.Time, error) {
+func (n *Printer) AwaitReady(ctx context.Context) (time.Time, error) {
 	proxy, controller := inspect.NewClient(n.c.State.ProxySocket()), inspect.NewClient(n.c.State.ControllerSocket())
 	defer proxy.Close()
 	defer controller.Close()
 	if err := n.awaitProxy(ctx, proxy); err != nil {
 		return time.Time{}, err
 	}
-	statuses := settledStatuses(ctx, controller, patience)
+	statuses := settledStatuses(ctx, controller, settleTimeout)
 	if ctx.Err() != nil {
 		return time.Time{}, ctx.Err()
 	}
@@ -33,7 +33,7 @@ func (n *Narrator) AwaitReady(ctx context.Context) (time.Time, error) {
 	ports, known := boundPorts(ctx, controller)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.tellServed(now, statuses, ports, known)
+	n.printSummary(now, statuses, ports, known)
 	if n.c.JSON {
 		n.print(line{At: now, Kind: "ready", Message: "ready"})
 	}
@@ -46,52 +46,52 @@ func (n *Narrator) AwaitReady(ctx context.Context) (time.Time, error) {
 }
 
 // awaitProxy waits until the proxy is configured, and periodically prints the cause of the delay.
-func (n *Narrator) awaitProxy(ctx context.Context, proxy *inspect.Client) error {
-	told := time.Now()
+func (n *Printer) awaitProxy(ctx context.Context, proxy *inspect.Client) error {
+	printed := time.Now()
 	return Until(ctx, func() bool {
 		var s health.State
 		err := proxy.Get(ctx, inspect.ReadyPath, &s)
 		if err == nil && (s.State == health.Ready || s.State == health.Degraded) {
 			return true
 		}
-		if time.Since(told) < stillStarting {
+		if time.Since(printed) < stillStarting {
 			return false
 		}
-		told = time.Now()
+		printed = time.Now()
 		why := "the proxy is not responding"
 		if err == nil {
-			why = reasonProse(s)
+			why = reasonText(s)
 		}
-		n.Say("starting", "still starting: %s (logs in %s)", why, filepath.Dir(n.c.State.Log("proxy")))
+		n.Printf("starting", "still starting: %s (logs in %s)", why, filepath.Dir(n.c.State.Log("proxy")))
 		return false
 	})
 }
 
 // printSummary prints the Gateways, their problems and the bound ports. The caller must hold mu.
-func (n *Narrator) tellServed(at time.Time, statuses answer, ports []uint32, known bool) {
-	say := func(text string) { n.print(line{At: at, Kind: "served", Message: text}) }
+func (n *Printer) printSummary(at time.Time, statuses statusResponse, ports []uint32, known bool) {
+	report := func(text string) { n.print(line{At: at, Kind: "served", Message: text}) }
 	gateways := printer.Gateways(statuses.docs)
 	for _, g := range gateways {
 		n.print(line{At: at, Process: "controller", Kind: "gateway", Message: g.String(), Detail: g.Raw})
 	}
-	n.tellTroubles(at, statuses)
+	n.reportProblems(at, statuses)
 	if slices.ContainsFunc(gateways, printer.Gateway.PortUnavailable) {
-		say("! a port cannot be bound (see the listener's status): free the port, or move all listeners with " + n.otherOffset() + "; ports below 1024 usually require root")
+		report("! a port cannot be bound (see the listener's status): free the port, or move all listeners with " + n.offsetHint() + "; ports below 1024 usually require root")
 	}
 	switch {
-	case !statuses.given:
-		say("! the controller is not responding; serving the last known good configuration")
+	case !statuses.received:
+		report("! the controller is not responding; serving the last known good configuration")
 	case len(gateways) == 0:
-		say("! no Gateway is served: " + n.c.Dir + " contains no Gateway whose GatewayClass is managed by Aether")
+		report("! no Gateway is served: " + n.c.Dir + " contains no Gateway whose GatewayClass is managed by Aether")
 	case known && len(ports) == 0:
-		say(noListener)
+		report(noListener)
 	default:
-		n.tellPorts(at, ports)
+		n.reportPorts(at, ports)
 	}
 }
 
 // offsetHint suggests how to use --port-offset to avoid a port conflict.
-func (n *Narrator) otherOffset() string {
+func (n *Printer) offsetHint() string {
 	if n.c.PortOffset > 0 {
 		return "a --port-offset other than " + strconv.Itoa(n.c.PortOffset)
 	}
@@ -99,34 +99,34 @@ func (n *Narrator) otherOffset() string {
 }
 
 // statusResponse is the result of fetching statuses from the controller.
-type answer struct {
-	docs    []inspect.StatusDocument
-	idle    []string      // objects without a status; if settled, they have no effect
-	given   bool          // the controller responded
-	settled bool          // the controller has finished computing statuses
-	took    time.Duration // duration of the last request
+type statusResponse struct {
+	docs     []inspect.StatusDocument
+	idle     []string      // objects without a status; if settled, they have no effect
+	received bool          // the controller responded
+	settled  bool          // the controller has finished computing statuses
+	took     time.Duration // duration of the last request
 }
 
 // settleTimeout is how long to wait for statuses to settle.
-const patience = 3 * time.Second
+const settleTimeout = 3 * time.Second
 
 // settledStatuses polls until the statuses are stable or the timeout expires, so that one stuck
 // Gateway cannot block the output. With a zero timeout it fetches once.
-func settledStatuses(ctx context.Context, controller *inspect.Client, patience time.Duration) answer {
-	until := time.Now().Add(patience)
-	var a answer
+func settledStatuses(ctx context.Context, controller *inspect.Client, settleTimeout time.Duration) statusResponse {
+	until := time.Now().Add(settleTimeout)
+	var a statusResponse
 	_ = Until(ctx, func() bool { // on cancellation, return the latest response
 		began := time.Now()
 		var now inspect.Statuses
 		if controller.Get(ctx, inspect.StatusPath, &now) == nil {
-			a = answer{docs: now.Documents, idle: now.Idle, given: true, settled: now.Settled, took: time.Since(began)}
+			a = statusResponse{docs: now.Documents, idle: now.Idle, received: true, settled: now.Settled, took: time.Since(began)}
 		}
-		return a.calm() || !time.Now().Before(until)
+		return a.stable() || !time.Now().Before(until)
 	})
 	return a
 }
 
 // stable reports whether all statuses are computed and no Gateway is pending.
-func (a answer) calm() bool {
-	return a.given && a.settled && !slices.ContainsFunc(printer.Gateways(a.docs), printer.Gateway.Pending)
+func (a statusResponse) stable() bool {
+	return a.received && a.settled && !slices.ContainsFunc(printer.Gateways(a.docs), printer.Gateway.Pending)
 }

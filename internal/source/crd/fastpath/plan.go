@@ -17,7 +17,7 @@ import (
 func (p *planner) node(s *schema) (*node, error) {
 	n := &node{max: math.MaxInt64, schema: s}
 	of := s.structural()
-	if !known(of) {
+	if !supported(of) {
 		return n, nil
 	}
 	var err error
@@ -35,11 +35,11 @@ func (p *planner) node(s *schema) (*node, error) {
 			n.kind = boolean
 		}
 	}
-	if err != nil || n.kind == nothing {
+	if err != nil || n.kind == unsupported {
 		return n, err
 	}
 	if n.rules, err = p.rules(s, false); costly(n.rules) {
-		n.kind = nothing
+		n.kind = unsupported
 	}
 	return n, err
 }
@@ -47,29 +47,29 @@ func (p *planner) node(s *schema) (*node, error) {
 // root compiles the schema of a whole resource.
 func (p *planner) root(of *structural.Structural) (*node, error) {
 	n := &node{max: math.MaxInt64, root: true}
-	if meta, ok := of.Properties["metadata"]; of.Type != "object" || !known(of) || ok && !anyObject(&meta) {
+	if meta, ok := of.Properties["metadata"]; of.Type != "object" || !supported(of) || ok && !anyObject(&meta) {
 		return n, nil
 	}
 	err := p.object(n, newSchema(of))
-	if err != nil || n.kind == nothing || len(of.XValidations) == 0 {
+	if err != nil || n.kind == unsupported || len(of.XValidations) == 0 {
 		return n, err
 	}
 	n.schema = newSchema(model.WithTypeAndObjectMeta(of))
 	if n.rules, err = p.rules(n.schema, true); costly(n.rules) {
-		n.kind = nothing
+		n.kind = unsupported
 	}
 	return n, err
 }
 
 // anyObject reports whether s accepts any object unchanged.
 func anyObject(s *structural.Structural) bool {
-	return s.Type == "object" && known(s) && s.Default.Object == nil && len(s.XValidations) == 0 &&
+	return s.Type == "object" && supported(s) && s.Default.Object == nil && len(s.XValidations) == 0 &&
 		len(s.Properties) == 0 && s.AdditionalProperties == nil &&
 		(s.ValueValidation == nil || equality.Semantic.DeepEqual(*s.ValueValidation, structural.ValueValidation{}))
 }
 
 // supported reports whether s uses only implemented features. It does not check nested schemas.
-func known(s *structural.Structural) bool {
+func supported(s *structural.Structural) bool {
 	if s.XPreserveUnknownFields || s.XEmbeddedResource || s.XIntOrString {
 		return false
 	}
@@ -93,21 +93,21 @@ func (p *planner) object(n *node, s *schema) error {
 		}
 		n.fields[name] = f
 		if value := prop.structural().Default.Object; value != nil {
-			n.presets = append(n.presets, preset{name, value})
+			n.defaults = append(n.defaults, fieldDefault{name, value})
 			if d, ok := value.(string); ok && f.kind == text && f.text(d) {
-				f.good = &d
+				f.validDefault = &d
 			}
 		}
 	}
 	if of.AdditionalProperties == nil {
 		return nil
 	}
-	if s.more == nil || len(n.fields) > 0 {
-		n.kind = nothing
+	if s.additional == nil || len(n.fields) > 0 {
+		n.kind = unsupported
 		return nil
 	}
 	var err error
-	n.rest, err = p.node(s.more)
+	n.rest, err = p.node(s.additional)
 	return err
 }
 
@@ -129,16 +129,16 @@ func (p *planner) array(n *node, s *schema) error {
 	case "set":
 		n.unique = true
 		if !items.scalar() {
-			n.kind = nothing
+			n.kind = unsupported
 		}
 	case "map":
 		n.keys = of.XListMapKeys
 		compound := func(key string) bool { f := items.fields[key]; return f == nil || !f.scalar() }
 		if items.kind != object || len(n.keys) == 0 || slices.ContainsFunc(n.keys, compound) {
-			n.kind = nothing
+			n.kind = unsupported
 		}
 	default:
-		n.kind = nothing
+		n.kind = unsupported
 	}
 	return nil
 }

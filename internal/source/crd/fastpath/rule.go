@@ -154,7 +154,7 @@ func (sizes) EstimateCallCost(string, string, *checker.AstNode, []checker.AstNod
 
 // satisfies reports whether v satisfies every rule of n. It returns false if a rule cannot be
 // evaluated, or if the object's worst-case cost exceeds the budget.
-func (w *walk) obeys(n *node, v any) (ok bool) {
+func (w *walk) satisfies(n *node, v any) (ok bool) {
 	defer func() {
 		if recover() != nil { // a rule can panic on unexpected input; cel.Program recovers too
 			ok = false

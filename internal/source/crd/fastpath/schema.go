@@ -11,7 +11,7 @@ type schema struct {
 	model.Structural
 	items      *schema
 	properties map[string]common.Schema // values are *schema
-	more       *schema                  // schema of additionalProperties
+	additional *schema                  // schema of additionalProperties
 }
 
 func newSchema(s *structural.Structural) *schema {
@@ -26,7 +26,7 @@ func newSchema(s *structural.Structural) *schema {
 		}
 	}
 	if s.AdditionalProperties != nil {
-		out.more = newSchema(s.AdditionalProperties.Structural)
+		out.additional = newSchema(s.AdditionalProperties.Structural)
 	}
 	return out
 }
@@ -50,19 +50,19 @@ func (s *schema) AdditionalProperties() common.SchemaOrBool {
 	if s.structural().AdditionalProperties == nil {
 		return nil
 	}
-	return more{s}
+	return additional{s}
 }
 
 // additional adapts a schema's additionalProperties to common.SchemaOrBool.
-type more struct{ of *schema }
+type additional struct{ of *schema }
 
 // Schema implements common.SchemaOrBool.
-func (m more) Schema() common.Schema {
-	if m.of.more == nil {
+func (m additional) Schema() common.Schema {
+	if m.of.additional == nil {
 		return nil
 	}
-	return m.of.more
+	return m.of.additional
 }
 
 // Allows implements common.SchemaOrBool.
-func (m more) Allows() bool { return m.of.structural().AdditionalProperties.Bool }
+func (m additional) Allows() bool { return m.of.structural().AdditionalProperties.Bool }

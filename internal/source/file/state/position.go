@@ -22,7 +22,7 @@ import (
 // reservationSize is the number of positions reserved per write. Reserving ahead ensures that a killed
 // process never restarts below a position that proxies have seen. At this size, the write at startup
 // is normally the only one.
-const reserve = 1 << 20
+const reservationSize = 1 << 20
 
 // Backoff limits for failed writes.
 const (
@@ -65,8 +65,8 @@ func OpenPosition(path string, now time.Time) (p *Position, lost, err error) {
 
 func (p *Position) open(now time.Time) (opened *Position, lost, err error) {
 	p.delays = backoff.Exact(firstRetry, lastRetry)
-	data, unread := os.ReadFile(p.path)
-	err = unread
+	data, readErr := os.ReadFile(p.path)
+	err = readErr
 	if err == nil {
 		err = json.Unmarshal(data, p)
 	}
@@ -81,9 +81,9 @@ func (p *Position) open(now time.Time) (opened *Position, lost, err error) {
 		p.Epoch, p.Ceiling = uint64(max(now.UnixMilli(), 1)), 0
 	}
 	p.next = p.Ceiling
-	p.Claim()
-	if p.fault != nil && unread != nil && !absent { // a later start might read the old file and return to its epoch
-		return nil, lost, fmt.Errorf("%w: %w; %w", ErrUnsafe, unread, p.fault)
+	p.Reserve()
+	if p.fault != nil && readErr != nil && !absent { // a later start might read the old file and return to its epoch
+		return nil, lost, fmt.Errorf("%w: %w; %w", ErrUnsafe, readErr, p.fault)
 	}
 	if p.fault == nil {
 		p.next++ // manifests may have changed while the source was stopped
@@ -100,13 +100,13 @@ func (p *Position) open(now time.Time) (opened *Position, lost, err error) {
 
 // Reserve writes a reservation if the current one is exhausted or is not on disk. It does nothing
 // during the backoff after a failure.
-func (p *Position) Claim() {
+func (p *Position) Reserve() {
 	if p.fault == nil && p.next < p.Ceiling || p.now().Before(p.retryAt) {
 		return
 	}
 	ceiling := p.Ceiling
 	if p.next >= p.Ceiling {
-		ceiling = p.next + reserve
+		ceiling = p.next + reservationSize
 	}
 	if p.fault = p.record(ceiling); p.fault != nil {
 		p.retryAt = p.now().Add(p.delays.Next())
@@ -119,7 +119,7 @@ func (p *Position) Claim() {
 // Rewrite writes the current reservation again. Call it if the file may have been deleted.
 func (p *Position) Rewrite() {
 	p.fault, p.retryAt = errRewrite, time.Time{} // if the write never succeeds, the next process starts a higher epoch
-	p.Claim()
+	p.Reserve()
 }
 
 var errRewrite = errors.New("the position reservation must be rewritten")
@@ -148,7 +148,7 @@ func (p *Position) Mark() resource.Watermark { return p.mark.Clone() }
 // Advance allocates the next position for a change to the given kind. It repeats the last position if
 // no more can be reserved.
 func (p *Position) Advance(k object.Kind) uint64 {
-	p.Claim()
+	p.Reserve()
 	if p.next < p.Ceiling {
 		p.next++
 	}

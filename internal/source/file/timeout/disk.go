@@ -19,31 +19,31 @@ import (
 
 // Defaults for Config.
 const (
-	Patience = 2 * time.Second
-	Retry    = time.Second
+	DefaultTimeout = 2 * time.Second
+	DefaultRetry   = time.Second
 )
 
 const (
 	// maxHung limits the operations that may hang at once. Operations that follow symlinks are limited
 	// to half, because many links can point to one hung mount and regular files must stay readable.
-	most = 64
+	maxHung = 64
 	// hungDivisor shortens the timeout while any operation is hung. Further operations are then likely
 	// to hang too, and their delays would add up.
-	hasty = 8
+	hungDivisor = 8
 	// maxRetry is the longest delay before a timed-out read is retried.
-	retryMost = 5 * time.Minute
+	maxRetry = 5 * time.Minute
 	// maxTimeout limits the extended timeout of a path that was slow before.
-	patienceMost = time.Minute
+	maxTimeout = time.Minute
 )
 
 // ErrTimeout means that the file system did not respond in time. The path may or may not exist.
-var ErrNoAnswer = errors.New("file system operation timed out")
+var ErrTimeout = errors.New("file system operation timed out")
 
 // Config configures a Disk.
 type Config struct {
-	Patience time.Duration // per operation, extended for slow paths; defaults to DefaultTimeout
-	Retry    time.Duration // first delay before retrying a timed-out read; defaults to DefaultRetry
-	Wake     func()        // optional; called from any goroutine when Recovered has new paths
+	Timeout time.Duration // per operation, extended for slow paths; defaults to DefaultTimeout
+	Retry   time.Duration // first delay before retrying a timed-out read; defaults to DefaultRetry
+	Wake    func()        // optional; called from any goroutine when Recovered has new paths
 	// Before, if set, runs before each operation in that operation's goroutine. Tests use it to
 	// simulate a hung mount.
 	Before func(path string)
@@ -54,27 +54,27 @@ type Disk struct {
 	cfg  Config
 	stop chan struct{} // closed by Close
 
-	mu       sync.Mutex               // guards the fields below
-	silent   map[string]bool          // paths whose operation timed out and has not returned
-	waiting  map[string]bool          // paths skipped because too many operations were hung
-	slow     map[string]time.Duration // extended timeouts of paths that were slow
-	answered []string                 // paths that are ready to retry
+	mu        sync.Mutex               // guards the fields below
+	blocked   map[string]bool          // paths whose operation timed out and has not returned
+	waiting   map[string]bool          // paths skipped because too many operations were hung
+	slow      map[string]time.Duration // extended timeouts of paths that were slow
+	recovered []string                 // paths that are ready to retry
 }
 
 // New returns a Disk.
 func New(cfg Config) *Disk {
-	if cfg.Patience == 0 {
-		cfg.Patience = Patience
+	if cfg.Timeout == 0 {
+		cfg.Timeout = DefaultTimeout
 	}
 	if cfg.Retry == 0 {
-		cfg.Retry = Retry
+		cfg.Retry = DefaultRetry
 	}
 	if cfg.Wake == nil {
 		cfg.Wake = func() {}
 	}
 	return &Disk{
 		cfg: cfg, stop: make(chan struct{}),
-		silent: map[string]bool{}, waiting: map[string]bool{}, slow: map[string]time.Duration{},
+		blocked: map[string]bool{}, waiting: map[string]bool{}, slow: map[string]time.Duration{},
 	}
 }
 
@@ -82,30 +82,30 @@ func New(cfg Config) *Disk {
 func (d *Disk) Close() { close(d.stop) }
 
 // Recovered returns and clears the paths that timed out or were skipped and can now be retried.
-func (d *Disk) Answered() []string {
+func (d *Disk) Recovered() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	out := d.answered
-	d.answered = nil
+	out := d.recovered
+	d.recovered = nil
 	slices.Sort(out)
 	return slices.Compact(out)
 }
 
 // LinkMode specifies whether an operation may follow a symlink.
-type Sort bool
+type LinkMode bool
 
 // Link modes.
 const (
-	Here   Sort = false // the operation accesses only the path itself
-	Follow Sort = true  // the operation may reach another file system
+	NoFollow LinkMode = false // the operation accesses only the path itself
+	Follow   LinkMode = true  // the operation may reach another file system
 )
 
 // Do runs an operation on a path. It returns ErrTimeout if the operation takes too long, if the path
 // is still hung, or if too many operations are hung. The function may keep running after Do returns,
 // so it must not modify shared state.
-func Ask[T any](d *Disk, path string, sort Sort, do func() (T, error)) (T, error) {
+func Do[T any](d *Disk, path string, mode LinkMode, do func() (T, error)) (T, error) {
 	var none T
-	patience, err := d.begin(path, sort)
+	timeout, err := d.begin(path, mode)
 	if err != nil {
 		return none, err
 	}
@@ -117,12 +117,12 @@ func Ask[T any](d *Disk, path string, sort Sort, do func() (T, error)) (T, error
 	call := &call{disk: d, path: path, began: time.Now()}
 	go func() {
 		var a answer
-		if !call.persist(func() error { a.value, a.err = do(); return a.err }) {
+		if !call.run(func() error { a.value, a.err = do(); return a.err }) {
 			return
 		}
 		call.end(func() { answers <- a })
 	}()
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	select {
 	case a := <-answers:
@@ -130,30 +130,30 @@ func Ask[T any](d *Disk, path string, sort Sort, do func() (T, error)) (T, error
 	case <-timer.C:
 	}
 	if call.giveUp() {
-		return none, ErrNoAnswer
+		return none, ErrTimeout
 	}
 	a := <-answers
 	return a.value, a.err
 }
 
 // begin returns the timeout for an operation, or an error if the operation must be skipped.
-func (d *Disk) begin(path string, sort Sort) (time.Duration, error) {
+func (d *Disk) begin(path string, mode LinkMode) (time.Duration, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	bound := most
-	if sort == Follow {
+	bound := maxHung
+	if mode == Follow {
 		bound /= 2
 	}
-	switch n := len(d.silent); {
-	case d.silent[path]:
-		return 0, ErrNoAnswer
+	switch n := len(d.blocked); {
+	case d.blocked[path]:
+		return 0, ErrTimeout
 	case n >= bound:
 		d.waiting[path] = true
-		return 0, fmt.Errorf("skipped because %d other operations are hung: %w", n, ErrNoAnswer)
+		return 0, fmt.Errorf("skipped because %d other operations are hung: %w", n, ErrTimeout)
 	case n > 0:
-		return max(d.cfg.Patience/hasty, d.slow[path]), nil
+		return max(d.cfg.Timeout/hungDivisor, d.slow[path]), nil
 	}
-	return max(d.cfg.Patience, d.slow[path]), nil
+	return max(d.cfg.Timeout, d.slow[path]), nil
 }
 
 // call is one running operation.
@@ -162,14 +162,14 @@ type call struct {
 	path  string
 	began time.Time
 
-	given, ended bool // guarded by disk.mu
+	abandoned, ended bool // guarded by disk.mu
 }
 
 // run performs the operation, and retries it with backoff while it fails with a read deadline. It
 // returns false if the Disk is closed first.
-func (c *call) persist(do func() error) bool {
+func (c *call) run(do func() error) bool {
 	d := c.disk
-	retry := backoff.Exact(d.cfg.Retry, retryMost)
+	retry := backoff.Exact(d.cfg.Retry, maxRetry)
 	for {
 		if d.cfg.Before != nil {
 			d.cfg.Before(c.path)
@@ -188,21 +188,21 @@ func (c *call) persist(do func() error) bool {
 }
 
 // end delivers the result. If the caller has timed out, it marks the path as recovered instead.
-func (c *call) end(hand func()) {
+func (c *call) end(deliver func()) {
 	d := c.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	c.ended = true
-	if !c.given {
+	if !c.abandoned {
 		delete(d.slow, c.path)
-		hand() // the channel is buffered, so this does not block
+		deliver() // the channel is buffered, so this does not block
 		return
 	}
-	d.slow[c.path] = min(2*time.Since(c.began), patienceMost)
-	delete(d.silent, c.path)
-	d.answered = append(d.answered, c.path)
+	d.slow[c.path] = min(2*time.Since(c.began), maxTimeout)
+	delete(d.blocked, c.path)
+	d.recovered = append(d.recovered, c.path)
 	for path := range d.waiting {
-		d.answered = append(d.answered, path)
+		d.recovered = append(d.recovered, path)
 	}
 	clear(d.waiting)
 	d.cfg.Wake()
@@ -214,8 +214,8 @@ func (c *call) giveUp() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !c.ended {
-		c.given = true
-		d.silent[c.path] = true
+		c.abandoned = true
+		d.blocked[c.path] = true
 	}
-	return c.given
+	return c.abandoned
 }

@@ -31,7 +31,7 @@ func newHung(t *testing.T) *hung {
 	t.Helper()
 	h := &hung{t: t, wake: make(chan struct{}, 1), release: make(chan struct{})}
 	h.Disk = New(Config{
-		Patience: 20 * time.Millisecond, Retry: time.Millisecond,
+		Timeout: 20 * time.Millisecond, Retry: time.Millisecond,
 		Wake: func() {
 			select {
 			case h.wake <- struct{}{}:
@@ -51,13 +51,13 @@ func newHung(t *testing.T) *hung {
 	return h
 }
 
-func (h *hung) ask(path string, sort Sort) error {
-	_, err := Ask(h.Disk, path, sort, func() (struct{}, error) { return struct{}{}, nil })
+func (h *hung) ask(path string, mode LinkMode) error {
+	_, err := Do(h.Disk, path, mode, func() (struct{}, error) { return struct{}{}, nil })
 	return err
 }
 
 // awaitRecovered waits until Recovered has returned all the wanted paths.
-func (h *hung) told(want []string) {
+func (h *hung) awaitRecovered(want []string) {
 	h.t.Helper()
 	deadline := time.After(20 * time.Second)
 	got := map[string]bool{}
@@ -70,7 +70,7 @@ func (h *hung) told(want []string) {
 		case <-deadline:
 			h.t.Fatalf("paths never recovered: %v", missing())
 		}
-		for _, p := range h.Answered() {
+		for _, p := range h.Recovered() {
 			got[p] = true
 		}
 	}
@@ -79,22 +79,22 @@ func (h *hung) told(want []string) {
 func TestHungOperationTimesOutAndRecovers(t *testing.T) {
 	h := newHung(t)
 	for range 3 {
-		if err := h.ask("/hung/a", Here); !errors.Is(err, ErrNoAnswer) {
+		if err := h.ask("/hung/a", NoFollow); !errors.Is(err, ErrTimeout) {
 			t.Fatalf("got %v, want ErrTimeout", err)
 		}
 	}
 	if n := h.under.Load(); n != 1 {
 		t.Errorf("%d operations wait on one path", n)
 	}
-	if err := h.ask("/fine/a", Here); err != nil {
+	if err := h.ask("/fine/a", NoFollow); err != nil {
 		t.Errorf("another path: %v", err)
 	}
-	if list := h.Answered(); list != nil {
+	if list := h.Recovered(); list != nil {
 		t.Errorf("%v recovered too early", list)
 	}
 	close(h.release)
-	h.told([]string{"/hung/a"})
-	if err := h.ask("/hung/a", Here); err != nil {
+	h.awaitRecovered([]string{"/hung/a"})
+	if err := h.ask("/hung/a", NoFollow); err != nil {
 		t.Errorf("once it answers: %v", err)
 	}
 }
@@ -102,18 +102,18 @@ func TestHungOperationTimesOutAndRecovers(t *testing.T) {
 func TestHungOperationsAreLimited(t *testing.T) {
 	h := newHung(t)
 	var all []string
-	for _, sort := range []Sort{Follow, Here} {
-		for i := range most {
-			path := fmt.Sprintf("/hung/%v/%d", sort, i)
+	for _, mode := range []LinkMode{Follow, NoFollow} {
+		for i := range maxHung {
+			path := fmt.Sprintf("/hung/%v/%d", mode, i)
 			all = append(all, path)
-			if err := h.ask(path, sort); !errors.Is(err, ErrNoAnswer) {
+			if err := h.ask(path, mode); !errors.Is(err, ErrTimeout) {
 				t.Fatalf("got %v, want ErrTimeout", err)
 			}
 		}
-		want := most
-		if sort == Follow {
+		want := maxHung
+		if mode == Follow {
 			want /= 2
-			if err := h.ask("/fine/a", Here); err != nil {
+			if err := h.ask("/fine/a", NoFollow); err != nil {
 				t.Errorf("hung symlinks blocked a regular file: %v", err)
 			}
 		}
@@ -122,7 +122,7 @@ func TestHungOperationsAreLimited(t *testing.T) {
 		}
 	}
 	close(h.release)
-	h.told(all)
+	h.awaitRecovered(all)
 }
 
 func TestReadDeadlineIsRetried(t *testing.T) {
@@ -133,23 +133,23 @@ func TestReadDeadlineIsRetried(t *testing.T) {
 			tries <- i
 		}
 	}()
-	_, err := Ask(h.Disk, "/fine/slow", Here, func() (struct{}, error) {
+	_, err := Do(h.Disk, "/fine/slow", NoFollow, func() (struct{}, error) {
 		if <-tries < 2 {
 			return struct{}{}, fmt.Errorf("read: %w", os.ErrDeadlineExceeded)
 		}
 		<-h.release
 		return struct{}{}, nil
 	})
-	if !errors.Is(err, ErrNoAnswer) {
+	if !errors.Is(err, ErrTimeout) {
 		t.Fatalf("got %v, want ErrTimeout", err)
 	}
 	close(h.release)
-	h.told([]string{"/fine/slow"})
+	h.awaitRecovered([]string{"/fine/slow"})
 }
 
 func TestCloseStopsRetries(t *testing.T) {
-	d := New(Config{Patience: time.Millisecond, Retry: time.Hour})
-	if _, err := Ask(d, "a", Here, func() (int, error) { return 0, os.ErrDeadlineExceeded }); !errors.Is(err, ErrNoAnswer) {
+	d := New(Config{Timeout: time.Millisecond, Retry: time.Hour})
+	if _, err := Do(d, "a", NoFollow, func() (int, error) { return 0, os.ErrDeadlineExceeded }); !errors.Is(err, ErrTimeout) {
 		t.Fatal(err)
 	}
 	d.Close() // the leak check fails if the goroutine keeps retrying
@@ -158,13 +158,13 @@ func TestCloseStopsRetries(t *testing.T) {
 // Otherwise a path that is always slower than the timeout could never be read.
 func TestSlowPathGetsLongerTimeout(t *testing.T) {
 	h := newHung(t)
-	if err := h.ask("/hung/a", Here); !errors.Is(err, ErrNoAnswer) {
+	if err := h.ask("/hung/a", NoFollow); !errors.Is(err, ErrTimeout) {
 		t.Fatal(err)
 	}
 	close(h.release)
-	h.told([]string{"/hung/a"})
-	if patience, err := h.begin("/hung/a", Here); err != nil || patience < 40*time.Millisecond {
-		t.Errorf("waits %s, %v, want twice what it took", patience, err)
+	h.awaitRecovered([]string{"/hung/a"})
+	if timeout, err := h.begin("/hung/a", NoFollow); err != nil || timeout < 40*time.Millisecond {
+		t.Errorf("waits %s, %v, want twice what it took", timeout, err)
 	}
 }
 
@@ -203,7 +203,7 @@ func TestRead(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	if errors.Is(ErrGone, ErrNoAnswer) {
+	if errors.Is(ErrGone, ErrTimeout) {
 		t.Error("a missing file was reported as a timeout")
 	}
 }

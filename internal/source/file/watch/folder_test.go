@@ -28,7 +28,7 @@ func TestFileInUnwatchedDirectoryIsGone(t *testing.T) {
 	}
 	defer tr.Close()
 	late := time.After(20 * time.Second)
-	until := func(what string, ok func(Seen) bool) {
+	until := func(what string, ok func(Changes) bool) {
 		t.Helper()
 		for seen := tr.Take(); !ok(seen); seen = tr.Take() {
 			select {
@@ -38,17 +38,17 @@ func TestFileInUnwatchedDirectoryIsGone(t *testing.T) {
 			}
 		}
 	}
-	until("the file is seen", func(s Seen) bool { return slices.Contains(s.Look, "sub/a.yaml") })
+	until("the file is seen", func(s Changes) bool { return slices.Contains(s.Changed, "sub/a.yaml") })
 	if err := os.RemoveAll(filepath.Join(root, "sub")); err != nil {
 		t.Fatal(err)
 	}
-	until("the folder is forgotten", func(Seen) bool { return tr.dirs["sub"] == nil })
+	until("the folder is forgotten", func(Changes) bool { return tr.dirs["sub"] == nil })
 
 	write() // Take has not processed these events yet
 	if _, err := tr.Read("sub/a.yaml"); !errors.Is(err, ErrGone) {
 		t.Fatalf("before the directory is watched: %v, want ErrGone", err)
 	}
-	until("the new file is seen", func(s Seen) bool { return slices.Contains(s.Look, "sub/a.yaml") })
+	until("the new file is seen", func(s Changes) bool { return slices.Contains(s.Changed, "sub/a.yaml") })
 	if data, err := tr.Read("sub/a.yaml"); err != nil || string(data) != "a" {
 		t.Fatalf("after it: %q, %v", data, err)
 	}

@@ -79,11 +79,11 @@ func (n *notifier) push(events []event) {
 		n.queue, n.overflow = nil, true
 	}
 	n.mu.Unlock()
-	n.poke()
+	n.notify()
 }
 
 // notify wakes the consumer without blocking.
-func (n *notifier) poke() {
+func (n *notifier) notify() {
 	select {
 	case n.wake <- struct{}{}:
 	default:
@@ -135,17 +135,17 @@ func parseEvents(buf []byte) []event {
 		e := event{wd: int(wd), name: string(name), dir: bits&unix.IN_ISDIR != 0, lost: bits&unix.IN_Q_OVERFLOW != 0}
 		switch {
 		case bits&(unix.IN_CLOSE_WRITE|unix.IN_MOVED_TO) != 0:
-			e.what = written
+			e.op = written
 		case bits&unix.IN_CREATE != 0:
-			e.what = created
+			e.op = created
 		case bits&(unix.IN_MOVED_FROM|unix.IN_DELETE) != 0:
-			e.what = removed
+			e.op = removed
 		case bits&unix.IN_ATTRIB != 0:
-			e.what = touched
+			e.op = touched
 		case bits&(unix.IN_DELETE_SELF|unix.IN_MOVE_SELF|unix.IN_UNMOUNT) != 0:
-			e.what = self
+			e.op = self
 		case bits&unix.IN_IGNORED != 0:
-			e.what = ended
+			e.op = ended
 		}
 		out = append(out, e)
 	}

@@ -21,5 +21,5 @@ func (t *Tree) Read(p string) ([]byte, error) {
 	if d == nil {
 		return nil, ErrGone
 	}
-	return t.disk.Read(t.abs(p), timeout.Sort(d.links[path.Base(p)]), MaxFile)
+	return t.disk.Read(t.abs(p), timeout.LinkMode(d.links[path.Base(p)]), MaxFile)
 }

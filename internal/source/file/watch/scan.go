@@ -27,7 +27,7 @@ func (t *Tree) scan(p string) {
 		d = newDir()
 		t.dirs[p] = d
 	}
-	if errors.Is(err, timeout.ErrNoAnswer) { // without the real path, cycles and exclusions cannot be checked
+	if errors.Is(err, timeout.ErrTimeout) { // without the real path, cycles and exclusions cannot be checked
 		t.faults[p] = err
 		return
 	}
@@ -58,18 +58,18 @@ func (t *Tree) compare(p string, d *dir, entries []fs.DirEntry) {
 		}
 		link, isDir := e.Type()&fs.ModeSymlink != 0, e.IsDir()
 		if link {
-			isDir = t.leadsToFolder(d, path.Join(p, name))
+			isDir = t.linksToDir(d, path.Join(p, name))
 		}
 		switch {
 		case isDir:
 			now.addSub(name, link)
-		case wanted(name):
+		case isManifest(name):
 			now.addFile(name, link)
 		}
 	}
 	for name := range d.files {
 		if !now.files[name] {
-			t.fade(path.Join(p, name))
+			t.markVanished(path.Join(p, name))
 		}
 	}
 	for name := range d.subs {
@@ -79,7 +79,7 @@ func (t *Tree) compare(p string, d *dir, entries []fs.DirEntry) {
 	}
 	d.files, d.subs, d.links = now.files, now.subs, now.links
 	for name := range d.files {
-		t.atOnce(path.Join(p, name))
+		t.markChanged(path.Join(p, name))
 	}
 	for name := range d.subs {
 		t.scan(path.Join(p, name))
@@ -145,7 +145,7 @@ func (t *Tree) drop(p string) {
 		t.drop(path.Join(p, name))
 	}
 	for name := range d.files {
-		t.fade(path.Join(p, name))
+		t.markVanished(path.Join(p, name))
 	}
 	t.unregister(p)
 	delete(t.dirs, p)
@@ -193,18 +193,18 @@ func (t *Tree) detach() {
 // release removes a watch if nothing uses it any more.
 func (t *Tree) release(wd int, w *watch) {
 	if len(w.dirs) == 0 && len(w.targets) == 0 && w.parent == "" {
-		t.notes.remove(wd)
+		t.notifier.remove(wd)
 		delete(t.watch, wd)
 	}
 }
 
 // watchTarget watches the target of p if p is a symlink, and releases the watch on its previous
 // target.
-func (t *Tree) follow(p string) {
+func (t *Tree) watchTarget(p string) {
 	real := ""
 	if d := t.dirs[parent(p)]; d != nil && d.links[path.Base(p)] {
 		var err error
-		if real, err = t.real(p); errors.Is(err, timeout.ErrNoAnswer) {
+		if real, err = t.real(p); errors.Is(err, timeout.ErrTimeout) {
 			return
 		} // Read reports a dangling symlink
 	}

@@ -48,24 +48,24 @@ type Config struct {
 // Tree watches one directory recursively. Only Wake and Read may be called from several goroutines,
 // and Read must not overlap with Take.
 type Tree struct {
-	root   string
-	except string // Config.Except with symlinks resolved
-	settle time.Duration
-	now    func() time.Time
-	notes  *notifier
-	disk   *timeout.Disk
+	root     string
+	except   string // Config.Except with symlinks resolved
+	settle   time.Duration
+	now      func() time.Time
+	notifier *notifier
+	disk     *timeout.Disk
 
 	dirs   map[string]*dir // by path; "" is the root
 	watch  map[int]*watch
 	linked map[string]string // resolved target of each symlinked file
 
-	rescan  bool                 // the next Take must scan the whole tree
-	absent  error                // why the root cannot be watched
-	retry   time.Time            // when to try the root again
-	faults  map[string]error     // why a directory cannot be watched, by path
-	look    map[string]bool      // files to report in the next Take
-	fading  map[string]bool      // files that vanished since the last Take
-	waiting map[string]time.Time // when to check each path that is settling
+	rescan   bool                 // the next Take must scan the whole tree
+	absent   error                // why the root cannot be watched
+	retry    time.Time            // when to try the root again
+	faults   map[string]error     // why a directory cannot be watched, by path
+	changed  map[string]bool      // files to report in the next Take
+	vanished map[string]bool      // files that vanished since the last Take
+	waiting  map[string]time.Time // when to check each path that is settling
 }
 
 // dir is the last known content of a directory.
@@ -85,11 +85,11 @@ type watch struct {
 	parent  string // the root's base name, if the root is a symlink in this directory
 }
 
-type what int
+type operation int
 
 const (
-	nothing what = iota
-	written      // closed after writing, or moved here
+	nothing operation = iota
+	written           // closed after writing, or moved here
 	created
 	removed
 	touched
@@ -102,16 +102,16 @@ type event struct {
 	name string
 	dir  bool
 	lost bool // the kernel dropped events
-	what what
+	op   operation
 }
 
 // Changes describes what happened since the last Take.
-type Seen struct {
-	Look   []string         // sorted files to read now; Read returns ErrGone for deleted ones
-	Fading []string         // sorted files that just disappeared and may still be replaced
-	Faults map[string]error // directories that cannot be watched, by path; "" is the root
-	First  time.Time        // arrival time of the oldest event; zero if there was none
-	Next   time.Time        // when to call Take even without a wake-up; zero if not needed
+type Changes struct {
+	Changed  []string         // sorted files to read now; Read returns ErrGone for deleted ones
+	Vanished []string         // sorted files that just disappeared and may still be replaced
+	Faults   map[string]error // directories that cannot be watched, by path; "" is the root
+	First    time.Time        // arrival time of the oldest event; zero if there was none
+	Next     time.Time        // when to call Take even without a wake-up; zero if not needed
 }
 
 // Open starts watching cfg.Root, which need not exist. The first Take reports every file.
@@ -123,7 +123,7 @@ func Open(cfg Config) (*Tree, error) {
 	t := &Tree{
 		root: root, settle: cfg.Settle, now: cfg.Now, rescan: true,
 		dirs: map[string]*dir{}, watch: map[int]*watch{}, linked: map[string]string{},
-		faults: map[string]error{}, look: map[string]bool{}, fading: map[string]bool{}, waiting: map[string]time.Time{},
+		faults: map[string]error{}, changed: map[string]bool{}, vanished: map[string]bool{}, waiting: map[string]time.Time{},
 	}
 	if cfg.Except != "" {
 		if t.except, err = filepath.EvalSymlinks(cfg.Except); err != nil {
@@ -136,10 +136,10 @@ func Open(cfg Config) (*Tree, error) {
 	if t.now == nil {
 		t.now = time.Now
 	}
-	if t.notes, err = newNotifier(t.now); err != nil {
+	if t.notifier, err = newNotifier(t.now); err != nil {
 		return nil, err
 	}
-	cfg.Disk.Wake = t.notes.poke
+	cfg.Disk.Wake = t.notifier.notify
 	t.disk = timeout.New(cfg.Disk)
 	return t, nil
 }
@@ -147,20 +147,20 @@ func Open(cfg Config) (*Tree, error) {
 // Close stops watching.
 func (t *Tree) Close() {
 	t.disk.Close()
-	t.notes.close()
+	t.notifier.close()
 }
 
 // Wake returns a channel that receives a value when Take should be called.
-func (t *Tree) Wake() <-chan struct{} { return t.notes.wake }
+func (t *Tree) Wake() <-chan struct{} { return t.notifier.wake }
 
 // Take processes pending events and returns the changes since the last call.
-func (t *Tree) Take() Seen {
-	events, first, overflow := t.notes.take()
+func (t *Tree) Take() Changes {
+	events, first, overflow := t.notifier.take()
 	for _, e := range events {
 		t.handle(e)
 	}
-	for _, name := range t.disk.Answered() {
-		t.answered(name)
+	for _, name := range t.disk.Recovered() {
+		t.recheck(name)
 	}
 	now := t.now()
 	if overflow || t.rescan || (t.absent != nil && !now.Before(t.retry)) {
@@ -172,15 +172,15 @@ func (t *Tree) Take() Seen {
 			t.due(p)
 		}
 	}
-	seen := Seen{
-		Look: slices.Sorted(maps.Keys(t.look)), First: first,
-		Fading: slices.Sorted(maps.Keys(t.fading)), Faults: maps.Clone(t.faults),
+	seen := Changes{
+		Changed: slices.Sorted(maps.Keys(t.changed)), First: first,
+		Vanished: slices.Sorted(maps.Keys(t.vanished)), Faults: maps.Clone(t.faults),
 	}
-	for _, p := range seen.Look {
-		t.follow(p)
+	for _, p := range seen.Changed {
+		t.watchTarget(p)
 	}
-	clear(t.look)
-	clear(t.fading)
+	clear(t.changed)
+	clear(t.vanished)
 	for _, due := range t.waiting {
 		seen.Next = earlier(seen.Next, due)
 	}
@@ -203,10 +203,10 @@ func (t *Tree) due(p string) {
 	if t.dirs[p] != nil {
 		t.scan(p)
 	}
-	if !wanted(path.Base(p)) {
+	if !isManifest(path.Base(p)) {
 		return
 	}
-	t.look[p] = true
+	t.changed[p] = true
 	info, err := t.lstat(p)
 	if d := t.dirs[parent(p)]; d != nil && err == nil && !info.IsDir() {
 		d.addFile(path.Base(p), isLink(info))
@@ -220,26 +220,26 @@ func (t *Tree) handle(e event) {
 	}
 	for _, p := range slices.Clone(w.dirs) {
 		switch {
-		case e.what == self && p == "":
+		case e.op == self && p == "":
 			t.detach()
 			t.rescan = true
-		case e.what == ended:
+		case e.op == ended:
 			t.unregister(p)
 		case e.name != "":
 			t.entry(p, e)
 		}
 	}
-	if w.parent != "" && e.name == w.parent && (e.what == written || e.what == created) {
+	if w.parent != "" && e.name == w.parent && (e.op == written || e.op == created) {
 		t.rescan = true
 	}
 	for _, p := range w.targets[e.name] {
-		if e.what == written {
-			t.atOnce(p)
+		if e.op == written {
+			t.markChanged(p)
 		} else {
-			t.later(p)
+			t.checkLater(p)
 		}
 	}
-	if e.what == ended {
+	if e.op == ended {
 		delete(t.watch, e.wd)
 	}
 }
@@ -250,26 +250,26 @@ func (t *Tree) entry(p string, e event) {
 	if d == nil {
 		return
 	}
-	if !wanted(e.name) {
-		t.beside(p, d)
+	if !isManifest(e.name) {
+		t.recheckLinks(p, d)
 	}
 	if strings.HasPrefix(e.name, ".") {
 		return
 	}
-	switch e.what {
+	switch e.op {
 	case removed:
 		if d.subs[e.name] {
 			t.drop(at)
 		}
 		if d.files[e.name] {
 			d.forget(e.name)
-			t.fade(at)
+			t.markVanished(at)
 		}
 	case written, created:
 		t.appeared(d, at, e)
 	case touched:
-		if d.subs[e.name] || wanted(e.name) {
-			t.later(at)
+		if d.subs[e.name] || isManifest(e.name) {
+			t.checkLater(at)
 		}
 	case nothing, self, ended:
 	}
@@ -280,14 +280,14 @@ func (t *Tree) appeared(d *dir, at string, e event) {
 	name := path.Base(at)
 	info, err := t.lstat(at)
 	if err != nil {
-		if wanted(name) && !e.dir {
-			t.later(at)
+		if isManifest(name) && !e.dir {
+			t.checkLater(at)
 		}
 		return
 	}
 	link, isFolder := isLink(info), info.IsDir()
 	if link {
-		isFolder = t.leadsToFolder(d, at)
+		isFolder = t.linksToDir(d, at)
 	}
 	if d.subs[name] && !isFolder {
 		t.drop(at)
@@ -296,44 +296,44 @@ func (t *Tree) appeared(d *dir, at string, e event) {
 	case isFolder:
 		d.addSub(name, link)
 		t.scan(at)
-	case !wanted(name):
-	case e.what == written || link || links(info) > 1:
+	case !isManifest(name):
+	case e.op == written || link || links(info) > 1:
 		d.addFile(name, link)
-		t.atOnce(at)
+		t.markChanged(at)
 	default: // probably still being written; check later in case no close event follows
 		d.addFile(name, link)
-		t.later(at)
+		t.checkLater(at)
 	}
 }
 
 // recheckLinks checks the symlinks in directory p after a non-manifest entry changed, because they may
 // resolve through that entry.
-func (t *Tree) beside(p string, d *dir) {
+func (t *Tree) recheckLinks(p string, d *dir) {
 	for _, name := range slices.Sorted(maps.Keys(d.links)) {
 		if at := path.Join(p, name); d.subs[name] {
 			t.scan(at)
 		} else {
-			t.atOnce(at)
+			t.markChanged(at)
 		}
 	}
 }
 
-func (t *Tree) atOnce(p string) {
+func (t *Tree) markChanged(p string) {
 	delete(t.waiting, p)
-	delete(t.fading, p)
-	t.look[p] = true
+	delete(t.vanished, p)
+	t.changed[p] = true
 }
 
-func (t *Tree) later(p string) {
+func (t *Tree) checkLater(p string) {
 	if _, already := t.waiting[p]; !already {
 		t.waiting[p] = t.now().Add(t.settle)
 	}
 }
 
-func (t *Tree) fade(p string) {
-	delete(t.look, p)
-	t.fading[p] = true
-	t.later(p)
+func (t *Tree) markVanished(p string) {
+	delete(t.changed, p)
+	t.vanished[p] = true
+	t.checkLater(p)
 }
 
 func (t *Tree) abs(p string) string { return filepath.Join(t.root, filepath.FromSlash(p)) }
@@ -346,7 +346,7 @@ func parent(p string) string {
 }
 
 // isManifest reports whether name is a manifest file name.
-func wanted(name string) bool {
+func isManifest(name string) bool {
 	if strings.HasPrefix(name, ".") {
 		return false
 	}

@@ -23,33 +23,33 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // consumer reads the files that a Tree reports, as the file source does.
-type follower struct {
+type consumer struct {
 	*testing.T
-	root    string
-	tree    *Tree
-	content map[string]string // by path
-	fading  map[string]bool   // every file ever reported as vanished
-	looks   int
-	faults  map[string]error
-	next    time.Time
+	root     string
+	tree     *Tree
+	content  map[string]string // by path
+	vanished map[string]bool   // every file ever reported as vanished
+	reads    int
+	faults   map[string]error
+	next     time.Time
 }
 
-func follow(t *testing.T, root string) *follower {
+func newConsumer(t *testing.T, root string) *consumer {
 	t.Helper()
 	tr, err := Open(Config{Root: root, Settle: 20 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(tr.Close)
-	f := &follower{T: t, root: root, tree: tr, content: map[string]string{}, fading: map[string]bool{}}
+	f := &consumer{T: t, root: root, tree: tr, content: map[string]string{}, vanished: map[string]bool{}}
 	f.take()
 	return f
 }
 
-func (f *follower) take() {
+func (f *consumer) take() {
 	seen := f.tree.Take()
-	for _, p := range seen.Look {
-		f.looks++
+	for _, p := range seen.Changed {
+		f.reads++
 		data, err := f.tree.Read(p)
 		switch {
 		case err == nil:
@@ -58,14 +58,14 @@ func (f *follower) take() {
 			delete(f.content, p)
 		}
 	}
-	for _, p := range seen.Fading {
-		f.fading[p] = true
+	for _, p := range seen.Vanished {
+		f.vanished[p] = true
 	}
 	f.faults, f.next = seen.Faults, seen.Next
 }
 
 // step waits for a wake-up or a timer and then processes the changes.
-func (f *follower) step(deadline time.Time) bool {
+func (f *consumer) step(deadline time.Time) bool {
 	due := deadline
 	if !f.next.IsZero() && f.next.Before(due) {
 		due = f.next
@@ -81,7 +81,7 @@ func (f *follower) step(deadline time.Time) bool {
 }
 
 // until processes changes until done returns true.
-func (f *follower) until(what string, done func() bool) {
+func (f *consumer) until(what string, done func() bool) {
 	f.Helper()
 	deadline := time.Now().Add(10 * time.Second)
 	for !done() {
@@ -91,28 +91,28 @@ func (f *follower) until(what string, done func() bool) {
 	}
 }
 
-func (f *follower) want(content map[string]string) {
+func (f *consumer) want(content map[string]string) {
 	f.Helper()
 	f.until(fmt.Sprintf("want %v", content), func() bool { return maps.Equal(f.content, content) })
 }
 
-func (f *follower) path(p string) string { return filepath.Join(f.root, p) }
+func (f *consumer) path(p string) string { return filepath.Join(f.root, p) }
 
-func (f *follower) must(err error) {
+func (f *consumer) must(err error) {
 	f.Helper()
 	if err != nil {
 		f.Fatal(err)
 	}
 }
 
-func (f *follower) write(p, text string) {
+func (f *consumer) write(p, text string) {
 	f.Helper()
 	f.must(os.MkdirAll(filepath.Dir(f.path(p)), 0o755))
 	f.must(os.WriteFile(f.path(p), []byte(text), 0o644))
 }
 
 // place renames a finished file into place.
-func (f *follower) place(p, text string) {
+func (f *consumer) place(p, text string) {
 	f.Helper()
 	temp := filepath.Join(filepath.Dir(p), ".tmp-"+filepath.Base(p))
 	f.write(temp, text)
@@ -120,45 +120,45 @@ func (f *follower) place(p, text string) {
 }
 
 func TestFileOperationsAreDetected(t *testing.T) {
-	cases := map[string]func(f *follower){
-		"a file renamed into place": func(f *follower) {
+	cases := map[string]func(f *consumer){
+		"a file renamed into place": func(f *consumer) {
 			f.place("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
 			f.place("a.yaml", "2")
 			f.want(map[string]string{"a.yaml": "2"})
 		},
-		"a file written in place": func(f *follower) {
+		"a file written in place": func(f *consumer) {
 			f.write("a.json", "1")
 			f.want(map[string]string{"a.json": "1"})
 			f.write("a.json", "2")
 			f.want(map[string]string{"a.json": "2"})
 		},
-		"a file removed": func(f *follower) {
+		"a file removed": func(f *consumer) {
 			f.write("a.yml", "1")
 			f.want(map[string]string{"a.yml": "1"})
 			f.must(os.Remove(f.path("a.yml")))
 			f.want(map[string]string{})
 		},
-		"a file with another name": func(f *follower) {
+		"a file with another name": func(f *consumer) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
 			f.must(os.Rename(f.path("a.yaml"), f.path("b.yaml")))
 			f.want(map[string]string{"b.yaml": "1"})
 		},
-		"a file renamed to another extension": func(f *follower) {
+		"a file renamed to another extension": func(f *consumer) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
 			f.must(os.Rename(f.path("a.yaml"), f.path("a.yaml.off")))
 			f.want(map[string]string{})
 		},
-		"other files and hidden ones": func(f *follower) {
+		"other files and hidden ones": func(f *consumer) {
 			for _, p := range []string{"a.txt", ".b.yaml", "c.yaml~", ".git/d.yaml", "yaml"} {
 				f.write(p, "1")
 			}
 			f.write("z.yaml", "1")
 			f.want(map[string]string{"z.yaml": "1"})
 		},
-		"a new folder with files, and its removal": func(f *follower) {
+		"a new folder with files, and its removal": func(f *consumer) {
 			f.write("a/b/c.yaml", "1")
 			f.write("a/d.yaml", "2")
 			f.want(map[string]string{"a/b/c.yaml": "1", "a/d.yaml": "2"})
@@ -169,7 +169,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.write("a/b/c.yaml", "4")
 			f.want(map[string]string{"a/b/c.yaml": "4"})
 		},
-		"a folder with another name": func(f *follower) {
+		"a folder with another name": func(f *consumer) {
 			f.write("a/b/c.yaml", "1")
 			f.want(map[string]string{"a/b/c.yaml": "1"})
 			f.must(os.Rename(f.path("a"), f.path("z")))
@@ -177,7 +177,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.write("z/b/c.yaml", "2")
 			f.want(map[string]string{"z/b/c.yaml": "2"})
 		},
-		"a folder moved out of the tree": func(f *follower) {
+		"a folder moved out of the tree": func(f *consumer) {
 			f.write("a/c.yaml", "1")
 			f.want(map[string]string{"a/c.yaml": "1"})
 			away := filepath.Join(f.TempDir(), "away")
@@ -187,12 +187,12 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.write("z.yaml", "1")
 			f.want(map[string]string{"z.yaml": "1"})
 		},
-		"a hard link": func(f *follower) {
+		"a hard link": func(f *consumer) {
 			f.write("a.txt", "1")
 			f.must(os.Link(f.path("a.txt"), f.path("a.yaml")))
 			f.want(map[string]string{"a.yaml": "1"})
 		},
-		"the root removed and made again": func(f *follower) {
+		"the root removed and made again": func(f *consumer) {
 			f.write("a/a.yaml", "1")
 			f.want(map[string]string{"a/a.yaml": "1"})
 			f.must(os.Rename(f.root, f.root+"-away"))
@@ -207,7 +207,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.write("a/b.yaml", "3")
 			f.want(map[string]string{"a/b.yaml": "3"})
 		},
-		"another directory in the root's place": func(f *follower) {
+		"another directory in the root's place": func(f *consumer) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
 			next := f.root + "-next"
@@ -219,7 +219,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.write("b.yaml", "3")
 			f.want(map[string]string{"b.yaml": "3"})
 		},
-		"a mounted ConfigMap": func(f *follower) {
+		"a mounted ConfigMap": func(f *consumer) {
 			f.write("..one/a.yaml", "1")
 			f.must(os.Symlink("..one", f.path("..data")))
 			f.must(os.Symlink("..data/a.yaml", f.path("a.yaml")))
@@ -230,7 +230,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.must(os.RemoveAll(f.path("..one")))
 			f.want(map[string]string{"a.yaml": "2"})
 		},
-		"a link to a file elsewhere that is written": func(f *follower) {
+		"a link to a file elsewhere that is written": func(f *consumer) {
 			target := filepath.Join(f.TempDir(), "target")
 			f.must(os.WriteFile(target, []byte("1"), 0o644))
 			f.must(os.Symlink(target, f.path("a.yaml")))
@@ -243,7 +243,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.must(os.Remove(f.path("a.yaml")))
 			f.want(map[string]string{})
 		},
-		"a link to a folder, and to another": func(f *follower) {
+		"a link to a folder, and to another": func(f *consumer) {
 			one, two := f.TempDir(), f.TempDir()
 			f.must(os.WriteFile(filepath.Join(one, "a.yaml"), []byte("1"), 0o644))
 			f.must(os.WriteFile(filepath.Join(two, "b.yaml"), []byte("2"), 0o644))
@@ -257,13 +257,13 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.must(os.WriteFile(filepath.Join(two, "b.yaml"), []byte("4"), 0o644))
 			f.want(map[string]string{"sub/b.yaml": "4"})
 		},
-		"a link in a circle": func(f *follower) {
+		"a link in a circle": func(f *consumer) {
 			f.write("a/a.yaml", "1")
 			f.must(os.Symlink("..", f.path("a/up")))
 			f.write("a/b.yaml", "2")
 			f.want(map[string]string{"a/a.yaml": "1", "a/b.yaml": "2"})
 		},
-		"a folder in the place of a file, and back": func(f *follower) {
+		"a folder in the place of a file, and back": func(f *consumer) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
 			f.must(os.Remove(f.path("a.yaml")))
@@ -280,7 +280,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			if err := os.Mkdir(root, 0o755); err != nil {
 				t.Fatal(err)
 			}
-			run(follow(t, root))
+			run(newConsumer(t, root))
 		})
 	}
 }
@@ -298,7 +298,7 @@ func TestSymlinkedRootCanBeRetargeted(t *testing.T) {
 	if err := os.Symlink("one", filepath.Join(base, "root")); err != nil {
 		t.Fatal(err)
 	}
-	f := follow(t, filepath.Join(base, "root"))
+	f := newConsumer(t, filepath.Join(base, "root"))
 	f.want(map[string]string{"one.yaml": "1"})
 	f.must(os.Symlink("two", filepath.Join(base, "next")))
 	f.must(os.Rename(filepath.Join(base, "next"), f.root))
@@ -306,7 +306,7 @@ func TestSymlinkedRootCanBeRetargeted(t *testing.T) {
 }
 
 func TestReadRejectsSpecialFilesWithoutBlocking(t *testing.T) {
-	f := follow(t, t.TempDir())
+	f := newConsumer(t, t.TempDir())
 	f.must(syscall.Mkfifo(f.path("pipe.yaml"), 0o600))
 	f.must(os.Symlink("nowhere", f.path("link.yaml")))
 	f.must(os.WriteFile(f.path("large.yaml"), nil, 0o600))
@@ -319,7 +319,7 @@ func TestReadRejectsSpecialFilesWithoutBlocking(t *testing.T) {
 }
 
 func TestRootCreatedLater(t *testing.T) {
-	f := follow(t, filepath.Join(t.TempDir(), "late"))
+	f := newConsumer(t, filepath.Join(t.TempDir(), "late"))
 	if f.faults[""] == nil {
 		t.Fatal("a missing root is no fault")
 	}
@@ -328,7 +328,7 @@ func TestRootCreatedLater(t *testing.T) {
 }
 
 func TestEditorSaveDoesNotReportDeletion(t *testing.T) {
-	f := follow(t, t.TempDir())
+	f := newConsumer(t, t.TempDir())
 	f.write("a.yaml", "1")
 	f.want(map[string]string{"a.yaml": "1"})
 	f.must(os.Rename(f.path("a.yaml"), f.path("a.yaml~")))
@@ -336,7 +336,7 @@ func TestEditorSaveDoesNotReportDeletion(t *testing.T) {
 		if len(f.content) != 1 {
 			t.Fatal("the file is gone at once")
 		}
-		return f.fading["a.yaml"]
+		return f.vanished["a.yaml"]
 	})
 	f.write("a.yaml", "2")
 	f.must(os.Remove(f.path("a.yaml~")))
@@ -355,20 +355,20 @@ func TestOneChangeReadsOneFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f := follow(t, root)
+	f := newConsumer(t, root)
 	if len(f.content) != 300 {
 		t.Fatalf("%d files found, want 300", len(f.content))
 	}
-	before := f.looks
+	before := f.reads
 	f.place("007.yaml", "2")
 	f.until("the change is seen", func() bool { return f.content["007.yaml"] == "2" })
-	if got := f.looks - before; got != 1 {
+	if got := f.reads - before; got != 1 {
 		t.Errorf("%d reads for one file renamed into place, want 1", got)
 	}
 }
 
 func TestLostEventsTriggerRescan(t *testing.T) {
-	f := follow(t, t.TempDir())
+	f := newConsumer(t, t.TempDir())
 	f.write("a.yaml", "1")
 	f.write("b.yaml", "1")
 	f.want(map[string]string{"a.yaml": "1", "b.yaml": "1"})
@@ -377,13 +377,13 @@ func TestLostEventsTriggerRescan(t *testing.T) {
 	f.must(os.Remove(f.path("a.yaml")))
 	f.must(os.WriteFile(f.path("b.yaml"), []byte("2"), 0o644))
 	f.until("the events are queued", func() bool {
-		f.tree.notes.mu.Lock()
-		defer f.tree.notes.mu.Unlock()
-		lost := len(f.tree.notes.queue) > 0
-		f.tree.notes.queue = nil
+		f.tree.notifier.mu.Lock()
+		defer f.tree.notifier.mu.Unlock()
+		lost := len(f.tree.notifier.queue) > 0
+		f.tree.notifier.queue = nil
 		return lost || f.content["b.yaml"] == "2"
 	})
-	f.tree.notes.push([]event{{wd: -1, lost: true}})
+	f.tree.notifier.push([]event{{wd: -1, lost: true}})
 	f.want(map[string]string{"b.yaml": "2"})
 }
 
@@ -393,9 +393,9 @@ func TestTooManyEventsAreAnOverflow(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer tr.Close()
-	tr.notes.push(make([]event, maxQueued))
-	tr.notes.push(make([]event, 1))
-	if events, _, overflow := tr.notes.take(); len(events) != 0 || !overflow {
+	tr.notifier.push(make([]event, maxQueued))
+	tr.notifier.push(make([]event, 1))
+	if events, _, overflow := tr.notifier.take(); len(events) != 0 || !overflow {
 		t.Errorf("%d events, overflow %v; want none and an overflow", len(events), overflow)
 	}
 }
@@ -404,7 +404,7 @@ func TestAFolderThatCannotBeReadKeepsItsFiles(t *testing.T) {
 	if os.Geteuid() == 0 {
 		t.Log("root reads everything: the fault is provoked by a file in the folder's place instead")
 	}
-	f := follow(t, t.TempDir())
+	f := newConsumer(t, t.TempDir())
 	f.write("a/b.yaml", "1")
 	f.want(map[string]string{"a/b.yaml": "1"})
 	f.must(os.Chmod(f.path("a"), 0))
@@ -420,7 +420,7 @@ func TestRandom(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
-			f := follow(t, t.TempDir())
+			f := newConsumer(t, t.TempDir())
 			names := []string{"a.yaml", "b.json", "c.txt", ".d.yaml", "x/a.yaml", "x/y/a.yaml", "z/b.yaml", "z/y/c.yml"}
 			pick := func() string { return names[r.IntN(len(names))] }
 			var log []string
@@ -472,7 +472,7 @@ func present(t *testing.T, root string) map[string]string {
 		}
 		rel, _ := filepath.Rel(root, p)
 		hidden := slices.ContainsFunc(strings.Split(rel, "/"), func(s string) bool { return len(s) > 1 && s[0] == '.' })
-		if e.IsDir() || hidden || !wanted(e.Name()) {
+		if e.IsDir() || hidden || !isManifest(e.Name()) {
 			return nil
 		}
 		data, err := os.ReadFile(p)

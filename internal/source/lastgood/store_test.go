@@ -31,14 +31,14 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // cluster is the state shared by successive controllers. The test holds mu, except while it waits for,
 // starts or stops a controller.
 type cluster struct {
-	mu      sync.Mutex // guards the fields below and process.faults
-	content configmap.Content
-	saves   int
-	refuse  error
-	key     []byte        // nil until the CA exists
-	ready   chan struct{} // closed once the CA exists; replaced only while no controller reads it
-	unused  bool
-	blind   bool // the source's initial sync is incomplete
+	mu       sync.Mutex // guards the fields below and process.faults
+	content  configmap.Content
+	saves    int
+	refuse   error
+	key      []byte        // nil until the CA exists
+	ready    chan struct{} // closed once the CA exists; replaced only while no controller reads it
+	unused   bool
+	unsynced bool // the source's initial sync is incomplete
 }
 
 func newCluster() *cluster {
@@ -108,7 +108,7 @@ func (c *cluster) start(t *testing.T) *process {
 		Synced: func() bool {
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			return !c.blind
+			return !c.unsynced
 		},
 		OnFault: func(err error) {
 			c.mu.Lock()
@@ -272,7 +272,7 @@ func TestNothingIsRemovedBeforeInitialSync(t *testing.T) {
 		stop()
 		before := c.names()
 
-		c.blind, c.unused = true, true
+		c.unsynced, c.unused = true, true
 		next := c.start(t)
 		defer c.lead(t, next)()
 		next.Look()
@@ -281,7 +281,7 @@ func TestNothingIsRemovedBeforeInitialSync(t *testing.T) {
 			t.Fatalf("stored: %q", c.names())
 		}
 		keep(next, objects())
-		c.blind = false
+		c.unsynced = false
 		next.Look()
 		c.settle()
 		if c.names() != before {

@@ -14,107 +14,107 @@ import (
 
 // batcher accumulates the changes from all mirrors into the next batch. It keeps only the latest
 // change per key, so its size is bounded by the number of objects.
-type intake struct {
+type batcher struct {
 	now  func() time.Time
 	wake chan struct{} // capacity 1; signals that collect has work
 
-	mu        sync.Mutex // guards the fields below
-	history   history
-	last      resource.Watermark // watermark of the last batch
-	positions map[string]uint64
-	fresh     map[feed]time.Time // time of the last response on each watch
-	followed  map[feed]bool      // all active watches
-	awaited   map[feed]bool      // active watches that have not completed a list
-	ready     bool               // CRDs have been listed, so all initial watches are registered
-	changes   map[object.Key]object.Change
-	lists     map[object.Kind]uint64    // number of full lists
-	failures  map[object.Kind]uint64    // number of failed requests
-	problems  map[string]source.Problem // by subject
-	faults    map[string]bool           // subjects whose problems are watch or CRD faults
-	told      bool                      // problems have not changed since the last batch
-	synced    bool                      // a complete batch has been emitted
-	moved     bool                      // the watermark has advanced since the last batch
-	noticed   time.Time                 // when the oldest pending change arrived
+	mu         sync.Mutex // guards the fields below
+	epochState epochState
+	last       resource.Watermark // watermark of the last batch
+	positions  map[string]uint64
+	fresh      map[watchKey]time.Time // time of the last response on each watch
+	watched    map[watchKey]bool      // all active watches
+	awaited    map[watchKey]bool      // active watches that have not completed a list
+	ready      bool                   // CRDs have been listed, so all initial watches are registered
+	changes    map[object.Key]object.Change
+	lists      map[object.Kind]uint64    // number of full lists
+	failures   map[object.Kind]uint64    // number of failed requests
+	problems   map[string]source.Problem // by subject
+	faults     map[string]bool           // subjects whose problems are watch or CRD faults
+	reported   bool                      // problems have not changed since the last batch
+	synced     bool                      // a complete batch has been emitted
+	moved      bool                      // the watermark has advanced since the last batch
+	noticed    time.Time                 // when the oldest pending change arrived
 }
 
-func newIntake(epoch uint64, now func() time.Time) *intake {
-	return &intake{
-		now: now, wake: make(chan struct{}, 1), history: newHistory(epoch), positions: map[string]uint64{}, fresh: map[feed]time.Time{},
-		followed: map[feed]bool{}, awaited: map[feed]bool{}, lists: map[object.Kind]uint64{}, failures: map[object.Kind]uint64{}, faults: map[string]bool{},
-		changes: map[object.Key]object.Change{}, problems: map[string]source.Problem{}, told: true,
+func newBatcher(epoch uint64, now func() time.Time) *batcher {
+	return &batcher{
+		now: now, wake: make(chan struct{}, 1), epochState: newEpochState(epoch), positions: map[string]uint64{}, fresh: map[watchKey]time.Time{},
+		watched: map[watchKey]bool{}, awaited: map[watchKey]bool{}, lists: map[object.Kind]uint64{}, failures: map[object.Kind]uint64{}, faults: map[string]bool{},
+		changes: map[object.Key]object.Change{}, problems: map[string]source.Problem{}, reported: true,
 	}
 }
 
 // add queues changes and advances the resource's position to at. The position is ignored if it is
 // empty or comes from an earlier round.
-func (in *intake) take(turn uint64, resource, at string, changes []object.Change) {
+func (in *batcher) add(round uint64, resource, at string, changes []object.Change) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if to := position(at); to > in.positions[resource] && turn == in.history.turn {
+	if to := position(at); to > in.positions[resource] && round == in.epochState.round {
 		in.positions[resource], in.moved = to, true
 	}
 	for _, c := range changes {
 		in.changes[c.Key] = c
 	}
 	if len(changes) > 0 {
-		in.poke()
+		in.notify()
 	}
 }
 
 // listed records that a full list has been added.
-func (in *intake) listed(turn uint64, k feed) {
+func (in *batcher) listed(round uint64, k watchKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.lists[k.Kind]++
-	if turn != in.history.turn {
+	if round != in.epochState.round {
 		return
 	}
 	if in.awaited[k] {
 		delete(in.awaited, k)
-		in.poke()
+		in.notify()
 	}
 }
 
 // expect registers a watch. The initial sync waits for its first list.
-func (in *intake) expect(k feed) {
+func (in *batcher) expect(k watchKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.followed[k], in.awaited[k] = true, true
+	in.watched[k], in.awaited[k] = true, true
 }
 
 // forget unregisters a watch whose kind is unavailable.
-func (in *intake) forget(k feed) {
+func (in *batcher) forget(k watchKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	delete(in.awaited, k)
-	delete(in.followed, k)
-	in.poke()
+	delete(in.watched, k)
+	in.notify()
 }
 
 // complete records that all initial watches are registered.
-func (in *intake) complete() {
+func (in *batcher) complete() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.ready = true
-	in.poke()
+	in.notify()
 }
 
 // recordResponse records a successful response on a watch.
-func (in *intake) heard(k feed) {
+func (in *batcher) recordResponse(k watchKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.fresh[k] = in.now()
 }
 
 // failed counts a failed request.
-func (in *intake) failed(k feed) {
+func (in *batcher) failed(k watchKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.failures[k.Kind]++
 }
 
 // clearFreshness stops tracking a stopped watch, so that it is not reported as stalled.
-func (in *intake) silence(k feed) {
+func (in *batcher) clearFreshness(k watchKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	delete(in.fresh, k)
@@ -122,7 +122,7 @@ func (in *intake) silence(k feed) {
 
 // freshness returns the time since the last response for each kind. With several namespaces it returns
 // the longest.
-func (in *intake) freshness() map[object.Kind]time.Duration {
+func (in *batcher) freshness() map[object.Kind]time.Duration {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	out := make(map[object.Kind]time.Duration, len(in.fresh))
@@ -133,65 +133,65 @@ func (in *intake) freshness() map[object.Kind]time.Duration {
 }
 
 // fault is like report, but the problem also counts as a Fault in Health.
-func (in *intake) fault(about string, s source.Severity, message string) bool {
+func (in *batcher) fault(subject string, s source.Severity, message string) bool {
 	in.mu.Lock()
-	in.faults[about] = true
+	in.faults[subject] = true
 	in.mu.Unlock()
-	return in.report(about, s, message)
+	return in.report(subject, s, message)
 }
 
 // report sets the problem of a subject, or clears it if message is empty. It returns whether anything
 // changed.
-func (in *intake) report(about string, s source.Severity, message string) bool {
+func (in *batcher) report(subject string, s source.Severity, message string) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	old, known := in.problems[about]
+	old, known := in.problems[subject]
 	switch {
 	case message == "" && !known, known && old.Message == message && old.Severity == s:
 		return false
 	case message == "":
-		delete(in.problems, about)
+		delete(in.problems, subject)
 	default:
-		p := source.Problem{Severity: s, Object: about, Message: message, Since: in.now()}
+		p := source.Problem{Severity: s, Object: subject, Message: message, Since: in.now()}
 		if known {
 			p.Since = old.Since
 		}
-		in.problems[about] = p
+		in.problems[subject] = p
 	}
-	in.told = false
-	in.poke()
+	in.reported = false
+	in.notify()
 	return true
 }
 
 // collect returns the next batch, or nil if nothing has changed. A batch may carry only problems or a
 // new watermark. Changes are held until every kind has been listed, because a partial set of objects
 // would produce wrong configuration.
-func (in *intake) collect() *source.Batch {
+func (in *batcher) collect() *source.Batch {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	all := in.ready && len(in.awaited) == 0 && in.history.known
-	if in.history.again && all {
-		in.history.again, in.moved = false, true
+	all := in.ready && len(in.awaited) == 0 && in.epochState.known
+	if in.epochState.relisting && all {
+		in.epochState.relisting, in.moved = false, true
 	}
-	complete := in.synced && !in.history.again || all
-	if in.told && (!complete || in.synced && !in.moved && len(in.changes) == 0) {
+	complete := in.synced && !in.epochState.relisting || all
+	if in.reported && (!complete || in.synced && !in.moved && len(in.changes) == 0) {
 		return nil
 	}
 	b := &source.Batch{Synced: complete || in.synced, Noticed: in.noticed, Mark: in.last}
 	b.Problems = slices.SortedFunc(maps.Values(in.problems), func(a, b source.Problem) int { return strings.Compare(a.String(), b.String()) })
 	if complete {
-		b.Mark = resource.Watermark{Epoch: in.history.epoch, Positions: maps.Clone(in.positions)}
+		b.Mark = resource.Watermark{Epoch: in.epochState.epoch, Positions: maps.Clone(in.positions)}
 		in.last = b.Mark
 		b.Changes = slices.SortedFunc(maps.Values(in.changes), func(a, b object.Change) int { return a.Key.Compare(b.Key) })
 		clear(in.changes)
 		in.moved = false
 	}
-	in.told, in.synced, in.noticed = true, b.Synced, time.Time{}
+	in.reported, in.synced, in.noticed = true, b.Synced, time.Time{}
 	return b
 }
 
 // notify wakes the goroutine that calls collect. The caller must hold mu.
-func (in *intake) poke() {
+func (in *batcher) notify() {
 	if in.noticed.IsZero() {
 		in.noticed = in.now()
 	}

@@ -73,7 +73,7 @@ func (g Gateway) String() string {
 }
 
 // healthyStatus returns the status that a condition type has when nothing is wrong.
-func wanted(kind string) metav1.ConditionStatus {
+func healthyStatus(kind string) metav1.ConditionStatus {
 	switch kind {
 	case string(gatewayv1.ListenerConditionConflicted), string(gatewayv1.ListenerConditionOverlappingTLSConfig),
 		string(gatewayv1.RouteConditionPartiallyInvalid), configv1.MeshConfigUnknownFields:
@@ -88,7 +88,7 @@ func Conditions(list []metav1.Condition) string {
 	var part []string
 	for _, c := range list {
 		s := c.Type + "=" + string(c.Status)
-		if c.Status != wanted(c.Type) {
+		if c.Status != healthyStatus(c.Type) {
 			s += "(" + c.Reason + ")"
 		} else if c.Status == metav1.ConditionFalse {
 			continue
@@ -99,13 +99,13 @@ func Conditions(list []metav1.Condition) string {
 }
 
 // ConditionGroup holds the conditions of an object or of one of its listeners, parents or ancestors.
-type Conditioned struct {
+type ConditionGroup struct {
 	Part       string // such as "listener http" or "parent web/http"; empty for the object itself
 	Conditions []metav1.Condition
 }
 
 // Parts returns the condition groups of a status, starting with the object's own.
-func Parts(d inspect.StatusDocument) ([]Conditioned, error) {
+func Parts(d inspect.StatusDocument) ([]ConditionGroup, error) {
 	type ref struct{ Name, SectionName string }
 	var s struct {
 		Conditions []metav1.Condition
@@ -126,18 +126,18 @@ func Parts(d inspect.StatusDocument) ([]Conditioned, error) {
 		return nil, err
 	}
 	name := func(r ref) string { return strings.TrimSuffix(r.Name+"/"+r.SectionName, "/") }
-	var out []Conditioned
+	var out []ConditionGroup
 	if len(s.Conditions) > 0 {
-		out = append(out, Conditioned{Conditions: s.Conditions})
+		out = append(out, ConditionGroup{Conditions: s.Conditions})
 	}
 	for _, l := range s.Listeners {
-		out = append(out, Conditioned{"listener " + l.Name, l.Conditions})
+		out = append(out, ConditionGroup{"listener " + l.Name, l.Conditions})
 	}
 	for _, p := range s.Parents {
-		out = append(out, Conditioned{"parent " + name(p.ParentRef), p.Conditions})
+		out = append(out, ConditionGroup{"parent " + name(p.ParentRef), p.Conditions})
 	}
 	for _, a := range s.Ancestors {
-		out = append(out, Conditioned{"for " + name(a.AncestorRef), a.Conditions})
+		out = append(out, ConditionGroup{"for " + name(a.AncestorRef), a.Conditions})
 	}
 	return out, nil
 }
@@ -163,14 +163,14 @@ func UnknownFields(d inspect.StatusDocument) []string {
 // Problems returns one line for each unhealthy condition in a status. It omits duplicates and
 // conditions that only result from a more specific one, but notes when a listener is not served. It
 // also omits UnknownFields and TelemetryDelivered, which are reported separately.
-func Trouble(d inspect.StatusDocument) []string {
+func Problems(d inspect.StatusDocument) []string {
 	parts, err := Parts(d)
 	if err != nil {
 		return []string{"cannot parse the status: " + err.Error()}
 	}
-	bad := func(p Conditioned) []metav1.Condition {
+	bad := func(p ConditionGroup) []metav1.Condition {
 		return slices.DeleteFunc(slices.Clone(p.Conditions), func(c metav1.Condition) bool {
-			return c.Status == wanted(c.Type) || c.Type == configv1.MeshConfigUnknownFields || c.Type == configv1.MeshConfigTelemetryDelivered
+			return c.Status == healthyStatus(c.Type) || c.Type == configv1.MeshConfigUnknownFields || c.Type == configv1.MeshConfigTelemetryDelivered
 		})
 	}
 	inListeners := map[string]bool{} // condition types that a listener reports in more detail than its Gateway
@@ -185,18 +185,18 @@ func Trouble(d inspect.StatusDocument) []string {
 	for _, p := range parts {
 		list := bad(p)
 		part := p.Part
-		follows := func(c metav1.Condition) bool {
+		isConsequence := func(c metav1.Condition) bool {
 			return c.Type == string(gatewayv1.ListenerConditionProgrammed) && c.Reason == string(gatewayv1.ListenerReasonInvalid) && len(list) > 1
 		}
-		if strings.HasPrefix(part, "listener ") && slices.ContainsFunc(list, follows) {
+		if strings.HasPrefix(part, "listener ") && slices.ContainsFunc(list, isConsequence) {
 			part += " is not served"
 		}
-		said := map[string]bool{}
+		seen := map[string]bool{}
 		for _, c := range list {
-			if follows(c) || p.Part == "" && inListeners[c.Type] || said[c.Reason+" "+c.Message] {
+			if isConsequence(c) || p.Part == "" && inListeners[c.Type] || seen[c.Reason+" "+c.Message] {
 				continue
 			}
-			said[c.Reason+" "+c.Message] = true
+			seen[c.Reason+" "+c.Message] = true
 			s := c.Type + "=" + string(c.Status) + " " + c.Reason + ": " + c.Message
 			if part != "" {
 				s = part + ": " + s
@@ -216,7 +216,7 @@ func ObjectName(d inspect.StatusDocument) string {
 }
 
 // NoEffectReason explains why an existing object has no status.
-func WhyIdle(object string) string {
+func NoEffectReason(object string) string {
 	if strings.HasPrefix(object, "Gateway/") {
 		return "has no effect: its gatewayClassName does not refer to a GatewayClass managed by Aether"
 	}

@@ -27,7 +27,7 @@ func state(t *testing.T) statedir.Dir {
 }
 
 // printed flushes the printer and returns its new lines without timestamps.
-func told(n *Narrator, out *bytes.Buffer) []string {
+func printed(n *Printer, out *bytes.Buffer) []string {
 	n.flush(time.Time{})
 	var list []string
 	for l := range strings.Lines(out.String()) {
@@ -49,16 +49,16 @@ func TestPortChangesAreReported(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{Bind: "127.0.0.1", Out: &out})
 	now := time.Now()
-	n.tellPorts(now, []uint32{8080})
-	expect(t, "a port is bound", told(n, &out), "listening on 127.0.0.1:8080")
-	n.tellPorts(now, []uint32{8080})
-	expect(t, "nothing differs", told(n, &out))
-	n.tellPorts(now, []uint32{8080, 8443})
-	expect(t, "one more", told(n, &out), "listening on 127.0.0.1:8443")
-	n.tellPorts(now, []uint32{8443})
-	expect(t, "one less", told(n, &out), "no longer listening on 127.0.0.1:8080")
-	n.tellPorts(now, nil)
-	expect(t, "none is left", told(n, &out), "no longer listening on 127.0.0.1:8443", noListener)
+	n.reportPorts(now, []uint32{8080})
+	expect(t, "a port is bound", printed(n, &out), "listening on 127.0.0.1:8080")
+	n.reportPorts(now, []uint32{8080})
+	expect(t, "nothing differs", printed(n, &out))
+	n.reportPorts(now, []uint32{8080, 8443})
+	expect(t, "one more", printed(n, &out), "listening on 127.0.0.1:8443")
+	n.reportPorts(now, []uint32{8443})
+	expect(t, "one less", printed(n, &out), "no longer listening on 127.0.0.1:8080")
+	n.reportPorts(now, nil)
+	expect(t, "none is left", printed(n, &out), "no longer listening on 127.0.0.1:8443", noListener)
 }
 
 func TestEventsArePrintedInTimeOrder(t *testing.T) {
@@ -66,43 +66,43 @@ func TestEventsArePrintedInTimeOrder(t *testing.T) {
 	n := New(Config{Out: &out})
 	now := time.Now()
 	for _, e := range []inspect.Event{{At: now.Add(2), Message: "second"}, {At: now.Add(2), Message: "third"}, {At: now, Message: "first"}} {
-		n.tell("proxy", e)
+		n.printEvent("proxy", e)
 	}
 	n.flush(now.Add(1))
 	if got := strings.Count(out.String(), "\n"); got != 1 {
 		t.Errorf("%d lines, want the one that is old enough", got)
 	}
-	expect(t, "in order", told(n, &out), "first", "second", "third")
+	expect(t, "in order", printed(n, &out), "first", "second", "third")
 }
 
 func TestControllerRestartIsReported(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{State: state(t), Out: &out})
 	ready := inspect.Event{At: time.Now(), Kind: "ca-ready", Message: "CA ready"}
-	n.tell("controller", ready)
-	n.Ended("controller", child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, 0)
+	n.printEvent("controller", ready)
+	n.Exited("controller", child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, 0)
 	ready.At = time.Now()
-	n.tell("controller", ready)
-	expect(t, "it", told(n, &out), "CA ready", "! controller was terminated (signal: killed); restarting", "the controller is back")
+	n.printEvent("controller", ready)
+	expect(t, "it", printed(n, &out), "CA ready", "! controller was terminated (signal: killed); restarting", "the controller is back")
 }
 
 func TestExpectedExitIsNotReported(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{State: state(t), Out: &out})
 	n.Started("proxy", 7)
-	n.Expect("proxy", 7)
-	n.Ended("proxy", child.Exit{State: "exit status 0", InARow: 1}, 0)
-	expect(t, "the one", told(n, &out))
+	n.ExpectExit("proxy", 7)
+	n.Exited("proxy", child.Exit{State: "exit status 0", InARow: 1}, 0)
+	expect(t, "the one", printed(n, &out))
 	n.Started("proxy", 8)
-	n.Ended("proxy", child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, 0)
-	expect(t, "the next", told(n, &out), "! proxy was terminated (signal: killed); restarting")
+	n.Exited("proxy", child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, 0)
+	expect(t, "the next", printed(n, &out), "! proxy was terminated (signal: killed); restarting")
 }
 
 // Scripts wait for the "ready" line, so manifest content must not be able to produce it.
 func TestEventCannotForgeReadyLine(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{Out: &out})
-	n.tell("controller", inspect.Event{At: time.Now(), Kind: "problem", Message: "HTTPRoute/x\nready\n: no"})
+	n.printEvent("controller", inspect.Event{At: time.Now(), Kind: "problem", Message: "HTTPRoute/x\nready\n: no"})
 	n.flush(time.Time{})
 	if out.Len() == 0 {
 		t.Fatal("nothing was printed")

@@ -114,10 +114,10 @@ func (r *Reader) file(ctx context.Context, name string) ([]analyze.Document, err
 	if errors.Is(err, manifest.ErrEmpty) {
 		return nil, nil // an empty file has nothing to analyze
 	}
-	where := &outline{text: data}
+	where := &lineIndex{text: data}
 	if syntax, is := errors.AsType[*manifest.SyntaxError](err); is {
 		return []analyze.Document{{
-			File: name, Line: where.broken(syntax),
+			File: name, Line: where.ofSyntaxError(syntax),
 			Wrong: []analyze.Wrong{{Message: syntax.Err.Error(), Refused: true}},
 		}}, nil
 	}

@@ -34,27 +34,27 @@ type Config struct {
 }
 
 // Printer prints the progress of one instance. It is safe for concurrent use.
-type Narrator struct {
+type Printer struct {
 	c     Config
 	began time.Time
 
-	mu       sync.Mutex // guards the fields below and writes to Out
-	ready    bool       // changes before readiness are the initial load and are not printed
-	troubles *troubles
-	ports    []uint32             // bound ports as last reported, sorted
-	held     []line               // lines not yet written, oldest first
-	away     map[string]bool      // processes that exited and have not been reported as running again
-	asked    map[string]int       // PIDs that the supervisor is stopping on purpose
-	starts   map[string]int       // number of starts, by process
-	pids     map[string]int       // latest PID, by process
-	ended    map[string]time.Time // when each process's exit was last reported
+	mu            sync.Mutex // guards the fields below and writes to Out
+	ready         bool       // changes before readiness are the initial load and are not printed
+	problems      *problemTracker
+	ports         []uint32             // bound ports as last reported, sorted
+	queued        []line               // lines not yet written, oldest first
+	down          map[string]bool      // processes that exited and have not been reported as running again
+	expectedExits map[string]int       // PIDs that the supervisor is stopping on purpose
+	starts        map[string]int       // number of starts, by process
+	pids          map[string]int       // latest PID, by process
+	ended         map[string]time.Time // when each process's exit was last reported
 
-	look chan struct{} // capacity 1; signals Watch that statuses may have changed
+	refresh chan struct{} // capacity 1; signals Watch that statuses may have changed
 }
 
 // New returns a Printer. Startup lines show the time elapsed since this call.
-func New(c Config) *Narrator {
-	return &Narrator{c: c, began: time.Now(), troubles: newTroubles(), away: map[string]bool{}, asked: map[string]int{}, starts: map[string]int{}, pids: map[string]int{}, ended: map[string]time.Time{}, look: make(chan struct{}, 1)}
+func New(c Config) *Printer {
+	return &Printer{c: c, began: time.Now(), problems: newProblemTracker(), down: map[string]bool{}, expectedExits: map[string]int{}, starts: map[string]int{}, pids: map[string]int{}, ended: map[string]time.Time{}, refresh: make(chan struct{}, 1)}
 }
 
 // line is one line of JSON output.
@@ -67,7 +67,7 @@ type line struct {
 }
 
 // StreamEvents prints the events of one process until ctx is done. It reconnects after restarts.
-func (n *Narrator) Follow(ctx context.Context, process, socket string) error {
+func (n *Printer) StreamEvents(ctx context.Context, process, socket string) error {
 	client := inspect.NewClient(socket)
 	defer client.Close()
 	var since uint64
@@ -78,7 +78,7 @@ func (n *Narrator) Follow(ctx context.Context, process, socket string) error {
 		}
 		_ = client.Follow(ctx, since, func(e inspect.Event) { // fails when the process exits, which the supervisor reports
 			since = e.Seq
-			n.tell(process, e)
+			n.printEvent(process, e)
 		})
 		select {
 		case <-ctx.Done():
@@ -89,7 +89,7 @@ func (n *Narrator) Follow(ctx context.Context, process, socket string) error {
 }
 
 // Started records that a process has started.
-func (n *Narrator) Started(process string, pid int) {
+func (n *Printer) Started(process string, pid int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.starts[process]++
@@ -97,41 +97,41 @@ func (n *Narrator) Started(process string, pid int) {
 }
 
 // ExpectExit suppresses the exit report for a process that the supervisor is about to stop.
-func (n *Narrator) Expect(process string, pid int) {
+func (n *Printer) ExpectExit(process string, pid int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.asked[process] = pid
+	n.expectedExits[process] = pid
 }
 
 // startsOf returns how many times a process has started.
-func (n *Narrator) startsOf(process string) int {
+func (n *Printer) startsOf(process string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.starts[process]
 }
 
-func (n *Narrator) tell(process string, e inspect.Event) {
+func (n *Printer) printEvent(process string, e inspect.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if journal.Kind(e.Kind) == journal.Change {
-		n.lookAtStatuses()
+		n.requestRefresh()
 		if !n.ready {
 			return
 		}
 	}
 	l := line{At: e.At, Process: process, Kind: e.Kind, Message: e.Message, Detail: e.Detail}
 	if !n.c.JSON {
-		l.Message = prose(e)
+		l.Message = eventText(e)
 	}
-	if journal.Kind(e.Kind) == journal.CAReady && process == "controller" && n.away[process] {
-		delete(n.away, process)
+	if journal.Kind(e.Kind) == journal.CAReady && process == "controller" && n.down[process] {
+		delete(n.down, process)
 		l.Message = "the controller is back"
 	}
 	n.print(l)
 }
 
 // Printf prints a message from the supervisor.
-func (n *Narrator) Say(kind, format string, args ...any) {
+func (n *Printer) Printf(kind, format string, args ...any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.print(line{At: time.Now(), Kind: kind, Message: fmt.Sprintf(format, args...)})
@@ -139,31 +139,31 @@ func (n *Narrator) Say(kind, format string, args ...any) {
 
 // reorderWindow is how long lines are buffered to sort them by time. Each process batches its events,
 // so an older event can arrive after a newer one from another process.
-const inOrder = 60 * time.Millisecond
+const reorderWindow = 60 * time.Millisecond
 
 // print queues a line in time order. The caller must hold mu.
-func (n *Narrator) print(l line) {
-	at, _ := slices.BinarySearchFunc(n.held, l.At, func(held line, at time.Time) int {
-		if held.At.After(at) {
+func (n *Printer) print(l line) {
+	at, _ := slices.BinarySearchFunc(n.queued, l.At, func(queued line, at time.Time) int {
+		if queued.At.After(at) {
 			return 1
 		}
 		return -1 // lines with equal times keep their arrival order
 	})
-	n.held = slices.Insert(n.held, at, l)
+	n.queued = slices.Insert(n.queued, at, l)
 }
 
 // flush writes the queued lines older than before, or all lines if before is zero. The caller must
 // hold mu.
-func (n *Narrator) flush(before time.Time) {
-	for len(n.held) > 0 && (before.IsZero() || n.held[0].At.Before(before)) {
-		n.write(n.held[0])
-		n.held = n.held[1:]
+func (n *Printer) flush(before time.Time) {
+	for len(n.queued) > 0 && (before.IsZero() || n.queued[0].At.Before(before)) {
+		n.write(n.queued[0])
+		n.queued = n.queued[1:]
 	}
 }
 
 // Run writes queued lines until ctx is done, then flushes the rest.
-func (n *Narrator) Run(ctx context.Context) {
-	tick := time.NewTicker(inOrder / 3)
+func (n *Printer) Run(ctx context.Context) {
+	tick := time.NewTicker(reorderWindow / 3)
 	defer tick.Stop()
 	for {
 		select {
@@ -175,13 +175,13 @@ func (n *Narrator) Run(ctx context.Context) {
 		case <-tick.C:
 		}
 		n.mu.Lock()
-		n.flush(time.Now().Add(-inOrder))
+		n.flush(time.Now().Add(-reorderWindow))
 		n.mu.Unlock()
 	}
 }
 
 // write writes one line. The caller holds mu.
-func (n *Narrator) write(l line) {
+func (n *Printer) write(l line) {
 	if n.c.JSON {
 		l.Message = strings.TrimPrefix(l.Message, "! ")
 		data, err := json.Marshal(l)
@@ -199,28 +199,28 @@ func (n *Narrator) write(l line) {
 }
 
 // exitReportInterval is how often the exits of a crash-looping process are reported.
-const endTold = time.Minute
+const exitReportInterval = time.Minute
 
 // Exited reports an unexpected exit with the last line that the process logged after offset from. In a
 // crash loop it reports exits number 1, 2, 4, 8 and so on, and otherwise one per exitReportInterval.
-func (n *Narrator) Ended(process string, e child.Exit, from int64) {
+func (n *Printer) Exited(process string, e child.Exit, from int64) {
 	now := time.Now()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.away[process] = true
-	if pid := n.asked[process]; pid > 0 && pid == n.pids[process] { // the supervisor stopped it
+	n.down[process] = true
+	if pid := n.expectedExits[process]; pid > 0 && pid == n.pids[process] { // the supervisor stopped it
 		return
 	}
-	if bits.OnesCount(uint(e.InARow)) > 1 && now.Sub(n.ended[process]) < endTold {
+	if bits.OnesCount(uint(e.InARow)) > 1 && now.Sub(n.ended[process]) < exitReportInterval {
 		return
 	}
 	n.ended[process] = now
 	path := n.c.State.Log(process)
-	n.print(line{At: now, Kind: "process-ended", Process: process, Message: "! " + endProse(process, e, lastLine(path, from), path)})
+	n.print(line{At: now, Kind: "process-ended", Process: process, Message: "! " + exitMessage(process, e, lastLine(path, from), path)})
 }
 
 // exitMessage describes the exit of a process.
-func endProse(process string, e child.Exit, words, path string) string {
+func exitMessage(process string, e child.Exit, lastLog, path string) string {
 	var s string
 	switch {
 	case e.Err != nil:
@@ -228,7 +228,7 @@ func endProse(process string, e child.Exit, words, path string) string {
 	case e.Signaled:
 		s = fmt.Sprintf("%s was terminated (%s)", process, e.State)
 	default:
-		s = fmt.Sprintf("%s ended with %s; last log line: %s (%s)", process, e.State, cmp.Or(words, "none"), path)
+		s = fmt.Sprintf("%s ended with %s; last log line: %s (%s)", process, e.State, cmp.Or(lastLog, "none"), path)
 		if process == "envoy" && e.State == "exit status 0" {
 			s += "; Envoy does not normally exit on its own, so check that this binary is Envoy"
 		}
@@ -240,14 +240,14 @@ func endProse(process string, e child.Exit, words, path string) string {
 }
 
 // LastLogLine returns the last line that a process logged after offset from, and the log's path.
-func (n *Narrator) LastWords(process string, from int64) string {
+func (n *Printer) LastLogLine(process string, from int64) string {
 	path := n.c.State.Log(process)
 	return fmt.Sprintf("%s (%s)", cmp.Or(lastLine(path, from), "no log output"), path)
 }
 
 // lastLine returns up to 400 bytes of the last non-empty line after offset from.
 func lastLine(path string, from int64) string {
-	const most = 4096
+	const maxBytes = 4096
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
@@ -257,7 +257,7 @@ func lastLine(path string, from int64) string {
 	if err != nil {
 		return ""
 	}
-	from = max(from, info.Size()-most)
+	from = max(from, info.Size()-maxBytes)
 	text := make([]byte, max(0, info.Size()-from))
 	read, _ := f.ReadAt(text, from) // a partial read is good enough
 	lines := strings.Split(strings.TrimSpace(string(text[:read])), "\n")

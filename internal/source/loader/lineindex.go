@@ -15,13 +15,13 @@ import (
 
 // lineIndex maps field paths to line numbers in a file. It parses the file on first use, because most
 // files have no findings.
-type outline struct {
+type lineIndex struct {
 	text []byte
 	once sync.Once
 	docs []*yaml.Node // non-empty documents, numbered as in package manifest
 }
 
-func (o *outline) read() []*yaml.Node {
+func (o *lineIndex) read() []*yaml.Node {
 	o.once.Do(func() {
 		in := yaml.NewDecoder(bytes.NewReader(o.text))
 		// Documents after a syntax error get no line numbers.
@@ -39,7 +39,7 @@ func (o *outline) read() []*yaml.Node {
 }
 
 // of returns the line lookup for a document. If the document is a List, k selects the item.
-func (o *outline) of(number int, k object.Key) func(path string) int {
+func (o *lineIndex) of(number int, k object.Key) func(path string) int {
 	return func(path string) int {
 		docs := o.read()
 		if number < 1 || number > len(docs) {
@@ -115,7 +115,7 @@ func child(n *yaml.Node, name string) *yaml.Node {
 
 // ofSyntaxError returns a lookup for the line in the error message, or else for the start of the
 // document.
-func (o *outline) broken(err *manifest.SyntaxError) func(string) int {
+func (o *lineIndex) ofSyntaxError(err *manifest.SyntaxError) func(string) int {
 	if m := regexp.MustCompile(`\bline (\d+)`).FindStringSubmatch(err.Err.Error()); m != nil {
 		if n, convErr := strconv.Atoi(m[1]); convErr == nil {
 			return func(string) int { return n }

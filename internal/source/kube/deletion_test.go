@@ -59,7 +59,7 @@ func TestDeletionWaitsForCRDCheck(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var confirming sync.WaitGroup
 		confirming.Go(func() {
-			e.confirm(ctx, func(ctx context.Context) (bool, error) {
+			e.confirmDeletions(ctx, func(ctx context.Context) (bool, error) {
 				select {
 				case a := <-answers:
 					return a()
@@ -137,7 +137,7 @@ func TestCRDDeletionNeverDeletesObjects(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			var confirming sync.WaitGroup
 			confirming.Go(func() {
-				e.confirm(ctx, func(context.Context) (bool, error) {
+				e.confirmDeletions(ctx, func(context.Context) (bool, error) {
 					mu.Lock()
 					defer mu.Unlock()
 					return !going, nil

@@ -17,7 +17,7 @@ const Purpose = "aether.io/last-good/v1"
 
 // encrypt encrypts text with AES-256-GCM and prepends a random nonce. One key is safe for 2³²
 // messages, and the store writes at most one per second.
-func seal(key, text []byte) ([]byte, error) {
+func encrypt(key, text []byte) ([]byte, error) {
 	aead, err := cipherOf(key)
 	if err != nil {
 		return nil, err
@@ -30,15 +30,15 @@ func seal(key, text []byte) ([]byte, error) {
 }
 
 // decrypt reverses encrypt. It returns [ErrSealed] if authentication fails.
-func open(key, sealed []byte) ([]byte, error) {
+func decrypt(key, ciphertext []byte) ([]byte, error) {
 	aead, err := cipherOf(key)
 	if err != nil {
 		return nil, err
 	}
-	if len(sealed) < aead.NonceSize() {
+	if len(ciphertext) < aead.NonceSize() {
 		return nil, ErrSealed
 	}
-	text, err := aead.Open(nil, sealed[:aead.NonceSize()], sealed[aead.NonceSize():], []byte(Purpose))
+	text, err := aead.Open(nil, ciphertext[:aead.NonceSize()], ciphertext[aead.NonceSize():], []byte(Purpose))
 	if err != nil {
 		return nil, ErrSealed
 	}

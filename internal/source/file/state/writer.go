@@ -22,19 +22,19 @@ import (
 )
 
 // writeDelay postpones disk writes, so that they do not compete with propagating the change.
-const lull = 20 * time.Millisecond
+const writeDelay = 20 * time.Millisecond
 
 // Writer persists object records and last good copies in the background, so that batches never wait
 // for the disk. It retries failed writes. If the process is killed, unwritten changes are treated as
 // edits made while it was stopped. Positions need a stronger guarantee; see [Position].
-type Keeper struct {
-	journal string // path of the record journal
-	copies  string // directory of saved copies
-	log     *slog.Logger
-	wake    chan struct{} // capacity 1; signaled by Notify
-	news    chan struct{} // capacity 1; signals that Fault has changed
-	stop    chan struct{} // closed by Close
-	done    chan struct{} // closed when Run has returned
+type Writer struct {
+	journal      string // path of the record journal
+	copies       string // directory of saved copies
+	log          *slog.Logger
+	wake         chan struct{} // capacity 1; signaled by Notify
+	faultChanged chan struct{} // capacity 1; signals that Fault has changed
+	stop         chan struct{} // closed by Close
+	done         chan struct{} // closed when Run has returned
 
 	mu      sync.Mutex // guards the fields below, except lines
 	records map[object.Key]Record
@@ -48,7 +48,7 @@ type Keeper struct {
 }
 
 // WriterConfig configures a Writer.
-type KeeperConfig struct {
+type WriterConfig struct {
 	Journal string                 // path of the record journal
 	Copies  string                 // directory of saved copies; created on first use
 	Records map[object.Key]*Record // the result of ReadRecords
@@ -57,102 +57,102 @@ type KeeperConfig struct {
 }
 
 // NewWriter returns a Writer. The caller must start Run exactly once and stop it with Close.
-func NewKeeper(cfg KeeperConfig) *Keeper {
-	k := &Keeper{
+func NewWriter(cfg WriterConfig) *Writer {
+	w := &Writer{
 		journal: cfg.Journal, copies: cfg.Copies, lines: cfg.Lines, log: cfg.Log,
-		wake: make(chan struct{}, 1), news: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		wake: make(chan struct{}, 1), faultChanged: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 		records: map[object.Key]Record{}, files: map[string][][]byte{}, all: map[object.Key]Record{},
 	}
-	if k.log == nil {
-		k.log = slog.New(slog.DiscardHandler)
+	if w.log == nil {
+		w.log = slog.New(slog.DiscardHandler)
 	}
 	for key, r := range cfg.Records {
-		k.all[key] = *r
+		w.all[key] = *r
 	}
-	return k
+	return w
 }
 
 // Fault returns the error from the last write, or nil.
-func (k *Keeper) Fault() error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.fault
+func (w *Writer) Fault() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.fault
 }
 
 // FaultChanged returns a channel that receives a value when Fault changes.
-func (k *Keeper) News() <-chan struct{} { return k.news }
+func (w *Writer) FaultChanged() <-chan struct{} { return w.faultChanged }
 
 // SaveRecord queues a record for writing.
-func (k *Keeper) KeepRecord(key object.Key, r Record) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.records[key] = r
+func (w *Writer) SaveRecord(key object.Key, r Record) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.records[key] = r
 	if r.Gone {
-		delete(k.all, key)
+		delete(w.all, key)
 	} else {
-		k.all[key] = r
+		w.all[key] = r
 	}
 }
 
 // SaveFile queues the last good objects of a manifest file. An empty list deletes the copy.
-func (k *Keeper) KeepFile(path string, raws [][]byte) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.files[path] = raws
+func (w *Writer) SaveFile(path string, raws [][]byte) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.files[path] = raws
 }
 
 // Rewrite queues all records again. Call it if the journal may have been deleted.
-func (k *Keeper) Rewrite() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.rewrite = true
+func (w *Writer) Rewrite() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.rewrite = true
 }
 
 // KeepOnly queues the deletion of all copies except those of the given manifests.
-func (k *Keeper) KeepOnly(paths []string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.prune = map[string]bool{}
+func (w *Writer) KeepOnly(paths []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.prune = map[string]bool{}
 	for _, p := range paths {
-		k.prune[copyName(p)] = true
+		w.prune[copyName(p)] = true
 	}
 }
 
 // Notify schedules a write of everything queued.
-func (k *Keeper) Notify() {
+func (w *Writer) Notify() {
 	select {
-	case k.wake <- struct{}{}:
+	case w.wake <- struct{}{}:
 	default:
 	}
 }
 
 // Close flushes pending writes and waits for Run to return.
-func (k *Keeper) Close() {
-	close(k.stop)
-	<-k.done
+func (w *Writer) Close() {
+	close(w.stop)
+	<-w.done
 }
 
 // Run writes queued changes until Close is called, then makes one final attempt.
-func (k *Keeper) Run() {
-	defer close(k.done)
+func (w *Writer) Run() {
+	defer close(w.done)
 	var retry <-chan time.Time // nil unless the last write failed
 	delays := backoff.Exact(firstRetry, lastRetry)
 	for stopped := false; !stopped; {
 		select {
-		case <-k.stop:
+		case <-w.stop:
 			stopped = true
 		case <-retry:
-		case <-k.wake:
+		case <-w.wake:
 			if retry != nil { // the retry will include this change
 				continue
 			}
 			select {
-			case <-k.stop:
+			case <-w.stop:
 				stopped = true
-			case <-time.After(lull):
+			case <-time.After(writeDelay):
 			}
 		}
-		if k.tell(k.write()); k.Fault() == nil {
+		if w.setFault(w.write()); w.Fault() == nil {
 			retry = nil
 			delays.Reset()
 			continue
@@ -162,38 +162,38 @@ func (k *Keeper) Run() {
 }
 
 // write writes everything queued and requeues what fails.
-func (k *Keeper) write() error {
-	k.mu.Lock()
-	records, files, prune := k.records, k.files, k.prune
-	k.records, k.files, k.prune = map[object.Key]Record{}, map[string][][]byte{}, nil
-	k.mu.Unlock()
+func (w *Writer) write() error {
+	w.mu.Lock()
+	records, files, prune := w.records, w.files, w.prune
+	w.records, w.files, w.prune = map[object.Key]Record{}, map[string][][]byte{}, nil
+	w.mu.Unlock()
 	var fault error
-	if err := k.append(records); err != nil {
-		fault = fmt.Errorf("write %s: %w", k.journal, cause(err))
-		k.mu.Lock()
-		again(k.records, records)
-		k.mu.Unlock()
+	if err := w.append(records); err != nil {
+		fault = fmt.Errorf("write %s: %w", w.journal, cause(err))
+		w.mu.Lock()
+		requeue(w.records, records)
+		w.mu.Unlock()
 	}
 	if prune != nil { // prune first, because files may have been queued after KeepOnly
-		if err := k.pruneCopies(prune); err != nil {
-			k.log.Warn("cannot delete the saved copies of removed manifests", logkey.File, k.copies, logkey.Error, err)
+		if err := w.pruneCopies(prune); err != nil {
+			w.log.Warn("cannot delete the saved copies of removed manifests", logkey.File, w.copies, logkey.Error, err)
 		}
 	}
 	failed := map[string][][]byte{}
 	for _, path := range slices.Sorted(maps.Keys(files)) {
-		if err := k.copy(path, files[path]); err != nil {
+		if err := w.copy(path, files[path]); err != nil {
 			failed[path] = files[path]
-			fault = cmp.Or(fault, fmt.Errorf("save a copy of %s in %s: %w", path, k.copies, cause(err)))
+			fault = cmp.Or(fault, fmt.Errorf("save a copy of %s in %s: %w", path, w.copies, cause(err)))
 		}
 	}
-	k.mu.Lock()
-	again(k.files, failed)
-	k.mu.Unlock()
+	w.mu.Lock()
+	requeue(w.files, failed)
+	w.mu.Unlock()
 	return fault
 }
 
 // requeue adds failed entries to pending, unless pending has a newer value.
-func again[K comparable, V any](pending, failed map[K]V) {
+func requeue[K comparable, V any](pending, failed map[K]V) {
 	for key, v := range failed {
 		if _, newer := pending[key]; !newer {
 			pending[key] = v
@@ -213,37 +213,37 @@ func cause(err error) error {
 }
 
 // setFault records the result of a write, and logs and signals it if it changed.
-func (k *Keeper) tell(fault error) {
-	k.mu.Lock()
-	before := k.fault
-	k.fault = fault
-	k.mu.Unlock()
+func (w *Writer) setFault(fault error) {
+	w.mu.Lock()
+	before := w.fault
+	w.fault = fault
+	w.mu.Unlock()
 	switch {
 	case fault == nil && before == nil, fault != nil && before != nil && fault.Error() == before.Error():
 		return
 	case fault == nil:
-		k.log.Info("manifest state saved after an earlier failure")
+		w.log.Info("manifest state saved after an earlier failure")
 	default:
-		k.log.Warn("cannot save manifest state; will retry", logkey.Error, fault)
+		w.log.Warn("cannot save manifest state; will retry", logkey.Error, fault)
 	}
 	select {
-	case k.news <- struct{}{}:
+	case w.faultChanged <- struct{}{}:
 	default:
 	}
 }
 
 // append adds records to the journal. It compacts the journal when most lines are obsolete.
-func (k *Keeper) append(records map[object.Key]Record) error {
-	k.mu.Lock()
-	if len(records) == 0 && !k.rewrite {
-		k.mu.Unlock()
+func (w *Writer) append(records map[object.Key]Record) error {
+	w.mu.Lock()
+	if len(records) == 0 && !w.rewrite {
+		w.mu.Unlock()
 		return nil
 	}
-	rewrite := k.rewrite || k.lines+len(records) > 2*len(k.all)+1024
+	rewrite := w.rewrite || w.lines+len(records) > 2*len(w.all)+1024
 	if rewrite {
-		records = maps.Clone(k.all)
+		records = maps.Clone(w.all)
 	}
-	k.mu.Unlock()
+	w.mu.Unlock()
 	var lines bytes.Buffer
 	for _, key := range slices.SortedFunc(maps.Keys(records), object.Key.Compare) {
 		line, err := json.Marshal(records[key])
@@ -252,34 +252,34 @@ func (k *Keeper) append(records map[object.Key]Record) error {
 		}
 		lines.Write(append(line, '\n'))
 	}
-	if err := os.MkdirAll(filepath.Dir(k.journal), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(w.journal), 0o700); err != nil {
 		return err
 	}
 	if rewrite {
-		if err := replaceFile(k.journal, lines.Bytes()); err != nil {
+		if err := replaceFile(w.journal, lines.Bytes()); err != nil {
 			return err
 		}
-		k.lines = len(records)
-		k.mu.Lock()
-		k.rewrite = false
-		k.mu.Unlock()
+		w.lines = len(records)
+		w.mu.Lock()
+		w.rewrite = false
+		w.mu.Unlock()
 		return nil
 	}
-	f, err := os.OpenFile(k.journal, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	f, err := os.OpenFile(w.journal, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(lines.Bytes())
 	if err = errors.Join(err, f.Close()); err != nil {
-		k.lines = math.MaxInt32 // force a rewrite, because the last line may be incomplete
+		w.lines = math.MaxInt32 // force a rewrite, because the last line may be incomplete
 		return err
 	}
-	k.lines += len(records)
+	w.lines += len(records)
 	return nil
 }
 
-func (k *Keeper) copy(path string, raws [][]byte) error {
-	name := filepath.Join(k.copies, copyName(path))
+func (w *Writer) copy(path string, raws [][]byte) error {
+	name := filepath.Join(w.copies, copyName(path))
 	if len(raws) == 0 {
 		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -290,7 +290,7 @@ func (k *Keeper) copy(path string, raws [][]byte) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(k.copies, 0o700); err != nil {
+	if err := os.MkdirAll(w.copies, 0o700); err != nil {
 		return err
 	}
 	if old, err := os.ReadFile(name); err == nil && bytes.Equal(old, data) {
@@ -299,8 +299,8 @@ func (k *Keeper) copy(path string, raws [][]byte) error {
 	return replaceFile(name, data)
 }
 
-func (k *Keeper) pruneCopies(keep map[string]bool) error {
-	entries, err := os.ReadDir(k.copies)
+func (w *Writer) pruneCopies(keep map[string]bool) error {
+	entries, err := os.ReadDir(w.copies)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -309,7 +309,7 @@ func (k *Keeper) pruneCopies(keep map[string]bool) error {
 	}
 	for _, e := range entries {
 		if isCopy(e.Name()) && !keep[e.Name()] {
-			err = errors.Join(err, os.Remove(filepath.Join(k.copies, e.Name())))
+			err = errors.Join(err, os.Remove(filepath.Join(w.copies, e.Name())))
 		}
 	}
 	return err

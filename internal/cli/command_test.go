@@ -47,7 +47,7 @@ func TestStatusSelectsObjects(t *testing.T) {
 	} {
 		t.Run(typed, func(t *testing.T) {
 			args, namespace, _ := strings.Cut(typed, "-n ")
-			q, err := ask(strings.Fields(args), namespace)
+			q, err := parseQuery(strings.Fields(args), namespace)
 			found := all
 			if err == nil {
 				found, err = all.pick(q)
@@ -84,14 +84,14 @@ func TestUsageErrorsSuggestAFix(t *testing.T) {
 		"discovery reset":                      "did you mean reset-epoch?",
 		"config get -o xml":                    "-o json or -o yaml",
 	} {
-		t.Run(args, func(t *testing.T) { refused(t, args, want) })
+		t.Run(args, func(t *testing.T) { wantError(t, args, want) })
 	}
 }
 
 // wantError runs aetherctl and expects an error that contains want.
-func refused(t *testing.T, args, want string) {
+func wantError(t *testing.T, args, want string) {
 	t.Helper()
-	if out, _, err := try(t, "", strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) {
+	if out, _, err := execute(t, "", strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %s %v, want an error containing %q", out, err, want)
 	}
 }
@@ -110,7 +110,7 @@ func TestReusedPIDIsNotARunningInstance(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(state, "settings.json"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if d, err := theOneThatRuns(Environment{StateHome: base}); err == nil {
+	if d, err := findRunningInstance(Environment{StateHome: base}); err == nil {
 		t.Fatalf("found instance %s, but its PID belongs to the test process", d.Root())
 	}
 }
@@ -235,7 +235,7 @@ func TestStatusShowsProblemsOfSubjectsWithoutStatus(t *testing.T) {
 		"collector":                   "\nProblems (1):\n  Collector/otel.example:4317: nothing arrives\n",
 		"Collector/otel.example:4317": "\n# Problems (1):\n#   Collector/otel.example:4317: nothing arrives\n",
 	} {
-		q, err := ask(strings.Fields(args), "")
+		q, err := parseQuery(strings.Fields(args), "")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,25 +15,25 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-const definitionResource = "customresourcedefinitions"
+const crdResource = "customresourcedefinitions"
 
 // crdWatcher starts and stops the watch on each custom kind as its CRD is installed, changed or
 // deleted. It implements cache.ReflectorStore.
-type definitions struct {
-	kinds  map[string][]kind // by CRD name; one entry per watched namespace, or one for all
-	intake *intake
-	start  func(kind)           // starts a watch
-	stop   func(kind)           // stops a watch but keeps its objects
-	served map[string]types.UID // CRDs whose kind is being watched
-	stale  map[string]bool      // CRDs that became unavailable; their objects stay in effect
-	listed bool                 // the first list of CRDs has arrived
+type crdWatcher struct {
+	kinds   map[string][]kind // by CRD name; one entry per watched namespace, or one for all
+	batcher *batcher
+	start   func(kind)           // starts a watch
+	stop    func(kind)           // stops a watch but keeps its objects
+	served  map[string]types.UID // CRDs whose kind is being watched
+	stale   map[string]bool      // CRDs that became unavailable; their objects stay in effect
+	listed  bool                 // the first list of CRDs has arrived
 }
 
-var _ cache.ReflectorStore = (*definitions)(nil)
+var _ cache.ReflectorStore = (*crdWatcher)(nil)
 
-func (d *definitions) Add(o any) error { return d.Update(o) }
+func (d *crdWatcher) Add(o any) error { return d.Update(o) }
 
-func (d *definitions) Update(o any) error {
+func (d *crdWatcher) Update(o any) error {
 	def, ok := o.(*apiextensionsv1.CustomResourceDefinition)
 	if !ok {
 		return fmt.Errorf("expected a CustomResourceDefinition, got %T", o)
@@ -42,40 +42,40 @@ func (d *definitions) Update(o any) error {
 		return nil
 	}
 	k := d.kinds[def.Name][0]
-	if uid, followed := d.served[def.Name]; followed && uid != def.UID {
-		d.gone(k, "was deleted and recreated") // the watch missed the deletion
+	if uid, watched := d.served[def.Name]; watched && uid != def.UID {
+		d.markUnavailable(k, "was deleted and recreated") // the watch missed the deletion
 	}
-	_, followed := d.served[def.Name]
-	switch why := unusable(def, k); {
-	case why == "" && !followed:
+	_, watched := d.served[def.Name]
+	switch reason := unusableReason(def, k); {
+	case reason == "" && !watched:
 		d.served[def.Name] = def.UID
 		delete(d.stale, def.Name)
-		d.intake.fault(about(def.Name), source.Warning, mismatch(def))
+		d.batcher.fault(crdSubject(def.Name), source.Warning, versionMismatch(def))
 		for _, one := range d.kinds[def.Name] {
-			d.intake.expect(one.feed())
+			d.batcher.expect(one.watchKey())
 			d.start(one)
 		}
-	case why == "":
-		d.intake.fault(about(def.Name), source.Warning, mismatch(def))
+	case reason == "":
+		d.batcher.fault(crdSubject(def.Name), source.Warning, versionMismatch(def))
 	default:
-		d.gone(k, why)
+		d.markUnavailable(k, reason)
 	}
 	return nil
 }
 
-func (d *definitions) Delete(o any) error {
+func (d *crdWatcher) Delete(o any) error {
 	def, ok := o.(*apiextensionsv1.CustomResourceDefinition)
 	if !ok {
 		return fmt.Errorf("expected a CustomResourceDefinition, got %T", o)
 	}
 	if list := d.kinds[def.Name]; len(list) > 0 {
-		d.gone(list[0], "is not installed any more")
+		d.markUnavailable(list[0], "is not installed any more")
 	}
 	return nil
 }
 
 // Replace handles a full list of CRDs. The first list determines which kinds must sync.
-func (d *definitions) Replace(list []any, _ string) error {
+func (d *crdWatcher) Replace(list []any, _ string) error {
 	missing := maps.Clone(d.kinds)
 	for _, o := range list {
 		if err := d.Update(o); err != nil {
@@ -86,45 +86,45 @@ func (d *definitions) Replace(list []any, _ string) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(missing)) {
-		d.gone(missing[name][0], "is not installed")
+		d.markUnavailable(missing[name][0], "is not installed")
 	}
 	if !d.listed {
 		d.listed = true
-		d.intake.complete()
+		d.batcher.complete()
 	}
 	return nil
 }
 
-func (d *definitions) Resync() error { return nil }
+func (d *crdWatcher) Resync() error { return nil }
 
 // markUnavailable stops watching a kind and reports the reason. The last known objects stay in effect,
 // because deleting a CRD must not interrupt traffic.
-func (d *definitions) gone(k kind, why string) {
-	if _, followed := d.served[k.definition()]; followed {
-		delete(d.served, k.definition())
-		d.stale[k.definition()] = true
-		for _, one := range d.kinds[k.definition()] {
+func (d *crdWatcher) markUnavailable(k kind, reason string) {
+	if _, watched := d.served[k.crdName()]; watched {
+		delete(d.served, k.crdName())
+		d.stale[k.crdName()] = true
+		for _, one := range d.kinds[k.crdName()] {
 			d.stop(one)
 		}
 	}
-	if d.stale[k.definition()] {
-		why += "; the last known version of each object stays in effect"
+	if d.stale[k.crdName()] {
+		reason += "; the last known version of each object stays in effect"
 	}
-	for _, one := range d.kinds[k.definition()] {
-		d.intake.forget(one.feed())
+	for _, one := range d.kinds[k.crdName()] {
+		d.batcher.forget(one.watchKey())
 	}
-	if k.Optional && !d.stale[k.definition()] {
+	if k.Optional && !d.stale[k.crdName()] {
 		// No object of the kind is in use, so this is information and not a fault.
-		d.intake.report(about(k.definition()), source.Ignored, why)
+		d.batcher.report(crdSubject(k.crdName()), source.Ignored, reason)
 		return
 	}
-	d.intake.fault(about(k.definition()), source.Refused, why)
+	d.batcher.fault(crdSubject(k.crdName()), source.Refused, reason)
 }
 
-func about(definition string) string { return "CustomResourceDefinition/" + definition }
+func crdSubject(definition string) string { return "CustomResourceDefinition/" + definition }
 
 // unusableReason returns why the kind cannot be watched with this CRD, or "" if it can.
-func unusable(def *apiextensionsv1.CustomResourceDefinition, k kind) string {
+func unusableReason(def *apiextensionsv1.CustomResourceDefinition, k kind) string {
 	if def.DeletionTimestamp != nil {
 		return "is being deleted"
 	}
@@ -148,7 +148,7 @@ func unusable(def *apiextensionsv1.CustomResourceDefinition, k kind) string {
 
 // versionMismatch returns a warning if the CRD comes from a different Gateway API release than Aether
 // implements, or "" otherwise.
-func mismatch(def *apiextensionsv1.CustomResourceDefinition) string {
+func versionMismatch(def *apiextensionsv1.CustomResourceDefinition) string {
 	is := def.Annotations[consts.BundleVersionAnnotation]
 	if is == "" || is == consts.BundleVersion {
 		return ""
@@ -157,12 +157,12 @@ func mismatch(def *apiextensionsv1.CustomResourceDefinition) string {
 }
 
 // watchCRDs watches CRDs until ctx is done.
-func (s *Source) watchDefinitions(ctx context.Context, d *definitions) error {
+func (s *Source) watchCRDs(ctx context.Context, d *crdWatcher) error {
 	client, err := s.client(apiextensionsv1.SchemeGroupVersion, false)
 	if err != nil {
 		return fmt.Errorf("watch CRDs: %w", err)
 	}
-	all := kind{Name: "CustomResourceDefinition", Cluster: true, Resource: apiextensionsv1.SchemeGroupVersion.WithResource(definitionResource)}
-	lw := s.listWatch(client, all, func(err error) { s.hear(all, err) })
+	all := kind{Name: "CustomResourceDefinition", Cluster: true, Resource: apiextensionsv1.SchemeGroupVersion.WithResource(crdResource)}
+	lw := s.listWatch(client, all, func(err error) { s.recordResult(all, err) })
 	return s.reflect(ctx, lw, &apiextensionsv1.CustomResourceDefinition{}, d)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // of compiles a resource schema whose field v has the given schema.
-func of(t *testing.T, v string) *Screen {
+func of(t *testing.T, v string) *Validator {
 	t.Helper()
 	var external apiextensionsv1.JSONSchemaProps
 	if err := yaml.UnmarshalStrict([]byte("type: object\nproperties:\n  apiVersion: {type: string}\n  kind: {type: string}\n  metadata: {type: object}\n  v: "+v), &external); err != nil {
@@ -32,7 +32,7 @@ func of(t *testing.T, v string) *Screen {
 	return s
 }
 
-func passes(s *Screen, v any) bool {
+func passes(s *Validator, v any) bool {
 	return s.Pass(map[string]any{"apiVersion": "a/v1", "kind": "A", "metadata": map[string]any{"name": "x"}, "v": v})
 }
 

@@ -4,7 +4,7 @@ import "os"
 
 // systemCAFile returns the path of this machine's CA certificate bundle, or "" if it is in none of the
 // standard locations.
-func systemAuthorities() string {
+func systemCAFile() string {
 	for _, path := range []string{
 		"/etc/ssl/certs/ca-certificates.crt",                // Debian, Ubuntu, Arch and the Envoy images
 		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", // Fedora, RHEL

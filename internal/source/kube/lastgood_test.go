@@ -19,26 +19,28 @@ import (
 
 // memory is a fake store of last good versions.
 type memory struct {
-	left map[object.Key]object.Object
-	err  error
-	kept map[object.Key]object.Object
+	loaded map[object.Key]object.Object
+	err    error
+	stored map[object.Key]object.Object
 }
 
-func (m *memory) Recall(context.Context) (map[object.Key]object.Object, error) { return m.left, m.err }
+func (m *memory) Recall(context.Context) (map[object.Key]object.Object, error) {
+	return m.loaded, m.err
+}
 
 func (m *memory) Keep(k object.Key, o object.Object) {
 	if o == nil {
-		delete(m.kept, k)
+		delete(m.stored, k)
 		return
 	}
-	m.kept[k] = o
+	m.stored[k] = o
 }
 
-func remember(t *testing.T, name object.Kind, left map[object.Key]object.Object) (reader, *memory) {
+func remember(t *testing.T, name object.Kind, loaded map[object.Key]object.Object) (reader, *memory) {
 	t.Helper()
-	r, m := read(t, name), &memory{left: left, kept: map[object.Key]object.Object{}}
-	r.past.memory = m
-	if err := r.past.recall(t.Context(), r.intake); err != nil {
+	r, m := read(t, name), &memory{loaded: loaded, stored: map[object.Key]object.Object{}}
+	r.lastGood.store = m
+	if err := r.lastGood.load(t.Context(), r.batcher); err != nil {
 		t.Fatal(err)
 	}
 	return r, m
@@ -64,7 +66,7 @@ func raw(t *testing.T, o object.Object) *unstructured.Unstructured {
 func config(uid types.UID, version, text string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "ca", UID: uid, ResourceVersion: version},
-		Data:       map[string]string{authorities: text},
+		Data:       map[string]string{caBundleKey: text},
 	}
 }
 
@@ -82,45 +84,45 @@ func TestInvalidMeshConfigKeepsLastGoodVersion(t *testing.T) {
 	if got := r.changes(t); len(got) != 1 || got[0].Object != good || got[0].Refused == "" {
 		t.Fatalf("a bad one gave %+v", got)
 	}
-	if m.kept[k] != good {
-		t.Fatalf("stored: %v", m.kept)
+	if m.stored[k] != good {
+		t.Fatalf("stored: %v", m.stored)
 	}
 	// Restart while the object is still invalid.
-	left := maps.Clone(m.kept)
-	r, m = remember(t, object.MeshConfig, left)
+	loaded := maps.Clone(m.stored)
+	r, m = remember(t, object.MeshConfig, loaded)
 	if err := r.Replace([]any{raw(t, mesh("u", "3", 101))}, "3"); err != nil {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Object != good || got[0].Refused == "" {
 		t.Fatalf("after a restart it gave %+v", got)
 	}
-	if m.kept[k] != good {
-		t.Fatalf("stored: %v", m.kept)
+	if m.stored[k] != good {
+		t.Fatalf("stored: %v", m.stored)
 	}
 	if err := r.Update(raw(t, mesh("u", "4", 20))); err != nil {
 		t.Fatal(err)
 	}
-	if got := r.changes(t); len(got) != 1 || got[0].Refused != "" || len(m.kept) != 0 {
-		t.Fatalf("a good one gave %+v, stored: %v", got, m.kept)
+	if got := r.changes(t); len(got) != 1 || got[0].Refused != "" || len(m.stored) != 0 {
+		t.Fatalf("a good one gave %+v, stored: %v", got, m.stored)
 	}
 }
 
 func TestStoredVersionMustMatchUIDAndBeValid(t *testing.T) {
 	k := object.Key{Kind: object.MeshConfig, Namespace: "shop", Name: "default"}
-	for name, left := range map[string]*configv1.MeshConfig{
+	for name, loaded := range map[string]*configv1.MeshConfig{
 		"another object of the name":      mesh("v", "1", 10),
 		"one that would be refused today": mesh("u", "1", 102),
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, m := remember(t, object.MeshConfig, map[object.Key]object.Object{k: left})
+			r, m := remember(t, object.MeshConfig, map[object.Key]object.Object{k: loaded})
 			if err := r.Replace([]any{raw(t, mesh("u", "3", 101))}, "3"); err != nil {
 				t.Fatal(err)
 			}
 			if got := r.changes(t); len(got) != 1 || got[0].Object != nil || got[0].Refused == "" {
 				t.Errorf("got %+v", got)
 			}
-			if len(m.kept) != 0 {
-				t.Errorf("stored: %v", m.kept)
+			if len(m.stored) != 0 {
+				t.Errorf("stored: %v", m.stored)
 			}
 		})
 	}
@@ -129,19 +131,19 @@ func TestStoredVersionMustMatchUIDAndBeValid(t *testing.T) {
 func TestDeletionDiscardsLastGoodVersion(t *testing.T) {
 	k := object.Key{Kind: object.ConfigMap, Namespace: "shop", Name: "ca"}
 	good := config("u", "1", "")
-	delete(good.Data, authorities)
+	delete(good.Data, caBundleKey)
 	r, m := remember(t, object.ConfigMap, map[object.Key]object.Object{k: good})
 	if err := r.Replace([]any{config("u", "2", "no certificate")}, "2"); err != nil {
 		t.Fatal(err)
 	}
-	if got := r.changes(t); len(got) != 1 || got[0].Object != good || m.kept[k] == nil {
-		t.Fatalf("got %+v, stored: %v", got, m.kept)
+	if got := r.changes(t); len(got) != 1 || got[0].Object != good || m.stored[k] == nil {
+		t.Fatalf("got %+v, stored: %v", got, m.stored)
 	}
 	if err := r.Delete(config("u", "3", "no certificate")); err != nil {
 		t.Fatal(err)
 	}
-	if got := r.changes(t); len(got) != 1 || got[0].Object != nil || len(m.kept) != 0 {
-		t.Fatalf("the deletion gave %+v, stored: %v", got, m.kept)
+	if got := r.changes(t); len(got) != 1 || got[0].Object != nil || len(m.stored) != 0 {
+		t.Fatalf("the deletion gave %+v, stored: %v", got, m.stored)
 	}
 	// A new object with the same name does not inherit the stored version.
 	if err := r.Update(config("w", "4", "no certificate")); err != nil {
@@ -154,8 +156,8 @@ func TestDeletionDiscardsLastGoodVersion(t *testing.T) {
 
 func TestUnreadableLastGoodStoreIsReported(t *testing.T) {
 	r := read(t, object.ConfigMap)
-	r.past.memory = &memory{err: errors.New("sealed")}
-	if err := r.past.recall(t.Context(), r.intake); err != nil {
+	r.lastGood.store = &memory{err: errors.New("sealed")}
+	if err := r.lastGood.load(t.Context(), r.batcher); err != nil {
 		t.Fatal(err)
 	}
 	b := r.collect()
@@ -164,7 +166,7 @@ func TestUnreadableLastGoodStoreIsReported(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := r.past.recall(ctx, r.intake); !errors.Is(err, context.Canceled) {
+	if err := r.lastGood.load(ctx, r.batcher); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want context.Canceled", err)
 	}
 }

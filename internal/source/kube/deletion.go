@@ -16,7 +16,7 @@ import (
 )
 
 // requestTimeout limits one CRD lookup or epoch update.
-const askTimeout = 10 * time.Second
+const requestTimeout = 10 * time.Second
 
 // metadataOnly is an Accept header that omits the CRD's schema, which can be 1 MB.
 const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
@@ -24,16 +24,16 @@ const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=
 // confirmDeletions applies pending deletions until ctx is done. It applies a deletion only if a later
 // call to intact shows that the CRD still exists. Deletions caused by removing the CRD stay pending
 // until the CRD returns and the kind is listed again.
-func (m *mirror) confirm(ctx context.Context, intact func(context.Context) (bool, error)) {
+func (m *mirror) confirmDeletions(ctx context.Context, intact func(context.Context) (bool, error)) {
 	retry := backoff.Exact(minBackoff, maxBackoff)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.doubts:
+		case <-m.confirmWake:
 		}
-		doubted := m.inDoubt()
-		if len(doubted) == 0 {
+		pending := m.pendingDeletions()
+		if len(pending) == 0 {
 			continue
 		}
 		ok, err := intact(ctx)
@@ -41,58 +41,58 @@ func (m *mirror) confirm(ctx context.Context, intact func(context.Context) (bool
 			if retry.Wait(ctx) != nil {
 				return
 			}
-			m.doubt()
+			m.requestConfirmation()
 			continue
 		}
 		retry.Reset()
 		if ok {
-			m.settle(doubted)
+			m.applyDeletions(pending)
 		}
 	}
 }
 
 // requestConfirmation wakes confirmDeletions without blocking.
-func (m *mirror) doubt() {
+func (m *mirror) requestConfirmation() {
 	select {
-	case m.doubts <- struct{}{}:
+	case m.confirmWake <- struct{}{}:
 	default: // a wake-up is already pending
 	}
 }
 
-func (m *mirror) inDoubt() map[object.Key]uint64 {
+func (m *mirror) pendingDeletions() map[object.Key]uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return maps.Clone(m.doubted)
+	return maps.Clone(m.pending)
 }
 
 // applyDeletions applies the confirmed deletions, except for objects that have had a newer event.
-func (m *mirror) settle(confirmed map[object.Key]uint64) {
+func (m *mirror) applyDeletions(confirmed map[object.Key]uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var changes []object.Change
 	for k, number := range confirmed {
-		if m.doubted[k] == number {
-			delete(m.doubted, k)
+		if m.pending[k] == number {
+			delete(m.pending, k)
 			changes = append(changes, m.drop(k))
 		}
 	}
 	m.advance(m.reached, changes)
-	m.tellListed()
+	m.reportListed()
 }
 
 // crdCheck returns a function that reports whether the kind's CRD exists and is not being deleted. The
 // API server marks a CRD as deleted before it removes the objects. So if the check passes, any
 // deletion seen before it was deliberate.
-func (s *Source) intact(k kind) (func(context.Context) (bool, error), error) {
+func (s *Source) crdCheck(k kind) (func(context.Context) (bool, error), error) {
 	client, err := s.client(apiextensionsv1.SchemeGroupVersion, false)
 	if err != nil {
 		return nil, err
 	}
 	return func(ctx context.Context) (bool, error) {
-		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		// Omit resourceVersion to get a consistent read instead of a cached one.
-		body, err := client.Get().Resource(definitionResource).Name(k.definition()).SetHeader("Accept", metadataOnly).Do(ctx).Raw()
+		body, err := client.Get().Resource(crdResource).Name(k.crdName()).SetHeader("Accept", metadataOnly).Do(ctx).Raw()
 		switch {
 		case apierrors.IsNotFound(err):
 			return false, nil

@@ -89,7 +89,7 @@ func TestFastPathIsSafeForConcurrentUse(t *testing.T) {
 			for _, doc := range usual() {
 				u := parse(t, doc)
 				ver, err := v.version(u)
-				if err != nil || !ver.screen.Pass(u.Object) {
+				if err != nil || !ver.fastPath.Pass(u.Object) {
 					t.Errorf("does not pass (%v): %s", err, doc)
 				}
 			}
@@ -112,7 +112,7 @@ func TestFastPathAgreesWithLibrary(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if ver.screen == nil {
+			if ver.fastPath == nil {
 				transition(t, v, ver, gvk)
 				return
 			}
@@ -120,7 +120,7 @@ func TestFastPathAgreesWithLibrary(t *testing.T) {
 			passed, refused := 0, 0
 			try := func(obj map[string]any) {
 				// The library decides on declined objects anyway, so a sample of them is enough.
-				passes := ver.screen.Pass(runtime.DeepCopyJSON(obj))
+				passes := ver.fastPath.Pass(runtime.DeepCopyJSON(obj))
 				if passes || g.chance(3) {
 					passes = compare(t, ver, lib, obj)
 				}
@@ -134,15 +134,15 @@ func TestFastPathAgreesWithLibrary(t *testing.T) {
 				good := g.resource(lib.schema, gvk)
 				try(good)
 				for range 5 {
-					try(g.spoilt(good))
+					try(g.mutated(good))
 				}
 			}
 			for _, doc := range usual() {
 				u := parse(t, doc)
-				for i := range g.spoils(u.Object) {
+				for i := range g.mutations(u.Object) {
 					if u.GroupVersionKind() == gvk {
 						obj := runtime.DeepCopyJSON(u.Object)
-						g.spoils(obj)[i]()
+						g.mutations(obj)[i]()
 						try(obj)
 					}
 				}
@@ -198,7 +198,7 @@ func compare(t *testing.T, ver *version, lib *library, obj map[string]any) (pass
 	}
 	var unknown []string
 	var errs field.ErrorList
-	if passed = ver.screen.Pass(got); !passed { // partially applied defaults must not change the library's result
+	if passed = ver.fastPath.Pass(got); !passed { // partially applied defaults must not change the library's result
 		unknown, errs = lib.admit(t.Context(), got, nil)
 	}
 	if d := cmp.Diff(fmt.Sprint(wantUnknown, wantErrs), fmt.Sprint(unknown, errs)); d != "" {
@@ -316,9 +316,9 @@ func (g *generator) text(s *structural.Structural) any {
 }
 
 // mutated returns a copy of obj with one random change.
-func (g *generator) spoilt(obj map[string]any) map[string]any {
+func (g *generator) mutated(obj map[string]any) map[string]any {
 	out := runtime.DeepCopyJSON(obj)
-	if at := g.spoils(out); len(at) > 0 {
+	if at := g.mutations(out); len(at) > 0 {
 		pick(g, at)()
 	}
 	return out
@@ -326,7 +326,7 @@ func (g *generator) spoilt(obj map[string]any) map[string]any {
 
 // mutations returns functions that each change one value in obj's spec. Equal objects yield the same
 // list.
-func (g *generator) spoils(obj map[string]any) []func() {
+func (g *generator) mutations(obj map[string]any) []func() {
 	var out []func()
 	add := func(ways ...func()) { out = append(out, ways...) }
 	var visit func(v any)

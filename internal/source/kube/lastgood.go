@@ -20,18 +20,18 @@ type Memory interface {
 }
 
 // lastGood holds the last good versions loaded at startup. It is read-only after load.
-type past struct {
-	memory Memory // may be nil
-	left   map[object.Key]object.Object
+type lastGood struct {
+	store  Memory // may be nil
+	loaded map[object.Key]object.Object
 }
 
 // load reads the store and reports a failure as a problem. It returns an error only if ctx is done.
-func (p *past) recall(ctx context.Context, in *intake) error {
-	if p.memory == nil {
+func (p *lastGood) load(ctx context.Context, in *batcher) error {
+	if p.store == nil {
 		return nil
 	}
 	var err error
-	if p.left, err = p.memory.Recall(ctx); err != nil {
+	if p.loaded, err = p.store.Recall(ctx); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -42,16 +42,16 @@ func (p *past) recall(ctx context.Context, in *intake) error {
 
 // get returns the stored version of an object. It returns nil if there is none, if the UID differs, or
 // if that version is no longer valid.
-func (p *past) of(k object.Key, uid types.UID) object.Object {
-	o := p.left[k]
+func (p *lastGood) get(k object.Key, uid types.UID) object.Object {
+	o := p.loaded[k]
 	if o == nil || o.GetUID() != uid || validate.Problem(o) != "" {
 		return nil
 	}
 	return o
 }
 
-func (p *past) keep(k object.Key, o object.Object) {
-	if p.memory != nil {
-		p.memory.Keep(k, o)
+func (p *lastGood) set(k object.Key, o object.Object) {
+	if p.store != nil {
+		p.store.Keep(k, o)
 	}
 }

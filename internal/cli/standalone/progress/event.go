@@ -10,18 +10,18 @@ import (
 )
 
 // eventText formats an event for text output. Most events keep their original message.
-func prose(e inspect.Event) string {
+func eventText(e inspect.Event) string {
 	kind := journal.Kind(e.Kind)
 	if kind == journal.Problem {
 		return "! " + e.Message
 	}
 	var state health.State
 	if kind == journal.State && json.Unmarshal(e.Detail, &state) == nil && state.State != "" {
-		return stateProse(state)
+		return stateText(state)
 	}
 	if kind == journal.Change {
 		s := e.Message
-		for _, gone := range goneObjects(e) {
+		for _, gone := range deletedObjects(e) {
 			s = strings.Replace(s, "-"+gone, gone+" (deleted)", 1)
 		}
 		return s
@@ -30,22 +30,22 @@ func prose(e inspect.Event) string {
 }
 
 // stateText describes a proxy's health state.
-func stateProse(s health.State) string {
+func stateText(s health.State) string {
 	switch {
 	case s.State == health.NotReady:
 		if s.Reason == health.Disconnected {
 			return "starting: the proxy is connecting to the controller"
 		}
-		return "starting: " + reasonProse(s)
+		return "starting: " + reasonText(s)
 	case s.State == health.Degraded:
-		return "degraded: " + reasonProse(s) + "; Envoy serves its last good configuration"
+		return "degraded: " + reasonText(s) + "; Envoy serves its last good configuration"
 	default:
 		return "proxy is " + strings.ToLower(s.State)
 	}
 }
 
 // reasonText describes the reason for a proxy's health state.
-func reasonProse(s health.State) string {
+func reasonText(s health.State) string {
 	switch s.Reason {
 	case health.WireVersionMismatch:
 		return "the proxy and the controller use different wire protocol versions"
@@ -64,7 +64,7 @@ func reasonProse(s health.State) string {
 }
 
 // deletedObjects returns the objects that a change event deletes, as Kind/namespace/name.
-func goneObjects(e inspect.Event) []string {
+func deletedObjects(e inspect.Event) []string {
 	var entry struct {
 		Objects []string `json:"objects"`
 	}

@@ -14,15 +14,15 @@ import (
 )
 
 // maxReported limits the status changes printed at once in text output. The rest are counted.
-const mostTold = 10
+const maxReported = 10
 
 // problemTracker remembers which problems were reported, so that only changes are printed.
-type troubles struct{ told map[string]string } // by object
+type problemTracker struct{ printed map[string]string } // by object
 
-func newTroubles() *troubles { return &troubles{told: map[string]string{}} }
+func newProblemTracker() *problemTracker { return &problemTracker{printed: map[string]string{}} }
 
 // statusChange is a new, changed or resolved problem of one object.
-type verdict struct {
+type statusChange struct {
 	object string
 	text   string
 	bad    bool
@@ -31,101 +31,101 @@ type verdict struct {
 
 // update records the current problems and returns the changes: first new problems, then resolved ones,
 // each sorted by object. A missing status counts as a problem only after statuses have settled.
-func (t *troubles) news(a answer) []verdict {
+func (t *problemTracker) update(a statusResponse) []statusChange {
 	now, detail := map[string]string{}, map[string]json.RawMessage{}
-	there := map[string]bool{}
+	exists := map[string]bool{}
 	for _, d := range a.docs {
 		name := printer.ObjectName(d)
-		there[name] = true
-		if list := printer.Trouble(d); len(list) > 0 {
+		exists[name] = true
+		if list := printer.Problems(d); len(list) > 0 {
 			now[name], detail[name] = strings.Join(list, "; "), d.Status
 		}
 	}
 	for _, o := range a.idle {
 		if a.settled {
-			now[o] = printer.WhyIdle(o)
-		} else if t.told[o] != "" {
-			now[o] = t.told[o]
+			now[o] = printer.NoEffectReason(o)
+		} else if t.printed[o] != "" {
+			now[o] = t.printed[o]
 		}
 	}
-	var out []verdict
+	var out []statusChange
 	for _, o := range slices.Sorted(maps.Keys(now)) {
-		if now[o] != t.told[o] {
-			out = append(out, verdict{object: o, text: now[o], bad: true, detail: detail[o]})
+		if now[o] != t.printed[o] {
+			out = append(out, statusChange{object: o, text: now[o], bad: true, detail: detail[o]})
 		}
 	}
-	for _, o := range slices.Sorted(maps.Keys(t.told)) {
-		if now[o] == "" && there[o] {
-			out = append(out, verdict{object: o, text: "all problems resolved"})
+	for _, o := range slices.Sorted(maps.Keys(t.printed)) {
+		if now[o] == "" && exists[o] {
+			out = append(out, statusChange{object: o, text: "all problems resolved"})
 		}
 	}
-	t.told = now
+	t.printed = now
 	return out
 }
 
 // requestRefresh wakes Watch without blocking.
-func (n *Narrator) lookAtStatuses() {
+func (n *Printer) requestRefresh() {
 	select {
-	case n.look <- struct{}{}:
+	case n.refresh <- struct{}{}:
 	default: // a refresh is already pending
 	}
 }
 
 // refreshInterval is how often Watch polls for changes that have no event, such as a freed port or a
 // rejection by Envoy. If responses are slow, Watch polls less often, to use at most 1% of the time.
-const lookEvery = time.Second
+const refreshInterval = time.Second
 
 // Watch prints changes to object problems and bound ports until ctx is done. Call it after AwaitReady.
-func (n *Narrator) Watch(ctx context.Context) error {
+func (n *Printer) Watch(ctx context.Context) error {
 	controller := inspect.NewClient(n.c.State.ControllerSocket())
 	defer controller.Close()
 	return n.watch(ctx, controller)
 }
 
-func (n *Narrator) watch(ctx context.Context, controller *inspect.Client) error {
-	again := time.NewTimer(lookEvery)
+func (n *Printer) watch(ctx context.Context, controller *inspect.Client) error {
+	again := time.NewTimer(refreshInterval)
 	defer again.Stop()
-	calm := true // if statuses did not settle last time, periodic refreshes do not wait for them
+	stable := true // if statuses did not settle last time, periodic refreshes do not wait for them
 	for {
-		wait := patience
+		wait := settleTimeout
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-n.look:
+		case <-n.refresh:
 		case <-again.C:
-			if !calm {
+			if !stable {
 				wait = 0
 			}
 		}
 		statuses := settledStatuses(ctx, controller, wait)
-		calm = statuses.calm()
+		stable = statuses.stable()
 		ports, known := boundPorts(ctx, controller)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		n.mu.Lock()
-		if statuses.given {
-			n.tellTroubles(time.Now(), statuses)
+		if statuses.received {
+			n.reportProblems(time.Now(), statuses)
 		}
 		if known {
-			n.tellPorts(time.Now(), ports)
+			n.reportPorts(time.Now(), ports)
 		}
 		n.mu.Unlock()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(Rest(statuses.took)):
+		case <-time.After(pollDelay(statuses.took)):
 		}
-		again.Reset(max(lookEvery, 100*statuses.took))
+		again.Reset(max(refreshInterval, 100*statuses.took))
 	}
 }
 
 // reportProblems prints the problems that changed since the last call. The caller must hold mu.
-func (n *Narrator) tellTroubles(at time.Time, statuses answer) {
-	news := n.troubles.news(statuses)
-	for i, v := range news {
-		if i == mostTold && !n.c.JSON {
-			n.print(line{At: at, Kind: "status", Message: fmt.Sprintf("! %s not shown; run aetherctl status --dir %s to see all", printer.Plural(len(news)-i, "object"), n.c.Dir)})
+func (n *Printer) reportProblems(at time.Time, statuses statusResponse) {
+	changes := n.problems.update(statuses)
+	for i, v := range changes {
+		if i == maxReported && !n.c.JSON {
+			n.print(line{At: at, Kind: "status", Message: fmt.Sprintf("! %s not shown; run aetherctl status --dir %s to see all", printer.Plural(len(changes)-i, "object"), n.c.Dir)})
 			return
 		}
 		mark := ""

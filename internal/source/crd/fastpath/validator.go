@@ -22,11 +22,11 @@ import (
 const MaxValues = 4096
 
 // Validator is the compiled form of one schema. It is immutable and safe for concurrent use.
-type Screen struct{ root *node }
+type Validator struct{ root *node }
 
 // New compiles the schema of a resource. It fails if a CEL rule does not compile. Unsupported schema
 // features are not an error, but objects that set such a field do not pass.
-func New(s *structural.Structural) (*Screen, error) {
+func New(s *structural.Structural) (*Validator, error) {
 	p, err := newPlanner()
 	if err != nil {
 		return nil, err
@@ -35,12 +35,12 @@ func New(s *structural.Structural) (*Screen, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Screen{root: root}, nil
+	return &Validator{root: root}, nil
 }
 
 // Pass reports whether obj is certainly valid and needs no pruning. It applies defaults in place: all
 // of them if it returns true, and possibly some if it returns false.
-func (s *Screen) Pass(obj map[string]any) bool {
+func (s *Validator) Pass(obj map[string]any) bool {
 	w := walk{left: MaxValues}
 	return w.pass(s.root, obj)
 }
@@ -49,7 +49,7 @@ func (s *Screen) Pass(obj map[string]any) bool {
 type kind uint8
 
 const (
-	nothing kind = iota // no value passes
+	unsupported kind = iota // no value passes
 	object
 	array
 	text
@@ -65,25 +65,25 @@ type node struct {
 	root     bool // the resource itself, whose metadata is not validated
 	fields   map[string]*node
 	rest     *node // schema of additionalProperties; nil if they are not allowed
-	presets  []preset
+	defaults []fieldDefault
 	required []string
 
 	items  *node
 	unique bool     // items must be unique
 	keys   []string // items must be unique in these fields
 
-	format   string // empty, or a format that strfmt supports
-	pattern  *regexp.Regexp
-	texts    []string // enum values; nil allows any
-	integers []int64  // enum values; nil allows any
-	good     *string  // the default, which is known to be valid and needs no check
+	format       string // empty, or a format that strfmt supports
+	pattern      *regexp.Regexp
+	texts        []string // enum values; nil allows any
+	integers     []int64  // enum values; nil allows any
+	validDefault *string  // the default, which is known to be valid and needs no check
 
 	rules  []rule
 	schema *schema // converts values for CEL
 }
 
 // fieldDefault is the default value of a field.
-type preset struct {
+type fieldDefault struct {
 	field string
 	value any
 }
@@ -101,7 +101,7 @@ func (w *walk) pass(n *node, v any) bool {
 	}
 	ok := false
 	switch n.kind {
-	case nothing:
+	case unsupported:
 	case object:
 		m, is := v.(map[string]any)
 		ok = is && w.object(n, m)
@@ -117,11 +117,11 @@ func (w *walk) pass(n *node, v any) bool {
 	case boolean:
 		_, ok = v.(bool)
 	}
-	return ok && (len(n.rules) == 0 || w.obeys(n, v))
+	return ok && (len(n.rules) == 0 || w.satisfies(n, v))
 }
 
 func (w *walk) object(n *node, m map[string]any) bool {
-	for _, p := range n.presets {
+	for _, p := range n.defaults {
 		if _, set := m[p.field]; !set {
 			m[p.field] = runtime.DeepCopyJSONValue(p.value)
 		}
@@ -169,7 +169,7 @@ func (w *walk) array(n *node, l []any) bool {
 func (n *node) sized(size int) bool { return int64(size) >= n.min && int64(size) <= n.max }
 
 func (n *node) text(s string) bool {
-	if n.good != nil && s == *n.good {
+	if n.validDefault != nil && s == *n.validDefault {
 		return true
 	}
 	if n.min > 0 || n.max < int64(len(s)) { // skip counting runes if the byte length already fits

@@ -26,10 +26,10 @@ const (
 )
 
 func TestProblemAndResolutionAreEachReportedOnce(t *testing.T) {
-	tr := newTroubles()
+	tr := newProblemTracker()
 	idle, settled := []string{"HTTPRoute/default/lost"}, false
 	texts := func(docs ...inspect.StatusDocument) (out []string) {
-		for _, v := range tr.news(answer{docs: docs, idle: idle, settled: settled}) {
+		for _, v := range tr.update(statusResponse{docs: docs, idle: idle, settled: settled}) {
 			out = append(out, v.object+": "+v.text)
 		}
 		return out

@@ -15,43 +15,43 @@ import (
 
 func (t *Tree) lstat(p string) (fs.FileInfo, error) {
 	name := t.abs(p)
-	return timeout.Ask(t.disk, name, timeout.Here, func() (fs.FileInfo, error) { return os.Lstat(name) })
+	return timeout.Do(t.disk, name, timeout.NoFollow, func() (fs.FileInfo, error) { return os.Lstat(name) })
 }
 
 func (t *Tree) stat(p string) (fs.FileInfo, error) {
 	name := t.abs(p)
-	return timeout.Ask(t.disk, name, timeout.Follow, func() (fs.FileInfo, error) { return os.Stat(name) })
+	return timeout.Do(t.disk, name, timeout.Follow, func() (fs.FileInfo, error) { return os.Stat(name) })
 }
 
 func (t *Tree) entries(p string) ([]fs.DirEntry, error) {
 	name := t.abs(p)
-	return timeout.Ask(t.disk, name, timeout.Here, func() ([]fs.DirEntry, error) { return os.ReadDir(name) })
+	return timeout.Do(t.disk, name, timeout.NoFollow, func() ([]fs.DirEntry, error) { return os.ReadDir(name) })
 }
 
 // real returns the absolute path of p with symlinks resolved.
 func (t *Tree) real(p string) (string, error) {
 	name := t.abs(p)
-	return timeout.Ask(t.disk, name, timeout.Follow, func() (string, error) { return filepath.EvalSymlinks(name) })
+	return timeout.Do(t.disk, name, timeout.Follow, func() (string, error) { return filepath.EvalSymlinks(name) })
 }
 
 // add starts an inotify watch on dir. A timeout is attributed to p.
 func (t *Tree) add(p, dir string) (int, error) {
-	return timeout.Ask(t.disk, t.abs(p), timeout.Here, func() (int, error) { return t.notes.add(dir) })
+	return timeout.Do(t.disk, t.abs(p), timeout.NoFollow, func() (int, error) { return t.notifier.add(dir) })
 }
 
 // linksToDir reports whether a symlink in d points to a directory. On a timeout it uses the previous
 // result, or else guesses from the file extension.
-func (t *Tree) leadsToFolder(d *dir, at string) bool {
+func (t *Tree) linksToDir(d *dir, at string) bool {
 	info, err := t.stat(at)
-	if errors.Is(err, timeout.ErrNoAnswer) {
+	if errors.Is(err, timeout.ErrTimeout) {
 		name := path.Base(at)
-		return d.subs[name] || !d.files[name] && !wanted(name)
+		return d.subs[name] || !d.files[name] && !isManifest(name)
 	}
 	return err == nil && info.IsDir()
 }
 
 // recheck examines a path again after it has recovered from a timeout.
-func (t *Tree) answered(name string) {
+func (t *Tree) recheck(name string) {
 	if name == t.root {
 		t.rescan = true
 		return
@@ -62,6 +62,6 @@ func (t *Tree) answered(name string) {
 	}
 	p = filepath.ToSlash(p)
 	if d := t.dirs[parent(p)]; d != nil {
-		t.appeared(d, p, event{name: path.Base(p), what: written})
+		t.appeared(d, p, event{name: path.Base(p), op: written})
 	}
 }

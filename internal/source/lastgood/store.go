@@ -66,10 +66,10 @@ type Keeper struct {
 	c    Config
 	wake chan struct{} // capacity 1; signals that a write may be needed
 
-	mu      sync.Mutex // guards the fields below
-	behind  map[object.Key]object.Object
-	fault   run.Fault
-	written map[object.Key]bool // objects in the ConfigMap when it was last read or written
+	mu       sync.Mutex // guards the fields below
+	versions map[object.Key]object.Object
+	fault    run.Fault
+	written  map[object.Key]bool // objects in the ConfigMap when it was last read or written
 }
 
 // New validates c and returns a [Keeper].
@@ -83,7 +83,7 @@ func New(c Config) (*Keeper, error) {
 	if c.OnFault == nil {
 		c.OnFault = func(error) {}
 	}
-	return &Keeper{c: c, wake: make(chan struct{}, 1), behind: map[object.Key]object.Object{}, written: map[object.Key]bool{}}, nil
+	return &Keeper{c: c, wake: make(chan struct{}, 1), versions: map[object.Key]object.Object{}, written: map[object.Key]bool{}}, nil
 }
 
 // Keep records o as the last good version of an invalid object. A nil o removes the entry, once the
@@ -91,9 +91,9 @@ func New(c Config) (*Keeper, error) {
 func (k *Keeper) Keep(key object.Key, o object.Object) {
 	k.mu.Lock()
 	if o == nil {
-		delete(k.behind, key)
+		delete(k.versions, key)
 	} else {
-		k.behind[key] = o
+		k.versions[key] = o
 	}
 	k.mu.Unlock()
 	k.Look()
@@ -115,9 +115,9 @@ func (k *Keeper) Recall(ctx context.Context) (map[object.Key]object.Object, erro
 	if err != nil {
 		return nil, err
 	}
-	k.note(content)
-	sealed := content.Binary[SealedKey]
-	if len(sealed) == 0 {
+	k.recordWritten(content)
+	ciphertext := content.Binary[SealedKey]
+	if len(ciphertext) == 0 {
 		return nil, nil //nolint:nilnil // a nil map is a valid empty result
 	}
 	if err := k.c.Await(ctx); err != nil {
@@ -127,7 +127,7 @@ func (k *Keeper) Recall(ctx context.Context) (map[object.Key]object.Object, erro
 	if err != nil {
 		return nil, fmt.Errorf("decrypt last good versions: %w", err)
 	}
-	text, err := open(key, sealed)
+	text, err := decrypt(key, ciphertext)
 	if err != nil {
 		return nil, fmt.Errorf("decrypt last good versions: %w", err)
 	}
@@ -149,7 +149,7 @@ func (k *Keeper) Recall(ctx context.Context) (map[object.Key]object.Object, erro
 }
 
 // recordWritten records which objects the ConfigMap contains.
-func (k *Keeper) note(c configmap.Content) {
+func (k *Keeper) recordWritten(c configmap.Content) {
 	written := map[object.Key]bool{}
 	for line := range strings.Lines(c.Text[NamesKey]) {
 		if at, err := object.ParseKey(strings.TrimSuffix(line, "\n")); err == nil {
@@ -168,7 +168,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	k.note(content)
+	k.recordWritten(content)
 	last := ""
 	var fault run.Fault
 	for {
@@ -179,13 +179,13 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		news := fault.Becomes(err)
+		changed := fault.Becomes(err)
 		if err != nil {
 			wait = retry
-			if news {
+			if changed {
 				k.c.Log.Error("cannot save last good versions; will retry", logkey.Error, err, logkey.Wait, retry)
 			}
-			k.tell(fmt.Errorf("cannot save last good versions, so a restart would lose them: %w", err))
+			k.reportFault(fmt.Errorf("cannot save last good versions, so a restart would lose them: %w", err))
 		}
 		if k.sleep(ctx, wait, err == nil) != nil {
 			return ctx.Err()
@@ -194,8 +194,8 @@ func (k *Keeper) Run(ctx context.Context) error {
 }
 
 // sleep waits for d. If untilNotified is true, it then also waits for a change.
-func (k *Keeper) sleep(ctx context.Context, d time.Duration, quiet bool) error {
-	if err := run.Sleep(ctx, d); err != nil || !quiet {
+func (k *Keeper) sleep(ctx context.Context, d time.Duration, untilNotified bool) error {
+	if err := run.Sleep(ctx, d); err != nil || !untilNotified {
 		return err
 	}
 	select {
@@ -208,7 +208,7 @@ func (k *Keeper) sleep(ctx context.Context, d time.Duration, quiet bool) error {
 
 // write updates the ConfigMap if the key or the plaintext differs from *last, and then updates *last.
 func (k *Keeper) write(ctx context.Context, last *string) error {
-	text, names, left, err := k.choose()
+	text, names, overflow, err := k.choose()
 	if err != nil {
 		return err
 	}
@@ -220,14 +220,14 @@ func (k *Keeper) write(ctx context.Context, last *string) error {
 			return err
 		}
 		if this = string(key) + string(text); this == *last {
-			k.tell(left)
+			k.reportFault(overflow)
 			return nil
 		}
-		sealed, err := seal(key, text)
+		ciphertext, err := encrypt(key, text)
 		if err != nil {
 			return err
 		}
-		content = configmap.Content{Text: map[string]string{NamesKey: lines(names)}, Binary: map[string][]byte{SealedKey: sealed}}
+		content = configmap.Content{Text: map[string]string{NamesKey: lines(names)}, Binary: map[string][]byte{SealedKey: ciphertext}}
 	}
 	k.mu.Lock()
 	clean := len(names) == 0 && len(k.written) == 0
@@ -236,20 +236,20 @@ func (k *Keeper) write(ctx context.Context, last *string) error {
 		if err := k.c.Place.Save(ctx, content); err != nil {
 			return err
 		}
-		k.note(content)
+		k.recordWritten(content)
 	}
 	*last = this
-	k.tell(left)
+	k.reportFault(overflow)
 	return nil
 }
 
 // choose returns the plaintext to store and the keys of the objects in it. It selects objects that are
 // in use or already stored. The overflow error describes any that exceed the limits.
-func (k *Keeper) choose() (text []byte, names []object.Key, left, err error) {
+func (k *Keeper) choose() (text []byte, names []object.Key, overflow, err error) {
 	k.mu.Lock()
-	behind, written := maps.Clone(k.behind), k.written
+	versions, written := maps.Clone(k.versions), k.written
 	k.mu.Unlock()
-	keys := slices.SortedFunc(maps.Keys(behind), object.Key.Compare)
+	keys := slices.SortedFunc(maps.Keys(versions), object.Key.Compare)
 	if len(keys) == 0 {
 		return nil, nil, nil, nil
 	}
@@ -257,10 +257,10 @@ func (k *Keeper) choose() (text []byte, names []object.Key, left, err error) {
 	keys = slices.DeleteFunc(keys, func(at object.Key) bool { return !used[at] && !written[at] })
 	slices.SortStableFunc(keys, func(a, b object.Key) int { return rank(used[a]) - rank(used[b]) })
 	var records []json.RawMessage
-	var without []string
+	var omitted []string
 	size := 0
 	for _, at := range keys {
-		r, err := encode(at, behind[at])
+		r, err := encode(at, versions[at])
 		if err != nil {
 			return nil, nil, nil, err
 		}
@@ -269,7 +269,7 @@ func (k *Keeper) choose() (text []byte, names []object.Key, left, err error) {
 			return nil, nil, nil, fmt.Errorf("encode %s: %w", at, err)
 		}
 		if len(records) == MaxObjects || size+len(one) > MaxBytes {
-			without = append(without, at.String())
+			omitted = append(omitted, at.String())
 			continue
 		}
 		size += len(one)
@@ -278,11 +278,11 @@ func (k *Keeper) choose() (text []byte, names []object.Key, left, err error) {
 	if text, err = json.Marshal(records); err != nil {
 		return nil, nil, nil, fmt.Errorf("encode last good versions: %w", err)
 	}
-	if len(without) > 0 {
-		left = fmt.Errorf("a restart would lose the last good versions of %d objects because the store is full (limits: %d objects, %d bytes); fix the invalid objects, starting with %s",
-			len(without), MaxObjects, MaxBytes, without[0])
+	if len(omitted) > 0 {
+		overflow = fmt.Errorf("a restart would lose the last good versions of %d objects because the store is full (limits: %d objects, %d bytes); fix the invalid objects, starting with %s",
+			len(omitted), MaxObjects, MaxBytes, omitted[0])
 	}
-	return text, names, left, nil
+	return text, names, overflow, nil
 }
 
 // rank sorts objects that are in use first.
@@ -302,11 +302,11 @@ func lines(keys []object.Key) string {
 }
 
 // reportFault calls OnFault when the error changes or clears.
-func (k *Keeper) tell(err error) {
+func (k *Keeper) reportFault(err error) {
 	k.mu.Lock()
-	news := k.fault.Becomes(err)
+	changed := k.fault.Becomes(err)
 	k.mu.Unlock()
-	if news {
+	if changed {
 		k.c.OnFault(err)
 	}
 }

@@ -53,7 +53,7 @@ func TestProblemsOmitsRedundantConditions(t *testing.T) {
 		"unknown fields are reported separately":    {status: `{"conditions":[` + condition("UnknownFields", "True", "UnknownFields", "x") + `]}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(c.want, Trouble(document(t, "Gateway/default/web", c.status))); diff != "" {
+			if diff := cmp.Diff(c.want, Problems(document(t, "Gateway/default/web", c.status))); diff != "" {
 				t.Error(diff)
 			}
 		})

@@ -132,7 +132,7 @@ func TestDeletedReservationIsRewritten(t *testing.T) {
 		t.Error("the failed write is not reported")
 	}
 	disk.room, disk.at = true, disk.at.Add(time.Minute)
-	if p.Claim(); p.Fault() != nil {
+	if p.Reserve(); p.Fault() != nil {
 		t.Errorf("still wrong: %v", p.Fault())
 	}
 	if next, lost, err := disk.open(path, when); err != nil || lost != nil || next.Epoch != p.Epoch || next.next <= at {
@@ -195,13 +195,13 @@ func TestJournalRoundTripAndCompaction(t *testing.T) {
 	key := func(i int) object.Key {
 		return object.Key{Kind: object.Secret, Namespace: "default", Name: fmt.Sprint("s", i)}
 	}
-	run := func(work func(k *Keeper)) map[object.Key]*Record {
+	run := func(work func(k *Writer)) map[object.Key]*Record {
 		t.Helper()
 		records, lines, bad, err := ReadRecords(journal)
 		if err != nil || bad > 0 {
 			t.Fatal(bad, err)
 		}
-		k := NewKeeper(KeeperConfig{Journal: journal, Copies: dir, Records: records, Lines: lines})
+		k := NewWriter(WriterConfig{Journal: journal, Copies: dir, Records: records, Lines: lines})
 		go k.Run()
 		work(k)
 		k.Close()
@@ -212,13 +212,13 @@ func TestJournalRoundTripAndCompaction(t *testing.T) {
 		return records
 	}
 	want := map[object.Key]*Record{}
-	got := run(func(k *Keeper) {
+	got := run(func(k *Writer) {
 		for i := range 10 {
 			r := &Record{Key: key(i).String()}
 			r.Update(sha256.Sum256([]byte{1}), when)
 			r.Update(sha256.Sum256([]byte{byte(i)}), when)
 			want[key(i)] = r
-			k.KeepRecord(key(i), *r)
+			k.SaveRecord(key(i), *r)
 		}
 	})
 	if d := cmp.Diff(want, got); d != "" {
@@ -227,8 +227,8 @@ func TestJournalRoundTripAndCompaction(t *testing.T) {
 	if want[key(1)].Generation != 1 || want[key(2)].Generation != 2 {
 		t.Errorf("generations %v, want 1 for the same content and 2 for another", want)
 	}
-	got = run(func(k *Keeper) {
-		k.KeepRecord(key(3), Record{Key: key(3).String(), Gone: true})
+	got = run(func(k *Writer) {
+		k.SaveRecord(key(3), Record{Key: key(3).String(), Gone: true})
 		delete(want, key(3))
 	})
 	if d := cmp.Diff(want, got); d != "" {
@@ -241,7 +241,7 @@ func TestJournalRoundTripAndCompaction(t *testing.T) {
 	if err := os.WriteFile(journal, bytes.Repeat(data, 200), 0o600); err != nil { // mostly obsolete lines
 		t.Fatal(err)
 	}
-	got = run(func(k *Keeper) { k.KeepRecord(key(4), *want[key(4)]) })
+	got = run(func(k *Writer) { k.SaveRecord(key(4), *want[key(4)]) })
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
@@ -263,25 +263,25 @@ func TestUIDsDifferByNameAndAge(t *testing.T) {
 
 func TestCopiesRoundTrip(t *testing.T) {
 	dir := t.TempDir()
-	keep := func(work func(k *Keeper)) {
-		k := NewKeeper(KeeperConfig{Journal: filepath.Join(dir, "j"), Copies: filepath.Join(dir, "copies")})
+	keep := func(work func(k *Writer)) {
+		k := NewWriter(WriterConfig{Journal: filepath.Join(dir, "j"), Copies: filepath.Join(dir, "copies")})
 		go k.Run()
 		work(k)
 		k.Close()
 	}
-	keep(func(k *Keeper) {
-		k.KeepFile("a/b.yaml", [][]byte{[]byte("{\n\"a\": 1}"), []byte(`{"b":"é\n"}`)})
-		k.KeepFile("c.yaml", [][]byte{[]byte("{}")})
-		k.KeepFile("d.yaml", [][]byte{[]byte("{}")})
+	keep(func(k *Writer) {
+		k.SaveFile("a/b.yaml", [][]byte{[]byte("{\n\"a\": 1}"), []byte(`{"b":"é\n"}`)})
+		k.SaveFile("c.yaml", [][]byte{[]byte("{}")})
+		k.SaveFile("d.yaml", [][]byte{[]byte("{}")})
 	})
 	if err := os.WriteFile(filepath.Join(dir, "copies", "another.json"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	keep(func(k *Keeper) {
-		k.KeepFile("c.yaml", nil)
-		k.KeepFile("never.yaml", nil)
+	keep(func(k *Writer) {
+		k.SaveFile("c.yaml", nil)
+		k.SaveFile("never.yaml", nil)
 		k.KeepOnly([]string{"a/b.yaml", "c.yaml"})
-		k.KeepFile("e.yaml", [][]byte{[]byte("[]")}) // queued after KeepOnly, so it must survive
+		k.SaveFile("e.yaml", [][]byte{[]byte("[]")}) // queued after KeepOnly, so it must survive
 	})
 	if _, err := os.Stat(filepath.Join(dir, "copies", "another.json")); err != nil {
 		t.Errorf("an unrelated file was removed: %v", err)
@@ -310,17 +310,17 @@ func TestFailedWriteIsReportedAndRetried(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	k := NewKeeper(KeeperConfig{Journal: journal, Copies: copies})
+	k := NewWriter(WriterConfig{Journal: journal, Copies: copies})
 	go k.Run()
 	defer k.Close()
 	key := object.Key{Kind: object.Secret, Namespace: "default", Name: "s"}
-	k.KeepRecord(key, Record{Key: key.String(), Generation: 3, Content: "c"})
-	k.KeepFile("a.yaml", [][]byte{[]byte(`{}`)})
+	k.SaveRecord(key, Record{Key: key.String(), Generation: 3, Content: "c"})
+	k.SaveFile("a.yaml", [][]byte{[]byte(`{}`)})
 	k.Notify()
 	news := func(what string) {
 		t.Helper()
 		select {
-		case <-k.News():
+		case <-k.FaultChanged():
 		case <-time.After(20 * time.Second):
 			t.Fatalf("timed out waiting for %s", what)
 		}

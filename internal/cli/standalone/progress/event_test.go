@@ -19,7 +19,7 @@ func TestEventText(t *testing.T) {
 		"other events are unchanged":      {"ca-ready", "CA ready", `null`, "CA ready"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := prose(inspect.Event{Kind: c.kind, Message: c.message, Detail: json.RawMessage(c.detail)}); got != c.want {
+			if got := eventText(inspect.Event{Kind: c.kind, Message: c.message, Detail: json.RawMessage(c.detail)}); got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
