@@ -6,8 +6,11 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"aether.io/aether/internal/source/loader"
 )
 
 // apiServer starts a fake API server and returns its kubeconfig. It serves the given lists by path,
@@ -104,5 +107,41 @@ func TestAnalyzeClusterErrors(t *testing.T) {
 		if status != 2 || err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: exit status %d, %v, want 2, %q", args, status, err, want)
 		}
+	}
+}
+
+// Support for a new kind must not fail a check that passed before on the same cluster.
+func TestUnavailableOptionalKindDoesNotFailAnalysis(t *testing.T) {
+	for name, c := range map[string]struct {
+		optional   bool // whether the optional or the required kinds are unavailable
+		response   int
+		wantStatus int
+		reported   bool
+	}{
+		"optional CRDs are missing":    {true, http.StatusNotFound, 0, false},
+		"optional kinds are forbidden": {true, http.StatusForbidden, 0, true},
+		"required CRDs are missing":    {false, http.StatusNotFound, 1, true},
+		"required kinds are forbidden": {false, http.StatusForbidden, 1, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			unavailable := filter(loader.Collections(), func(l loader.Collection) bool { return l.Optional == c.optional })
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if slices.ContainsFunc(unavailable, func(l loader.Collection) bool { return l.Path == r.URL.Path }) {
+					w.WriteHeader(c.response)
+					return
+				}
+				fmt.Fprint(w, `{"items":[]}`)
+			}))
+			defer server.Close()
+			out, status, err := execute(t, "", "analyze", "-A", "--fail-on=info", "--otel-enabled=false", "--kubeconfig", kubeconfig(t, server))
+			if status != c.wantStatus {
+				t.Errorf("exit status %d (%v), want %d:\n%s", status, err, c.wantStatus, out)
+			}
+			for _, l := range unavailable {
+				if got := strings.Contains(out, "AET0007: "+string(l.Kind)+":"); got != c.reported {
+					t.Errorf("%s reported = %t, want %t:\n%s", l.Kind, got, c.reported, out)
+				}
+			}
+		})
 	}
 }
