@@ -51,10 +51,10 @@ func TestAnalyzeExitStatus(t *testing.T) {
 		"no arguments":                     {args: "analyze", status: 2, wantErr: "specify files"},
 		"a flag that is not known":         {args: "analyze - --strict", status: 2, wantErr: "unknown flag"},
 		"invalid severity":                 {in: good, args: "analyze - --fail-on bad", status: 2, wantErr: "use error, warning, info or never"},
-		"unknown code":                     {in: good, args: "analyze - --ignore AET9999", status: 2, wantErr: `no code "AET9999"`},
+		"unknown code":                     {in: good, args: "analyze - --ignore AET9999", status: 2, wantErr: `unknown code "AET9999"`},
 		"unsupported output format":        {in: good, args: "analyze - -o yaml", status: 2, wantErr: "use -o json"},
 		"collector given as a URL":         {in: good, args: "analyze - --otlp-endpoint=https://c:4317", status: 2, wantErr: "is not host:port"},
-		"invalid collector host":           {in: good, args: "analyze - --otlp-endpoint=my_c:4317", status: 2, wantErr: "neither a name nor an address"},
+		"invalid collector host":           {in: good, args: "analyze - --otlp-endpoint=my_c:4317", status: 2, wantErr: "not a DNS name or IP address"},
 		"sample rate out of range":         {in: good, args: "analyze - --trace-sample-rate=2", status: 2, wantErr: "--trace-sample-rate 2 is not in 0..1"},
 		"a code that cannot be explained":  {args: "explain AET9999", status: 1, wantErr: "to list all codes"},
 	} {
@@ -91,7 +91,7 @@ func TestFindingFormats(t *testing.T) {
 
 func TestExplainPrintsEverySection(t *testing.T) {
 	out, _, err := execute(t, "", "explain", "aet4001")
-	for _, want := range []string{"AET4001 (error): ", "To mend it: ", "Example:", "accessLogEnabled", "Mended:", "accessLogsEnabled"} {
+	for _, want := range []string{"AET4001 (error): ", "To fix it: ", "Example:", "accessLogEnabled", "Fixed:", "accessLogsEnabled"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%v: output lacks %q:\n%s", err, want, out)
 		}

@@ -54,7 +54,7 @@ func TestStatusListsClusterProblems(t *testing.T) {
 	}, problems: []problem{
 		{File: "Secret aether-system/ca", Message: "CA Secret absent and mode=external", Severity: "Refused"},
 		{Object: "CustomResourceDefinition/gateways.gateway.networking.k8s.io", Message: "is not installed", Severity: "Refused"},
-		{Object: "watch of HTTPRoute", Message: "nothing was heard of it", Severity: "Warning"},
+		{Object: "watch of HTTPRoute", Message: "may have stalled", Severity: "Warning"},
 	}, lagging: []fleet.Proxy{{Peer: fleet.Peer{ID: "proxy-a"}, Laggard: fleet.LagNoAck, LaggardFrom: at}}}
 	var b bytes.Buffer
 	if err := f.print(&b, "", query{}); err != nil {
@@ -65,7 +65,7 @@ Problems (5):
   MeshConfig/shop/default: UnknownFields: proxy.new
   Secret aether-system/ca: CA Secret absent and mode=external
   CustomResourceDefinition/gateways.gateway.networking.k8s.io: is not installed
-  watch of HTTPRoute: nothing was heard of it
+  watch of HTTPRoute: may have stalled
   proxy proxy-a: out of date since 2026-01-02T03:04:05Z: NotAcknowledged
 `
 	if got := b.String(); !strings.HasSuffix(got, want) {

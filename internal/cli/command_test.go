@@ -84,7 +84,7 @@ func TestUsageErrorsSuggestAFix(t *testing.T) {
 		"discovery reset":                      "did you mean reset-epoch?",
 		"config get -o xml":                    "-o json or -o yaml",
 	} {
-		t.Run(args, func(t *testing.T) { wantError(t, args, want) })
+		wantError(t, args, want) // a subtest name would make the socket path too long
 	}
 }
 
@@ -92,7 +92,7 @@ func TestUsageErrorsSuggestAFix(t *testing.T) {
 func wantError(t *testing.T, args, want string) {
 	t.Helper()
 	if out, _, err := execute(t, "", strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("got %s %v, want an error containing %q", out, err, want)
+		t.Errorf("%s: got %s %v, want an error containing %q", args, out, err, want)
 	}
 }
 

@@ -145,7 +145,7 @@ func (r *rig) until(what string, done func() bool) {
 	deadline := time.After(60 * time.Second)
 	for !done() {
 		if !r.next(deadline) {
-			r.Fatalf("%s: not within 10 s; objects %v, problems %v", what, r.keys(), r.last.Problems)
+			r.Fatalf("%s: timed out; objects %v, problems %v", what, r.keys(), r.last.Problems)
 		}
 	}
 }
@@ -405,15 +405,15 @@ func TestInvalidCABundleKeepsLastGoodVersion(t *testing.T) {
 	r.until("rejection cleared", reported(""))
 	r.want("ConfigMap/default/ca")
 	r.write("a.yaml", ca(good+"-----BEGIN CERTIFICATE-----\n"))
-	r.until("latest version rejected", reported("cut off or damaged"))
+	r.until("latest version rejected", reported("truncated or malformed"))
 	r.restart()
-	if !reported("cut off or damaged")() {
+	if !reported("truncated or malformed")() {
 		t.Errorf("after a restart: reported %v", r.last.Changes)
 	}
 	if got := r.object(key.String()).(*corev1.ConfigMap).Data["ca.crt"]; got != good {
 		t.Errorf("after a restart: in effect is %q", got)
 	}
-	r.problems("Refused a.yaml document 1 ConfigMap/default/ca: data: ca.crt: a PEM block is cut off or damaged")
+	r.problems("Refused a.yaml document 1 ConfigMap/default/ca: data: ca.crt: a PEM block is truncated or malformed")
 	r.remove("a.yaml")
 	r.until("deletion reported", reported(""))
 	r.want()
