@@ -1,5 +1,5 @@
-# What a finding means is written in CONTRIBUTING.md. Which package may import which
-# is not here but in import_test.go, which explains itself better.
+# CONTRIBUTING.md describes the conventions behind these rules.
+# import_test.go enforces the import rules.
 version: "2"
 
 run:
@@ -45,7 +45,7 @@ linters:
         everywhere:
           deny:
             - {pkg: log$, desc: "log/slog, injected"}
-            - {pkg: io/ioutil, desc: "io and os have it"}
+            - {pkg: io/ioutil, desc: "use io or os"}
             - {pkg: math/rand$, desc: "math/rand/v2, or crypto/rand"}
             - {pkg: github.com/pkg/errors, desc: "fmt.Errorf with %w"}
             - {pkg: github.com/golang/protobuf, desc: "google.golang.org/protobuf"}
@@ -55,7 +55,7 @@ linters:
             - {pkg: github.com/golang/mock, desc: "no mocks of our own code"}
             - {pkg: go.uber.org/mock, desc: "no mocks of our own code"}
             - {pkg: sigs.k8s.io/controller-runtime, desc: "ADR 0006"}
-            - {pkg: github.com/envoyproxy/go-control-plane/pkg, desc: "its protos are ours to use, its caches and server are not: ADR 0003"}
+            - {pkg: github.com/envoyproxy/go-control-plane/pkg, desc: "use its protos, but not its caches or server: ADR 0003"}
     errcheck:
       exclude-functions:
         - (*os.File).Close
@@ -69,14 +69,14 @@ linters:
     forbidigo:
       analyze-types: true
       forbid:
-        - {pattern: '^time\.Sleep$', msg: "wait on the thing itself, with a deadline"}
+        - {pattern: '^time\.Sleep$', msg: "wait for a condition, with a deadline"}
         - {pattern: '^(os\.Getenv|os\.LookupEnv|os\.Environ)$', msg: "the environment is read in cmd only"}
-        - {pattern: '^(fmt\.Print(|f|ln)|print|println)$', msg: "printing belongs to cmd; elsewhere a log or a writer"}
+        - {pattern: '^(fmt\.Print(|f|ln)|print|println)$', msg: "printing is allowed only in cmd; use a logger or a writer"}
         - {pattern: '^os\.Exit$', msg: "exits belong to main"}
         - {pattern: '^http\.(Get|Post|Head|PostForm|DefaultClient)$', msg: "use a client with a deadline"}
         - {pattern: '^slog\.(Default|SetDefault|Debug|Info|Warn|Error)(Context)?$', msg: "the logger is injected"}
         - {pattern: '^reflect\.DeepEqual$', msg: "cmp.Equal, with protocmp for protos"}
-        # Asked of the pure packages only, see the exclusions.
+        # Applies only to pure packages; see the exclusions.
         - {pattern: '^time\.(Now|Since|Until|After|AfterFunc|Tick|NewTimer|NewTicker)$', msg: "a pure package has no clock"}
     gocritic:
       enabled-tags: [diagnostic, performance]
@@ -85,12 +85,12 @@ linters:
       scope: declarations
     gosec:
       excludes:
-        - G104 # errcheck does it
-        - G115 # ranges are checked where numbers come in
-        - G204 # programs are named by flags and by us
-        - G302 # modes are chosen where files are made, and tested; it knows no directories
-        - G304 # files are named by flags and directories of ours
-        - G703 # the same
+        - G104 # covered by errcheck
+        - G115 # ranges are validated on input
+        - G204 # commands come from flags and constants
+        - G302 # reports directories too; tests check the file modes
+        - G304 # paths come from flags and from the state directory
+        - G703 # same as G304
     importas:
       no-unaliased: false
       alias:
@@ -105,7 +105,7 @@ linters:
     interfacebloat:
       max: 5
     modernize:
-      disable: [newexpr, stringsbuilder] # proto.Uint32(1) says the type; short texts need no builder
+      disable: [newexpr, stringsbuilder] # proto.Uint32(1) shows the type; short strings need no builder
     nolintlint:
       require-explanation: true
       require-specific: true
@@ -121,7 +121,7 @@ linters:
         - name: error-strings
         - name: errorf
         - name: exported
-          arguments: [disableStutteringCheck, disableChecksOnMethods] # one comment may stand over a group of methods
+          arguments: [disableStutteringCheck, disableChecksOnMethods] # one comment may cover a group of methods
         - name: increment-decrement
         - name: indent-error-flow
         - name: package-comments
@@ -146,7 +146,7 @@ linters:
     presets: [std-error-handling]
     warn-unused: false
     rules:
-      # The clock is forbidden to the pure packages and to no others.
+      # Only pure packages are denied the clock.
       - linters: [forbidigo]
         path-except: ^internal/(model|envoy|routing)/
         text: a pure package has no clock
@@ -157,26 +157,26 @@ linters:
       - linters: [forbidigo]
         path: _test\.go$
         text: (environment|printing|exits|with a deadline|clock) # sleeps: style_test.go
-      # The benchmark polls; products have no go-cmp.
+      # The benchmark polls, and production code does not import go-cmp.
       - linters: [forbidigo]
         path: ^test/bench/
-        text: wait on the thing itself
+        text: wait for a condition
       - linters: [forbidigo]
         path-except: _test\.go$
         text: cmp\.Equal
-      # A test's own files, addresses and randomness are no attack surface, and it may drop errors of cleaning up.
+      # Tests control their own inputs and may ignore cleanup errors.
       - linters: [gosec, noctx, unparam, bodyclose, contextcheck, errcheck, exhaustive, protogetter]
         path: (_test\.go$|^test/|^tools/(backends|catalog|conform)/)
-      # Children are stopped by their supervisor, gently; a context would kill them.
+      # The supervisor stops child processes gracefully; a context would kill them.
       - linters: [noctx]
         path: ^internal/(cli/standalone|process/child|source/crd/fetch)/
         text: os/exec
-      # Sources of randomness for jitter and for tests need no entropy.
+      # Jitter and tests need no cryptographic randomness.
       - linters: [gosec]
         text: G404
-      - linters: [gosec] # modes of directories that people may read
+      - linters: [gosec] # some directories are world-readable on purpose
         text: G301
-      - linters: [gosec] # files of source code and of state that people may read
+      - linters: [gosec] # generated source files are world-readable
         path: ^(tools|protogen|crdgen|fetch-envoy|internal/source/crd/fetch)/
         text: G306
 

@@ -1,2 +1,2 @@
-// Package aether is the root of Aether, a Kubernetes gateway and service mesh on stock Envoy.
+// Package aether holds the repository-wide tests of Aether, a Kubernetes gateway on stock Envoy.
 package aether

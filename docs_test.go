@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// A reader must find each box of the picture in the tree.
-func TestPackagesThatDocumentsNameExist(t *testing.T) {
+func TestDocumentedPackagesExist(t *testing.T) {
 	pages, err := filepath.Glob("docs/architecture/*.md")
 	if err != nil {
 		t.Fatal(err)
@@ -47,11 +46,15 @@ func hasGoFile(t *testing.T, dir string) bool {
 	return false
 }
 
-// What code may say to a person, a person must be able to look up.
-func TestWhatIsOurOwnIsInTheReference(t *testing.T) {
-	page, err := os.ReadFile("docs/reference/observing.md")
-	if err != nil {
-		t.Fatal(err)
+// Users must be able to look up every Aether-specific condition, reason, log field and endpoint.
+func TestReferenceCoversCustomNames(t *testing.T) {
+	var page []byte
+	for _, name := range []string{"status", "access-logs", "opentelemetry", "endpoints", "metrics"} {
+		text, err := os.ReadFile("docs/reference/" + name + ".md")
+		if err != nil {
+			t.Fatal(err)
+		}
+		page = append(page, text...)
 	}
 	for source, word := range map[string]string{
 		"internal/envoy/hcm/accesslog.go":       `"([a-z_]+)": +(?:"%|c\.)`,
@@ -61,7 +64,7 @@ func TestWhatIsOurOwnIsInTheReference(t *testing.T) {
 		"internal/model/fleet/fleet.go":         `(?m)^\tLag\w+ += "(\w+)"`,
 		"internal/process/statedir/statedir.go": `"(\w+\.sock)"`,
 		"internal/routing/backend/backend.go":   `(?m)^const Reason\w+ .*= "(\w+)"`,
-		"internal/routing/report/httproute.go":  `(?m)^\t\w+ +gatewayv1\.\w+ += "(\S+)"`,
+		"internal/routing/route/status.go":      `(?m)^\t\w+ +gatewayv1\.\w+ += "(\S+)"`,
 		"internal/routing/report/set.go":        `(?m)^const \w+ = "([A-Z]\w+)"`,
 		"internal/process/inspect/pages.go":     `(?m)^\t\w+Path += "([^"]+)"`,
 	} {
@@ -71,20 +74,19 @@ func TestWhatIsOurOwnIsInTheReference(t *testing.T) {
 		}
 		found := regexp.MustCompile(word).FindAllStringSubmatch(string(code), -1)
 		if len(found) == 0 {
-			t.Errorf("%s has nothing like %s", source, word)
+			t.Errorf("%s has no match for %s", source, word)
 		}
 		for _, m := range found {
 			if !strings.Contains(string(page), "`"+m[1]+"`") {
-				t.Errorf("%s says %s, which the reference does not explain", source, m[1])
+				t.Errorf("%s defines %s, which the reference does not document", source, m[1])
 			}
 		}
 	}
 }
 
-// Links between documents are relative paths that must lead somewhere, to a heading if they name one.
-func TestLinksBetweenDocumentsLead(t *testing.T) {
+func TestDocumentLinksResolve(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#]*)(?:#([^)]*))?\)`)
-	for _, pattern := range []string{"*.md", "docs/*/*.md", "examples/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "examples/*.md", "test/*/README.md"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)
@@ -103,7 +105,7 @@ func TestLinksBetweenDocumentsLead(t *testing.T) {
 					target = filepath.Join(filepath.Dir(file), m[1])
 				}
 				if _, err := os.Stat(target); err != nil {
-					t.Errorf("%s links to %s, which is not there", file, m[1])
+					t.Errorf("%s links to %s, which does not exist", file, m[1])
 				} else if m[2] != "" && !slices.Contains(anchors(t, target), m[2]) {
 					t.Errorf("%s links to %s, which has no heading %s", file, target, m[2])
 				}
@@ -112,7 +114,7 @@ func TestLinksBetweenDocumentsLead(t *testing.T) {
 	}
 }
 
-// anchors are the names of a page's headings in links.
+// anchors returns the link anchors of a page's headings.
 func anchors(t *testing.T, page string) []string {
 	t.Helper()
 	data, err := os.ReadFile(page)

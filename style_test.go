@@ -12,46 +12,46 @@ import (
 	"testing"
 )
 
-// A test that sleeps is slow or flaky. In a bubble of testing/synctest time is free, so
-// there a sleep is how to let it pass.
+// A test that sleeps is slow or flaky. Tests that use testing/synctest may sleep, because their clock
+// is simulated.
 func TestNoTestSleepsInRealTime(t *testing.T) {
 	sleep := []byte("time." + "Sleep(")
 	testFiles(t, func(path string, data []byte) {
 		if bytes.Contains(data, sleep) && !bytes.Contains(data, []byte(`"testing/synctest"`)) {
-			t.Errorf("%s sleeps: wait for the thing itself, with a deadline that dumps state", path)
+			t.Errorf("%s sleeps: wait for a condition, with a deadline that dumps state", path)
 		}
 	})
 }
 
-// The Makefile picks the tests that need pods by their names, and their packages by the names of
-// files: one that has only one of the two would never run.
-func TestTestsThatNeedPodsAreFound(t *testing.T) {
+// The Makefile selects pod tests by function name and their packages by file name. A test that follows
+// only one of the two conventions would never run.
+func TestPodTestsFollowNamingConvention(t *testing.T) {
 	name := regexp.MustCompile(`(?m)^func (Test[A-Z]\w*)\(t `)
 	found := 0
 	testFiles(t, func(path string, data []byte) {
 		inPods := strings.HasSuffix(path, "_pods_test.go")
 		for _, match := range name.FindAllSubmatch(data, -1) {
 			if named := strings.HasPrefix(string(match[1]), "TestPods"); named != inPods {
-				t.Errorf("%s: %s: tests of files *_pods_test.go are named TestPods…, and no others are", path, match[1])
+				t.Errorf("%s: %s: a test must start with TestPods if, and only if, its file ends in _pods_test.go", path, match[1])
 			} else if named {
 				found++
 			}
 		}
 	})
 	if found == 0 {
-		t.Error("no test needs pods: their names are looked for in the wrong way")
+		t.Error("found no pod tests: check the pattern")
 	}
 }
 
-// What is large is a program that somebody built, and is in every clone from then on.
+// A large file is usually a binary committed by accident, and it stays in the history forever.
 func TestNothingLargeIsCommitted(t *testing.T) {
 	const most = 512 << 10 // bytes
 	if _, err := os.Stat(".git"); err != nil {
-		t.Skip("this tree is not a clone: nothing is committed in it")
+		t.Skip("not a git checkout")
 	}
 	list, err := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "ls-tree", "-r", "-l", "-z", "HEAD").Output()
 	if err != nil {
-		t.Fatalf("list what is committed: %v", err)
+		t.Fatalf("list committed files: %v", err)
 	}
 	for line := range strings.SplitSeq(strings.TrimRight(string(list), "\x00"), "\x00") { // <mode> blob <id> <size> TAB <path>
 		about, path, _ := strings.Cut(line, "\t")
@@ -62,7 +62,7 @@ func TestNothingLargeIsCommitted(t *testing.T) {
 	}
 }
 
-// testFiles calls f with every file of tests and what is in it.
+// testFiles calls f with the path and content of every test file.
 func testFiles(t *testing.T, f func(path string, data []byte)) {
 	t.Helper()
 	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
