@@ -87,7 +87,7 @@ func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 	second.wait("the epoch, in another replica", func() bool { return second.synced && second.mark.Epoch == 1 })
 	r.kubectl("", "delete", "configmap", "trust")
 	f.wait("all problems to clear", f.noProblems)
-	f.wait("the epoch, kept again", func() bool {
+	f.wait("the epoch to be stored again", func() bool {
 		out, err := r.Kubectl(t.Context(), "", "get", "configmap", "trust", "-o", `jsonpath={.metadata.annotations.config\.aether\.io/epoch}`)
 		return err == nil && out == "1"
 	})

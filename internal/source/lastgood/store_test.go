@@ -194,7 +194,7 @@ func TestVersionsSurviveRestart(t *testing.T) {
 		c := newCluster()
 		first, got, err := c.recall(t)
 		if err != nil || len(got) > 0 {
-			t.Fatalf("before anything was kept: %v, %v", got, err)
+			t.Fatalf("before anything was stored: %v, %v", got, err)
 		}
 		stop := c.lead(t, first)
 		labelled := objects()
@@ -216,7 +216,7 @@ func TestVersionsSurviveRestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(objects(), got, cmpopts.IgnoreUnexported(configv1.MeshConfigSpec{}, configv1.ProxyConfig{})); diff != "" {
-			t.Errorf("(-kept +recalled):\n%s", diff)
+			t.Errorf("(-saved +loaded):\n%s", diff)
 		}
 		// The new leader removes fixed or deleted objects. The others stay, even if unused.
 		c.unused = true
@@ -363,7 +363,7 @@ func TestWriteFailuresAndOverflowAreReported(t *testing.T) {
 			t.Errorf("reported %v, want one that names %s", p.faults, last)
 		}
 		if n := strings.Count(c.names(), "\n"); n != lastgood.MaxObjects {
-			t.Errorf("%d are kept", n)
+			t.Errorf("%d are stored", n)
 		}
 		// An oversized object does not displace smaller ones.
 		for k := range maps.Clone(all) {

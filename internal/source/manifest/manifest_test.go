@@ -131,7 +131,7 @@ func TestParseErrors(t *testing.T) {
 
 func TestUnidentifiedDocuments(t *testing.T) {
 	cases := map[string]struct{ in, want string }{
-		"a misspelt kind of ours":      {"apiVersion: config.aether.io/v1\nkind: Meshconfig\nmetadata: {name: default}", `Refused kind: config.aether.io has no kind "Meshconfig"; did you mean MeshConfig?`},
+		"a misspelled Aether kind":     {"apiVersion: config.aether.io/v1\nkind: Meshconfig\nmetadata: {name: default}", `Refused kind: config.aether.io has no kind "Meshconfig"; did you mean MeshConfig?`},
 		"a misspelt kind of a route":   {"apiVersion: gateway.networking.k8s.io/v1\nkind: HttpRoutes\nmetadata: {name: x}", `Refused kind: gateway.networking.k8s.io has no kind "HttpRoutes"; did you mean HTTPRoute?`},
 		"a misspelt group":             {"apiVersion: gateway.networking.io/v1\nkind: HTTPRoute\nmetadata: {name: x}", `Refused apiVersion: group "gateway.networking.io" has no kind HTTPRoute; did you mean gateway.networking.k8s.io/v1?`},
 		"a route that is not read":     {"apiVersion: gateway.networking.k8s.io/v1alpha2\nkind: SCTPRoute\nmetadata: {name: x}", "Ignored : gateway.networking.k8s.io/v1alpha2 SCTPRoute is not a supported kind"},
