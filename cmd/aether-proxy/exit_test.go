@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-func TestTheExitStatusTellsAWrongFlagFromWorkThatFails(t *testing.T) {
+func TestExitCodeDistinguishesUsageAndRuntimeErrors(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -20,18 +20,18 @@ func TestTheExitStatusTellsAWrongFlagFromWorkThatFails(t *testing.T) {
 		want int
 		text string
 	}{
-		"an unknown flag":                {arguments(t, "--inspect-port=1", "--no-such-flag"), run.ExitUsage, "no-such-flag"},
-		"a value of another type":        {arguments(t, "--inspect-port=many"), run.ExitUsage, "inspect-port"},
-		"a flag that is missing":         {[]string{"--inspect-port=1"}, run.ExitUsage, "required flag(s)"},
-		"one of two that is missing":     {arguments(t), run.ExitUsage, "inspect-socket"},
-		"an argument":                    {arguments(t, "--inspect-port=1", "more"), run.ExitUsage, "more"},
-		"a value that means nothing":     {arguments(t, "--inspect-port=1", "--drain-timeout=1s"), run.ExitUsage, "--drain-timeout"},
-		"a scope that is none":           {arguments(t, "--inspect-port=1", "--scope=everything"), run.ExitUsage, "--scope"},
-		"a trust domain that is none":    {arguments(t, "--inspect-port=1", "--discovery-trust-domain=A B"), run.ExitUsage, "--discovery-trust-domain"},
-		"an identity that is none":       {arguments(t, "--inspect-port=1", "--discovery-server-id=controller"), run.ExitUsage, "--discovery-server-id"},
-		"a subcommand without its flag":  {[]string{"drain"}, run.ExitUsage, "drain-socket"},
-		"a place that cannot be written": {arguments(t, "--inspect-port=1", "--envoy-bootstrap="+filepath.Join(file, "envoy.json")), 1, "bootstrap"},
-		"nobody to drain":                {[]string{"drain", "--drain-socket=" + filepath.Join(file, "drain.sock")}, 1, "drain.sock"},
+		"an unknown flag":               {arguments(t, "--inspect-port=1", "--no-such-flag"), run.ExitUsage, "no-such-flag"},
+		"a value of the wrong type":     {arguments(t, "--inspect-port=many"), run.ExitUsage, "inspect-port"},
+		"a missing required flag":       {[]string{"--inspect-port=1"}, run.ExitUsage, "required flag(s)"},
+		"no inspection endpoint":        {arguments(t), run.ExitUsage, "inspect-socket"},
+		"an argument":                   {arguments(t, "--inspect-port=1", "more"), run.ExitUsage, "more"},
+		"an invalid drain timeout":      {arguments(t, "--inspect-port=1", "--drain-timeout=1s"), run.ExitUsage, "--drain-timeout"},
+		"an invalid scope":              {arguments(t, "--inspect-port=1", "--scope=everything"), run.ExitUsage, "--scope"},
+		"an invalid trust domain":       {arguments(t, "--inspect-port=1", "--discovery-trust-domain=A B"), run.ExitUsage, "--discovery-trust-domain"},
+		"an invalid SPIFFE ID":          {arguments(t, "--inspect-port=1", "--discovery-server-id=controller"), run.ExitUsage, "--discovery-server-id"},
+		"a subcommand without its flag": {[]string{"drain"}, run.ExitUsage, "drain-socket"},
+		"an unwritable bootstrap path":  {arguments(t, "--inspect-port=1", "--envoy-bootstrap="+filepath.Join(file, "envoy.json")), 1, "bootstrap"},
+		"drain without a running proxy": {[]string{"drain", "--drain-socket=" + filepath.Join(file, "drain.sock")}, 1, "drain.sock"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cmd := root()
@@ -39,7 +39,7 @@ func TestTheExitStatusTellsAWrongFlagFromWorkThatFails(t *testing.T) {
 			cmd.SetErr(io.Discard)
 			err := cmd.ExecuteContext(t.Context())
 			if got := run.ExitCode(err); got != c.want || !strings.Contains(err.Error(), c.text) {
-				t.Errorf("exit status %d of %v, want %d of one with %q", got, err, c.want, c.text)
+				t.Errorf("exit code %d for %v, want %d and an error containing %q", got, err, c.want, c.text)
 			}
 		})
 	}

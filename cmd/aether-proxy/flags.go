@@ -31,7 +31,7 @@ type flags struct {
 	inspectPort                 uint16
 	metricsBind, healthBind     string
 	drainSocket                 string
-	drain                       drain.Terms
+	drain                       drain.Timing
 	otlp                        otlpflag.Flags
 	otlpDiscovered              bool
 	debug                       bool
@@ -39,35 +39,35 @@ type flags struct {
 
 func (f *flags) register(cmd *cobra.Command) {
 	s := cmd.Flags()
-	s.StringVar(&f.endpoint, "discovery-endpoint", "", "the controller's stream listener, https://host:port (required)")
-	s.StringVar(&f.bootstrapEndpoint, "discovery-bootstrap-endpoint", "", "the controller's bootstrap listener, https://host:port (required)")
-	s.StringVar(&f.tokenPath, "discovery-sa-token-path", "/var/run/secrets/coxswain/discovery-token/token", "file of the token that proves who this pod is")
-	s.StringVar(&f.bundlePath, "discovery-ca-bundle-path", "/var/run/secrets/coxswain/trust-bundle/ca.crt", "file of the roots that the controller must chain to")
+	s.StringVar(&f.endpoint, "discovery-endpoint", "", "URL of the controller's discovery stream, https://host:port (required)")
+	s.StringVar(&f.bootstrapEndpoint, "discovery-bootstrap-endpoint", "", "URL of the controller's bootstrap service, https://host:port (required)")
+	s.StringVar(&f.tokenPath, "discovery-sa-token-path", "/var/run/secrets/coxswain/discovery-token/token", "file with the ServiceAccount token that authenticates this pod")
+	s.StringVar(&f.bundlePath, "discovery-ca-bundle-path", "/var/run/secrets/coxswain/trust-bundle/ca.crt", "file with the CA certificates that verify the controller")
 	s.StringVar(&f.trustDomain, "discovery-trust-domain", "cluster.local", "trust domain; must match the controller's")
 	s.StringVar(&f.serverID, "discovery-server-id", "", "SPIFFE ID of the controller (required)")
-	s.StringVar(&f.proxyID, "proxy-id", "", "name of this pod, as the token proves it (required)")
-	s.StringVar(&f.scope, "scope", "", "what to subscribe to: shared, or NAMESPACE/NAME of a dedicated Gateway (required)")
-	s.StringVar(&f.clusterName, "cluster-name", "aether", "Envoy's own cluster name")
-	s.StringVar(&f.xdsSocket, "xds-socket", "", "Unix socket to serve Envoy on (required)")
+	s.StringVar(&f.proxyID, "proxy-id", "", "name of this pod; must match the token (required)")
+	s.StringVar(&f.scope, "scope", "", "configuration to subscribe to: shared, or NAMESPACE/NAME of a dedicated Gateway (required)")
+	s.StringVar(&f.clusterName, "cluster-name", "aether", "cluster name in Envoy's node identity")
+	s.StringVar(&f.xdsSocket, "xds-socket", "", "Unix socket on which to serve xDS to Envoy (required)")
 	s.StringVar(&f.adminSocket, "envoy-admin-socket", "", "Unix socket of Envoy's admin interface (required)")
 	s.StringVar(&f.bootstrapPath, "envoy-bootstrap", "", "file to write Envoy's bootstrap to (required)")
-	s.StringVar(&f.lastGoodDir, "last-good-dir", "", "directory for what ran last, so that a restart during an outage serves it (required)")
-	s.StringVar(&f.inspectSocket, "inspect-socket", "", "Unix socket that answers read-only questions; this or --inspect-port is required")
-	s.Uint16Var(&f.inspectPort, "inspect-port", 0, "port of loopback that answers read-only questions, in the place of --inspect-socket")
-	s.StringVar(&f.metricsBind, "metrics-bind-address", "", "host:port of /metrics, the proxy's and Envoy's; empty: none")
-	s.StringVar(&f.healthBind, "health-probe-bind-address", "", "host:port of /startz, /healthz, /readyz and /drained; empty: none")
-	s.StringVar(&f.drainSocket, "drain-socket", "", "Unix socket by which \"aether-proxy drain\" has this proxy drain; empty: none")
-	s.DurationVar(&f.drain.Delay, "drain-delay", 5*time.Second, "between not being ready any more and ending connections: for those who send traffic to learn it")
-	s.DurationVar(&f.drain.Timeout, "drain-timeout", 45*time.Second, "from its begin, the delay included, after which a drain is over whatever is still connected; must be shorter than the pod's grace period")
-	f.otlp.Register(s, otlpflag.Help{Enabled: "Envoy exports its own, unless it is to verify the collector by --otlp-ca-discovered"})
-	s.BoolVar(&f.otlpDiscovered, otlpflag.ProxyAuthorities, false, "with --otlp-tls: the authorities of the collector's certificate are those that the controller sends, and nothing is exported before; else the system's")
-	s.BoolVar(&f.debug, "debug", false, "log what is of use only to a developer")
+	s.StringVar(&f.lastGoodDir, "last-good-dir", "", "directory for the last known good configuration, served after a restart during a controller outage (required)")
+	s.StringVar(&f.inspectSocket, "inspect-socket", "", "Unix socket for the read-only inspection API; either this or --inspect-port is required")
+	s.Uint16Var(&f.inspectPort, "inspect-port", 0, "loopback port for the read-only inspection API, instead of --inspect-socket")
+	s.StringVar(&f.metricsBind, "metrics-bind-address", "", "host:port that serves the proxy's and Envoy's /metrics; disabled if empty")
+	s.StringVar(&f.healthBind, "health-probe-bind-address", "", "host:port that serves /startz, /healthz, /readyz and /drained; disabled if empty")
+	s.StringVar(&f.drainSocket, "drain-socket", "", "Unix socket that accepts requests from \"aether-proxy drain\"; disabled if empty")
+	s.DurationVar(&f.drain.Delay, "drain-delay", 5*time.Second, "time between reporting not ready and closing connections, so that load balancers can stop sending traffic")
+	s.DurationVar(&f.drain.Timeout, "drain-timeout", 45*time.Second, "maximum duration of a drain, including --drain-delay; must be shorter than the pod's termination grace period")
+	f.otlp.Register(s, otlpflag.Help{Enabled: "Envoy also exports its metrics, unless --otlp-ca-discovered is set"})
+	s.BoolVar(&f.otlpDiscovered, otlpflag.ProxyAuthorities, false, "verify the collector with CA certificates from the controller instead of the system roots (requires --otlp-tls); nothing is exported until they arrive")
+	s.BoolVar(&f.debug, "debug", false, "enable debug logging")
 	for _, name := range []string{
 		"discovery-endpoint", "discovery-bootstrap-endpoint", "discovery-server-id", "proxy-id", "scope",
 		"xds-socket", "envoy-admin-socket", "envoy-bootstrap", "last-good-dir",
 	} {
 		if err := cmd.MarkFlagRequired(name); err != nil {
-			panic(err) // a name that is not registered above: a bug that no start survives
+			panic(err) // only if the flag is not registered above
 		}
 	}
 	cmd.MarkFlagsOneRequired("inspect-socket", "inspect-port")
@@ -86,10 +86,10 @@ func (f *flags) check() error {
 		}
 	}
 	if f.inspectSocket == "" && f.inspectPort == 0 {
-		errs = append(errs, errors.New("--inspect-port 0 is no port"))
+		errs = append(errs, errors.New("--inspect-port 0 is invalid: use a port from 1 to 65535"))
 	}
 	if f.drain.Delay < 0 || f.drain.Timeout <= f.drain.Delay {
-		errs = append(errs, fmt.Errorf("--drain-timeout %s is not longer than --drain-delay %s", f.drain.Timeout, f.drain.Delay))
+		errs = append(errs, fmt.Errorf("--drain-timeout %s must be longer than --drain-delay %s, and the delay must not be negative", f.drain.Timeout, f.drain.Delay))
 	}
 	if _, err := f.subscription(); err != nil {
 		errs = append(errs, err)
@@ -125,7 +125,7 @@ func (f *flags) collector() *envoy.Collector {
 	return c
 }
 
-// subscription is the scope that was asked for. There is no default.
+// subscription parses --scope, which has no default.
 func (f *flags) subscription() (scope.Scope, error) {
 	if f.scope == "shared" {
 		return scope.SharedPool(), nil

@@ -1,6 +1,6 @@
-// Command aether-proxy is the discovery client beside one Envoy: it obtains an identity
-// from the controller, receives configuration under it, and feeds Envoy over a Unix socket.
-// It holds no Kubernetes credential and translates nothing.
+// Command aether-proxy runs next to one Envoy. It obtains an SVID from the controller, uses it to
+// receive configuration, and serves that to Envoy over a Unix socket. It has no Kubernetes API
+// credentials and does not translate resources.
 package main
 
 import (
@@ -35,8 +35,8 @@ func root() *cobra.Command {
 	var f flags
 	cmd := &cobra.Command{
 		Use:           "aether-proxy",
-		Short:         "Discovery client and local xDS server of one Envoy",
-		Long:          "Discovery client and local xDS server of one Envoy.\n\nExit status: 64 if flags are not right, 1 if it could not do its work.",
+		Short:         "Discovery client and local xDS server for one Envoy",
+		Long:          "Discovery client and local xDS server for one Envoy.\n\nExit status: 64 for invalid flags, 1 for a runtime error.",
 		Version:       version.Get().String(),
 		Args:          cobra.NoArgs,
 		SilenceUsage:  true,
@@ -57,24 +57,24 @@ func root() *cobra.Command {
 	return cmd
 }
 
-// drainCommand is what runs in the pod before it stops.
+// drainCommand returns the command for the pod's preStop hook.
 func drainCommand() *cobra.Command {
 	var socket string
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "drain",
-		Short: "Have the running proxy drain its Envoy, and wait until that is over",
+		Short: "Drain the running proxy's Envoy and wait for the drain to complete",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
-			return run.Failed(drain.Ask(ctx, socket))
+			return run.Failed(drain.Request(ctx, socket))
 		},
 	}
 	cmd.Flags().StringVar(&socket, "drain-socket", "", "the running proxy's --drain-socket (required)")
-	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait; the drain goes on")
+	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait; the drain continues after this timeout")
 	if err := cmd.MarkFlagRequired("drain-socket"); err != nil {
-		panic(err) // it is registered above
+		panic(err) // only if the flag is not registered above
 	}
 	return cmd
 }

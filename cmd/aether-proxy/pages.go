@@ -12,16 +12,16 @@ import (
 	"aether.io/aether/internal/proxy/drain"
 )
 
-// The paths of the health port.
+// Probe paths on the health port.
 const (
 	startPath = "/startz"  // 200 once Envoy may start
-	alivePath = "/healthz" // 200 while the proxy's parts answer
+	alivePath = "/healthz" // 200 while the proxy's components respond
 )
 
-// dialTimeout bounds looking whether the xDS socket listens.
+// dialTimeout bounds the check that the xDS socket is listening.
 const dialTimeout = time.Second
 
-// state is the proxy's as /readyz says it.
+// state returns the readiness that /readyz reports.
 func (p *proxy) state() health.State {
 	s := p.stream.State()
 	if d := p.drain.State(); d.Phase != drain.Serving {
@@ -30,33 +30,33 @@ func (p *proxy) state() health.State {
 	return s
 }
 
-// health is what the kubelet asks.
+// health returns the handler for the kubelet's probes and hooks.
 func (p *proxy) health() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+startPath, p.started)
 	mux.HandleFunc("GET "+alivePath, p.alive)
 	mux.Handle("GET "+inspect.ReadyPath, health.Handler(p.state))
-	mux.Handle("GET "+drain.OverPath, p.drain.OverHandler())
+	mux.Handle("GET "+drain.DonePath, p.drain.DoneHandler())
 	return mux
 }
 
-// started says that Envoy may start: its bootstrap was written before anything was served,
-// and the socket that it connects to listens.
+// started serves the startup probe. Envoy may start once the xDS socket is listening, because its
+// bootstrap file is written before any port opens.
 func (p *proxy) started(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), dialTimeout)
 	defer cancel()
 	var d net.Dialer
 	c, err := d.DialContext(ctx, "unix", p.f.xdsSocket)
 	if err != nil {
-		http.Error(w, "the xDS socket does not listen yet", http.StatusServiceUnavailable)
+		http.Error(w, "the xDS socket is not listening yet", http.StatusServiceUnavailable)
 		return
 	}
 	_ = c.Close()
 	fmt.Fprintln(w, "ok")
 }
 
-// alive asks each part something that a part which hangs does not answer. Nothing outside
-// of the process has a say: a restart mends none of that.
+// alive serves the liveness probe. It reads each component's state, so a deadlock makes the probe time
+// out. It ignores external dependencies, which a restart would not fix.
 func (p *proxy) alive(w http.ResponseWriter, _ *http.Request) {
 	_, _, _ = p.stream.State(), p.xds.Observed(), p.drain.State()
 	fmt.Fprintln(w, "ok")

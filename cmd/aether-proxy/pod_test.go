@@ -14,12 +14,13 @@ import (
 	"aether.io/aether/internal/proxy/drain"
 )
 
-const patience = 30 * time.Second
+const testTimeout = 30 * time.Second
 
-// arguments are a proxy's in a pod, all in one folder, without a controller and an Envoy.
+// arguments returns a proxy's required flags, with all files in one temporary directory. No controller
+// or Envoy is running.
 func arguments(t *testing.T, more ...string) []string {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "ap") //nolint:usetesting // short: sockets are in it
+	dir, err := os.MkdirTemp("", "ap") //nolint:usetesting // t.TempDir is too long for a socket path
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +35,7 @@ func arguments(t *testing.T, more ...string) []string {
 	}, more...)
 }
 
-// address is a free one of loopback.
+// address returns a free loopback address.
 func address(t *testing.T) string {
 	t.Helper()
 	var lc net.ListenConfig
@@ -48,7 +49,7 @@ func address(t *testing.T) string {
 
 func get(t *testing.T, address, path string) (code int, body string) {
 	t.Helper()
-	client := &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := &http.Client{Timeout: testTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+path, http.NoBody)
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +63,7 @@ func get(t *testing.T, address, path string) (code int, body string) {
 	return resp.StatusCode, string(text)
 }
 
-func TestWhatAPodsProxyAnswersFromItsStartToItsEnd(t *testing.T) {
+func TestEndpointsFromStartupToDrain(t *testing.T) {
 	health, metrics := address(t), address(t)
 	_, inspect, _ := net.SplitHostPort(address(t))
 	args := arguments(t, "--inspect-port="+inspect, "--health-probe-bind-address="+health, "--metrics-bind-address="+metrics, "--drain-delay=10ms")
@@ -72,7 +73,7 @@ func TestWhatAPodsProxyAnswersFromItsStartToItsEnd(t *testing.T) {
 	cmd.SetErr(io.Discard)
 	done := make(chan error, 1)
 	go func() { done <- cmd.ExecuteContext(ctx) }()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testTimeout)
 	for {
 		code, body := get(t, health, "/startz")
 		if code == http.StatusOK {
@@ -88,7 +89,7 @@ func TestWhatAPodsProxyAnswersFromItsStartToItsEnd(t *testing.T) {
 	}{
 		"/healthz": {http.StatusOK, "ok"},
 		"/readyz":  {http.StatusServiceUnavailable, `"reason":"NoIdentity"`},
-		"/drain":   {http.StatusNotFound, ""}, // nobody on the network begins one
+		"/drain":   {http.StatusNotFound, ""}, // a drain cannot be started over the network
 	} {
 		if code, body := get(t, health, path); code != want.code || !strings.Contains(body, want.text) {
 			t.Errorf("%s: %d %s, want %d with %q", path, code, body, want.code, want.text)
@@ -102,8 +103,8 @@ func TestWhatAPodsProxyAnswersFromItsStartToItsEnd(t *testing.T) {
 	}
 
 	drained := make(chan string, 1)
-	go func() { // as the kubelet does for Envoy, at the same time
-		_, body := get(t, health, drain.OverPath)
+	go func() { // the kubelet runs Envoy's preStop hook concurrently
+		_, body := get(t, health, drain.DonePath)
 		drained <- body
 	}()
 	var socket string
@@ -113,7 +114,7 @@ func TestWhatAPodsProxyAnswersFromItsStartToItsEnd(t *testing.T) {
 		}
 	}
 	ask := root()
-	ask.SetArgs([]string{"drain", socket, "--timeout=" + patience.String()})
+	ask.SetArgs([]string{"drain", socket, "--timeout=" + testTimeout.String()})
 	if err := ask.ExecuteContext(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -125,21 +126,21 @@ func TestWhatAPodsProxyAnswersFromItsStartToItsEnd(t *testing.T) {
 	}
 	stop()
 	if err := <-done; err != nil {
-		t.Errorf("it ended with %v", err)
+		t.Errorf("the proxy exited with %v", err)
 	}
 }
 
-func TestFlagsThatMeanNothingAreRefused(t *testing.T) {
+func TestInvalidFlagsAreRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		more []string
 		want string
 	}{
-		"no place to answer questions":       {nil, "inspect-socket inspect-port"},
-		"two places to answer questions":     {[]string{"--inspect-port=8083", "--inspect-socket=/s"}, "inspect-port inspect-socket"},
-		"a port that is none":                {[]string{"--inspect-port=0"}, "--inspect-port 0"},
-		"an address that is none":            {[]string{"--inspect-port=8083", "--metrics-bind-address=8080"}, "--metrics-bind-address"},
-		"a name in the place of an address":  {[]string{"--inspect-port=8083", "--health-probe-bind-address=localhost:80"}, "--health-probe-bind-address"},
-		"a delay that is all of the timeout": {[]string{"--inspect-port=8083", "--drain-delay=45s"}, "--drain-timeout"},
+		"no inspection endpoint":               {nil, "inspect-socket inspect-port"},
+		"two inspection endpoints":             {[]string{"--inspect-port=8083", "--inspect-socket=/s"}, "inspect-port inspect-socket"},
+		"port zero":                            {[]string{"--inspect-port=0"}, "--inspect-port 0"},
+		"an address without a colon":           {[]string{"--inspect-port=8083", "--metrics-bind-address=8080"}, "--metrics-bind-address"},
+		"a host name instead of an IP address": {[]string{"--inspect-port=8083", "--health-probe-bind-address=localhost:80"}, "--health-probe-bind-address"},
+		"a delay equal to the timeout":         {[]string{"--inspect-port=8083", "--drain-delay=45s"}, "--drain-timeout"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cmd := root()
@@ -152,10 +153,10 @@ func TestFlagsThatMeanNothingAreRefused(t *testing.T) {
 	}
 }
 
-func TestADrainOfNobodyFails(t *testing.T) {
+func TestDrainFailsWithoutRunningProxy(t *testing.T) {
 	cmd := root()
 	cmd.SetArgs([]string{"drain", "--drain-socket=" + filepath.Join(t.TempDir(), "none")})
 	if err := cmd.ExecuteContext(t.Context()); err == nil {
-		t.Error("it did not")
+		t.Error("drain succeeded without a running proxy")
 	}
 }

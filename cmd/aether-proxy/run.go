@@ -36,23 +36,23 @@ import (
 	"aether.io/aether/internal/proxy/xds"
 )
 
-// grace is how long the parts may take to stop.
+// grace is how long the components may take to stop.
 const grace = 5 * time.Second
 
-// proxy is everything that one proxy is made of.
+// proxy holds the components of a running proxy.
 type proxy struct {
 	f         flags
 	log       *slog.Logger
 	metrics   *prometheus.Registry
 	telemetry *telemetry.Telemetry
-	moments   *journal.Journal
+	journal   *journal.Journal
 
-	admin    *envoyadmin.Client
-	delivery *exporthealth.Watch
-	xds      *xds.Server
-	identity *identity.Source
-	stream   *client.Client
-	drain    *drain.Drain
+	admin        *envoyadmin.Client
+	exportHealth *exporthealth.Watch
+	xds          *xds.Server
+	identity     *identity.Source
+	stream       *client.Client
+	drain        *drain.Drain
 }
 
 // serve wires the proxy:
@@ -70,7 +70,7 @@ func serve(ctx context.Context, f flags, log *slog.Logger, metrics *prometheus.R
 	if err := writeBootstrap(f); err != nil {
 		return err
 	}
-	p := &proxy{f: f, log: log, metrics: metrics, telemetry: own, moments: &journal.Journal{}, admin: envoyadmin.New(f.adminSocket)}
+	p := &proxy{f: f, log: log, metrics: metrics, telemetry: own, journal: &journal.Journal{}, admin: envoyadmin.New(f.adminSocket)}
 	defer p.admin.Close()
 	if p.xds, err = xds.New(xds.Config{Socket: f.xdsSocket, AdminSocket: f.adminSocket, StateDir: f.lastGoodDir, Log: log, Registerer: p.metrics}); err != nil {
 		return err
@@ -78,22 +78,22 @@ func serve(ctx context.Context, f flags, log *slog.Logger, metrics *prometheus.R
 	if p.identity, err = p.newIdentity(); err != nil {
 		return err
 	}
-	if p.delivery, err = exporthealth.New(exporthealth.Config{Envoy: p.admin, Exporting: p.exports, Log: log, Registerer: p.metrics}); err != nil {
+	if p.exportHealth, err = exporthealth.New(exporthealth.Config{Envoy: p.admin, Exporting: p.exports, Log: log, Registerer: p.metrics}); err != nil {
 		return err
 	}
-	if err := p.makeStream(subscription); err != nil {
+	if err := p.setupStream(subscription); err != nil {
 		return err
 	}
 	if p.drain, err = drain.New(drain.Config{
-		Envoy: p.admin, Absent: envoyadmin.ErrAbsent, Terms: f.drain, Log: log, Registerer: p.metrics,
+		Envoy: p.admin, Absent: envoyadmin.ErrAbsent, Timing: f.drain, Log: log, Registerer: p.metrics,
 		OnChange: func(s drain.State) {
-			p.moments.Add(time.Now(), journal.State, "drain: "+s.Phase.String(), s)
+			p.journal.Add(time.Now(), journal.State, "drain: "+s.Phase.String(), s)
 		},
 	}); err != nil {
 		return err
 	}
-	p.telemetry.TrustTo(p.collectorAuthorities)
-	ports, err := p.ports()
+	p.telemetry.TrustTo(p.collectorCAs)
+	ports, err := p.servers()
 	if err != nil {
 		return err
 	}
@@ -101,39 +101,39 @@ func serve(ctx context.Context, f flags, log *slog.Logger, metrics *prometheus.R
 		{Name: "local xDS server", Run: p.xds.Run},
 		{Name: "identity", Run: p.identity.Run},
 		{Name: "discovery stream", Run: p.stream.Run},
-		{Name: "delivery of telemetry", Run: p.delivery.Run},
+		{Name: "delivery of telemetry", Run: p.exportHealth.Run},
 		{Name: "drain", Run: p.drain.Run},
 	}, ports...)...)
 }
 
-// exports reports whether Envoy has a collector: of its bootstrap, or of the controller.
+// exports reports whether Envoy has a collector, configured by either its bootstrap or the controller.
 func (p *proxy) exports() bool {
 	return p.f.collector() != nil || p.xds.Holds(resource.Name{TypeURL: envoy.ClusterType, Name: envoy.CollectorName})
 }
 
-func (p *proxy) makeStream(subscription scope.Scope) error {
-	build, began, live := version.Get(), time.Now(), false
+func (p *proxy) setupStream(subscription scope.Scope) error {
+	build, started, live := version.Get(), time.Now(), false
 	var err error
 	p.stream, err = client.New(client.Config{
 		Endpoint: p.f.endpoint, Identity: p.identity, Applier: p.xds, Scope: subscription, NodeID: p.f.proxyID,
-		BuildVersion: build.Version, BuildRevision: build.Revision, Watch: p.delivery, Calls: p.telemetry.Openings(trace.SpanKindClient), Log: p.log, Registerer: p.metrics,
+		BuildVersion: build.Version, BuildRevision: build.Revision, Watch: p.exportHealth, Calls: p.telemetry.Openings(trace.SpanKindClient), Log: p.log, Registerer: p.metrics,
 		OnState: func(s health.State) {
-			p.moments.Add(time.Now(), journal.State, fmt.Sprintf("proxy %s %s", s.State, s.Reason), s)
+			p.journal.Add(time.Now(), journal.State, fmt.Sprintf("proxy %s %s", s.State, s.Reason), s)
 		},
-		OnLive: func(v string) { // called by one goroutine
+		OnLive: func(v string) { // always called from the same goroutine
 			if !live {
 				live = true
 				o := p.xds.Observed()
-				p.moments.Add(time.Now(), journal.EnvoyConnected, "Envoy is up: "+o.EnvoyVersion, nil)
-				p.moments.Add(time.Now(), journal.SnapshotLive, fmt.Sprintf("first snapshot is live in Envoy, %s after the proxy's start", time.Since(began).Round(time.Millisecond)), v)
+				p.journal.Add(time.Now(), journal.EnvoyConnected, "Envoy is up: "+o.EnvoyVersion, nil)
+				p.journal.Add(time.Now(), journal.SnapshotLive, fmt.Sprintf("first snapshot is live in Envoy, %s after the proxy's start", time.Since(started).Round(time.Millisecond)), v)
 			}
 		},
 	})
 	return err
 }
 
-// ports are where the proxy answers: people, the kubelet, scrapers, and who may drain it.
-func (p *proxy) ports() ([]run.Part, error) {
+// servers returns the servers for inspection, drain requests, probes and metrics.
+func (p *proxy) servers() ([]run.Part, error) {
 	page, err := metrics.New(p.metrics, p.admin, p.log)
 	if err != nil {
 		return nil, err
@@ -141,14 +141,14 @@ func (p *proxy) ports() ([]run.Part, error) {
 	pages := map[string]inspect.Page{
 		inspect.ResourcesPath: func(*http.Request) (any, error) { return inspect.Resources("", p.xds.Held().Resources), nil },
 	}
-	questions := inspect.Handler(p.log, p.moments, pages, map[string]http.Handler{
+	handler := inspect.Handler(p.log, p.journal, pages, map[string]http.Handler{
 		inspect.ReadyPath: health.Handler(p.state), inspect.MetricsPath: inspect.Metrics(p.metrics),
 	})
 	parts := []run.Part{{Name: "inspection", Run: func(ctx context.Context) error {
 		if p.f.inspectSocket == "" {
-			return inspect.ServeLoopback(ctx, p.f.inspectPort, questions)
+			return inspect.ServeLoopback(ctx, p.f.inspectPort, handler)
 		}
-		return inspect.Serve(ctx, p.log, p.f.inspectSocket, questions)
+		return inspect.Serve(ctx, p.log, p.f.inspectSocket, handler)
 	}}}
 	if p.f.drainSocket != "" {
 		parts = append(parts, run.Part{Name: "drain socket", Run: func(ctx context.Context) error {
@@ -170,12 +170,12 @@ func (p *proxy) ports() ([]run.Part, error) {
 	return parts, nil
 }
 
-// writeBootstrap writes the configuration with which the Envoy beside this proxy starts, if
-// it is not there already: a disk that is full then stops nobody.
+// writeBootstrap writes Envoy's bootstrap file. It skips the write if the file is up to date, so that
+// a restart succeeds on a full disk.
 func writeBootstrap(f flags) error {
 	text, err := bootstrap.New(bootstrap.Config{NodeID: f.proxyID, Cluster: f.clusterName, XDSSocket: f.xdsSocket, AdminSocket: f.adminSocket, Collector: f.collector()})
 	if err != nil {
-		return fmt.Errorf("make Envoy's bootstrap: %w", err)
+		return fmt.Errorf("build Envoy's bootstrap: %w", err)
 	}
 	if now, err := os.ReadFile(f.bootstrapPath); err == nil && bytes.Equal(now, text) {
 		return nil
@@ -203,7 +203,7 @@ func (p *proxy) newIdentity() (*identity.Source, error) {
 		Endpoint: f.bootstrapEndpoint, TokenPath: f.tokenPath, BundlePath: f.bundlePath, TrustDomain: domain, ServerID: server,
 		Calls: p.telemetry.Calls(trace.SpanKindClient), Log: p.log, Registerer: p.metrics,
 		OnSVID: func(s *identity.SVID) {
-			p.moments.Add(time.Now(), journal.SVIDIssued, fmt.Sprintf("SVID issued: %s until %s", s.ID(), s.NotAfter().Local().Format("Jan 2 15:04")), s.Serial())
+			p.journal.Add(time.Now(), journal.SVIDIssued, fmt.Sprintf("SVID issued: %s until %s", s.ID(), s.NotAfter().Local().Format("Jan 2 15:04")), s.Serial())
 		},
 	})
 }

@@ -22,23 +22,24 @@ func (f *flags) releaseNamespace() string {
 	return namespace
 }
 
-// collectorAuthorities are those that Envoy verifies the collector by. They come from the controller, and
-// are among what is kept for a restart: no pod of a Gateway's namespace has a ConfigMap with them.
-func (p *proxy) collectorAuthorities() (*x509.CertPool, error) {
+// collectorCAs returns the CA certificates that Envoy verifies the collector with. They come
+// from the controller's resources, which persist across restarts, because a Gateway's namespace has no
+// ConfigMap with them.
+func (p *proxy) collectorCAs() (*x509.CertPool, error) {
 	held := p.xds.Held().Resources
 	for _, r := range held {
 		pem, is, err := envoy.CollectorAuthorities(r)
 		if err != nil {
-			return nil, fmt.Errorf("read the authorities of the collector: %w", err)
+			return nil, fmt.Errorf("read the collector's CA certificates: %w", err)
 		}
 		if !is {
 			continue
 		}
 		pool := x509.NewCertPool()
 		if !pool.AppendCertsFromPEM(pem) {
-			return nil, errors.New("the authorities of the collector cannot be read")
+			return nil, errors.New("the collector's CA bundle contains no valid PEM certificate")
 		}
 		return pool, nil
 	}
-	return nil, errors.New("the controller has sent no authorities of the collector")
+	return nil, errors.New("the controller has not sent the collector's CA certificates")
 }

@@ -1,6 +1,5 @@
-// Package configmap is one ConfigMap in which a controller on Kubernetes leaves something to
-// the next one. What that is, is for whoever saves it; who may save is for the caller: of
-// several replicas the leader.
+// Package configmap persists controller state in a ConfigMap, so that it survives restarts and leader
+// changes. The caller defines the content and must ensure that only the leader writes.
 package configmap
 
 import (
@@ -24,20 +23,21 @@ const (
 	fieldManager   = "aether-controller"
 	managedByLabel = "app.kubernetes.io/managed-by"
 	callTimeout    = 10 * time.Second
-	firstRetry     = 250 * time.Millisecond // of Await, doubled with each failure
-	lastRetry      = 10 * time.Second       // up to this
+	firstRetry     = 250 * time.Millisecond // initial backoff of Await
+	maxRetry       = 10 * time.Second       // maximum backoff of Await
 )
 
-// MaxContent is how much a Content may hold, in bytes of its values and keys: an API server takes 1 MiB.
+// MaxContent is the maximum total size of a Content's keys and values, in bytes. It leaves headroom
+// below the API server's 1 MiB limit.
 const MaxContent = 1<<20 - 16<<10
 
-// Content is what is in a ConfigMap. The zero Content is that of none.
+// Content is the data of a ConfigMap. The zero value represents a missing ConfigMap.
 type Content struct {
 	Text   map[string]string
 	Binary map[string][]byte
 }
 
-// IsZero reports whether there is nothing in it.
+// IsZero reports whether c has no entries.
 func (c Content) IsZero() bool { return len(c.Text) == 0 && len(c.Binary) == 0 }
 
 func (c Content) size() int {
@@ -51,60 +51,59 @@ func (c Content) size() int {
 	return n
 }
 
-// Config is what a Map is made from.
+// Config identifies a ConfigMap and how to access it.
 type Config struct {
-	Client    *rest.Config // required; its rights: get, create, patch and delete on the ConfigMap
+	Client    *rest.Config // required; needs get, create, patch and delete on the ConfigMap
 	Namespace string       // required
 	Name      string       // required
-	Log       *slog.Logger // nil: none
+	Log       *slog.Logger // optional
 }
 
-// Map is one ConfigMap. It is safe for concurrent use; of two who save at once the last wins.
+// Map reads and writes one ConfigMap. It is safe for concurrent use; the last write wins.
 type Map struct {
-	maps coreclient.ConfigMapInterface
-	at   string
-	name string
-	ns   string
-	log  *slog.Logger
+	maps        coreclient.ConfigMapInterface
+	description string
+	name        string
+	ns          string
+	log         *slog.Logger
 }
 
-// New checks c. It does not call the API.
+// New validates c and returns a Map. It does not call the API server.
 func New(c Config) (*Map, error) {
 	if c.Client == nil || c.Namespace == "" || c.Name == "" {
-		return nil, errors.New("a ConfigMap needs a client configuration, a namespace and a name")
+		return nil, errors.New("ConfigMap store needs a client configuration, a namespace and a name")
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	one := rest.CopyConfig(c.Client)
-	one.Timeout = callTimeout
-	client, err := coreclient.NewForConfig(one)
+	clientConfig := rest.CopyConfig(c.Client)
+	clientConfig.Timeout = callTimeout
+	client, err := coreclient.NewForConfig(clientConfig)
 	if err != nil {
 		return nil, err
 	}
-	return &Map{maps: client.ConfigMaps(c.Namespace), at: "ConfigMap " + c.Namespace + "/" + c.Name, name: c.Name, ns: c.Namespace, log: c.Log}, nil
+	return &Map{maps: client.ConfigMaps(c.Namespace), description: "ConfigMap " + c.Namespace + "/" + c.Name, name: c.Name, ns: c.Namespace, log: c.Log}, nil
 }
 
-// String is where it is, for people.
-func (m *Map) String() string { return m.at }
+// String returns "ConfigMap namespace/name", for use in messages.
+func (m *Map) String() string { return m.description }
 
-// Load returns what is there.
+// Load returns the ConfigMap's content, which is empty if it does not exist.
 func (m *Map) Load(ctx context.Context) (Content, error) {
 	now, err := m.maps.Get(ctx, m.name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return Content{}, nil
 	}
 	if err != nil {
-		return Content{}, fmt.Errorf("read %s: %w", m.at, err)
+		return Content{}, fmt.Errorf("read %s: %w", m.description, err)
 	}
 	return Content{Text: now.Data, Binary: now.BinaryData}, nil
 }
 
-// Await is Load, tried until the API answers: to go on without what is there would be to
-// forget it. Its error is ctx's.
+// Await retries Load until it succeeds, because starting without the persisted state would lose it. It
+// fails only when ctx is done.
 func (m *Map) Await(ctx context.Context) (Content, error) {
-	// Exits: the API answers; ctx is done.
-	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+	for wait := firstRetry; ; wait = min(2*wait, maxRetry) {
 		c, err := m.Load(ctx)
 		if err == nil {
 			return c, nil
@@ -112,7 +111,7 @@ func (m *Map) Await(ctx context.Context) (Content, error) {
 		if ctx.Err() != nil {
 			return Content{}, ctx.Err()
 		}
-		m.log.Warn("what the last controller left cannot be read; will retry", logkey.Error, err, logkey.Wait, wait)
+		m.log.Warn("cannot read persisted state; will retry", logkey.Error, err, logkey.Wait, wait)
 		timer := time.NewTimer(wait/2 + rand.N(wait/2))
 		select {
 		case <-ctx.Done():
@@ -123,21 +122,21 @@ func (m *Map) Await(ctx context.Context) (Content, error) {
 	}
 }
 
-// Save replaces what is there; a ConfigMap of nothing is removed.
+// Save replaces the ConfigMap's content. Saving empty content deletes the ConfigMap.
 func (m *Map) Save(ctx context.Context, c Content) error {
 	if c.IsZero() {
 		err := m.maps.Delete(ctx, m.name, metav1.DeleteOptions{})
 		if err != nil && !apierrors.IsNotFound(err) {
-			return fmt.Errorf("remove %s: %w", m.at, err)
+			return fmt.Errorf("remove %s: %w", m.description, err)
 		}
 		return nil
 	}
 	if n := c.size(); n > MaxContent {
-		return fmt.Errorf("write %s: %d bytes are more than %d", m.at, n, MaxContent)
+		return fmt.Errorf("write %s: content of %d bytes exceeds the limit of %d bytes", m.description, n, MaxContent)
 	}
 	apply := coreac.ConfigMap(m.name, m.ns).WithLabels(map[string]string{managedByLabel: fieldManager}).WithData(c.Text).WithBinaryData(c.Binary)
 	if _, err := m.maps.Apply(ctx, apply, metav1.ApplyOptions{FieldManager: fieldManager, Force: true}); err != nil {
-		return fmt.Errorf("write %s: %w", m.at, err)
+		return fmt.Errorf("write %s: %w", m.description, err)
 	}
 	return nil
 }

@@ -16,8 +16,8 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 )
 
-// rights is what the chart gives, and get.
-const rights = `
+// rbac grants the chart's permissions, plus get.
+const rbac = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: memory, namespace: default}
@@ -32,9 +32,9 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: memory}
 subjects: [{kind: User, name: memory, apiGroup: rbac.authorization.k8s.io}]
 `
 
-func TestWhatIsSavedIsThereForTheNextAndNoMoreRightsAreNeeded(t *testing.T) {
+func TestSaveAndLoadWithMinimalRBAC(t *testing.T) {
 	server := apiserver.Start(t)
-	if _, err := server.Kubectl(t.Context(), rights, "create", "-f", "-"); err != nil {
+	if _, err := server.Kubectl(t.Context(), rbac, "create", "-f", "-"); err != nil {
 		t.Fatal(err)
 	}
 	client := rest.CopyConfig(server.Config)
@@ -60,7 +60,7 @@ func TestWhatIsSavedIsThereForTheNextAndNoMoreRightsAreNeeded(t *testing.T) {
 	m := open("left")
 	expect(configmap.Content{})
 	if err := m.Save(t.Context(), configmap.Content{}); err != nil {
-		t.Fatalf("remove what is not there: %v", err)
+		t.Fatalf("delete a missing ConfigMap: %v", err)
 	}
 	for _, c := range []configmap.Content{
 		{Text: map[string]string{"a": "b"}, Binary: map[string][]byte{"c": {0xff, 0}}},
@@ -74,27 +74,27 @@ func TestWhatIsSavedIsThereForTheNextAndNoMoreRightsAreNeeded(t *testing.T) {
 	}
 	tooLarge := configmap.Content{Binary: map[string][]byte{"large": make([]byte, configmap.MaxContent)}}
 	if err := m.Save(t.Context(), tooLarge); err == nil || !strings.Contains(err.Error(), "ConfigMap default/left") {
-		t.Errorf("too much: %v", err)
+		t.Errorf("save oversized content: %v, want an error that names the ConfigMap", err)
 	}
 	if err := m.Save(t.Context(), configmap.Content{}); err != nil {
 		t.Fatal(err)
 	}
 	expect(configmap.Content{})
 	if err := open("other").Save(t.Context(), configmap.Content{Text: map[string]string{"a": "b"}}); err == nil {
-		t.Error("another ConfigMap was written with these rights")
+		t.Error("the Role allowed writing another ConfigMap")
 	}
 
-	// While the API does not answer, it is waited for.
+	// Await blocks while the API server is down.
 	if err := server.Stop(apiserver.APIServer); err != nil {
 		t.Fatal(err)
 	}
 	brief, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	if c, err := m.Await(brief); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("without an API there is %v, %v", c, err)
+		t.Errorf("Await with the API server down = %v, %v, want a timeout", c, err)
 	}
 	found := make(chan error, 1)
-	go func() { // ends when the API is back
+	go func() { // exits when the API server is back
 		_, err := m.Await(t.Context())
 		found <- err
 	}()
@@ -105,6 +105,6 @@ func TestWhatIsSavedIsThereForTheNextAndNoMoreRightsAreNeeded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-found; err != nil {
-		t.Errorf("when it is back: %v", err)
+		t.Errorf("Await after the API server restarted: %v", err)
 	}
 }

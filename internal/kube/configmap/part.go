@@ -15,51 +15,51 @@ import (
 	coreac "k8s.io/client-go/applyconfigurations/core/v1"
 )
 
-// ErrMoved says that the ConfigMap is another than the one that was looked at.
-var ErrMoved = errors.New("somebody else wrote at the same time")
+// ErrMoved means that the ConfigMap was modified or deleted after it was read.
+var ErrMoved = errors.New("the ConfigMap was modified concurrently")
 
-// Part is the entries of a ConfigMap that are ours by their keys, whoever wrote them. All
-// others are somebody else's, and are left alone.
+// Part manages a subset of a ConfigMap's entries. Ownership depends only on the key, not on who wrote
+// the entry. Other entries are left unchanged.
 type Part struct {
 	*Map
-	ours func(key string) bool
+	owns func(key string) bool
 }
 
-// State is what there was of a Part at one moment. The zero State is that of no ConfigMap.
+// State is a snapshot of a Part. The zero value represents a missing ConfigMap.
 type State struct {
-	Text map[string]string // what is ours
-	// Amiss is the keys that are ours under binary data, sorted: nobody reads those, and while
-	// one is there the API takes no text under its key.
+	Text map[string]string // the owned entries
+	// Amiss lists the owned keys found in binaryData, sorted. They are never read, and the API server
+	// rejects a data entry with the same key until they are removed.
 	Amiss   []string
-	Foreign int    // bytes of keys and values that are somebody else's
-	Version string // of the ConfigMap; empty: there is none
+	Foreign int    // total bytes of the keys and values that are not owned
+	Version string // resourceVersion; empty if the ConfigMap does not exist
 	UID     types.UID
 }
 
-// NewPart checks c. ours says of a key whether its entry is ours.
-func NewPart(c Config, ours func(key string) bool) (*Part, error) {
-	if ours == nil {
-		return nil, errors.New("a part of a ConfigMap needs to know what is in it")
+// NewPart validates c and returns a Part that manages the keys for which owns returns true.
+func NewPart(c Config, owns func(key string) bool) (*Part, error) {
+	if owns == nil {
+		return nil, errors.New("ConfigMap part needs a function that selects its keys")
 	}
 	m, err := New(c)
 	if err != nil {
 		return nil, err
 	}
-	return &Part{m, ours}, nil
+	return &Part{m, owns}, nil
 }
 
-// Of is what there is of the part in a ConfigMap, which is not kept.
+// Of extracts the Part's state from m. It does not retain m.
 func (p *Part) Of(m *corev1.ConfigMap) State {
 	s := State{Version: m.ResourceVersion, UID: m.UID, Text: map[string]string{}}
 	for k, v := range m.Data {
-		if p.ours(k) {
+		if p.owns(k) {
 			s.Text[k] = v
 		} else {
 			s.Foreign += len(k) + len(v)
 		}
 	}
 	for k, v := range m.BinaryData {
-		if p.ours(k) {
+		if p.owns(k) {
 			s.Amiss = append(s.Amiss, k)
 		} else {
 			s.Foreign += len(k) + len(v)
@@ -69,51 +69,51 @@ func (p *Part) Of(m *corev1.ConfigMap) State {
 	return s
 }
 
-// Look returns what there is now.
+// Look reads the current state from the API server.
 func (p *Part) Look(ctx context.Context) (State, error) {
 	now, err := p.maps.Get(ctx, p.name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return State{}, nil
 	}
 	if err != nil {
-		return State{}, fmt.Errorf("read %s: %w", p.at, err)
+		return State{}, fmt.Errorf("read %s: %w", p.description, err)
 	}
 	return p.Of(now), nil
 }
 
-// Replace makes text all that is ours, and returns what there is then. If it is not as it was
-// any more, nothing is written and the error is ErrMoved: so a write that comes late, as of a
-// leader that is none any more, changes nothing.
+// Replace sets the owned entries to text and returns the new state. If the ConfigMap has changed since
+// prev, it writes nothing and returns [ErrMoved]. A late write from a former leader therefore has no
+// effect.
 //
-// Server-side apply takes over our keys by force, and leaves those that somebody else wrote
-// and we do not have: they are taken out by a patch of their own.
-func (p *Part) Replace(ctx context.Context, was State, text map[string]string) (State, error) {
-	if len(was.Amiss) > 0 {
-		now, err := p.drop(ctx, was.Version, nil, was.Amiss)
+// Server-side apply takes over the keys in text by force, but does not remove owned keys that another
+// field manager wrote. A separate patch removes those.
+func (p *Part) Replace(ctx context.Context, prev State, text map[string]string) (State, error) {
+	if len(prev.Amiss) > 0 {
+		now, err := p.drop(ctx, prev.Version, nil, prev.Amiss)
 		if err != nil {
 			return State{}, err
 		}
-		was = now
+		prev = now
 	}
 	apply := coreac.ConfigMap(p.name, p.ns).WithLabels(map[string]string{managedByLabel: fieldManager}).WithData(text)
-	if was.Version != "" { // by its UID alone one that was deleted is told from one that is to be made
-		apply.WithResourceVersion(was.Version).WithUID(was.UID)
+	if prev.Version != "" { // without the UID, apply would recreate a deleted ConfigMap instead of failing
+		apply.WithResourceVersion(prev.Version).WithUID(prev.UID)
 	}
 	written, err := p.maps.Apply(ctx, apply, metav1.ApplyOptions{FieldManager: fieldManager, Force: true})
 	if err != nil {
-		return State{}, p.fault(err)
+		return State{}, p.writeError(err)
 	}
 	now := p.Of(written)
-	left := slices.DeleteFunc(slices.Sorted(maps.Keys(now.Text)), func(k string) bool { _, ours := text[k]; return ours })
+	left := slices.DeleteFunc(slices.Sorted(maps.Keys(now.Text)), func(k string) bool { _, owns := text[k]; return owns })
 	if len(left) == 0 {
 		return now, nil
 	}
 	return p.drop(ctx, now.Version, left, nil)
 }
 
-// drop takes out entries, whoever wrote them.
+// drop removes entries regardless of their field manager.
 func (p *Part) drop(ctx context.Context, version string, text, binary []string) (State, error) {
-	nothing := func(keys []string) map[string]any {
+	nulls := func(keys []string) map[string]any {
 		out := map[string]any{}
 		for _, k := range keys {
 			out[k] = nil
@@ -121,21 +121,21 @@ func (p *Part) drop(ctx context.Context, version string, text, binary []string) 
 		return out
 	}
 	patch, err := json.Marshal(map[string]any{
-		"metadata": map[string]any{"resourceVersion": version}, "data": nothing(text), "binaryData": nothing(binary),
+		"metadata": map[string]any{"resourceVersion": version}, "data": nulls(text), "binaryData": nulls(binary),
 	})
 	if err != nil {
 		return State{}, err
 	}
 	now, err := p.maps.Patch(ctx, p.name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
 	if err != nil {
-		return State{}, p.fault(err)
+		return State{}, p.writeError(err)
 	}
 	return p.Of(now), nil
 }
 
-func (p *Part) fault(err error) error {
+func (p *Part) writeError(err error) error {
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
-		return fmt.Errorf("write %s: %w (%w)", p.at, ErrMoved, err)
+		return fmt.Errorf("write %s: %w (%w)", p.description, ErrMoved, err)
 	}
-	return fmt.Errorf("write %s: %w", p.at, err)
+	return fmt.Errorf("write %s: %w", p.description, err)
 }

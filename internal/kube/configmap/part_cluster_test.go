@@ -16,8 +16,8 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 )
 
-// partRights is what the chart gives, and get.
-const partRights = `
+// partRBAC grants the chart's permissions, plus get.
+const partRBAC = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: part, namespace: default}
@@ -32,7 +32,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: part}
 subjects: [{kind: User, name: part, apiGroup: rbac.authorization.k8s.io}]
 `
 
-func TestAPartIsOursByItsKeysAndNothingElseIs(t *testing.T) {
+func TestPartManagesOnlyOwnedKeys(t *testing.T) {
 	server := apiserver.Start(t)
 	kubectl := func(input string, args ...string) string {
 		t.Helper()
@@ -42,14 +42,14 @@ func TestAPartIsOursByItsKeysAndNothingElseIs(t *testing.T) {
 		}
 		return out
 	}
-	kubectl(partRights, "create", "-f", "-")
+	kubectl(partRBAC, "create", "-f", "-")
 	client := rest.CopyConfig(server.Config)
 	client.Impersonate.UserName = "part"
 	p, err := configmap.NewPart(configmap.Config{Client: client, Namespace: "default", Name: "part"}, func(key string) bool { return strings.HasPrefix(key, "our-") })
 	if err != nil {
 		t.Fatal(err)
 	}
-	look := func(want configmap.State) configmap.State {
+	expectState := func(want configmap.State) configmap.State {
 		t.Helper()
 		got, err := p.Look(t.Context())
 		if err != nil {
@@ -60,48 +60,48 @@ func TestAPartIsOursByItsKeysAndNothingElseIs(t *testing.T) {
 		}
 		return got
 	}
-	replace := func(was configmap.State, text map[string]string) configmap.State {
+	replace := func(prev configmap.State, text map[string]string) configmap.State {
 		t.Helper()
-		got, err := p.Replace(t.Context(), was, text)
+		got, err := p.Replace(t.Context(), prev, text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if now := look(configmap.State{Text: text, Foreign: got.Foreign}); now.Version != got.Version {
-			t.Errorf("it has version %s, and it was told to have %s", now.Version, got.Version)
+		if now := expectState(configmap.State{Text: text, Foreign: got.Foreign}); now.Version != got.Version {
+			t.Errorf("resourceVersion is %s, but Replace returned %s", now.Version, got.Version)
 		}
 		return got
 	}
 
-	now := look(configmap.State{})
+	now := expectState(configmap.State{})
 	now = replace(now, map[string]string{"our-a": "1", "our-b": "2"})
 	if fields := kubectl("", "get", "configmap", "part", "--show-managed-fields", "-o", "jsonpath={.metadata.managedFields[*].manager} {.metadata.managedFields[*].operation}"); fields != "aether-controller Apply" {
-		t.Errorf("it is managed by %s", fields)
+		t.Errorf("unexpected field managers: %s", fields)
 	}
 
-	// What others write under their keys stays; under ours it goes, whoever has the fields.
+	// Other writers' entries are preserved, unless they use an owned key.
 	kubectl("", "patch", "configmap", "part", "--type=merge", "-p", `{"data":{"their-c":"33","our-b":"by hand","our-d":"stray"},"binaryData":{"our-e":"/w=="}}`)
 	kubectl("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: part, namespace: default}\ndata: {our-a: theirs, our-f: theirs}\n", "apply", "--server-side", "--force-conflicts", "--field-manager=other", "-f", "-")
 	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); !errors.Is(err, configmap.ErrMoved) {
-		t.Errorf("a write over one that was not seen: %v", err)
+		t.Errorf("Replace with stale state: %v, want a conflict", err)
 	}
-	now = look(configmap.State{Text: map[string]string{"our-a": "theirs", "our-b": "by hand", "our-d": "stray", "our-f": "theirs"}, Amiss: []string{"our-e"}, Foreign: len("their-c") + len("33")})
+	now = expectState(configmap.State{Text: map[string]string{"our-a": "theirs", "our-b": "by hand", "our-d": "stray", "our-f": "theirs"}, Amiss: []string{"our-e"}, Foreign: len("their-c") + len("33")})
 	now = replace(now, map[string]string{"our-a": "1", "our-e": "5"})
 	if now.Foreign != len("their-c")+len("33") {
-		t.Errorf("%d bytes are left of theirs", now.Foreign)
+		t.Errorf("unexpected size of foreign entries: %d bytes", now.Foreign)
 	}
 	now = replace(now, map[string]string{})
 	if got := kubectl("", "get", "configmap", "part", "-o", "jsonpath={.data}"); got != `{"their-c":"33"}` {
-		t.Errorf("it has %s", got)
+		t.Errorf("data = %s, want only the foreign entry", got)
 	}
 
-	// One that was deleted meanwhile is not taken for what is there now.
+	// Replace must not recreate a ConfigMap that was deleted after it was read.
 	kubectl("", "delete", "configmap", "part")
 	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); !errors.Is(err, configmap.ErrMoved) {
-		t.Errorf("a write to what was deleted: %v", err)
+		t.Errorf("Replace of a deleted ConfigMap: %v, want a conflict", err)
 	}
-	now = look(configmap.State{})
+	now = expectState(configmap.State{})
 
-	// As much as may be fits, with whose it is.
+	// Content near the size limit must fit together with its managedFields.
 	large := map[string]string{}
 	for i := range 5000 {
 		large[fmt.Sprintf("our-%058d", i)] = strings.Repeat("x", 130)
@@ -113,6 +113,6 @@ func TestAPartIsOursByItsKeysAndNothingElseIs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); err == nil || errors.Is(err, configmap.ErrMoved) || !strings.Contains(err.Error(), "write ConfigMap default/part: ") {
-		t.Errorf("a write to what is immutable: %v", err)
+		t.Errorf("Replace of an immutable ConfigMap: %v", err)
 	}
 }

@@ -1,6 +1,6 @@
-// Package election has one replica of several lead: what only one may do is done by the
-// holder of a Lease, and by nobody while it is not known who that is. Losing the Lease stops
-// what the leader does and nothing else; the replica stands again at once.
+// Package election elects one leader among controller replicas, using a Lease. Leader-only work runs
+// on the holder, and on no replica while the holder is unknown. Losing the Lease stops only that work;
+// the replica immediately becomes a candidate again.
 package election
 
 import (
@@ -21,45 +21,45 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// The defaults of a Config. A leader that cannot renew stops leading after Renew, and others
-// take over after Lease: the time between is for what it does to stop.
+// Defaults for Config. A leader that cannot renew steps down after Renew, and another replica takes
+// over after Lease. The difference gives the old leader's work time to stop.
 const (
 	DefaultLease = 15 * time.Second
 	DefaultRenew = 10 * time.Second
 	DefaultRetry = 2 * time.Second
 )
 
-// releaseTimeout bounds giving the Lease back.
+// releaseTimeout bounds releasing the Lease at shutdown.
 const releaseTimeout = 3 * time.Second
 
-// Config is what an Election is made from. Lock and Lead are required.
+// Config configures an Election. Lock and Lead are required.
 type Config struct {
-	Lock resourcelock.Interface // what to hold; see Lease
-	// Lead does what the leader does until ctx is done, and returns nil or ctx's error then.
-	// It is called anew for each term. Returning earlier ends Run.
+	Lock resourcelock.Interface // usually from the Lease function
+	// Lead runs the leader-only work until ctx is done, then returns nil or ctx.Err(). It is called
+	// once per term. If it returns earlier, Run fails.
 	Lead     func(ctx context.Context) error
-	OnChange func(leading bool) // called as a term begins and ends; must not block
-	// OnReach is called when the Lease cannot be read or written, or not for the same reason as
-	// before, with why, and with nil when it can again; it must not block. nil: nobody is told.
+	OnChange func(leading bool) // called when a term starts or ends; must not block
+	// OnReach is called with each new error in reading or writing the Lease, and with nil on recovery.
+	// It must not block. Optional.
 	OnReach func(err error)
-	// For how long a Lease is held without being renewed, how long renewing is tried, and
-	// how often. Zero: the defaults.
+	// The lease duration, renew deadline and retry period, as in client-go. The defaults apply if all
+	// three are zero.
 	Lease, Renew, Retry time.Duration
 	Log                 *slog.Logger
-	Registerer          prometheus.Registerer // nil: no metrics
+	Registerer          prometheus.Registerer // optional
 }
 
-// Election is one replica's part in the election.
+// Election runs leader election for one replica.
 type Election struct {
 	c       Config
 	lock    *lock
 	leading atomic.Bool
 }
 
-// New checks c. It stands for election once it is run.
+// New validates c and returns an Election. The replica becomes a candidate when Run is called.
 func New(c Config) (*Election, error) {
 	if c.Lock == nil || c.Lead == nil {
-		return nil, errors.New("an election needs a lock and something to lead")
+		return nil, errors.New("election: Lock and Lead are required")
 	}
 	if c.Lease == 0 && c.Renew == 0 && c.Retry == 0 {
 		c.Lease, c.Renew, c.Retry = DefaultLease, DefaultRenew, DefaultRetry
@@ -67,13 +67,13 @@ func New(c Config) (*Election, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	e := &Election{c: c, lock: &lock{Interface: c.Lock, log: c.Log, onReach: c.OnReach}}
-	if _, err := e.elector(func(context.Context) {}); err != nil { // it checks the durations
+	e := &Election{c: c, lock: &lock{Interface: c.Lock, log: c.Log, onAccess: c.OnReach}}
+	if _, err := e.elector(func(context.Context) {}); err != nil { // validates the durations
 		return nil, fmt.Errorf("election: %w", err)
 	}
 	if c.Registerer != nil {
 		err := c.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "aether_leader", Help: "1 while this replica leads, else 0.",
+			Name: "aether_leader", Help: "1 if this replica is the leader, otherwise 0.",
 		}, func() float64 {
 			if e.leading.Load() {
 				return 1
@@ -87,13 +87,12 @@ func New(c Config) (*Election, error) {
 	return e, nil
 }
 
-// Leading reports whether this replica leads.
+// Leading reports whether this replica is the leader.
 func (e *Election) Leading() bool { return e.leading.Load() }
 
-// Run stands for election until ctx is done. Then, once what it leads has stopped, it gives
-// the Lease back, so that another replica need not wait for its end.
+// Run takes part in the election until ctx is done. Once Config.Lead has returned, it releases the
+// Lease, so that another replica need not wait for it to expire.
 func (e *Election) Run(ctx context.Context) error {
-	// Exits: ctx is done; what is led ended by itself.
 	for {
 		if err := e.term(ctx); err != nil {
 			return err
@@ -105,19 +104,19 @@ func (e *Election) Run(ctx context.Context) error {
 	}
 }
 
-// term waits to be elected and leads until ctx is done or the Lease is lost. It returns an
-// error if what is led ends though it should not.
+// term waits to be elected, then leads until ctx is done or the Lease is lost. It returns an error if
+// Config.Lead fails or returns early.
 func (e *Election) term(ctx context.Context) error {
-	// The Lease is held on to until what is led has stopped, ctx or not.
-	holding, letGo := context.WithCancel(klog.NewContext(context.WithoutCancel(ctx), logr.Discard()))
-	defer letGo()
+	// Keep renewing the Lease until Lead has returned, even after ctx is done.
+	holding, stopRenewing := context.WithCancel(klog.NewContext(context.WithoutCancel(ctx), logr.Discard()))
+	defer stopRenewing()
 	left := make(chan error, 1)
-	var decided atomic.Bool // whether there is a term: by who comes first
+	var decided atomic.Bool // set by whichever comes first: winning the election or cancellation
 	elector, err := e.elector(func(elected context.Context) {
 		if !decided.CompareAndSwap(false, true) {
 			return
 		}
-		led, stop := context.WithCancel(elected) // ends when the Lease is lost
+		led, stop := context.WithCancel(elected) // canceled when the Lease is lost
 		defer stop()
 		defer context.AfterFunc(ctx, stop)()
 		left <- e.lead(led)
@@ -131,10 +130,10 @@ func (e *Election) term(ctx context.Context) error {
 		elector.Run(holding)
 	}()
 	defer func() {
-		letGo()
+		stopRenewing()
 		<-ended
 	}()
-	// Exits: ctx is done and there is no term; the term is over.
+	// If a term has started, wait for it to end even when ctx is done.
 	select {
 	case <-ctx.Done():
 		if decided.CompareAndSwap(false, true) {
@@ -147,32 +146,32 @@ func (e *Election) term(ctx context.Context) error {
 }
 
 func (e *Election) lead(ctx context.Context) error {
-	e.tell(true)
-	defer e.tell(false)
+	e.setLeading(true)
+	defer e.setLeading(false)
 	err := e.c.Lead(ctx)
 	switch {
 	case ctx.Err() != nil && (err == nil || errors.Is(err, context.Canceled)):
 		return nil
 	case err == nil:
-		return errors.New("what the leader does ended by itself")
+		return errors.New("leader-only work stopped unexpectedly")
 	}
 	return err
 }
 
-func (e *Election) tell(leading bool) {
+func (e *Election) setLeading(leading bool) {
 	e.leading.Store(leading)
 	if leading {
-		e.c.Log.Info("this replica leads", logkey.Identity, e.c.Lock.Identity())
+		e.c.Log.Info("this replica is now the leader", logkey.Identity, e.c.Lock.Identity())
 	} else {
-		e.c.Log.Info("this replica leads no more", logkey.Identity, e.c.Lock.Identity())
+		e.c.Log.Info("this replica is no longer the leader", logkey.Identity, e.c.Lock.Identity())
 	}
 	if e.c.OnChange != nil {
 		e.c.OnChange(leading)
 	}
 }
 
-// elector is client-go's. It does not release the Lease by itself: it would before what is
-// led has stopped.
+// elector returns a client-go elector without ReleaseOnCancel, which would release the Lease before
+// Lead has returned.
 func (e *Election) elector(started func(context.Context)) (*leaderelection.LeaderElector, error) {
 	return leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
 		Lock: e.lock, LeaseDuration: e.c.Lease, RenewDeadline: e.c.Renew, RetryPeriod: e.c.Retry, Name: "aether",
@@ -180,19 +179,19 @@ func (e *Election) elector(started func(context.Context)) (*leaderelection.Leade
 	})
 }
 
-// release gives the Lease back if it is ours.
+// release gives up the Lease if this replica holds it.
 func (e *Election) release(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
 	record, _, err := e.c.Lock.Get(ctx)
 	if err != nil || record.HolderIdentity != e.c.Lock.Identity() {
-		return // it ends by itself, or is another's
+		return // the Lease will expire, or another replica holds it
 	}
 	now := metav1.Now()
 	err = e.c.Lock.Update(ctx, resourcelock.LeaderElectionRecord{
 		LeaderTransitions: record.LeaderTransitions, LeaseDurationSeconds: 1, RenewTime: now, AcquireTime: now,
 	})
 	if err != nil {
-		e.c.Log.Warn("lease not given back; others wait for its end", logkey.Error, err)
+		e.c.Log.Warn("cannot release the leader Lease; other replicas must wait for it to expire", logkey.Error, err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/kube/election"
 )
 
-// replica is one of several that stand for election.
+// replica is one candidate.
 type replica struct {
 	*election.Election
 	name string
@@ -20,35 +20,35 @@ type replica struct {
 	done chan error
 }
 
-// house is a lease, those who stand for it, and who leads.
-type house struct {
+// fixture runs candidates against one lease and records which of them lead.
+type fixture struct {
 	t     *testing.T
 	lease *lease
 
-	mu      sync.Mutex
-	leaders []string
-	terms   int
-	most    int           // who led at a time
-	reach   []bool        // whether the Lease could be used, each time that this changed
-	linger  time.Duration // after the end of a term
-	fail    chan error    // ends what is led
+	mu         sync.Mutex
+	leaders    []string
+	terms      int
+	maxLeaders int           // maximum number of simultaneous leaders
+	accessible []bool        // for each access callback, whether the Lease was accessible
+	linger     time.Duration // how long Lead takes to return after cancellation
+	fail       chan error    // makes Lead return early
 }
 
-// play runs a test in a bubble, where time is the test's.
-func play(t *testing.T, test func(*testing.T, *house)) {
+// withFixture runs a test with a fake clock and checks that there were never two leaders.
+func withFixture(t *testing.T, test func(*testing.T, *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		h := &house{t: t, lease: &lease{}, fail: make(chan error)}
+		h := &fixture{t: t, lease: &lease{}, fail: make(chan error)}
 		test(t, h)
-		if h.most > 1 {
-			t.Errorf("%d led at a time", h.most)
+		if h.maxLeaders > 1 {
+			t.Errorf("%d replicas were leader at the same time", h.maxLeaders)
 		}
 	})
 }
 
-func (h *house) stand(name string) *replica {
+func (h *fixture) start(name string) *replica {
 	h.t.Helper()
-	e, err := election.New(election.Config{Lock: &standing{lease: h.lease, identity: name}, Lead: func(ctx context.Context) error { return h.lead(ctx, name) }, OnReach: h.reached})
+	e, err := election.New(election.Config{Lock: &fakeLock{lease: h.lease, identity: name}, Lead: func(ctx context.Context) error { return h.lead(ctx, name) }, OnReach: h.onAccess})
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -59,11 +59,11 @@ func (h *house) stand(name string) *replica {
 	return r
 }
 
-func (h *house) lead(ctx context.Context, name string) error {
+func (h *fixture) lead(ctx context.Context, name string) error {
 	h.mu.Lock()
 	h.leaders = append(h.leaders, name)
 	h.terms++
-	h.most = max(h.most, len(h.leaders))
+	h.maxLeaders = max(h.maxLeaders, len(h.leaders))
 	h.mu.Unlock()
 	defer func() {
 		h.mu.Lock()
@@ -74,33 +74,33 @@ func (h *house) lead(ctx context.Context, name string) error {
 	case err := <-h.fail:
 		return err
 	case <-ctx.Done():
-		pass(h.linger)
+		advance(h.linger)
 		return ctx.Err()
 	}
 }
 
-// pass lets the bubble's time go by.
-func pass(d time.Duration) {
+// advance advances the fake clock.
+func advance(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
-func (h *house) reached(err error) {
+func (h *fixture) onAccess(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.reach = append(h.reach, err == nil)
+	h.accessible = append(h.accessible, err == nil)
 }
 
-func (h *house) want(names ...string) {
+func (h *fixture) want(names ...string) {
 	h.t.Helper()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !slices.Equal(h.leaders, names) {
-		h.t.Fatalf("%v lead, want %v", h.leaders, names)
+		h.t.Fatalf("leaders = %v, want %v", h.leaders, names)
 	}
 }
 
-func (h *house) end(r *replica) {
+func (h *fixture) end(r *replica) {
 	h.t.Helper()
 	r.stop()
 	if err := <-r.done; !errors.Is(err, context.Canceled) {
@@ -108,59 +108,59 @@ func (h *house) end(r *replica) {
 	}
 }
 
-func TestOneLeadsAndHandsOverAtOnce(t *testing.T) {
-	play(t, func(_ *testing.T, h *house) {
-		a, b := h.stand("a"), h.stand("b")
+func TestLeaderReleasesLeaseAfterItsWorkStops(t *testing.T) {
+	withFixture(t, func(_ *testing.T, h *fixture) {
+		a, b := h.start("a"), h.start("b")
 		h.want("a")
-		pass(time.Hour)
+		advance(time.Hour)
 		h.want("a")
-		h.linger = 4 * time.Second // it takes its time: nobody leads before it is done
+		h.linger = 4 * time.Second // no other replica may lead during a slow shutdown
 		h.end(a)
 		h.want()
 		if h.lease.holder() != "" {
 			t.Fatalf("%q holds the lease", h.lease.holder())
 		}
-		pass(5 * time.Second) // b's next look, not the lease's end
+		advance(5 * time.Second) // long enough for b's next attempt, but not for the lease to expire
 		h.want("b")
 		if !b.Leading() || a.Leading() {
-			t.Error("they do not know who leads")
+			t.Error("Leading must be true for b only")
 		}
 		h.linger = 0
 		h.end(b)
 	})
 }
 
-func TestALeaderThatCannotRenewStopsAndStandsAgain(t *testing.T) {
-	play(t, func(t *testing.T, h *house) {
-		a, b := h.stand("a"), h.stand("b")
+func TestLeaderStepsDownWhenRenewalFails(t *testing.T) {
+	withFixture(t, func(t *testing.T, h *fixture) {
+		a, b := h.start("a"), h.start("b")
 		h.lease.set(true)
-		pass(election.DefaultRenew + 2*election.DefaultRetry)
+		advance(election.DefaultRenew + 2*election.DefaultRetry)
 		h.want()
-		pass(10 * time.Minute)
+		advance(10 * time.Minute)
 		h.want()
 		h.lease.set(false)
-		pass(election.DefaultLease + 5*time.Second)
+		advance(election.DefaultLease + 5*time.Second)
 		if len(h.leaders) != 1 {
-			t.Fatalf("%v lead", h.leaders)
+			t.Fatalf("leaders = %v, want exactly one", h.leaders)
 		}
 		h.end(a)
 		h.end(b)
-		if !slices.Equal(h.reach, []bool{false, false, true, true}) { // of each once, and once when it was over
-			t.Errorf("it was told whether the lease can be used: %v", h.reach)
+		if !slices.Equal(h.accessible, []bool{false, false, true, true}) { // one failure and one recovery per replica
+			t.Errorf("lease access callbacks = %v, want two failures, then two recoveries", h.accessible)
 		}
 	})
 }
 
-func TestAnOutageShorterThanThatIsNotNoticed(t *testing.T) {
-	play(t, func(t *testing.T, h *house) {
-		a := h.stand("a")
+func TestShortOutageDoesNotEndTerm(t *testing.T) {
+	withFixture(t, func(t *testing.T, h *fixture) {
+		a := h.start("a")
 		for range 5 {
-			pass(time.Minute)
+			advance(time.Minute)
 			h.lease.set(true)
-			pass(election.DefaultRenew - election.DefaultRetry)
+			advance(election.DefaultRenew - election.DefaultRetry)
 			h.lease.set(false)
 		}
-		pass(time.Minute)
+		advance(time.Minute)
 		h.want("a")
 		if h.terms != 1 {
 			t.Errorf("%d terms", h.terms)
@@ -169,50 +169,49 @@ func TestAnOutageShorterThanThatIsNotNoticed(t *testing.T) {
 	})
 }
 
-func TestStoppingWhileTheAPIIsAwayTakesNoLong(t *testing.T) {
-	play(t, func(t *testing.T, h *house) {
-		a := h.stand("a")
+func TestShutdownIsPromptWhileAPIIsDown(t *testing.T) {
+	withFixture(t, func(t *testing.T, h *fixture) {
+		a := h.start("a")
 		h.want("a")
 		h.lease.set(true)
 		before := time.Now()
 		h.end(a)
 		if took := time.Since(before); took > 5*time.Second {
-			t.Errorf("it took %s", took)
+			t.Errorf("shutdown took %s", took)
 		}
 	})
 }
 
 func TestStoppingBeforeTheElection(t *testing.T) {
-	play(t, func(_ *testing.T, h *house) {
+	withFixture(t, func(_ *testing.T, h *fixture) {
 		h.lease.set(true)
-		a := h.stand("a")
-		pass(time.Minute)
+		a := h.start("a")
+		advance(time.Minute)
 		h.end(a)
 		h.want()
 	})
 }
 
-// A process that dies leaves the lease behind. One with its record, and without its memory,
-// is another.
-func TestTheLeaseOfADeadOneEnds(t *testing.T) {
-	play(t, func(_ *testing.T, h *house) {
-		a := h.stand("a")
-		h.lease.set(true) // all that a does from here on is for nothing
+// A crashed leader does not release its lease, so the next replica must wait for it to expire.
+func TestLeaseOfCrashedLeaderExpires(t *testing.T) {
+	withFixture(t, func(_ *testing.T, h *fixture) {
+		a := h.start("a")
+		h.lease.set(true) // prevents a from releasing the lease
 		h.end(a)
 		h.lease.set(false)
-		b := h.stand("b")
+		b := h.start("b")
 		h.want()
-		pass(election.DefaultLease + 3*election.DefaultRetry) // the next try is up to 2.2 times DefaultRetry away
+		advance(election.DefaultLease + 3*election.DefaultRetry) // the next try is up to 2.2 times DefaultRetry away
 		h.want("b")
 		h.end(b)
 	})
 }
 
-func TestWhatEndsByItselfIsAnError(t *testing.T) {
+func TestRunFailsWhenLeadReturnsEarly(t *testing.T) {
 	for name, failure := range map[string]error{"with an error": errors.New("broken"), "without": nil} {
 		t.Run(name, func(t *testing.T) {
-			play(t, func(t *testing.T, h *house) {
-				a := h.stand("a")
+			withFixture(t, func(t *testing.T, h *fixture) {
+				a := h.start("a")
 				h.fail <- failure
 				if err := <-a.done; err == nil || failure != nil && !errors.Is(err, failure) {
 					t.Errorf("Run: %v", err)

@@ -18,22 +18,21 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-// callTimeout bounds one request for the Lease: two fit into the time in which it must be
-// renewed.
+// callTimeout bounds one Lease request, so that two attempts fit in the renew deadline.
 const callTimeout = 4 * time.Second
 
-// Lease is a lock in a Lease of the API, made when it is first taken. The client's rights:
-// get and update on that Lease, create on Leases of the namespace. identity is this
-// replica's, and no other's, not even an earlier process's.
+// Lease returns a lock backed by a Lease, which is created on first use. The client needs get and
+// update on that Lease, and create on Leases in the namespace. identity must be unique across replicas
+// and restarts.
 func Lease(client *rest.Config, namespace, name, identity string) (resourcelock.Interface, error) {
 	if client == nil || namespace == "" || name == "" || identity == "" {
 		return nil, errors.New("a lease needs a client configuration, a namespace, a name and an identity")
 	}
-	own := rest.CopyConfig(client) // its requests wait for no others
+	own := rest.CopyConfig(client) // a separate rate limiter keeps other requests from delaying renewals
 	own.Timeout, own.RateLimiter = callTimeout, nil
 	leases, err := coordinationclient.NewForConfig(own)
 	if err != nil {
-		return nil, fmt.Errorf("client of Leases: %w", err)
+		return nil, fmt.Errorf("create Lease client: %w", err)
 	}
 	return &resourcelock.LeaseLock{
 		LeaseMeta:  metav1.ObjectMeta{Namespace: namespace, Name: name},
@@ -42,21 +41,21 @@ func Lease(client *rest.Config, namespace, name, identity string) (resourcelock.
 	}, nil
 }
 
-// lock tells once what is wrong with a lock, and not with each try.
+// lock wraps a resource lock and reports each error once instead of on every attempt.
 type lock struct {
 	resourcelock.Interface
-	log     *slog.Logger
-	onReach func(error) // nil: nobody is told
+	log      *slog.Logger
+	onAccess func(error) // optional
 
-	mu    sync.Mutex // guards fault
-	fault run.Fault
+	mu      sync.Mutex // guards lastErr
+	lastErr run.Fault
 }
 
 // Get implements resourcelock.Interface.
 func (l *lock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
 	record, raw, err := l.Interface.Get(ctx)
 	if !apierrors.IsNotFound(err) {
-		l.note(err)
+		l.report(err)
 	}
 	return record, raw, err
 }
@@ -64,33 +63,33 @@ func (l *lock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []b
 // Create implements resourcelock.Interface.
 func (l *lock) Create(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
 	err := l.Interface.Create(ctx, r)
-	l.note(err)
+	l.report(err)
 	return err
 }
 
 // Update implements resourcelock.Interface.
 func (l *lock) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
 	err := l.Interface.Update(ctx, r)
-	l.note(err)
+	l.report(err)
 	return err
 }
 
-func (l *lock) note(err error) {
-	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || errors.Is(err, context.Canceled) { // another was first; we stop
+func (l *lock) report(err error) {
+	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || errors.Is(err, context.Canceled) { // expected when losing a race or shutting down
 		return
 	}
 	l.mu.Lock()
-	news := l.fault.Becomes(err)
+	changed := l.lastErr.Becomes(err)
 	l.mu.Unlock()
-	if !news {
+	if !changed {
 		return
 	}
-	if l.onReach != nil {
-		l.onReach(err)
+	if l.onAccess != nil {
+		l.onAccess(err)
 	}
 	if err != nil {
-		l.log.Warn("the lease of the leader cannot be used; will try again", logkey.Error, err)
+		l.log.Warn("cannot access the leader Lease; will retry", logkey.Error, err)
 	} else {
-		l.log.Info("the lease of the leader can be used again")
+		l.log.Info("the leader Lease is accessible again")
 	}
 }

@@ -5,22 +5,21 @@ import (
 	"sync"
 )
 
-// Term is the time in which this replica leads, for those who work all the time and do a
-// part of it only then. It is one of the things that a leader runs. The zero Term is ready
-// for use, and not begun.
+// Term lets components that run on every replica restrict some calls to the leader. Call its Run from
+// Config.Lead. The zero value is an inactive Term.
 type Term struct {
-	mu    sync.Mutex // guards what follows
-	begun bool
-	last  uint64
-	calls map[uint64]context.CancelFunc // under way
-	idle  chan struct{}                 // made when the term ends, closed when no call is under way
+	mu     sync.Mutex // guards the fields below
+	active bool
+	last   uint64
+	calls  map[uint64]context.CancelFunc // in flight
+	idle   chan struct{}                 // created when the term ends; closed when the last call returns
 }
 
-// Do calls f if the term has begun, with a context that is done when the term ends. It
-// reports whether it did.
+// Do calls f if the term is active and reports whether it did. The context passed to f is canceled
+// when the term ends.
 func (t *Term) Do(ctx context.Context, f func(ctx context.Context) error) (did bool, err error) {
 	t.mu.Lock()
-	if !t.begun {
+	if !t.active {
 		t.mu.Unlock()
 		return false, nil
 	}
@@ -45,33 +44,33 @@ func (t *Term) Do(ctx context.Context, f func(ctx context.Context) error) (did b
 	return true, f(ctx)
 }
 
-// Begun reports whether the term has begun and has not ended.
+// Begun reports whether the term is active.
 func (t *Term) Begun() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.begun
+	return t.active
 }
 
-// Run is the term: it begins, begin is called, and it ends when ctx is done, and no call is
-// under way any more.
+// Run activates the term and calls begin. When ctx is done, it ends the term and waits for in-flight
+// calls to return.
 func (t *Term) Run(ctx context.Context, begin func()) error {
 	t.mu.Lock()
-	t.begun = true
+	t.active = true
 	t.mu.Unlock()
 	begin()
 	<-ctx.Done()
 	if idle := t.end(); idle != nil {
-		<-idle // calls end with their contexts, which are done
+		<-idle // end has canceled their contexts
 	}
 	return ctx.Err()
 }
 
-// end begins no call any more and has those under way end. What it returns is closed when
-// they have; nil: there is none.
+// end rejects new calls and cancels those in flight. It returns a channel that is closed once they
+// have returned, or nil if there are none.
 func (t *Term) end() <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.begun = false
+	t.active = false
 	if len(t.calls) == 0 {
 		return nil
 	}

@@ -9,14 +9,14 @@ import (
 	"aether.io/aether/internal/kube/election"
 )
 
-func TestATermIsWhenThingsAreDone(t *testing.T) {
+func TestDoRunsOnlyDuringTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var term election.Term
 		count := func(context.Context) error { return nil }
 		if did, _ := term.Do(t.Context(), count); did || term.Begun() {
-			t.Fatal("something was done before the term")
+			t.Fatal("Do ran before the term started")
 		}
-		for range 2 { // there may be several
+		for range 2 { // a Term is reusable
 			ctx, cancel := context.WithCancel(t.Context())
 			begun := false
 			done := make(chan error, 1)
@@ -40,11 +40,11 @@ func TestATermIsWhenThingsAreDone(t *testing.T) {
 			synctest.Wait()
 			select {
 			case <-done:
-				t.Fatal("the term is over while something is done")
+				t.Fatal("Run returned while a call was in flight")
 			default:
 			}
 			if did, _ := term.Do(t.Context(), count); did {
-				t.Fatal("something was done after the term")
+				t.Fatal("Do ran after the term ended")
 			}
 			close(release)
 			if err := <-ended; !errors.Is(err, context.Canceled) {

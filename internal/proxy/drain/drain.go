@@ -13,53 +13,53 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// every is how often Envoy is looked at while its connections end.
-const every = 200 * time.Millisecond
+// pollInterval is how often Envoy's connections are counted while they close.
+const pollInterval = 200 * time.Millisecond
 
-// Envoy is what is drained.
+// Envoy is the part of Envoy's admin API that a drain uses.
 type Envoy interface {
-	// Revive takes WindDown back.
-	Revive(ctx context.Context) error
-	// WindDown has it end each connection with the next answer on it.
-	WindDown(ctx context.Context) error
-	// Connections is how many connections clients have to it.
+	// StopDraining undoes StartDraining.
+	StopDraining(ctx context.Context) error
+	// StartDraining makes Envoy close each connection after its next response.
+	StartDraining(ctx context.Context) error
+	// Connections returns the number of open downstream connections.
 	Connections(ctx context.Context) (int, error)
 }
 
-// Config is what a Drain is made from. Envoy and Terms are required.
+// Config configures a Drain. Envoy and Timing are required.
 type Config struct {
 	Envoy      Envoy
-	Absent     error // what Envoy's errors are if there is no Envoy: then nothing is to be drained
-	Terms      Terms
+	Absent     error // the error that means Envoy is not running, so there is nothing to drain
+	Timing     Timing
 	OnChange   func(State) // called by Run for each new phase; must not block
 	Log        *slog.Logger
-	Registerer prometheus.Registerer // nil: no metrics
+	Registerer prometheus.Registerer // optional
 }
 
-// Drain is the drain of one proxy, before, while and after it happens.
+// Drain runs and tracks the drain of one proxy.
 type Drain struct {
-	c     Config
-	asked chan struct{} // capacity 1: Begin was called
-	over  chan struct{} // closed when Drained
-	gauge prometheus.Gauge
+	c         Config
+	requested chan struct{} // signaled by Begin; capacity 1
+	done      chan struct{} // closed on reaching Drained
+	gauge     prometheus.Gauge
 
 	mu    sync.Mutex // guards state; written by Begin and Run
 	state State
 }
 
-// New checks c.
+// New validates c and returns a Drain in the Serving phase.
 func New(c Config) (*Drain, error) {
 	switch {
 	case c.Envoy == nil:
-		return nil, errors.New("a drain needs an Envoy")
-	case c.Terms.Delay < 0 || c.Terms.Timeout <= c.Terms.Delay:
-		return nil, fmt.Errorf("a drain of at most %s cannot begin with a delay of %s", c.Terms.Timeout, c.Terms.Delay)
+		return nil, errors.New("drain: Envoy is required")
+	case c.Timing.Delay < 0 || c.Timing.Timeout <= c.Timing.Delay:
+		return nil, fmt.Errorf("drain: timeout %s must be longer than delay %s, and the delay must not be negative", c.Timing.Timeout, c.Timing.Delay)
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	d := &Drain{c: c, asked: make(chan struct{}, 1), over: make(chan struct{}), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "aether_drain_phase", Help: "How far the proxy's drain is: 0 serving, 1 not ready any more, 2 connections are ended, 3 over.",
+	d := &Drain{c: c, requested: make(chan struct{}, 1), done: make(chan struct{}), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "aether_drain_phase", Help: "Drain phase of the proxy: 0 serving, 1 reporting not ready, 2 closing connections, 3 drained.",
 	})}
 	if c.Registerer != nil {
 		if err := c.Registerer.Register(d.gauge); err != nil {
@@ -69,7 +69,7 @@ func New(c Config) (*Drain, error) {
 	return d, nil
 }
 
-// Begin begins the drain. It changes nothing if it has begun.
+// Begin starts the drain. Further calls have no effect.
 func (d *Drain) Begin() {
 	d.mu.Lock()
 	before := d.state.Phase
@@ -79,100 +79,100 @@ func (d *Drain) Begin() {
 		return
 	}
 	select {
-	case d.asked <- struct{}{}:
-	default: // cannot be: it leaves Serving once
+	case d.requested <- struct{}{}:
+	default: // unreachable: the state leaves Serving only once
 	}
 }
 
-// State is how far the drain is.
+// State returns the drain's progress.
 func (d *Drain) State() State {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.state
 }
 
-// Over is closed when the drain is.
-func (d *Drain) Over() <-chan struct{} { return d.over }
+// Done returns a channel that is closed when the drain completes.
+func (d *Drain) Done() <-chan struct{} { return d.done }
 
-// Run drains when it is asked to, until ctx is done. Envoy may have been told to end its
-// connections by a process before this one, which did not see it through: that is taken back.
+// Run performs the drain once Begin is called, and returns when ctx is done. It first cancels any
+// drain that a previous proxy process left unfinished in Envoy.
 func (d *Drain) Run(ctx context.Context) error {
-	if err := d.c.Envoy.Revive(ctx); err != nil && !d.absent(err) {
-		d.c.Log.Warn("envoy may still end its connections, as it was told earlier", logkey.Error, err)
+	if err := d.c.Envoy.StopDraining(ctx); err != nil && !d.absent(err) {
+		d.c.Log.Warn("cannot reset Envoy's drain state; it may keep closing connections", logkey.Error, err)
 	}
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
 	defer timer.Stop()
-	told := false
-	// Exits: ctx is done.
+	draining := false
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-d.asked:
-			d.tell(ctx, d.State())
+		case <-d.requested:
+			d.report(ctx, d.State())
 		case <-timer.C:
-			d.step(ctx, &told)
+			d.step(ctx, &draining)
 		}
-		if due := d.State().Due(d.c.Terms, time.Now(), every); due > 0 {
+		if due := d.State().Due(d.c.Timing, time.Now(), pollInterval); due > 0 {
 			timer.Reset(due)
 		}
 	}
 }
 
-// step looks at Envoy, if that matters yet, and goes on.
-func (d *Drain) step(ctx context.Context, told *bool) {
-	seen := Sight{Connections: -1}
-	if d.State().Phase == Waning {
-		seen = d.look(ctx, told)
+// step polls Envoy if connections are closing, and advances the state.
+func (d *Drain) step(ctx context.Context, draining *bool) {
+	seen := Observation{Connections: -1}
+	if d.State().Phase == Closing {
+		seen = d.poll(ctx, draining)
 	}
 	d.mu.Lock()
 	before := d.state.Phase
-	d.state = d.state.Next(d.c.Terms, seen, time.Now())
+	d.state = d.state.Next(d.c.Timing, seen, time.Now())
 	after := d.state
 	d.mu.Unlock()
 	if after.Phase != before {
-		d.tell(ctx, after)
+		d.report(ctx, after)
 	}
 }
 
-// look tells Envoy to end its connections, until that has been heard once, and counts them.
-func (d *Drain) look(ctx context.Context, told *bool) Sight {
-	if !*told {
-		if err := d.c.Envoy.WindDown(ctx); err != nil {
-			return d.blind(err)
+// poll asks Envoy to start draining, unless it already has, and counts its connections.
+func (d *Drain) poll(ctx context.Context, draining *bool) Observation {
+	if !*draining {
+		if err := d.c.Envoy.StartDraining(ctx); err != nil {
+			return d.observeError(err)
 		}
-		*told = true
+		*draining = true
 	}
 	n, err := d.c.Envoy.Connections(ctx)
 	if err != nil {
-		return d.blind(err)
+		return d.observeError(err)
 	}
-	return Sight{Told: true, Connections: n}
+	return Observation{Draining: true, Connections: n}
 }
 
-// blind is what is seen if Envoy does not answer: nothing, or that it is not there.
-func (d *Drain) blind(err error) Sight {
+// observeError converts an admin API error to an observation: Envoy is either not running or in an unknown
+// state.
+func (d *Drain) observeError(err error) Observation {
 	if d.absent(err) {
-		return Sight{Gone: true}
+		return Observation{Gone: true}
 	}
-	d.c.Log.Warn("envoy does not answer while it drains; will ask again", logkey.Error, err)
-	return Sight{Connections: -1}
+	d.c.Log.Warn("Envoy admin request failed during the drain; will retry", logkey.Error, err)
+	return Observation{Connections: -1}
 }
 
 func (d *Drain) absent(err error) bool { return d.c.Absent != nil && errors.Is(err, d.c.Absent) }
 
-func (d *Drain) tell(ctx context.Context, s State) {
+func (d *Drain) report(ctx context.Context, s State) {
 	d.gauge.Set(float64(s.Phase))
 	level := slog.LevelInfo
 	if s.Cut {
 		level = slog.LevelWarn
 	}
-	d.c.Log.Log(ctx, level, "drain", logkey.State, s.Phase.String(), logkey.Count, s.Connections, logkey.Duration, time.Since(s.Begun))
+	d.c.Log.Log(ctx, level, "drain phase changed", logkey.State, s.Phase.String(), logkey.Count, s.Connections, logkey.Duration, time.Since(s.Begun))
 	if d.c.OnChange != nil {
 		d.c.OnChange(s)
 	}
 	if s.Phase == Drained {
-		close(d.over) // once: Drained is never left
+		close(d.done) // runs once, because Drained is final
 	}
 }

@@ -17,20 +17,20 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-// running is a drain that runs, and the socket by which it is begun.
+// running is a running Drain and its socket.
 type running struct {
 	*drain.Drain
 	socket string
 	phases chan drain.Phase
 }
 
-func startDrain(t *testing.T, e *envoy, terms drain.Terms) *running {
+func startDrain(t *testing.T, e *envoy, timing drain.Timing) *running {
 	t.Helper()
 	r := &running{socket: filepath.Join(e.dir, "drain.sock"), phases: make(chan drain.Phase, 4)}
 	log := slog.New(slog.DiscardHandler)
 	var err error
 	r.Drain, err = drain.New(drain.Config{
-		Envoy: e, Absent: envoyadmin.ErrAbsent, Terms: terms, Log: log,
+		Envoy: e, Absent: envoyadmin.ErrAbsent, Timing: timing, Log: log,
 		OnChange: func(s drain.State) { r.phases <- s.Phase },
 	})
 	if err != nil {
@@ -44,15 +44,15 @@ func startDrain(t *testing.T, e *envoy, terms drain.Terms) *running {
 	return r
 }
 
-// ask drains as the command does.
-func (r *running) ask(t *testing.T) <-chan error {
+// request requests a drain as "aether-proxy drain" does.
+func (r *running) request(t *testing.T) <-chan error {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), testTimeout)
 	done := make(chan error, 1)
 	go func() {
 		defer cancel()
-		for { // Exits: it is drained, or the time is over. At first the socket may not be there.
-			err := drain.Ask(ctx, r.socket)
+		for { // the socket may not exist yet
+			err := drain.Request(ctx, r.socket)
 			if err == nil || ctx.Err() != nil {
 				done <- err
 				return
@@ -64,7 +64,7 @@ func (r *running) ask(t *testing.T) <-chan error {
 
 func (r *running) reaches(t *testing.T, want drain.Phase) {
 	t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(testTimeout)
 	for {
 		select {
 		case p := <-r.phases:
@@ -72,7 +72,7 @@ func (r *running) reaches(t *testing.T, want drain.Phase) {
 				return
 			}
 		case <-deadline:
-			t.Fatalf("%s is not reached: %+v", want, r.State())
+			t.Fatalf("timed out waiting for phase %s: %+v", want, r.State())
 		}
 	}
 }
@@ -87,29 +87,29 @@ func startBackend(t *testing.T) *echo.Server {
 	return backend
 }
 
-// A pod is replaced by another as a rolling update does it: new connections go to the new
-// one once it is known that the old one is not ready any more.
-func TestWhatIsSentWhileAProxyIsReplacedIsAnswered(t *testing.T) {
+// Simulates a rolling update: new connections move to the new pod some time after the old one reports
+// not ready.
+func TestRollingUpdateLosesNoRequests(t *testing.T) {
 	backend := startBackend(t)
 	before, after := startEnvoy(t, backend), startEnvoy(t, backend)
-	service := &front{}
+	service := &fakeService{}
 	service.to.Store(before)
-	old := startDrain(t, before, drain.Terms{Delay: time.Second, Timeout: patience})
+	old := startDrain(t, before, drain.Timing{Delay: time.Second, Timeout: testTimeout})
 
 	one, two := send(t, service, 4, false), send(t, service, 2, true)
-	one.more(t, 100)
-	two.more(t, 100)
+	one.awaitRequests(t, 100)
+	two.awaitRequests(t, 100)
 	slow := make(chan error, 1)
 	slowClient := &http.Client{Transport: &http.Transport{DialContext: service.dial}}
 	go func() { slow <- post(context.WithoutCancel(t.Context()), slowClient, "3s") }()
 	eventually(t, "the slow request", func() bool { return before.connections() == 7 })
 
-	asked := old.ask(t)
+	asked := old.request(t)
 	old.reaches(t, drain.Leaving)
-	one.more(t, 100) // still the old one: not all know yet
-	two.more(t, 100)
+	one.awaitRequests(t, 100) // traffic still goes to the old proxy
+	two.awaitRequests(t, 100)
 	if n := after.connections(); n != 0 {
-		t.Errorf("%d connections to the new one already", n)
+		t.Errorf("the new proxy already has %d connections", n)
 	}
 	service.to.Store(after)
 	if err := <-asked; err != nil {
@@ -125,22 +125,22 @@ func TestWhatIsSentWhileAProxyIsReplacedIsAnswered(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := before.cmd.Wait(); err != nil {
-		t.Errorf("Envoy ended with %v", err)
+		t.Errorf("Envoy exited with %v", err)
 	}
-	one.more(t, 100)
-	two.more(t, 100)
-	one.none(t)
-	two.none(t)
+	one.awaitRequests(t, 100)
+	two.awaitRequests(t, 100)
+	one.expectNoFailures(t)
+	two.expectNoFailures(t)
 }
 
-// What cannot be asked to come back elsewhere is served until the time is over.
-func TestAWebSocketLivesUntilTheTimeIsOver(t *testing.T) {
+// A WebSocket cannot be asked to reconnect elsewhere, so it is served until the drain times out.
+func TestWebSocketSurvivesUntilDrainTimeout(t *testing.T) {
 	backend := startBackend(t)
 	e := startEnvoy(t, backend)
-	d := startDrain(t, e, drain.Terms{Delay: 10 * time.Millisecond, Timeout: 3 * time.Second})
+	d := startDrain(t, e, drain.Timing{Delay: 10 * time.Millisecond, Timeout: 3 * time.Second})
 	ws := openWebSocket(t, e.address)
-	asked := d.ask(t)
-	d.reaches(t, drain.Waning)
+	asked := d.request(t)
+	d.reaches(t, drain.Closing)
 	messages := 0
 	for d.State().Phase != drain.Drained {
 		if err := ws.echoes("hello"); err != nil {
@@ -152,22 +152,22 @@ func TestAWebSocketLivesUntilTheTimeIsOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s := d.State(); !s.Cut || s.Connections != 1 || messages == 0 {
-		t.Errorf("%+v after %d messages, want it cut with one connection left", s, messages)
+		t.Errorf("%+v after %d messages, want a timeout with one connection left", s, messages)
 	}
 	if err := ws.echoes("still there"); err != nil {
-		t.Errorf("the drain itself ended the WebSocket: %v", err)
+		t.Errorf("the drain closed the WebSocket: %v", err)
 	}
 }
 
-func TestADrainOfNothingIsOver(t *testing.T) {
+func TestDrainCompletesWhenEnvoyIsNotRunning(t *testing.T) {
 	backend := startBackend(t)
 	e := startEnvoy(t, backend)
 	if err := e.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = e.cmd.Wait()
-	d := startDrain(t, e, drain.Terms{Delay: 10 * time.Millisecond, Timeout: patience})
-	if err := <-d.ask(t); err != nil {
+	d := startDrain(t, e, drain.Timing{Delay: 10 * time.Millisecond, Timeout: testTimeout})
+	if err := <-d.request(t); err != nil {
 		t.Fatal(err)
 	}
 	if s := d.State(); s.Cut || s.Phase != drain.Drained {
@@ -175,11 +175,11 @@ func TestADrainOfNothingIsOver(t *testing.T) {
 	}
 }
 
-// A proxy that is restarted while it drains begins anew, and so does its Envoy.
-func TestAnotherProcessTakesTheDrainBack(t *testing.T) {
+// A proxy that restarts during a drain returns to Serving, and so must its Envoy.
+func TestRestartedProxyCancelsDrain(t *testing.T) {
 	backend := startBackend(t)
 	e := startEnvoy(t, backend)
-	client := &http.Client{Transport: &http.Transport{DialContext: func() *front { f := &front{}; f.to.Store(e); return f }().dial}}
+	client := &http.Client{Transport: &http.Transport{DialContext: func() *fakeService { f := &fakeService{}; f.to.Store(e); return f }().dial}}
 	closes := func() bool {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://web.test/", http.NoBody)
 		if err != nil {
@@ -193,17 +193,17 @@ func TestAnotherProcessTakesTheDrainBack(t *testing.T) {
 		return resp.Close
 	}
 	if closes() {
-		t.Fatal("connections are closed though nothing drains")
+		t.Fatal("Envoy closes connections before the drain")
 	}
-	if err := e.WindDown(t.Context()); err != nil {
+	if err := e.StartDraining(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
 		if !closes() {
-			t.Fatal("connections are not closed though it drains")
+			t.Fatal("Envoy keeps connections open during the drain")
 		}
 	}
-	startDrain(t, e, drain.Terms{Timeout: time.Second})
+	startDrain(t, e, drain.Timing{Timeout: time.Second})
 	eventually(t, "connections are kept", func() bool { return !closes() })
 	client.CloseIdleConnections()
 }

@@ -1,47 +1,50 @@
-// Package drain ends a proxy's service without ending a request: it says first that the
-// proxy is not to be given any more, then has Envoy end its connections, and tells when they
-// have. What comes next is decided in State.Next, which touches nothing; Drain does it. It
-// stops no process: who asked for the drain does that when it is over.
+// Package drain takes a proxy out of service without failing requests. The proxy first reports not
+// ready, then makes Envoy close its connections gracefully, and signals when they are gone.
+//
+// State.Next is the pure state machine, and Drain runs it. The package stops no process; the caller
+// does that after the drain.
 package drain
 
 import "time"
 
-// Phase is how far a drain is.
+// Phase is a stage of a drain.
 type Phase uint8
 
-// The phases, in their order. None is ever left but for the next.
+// The phases, in order. A drain never skips a phase or goes back.
 const (
-	Serving Phase = iota // nobody has asked for a drain
-	Leaving              // not ready any more; those who send traffic are given the time to learn it
-	Waning               // Envoy ends each connection with the next answer on it
-	Drained              // no connection is left, or the time is over
+	Serving Phase = iota // no drain was requested
+	Leaving              // reporting not ready, so that load balancers stop sending traffic
+	Closing              // Envoy closes each connection after its next response
+	Drained              // no connections remain, or the drain timed out
 )
 
-// String is the phase's name.
+// String returns the phase's name in logs and events. The names are a stable interface; Closing
+// appears as "Waning".
 func (p Phase) String() string { return [...]string{"Serving", "Leaving", "Waning", "Drained"}[p] }
 
-// Terms are how long a drain may take.
-type Terms struct {
-	Delay   time.Duration // in Leaving
-	Timeout time.Duration // from its begin to Drained, whatever is still connected
+// Timing holds the durations of a drain.
+type Timing struct {
+	Delay   time.Duration // time spent in Leaving
+	Timeout time.Duration // limit for the whole drain, even if connections remain
 }
 
-// Sight is what was seen of Envoy.
-type Sight struct {
-	Gone        bool // there is none that could have connections
-	Told        bool // it has been told to end its connections
-	Connections int  // that clients have to it; negative: not known
+// Observation is the result of polling Envoy.
+type Observation struct {
+	Gone        bool // Envoy is not running
+	Draining    bool // Envoy has accepted the request to drain
+	Connections int  // open downstream connections; negative if unknown
 }
 
-// State is a drain as far as it is. The zero State is before.
+// State is the progress of a drain. The zero value is Serving. The field names appear in the journal's
+// JSON and must not change.
 type State struct {
 	Phase       Phase
-	Begun       time.Time // when it was asked for; zero in Serving
-	Connections int       // as last seen, negative if not known; left behind if Cut
-	Cut         bool      // Drained because the time was over
+	Begun       time.Time // when the drain was requested; zero in Serving
+	Connections int       // most recent count; negative if unknown
+	Cut         bool      // whether the drain timed out
 }
 
-// Begin is the state once a drain has been asked for: asking again changes nothing.
+// Begin returns the state after a drain request. Repeated requests have no effect.
 func (s State) Begin(now time.Time) State {
 	if s.Phase != Serving {
 		return s
@@ -49,22 +52,21 @@ func (s State) Begin(now time.Time) State {
 	return State{Phase: Leaving, Begun: now, Connections: -1}
 }
 
-// Next is the state that follows at now, if Envoy was seen like that. It is at most one
-// phase further.
-func (s State) Next(t Terms, seen Sight, now time.Time) State {
+// Next returns the state at time now, given the latest observation. It advances by at most one phase.
+func (s State) Next(t Timing, seen Observation, now time.Time) State {
 	over := now.Sub(s.Begun) >= t.Timeout
 	switch s.Phase {
 	case Serving, Drained:
 	case Leaving:
 		if over || now.Sub(s.Begun) >= t.Delay {
-			s.Phase = Waning
+			s.Phase = Closing
 		}
-	case Waning:
+	case Closing:
 		s.Connections = seen.Connections
 		switch {
 		case seen.Gone:
 			s.Phase, s.Connections = Drained, 0
-		case seen.Told && seen.Connections == 0:
+		case seen.Draining && seen.Connections == 0:
 			s.Phase = Drained
 		case over:
 			s.Phase, s.Cut = Drained, true
@@ -73,14 +75,14 @@ func (s State) Next(t Terms, seen Sight, now time.Time) State {
 	return s
 }
 
-// Due is when there is something to look at next: the end of the delay, or of the time, at
-// most every later. Zero: never.
-func (s State) Due(t Terms, now time.Time, every time.Duration) time.Duration {
+// Due returns how long to wait before calling Next: the rest of the delay in Leaving, or pollInterval
+// in Closing, but never past the timeout. It returns zero if no drain is in progress.
+func (s State) Due(t Timing, now time.Time, pollInterval time.Duration) time.Duration {
 	switch s.Phase {
 	case Leaving:
 		return max(s.Begun.Add(min(t.Delay, t.Timeout)).Sub(now), time.Nanosecond)
-	case Waning:
-		return max(min(every, s.Begun.Add(t.Timeout).Sub(now)), time.Nanosecond)
+	case Closing:
+		return max(min(pollInterval, s.Begun.Add(t.Timeout).Sub(now)), time.Nanosecond)
 	case Serving, Drained:
 	}
 	return 0

@@ -1,5 +1,5 @@
-// Package envoyadmin asks the admin interface of the Envoy beside a proxy, which is a Unix
-// socket. It knows a few of its paths and decides nothing.
+// Package envoyadmin is a client for the admin API of the proxy's Envoy, which listens on a Unix
+// socket. It also reads the kernel's socket tables to check which ports are bound.
 package envoyadmin
 
 import (
@@ -19,22 +19,21 @@ import (
 )
 
 const (
-	// deadline bounds one question.
-	deadline = 2 * time.Second
-	// statsDeadline bounds the question for all statistics: of thousands of clusters they
-	// take Envoy a while.
-	statsDeadline = 5 * time.Second
-	// maxAnswer bounds the answers that are small, in bytes.
-	maxAnswer = 1 << 20
+	// requestTimeout bounds one admin request.
+	requestTimeout = 2 * time.Second
+	// statsTimeout bounds a request for all statistics, which is slow with thousands of clusters.
+	statsTimeout = 5 * time.Second
+	// maxTextBytes limits plain-text responses, in bytes.
+	maxTextBytes = 1 << 20
 )
 
-// ErrAbsent says that no Envoy listens on the socket: it is not running.
-var ErrAbsent = errors.New("no Envoy is there")
+// ErrAbsent means that nothing listens on the admin socket.
+var ErrAbsent = errors.New("no Envoy is running")
 
-// Client asks one Envoy. It is safe for concurrent use.
+// Client calls the admin API of one Envoy. It is safe for concurrent use.
 type Client struct{ http *http.Client }
 
-// New asks at the admin socket of that path.
+// New returns a Client for the admin socket at the given path.
 func New(socket string) *Client {
 	var d net.Dialer
 	return &Client{http: &http.Client{Transport: &http.Transport{
@@ -43,45 +42,46 @@ func New(socket string) *Client {
 	}}}
 }
 
-// Close gives up idle connections.
+// Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// WindDown has Envoy end each connection with the next answer that it gives on it: HTTP/1 by
-// Connection: close, HTTP/2 by GOAWAY. New connections are still accepted, and treated
-// alike. It is what failing Envoy's own health check does, which is the one way that takes
-// effect at once whatever drain time and strategy Envoy was started with, and that Revive
-// can take back. Asking again changes nothing.
-func (c *Client) WindDown(ctx context.Context) error {
-	_, err := c.ask(ctx, http.MethodPost, "/healthcheck/fail")
+// StartDraining makes Envoy close each connection after its next response, with "Connection: close" for
+// HTTP/1 and GOAWAY for HTTP/2. New connections are still accepted and treated the same way. It is
+// idempotent.
+//
+// It works by failing Envoy's health check. That is the only method that is reversible and takes
+// effect immediately, regardless of Envoy's drain time and strategy.
+func (c *Client) StartDraining(ctx context.Context) error {
+	_, err := c.call(ctx, http.MethodPost, "/healthcheck/fail")
 	return err
 }
 
-// Revive takes WindDown back.
-func (c *Client) Revive(ctx context.Context) error {
-	_, err := c.ask(ctx, http.MethodPost, "/healthcheck/ok")
+// StopDraining undoes StartDraining.
+func (c *Client) StopDraining(ctx context.Context) error {
+	_, err := c.call(ctx, http.MethodPost, "/healthcheck/ok")
 	return err
 }
 
-// DrainListeners has Envoy close its listeners once those who come late had their time, and end
-// each connection as WindDown does. It cannot be taken back.
+// DrainListeners closes connections as StartDraining does, and closes the listeners after Envoy's
+// drain time. It cannot be undone.
 func (c *Client) DrainListeners(ctx context.Context) error {
-	_, err := c.ask(ctx, http.MethodPost, "/drain_listeners?graceful")
+	_, err := c.call(ctx, http.MethodPost, "/drain_listeners?graceful")
 	return err
 }
 
-// Connections is how many connections of clients there are.
+// Connections returns the number of open downstream connections.
 func (c *Client) Connections(ctx context.Context) (int, error) {
-	return c.sum(ctx, "downstream_cx_active", ofListener)
+	return c.sum(ctx, "downstream_cx_active", isListenerTotal)
 }
 
-// Requests is how many requests of clients are under way.
+// Requests returns the number of active downstream requests.
 func (c *Client) Requests(ctx context.Context) (int, error) {
 	return c.sum(ctx, "downstream_rq_active", func(name string) bool { return !strings.HasPrefix(name, "http.admin.") })
 }
 
-// sum adds up those gauges whose names end in a word and are meant.
-func (c *Client) sum(ctx context.Context, word string, meant func(name string) bool) (int, error) {
-	text, err := c.ask(ctx, http.MethodGet, "/stats?filter="+word+"$")
+// sum adds up the gauges whose names end in suffix and satisfy include.
+func (c *Client) sum(ctx context.Context, suffix string, include func(name string) bool) (int, error) {
+	text, err := c.call(ctx, http.MethodGet, "/stats?filter="+suffix+"$")
 	if err != nil {
 		return 0, err
 	}
@@ -89,22 +89,22 @@ func (c *Client) sum(ctx context.Context, word string, meant func(name string) b
 	lines := bufio.NewScanner(bytes.NewReader(text))
 	for lines.Scan() {
 		name, value, found := strings.Cut(lines.Text(), ": ")
-		if !found || !meant(name) {
+		if !found || !include(name) {
 			continue
 		}
 		n, err := strconv.Atoi(value)
 		if err != nil {
-			return 0, fmt.Errorf("ask envoy's admin: %s: %w", name, err)
+			return 0, fmt.Errorf("parse Envoy statistic %s: %w", name, err)
 		}
 		sum += n
 	}
 	return sum, lines.Err()
 }
 
-// Counters is those counters and gauges that are not 0 and whose names a regular expression
-// matches, by name. What has another value than a whole number is left out.
+// Counters returns the non-zero counters and gauges whose names match the regular expression filter.
+// It skips statistics with non-integer values.
 func (c *Client) Counters(ctx context.Context, filter string) (map[string]uint64, error) {
-	text, err := c.ask(ctx, http.MethodGet, "/stats?usedonly&filter="+url.QueryEscape(filter))
+	text, err := c.call(ctx, http.MethodGet, "/stats?usedonly&filter="+url.QueryEscape(filter))
 	if err != nil {
 		return nil, err
 	}
@@ -118,16 +118,16 @@ func (c *Client) Counters(ctx context.Context, filter string) (map[string]uint64
 	return out, nil
 }
 
-// ofListener tells the gauge of a listener from those of its workers, of the admin
-// interface, and of what is above the connection.
-func ofListener(name string) bool {
+// isListenerTotal reports whether name is a listener's total, as opposed to a per-worker, admin or
+// HTTP-level gauge.
+func isListenerTotal(name string) bool {
 	return strings.HasPrefix(name, "listener.") && !strings.HasPrefix(name, "listener.admin.") && !strings.Contains(name, ".worker_")
 }
 
-// Prometheus writes all statistics in Prometheus' text format into w, at most limit bytes
-// of whole lines. It reports whether that was all.
+// Prometheus appends Envoy's statistics to w in Prometheus text format. It truncates them at a line
+// boundary to at most limit bytes, and reports whether they are complete.
 func (c *Client) Prometheus(ctx context.Context, w *bytes.Buffer, limit int64) (whole bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, statsDeadline)
+	ctx, cancel := context.WithTimeout(ctx, statsTimeout)
 	defer cancel()
 	body, err := c.open(ctx, http.MethodGet, "/stats/prometheus")
 	if err != nil {
@@ -138,7 +138,7 @@ func (c *Client) Prometheus(ctx context.Context, w *bytes.Buffer, limit int64) (
 	n, err := io.Copy(w, io.LimitReader(body, limit+1))
 	if err != nil {
 		w.Truncate(begin)
-		return false, fmt.Errorf("ask envoy's admin: statistics: %w", err)
+		return false, fmt.Errorf("read Envoy statistics: %w", err)
 	}
 	if n > limit {
 		w.Truncate(begin + bytes.LastIndexByte(w.Bytes()[begin:begin+int(limit)], '\n') + 1)
@@ -146,20 +146,20 @@ func (c *Client) Prometheus(ctx context.Context, w *bytes.Buffer, limit int64) (
 	return n <= limit, nil
 }
 
-func (c *Client) ask(ctx context.Context, method, path string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, deadline)
+func (c *Client) call(ctx context.Context, method, path string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	body, err := c.open(ctx, method, path)
 	if err != nil {
 		return nil, err
 	}
 	defer body.Close()
-	text, err := io.ReadAll(io.LimitReader(body, maxAnswer+1))
+	text, err := io.ReadAll(io.LimitReader(body, maxTextBytes+1))
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("ask envoy's admin: %s: %w", path, err)
-	case len(text) > maxAnswer:
-		return nil, fmt.Errorf("ask envoy's admin: %s: more than %d bytes", path, maxAnswer)
+		return nil, fmt.Errorf("read Envoy admin response %s: %w", path, err)
+	case len(text) > maxTextBytes:
+		return nil, fmt.Errorf("read Envoy admin response %s: larger than %d bytes", path, maxTextBytes)
 	}
 	return text, nil
 }
@@ -167,17 +167,17 @@ func (c *Client) ask(ctx context.Context, method, path string) ([]byte, error) {
 func (c *Client) open(ctx context.Context, method, path string) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "http://envoy"+path, http.NoBody)
 	if err != nil {
-		return nil, fmt.Errorf("ask envoy's admin: %w", err)
+		return nil, fmt.Errorf("build Envoy admin request: %w", err)
 	}
 	resp, err := c.http.Do(req)
 	switch {
 	case errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ECONNREFUSED):
-		return nil, fmt.Errorf("ask envoy's admin: %s: %w", path, ErrAbsent)
+		return nil, fmt.Errorf("call Envoy admin %s: %w", path, ErrAbsent)
 	case err != nil:
-		return nil, fmt.Errorf("ask envoy's admin: %s: %w", path, err)
+		return nil, fmt.Errorf("call Envoy admin %s: %w", path, err)
 	case resp.StatusCode != http.StatusOK:
 		_ = resp.Body.Close()
-		return nil, fmt.Errorf("ask envoy's admin: %s: %s", path, resp.Status)
+		return nil, fmt.Errorf("call Envoy admin %s: %s", path, resp.Status)
 	}
 	return resp.Body, nil
 }

@@ -15,10 +15,10 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 )
 
-// start serves pages at a socket until the test ends.
+// start serves a fake admin API until the test ends and returns a client for it.
 func start(t *testing.T, pages http.HandlerFunc) *envoyadmin.Client {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "ae") //nolint:usetesting // short: a socket is in it
+	dir, err := os.MkdirTemp("", "ae") //nolint:usetesting // t.TempDir is too long for a socket path
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func start(t *testing.T, pages http.HandlerFunc) *envoyadmin.Client {
 	return c
 }
 
-func TestConnectionsAreThoseOfListeners(t *testing.T) {
+func TestConnectionsSumsListenerTotals(t *testing.T) {
 	c := start(t, func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = w.Write([]byte(`http.admin.downstream_cx_active: 1
 http.web.downstream_cx_active: 7
@@ -56,10 +56,10 @@ listener.admin.main_thread.downstream_cx_active: 1
 	}
 }
 
-func TestRequestsAreThoseOfClients(t *testing.T) {
+func TestRequestsExcludesAdminRequests(t *testing.T) {
 	c := start(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.RawQuery != "filter=downstream_rq_active$" {
-			t.Errorf("asked for %s", r.URL)
+			t.Errorf("unexpected request %s", r.URL)
 		}
 		_, _ = w.Write([]byte("http.admin.downstream_rq_active: 1\nhttp.web.downstream_rq_active: 4\nhttp.api.downstream_rq_active: 3\n"))
 	})
@@ -68,7 +68,7 @@ func TestRequestsAreThoseOfClients(t *testing.T) {
 	}
 }
 
-func TestStatisticsAreCutAtALine(t *testing.T) {
+func TestPrometheusTruncatesAtLineBoundary(t *testing.T) {
 	const text = "# TYPE a gauge\na 1\nb 2\n"
 	c := start(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) })
 	for limit, want := range map[int]string{
@@ -82,26 +82,26 @@ func TestStatisticsAreCutAtALine(t *testing.T) {
 	}
 }
 
-func TestAnEnvoyThatDoesNotRunIsAbsent(t *testing.T) {
+func TestRequestErrors(t *testing.T) {
 	c := envoyadmin.New(filepath.Join(t.TempDir(), "none"))
 	defer c.Close()
-	if err := c.WindDown(t.Context()); !errors.Is(err, envoyadmin.ErrAbsent) {
+	if err := c.StartDraining(t.Context()); !errors.Is(err, envoyadmin.ErrAbsent) {
 		t.Errorf("got %v", err)
 	}
 	broken := start(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusInternalServerError) })
-	if err := broken.WindDown(t.Context()); err == nil || errors.Is(err, envoyadmin.ErrAbsent) {
+	if err := broken.StartDraining(t.Context()); err == nil || errors.Is(err, envoyadmin.ErrAbsent) {
 		t.Errorf("got %v", err)
 	}
 	huge := start(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(strings.Repeat("x", 2<<20))) })
 	if _, err := huge.Connections(t.Context()); err == nil {
-		t.Error("an answer without bounds was read")
+		t.Error("an oversized response was accepted")
 	}
 }
 
-func TestCountersAreThoseThatCount(t *testing.T) {
+func TestCountersReturnsNonZeroIntegers(t *testing.T) {
 	c := start(t, func(w http.ResponseWriter, q *http.Request) {
 		if q.URL.Path != "/stats" || q.URL.Query().Get("filter") != `^a\.` {
-			t.Errorf("it asks %s", q.URL)
+			t.Errorf("unexpected request %s", q.URL)
 		}
 		_, _ = w.Write([]byte("a.b: 3\na.c: 0\na.d: P0(nan,1) P25(nan,1)\na.e: \"text\"\nodd\n[::1]: 7\n"))
 	})

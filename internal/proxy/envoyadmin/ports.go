@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// Listening returns those of the wanted TCP ports on which a socket of this network
-// namespace is listening, sorted. wanted is sorted.
+// Listening returns the TCP ports in wanted that have a listening socket in this network namespace.
+// wanted must be sorted, and so is the result.
 func Listening(wanted []uint32) ([]uint32, error) {
 	if len(wanted) == 0 {
 		return nil, nil
@@ -37,9 +37,8 @@ func Listening(wanted []uint32) ([]uint32, error) {
 	return slices.Compact(out), nil
 }
 
-// scanPorts reads the format of /proc/net/tcp: "sl local_address rem_address st …",
-// an address being hexadecimal and ending in ":port". Lines that it cannot read are
-// passed over.
+// scanPorts parses the format of /proc/net/tcp, "sl local_address rem_address st …", where an address
+// is hexadecimal and ends in ":port". It skips malformed lines.
 func scanPorts(r io.Reader, wanted []uint32) ([]uint32, error) {
 	const listen = "0A"
 	var out []uint32
@@ -58,5 +57,5 @@ func scanPorts(r io.Reader, wanted []uint32) ([]uint32, error) {
 			out = append(out, uint32(port))
 		}
 	}
-	return out, sc.Err() //nolint:wrapcheck // the caller says what it read
+	return out, sc.Err() //nolint:wrapcheck // the caller adds context
 }

@@ -15,23 +15,23 @@ import (
 	"aether.io/aether/internal/proxy/xds/kind"
 )
 
-// looped is a loop with an Envoy and a looker that answer at once.
-type looped struct {
-	*world
+// loopFixture is an event loop with a fake Envoy and poller that respond immediately.
+type loopFixture struct {
+	*fakeController
 	srv *Server
 
 	mu   sync.Mutex
-	gone map[string]time.Duration // scopes that were removed, by when
+	gone map[string]time.Duration // time at which each scope was removed
 }
 
-// startLoop runs a loop within a bubble; drains is how long Envoy says that it drains.
-func startLoop(t *testing.T, drains time.Duration) *looped {
+// startLoop runs a loop in a synctest bubble. drains is the drain time that Envoy reports.
+func startLoop(t *testing.T, drains time.Duration) *loopFixture {
 	t.Helper()
 	srv, err := New(Config{Socket: "unused"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &looped{world: newWorld(t), srv: srv, gone: map[string]time.Duration{}}
+	x := &loopFixture{fakeController: newFakeController(t), srv: srv, gone: map[string]time.Duration{}}
 	l := newLoop(srv, delta.New("e"), nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	var parts sync.WaitGroup
@@ -39,19 +39,19 @@ func startLoop(t *testing.T, drains time.Duration) *looped {
 		cancel()
 		parts.Wait()
 	})
-	st := &stream{outbox: make(chan *discoveryv3.DeltaDiscoveryResponse, outboxSize), over: make(chan struct{})}
+	st := &stream{outbox: make(chan *discoveryv3.DeltaDiscoveryResponse, outboxSize), aborted: make(chan struct{})}
 	parts.Go(func() { l.run(ctx) })
 	parts.Go(func() { // until ctx is done
 		for {
 			select {
 			case <-ctx.Done():
 				return
-			case q := <-l.questions:
-				v := sight{asked: q, bound: q.ports, drain: -1}
+			case q := <-l.polls:
+				v := pollResult{request: q, bound: q.ports, drain: -1}
 				if q.drain && q.alive {
 					v.drain = drains
 				}
-				l.sights <- v
+				l.results <- v
 			}
 		}
 	})
@@ -74,7 +74,7 @@ func startLoop(t *testing.T, drains time.Duration) *looped {
 	return x
 }
 
-func (x *looped) note(r *discoveryv3.DeltaDiscoveryResponse, at time.Duration) {
+func (x *loopFixture) note(r *discoveryv3.DeltaDiscoveryResponse, at time.Duration) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, n := range r.GetRemovedResources() {
@@ -82,22 +82,22 @@ func (x *looped) note(r *discoveryv3.DeltaDiscoveryResponse, at time.Duration) {
 	}
 }
 
-func (x *looped) removed(scope string) (time.Duration, bool) {
+func (x *loopFixture) removed(scope string) (time.Duration, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	at, ok := x.gone[scope]
 	return at, ok
 }
 
-// cut makes a table of hosts, and applies what has changed.
-func (x *looped) cut(perHost bool, hosts ...string) {
+// applyTable applies a route table for hosts, as one scope or one per host.
+func (x *loopFixture) applyTable(perHost bool, hosts ...string) {
 	x.t.Helper()
 	for n := range x.res {
 		if n.TypeURL == envoy.ScopedRouteType {
 			x.drop(n)
 		}
 	}
-	star := envoy.Scope{Table: crossed, Host: "*", PerHost: perHost}
+	star := envoy.Scope{Table: tableName, Host: "*", PerHost: perHost}
 	put := func(m interface {
 		Resource() (*resource.Resource, error)
 	},
@@ -111,32 +111,32 @@ func (x *looped) cut(perHost bool, hosts ...string) {
 	for _, h := range hosts {
 		v := envoy.VirtualHost{Host: h}
 		if perHost {
-			put(envoy.Scope{Table: crossed, Host: h, PerHost: true, VirtualHosts: []envoy.VirtualHost{v}})
+			put(envoy.Scope{Table: tableName, Host: h, PerHost: true, VirtualHosts: []envoy.VirtualHost{v}})
 		} else {
 			star.VirtualHosts = append(star.VirtualHosts, v)
 		}
 	}
 	put(star)
-	put(envoy.Listener{Name: crossed, Address: "127.0.0.1", Port: 80, Chains: []envoy.Chain{{Name: crossed, PerHost: perHost}}})
+	put(envoy.Listener{Name: tableName, Address: "127.0.0.1", Port: 80, Chains: []envoy.Chain{{Name: tableName, PerHost: perHost}}})
 	if _, err := x.srv.Apply(x.t.Context(), x.update(false)); err != nil {
 		x.t.Fatal(err)
 	}
 }
 
-const crossed = "ns/gw/80"
+const tableName = "ns/gw/80"
 
-func TestKeptScopesAreRemovedWhenConnectionsHaveDrainedAndHoldNothingBack(t *testing.T) {
-	for name, tt := range map[string]struct{ says, want time.Duration }{
-		"as long as Envoy says":               {30 * time.Second, 30 * time.Second},
-		"the usual time if it says nothing":   {-1, usualDrain},
-		"a moment if it says that it is none": {0, drainLeast},
+func TestRetainedScopesAreRemovedAfterDrainTime(t *testing.T) {
+	for name, tt := range map[string]struct{ reported, want time.Duration }{
+		"reported drain time":                 {30 * time.Second, 30 * time.Second},
+		"unknown drain time uses the default": {-1, defaultDrainTime},
+		"zero drain time uses the minimum":    {0, minDrainTime},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				x := startLoop(t, tt.says)
-				x.cut(false, "a.test")
+				x := startLoop(t, tt.reported)
+				x.applyTable(false, "a.test")
 				before := time.Now()
-				x.cut(true, "a.test", "b.test")
+				x.applyTable(true, "a.test", "b.test")
 				if took := time.Since(before); took > 0 {
 					t.Errorf("applied after %s, want at once", took)
 				}
@@ -144,12 +144,12 @@ func TestKeptScopesAreRemovedWhenConnectionsHaveDrainedAndHoldNothingBack(t *tes
 					t.Errorf("pending: %v", o.Pending)
 				}
 				time.Sleep(tt.want - time.Nanosecond)
-				if at, ok := x.removed(crossed + "|*"); ok {
+				if at, ok := x.removed(tableName + "|*"); ok {
 					t.Fatalf("removed after %s", at)
 				}
 				time.Sleep(2 * time.Nanosecond)
 				synctest.Wait()
-				if _, ok := x.removed(crossed + "|*"); !ok {
+				if _, ok := x.removed(tableName + "|*"); !ok {
 					t.Error("not removed")
 				}
 			})
@@ -157,37 +157,37 @@ func TestKeptScopesAreRemovedWhenConnectionsHaveDrainedAndHoldNothingBack(t *tes
 	}
 }
 
-func TestWhatIsKeptWhileOthersAreWaitsForAWholeDrainTime(t *testing.T) {
+func TestScopesRetainedLaterGetFullDrainTime(t *testing.T) {
 	const drains = 30 * time.Second
 	synctest.Test(t, func(t *testing.T) {
 		x := startLoop(t, drains)
-		x.cut(false, "a.test")
-		x.cut(true, "a.test", "b.test")
+		x.applyTable(false, "a.test")
+		x.applyTable(true, "a.test", "b.test")
 		time.Sleep(drains / 2)
-		x.cut(false, "a.test")
+		x.applyTable(false, "a.test")
 		time.Sleep(drains)
 		synctest.Wait()
 		var gone []string
 		for _, n := range []string{"|*", "|*others", "|a.test", "|b.test"} {
-			if _, ok := x.removed(crossed + n); ok {
+			if _, ok := x.removed(tableName + n); ok {
 				gone = append(gone, n)
 			}
 		}
 		if len(gone) > 0 {
-			t.Fatalf("removed when half of the time was over for them: %q", gone)
+			t.Fatalf("scopes removed too early: %q", gone)
 		}
 		time.Sleep(drains)
 		synctest.Wait()
 		for _, n := range []string{"|*others", "|a.test", "|b.test"} {
-			if _, ok := x.removed(crossed + n); !ok {
+			if _, ok := x.removed(tableName + n); !ok {
 				gone = append(gone, n)
 			}
 		}
 		if len(gone) > 0 {
 			t.Errorf("not removed: %q", gone)
 		}
-		if _, ok := x.removed(crossed + "|*"); ok {
-			t.Error("what is wanted was removed")
+		if _, ok := x.removed(tableName + "|*"); ok {
+			t.Error("a desired scope was removed")
 		}
 	})
 }

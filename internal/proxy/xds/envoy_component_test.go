@@ -63,9 +63,9 @@ static_resources:
     load_assignment: {cluster_name: xds, endpoints: [{lb_endpoints: [{endpoint: {address: {pipe: {path: DIR/xds.sock}}}}]}]}
 `
 
-// rig is one Envoy, the server beside it, a backend, and a world to serve.
-type rig struct {
-	*world
+// fixture is a real Envoy with its xDS server, a backend and a fake controller.
+type fixture struct {
+	*fakeController
 	dir    string
 	srv    *Server
 	stop   context.CancelFunc
@@ -73,19 +73,19 @@ type rig struct {
 	envoy  *exec.Cmd
 	log    bytes.Buffer
 	mu     sync.Mutex
-	port   int // of the listener
-	back   int // of the backend
+	port   int // listener port
+	back   int // backend port
 	args   []string
 	client *http.Client
 }
 
-// newRig starts Envoy with the arguments beside the usual ones.
-func newRig(t *testing.T, args ...string) *rig {
+// newFixture starts the fixture, passing args to Envoy as extra arguments.
+func newFixture(t *testing.T, args ...string) *fixture {
 	t.Helper()
 	dir := t.TempDir()
 	back := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") }))
 	t.Cleanup(back.Close)
-	r := &rig{world: newWorld(t), dir: dir, back: back.Listener.Addr().(*net.TCPAddr).Port, port: freePort(t), args: args}
+	r := &fixture{fakeController: newFakeController(t), dir: dir, back: back.Listener.Addr().(*net.TCPAddr).Port, port: freePort(t), args: args}
 	r.client = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 4}}
 	t.Cleanup(r.client.CloseIdleConnections)
 	t.Cleanup(func() {
@@ -101,19 +101,19 @@ func newRig(t *testing.T, args ...string) *rig {
 	return r
 }
 
-func (r *rig) Write(p []byte) (int, error) {
+func (r *fixture) Write(p []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.log.Write(p)
 }
 
-func (r *rig) logs() string {
+func (r *fixture) logs() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.log.String()
 }
 
-func (r *rig) serve() {
+func (r *fixture) serve() {
 	r.t.Helper()
 	srv, err := New(Config{
 		Socket: r.dir + "/xds.sock", AdminSocket: r.dir + "/admin.sock", StateDir: r.dir + "/state",
@@ -136,7 +136,7 @@ func (r *rig) serve() {
 	r.t.Cleanup(once)
 }
 
-func (r *rig) startEnvoy() {
+func (r *fixture) startEnvoy() {
 	r.t.Helper()
 	bin := os.Getenv("AETHER_ENVOY")
 	if bin == "" {
@@ -160,12 +160,12 @@ func (r *rig) startEnvoy() {
 	r.t.Cleanup(func() { r.kill(cmd) })
 }
 
-func (r *rig) kill(cmd *exec.Cmd) {
+func (r *fixture) kill(cmd *exec.Cmd) {
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
 }
 
-func (r *rig) apply(full bool) resource.Outcome {
+func (r *fixture) apply(full bool) resource.Outcome {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -180,9 +180,9 @@ func (r *rig) apply(full bool) resource.Outcome {
 	return o
 }
 
-// timed applies what has changed and says when that began and how long it took, without
-// the time to find out what has.
-func (r *rig) timed() (took time.Duration, start time.Time) {
+// timed applies the pending changes and returns the duration and start time of Apply, excluding the
+// time to compute the update.
+func (r *fixture) timed() (took time.Duration, start time.Time) {
 	r.t.Helper()
 	u := r.update(false)
 	start = time.Now()
@@ -195,14 +195,14 @@ func (r *rig) timed() (took time.Duration, start time.Time) {
 	return took, start
 }
 
-func (r *rig) clean(o resource.Outcome) {
+func (r *fixture) clean(o resource.Outcome) {
 	r.t.Helper()
 	if len(o.Pending)+len(o.Refused) > 0 {
 		r.t.Fatalf("outcome %+v, want nothing refused or pending", o)
 	}
 }
 
-func (r *rig) get(host string) int {
+func (r *fixture) get(host string) int {
 	code, err := r.try(host)
 	if err != nil {
 		r.t.Errorf("get %s: %v", host, err)
@@ -210,7 +210,7 @@ func (r *rig) get(host string) int {
 	return code
 }
 
-func (r *rig) try(host string) (int, error) {
+func (r *fixture) try(host string) (int, error) {
 	req, _ := http.NewRequest(http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/", r.port), nil)
 	req.Host = host
 	res, err := r.client.Do(req)
@@ -222,7 +222,7 @@ func (r *rig) try(host string) (int, error) {
 	return res.StatusCode, nil
 }
 
-func (r *rig) want(host string, code int) {
+func (r *fixture) want(host string, code int) {
 	r.t.Helper()
 	if got := r.get(host); got != code {
 		r.t.Errorf("%s answers %d, want %d", host, got, code)
@@ -230,7 +230,7 @@ func (r *rig) want(host string, code int) {
 }
 
 // stat reads one of Envoy's counters.
-func (r *rig) stat(name string) uint64 {
+func (r *fixture) stat(name string) uint64 {
 	r.t.Helper()
 	var out struct {
 		Stats []struct {
@@ -249,15 +249,15 @@ func (r *rig) stat(name string) uint64 {
 	return out.Stats[0].Value
 }
 
-// until waits for what the server observes.
-func (r *rig) until(what string, ok func(resource.Observed) bool) {
+// until waits until the server's observed state satisfies ok.
+func (r *fixture) until(what string, ok func(resource.Observed) bool) {
 	r.t.Helper()
 	deadline := time.After(30 * time.Second)
 	for !ok(r.srv.Observed()) {
 		select {
 		case <-r.srv.Observe():
 		case <-deadline:
-			r.t.Fatalf("not seen: %s; observed %+v", what, r.srv.Observed())
+			r.t.Fatalf("timed out waiting for %q; observed %+v", what, r.srv.Observed())
 		}
 	}
 }
@@ -272,8 +272,8 @@ func freePort(t testing.TB) int {
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// hammer requests hosts without pause until stopped, and counts codes.
-func (r *rig) hammer(hosts ...string) (stop func() map[string]int) {
+// hammer requests hosts continuously until stopped, and counts the status codes.
+func (r *fixture) hammer(hosts ...string) (stop func() map[string]int) {
 	codes, mu := map[string]int{}, sync.Mutex{}
 	var over atomic.Bool
 	var wg sync.WaitGroup
@@ -311,7 +311,7 @@ func onlyOK(t *testing.T, codes map[string]int) {
 }
 
 func TestEnvoyIsConfigured(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.listener("l", r.port)
 	r.service(0, r.back)
 	r.trustBundle()
@@ -325,13 +325,13 @@ func TestEnvoyIsConfigured(t *testing.T) {
 }
 
 func TestNewHostAndClusterWithoutAGap(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.listener("l", r.port)
 	r.service(0, r.back)
 	r.clean(r.apply(true))
 	stop := r.hammer(host(0))
 	for i := 1; i <= 30; i++ {
-		// The host's first 200 may not be preceded by anything but 404.
+		// A new host must go directly from 404 to 200.
 		seen, ended := make(chan int, 1), make(chan struct{})
 		go func() {
 			defer close(ended)
@@ -355,7 +355,7 @@ func TestNewHostAndClusterWithoutAGap(t *testing.T) {
 }
 
 func TestChangedClusterDoesNotStall(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.listener("l", r.port)
 	c := r.service(0, r.back)
 	r.clean(r.apply(true))
@@ -374,7 +374,7 @@ func TestChangedClusterDoesNotStall(t *testing.T) {
 }
 
 func TestOneBadScopeOfAHundred(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.listener("l", r.port)
 	for i := range 100 {
 		r.service(i, r.back)
@@ -389,7 +389,7 @@ func TestOneBadScopeOfAHundred(t *testing.T) {
 			t.Errorf("%s does not answer %d", host(i), want)
 		}
 	}
-	// It is not sent again unchanged, and accepted when it has changed.
+	// The rejected scope is not resent until it changes.
 	before := r.stat("http.in.scoped_rds.scopes.update_rejected")
 	r.scope("more.test", "ns/svc1/80")
 	if o = r.apply(false); len(o.Refused) != 1 {
@@ -401,7 +401,7 @@ func TestOneBadScopeOfAHundred(t *testing.T) {
 	r.scope(host(42), "ns/svc42/80")
 	r.clean(r.apply(false))
 	r.want(host(42), 200)
-	// A live one that goes bad keeps what it had.
+	// An invalid update to a live scope leaves the previous version in use.
 	r.badScope(host(7))
 	if o = r.apply(false); len(o.Refused) != 1 {
 		t.Errorf("outcome %+v, want one refused", o)
@@ -409,8 +409,8 @@ func TestOneBadScopeOfAHundred(t *testing.T) {
 	r.want(host(7), 200)
 }
 
-func TestBadOnesAmongGoodOnes(t *testing.T) {
-	r := newRig(t)
+func TestInvalidResourcesDoNotBlockValidOnes(t *testing.T) {
+	r := newFixture(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -440,13 +440,13 @@ func TestBadOnesAmongGoodOnes(t *testing.T) {
 	for i := range 10 {
 		r.want(host(i), map[bool]int{true: 503, false: 200}[i == 3])
 	}
-	// The port becomes free: nothing changes but the machine.
+	// Freeing the port must be enough, without a configuration change.
 	taken.Close()
 	r.until("the listener is accepted after all", func(o resource.Observed) bool { return len(o.Refused) == 3 && len(o.BoundPorts) == 2 })
 }
 
-func TestRemovalsComeAfterWhatReplacesThem(t *testing.T) {
-	r := newRig(t)
+func TestRemovalsFollowReplacements(t *testing.T) {
+	r := newFixture(t)
 	r.listener("l", r.port)
 	r.service(0, r.back)
 	r.clean(r.apply(true))
@@ -469,7 +469,7 @@ func TestRemovalsComeAfterWhatReplacesThem(t *testing.T) {
 }
 
 func TestListenerTakesOverThePortOfAnother(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.listener("l0", r.port)
 	r.service(0, r.back)
 	r.clean(r.apply(true))
@@ -482,7 +482,7 @@ func TestListenerTakesOverThePortOfAnother(t *testing.T) {
 }
 
 func TestListenersComeBackAfterAllWereGone(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	l := r.listener("l", r.port)
 	r.service(0, r.back)
 	r.clean(r.apply(true))
@@ -500,31 +500,31 @@ func TestListenersComeBackAfterAllWereGone(t *testing.T) {
 }
 
 func TestEnvoyIsKilledAndConfiguredAgain(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.listener("l", r.port)
 	for i := range 20 {
 		r.service(i, r.back)
 	}
 	r.clean(r.apply(true))
 	r.kill(r.envoy)
-	r.until("it is gone", func(o resource.Observed) bool {
+	r.until("Envoy disconnected", func(o resource.Observed) bool {
 		return !o.EnvoyConnected && !o.Configured && len(o.BoundPorts) == 0
 	})
 	r.startEnvoy()
-	r.until("the new one is configured", func(o resource.Observed) bool { return o.Configured })
+	r.until("the new Envoy is configured", func(o resource.Observed) bool { return o.Configured })
 	if code, err := r.try(host(0)); code != http.StatusOK {
 		t.Errorf("configured, and answers %d, %v", code, err)
 	}
 	r.kill(r.envoy)
-	r.until("it is gone again", func(o resource.Observed) bool { return !o.EnvoyConnected && !o.Configured })
-	// An update that comes meanwhile is kept for the next one, and until then pending.
+	r.until("Envoy disconnected again", func(o resource.Observed) bool { return !o.EnvoyConnected && !o.Configured })
+	// An update that arrives while Envoy is down stays pending until it reconnects.
 	r.service(20, r.back)
 	u := r.update(false)
 	if o, err := r.srv.Apply(t.Context(), u); err != nil || len(o.Pending) != len(u.Changed) || len(o.Refused) > 0 {
 		t.Fatalf("without an Envoy: %+v, %v", o, err)
 	}
 	r.startEnvoy()
-	r.until("the newest is live", func(o resource.Observed) bool {
+	r.until("the latest version is live", func(o resource.Observed) bool {
 		return o.Version == u.Version && o.Configured && len(o.Pending)+len(o.Refused) == 0
 	})
 	for i := range 21 {
@@ -532,8 +532,8 @@ func TestEnvoyIsKilledAndConfiguredAgain(t *testing.T) {
 	}
 }
 
-func TestLateRefusalAfterRestartHealsByItself(t *testing.T) {
-	r := newRig(t)
+func TestPortConflictAfterEnvoyRestartIsRetried(t *testing.T) {
+	r := newFixture(t)
 	r.listener("l", r.port)
 	r.service(0, r.back)
 	r.clean(r.apply(true))
@@ -550,7 +550,7 @@ func TestLateRefusalAfterRestartHealsByItself(t *testing.T) {
 }
 
 func TestServerRestartDisturbsNothing(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.listener("l", r.port)
 	for i := range 50 {
 		r.service(i, r.back)
@@ -583,7 +583,7 @@ func TestServerRestartDisturbsNothing(t *testing.T) {
 			t.Errorf("%s is %d, want %d", stat, got, want)
 		}
 	}
-	// What is removed while the server restarts goes.
+	// A resource deleted while the server was down is removed from Envoy.
 	r.stop()
 	r.serve()
 	r.drop(scopeName(host(1)))
@@ -594,8 +594,8 @@ func TestServerRestartDisturbsNothing(t *testing.T) {
 	r.want(host(2), 200)
 }
 
-func TestServerWithNothingLeavesEnvoyAlone(t *testing.T) {
-	r := newRig(t)
+func TestServerWithoutStateLeavesEnvoyUnchanged(t *testing.T) {
+	r := newFixture(t)
 	r.listener("l", r.port)
 	r.service(0, r.back)
 	r.clean(r.apply(true))
@@ -609,7 +609,7 @@ func TestServerWithNothingLeavesEnvoyAlone(t *testing.T) {
 	if o := r.srv.Observed(); o.Configured {
 		t.Errorf("observed %+v, but nothing was ever sent", o)
 	}
-	// The controller's first update then removes what Envoy claims and nobody wants.
+	// The controller's first update then removes the resources that are no longer desired.
 	r.drop(scopeName(host(0)))
 	r.scope("new.test", "ns/svc0/80")
 	r.clean(r.apply(true))
@@ -617,8 +617,8 @@ func TestServerWithNothingLeavesEnvoyAlone(t *testing.T) {
 	r.want("new.test", 200)
 }
 
-func TestWarmingClusterHoldsBackOnlyWhatMentionsIt(t *testing.T) {
-	r := newRig(t)
+func TestWarmingClusterBlocksOnlyItsDependents(t *testing.T) {
+	r := newFixture(t)
 	r.listener("l", r.port)
 	r.service(0, r.back)
 	r.clean(r.apply(true))
@@ -628,7 +628,7 @@ func TestWarmingClusterHoldsBackOnlyWhatMentionsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer hole.Close()
-	slow := r.cluster("ns/slow/80", slowDNS(r.world, hole.LocalAddr().(*net.UDPAddr).Port))
+	slow := r.cluster("ns/slow/80", slowDNS(r.fakeController, hole.LocalAddr().(*net.UDPAddr).Port))
 	waits := r.scope("slow.test", "ns/slow/80")
 	r.scope("other.test", "ns/svc0/80")
 	start := time.Now()
@@ -647,8 +647,8 @@ func TestWarmingClusterHoldsBackOnlyWhatMentionsIt(t *testing.T) {
 	r.want("slow.test", 503)
 }
 
-func TestSecretsComeAfterTheListenersThatWantThem(t *testing.T) {
-	r := newRig(t)
+func TestListenerSecrets(t *testing.T) {
+	r := newFixture(t)
 	port, late, broken := freePort(t), freePort(t), freePort(t)
 	r.secret("ns/a", "a.test")
 	r.tlsListener("tls", port, "ns/a")
@@ -662,7 +662,7 @@ func TestSecretsComeAfterTheListenersThatWantThem(t *testing.T) {
 	if got := r.certificate(port); got != "b.test" {
 		t.Errorf("certificate of %q after it was rotated", got)
 	}
-	// A listener whose secret does not exist holds back nothing: it is told so at once.
+	// A missing secret is reported to Envoy immediately, so its listener blocks nothing.
 	r.tlsListener("late", late, "ns/late")
 	r.clean(r.apply(false))
 	if got := r.certificate(late); strings.HasSuffix(got, ".test") {
@@ -673,7 +673,7 @@ func TestSecretsComeAfterTheListenersThatWantThem(t *testing.T) {
 	if got := r.certificate(late); got != "late.test" {
 		t.Errorf("certificate of %q", got)
 	}
-	// Bad ones are named, alone, and those that were good stay.
+	// Only the invalid secrets are rejected, and their previous versions stay in use.
 	badNew, badOld := r.badSecret("ns/broken"), r.badSecret("ns/late")
 	r.secret("ns/a", "c.test")
 	r.tlsListener("broken", broken, "ns/broken")
@@ -687,7 +687,7 @@ func TestSecretsComeAfterTheListenersThatWantThem(t *testing.T) {
 }
 
 // certificate returns the name in the certificate that is served on the port.
-func (r *rig) certificate(port int) string {
+func (r *fixture) certificate(port int) string {
 	r.t.Helper()
 	c, err := tls.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port), &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
@@ -697,7 +697,7 @@ func (r *rig) certificate(port int) string {
 	return c.ConnectionState().PeerCertificates[0].Subject.CommonName
 }
 
-func (w *world) secret(name, cn string) resource.Name {
+func (w *fakeController) secret(name, cn string) resource.Name {
 	w.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -716,11 +716,11 @@ func (w *world) secret(name, cn string) resource.Name {
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
 }
 
-func (w *world) badSecret(name string) resource.Name {
+func (w *fakeController) badSecret(name string) resource.Name {
 	return w.pemSecret(name, []byte("no"), []byte("pem"))
 }
 
-func (w *world) pemSecret(name string, chain, key []byte) resource.Name {
+func (w *fakeController) pemSecret(name string, chain, key []byte) resource.Name {
 	inline := func(b []byte) *corev3.DataSource {
 		return &corev3.DataSource{Specifier: &corev3.DataSource_InlineBytes{InlineBytes: b}}
 	}
@@ -729,7 +729,7 @@ func (w *world) pemSecret(name string, chain, key []byte) resource.Name {
 	}}})
 }
 
-func (w *world) tlsListener(name string, port int, secret string) resource.Name {
+func (w *fakeController) tlsListener(name string, port int, secret string) resource.Name {
 	w.t.Helper()
 	n := w.listener(name, port)
 	var l listenerv3.Listener
@@ -745,7 +745,7 @@ func (w *world) tlsListener(name string, port int, secret string) resource.Name 
 }
 
 func TestLatencyWithThreeThousandScopes(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.listener("l", r.port)
 	for i := range 50 {
 		r.service(i, r.back)
@@ -784,8 +784,8 @@ func TestLatencyWithThreeThousandScopes(t *testing.T) {
 	t.Logf("one more cluster with endpoints and scope: answered after mean %v, max %v", sum/n, most)
 }
 
-// slowDNS makes a cluster that is resolved by the name server on the port.
-func slowDNS(w *world, port int) func(*clusterv3.Cluster) {
+// slowDNS makes a cluster resolve its endpoint through the DNS server on port.
+func slowDNS(w *fakeController, port int) func(*clusterv3.Cluster) {
 	return func(c *clusterv3.Cluster) {
 		c.ClusterDiscoveryType = &clusterv3.Cluster_Type{Type: clusterv3.Cluster_STRICT_DNS}
 		c.EdsClusterConfig = nil

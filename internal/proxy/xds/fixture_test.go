@@ -26,20 +26,19 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// world is the controller's side: the set of resources, and the updates between two
-// states of it.
-type world struct {
+// fakeController holds the desired resources and computes updates, as the controller does.
+type fakeController struct {
 	t    testing.TB
 	res  map[resource.Name]*resource.Resource
 	sent map[resource.Name]*resource.Resource
 	mark uint64
 }
 
-func newWorld(t testing.TB) *world {
-	return &world{t: t, res: map[resource.Name]*resource.Resource{}, sent: map[resource.Name]*resource.Resource{}}
+func newFakeController(t testing.TB) *fakeController {
+	return &fakeController{t: t, res: map[resource.Name]*resource.Resource{}, sent: map[resource.Name]*resource.Resource{}}
 }
 
-func (w *world) put(name string, m proto.Message) resource.Name {
+func (w *fakeController) put(name string, m proto.Message) resource.Name {
 	w.t.Helper()
 	r, err := resource.New(name, m)
 	if err != nil {
@@ -49,10 +48,10 @@ func (w *world) put(name string, m proto.Message) resource.Name {
 	return r.Name
 }
 
-func (w *world) drop(n resource.Name) { delete(w.res, n) }
+func (w *fakeController) drop(n resource.Name) { delete(w.res, n) }
 
-// update is what leads from the last update to now.
-func (w *world) update(full bool) resource.Update {
+// update returns the changes since the previous call, or every resource if full is set.
+func (w *fakeController) update(full bool) resource.Update {
 	u := resource.Update{Full: full}
 	var set resource.Set
 	for n, r := range w.res {
@@ -87,7 +86,7 @@ func address(port int) *corev3.Address {
 	}}}
 }
 
-func (w *world) cluster(name string, edit ...func(*clusterv3.Cluster)) resource.Name {
+func (w *fakeController) cluster(name string, edit ...func(*clusterv3.Cluster)) resource.Name {
 	c := &clusterv3.Cluster{
 		Name: name, ClusterDiscoveryType: &clusterv3.Cluster_Type{Type: clusterv3.Cluster_EDS},
 		EdsClusterConfig: &clusterv3.Cluster_EdsClusterConfig{EdsConfig: adsSource()}, ConnectTimeout: durationpb.New(time.Second),
@@ -102,7 +101,7 @@ func connectTimeout(d time.Duration) func(*clusterv3.Cluster) {
 	return func(c *clusterv3.Cluster) { c.ConnectTimeout = durationpb.New(d) }
 }
 
-func (w *world) endpoints(cluster string, ports ...int) resource.Name {
+func (w *fakeController) endpoints(cluster string, ports ...int) resource.Name {
 	m := &endpointv3.ClusterLoadAssignment{ClusterName: cluster}
 	for _, p := range ports {
 		m.Endpoints = append(m.Endpoints, &endpointv3.LocalityLbEndpoints{LbEndpoints: []*endpointv3.LbEndpoint{{
@@ -112,7 +111,7 @@ func (w *world) endpoints(cluster string, ports ...int) resource.Name {
 	return w.put(cluster, m)
 }
 
-func (w *world) badEndpoints(cluster string) resource.Name {
+func (w *fakeController) badEndpoints(cluster string) resource.Name {
 	a := address(1)
 	a.GetSocketAddress().Address = "not-an-ip"
 	return w.put(cluster, &endpointv3.ClusterLoadAssignment{ClusterName: cluster, Endpoints: []*endpointv3.LocalityLbEndpoints{{
@@ -139,11 +138,11 @@ func routeTo(cluster string) *routev3.Route {
 	}
 }
 
-func (w *world) scope(host, cluster string) resource.Name {
+func (w *fakeController) scope(host, cluster string) resource.Name {
 	return w.put(host, scopeOf(host, routeTo(cluster)))
 }
 
-func (w *world) badScope(host string) resource.Name {
+func (w *fakeController) badScope(host string) resource.Name {
 	return w.put(host, scopeOf(host, &routev3.Route{
 		Match: &routev3.RouteMatch{PathSpecifier: &routev3.RouteMatch_SafeRegex{SafeRegex: &matcherv3.RegexMatcher{
 			Regex: "(",
@@ -152,7 +151,7 @@ func (w *world) badScope(host string) resource.Name {
 	}))
 }
 
-func (w *world) listener(name string, port int, edit ...func(*hcmv3.HttpConnectionManager)) resource.Name {
+func (w *fakeController) listener(name string, port int, edit ...func(*hcmv3.HttpConnectionManager)) resource.Name {
 	w.t.Helper()
 	hcm := &hcmv3.HttpConnectionManager{
 		StatPrefix: "in",
@@ -189,7 +188,7 @@ func (w *world) listener(name string, port int, edit ...func(*hcmv3.HttpConnecti
 	}}})
 }
 
-func (w *world) any(m proto.Message) *anypb.Any {
+func (w *fakeController) any(m proto.Message) *anypb.Any {
 	w.t.Helper()
 	a, err := anypb.New(m)
 	if err != nil {
@@ -198,8 +197,8 @@ func (w *world) any(m proto.Message) *anypb.Any {
 	return a
 }
 
-// service is a cluster with endpoints on the port, and a scope that leads to it.
-func (w *world) service(n int, port int) string {
+// service adds a cluster, an endpoint on port, and a scope that routes to the cluster.
+func (w *fakeController) service(n int, port int) string {
 	c := fmt.Sprintf("ns/svc%d/80", n)
 	w.cluster(c)
 	w.endpoints(c, port)
@@ -209,7 +208,7 @@ func (w *world) service(n int, port int) string {
 
 func host(n int) string { return fmt.Sprintf("h%d.test", n) }
 
-func (w *world) trustBundle() resource.Name {
+func (w *fakeController) trustBundle() resource.Name {
 	return w.put("roots", &discoveryv1.TrustBundle{RootsDer: [][]byte{{1}}})
 }
 

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// Envoy asks every 10 s whether we are there (its bootstrap says so). gRPC's own policy
-// takes that for abuse and ends the connection, again and again on an idle machine.
-func TestAnEnvoyMayAskHoweverOftenWhetherWeAreThere(t *testing.T) {
+// The bootstrap makes Envoy ping every 10s. gRPC's default policy treats that as abuse and would keep
+// closing an idle connection.
+func TestFrequentKeepalivePingsAreAllowed(t *testing.T) {
 	const (
 		ping, goAway, ack = 6, 7, 1
 		times             = 20
@@ -19,7 +19,7 @@ func TestAnEnvoyMayAskHoweverOftenWhetherWeAreThere(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "xds.sock")
 	serve(t, Config{Socket: socket})
 	conn := connect(t, socket)
-	if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	frame := func(kind byte, payload string) string {
@@ -45,7 +45,7 @@ func TestAnEnvoyMayAskHoweverOftenWhetherWeAreThere(t *testing.T) {
 		}
 		switch {
 		case head[3] == goAway:
-			t.Fatalf("sent away after %d answers: %q", answered, payload)
+			t.Fatalf("GOAWAY after %d pings: %q", answered, payload)
 		case head[3] == ping && head[4] == ack:
 			answered++
 			send(frame(ping, "12345678"))
@@ -53,17 +53,17 @@ func TestAnEnvoyMayAskHoweverOftenWhetherWeAreThere(t *testing.T) {
 	}
 }
 
-// connect waits until the socket is served.
+// connect dials socket, waiting until the server listens.
 func connect(t *testing.T, socket string) net.Conn {
 	t.Helper()
-	for end := time.Now().Add(patience); ; {
+	for end := time.Now().Add(testTimeout); ; {
 		conn, err := net.Dial("unix", socket)
 		if err == nil {
 			t.Cleanup(func() { _ = conn.Close() })
 			return conn
 		}
 		if time.Now().After(end) {
-			t.Fatalf("nobody serves %s: %v", socket, err)
+			t.Fatalf("dial %s: %v", socket, err)
 		}
 	}
 }

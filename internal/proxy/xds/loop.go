@@ -15,81 +15,81 @@ import (
 )
 
 const (
-	lookFirst  = 5 * time.Millisecond // then doubling
-	lookMost   = time.Second
-	retryFirst = time.Second // then doubling
-	retryMost  = 30 * time.Second
-	// silence is how long Envoy may owe an answer that nothing in it can delay. Then
-	// the stream is ended, and Envoy opens one that starts from nothing.
-	silence = time.Minute
-	// usualDrain is how long Envoy drains if it is not told otherwise.
-	usualDrain = 10 * time.Minute
-	drainLeast = time.Second
-	// mostUntaken is how many bytes of names are said to be pending without an Envoy: with the
-	// rest of an answer they have to fit into a message.
-	mostUntaken = 256 << 10
-	// bindMost is how long an Envoy that is new and has accepted everything is waited for to
-	// listen. A port that it cannot have, and does not say so, keeps the others no longer.
-	bindMost = 5 * time.Second
+	minPollDelay  = 5 * time.Millisecond // backoff between polls of Envoy's state
+	maxPollDelay  = time.Second
+	minRetryDelay = time.Second // backoff for resending after a transient NACK
+	maxRetryDelay = 30 * time.Second
+	// replyTimeout is how long Envoy may take to ACK or NACK a response that warming cannot delay. The
+	// stream is then closed, and Envoy reconnects with fresh protocol state.
+	replyTimeout = time.Minute
+	// defaultDrainTime is Envoy's default for --drain-time-s.
+	defaultDrainTime = 10 * time.Minute
+	minDrainTime     = time.Second
+	// maxPendingBytes limits the total size of the names reported as pending while Envoy is down, so that
+	// the report to the controller fits in one message.
+	maxPendingBytes = 256 << 10
+	// bindTimeout is how long a newly configured Envoy gets to bind its ports. After that, a port that
+	// silently fails to bind no longer delays readiness.
+	bindTimeout = 5 * time.Second
 )
 
-// loop owns the protocol state. Everything in it is touched by its goroutine only.
+// loop owns the protocol state. Only the loop's goroutine accesses its fields.
 type loop struct {
 	*Server
-	book   *delta.Book
-	store  *lastgood.Store // nil: nothing is kept
-	stream *stream         // nil: Envoy is not connected
-	gone   bool            // one was, and no other has come yet
-	update *applying       // not committed; nil: none
-	now    resource.Observed
+	tracker      *delta.Tracker
+	store        *lastgood.Store // nil if persistence is off
+	stream       *stream         // nil while Envoy is not connected
+	disconnected bool            // Envoy disconnected and has not reconnected
+	update       *pendingUpdate  // the uncommitted update, if any
+	current      resource.Observed
 
-	moved time.Time // when something last came in
-	first time.Time // when all was first committed on this stream; zero: not yet
-	base  uint64    // book.Listened at the last commit
+	lastActivity time.Time // time of the last update or message from Envoy
+	firstCommit  time.Time // time of the first commit on this stream; zero before it
+	base         uint64    // tracker.ListenerReplies at the last commit
 
-	questions chan question // to the looker, capacity 1
-	sights    chan sight    // from the looker, capacity 1
-	looking   bool          // a question is out
-	seen      sight         // the last
-	seenAt    uint64        // book.Listened when it was asked for
-	askedAt   uint64
-	blind     bool // the admin socket did not answer; it was logged
+	polls         chan pollRequest // to the poller; capacity 1
+	results       chan pollResult  // from the poller; capacity 1
+	polling       bool             // a poll is in progress
+	lastPoll      pollResult       // most recent result
+	lastPollAt    uint64           // tracker.ListenerReplies when that poll started
+	pollStartedAt uint64
+	adminFailing  bool // the last admin request failed, which has been logged
 
-	drains time.Duration // how long Envoy drains connections; negative: it has not said
-	due    []string      // scopes that are kept until the timer drained; nil: it is stopped
-	asked  bool          // how long that is, if it was not known for these
+	envoyDrainTime     time.Duration // Envoy's drain time; negative if unknown
+	due                []string      // scopes to release when the drained timer fires; nil if it is stopped
+	drainTimeRequested bool          // the drain time was requested for these scopes
 
-	tick, again, retry, drained  *time.Timer
-	ticking, looksAgain, retries bool
-	lookWait, retryWait          time.Duration
+	tick, repoll, retry, drained             *time.Timer
+	ticking, repollScheduled, retryScheduled bool
+	pollBackoff, retryBackoff                time.Duration
 }
 
-func newLoop(s *Server, book *delta.Book, store *lastgood.Store) *loop {
+func newLoop(s *Server, tracker *delta.Tracker, store *lastgood.Store) *loop {
 	stopped := func() *time.Timer {
 		t := time.NewTimer(time.Hour)
 		t.Stop()
 		return t
 	}
 	return &loop{
-		Server: s, book: book, store: store,
-		now:       resource.Observed{Version: s.image.Version, Outcome: resource.Outcome{Refused: book.Refused()}},
-		questions: make(chan question, 1), sights: make(chan sight, 1),
-		tick: stopped(), again: stopped(), retry: stopped(), drained: stopped(), drains: -1,
-		lookWait: lookFirst, retryWait: retryFirst,
+		Server: s, tracker: tracker, store: store,
+		current: resource.Observed{Version: s.image.Version, Outcome: resource.Outcome{Refused: tracker.Rejected()}},
+		polls:   make(chan pollRequest, 1), results: make(chan pollResult, 1),
+		tick: stopped(), repoll: stopped(), retry: stopped(), drained: stopped(), envoyDrainTime: -1,
+		pollBackoff: minPollDelay, retryBackoff: minRetryDelay,
 	}
 }
 
-// run handles one event at a time. Exits: ctx is done.
+// run handles one event at a time until ctx is done.
 func (l *loop) run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case a := <-l.applies:
-			l.moved, l.update = l.cfg.Now(), a
-			l.book.Update(a.update)
-			if l.gone {
-				l.put()
+			l.lastActivity, l.update = l.cfg.Now(), a
+			l.tracker.Update(a.update)
+			if l.disconnected {
+				l.reportPending()
 			}
 		case st := <-l.opened:
 			l.open(st)
@@ -97,21 +97,21 @@ func (l *loop) run(ctx context.Context) {
 			l.close(ctx, st)
 		case m := <-l.inbox:
 			l.request(ctx, m)
-		case v := <-l.sights:
-			l.saw(ctx, v)
-		case <-l.again.C:
-			l.looksAgain = false
-			l.ask()
+		case v := <-l.results:
+			l.handlePoll(ctx, v)
+		case <-l.repoll.C:
+			l.repollScheduled = false
+			l.startPoll()
 		case <-l.retry.C:
-			l.retries = false
-			l.retryWait = min(2*l.retryWait, retryMost)
-			l.book.Retry()
+			l.retryScheduled = false
+			l.retryBackoff = min(2*l.retryBackoff, maxRetryDelay)
+			l.tracker.Retry()
 		case <-l.drained.C:
-			l.book.Release(l.due)
-			l.due, l.asked = nil, false
+			l.tracker.Release(l.due)
+			l.due, l.drainTimeRequested = nil, false
 		case <-l.tick.C:
 			l.ticking = false
-			l.impatient(ctx)
+			l.checkStalled(ctx)
 		}
 		l.advance(ctx)
 	}
@@ -119,15 +119,15 @@ func (l *loop) run(ctx context.Context) {
 
 func (l *loop) open(st *stream) {
 	if l.stream != nil {
-		close(l.stream.over)
+		close(l.stream.aborted)
 	}
-	l.stream, l.gone, l.moved = st, false, l.cfg.Now()
-	l.first, l.now.Configured = time.Time{}, false // it may be another Envoy, that has nothing yet
-	l.drains, l.asked = -1, false
-	l.now.EnvoyConnected = true
+	l.stream, l.disconnected, l.lastActivity = st, false, l.cfg.Now()
+	l.firstCommit, l.current.Configured = time.Time{}, false // this may be a new, unconfigured Envoy
+	l.envoyDrainTime, l.drainTimeRequested = -1, false
+	l.current.EnvoyConnected = true
 	l.met.connects.Inc()
-	l.book.Open()
-	l.ask()
+	l.tracker.Open()
+	l.startPoll()
 }
 
 func (l *loop) close(ctx context.Context, st *stream) {
@@ -135,40 +135,40 @@ func (l *loop) close(ctx context.Context, st *stream) {
 		return
 	}
 	l.log.LogAttrs(ctx, slog.LevelInfo, "envoy disconnected")
-	l.stream, l.gone = nil, true
-	l.now.EnvoyConnected, l.now.Configured = false, false
-	l.book.Close()
+	l.stream, l.disconnected = nil, true
+	l.current.EnvoyConnected, l.current.Configured = false, false
+	l.tracker.Close()
 	if l.update != nil {
-		l.put()
+		l.reportPending()
 	}
-	l.ask()
+	l.startPoll()
 }
 
-// put answers the update under way though no Envoy has, and keeps it for the next one: all
-// that none has answered for is pending.
-func (l *loop) put() {
-	names, size := l.book.Untaken(), 0
+// reportPending completes the current Apply while Envoy is down. It reports all unacknowledged resources as
+// pending and retains the update until Envoy reconnects.
+func (l *loop) reportPending() {
+	names, size := l.tracker.Unacknowledged(), 0
 	for _, n := range names {
 		size += len(n.TypeURL) + len(n.Name)
 	}
-	if size > mostUntaken {
-		return // it is answered when there is an Envoy
+	if size > maxPendingBytes {
+		return // Apply blocks until Envoy reconnects
 	}
-	l.update.tell(resource.Outcome{Refused: l.book.Refused(), Pending: names})
-	l.book.Keep()
+	l.update.reply(resource.Outcome{Refused: l.tracker.Rejected(), Pending: names})
+	l.tracker.Checkpoint()
 }
 
 func (l *loop) request(ctx context.Context, m fromEnvoy) {
 	if m.stream != l.stream {
 		return
 	}
-	l.moved = l.cfg.Now()
-	if m.req.GetNode() != nil && !m.stream.known { // it may come with every request
+	l.lastActivity = l.cfg.Now()
+	if m.req.GetNode() != nil && !m.stream.known { // Envoy may repeat the node in every request
 		m.stream.known = true
-		l.now.EnvoyVersion = envoyVersion(m.req.GetNode())
-		l.log.LogAttrs(ctx, slog.LevelInfo, "envoy connected", slog.String(logkey.Version, l.now.EnvoyVersion))
+		l.current.EnvoyVersion = envoyVersion(m.req.GetNode())
+		l.log.LogAttrs(ctx, slog.LevelInfo, "envoy connected", slog.String(logkey.Version, l.current.EnvoyVersion))
 	}
-	l.log.LogAttrs(ctx, slog.LevelDebug, "envoy asks or answers", slog.Any(logkey.Type, request{m.req}))
+	l.log.LogAttrs(ctx, slog.LevelDebug, "received from envoy", slog.Any(logkey.Type, request{m.req}))
 	if k, ok := kind.Of(m.req.GetTypeUrl()); ok && m.req.GetResponseNonce() != "" {
 		result := "accepted"
 		if m.req.GetErrorDetail() != nil {
@@ -176,89 +176,89 @@ func (l *loop) request(ctx context.Context, m fromEnvoy) {
 		}
 		l.met.answers.WithLabelValues(k.String(), result).Inc()
 	}
-	for _, r := range l.book.Request(m.req) {
-		if old := l.now.Refused; slices.Contains(old, r) {
-			continue // tried again, and known
+	for _, r := range l.tracker.Request(m.req) {
+		if old := l.current.Refused; slices.Contains(old, r) {
+			continue // a retry failed the same way; already logged
 		}
-		l.log.LogAttrs(ctx, slog.LevelWarn, "envoy refused a resource",
+		l.log.LogAttrs(ctx, slog.LevelWarn, "envoy rejected a resource",
 			slog.String(logkey.Resource, r.Name.String()), slog.String(logkey.Reason, r.Detail))
 	}
 }
 
-// advance sends what can be sent and finishes what is finished.
+// advance sends the responses that are ready, commits a finished update and resets the timers.
 func (l *loop) advance(ctx context.Context) {
-	for _, r := range l.book.Next() {
+	for _, r := range l.tracker.Next() {
 		l.log.LogAttrs(ctx, slog.LevelDebug, "sent to envoy", slog.Any(logkey.Type, response{r}))
 		select {
 		case l.stream.outbox <- r:
-		default: // cannot be: more is unanswered than is ever sent
-			close(l.stream.over)
+		default: // unreachable: the outbox is larger than the limit on in-flight responses
+			close(l.stream.aborted)
 			l.close(ctx, l.stream)
 			return
 		}
 	}
-	settled := l.book.Settled()
+	settled := l.tracker.Settled()
 	if settled {
 		l.settle(ctx)
 	}
-	unfinished := !settled || l.update != nil || l.base != l.book.Listened()
+	unfinished := !settled || l.update != nil || l.base != l.tracker.ListenerReplies()
 	if l.stream != nil && unfinished && !l.ticking {
 		l.ticking = true
-		l.tick.Reset(l.cfg.Patience)
+		l.tick.Reset(l.cfg.WarmingTimeout)
 	}
-	switch waiting := l.book.Waiting(); {
+	switch waiting := l.tracker.HasRetryable(); {
 	case !waiting:
-		l.retryWait = retryFirst
-	case !l.retries:
-		l.retries = true
-		l.retry.Reset(l.retryWait)
+		l.retryBackoff = minRetryDelay
+	case !l.retryScheduled:
+		l.retryScheduled = true
+		l.retry.Reset(l.retryBackoff)
 	}
 	l.drain(ctx)
 	l.publish(settled)
 }
 
-// drain waits for the end of connections that look up what is kept. What is kept while it
-// waits is waited for after that: no longer than twice as long as Envoy drains.
+// drain schedules the release of retained scopes after Envoy's drain time. Scopes retained while the
+// timer runs join the next round, so none waits more than twice the drain time.
 func (l *loop) drain(ctx context.Context) {
-	if l.due == nil && l.book.Keeps() {
-		l.due = l.book.Kept()
+	if l.due == nil && l.tracker.HasRetained() {
+		l.due = l.tracker.Retained()
 		l.drained.Reset(l.drainTime())
-		l.log.LogAttrs(ctx, slog.LevelInfo, "scopes stay until connections that look them up have drained",
+		l.log.LogAttrs(ctx, slog.LevelInfo, "retaining removed route scopes until their connections have drained",
 			slog.Int(logkey.Count, len(l.due)))
 	}
-	if l.due != nil && l.drains < 0 && !l.asked && !l.looking {
-		l.asked = true
-		l.ask()
+	if l.due != nil && l.envoyDrainTime < 0 && !l.drainTimeRequested && !l.polling {
+		l.drainTimeRequested = true
+		l.startPoll()
 	}
 }
 
 func (l *loop) drainTime() time.Duration {
-	if l.drains < 0 {
-		return usualDrain
+	if l.envoyDrainTime < 0 {
+		return defaultDrainTime
 	}
-	return max(l.drains, drainLeast)
+	return max(l.envoyDrainTime, minDrainTime)
 }
 
-// settle commits, once listeners that were answered for are also seen to be in use,
-// or patience is over.
+// settle commits once a poll shows that the accepted listeners are serving, or the warming timeout has
+// passed.
 func (l *loop) settle(ctx context.Context) {
-	if n := l.book.Listened(); n != l.base {
-		if l.askedAt != n {
-			l.ask()
+	if n := l.tracker.ListenerReplies(); n != l.base {
+		if l.pollStartedAt != n {
+			l.startPoll()
 		}
-		if (l.seenAt != n || !l.clear()) && !l.impatience() {
+		if (l.lastPollAt != n || !l.serving()) && !l.stalled() {
 			return
 		}
 	}
-	l.base = l.book.Listened()
-	if l.update != nil || l.book.Uncommitted() || l.first.IsZero() {
+	l.base = l.tracker.ListenerReplies()
+	if l.update != nil || l.tracker.Uncommitted() || l.firstCommit.IsZero() {
 		l.commit(ctx)
 	}
-	l.now.Configured = l.now.Configured || l.bound() || l.cfg.Now().Sub(l.first) >= bindMost
+	l.current.Configured = l.current.Configured || l.bound() || l.cfg.Now().Sub(l.firstCommit) >= bindTimeout
 }
 
 func (l *loop) commit(ctx context.Context) {
-	rec := l.book.Commit()
+	rec := l.tracker.Commit()
 	if l.update != nil {
 		rec.Version, rec.Mark = l.update.update.Version, l.update.update.Mark.Clone()
 	}
@@ -270,84 +270,86 @@ func (l *loop) commit(ctx context.Context) {
 		l.image.Apply(rec)
 		l.mu.Unlock()
 	}
-	if l.first.IsZero() {
-		l.first = l.cfg.Now()
+	if l.firstCommit.IsZero() {
+		l.firstCommit = l.cfg.Now()
 	}
-	l.now.Version = l.image.Version
-	l.now.Configured = l.now.Configured || l.bound()
+	l.current.Version = l.image.Version
+	l.current.Configured = l.current.Configured || l.bound()
 	l.publish(true)
 	if l.update != nil {
-		l.update.tell(l.now.Outcome)
+		l.update.reply(l.current.Outcome)
 		l.update = nil
 	}
 	if l.store == nil || rec.IsZero() {
 		return
 	}
 	if err := l.store.Append(rec, l.image); err != nil {
-		l.log.LogAttrs(ctx, slog.LevelError, "last-good store is behind", slog.Any(logkey.Error, err))
+		l.log.LogAttrs(ctx, slog.LevelError, "cannot persist the last known good configuration", slog.Any(logkey.Error, err))
 	}
 	l.met.lastGood.Set(float64(l.store.Size()))
 }
 
-// publish makes known what is observed. What is pending is known when all is settled.
+// publish updates the observed state and metrics. The pending list is refreshed only when the tracker
+// has settled.
 func (l *loop) publish(settled bool) {
-	l.now.Refused = l.book.Refused()
-	l.now.BoundPorts = l.seen.bound
+	l.current.Refused = l.tracker.Rejected()
+	l.current.BoundPorts = l.lastPoll.bound
 	if settled {
-		p := append(l.book.Pending(), l.seen.warming...)
+		p := append(l.tracker.Pending(), l.lastPoll.warming...)
 		slices.SortFunc(p, resource.Name.Compare)
-		l.now.Pending = slices.Compact(p)
+		l.current.Pending = slices.Compact(p)
 	}
 	connected := 0.0
-	if l.now.EnvoyConnected {
+	if l.current.EnvoyConnected {
 		connected = 1
 	}
 	l.met.connected.Set(connected)
-	l.met.refused.Set(float64(len(l.now.Refused)))
-	l.met.pending.Set(float64(len(l.now.Pending)))
-	l.observe(l.now)
+	l.met.refused.Set(float64(len(l.current.Refused)))
+	l.met.pending.Set(float64(len(l.current.Pending)))
+	l.observe(l.current)
 }
 
-// impatience: nothing has come in for long enough.
-func (l *loop) impatience() bool { return l.cfg.Now().Sub(l.moved) >= l.cfg.Patience }
+// stalled reports whether there has been no activity for Config.WarmingTimeout.
+func (l *loop) stalled() bool { return l.cfg.Now().Sub(l.lastActivity) >= l.cfg.WarmingTimeout }
 
-// impatient is called now and then while something is unfinished.
-func (l *loop) impatient(ctx context.Context) {
-	if l.stream == nil || !l.impatience() {
+// checkStalled runs periodically while work is unfinished. It checks for warming clusters and resets an
+// unresponsive stream.
+func (l *loop) checkStalled(ctx context.Context) {
+	if l.stream == nil || !l.stalled() {
 		return
 	}
-	l.book.NoScopes()
-	clusters, others := l.book.Unanswered()
+	l.tracker.StopAwaitingScopes()
+	clusters, others := l.tracker.Unanswered()
 	if clusters {
-		l.ask()
+		l.startPoll()
 	}
-	if others && l.cfg.Now().Sub(l.moved) >= silence {
-		l.log.LogAttrs(ctx, slog.LevelWarn, "envoy owes an answer, starting over")
-		close(l.stream.over)
+	if others && l.cfg.Now().Sub(l.lastActivity) >= replyTimeout {
+		l.log.LogAttrs(ctx, slog.LevelWarn, "envoy did not acknowledge a response in time; resetting the xDS stream")
+		close(l.stream.aborted)
 		l.close(ctx, l.stream)
 	}
 }
 
-// ask has the looker look, unless it does.
-func (l *loop) ask() {
-	if l.looking {
+// startPoll starts a poll unless one is in progress.
+func (l *loop) startPoll() {
+	if l.polling {
 		return
 	}
-	l.looking, l.askedAt = true, l.book.Listened()
-	l.questions <- question{ports: l.book.Ports(), alive: l.stream != nil, drain: l.asked && l.drains < 0} // capacity 1, none is out
+	l.polling, l.pollStartedAt = true, l.tracker.ListenerReplies()
+	l.polls <- pollRequest{ports: l.tracker.Ports(), alive: l.stream != nil, drain: l.drainTimeRequested && l.envoyDrainTime < 0} // never blocks: capacity is 1 and no poll is outstanding
 }
 
-func (l *loop) saw(ctx context.Context, v sight) {
-	l.looking, l.seen, l.seenAt = false, v, l.askedAt
-	if v.err != nil && !l.blind {
-		l.log.LogAttrs(ctx, slog.LevelWarn, "what envoy is warming is not known", slog.Any(logkey.Error, v.err))
+func (l *loop) handlePoll(ctx context.Context, v pollResult) {
+	l.polling, l.lastPoll, l.lastPollAt = false, v, l.pollStartedAt
+	if v.err != nil && !l.adminFailing {
+		l.log.LogAttrs(ctx, slog.LevelWarn, "cannot read warming resources from Envoy's admin API", slog.Any(logkey.Error, v.err))
 	}
 	if v.portErr != nil {
-		l.log.LogAttrs(ctx, slog.LevelWarn, "bound ports are not known", slog.Any(logkey.Error, v.portErr))
+		l.log.LogAttrs(ctx, slog.LevelWarn, "cannot determine which ports are bound", slog.Any(logkey.Error, v.portErr))
 	}
-	l.blind = v.err != nil
+	l.adminFailing = v.err != nil
 	if v.drain >= 0 && l.stream != nil {
-		l.drains = v.drain
+		l.envoyDrainTime = v.drain
 		if l.due != nil {
 			l.drained.Reset(l.drainTime())
 		}
@@ -358,27 +360,27 @@ func (l *loop) saw(ctx context.Context, v sight) {
 			clusters = append(clusters, n.Name)
 		}
 	}
-	if sent, _ := l.book.Unanswered(); sent && len(clusters) > 0 && l.impatience() {
-		l.book.Hold(clusters)
+	if sent, _ := l.tracker.Unanswered(); sent && len(clusters) > 0 && l.stalled() {
+		l.tracker.SetWarming(clusters)
 	}
-	if l.stream == nil && len(v.bound) == 0 || l.stream != nil && l.clear() && l.seenAt == l.book.Listened() {
-		l.lookWait = lookFirst
+	if l.stream == nil && len(v.bound) == 0 || l.stream != nil && l.serving() && l.lastPollAt == l.tracker.ListenerReplies() {
+		l.pollBackoff = minPollDelay
 		return
 	}
-	if !l.looksAgain {
-		l.looksAgain = true
-		l.again.Reset(l.lookWait)
-		l.lookWait = min(2*l.lookWait, lookMost)
+	if !l.repollScheduled {
+		l.repollScheduled = true
+		l.repoll.Reset(l.pollBackoff)
+		l.pollBackoff = min(2*l.pollBackoff, maxPollDelay)
 	}
 }
 
-// clear: nothing was seen to be warming, and every port that was asked for is bound.
-func (l *loop) clear() bool {
-	return len(l.seen.warming) == 0 && (l.seen.portErr != nil || len(l.seen.bound) == len(l.seen.asked.ports))
+// serving reports whether the last poll found nothing warming and no unbound port.
+func (l *loop) serving() bool {
+	return len(l.lastPoll.warming) == 0 && (l.lastPoll.portErr != nil || len(l.lastPoll.bound) == len(l.lastPoll.request.ports))
 }
 
-// bound: the listeners that were accepted last were seen to listen.
+// bound reports whether a poll after the latest listener change found no unbound port.
 func (l *loop) bound() bool {
-	return l.seen.asked.alive && l.seenAt == l.book.Listened() &&
-		(l.seen.portErr != nil || len(l.seen.bound) == len(l.seen.asked.ports))
+	return l.lastPoll.request.alive && l.lastPollAt == l.tracker.ListenerReplies() &&
+		(l.lastPoll.portErr != nil || len(l.lastPoll.bound) == len(l.lastPoll.request.ports))
 }

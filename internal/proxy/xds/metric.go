@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// metrics are those of the local server.
+// metrics holds the local xDS server's metrics.
 type metrics struct {
 	answers   *prometheus.CounterVec
 	connects  prometheus.Counter
@@ -21,22 +21,22 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		answers: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "aether_xds_answers_total",
-			Help: "Answers of Envoy to responses, by resource type and result (accepted, refused).",
+			Help: "ACKs and NACKs from Envoy, by resource type and result (accepted, refused).",
 		}, []string{"type", "result"}),
 		connects: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "aether_xds_envoy_connections_total", Help: "Streams that Envoy has opened.",
+			Name: "aether_xds_envoy_connections_total", Help: "Number of xDS streams that Envoy has opened.",
 		}),
 		connected: gauge("envoy_connected", "1 while Envoy has a stream open."),
-		refused:   gauge("refused_resources", "Resources that Envoy does not accept."),
+		refused:   gauge("refused_resources", "Number of resources that Envoy currently rejects."),
 		pending:   gauge("pending_resources", "Resources that Envoy accepted and that are still warming."),
-		lastGood:  gauge("last_good_bytes", "Size of the last-good store."),
+		lastGood:  gauge("last_good_bytes", "Size of the last known good configuration file, in bytes."),
 	}
 	if reg == nil {
 		return m, nil
 	}
 	for _, c := range []prometheus.Collector{m.answers, m.connects, m.connected, m.refused, m.pending, m.lastGood} {
 		if err := reg.Register(c); err != nil {
-			return nil, err //nolint:wrapcheck // names the metric
+			return nil, err //nolint:wrapcheck // the error names the metric
 		}
 	}
 	return m, nil

@@ -18,15 +18,16 @@ import (
 	"aether.io/aether/internal/proxy/xds/lastgood"
 )
 
-// maxRequest bounds a message of Envoy in bytes: it names all that it holds.
+// maxRequest limits a request from Envoy, in bytes. It is large because a reconnecting Envoy lists all
+// its resources.
 const maxRequest = 64 << 20
 
-// Run takes the socket over, restores what was last good and serves until ctx is done.
-// It is called once. When it ends, Envoy goes on with what it has.
+// Run opens the socket, restores the last known good configuration and serves until ctx is done. Call
+// it once. After it returns, Envoy keeps its current configuration.
 //
-// Three parts: the loop, which owns all protocol state; the looker, which asks the
-// machine and Envoy's admin socket; gRPC with two goroutines per stream, which pass
-// messages to and from the loop.
+// It runs an event loop that owns all protocol state, a poller that queries the kernel and Envoy's
+// admin API, and a gRPC server. Each stream has two goroutines that pass messages to and from the
+// loop.
 func (s *Server) Run(ctx context.Context) (err error) {
 	defer close(s.stopped)
 	restored := false
@@ -41,8 +42,8 @@ func (s *Server) Run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, sock.release()) }()
 
-	book := delta.New(strconv.FormatInt(time.Now().UnixNano(), 36))
-	store, err := s.restore(ctx, book)
+	tracker := delta.New(strconv.FormatInt(time.Now().UnixNano(), 36))
+	store, err := s.restore(ctx, tracker)
 	if err != nil {
 		return fmt.Errorf("local xDS server: %w", err)
 	}
@@ -52,11 +53,11 @@ func (s *Server) Run(ctx context.Context) (err error) {
 	restored = true
 	close(s.restored)
 
-	l := newLoop(s, book, store)
+	l := newLoop(s, tracker, store)
 	g := grpc.NewServer(grpc.MaxRecvMsgSize(maxRequest), grpc.MaxConcurrentStreams(16),
 		grpc.ConnectionTimeout(10*time.Second),
-		// Our Envoy may ask as often as its bootstrap says whether we are there. By default
-		// gRPC ends the connection of a client that asks more than once in 5 minutes.
+		// Allow keepalive pings at any rate. By default, gRPC disconnects a client that pings more
+		// than once in 5 minutes.
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
 	discoveryv3.RegisterAggregatedDiscoveryServiceServer(g, service{Server: s})
 	parts, ctx := errgroup.WithContext(ctx)
@@ -66,7 +67,7 @@ func (s *Server) Run(ctx context.Context) (err error) {
 		return nil
 	})
 	parts.Go(func() error {
-		s.look(ctx, l.questions, l.sights)
+		s.poll(ctx, l.polls, l.results)
 		return nil
 	})
 	parts.Go(func() error {
@@ -78,29 +79,30 @@ func (s *Server) Run(ctx context.Context) (err error) {
 	return parts.Wait() //nolint:wrapcheck // wrapped above
 }
 
-// restore reads the last-good store, if one is kept, into book and image.
-func (s *Server) restore(ctx context.Context, book *delta.Book) (*lastgood.Store, error) {
+// restore loads the last known good configuration into tracker and s.image. It returns a nil store if
+// persistence is off.
+func (s *Server) restore(ctx context.Context, tracker *delta.Tracker) (*lastgood.Store, error) {
 	if s.cfg.StateDir == "" {
-		return nil, nil //nolint:nilnil // no store is a valid one
+		return nil, nil //nolint:nilnil // the store is optional
 	}
 	store, im, lost, err := lastgood.Open(s.cfg.StateDir)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // says it all
+		return nil, err //nolint:wrapcheck // the error already has context
 	}
 	if lost > 0 {
-		s.log.LogAttrs(ctx, slog.LevelWarn, "end of the last-good store was damaged and is dropped",
+		s.log.LogAttrs(ctx, slog.LevelWarn, "discarded damaged data at the end of the last known good configuration file",
 			slog.Int64(logkey.Count, lost), slog.String(logkey.Path, s.cfg.StateDir))
 	}
 	s.met.lastGood.Set(float64(store.Size()))
 	if im.IsZero() {
 		return store, nil
 	}
-	book.Restore(im)
+	tracker.Restore(im)
 	s.mu.Lock()
 	s.image = im
-	s.observed.Version, s.observed.Refused = im.Version, book.Refused()
+	s.observed.Version, s.observed.Refused = im.Version, tracker.Rejected()
 	s.mu.Unlock()
-	s.log.LogAttrs(ctx, slog.LevelInfo, "restored last-good",
+	s.log.LogAttrs(ctx, slog.LevelInfo, "restored the last known good configuration",
 		slog.String(logkey.Version, im.Version), slog.Int(logkey.Count, len(im.Resources)))
 	return store, nil
 }

@@ -1,11 +1,10 @@
-// Package xds serves the configuration of one Envoy on the same machine by delta
-// discovery over a Unix socket, and says what that Envoy really does with it: what it
-// accepted, refused, is still warming, and which ports it listens on. It remembers
-// what ran well, so that it can serve it again before any controller is reached.
+// Package xds serves delta xDS to one local Envoy over a Unix socket. It reports which resources Envoy
+// accepted, rejected or is still warming, and which ports it has bound. It persists the last known
+// good configuration and serves it at startup, before a controller is reachable.
 //
-// It translates nothing and does not know the controller. Updates enter by Apply;
-// what Envoy makes of them leaves by Apply's result and by Observed. What is sent
-// when is decided in package delta, what is kept in package lastgood.
+// The package does not translate resources or talk to the controller. Updates arrive through Apply;
+// results are returned by Apply and Observed. Package delta decides what to send and when, and package
+// lastgood handles persistence.
 package xds
 
 import (
@@ -27,19 +26,19 @@ import (
 // ErrStopped is returned by Apply when Run has ended.
 var ErrStopped = errors.New("local xDS server has stopped")
 
-// Config says where Envoy is and what to keep.
+// Config configures a Server.
 type Config struct {
-	Socket      string // path of the Unix socket that Envoy's xDS cluster connects to; its directory exists
-	AdminSocket string // path of Envoy's admin socket; empty: what is warming is not known, nor for how long connections are drained
-	StateDir    string // directory of its own for the last-good store; empty: nothing is kept
+	Socket      string // Unix socket that Envoy's xDS cluster connects to; its directory must exist
+	AdminSocket string // Envoy's admin socket; if empty, warming resources and the drain time are unknown
+	StateDir    string // dedicated directory for the last known good configuration; empty disables persistence
 
-	// Patience is how long nothing may move before Apply returns although something
-	// is still warming. Zero: 250 ms.
-	Patience time.Duration
+	// WarmingTimeout is how long Apply waits without progress before it returns with resources still
+	// warming. Defaults to 250ms.
+	WarmingTimeout time.Duration
 
-	Log        *slog.Logger          // nil: discard
-	Now        func() time.Time      // nil: time.Now
-	Registerer prometheus.Registerer // nil: no metrics
+	Log        *slog.Logger          // optional
+	Now        func() time.Time      // defaults to time.Now
+	Registerer prometheus.Registerer // optional
 }
 
 // Server is the local xDS server. Use New.
@@ -48,31 +47,31 @@ type Server struct {
 	log *slog.Logger
 	met *metrics
 
-	turn     chan struct{}  // holds one token: one Apply at a time
-	applies  chan *applying // to the loop, unbuffered
-	opened   chan *stream   // to the loop, unbuffered
-	closed   chan *stream   // to the loop, unbuffered
-	inbox    chan fromEnvoy // to the loop
-	pulse    chan struct{}  // of Observe; capacity 1
-	restored chan struct{}  // closed once Held is true, or will never be
-	stopped  chan struct{}  // closed when the loop has ended
+	applySlot chan struct{}       // semaphore that serializes Apply
+	applies   chan *pendingUpdate // to the loop, unbuffered
+	opened    chan *stream        // to the loop, unbuffered
+	closed    chan *stream        // to the loop, unbuffered
+	inbox     chan fromEnvoy      // to the loop
+	changed   chan struct{}       // returned by Observe; capacity 1
+	restored  chan struct{}       // closed once restoring has finished or failed
+	stopped   chan struct{}       // closed when the loop has ended
 
-	mu       sync.Mutex // guards what follows; written by the loop only
+	mu       sync.Mutex // guards the fields below, which only the loop writes
 	image    *lastgood.Image
 	observed resource.Observed
 }
 
-// applying is an Apply under way, or one that was answered and is not committed yet.
-type applying struct {
-	update resource.Update
-	done   chan resource.Outcome // capacity 1
-	told   bool                  // done has its outcome; of the loop only
+// pendingUpdate is an update from Apply that is not committed yet. Apply may already have returned.
+type pendingUpdate struct {
+	update  resource.Update
+	done    chan resource.Outcome // capacity 1
+	replied bool                  // the outcome was sent on done; owned by the loop
 }
 
-// tell answers an Apply, once.
-func (a *applying) tell(o resource.Outcome) {
-	if !a.told {
-		a.told = true
+// reply sends the outcome to Apply. Later calls have no effect.
+func (a *pendingUpdate) reply(o resource.Outcome) {
+	if !a.replied {
+		a.replied = true
 		a.done <- o
 	}
 }
@@ -88,8 +87,8 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Patience == 0 {
-		cfg.Patience = 250 * time.Millisecond
+	if cfg.WarmingTimeout == 0 {
+		cfg.WarmingTimeout = 250 * time.Millisecond
 	}
 	met, err := newMetrics(cfg.Registerer)
 	if err != nil {
@@ -97,40 +96,41 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{
 		cfg: cfg, log: cfg.Log, met: met,
-		turn:     make(chan struct{}, 1),
-		applies:  make(chan *applying),
-		opened:   make(chan *stream),
-		closed:   make(chan *stream),
-		inbox:    make(chan fromEnvoy, 16),
-		pulse:    make(chan struct{}, 1),
-		restored: make(chan struct{}),
-		stopped:  make(chan struct{}),
-		image:    lastgood.NewImage(),
+		applySlot: make(chan struct{}, 1),
+		applies:   make(chan *pendingUpdate),
+		opened:    make(chan *stream),
+		closed:    make(chan *stream),
+		inbox:     make(chan fromEnvoy, 16),
+		changed:   make(chan struct{}, 1),
+		restored:  make(chan struct{}),
+		stopped:   make(chan struct{}),
+		image:     lastgood.NewImage(),
 	}
-	s.turn <- struct{}{}
+	s.applySlot <- struct{}{}
 	return s, nil
 }
 
-// Apply makes the update what Envoy is to run and returns what Envoy says of all that
-// it is to run then. The update is relative to Held. Apply returns when Envoy has
-// answered for everything, with what is still warming as pending. It waits for the first
-// Envoy. When an Envoy goes before it has answered, and while none has come back, all that
-// none has answered for is pending: an Envoy that does not survive what it is given is to be
-// given what comes after that. It is waited for if that were too much to be said at once.
+// Apply sends Envoy an update, which is relative to Held, and returns the outcome for the whole
+// resulting configuration. It returns once Envoy has ACKed or NACKed everything; resources still
+// warming are reported as pending.
 //
-// If ctx ends first, Apply returns its error. Envoy is still brought to the update,
-// and Held shows it once that is done, unless another Apply comes before.
+// Apply waits for Envoy's first connection. After a disconnect it does not wait, and reports
+// unacknowledged resources as pending, so that an update that crashes Envoy cannot block its own fix.
+// The exception is a pending list too large to report.
+//
+// If ctx is done first, Apply returns its error. The update is still delivered and then appears in
+// Held, unless another Apply supersedes it.
 func (s *Server) Apply(ctx context.Context, u resource.Update) (resource.Outcome, error) {
 	stop := func() (resource.Outcome, error) {
 		return resource.Outcome{}, fmt.Errorf("apply %s: %w", u.Version, ctx.Err())
 	}
 	select {
-	case <-s.turn:
+	case <-s.applySlot:
 	case <-ctx.Done():
 		return stop()
 	}
-	defer func() { s.turn <- struct{}{} }()
-	a := &applying{update: u, done: make(chan resource.Outcome, 1)}
+	defer func() { s.applySlot <- struct{}{} }()
+	a := &pendingUpdate{update: u, done: make(chan resource.Outcome, 1)}
 	select {
 	case s.applies <- a:
 	case <-s.stopped:
@@ -148,8 +148,8 @@ func (s *Server) Apply(ctx context.Context, u resource.Update) (resource.Outcome
 	}
 }
 
-// Held returns what the controller sent and Envoy has answered for. It waits until Run
-// has read the last-good store.
+// Held returns the committed configuration: the controller's resources that Envoy has ACKed or NACKed.
+// It blocks until Run has restored the persisted state.
 func (s *Server) Held() resource.Held {
 	<-s.restored
 	s.mu.Lock()
@@ -162,8 +162,8 @@ func (s *Server) Held() resource.Held {
 	return resource.Held{Version: rec.Version, Resources: rs, Refused: rec.Refused, Mark: rec.Mark}
 }
 
-// Holds reports whether Held has a resource of that name, and false until Run has read the
-// last-good store.
+// Holds reports whether Held includes the named resource. It returns false until Run has restored the
+// persisted state.
 func (s *Server) Holds(name resource.Name) bool {
 	select {
 	case <-s.restored:
@@ -176,18 +176,18 @@ func (s *Server) Holds(name resource.Name) bool {
 	return held
 }
 
-// Observe returns a channel that receives when Observed has changed. It is for one
-// reader; changes that it is late for are one.
-func (s *Server) Observe() <-chan struct{} { return s.pulse }
+// Observe returns a channel that signals changes to Observed. It supports one reader, and coalesces
+// signals.
+func (s *Server) Observe() <-chan struct{} { return s.changed }
 
-// Observed returns what Envoy runs, as far as it is known.
+// Observed returns Envoy's last known state.
 func (s *Server) Observed() resource.Observed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.observed
 }
 
-// observe replaces what Observed returns, and pulses if it differs.
+// observe stores o and signals Observe if it has changed.
 func (s *Server) observe(o resource.Observed) {
 	s.mu.Lock()
 	same := equal(s.observed, o)
@@ -197,8 +197,8 @@ func (s *Server) observe(o resource.Observed) {
 		return
 	}
 	select {
-	case s.pulse <- struct{}{}:
-	default: // there is one that nobody has seen
+	case s.changed <- struct{}{}:
+	default: // a signal is already pending
 	}
 }
 

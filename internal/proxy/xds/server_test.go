@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const patience = 30 * time.Second // of a test, for what happens at once
+const testTimeout = 30 * time.Second // bounds operations that should complete immediately
 
 // serve runs a server until the test ends or stop is called.
 func serve(t *testing.T, cfg Config) (s *Server, stop func()) {
@@ -47,15 +47,15 @@ func serve(t *testing.T, cfg Config) (s *Server, stop func()) {
 	return s, stop
 }
 
-// fakeEnvoy asks for clusters, listeners and scopes, and answers all it is sent. It
-// refuses, by itself, resources of which refuse says so.
+// fakeEnvoy subscribes to clusters, listeners and scopes. It NACKs the resources that its refuse
+// function selects and ACKs the rest.
 type fakeEnvoy struct {
 	mu      sync.Mutex
 	got     []string // kind and names of each response
 	conn    *grpc.ClientConn
-	ended   chan error // capacity 1: how the stream ended
+	ended   chan error // receives the stream's final error; capacity 1
 	refuse  func(name string) bool
-	silence bool // it answers nothing
+	silence bool // never ACK or NACK
 }
 
 func dialEnvoy(t *testing.T, socket string, edit ...func(*fakeEnvoy)) *fakeEnvoy {
@@ -85,7 +85,7 @@ func dialEnvoy(t *testing.T, socket string, edit ...func(*fakeEnvoy)) *fakeEnvoy
 
 func (e *fakeEnvoy) hangUp() { _ = e.conn.Close() }
 
-// answer ends when the stream does.
+// answer replies to responses until the stream ends.
 func (e *fakeEnvoy) answer(stream discoveryv3.AggregatedDiscoveryService_DeltaAggregatedResourcesClient) error {
 	for {
 		r, err := stream.Recv()
@@ -119,7 +119,7 @@ func (e *fakeEnvoy) answer(stream discoveryv3.AggregatedDiscoveryService_DeltaAg
 	}
 }
 
-// take returns what was received since the last take.
+// take returns the responses received since the previous call.
 func (e *fakeEnvoy) take() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -130,7 +130,7 @@ func (e *fakeEnvoy) take() []string {
 
 func apply(t *testing.T, s *Server, u resource.Update) resource.Outcome {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	o, err := s.Apply(ctx, u)
 	if err != nil {
@@ -139,15 +139,15 @@ func apply(t *testing.T, s *Server, u resource.Update) resource.Outcome {
 	return o
 }
 
-// until waits for what the server observes.
+// until waits until the server's observed state satisfies ok.
 func until(t *testing.T, s *Server, what string, ok func(resource.Observed) bool) {
 	t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(testTimeout)
 	for !ok(s.Observed()) {
 		select {
 		case <-s.Observe():
 		case <-deadline:
-			t.Fatalf("not seen: %s; observed %+v", what, s.Observed())
+			t.Fatalf("timed out waiting for %q; observed %+v", what, s.Observed())
 		}
 	}
 }
@@ -159,12 +159,12 @@ func config(t *testing.T) Config {
 func TestOneNewScopeIsOneResponse(t *testing.T) {
 	cfg := config(t)
 	s, _ := serve(t, cfg)
-	w := newWorld(t)
+	w := newFakeController(t)
 	w.service(0, 1)
 	e := dialEnvoy(t, cfg.Socket)
 	apply(t, s, w.update(true))
 	if want := []string{"cluster ns/svc0/80", "scope h0.test", "listener "}; !sameSet(e.take(), want) {
-		t.Errorf("first came other than %q", want)
+		t.Errorf("the initial responses differ from %q", want)
 	}
 	w.scope("more.test", "ns/svc0/80")
 	w.trustBundle()
@@ -191,10 +191,10 @@ func sameSet(a, b []string) bool {
 	return slices.Equal(a, b)
 }
 
-func TestRefusedIsNamedAndTheRestIsLive(t *testing.T) {
+func TestRejectedResourceIsReportedAndRestApplied(t *testing.T) {
 	cfg := config(t)
 	s, _ := serve(t, cfg)
-	w := newWorld(t)
+	w := newFakeController(t)
 	w.cluster("good")
 	bad := w.cluster("bad")
 	dialEnvoy(t, cfg.Socket, func(e *fakeEnvoy) { e.refuse = func(n string) bool { return n == "bad" } })
@@ -211,10 +211,10 @@ func TestRefusedIsNamedAndTheRestIsLive(t *testing.T) {
 	}
 }
 
-func TestApplyWaitsForEnvoyAndContextEndsIt(t *testing.T) {
+func TestApplyWaitsForEnvoyUntilCanceled(t *testing.T) {
 	cfg := config(t)
 	s, _ := serve(t, cfg)
-	w := newWorld(t)
+	w := newFakeController(t)
 	w.cluster("a")
 	first := w.update(true)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -225,13 +225,13 @@ func TestApplyWaitsForEnvoyAndContextEndsIt(t *testing.T) {
 	}()
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
-		t.Fatalf("apply: %v, want that it was cancelled", err)
+		t.Fatalf("apply: %v, want context.Canceled", err)
 	}
 	if held := s.Held(); held.Version != "" || len(held.Resources) > 0 {
 		t.Errorf("held %+v before Envoy answered", held)
 	}
-	// The next is relative to what is held: nothing. Of the first, nothing is left.
-	w = newWorld(t)
+	// The next update is relative to the empty committed state, so it supersedes the first entirely.
+	w = newFakeController(t)
 	w.cluster("b")
 	second := w.update(false)
 	e := dialEnvoy(t, cfg.Socket)
@@ -246,17 +246,17 @@ func TestApplyWaitsForEnvoyAndContextEndsIt(t *testing.T) {
 	}
 }
 
-// An Envoy that dies of what it is given must not keep back what comes after that.
-func TestAnEnvoyThatGoesBeforeItAnswersHoldsNothingBack(t *testing.T) {
+// An update that crashes Envoy must not block later updates.
+func TestEnvoyDisconnectDoesNotBlockUpdates(t *testing.T) {
 	cfg := config(t)
 	s, _ := serve(t, cfg)
-	w := newWorld(t)
+	w := newFakeController(t)
 	w.cluster("good")
 	e := dialEnvoy(t, cfg.Socket)
 	first := w.update(true)
 	apply(t, s, first)
 	e.hangUp()
-	until(t, s, "that Envoy is gone", func(o resource.Observed) bool { return !o.EnvoyConnected })
+	until(t, s, "Envoy disconnected", func(o resource.Observed) bool { return !o.EnvoyConnected })
 
 	mute := dialEnvoy(t, cfg.Socket, func(e *fakeEnvoy) { e.silence = true })
 	until(t, s, "another Envoy", func(o resource.Observed) bool { return o.EnvoyConnected })
@@ -265,21 +265,21 @@ func TestAnEnvoyThatGoesBeforeItAnswersHoldsNothingBack(t *testing.T) {
 	go func(u resource.Update) { outcome <- apply(t, s, u) }(w.update(false))
 	mute.hangUp()
 	if o := <-outcome; len(o.Pending) != 1 || o.Pending[0] != bad {
-		t.Errorf("what nobody answered for: %+v, want that it is pending", o)
+		t.Errorf("outcome %+v, want the unacknowledged cluster pending", o)
 	}
 	if o := s.Observed(); o.Version != first.Version {
 		t.Errorf("observed version %s, want the first", o.Version)
 	}
-	// While there is none, everything is taken in, each relative to the one before.
+	// While Envoy is down, each update is accepted relative to the previous one.
 	w.drop(bad)
 	next := w.cluster("next")
 	if o := apply(t, s, w.update(false)); len(o.Pending) != 1 || o.Pending[0] != next {
-		t.Errorf("without an Envoy: %+v, want that it is pending", o)
+		t.Errorf("without an Envoy: %+v, want the new cluster pending", o)
 	}
 	last := w.cluster("last")
 	newest := w.update(false)
 	if o := apply(t, s, newest); !slices.Equal(o.Pending, []resource.Name{last, next}) {
-		t.Errorf("without an Envoy: %+v, want that both are pending", o)
+		t.Errorf("without an Envoy: %+v, want both new clusters pending", o)
 	}
 	e = dialEnvoy(t, cfg.Socket)
 	until(t, s, "the newest version", func(o resource.Observed) bool { return o.Version == newest.Version && len(o.Pending) == 0 })
@@ -295,7 +295,7 @@ func TestAnEnvoyThatGoesBeforeItAnswersHoldsNothingBack(t *testing.T) {
 func TestNewestStreamIsServed(t *testing.T) {
 	cfg := config(t)
 	s, _ := serve(t, cfg)
-	w := newWorld(t)
+	w := newFakeController(t)
 	w.cluster("a")
 	old := dialEnvoy(t, cfg.Socket, func(e *fakeEnvoy) { e.silence = true })
 	until(t, s, "connected", func(o resource.Observed) bool { return o.EnvoyConnected })
@@ -315,7 +315,7 @@ func TestLastGoodIsServedBeforeAnythingIsReceived(t *testing.T) {
 	cfg := config(t)
 	cfg.StateDir = filepath.Join(t.TempDir(), "state")
 	s, stop := serve(t, cfg)
-	w := newWorld(t)
+	w := newFakeController(t)
 	w.cluster("good")
 	w.cluster("turns")
 	bad := false
@@ -339,7 +339,7 @@ func TestLastGoodIsServedBeforeAnythingIsReceived(t *testing.T) {
 	if o := s.Observed(); o.Configured || o.Version != want.Version {
 		t.Errorf("observed %+v before Envoy was there", o)
 	}
-	// It is the content that was accepted that is served.
+	// The last accepted version is served in place of the rejected one.
 	e := dialEnvoy(t, cfg.Socket)
 	until(t, s, "configured", func(o resource.Observed) bool { return o.Configured && len(o.Refused) == 1 })
 	if got := e.take(); !slices.Contains(got, "cluster good,turns") {
@@ -347,9 +347,9 @@ func TestLastGoodIsServedBeforeAnythingIsReceived(t *testing.T) {
 	}
 }
 
-func TestSocketIsForOneServerAndItsOwner(t *testing.T) {
+func TestSocketIsExclusiveAndPrivate(t *testing.T) {
 	cfg := config(t)
-	// A stale socket, as a killed process leaves it.
+	// Leave a stale socket, as a killed process would.
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: cfg.Socket, Net: "unix"})
 	if err != nil {
 		t.Fatal(err)
@@ -369,7 +369,7 @@ func TestSocketIsForOneServerAndItsOwner(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := second.Run(context.Background()); err == nil || !strings.Contains(err.Error(), "another process serves it") {
+	if err := second.Run(context.Background()); err == nil || !strings.Contains(err.Error(), "in use by another process") {
 		t.Errorf("a second server: %v", err)
 	}
 	if held := second.Held(); held.Version != "" {
@@ -390,9 +390,9 @@ func TestSocketIsForOneServerAndItsOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := third.Run(context.Background()); err == nil || !strings.Contains(err.Error(), "not a socket") {
-		t.Errorf("a file in the way: %v", err)
+		t.Errorf("Run with a regular file at the socket path: %v", err)
 	}
 	if b, err := os.ReadFile(cfg.Socket); string(b) != "precious" {
-		t.Errorf("the file in the way is now %q (%v)", b, err)
+		t.Errorf("the file at the socket path was changed to %q (%v)", b, err)
 	}
 }

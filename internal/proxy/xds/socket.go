@@ -9,16 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socket is a listening Unix socket that no two processes serve.
+// socket is a listening Unix socket, with a lock file that excludes other processes.
 type socket struct {
 	net.Listener
 	path string
 	lock *os.File
 }
 
-// listen takes the path over. A stale socket there is replaced in one step; one that
-// another process serves is an error, and so is anything that is not a socket. The
-// socket has mode 0600 from the moment it can be found.
+// listen opens a socket at path, atomically replacing a stale one. It fails if another process serves
+// the path or it is not a socket. The socket has mode 0600 before it appears at path.
 func listen(path string) (*socket, error) {
 	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -33,10 +32,10 @@ func listen(path string) (*socket, error) {
 
 func bind(path string, lock *os.File) (net.Listener, error) {
 	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		return nil, fmt.Errorf("another process serves it: %w", err)
+		return nil, fmt.Errorf("the socket is in use by another process: %w", err)
 	}
 	if fi, err := os.Lstat(path); err == nil && fi.Mode().Type() != os.ModeSocket {
-		return nil, errors.New("there is something that is not a socket")
+		return nil, errors.New("the path exists and is not a socket")
 	}
 	tmp := path + ".new"
 	if err := os.RemoveAll(tmp); err != nil {
@@ -57,7 +56,7 @@ func bind(path string, lock *os.File) (net.Listener, error) {
 	return l, nil
 }
 
-// release removes the socket and lets another process have the path.
+// release removes the socket and releases the lock.
 func (s *socket) release() error {
 	err := os.Remove(s.path)
 	if errors.Is(err, os.ErrNotExist) {

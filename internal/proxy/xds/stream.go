@@ -11,40 +11,40 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// outboxSize is more than can be unanswered at a time: one response of each kind, and
-// those that Envoy withholds its answer to.
+// outboxSize exceeds the maximum number of in-flight responses: one of each kind, plus the extra
+// secret and cluster responses that package delta allows.
 const outboxSize = 32
 
-// stream is one connection of Envoy. The loop owns which one is served.
+// stream is one xDS stream from Envoy. The loop decides which stream is active.
 type stream struct {
-	outbox chan *discoveryv3.DeltaDiscoveryResponse // from the loop
-	over   chan struct{}                            // closed by the loop: another took its place, or it is stuck
-	known  bool                                     // Envoy has said who it is; the loop's
+	outbox  chan *discoveryv3.DeltaDiscoveryResponse // from the loop
+	aborted chan struct{}                            // closed by the loop when the stream is replaced or stuck
+	known   bool                                     // Envoy has sent its node information; owned by the loop
 }
 
-// fromEnvoy is one request and where it came from.
+// fromEnvoy is a request and the stream it arrived on.
 type fromEnvoy struct {
 	stream *stream
 	req    *discoveryv3.DeltaDiscoveryRequest
 }
 
-// service is what Envoy calls.
+// service implements the aggregated discovery service (ADS).
 type service struct {
 	discoveryv3.UnimplementedAggregatedDiscoveryServiceServer
 	*Server
 }
 
-// DeltaAggregatedResources serves one stream. The newest one is served: Envoy has only
-// one, and may open it before the end of the last has been noticed.
+// DeltaAggregatedResources serves one stream. A new stream replaces the previous one, because Envoy
+// uses only one and may reconnect before the server notices the disconnect.
 func (s service) DeltaAggregatedResources(g discoveryv3.AggregatedDiscoveryService_DeltaAggregatedResourcesServer) error {
 	ctx := g.Context()
-	st := &stream{outbox: make(chan *discoveryv3.DeltaDiscoveryResponse, outboxSize), over: make(chan struct{})}
+	st := &stream{outbox: make(chan *discoveryv3.DeltaDiscoveryResponse, outboxSize), aborted: make(chan struct{})}
 	select {
 	case s.opened <- st:
 	case <-s.stopped:
 		return status.Error(codes.Unavailable, "stopped")
 	case <-ctx.Done():
-		return ctx.Err() //nolint:wrapcheck // gRPC's own
+		return ctx.Err() //nolint:wrapcheck // returned to gRPC unchanged
 	}
 	defer func() {
 		select {
@@ -53,18 +53,18 @@ func (s service) DeltaAggregatedResources(g discoveryv3.AggregatedDiscoveryServi
 		}
 	}()
 	received := make(chan error, 1)
-	// Ends when the stream does, which is when this function returns.
+	// The goroutine exits when this function returns, which ends the stream.
 	go func() { received <- s.receive(ctx, st, g.Recv) }()
-	// Exits: Envoy went away, another stream took over, or the server stops.
+	// Runs until Envoy disconnects, another stream takes over, or the server stops.
 	for {
 		select {
 		case r := <-st.outbox:
 			if err := g.Send(r); err != nil {
-				return err //nolint:wrapcheck // gRPC's own
+				return err //nolint:wrapcheck // returned to gRPC unchanged
 			}
 		case err := <-received:
 			return err
-		case <-st.over:
+		case <-st.aborted:
 			return status.Error(codes.Aborted, "another stream has taken over")
 		case <-s.stopped:
 			return status.Error(codes.Unavailable, "stopped")
@@ -72,7 +72,7 @@ func (s service) DeltaAggregatedResources(g discoveryv3.AggregatedDiscoveryServi
 	}
 }
 
-// receive hands requests to the loop. Exits: the stream ends.
+// receive forwards requests to the loop until the stream ends.
 func (s service) receive(ctx context.Context, st *stream, recv func() (*discoveryv3.DeltaDiscoveryRequest, error)) error {
 	for {
 		req, err := recv()
@@ -82,14 +82,14 @@ func (s service) receive(ctx context.Context, st *stream, recv func() (*discover
 		select {
 		case s.inbox <- fromEnvoy{stream: st, req: req}:
 		case <-ctx.Done():
-			return ctx.Err() //nolint:wrapcheck // gRPC's own
+			return ctx.Err() //nolint:wrapcheck // returned to gRPC unchanged
 		case <-s.stopped:
 			return status.Error(codes.Unavailable, "stopped")
 		}
 	}
 }
 
-// envoyVersion reads what Envoy says of itself: "1.40.0".
+// envoyVersion returns the version that a node reports, such as "1.40.0".
 func envoyVersion(n *corev3.Node) string {
 	v := n.GetUserAgentBuildVersion().GetVersion()
 	if v == nil {
@@ -98,7 +98,7 @@ func envoyVersion(n *corev3.Node) string {
 	return fmt.Sprintf("%d.%d.%d", v.GetMajorNumber(), v.GetMinorNumber(), v.GetPatch())
 }
 
-// request and response are messages as the debug log shows them: no contents.
+// request and response format xDS messages for the debug log, without resource payloads.
 type (
 	request struct {
 		*discoveryv3.DeltaDiscoveryRequest

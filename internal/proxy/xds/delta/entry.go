@@ -7,33 +7,33 @@ import (
 	"aether.io/aether/internal/proxy/xds/kind"
 )
 
-// entry is one name: what is wanted, what Envoy last accepted, and which of the two
-// it has refused.
+// entry tracks one resource: its desired version, its last accepted version, and whether Envoy has
+// rejected either.
 type entry struct {
-	want *resource.Resource // nil: it is to be removed
-	live *resource.Resource // nil: nothing was ever accepted
-	bad  []refusal          // of want or live, at most one each
-	uses []string           // of a live listener: the subscriptions to scopes that it shares
+	want       *resource.Resource // nil if the resource is to be removed
+	live       *resource.Resource // nil if no version was accepted
+	rejections []rejection        // at most one each for want and live
+	uses       []string           // listeners only: the live version's scope subscriptions
 }
 
-// refusal is of one content.
-type refusal struct {
+// rejection records a NACK of one version.
+type rejection struct {
 	hash   resource.Hash
 	detail string
-	again  bool // it is to be offered once more
+	retry  bool // resend this version once more
 }
 
-func (e *entry) refusal(h resource.Hash) *refusal {
-	for i := range e.bad {
-		if e.bad[i].hash == h {
-			return &e.bad[i]
+func (e *entry) rejection(h resource.Hash) *rejection {
+	for i := range e.rejections {
+		if e.rejections[i].hash == h {
+			return &e.rejections[i]
 		}
 	}
 	return nil
 }
 
-// target is what Envoy is to run: what is wanted or, while that is refused, what it
-// accepted before.
+// target returns the version that Envoy should run: the desired one or, if that was rejected, the last
+// accepted one. It returns nil if neither is usable.
 func (e *entry) target() *resource.Resource {
 	if e == nil || e.want == nil {
 		return nil
@@ -42,52 +42,52 @@ func (e *entry) target() *resource.Resource {
 		if r == nil {
 			continue
 		}
-		if bad := e.refusal(r.Hash); bad == nil || bad.again {
+		if bad := e.rejection(r.Hash); bad == nil || bad.retry {
 			return r
 		}
 	}
 	return nil
 }
 
-func (e *entry) refuse(h resource.Hash, detail string) {
-	if bad := e.refusal(h); bad != nil {
-		bad.detail, bad.again = detail, false
+func (e *entry) reject(h resource.Hash, detail string) {
+	if bad := e.rejection(h); bad != nil {
+		bad.detail, bad.retry = detail, false
 		return
 	}
-	e.bad = append(e.bad, refusal{hash: h, detail: detail})
+	e.rejections = append(e.rejections, rejection{hash: h, detail: detail})
 }
 
-// accept makes res what is live.
+// accept makes res the live version.
 func (e *entry) accept(k kind.Kind, res *resource.Resource) {
 	if e.live = res; k == kind.Listeners {
 		e.uses = kind.ScopesOf(res)
 	}
-	e.bad = slices.DeleteFunc(e.bad, func(r refusal) bool { return r.hash == res.Hash })
+	e.rejections = slices.DeleteFunc(e.rejections, func(r rejection) bool { return r.hash == res.Hash })
 }
 
-// settle brings the book's lists of refusals in line with the entry of that name,
-// and forgets refusals of contents that are no longer wanted nor live.
-func (b *Book) settle(s *state, name string) {
+// syncRejections updates the Tracker's indexes of rejected resources from the named entry. It drops rejections
+// of versions that are neither desired nor live.
+func (b *Tracker) syncRejections(s *state, name string) {
 	n := resource.Name{TypeURL: s.kind.TypeURL(), Name: name}
 	e := s.entries[name]
 	waits := false
 	if e != nil {
 		is := func(r *resource.Resource, h resource.Hash) bool { return r != nil && r.Hash == h }
-		e.bad = slices.DeleteFunc(e.bad, func(r refusal) bool {
+		e.rejections = slices.DeleteFunc(e.rejections, func(r rejection) bool {
 			return e.want == nil || !is(e.want, r.hash) && !is(e.live, r.hash)
 		})
-		waits = slices.ContainsFunc(e.bad, func(r refusal) bool { return kind.Environmental(r.detail) })
+		waits = slices.ContainsFunc(e.rejections, func(r rejection) bool { return kind.Transient(r.detail) })
 	}
 	if waits {
-		b.waiting[n] = struct{}{}
+		b.retryable[n] = struct{}{}
 	} else {
-		delete(b.waiting, n)
+		delete(b.retryable, n)
 	}
-	old, was := b.refused[n]
+	old, was := b.rejected[n]
 	var now resource.Refusal
 	is := false
 	if e != nil && e.want != nil {
-		if r := e.refusal(e.want.Hash); r != nil {
+		if r := e.rejection(e.want.Hash); r != nil {
 			now, is = resource.Refusal{Name: n, Hash: r.hash, Detail: r.detail}, true
 		}
 	}
@@ -96,18 +96,18 @@ func (b *Book) settle(s *state, name string) {
 	}
 	b.touched[n] = struct{}{}
 	if is {
-		b.refused[n] = now
+		b.rejected[n] = now
 	} else {
-		delete(b.refused, n)
+		delete(b.rejected, n)
 	}
 }
 
-// touch decides whether the name must be sent, removed or neither. force: send it
-// even if Envoy has it.
+// touch decides whether the named resource must be sent, removed or left alone. force sends it even if
+// Envoy already has it.
 func (s *state) touch(name string, force bool) {
 	force = force || s.dirty[name]
 	delete(s.dirty, name)
-	delete(s.gone, name)
+	delete(s.removals, name)
 	t := s.entries[name].target()
 	have, known := s.have[name]
 	_, asked := s.names[name]
@@ -118,14 +118,14 @@ func (s *state) touch(name string, force bool) {
 	case t != nil && (!known || have != t.Hash):
 		s.dirty[name] = false
 	case t == nil && known && have != absent:
-		s.gone[name] = struct{}{}
+		s.removals[name] = struct{}{}
 	}
 	if e := s.entries[name]; e != nil && e.want == nil && !known && !s.sent(name) {
 		delete(s.entries, name)
 	}
 }
 
-// sent reports whether the name is in a response that is not answered.
+// sent reports whether the named resource is in an in-flight response.
 func (s *state) sent(name string) bool {
 	for _, b := range s.inflight {
 		if slices.ContainsFunc(b.items, func(i item) bool { return i.name == name }) {

@@ -15,29 +15,29 @@ import (
 	"aether.io/aether/internal/proxy/xds/kind"
 )
 
-// model behaves as Envoy 1.40.0 was seen to behave, its traps included. A resource is
-// bad if its encoding contains "BAD".
+// model simulates the observed xDS behavior of Envoy 1.40.0, including its quirks. It rejects any
+// resource whose encoding contains "BAD".
 type model struct {
 	responses int
-	claims    map[kind.Kind]map[string]string // what it believes to have, per kind
+	claims    map[kind.Kind]map[string]string // versions that it reports on reconnect
 
 	clusters  map[string]*clusterIn
 	scopes    map[string]string // in use by workers: name to cluster
-	known     map[string]string // by name, contents that it takes for being in use
+	known     map[string]string // scope payloads that it considers applied, by name
 	listeners map[string]string
-	endpoints map[string]string                    // asked for by name: content
-	withheld  []*discoveryv3.DeltaDiscoveryRequest // about clusters, while any is warming
-	excused   map[string]bool                      // scopes that run an older content than is wanted
+	endpoints map[string]string                    // payloads of the subscribed names
+	withheld  []*discoveryv3.DeltaDiscoveryRequest // cluster requests, delayed while any cluster is warming
+	exempt    map[string]bool                      // scopes that run an older version than desired
 
 	asked   map[kind.Kind]bool
 	outbox  []*discoveryv3.DeltaDiscoveryRequest
-	problem error // what must never be seen
+	problem error // first invariant violation
 }
 
 type clusterIn struct {
 	content string
 	warm    bool
-	was     bool // an earlier content is warm
+	was     bool // an earlier version is warm
 }
 
 func newModel() *model {
@@ -51,32 +51,32 @@ func newModel() *model {
 	return m
 }
 
-// connect opens a stream: what it sends first.
+// connect opens a stream and queues the initial requests.
 func (m *model) connect() {
 	m.outbox, m.asked, m.withheld = nil, map[kind.Kind]bool{}, nil
-	m.ask(kind.Clusters)
+	m.subscribe(kind.Clusters)
 	if len(m.endpoints) > 0 {
-		m.ask(kind.Endpoints, slices.Sorted(maps.Keys(m.endpoints))...)
+		m.subscribe(kind.Endpoints, slices.Sorted(maps.Keys(m.endpoints))...)
 	}
-	m.ask(kind.Listeners)
+	m.subscribe(kind.Listeners)
 	if len(m.listeners) > 0 {
-		m.ask(kind.Scopes)
+		m.subscribe(kind.Scopes)
 	}
 }
 
-func (m *model) ask(k kind.Kind, names ...string) {
+func (m *model) subscribe(k kind.Kind, names ...string) {
 	r := &discoveryv3.DeltaDiscoveryRequest{TypeUrl: k.TypeURL(), ResourceNamesSubscribe: names}
 	if !m.asked[k] {
 		m.asked[k] = true
 		r.InitialResourceVersions = maps.Clone(m.claims[k])
 	} else if len(names) == 0 {
-		return // a wildcard is asked for once
+		return // a wildcard subscription is sent only once
 	}
-	m.say(k, r)
+	m.enqueue(k, r)
 }
 
-// say queues a request. Those about clusters wait while any cluster is warming.
-func (m *model) say(k kind.Kind, r *discoveryv3.DeltaDiscoveryRequest) {
+// enqueue queues a request. Cluster requests are delayed while any cluster is warming.
+func (m *model) enqueue(k kind.Kind, r *discoveryv3.DeltaDiscoveryRequest) {
 	if k == kind.Clusters && m.warming() {
 		m.withheld = append(m.withheld, r)
 		return
@@ -93,12 +93,12 @@ func (m *model) warming() bool {
 	return false
 }
 
-// receive handles a response and queues what Envoy says to it.
+// receive handles a response and queues the ACK or NACK.
 func (m *model) receive(r *discoveryv3.DeltaDiscoveryResponse) {
 	m.responses++
 	k, _ := kind.Of(r.GetTypeUrl())
 	if !m.asked[k] {
-		m.fail("response of %s, which nobody asked for", k)
+		m.fail("%s response without a subscription", k)
 		return
 	}
 	var err error
@@ -122,8 +122,8 @@ func (m *model) reply(k kind.Kind, r *discoveryv3.DeltaDiscoveryResponse, err er
 	if err != nil {
 		req.ErrorDetail = &statuspb.Status{Code: 13, Message: err.Error()}
 	} else if k != kind.Scopes || len(m.listeners) > 0 {
-		// Envoy claims scopes that it has not read, too. That, followed by a refusal that
-		// is lost, followed by a restart of our process, is not defended against.
+		// Real Envoy also reports versions of scopes that it has not validated. The model omits this,
+		// because the Tracker does not handle it when a lost NACK and a proxy restart follow.
 		for _, x := range r.GetResources() {
 			m.claims[k][x.GetName()] = x.GetVersion()
 		}
@@ -131,15 +131,15 @@ func (m *model) reply(k kind.Kind, r *discoveryv3.DeltaDiscoveryResponse, err er
 	for _, n := range r.GetRemovedResources() {
 		delete(m.claims[k], n)
 	}
-	m.say(k, req)
+	m.enqueue(k, req)
 }
 
 func bad(x *discoveryv3.Resource) bool {
 	return strings.Contains(string(x.GetResource().GetValue()), "BAD")
 }
 
-// onClusters applies each by itself and withholds the answer until all are warm.
-// "BADLY" is one that cannot be decoded.
+// onClusters applies each cluster independently and delays its reply until all are warm. "BADLY"
+// simulates a decoding error, which rejects the whole response.
 func (m *model) onClusters(r *discoveryv3.DeltaDiscoveryResponse) {
 	for _, x := range r.GetResources() {
 		if strings.Contains(string(x.GetResource().GetValue()), "BADLY") {
@@ -150,11 +150,11 @@ func (m *model) onClusters(r *discoveryv3.DeltaDiscoveryResponse) {
 	for _, n := range r.GetRemovedResources() {
 		for _, s := range slices.Sorted(maps.Keys(m.scopes)) {
 			c := m.scopes[s]
-			if c == n && m.clusters[n] != nil && !m.excused[s] {
-				m.fail("cluster %s is removed while scope %s leads to it", n, s)
+			if c == n && m.clusters[n] != nil && !m.exempt[s] {
+				m.fail("cluster %s was removed while scope %s routes to it", n, s)
 			}
 		}
-		delete(m.clusters, n) // a warming one cannot be among them: it would not have been answered for
+		delete(m.clusters, n) // never a warming cluster, because removals wait for the ACK
 		if _, ok := m.endpoints[n]; ok {
 			delete(m.endpoints, n)
 			m.outbox = append(m.outbox, &discoveryv3.DeltaDiscoveryRequest{
@@ -174,7 +174,7 @@ func (m *model) onClusters(r *discoveryv3.DeltaDiscoveryResponse) {
 			m.clusters[n] = &clusterIn{content: v, was: old != nil && (old.warm || old.was)}
 			if _, ok := m.endpoints[n]; !ok {
 				m.endpoints[n] = ""
-				m.ask(kind.Endpoints, n)
+				m.subscribe(kind.Endpoints, n)
 			}
 		}
 	}
@@ -185,7 +185,7 @@ func (m *model) onClusters(r *discoveryv3.DeltaDiscoveryResponse) {
 	m.reply(kind.Clusters, r, err)
 }
 
-// onEndpoints stops at the first bad one.
+// onEndpoints applies endpoints up to the first invalid resource.
 func (m *model) onEndpoints(r *discoveryv3.DeltaDiscoveryResponse) error {
 	for _, x := range r.GetResources() {
 		if bad(x) {
@@ -193,7 +193,7 @@ func (m *model) onEndpoints(r *discoveryv3.DeltaDiscoveryResponse) error {
 		}
 		n := x.GetName()
 		if _, ok := m.endpoints[n]; !ok {
-			continue // nobody watches it
+			continue // not subscribed
 		}
 		m.endpoints[n] = string(x.GetResource().GetValue())
 		if c := m.clusters[n]; c != nil {
@@ -207,10 +207,11 @@ func (m *model) onEndpoints(r *discoveryv3.DeltaDiscoveryResponse) error {
 	return nil
 }
 
-// onScopes takes all or none, but remembers those before the bad one.
+// onScopes applies all scopes or none. Like Envoy, it still records those before an invalid one as
+// applied.
 func (m *model) onScopes(r *discoveryv3.DeltaDiscoveryResponse) error {
 	if len(m.listeners) == 0 {
-		return nil // nobody watches
+		return nil // no listener uses scopes
 	}
 	use := map[string]string{}
 	for _, n := range r.GetRemovedResources() {
@@ -233,8 +234,8 @@ func (m *model) onScopes(r *discoveryv3.DeltaDiscoveryResponse) error {
 		use[n] = s.GetRouteConfiguration().GetVirtualHosts()[0].GetRoutes()[0].GetRoute().GetCluster()
 	}
 	for n, c := range use {
-		if in := m.clusters[c]; !m.excused[n] && (in == nil || !in.warm && !in.was) {
-			m.fail("scope %s leads to cluster %s, which is not there", n, c)
+		if in := m.clusters[c]; !m.exempt[n] && (in == nil || !in.warm && !in.was) {
+			m.fail("scope %s routes to missing cluster %s", n, c)
 		}
 		m.scopes[n] = c
 	}
@@ -245,7 +246,7 @@ func (m *model) onListeners(r *discoveryv3.DeltaDiscoveryResponse) error {
 	for _, n := range r.GetRemovedResources() {
 		delete(m.listeners, n)
 	}
-	if len(m.listeners) == 0 { // the shared subscription goes with the last of them
+	if len(m.listeners) == 0 { // the shared scope subscription ends with the last listener
 		clear(m.scopes)
 		clear(m.known)
 	}
@@ -259,7 +260,7 @@ func (m *model) onListeners(r *discoveryv3.DeltaDiscoveryResponse) error {
 		m.listeners[x.GetName()] = string(x.GetResource().GetValue())
 	}
 	if len(m.listeners) > 0 {
-		m.ask(kind.Scopes)
+		m.subscribe(kind.Scopes)
 	}
 	if refused.Len() > 0 {
 		return errors.New("Error adding/updating listener(s) " + refused.String())

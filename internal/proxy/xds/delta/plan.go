@@ -10,33 +10,33 @@ import (
 )
 
 const (
-	maxResponse = 4 << 20 // bytes of payload in one response, if it has more than one resource
-	maxInflight = 8       // responses of one kind, where it may be more than one: secrets, and clusters with Hold
-	maxFresh    = 64      // new clusters up to which each payload is searched for their names
+	maxResponse        = 4 << 20 // payload bytes per response; a single resource may exceed it
+	maxInflight        = 8       // responses per kind; only secrets and warming clusters can have more than one
+	maxMissingClusters = 64      // with more new clusters than this, assume that every scope and listener uses one
 )
 
-// Next returns the responses that can be sent now. They must be sent in this order.
+// Next returns the responses that are ready. They must be sent in order.
 //
-// Additions and changes go first: clusters, right behind them their endpoints, then
-// the scopes and listeners that mention no cluster which Envoy does not have yet;
-// listeners behind scopes. What each kind is sent next waits for the answer to what
-// it was sent before. When nothing is left of them, removals go, in the opposite
-// order, each kind waiting for the answers to the one before. Scopes that connections may
-// still look up are kept; see keep.
-func (b *Book) Next() []*discoveryv3.DeltaDiscoveryResponse {
+// Additions and changes come first: clusters, their endpoints, scopes, then listeners. A scope or
+// listener waits until Envoy has every cluster it refers to. Each kind waits for the ACK or NACK of
+// its previous response.
+//
+// Removals follow in reverse order, one kind at a time. Scopes that draining connections may use are
+// retained; see retainScopes.
+func (b *Tracker) Next() []*discoveryv3.DeltaDiscoveryResponse {
 	if !b.open || !b.loaded {
 		return nil
 	}
 	var out []*discoveryv3.DeltaDiscoveryResponse
 	for k := range kind.Kind(kind.Count) {
-		for t := b.offer(k); t != nil; t = b.offer(k) { // Exits: it is busy, or nothing is left
+		for t := b.nextBatch(k); t != nil; t = b.nextBatch(k) { // until the kind is busy or has nothing to send
 			out = append(out, b.send(k, t))
 		}
 	}
-	if b.quiet() {
-		b.keep()
+	if b.readyForRemovals() {
+		b.retainScopes()
 		for _, k := range []kind.Kind{kind.Listeners, kind.Scopes, kind.Clusters, kind.Endpoints, kind.Secrets, kind.Runtime} {
-			if t := b.kinds[k].withdraw(); t != nil {
+			if t := b.kinds[k].takeRemovals(); t != nil {
 				return append(out, b.send(k, t))
 			}
 		}
@@ -44,22 +44,22 @@ func (b *Book) Next() []*discoveryv3.DeltaDiscoveryResponse {
 	return out
 }
 
-// Settled reports whether everything that can be done is done and answered. It is
-// true of a Book whose Next returned nothing.
-func (b *Book) Settled() bool {
+// Settled reports whether Envoy has ACKed or NACKed everything that can currently be sent. It is
+// meaningful only after a call to Next.
+func (b *Tracker) Settled() bool {
 	if !b.open || !b.loaded || b.scopesDue || !b.kinds[kind.Clusters].answered || !b.kinds[kind.Listeners].answered {
 		return false
 	}
 	for k := range kind.Kind(kind.Count) {
-		if s := &b.kinds[k]; len(s.groups) > 0 || s.owed() {
+		if s := &b.kinds[k]; len(s.groups) > 0 || s.awaitingReply() {
 			return false
 		}
 	}
 	return true
 }
 
-// quiet: no addition or change is left, so removals may go.
-func (b *Book) quiet() bool {
+// readyForRemovals reports whether all additions and changes are complete, so that removals can be sent.
+func (b *Tracker) readyForRemovals() bool {
 	for k := range kind.Kind(kind.Count) {
 		if len(b.kinds[k].dirty) > 0 {
 			return false
@@ -68,18 +68,18 @@ func (b *Book) quiet() bool {
 	return b.Settled()
 }
 
-// busy: what was sent before must be answered first.
+// busy reports whether the next response must wait for an ACK or NACK.
 func (s *state) busy() bool {
-	return s.kind != kind.Secrets && s.owed() || len(s.inflight) >= maxInflight
+	return s.kind != kind.Secrets && s.awaitingReply() || len(s.inflight) >= maxInflight
 }
 
-// owed: Envoy has not answered, and does not withhold it.
-func (s *state) owed() bool {
+// awaitingReply reports whether an ACK or NACK is outstanding, other than one delayed by warming.
+func (s *state) awaitingReply() bool {
 	return slices.ContainsFunc(s.inflight, func(t *batch) bool { return !t.held })
 }
 
-// offer takes the next additions and changes of a kind; nil: there are none now.
-func (b *Book) offer(k kind.Kind) *batch {
+// nextBatch dequeues the next batch of additions and changes for a kind, or returns nil if none is ready.
+func (b *Tracker) nextBatch(k kind.Kind) *batch {
 	s := &b.kinds[k]
 	if !s.subscribed || s.busy() {
 		return nil
@@ -87,11 +87,11 @@ func (b *Book) offer(k kind.Kind) *batch {
 	late := k == kind.Scopes || k == kind.Listeners
 	if scopes := &b.kinds[kind.Scopes]; k == kind.Listeners &&
 		(scopes.busy() || len(scopes.dirty) > 0 && b.kinds[kind.Clusters].busy()) || late && !b.kinds[kind.Clusters].answered {
-		return nil // listeners change over to scopes that are there
+		return nil // send dependencies first: clusters before scopes, and scopes before listeners
 	}
 	var fresh [][]byte
 	if late {
-		fresh = b.fresh()
+		fresh = b.missingClusters()
 	}
 	t := &batch{items: s.take(fresh)}
 	if len(t.items) == 0 && (s.answered || k.Named() || len(s.dirty) > 0) {
@@ -102,14 +102,13 @@ func (b *Book) offer(k kind.Kind) *batch {
 	}
 	if k == kind.Listeners {
 		t.removed = s.replaced(t.items)
-		t.again = b.kinds[kind.Scopes].subscribed
+		t.scopesSubscribed = b.kinds[kind.Scopes].subscribed
 	}
 	return t
 }
 
-// take removes from groups or dirty what one response can hold of it.
+// take dequeues the items for one response. Bisection groups take priority over dirty resources.
 func (s *state) take(fresh [][]byte) []item {
-	// Exits: each turn uses up a group.
 	for len(s.groups) > 0 {
 		names := s.groups[0]
 		s.groups = s.groups[1:]
@@ -131,11 +130,11 @@ func (s *state) pick(names []string, fresh [][]byte) []item {
 		}
 		if t != nil {
 			if kind.Mentions(t.Payload, fresh) {
-				s.dirty[n] = true // if it came from a group
+				s.dirty[n] = true // a name from a bisection group may not be dirty yet
 				continue
 			}
-			// Secrets go one by one: of one that it refused with others Envoy remembers
-			// that it has seen it, and would accept it unread when it comes alone.
+			// Send secrets one at a time. Envoy remembers a secret that it rejected in a batch, and
+			// would ACK it without validation if it were resent alone.
 			size += len(t.Payload)
 			if len(items) > 0 && (size > maxResponse || s.kind == kind.Secrets) {
 				s.dirty[n] = true
@@ -148,11 +147,10 @@ func (s *state) pick(names []string, fresh [][]byte) []item {
 	return items
 }
 
-// pushEndpoints makes the endpoints of those clusters follow them at once: Envoy
-// waits for them again after every change of a cluster, and does not ask.
-// Before the first answer to clusters Envoy has not begun to listen for any but
-// those that it names.
-func (b *Book) pushEndpoints(clusters []item) {
+// pushEndpoints queues the endpoints of the given clusters. After each cluster change, Envoy waits for
+// the endpoints again without requesting them. Until its first reply to a cluster response, it accepts
+// only endpoints that it has subscribed to.
+func (b *Tracker) pushEndpoints(clusters []item) {
 	s := &b.kinds[kind.Endpoints]
 	if !s.subscribed {
 		return
@@ -168,10 +166,10 @@ func (b *Book) pushEndpoints(clusters []item) {
 	}
 }
 
-// replaced takes the listeners that are to be removed and whose port one of the new
-// ones takes over: Envoy hands the socket on if both are in one response.
+// replaced dequeues the removals of listeners whose port an added listener takes over. Envoy reuses
+// the socket if both changes are in one response.
 func (s *state) replaced(added []item) []string {
-	if len(s.gone) == 0 {
+	if len(s.removals) == 0 {
 		return nil
 	}
 	taken := map[uint32]struct{}{}
@@ -181,7 +179,7 @@ func (s *state) replaced(added []item) []string {
 		}
 	}
 	var out []string
-	for _, n := range slices.Sorted(maps.Keys(s.gone)) {
+	for _, n := range slices.Sorted(maps.Keys(s.removals)) {
 		e := s.entries[n]
 		if e == nil || e.live == nil {
 			continue
@@ -189,33 +187,33 @@ func (s *state) replaced(added []item) []string {
 		if slices.ContainsFunc(kind.PortsOf(e.live), func(p uint32) bool { _, ok := taken[p]; return ok }) {
 			out = append(out, n)
 			s.have[n] = unknown
-			delete(s.gone, n)
+			delete(s.removals, n)
 		}
 	}
 	return out
 }
 
-// withdraw takes all removals of a kind.
-func (s *state) withdraw() *batch {
-	if !s.subscribed || len(s.gone) == 0 {
+// takeRemovals dequeues all removals of a kind as one batch.
+func (s *state) takeRemovals() *batch {
+	if !s.subscribed || len(s.removals) == 0 {
 		return nil
 	}
 	t := &batch{}
-	for _, n := range slices.Sorted(maps.Keys(s.gone)) {
+	for _, n := range slices.Sorted(maps.Keys(s.removals)) {
 		if s.kind.Named() {
 			t.items = append(t.items, item{name: n})
 		} else {
 			t.removed = append(t.removed, n)
-			s.have[n] = unknown // if it is wanted again before the answer, it is not there
+			s.have[n] = unknown // forces a resend if it is added again before the ACK
 		}
 	}
-	clear(s.gone)
+	clear(s.removals)
 	return t
 }
 
-// fresh lists, as kind.Field, the clusters that Envoy is to have and does not have yet;
-// nil stands for any.
-func (b *Book) fresh() [][]byte {
+// missingClusters returns the desired clusters that Envoy does not have yet, encoded by kind.Field. If there are
+// too many, it returns a single nil field, which matches every payload.
+func (b *Tracker) missingClusters() [][]byte {
 	s := &b.kinds[kind.Clusters]
 	names := map[string]struct{}{}
 	add := func(n string) {
@@ -235,7 +233,7 @@ func (b *Book) fresh() [][]byte {
 			}
 		}
 	}
-	if len(names) > maxFresh {
+	if len(names) > maxMissingClusters {
 		return [][]byte{nil}
 	}
 	var out [][]byte
@@ -245,9 +243,9 @@ func (b *Book) fresh() [][]byte {
 	return out
 }
 
-// Hold says which clusters are warming, so that the answer which Envoy withholds
-// because of them holds back nothing else.
-func (b *Book) Hold(warming []string) {
+// SetWarming records which clusters are warming, so that the ACK that Envoy delays for them does not block
+// unrelated resources.
+func (b *Tracker) SetWarming(warming []string) {
 	for _, t := range b.kinds[kind.Clusters].inflight {
 		t.held, t.warming = true, map[string]struct{}{}
 		for _, i := range t.items {
@@ -256,13 +254,12 @@ func (b *Book) Hold(warming []string) {
 			}
 		}
 	}
-	// The first answer is due, but what it stands for has happened.
+	// Warming shows that Envoy has processed the first response, even without its ACK.
 	b.kinds[kind.Clusters].answered = b.kinds[kind.Clusters].answered || len(b.kinds[kind.Clusters].inflight) > 0
 }
 
-// Unanswered reports whether clusters, and whether anything else, was sent and Envoy
-// has not answered.
-func (b *Book) Unanswered() (clusters, others bool) {
+// Unanswered reports whether cluster responses, and whether other responses, are in flight.
+func (b *Tracker) Unanswered() (clusters, others bool) {
 	for k := range kind.Kind(kind.Count) {
 		sent := len(b.kinds[k].inflight) > 0
 		clusters, others = clusters || sent && k == kind.Clusters, others || sent && k != kind.Clusters
@@ -270,20 +267,20 @@ func (b *Book) Unanswered() (clusters, others bool) {
 	return clusters, others
 }
 
-// NoScopes says that no subscription to scopes has followed the listeners.
-func (b *Book) NoScopes() { b.scopesDue = false }
+// StopAwaitingScopes stops waiting for the accepted listeners to subscribe to scopes.
+func (b *Tracker) StopAwaitingScopes() { b.scopesDue = false }
 
-// Retry offers once more what was refused for reasons that lie outside of its content.
-func (b *Book) Retry() {
-	for n := range b.waiting {
+// Retry requeues the resources that Envoy rejected for a transient reason.
+func (b *Tracker) Retry() {
+	for n := range b.retryable {
 		k, _ := kind.Of(n.TypeURL)
 		e := b.kinds[k].entries[n.Name]
-		for i := range e.bad {
-			e.bad[i].again = e.bad[i].again || kind.Environmental(e.bad[i].detail)
+		for i := range e.rejections {
+			e.rejections[i].retry = e.rejections[i].retry || kind.Transient(e.rejections[i].detail)
 		}
 		b.kinds[k].touch(n.Name, false)
 	}
 }
 
-// Waiting reports whether Retry would do something.
-func (b *Book) Waiting() bool { return len(b.waiting) > 0 }
+// HasRetryable reports whether Retry has any resources to requeue.
+func (b *Tracker) HasRetryable() bool { return len(b.retryable) > 0 }

@@ -12,10 +12,11 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-// Mark returns the encoded scope with a harmless difference. Envoy refuses a response
-// of scopes as a whole, but remembers those that it read before it came to the bad one
-// as if it had put them to use; sent again, they would be skipped as unchanged.
-// An encoded message that follows another one is merged into it.
+// Mark adds harmless metadata to an encoded scope, so that Envoy sees it as changed.
+//
+// Envoy rejects a response of scopes as a whole, but records the scopes before the invalid one as
+// applied. If resent unchanged, they would be skipped. Mark relies on protobuf merging concatenated
+// messages.
 func Mark(scope []byte, nonce string) []byte {
 	m := &routev3.ScopedRouteConfiguration{RouteConfiguration: &routev3.RouteConfiguration{Metadata: &corev3.Metadata{
 		FilterMetadata: map[string]*structpb.Struct{"aether.offer": {Fields: map[string]*structpb.Value{
@@ -24,13 +25,13 @@ func Mark(scope []byte, nonce string) []byte {
 	}}}
 	out, err := proto.MarshalOptions{}.MarshalAppend(slices.Clone(scope), m)
 	if err != nil {
-		return scope // cannot be: all strings are ASCII
+		return scope // unreachable: all strings are ASCII
 	}
 	return out
 }
 
-// Empty is what stands for a resource that does not exist where Envoy would wait for
-// one; nil: it is told that there is none.
+// Empty returns a placeholder for a missing resource that Envoy would otherwise wait for. It returns
+// nil for kinds whose missing resources are sent as removals.
 func Empty(k Kind, name string) *anypb.Any {
 	var m proto.Message
 	switch k {
@@ -43,7 +44,7 @@ func Empty(k Kind, name string) *anypb.Any {
 	}
 	value, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	if err != nil {
-		return nil // a name that is not UTF-8: Envoy cannot have asked for it
+		return nil // the name is not UTF-8, so Envoy cannot have requested it
 	}
 	return &anypb.Any{TypeUrl: k.TypeURL(), Value: value}
 }

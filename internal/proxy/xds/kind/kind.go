@@ -1,6 +1,5 @@
-// Package kind knows the types of resources that Envoy subscribes to and how stock
-// Envoy behaves with each: what it waits for, what it says when it refuses one, what
-// has to be sent to it where nothing exists. It holds no state.
+// Package kind describes the xDS resource types and how stock Envoy treats each: its dependencies, the
+// format of its NACKs, and the response required for a missing resource. It holds no state.
 package kind
 
 import (
@@ -35,12 +34,12 @@ const (
 // Count is the number of kinds.
 const Count = 6
 
-// String is the kind as metrics and logs call it.
+// String returns the name used in metrics and logs.
 func (k Kind) String() string {
 	return [...]string{"cluster", "endpoints", "secret", "runtime", "scope", "listener"}[k]
 }
 
-// TypeURL is the kind's type in the protocol.
+// TypeURL returns the kind's xDS type URL.
 func (k Kind) TypeURL() string {
 	return [...]string{
 		envoy.ClusterType, envoy.EndpointType, envoy.SecretType,
@@ -48,10 +47,10 @@ func (k Kind) TypeURL() string {
 	}[k]
 }
 
-// Named kinds are subscribed to by name, the others by wildcard.
+// Named reports whether Envoy subscribes to the kind by name instead of by wildcard.
 func (k Kind) Named() bool { return k == Endpoints || k == Secrets || k == Runtime }
 
-// Of returns the kind of a type URL; false if Envoy is not served that type.
+// Of returns the kind of a type URL, or false if that type is not served to Envoy.
 func Of(typeURL string) (Kind, bool) {
 	for k := range Kind(Count) {
 		if k.TypeURL() == typeURL {
@@ -61,8 +60,8 @@ func Of(typeURL string) (Kind, bool) {
 	return 0, false
 }
 
-// EndpointsOf names the endpoints that Envoy waits for after it has been sent the
-// cluster: empty if the cluster brings its own.
+// EndpointsOf returns the name of the EDS resource that a cluster waits for, or "" if it does not use
+// EDS.
 func EndpointsOf(cluster *resource.Resource) string {
 	var c clusterv3.Cluster
 	if proto.Unmarshal(cluster.Payload, &c) != nil || c.GetType() != clusterv3.Cluster_EDS {
@@ -74,8 +73,8 @@ func EndpointsOf(cluster *resource.Resource) string {
 	return c.GetName()
 }
 
-// ScopesOf lists the subscriptions to scopes that a listener makes: the same bytes are
-// the same subscription.
+// ScopesOf returns a listener's scoped route subscriptions, encoded and sorted. Listeners with
+// identical encodings share one subscription in Envoy.
 func ScopesOf(listener *resource.Resource) []string {
 	var l listenerv3.Listener
 	if proto.Unmarshal(listener.Payload, &l) != nil {
@@ -98,9 +97,10 @@ func ScopesOf(listener *resource.Resource) []string {
 	return slices.Compact(out)
 }
 
-// Ways is how listeners lead to a scope, and how they lead to scopes of the same table that
-// is cut another way, both as Field; nil if none can lead to it. See Mentions.
-func Ways(scope string) (here, otherwise []byte) {
+// LookupKeys returns two patterns for use with Mentions. own occurs in listeners that can look up the scope.
+// other occurs in listeners that use the same route table in its other layout (one scope, or one per
+// host). Both are nil if no listener can look up the scope.
+func LookupKeys(scope string) (own, other []byte) {
 	a, b := hcm.Lookup(scope)
 	if a == "" {
 		return nil, nil
@@ -108,17 +108,17 @@ func Ways(scope string) (here, otherwise []byte) {
 	return Field(a), Field(b)
 }
 
-// Field is a name as it is encoded where a message of any type refers to it: as a
-// string, with its length before it.
+// Field returns name as a length-prefixed protobuf string, which is how any encoded message refers to
+// it.
 func Field(name string) []byte { return protowire.AppendString(nil, name) }
 
-// Mentions reports whether an encoded message has one of the fields, at any depth.
-// The field nil is in every message.
+// Mentions reports whether an encoded message contains one of the fields at any depth. A nil field
+// matches every message.
 func Mentions(payload []byte, fields [][]byte) bool {
 	return slices.ContainsFunc(fields, func(f []byte) bool { return bytes.Contains(payload, f) })
 }
 
-// PortsOf lists the TCP ports that a listener asks for in this network namespace, sorted.
+// PortsOf returns the TCP ports that a listener binds in this network namespace, sorted.
 func PortsOf(listener *resource.Resource) []uint32 {
 	var l listenerv3.Listener
 	if proto.Unmarshal(listener.Payload, &l) != nil {

@@ -14,7 +14,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-func TestBlame(t *testing.T) {
+func TestParseNACK(t *testing.T) {
 	tests := map[string]struct {
 		kind   Kind
 		sent   []string
@@ -27,58 +27,58 @@ func TestBlame(t *testing.T) {
 			"Error adding/updating cluster(s) b2: bad, so: bad, b1: worse",
 			map[string]string{"b2": "bad, so: bad", "b1": "worse"},
 		},
-		"listeners are one a line": {
+		"listeners are separated by newlines": {
 			Listeners,
 			[]string{"ns/gw/80", "ns/gw/8080"},
 			"Error adding/updating listener(s) ns/gw/80: cannot bind '[::]:80': Address already in use\nns/gw/8080: no\n",
 			map[string]string{"ns/gw/80": "cannot bind '[::]:80': Address already in use", "ns/gw/8080": "no"},
 		},
-		"a name within a name is not that name": {
+		"a suffix of another name does not match": {
 			Clusters,
 			[]string{"a", "b/a"},
 			"Error adding/updating cluster(s) b/a: x",
 			map[string]string{"b/a": "x"},
 		},
-		"a name in the middle of a text is not one": {
+		"a name inside an error message does not match": {
 			Clusters,
 			[]string{"a", "b"},
 			"Error adding/updating cluster(s) b: cannot use a: no",
 			map[string]string{"b": "cannot use a: no"},
 		},
-		"an error of decoding names nothing": {
+		"a decoding error identifies no resource": {
 			Clusters, []string{"a", "b"}, "Invalid duration: Expected positive duration: seconds: -1", nil,
 		},
-		"a name that was not sent leaves all in doubt": {
+		"an unknown name identifies no resource": {
 			Clusters, []string{"a"}, "Error adding/updating cluster(s) z: x, a: y", nil,
 		},
-		"a text that may be cut off leaves all in doubt": {
+		"a possibly truncated message identifies no resource": {
 			Clusters, []string{"a", "b"}, "Error adding/updating cluster(s) a: " + strings.Repeat("x", 4096), nil,
 		},
-		"scopes are not named, whatever the text says": {
+		"scopes are never identified": {
 			Scopes, []string{"a", "b"}, "Error adding/updating scope(s) a: x", nil,
 		},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tt.want, Blame(tt.kind, tt.sent, tt.detail)); diff != "" {
+			if diff := cmp.Diff(tt.want, ParseNACK(tt.kind, tt.sent, tt.detail)); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
 			}
 		})
 	}
 }
 
-func FuzzBlame(f *testing.F) {
+func FuzzParseNACK(f *testing.F) {
 	f.Add("a", "b", "Error adding/updating cluster(s) a: x, b: y")
 	f.Fuzz(func(t *testing.T, a, b, detail string) {
-		for n := range Blame(Clusters, []string{a, b}, detail) {
+		for n := range ParseNACK(Clusters, []string{a, b}, detail) {
 			if n != a && n != b {
-				t.Errorf("blamed %q", n)
+				t.Errorf("identified %q, which was not sent", n)
 			}
 		}
 	})
 }
 
-func TestEnvironmental(t *testing.T) {
+func TestTransient(t *testing.T) {
 	for detail, want := range map[string]bool{
 		"cannot bind '127.0.0.1:80': Address already in use":                                   true,
 		"error adding listener: 'l' has duplicate address '127.0.0.1:1' as existing listener":  true,
@@ -86,7 +86,7 @@ func TestEnvironmental(t *testing.T) {
 		"Didn't find a registered cluster factory implementation for name: 'nope'":             false,
 		"Proto constraint validation failed (field: \"route_specifier\", reason: is required)": false,
 	} {
-		if got := Environmental(detail); got != want {
+		if got := Transient(detail); got != want {
 			t.Errorf("%q: %v, want %v", detail, got, want)
 		}
 	}
@@ -146,7 +146,7 @@ func TestEndpointsOf(t *testing.T) {
 	}
 }
 
-func TestListenersMentionTheWayToTheirScopesAndNotTheOther(t *testing.T) {
+func TestLookupKeysMatchOnlyTheirTableAndLayout(t *testing.T) {
 	const table = "ns/web/80"
 	type model interface {
 		Resource() (*resource.Resource, error)
@@ -168,12 +168,12 @@ func TestListenersMentionTheWayToTheirScopesAndNotTheOther(t *testing.T) {
 				l := encoded(envoy.Listener{Name: of, Address: "127.0.0.1", Port: 80, Chains: []envoy.Chain{{Name: of, PerHost: by}}})
 				for _, m := range scopes {
 					s := encoded(m)
-					here, otherwise := Ways(s.Name.Name)
-					if got, want := Mentions(l.Payload, [][]byte{here}), of == table && by == perHost; got != want {
-						t.Errorf("listener %s, a scope for each host %t, leads to %s: %t", of, by, s.Name.Name, got)
+					own, other := LookupKeys(s.Name.Name)
+					if got, want := Mentions(l.Payload, [][]byte{own}), of == table && by == perHost; got != want {
+						t.Errorf("listener %s (per host: %t) matches the own key of %s: %t", of, by, s.Name.Name, got)
 					}
-					if got, want := Mentions(l.Payload, [][]byte{otherwise}), of == table && by != perHost; got != want {
-						t.Errorf("listener %s, a scope for each host %t, leads elsewhere than %s: %t", of, by, s.Name.Name, got)
+					if got, want := Mentions(l.Payload, [][]byte{other}), of == table && by != perHost; got != want {
+						t.Errorf("listener %s (per host: %t) matches the other key of %s: %t", of, by, s.Name.Name, got)
 					}
 				}
 			}
@@ -181,10 +181,10 @@ func TestListenersMentionTheWayToTheirScopesAndNotTheOther(t *testing.T) {
 	}
 }
 
-func TestNothingLeadsToWhatNoRequestFinds(t *testing.T) {
+func TestUnreachableScopesHaveNoLookupKeys(t *testing.T) {
 	for _, name := range []string{"ns/web/80|*:trial", "ns/web/80|a.test:trial", "a.test"} {
-		if here, otherwise := Ways(name); here != nil || otherwise != nil {
-			t.Errorf("%s: %q, %q", name, here, otherwise)
+		if own, other := LookupKeys(name); own != nil || other != nil {
+			t.Errorf("%s: %q, %q", name, own, other)
 		}
 	}
 }

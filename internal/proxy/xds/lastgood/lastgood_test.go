@@ -25,7 +25,7 @@ func record(version string, mark uint64, rs ...*resource.Resource) Record {
 	}
 }
 
-// steps are a first state and changes of it of every sort.
+// steps returns an initial record followed by a rejection, a removal and an update.
 func steps() []Record {
 	refused := record("v2", 2, res("b", "2"))
 	refused.Refused = []resource.Refusal{{Name: res("b", "").Name, Hash: res("b", "2").Hash, Detail: "no"}}
@@ -35,7 +35,7 @@ func steps() []Record {
 	return []Record{record("v1", 1, res("a", "1"), res("b", "1"), res("c", "1")), refused, removed, record("v4", 4, res("b", "3"))}
 }
 
-// images are where the first n of the steps lead.
+// images returns the state after each prefix of steps, starting with the empty one.
 func images() []*Image {
 	out := []*Image{NewImage()}
 	for n := range steps() {
@@ -91,8 +91,7 @@ func TestStoreReadsWhatWasWritten(t *testing.T) {
 	}
 }
 
-// TestTornAtEveryByte: a process that was killed while it wrote leaves the states
-// before, and goes on from there.
+// After a crash during a write, the earlier records are restored and appending still works.
 func TestTornAtEveryByte(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, steps())
@@ -132,12 +131,12 @@ func TestTornAtEveryByte(t *testing.T) {
 		}
 		write(t, dir, steps()[intact:])
 		if im, _ := read(t, dir); !cmp.Equal(images()[4], im) {
-			t.Fatalf("cut at %d: what was appended after it is not read", cut)
+			t.Fatalf("cut at %d: records appended after recovery were not restored", cut)
 		}
 	}
 }
 
-// TestDamagedAtEveryByte: whatever byte changes, what is read is a state that there was.
+// Whichever byte is corrupted, the restored state is one that really existed.
 func TestDamagedAtEveryByte(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, steps())
@@ -165,7 +164,7 @@ func TestDamagedAtEveryByte(t *testing.T) {
 	}
 }
 
-func TestFileStaysInProportion(t *testing.T) {
+func TestCompactionBoundsFileSize(t *testing.T) {
 	dir := t.TempDir()
 	s, im, _, err := Open(dir)
 	if err != nil {
@@ -193,13 +192,13 @@ func TestFileStaysInProportion(t *testing.T) {
 	}
 }
 
-func TestStepThatCouldNotBeWrittenIsMadeUpFor(t *testing.T) {
+func TestStoreRecoversFromFailedAppend(t *testing.T) {
 	dir := t.TempDir()
 	s, im, _, err := Open(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Close(); err != nil { // as good as a full disk
+	if err := s.Close(); err != nil { // makes writes fail, as a full disk would
 		t.Fatal(err)
 	}
 	for i, r := range steps() {
@@ -212,7 +211,7 @@ func TestStepThatCouldNotBeWrittenIsMadeUpFor(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, _ := read(t, dir); !cmp.Equal(images()[4], got) {
-		t.Error("read another state than the last")
+		t.Error("the restored state is not the latest")
 	}
 }
 

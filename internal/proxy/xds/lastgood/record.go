@@ -1,8 +1,8 @@
-// Package lastgood keeps what an Envoy last ran well, so that a proxy which restarts
-// while no controller can be reached serves it again. It is an append-only file of
-// checksummed records: each is one whole step from one good state to the next.
+// Package lastgood persists Envoy's last known good configuration, so that a proxy that restarts
+// during a controller outage can serve it again.
 //
-// It is not a log of what was sent: only what Envoy has answered for gets in.
+// The store is an append-only file of checksummed records, each a complete transition between two good
+// states. An update is recorded only after Envoy has ACKed or NACKed it.
 package lastgood
 
 import (
@@ -19,20 +19,20 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Record is one step. Of every resource that it names it says everything.
+// Record is one transition. It holds the complete state of every resource it names.
 type Record struct {
 	Version   string
 	Mark      resource.Watermark
 	Resources []*resource.Resource // as the controller sent them
 	Removed   []resource.Name
-	Refused   []resource.Refusal   // those of Resources that Envoy does not accept
-	Fallback  []*resource.Resource // what it accepted last of those of Resources that it has not accepted
+	Refused   []resource.Refusal   // entries of Resources that Envoy rejected
+	Fallback  []*resource.Resource // last accepted versions of the Resources that Envoy has not accepted
 }
 
-// IsZero reports whether the step leads nowhere.
+// IsZero reports whether the record is empty.
 func (r Record) IsZero() bool { return r.Version == "" && len(r.Resources) == 0 && len(r.Removed) == 0 }
 
-// Image is where all records lead.
+// Image is the state that results from applying records in order.
 type Image struct {
 	Version   string
 	Mark      resource.Watermark
@@ -41,7 +41,7 @@ type Image struct {
 	Fallback  map[resource.Name]*resource.Resource
 }
 
-// NewImage returns the image of no records.
+// NewImage returns an empty Image.
 func NewImage() *Image {
 	return &Image{
 		Resources: map[resource.Name]*resource.Resource{},
@@ -50,10 +50,10 @@ func NewImage() *Image {
 	}
 }
 
-// IsZero reports whether there was no record.
+// IsZero reports whether the image is empty.
 func (im *Image) IsZero() bool { return im.Version == "" && len(im.Resources) == 0 }
 
-// Apply takes the step.
+// Apply updates the image with r.
 func (im *Image) Apply(r Record) {
 	im.Version, im.Mark = r.Version, r.Mark
 	forget := func(n resource.Name) {
@@ -76,7 +76,7 @@ func (im *Image) Apply(r Record) {
 	}
 }
 
-// Record is the one step from nothing to the image. Everything in it is sorted.
+// Record returns a single record that recreates the image. Its lists are sorted.
 func (im *Image) Record() Record {
 	byName := func(a, b *resource.Resource) int { return a.Compare(b.Name) }
 	return Record{
@@ -88,7 +88,7 @@ func (im *Image) Record() Record {
 	}
 }
 
-// encode writes three messages: the step, the fallbacks, and the reasons of refusals.
+// encode writes three length-delimited messages: the changes, the fallbacks and the NACK details.
 func (r Record) encode() ([]byte, error) {
 	step := &discoveryv1.Snapshot{
 		Version:   r.Version,
@@ -143,7 +143,7 @@ func decode(data []byte) (Record, error) {
 		n := resource.Name{TypeURL: e.GetTypeUrl(), Name: e.GetName()}
 		h, ok := content[n]
 		if !ok {
-			return Record{}, fmt.Errorf("decode record: refusal of %s, which it does not hold", n)
+			return Record{}, fmt.Errorf("decode record: rejected resource %s is not in the record", n)
 		}
 		r.Refused = append(r.Refused, resource.Refusal{Name: n, Hash: h, Detail: e.GetDetail()})
 	}
@@ -167,7 +167,7 @@ func fromProto(ps []*discoveryv1.Resource) ([]*resource.Resource, error) {
 	for _, p := range ps {
 		r := &resource.Resource{Name: resource.Name{TypeURL: p.GetTypeUrl(), Name: p.GetName()}, Payload: p.GetPayload()}
 		if copy(r.Hash[:], p.GetHash()) != len(r.Hash) {
-			return nil, fmt.Errorf("decode record: %s: hash of %d bytes", r.Name, len(p.GetHash()))
+			return nil, fmt.Errorf("decode record: %s: hash is only %d bytes long", r.Name, len(p.GetHash()))
 		}
 		for _, o := range p.GetOrigin() {
 			k, err := object.ParseKey(o)

@@ -14,23 +14,23 @@ import (
 const (
 	fileName = "last-good"
 	header   = 8       // length and checksum of a record, big endian
-	slack    = 1 << 20 // bytes that the file may exceed twice its image's size by
+	slack    = 1 << 20 // the file is compacted when it exceeds twice its base size by this many bytes
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Store is the file. It has one owner.
+// Store is the record file. It is not safe for concurrent use.
 type Store struct {
 	dir  string
 	file *os.File
-	size int64 // of the file
-	base int64 // of its first record, which is the whole image at that time
-	gap  bool  // a step is missing in the file
+	size int64 // file size in bytes
+	base int64 // size of the first record, which holds a complete image
+	gap  bool  // an append failed, so the next one must rewrite the file
 }
 
-// Open reads the file in dir and makes both if they are missing: dir with mode 0700,
-// the file with 0600. It returns where the records lead that are intact from the
-// first on, and how many bytes after them were not, which are cut off.
+// Open opens the store in dir, creating the directory (mode 0700) and file (0600) if needed. It
+// truncates the file at the first damaged record, and returns the restored image and the number of
+// bytes discarded.
 func Open(dir string) (*Store, *Image, int64, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, nil, 0, fmt.Errorf("open last-good: %w", err)
@@ -55,11 +55,10 @@ func Open(dir string) (*Store, *Image, int64, error) {
 	return &Store{dir: dir, file: f, size: good, base: base}, im, int64(len(data)) - good, nil
 }
 
-// replay applies intact records up to the first that is not. It returns the image,
-// the length of the intact part and of its first record.
+// replay applies records up to the first damaged one. It returns the image, the length of the intact
+// prefix and the length of the first record.
 func replay(data []byte) (im *Image, good, base int64) {
 	im = NewImage()
-	// Exits: no intact record follows.
 	for rest := data; len(rest) >= header; {
 		n := int(binary.BigEndian.Uint32(rest))
 		if n > len(rest)-header {
@@ -83,8 +82,8 @@ func replay(data []byte) (im *Image, good, base int64) {
 	return im, good, base
 }
 
-// Append adds a step; im is where it leads. Its cost follows the step, but for the
-// times when the file has grown far beyond the image and is written anew.
+// Append persists r. im must already include r. The cost is proportional to r, except when the file is
+// compacted.
 func (s *Store) Append(r Record, im *Image) error {
 	framed, err := frame(r)
 	if err != nil {
@@ -93,7 +92,7 @@ func (s *Store) Append(r Record, im *Image) error {
 	if s.gap || s.size+int64(len(framed)) > 2*s.base+slack {
 		return s.compact(im)
 	}
-	// One write: a process that is killed leaves a whole record or a torn last one.
+	// A single write means that a crash can damage only the last record.
 	n, err := s.file.Write(framed)
 	if err != nil {
 		s.gap = true
@@ -106,7 +105,7 @@ func (s *Store) Append(r Record, im *Image) error {
 	return nil
 }
 
-// compact writes the image to a new file that then takes the old one's place.
+// compact atomically replaces the file with a single record of im.
 func (s *Store) compact(im *Image) error {
 	framed, err := frame(im.Record())
 	if err != nil {
@@ -119,7 +118,7 @@ func (s *Store) compact(im *Image) error {
 	}
 	_, err = f.Write(framed)
 	if err == nil {
-		err = f.Sync() // before the rename, or a crash of the machine could leave an empty file
+		err = f.Sync() // otherwise a host crash after the rename could leave an empty file
 	}
 	if err == nil {
 		err = os.Rename(path+".new", path)

@@ -17,12 +17,12 @@ import (
 	"aether.io/aether/internal/proxy/metrics"
 )
 
-// envoy stands at the edge: it answers with what it is told to.
+// envoy is a fake that returns a fixed response.
 type envoy struct {
 	text  string
 	whole bool
 	err   error
-	enter chan struct{} // if not nil: sent to before answering
+	enter chan struct{} // if set, each call sends on enter and then waits for leave
 	leave chan struct{}
 }
 
@@ -52,15 +52,15 @@ func get(p *metrics.Page) *httptest.ResponseRecorder {
 	return w
 }
 
-func TestOnePageHasBoth(t *testing.T) {
-	const theirs = "# TYPE envoy_server_live gauge\nenvoy_server_live{} 1\n"
+func TestPageCombinesProxyAndEnvoyMetrics(t *testing.T) {
+	const envoyText = "# TYPE envoy_server_live gauge\nenvoy_server_live{} 1\n"
 	for name, c := range map[string]struct {
 		envoy envoy
 		want  map[string]float64
 	}{
-		"Envoy answers":             {envoy{text: theirs, whole: true}, map[string]float64{"aether_own": 7, "aether_envoy_metrics_up": 1, "aether_envoy_metrics_whole": 1, "envoy_server_live": 1}},
-		"Envoy has too much to say": {envoy{text: theirs}, map[string]float64{"aether_own": 7, "aether_envoy_metrics_up": 1, "aether_envoy_metrics_whole": 0, "envoy_server_live": 1}},
-		"Envoy is not there":        {envoy{err: errors.New("no Envoy is there")}, map[string]float64{"aether_own": 7, "aether_envoy_metrics_up": 0, "aether_envoy_metrics_whole": 0}},
+		"Envoy answers":                 {envoy{text: envoyText, whole: true}, map[string]float64{"aether_own": 7, "aether_envoy_metrics_up": 1, "aether_envoy_metrics_whole": 1, "envoy_server_live": 1}},
+		"Envoy's metrics are truncated": {envoy{text: envoyText}, map[string]float64{"aether_own": 7, "aether_envoy_metrics_up": 1, "aether_envoy_metrics_whole": 0, "envoy_server_live": 1}},
+		"Envoy is not running":          {envoy{err: errors.New("no Envoy is there")}, map[string]float64{"aether_own": 7, "aether_envoy_metrics_up": 0, "aether_envoy_metrics_whole": 0}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := get(newPage(t, &c.envoy))
@@ -84,7 +84,7 @@ func TestOnePageHasBoth(t *testing.T) {
 	}
 }
 
-func TestOnlySoManyPagesAreMadeAtATime(t *testing.T) {
+func TestConcurrentScrapesAreLimited(t *testing.T) {
 	e := &envoy{whole: true, enter: make(chan struct{}), leave: make(chan struct{})}
 	p := newPage(t, e)
 	codes := make(chan int, 2)

@@ -12,31 +12,31 @@ import (
 	"aether.io/aether/internal/proxy/xds/kind"
 )
 
-// Open begins a connection of Envoy. Nothing is taken for granted of what Envoy has.
-func (b *Book) Open() {
+// Open starts a new stream. It assumes nothing about Envoy's current resources.
+func (b *Tracker) Open() {
 	b.Close()
 	b.open = true
-	b.Retry() // whatever it was, it may be over
+	b.Retry() // transient failures may have cleared
 }
 
-// Close ends the connection, if there is one.
-func (b *Book) Close() {
+// Close ends the current stream, if any.
+func (b *Tracker) Close() {
 	b.open, b.scopesDue = false, false
 	for k := range kind.Kind(kind.Count) {
 		s := &b.kinds[k]
 		if !k.Named() {
 			for n := range s.have {
-				s.maybe[n] = struct{}{}
+				s.leftover[n] = struct{}{}
 			}
 			for _, t := range s.inflight {
 				for _, i := range t.items {
-					s.maybe[i.name] = struct{}{}
+					s.leftover[i.name] = struct{}{}
 					if k == kind.Scopes {
-						s.tainted[i.name] = struct{}{} // it may have been refused
+						s.tainted[i.name] = struct{}{} // its NACK may have been lost
 					}
 				}
 				for _, n := range t.removed {
-					s.maybe[n] = struct{}{}
+					s.leftover[n] = struct{}{}
 				}
 			}
 		}
@@ -49,18 +49,18 @@ func (b *Book) Close() {
 	}
 }
 
-// Request takes in what Envoy says: an answer, a change of its subscription, or both.
-// It returns what was refused by it.
-func (b *Book) Request(req *discoveryv3.DeltaDiscoveryRequest) []resource.Refusal {
+// Request handles a request from Envoy: an ACK or NACK, a subscription change, or both. It returns the
+// resources that the request rejects.
+func (b *Tracker) Request(req *discoveryv3.DeltaDiscoveryRequest) []resource.Refusal {
 	k, ok := kind.Of(req.GetTypeUrl())
 	if !ok {
-		return nil // nothing of that type exists, and nobody waits for it
+		return nil // this type is never served, and nothing waits for it
 	}
 	s := &b.kinds[k]
 	var refused []resource.Refusal
 	if n := req.GetResponseNonce(); n != "" {
-		if t := s.answer(n); t != nil {
-			refused = b.answered(s, t, req)
+		if t := s.takeInflight(n); t != nil {
+			refused = b.handleReply(s, t, req)
 		}
 	}
 	if !s.subscribed {
@@ -88,31 +88,31 @@ func (b *Book) Request(req *discoveryv3.DeltaDiscoveryRequest) []resource.Refusa
 	return refused
 }
 
-// subscribe begins a subscription. Of what Envoy and earlier connections say that it
-// runs, only the names are believed: what is not wanted will be removed.
+// subscribe starts a subscription. It trusts the names, but not the versions, that Envoy reports or
+// earlier streams left behind. Names that are no longer desired are queued for removal.
 func (s *state) subscribe(claimed map[string]string) {
 	s.subscribed, s.claimed = true, claimed
 	if s.kind.Named() {
 		return
 	}
 	for n := range claimed {
-		s.maybe[n] = struct{}{}
+		s.leftover[n] = struct{}{}
 	}
-	for n := range s.maybe {
+	for n := range s.leftover {
 		s.have[n] = unknown
 		s.touch(n, false)
 	}
-	clear(s.maybe)
+	clear(s.leftover)
 	for n := range s.entries {
 		s.touch(n, false)
 	}
 }
 
-// taint marks the scopes that an Envoy which has been running may remember without
-// using them: those of which it does not claim exactly what is to be sent.
-func (b *Book) taint(s *state) {
+// taint marks scopes that a reconnecting Envoy may have recorded without applying: all those for which
+// it does not report exactly the version about to be sent.
+func (b *Tracker) taint(s *state) {
 	if len(s.claimed)+len(b.kinds[kind.Clusters].claimed)+len(b.kinds[kind.Listeners].claimed) == 0 {
-		return // it has just started
+		return // a newly started Envoy has no state
 	}
 	for n := range s.dirty {
 		if t := s.entries[n].target(); t != nil && !strings.HasSuffix(s.claimed[n], version(t.Hash)) {
@@ -121,11 +121,11 @@ func (b *Book) taint(s *state) {
 	}
 }
 
-// version is what a content is called to Envoy, but for the epoch before it.
+// version returns the part of a resource's xDS version that follows the epoch.
 func version(h resource.Hash) string { return "-" + h.String()[:16] }
 
-// answer takes the batch of that nonce from those in flight; nil: there is none.
-func (s *state) answer(nonce string) *batch {
+// takeInflight removes and returns the in-flight batch with the given nonce, or nil.
+func (s *state) takeInflight(nonce string) *batch {
 	i := slices.IndexFunc(s.inflight, func(t *batch) bool { return t.nonce == nonce })
 	if i < 0 {
 		return nil
@@ -135,33 +135,33 @@ func (s *state) answer(nonce string) *batch {
 	return t
 }
 
-func (b *Book) answered(s *state, t *batch, req *discoveryv3.DeltaDiscoveryRequest) []resource.Refusal {
+func (b *Tracker) handleReply(s *state, t *batch, req *discoveryv3.DeltaDiscoveryRequest) []resource.Refusal {
 	s.answered = true
 	var before map[string]struct{}
 	if s.kind == kind.Listeners {
-		b.listened++
+		b.listenerReplies++
 		b.scopesDue = len(t.items) > 0 && !b.kinds[kind.Scopes].subscribed && len(b.kinds[kind.Scopes].entries) > 0
-		before = s.shared()
+		before = s.scopeSubscriptions()
 	}
 	var refused []resource.Refusal
 	if req.GetErrorDetail() != nil {
-		refused = b.reject(s, t, strings.TrimSpace(req.GetErrorDetail().GetMessage()))
+		refused = b.handleNACK(s, t, strings.TrimSpace(req.GetErrorDetail().GetMessage()))
 	} else {
-		// Without a listener that uses them, Envoy accepts scopes unread.
-		read := s.kind != kind.Scopes || len(b.kinds[kind.Listeners].shared()) > 0
+		// Envoy ACKs scopes without validating them if no listener uses them.
+		validated := s.kind != kind.Scopes || len(b.kinds[kind.Listeners].scopeSubscriptions()) > 0
 		for _, i := range t.items {
-			b.accept(s, i, read)
+			b.accept(s, i, validated)
 		}
 		s.forget(t.removed)
 	}
-	if s.kind == kind.Listeners && t.again {
-		b.repeatScopes(before, s.shared())
+	if s.kind == kind.Listeners && t.scopesSubscribed {
+		b.resendScopes(before, s.scopeSubscriptions())
 	}
 	return refused
 }
 
-// shared lists the subscriptions to scopes of the listeners that Envoy has.
-func (s *state) shared() map[string]struct{} {
+// scopeSubscriptions returns the scope subscriptions of Envoy's current listeners.
+func (s *state) scopeSubscriptions() map[string]struct{} {
 	out := map[string]struct{}{}
 	for n, e := range s.entries {
 		_, has := s.have[n]
@@ -175,10 +175,9 @@ func (s *state) shared() map[string]struct{} {
 	return out
 }
 
-// repeatScopes sends all scopes once more if a listener has made a subscription of its
-// own: Envoy, having asked for all scopes once, does not ask for them again, and the
-// listener would wait for them in vain.
-func (b *Book) repeatScopes(before, after map[string]struct{}) {
+// resendScopes resends all scopes if a listener has created a new scope subscription. Envoy sends its
+// wildcard request only once, so that listener would otherwise never receive them.
+func (b *Tracker) resendScopes(before, after map[string]struct{}) {
 	maps.DeleteFunc(after, func(u string, _ struct{}) bool { _, ok := before[u]; return ok })
 	if len(after) == 0 {
 		return
@@ -188,54 +187,55 @@ func (b *Book) repeatScopes(before, after map[string]struct{}) {
 	}
 }
 
-// accept notes that Envoy runs the item, or would, had it read it.
-func (b *Book) accept(s *state, i item, read bool) {
+// accept records an ACK for an item. The item becomes the live version only if Envoy validated it.
+func (b *Tracker) accept(s *state, i item, validated bool) {
 	delete(s.tainted, i.name)
 	s.have[i.name] = absent
 	if i.res != nil {
 		s.have[i.name] = i.res.Hash
 	}
 	if _, asked := s.names[i.name]; s.kind.Named() && !asked {
-		delete(s.have, i.name) // sent unasked, or no longer asked for
+		delete(s.have, i.name) // Envoy is not subscribed to this name
 	}
-	if e := s.entries[i.name]; e != nil && i.res != nil && read {
+	if e := s.entries[i.name]; e != nil && i.res != nil && validated {
 		if e.live != nil && e.live.Hash != i.res.Hash {
-			b.touched[resource.Name{TypeURL: s.kind.TypeURL(), Name: i.name}] = struct{}{} // its fallback is another
+			b.touched[resource.Name{TypeURL: s.kind.TypeURL(), Name: i.name}] = struct{}{} // the fallback version changed
 		}
 		e.accept(s.kind, i.res)
-		b.settle(s, i.name)
+		b.syncRejections(s, i.name)
 	}
 	s.touch(i.name, false)
 }
 
-// forget notes that Envoy has removed the names.
+// forget records that Envoy has removed the named resources.
 func (s *state) forget(names []string) {
 	for _, n := range names {
 		delete(s.have, n)
 		delete(s.claimed, n)
 		delete(s.tainted, n)
-		delete(s.kept, n)
-		delete(s.over, n)
+		delete(s.retained, n)
+		delete(s.released, n)
 		s.touch(n, false)
 	}
 }
 
-// reject finds out, or sets out to find out, what a refusal is about.
-func (b *Book) reject(s *state, t *batch, detail string) []resource.Refusal {
+// handleNACK handles a NACK. It returns the rejected resources if it can identify them, and otherwise
+// starts bisecting the batch.
+func (b *Tracker) handleNACK(s *state, t *batch, detail string) []resource.Refusal {
 	names := make([]string, 0, len(t.items))
 	for _, i := range t.items {
 		names = append(names, i.name)
 	}
-	for _, n := range t.removed { // not removed, unless it turns out so
+	for _, n := range t.removed { // assume that the removals failed until shown otherwise
 		s.touch(n, false)
 	}
-	culprits := kind.Blame(s.kind, names, detail)
+	culprits := kind.ParseNACK(s.kind, names, detail)
 	switch {
-	case len(culprits) > 0: // the rest was applied
+	case len(culprits) > 0: // Envoy applied the other resources
 		var out []resource.Refusal
 		for _, i := range t.items {
 			if d, ok := culprits[i.name]; ok {
-				out = append(out, b.refuse(s, i, d)...)
+				out = append(out, b.rejectItem(s, i, d)...)
 			} else {
 				b.accept(s, i, true)
 			}
@@ -246,7 +246,7 @@ func (b *Book) reject(s *state, t *batch, detail string) []resource.Refusal {
 		s.forget(t.removed)
 		return nil
 	case len(t.items) == 1:
-		return b.refuse(s, t.items[0], detail)
+		return b.rejectItem(s, t.items[0], detail)
 	}
 	for _, n := range names {
 		if s.kind == kind.Scopes {
@@ -256,16 +256,16 @@ func (b *Book) reject(s *state, t *batch, detail string) []resource.Refusal {
 			s.have[n] = unknown // some may have been applied
 		}
 	}
-	// Halves, each of which is split again if it is refused, down to one resource.
+	// Resend each half separately. A rejected half is split again, down to a single resource.
 	m := len(names) / 2
 	s.groups = append([][]string{names[:m:m], names[m:]}, s.groups...)
 	return nil
 }
 
-// refuse notes that Envoy does not take the item; whatever it had under that name stays.
-func (b *Book) refuse(s *state, i item, detail string) []resource.Refusal {
+// rejectItem records that Envoy rejected an item and still runs its previous version.
+func (b *Tracker) rejectItem(s *state, i item, detail string) []resource.Refusal {
 	e := s.entries[i.name]
-	if i.res == nil { // nothing less can be offered
+	if i.res == nil { // a placeholder has no fallback
 		s.have[i.name] = absent
 		s.touch(i.name, false)
 		return nil
@@ -274,15 +274,15 @@ func (b *Book) refuse(s *state, i item, detail string) []resource.Refusal {
 		s.touch(i.name, false)
 		return nil
 	}
-	e.refuse(i.res.Hash, detail)
-	b.settle(s, i.name)
+	e.reject(i.res.Hash, detail)
+	b.syncRejections(s, i.name)
 	_, asked := s.names[i.name]
-	s.touch(i.name, asked) // a cluster may wait for an answer that it can take
+	s.touch(i.name, asked) // a warming cluster may still be waiting for a valid response
 	return []resource.Refusal{{Name: resource.Name{TypeURL: s.kind.TypeURL(), Name: i.name}, Hash: i.res.Hash, Detail: detail}}
 }
 
-// send puts the batch in flight and renders it.
-func (b *Book) send(k kind.Kind, t *batch) *discoveryv3.DeltaDiscoveryResponse {
+// send records the batch as in flight and builds its response.
+func (b *Tracker) send(k kind.Kind, t *batch) *discoveryv3.DeltaDiscoveryResponse {
 	b.nonce++
 	t.nonce = strconv.FormatUint(b.nonce, 10)
 	s := &b.kinds[k]

@@ -1,5 +1,5 @@
-// Package metrics makes one page of metrics out of a proxy's own and those of the Envoy
-// beside it, in Prometheus' text format. It keeps none.
+// Package metrics serves the proxy's and Envoy's metrics as one page in Prometheus text format. It
+// fetches Envoy's metrics on every scrape.
 package metrics
 
 import (
@@ -16,37 +16,38 @@ import (
 )
 
 const (
-	// maxEnvoy bounds what is taken over of Envoy's metrics, in bytes.
-	maxEnvoy = 64 << 20
-	// atOnce is how many pages are made at a time; each costs as much memory as it is long.
-	atOnce = 2
+	// maxEnvoyBytes limits the size of Envoy's metrics in a response.
+	maxEnvoyBytes = 64 << 20
+	// maxConcurrentScrapes bounds memory use, because each scrape buffers its whole response.
+	maxConcurrentScrapes = 2
 )
 
-// Envoy is asked for its metrics.
+// Envoy is the source of Envoy's metrics.
 type Envoy interface {
-	// Prometheus writes at most limit bytes of whole lines, and reports whether that was all.
+	// Prometheus writes whole lines up to limit bytes and reports whether the output is complete.
 	Prometheus(ctx context.Context, w *bytes.Buffer, limit int64) (whole bool, err error)
 }
 
-// Page serves metrics.
+// Page is the HTTP handler for the combined metrics.
 type Page struct {
 	own   prometheus.Gatherer
 	envoy Envoy
 	log   *slog.Logger
-	turns chan struct{}
+	slots chan struct{}
 
 	up, whole prometheus.Gauge
 }
 
-// New makes a page of what is registered with own, where it registers two metrics itself.
+// New returns a Page for the metrics in own and from envoy. It registers two gauges in own that
+// describe the result of fetching Envoy's metrics.
 func New(own *prometheus.Registry, envoy Envoy, log *slog.Logger) (*Page, error) {
 	gauge := func(name, help string) prometheus.Gauge {
 		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "aether_envoy_metrics_" + name, Help: help})
 	}
 	p := &Page{
-		own: own, envoy: envoy, log: log, turns: make(chan struct{}, atOnce),
-		up:    gauge("up", "1 if Envoy answered with its metrics when this page was made; else it has none of them."),
-		whole: gauge("whole", "1 if all of Envoy's metrics are on this page, 0 if they are too many or Envoy did not answer."),
+		own: own, envoy: envoy, log: log, slots: make(chan struct{}, maxConcurrentScrapes),
+		up:    gauge("up", "1 if Envoy's metrics were fetched for this scrape, 0 if they are missing."),
+		whole: gauge("whole", "1 if this scrape includes all of Envoy's metrics, 0 if they were truncated or could not be fetched."),
 	}
 	for _, g := range []prometheus.Gauge{p.up, p.whole} {
 		if err := own.Register(g); err != nil {
@@ -59,30 +60,30 @@ func New(own *prometheus.Registry, envoy Envoy, log *slog.Logger) (*Page, error)
 // ServeHTTP implements http.Handler.
 func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	select {
-	case p.turns <- struct{}{}:
-		defer func() { <-p.turns }()
+	case p.slots <- struct{}{}:
+		defer func() { <-p.slots }()
 	case <-r.Context().Done():
 		return
 	default:
 		w.Header().Set("Retry-After", "1")
-		http.Error(w, "other scrapes are under way", http.StatusServiceUnavailable)
+		http.Error(w, "too many concurrent scrapes", http.StatusServiceUnavailable)
 		return
 	}
-	var theirs bytes.Buffer
-	whole, err := p.envoy.Prometheus(r.Context(), &theirs, maxEnvoy)
+	var envoyText bytes.Buffer
+	whole, err := p.envoy.Prometheus(r.Context(), &envoyText, maxEnvoyBytes)
 	if err != nil {
-		p.log.Debug("metrics without envoy's", logkey.Error, err)
+		p.log.Debug("cannot fetch Envoy's metrics; serving only the proxy's", logkey.Error, err)
 	}
 	p.up.Set(number(err == nil))
 	p.whole.Set(number(err == nil && whole))
-	ours, err := text(p.own)
+	proxyText, err := text(p.own)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", string(expfmt.NewFormat(expfmt.TypeTextPlain)))
-	_, _ = w.Write(ours) // a scraper that is gone needs no answer
-	_, _ = w.Write(theirs.Bytes())
+	_, _ = w.Write(proxyText) // fails only if the scraper has disconnected
+	_, _ = w.Write(envoyText.Bytes())
 }
 
 func text(g prometheus.Gatherer) ([]byte, error) {

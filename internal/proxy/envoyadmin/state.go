@@ -1,6 +1,3 @@
-// Package envoyadmin looks at what an Envoy on the same machine really does: which of what
-// it accepted it cannot use yet and how long it drains, by its admin socket, and which ports are listened on,
-// by the kernel's tables. It changes nothing and remembers nothing.
 package envoyadmin
 
 import (
@@ -34,8 +31,8 @@ func Admin(socket string) *http.Client {
 	}}
 }
 
-// Warming asks Envoy which clusters and listeners it has accepted and cannot use yet:
-// first how many, which is cheap, and their names only if there are any.
+// Warming returns the clusters and listeners that Envoy has accepted but cannot use yet, sorted. It
+// reads the gauges first, and requests the more expensive config dump only if something is warming.
 func Warming(ctx context.Context, admin *http.Client) ([]resource.Name, error) {
 	var stats struct {
 		Stats []struct {
@@ -72,7 +69,7 @@ func Warming(ctx context.Context, admin *http.Client) ([]resource.Name, error) {
 	return slices.Compact(out), nil
 }
 
-// DrainTime asks Envoy how long it lets connections of a replaced filter chain live.
+// DrainTime returns how long Envoy keeps the connections of a replaced filter chain open.
 func DrainTime(ctx context.Context, admin *http.Client) (time.Duration, error) {
 	var info struct {
 		Options struct {
@@ -84,7 +81,7 @@ func DrainTime(ctx context.Context, admin *http.Client) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(info.Options.DrainTime)
 	if err != nil {
-		return 0, fmt.Errorf("ask envoy's admin: drain time: %w", err)
+		return 0, fmt.Errorf("parse Envoy's drain time: %w", err)
 	}
 	return d, nil
 }

@@ -23,32 +23,32 @@ import (
 	"aether.io/aether/internal/proxy/xds/lastgood"
 )
 
-// bench is a book with a model of Envoy, and what is on the way between them.
-type bench struct {
-	t     *testing.T
-	rnd   *rand.Rand
-	book  *Book
-	envoy *model
-	down  []*discoveryv3.DeltaDiscoveryResponse
-	sent  []string // kinds and names, in order
-	seed  uint64
+// fixture connects a Tracker to a model of Envoy and holds the messages in transit.
+type fixture struct {
+	t       *testing.T
+	rnd     *rand.Rand
+	tracker *Tracker
+	envoy   *model
+	down    []*discoveryv3.DeltaDiscoveryResponse
+	sent    []string // kinds and names, in order
+	seed    uint64
 
 	image *lastgood.Image // committed
 }
 
-func newBench(t *testing.T, seed uint64) *bench {
-	return &bench{t: t, seed: seed, rnd: rand.New(rand.NewPCG(seed, 1)), book: New("e"), envoy: newModel(), image: lastgood.NewImage()}
+func newFixture(t *testing.T, seed uint64) *fixture {
+	return &fixture{t: t, seed: seed, rnd: rand.New(rand.NewPCG(seed, 1)), tracker: New("e"), envoy: newModel(), image: lastgood.NewImage()}
 }
 
-func (b *bench) connect() {
+func (b *fixture) connect() {
 	b.down = nil
-	b.book.Open()
+	b.tracker.Open()
 	b.envoy.connect()
 }
 
-// step lets one message arrive; false: there is none.
-func (b *bench) step() bool {
-	for _, r := range b.book.Next() {
+// step delivers one message. It returns false if none is in transit.
+func (b *fixture) step() bool {
+	for _, r := range b.tracker.Next() {
 		k, _ := kind.Of(r.GetTypeUrl())
 		var names []string
 		for _, x := range r.GetResources() {
@@ -69,34 +69,34 @@ func (b *bench) step() bool {
 	case len(b.envoy.outbox) > 0:
 		r := b.envoy.outbox[0]
 		b.envoy.outbox = b.envoy.outbox[1:]
-		b.book.Request(r)
+		b.tracker.Request(r)
 	default:
 		return false
 	}
 	return true
 }
 
-// settle lets all messages arrive and commits.
-func (b *bench) settle() {
+// settle delivers all messages and commits.
+func (b *fixture) settle() {
 	b.t.Helper()
 	for i := 0; b.step(); i++ {
 		if i > 100_000 {
-			b.t.Fatalf("no end of messages; the last: %q", b.sent[len(b.sent)-10:])
+			b.t.Fatalf("the exchange does not terminate; last responses: %q", b.sent[len(b.sent)-10:])
 		}
 	}
-	b.book.NoScopes()
+	b.tracker.StopAwaitingScopes()
 	for b.step() {
 	}
-	if !b.book.Settled() {
+	if !b.tracker.Settled() {
 		var left []string
 		for k := range kind.Kind(kind.Count) {
-			s := &b.book.kinds[k]
+			s := &b.tracker.kinds[k]
 			left = append(left, fmt.Sprintf("%s: subscribed %v, answered %v, names %v, dirty %v, gone %v, groups %v, inflight %d",
-				k, s.subscribed, s.answered, slices.Sorted(maps.Keys(s.names)), s.dirty, s.gone, s.groups, len(s.inflight)))
+				k, s.subscribed, s.answered, slices.Sorted(maps.Keys(s.names)), s.dirty, s.removals, s.groups, len(s.inflight)))
 		}
-		b.t.Fatalf("seed %d: nothing moves and it is not settled: due %v; %s; sent %q", b.seed, b.book.scopesDue, strings.Join(left, "; "), b.sent)
+		b.t.Fatalf("seed %d: idle but not settled: scopes due %v; %s; sent %q", b.seed, b.tracker.scopesDue, strings.Join(left, "; "), b.sent)
 	}
-	b.image.Apply(b.book.Commit())
+	b.image.Apply(b.tracker.Commit())
 	if b.envoy.problem != nil {
 		b.t.Fatalf("seed %d: %v; sent %q", b.seed, b.envoy.problem, b.sent)
 	}
@@ -149,8 +149,8 @@ func (s set) names() []resource.Name { return slices.SortedFunc(maps.Keys(s), re
 
 func (s set) put(r *resource.Resource) { s[r.Name] = r }
 
-// diff is the update from what is committed to s.
-func (b *bench) diff(s set, full bool) resource.Update {
+// diff returns the update from the committed state to s.
+func (b *fixture) diff(s set, full bool) resource.Update {
 	u := resource.Update{Full: full}
 	for n, r := range s {
 		if old := b.image.Resources[n]; full || old == nil || old.Hash != r.Hash {
@@ -182,7 +182,7 @@ func TestOrder(t *testing.T) {
 			func(s set) { s.put(scopeRes(t, "n", "a", "1")) },
 			[]string{"scope n"},
 		},
-		"a new cluster with endpoints comes before the scope that leads to it": {
+		"a new cluster and its endpoints precede the scope that uses them": {
 			func(s set) {
 				s.put(clusterRes(t, "b", "1"))
 				s.put(endpointsRes(t, "b", "1"))
@@ -190,7 +190,7 @@ func TestOrder(t *testing.T) {
 			},
 			[]string{"cluster b", "endpoints b", "scope n", "endpoints b"},
 		},
-		"a scope that leads elsewhere does not wait for a new cluster": {
+		"an unrelated scope does not wait for a new cluster": {
 			func(s set) {
 				s.put(clusterRes(t, "b", "1"))
 				s.put(endpointsRes(t, "b", "1"))
@@ -226,7 +226,7 @@ func TestOrder(t *testing.T) {
 			},
 			[]string{"scope n", "listener l"},
 		},
-		"what is Aether's own is never sent": {
+		"Aether's own resource types are never sent": {
 			func(s set) {
 				n := resource.Name{TypeURL: resource.OwnTypePrefix + "x", Name: "roots"}
 				s[n] = &resource.Resource{Name: n, Hash: resource.Hash{1}}
@@ -236,29 +236,30 @@ func TestOrder(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, 7)
+			b := newFixture(t, 7)
 			s := first()
-			b.book.Update(b.diff(s, true))
+			b.tracker.Update(b.diff(s, true))
 			b.connect()
 			b.settle()
 			b.sent = nil
 			tt.change(s)
-			b.book.Update(b.diff(s, false))
+			b.tracker.Update(b.diff(s, false))
 			b.settle()
 			got := slices.DeleteFunc(b.sent, func(s string) bool { return s == "endpoints a" && !slices.Contains(tt.want, s) })
-			// The second answer to a subscription that came late may be anywhere behind its cluster.
-			if !slices.Equal(unstable(got), unstable(tt.want)) {
+			// A late subscription causes a duplicate endpoints response at any point after its
+			// cluster.
+			if !slices.Equal(dedupe(got), dedupe(tt.want)) {
 				t.Errorf("sent %q, want %q", got, tt.want)
 			}
-			if len(b.book.Refused())+len(b.book.Pending()) > 0 {
-				t.Errorf("refused %v, pending %v", b.book.Refused(), b.book.Pending())
+			if len(b.tracker.Rejected())+len(b.tracker.Pending()) > 0 {
+				t.Errorf("refused %v, pending %v", b.tracker.Rejected(), b.tracker.Pending())
 			}
 		})
 	}
 }
 
-// unstable drops repetitions.
-func unstable(sent []string) []string {
+// dedupe removes duplicates, preserving order.
+func dedupe(sent []string) []string {
 	var out []string
 	for _, s := range sent {
 		if !slices.Contains(out, s) {
@@ -268,23 +269,23 @@ func unstable(sent []string) []string {
 	return out
 }
 
-func TestNothingIsSentBeforeThereIsAnything(t *testing.T) {
-	b := newBench(t, 1)
+func TestNothingIsSentBeforeFirstUpdate(t *testing.T) {
+	b := newFixture(t, 1)
 	b.envoy.claims[kind.Clusters]["old"] = "1"
 	b.connect()
 	for b.step() {
 	}
-	if len(b.sent) > 0 || b.book.Settled() {
-		t.Errorf("sent %q, settled %v", b.sent, b.book.Settled())
+	if len(b.sent) > 0 || b.tracker.Settled() {
+		t.Errorf("sent %q, settled %v", b.sent, b.tracker.Settled())
 	}
-	b.book.Update(resource.Update{Full: true})
+	b.tracker.Update(resource.Update{Full: true})
 	b.settle()
 	if want := []string{"cluster ", "listener ", "cluster -old"}; !slices.Equal(b.sent, want) {
 		t.Errorf("sent %q, want %q", b.sent, want)
 	}
 }
 
-func TestNamedThatDoNotExistAreAnsweredAtOnce(t *testing.T) {
+func TestMissingNamedResourcesGetImmediateResponse(t *testing.T) {
 	b := New("e")
 	b.Update(resource.Update{Full: true})
 	b.Open()
@@ -300,11 +301,11 @@ func TestNamedThatDoNotExistAreAnsweredAtOnce(t *testing.T) {
 	}
 }
 
-// TestBisect: whichever are bad, all others end up in use, exactly the bad ones are
-// refused, and it takes no more than about b·log n responses.
+// With b invalid scopes out of n, bisection must reject exactly those and apply the rest, in about
+// b·log n responses.
 func TestBisect(t *testing.T) {
 	for seed := range uint64(60) {
-		b := newBench(t, seed)
+		b := newFixture(t, seed)
 		n := 1 + b.rnd.IntN(300)
 		s, bad := set{}, map[string]bool{}
 		s.put(listenerRes(t, "l", "1"))
@@ -316,11 +317,11 @@ func TestBisect(t *testing.T) {
 			}
 			s.put(scopeRes(t, name, "good", content))
 		}
-		b.book.Update(b.diff(s, true))
+		b.tracker.Update(b.diff(s, true))
 		b.connect()
 		b.settle()
 		var refused []string
-		for _, f := range b.book.Refused() {
+		for _, f := range b.tracker.Rejected() {
 			refused = append(refused, f.Name.Name)
 		}
 		if want := slices.Sorted(maps.Keys(bad)); !slices.Equal(refused, want) {
@@ -336,7 +337,7 @@ func TestBisect(t *testing.T) {
 		// Nothing is sent again unchanged.
 		b.sent = nil
 		s.put(scopeRes(t, "more", "good", "ok"))
-		b.book.Update(b.diff(s, false))
+		b.tracker.Update(b.diff(s, false))
 		b.settle()
 		if want := []string{"scope more"}; !slices.Equal(b.sent, want) {
 			t.Fatalf("seed %d: sent %q, want %q", seed, b.sent, want)
@@ -344,16 +345,16 @@ func TestBisect(t *testing.T) {
 	}
 }
 
-// TestAnyHistory: whatever is updated, superseded, refused, and whenever Envoy or its
-// connection ends, Envoy ends up with what is wanted or, where that is bad, with what
-// was last good, and on the way nothing led to what was not there.
-func TestAnyHistory(t *testing.T) {
+// After any sequence of updates, NACKs, reconnects and restarts, Envoy must run the desired version of
+// each resource, or the last known good version if that is invalid. No scope may refer to a missing
+// cluster along the way.
+func TestRandomHistoriesConverge(t *testing.T) {
 	seeds := uint64(300)
 	if testing.Short() {
 		seeds = 50
 	}
 	for seed := range seeds {
-		h := &history{bench: newBench(t, seed), want: set{}, good: map[resource.Name]bool{}}
+		h := &history{fixture: newFixture(t, seed), want: set{}, good: map[resource.Name]bool{}}
 		for range 25 {
 			h.act()
 		}
@@ -362,10 +363,10 @@ func TestAnyHistory(t *testing.T) {
 }
 
 type history struct {
-	*bench
+	*fixture
 	want set
 	open bool
-	good map[resource.Name]bool // a good content was committed, and it was not removed since
+	good map[resource.Name]bool // a valid version was committed and has not been removed
 }
 
 func (h *history) act() {
@@ -374,9 +375,9 @@ func (h *history) act() {
 		h.connect() // the connection was lost
 		h.open = true
 	case 1:
-		excused := h.envoy.excused
+		exempt := h.envoy.exempt
 		h.envoy = newModel() // Envoy was restarted
-		h.envoy.excused = excused
+		h.envoy.exempt = exempt
 		h.connect()
 		h.open = true
 	case 2:
@@ -384,14 +385,14 @@ func (h *history) act() {
 	default:
 		h.change()
 	}
-	// Some of what is under way arrives, or all.
+	// Deliver some or all of the messages in transit.
 	if h.rnd.IntN(2) == 0 {
 		for range h.rnd.IntN(12) {
 			h.step()
 		}
 		return
 	}
-	if h.open && h.book.loaded {
+	if h.open && h.tracker.loaded {
 		h.finish()
 	}
 }
@@ -405,21 +406,21 @@ func (h *history) finish() {
 	}
 	for n, r := range h.image.Resources {
 		k, _ := kind.Of(n.TypeURL)
-		read := h.book.kinds[k].entries[n.Name].live == r // Envoy had a reason to read it
-		if read && !strings.Contains(string(r.Payload), "BAD") {
+		validated := h.tracker.kinds[k].entries[n.Name].live == r // Envoy validated this version
+		if validated && !strings.Contains(string(r.Payload), "BAD") {
 			h.good[n] = true
 		}
 	}
 }
 
-// restart is that of our own process: what was committed is left.
+// restart simulates a proxy restart, which only committed state survives.
 func (h *history) restart() {
-	h.book = New(fmt.Sprintf("e%d", h.rnd.Uint64()))
+	h.tracker = New(fmt.Sprintf("e%d", h.rnd.Uint64()))
 	if !h.image.IsZero() {
-		h.book.Restore(h.image)
+		h.tracker.Restore(h.image)
 	}
 	h.want = set(maps.Clone(h.image.Resources))
-	h.excuse()
+	h.exemptInvalidScopes()
 	if h.open {
 		h.connect()
 	}
@@ -455,7 +456,7 @@ func (h *history) change() {
 			h.want.put(scopeRes(t, fmt.Sprintf("s%d", i), fmt.Sprintf("good%d", h.rnd.IntN(6)), content(4)))
 		}
 	}
-	// The controller sends no scope that leads nowhere, and now and then tidies up.
+	// Like the controller, add the clusters that scopes refer to and sometimes remove unused ones.
 	used := map[string]bool{}
 	for _, n := range h.want.names() {
 		r := h.want[n]
@@ -478,19 +479,19 @@ func (h *history) change() {
 			delete(h.good, n)
 		}
 	}
-	h.excuse()
-	h.book.Update(h.diff(h.want, h.rnd.IntN(3) == 0))
+	h.exemptInvalidScopes()
+	h.tracker.Update(h.diff(h.want, h.rnd.IntN(3) == 0))
 }
 
-// excuse: a scope that is bad runs what was good before, which may lead to a cluster
-// that is not wanted any more.
-func (h *history) excuse() {
-	if len(h.down) == 0 { // else it may be on its way
-		h.envoy.excused = map[string]bool{}
+// exemptInvalidScopes exempts invalid scopes from the missing-cluster check. Their last known good version may
+// refer to a cluster that was removed.
+func (h *history) exemptInvalidScopes() {
+	if len(h.down) == 0 { // otherwise an exempt scope may still be in transit
+		h.envoy.exempt = map[string]bool{}
 	}
 	for n, r := range h.want {
 		if n.TypeURL == kind.Scopes.TypeURL() && strings.Contains(string(r.Payload), "BAD") {
-			h.envoy.excused[n.Name] = true
+			h.envoy.exempt[n.Name] = true
 		}
 	}
 }
@@ -505,8 +506,8 @@ func clusterOf(t *testing.T, r *resource.Resource) string {
 
 func (h *history) check(seed uint64) {
 	h.t.Helper()
-	if !h.book.loaded {
-		h.book.Update(resource.Update{Full: true})
+	if !h.tracker.loaded {
+		h.tracker.Update(resource.Update{Full: true})
 		h.want = set{}
 	}
 	h.connect()
@@ -525,7 +526,7 @@ func (h *history) check(seed uint64) {
 		delete(live, kind.Scopes)
 	}
 	refused := map[resource.Name]bool{}
-	for _, f := range h.book.Refused() {
+	for _, f := range h.tracker.Rejected() {
 		refused[f.Name] = true
 	}
 	for k, in := range live {
@@ -546,10 +547,10 @@ func (h *history) check(seed uint64) {
 			h.t.Fatalf("seed %d: %s: refused %v, bad %v", seed, n, refused[n], bad)
 		}
 		switch {
-		case !bad && !strings.HasPrefix(in[n.Name], string(r.Payload)): // a mark may follow
+		case !bad && !strings.HasPrefix(in[n.Name], string(r.Payload)): // kind.Mark may have appended metadata
 			h.t.Fatalf("seed %d: %s: Envoy has %q, want %q; sent %q", seed, n, in[n.Name], r.Payload, h.sent)
 		case bad && h.good[n] && in[n.Name] == "":
-			h.t.Fatalf("seed %d: %s: what was good is gone; sent %q", seed, n, h.sent)
+			h.t.Fatalf("seed %d: %s: the last known good version was lost; sent %q", seed, n, h.sent)
 		}
 	}
 }

@@ -23,7 +23,7 @@ import (
 	"aether.io/aether/test/framework/echo"
 )
 
-const patience = time.Minute
+const testTimeout = time.Minute
 
 const bootstrap = `
 node: {id: node, cluster: cluster}
@@ -53,7 +53,7 @@ type envoy struct {
 	t       *testing.T
 	dir     string
 	cmd     *exec.Cmd
-	address string // of its listener
+	address string // listener address
 }
 
 func startEnvoy(t *testing.T, backend *echo.Server) *envoy {
@@ -62,7 +62,7 @@ func startEnvoy(t *testing.T, backend *echo.Server) *envoy {
 	if bin == "" {
 		t.Fatal("this test needs a real Envoy 1.40.0: set AETHER_ENVOY to its path")
 	}
-	dir, err := os.MkdirTemp("", "ad") //nolint:usetesting // short: a socket is in it
+	dir, err := os.MkdirTemp("", "ad") //nolint:usetesting // t.TempDir is too long for a socket path
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func startEnvoy(t *testing.T, backend *echo.Server) *envoy {
 		_ = out.Close()
 		if t.Failed() {
 			text, _ := os.ReadFile(filepath.Join(dir, "log"))
-			t.Logf("envoy said\n%s", text[max(0, len(text)-4000):])
+			t.Logf("Envoy log:\n%s", text[max(0, len(text)-4000):])
 		}
 	})
 	eventually(t, "Envoy's listener", func() bool {
@@ -99,7 +99,7 @@ func startEnvoy(t *testing.T, backend *echo.Server) *envoy {
 	return e
 }
 
-// page is a page of the admin interface, empty if it does not answer.
+// page fetches an admin path. It returns "" if the request fails.
 func (e *envoy) page(path string) string {
 	var d net.Dialer
 	c := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -127,31 +127,31 @@ func (e *envoy) connections() int {
 	return n
 }
 
-// eventually looks until it is so, or fails.
+// eventually polls a condition and fails the test on timeout.
 func eventually(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(testTimeout)
 	defer deadline.Stop()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for !is() {
 		select {
 		case <-deadline.C:
-			t.Fatalf("%s: not after %s", what, patience)
+			t.Fatalf("%s: timed out after %s", what, testTimeout)
 		case <-tick.C:
 		}
 	}
 }
 
-// front stands for the Service in front of proxies: it says where new connections go.
-type front struct{ to atomic.Pointer[envoy] }
+// fakeService simulates a Service by choosing the Envoy that receives new connections.
+type fakeService struct{ to atomic.Pointer[envoy] }
 
-func (f *front) dial(ctx context.Context, _, _ string) (net.Conn, error) {
+func (f *fakeService) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	var d net.Dialer
 	return d.DialContext(ctx, "tcp", f.to.Load().address)
 }
 
-// traffic is clients that send one request after the other over connections that they keep.
+// traffic is a set of clients that send requests continuously over persistent connections.
 type traffic struct {
 	stop   context.CancelFunc
 	ended  sync.WaitGroup
@@ -159,9 +159,9 @@ type traffic struct {
 	lost   chan error
 }
 
-// send starts clients that speak HTTP/1 or HTTP/2. What they send is not tried again by
-// Go's client: it has a body that cannot be read twice.
-func send(t *testing.T, f *front, clients int, http2 bool) *traffic {
+// send starts HTTP/1 or HTTP/2 clients. Their request bodies cannot be replayed, so net/http cannot
+// hide a failure by retrying.
+func send(t *testing.T, f *fakeService, clients int, http2 bool) *traffic {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	tr := &traffic{stop: stop, lost: make(chan error, 1024)}
@@ -169,14 +169,14 @@ func send(t *testing.T, f *front, clients int, http2 bool) *traffic {
 		transport := &http.Transport{DialContext: f.dial, Protocols: &http.Protocols{}}
 		transport.Protocols.SetHTTP1(!http2)
 		transport.Protocols.SetUnencryptedHTTP2(http2)
-		client := &http.Client{Transport: transport, Timeout: patience}
+		client := &http.Client{Transport: transport, Timeout: testTimeout}
 		tr.ended.Go(func() {
 			defer transport.CloseIdleConnections()
 			for ctx.Err() == nil {
 				if err := post(context.WithoutCancel(ctx), client, "1ms"); err != nil {
 					select {
 					case tr.lost <- err:
-					default: // enough are known
+					default: // enough errors are recorded
 					}
 					continue
 				}
@@ -188,7 +188,7 @@ func send(t *testing.T, f *front, clients int, http2 bool) *traffic {
 	return tr
 }
 
-// post sends one request that takes so long to be answered.
+// post sends one request, which the backend answers after delay.
 func post(ctx context.Context, client *http.Client, delay string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://web.test/", io.MultiReader(strings.NewReader("x")))
 	if err != nil {
@@ -209,28 +209,28 @@ func post(ctx context.Context, client *http.Client, delay string) error {
 	return nil
 }
 
-// more waits until so many more requests have been served.
-func (tr *traffic) more(t *testing.T, n int64) {
+// awaitRequests waits until n more requests have succeeded.
+func (tr *traffic) awaitRequests(t *testing.T, n int64) {
 	t.Helper()
 	from := tr.served.Load()
 	eventually(t, "traffic", func() bool { return tr.served.Load() >= from+n })
 }
 
-// none ends the traffic and fails if any of it was lost.
-func (tr *traffic) none(t *testing.T) {
+// expectNoFailures stops the traffic and fails the test if any request failed.
+func (tr *traffic) expectNoFailures(t *testing.T) {
 	t.Helper()
 	tr.stop()
 	tr.ended.Wait()
 	close(tr.lost)
 	for err := range tr.lost {
-		t.Errorf("lost: %v", err)
+		t.Errorf("request failed: %v", err)
 	}
 	if tr.served.Load() == 0 {
 		t.Error("nothing was served")
 	}
 }
 
-// webSocket is an open one.
+// webSocket is an open WebSocket connection.
 type webSocket struct {
 	net.Conn
 	r *bufio.Reader
@@ -238,7 +238,7 @@ type webSocket struct {
 
 func openWebSocket(t *testing.T, address string) *webSocket {
 	t.Helper()
-	d := net.Dialer{Timeout: patience}
+	d := net.Dialer{Timeout: testTimeout}
 	c, err := d.DialContext(t.Context(), "tcp", address)
 	if err != nil {
 		t.Fatal(err)
@@ -255,9 +255,9 @@ func openWebSocket(t *testing.T, address string) *webSocket {
 	return s
 }
 
-// echoes reports whether a message comes back.
+// echoes sends text and returns an error unless it is echoed back.
 func (s *webSocket) echoes(text string) error {
-	if err := s.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := s.SetDeadline(time.Now().Add(testTimeout)); err != nil {
 		return err
 	}
 	if err := echo.WriteText(s, text, true); err != nil {

@@ -60,7 +60,7 @@ func TestScanPorts(t *testing.T) {
 	}
 }
 
-// admin serves fixed answers by path, as Envoy's admin socket gives them.
+// admin serves fixed responses, keyed by path or config dump resource, and returns its socket.
 func admin(t *testing.T, answers map[string]string) string {
 	t.Helper()
 	socket := filepath.Join(t.TempDir(), "admin.sock")
@@ -94,15 +94,15 @@ func TestWarming(t *testing.T) {
 		want    []resource.Name
 		fails   bool
 	}{
-		"nothing warms, and nothing more is asked": {map[string]string{"/stats": stats(0, 0)}, nil, false},
-		"a cluster and one of two listeners warm": {map[string]string{
+		"no config dump is requested if nothing is warming": {map[string]string{"/stats": stats(0, 0)}, nil, false},
+		"a cluster and one of two listeners are warming": {map[string]string{
 			"/stats":                   stats(1, 1),
 			"dynamic_warming_clusters": `{"configs":[{"@type":"x","cluster":{"@type":"y","name":"ns/a/80"}}]}`,
 			"dynamic_listeners":        `{"configs":[{"name":"l1","active_state":{}},{"name":"l2","warming_state":{"version_info":"1"}}]}`,
 		}, []resource.Name{{TypeURL: envoy.ClusterType, Name: "ns/a/80"}, {TypeURL: envoy.ListenerType, Name: "l2"}}, false},
-		"it was over before the names were asked for": {map[string]string{"/stats": stats(1, 0), "dynamic_warming_clusters": `{}`}, nil, false},
-		"an answer that is no JSON is an error":       {map[string]string{"/stats": "no"}, nil, true},
-		"an error is an error":                        {nil, nil, true},
+		"warming finishes before the config dump": {map[string]string{"/stats": stats(1, 0), "dynamic_warming_clusters": `{}`}, nil, false},
+		"invalid JSON": {map[string]string{"/stats": "no"}, nil, true},
+		"server error": {nil, nil, true},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -122,11 +122,11 @@ func TestDrainTime(t *testing.T) {
 		want   time.Duration
 		fails  bool
 	}{
-		"seconds":                {`{"command_line_options":{"drain_time":"600s"}}`, 10 * time.Minute, false},
-		"none":                   {`{"command_line_options":{"drain_time":"0s"}}`, 0, false},
-		"what says nothing":      {`{}`, 0, true},
-		"what is no JSON":        {"no", 0, true},
-		"what is no time at all": {`{"command_line_options":{"drain_time":"soon"}}`, 0, true},
+		"seconds":          {`{"command_line_options":{"drain_time":"600s"}}`, 10 * time.Minute, false},
+		"none":             {`{"command_line_options":{"drain_time":"0s"}}`, 0, false},
+		"missing field":    {`{}`, 0, true},
+		"invalid JSON":     {"no", 0, true},
+		"invalid duration": {`{"command_line_options":{"drain_time":"soon"}}`, 0, true},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

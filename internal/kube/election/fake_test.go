@@ -11,8 +11,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 )
 
-// lease is the record that several stand for, as an API server keeps it. It passes the
-// tests that a real one does.
+// lease is an in-memory Lease with the API server's optimistic concurrency.
 type lease struct {
 	mu      sync.Mutex
 	record  *resourcelock.LeaderElectionRecord
@@ -35,8 +34,8 @@ func (l *lease) holder() string {
 	return l.record.HolderIdentity
 }
 
-// standing is the lease as one replica uses it.
-type standing struct {
+// fakeLock is one replica's resource lock on a lease.
+type fakeLock struct {
 	*lease
 	identity string
 	seen     int
@@ -47,7 +46,7 @@ var (
 	resource = schema.GroupResource{Group: "coordination.k8s.io", Resource: "leases"}
 )
 
-func (s *standing) Get(context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
+func (s *fakeLock) Get(context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -61,7 +60,7 @@ func (s *standing) Get(context.Context) (*resourcelock.LeaderElectionRecord, []b
 	return &copied, []byte(copied.HolderIdentity + strconv.Itoa(s.version)), nil
 }
 
-func (s *standing) Create(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
+func (s *fakeLock) Create(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
 	s.mu.Lock()
 	exists := s.record != nil
 	s.mu.Unlock()
@@ -71,11 +70,11 @@ func (s *standing) Create(ctx context.Context, r resourcelock.LeaderElectionReco
 	return s.write(ctx, r)
 }
 
-func (s *standing) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
+func (s *fakeLock) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
 	return s.write(ctx, r)
 }
 
-func (s *standing) write(_ context.Context, r resourcelock.LeaderElectionRecord) error {
+func (s *fakeLock) write(_ context.Context, r resourcelock.LeaderElectionRecord) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -89,8 +88,8 @@ func (s *standing) write(_ context.Context, r resourcelock.LeaderElectionRecord)
 	return nil
 }
 
-func (s *standing) RecordEvent(string) {}
+func (s *fakeLock) RecordEvent(string) {}
 
-func (s *standing) Identity() string { return s.identity }
+func (s *fakeLock) Identity() string { return s.identity }
 
-func (s *standing) Describe() string { return "memory" }
+func (s *fakeLock) Describe() string { return "memory" }

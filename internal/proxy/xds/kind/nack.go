@@ -5,14 +5,15 @@ import (
 	"strings"
 )
 
-// maxDetail is where Envoy cuts off the text of a refusal.
+// maxDetail is the length in bytes at which Envoy truncates a NACK message.
 const maxDetail = 4096
 
-// Blame reads from a refusal which resources of the response it is about, with what
-// is said of each. Envoy names them for clusters and listeners, of which it applies
-// the rest: "Error adding/updating cluster(s) a: …, b: …", listeners one a line. It returns nothing if the
-// refusal names nothing or may have been cut off; then the whole response is in doubt.
-func Blame(k Kind, sent []string, detail string) map[string]string {
+// ParseNACK returns the error for each resource that a NACK message names.
+//
+// For clusters and listeners, Envoy names the invalid resources and applies the rest: "Error
+// adding/updating cluster(s) a: …, b: …", with listeners on separate lines. The result is nil if the
+// message names no resource or may be truncated. Any resource in the response could then be the cause.
+func ParseNACK(k Kind, sent []string, detail string) map[string]string {
 	if k != Clusters && k != Listeners || len(detail) >= maxDetail {
 		return nil
 	}
@@ -24,7 +25,7 @@ func Blame(k Kind, sent []string, detail string) map[string]string {
 	var marks []mark
 	names := map[int]string{}
 	for _, n := range sent {
-		for from := 0; ; { // Exits: no further occurrence
+		for from := 0; ; { // visit every occurrence of the name
 			i := strings.Index(list[from:], n+": ")
 			if i < 0 {
 				break
@@ -39,7 +40,7 @@ func Blame(k Kind, sent []string, detail string) map[string]string {
 	}
 	slices.SortFunc(marks, func(a, b mark) int { return a.at - b.at })
 	if len(marks) == 0 || marks[0].at != 0 {
-		return nil // begins with something that was not sent
+		return nil // the list starts with a name that was not sent
 	}
 	out := map[string]string{}
 	for i, m := range marks {
@@ -54,10 +55,10 @@ func Blame(k Kind, sent []string, detail string) map[string]string {
 	return out
 }
 
-// Environmental reports whether a refusal is about the machine rather than about the
-// content, so that the same content may be accepted later: a port or an address that
-// is taken or not there yet, a file or a network namespace that is missing.
-func Environmental(detail string) bool {
+// Transient reports whether a NACK was caused by the host instead of the resource, so that a retry
+// may succeed. Examples are a port in use, an unassigned address, and a missing file or network
+// namespace.
+func Transient(detail string) bool {
 	return slices.ContainsFunc([]string{
 		"cannot bind", "cannot listen", "has duplicate address",
 		"failed to open netns", "failed to set netns",

@@ -21,7 +21,7 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 )
 
-// backend answers every request with the name.
+// backend starts a server that responds with name, and returns its port.
 func backend(t *testing.T, name string) int {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, name) }))
@@ -29,9 +29,8 @@ func backend(t *testing.T, name string) int {
 	return s.Listener.Addr().(*net.TCPAddr).Port
 }
 
-// table replaces the scopes and the listener by those of the hosts, each of which is
-// served by the cluster of its value.
-func (r *rig) table(perHost bool, hosts map[string]string) {
+// table replaces the scopes and the listener with a route table. hosts maps each host to its cluster.
+func (r *fixture) table(perHost bool, hosts map[string]string) {
 	r.t.Helper()
 	put := func(m interface {
 		Resource() (*resource.Resource, error)
@@ -49,27 +48,27 @@ func (r *rig) table(perHost bool, hosts map[string]string) {
 			r.drop(n)
 		}
 	}
-	star := envoy.Scope{Table: crossed, Host: "*", PerHost: perHost}
+	star := envoy.Scope{Table: tableName, Host: "*", PerHost: perHost}
 	for host, cluster := range hosts {
 		v := envoy.VirtualHost{Host: host, Routes: []envoy.Route{{
 			Name: "ns/" + host, Path: envoy.PathMatch{Kind: envoy.PathPrefix, Value: "/"},
 			Backends: []envoy.WeightedBackend{{Cluster: cluster, Weight: 1}},
 		}}}
 		if perHost && !strings.HasPrefix(host, "*") {
-			put(envoy.Scope{Table: crossed, Host: host, PerHost: true, VirtualHosts: []envoy.VirtualHost{v}})
+			put(envoy.Scope{Table: tableName, Host: host, PerHost: true, VirtualHosts: []envoy.VirtualHost{v}})
 			continue
 		}
 		star.VirtualHosts = append(star.VirtualHosts, v)
 	}
 	put(star)
 	put(envoy.Listener{
-		Name: crossed, Address: "127.0.0.1", Port: uint32(r.port),
-		Chains: []envoy.Chain{{Name: crossed, PerHost: perHost}},
+		Name: tableName, Address: "127.0.0.1", Port: uint32(r.port),
+		Chains: []envoy.Chain{{Name: tableName, PerHost: perHost}},
 	})
 }
 
 // scopes counts the scopes that Envoy has.
-func (r *rig) scopes(admin *http.Client) int {
+func (r *fixture) scopes(admin *http.Client) int {
 	var dump struct {
 		Configs []struct {
 			Dynamic []struct {
@@ -89,8 +88,8 @@ func (r *rig) scopes(admin *http.Client) int {
 	return n
 }
 
-func TestATableThatIsCutAnotherWayAnswersConnectionsThatItHasAsBefore(t *testing.T) {
-	r := newRig(t, "--drain-time-s", "2")
+func TestLayoutChangeKeepsRoutingOnExistingConnections(t *testing.T) {
+	r := newFixture(t, "--drain-time-s", "2")
 	few := map[string]string{"f.ft.com": "ns/exact/80", "*.ft.com": "ns/wild/80", "*": "ns/any/80"}
 	for _, name := range []string{"exact", "wild", "any"} {
 		r.cluster("ns/" + name + "/80")
@@ -111,7 +110,7 @@ func TestATableThatIsCutAnotherWayAnswersConnectionsThatItHasAsBefore(t *testing
 	defer cancel()
 	var answers atomic.Int64
 	for i := range 6 {
-		clients.Go(func() { r.constantly(ctx, i%2 == 1, &answers) })
+		clients.Go(func() { r.requestContinuously(ctx, i%2 == 1, &answers) })
 	}
 	more := func() {
 		from := answers.Load()
@@ -121,17 +120,17 @@ func TestATableThatIsCutAnotherWayAnswersConnectionsThatItHasAsBefore(t *testing
 	for range 2 {
 		r.table(true, many)
 		r.clean(r.apply(false))
-		r.await("the scope of all hosts to go", func() bool { return r.scopes(admin) == 302 })
+		r.await("removal of the single scope", func() bool { return r.scopes(admin) == 302 })
 		more()
 		r.table(false, few)
 		r.clean(r.apply(false))
-		r.await("the scopes of hosts to go", func() bool { return r.scopes(admin) == 1 })
+		r.await("removal of the per-host scopes", func() bool { return r.scopes(admin) == 1 })
 		more()
 	}
 }
 
 // await polls until ok.
-func (r *rig) await(what string, ok func() bool) {
+func (r *fixture) await(what string, ok func() bool) {
 	r.t.Helper()
 	deadline := time.NewTimer(30 * time.Second)
 	defer deadline.Stop()
@@ -140,15 +139,16 @@ func (r *rig) await(what string, ok func() bool) {
 	for !ok() {
 		select {
 		case <-deadline.C:
-			r.t.Fatalf("waited in vain for %s", what)
+			r.t.Fatalf("timed out waiting for %s", what)
 		case <-tick.C:
 		}
 	}
 }
 
-// constantly asks for hosts on one connection, as long as Envoy keeps it, then on the
-// next. One that breaks has outlived the drain time: there is no answer to be wrong.
-func (r *rig) constantly(ctx context.Context, h2 bool, answers *atomic.Int64) {
+// requestContinuously sends requests on one connection, reconnects when Envoy closes it, and checks which
+// backend responds. Connection errors are ignored, because Envoy closes connections that outlive the
+// drain time.
+func (r *fixture) requestContinuously(ctx context.Context, h2 bool, answers *atomic.Int64) {
 	tr := &http.Transport{MaxConnsPerHost: 1, Protocols: new(http.Protocols)}
 	tr.Protocols.SetHTTP1(!h2)
 	tr.Protocols.SetUnencryptedHTTP2(h2)

@@ -11,13 +11,14 @@ import (
 	"time"
 )
 
-// The paths of the socket that drains, and of the port that only tells.
+// HTTP paths. BeginPath is served on the drain socket and DonePath on the health port.
 const (
-	BeginPath = "/drain"   // POST: begins, and answers when it is over
-	OverPath  = "/drained" // GET: answers when it is over, and begins nothing
+	BeginPath = "/drain"   // POST starts the drain and responds when it completes
+	DonePath  = "/drained" // GET responds when the drain completes, without starting it
 )
 
-// Handler is for those who may begin a drain: who they are is for the mode of the socket to say.
+// Handler serves BeginPath. It does not authenticate callers, so serve it only on a Unix socket
+// protected by its file mode.
 func (d *Drain) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+BeginPath, func(w http.ResponseWriter, r *http.Request) {
@@ -27,24 +28,23 @@ func (d *Drain) Handler() http.Handler {
 	return mux
 }
 
-// OverHandler tells whoever asks when the drain is over. It begins none.
-func (d *Drain) OverHandler() http.Handler {
+// DoneHandler responds when the drain completes. It never starts one.
+func (d *Drain) DoneHandler() http.Handler {
 	return http.HandlerFunc(d.await)
 }
 
 func (d *Drain) await(w http.ResponseWriter, r *http.Request) {
-	// Exits: the drain is over; the asker has gone, or the process stops.
 	select {
-	case <-d.over:
+	case <-d.done:
 		s := d.State()
 		fmt.Fprintf(w, "drained after %s\n", time.Since(s.Begun).Round(time.Millisecond))
 	case <-r.Context().Done():
-		http.Error(w, "stopping before the drain is over", http.StatusServiceUnavailable)
+		http.Error(w, "the proxy is stopping before the drain has completed", http.StatusServiceUnavailable)
 	}
 }
 
-// Ask has the proxy behind the socket drain, and returns when that is over, or with an error.
-func Ask(ctx context.Context, socket string) error {
+// Request requests a drain from the proxy that listens on socket and waits for it to complete.
+func Request(ctx context.Context, socket string) error {
 	var d net.Dialer
 	client := &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
@@ -59,7 +59,7 @@ func Ask(ctx context.Context, socket string) error {
 	resp, err := client.Do(req)
 	if err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
-			return errors.New("drain: the proxy is not done in time")
+			return errors.New("drain: timed out waiting for the proxy to finish draining")
 		}
 		return fmt.Errorf("drain: %w", err)
 	}

@@ -1,0 +1,57 @@
+package xds
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/proxy/envoyadmin"
+)
+
+// pollRequest lists the checks for the poller to run.
+type pollRequest struct {
+	ports []uint32 // ports of the accepted listeners
+	alive bool     // Envoy is connected, so its admin API can be queried
+	drain bool     // also fetch Envoy's drain time
+}
+
+type pollResult struct {
+	request pollRequest
+	warming []resource.Name // sorted
+	bound   []uint32
+	err     error // admin API error; warming is then unknown
+	portErr error
+	drain   time.Duration // negative if unknown
+}
+
+// poll runs checks one at a time until ctx is done, so that their I/O never blocks the event loop.
+func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results chan<- pollResult) {
+	admin := envoyadmin.Admin(s.cfg.AdminSocket)
+	defer admin.CloseIdleConnections()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case q := <-polls:
+			v := pollResult{request: q, drain: -1}
+			if q.alive && s.cfg.AdminSocket != "" {
+				v.warming, v.err = envoyadmin.Warming(ctx, admin)
+				if q.drain {
+					v.drain = drainTime(ctx, admin)
+				}
+			}
+			v.bound, v.portErr = envoyadmin.Listening(q.ports)
+			results <- v // never blocks: capacity is 1 and only one request is outstanding
+		}
+	}
+}
+
+// drainTime returns Envoy's drain time, or a negative value if it is unavailable.
+func drainTime(ctx context.Context, admin *http.Client) time.Duration {
+	d, err := envoyadmin.DrainTime(ctx, admin)
+	if err != nil {
+		return -1
+	}
+	return d
+}
