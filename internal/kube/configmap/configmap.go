@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,7 +15,9 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 const (
@@ -103,7 +104,8 @@ func (m *Map) Load(ctx context.Context) (Content, error) {
 // Await retries Load until it succeeds, because starting without the persisted state would lose it. It
 // fails only when ctx is done.
 func (m *Map) Await(ctx context.Context) (Content, error) {
-	for wait := firstRetry; ; wait = min(2*wait, maxRetry) {
+	retry := backoff.Jittered(firstRetry, maxRetry)
+	for {
 		c, err := m.Load(ctx)
 		if err == nil {
 			return c, nil
@@ -111,13 +113,10 @@ func (m *Map) Await(ctx context.Context) (Content, error) {
 		if ctx.Err() != nil {
 			return Content{}, ctx.Err()
 		}
+		wait := retry.Next()
 		m.log.Warn("cannot read persisted state; will retry", logkey.Error, err, logkey.Wait, wait)
-		timer := time.NewTimer(wait/2 + rand.N(wait/2))
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return Content{}, ctx.Err()
-		case <-timer.C:
+		if err := run.Sleep(ctx, wait); err != nil {
+			return Content{}, err
 		}
 	}
 }

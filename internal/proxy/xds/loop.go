@@ -8,6 +8,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/proxy/xds/delta"
 	"aether.io/aether/internal/proxy/xds/kind"
@@ -61,7 +62,7 @@ type loop struct {
 
 	tick, repoll, retry, drained             *time.Timer
 	ticking, repollScheduled, retryScheduled bool
-	pollBackoff, retryBackoff                time.Duration
+	pollBackoff, retryBackoff                backoff.Backoff
 }
 
 func newLoop(s *Server, tracker *delta.Tracker, store *lastgood.Store) *loop {
@@ -75,7 +76,7 @@ func newLoop(s *Server, tracker *delta.Tracker, store *lastgood.Store) *loop {
 		current: resource.Observed{Version: s.image.Version, Outcome: resource.Outcome{Refused: tracker.Rejected()}},
 		polls:   make(chan pollRequest, 1), results: make(chan pollResult, 1),
 		tick: stopped(), repoll: stopped(), retry: stopped(), drained: stopped(), envoyDrainTime: -1,
-		pollBackoff: minPollDelay, retryBackoff: minRetryDelay,
+		pollBackoff: backoff.Exact(minPollDelay, maxPollDelay), retryBackoff: backoff.Exact(minRetryDelay, maxRetryDelay),
 	}
 }
 
@@ -104,7 +105,6 @@ func (l *loop) run(ctx context.Context) {
 			l.startPoll()
 		case <-l.retry.C:
 			l.retryScheduled = false
-			l.retryBackoff = min(2*l.retryBackoff, maxRetryDelay)
 			l.tracker.Retry()
 		case <-l.drained.C:
 			l.tracker.Release(l.due)
@@ -208,10 +208,10 @@ func (l *loop) advance(ctx context.Context) {
 	}
 	switch waiting := l.tracker.HasRetryable(); {
 	case !waiting:
-		l.retryBackoff = minRetryDelay
+		l.retryBackoff.Reset()
 	case !l.retryScheduled:
 		l.retryScheduled = true
-		l.retry.Reset(l.retryBackoff)
+		l.retry.Reset(l.retryBackoff.Next())
 	}
 	l.drain(ctx)
 	l.publish(settled)
@@ -364,13 +364,12 @@ func (l *loop) handlePoll(ctx context.Context, v pollResult) {
 		l.tracker.SetWarming(clusters)
 	}
 	if l.stream == nil && len(v.bound) == 0 || l.stream != nil && l.serving() && l.lastPollAt == l.tracker.ListenerReplies() {
-		l.pollBackoff = minPollDelay
+		l.pollBackoff.Reset()
 		return
 	}
 	if !l.repollScheduled {
 		l.repollScheduled = true
-		l.repoll.Reset(l.pollBackoff)
-		l.pollBackoff = min(2*l.pollBackoff, maxPollDelay)
+		l.repoll.Reset(l.pollBackoff.Next())
 	}
 }
 
