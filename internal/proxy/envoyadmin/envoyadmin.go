@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,8 @@ const (
 	statsTimeout = 5 * time.Second
 	// maxTextBytes limits plain-text responses, in bytes.
 	maxTextBytes = 1 << 20
+	// maxJSONBytes limits JSON responses, which include config dumps.
+	maxJSONBytes = 64 << 20
 )
 
 // ErrAbsent means that nothing listens on the admin socket.
@@ -146,7 +149,24 @@ func (c *Client) Prometheus(ctx context.Context, w *bytes.Buffer, limit int64) (
 	return n <= limit, nil
 }
 
+// GetJSON fetches an admin path and decodes the JSON response into v.
+func (c *Client) GetJSON(ctx context.Context, path string, v any) error {
+	body, err := c.read(ctx, http.MethodGet, path, maxJSONBytes)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(body, v); err != nil {
+		return fmt.Errorf("decode Envoy admin response %s: %w", path, err)
+	}
+	return nil
+}
+
 func (c *Client) call(ctx context.Context, method, path string) ([]byte, error) {
+	return c.read(ctx, method, path, maxTextBytes)
+}
+
+// read sends a request and returns the response body. It fails if the body exceeds limit bytes.
+func (c *Client) read(ctx context.Context, method, path string, limit int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	body, err := c.open(ctx, method, path)
@@ -154,12 +174,12 @@ func (c *Client) call(ctx context.Context, method, path string) ([]byte, error) 
 		return nil, err
 	}
 	defer body.Close()
-	text, err := io.ReadAll(io.LimitReader(body, maxTextBytes+1))
+	text, err := io.ReadAll(io.LimitReader(body, int64(limit)+1))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("read Envoy admin response %s: %w", path, err)
-	case len(text) > maxTextBytes:
-		return nil, fmt.Errorf("read Envoy admin response %s: larger than %d bytes", path, maxTextBytes)
+	case len(text) > limit:
+		return nil, fmt.Errorf("read Envoy admin response %s: larger than %d bytes", path, limit)
 	}
 	return text, nil
 }
@@ -172,7 +192,7 @@ func (c *Client) open(ctx context.Context, method, path string) (io.ReadCloser, 
 	resp, err := c.http.Do(req)
 	switch {
 	case errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ECONNREFUSED):
-		return nil, fmt.Errorf("call Envoy admin %s: %w", path, ErrAbsent)
+		return nil, fmt.Errorf("call Envoy admin %s: %w (%w)", path, ErrAbsent, errors.Unwrap(err))
 	case err != nil:
 		return nil, fmt.Errorf("call Envoy admin %s: %w", path, err)
 	case resp.StatusCode != http.StatusOK:

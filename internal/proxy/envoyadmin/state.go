@@ -4,9 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"net/url"
 	"slices"
 	"time"
@@ -15,25 +12,9 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-const (
-	adminDeadline = 2 * time.Second
-	adminMaxBody  = 64 << 20 // bytes
-)
-
-// Admin returns a client of the admin socket at that path.
-func Admin(socket string) *http.Client {
-	return &http.Client{Timeout: adminDeadline, Transport: &http.Transport{
-		MaxIdleConns: 1,
-		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			var d net.Dialer
-			return d.DialContext(ctx, "unix", socket)
-		},
-	}}
-}
-
 // Warming returns the clusters and listeners that Envoy has accepted but cannot use yet, sorted. It
 // reads the gauges first, and requests the more expensive config dump only if something is warming.
-func Warming(ctx context.Context, admin *http.Client) ([]resource.Name, error) {
+func (c *Client) Warming(ctx context.Context) ([]resource.Name, error) {
 	var stats struct {
 		Stats []struct {
 			Name  string `json:"name"`
@@ -41,7 +22,7 @@ func Warming(ctx context.Context, admin *http.Client) ([]resource.Name, error) {
 		} `json:"stats"`
 	}
 	filter := `^(cluster_manager\.warming_clusters|listener_manager\.total_listeners_warming)$`
-	if err := Ask(ctx, admin, "/stats?format=json&filter="+url.QueryEscape(filter), &stats); err != nil {
+	if err := c.GetJSON(ctx, "/stats?format=json&filter="+url.QueryEscape(filter), &stats); err != nil {
 		return nil, err
 	}
 	var out []resource.Name
@@ -56,11 +37,11 @@ func Warming(ctx context.Context, admin *http.Client) ([]resource.Name, error) {
 		var dump struct {
 			Configs []json.RawMessage `json:"configs"`
 		}
-		if err := Ask(ctx, admin, "/config_dump?resource="+list, &dump); err != nil {
+		if err := c.GetJSON(ctx, "/config_dump?resource="+list, &dump); err != nil {
 			return nil, err
 		}
-		for _, c := range dump.Configs {
-			if n := read(c); n != "" {
+		for _, entry := range dump.Configs {
+			if n := read(entry); n != "" {
 				out = append(out, resource.Name{TypeURL: typeURL, Name: n})
 			}
 		}
@@ -70,13 +51,13 @@ func Warming(ctx context.Context, admin *http.Client) ([]resource.Name, error) {
 }
 
 // DrainTime returns how long Envoy keeps the connections of a replaced filter chain open.
-func DrainTime(ctx context.Context, admin *http.Client) (time.Duration, error) {
+func (c *Client) DrainTime(ctx context.Context) (time.Duration, error) {
 	var info struct {
 		Options struct {
 			DrainTime string `json:"drain_time"`
 		} `json:"command_line_options"`
 	}
-	if err := Ask(ctx, admin, "/server_info", &info); err != nil {
+	if err := c.GetJSON(ctx, "/server_info", &info); err != nil {
 		return 0, err
 	}
 	d, err := time.ParseDuration(info.Options.DrainTime)
@@ -109,29 +90,4 @@ func warmingListeners(entry json.RawMessage) string {
 		return ""
 	}
 	return l.Name
-}
-
-// Ask reads the JSON that the admin socket answers to a GET of path.
-func Ask(ctx context.Context, admin *http.Client, path string, into any) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://admin"+path, nil)
-	if err != nil {
-		return fmt.Errorf("ask envoy's admin: %w", err)
-	}
-	res, err := admin.Do(req)
-	if err != nil {
-		return fmt.Errorf("ask envoy's admin: %w", err)
-	}
-	defer res.Body.Close()
-	if res.StatusCode != http.StatusOK {
-		return fmt.Errorf("ask envoy's admin: %s: %s", path, res.Status)
-	}
-	if err := json.NewDecoder(io.LimitReader(res.Body, adminMaxBody)).Decode(into); err != nil {
-		return fmt.Errorf("ask envoy's admin: %s: %w", path, err)
-	}
-	// To the end, so that the connection is used again.
-	_, err = io.Copy(io.Discard, io.LimitReader(res.Body, 1<<10))
-	if err != nil {
-		return fmt.Errorf("ask envoy's admin: %s: %w", path, err)
-	}
-	return nil
 }

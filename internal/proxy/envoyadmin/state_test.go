@@ -1,7 +1,6 @@
 package envoyadmin
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -106,9 +105,9 @@ func TestWarming(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Admin(admin(t, tt.answers))
-			defer c.CloseIdleConnections()
-			got, err := Warming(context.Background(), c)
+			c := New(admin(t, tt.answers))
+			defer c.Close()
+			got, err := c.Warming(t.Context())
 			if !slices.Equal(got, tt.want) || (err != nil) != tt.fails {
 				t.Errorf("warming %v, %v; want %v", got, err, tt.want)
 			}
@@ -130,9 +129,9 @@ func TestDrainTime(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Admin(admin(t, map[string]string{"/server_info": tt.answer}))
-			defer c.CloseIdleConnections()
-			got, err := DrainTime(context.Background(), c)
+			c := New(admin(t, map[string]string{"/server_info": tt.answer}))
+			defer c.Close()
+			got, err := c.DrainTime(t.Context())
 			if got != tt.want || (err != nil) != tt.fails {
 				t.Errorf("got %s, %v; want %s", got, err, tt.want)
 			}
@@ -141,8 +140,8 @@ func TestDrainTime(t *testing.T) {
 }
 
 func TestWarmingWithoutAdmin(t *testing.T) {
-	c := Admin(filepath.Join(t.TempDir(), "none.sock"))
-	if _, err := Warming(context.Background(), c); !errors.Is(err, fs.ErrNotExist) {
+	c := New(filepath.Join(t.TempDir(), "none.sock"))
+	if _, err := c.Warming(t.Context()); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got %v", err)
 	}
 }

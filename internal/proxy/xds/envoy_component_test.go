@@ -238,9 +238,9 @@ func (r *fixture) stat(name string) uint64 {
 			Value uint64 `json:"value"`
 		} `json:"stats"`
 	}
-	admin := envoyadmin.Admin(r.dir + "/admin.sock")
-	defer admin.CloseIdleConnections()
-	if err := envoyadmin.Ask(context.Background(), admin, "/stats?format=json&filter=^"+name+"$", &out); err != nil {
+	admin := envoyadmin.New(r.dir + "/admin.sock")
+	defer admin.Close()
+	if err := admin.GetJSON(context.Background(), "/stats?format=json&filter=^"+name+"$", &out); err != nil {
 		r.t.Fatal(err)
 	}
 	if len(out.Stats) == 0 {

@@ -68,7 +68,7 @@ func (r *fixture) table(perHost bool, hosts map[string]string) {
 }
 
 // scopes counts the scopes that Envoy has.
-func (r *fixture) scopes(admin *http.Client) int {
+func (r *fixture) scopes(admin *envoyadmin.Client) int {
 	var dump struct {
 		Configs []struct {
 			Dynamic []struct {
@@ -76,7 +76,7 @@ func (r *fixture) scopes(admin *http.Client) int {
 			} `json:"dynamic_scoped_route_configs"`
 		} `json:"configs"`
 	}
-	if envoyadmin.Ask(r.t.Context(), admin, "/config_dump", &dump) != nil {
+	if admin.GetJSON(r.t.Context(), "/config_dump", &dump) != nil {
 		return -1
 	}
 	n := 0
@@ -102,8 +102,8 @@ func TestLayoutChangeKeepsRoutingOnExistingConnections(t *testing.T) {
 	r.table(false, few)
 	r.clean(r.apply(true))
 
-	admin := envoyadmin.Admin(r.dir + "/admin.sock")
-	defer admin.CloseIdleConnections()
+	admin := envoyadmin.New(r.dir + "/admin.sock")
+	defer admin.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
 	defer clients.Wait()

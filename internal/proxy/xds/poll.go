@@ -2,7 +2,6 @@ package xds
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"aether.io/aether/internal/model/resource"
@@ -27,8 +26,8 @@ type pollResult struct {
 
 // poll runs checks one at a time until ctx is done, so that their I/O never blocks the event loop.
 func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results chan<- pollResult) {
-	admin := envoyadmin.Admin(s.cfg.AdminSocket)
-	defer admin.CloseIdleConnections()
+	admin := envoyadmin.New(s.cfg.AdminSocket)
+	defer admin.Close()
 	for {
 		select {
 		case <-ctx.Done():
@@ -36,7 +35,7 @@ func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results cha
 		case q := <-polls:
 			v := pollResult{request: q, drain: -1}
 			if q.alive && s.cfg.AdminSocket != "" {
-				v.warming, v.err = envoyadmin.Warming(ctx, admin)
+				v.warming, v.err = admin.Warming(ctx)
 				if q.drain {
 					v.drain = drainTime(ctx, admin)
 				}
@@ -48,8 +47,8 @@ func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results cha
 }
 
 // drainTime returns Envoy's drain time, or a negative value if it is unavailable.
-func drainTime(ctx context.Context, admin *http.Client) time.Duration {
-	d, err := envoyadmin.DrainTime(ctx, admin)
+func drainTime(ctx context.Context, admin *envoyadmin.Client) time.Duration {
+	d, err := admin.DrainTime(ctx)
 	if err != nil {
 		return -1
 	}
