@@ -761,17 +761,18 @@ func TestLatencyWithThreeThousandScopes(t *testing.T) {
 	for i := range n {
 		h := fmt.Sprintf("n%d.test", i)
 		r.scope(h, "ns/svc1/80")
-		ended := make(chan time.Time, 1)
+		var firstOK time.Time
+		polled := make(chan error, 1)
 		go func() {
-			for {
-				if code, err := r.try(h); err != nil || code == 200 {
-					ended <- time.Now()
-					return
-				}
-			}
+			err := r.awaitRoute(h)
+			firstOK = time.Now()
+			polled <- err
 		}()
 		d, start := r.timed()
-		v := (<-ended).Sub(start)
+		if err := <-polled; err != nil {
+			t.Fatal(err)
+		}
+		v := firstOK.Sub(start)
 		sum, most, live, liveMost = sum+d, max(most, d), live+v, max(liveMost, v)
 	}
 	t.Logf("one more scope: answered after mean %v, max %v; first 200 after mean %v, max %v", sum/n, most, live/n, liveMost)
@@ -782,6 +783,23 @@ func TestLatencyWithThreeThousandScopes(t *testing.T) {
 		sum, most = sum+d, max(most, d)
 	}
 	t.Logf("one more cluster with endpoints and scope: answered after mean %v, max %v", sum/n, most)
+}
+
+// awaitRoute requests host until it returns 200. Any result other than 404 before then is an error.
+func (r *fixture) awaitRoute(host string) error {
+	ctx, cancel := context.WithTimeout(r.t.Context(), testTimeout)
+	defer cancel()
+	for ctx.Err() == nil {
+		switch code, err := r.try(host); {
+		case err != nil:
+			return fmt.Errorf("get %s: %w", host, err)
+		case code == http.StatusOK:
+			return nil
+		case code != http.StatusNotFound:
+			return fmt.Errorf("get %s: status %d before the first 200, want 404", host, code)
+		}
+	}
+	return fmt.Errorf("get %s: still 404: %w", host, ctx.Err())
 }
 
 // slowDNS makes a cluster resolve its endpoint through the DNS server on port.
