@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -15,51 +14,41 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/otlpflag"
-	"aether.io/aether/internal/proxy/drain"
+	"aether.io/aether/internal/proxy"
 )
 
-// flags are the settings of one proxy. Where it finds the controller, and who that must
-// be, has no default that would do.
+// flags holds the command line. Most flags are bound directly to config; complete parses the rest.
 type flags struct {
-	endpoint, bootstrapEndpoint string
-	tokenPath, bundlePath       string
-	trustDomain, serverID       string
-	proxyID, scope, clusterName string
-	xdsSocket, adminSocket      string
-	bootstrapPath, lastGoodDir  string
-	inspectSocket               string
-	inspectPort                 uint16
-	metricsBind, healthBind     string
-	drainSocket                 string
-	drain                       drain.Timing
-	otlp                        otlpflag.Flags
-	otlpDiscovered              bool
-	debug                       bool
+	config proxy.Config
+
+	trustDomain, serverID, scope string
+	otlpDiscovered               bool
+	debug                        bool
 }
 
 func (f *flags) register(cmd *cobra.Command) {
 	s := cmd.Flags()
-	s.StringVar(&f.endpoint, "discovery-endpoint", "", "URL of the controller's discovery stream, https://host:port (required)")
-	s.StringVar(&f.bootstrapEndpoint, "discovery-bootstrap-endpoint", "", "URL of the controller's bootstrap service, https://host:port (required)")
-	s.StringVar(&f.tokenPath, "discovery-sa-token-path", "/var/run/secrets/coxswain/discovery-token/token", "file with the ServiceAccount token that authenticates this pod")
-	s.StringVar(&f.bundlePath, "discovery-ca-bundle-path", "/var/run/secrets/coxswain/trust-bundle/ca.crt", "file with the CA certificates that verify the controller")
+	s.StringVar(&f.config.DiscoveryEndpoint, "discovery-endpoint", "", "URL of the controller's discovery stream, https://host:port (required)")
+	s.StringVar(&f.config.BootstrapEndpoint, "discovery-bootstrap-endpoint", "", "URL of the controller's bootstrap service, https://host:port (required)")
+	s.StringVar(&f.config.TokenPath, "discovery-sa-token-path", "/var/run/secrets/coxswain/discovery-token/token", "file with the ServiceAccount token that authenticates this pod")
+	s.StringVar(&f.config.BundlePath, "discovery-ca-bundle-path", "/var/run/secrets/coxswain/trust-bundle/ca.crt", "file with the CA certificates that verify the controller")
 	s.StringVar(&f.trustDomain, "discovery-trust-domain", "cluster.local", "trust domain; must match the controller's")
 	s.StringVar(&f.serverID, "discovery-server-id", "", "SPIFFE ID of the controller (required)")
-	s.StringVar(&f.proxyID, "proxy-id", "", "name of this pod; must match the token (required)")
+	s.StringVar(&f.config.NodeID, "proxy-id", "", "name of this pod; must match the token (required)")
 	s.StringVar(&f.scope, "scope", "", "configuration to subscribe to: shared, or NAMESPACE/NAME of a dedicated Gateway (required)")
-	s.StringVar(&f.clusterName, "cluster-name", "aether", "cluster name in Envoy's node identity")
-	s.StringVar(&f.xdsSocket, "xds-socket", "", "Unix socket on which to serve xDS to Envoy (required)")
-	s.StringVar(&f.adminSocket, "envoy-admin-socket", "", "Unix socket of Envoy's admin interface (required)")
-	s.StringVar(&f.bootstrapPath, "envoy-bootstrap", "", "file to write Envoy's bootstrap to (required)")
-	s.StringVar(&f.lastGoodDir, "last-good-dir", "", "directory for the last known good configuration, served after a restart during a controller outage (required)")
-	s.StringVar(&f.inspectSocket, "inspect-socket", "", "Unix socket for the read-only inspection API; either this or --inspect-port is required")
-	s.Uint16Var(&f.inspectPort, "inspect-port", 0, "loopback port for the read-only inspection API, instead of --inspect-socket")
-	s.StringVar(&f.metricsBind, "metrics-bind-address", "", "host:port that serves the proxy's and Envoy's /metrics; disabled if empty")
-	s.StringVar(&f.healthBind, "health-probe-bind-address", "", "host:port that serves /startz, /healthz, /readyz and /drained; disabled if empty")
-	s.StringVar(&f.drainSocket, "drain-socket", "", "Unix socket that accepts requests from \"aether-proxy drain\"; disabled if empty")
-	s.DurationVar(&f.drain.Delay, "drain-delay", 5*time.Second, "time between reporting not ready and closing connections, so that load balancers can stop sending traffic")
-	s.DurationVar(&f.drain.Timeout, "drain-timeout", 45*time.Second, "maximum duration of a drain, including --drain-delay; must be shorter than the pod's termination grace period")
-	f.otlp.Register(s, otlpflag.Help{Enabled: "Envoy also exports its metrics, unless --otlp-ca-discovered is set"})
+	s.StringVar(&f.config.ClusterName, "cluster-name", "aether", "cluster name in Envoy's node identity")
+	s.StringVar(&f.config.XDSSocket, "xds-socket", "", "Unix socket on which to serve xDS to Envoy (required)")
+	s.StringVar(&f.config.AdminSocket, "envoy-admin-socket", "", "Unix socket of Envoy's admin interface (required)")
+	s.StringVar(&f.config.EnvoyBootstrapPath, "envoy-bootstrap", "", "file to write Envoy's bootstrap to (required)")
+	s.StringVar(&f.config.LastGoodDir, "last-good-dir", "", "directory for the last known good configuration, served after a restart during a controller outage (required)")
+	s.StringVar(&f.config.InspectSocket, "inspect-socket", "", "Unix socket for the read-only inspection API; either this or --inspect-port is required")
+	s.Uint16Var(&f.config.InspectPort, "inspect-port", 0, "loopback port for the read-only inspection API, instead of --inspect-socket")
+	s.StringVar(&f.config.MetricsAddress, "metrics-bind-address", "", "host:port that serves the proxy's and Envoy's /metrics; disabled if empty")
+	s.StringVar(&f.config.HealthAddress, "health-probe-bind-address", "", "host:port that serves /startz, /healthz, /readyz and /drained; disabled if empty")
+	s.StringVar(&f.config.DrainSocket, "drain-socket", "", "Unix socket that accepts requests from \"aether-proxy drain\"; disabled if empty")
+	s.DurationVar(&f.config.Drain.Delay, "drain-delay", 5*time.Second, "time between reporting not ready and closing connections, so that load balancers can stop sending traffic")
+	s.DurationVar(&f.config.Drain.Timeout, "drain-timeout", 45*time.Second, "maximum duration of a drain, including --drain-delay; must be shorter than the pod's termination grace period")
+	f.config.OTLP.Register(s, otlpflag.Help{Enabled: "Envoy also exports its metrics, unless --otlp-ca-discovered is set"})
 	s.BoolVar(&f.otlpDiscovered, otlpflag.ProxyAuthorities, false, "verify the collector with CA certificates from the controller instead of the system roots (requires --otlp-tls); nothing is exported until they arrive")
 	s.BoolVar(&f.debug, "debug", false, "enable debug logging")
 	for _, name := range []string{
@@ -74,10 +63,10 @@ func (f *flags) register(cmd *cobra.Command) {
 	cmd.MarkFlagsMutuallyExclusive("inspect-socket", "inspect-port")
 }
 
-// check refuses values that parse but mean nothing.
-func (f *flags) check() error {
+// complete validates the flags and fills in the parsed fields of f.config.
+func (f *flags) complete() error {
 	var errs []error
-	for name, address := range map[string]string{"metrics-bind-address": f.metricsBind, "health-probe-bind-address": f.healthBind} {
+	for name, address := range map[string]string{"metrics-bind-address": f.config.MetricsAddress, "health-probe-bind-address": f.config.HealthAddress} {
 		if address == "" {
 			continue
 		}
@@ -85,44 +74,29 @@ func (f *flags) check() error {
 			errs = append(errs, fmt.Errorf("--%s: %w", name, err))
 		}
 	}
-	if f.inspectSocket == "" && f.inspectPort == 0 {
+	if f.config.InspectSocket == "" && f.config.InspectPort == 0 {
 		errs = append(errs, errors.New("--inspect-port 0 is invalid: use a port from 1 to 65535"))
 	}
-	if f.drain.Delay < 0 || f.drain.Timeout <= f.drain.Delay {
-		errs = append(errs, fmt.Errorf("--drain-timeout %s must be longer than --drain-delay %s, and the delay must not be negative", f.drain.Timeout, f.drain.Delay))
+	if f.config.Drain.Delay < 0 || f.config.Drain.Timeout <= f.config.Drain.Delay {
+		errs = append(errs, fmt.Errorf("--drain-timeout %s must be longer than --drain-delay %s, and the delay must not be negative", f.config.Drain.Timeout, f.config.Drain.Delay))
 	}
-	if _, err := f.subscription(); err != nil {
+	var err error
+	if f.config.Scope, err = f.subscription(); err != nil {
 		errs = append(errs, err)
 	}
-	if _, err := svid.ParseTrustDomain(f.trustDomain); err != nil {
+	if f.config.TrustDomain, err = svid.ParseTrustDomain(f.trustDomain); err != nil {
 		errs = append(errs, fmt.Errorf("--discovery-trust-domain: %w", err))
 	}
-	if _, err := gospiffeid.FromString(f.serverID); err != nil {
+	if f.config.ServerID, err = gospiffeid.FromString(f.serverID); err != nil {
 		errs = append(errs, fmt.Errorf("--discovery-server-id: %w", err))
 	}
 	if f.otlpDiscovered {
-		f.otlp.Authorities = envoy.CollectorName
+		f.config.OTLP.Authorities = envoy.CollectorName
 	}
-	if err := f.otlp.Check(); err != nil {
+	if err := f.config.OTLP.Check(); err != nil {
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
-}
-
-// systemAuthorities is beside Envoy, in its image.
-const systemAuthorities = "/etc/ssl/certs/ca-certificates.crt"
-
-// collector is where Envoy's metrics go; nil: nowhere.
-func (f *flags) collector() *envoy.Collector {
-	host, number := f.otlp.Target()
-	if host == "" || !f.otlp.Enabled || f.otlpDiscovered {
-		return nil
-	}
-	c := &envoy.Collector{Host: host, Port: number}
-	if f.otlp.TLS {
-		c.TLS = envoy.CollectorTLS(cmp.Or(f.otlp.ServerName, host), systemAuthorities)
-	}
-	return c
 }
 
 // subscription parses --scope, which has no default.

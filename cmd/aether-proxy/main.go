@@ -15,9 +15,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/process/version"
+	"aether.io/aether/internal/proxy"
 	"aether.io/aether/internal/proxy/drain"
 )
 
@@ -42,12 +44,16 @@ func root() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := f.check(); err != nil {
+			if err := f.complete(); err != nil {
 				return err
 			}
-			p := telemetry.Program{Component: "proxy", Namespace: f.releaseNamespace(), Debug: f.debug, Flags: f.otlp}
+			c := f.config
+			// Report the controller's namespace, even if this proxy runs in a Gateway's.
+			releaseNamespace, _, _ := svid.Parse(c.ServerID)
+			p := telemetry.Program{Component: "proxy", Namespace: releaseNamespace, Debug: f.debug, Flags: c.OTLP}
 			return run.Failed(p.Run(cmd.Context(), cmd.ErrOrStderr(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
-				return serve(ctx, f, log, metrics, exports)
+				c.Log, c.Metrics, c.Telemetry = log, metrics, exports
+				return proxy.Run(ctx, c)
 			}))
 		},
 	}

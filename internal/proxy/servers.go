@@ -1,4 +1,4 @@
-package main
+package proxy
 
 import (
 	"context"
@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"aether.io/aether/internal/discovery/health"
+	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/proxy/drain"
+	"aether.io/aether/internal/proxy/metrics"
 )
 
 // Probe paths on the health port.
@@ -20,6 +23,44 @@ const (
 
 // dialTimeout bounds the check that the xDS socket is listening.
 const dialTimeout = time.Second
+
+// servers returns the servers for inspection, drain requests, probes and metrics.
+func (p *proxy) servers() ([]run.Part, error) {
+	page, err := metrics.New(p.c.Metrics, p.admin, p.c.Log)
+	if err != nil {
+		return nil, err
+	}
+	pages := map[string]inspect.Page{
+		inspect.ResourcesPath: func(*http.Request) (any, error) { return inspect.Resources("", p.xds.Held().Resources), nil },
+	}
+	handler := inspect.Handler(p.c.Log, p.journal, pages, map[string]http.Handler{
+		inspect.ReadyPath: health.Handler(p.state), inspect.MetricsPath: inspect.Metrics(p.c.Metrics),
+	})
+	parts := []run.Part{{Name: "inspection", Run: func(ctx context.Context) error {
+		if p.c.InspectSocket == "" {
+			return inspect.ServeLoopback(ctx, p.c.InspectPort, handler)
+		}
+		return inspect.Serve(ctx, p.c.Log, p.c.InspectSocket, handler)
+	}}}
+	if p.c.DrainSocket != "" {
+		parts = append(parts, run.Part{Name: "drain socket", Run: func(ctx context.Context) error {
+			return inspect.Serve(ctx, p.c.Log, p.c.DrainSocket, p.drain.Handler())
+		}})
+	}
+	if p.c.HealthAddress != "" {
+		parts = append(parts, run.Part{Name: "health port", Run: func(ctx context.Context) error {
+			return healthz.Serve(ctx, p.c.Log, p.c.HealthAddress, p.health())
+		}})
+	}
+	if p.c.MetricsAddress != "" {
+		mux := http.NewServeMux()
+		mux.Handle("GET "+inspect.MetricsPath, page)
+		parts = append(parts, run.Part{Name: "metrics port", Run: func(ctx context.Context) error {
+			return healthz.Serve(ctx, p.c.Log, p.c.MetricsAddress, mux)
+		}})
+	}
+	return parts, nil
+}
 
 // state returns the readiness that /readyz reports.
 func (p *proxy) state() health.State {
@@ -46,7 +87,7 @@ func (p *proxy) started(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), dialTimeout)
 	defer cancel()
 	var d net.Dialer
-	c, err := d.DialContext(ctx, "unix", p.f.xdsSocket)
+	c, err := d.DialContext(ctx, "unix", p.c.XDSSocket)
 	if err != nil {
 		http.Error(w, "the xDS socket is not listening yet", http.StatusServiceUnavailable)
 		return
