@@ -1,0 +1,264 @@
+package event_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+	"unicode/utf8"
+
+	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"aether.io/aether/internal/kube/event"
+)
+
+// sink stores Events in memory.
+type sink struct {
+	mu     sync.Mutex
+	events map[string]event.Written
+	writes map[string][]time.Time // by reason
+	fail   error
+}
+
+func (s *sink) Create(_ context.Context, w event.Written) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.fail != nil {
+		return s.fail
+	}
+	s.store(w)
+	return nil
+}
+
+func (s *sink) Repeat(_ context.Context, w event.Written) (bool, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, found := s.events[w.Name]; !found || s.fail != nil {
+		return false, s.fail
+	}
+	s.store(w)
+	return true, nil
+}
+
+func (s *sink) store(w event.Written) {
+	s.events[w.Name] = w
+	s.writes[w.Reason] = append(s.writes[w.Reason], time.Now())
+}
+
+// counts returns the stored count for each note.
+func (s *sink) counts() map[string]int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out := map[string]int{}
+	for _, w := range s.events {
+		out[w.Note] += w.Count
+	}
+	return out
+}
+
+// expire removes all Events, as an API server does after an hour.
+func (s *sink) expire() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.events)
+}
+
+func (s *sink) set(fail error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.fail = fail
+}
+
+// withRecorder runs a test with a fake clock, then checks that no reason exceeded 60 writes a minute.
+func withRecorder(t *testing.T, test func(*testing.T, *event.Recorder, *sink, *prometheus.Registry)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		s := &sink{events: map[string]event.Written{}, writes: map[string][]time.Time{}}
+		metrics := prometheus.NewRegistry()
+		r, err := event.New(event.Config{Sink: s, Log: slog.New(slog.DiscardHandler), Registerer: metrics})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan error, 1)
+		go func() { done <- r.Run(ctx) }()
+		test(t, r, s, metrics)
+		cancel()
+		if err := <-done; !errors.Is(err, context.Canceled) {
+			t.Errorf("Run: %v", err)
+		}
+		for reason, writes := range s.writes {
+			for i, at := range writes {
+				if i >= 60 && at.Sub(writes[i-60]) < time.Minute {
+					t.Fatalf("61 writes of %s within %s", reason, at.Sub(writes[i-60]))
+				}
+			}
+		}
+	})
+}
+
+// advance advances the fake clock.
+func advance(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}
+
+const reason = "BootstrapRejected"
+
+func rejected(note string) event.Event {
+	return event.Event{
+		Regarding: corev1.ObjectReference{APIVersion: "v1", Kind: "Service", Namespace: "aether-system", Name: "discovery"},
+		Type:      corev1.EventTypeWarning, Reason: reason, Note: note,
+	}
+}
+
+func TestRepeatsAreCountedAndWrittenOnceAMinute(t *testing.T) {
+	withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, _ *prometheus.Registry) {
+		want := func(writes, events, count int) {
+			t.Helper()
+			got := s.counts()
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			if len(s.writes[reason]) != writes || len(s.events) != events || got["a"] != count {
+				t.Fatalf("%v in %d Events and %d writes, want %d in %d and %d", got, len(s.events), len(s.writes[reason]), count, events, writes)
+			}
+		}
+		r.Record(rejected("a"))
+		synctest.Wait()
+		want(1, 1, 1)
+		for range 10 {
+			r.Record(rejected("a"))
+			advance(time.Second)
+		}
+		five := rejected("a")
+		five.Count = 5
+		advance(49 * time.Second)
+		r.Record(five)
+		advance(time.Second)
+		want(1, 1, 1) // no second write within a minute
+		r.Record(five)
+		advance(time.Minute)
+		want(2, 1, 21) // the next write includes the suppressed occurrences
+		s.expire()
+		r.Record(rejected("a"))
+		synctest.Wait()
+		want(3, 1, 22) // an expired Event is recreated
+	})
+}
+
+func TestEachReasonIsLimitedToSixtyWritesAMinute(t *testing.T) {
+	withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, metrics *prometheus.Registry) {
+		for i := range 1000 {
+			r.Record(rejected(fmt.Sprint("peer ", i)))
+		}
+		advance(time.Second)
+		if n := len(s.counts()); n != 60 {
+			t.Fatalf("%d distinct notes were written, want 60", n)
+		}
+		advance(58 * time.Second)
+		r.Record(rejected("same minute"))
+		other := rejected("other reason")
+		other.Reason = "Quarantined"
+		r.Record(other)
+		advance(time.Second)
+		r.Record(rejected("next minute"))
+		synctest.Wait()
+		for note, want := range map[string]int{"same minute": 0, "other reason": 1, "next minute": 1} {
+			if got := s.counts()[note]; got != want {
+				t.Errorf("count of %q = %d, want %d", note, got, want)
+			}
+		}
+		if got := dropped(t, metrics); got != 1001-60 {
+			t.Errorf("%g Events were dropped, want %d", got, 1001-60)
+		}
+	})
+}
+
+func dropped(t *testing.T, metrics *prometheus.Registry) float64 {
+	t.Helper()
+	families, err := metrics.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range families {
+		if f.GetName() == "aether_events_dropped_total" {
+			return f.GetMetric()[0].GetCounter().GetValue()
+		}
+	}
+	return 0
+}
+
+func TestOnlyTransientErrorsAreRetried(t *testing.T) {
+	for name, tt := range map[string]struct {
+		err  error
+		want int
+	}{
+		"connection error": {errors.New("connection refused"), 1},
+		"throttled":        {apierrors.NewTooManyRequests("busy", 1), 1},
+		"forbidden":        {apierrors.NewForbidden(corev1.Resource("events"), "", errors.New("namespace is terminating")), 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, _ *prometheus.Registry) {
+				s.set(tt.err)
+				r.Record(rejected("a"))
+				advance(5 * time.Minute)
+				s.set(nil)
+				advance(time.Minute)
+				if got := s.counts()["a"]; got != tt.want {
+					t.Errorf("count = %d, want %d", got, tt.want)
+				}
+			})
+		})
+	}
+}
+
+func TestCountSurvivesLongOutage(t *testing.T) {
+	withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, _ *prometheus.Registry) {
+		s.set(errors.New("connection refused"))
+		r.Record(rejected("a"))
+		advance(10 * time.Minute)
+		r.Record(rejected("a"))
+		s.set(nil)
+		advance(2 * time.Minute)
+		if got := s.counts(); got["a"] != 2 {
+			t.Errorf("%v", got)
+		}
+	})
+}
+
+func TestNoteIsTruncatedToValidUTF8(t *testing.T) {
+	withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, _ *prometheus.Registry) {
+		r.Record(rejected(strings.Repeat("é", 1000)))
+		r.Record(rejected("\xff"))
+		synctest.Wait()
+		if len(s.events) != 2 {
+			t.Fatalf("%d Events", len(s.events))
+		}
+		for note := range s.counts() {
+			if len(note) > 1024 || !utf8.ValidString(note) {
+				t.Errorf("%d bytes, valid %t", len(note), utf8.ValidString(note))
+			}
+		}
+	})
+}
+
+func TestRecordDropsEventsWhenQueueIsFull(t *testing.T) {
+	metrics := prometheus.NewRegistry()
+	r, err := event.New(event.Config{Sink: &sink{}, Registerer: metrics})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 1024 + 6 { // Run is not called, so the queue only fills
+		r.Record(rejected("a"))
+	}
+	if got := dropped(t, metrics); got != 6 {
+		t.Errorf("%g Events were dropped, want 6", got)
+	}
+}
