@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,9 +27,12 @@ func arguments(t *testing.T, more ...string) []string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	controller := httptest.NewServer(http.NotFoundHandler()) // plain HTTP, so every handshake fails
+	t.Cleanup(controller.Close)
+	endpoint := "https://" + controller.Listener.Addr().String()
 	at := func(name string) string { return filepath.Join(dir, name) }
 	return append([]string{
-		"--discovery-endpoint=https://127.0.0.1:1", "--discovery-bootstrap-endpoint=https://127.0.0.1:1",
+		"--discovery-endpoint=" + endpoint, "--discovery-bootstrap-endpoint=" + endpoint,
 		"--discovery-server-id=spiffe://cluster.local/ns/aether-system/sa/aether-controller", "--proxy-id=pod-1", "--scope=shared",
 		"--discovery-sa-token-path=" + at("token"), "--discovery-ca-bundle-path=" + at("ca.crt"),
 		"--xds-socket=" + at("xds.sock"), "--envoy-admin-socket=" + at("admin.sock"), "--envoy-bootstrap=" + at("envoy.json"),
@@ -45,6 +50,17 @@ func address(t *testing.T) string {
 	}
 	defer l.Close()
 	return l.Addr().String()
+}
+
+// dial returns an error unless a server accepts connections at address.
+func dial(t *testing.T, network, address string) error {
+	t.Helper()
+	var d net.Dialer
+	c, err := d.DialContext(t.Context(), network, address)
+	if err != nil {
+		return err
+	}
+	return c.Close()
 }
 
 func get(t *testing.T, address, path string) (code int, body string) {
@@ -73,14 +89,21 @@ func TestEndpointsFromStartupToDrain(t *testing.T) {
 	cmd.SetErr(io.Discard)
 	done := make(chan error, 1)
 	go func() { done <- cmd.ExecuteContext(ctx) }()
-	deadline := time.Now().Add(testTimeout)
-	for {
+	var socket string
+	for _, a := range args {
+		if path, ok := strings.CutPrefix(a, "--drain-socket="); ok {
+			socket = path
+		}
+	}
+	// The servers start concurrently, so wait for each of them.
+	for deadline := time.Now().Add(testTimeout); ; {
 		code, body := get(t, health, "/startz")
-		if code == http.StatusOK {
+		err := errors.Join(dial(t, "tcp", metrics), dial(t, "unix", socket))
+		if code == http.StatusOK && err == nil {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("/startz: %d %s", code, body)
+			t.Fatalf("/startz: %d %s; other servers: %v", code, body, err)
 		}
 	}
 	for path, want := range map[string]struct {
@@ -107,14 +130,8 @@ func TestEndpointsFromStartupToDrain(t *testing.T) {
 		_, body := get(t, health, drain.DonePath)
 		drained <- body
 	}()
-	var socket string
-	for _, a := range args {
-		if strings.HasPrefix(a, "--drain-socket=") {
-			socket = a
-		}
-	}
 	ask := root()
-	ask.SetArgs([]string{"drain", socket, "--timeout=" + testTimeout.String()})
+	ask.SetArgs([]string{"drain", "--drain-socket=" + socket, "--timeout=" + testTimeout.String()})
 	if err := ask.ExecuteContext(t.Context()); err != nil {
 		t.Fatal(err)
 	}
