@@ -49,10 +49,10 @@ type Config struct {
 	Watches   Watches
 	// Able reports whether the release in a namespace has a permission. Nil trusts every Lease.
 	Able func(ctx context.Context, namespace string, right Right) (bool, error)
-	// OnLoss, if set, is called when the reason for waiting changes, with nil when the release
+	// OnLoss is optional. It runs when the reason for waiting changes, with nil when the release
 	// becomes active. It must not block.
 	OnLoss func(reason error)
-	// OnReach, if set, is called when the error from accessing Leases changes, with nil on recovery.
+	// OnReach is optional. It runs when the error from accessing Leases changes, with nil on recovery.
 	OnReach    func(err error)
 	Log        *slog.Logger
 	Registerer prometheus.Registerer // nil disables metrics

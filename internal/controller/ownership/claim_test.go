@@ -163,8 +163,8 @@ type replica struct {
 	done chan error
 
 	mu     sync.Mutex // guards the fields below
-	losses []string   // arguments of all OnLoss calls
-	reach  string     // argument of the last OnReach call
+	losses []string   // every reported reason for waiting
+	reach  string     // the last reported Lease error
 	runs   int        // number of times that While started its function
 	active bool
 }
@@ -281,7 +281,7 @@ func TestNewerReleaseWaitsUntilOlderIsGone(t *testing.T) {
 				b.expect(t, "after an hour", false)
 				b.mu.Lock()
 				if len(b.losses) != 1 {
-					t.Errorf("OnLoss was called %d times: %v", len(b.losses), b.losses)
+					t.Errorf("the overlap was reported %d times: %v", len(b.losses), b.losses)
 				}
 				b.mu.Unlock()
 				a.stop()

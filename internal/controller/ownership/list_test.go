@@ -53,7 +53,7 @@ func TestTooManyLeasesLeaveStateUnchanged(t *testing.T) {
 				for _, m := range []*replica{a, b} {
 					m.mu.Lock()
 					if !strings.Contains(m.reach, c.want) {
-						t.Errorf("OnReach got %q, want %q", m.reach, c.want)
+						t.Errorf("reported error %q, want %q", m.reach, c.want)
 					}
 					m.mu.Unlock()
 					m.stop()

@@ -28,7 +28,7 @@ type fakeFleet struct {
 	fakeEnv
 	mu       sync.Mutex
 	position uint64
-	members  map[string]fleet.Member // Roll caps Reached, and clears Lag for proxies that are up to date
+	members  map[string]fleet.Member // queries cap Reached, and clear Lag for proxies that are up to date
 	names    []string                // keys of members, sorted
 	pods     []fleet.Pod
 	unlisted bool // the pod list is not available

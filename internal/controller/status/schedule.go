@@ -56,7 +56,7 @@ func (e *Engine) enqueueAt(en *entry, at time.Time) {
 // Config.Grace, so that one write covers them all. The caller holds mu.
 func (e *Engine) enqueueMinor(en *entry, c counts) {
 	if e.follower {
-		return // Lead reevaluates every status
+		return // a new leader reevaluates every status
 	}
 	if en.rollout.minorSince.IsZero() {
 		en.rollout.minorSince = e.c.Now()

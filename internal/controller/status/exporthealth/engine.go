@@ -52,7 +52,7 @@ type Told struct {
 	Absent     bool             // the MeshConfig exports nothing, so the condition must be removed
 }
 
-// Config configures an Engine. Proxies and Tell are required.
+// Config configures an Engine. Proxies and the condition callback are required.
 //
 // The callbacks run under the engine's lock, which keeps them in order. They must not block or
 // call the Engine.

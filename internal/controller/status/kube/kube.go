@@ -32,7 +32,7 @@ const (
 	maxConflicts  = 10               // attempts per status write
 )
 
-// Config configures a Sink. All fields except Former are required.
+// Config configures a Sink. Only the former field manager is optional.
 type Config struct {
 	Client         *rest.Config // needs get on each kind that has a status, and update on its status subresource
 	ControllerName string       // identifies Aether's parent and ancestor entries
