@@ -124,7 +124,7 @@ func validateNested(m protoreflect.Message) (err error) {
 	return err
 }
 
-// checkStatuses checks that Aether's Gateways, their listeners and their HTTPRoutes all have conditions.
+// checkStatuses checks that Aether's Gateways, their listeners and their routes all have conditions.
 func checkStatuses(objects []object.Object, statuses map[object.Key]routing.Status) error {
 	var errs []error
 	ours := map[string]bool{}
@@ -161,14 +161,19 @@ func checkStatuses(objects []object.Object, statuses map[object.Key]routing.Stat
 			reportErr(checkConditions(l.Conditions, g.Generation))
 		}
 	}
-	for _, o := range objects {
-		r, ok := o.(*gatewayv1.HTTPRoute)
-		if !ok {
+	for _, r := range objects {
+		var parents []gatewayv1.ParentReference
+		switch r := r.(type) {
+		case *gatewayv1.HTTPRoute:
+			parents = r.Spec.ParentRefs
+		case *gatewayv1.GRPCRoute:
+			parents = r.Spec.ParentRefs
+		default:
 			continue
 		}
 		want := 0
-		for _, p := range r.Spec.ParentRefs {
-			namespace := r.Namespace
+		for _, p := range parents {
+			namespace := r.GetNamespace()
 			if p.Namespace != nil {
 				namespace = string(*p.Namespace)
 			}
@@ -184,7 +189,7 @@ func checkStatuses(objects []object.Object, statuses map[object.Key]routing.Stat
 			report(r, "%d parents, want at least %d", len(s.Parents), want)
 		}
 		for _, p := range s.Parents {
-			if err := checkConditions(p.Conditions, r.Generation); err != nil {
+			if err := checkConditions(p.Conditions, r.GetGeneration()); err != nil {
 				report(r, "%v", err)
 			}
 		}

@@ -157,7 +157,7 @@ func (g *generator) hint(path []string) (any, bool) {
 		return g.hintKind(at, last)
 	case last == "namespace":
 		return often(g.namespace())
-	case last == "name" && strings.HasSuffix(at, "HTTPRoute.rules.[].name"):
+	case last == "name" && strings.HasSuffix(at, "Route.rules.[].name"):
 		return fmt.Sprint("r", g.n(1000)), g.chance(80)
 	case last == "sectionName" || strings.HasSuffix(at, "listeners.[].name"):
 		return fmt.Sprint("l", g.n(4)), g.chance(80)
@@ -210,9 +210,9 @@ func (g *generator) hintKind(at, last string) (any, bool) {
 	case strings.Contains(at, "ertificateRef"):
 		kind = "Secret"
 	case strings.Contains(at, "allowedRoutes"):
-		group, kind = "gateway.networking.k8s.io", "HTTPRoute"
+		group, kind = "gateway.networking.k8s.io", pick(g, "HTTPRoute", "HTTPRoute", "GRPCRoute")
 	case strings.Contains(at, ".from."):
-		group, kind = "gateway.networking.k8s.io", pick(g, "HTTPRoute", "Gateway", "ListenerSet", "BackendTLSPolicy")
+		group, kind = "gateway.networking.k8s.io", pick(g, "HTTPRoute", "GRPCRoute", "Gateway", "ListenerSet", "BackendTLSPolicy")
 	case strings.Contains(at, ".to."):
 		kind = pick(g, "Service", "Secret", "ConfigMap")
 	case strings.Contains(at, "extensionRef"):
