@@ -32,7 +32,7 @@ func start(t *testing.T, j *journal.Journal, pages map[string]inspect.Page) stri
 		c := inspect.NewClient(socket)
 		err := c.Get(t.Context(), "/nothing", new(any))
 		c.Close()
-		if err != nil && strings.Contains(err.Error(), "404") {
+		if err != nil && strings.Contains(err.Error(), "404 Not Found") { // a dial error includes the random path, which may contain "404"
 			return socket
 		}
 		select {
@@ -72,7 +72,10 @@ func TestEventsAreStreamed(t *testing.T) {
 	defer cancel()
 	got := make(chan inspect.Event, 4)
 	done := make(chan error, 1)
-	go func() { done <- c.Follow(ctx, 0, func(e inspect.Event) { got <- e }) }()
+	go func() {
+		defer close(got)
+		done <- c.Follow(ctx, 0, func(e inspect.Event) { got <- e })
+	}()
 	if e := <-got; e.Message != "before" {
 		t.Fatalf("first event %v", e)
 	}
