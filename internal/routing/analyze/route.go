@@ -47,8 +47,12 @@ func isRoute(k object.Kind) bool {
 	return d.IsRoute()
 }
 
-// seesRoutes reports whether the input includes every route of the given kinds.
+// seesRoutes reports whether the input is complete enough to call a listener unused. HTTPRoutes
+// suffice if the listener allows them, because a cluster may lack the CRDs of the other kinds.
 func (a *analysis) seesRoutes(kinds []gatewayv1.RouteGroupKind) bool {
+	if slices.ContainsFunc(kinds, func(k gatewayv1.RouteGroupKind) bool { return object.Kind(k.Kind) == object.HTTPRoute }) {
+		return a.sees(object.HTTPRoute)
+	}
 	return a.c.Complete && !slices.ContainsFunc(kinds, func(k gatewayv1.RouteGroupKind) bool { return !a.knows(object.Kind(k.Kind)) })
 }
 
@@ -113,8 +117,8 @@ func (a *analysis) reportCauses(k object.Key, c metav1.Condition, aboutRules boo
 	}
 }
 
-// labelsUnknown reports whether a listener of the parent would look at labels of the route's
-// namespace, which are not given.
+// labelsUnknown reports whether the parent has a listener with a namespace selector while the route's
+// Namespace is missing from the input.
 func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) bool {
 	if a.c.Complete || a.written[object.Key{Kind: object.Namespace, Name: k.Namespace}] != nil {
 		return false

@@ -77,6 +77,12 @@ func routes() []Code {
 			Mend:    "Remove one match, or make them differ by path, method, header, query parameter or hostname. To split traffic, use one rule with weighted backends.",
 		},
 		{
+			ID: "AET2010", Severity: Error, Title: "an HTTPRoute and a GRPCRoute share a hostname on a listener",
+			Meaning: "Routes of different kinds cannot have overlapping hostnames on one listener. The older route wins, then the first by namespace and name, then the HTTPRoute. The other route serves none of its hostnames through that parentRef.",
+			Mend:    "Use separate hostnames, or attach the routes to separate listeners with sectionName. To serve HTTP and gRPC on one hostname and listener, use an HTTPRoute for both.",
+			From:    []Condition{{route, accepted, "HostnameConflict"}},
+		},
+		{
 			ID: "AET2101", Severity: Error, Title: "a backend does not exist",
 			Meaning: "The Service does not exist, it has no such TCP port, or the backendRef has no port. The backend's share of requests gets 500 (UNAVAILABLE for a GRPCRoute).",
 			Mend:    "Correct the name, namespace or port in the backendRef.",

@@ -7,7 +7,7 @@ spec:
   - name: http
     protocol: HTTP
     port: 80
-    allowedRoutes: {kinds: [{kind: GRPCRoute}]}
+    allowedRoutes: {kinds: [{kind: TCPRoute}]}
 #### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
