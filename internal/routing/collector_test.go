@@ -13,7 +13,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// kinds counts the resources of a delta of the shared pool by type.
+// kinds counts the shared pool's changed and removed resources by type.
 func kinds(d Delta) map[string]int {
 	n := map[string]int{}
 	for _, r := range d.Worlds[scope.SharedPool()].Changed {
@@ -25,7 +25,7 @@ func kinds(d Delta) map[string]int {
 	return n
 }
 
-func TestARateCostsOneLayerAndAnAuthorityOneSecretHoweverManyRoutes(t *testing.T) {
+func TestTelemetryChangeUpdatesOneResource(t *testing.T) {
 	r := newReplica(t)
 	config := testConfig()
 	config.Collector = Collector{Host: "collector", Port: 4317, TLS: true, ServerName: "collector", Authorities: "ca", TrustFile: config.TrustFile}
@@ -36,10 +36,10 @@ func TestARateCostsOneLayerAndAnAuthorityOneSecretHoweverManyRoutes(t *testing.T
 	r.apply(append(town(300), change(townGateway(), object.Gateway))...)
 	pool := r.worlds[scope.SharedPool()]
 	if pool[resource.Name{TypeURL: envoy.ClusterType, Name: envoy.CollectorName}] == nil {
-		t.Fatal("there is no cluster of the collector")
+		t.Fatal("the collector cluster is missing")
 	}
 	if pool[resource.Name{TypeURL: envoy.SecretType, Name: envoy.CollectorName}] != nil {
-		t.Fatal("there are authorities, and no ConfigMap")
+		t.Fatal("the CA bundle exists without its ConfigMap")
 	}
 	only := func(what string, d Delta, kind string) {
 		t.Helper()
@@ -64,19 +64,19 @@ func TestARateCostsOneLayerAndAnAuthorityOneSecretHoweverManyRoutes(t *testing.T
 	only("a bad one", authorities([]byte("none")), "removed "+envoy.SecretType)
 }
 
-func TestACollectorThatCannotBeIsRefused(t *testing.T) {
+func TestInvalidCollectorIsRejected(t *testing.T) {
 	for name, c := range map[string]Collector{
-		"no port":                    {Host: "collector"},
-		"no name":                    {Host: "a_b c", Port: 1},
-		"TLS to an address":          {Host: "10.0.0.1", Port: 1, TLS: true, ServerName: "10.0.0.1", TrustFile: "/ca"},
-		"TLS that would believe all": {Host: "c", Port: 1, TLS: true, ServerName: "c"},
-		"authorities without TLS":    {Host: "c", Port: 1, Authorities: "ca"},
+		"no port":                 {Host: "collector"},
+		"no name":                 {Host: "a_b c", Port: 1},
+		"TLS to an address":       {Host: "10.0.0.1", Port: 1, TLS: true, ServerName: "10.0.0.1", TrustFile: "/ca"},
+		"TLS without a CA bundle": {Host: "c", Port: 1, TLS: true, ServerName: "c"},
+		"authorities without TLS": {Host: "c", Port: 1, Authorities: "ca"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := testConfig()
 			config.Collector = c
 			if _, err := New(config); err == nil {
-				t.Error("it was taken")
+				t.Error("New accepted the collector")
 			}
 		})
 	}

@@ -23,7 +23,7 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// newFronted is a replica whose Gateways are reached through Services.
+// newFronted returns a replica whose Gateways are exposed through Services.
 func newFronted(t *testing.T) *replica {
 	t.Helper()
 	config := testConfig()
@@ -90,8 +90,8 @@ func routeTo(n key.Name) object.Change {
 	}, object.HTTPRoute)
 }
 
-// serviceOf is the Service in front of a Gateway, of its own proxies or of the shared ones,
-// with annotations in pairs.
+// serviceOf returns a Gateway's Service for dedicated or shared proxies. annotations are key-value
+// pairs.
 func serviceOf(n key.Name, class string, own bool, port int32, address string, annotations ...string) object.Change {
 	m := metav1.ObjectMeta{
 		Namespace: "aether-system", Name: infra.SharedName(n, class), Generation: 1,
@@ -113,7 +113,7 @@ func serviceOf(n key.Name, class string, own bool, port int32, address string, a
 	return change(s, object.Service)
 }
 
-// places is the worlds that have the Gateway's listener; its route's cluster is there too.
+// places returns the scopes that have a listener, and checks that each also has a cluster.
 func places(r *replica) []string {
 	var out []string
 	for s, world := range r.worlds {
@@ -141,9 +141,8 @@ func published(r *replica) []string {
 	return out
 }
 
-// A change from shared to dedicated proxies, and back, one object at a time: at no moment
-// is an address published whose proxies do not serve.
-func TestAChangeOfProxiesServesBothUntilTheOldServiceGoes(t *testing.T) {
+// At every step of a migration to dedicated proxies and back, all published addresses must be served.
+func TestMigrationServesBothScopesUntilOldServiceIsDeleted(t *testing.T) {
 	r := newFronted(t)
 	dedicated := configv1.GatewayParametersSpec{Mode: ptr.To(configv1.GatewayModeDedicated)}
 	shared, own := "SharedPool", "Gateway/shop/web"
@@ -158,7 +157,7 @@ func TestAChangeOfProxiesServesBothUntilTheOldServiceGoes(t *testing.T) {
 		change    object.Change
 		served    []string
 		published []string
-		counts    string // the world whose proxies status is about
+		counts    string // the active scope, which status depends on
 	}{
 		{"a shared Gateway with its Service", serviceOf(web, "coxswain", false, 10001, "192.0.2.1"), []string{shared}, []string{"192.0.2.1"}, shared},
 		{"it is to be dedicated", toOwn, []string{shared}, []string{"192.0.2.1"}, shared},
@@ -170,14 +169,14 @@ func TestAChangeOfProxiesServesBothUntilTheOldServiceGoes(t *testing.T) {
 		{"it is to be shared again", toShared, []string{own}, []string{"192.0.2.2"}, own},
 		{"the shared Service comes", serviceOf(web, "coxswain", false, 10002, "192.0.2.3"), []string{own, shared}, []string{"192.0.2.2"}, own},
 		{"it is ready too", serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
-		{"the wish changes meanwhile", toOwn, []string{own, shared}, []string{"192.0.2.3"}, shared},
+		{"the mode changes during migration", toOwn, []string{own, shared}, []string{"192.0.2.3"}, shared},
 		{"and once more", toShared, []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
 		{"its own is gone", gone(true), []string{shared}, []string{"192.0.2.3"}, shared},
 	}
 	for _, step := range steps {
 		d := r.apply(step.change)
 		if step.change.Key.Kind == object.Service && len(d.Fronts) > 0 {
-			t.Errorf("%s: what is wanted changed with what is there: %v", step.what, d.Fronts)
+			t.Errorf("%s: a Service change altered the desired infrastructure: %v", step.what, d.Fronts)
 		}
 		if diff := cmp.Diff(step.served, places(r)); diff != "" {
 			t.Errorf("%s: served (-want +got):\n%s", step.what, diff)
@@ -194,9 +193,7 @@ func TestAChangeOfProxiesServesBothUntilTheOldServiceGoes(t *testing.T) {
 	}
 }
 
-// Parameters that cannot be read any more leave the Gateway served by what it was served by
-// last, whatever that was, and never by defaults.
-func TestParametersThatAreGoneLeaveTheGatewayAsItWas(t *testing.T) {
+func TestMissingParametersFallBackToLastKnownGood(t *testing.T) {
 	r := newFronted(t)
 	spec := configv1.GatewayParametersSpec{
 		Mode:    ptr.To(configv1.GatewayModeDedicated),
@@ -206,7 +203,7 @@ func TestParametersThatAreGoneLeaveTheGatewayAsItWas(t *testing.T) {
 	d := r.apply(classOf("coxswain"), routeTo(web), p, gatewayOf(web, "coxswain", "p", 1))
 	f := d.Fronts[web]
 	if f == nil || !f.Dedicated || f.Keep || f.UID != "uid-1" || f.Proxies.DrainSeconds != 600 || *f.Proxies.Replicas != 2 {
-		t.Fatalf("wanted in front: %+v", f)
+		t.Fatalf("desired infrastructure: %+v", f)
 	}
 	r.apply(serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.ParametersAnnotation, f.Parameters))
 	listener := func() *resource.Resource {
@@ -223,7 +220,7 @@ func TestParametersThatAreGoneLeaveTheGatewayAsItWas(t *testing.T) {
 	}
 	d = r.apply(object.Change{Key: p.Key})
 	if f := d.Fronts[web]; f == nil || !f.Keep {
-		t.Errorf("wanted in front: %+v", f)
+		t.Errorf("desired infrastructure: %+v", f)
 	}
 	if now := listener(); now == nil || now.Hash != before.Hash {
 		t.Errorf("the listener changed or went: %v", now)
@@ -237,20 +234,20 @@ func TestParametersThatAreGoneLeaveTheGatewayAsItWas(t *testing.T) {
 	if len(status.Addresses) != 1 {
 		t.Errorf("addresses %v", status.Addresses)
 	}
-	// A record that nobody can read is none.
+	// A malformed annotation counts as missing.
 	r.apply(serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.ParametersAnnotation, "{"))
 	if now := listener(); now != nil {
 		t.Error("the Gateway is served by defaults")
 	}
-	// What comes back counts.
+	// Restoring the parameters restores the Gateway.
 	if d = r.apply(p); d.Fronts[web] == nil || d.Fronts[web].Keep || listener() == nil {
-		t.Errorf("wanted in front: %+v", d.Fronts[web])
+		t.Errorf("desired infrastructure: %+v", d.Fronts[web])
 	}
 }
 
-// A GatewayClass that goes takes no Gateway with it, whoever starts in the meantime; one of another
-// controller under its name does.
-func TestAGatewayIsServedOnWhenItsClassGoes(t *testing.T) {
+// A Gateway survives the deletion of its class, even across a restart, but not a takeover of the class
+// by another controller.
+func TestGatewaySurvivesClassDeletion(t *testing.T) {
 	web := key.Name{Namespace: "shop", Name: "web"}
 	class := classOf("coxswain")
 	foreign := change(&gatewayv1.GatewayClass{
@@ -285,7 +282,7 @@ func TestAGatewayIsServedOnWhenItsClassGoes(t *testing.T) {
 			}
 			for who, g := range map[string]*replica{"that was there": r, "that starts after it": late} {
 				if f := fronts[who]; f == nil || !f.Keep {
-					t.Errorf("a graph %s wants in front: %+v", who, f)
+					t.Errorf("a graph %s wants infrastructure: %+v", who, f)
 				}
 				if n := listeners(g); n != 1 {
 					t.Errorf("a graph %s has %d listeners", who, n)
@@ -297,7 +294,7 @@ func TestAGatewayIsServedOnWhenItsClassGoes(t *testing.T) {
 				}
 			}
 			if f := r.apply(class).Fronts[web]; f == nil || f.Keep {
-				t.Errorf("when it is back, wanted in front: %+v", f)
+				t.Errorf("when it is back, desired infrastructure: %+v", f)
 			}
 			if r.apply(foreign); listeners(r) != 0 {
 				t.Error("it is served though its class is another's")
@@ -306,8 +303,7 @@ func TestAGatewayIsServedOnWhenItsClassGoes(t *testing.T) {
 	}
 }
 
-// Two that would have one name: the older has it, and the younger says so.
-func TestOfTwoGatewaysWithOneNameTheOlderHasIt(t *testing.T) {
+func TestOlderGatewayWinsNameCollision(t *testing.T) {
 	dedicated := configv1.GatewayParametersSpec{Mode: ptr.To(configv1.GatewayModeDedicated)}
 	for name, tt := range map[string]struct {
 		older, younger key.Name
@@ -342,7 +338,7 @@ func TestOfTwoGatewaysWithOneNameTheOlderHasIt(t *testing.T) {
 	}
 }
 
-// fronted replaces some of the generator's Services by such as are in front of Gateways.
+// fronted returns a random change to a Gateway's Service.
 func (g *generator) fronted() object.Change {
 	n := key.Name{Namespace: g.namespace(), Name: pick(g, "one", "two", "three")}
 	var annotations []string
@@ -361,7 +357,7 @@ func (g *generator) fronted() object.Change {
 	return c
 }
 
-func TestAnySequenceOfChangesBehindServicesEndsInWhatAFreshGraphGives(t *testing.T) {
+func TestIncrementalResultWithServicesEqualsFreshGraph(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 2))}

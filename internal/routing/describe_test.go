@@ -26,7 +26,7 @@ import (
 
 func newReader(data []byte) *bufio.Reader { return bufio.NewReader(bytes.NewReader(data)) }
 
-// describe is a replica in words.
+// describe renders a replica for a golden file.
 func (r *replica) describe() string {
 	statuses, worlds := map[string]any{}, map[string]any{}
 	for k, s := range r.statuses {
@@ -126,8 +126,8 @@ func describeListener(generation int64, l gatewayv1.ListenerStatus) any {
 	return map[string]any{"attachedRoutes": l.AttachedRoutes, "supportedKinds": kinds, "conditions": describeConditions(generation, l.Conditions)}
 }
 
-// describeConditions leaves out what is as it should be but for its name, and the
-// generation, which must be right everywhere.
+// describeConditions omits the messages of healthy conditions, and shows observedGeneration only if it
+// is unexpected.
 func describeConditions(generation int64, list []metav1.Condition) []any {
 	out := []any{}
 	for _, c := range list {
@@ -146,7 +146,7 @@ func describeConditions(generation int64, list []metav1.Condition) []any {
 	return out
 }
 
-// render writes maps, lists and texts as YAML without breaking lines.
+// render writes maps, lists and strings as YAML without wrapping lines.
 func render(b *strings.Builder, indent string, v any) {
 	switch v := v.(type) {
 	case map[string]any:
@@ -232,11 +232,11 @@ func describeResource(r *resource.Resource) any {
 			for _, route := range v.GetRoutes()[:last] {
 				routes = append(routes, describeRoute(route))
 			}
-			if status := v.GetRoutes()[last].GetDirectResponse().GetStatus(); status != 404 { // which is how all others end
+			if status := v.GetRoutes()[last].GetDirectResponse().GetStatus(); status != 404 { // 404 is the default fallback
 				routes = append(routes, fmt.Sprintf("else %d", status))
 			}
 			for _, host := range v.GetDomains() {
-				if !strings.HasSuffix(host, ".") { // each is there with a dot at the end too
+				if !strings.HasSuffix(host, ".") { // skip the duplicate with a trailing dot
 					hosts[host] = routes
 				}
 			}
@@ -272,7 +272,7 @@ func describeTLS(r *resource.Resource, m *clusterv3.Cluster) string {
 		originOf(r), t.GetSni(), strings.Join(common.GetAlpnProtocols(), " "), strings.Join(names, " or "), trust, shows)
 }
 
-// describeClients is what is not the default of a chain that terminates TLS.
+// describeClients renders the non-default TLS settings of a filter chain.
 func describeClients(c *listenerv3.FilterChain) string {
 	var m tlsv3.DownstreamTlsContext
 	if c.GetTransportSocket() == nil {
@@ -345,7 +345,7 @@ func describeRoute(r *routev3.Route) string {
 	return b.String()
 }
 
-// describeAction is what is done beside choosing a cluster.
+// describeAction renders the filters and timeout of a route.
 func describeAction(b *strings.Builder, r *routev3.Route) {
 	if d := r.GetRedirect(); d != nil {
 		fmt.Fprintf(b, "redirect %s %s://%s:%d%s%s", d.GetResponseCode(), d.GetSchemeRedirect(), d.GetHostRedirect(), d.GetPortRedirect(), d.GetPathRedirect(), d.GetPrefixRewrite())

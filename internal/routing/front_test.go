@@ -34,9 +34,8 @@ func programmedReason(list []metav1.Condition) string {
 	return "nothing"
 }
 
-// A shared Gateway on Kubernetes is reached through a Service that somebody makes because it
-// is wanted: it is bound where that maps its ports to, and not before.
-func TestAGatewayBehindAServiceIsBoundWhereThatMapsItsPorts(t *testing.T) {
+// On Kubernetes, a listener is bound only after the Gateway's Service maps its port.
+func TestGatewayBindsTargetPortsOfItsService(t *testing.T) {
 	config := testConfig()
 	config.Fronts = true
 	g, err := New(config)
@@ -62,7 +61,7 @@ func TestAGatewayBehindAServiceIsBoundWhereThatMapsItsPorts(t *testing.T) {
 	d := r.apply(change(class, object.GatewayClass), change(gw, object.Gateway))
 	want := d.Fronts[n]
 	if want == nil || !slices.Equal(want.Ports, []uint32{80, 8080}) || want.Address != "192.0.2.1" || want.Labels["team"] != "a" || want.Type != corev1.ServiceTypeLoadBalancer {
-		t.Fatalf("wanted in front: %+v", want)
+		t.Fatalf("desired infrastructure: %+v", want)
 	}
 	status := gatewayStatus(t, r, n.Object(object.Gateway))
 	if got := programmedReason(status.Conditions); got != "AddressNotUsable" {
@@ -82,7 +81,7 @@ func TestAGatewayBehindAServiceIsBoundWhereThatMapsItsPorts(t *testing.T) {
 		t.Errorf("listeners are bound without a Service: %v", listeners(r))
 	}
 
-	// Somebody else's Service of that name maps nothing.
+	// An unrelated Service with the same name is ignored.
 	service := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "aether-system", Name: infra.SharedName(n, "coxswain"), Generation: 1},
 		Spec: corev1.ServiceSpec{
@@ -96,11 +95,11 @@ func TestAGatewayBehindAServiceIsBoundWhereThatMapsItsPorts(t *testing.T) {
 		t.Errorf("a Service that is not ours maps ports: %v", listeners(r))
 	}
 
-	// Ours does, as far as it goes.
+	// The managed Service maps only port 80.
 	ours := service.DeepCopy()
 	ours.Labels, ours.Annotations = map[string]string{infra.ManagedByLabel: infra.FieldManager}, map[string]string{infra.OfAnnotation: n.String()}
 	if d := r.apply(change(ours, object.Service)); len(d.Fronts) > 0 {
-		t.Errorf("what is wanted in front changed with what is there: %v", d.Fronts)
+		t.Errorf("a Service change altered the desired infrastructure: %v", d.Fronts)
 	}
 	if got := listeners(r); !slices.Equal(got, []string{"shop/web/80"}) {
 		t.Errorf("listeners %v, want that of port 80", got)
@@ -110,13 +109,13 @@ func TestAGatewayBehindAServiceIsBoundWhereThatMapsItsPorts(t *testing.T) {
 		t.Errorf("addresses %v", status.Addresses)
 	}
 	if got := r.statuses[n.Object(object.Gateway)].Live; len(got) != 1 || got[0].Port != 12345 {
-		t.Errorf("what must be live is %+v, want port 12345", got)
+		t.Errorf("requirements = %+v, want port 12345", got)
 	}
 	if got := programmedReason(status.Listeners[1].Conditions); got != "Pending" {
 		t.Errorf("the listener whose port is not mapped: Programmed is %s", got)
 	}
 
-	// Another address than was asked for is no use.
+	// The assigned address differs from the requested one.
 	other := ours.DeepCopy()
 	other.Status.LoadBalancer.Ingress[0].IP = "192.0.2.2"
 	r.apply(change(other, object.Service))
@@ -124,13 +123,13 @@ func TestAGatewayBehindAServiceIsBoundWhereThatMapsItsPorts(t *testing.T) {
 		t.Errorf("Programmed is %s with another address", got)
 	}
 
-	// What is gone is wanted no more.
+	// Deleting the Gateway deletes its infrastructure.
 	if d := r.apply(object.Change{Key: n.Object(object.Gateway)}); len(d.Fronts) != 1 || d.Fronts[n] != nil {
-		t.Errorf("fronts %v, want an end", d.Fronts)
+		t.Errorf("infrastructure = %v, want one deletion", d.Fronts)
 	}
 }
 
-// listeners is the names of the listeners of the shared pool.
+// listeners returns the names of the shared pool's listeners.
 func listeners(r *replica) []string {
 	var out []string
 	for n := range r.worlds[scope.SharedPool()] {

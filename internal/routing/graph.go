@@ -1,13 +1,10 @@
-// Package routing is the graph from configuration objects to what proxies serve:
-// Gateway API and mesh objects in, named Envoy resources per scope and the objects'
-// statuses out. It is pure: no IO, no clock, no log; equal objects give equal bytes,
-// whatever way they came in. It decides what is served; how Envoy is made to serve it
-// is in package envoy, and whether it is really live is observed elsewhere, by the
-// requirements that each status carries.
+// Package routing translates Gateway API and mesh objects into Envoy resources per scope, and into
+// object statuses. It uses no I/O, clock or logger, and the same objects produce the same bytes in any
+// order. Package envoy encodes the resources. Each status lists the resources it requires, so that the
+// controller can check whether proxies have applied them.
 //
-// The graph keeps every intermediate value: a gateway, a bound port, a route, a host of
-// a route table, a cluster, a secret, a runtime layer, a status. A change costs those
-// that it reaches, never the size of the world (packages sheet and unit).
+// The graph caches every intermediate value. The cost of a change depends only on the values it
+// affects, not on the total number of objects (see packages incremental and translate).
 package routing
 
 import (
@@ -31,68 +28,67 @@ import (
 	"aether.io/aether/internal/routing/translate"
 )
 
-// Config is what the graph must know beside the objects.
+// Config holds the installation settings that affect routing.
 type Config struct {
-	ControllerName   string   // whose GatewayClasses are ours, "config.aether.io/gateway-controller"
-	ReleaseNamespace string   // whose MeshConfig every namespace inherits
+	ControllerName   string   // selects the GatewayClasses to manage
+	ReleaseNamespace string   // every namespace inherits this namespace's MeshConfig
 	Address          string   // IP that listeners bind
 	PublishAddresses []string // status.addresses of shared Gateways: IPs or host names; may be empty
 	PortOffset       uint32   // added to a listener's port to get the bound one
-	// Fronts says that each shared Gateway is reached through a Service of the release
-	// namespace, which maps its ports to internal ones and has its addresses: those two
-	// settings are not used then.
+	// Fronts means that a Service exposes each Gateway. The Service supplies the bound ports and the
+	// addresses, so PortOffset and PublishAddresses are ignored.
 	Fronts bool
-	// Pooled says that no Gateway can have proxies of its own, nor a Service: each is served by the
-	// shared ones. What a Service would have on record comes in as an object of front.Kept, and
-	// Delta.Fronts says what it is to be. Not with Fronts.
+	// Pooled means that the shared proxies serve every Gateway, without Services. The caller persists
+	// the parameters from each [Delta] and passes them back as [infra.Kept] objects. It cannot be
+	// combined with GatewayServices.
 	Pooled        bool
-	AccessLogPath string            // file of the JSON lines access log; empty: no logger
-	TrustFile     string            // PEM bundle of the system's authorities beside each proxy; empty: there is none
-	System        meshconfig.System // what MeshConfigs inherit in the end
-	Collector     Collector         // what proxies export to
-	// SharedMemory is how many bytes of each shared proxy's memory the routes of one namespace
-	// may take, by estimate; 0: any. What they take of a Gateway's own proxies is not bounded.
+	AccessLogPath string            // JSON lines access log; empty disables it
+	TrustFile     string            // path of the system CA bundle on each proxy, if any
+	System        meshconfig.System // defaults for fields that no MeshConfig sets
+	Collector     Collector
+	// SharedMemory limits the estimated memory that one namespace's routes use on each shared proxy,
+	// in bytes. Zero means no limit. Dedicated proxies have no quota.
 	SharedMemory int64
 }
 
-// DefaultSharedMemory is a SharedMemory that some 7,000 routes with a host and a Service each
-// have room in, and that leaves an Envoy with a limit of 1 GiB room for a change.
+// DefaultSharedMemory fits about 7,000 routes, each with its own host and Service. It leaves an Envoy
+// limited to 1 GiB enough headroom to apply an update.
 const DefaultSharedMemory = 384 << 20
 
-// Collector is what proxies export to. The zero Collector is none.
+// Collector is the OpenTelemetry collector that proxies export to. The zero value disables export.
 type Collector = rtds.Collector
 
-// Status is what is to be said of one object, as far as objects decide it.
+// Status is the part of an object's status that depends only on configuration.
 type Status = report.Status
 
-// Requirement is what proxies must run for one part of a status to be in effect.
+// Requirement lists the resources that proxies must apply for part of an object to take effect.
 type Requirement = report.Requirement
 
-// Delta is what an Apply or a Hold made different.
+// Delta holds the outputs that one update of the graph changed.
 type Delta struct {
-	Worlds   map[scope.Scope]resource.Delta // only scopes in which something differs, be it only an origin
-	Statuses []Status                       // sorted by key; only those that differ from what was last handed out
-	Fronts   map[key.Name]*infra.Front      // by Gateway, only those that differ; nil: none is wanted any more
+	Worlds   map[scope.Scope]resource.Delta // scopes in which a resource or its origin changed
+	Statuses []Status                       // changed statuses, sorted by key
+	Fronts   map[key.Name]*infra.Front      // changed infrastructure by Gateway; nil means delete
 }
 
-// Graph holds the objects and all that was made of them. It has one user at a time.
+// Graph holds the objects and all values derived from them. It is not safe for concurrent use.
 type Graph struct {
 	units  *translate.Units
-	newest map[object.Key]object.Object // as they came in
-	// refused is why what is written now of an object did not come in, which may then be
-	// in newest as it was before or not at all.
+	newest map[object.Key]object.Object // latest valid version from the source
+	// refused holds the objects whose current version failed validation. An earlier version may still
+	// be in newest.
 	refused map[object.Key]refusal
-	held    map[object.Key]object.Object // what is compiled instead; nil: as if absent
+	held    map[object.Key]object.Object // replacement to compile; nil generates no resources
 }
 
-// refusal is why what is written of an object is not in effect, and which that is, if known.
+// refusal records why a version of an object failed validation. Its generation and UID may be unset.
 type refusal struct {
 	why        string
 	generation int64
 	uid        types.UID
 }
 
-// New makes a graph of no objects.
+// New returns an empty graph.
 func New(c Config) (*Graph, error) {
 	ip, err := netip.ParseAddr(c.Address)
 	switch {
@@ -136,8 +132,8 @@ func New(c Config) (*Graph, error) {
 	}, nil
 }
 
-// Apply takes objects in. Of several changes to one key the last counts. The first call,
-// even of no changes, hands out the world of no objects.
+// Apply applies object changes. The last change to a key wins. The first call returns the initial
+// resources, even if there are no changes.
 func (g *Graph) Apply(changes []object.Change) Delta {
 	g.take(changes)
 	return g.settle()
@@ -160,13 +156,13 @@ func (g *Graph) take(changes []object.Change) {
 	}
 }
 
-// Hold replaces the set of objects that are quarantined because Envoy refused what was
-// made of them: instead of the newest, the graph compiles the object given here, or, for
-// nil, makes nothing of it. A change of a key ends its hold. Keys of objects that do not
-// exist are ignored. Conditions are those of what is compiled.
+// Hold replaces the set of objects that are quarantined because Envoy rejected their resources. The
+// graph compiles the given version instead of the newest, and reports that version's conditions. A nil
+// version generates no resources. Changing an object ends its quarantine. Unknown keys are ignored.
 func (g *Graph) Hold(held map[object.Key]object.Object) Delta { return g.Update(nil, held) }
 
-// Update is Apply and then Hold at once: what was never to be served is not in between.
+// Update applies changes and replaces the quarantine set in one step, so that a quarantined version is
+// never published in between.
 func (g *Graph) Update(changes []object.Change, held map[object.Key]object.Object) Delta {
 	g.take(changes)
 	g.hold(held)
@@ -192,8 +188,7 @@ func (g *Graph) hold(held map[object.Key]object.Object) {
 	}
 }
 
-// enter takes in what is now to be seen under k. This is the one place where a hold puts
-// an older object in front of the newest.
+// enter updates the store entry for k, substituting the replacement of a quarantined object.
 func (g *Graph) enter(k object.Key) {
 	newest, refused := g.newest[k], g.refused[k]
 	switch {
@@ -216,7 +211,7 @@ func (g *Graph) enter(k object.Key) {
 	g.units.Set(k, e)
 }
 
-// settle computes what the entered objects reach and collects what came out.
+// settle recomputes the affected nodes and returns the changed outputs.
 func (g *Graph) settle() Delta {
 	g.units.Settle()
 	changed := g.units.Drain()

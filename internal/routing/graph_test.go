@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-func TestNewRefusesWhatItCannotServe(t *testing.T) {
+func TestNewRejectsInvalidConfig(t *testing.T) {
 	for name, spoil := range map[string]func(*Config){
 		"no controller name":   func(c *Config) { c.ControllerName = "" },
 		"no release namespace": func(c *Config) { c.ReleaseNamespace = "" },
@@ -30,18 +30,18 @@ func TestNewRefusesWhatItCannotServe(t *testing.T) {
 	}
 }
 
-func TestTheSharedPoolHasAWorldWithoutObjects(t *testing.T) {
+func TestEmptyGraphPublishesSharedRuntimeLayer(t *testing.T) {
 	r := newReplica(t)
 	d := r.apply()
 	if w := d.Worlds[scope.SharedPool()]; len(d.Worlds) != 1 || len(w.Changed) != 1 || w.Changed[0].TypeURL != envoy.RuntimeType {
-		t.Errorf("handed out %v, want the shared pool's runtime layer", d.Worlds)
+		t.Errorf("published %v, want the shared pool's runtime layer", d.Worlds)
 	}
 	if d := r.apply(); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
-		t.Errorf("handed out again: %v", d)
+		t.Errorf("published again: %v", d)
 	}
 }
 
-// routeOf is the one route of the shared pool's HTTP table.
+// routeOf returns the only route in the shared pool's HTTP table.
 func (r *replica) routeOf(t *testing.T) string {
 	t.Helper()
 	d := r.worlds[scope.SharedPool()][resource.Name{TypeURL: envoy.ScopedRouteType, Name: "infra/web/80|*"}]
@@ -55,7 +55,7 @@ func (r *replica) routeOf(t *testing.T) string {
 	return ""
 }
 
-func TestHoldKeepsAnOlderRouteInEffect(t *testing.T) {
+func TestQuarantineKeepsOlderRouteInEffect(t *testing.T) {
 	r := newReplica(t)
 	r.apply(town(1)...)
 	key := object.Key{Kind: object.HTTPRoute, Namespace: "shop", Name: "r0"}
@@ -82,19 +82,18 @@ func TestHoldKeepsAnOlderRouteInEffect(t *testing.T) {
 	r.take(r.graph.Hold(map[object.Key]object.Object{key: nil}))
 	expect("held as absent", "", 2, 2)
 	if len(r.statuses[key].Live) > 0 {
-		t.Error("held as absent: something must be live")
+		t.Error("a route quarantined without a replacement still has requirements")
 	}
 	r.apply(change(townRoute(0, 2), object.HTTPRoute))
 	expect("after a change", two, 2, 2)
 	r.apply(object.Change{Key: key})
 	if d := r.graph.Hold(map[object.Key]object.Object{key: townRoute(0, 1)}); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
-		t.Errorf("holding what does not exist handed out %v", d)
+		t.Errorf("quarantining a missing object returned %v", d)
 	}
 }
 
-// TestAKeyLeavesTheWorldWithItsPermission: a private key is in a world only while a
-// listener there may use it.
-func TestAKeyLeavesTheWorldWithItsPermission(t *testing.T) {
+// Proxies must have a private key only while one of their listeners is allowed to use it.
+func TestPrivateKeyIsRemovedWithItsGrant(t *testing.T) {
 	r := newReplica(t)
 	var grant object.Change
 	for _, c := range readManifests(t, "testdata/certificates.in.yaml") {

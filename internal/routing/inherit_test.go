@@ -17,8 +17,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// levels is what MeshConfigs there are, and what they mean by the contract, said another way
-// than the code does: field by field, from the namespace's object up.
+// levels is an independent model of MeshConfig inheritance. It resolves each field from the namespace,
+// then the release namespace, then the defaults.
 type levels struct {
 	release string
 	system  meshconfig.System
@@ -46,7 +46,7 @@ func (l levels) effective(ns string) *configv1.MeshConfigEffective {
 	}.Status()
 }
 
-// told is what the status of a namespace's object says, as far as objects decide it.
+// told holds the compared fields of a MeshConfig status.
 type told struct {
 	generation int64
 	effective  configv1.MeshConfigEffective
@@ -69,9 +69,7 @@ func anyProxyConfig(r *rand.Rand) *configv1.ProxyConfig {
 	}
 }
 
-// A change of a MeshConfig, its creation and its deletion, reaches the status of exactly those
-// objects of which it says something else, and proxies of nobody whom it does not concern.
-func TestAMeshConfigReachesExactlyThoseWhomItConcerns(t *testing.T) {
+func TestMeshConfigChangeUpdatesOnlyAffectedStatusesAndScopes(t *testing.T) {
 	config := testConfig()
 	config.System = meshconfig.System{OTelEnabled: true, OTelLogs: true, TraceSampleRate: 0.1}
 	config.Fronts = false
@@ -90,7 +88,7 @@ func TestAMeshConfigReachesExactlyThoseWhomItConcerns(t *testing.T) {
 				gatewayOf(own, "coxswain", "own", 2),
 			})
 			release := config.ReleaseNamespace
-			reach := map[string][]scope.Scope{ // none of the others has a Gateway
+			reach := map[string][]scope.Scope{ // the other namespaces have no Gateway
 				release:  {scope.SharedPool(), ownScope(t, own)},
 				"shared": {scope.SharedPool()},
 				"own":    {ownScope(t, own)},

@@ -16,7 +16,7 @@ import (
 	"aether.io/aether/internal/routing/policy"
 )
 
-// accepted is the message of Accepted of a Gateway, or of one of its listeners.
+// accepted returns the Accepted message of a Gateway or one of its listeners.
 func (r *replica) accepted(name, listener string) string {
 	r.t.Helper()
 	v := r.statuses[object.Key{Kind: object.Gateway, Namespace: "infra", Name: name}].Value.(*gatewayv1.GatewayStatus)
@@ -33,14 +33,14 @@ func (r *replica) accepted(name, listener string) string {
 	return list[i].Message
 }
 
-// The text has a maximum of 16 ancestors in this list (PolicyStatus.ancestors).
-func TestAPolicyOfMoreGatewaysThanItsStatusHoldsNamesTheOldest(t *testing.T) {
+// The Gateway API limits PolicyStatus.ancestors to 16 entries.
+func TestFullPolicyStatusListsOldestGateways(t *testing.T) {
 	r := newReplica(t)
 	const gateways = policy.MaxAncestors + 2
 	changes := town(1)
 	route := townRoute(0, 1)
 	route.Spec.ParentRefs = nil
-	for i := range gateways { // the first by name are the youngest
+	for i := range gateways { // name order is the reverse of age order
 		gw := townGateway()
 		gw.Name, gw.CreationTimestamp = fmt.Sprintf("g%02d", i), metav1.NewTime(time.Unix(int64(2000-i), 0))
 		gw.Spec.Listeners = gw.Spec.Listeners[:1]
@@ -71,7 +71,7 @@ func TestAPolicyOfMoreGatewaysThanItsStatusHoldsNamesTheOldest(t *testing.T) {
 				continue
 			}
 			if told := strings.Contains(r.accepted(name, ""), "BackendTLSPolicy/shop/tls"); told != slices.Contains(without, name) {
-				t.Errorf("%s: Gateway %s is told so: %v", when, name, told)
+				t.Errorf("%s: status of Gateway %s mentions the policy: %v", when, name, told)
 			}
 		}
 	}
@@ -82,7 +82,7 @@ func TestAPolicyOfMoreGatewaysThanItsStatusHoldsNamesTheOldest(t *testing.T) {
 	expect("as many as fit", 0)
 }
 
-func TestListenersSayWhenThereAreTooManyToKnowEachOther(t *testing.T) {
+func TestListenerStatusReportsMisdirectionLimit(t *testing.T) {
 	r := newReplica(t)
 	changes := town(0)
 	gw := changes[1].Object.(*gatewayv1.Gateway)

@@ -19,9 +19,8 @@ func meshConfig(namespace string, generation int64, rate *uint32) *configv1.Mesh
 	}
 }
 
-// A MeshConfig that is not admitted as it is now has a status that says so, of the generation
-// that is refused; what was in effect of it stays.
-func TestAMeshConfigThatIsRefusedHasAStatus(t *testing.T) {
+// The status reports the rejected generation, while the last known good version stays in effect.
+func TestRejectedMeshConfigHasStatus(t *testing.T) {
 	g, err := routing.New(routing.Config{ControllerName: "example.com/c", ReleaseNamespace: "aether-system", Address: "127.0.0.1"})
 	if err != nil {
 		t.Fatal(err)

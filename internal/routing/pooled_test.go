@@ -14,7 +14,7 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// newPooled is a replica where one proxy serves every Gateway.
+// newPooled returns a replica in which the shared proxies serve every Gateway.
 func newPooled(t *testing.T) *replica {
 	t.Helper()
 	config := testConfig()
@@ -31,7 +31,7 @@ func (r *replica) listener() *resource.Resource {
 	return nil
 }
 
-// wantAccepted checks the condition of that Gateway.
+// wantAccepted checks the Accepted condition of a Gateway.
 func (r *replica) wantAccepted(n key.Name, status, reason, message string) {
 	r.t.Helper()
 	for _, c := range gatewayStatus(r.t, r, n.Object(object.Gateway)).Conditions {
@@ -41,7 +41,7 @@ func (r *replica) wantAccepted(n key.Name, status, reason, message string) {
 	}
 }
 
-func TestWhereThereIsOneProxyItServesDedicatedGatewaysAndSaysSo(t *testing.T) {
+func TestStandaloneServesDedicatedGatewayOnSharedProxy(t *testing.T) {
 	r := newPooled(t)
 	r.apply(classOf("coxswain"), routeTo(web), gatewayOf(web, "coxswain", "p", 1),
 		parametersOf("shop", "p", configv1.GatewayParametersSpec{Mode: ptr.To(configv1.GatewayModeDedicated)}))
@@ -51,7 +51,7 @@ func TestWhereThereIsOneProxyItServesDedicatedGatewaysAndSaysSo(t *testing.T) {
 	r.wantAccepted(web, "True", "Accepted", "mode Dedicated has no effect")
 }
 
-func TestWithoutServicesAGatewayIsServedAsItWasWhenItsParametersGo(t *testing.T) {
+func TestStandaloneFallsBackToLastKnownGoodParameters(t *testing.T) {
 	strict := configv1.GatewayParametersSpec{Clients: &configv1.ClientPolicy{
 		TLS:           &configv1.ClientTLS{MinVersion: ptr.To(configv1.TLS13)},
 		ProxyProtocol: &configv1.ProxyProtocol{Mode: ptr.To(configv1.ProxyProtocolRequire)},
@@ -74,20 +74,20 @@ func TestWithoutServicesAGatewayIsServedAsItWasWhenItsParametersGo(t *testing.T)
 		}
 	}
 	if r.apply(kept); len(r.worlds) > 1 {
-		t.Errorf("what is on record made something: %v", r.worlds)
+		t.Errorf("the saved parameters created a scope: %v", r.worlds)
 	}
 	asBefore("on record", r)
 
 	gone := object.Change{Key: p.Key}
 	if f := r.apply(gone).Fronts[web]; f == nil || !f.Keep {
-		t.Errorf("what is on record would be replaced: %+v", f)
+		t.Errorf("the saved parameters would be replaced: %+v", f)
 	}
 	asBefore("without its parameters", r)
 	r.wantAccepted(web, "False", "InvalidParameters", "GatewayParameters shop/p does not exist; the Gateway is still served with its last known good parameters")
 
 	late := newPooled(t)
 	late.apply(kept, class, route, gw)
-	asBefore("of a process that starts then", late)
+	asBefore("after a restart", late)
 
 	fresh := newPooled(t)
 	fresh.apply(class, route, gw)
@@ -100,9 +100,9 @@ func TestWithoutServicesAGatewayIsServedAsItWasWhenItsParametersGo(t *testing.T)
 	asBefore("without its class", r)
 	other := gatewayOf(web, "another", "p", 1)
 	if r.apply(other); r.listener() != nil {
-		t.Error("with another class, which nobody has, it is served on")
+		t.Error("the Gateway is still served after switching to a missing class")
 	}
 	r.apply(gw, class, p)
-	asBefore("mended", r)
+	asBefore("fixed", r)
 	r.wantAccepted(web, "True", "Accepted", "every listener is valid")
 }

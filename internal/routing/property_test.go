@@ -14,16 +14,15 @@ import (
 
 var seeds = flag.Uint64("seeds", 40, "random sequences of changes to try")
 
-// TestAnySequenceOfChangesEndsInWhatAFreshGraphGives is the invariant that everything
-// else rests on: the way in which objects came does not matter, and deltas add up.
-func TestAnySequenceOfChangesEndsInWhatAFreshGraphGives(t *testing.T) {
+// This is the graph's main invariant: the sum of all deltas depends only on the final objects.
+func TestIncrementalResultEqualsFreshGraph(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 1))}
 			all, refused, held := map[object.Key]object.Object{}, map[object.Key]string{}, map[object.Key]object.Object{}
 			config := testConfig()
 			if seed%2 == 1 {
-				config.SharedMemory = 150_000 // in which not every route has room
+				config.SharedMemory = 150_000 // too small for some routes
 			}
 			r := newReplicaOf(t, config)
 			r.apply()
@@ -53,7 +52,7 @@ func TestAnySequenceOfChangesEndsInWhatAFreshGraphGives(t *testing.T) {
 	}
 }
 
-// hold picks objects to be compiled from an older version, or as if absent.
+// hold returns a random quarantine set, with and without replacements.
 func (g *generator) hold(all map[object.Key]object.Object) map[object.Key]object.Object {
 	held := map[object.Key]object.Object{}
 	for _, k := range key.Sorted(all, object.Key.Compare) {
@@ -67,8 +66,8 @@ func (g *generator) hold(all map[object.Key]object.Object) map[object.Key]object
 	return held
 }
 
-// requireFresh compares r with a graph of nothing, fresh, that gets the final objects at once, in another
-// order; refused is why something else is written of some of them, and of some that are not.
+// requireFresh applies the final objects to the empty replica fresh, in one shuffled batch, and
+// compares the result with r.
 func requireFresh(t *testing.T, g *generator, fresh, r *replica, all map[object.Key]object.Object, refused map[object.Key]string, held map[object.Key]object.Object) {
 	t.Helper()
 	final := map[object.Key]object.Change{}
@@ -85,15 +84,15 @@ func requireFresh(t *testing.T, g *generator, fresh, r *replica, all map[object.
 	fresh.apply(changes...)
 	fresh.take(fresh.graph.Hold(held))
 	requireEqual(t, fresh.state(), r.state())
-	// Equal objects again are no news.
+	// Applying equal objects again must produce an empty delta.
 	if len(held) == 0 {
 		if d := r.graph.Apply(changes); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
-			t.Fatalf("handed out though nothing changed: %v", d)
+			t.Fatalf("published though nothing changed: %v", d)
 		}
 	}
 }
 
-func TestHoldKeepsWhatIsGivenUntilTheObjectChanges(t *testing.T) {
+func TestLiftingQuarantineRestoresState(t *testing.T) {
 	r := newReplica(t)
 	g := &generator{Rand: rand.New(rand.NewPCG(7, 7))}
 	for range 200 {
@@ -114,7 +113,7 @@ func TestHoldKeepsWhatIsGivenUntilTheObjectChanges(t *testing.T) {
 
 func requireEqual(t *testing.T, want, got any) {
 	t.Helper()
-	if !cmp.Equal(want, got, same) { // a diff is only made of what differs
+	if !cmp.Equal(want, got, same) { // cheaper than cmp.Diff
 		t.Fatalf("want (-), got (+):\n%s", cmp.Diff(want, got, same))
 	}
 }

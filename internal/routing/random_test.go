@@ -18,8 +18,8 @@ import (
 	"aether.io/aether/internal/routing/certs"
 )
 
-// generator makes random objects out of few names, so that they refer to each other,
-// collide and dangle.
+// generator creates random objects from a small set of names, to produce valid references, dangling
+// references and conflicts.
 type generator struct {
 	*rand.Rand
 	generation int64
@@ -48,7 +48,7 @@ func (g *generator) meta(namespace, name string) metav1.ObjectMeta {
 	}
 }
 
-// change is a random change: mostly a new or replaced object, else a removal.
+// change returns a random creation or update, or occasionally a deletion.
 func (g *generator) change() object.Change {
 	kind := pick(g, append(kindNames(), "GRPCRoute", object.HTTPRoute, object.HTTPRoute, object.HTTPRoute, object.Gateway, object.ListenerSet, object.ListenerSet, object.Service, object.EndpointSlice, object.BackendTLSPolicy)...)
 	n := pick(g, "one", "two", "three")
@@ -142,7 +142,7 @@ func (g *generator) clients() configv1.ClientPolicy {
 	}
 }
 
-// validation is how a Gateway verifies its clients.
+// validation returns random client certificate settings.
 func (g *generator) validation() gatewayv1.TLSConfig {
 	if g.IntN(3) == 0 {
 		return gatewayv1.TLSConfig{}
@@ -307,7 +307,7 @@ func (g *generator) backend() gatewayv1.BackendObjectReference {
 	}
 }
 
-// filters is some filters, one time in rarity, that may not go together or be nonsense.
+// filters returns random filters with probability 1/rarity. They may be invalid or incompatible.
 func (g *generator) filters(rarity int) (list []gatewayv1.HTTPRouteFilter) {
 	if g.IntN(rarity) > 0 {
 		return nil
@@ -425,7 +425,7 @@ func (g *generator) slice(m metav1.ObjectMeta) *discoveryv1.EndpointSlice {
 	return o
 }
 
-// copyOf is an equal object that shares nothing.
+// copyOf returns a deep copy.
 func copyOf(o object.Object) object.Object {
 	var c runtime.Object = o.DeepCopyObject()
 	return c.(object.Object)

@@ -13,7 +13,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// said is a condition of a listener, of a Gateway or of a policy.
+// said formats a condition of a listener, Gateway or policy.
 func said(s Status, listener, kind string) string {
 	var list []metav1.Condition
 	switch v := s.Value.(type) {
@@ -35,9 +35,8 @@ func said(s Status, listener, kind string) string {
 	return "nothing"
 }
 
-// A source does not let a Secret or a ConfigMap into effect that nobody could use. What
-// was good stays, and those that refer to it say so.
-func TestWhatIsRefusedIsToldByWhatRefersToIt(t *testing.T) {
+// When a source rejects a Secret or ConfigMap, its last known good version stays in effect.
+func TestRejectedObjectIsReportedByItsReferrers(t *testing.T) {
 	infra := func(kind object.Kind, name string) object.Key {
 		return object.Key{Kind: kind, Namespace: "infra", Name: name}
 	}
@@ -52,15 +51,15 @@ func TestWhatIsRefusedIsToldByWhatRefersToIt(t *testing.T) {
 			"certificates", infra(object.Secret, "cert"), infra(object.Gateway, "web"), "good", "infra/cert",
 			"InvalidCertificateRef", "certificateRef: Secret infra/cert",
 		},
-		"a listener's authorities of clients": {
+		"a listener's client CA bundle": {
 			"client-validation", infra(object.ConfigMap, "ca"), infra(object.Gateway, "web"), "default", "infra/web/443/clients",
 			"InvalidCACertificateRef", "caCertificateRef: ConfigMap infra/ca",
 		},
-		"what a Gateway shows to backends": {
+		"a Gateway's backend client certificate": {
 			"client-certificate", infra(object.Secret, "client"), infra(object.Gateway, "known"), "", "infra/client",
 			"InvalidClientCertificateRef", "clientCertificateRef: Secret infra/client",
 		},
-		"a policy's authorities": {
+		"a policy's CA bundle": {
 			"backend-tls",
 			object.Key{Kind: object.ConfigMap, Namespace: "shop", Name: "ca"},
 			object.Key{Kind: object.BackendTLSPolicy, Namespace: "shop", Name: "parts-of-all"},
@@ -94,7 +93,7 @@ func TestWhatIsRefusedIsToldByWhatRefersToIt(t *testing.T) {
 			refused := fmt.Sprintf("False %s: %s: was rejected: data: too bad", c.reason, c.said)
 			r.apply(object.Change{Key: c.key, Object: own.Object, Refused: "data: too bad"})
 			expect("refused", refused+"; the last known good version is in effect", true)
-			// A policy has no authorities now that could be believed, and says that, too.
+			// A policy also reports that none of its CA references is currently valid.
 			if want := "False NoValidCACertificate: " + c.said + ": was rejected: data: too bad; the last known good version is in effect"; c.by.Kind == object.BackendTLSPolicy {
 				if got := said(r.statuses[c.by], "", "Accepted"); got != want {
 					t.Errorf("Accepted is\n%s, want\n%s", got, want)

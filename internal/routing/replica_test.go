@@ -22,7 +22,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// replica is what someone holds who only ever saw deltas.
+// replica reconstructs the output of a graph from its deltas.
 type replica struct {
 	t        *testing.T
 	graph    *Graph
@@ -60,13 +60,12 @@ func newReplicaOf(t *testing.T, c Config) *replica {
 
 func (r *replica) apply(changes ...object.Change) Delta { return r.take(r.graph.Apply(changes)) }
 
-// take replays a delta and checks that it says nothing twice, nothing unordered and
-// nothing that was so already.
+// take applies a delta and checks that it is sorted and has no duplicate or unchanged entries.
 func (r *replica) take(d Delta) Delta {
 	r.t.Helper()
 	for s, w := range d.Worlds {
 		if w.IsZero() {
-			r.t.Errorf("scope %s: an empty delta was handed out", s)
+			r.t.Errorf("scope %s: an empty delta was published", s)
 		}
 		if r.worlds[s] == nil {
 			r.worlds[s] = map[resource.Name]*resource.Resource{}
@@ -76,7 +75,7 @@ func (r *replica) take(d Delta) Delta {
 		}
 		for _, c := range w.Changed {
 			if old := r.worlds[s][c.Name]; old != nil && cmp.Equal(old, c, same) {
-				r.t.Errorf("scope %s: %s was handed out unchanged", s, c.Name)
+				r.t.Errorf("scope %s: %s was published unchanged", s, c.Name)
 			}
 			r.worlds[s][c.Name] = c
 		}
@@ -99,20 +98,20 @@ func (r *replica) take(d Delta) Delta {
 			continue
 		}
 		if old, there := r.statuses[s.Key]; there && cmp.Equal(old, s, same) {
-			r.t.Errorf("the status of %s was handed out unchanged", s.Key)
+			r.t.Errorf("the status of %s was published unchanged", s.Key)
 		}
 		r.statuses[s.Key] = s
 	}
 	return d
 }
 
-// same compares scopes by value, and payloads as what they are.
+// same compares scopes by value and payloads with bytes.Equal.
 var same = cmp.Options{
 	cmp.Comparer(func(a, b scope.Scope) bool { return a == b }),
 	cmp.Comparer(bytes.Equal),
 }
 
-// state is everything a replica holds, for comparison.
+// state returns the content of the replica for comparison.
 func (r *replica) state() any {
 	worlds := map[string]map[string]*resource.Resource{}
 	for s, w := range r.worlds {

@@ -18,7 +18,7 @@ import (
 	"aether.io/aether/internal/routing/route"
 )
 
-// tenant is a route of a namespace for one host, with as many regular expressions as it says.
+// tenant returns a route with one host and the given number of regular expressions.
 func tenant(namespace string, i, patterns int) *gatewayv1.HTTPRoute {
 	r := townRoute(i, 1)
 	r.Namespace, r.CreationTimestamp = namespace, metav1.NewTime(time.Unix(int64(1000+i), 0))
@@ -33,7 +33,7 @@ func tenant(namespace string, i, patterns int) *gatewayv1.HTTPRoute {
 	return r
 }
 
-// leftOut is the routes for which there is no room, and served the hosts of a scope.
+// leftOut returns the routes that exceed the quota.
 func leftOut(t *testing.T, r *replica) (out []string) {
 	t.Helper()
 	for k, s := range r.statuses {
@@ -55,7 +55,7 @@ func leftOut(t *testing.T, r *replica) (out []string) {
 	return out
 }
 
-// mentions reports whether anything that is served in a scope has the text in it.
+// mentions reports whether the route configuration of a scope contains text.
 func mentions(r *replica, in scope.Scope, text string) bool {
 	for n, res := range r.worlds[in] {
 		if n.TypeURL == envoy.ScopedRouteType && strings.Contains(string(res.Payload), text) {
@@ -68,13 +68,13 @@ func mentions(r *replica, in scope.Scope, text string) bool {
 func requireLeftOut(t *testing.T, r *replica, want ...string) {
 	t.Helper()
 	if got := leftOut(t, r); !slices.Equal(got, want) {
-		t.Fatalf("left out: %v, want %v", got, want)
+		t.Fatalf("over quota: %v, want %v", got, want)
 	}
 }
 
-func TestTheNewestRoutesOfANamespaceHaveNoRoomInSharedProxies(t *testing.T) {
+func TestQuotaRejectsNewestRoutes(t *testing.T) {
 	c := testConfig()
-	c.SharedMemory = 1_000_000 // for three of the routes, of some 270 kB in two tables
+	c.SharedMemory = 1_000_000 // fits three routes of about 270 kB each, across two tables
 	r := newReplicaOf(t, c)
 	r.apply(town(0)...)
 	for i := range 5 {
@@ -91,18 +91,18 @@ func TestTheNewestRoutesOfANamespaceHaveNoRoomInSharedProxies(t *testing.T) {
 		t.Errorf("%d routes are attached, want 4", s.Listeners[0].AttachedRoutes)
 	}
 
-	r.apply(change(tenant("red", 0, 1), object.HTTPRoute)) // makes room
+	r.apply(change(tenant("red", 0, 1), object.HTTPRoute)) // frees quota
 	requireLeftOut(t, r, "red/r4")
 	r.apply(object.Change{Key: change(tenant("red", 1, 0), object.HTTPRoute).Key})
 	requireLeftOut(t, r)
-	r.apply(change(tenant("red", 0, 100), object.HTTPRoute)) // more than there is: nobody else's room
+	r.apply(change(tenant("red", 0, 100), object.HTTPRoute)) // exceeds the quota by itself, so it displaces no other route
 	requireLeftOut(t, r, "red/r0")
 	if !mentions(r, scope.SharedPool(), "h9.blue.example.com") {
 		t.Error("another namespace's route is not served")
 	}
 }
 
-func TestManyGatewaysGiveNoMoreRoom(t *testing.T) {
+func TestMoreGatewaysDoNotIncreaseQuota(t *testing.T) {
 	c := testConfig()
 	c.SharedMemory = 500_000
 	r := newReplicaOf(t, c)
@@ -117,11 +117,11 @@ func TestManyGatewaysGiveNoMoreRoom(t *testing.T) {
 		r.apply(change(gw, object.Gateway), change(route, object.HTTPRoute))
 	}
 	if got := leftOut(t, r); len(got) == 0 || got[len(got)-1] != "red/r4" {
-		t.Errorf("left out: %v, want the newest", got)
+		t.Errorf("over quota: %v, want the newest", got)
 	}
 }
 
-func TestProxiesOfItsOwnHaveRoomForAll(t *testing.T) {
+func TestDedicatedProxiesHaveNoQuota(t *testing.T) {
 	c := testConfig()
 	c.SharedMemory = 100_000
 	r := newReplicaOf(t, c)
@@ -146,14 +146,14 @@ func TestProxiesOfItsOwnHaveRoomForAll(t *testing.T) {
 	}
 }
 
-func TestFiveThousandOrdinaryRoutesHaveRoom(t *testing.T) {
+func TestDefaultQuotaFitsFiveThousandRoutes(t *testing.T) {
 	r := newReplica(t)
 	r.apply(town(5000)...)
 	requireLeftOut(t, r)
 }
 
-// largeRoutes is what the definitions admit: 120 routes of 16 hosts with 128 regular expressions
-// each, over a gigabyte in Envoy, with something done to each of their rules.
+// largeRoutes returns 120 schema-valid routes with 16 hosts and 128 regular expressions each, which
+// need over 1 GB in Envoy. do modifies their rules.
 func largeRoutes(do func(*gatewayv1.HTTPRouteRule)) (changes []object.Change) {
 	for i := range 120 {
 		route := tenant("red", i, 0)
@@ -178,7 +178,7 @@ func largeRoutes(do func(*gatewayv1.HTTPRouteRule)) (changes []object.Change) {
 	return changes
 }
 
-func TestRoutesThatDefinitionsAdmitCannotTakeAllMemory(t *testing.T) {
+func TestQuotaLimitsLargeRoutes(t *testing.T) {
 	r := newReplica(t)
 	r.apply(town(0)...)
 	r.apply(largeRoutes(func(*gatewayv1.HTTPRouteRule) {})...)
@@ -188,9 +188,8 @@ func TestRoutesThatDefinitionsAdmitCannotTakeAllMemory(t *testing.T) {
 	}
 }
 
-// TestRoutesOfUnsupportedRulesNeedRoomToo is of routes that are not accepted, but whose matches
-// are answered all the same, with an error.
-func TestRoutesOfUnsupportedRulesNeedRoomToo(t *testing.T) {
+// Invalid rules use memory too, because their matches are programmed to return errors.
+func TestInvalidRulesCountTowardQuota(t *testing.T) {
 	r := newReplica(t)
 	r.apply(town(0)...)
 	routes := largeRoutes(func(rule *gatewayv1.HTTPRouteRule) { rule.Retry = &gatewayv1.HTTPRouteRetry{} })

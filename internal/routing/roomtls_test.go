@@ -18,7 +18,7 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// townAuthorities is certificates, each another one, of some 350 bytes of PEM.
+// townAuthorities returns n distinct certificates of about 350 bytes of PEM each.
 func townAuthorities(t *testing.T, n int) []byte {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -43,7 +43,7 @@ func townBundle(pem []byte) object.Change {
 	return change(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "ca"}, Data: map[string]string{"ca.crt": string(pem)}}, object.ConfigMap)
 }
 
-// bundled is a policy of Service s<i> with that bundle.
+// bundled returns a policy for Service s<i> that uses the ConfigMap ca.
 func bundled(i int) *gatewayv1.BackendTLSPolicy {
 	p := townPolicy(i)
 	p.Name = fmt.Sprintf("tls%d", i)
@@ -52,10 +52,10 @@ func bundled(i int) *gatewayv1.BackendTLSPolicy {
 	return p
 }
 
-func TestAuthoritiesOfBackendsNeedRoomForEachCluster(t *testing.T) {
+func TestCABundleCountsTowardQuotaPerCluster(t *testing.T) {
 	large, small := townBundle(townAuthorities(t, 180)), townBundle(townAuthorities(t, 1))
 	c := testConfig()
-	c.SharedMemory = 380_000 // for three routes of some 55 kB with clusters of their own, and two bundles of some 100 kB
+	c.SharedMemory = 380_000 // fits three 55 kB routes with their clusters, and two 100 kB bundles
 	r := newReplicaOf(t, c)
 	r.apply(append(town(3), large)...)
 	requireLeftOut(t, r)
@@ -65,7 +65,7 @@ func TestAuthoritiesOfBackendsNeedRoomForEachCluster(t *testing.T) {
 	requireLeftOut(t, r, "shop/r2")
 
 	shared := townRoute(2, 2)
-	shared.Spec.Rules[0].BackendRefs[0].Name = "s1" // whose authorities are there already
+	shared.Spec.Rules[0].BackendRefs[0].Name = "s1" // this cluster is already charged
 	r.apply(change(shared, object.HTTPRoute))
 	requireLeftOut(t, r)
 	r.apply(change(townRoute(2, 3), object.HTTPRoute))
@@ -78,11 +78,11 @@ func TestAuthoritiesOfBackendsNeedRoomForEachCluster(t *testing.T) {
 	r.apply(object.Change{Key: change(bundled(0), object.BackendTLSPolicy).Key})
 	requireLeftOut(t, r)
 
-	r.apply(change(townPolicy(0), object.BackendTLSPolicy)) // of the system's authorities, which are more than there is
-	requireLeftOut(t, r, "shop/r0")                         // alone, so that it is in nobody's way
+	r.apply(change(townPolicy(0), object.BackendTLSPolicy)) // the system CA bundle exceeds the quota by itself
+	requireLeftOut(t, r, "shop/r0")                         // so this route displaces no other
 }
 
-func TestACertificateThatIsShownNeedsRoomForEachCluster(t *testing.T) {
+func TestClientCertificateCountsTowardQuotaPerCluster(t *testing.T) {
 	c := testConfig()
 	c.SharedMemory = 380_000
 	r := newReplicaOf(t, c)

@@ -16,8 +16,8 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// town is a Gateway with an HTTP and an HTTPS listener and n hosts, each with a route, a
-// Service and an EndpointSlice of its own.
+// town returns a Gateway with an HTTP and an HTTPS listener, and n hosts with one route, Service and
+// EndpointSlice each.
 func town(n int) []object.Change {
 	class := &gatewayv1.GatewayClass{ObjectMeta: metav1.ObjectMeta{Name: "coxswain"}}
 	class.Spec.ControllerName = gatewayv1.GatewayController(testConfig().ControllerName)
@@ -82,7 +82,7 @@ func townRoute(i, version int) *gatewayv1.HTTPRoute {
 	return r
 }
 
-// costs is how many units each kind of change computes in a town of n hosts.
+// costs returns the number of nodes that each type of change recomputes, given n hosts.
 func costs(t *testing.T, n int, route int) map[string]int {
 	r := newReplica(t)
 	r.apply(town(n)...)
@@ -92,7 +92,7 @@ func costs(t *testing.T, n int, route int) map[string]int {
 		d := r.apply(c)
 		out[what] = r.graph.units.Runs() - before
 		if len(d.Worlds) == 0 {
-			t.Errorf("%s: nothing was handed out", what)
+			t.Errorf("%s: nothing was published", what)
 		}
 	}
 	measure("route edit", change(townRoute(route, 2), object.HTTPRoute))
@@ -108,21 +108,20 @@ func costs(t *testing.T, n int, route int) map[string]int {
 	return out
 }
 
-func TestTheCostOfAChangeDoesNotDependOnTheSizeOfTheWorld(t *testing.T) {
+func TestChangeCostIsIndependentOfRouteCount(t *testing.T) {
 	single, middle, large := costs(t, 10, 3), costs(t, 300, 200), costs(t, 3000, 1234)
 	for what, cost := range large {
 		if middle[what] != cost {
-			t.Errorf("%s: %d units with 300 routes, %d with 3,000", what, middle[what], cost)
+			t.Errorf("%s: %d nodes with 300 routes, %d with 3,000", what, middle[what], cost)
 		}
 	}
 	if single["route edit"] != large["route edit"] {
-		t.Errorf("route edit: %d units with 10 routes in one scope, %d with 3,000", single["route edit"], large["route edit"])
+		t.Errorf("route edit: %d nodes with 10 routes in one scope, %d with 3,000", single["route edit"], large["route edit"])
 	}
 	t.Logf("one scope: %v; a scope a host: %v", single, large)
 }
 
-// TestCrossingTheThresholdCutsTheTable adds and removes hosts around the limit of one scope.
-func TestCrossingTheThresholdCutsTheTable(t *testing.T) {
+func TestTableSplitsAboveHostThreshold(t *testing.T) {
 	r := newReplica(t)
 	r.apply(town(200)...)
 	count := func() (scopes int) {
@@ -162,7 +161,7 @@ func BenchmarkRouteEdit(b *testing.B) {
 			for b.Loop() {
 				version++
 				if d := g.Apply([]object.Change{change(townRoute(n/2, version), object.HTTPRoute)}); len(d.Worlds) == 0 {
-					b.Fatal("nothing was handed out")
+					b.Fatal("nothing was published")
 				}
 			}
 		})

@@ -21,9 +21,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata/*.out.yaml and delete the stale")
 
-// TestScenarios reads manifests and writes what becomes of them in words a reviewer can
-// read. In a Secret, @one and @other stand for two certificates and their keys, in a ConfigMap
-// for the certificates.
+// TestScenarios compares the output for each manifest file with a golden file. In Secrets and
+// ConfigMaps, @one and @other are placeholders for two certificates or their keys.
 func TestScenarios(t *testing.T) {
 	inputs, err := filepath.Glob("testdata/*.in.yaml")
 	if err != nil || len(inputs) == 0 {

@@ -11,8 +11,8 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// suburb is a ListenerSet with one listener, a route that attaches to it, and a policy of
-// the route's Service.
+// suburb returns a ListenerSet with one listener, an attached route and a policy for the route's
+// Service.
 func suburb(i int) []object.Change {
 	name := fmt.Sprintf("set%d", i)
 	set := &gatewayv1.ListenerSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Generation: 1}}
@@ -26,10 +26,9 @@ func suburb(i int) []object.Change {
 	return []object.Change{change(set, object.ListenerSet), change(r, object.HTTPRoute), change(p, object.BackendTLSPolicy)}
 }
 
-// A ListenerSet that comes is looked at by what binds the port and by the status of those
-// that share it, which is two units for each. The routes of the others, and all that
-// comes of them, are left alone.
-func TestAListenerSetDoesNotReachTheRoutesOfOthers(t *testing.T) {
+// Adding a ListenerSet may recompute at most two nodes for each other ListenerSet on the port, and
+// none of their routes.
+func TestListenerSetDoesNotRecomputeOtherRoutes(t *testing.T) {
 	cost := func(n int) (set, route int) {
 		r := newReplica(t)
 		changes := town(1)
@@ -43,7 +42,7 @@ func TestAListenerSetDoesNotReachTheRoutesOfOthers(t *testing.T) {
 		measure := func(c object.Change) int {
 			before := r.graph.units.Runs()
 			if d := r.apply(c); len(d.Worlds) == 0 {
-				t.Errorf("%s: nothing was handed out", c.Key)
+				t.Errorf("%s: nothing was published", c.Key)
 			}
 			return r.graph.units.Runs() - before
 		}
@@ -53,9 +52,9 @@ func TestAListenerSetDoesNotReachTheRoutesOfOthers(t *testing.T) {
 	fewSet, fewRoute := cost(10)
 	manySet, manyRoute := cost(60)
 	if each := float64(manySet-fewSet) / 50; each > 2 {
-		t.Errorf("a ListenerSet computes %d units beside 10 others and %d beside 60: %.1f for each other", fewSet, manySet, each)
+		t.Errorf("a ListenerSet computes %d nodes beside 10 others and %d beside 60: %.1f for each other", fewSet, manySet, each)
 	}
 	if fewRoute != manyRoute {
-		t.Errorf("a route computes %d units beside 10 ListenerSets and %d beside 60", fewRoute, manyRoute)
+		t.Errorf("a route computes %d nodes beside 10 ListenerSets and %d beside 60", fewRoute, manyRoute)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"aether.io/aether/internal/routing/translate"
 )
 
-// Try is a copy, which no request finds (envoy.Trial), of a scope of routes as it would be
-// if exactly these objects were held. It is nil if there would be none. What is handed out
-// by Apply and Hold is as if Try had not been called.
+// Try returns a route scope as it would be with exactly the given objects quarantined, or nil if it
+// would not exist. The result is a probe that receives no requests (see [envoy.Trial]). The call does
+// not affect later deltas.
 func (g *Graph) Try(s scope.Scope, of resource.Name, held map[object.Key]object.Object) *resource.Resource {
 	before := g.held
 	g.hold(held)
@@ -22,7 +22,7 @@ func (g *Graph) Try(s scope.Scope, of resource.Name, held map[object.Key]object.
 		return nil
 	}
 	trial, err := envoy.Trial(r)
-	if err != nil { // not a scope: nothing else is made of several routes
+	if err != nil { // not a route scope; no other resource combines several routes
 		return nil
 	}
 	return trial

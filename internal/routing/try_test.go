@@ -11,9 +11,7 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Whatever is tried, the deltas before and after add up as if it were not, and what is
-// tried has the content that the scope would have.
-func TestTryingLeavesNoTraceAndTellsWhatHoldingWouldGive(t *testing.T) {
+func TestTryPredictsQuarantineWithoutSideEffects(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 3))}
@@ -45,7 +43,8 @@ func TestTryingLeavesNoTraceAndTellsWhatHoldingWouldGive(t *testing.T) {
 	}
 }
 
-// tryAll tries other holds on every scope, and compares with a graph that has these holds.
+// tryAll calls Try on every route scope with a random quarantine set, and compares the result with a
+// graph that applies that set.
 func tryAll(t *testing.T, g *generator, r *replica, all map[object.Key]object.Object) {
 	t.Helper()
 	other := g.hold(all)
@@ -60,7 +59,7 @@ func tryAll(t *testing.T, g *generator, r *replica, all map[object.Key]object.Ob
 			there := would.worlds[s][n]
 			if there == nil {
 				if got != nil {
-					t.Fatalf("%s: tried %s where none would be", n, got.Name)
+					t.Fatalf("%s: Try returned %s, want nil", n, got.Name)
 				}
 				continue
 			}
@@ -69,7 +68,7 @@ func tryAll(t *testing.T, g *generator, r *replica, all map[object.Key]object.Ob
 				t.Fatal(err)
 			}
 			if !cmp.Equal(want, got, same) {
-				t.Fatalf("%s: tried another content than it would have", n)
+				t.Fatalf("%s: the probe differs from the real route scope", n)
 			}
 		}
 	}

@@ -13,10 +13,9 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// TestWhatIsWithdrawnFromAListenerSetIsGone: a namespace loses the label by which its
-// ListenerSet was allowed, and with that everything that the set brought: its host, its
-// port, its certificate, the attachment of its routes.
-func TestWhatIsWithdrawnFromAListenerSetIsGone(t *testing.T) {
+// When a namespace loses the label that allowed its ListenerSet, the set's hostname, port, certificate
+// and route attachments must all be removed.
+func TestDisallowedListenerSetIsRemoved(t *testing.T) {
 	r := newReplica(t)
 	for _, c := range readManifests(t, "testdata/listener-sets.in.yaml") {
 		r.apply(c)
@@ -50,7 +49,7 @@ func TestWhatIsWithdrawnFromAListenerSetIsGone(t *testing.T) {
 	if c := route.Value.(*gatewayv1.RouteStatus).Parents[0].Conditions[0]; c.Status != metav1.ConditionFalse || c.Reason != string(gatewayv1.RouteReasonNoMatchingParent) || len(route.Live) > 0 {
 		t.Errorf("the route's Accepted is %s %s, live: %v", c.Status, c.Reason, route.Live)
 	}
-	// What lost to it takes its place: the younger set has the host now.
+	// The newer ListenerSet, which had lost the conflict, now gets the hostname.
 	younger := r.statuses[object.Key{Kind: object.ListenerSet, Namespace: "red-too", Name: "younger"}].Value.(*gatewayv1.ListenerSetStatus)
 	if c := younger.Listeners[0].Conditions[0]; c.Status != metav1.ConditionTrue {
 		t.Errorf("the younger set's listener is not accepted: %s %s", c.Reason, c.Message)

@@ -10,12 +10,11 @@ import (
 var semantic = func() interface{ DeepEqual(a, b any) bool } {
 	e := equality.Semantic.Copy()
 	if err := e.AddFunc(func(a, b *configv1.MeshConfigSpec) bool { return proto.Equal(a, b) }); err != nil {
-		panic(err) // a function of another shape than is wanted: a bug that no start survives
+		panic(err) // the function has the wrong signature: a programming error
 	}
 	return e
 }()
 
-// Alike reports whether two objects, or parts of them, mean the same. It is what is to be
-// used in the place of equality.Semantic: a MeshConfig's spec is a message of protobuf, whose
-// unexported fields make that panic.
+// Alike reports whether two objects, or parts of objects, are semantically equal. Use it instead of
+// equality.Semantic, which panics on the unexported protobuf fields of a MeshConfig spec.
 func Alike(a, b any) bool { return semantic.DeepEqual(a, b) }

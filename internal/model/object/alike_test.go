@@ -10,8 +10,8 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// A spec that was decoded has state that one which was copied does not.
-func TestMeshConfigsAreComparedByWhatTheyMean(t *testing.T) {
+// A decoded spec has internal protobuf state that a copy lacks.
+func TestMeshConfigsAreComparedSemantically(t *testing.T) {
 	var read configv1.MeshConfig
 	if err := yaml.Unmarshal([]byte("{metadata: {name: default, namespace: x}, spec: {proxy: {accessLogsEnabled: true}}}"), &read); err != nil {
 		t.Fatal(err)

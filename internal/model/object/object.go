@@ -1,6 +1,5 @@
-// Package object names configuration objects and the changes to them, in the one
-// form in which every source (Kubernetes, a directory) hands them to the routing graph.
-// It holds no object and reads none.
+// Package object defines the keys and changes that every source (Kubernetes or a directory) passes to
+// the routing graph.
 package object
 
 import (
@@ -13,11 +12,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Kind is the kind of a configuration object. One name stands for one API group:
-// Aether reads no two kinds of the same name.
+// Kind is the kind of a configuration object. It omits the API group, because Aether reads no two
+// kinds with the same name.
 type Kind string
 
-// The kinds that Aether reads.
+// Kinds that other packages refer to by name. routing.Kinds returns the complete list.
 const (
 	GatewayClass      Kind = "GatewayClass"
 	Gateway           Kind = "Gateway"
@@ -53,7 +52,7 @@ type Key struct {
 	Name      string
 }
 
-// String is Kind/namespace/name, or Kind/name without a namespace.
+// String returns Kind/namespace/name, or Kind/name for a cluster-scoped object.
 func (k Key) String() string {
 	if k.Namespace == "" {
 		return string(k.Kind) + "/" + k.Name
@@ -61,7 +60,7 @@ func (k Key) String() string {
 	return string(k.Kind) + "/" + k.Namespace + "/" + k.Name
 }
 
-// ParseKey reads what String wrote.
+// ParseKey parses the output of [Key.String].
 func ParseKey(s string) (Key, error) {
 	part := strings.Split(s, "/")
 	switch {
@@ -84,19 +83,17 @@ type Object interface {
 	runtime.Object
 }
 
-// Change says that the object of that key is now Object, or that there is none if Object
-// is nil.
+// Change sets the object for a key. A nil Object deletes it.
 type Change struct {
 	Key    Key
 	Object Object
-	// Refused is why what is written under the key now is not Object: it was not admitted,
-	// and the last version that was stays in effect, if there ever was one. Empty: Object
-	// is what is written.
+	// Refused is the reason why the current version failed validation, or empty. If it is set, Object
+	// is the last known good version, or nil if there is none.
 	Refused string
-	// Generation and UID are of what is written, if that is refused and they are known.
+	// Generation and UID identify the rejected version, if known.
 	Generation int64
 	UID        types.UID
-	// Implied says that nobody wrote, or took away, the object: it is there, or was, because
-	// others are in it.
+	// Implied marks a change that Aether generated and no user wrote, such as a Namespace that exists
+	// only because it contains objects.
 	Implied bool
 }

@@ -23,57 +23,57 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// Config is what an analysis must know beside the objects.
+// Config describes the installation and the completeness of the input.
 type Config struct {
-	ControllerName   string // whose GatewayClasses are ours
-	ReleaseNamespace string // whose MeshConfig every namespace inherits
+	ControllerName   string // selects the GatewayClasses to analyze
+	ReleaseNamespace string // every namespace inherits this namespace's MeshConfig
 	System           meshconfig.System
-	SystemKnown      bool      // System is what an installation has; else what it has by default
-	Now              time.Time // certificates are judged as of then
-	// Complete says that everything that there is, is given: what is missing is an error.
+	SystemKnown      bool      // System comes from an installation, not from the defaults
+	Now              time.Time // reference time for certificate validity
+	// Complete means that the input has all objects, so a reference to a missing one is an error.
 	Complete bool
-	// Live says that the objects are those of a cluster, with what its controllers made of
-	// them: Services in front of Gateways, endpoints. It implies Complete.
+	// Live means that the input comes from a cluster and includes generated objects, such as Gateway
+	// Services and EndpointSlices. It implies Complete.
 	Live bool
-	// Standalone says that nothing is in front of Gateways and nothing makes endpoints.
+	// Standalone means that Gateways have no Services and that selectors generate no endpoints.
 	Standalone bool
-	PortOffset uint32 // standalone: added to the port of each listener
-	// Unlisted are kinds of which it is not known what there is, though all else is Complete,
-	// and why.
+	PortOffset uint32 // added to each listener port in standalone mode
+	// Unlisted maps each kind that could not be listed to the error. Complete does not apply to these
+	// kinds.
 	Unlisted map[object.Kind]string
 }
 
-// Document is one object as it is written somewhere.
+// Document is one input object and its location.
 type Document struct {
-	File   string           // empty: on a cluster
-	Line   func(string) int // of a field's path in the file, from 1, of the object for the empty path; 0: not known. nil: none is
-	Key    object.Key       // zero: it does not say which object it is
-	Object object.Object    // nil: it is refused
-	Wrong  []Wrong          // what was found when it was read
+	File   string           // empty for an object from a cluster
+	Line   func(string) int // optional; 1-based line of a field path ("" for the object), or 0 if unknown
+	Key    object.Key       // zero if the document does not identify an object
+	Object object.Object    // nil if the object failed validation
+	Wrong  []Wrong          // problems found while loading
 }
 
-// Wrong is one thing that was found when a document was read.
+// Wrong is a problem found while loading a document.
 type Wrong struct {
 	Path    string
 	Message string
-	Refused bool // the object is refused for it
-	Ignored bool // it is of a kind that is not read
-	Unknown bool // it is a field that is not known
+	Refused bool // the problem makes the object invalid
+	Ignored bool // Aether does not read this kind
+	Unknown bool // the field is unknown
 }
 
-// Finding is one thing that is to be said.
+// Finding is one result of an analysis.
 type Finding struct {
 	Code     code.ID       `json:"code"`
 	Severity code.Severity `json:"severity"`
 	Object   string        `json:"object,omitempty"` // Kind/namespace/name, if known
-	Path     string        `json:"path,omitempty"`   // of the field, if known
+	Path     string        `json:"path,omitempty"`   // field path, if known
 	File     string        `json:"file,omitempty"`
-	Line     int           `json:"line,omitempty"` // from 1; 0: not known
+	Line     int           `json:"line,omitempty"` // 1-based; 0 if unknown
 	Message  string        `json:"message"`
 }
 
-// Run analyzes documents. Findings are sorted by file, line, object, path and code. An error
-// is about the configuration.
+// Run analyzes documents and returns findings sorted by file, line, object, path and code. It returns
+// an error only if c is invalid.
 func Run(c Config, documents []Document) ([]Finding, error) {
 	c.Complete = c.Complete || c.Live
 	a := &analysis{
@@ -96,29 +96,29 @@ func Run(c Config, documents []Document) ([]Finding, error) {
 	return a.sorted(), nil
 }
 
-// analysis is one Run.
+// analysis holds the state of one call to Run.
 type analysis struct {
 	c        Config
 	codes    []code.Code
-	written  map[object.Key]*Document     // the first that has the key
-	refused  map[object.Key]bool          // of these, those of which nothing is known
-	objects  map[object.Key]object.Object // what is analyzed: what is written, and what stands in
-	stood    map[object.Key]bool          // what stands in
-	refs     []reference                  // of all that are written
+	written  map[object.Key]*Document     // the first document for each key
+	refused  map[object.Key]bool          // documents that failed validation
+	objects  map[object.Key]object.Object // valid input objects and stubs
+	stood    map[object.Key]bool
+	refs     []reference // references from the input objects
 	routes   map[object.Key]routeInfo
 	graph    *routing.Graph
 	statuses map[object.Key]routing.Status
-	tables   map[placed]*resource.Resource // the routes that proxies would have
+	tables   map[placed]*resource.Resource // the generated route scopes
 	findings []Finding
 }
 
-// placed is a resource of the proxies of one scope.
+// placed identifies a resource within a scope.
 type placed struct {
 	in   scope.Scope
 	name resource.Name
 }
 
-// take takes a document in and tells what was found when it was read.
+// take adds a document to the analysis and reports its load problems.
 func (a *analysis) take(d *Document) {
 	for _, w := range d.Wrong {
 		id, severity := d.judge(w)
@@ -139,7 +139,7 @@ func (a *analysis) take(d *Document) {
 	a.objects[d.Key] = d.Object
 }
 
-// judge says by which code something that was found when reading is told.
+// judge returns the code and severity for a load problem.
 func (d *Document) judge(w Wrong) (code.ID, code.Severity) {
 	mesh := d.Key.Kind == object.MeshConfig
 	switch {
@@ -161,7 +161,7 @@ func (d *Document) judge(w Wrong) (code.ID, code.Severity) {
 	return code.Refused, code.Error
 }
 
-// add tells f of a document.
+// add records a finding at its location in a document.
 func (a *analysis) add(d *Document, f Finding) {
 	f.File = d.File
 	if d.Key != (object.Key{}) {
@@ -173,16 +173,16 @@ func (a *analysis) add(d *Document, f Finding) {
 	a.findings = append(a.findings, f)
 }
 
-// say tells something of an object that is written.
+// say records a finding for an input object.
 func (a *analysis) say(k object.Key, id code.ID, path, format string, args ...any) {
 	a.sayAs(k, id, "", path, format, args...)
 }
 
-// sayAs is say with another severity than the code's, unless that is empty.
+// sayAs is like report, but a non-empty severity overrides the code's default.
 func (a *analysis) sayAs(k object.Key, id code.ID, severity code.Severity, path, format string, args ...any) {
 	d := a.written[k]
 	if d == nil {
-		return // it stands in
+		return // stubs have no findings
 	}
 	if severity == "" {
 		severity = a.severity(id)
@@ -190,7 +190,7 @@ func (a *analysis) sayAs(k object.Key, id code.ID, severity code.Severity, path,
 	a.add(d, Finding{Code: id, Severity: severity, Path: path, Message: fmt.Sprintf(format, args...)})
 }
 
-// knows reports whether it is known which objects of a kind there are.
+// knows reports whether the objects of a kind could be listed.
 func (a *analysis) knows(k object.Kind) bool {
 	_, unlisted := a.c.Unlisted[k]
 	return !unlisted
@@ -211,7 +211,7 @@ func (a *analysis) sorted() []Finding {
 	return slices.Compact(a.findings)
 }
 
-// place is where a document is, for people.
+// place formats the location of a document.
 func place(d *Document) string {
 	if d.File == "" {
 		return "the cluster"

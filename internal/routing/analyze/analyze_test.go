@@ -14,7 +14,7 @@ import (
 	"aether.io/aether/internal/source/loader"
 )
 
-// config is that of an analysis by which a code of that scope can be found.
+// config returns a configuration in which codes of the given scope are reported.
 func config(scope code.Scope) analyze.Config {
 	return analyze.Config{
 		ControllerName: "config.aether.io/gateway-controller", ReleaseNamespace: "aether-system", Now: time.Now(),
@@ -22,7 +22,7 @@ func config(scope code.Scope) analyze.Config {
 	}
 }
 
-// reader is one for all tests: definitions are compiled when the first object comes.
+// reader is shared by all tests, because compiling the CRDs is slow.
 var reader = sync.OnceValues(func() (*loader.Reader, error) { return loader.New(nil) })
 
 func read(t *testing.T, manifests string) []analyze.Document {
@@ -63,7 +63,7 @@ func codes(list []analyze.Finding) []code.ID {
 	return slices.Compact(out)
 }
 
-// elsewhere are the codes that manifests alone cannot have, with the test that produces each.
+// elsewhere maps each code without example manifests to a function that triggers it.
 var elsewhere = map[code.ID]func(*testing.T) []analyze.Finding{
 	code.ClassGoes:       aClassThatGoes,
 	code.Unlisted:        aKindThatIsNotListed,
@@ -75,8 +75,7 @@ var elsewhere = map[code.ID]func(*testing.T) []analyze.Finding{
 	"AET2008":            aRouteThatTakesTooMuch,
 }
 
-// A code that nothing produces explains what never happens.
-func TestEachCodeIsFoundInItsExampleAndNotInTheMendedOne(t *testing.T) {
+func TestEveryCodeIsTriggeredByItsExampleAndNotByTheFix(t *testing.T) {
 	for _, c := range code.All() {
 		t.Run(string(c.ID), func(t *testing.T) {
 			wrong, right := c.Example()
@@ -95,11 +94,11 @@ func TestEachCodeIsFoundInItsExampleAndNotInTheMendedOne(t *testing.T) {
 			}
 			list := run(t, config(c.Scope), right)
 			if slices.Contains(codes(list), c.ID) {
-				t.Errorf("found in the mended one: %v", list)
+				t.Errorf("found in the fixed example: %v", list)
 			}
 			for _, f := range list {
 				if f.Severity == code.Error {
-					t.Errorf("the mended one has an error: %v", f)
+					t.Errorf("the fixed example has an error: %v", f)
 				}
 			}
 		})
@@ -110,12 +109,12 @@ func TestCodesAreWellFormed(t *testing.T) {
 	seen := map[code.ID]bool{}
 	for _, c := range code.All() {
 		if seen[c.ID] || len(c.ID) != 7 || !strings.HasPrefix(string(c.ID), "AET") {
-			t.Errorf("%s is there twice, or is no code", c.ID)
+			t.Errorf("%s is a duplicate or malformed", c.ID)
 		}
 		seen[c.ID] = true
-		for what, text := range map[string]string{"meaning": c.Meaning, "mend": c.Mend} {
+		for what, text := range map[string]string{"meaning": c.Meaning, "fix": c.Mend} {
 			if !strings.HasSuffix(text, ".") {
-				t.Errorf("%s: its %s is no sentence: %q", c.ID, what, text)
+				t.Errorf("%s: %s does not end with a period: %q", c.ID, what, text)
 			}
 		}
 		if c.Title == "" || strings.HasSuffix(c.Title, ".") {

@@ -14,11 +14,11 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// soon is how long before its end a certificate is told of.
+// soon is how long before expiry a certificate gets a warning.
 const soon = 30 * 24 * time.Hour
 
-// lintCertificates looks at the dates and names of certificates that listeners and Gateways
-// show. That they can be used at all is the graph's to say.
+// lintCertificates checks the dates and hostnames of referenced certificates. The routing graph checks
+// that they are well formed.
 func (a *analysis) lintCertificates() {
 	dated := map[object.Key]bool{}
 	for _, r := range a.refs {
@@ -43,7 +43,7 @@ func (a *analysis) lintCertificates() {
 	}
 }
 
-// leaf is the certificate of a Secret that is written; nil if there is none that can be read.
+// leaf returns the leaf certificate of an input Secret, or nil if it cannot be parsed.
 func (a *analysis) leaf(k object.Key) *x509.Certificate {
 	s, is := a.objects[k].(*corev1.Secret)
 	if !is || a.stood[k] || s.Type != corev1.SecretTypeTLS {
@@ -72,8 +72,8 @@ func (a *analysis) lintDates(r reference, leaf *x509.Certificate) {
 	}
 }
 
-// lintHostname looks whether one of a listener's certificates, if all of them are known, is for
-// its hostname.
+// lintHostname checks that a certificate covers the listener's hostname. It reports nothing if any of
+// the listener's certificates is unavailable.
 func (a *analysis) lintHostname(k object.Key, at string, hostname *gatewayv1.Hostname) {
 	if hostname == nil || *hostname == "" {
 		return
@@ -94,7 +94,7 @@ func (a *analysis) lintHostname(k object.Key, at string, hostname *gatewayv1.Hos
 	}
 }
 
-// probe is a host that a hostname stands for.
+// probe returns a concrete host that matches hostname.
 func probe(hostname string) string {
 	if rest, wild := strings.CutPrefix(hostname, "*."); wild {
 		return "any." + rest
@@ -102,8 +102,8 @@ func probe(hostname string) string {
 	return hostname
 }
 
-// covers reports whether a wildcard hostname is met in part: a listener for *.example.com may
-// have a certificate for each of its hosts.
+// covers reports whether a certificate covers part of a wildcard hostname. A listener for
+// *.example.com may have a separate certificate for each host.
 func covers(leaf *x509.Certificate, hostname string) bool {
 	rest, wild := strings.CutPrefix(hostname, "*.")
 	if !wild {

@@ -7,7 +7,7 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// Told is how a condition of an object is told.
+// Told returns the finding for a condition of an object.
 func Told(k object.Key, c metav1.Condition) Finding {
 	a := &analysis{codes: code.All(), written: map[object.Key]*Document{k: {Key: k}}}
 	a.condition(k, "", c)

@@ -14,11 +14,10 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-var update = flag.Bool("update", false, "write testdata/features.txt anew")
+var update = flag.Bool("update", false, "rewrite testdata/features.txt")
 
-// The examples of features say what is served and what is refused: what is found in them is what
-// a reader expects, at the line at which they would mend it.
-func TestWhatIsFoundInExamples(t *testing.T) {
+// The golden file lists the findings for all examples, with the line to fix.
+func TestExampleFindings(t *testing.T) {
 	dirs, err := filepath.Glob("../../../examples/features/*")
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +43,7 @@ func TestWhatIsFoundInExamples(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, f := range list {
-			if f.Code == code.NotRead { // the requests of the example
+			if f.Code == code.NotRead { // the example's test requests
 				continue
 			}
 			fmt.Fprintf(&got, "%s:%d %s %s %s %s: %s\n", strings.TrimPrefix(f.File, "../../../examples/"), f.Line, f.Severity, f.Code, f.Object, f.Path, f.Message)

@@ -18,16 +18,16 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// systemTrust is where proxies have the system's authorities by default.
+// systemTrust is the default path of the system CA bundle on proxies.
 const systemTrust = "/etc/ssl/certs/ca-certificates.crt"
 
-// route runs the graph over the objects, and tells what it would say of them.
+// route runs the routing graph and converts its statuses to findings.
 func (a *analysis) route() error {
 	var asked []string
 	for _, o := range a.objects {
 		if gw, is := o.(*gatewayv1.Gateway); is {
 			for _, at := range gw.Spec.Addresses {
-				asked = append(asked, at.Value) // which of them an installation has is not known
+				asked = append(asked, at.Value) // assume that the installation publishes it
 			}
 		}
 	}
@@ -36,7 +36,7 @@ func (a *analysis) route() error {
 		ControllerName: a.c.ControllerName, ReleaseNamespace: a.c.ReleaseNamespace, Address: "0.0.0.0",
 		PublishAddresses: append([]string{documentation}, asked...), PortOffset: a.c.PortOffset,
 		Fronts: !a.c.Standalone, Pooled: a.c.Standalone, TrustFile: systemTrust, System: a.c.System,
-		SharedMemory: routing.DefaultSharedMemory, // what an installation has is not known
+		SharedMemory: routing.DefaultSharedMemory, // the installation's quota is unknown
 	})
 	if err != nil {
 		return fmt.Errorf("create routing graph: %w", err)
@@ -56,7 +56,7 @@ func (a *analysis) route() error {
 	return nil
 }
 
-// apply has the graph take changes in, and takes over what comes out.
+// apply applies changes to the graph and stores the resulting route scopes and statuses.
 func (a *analysis) apply(changes []object.Change) routing.Delta {
 	d := a.graph.Apply(changes)
 	for in, w := range d.Worlds {
@@ -79,8 +79,8 @@ func (a *analysis) apply(changes []object.Change) routing.Delta {
 	return d
 }
 
-// fronts are the Services that a controller would make in front of Gateways, with addresses
-// as they ask for them. The names of those that are in the way are left to the others.
+// fronts simulates the Services that the controller would create for Gateways, with the requested
+// addresses. It skips names that existing Services use.
 func (a *analysis) fronts(wanted map[key.Name]*infra.Front) []object.Change {
 	var out []object.Change
 	next := int32(infra.FirstPort)

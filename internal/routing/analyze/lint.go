@@ -14,7 +14,7 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// lint tells what no status says.
+// lint reports the problems that do not appear in any status.
 func (a *analysis) lint() {
 	for _, k := range slices.SortedFunc(maps.Keys(a.written), object.Key.Compare) {
 		switch o := a.objects[k].(type) {
@@ -41,19 +41,19 @@ func (a *analysis) lint() {
 	a.shadows()
 }
 
-// sees reports whether every object of these kinds is given.
+// sees reports whether the input includes every object of the given kinds.
 func (a *analysis) sees(kinds ...object.Kind) bool {
 	return a.c.Complete && !slices.ContainsFunc(kinds, func(k object.Kind) bool { return !a.knows(k) })
 }
 
-// reported reports whether the graph says anything of an object.
+// reported reports whether the graph produced a status for an object.
 func (a *analysis) reported(k object.Key) bool { return a.statuses[k].Value != nil }
 
 func (a *analysis) used(k object.Key) bool {
 	return slices.ContainsFunc(a.refs, func(r reference) bool { return r.To == k })
 }
 
-// there reports whether there is an object, or is taken to be.
+// there reports whether an object is in the input or has a stub.
 func (a *analysis) there(k object.Key) bool { return a.objects[k] != nil || a.refused[k] }
 
 func (a *analysis) lintClass(k object.Key, o *gatewayv1.GatewayClass) {
@@ -94,12 +94,12 @@ func conflicts(list []metav1.Condition) bool {
 	return isTrue(list, string(gatewayv1.ListenerConditionConflicted))
 }
 
-// lintGrant asks for each reference across namespaces whether the grant allows it.
+// lintGrant reports a ReferenceGrant that no reference uses.
 func (a *analysis) lintGrant(k object.Key, o *gatewayv1.ReferenceGrant) {
 	for _, f := range o.Spec.From {
 		from := object.Kind(f.Kind)
 		if f.Group != gatewayv1.GroupName || from != object.Gateway && from != object.ListenerSet && !isRoute(from) || !a.sees(from) {
-			return // who refers is not Aether's to read
+			return // objects outside the analysis may use the grant
 		}
 	}
 	for _, r := range a.refs {

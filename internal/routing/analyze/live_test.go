@@ -76,8 +76,8 @@ func aConditionWithoutACode(*testing.T) []analyze.Finding {
 	})}
 }
 
-// aCertificate is a listener for shop.example.com with a certificate for a host that ends
-// some time from now.
+// aCertificate analyzes a listener for shop.example.com whose certificate has the given host and
+// remaining lifetime.
 func aCertificate(t *testing.T, host string, left time.Duration) []analyze.Finding {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -115,7 +115,7 @@ stringData:
 %s`, block("CERTIFICATE", der), block("PRIVATE KEY", text)))
 }
 
-func TestAGoodCertificateIsNotTold(t *testing.T) {
+func TestValidCertificateHasNoFindings(t *testing.T) {
 	if list := aCertificate(t, "shop.example.com", 90*day); len(list) > 0 {
 		t.Errorf("found %v", list)
 	}

@@ -11,7 +11,7 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// meshConfig is that of a namespace, nil if there is none.
+// meshConfig returns the MeshConfig of a namespace, or nil.
 func (a *analysis) meshConfig(namespace string) *configv1.MeshConfig {
 	o, _ := a.objects[object.Key{Kind: object.MeshConfig, Namespace: namespace, Name: meshConfigName}].(*configv1.MeshConfig)
 	return o
@@ -27,7 +27,7 @@ func (a *analysis) lintMeshConfig(k object.Key) {
 		severity := code.Severity("")
 		message := "has no effect: " + idle.Reason
 		if !a.c.SystemKnown && (strings.Contains(idle.Reason, "system config") || strings.Contains(idle.Reason, "otel.")) {
-			severity = code.Info // it is where nobody set that, which is all that is known
+			severity = code.Info // the real installation may override the defaults
 			message = "has no effect with the default installation values: " + idle.Reason
 		}
 		a.sayAs(k, code.MeshIdle, severity, "spec."+idle.Path, "%s", message)
@@ -37,7 +37,7 @@ func (a *analysis) lintMeshConfig(k object.Key) {
 	}
 }
 
-// anyGateway reports whether a Gateway of ours is in a namespace, or in any for none.
+// anyGateway reports whether a namespace has a managed Gateway. An empty namespace means all.
 func (a *analysis) anyGateway(namespace string) bool {
 	for k, o := range a.objects {
 		if _, is := o.(*gatewayv1.Gateway); is && (namespace == "" || k.Namespace == namespace) && a.reported(k) {

@@ -15,22 +15,22 @@ import (
 
 const meshConfigName = configv1.MeshConfigName
 
-// reference is one object's word of another one.
+// reference is a reference from one object to another.
 type reference struct {
 	From   object.Key
-	Path   string // of the field that has it
+	Path   string // field path within From
 	To     object.Key
-	Port   int32 // of a Service; 0: none
+	Port   int32 // Service port, or zero
 	Parent bool  // From attaches to To
 }
 
-// cross reports whether it needs a ReferenceGrant.
+// cross reports whether the reference needs a ReferenceGrant.
 func (r reference) cross() bool {
 	return !r.Parent && r.From.Namespace != "" && r.To.Namespace != "" && r.From.Namespace != r.To.Namespace
 }
 
-// references is every reference that the written objects have to kinds that are read, in the
-// order of their keys. Which kinds may be referred to is for the graph to say.
+// references returns the input's references to known kinds, sorted by object and field path. The
+// routing graph checks whether each field allows that kind.
 func (a *analysis) references() []reference {
 	var out []reference
 	for k, o := range a.objects {
@@ -60,7 +60,7 @@ type walk struct {
 	found []reference
 }
 
-// to adds a reference; those to kinds that are not read are none.
+// to records a reference and returns it. A reference to an unknown kind is discarded.
 func (w *walk) to(path string, group, kind, namespace, name string) *reference {
 	if namespace == "" {
 		namespace = w.from.Namespace
@@ -73,9 +73,9 @@ func (w *walk) to(path string, group, kind, namespace, name string) *reference {
 	return &w.found[len(w.found)-1]
 }
 
-// groupOf is the API group of a kind that others refer to by group and kind.
+// groupOf returns the API group of a kind that references can name.
 func groupOf(k object.Kind) (group string, known bool) {
-	switch k { //nolint:exhaustive // nobody refers so to the rest
+	switch k { //nolint:exhaustive // other kinds are never referenced by group and kind
 	case object.Service, object.Secret, object.ConfigMap:
 		return "", true
 	case object.Gateway, object.ListenerSet:

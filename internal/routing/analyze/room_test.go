@@ -9,7 +9,7 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// aRouteThatTakesTooMuch is one that the definitions admit: 16 hosts, 128 regular expressions.
+// aRouteThatTakesTooMuch analyzes a schema-valid route with 16 hosts and 128 regular expressions.
 func aRouteThatTakesTooMuch(t *testing.T) []analyze.Finding {
 	var b strings.Builder
 	b.WriteString(gatewayOfOne + `---

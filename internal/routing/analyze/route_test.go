@@ -23,7 +23,7 @@ spec:
   - {name: http, protocol: HTTP, port: 80}
 `
 
-func TestAParentThatIsNotThereIsAnErrorOnlyIfAllIsThere(t *testing.T) {
+func TestMissingParentIsAnErrorOnlyForCompleteInput(t *testing.T) {
 	const route = `apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata: {name: shop}
@@ -34,8 +34,8 @@ spec:
 		config analyze.Config
 		want   []code.Severity
 	}{
-		"of a part of what there is": {config(code.Anywhere), nil},
-		"of all that there is":       {config(code.Complete), []code.Severity{code.Error}},
+		"partial input":  {config(code.Anywhere), nil},
+		"complete input": {config(code.Complete), []code.Severity{code.Error}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []code.Severity
@@ -51,8 +51,7 @@ spec:
 	}
 }
 
-// Requests reach no listener of such a Gateway, and so none that is more specific.
-func TestOfAGatewayThatIsNotServedNoListenerIsMoreSpecific(t *testing.T) {
+func TestUnservedGatewayReportsNoListenerIsolation(t *testing.T) {
 	list := run(t, config(code.Complete), strings.Replace(gatewayOfOne, "coxswain\n  listeners", `coxswain
   infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: nowhere}}
   listeners`, 1)+`---

@@ -17,24 +17,23 @@ import (
 	"aether.io/aether/internal/routing/httprule"
 )
 
-// shadow is a match that gets no request because of an equal one that is tried first.
-type shadow struct{ match, by string } // their names: namespace/name/rule/index
+// shadow is a match that receives no requests because an identical match precedes it.
+type shadow struct{ match, by string } // Envoy route names: namespace/name/rule/index
 
-// mostHosts bounds the hosts that a finding names.
+// mostHosts limits the number of hosts named in one finding.
 const mostHosts = 8
 
-// shadows tells of matches that are equal to one that is tried before them at the same host.
-// Which are tried where, and in what order, is read off the routes that the graph made. One
-// that only comes after a route which names the host more precisely is as it is meant to be,
-// and so is one that gets requests for the host at another listener.
+// shadows reports matches that follow an identical match in a generated virtual host. It skips two
+// cases that are usually intended: the earlier route has a more specific hostname, or the match still
+// receives the host's requests on another listener.
 func (a *analysis) shadows() {
 	matches := a.matches()
-	found := map[shadow]map[string]bool{} // by host
-	free := map[string]map[string]bool{}  // hosts for which a match gets requests, by its name
+	found := map[shadow]map[string]bool{} // the hosts on which each shadow occurs
+	free := map[string]map[string]bool{}  // the hosts on which each match receives requests
 	for _, r := range a.tables {
 		var s routev3.ScopedRouteConfiguration
 		if err := proto.Unmarshal(r.Payload, &s); err != nil {
-			continue // it was made by this process
+			continue // not expected: the graph encoded this payload
 		}
 		for _, v := range s.GetRouteConfiguration().GetVirtualHosts() {
 			host := v.GetDomains()[0]
@@ -84,17 +83,16 @@ func (a *analysis) tellShadow(m, by match, at map[string]bool) {
 		strings.Join(hosts, ", "), matchPath(by), by.owner, why)
 }
 
-// matchPath is the path of a match. A rule that has none was given one when it was read.
+// matchPath returns the field path of a match. CRD defaulting gives every HTTPRoute rule a match.
 func matchPath(m match) string {
 	return fmt.Sprintf("spec.rules[%d].matches[%d]", m.Rule, m.Index)
 }
 
-// shadowed is the matches of a virtual host that equal an earlier one of it, and the names of
-// those that do not.
+// shadowed returns the shadowed matches of a virtual host, and the names of the reachable ones.
 func shadowed(v *routev3.VirtualHost, matches map[string]match) (out []shadow, free []string) {
 	first, seen := map[string]string{}, map[string]bool{}
 	for _, r := range v.GetRoutes() {
-		// A match may be several routes, whose names begin with its own.
+		// One match can produce several Envoy routes, with its name as their prefix.
 		name := r.GetName()
 		if part := strings.SplitN(name, "/", 5); len(part) > 4 {
 			name = strings.Join(part[:4], "/")
@@ -117,10 +115,10 @@ func shadowed(v *routev3.VirtualHost, matches map[string]match) (out []shadow, f
 	return out, free
 }
 
-// asked is what a match asks of a request, the same for all that ask the same.
+// asked returns a key that is equal for matches with the same conditions.
 func asked(m match) string {
 	path := m.Path
-	if path.Kind == envoy.PathPrefix { // a slash at its end does not matter
+	if path.Kind == envoy.PathPrefix { // a trailing slash is insignificant
 		path.Value = strings.TrimRight(path.Value, "/")
 	}
 	headers, query := slices.Clone(m.Headers), slices.Clone(m.Query)

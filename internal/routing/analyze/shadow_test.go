@@ -13,7 +13,7 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// routeWith is an HTTPRoute of web with rules.
+// routeWith returns an HTTPRoute attached to the Gateway web.
 func routeWith(name, hostnames string, rules ...string) string {
 	return fmt.Sprintf(`---
 apiVersion: gateway.networking.k8s.io/v1
@@ -26,12 +26,12 @@ spec:
 `, name, hostnames, strings.Join(rules, ", "))
 }
 
-// matching is a rule with matches.
+// matching returns a rule with the given matches.
 func matching(matches ...string) string {
 	return "{matches: [" + strings.Join(matches, ", ") + "], backendRefs: [{name: shop, port: 80}]}"
 }
 
-func TestAMatchThatGetsNoRequestIsTold(t *testing.T) {
+func TestShadowedMatches(t *testing.T) {
 	const (
 		cart = "{path: {value: /cart}}"
 		all  = "{backendRefs: [{name: shop, port: 80}]}"
@@ -40,11 +40,11 @@ func TestAMatchThatGetsNoRequestIsTold(t *testing.T) {
 		routes []string
 		want   []string // object, path and the message
 	}{
-		"of two equal ones the second": {
+		"identical matches": {
 			[]string{routeWith("a", "shop.example.com", matching(cart)), routeWith("b", "shop.example.com", matching("{method: GET}", cart))},
 			[]string{"HTTPRoute/default/b spec.rules[0].matches[1] receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route sorts first by name (on a cluster, the older route wins)"},
 		},
-		"of two that say nothing": {
+		"default matches": {
 			[]string{routeWith("b", "shop.example.com", all), routeWith("a", "shop.example.com", all)},
 			[]string{"HTTPRoute/default/b spec.rules[0].matches[0] receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route sorts first by name (on a cluster, the older route wins)"},
 		},
@@ -56,7 +56,7 @@ func TestAMatchThatGetsNoRequestIsTold(t *testing.T) {
 			[]string{routeWith("a", "a.example.com", matching(cart), matching("{path: {type: PathPrefix, value: /cart/}}"))},
 			[]string{"HTTPRoute/default/a spec.rules[1].matches[0] receives no requests for a.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because it comes first in the same route"},
 		},
-		"whatever the order of headers, and what is done": {
+		"header order and filters are ignored": {
 			[]string{
 				routeWith("a", "a.example.com", matching("{headers: [{name: X-A, value: a}, {name: x-b, value: b}]}")),
 				routeWith("b", "a.example.com", "{matches: [{path: {value: /}, headers: [{name: x-b, value: b}, {name: x-a, value: a}]}], filters: [{type: RequestRedirect, requestRedirect: {scheme: https}}]}"),
@@ -93,8 +93,8 @@ func TestAMatchThatGetsNoRequestIsTold(t *testing.T) {
 	}
 }
 
-// What redirects to HTTPS at one listener takes nothing of the same route at another.
-func TestAMatchThatGetsRequestsAtAnotherListenerIsNotTold(t *testing.T) {
+// A common case is an HTTPS redirect on one listener and the real route on another.
+func TestMatchReachableOnAnotherListenerIsNotShadowed(t *testing.T) {
 	const cart = "{path: {value: /cart}}"
 	gateway := strings.Replace(gatewayOfOne, "port: 80}", "port: 80}\n  - {name: other, protocol: HTTP, port: 8080}", 1)
 	first := strings.Replace(routeWith("a", "shop.example.com", matching(cart)), "{name: web}", "{name: web, sectionName: other}", 1)
@@ -110,14 +110,13 @@ func TestAMatchThatGetsRequestsAtAnotherListenerIsNotTold(t *testing.T) {
 			all := run(t, config(code.Anywhere), gateway+first+c.second)
 			told := slices.ContainsFunc(all, func(f analyze.Finding) bool { return f.Code == code.Shadowed })
 			if told != c.told {
-				t.Errorf("told %t, want %t: %+v", told, c.told, all)
+				t.Errorf("reported = %t, want %t: %+v", told, c.told, all)
 			}
 		})
 	}
 }
 
-// On a cluster it is known which is older.
-func TestOfEqualMatchesOnAClusterTheYoungerIsTold(t *testing.T) {
+func TestNewerRouteIsShadowedOnCluster(t *testing.T) {
 	const cart = "{path: {value: /cart}}"
 	for name, c := range map[string]struct {
 		old  string
@@ -149,7 +148,7 @@ func TestOfEqualMatchesOnAClusterTheYoungerIsTold(t *testing.T) {
 	}
 }
 
-// served is the Service in front of web.
+// served is the Service of the Gateway web.
 const served = `---
 apiVersion: v1
 kind: Service

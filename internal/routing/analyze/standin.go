@@ -27,14 +27,14 @@ import (
 	"aether.io/aether/internal/routing/certs"
 )
 
-// DefaultClass is the GatewayClass that the chart makes: manifests that lack it are complete.
+// DefaultClass is the GatewayClass that the Helm chart creates, so manifests need not include it.
 const DefaultClass = "coxswain"
 
-// documentation is an address that nobody has (RFC 5737).
+// documentation is an address reserved for documentation (RFC 5737).
 const documentation = "192.0.2.1"
 
-// standIn makes what is referred to and not given, so that the graph's verdict is about what
-// is given. What is refused is stood in for too: that it is refused was told.
+// standIn creates stubs for missing referenced objects, so that findings concern only the input.
+// Invalid objects get stubs too, because their errors are already reported.
 func (a *analysis) standIn() {
 	for _, r := range a.refs {
 		if _, there := a.objects[r.To]; there && !a.stood[r.To] {
@@ -77,7 +77,7 @@ func (a *analysis) tellAbsent(r reference) {
 	a.say(r.From, code.Absent, r.Path, "%s is not in the input; %s", r.To, what)
 }
 
-// make makes what a reference leads to, or adds to it what this one needs of it.
+// make creates a stub for the target of a reference, or extends an existing stub.
 func (a *analysis) make(r reference) {
 	meta := metav1.ObjectMeta{Namespace: r.To.Namespace, Name: r.To.Name}
 	old := a.objects[r.To]
@@ -102,17 +102,17 @@ func (a *analysis) make(r reference) {
 		}
 		a.addPort(s, r)
 		o = s
-	default: // of it nothing can be guessed, or nobody refers to it
+	default: // no meaningful stub exists for other kinds
 		return
 	}
 	a.objects[r.To], a.stood[r.To] = o, true
 }
 
-// addPort gives a Service that stands in the port that is asked for.
+// addPort adds the referenced port to a stub Service.
 func (a *analysis) addPort(s *corev1.Service, r reference) {
 	port := corev1.ServicePort{Port: r.Port, Name: "p" + strconv.Itoa(int(r.Port)), Protocol: corev1.ProtocolTCP}
 	if p, is := a.objects[r.From].(*gatewayv1.BackendTLSPolicy); is {
-		port.Port = 1 // which number it has is not known
+		port.Port = 1 // a policy gives only the port's name
 		for _, t := range p.Spec.TargetRefs {
 			port.Name = string(ptr.Deref(t.SectionName, "p1"))
 		}
@@ -123,7 +123,7 @@ func (a *analysis) addPort(s *corev1.Service, r reference) {
 	}
 }
 
-// allow makes the ReferenceGrant that a reference needs.
+// allow creates a stub ReferenceGrant for a reference.
 func (a *analysis) allow(r reference) {
 	k := object.Key{Kind: object.ReferenceGrant, Namespace: r.To.Namespace, Name: fmt.Sprintf("stand-in-%d", len(a.objects))}
 	a.objects[k], a.stood[k] = &gatewayv1.ReferenceGrant{
@@ -135,7 +135,8 @@ func (a *analysis) allow(r reference) {
 	}, true
 }
 
-// endpoints gives one to each Service for which a cluster would make some, or which stands in.
+// endpoints creates a stub EndpointSlice for each stub Service, and for each Service whose endpoints a
+// cluster would generate.
 func (a *analysis) endpoints() {
 	if a.c.Live && a.knows(object.EndpointSlice) {
 		return
@@ -171,11 +172,11 @@ func (a *analysis) endpoints() {
 	}
 }
 
-// pair is a certificate that stands in, with its key, as PEM: no client will ever see it.
+// pair returns the PEM certificate and key for stubs. They are never served.
 var pair = sync.OnceValues(func() (chain, key []byte) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil // as if it were there and empty: the graph says so
+		return nil, nil // the graph reports the empty certificate
 	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "stands in"}, DNSNames: []string{"stand-in.invalid"},

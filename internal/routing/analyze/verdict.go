@@ -12,7 +12,7 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// translate tells what a status says that is not as it should be.
+// translate converts the failed conditions of a status to findings.
 func (a *analysis) translate(s routing.Status) {
 	k := s.Key
 	switch v := s.Value.(type) {
@@ -28,7 +28,7 @@ func (a *analysis) translate(s routing.Status) {
 			listeners = append(listeners, gatewayv1.ListenerStatus(l))
 		}
 		if a.listeners(k, listeners) {
-			return // which is why it is not accepted
+			return // the listener findings already explain the other conditions
 		}
 		for _, c := range v.Conditions {
 			if c.Type != string(gatewayv1.ListenerSetConditionProgrammed) || isTrue(v.Conditions, string(gatewayv1.ListenerSetConditionAccepted)) {
@@ -38,13 +38,13 @@ func (a *analysis) translate(s routing.Status) {
 	case *gatewayv1.RouteStatus:
 		a.routeStatus(k, v)
 	case *gatewayv1.PolicyStatus:
-		if len(v.Ancestors) > 0 { // each says the same
+		if len(v.Ancestors) > 0 { // all ancestors have the same conditions
 			a.policy(k, v.Ancestors[0].Conditions)
 		}
-	} // what a MeshConfig's says was found when it was read
+	} // MeshConfig problems are reported while loading
 }
 
-// gateway leaves to listeners what they say better.
+// gateway reports a Gateway's conditions, except those that only summarize listener problems.
 func (a *analysis) gateway(k object.Key, v *gatewayv1.GatewayStatus) {
 	bad := a.listeners(k, v.Listeners)
 	for _, c := range v.Conditions {
@@ -83,7 +83,7 @@ func isTrue(list []metav1.Condition, kind string) bool {
 	return false
 }
 
-// pathOf is the path of the object's reference whose field is so called, or another one.
+// pathOf returns the path of k's reference that ends in field, or other if there is none.
 func (a *analysis) pathOf(k object.Key, field, other string) string {
 	for _, r := range a.refs {
 		if r.From == k && strings.HasSuffix(r.Path, field) {
@@ -93,7 +93,7 @@ func (a *analysis) pathOf(k object.Key, field, other string) string {
 	return other
 }
 
-// listeners tells what is wrong with those of one object, and reports whether anything is.
+// listeners records findings for an object's listeners and reports whether any is invalid.
 func (a *analysis) listeners(k object.Key, list []gatewayv1.ListenerStatus) (bad bool) {
 	for i, l := range list {
 		path := fmt.Sprintf("spec.listeners[%d]", i)
@@ -103,7 +103,7 @@ func (a *analysis) listeners(k object.Key, list []gatewayv1.ListenerStatus) (bad
 		}
 		for _, c := range l.Conditions {
 			kind := gatewayv1.ListenerConditionType(c.Type)
-			if kind == gatewayv1.ListenerConditionProgrammed || kind == gatewayv1.ListenerConditionAccepted && conflict { // follows from another one
+			if kind == gatewayv1.ListenerConditionProgrammed || kind == gatewayv1.ListenerConditionAccepted && conflict { // caused by another condition
 				continue
 			}
 			at := path
@@ -122,8 +122,8 @@ func (a *analysis) listeners(k object.Key, list []gatewayv1.ListenerStatus) (bad
 	return bad
 }
 
-// mentioned is the path, below one, of the first reference of an object that a message names;
-// else that of any of the object's that it names, else another one.
+// mentioned returns the path of a reference of k whose target appears in message, preferring paths
+// under below. It returns other if there is none.
 func (a *analysis) mentioned(k object.Key, below, message, other string) string {
 	any := ""
 	for _, r := range a.refs {
@@ -148,13 +148,13 @@ func (a *analysis) policy(k object.Key, list []metav1.Condition) {
 			path = "spec.targetRefs"
 		}
 		if c.Type == string(gatewayv1.PolicyConditionAccepted) && c.Reason == string(gatewayv1.BackendTLSPolicyReasonNoValidCACertificate) {
-			continue // ResolvedRefs says which
+			continue // ResolvedRefs names the invalid reference
 		}
 		a.condition(k, a.mentioned(k, path, c.Message, path), c)
 	}
 }
 
-// condition tells a condition if it is not as it should be, and reports whether it is not.
+// condition records a finding for a failed condition and reports whether it did.
 func (a *analysis) condition(k object.Key, path string, c metav1.Condition) bool {
 	if good(c) {
 		return false
@@ -172,7 +172,7 @@ func (a *analysis) condition(k object.Key, path string, c metav1.Condition) bool
 	return true
 }
 
-// good reports whether a condition is as it should be, or is not for objects to decide.
+// good reports whether a condition is healthy or still depends on proxies.
 func good(c metav1.Condition) bool {
 	if c.Status == metav1.ConditionUnknown {
 		return true
@@ -182,7 +182,7 @@ func good(c metav1.Condition) bool {
 		string(gatewayv1.RouteConditionPartiallyInvalid), string(gatewayv1.GatewayConditionInsecureFrontendValidationMode):
 		return c.Status == metav1.ConditionFalse
 	case string(gatewayv1.GatewayConditionAccepted):
-		return c.Status == metav1.ConditionTrue // its reason may be that of listeners, which say so
+		return c.Status == metav1.ConditionTrue // invalid listeners are reported separately
 	}
 	return c.Status == metav1.ConditionTrue
 }

@@ -1,5 +1,5 @@
-// Package backend reads Services and EndpointSlices as what routes send requests to.
-// It is given objects and finds none itself.
+// Package backend interprets Services and EndpointSlices as route backends. The caller supplies the
+// objects.
 package backend
 
 import (
@@ -11,29 +11,28 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// ReasonInvalidTLS is the reason of ResolvedRefs of a route to a Service whose
-// BackendTLSPolicy is not valid: it is not spoken to at all, least of all in plaintext.
+// ReasonInvalidTLS is the ResolvedRefs reason for a backend with an invalid BackendTLSPolicy. The
+// backend gets no requests; there is no fallback to plaintext.
 const ReasonInvalidTLS gatewayv1.RouteConditionReason = "InvalidBackendTLSPolicy"
 
-// Port is one port of one Service, as far as routes and clusters need it.
+// Port holds the fields of a Service port that routes and clusters depend on.
 type Port struct {
-	Invalid  condition.Problem // it cannot be a backend; the rest is zero then
+	Invalid  condition.Problem // why the port cannot be a backend; if set, the other fields are zero
 	Name     string
 	Protocol envoy.Protocol
-	Selector bool     // endpoints are expected to be made from the Service's selector
-	Secure   bool     // it takes only TLS: without a Policy it is no backend
-	Policy   key.Name // the BackendTLSPolicy by which it is spoken to; zero: none, in plaintext
+	Selector bool     // the Service has a selector
+	Secure   bool     // appProtocol requires TLS, and therefore a Policy
+	Policy   key.Name // the BackendTLSPolicy that applies; zero means plaintext
 }
 
-// ReadPort finds the port in its Service; nil is a Service that does not exist. Whether
-// there is a Policy is not known here.
+// ReadPort looks up a port in s, which is nil if the Service does not exist. It leaves Policy unset.
 func ReadPort(k key.Service, s *corev1.Service) Port {
 	switch {
 	case s == nil:
 		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", k.Service)}
 	case s.Spec.Type == corev1.ServiceTypeExternalName:
-		// Whoever may write a Service could have the proxy connect to anything that it
-		// reaches (CVE-2021-25740): the specification advises against it.
+		// ExternalName would let a Service's author reach any address that the proxy can reach
+		// (CVE-2021-25740). The Gateway API advises against supporting it.
 		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which is not supported", k.Service)}
 	}
 	for i := range s.Spec.Ports {
@@ -50,8 +49,8 @@ func ReadPort(k key.Service, s *corev1.Service) Port {
 	return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port %d", k.Service, k.Port)}
 }
 
-// By is the port as it is spoken to by the policy of that name, which is zero if there is
-// none; invalid says what is wrong with the policy.
+// By applies a BackendTLSPolicy to the port. policy is zero if there is none, and invalid is the
+// policy's problem, if any.
 func (p Port) By(k key.Service, policy key.Name, invalid condition.Problem) Port {
 	switch {
 	case !p.Invalid.IsZero():

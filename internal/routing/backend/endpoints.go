@@ -15,17 +15,16 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Endpoints is the addresses of one Service's port, gathered from its EndpointSlices.
+// Endpoints collects the addresses of one Service port from its EndpointSlices.
 type Endpoints struct {
 	ready   []envoy.Address
-	leaving []envoy.Address // terminating, and serving still
-	slices  int             // that were added
-	ported  int             // those that have the port
+	leaving []envoy.Address // terminating but still serving
+	slices  int             // number of slices added
+	ported  int             // number of slices that have the port
 }
 
-// Add takes in a slice's addresses at the Service's port of that name, and reports whether
-// it had any. A slice's ports bear the names of the Service's, and the numbers of the
-// pods'; each slice has its own.
+// Add collects a slice's addresses for the named Service port, and reports whether it found any. Ports
+// are matched by name, because the target port number can differ between slices.
 func (e *Endpoints) Add(s *discoveryv1.EndpointSlice, port string) bool {
 	e.slices++
 	number := portNumber(s, port)
@@ -40,8 +39,8 @@ func (e *Endpoints) Add(s *discoveryv1.EndpointSlice, port string) bool {
 			continue
 		}
 		for _, a := range s.Endpoints[i].Addresses {
-			// Names (addressType FQDN) are left out: what they resolve to is not the
-			// cluster's to say. A slice made by hand may hold anything.
+			// Skip FQDN addresses, whose resolution the cluster does not control, and unusable IPs in
+			// manually written slices.
 			ip, err := netip.ParseAddr(a)
 			if ip = ip.Unmap(); err == nil && ip.Zone() == "" && !ip.IsUnspecified() && !ip.IsMulticast() {
 				*to = append(*to, podOf(envoy.Address{IP: ip.String(), Port: uint32(number)}, s, i))
@@ -52,8 +51,8 @@ func (e *Endpoints) Add(s *discoveryv1.EndpointSlice, port string) bool {
 	return found
 }
 
-// podOf adds the pod that the slice says of its endpoint i, if it can be one of its namespace: the
-// API takes anything there, and who writes a slice has no say in what is counted for others.
+// podOf adds the pod of endpoint i to a, if targetRef is a valid pod name in the slice's namespace.
+// The API does not validate targetRef, so a slice could otherwise forge another namespace's metrics.
 func podOf(a envoy.Address, s *discoveryv1.EndpointSlice, i int) envoy.Address {
 	ref := s.Endpoints[i].TargetRef
 	if ref == nil || ref.Kind != "Pod" || cmp.Or(ref.Namespace, s.Namespace) != s.Namespace || len(validation.NameIsDNSSubdomain(ref.Name, false)) > 0 {
@@ -63,8 +62,8 @@ func podOf(a envoy.Address, s *discoveryv1.EndpointSlice, i int) envoy.Address {
 	return a
 }
 
-// list is where an endpoint of these conditions belongs; nil: nowhere. Not said is ready,
-// serving and not terminating.
+// list returns the list for an endpoint, or nil if it must not get requests. Unset conditions default
+// to ready, serving and not terminating.
 func (e *Endpoints) list(c discoveryv1.EndpointConditions) *[]envoy.Address {
 	switch {
 	case ptr.Deref(c.Ready, true):
@@ -75,9 +74,8 @@ func (e *Endpoints) list(c discoveryv1.EndpointConditions) *[]envoy.Address {
 	return nil
 }
 
-// Addresses is those that requests go to, in order, each once: the ready ones. While
-// there is none, those that serve though they terminate, as Kubernetes' own proxy does:
-// between the last pod's end and the next one's start they are all there is.
+// Addresses returns the ready addresses, sorted and without duplicates. If there are none, it falls
+// back to terminating endpoints that still serve, as kube-proxy does.
 func (e *Endpoints) Addresses() []envoy.Address {
 	list := e.ready
 	if len(list) == 0 {
@@ -89,8 +87,7 @@ func (e *Endpoints) Addresses() []envoy.Address {
 	return slices.CompactFunc(list, func(a, b envoy.Address) bool { return a.IP == b.IP && a.Port == b.Port })
 }
 
-// Lack is why the Service's port has no address, as its author can mend it; empty if it
-// has one.
+// Lack explains why the Service port has no endpoints, or returns "" if it has some.
 func (e *Endpoints) Lack(service key.Name, port Port) string {
 	switch {
 	case len(e.ready)+len(e.leaving) > 0:

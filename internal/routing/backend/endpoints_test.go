@@ -14,8 +14,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// endpoint is one whose conditions are said by letters: r(eady), s(erving), t(erminating),
-// in upper case for true, in lower case for false, left out for unknown.
+// endpoint builds an endpoint from the condition letters r(eady), s(erving) and t(erminating). Upper
+// case means true, lower case false, and absent unset.
 func endpoint(conditions string, addresses ...string) discoveryv1.Endpoint {
 	e := discoveryv1.Endpoint{Addresses: addresses}
 	for _, c := range conditions {
@@ -35,26 +35,26 @@ func slice(port int32, list ...discoveryv1.Endpoint) *discoveryv1.EndpointSlice 
 	return &discoveryv1.EndpointSlice{Ports: []discoveryv1.EndpointPort{{Name: ptr.To("web"), Port: &port}}, Endpoints: list}
 }
 
-func TestWhichEndpointsRequestsGoTo(t *testing.T) {
+func TestEndpointSelection(t *testing.T) {
 	at := func(ip string, port uint32) envoy.Address { return envoy.Address{IP: ip, Port: port} }
 	tests := map[string]struct {
 		slices []*discoveryv1.EndpointSlice
 		want   []envoy.Address
 	}{
-		"nothing said is ready": {[]*discoveryv1.EndpointSlice{slice(1, endpoint("", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1)}},
+		"unset conditions mean ready": {[]*discoveryv1.EndpointSlice{slice(1, endpoint("", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1)}},
 		"ready though it terminates: unready pods are published": {
 			[]*discoveryv1.EndpointSlice{slice(1, endpoint("RST", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1)},
 		},
-		"none of those that start":             {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rS", "10.0.0.1"), endpoint("rSt", "10.0.0.2"))}, nil},
-		"none of those that have failed":       {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rs", "10.0.0.1"), endpoint("rsT", "10.0.0.2"))}, nil},
-		"those that leave, if none is ready":   {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rST", "10.0.0.2"), endpoint("rT", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1), at("10.0.0.2", 1)}},
-		"no one that leaves, if one is ready":  {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rST", "10.0.0.2")), slice(1, endpoint("R", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1)}},
-		"ready in another family, other port":  {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rST", "10.0.0.2")), slice(2, endpoint("R", "fd00::1"))}, []envoy.Address{at("fd00::1", 2)}},
-		"each once, in order, whatever slices": {[]*discoveryv1.EndpointSlice{slice(2, endpoint("R", "10.0.0.1", "10.0.0.1")), slice(1, endpoint("R", "10.0.0.2")), slice(1, endpoint("R", "::ffff:10.0.0.2"), endpoint("R", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1), at("10.0.0.1", 2), at("10.0.0.2", 1)}},
-		"nothing that is no unicast address": {
+		"starting endpoints are skipped":           {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rS", "10.0.0.1"), endpoint("rSt", "10.0.0.2"))}, nil},
+		"failed endpoints are skipped":             {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rs", "10.0.0.1"), endpoint("rsT", "10.0.0.2"))}, nil},
+		"terminating endpoints are the fallback":   {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rST", "10.0.0.2"), endpoint("rT", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1), at("10.0.0.2", 1)}},
+		"ready endpoints exclude terminating ones": {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rST", "10.0.0.2")), slice(1, endpoint("R", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1)}},
+		"ready in another family, other port":      {[]*discoveryv1.EndpointSlice{slice(1, endpoint("rST", "10.0.0.2")), slice(2, endpoint("R", "fd00::1"))}, []envoy.Address{at("fd00::1", 2)}},
+		"sorted and deduplicated across slices":    {[]*discoveryv1.EndpointSlice{slice(2, endpoint("R", "10.0.0.1", "10.0.0.1")), slice(1, endpoint("R", "10.0.0.2")), slice(1, endpoint("R", "::ffff:10.0.0.2"), endpoint("R", "10.0.0.1"))}, []envoy.Address{at("10.0.0.1", 1), at("10.0.0.1", 2), at("10.0.0.2", 1)}},
+		"only unicast IPs are used": {
 			[]*discoveryv1.EndpointSlice{slice(1, endpoint("R", "pod.example.com", "0.0.0.0", "224.0.0.1", "fe80::1%eth0", ""))}, nil,
 		},
-		"nothing without a number": {[]*discoveryv1.EndpointSlice{slice(0, endpoint("R", "10.0.0.1")), {Ports: []discoveryv1.EndpointPort{{Name: ptr.To("web")}}, Endpoints: []discoveryv1.Endpoint{endpoint("R", "10.0.0.1")}}}, nil},
+		"a port number is required": {[]*discoveryv1.EndpointSlice{slice(0, endpoint("R", "10.0.0.1")), {Ports: []discoveryv1.EndpointPort{{Name: ptr.To("web")}}, Endpoints: []discoveryv1.Endpoint{endpoint("R", "10.0.0.1")}}}, nil},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestWhichEndpointsRequestsGoTo(t *testing.T) {
 	}
 }
 
-func TestWhatAnAppProtocolMeans(t *testing.T) {
+func TestAppProtocol(t *testing.T) {
 	unknown := backend.Port{Name: "unknown"}
 	for protocol, want := range map[string]backend.Port{
 		"":                   {Protocol: envoy.HTTP1},
@@ -97,9 +97,8 @@ func TestWhatAnAppProtocolMeans(t *testing.T) {
 	}
 }
 
-// A slice made by hand may say anything of pods: a name that none can have, or that of one of another
-// namespace, would stand in metrics as if that one had been asked.
-func TestAnAddressIsOfNoPodThatItsSliceCannotSpeakOf(t *testing.T) {
+// A manually written slice must not put invalid names or another namespace's pods into metrics.
+func TestInvalidOrForeignPodRefIsIgnored(t *testing.T) {
 	of := func(ref *corev1.ObjectReference) envoy.Address {
 		s := slice(1, endpoint("R", "10.0.0.1"))
 		s.Namespace, s.Endpoints[0].TargetRef = "shop", ref

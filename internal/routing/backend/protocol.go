@@ -9,15 +9,14 @@ import (
 	"aether.io/aether/internal/envoy"
 )
 
-// speech is what an appProtocol says of a backend.
+// speech is the meaning of a Service port's appProtocol.
 type speech struct {
 	protocol envoy.Protocol
-	secure   bool // only by TLS
+	secure   bool // requires TLS
 }
 
-// readProtocol understands the Kubernetes standard application protocols (GEP-1911), and
-// the names that are widely used beside them, in any letter case. Without TLS, HTTP/2 is
-// spoken with prior knowledge. WebSocket is an upgrade of HTTP/1.1, which needs no word.
+// readProtocol recognizes the standard application protocols (GEP-1911) and common aliases, ignoring
+// case. Plaintext HTTP/2 uses prior knowledge. WebSocket is an HTTP/1.1 upgrade and needs no setting.
 func readProtocol(p *corev1.ServicePort) (speech, bool) {
 	switch strings.ToLower(ptr.Deref(p.AppProtocol, "")) {
 	case "", "http", "kubernetes.io/ws", "ws", "grpc-web":

@@ -1,6 +1,5 @@
-// Package backendtls reads BackendTLSPolicies: which Services are spoken to by TLS, and how.
-// It is given objects and finds none itself. A policy that cannot be followed says so and
-// keeps its targets: what it was to protect is never spoken to in plaintext instead.
+// Package backendtls implements BackendTLSPolicy. An invalid policy still claims its targets, so that
+// their traffic never falls back to plaintext.
 package backendtls
 
 import (
@@ -20,22 +19,21 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Policy is a BackendTLSPolicy by itself: Services and other policies are not considered.
+// Policy is a BackendTLSPolicy, compiled without regard to Services or other policies.
 type Policy struct {
 	Created int64 // Unix seconds
 	Targets []Target
-	Invalid condition.Problem  // why it cannot be followed; TLS and Trust are zero then
-	Behind  condition.Problem  // why it could not be followed as its references are now; what they were is
-	Refs    condition.Problem  // what is wrong with its caCertificateRefs
-	TLS     envoy.UpstreamTLS  // but for a client certificate, which is a Gateway's
-	Trust   *resource.Resource // the authorities it refers to; nil: TLS has a file of them
+	Invalid condition.Problem  // why the policy is unusable; if set, TLS and Trust are zero
+	Behind  condition.Problem  // no CA reference is currently valid; last known good versions may be in use
+	Refs    condition.Problem  // the invalid caCertificateRefs
+	TLS     envoy.UpstreamTLS  // excludes the client certificate, which the Gateway supplies
+	Trust   *resource.Resource // the CA bundle; nil if TLS uses the system bundle
 }
 
-// Finder reads the ConfigMap or Secret of that name.
+// Finder returns the CA bundle in a ConfigMap or Secret.
 type Finder func(object.Kind, key.Name) certs.Bundle
 
-// Read reads a policy. systemTrust is the path, beside proxies, of the system's
-// authorities; empty if there is none.
+// Read compiles a policy. systemTrust is the path of the system CA bundle on each proxy, or empty.
 func Read(o *gatewayv1.BackendTLSPolicy, systemTrust string, find Finder) Policy {
 	n := key.Name{Namespace: o.Namespace, Name: o.Name}
 	p := Policy{Created: o.CreationTimestamp.Unix()}
@@ -57,11 +55,11 @@ func Read(o *gatewayv1.BackendTLSPolicy, systemTrust string, find Finder) Policy
 	}
 	switch {
 	case len(o.Spec.TargetRefs) > 1:
-		// The specification advises against it: whether one is accepted and another one
-		// conflicts could not be said.
+		// The Gateway API advises against several targets, because status cannot report a conflict on
+		// just one of them.
 		p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "more than one targetRef is not supported; create one policy per target")
 	case !p.Invalid.IsZero():
-	case len(o.Spec.Options) > 0: // what would be asked for with them is not known
+	case len(o.Spec.Options) > 0: // ignoring an unknown option could weaken security
 		p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "options are not supported")
 	case why != "":
 		p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "%s", why)
@@ -78,15 +76,15 @@ func Read(o *gatewayv1.BackendTLSPolicy, systemTrust string, find Finder) Policy
 	return p
 }
 
-// Withhold is a policy of which nothing may be made for now. It keeps its targets.
+// Withhold returns the policy in its quarantined form: invalid, but still claiming its targets.
 func (p Policy) Withhold() Policy {
 	p.TLS, p.Trust = envoy.UpstreamTLS{}, nil
 	p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "proxies rejected the configuration generated from this policy")
 	return p
 }
 
-// subjectNames is what a certificate must bear one of. With subjectAltNames the hostname
-// is not among them.
+// subjectNames returns the names to accept in a backend's certificate: subjectAltNames if set, and
+// otherwise the hostname.
 func subjectNames(v *gatewayv1.BackendTLSPolicyValidation) ([]envoy.SubjectName, string) {
 	if len(v.SubjectAltNames) == 0 {
 		return []envoy.SubjectName{{Value: string(v.Hostname)}}, ""
@@ -117,8 +115,8 @@ func checkWellKnown(set *gatewayv1.WellKnownCACertificatesType, systemTrust stri
 	return condition.Problem{}
 }
 
-// readRefs makes one bundle of all references that are good. Those that are not are
-// reported; a backend whose certificate needs one of them is not believed.
+// readRefs merges the valid caCertificateRefs into one bundle and reports the rest. A backend whose
+// certificate needs an omitted CA fails verification.
 func (p *Policy) readRefs(n key.Name, refs []gatewayv1.LocalObjectReference, find Finder) {
 	t := envoy.Trust{Name: n.String() + "/backend-ca", Origin: []object.Key{n.Object(object.BackendTLSPolicy)}}
 	var bad []string
@@ -156,7 +154,7 @@ func (p *Policy) readRefs(n key.Name, refs []gatewayv1.LocalObjectReference, fin
 		return
 	}
 	r, err := t.Resource()
-	if e, ok := errors.AsType[*envoy.InvalidError](err); ok { // all of them together are too much
+	if e, ok := errors.AsType[*envoy.InvalidError](err); ok { // the combined bundle is too large
 		err = e.Err
 	}
 	if err != nil {

@@ -8,21 +8,21 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Target is what a policy is attached to.
+// Target is the Service or Service port that a policy attaches to.
 type Target struct {
 	Service key.Name
-	Port    string // its name; empty: every port that no policy names
+	Port    string // port name; empty for all ports without a policy of their own
 }
 
-// Attachment is what a target is in its Service.
+// Attachment is the result of looking up a target.
 type Attachment struct {
-	Missing bool              // there is no such Service, or no such port
-	Invalid condition.Problem // why nothing can be attached to it
-	Warning string            // what of it a policy does not reach
+	Missing bool              // the Service or port does not exist
+	Invalid condition.Problem // why a policy cannot attach
+	Warning string            // suffix for the Accepted message about ports that are skipped
 }
 
-// Attach looks for the target in its Service; nil is one that does not exist. A policy
-// reaches TCP ports only (GEP-1897).
+// Attach looks up the target in s, which is nil if the Service does not exist. Policies apply only to
+// TCP ports (GEP-1897).
 func (t Target) Attach(s *corev1.Service) Attachment {
 	missing, invalid := gatewayv1.PolicyReasonTargetNotFound, gatewayv1.PolicyReasonInvalid
 	if s == nil {

@@ -1,5 +1,5 @@
-// Package certs reads a Secret as a certificate with its key. Nothing that it says
-// of a Secret holds anything of the key.
+// Package certs parses certificates and CA bundles from Secrets and ConfigMaps. Its messages never
+// contain key material.
 package certs
 
 import (
@@ -13,14 +13,13 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Certificate is what a Secret is to a listener.
+// Certificate is the result of parsing a TLS Secret.
 type Certificate struct {
-	Resource *resource.Resource // nil: there is none
-	Problem  string             // why there is none, or why it is not the newest; empty if all is well
+	Resource *resource.Resource // nil if there is no usable certificate
+	Problem  string             // why the certificate is unusable or out of date, if it is
 }
 
-// Behind is the certificate of a Secret of which something else is written now that is
-// refused.
+// Behind records why the Secret's newest version was rejected. An empty reason changes nothing.
 func (c Certificate) Behind(refused string) Certificate {
 	if refused == "" {
 		return c
@@ -31,8 +30,8 @@ func (c Certificate) Behind(refused string) Certificate {
 	return c
 }
 
-// Read reads the Secret of that name; nil is one that does not exist. Dates are not
-// looked at: there is no clock here, and clients see for themselves.
+// Read parses a Secret; s is nil if it does not exist. It does not check validity dates, because
+// routing has no clock and clients check them.
 func Read(n key.Name, s *corev1.Secret) Certificate {
 	switch {
 	case s == nil:

@@ -1,5 +1,3 @@
-// Package certs reads ConfigMaps and Secrets as certificates of authorities, which say
-// whose signature on a certificate is believed. It is given objects and finds none itself.
 package certs
 
 import (
@@ -10,17 +8,16 @@ import (
 	"aether.io/aether/internal/envoy/check"
 )
 
-// Key is the entry of a ConfigMap or Secret that holds the certificates.
+// BundleKey is the ConfigMap or Secret key that holds CA certificates.
 const BundleKey = "ca.crt"
 
-// Bundle is what one object contributes. The zero Bundle is none.
+// Bundle holds the CA certificates from one object.
 type Bundle struct {
-	Authorities []byte // PEM in the one form, each certificate once; nil: there are none
-	Problem     string // why there are none, or why they are not the newest; empty if all is well
+	Authorities []byte // canonical PEM without duplicates; nil if unusable
+	Problem     string // why the bundle is unusable or out of date, if it is
 }
 
-// Behind is the bundle of an object of which something else is written now that is
-// refused.
+// Behind records why the object's newest version was rejected. An empty reason changes nothing.
 func (b Bundle) Behind(refused string) Bundle {
 	if refused == "" {
 		return b
@@ -31,7 +28,7 @@ func (b Bundle) Behind(refused string) Bundle {
 	return b
 }
 
-// ReadConfigMap reads a ConfigMap; nil is one that does not exist.
+// BundleFromConfigMap parses the CA bundle in a ConfigMap; o is nil if it does not exist.
 func BundleFromConfigMap(o *corev1.ConfigMap) Bundle {
 	if o == nil {
 		return Bundle{Problem: "does not exist"}
@@ -43,8 +40,8 @@ func BundleFromConfigMap(o *corev1.ConfigMap) Bundle {
 	return read(data, there)
 }
 
-// ReadSecret reads a Secret; nil is one that does not exist. Of its other entries nothing
-// is read or said.
+// BundleFromSecret parses the CA bundle in a Secret, ignoring its other keys; o is nil if it does not
+// exist.
 func BundleFromSecret(o *corev1.Secret) Bundle {
 	if o == nil {
 		return Bundle{Problem: "does not exist"}

@@ -12,14 +12,14 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// computePort stands between a Service and what uses it, which only the port concerns.
+// computePort extracts one port, so that other changes to the Service do not propagate.
 func (t *Clusters) computePort(c *incremental.Cell, k key.Service) backend.Port {
 	o, _ := store.Get[*corev1.Service](t.entries, c, k.Service.Object(object.Service))
 	return backend.ReadPort(k, o)
 }
 
-// computeBackend adds how the port is spoken to. How the policy says so in detail
-// concerns the cluster, not routes.
+// computeBackend adds the name and validity of the port's BackendTLSPolicy. It omits the TLS settings,
+// which affect only the cluster and not its routes.
 func (t *Clusters) computeBackend(c *incremental.Cell, k key.Service) backend.Port {
 	port := t.port.Get(c, k)
 	by := t.policies.For(c, backendtls.Target{Service: k.Service, Port: port.Name})

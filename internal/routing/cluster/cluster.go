@@ -1,6 +1,5 @@
-// Package cluster is the part of the routing graph that keeps clusters: how the ports of
-// Services are spoken to, by which BackendTLSPolicy, and where their endpoints are. Which
-// of them routes use, and which worlds get them, is not known here.
+// Package cluster computes Envoy clusters and endpoints from Services, EndpointSlices and
+// BackendTLSPolicies. Callers decide which scopes receive them.
 package cluster
 
 import (
@@ -17,7 +16,7 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Clusters is every cluster that can be asked for.
+// Clusters computes clusters on demand.
 type Clusters struct {
 	entries     *store.Entries
 	credentials *credential.Credentials
@@ -25,14 +24,14 @@ type Clusters struct {
 
 	slices incremental.Group[key.Name, string, *discoveryv1.EndpointSlice] // by Service
 
-	footprint *incremental.Formula[key.Name, int64] // of a policy
-	chain     *incremental.Formula[key.Name, int64] // of a Secret
+	footprint *incremental.Formula[key.Name, int64] // bytes per cluster, by BackendTLSPolicy
+	chain     *incremental.Formula[key.Name, int64] // bytes per cluster, by client certificate Secret
 	port      *incremental.Formula[key.Service, backend.Port]
 	backend   *incremental.Formula[key.Service, backend.Port]
 	cluster   *incremental.Formula[key.Service, Cluster]
 }
 
-// New adds the formulas of clusters to a sheet, above those of entries and credentials.
+// New adds the cluster collections to a graph.
 func New(s *incremental.Sheet, entries *store.Entries, credentials *credential.Credentials, policies *backendtls.Policies) *Clusters {
 	t := &Clusters{entries: entries, credentials: credentials, policies: policies}
 	slice := incremental.NewFormula(s, t.computeSlice)
@@ -45,19 +44,18 @@ func New(s *incremental.Sheet, entries *store.Entries, credentials *credential.C
 	return t
 }
 
-// Port is a Service's port, apart from how a policy says that it is spoken to.
+// Port returns a Service port without its BackendTLSPolicy.
 func (t *Clusters) Port(c *incremental.Cell, k key.Service) backend.Port { return t.port.Get(c, k) }
 
-// Backend is a Service's port as routes may send requests to it.
+// Backend returns a Service port with its BackendTLSPolicy applied.
 func (t *Clusters) Backend(c *incremental.Cell, k key.Service) backend.Port {
 	return t.backend.Get(c, k)
 }
 
-// Get is the cluster of a Service's port.
+// Get returns the cluster of a Service port.
 func (t *Clusters) Get(c *incremental.Cell, k key.Service) Cluster { return t.cluster.Get(c, k) }
 
-// Resources is what proxies must have for requests to the cluster to arrive; any may be
-// nil.
+// Resources returns the resources that a proxy needs to use a cluster. Elements may be nil.
 func (t *Clusters) Resources(c *incremental.Cell, k key.Service) []*resource.Resource {
 	of := t.cluster.Get(c, k)
 	list := []*resource.Resource{of.Cluster, of.Endpoints}
@@ -70,13 +68,13 @@ func (t *Clusters) Resources(c *incremental.Cell, k key.Service) []*resource.Res
 	return list
 }
 
-// Cluster is the cluster of a Service's port with its endpoints: always both, because
-// Envoy waits for the second once it has the first. The zero Cluster is none.
+// Cluster is an Envoy cluster and its endpoints. Both are set or both are nil, because Envoy waits for
+// the endpoints of every cluster it receives.
 type Cluster struct {
 	Cluster, Endpoints *resource.Resource
-	Policy             key.Name // whose authorities it needs; zero: none
-	Certificate        key.Name // the Secret that it needs; zero: none
-	Lack               string   // why it has no endpoint; empty if it has one
+	Policy             key.Name // the policy that supplies the CA bundle, if any
+	Certificate        key.Name // the client certificate Secret, if any
+	Lack               string   // why there are no endpoints; empty if there are some
 }
 
 func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
@@ -100,7 +98,7 @@ func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
 	}
 	if k.Client != (key.Name{}) {
 		id := t.credentials.Identity(c, k.Client)
-		if m.TLS == nil || !id.Shown() { // the route is about to ask for another one
+		if m.TLS == nil || !id.Shown() { // stale key: the route is about to switch clusters
 			return Cluster{}
 		}
 		out.Certificate = id.Secret
@@ -126,7 +124,7 @@ func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
 	return out
 }
 
-// computeSlice files an EndpointSlice under its Service.
+// computeSlice indexes an EndpointSlice by its Service.
 func (t *Clusters) computeSlice(c *incremental.Cell, n key.Name) struct{} {
 	if o, there := store.Get[*discoveryv1.EndpointSlice](t.entries, c, n.Object(object.EndpointSlice)); there {
 		if service := o.Labels[discoveryv1.LabelServiceName]; service != "" {

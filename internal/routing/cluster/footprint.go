@@ -6,8 +6,7 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Footprint is what the cluster of a Service's port takes of an Envoy's memory, by estimate,
-// without its endpoints.
+// Footprint estimates the Envoy memory of a cluster in bytes, excluding endpoints.
 func (t *Clusters) Footprint(c *incremental.Cell, k key.Service) int64 {
 	size := int64(footprint.Cluster)
 	if by := t.backend.Get(c, k.Base()).Policy; by != (key.Name{}) {
@@ -19,8 +18,8 @@ func (t *Clusters) Footprint(c *incremental.Cell, k key.Service) int64 {
 	return size
 }
 
-// computeChain is what each cluster takes for which a certificate is shown. It stands between
-// the Secret and routes.
+// computeChain estimates the memory of a client certificate per cluster. It shields routes from Secret
+// changes that keep the size.
 func (t *Clusters) computeChain(c *incremental.Cell, n key.Name) int64 {
 	if r := t.credentials.Secret(c, n).Resource; r != nil {
 		return footprint.Chain(len(r.Payload))
@@ -28,8 +27,8 @@ func (t *Clusters) computeChain(c *incremental.Cell, n key.Name) int64 {
 	return 0
 }
 
-// computeFootprint is what each cluster of a policy takes for its TLS. It stands between the
-// policy and routes, which the rest of it does not concern.
+// computeFootprint estimates the memory of a policy's TLS context per cluster. It shields routes from
+// policy changes that keep the size.
 func (t *Clusters) computeFootprint(c *incremental.Cell, n key.Name) int64 {
 	switch p := t.policies.Get(c, n); {
 	case p.Trust != nil:

@@ -1,5 +1,5 @@
-// Package condition makes status conditions. None has a lastTransitionTime: who writes
-// statuses has a clock, and knows what was written before.
+// Package condition builds status conditions. It leaves lastTransitionTime to the status writer, which
+// has a clock and knows the previous status.
 package condition
 
 import (
@@ -10,18 +10,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Problem is why something is not as it should be. The zero Problem is none.
+// Problem is the reason and message of a failed condition. The zero value means no problem.
 type Problem struct{ Reason, Message string }
 
 // IsZero reports whether there is no problem.
 func (p Problem) IsZero() bool { return p == Problem{} }
 
-// Problemf is a problem with a formatted message.
+// Problemf returns a problem with a formatted message.
 func Problemf[R ~string](reason R, format string, args ...any) Problem {
 	return Problem{string(reason), fmt.Sprintf(format, args...)}
 }
 
-// And is both problems: the reason is the first's, the message tells of each.
+// And combines two problems. It keeps the first reason and joins the messages.
 func (p Problem) And(o Problem) Problem {
 	switch {
 	case p.IsZero():
@@ -32,11 +32,11 @@ func (p Problem) And(o Problem) Problem {
 	return Problem{p.Reason, p.Message + "; " + o.Message}
 }
 
-// mostTold is the number of problems that one message tells.
+// mostTold limits the number of problems listed in one message.
 const mostTold = 8
 
-// Several is all problems, each once: the reason is the first's, the message tells of the
-// first few and counts the rest. None is the zero Problem.
+// Several combines problems under the first reason. The message lists the first few distinct problems
+// and counts the rest. An empty list yields the zero Problem.
 func Several(list []Problem) Problem {
 	var told []string
 	for _, p := range list {
@@ -53,22 +53,22 @@ func Several(list []Problem) Problem {
 	return Problem{list[0].Reason, strings.Join(told, "; ")}
 }
 
-// True is a condition that holds.
+// True returns a condition with status True.
 func True[T, R ~string](kind T, reason R, message string) metav1.Condition {
 	return condition(metav1.ConditionTrue, string(kind), string(reason), message)
 }
 
-// False is a condition that does not hold.
+// False returns a condition with status False.
 func False[T, R ~string](kind T, reason R, message string) metav1.Condition {
 	return condition(metav1.ConditionFalse, string(kind), string(reason), message)
 }
 
-// Unknown is a condition that only observation can decide.
+// Unknown returns a condition that is pending until proxies report their state.
 func Unknown[T, R ~string](kind T, reason R) metav1.Condition {
 	return condition(metav1.ConditionUnknown, string(kind), string(reason), "waiting for proxies")
 }
 
-// Unless is True with reason good, or False with the problem.
+// Unless returns a False condition for a problem, or a True condition if p is zero.
 func Unless[T, R ~string](p Problem, kind T, good R, message string) metav1.Condition {
 	if p.IsZero() {
 		return True(kind, good, message)
@@ -76,7 +76,7 @@ func Unless[T, R ~string](p Problem, kind T, good R, message string) metav1.Cond
 	return False(kind, p.Reason, p.Message)
 }
 
-// Of gives conditions the generation of the object that they are about.
+// Of sets observedGeneration on the conditions and returns them.
 func Of(generation int64, list ...metav1.Condition) []metav1.Condition {
 	for i := range list {
 		list[i].ObservedGeneration = generation

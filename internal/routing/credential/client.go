@@ -14,19 +14,18 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Clients is how those of a port's HTTPS sections are verified. The zero value asks for
-// no certificate.
+// Clients holds the client certificate validation of a port. The zero value requests no certificate.
 type Clients struct {
 	Wanted   bool
-	Optional bool               // also those are served whose certificate does not verify
-	Trust    *resource.Resource // nil: nobody can be verified, and nobody is served
-	Name     string             // of Trust
-	Refs     condition.Problem  // the first reference that is not good
-	Rejected condition.Problem  // none is
+	Optional bool               // accept clients without a valid certificate
+	Trust    *resource.Resource // CA bundle; if nil, the HTTPS listeners are rejected
+	Name     string             // resource name of Trust
+	Refs     condition.Problem  // the invalid references, with the reason of the first
+	Rejected condition.Problem  // set if no reference is valid
 }
 
-// computeClients: authorities that are not good are left out, which refuses more clients
-// and never serves one that should not be.
+// computeClients builds a port's CA bundle. Skipping invalid references is safe, because it can only
+// reject more clients.
 func (m *Credentials) computeClients(c *incremental.Cell, k key.Port) Clients {
 	v := m.validation(c, k)
 	if v == nil {
@@ -63,8 +62,8 @@ func (m *Credentials) computeClients(c *incremental.Cell, k key.Port) Clients {
 	return out
 }
 
-// authorities resolves one caCertificateRef: what it is good for, if anything, and what is
-// wrong.
+// authorities resolves one caCertificateRef. It returns both certificates and a problem if a last
+// known good version is in effect.
 func (m *Credentials) authorities(c *incremental.Cell, from string, n key.Name, ref *gatewayv1.ObjectReference) ([]byte, condition.Problem) {
 	switch {
 	case ref.Group != "" || ref.Kind != "ConfigMap":

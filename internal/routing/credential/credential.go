@@ -1,7 +1,5 @@
-// Package credential is the part of the routing graph that keeps TLS material: the
-// certificates of listeners, those that Gateways show to backends, and the authorities by
-// which clients and backends are verified. It says what each reference comes to; which
-// worlds get it is decided by what uses it.
+// Package credential resolves references to TLS material in the routing graph: listener certificates,
+// backend client certificates and CA bundles. Callers decide which scopes receive them.
 package credential
 
 import (
@@ -15,7 +13,7 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Credentials is all TLS material.
+// Credentials holds the collections of TLS material.
 type Credentials struct {
 	entries    *store.Entries
 	validation func(*incremental.Cell, key.Port) *gatewayv1.FrontendTLSValidation
@@ -26,8 +24,8 @@ type Credentials struct {
 	identity *incremental.Formula[key.Name, Identity]
 }
 
-// New adds the formulas of TLS material to a sheet. validation is how a Gateway wants the
-// clients of a port verified, nil if not at all, and must read only what is below them.
+// New adds the TLS collections to a graph. validation returns a port's client certificate settings, or
+// nil. It may read only earlier collections.
 func New(s *incremental.Sheet, entries *store.Entries, validation func(*incremental.Cell, key.Port) *gatewayv1.FrontendTLSValidation) *Credentials {
 	m := &Credentials{entries: entries, validation: validation}
 	m.secret = incremental.NewFormula(s, m.computeSecret)
@@ -37,23 +35,22 @@ func New(s *incremental.Sheet, entries *store.Entries, validation func(*incremen
 	return m
 }
 
-// Secret is a Secret as a certificate.
+// Secret returns the certificate in a Secret.
 func (m *Credentials) Secret(c *incremental.Cell, n key.Name) certs.Certificate {
 	return m.secret.Get(c, n)
 }
 
-// Bundle is the authorities in a ConfigMap or a Secret.
+// Bundle returns the CA certificates in a ConfigMap or Secret.
 func (m *Credentials) Bundle(c *incremental.Cell, k object.Key) certs.Bundle {
 	return m.bundle.Get(c, k)
 }
 
-// Clients is how those of a port are verified.
+// Clients returns the client certificate validation of a port.
 func (m *Credentials) Clients(c *incremental.Cell, k key.Port) Clients { return m.clients.Get(c, k) }
 
-// Identity is what a Gateway shows to backends.
+// Identity returns the client certificate that a Gateway presents to backends.
 func (m *Credentials) Identity(c *incremental.Cell, n key.Name) Identity { return m.identity.Get(c, n) }
 
-// computeBundle reads the authorities in a ConfigMap or a Secret.
 func (m *Credentials) computeBundle(c *incremental.Cell, k object.Key) certs.Bundle {
 	if k.Kind == object.Secret {
 		o, _ := store.Get[*corev1.Secret](m.entries, c, k)

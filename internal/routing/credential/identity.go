@@ -11,17 +11,17 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Identity is what a Gateway shows to backends that are spoken to by TLS. The zero
-// Identity shows nothing.
+// Identity is the client certificate that a Gateway presents to TLS backends. The zero value means
+// that none is configured.
 type Identity struct {
-	Secret  key.Name          // zero: nothing can be shown
-	Problem condition.Problem // why, or why what is shown is not the newest
+	Secret  key.Name          // zero if no certificate is usable
+	Problem condition.Problem // why the certificate is unusable or out of date
 }
 
-// Wanted reports whether the Gateway asks for a certificate to be shown.
+// Wanted reports whether the Gateway sets clientCertificateRef.
 func (i Identity) Wanted() bool { return i.Shown() || !i.Problem.IsZero() }
 
-// Shown reports whether there is one.
+// Shown reports whether there is a certificate to present.
 func (i Identity) Shown() bool { return i.Secret != key.Name{} }
 
 // computeIdentity resolves a Gateway's clientCertificateRef.

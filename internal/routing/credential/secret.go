@@ -22,9 +22,8 @@ func (m *Credentials) computeSecret(c *incremental.Cell, n key.Name) certs.Certi
 	return certs.Read(n, o).Behind(m.entries.Refused(c, k))
 }
 
-// Certificates resolves the certificateRefs of one section. Those that are good are
-// served while there is one; the problem is the first of what is not as it is written, and
-// names all.
+// Certificates resolves a listener's certificateRefs and returns the usable Secrets. The problem lists
+// all invalid references, with the reason of the first.
 func (m *Credentials) Certificates(c *incremental.Cell, of key.Parent, refs []gatewayv1.SecretObjectReference) ([]key.Name, condition.Problem) {
 	invalid := gatewayv1.ListenerReasonInvalidCertificateRef
 	if len(refs) == 0 {
@@ -59,8 +58,7 @@ func (m *Credentials) Certificates(c *incremental.Cell, of key.Parent, refs []ga
 	return list, condition.Problem{Reason: bad[0].Reason, Message: strings.Join(all, "; ")}
 }
 
-// certificate resolves one certificateRef: whether there is something to serve, and what
-// is wrong.
+// certificate reports whether a certificateRef yields a usable certificate, and returns any problem.
 func (m *Credentials) certificate(c *incremental.Cell, of key.Parent, n key.Name, ref *gatewayv1.SecretObjectReference) (there bool, why condition.Problem) {
 	invalid := gatewayv1.ListenerReasonInvalidCertificateRef
 	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Secret")

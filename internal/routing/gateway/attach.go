@@ -19,19 +19,18 @@ type Route struct {
 	Hostnames []gatewayv1.Hostname
 }
 
-// Attachment is what comes of one parentRef of a route.
+// Attachment is the result of resolving one parentRef of a route.
 type Attachment struct {
 	Rejected condition.Problem
-	Sections []string   // to which the route is attached
-	Hosts    []key.Host // where it is served, sorted
-	Isolated []string   // hosts of those sections that never reach it: another section has them more specifically; sorted
+	Sections []string   // names of the listeners that the route attaches to
+	Hosts    []key.Host // virtual hosts that serve the route, sorted
+	Isolated []string   // hostnames that a more specific listener takes, sorted
 }
 
-// Attach decides one parentRef: of the parent's own sections those that it selects, those
-// of them that allow the route, those of them that share a hostname with it. labelsOf
-// gives a namespace's labels and is called only if a selector asks for them; holder is
-// the ID of the section that requests for a host of a port reach, the most specific one:
-// a route of any other never sees them (listener isolation). It is empty if they reach none.
+// Attach finds the listeners that a parentRef selects, that allow the route, and that share a hostname
+// with it. labelsOf returns a namespace's labels, and is called only for selectors. listenerFor
+// returns the ID of the most specific listener for a port and host, or "". Only that listener's routes
+// receive the host's requests (listener isolation).
 func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.ParentReference, labelsOf func(string) labels.Set, holder func(key.Port, string) string) Attachment {
 	var a Attachment
 	var lost []key.Host
@@ -58,7 +57,7 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 			switch holder(s.Table.Port, h) {
 			case s.ID():
 				a.Hosts = append(a.Hosts, key.Host{Table: s.Table, Host: h})
-			case "": // the Gateway is not served, and requests reach none of its sections
+			case "": // the Gateway is not served
 			default:
 				lost = append(lost, key.Host{Table: s.Table, Host: h})
 			}
@@ -85,7 +84,7 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 	return a
 }
 
-// shared is the hosts for which the section would serve a route, in lower case.
+// shared returns the intersection of the listener's and the route's hostnames, in lower case.
 func (s Section) shared(route []gatewayv1.Hostname) []string {
 	if len(route) == 0 {
 		return []string{s.Host}

@@ -11,11 +11,10 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// markConflicts rejects sections that are not distinct from another one on their port.
-// Of those of one object none wins. Between objects the first has precedence: the
-// Gateway, then ListenerSets as they come; what it says to the others does not name it,
-// which they may not be allowed to see. Sections that are rejected otherwise conflict
-// with nothing and take nothing.
+// markConflicts rejects listeners that are not distinct on their port. Within one object, all
+// conflicting listeners are rejected. Between objects, the Gateway wins, then ListenerSets in order.
+// Messages do not name the winner, which the loser's author may lack permission to see. A listener
+// that is already rejected displaces no other.
 func markConflicts(list []Section) {
 	taken := claims{ports: map[uint32]bool{}, hosts: map[claimed]bool{}}
 	for from := 0; from < len(list); {
@@ -36,7 +35,7 @@ func markConflicts(list []Section) {
 	markCrowds(list)
 }
 
-// within marks what of one object is not distinct.
+// within marks conflicts among the listeners of one object.
 func within(list []Section) {
 	protocols, hosts := map[uint32][2][]string{}, map[claimed][]string{}
 	for _, s := range list {
@@ -88,14 +87,14 @@ type claimed struct {
 	host string
 }
 
-// claims is what objects of higher precedence have.
+// claims holds the ports and hostnames taken by objects of higher precedence.
 type claims struct {
-	ports map[uint32]bool // secure or not
+	ports map[uint32]bool // true for HTTPS
 	hosts map[claimed]bool
 }
 
-// check rejects a ListenerSet's section for what is taken. One of a protocol that is not
-// supported could not have shared the port whatever it is.
+// check rejects a ListenerSet's listener if it conflicts with an earlier claim. An unsupported
+// protocol on a claimed port counts as a protocol conflict.
 func (c claims) check(s *Section) {
 	secure, there := c.ports[s.Table.Port.Port]
 	unsupported := s.Rejected.Reason == string(gatewayv1.ListenerReasonUnsupportedProtocol)
@@ -115,11 +114,11 @@ func (c claims) add(s Section) {
 	}
 }
 
-// maxNamed is the number of sections that a message names.
+// maxNamed limits the number of listeners named in one message.
 const maxNamed = 8
 
-// markOverlaps notes which accepted HTTPS sections of a port have hostnames that overlap:
-// only a wildcard can overlap with another hostname.
+// markOverlaps records overlapping hostnames among the accepted HTTPS listeners of each port. Every
+// overlap involves a wildcard.
 func markOverlaps(list []Section) {
 	wildcards := map[uint32][]int{}
 	for i, s := range list {
@@ -146,7 +145,7 @@ func markOverlaps(list []Section) {
 	}
 }
 
-// named is the names of sections as those of one object may see them.
+// named describes listeners for a status message. Listeners of other objects are only counted.
 func named(list []Section, by key.Name, which []int) []string {
 	var out []string
 	foreign := 0

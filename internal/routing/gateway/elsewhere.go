@@ -7,12 +7,12 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// MaxMutual is the number of HTTPS sections of a port up to which each knows the hosts of
-// all the others, twice as many as a Gateway has by itself: every table of a port with n
-// sections has n-1 such hosts, and a section that comes or goes changes them all.
+// MaxMutual is the most HTTPS listeners per port for which all misdirected requests are detected.
+// Detection has quadratic cost, because each route table lists the hostnames of all the others. The
+// value is twice the number of listeners that a Gateway can declare.
 const MaxMutual = 128
 
-// markCrowds notes which accepted HTTPS sections share a port with too many others.
+// markCrowds marks the accepted HTTPS listeners of ports that exceed [MaxMutual].
 func markCrowds(list []Section) {
 	on := map[key.Port]int{}
 	for _, s := range list {
@@ -26,10 +26,9 @@ func markCrowds(list []Section) {
 	}
 }
 
-// Elsewhere is the hostnames, sorted, of the other HTTPS sections of the section's port: requests
-// for them on a connection to this one are misdirected (Listener.hostname). Those that the
-// section's own hostname covers are always named, for it would serve them otherwise; the
-// rest is if there are not too many, and is not found if there are.
+// Elsewhere returns the sorted hostnames of the other HTTPS listeners on s's port. Requests for them
+// on a connection to s get 421 (Listener.hostname). Above [MaxMutual], it returns only the hostnames
+// that s would otherwise serve; the rest get 404.
 func Elsewhere(sections []Section, s Section) []string {
 	if !s.Secure || !s.Accepted() {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-func TestTheHostsOfOtherHTTPSSectionsOfThePortAreElsewhere(t *testing.T) {
+func TestMisdirectedHosts(t *testing.T) {
 	section := func(name, host string, port uint32, secure bool) Section {
 		p := key.Port{Gateway: key.Name{Namespace: "infra", Name: "web"}, Port: port}
 		return Section{Name: name, Host: host, Secure: secure, Table: key.NewTable(p, key.Name{}, name, secure)}
@@ -48,14 +48,14 @@ func TestTheHostsOfOtherHTTPSSectionsOfThePortAreElsewhere(t *testing.T) {
 		return n
 	}
 	list = append(list, section("below", "x.example", 443, true))
-	for i := range MaxMutual - 5 { // four are there, and one below
+	for i := range MaxMutual - 5 { // the port already has five listeners
 		list = append(list, section(fmt.Sprintf("more-%d", i), fmt.Sprintf("h%d.other", i), 443, true))
 	}
 	if n := crowded(); n > 0 {
 		t.Errorf("%d of %d sections are crowded", n, MaxMutual)
 	}
 	if got := len(Elsewhere(list, list[1])); got != MaxMutual-1 {
-		t.Errorf("as many as each can know: %d are elsewhere, want %d", got, MaxMutual-1)
+		t.Errorf("at the limit: got %d misdirected hosts, want %d", got, MaxMutual-1)
 	}
 	list = append(list, section("one-more", "one-more.other", 443, true))
 	if n := crowded(); n != MaxMutual+1 {
@@ -64,6 +64,6 @@ func TestTheHostsOfOtherHTTPSSectionsOfThePortAreElsewhere(t *testing.T) {
 	got := Elsewhere(list, list[1])
 	slices.Sort(got)
 	if diff := cmp.Diff([]string{"*.deep.example", "a.example", "x.example"}, got); diff != "" {
-		t.Errorf("of very many only those that it would serve otherwise (-want +got):\n%s", diff)
+		t.Errorf("above the limit, want only covered hostnames (-want +got):\n%s", diff)
 	}
 }

@@ -4,8 +4,8 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-// Validation is how the clients of a port's HTTPS sections are verified; nil: they show
-// no certificate. What is said of a port replaces the default, also by saying nothing.
+// Validation returns the client certificate validation for a port, or nil if there is none. A perPort
+// entry replaces the default, even if the entry is empty.
 func (g Gateway) Validation(port uint32) *gatewayv1.FrontendTLSValidation {
 	if g.Frontend == nil {
 		return nil
@@ -18,7 +18,7 @@ func (g Gateway) Validation(port uint32) *gatewayv1.FrontendTLSValidation {
 	return g.Frontend.Default.Validation
 }
 
-// Insecure reports whether clients are served somewhere whose certificate does not verify.
+// Insecure reports whether the default or any port uses AllowInsecureFallback.
 func (g Gateway) Insecure() bool {
 	if g.Frontend == nil {
 		return false

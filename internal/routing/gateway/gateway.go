@@ -1,7 +1,6 @@
-// Package gateway reads a Gateway as its own spec, its class and its parameters say it:
-// its sections, their conflicts, and which routes attach to them. It is given objects
-// and finds none itself; what depends on other Gateways, on certificates or on proxies
-// is decided elsewhere.
+// Package gateway interprets one Gateway: its parameters, listeners, listener conflicts and route
+// attachment. The caller supplies all objects, and handles certificates and conflicts between
+// Gateways.
 package gateway
 
 import (
@@ -19,35 +18,35 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Gateway is a Gateway of ours. The zero Gateway is one that does not exist or is
-// another controller's.
+// Gateway is an interpreted Gateway. The zero value represents a Gateway that is missing or belongs to
+// another controller.
 type Gateway struct {
 	Ours        bool
 	Generation  int64
 	Created     int64                // Unix seconds
-	Rejected    condition.Problem    // Accepted is false: nothing of it is served
-	Unusable    condition.Problem    // Programmed can never be true: nothing of it is served
-	Stands      bool                 // it is Rejected, and served as it was last
-	Wants       scope.Scope          // where it is to be served; zero: where cannot be had
-	Account     key.Name             // the ServiceAccount of its own proxies; zero: it has none
-	Places      []Place              // where it is served; the one that counts is first
-	RouteScopes configv1.RouteScopes // empty: Auto
+	Rejected    condition.Problem    // why Accepted is False
+	Unusable    condition.Problem    // why the Gateway cannot be programmed
+	Stands      bool                 // rejected, but served with its last known good parameters
+	Wants       scope.Scope          // zero if the Gateway cannot have the scope it asks for
+	Account     key.Name             // ServiceAccount of the dedicated proxies, if any
+	Places      []Place              // the active scope is first
+	RouteScopes configv1.RouteScopes // empty means Auto
 	Clients     Clients
-	Sections    []Section         // of the Gateway itself, then of the ListenerSets that it allows
-	Sets        map[key.Name]bool // those ListenerSets
-	// Certificates is by the section's ID. It is apart from Sections, on which routes depend.
+	Sections    []Section         // the Gateway's listeners, then those of its ListenerSets
+	Sets        map[key.Name]bool // the allowed ListenerSets
+	// Certificates is keyed by section ID. It is separate from Sections so that routes do not depend
+	// on it.
 	Certificates map[string][]gatewayv1.SecretObjectReference
-	Frontend     *gatewayv1.FrontendTLSConfig // nil: clients show no certificate
-	Idle         []string                     // what is asked for and has no effect
-	Addresses    []string                     // at which it is reached
-	Unreachable  condition.Problem            // it has no address yet, and may get one: what is there is served
-	Front        infra.Front                  // what is wanted in front of it, if its site maps ports
+	Frontend     *gatewayv1.FrontendTLSConfig // nil if client certificates are not requested
+	Idle         []string                     // messages about settings that have no effect
+	Addresses    []string                     // for status.addresses
+	Unreachable  condition.Problem            // set while waiting for an address; the Gateway is still served
+	Front        infra.Front                  // desired Service and dedicated proxies
 }
 
-// Read reads a Gateway whose class is ours with the ListenerSets that it allows, in the
-// order of precedence, and its merged parameters. invalid says why those of the Gateway
-// or its class cannot be used: it is served by those that it was served by last, if that is
-// on record, and never by defaults.
+// Read interprets a managed Gateway, given its allowed ListenerSets in order of precedence and its
+// merged parameters. A non-empty invalid explains why the parameters are unusable. The Gateway then
+// uses its last known good parameters, if any, and is never served with defaults.
 func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, invalid string, site Site) Gateway {
 	g := Gateway{
 		Ours: true, Generation: gw.Generation, Created: gw.CreationTimestamp.Unix(),
@@ -106,9 +105,9 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 	return g
 }
 
-// Ports is the ports that its accepted sections bind in a place, each with the age (creation,
-// in Unix seconds) of the first object that brings it. What a ListenerSet brings is no older
-// than the ListenerSet, or to attach one to an old Gateway would be to take a port from others.
+// Ports returns the ports that accepted listeners bind in a scope, each with the Unix time of its
+// oldest claim. A ListenerSet's claim is never older than the ListenerSet. Otherwise, attaching one to
+// an old Gateway could steal another Gateway's port.
 func (g Gateway) Ports(at Place) map[uint32]int64 {
 	ports := map[uint32]int64{}
 	for _, s := range g.Sections {
@@ -126,11 +125,11 @@ func (g *Gateway) secure(s Section, config *gatewayv1.ListenerTLSConfig) {
 	}
 }
 
-// maxAccountName is the longest name of a ServiceAccount.
+// maxAccountName is the maximum length of a ServiceAccount name.
 const maxAccountName = 253
 
-// ownWorld is the world of a Gateway whose proxies run as {gateway}-{class}, or why it
-// cannot have one.
+// ownWorld returns the scope of a Gateway's dedicated proxies, or a problem if their ServiceAccount
+// name, {gateway}-{class}, is too long.
 func ownWorld(gw *gatewayv1.Gateway) (scope.Scope, condition.Problem) {
 	account := infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))
 	own, err := scope.Gateway(gw.Namespace, gw.Name)
@@ -140,9 +139,8 @@ func ownWorld(gw *gatewayv1.Gateway) (scope.Scope, condition.Problem) {
 	return own, condition.Problem{}
 }
 
-// unreachable says what a Gateway waits for. That an address which was asked for will never
-// come cannot be told from that it has not come yet, and it is for who asked to know that
-// it is not there.
+// unreachable returns the problem of a Gateway without an address. A requested address is reported as
+// unusable right away, because a slow assignment looks the same as a failed one.
 func unreachable(asked string) condition.Problem {
 	if asked != "" {
 		return condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "the requested address %s has not been assigned; check that it is available in this cluster and not already in use", asked)
@@ -150,14 +148,14 @@ func unreachable(asked string) condition.Problem {
 	return condition.Problemf(gatewayv1.GatewayReasonAddressNotAssigned, "the Gateway's Service has not been assigned an address yet")
 }
 
-// checkAddresses: addresses are the installation's and cannot be chosen. What is in front of
-// a Gateway may be asked for one, and need not give it.
+// checkAddresses checks spec.addresses against the addresses that the installation publishes or that
+// the Gateway's Service was assigned.
 func (g *Gateway) checkAddresses(gw *gatewayv1.Gateway, site Site) {
 	for _, a := range gw.Spec.Addresses {
 		switch {
 		case a.Type != nil && *a.Type != gatewayv1.IPAddressType:
 			g.Rejected = condition.Problemf(gatewayv1.GatewayReasonUnsupportedAddress, "addresses of type %s are not supported", *a.Type)
-		case site.Mapped && len(g.Addresses) == 0: // it may still come
+		case site.Mapped && len(g.Addresses) == 0: // the address may still be assigned
 		case a.Value == "" || slices.Contains(g.published(site), a.Value):
 		case site.Mapped:
 			g.Unusable = condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s was requested, but the Gateway's Service was assigned %s", a.Value, strings.Join(g.Addresses, ", "))
@@ -167,7 +165,7 @@ func (g *Gateway) checkAddresses(gw *gatewayv1.Gateway, site Site) {
 	}
 }
 
-// published is the addresses of which a Gateway may ask for one.
+// published returns the addresses that are valid in spec.addresses.
 func (g *Gateway) published(site Site) []string {
 	if site.Mapped {
 		return g.Addresses

@@ -14,34 +14,33 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Parameters is GatewayParameters before defaults.
+// Parameters holds GatewayParameters before defaults are applied.
 type Parameters struct {
 	spec   configv1.GatewayParametersSpec
-	drains bool // it says how long connections have to end
+	drains bool // drainSeconds is set explicitly
 }
 
-// ReadParameters takes them out of an object.
+// ReadParameters returns the parameters in o.
 func ReadParameters(o *configv1.GatewayParameters) Parameters {
 	return Parameters{spec: o.Spec, drains: o.Spec.DrainSeconds != nil}
 }
 
-// Or fills what p leaves unset from those of the class, and then by defaults.
+// Or fills unset fields from the class's parameters, then from the defaults.
 func (p Parameters) Or(class Parameters) Parameters {
 	return Parameters{*configv1.EffectiveGatewayParameters(&class.spec, &p.spec), p.drains || class.drains}
 }
 
-// record is the part by which a Gateway is served: all that need be known of them while
-// what is in front of it is left as it is.
+// record returns, as JSON, the parameters needed to keep serving a Gateway on its existing
+// infrastructure.
 func (p Parameters) record() string {
 	text, err := json.Marshal(configv1.GatewayParametersSpec{Mode: p.spec.Mode, RouteScopes: p.spec.RouteScopes, Clients: p.spec.Clients})
-	if err != nil { // it has nothing in it that cannot be encoded
+	if err != nil { // not expected: every field can be encoded
 		return ""
 	}
 	return string(text)
 }
 
-// recall is the parameters by which the Gateway was served last, if that is on record: that
-// of the Service that counts.
+// recall returns the last known good parameters, preferring those on the active Service.
 func (s Site) recall() (p Parameters, known bool) {
 	list := []infra.State{s.Shared, s.Own}
 	if s.Shared.Superseded {
@@ -59,18 +58,18 @@ func (s Site) recall() (p Parameters, known bool) {
 	return p, false
 }
 
-// Known reports whether it is on record by what parameters the Gateway was served last: then it
-// was ours.
+// Known reports whether last known good parameters exist, which shows that this controller has served
+// the Gateway before.
 func (s Site) Known() bool {
 	_, known := s.recall()
 	return known
 }
 
-// Clients is what a Gateway expects of its clients, and how far it believes them.
+// Clients holds a Gateway's settings for downstream connections.
 type Clients struct {
 	TrustedHops uint32
 	Proxied     envoy.Proxied
-	Connections uint32 // that a listener holds at a time; 0: no limit
+	Connections uint32 // maximum concurrent connections per listener; zero means no limit
 	MinTLS13    bool
 }
 
@@ -96,7 +95,7 @@ func (p Parameters) set(g *Gateway) (dedicated bool) {
 	return *e.Mode == configv1.GatewayModeDedicated
 }
 
-// front is what is wanted in front of a Gateway, whatever is there.
+// front returns the desired infrastructure of a Gateway.
 func (p Parameters) front(gw *gatewayv1.Gateway, g Gateway) infra.Front {
 	e := configv1.EffectiveGatewayParameters(nil, &p.spec)
 	out := infra.Front{
@@ -132,7 +131,7 @@ func (p Parameters) front(gw *gatewayv1.Gateway, g Gateway) infra.Front {
 	return out
 }
 
-// proxies is how a Gateway's own are run.
+// proxies returns the workload settings for dedicated proxies.
 func proxies(e *configv1.GatewayParametersSpec) infra.Proxies {
 	pod, dropped := infra.FilterPodTemplate(*e.Dedicated.PodTemplate)
 	return infra.Proxies{

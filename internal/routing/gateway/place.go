@@ -7,33 +7,32 @@ import (
 	"aether.io/aether/internal/routing/infra"
 )
 
-// Site is where Gateways are reached, or one of them.
+// Site describes how the installation exposes a Gateway.
 type Site struct {
 	RouteKinds       RouteKinds // the route kinds that the installation serves
-	PublishAddresses []string   // IPs or host names of a shared Gateway, if nothing maps its ports
-	PortOffset       uint32     // added to a section's port to get the bound one, if nothing maps it
-	// Mapped says that a Service in front maps the ports to internal ones: a port that it does
-	// not map cannot be bound yet.
+	PublishAddresses []string   // IPs or hostnames of a shared Gateway; ignored if Mapped
+	PortOffset       uint32     // added to a listener's port to get the bound port; ignored if Mapped
+	// Mapped means that a Service maps listener ports to internal ports. A port is not bound until the
+	// Service maps it.
 	Mapped bool
-	Pooled bool        // no Gateway can have proxies of its own
-	Shared infra.State // the Service in front of the shared proxies
-	Own    infra.State // the Service in front of the Gateway's own
+	Pooled bool        // dedicated proxies are unavailable
+	Shared infra.State // the Gateway's Service for shared proxies
+	Own    infra.State // the Gateway's Service for dedicated proxies
 }
 
-// plain is the port that is bound for a Gateway's where nothing maps it.
+// plain returns the bound port for a listener port when there is no Service.
 func (s Site) plain(port uint32) uint32 { return port + s.PortOffset }
 
-// Place is one world in which a Gateway is served, and the port that is bound there for
-// each of the Gateway's.
+// Place is a scope that serves a Gateway, with the ports bound there.
 type Place struct {
 	Scope scope.Scope
-	Bound map[uint32]uint32 // by the Gateway's port; what is not in it is not known yet
+	Bound map[uint32]uint32 // bound port by listener port; unmapped ports are absent
 }
 
-// settle says where the Gateway is served and reached: where it is to be, in the world to,
-// and, for as long as a Service of the other kind is in front of it, in that one too. The
-// one that counts is first, which is the old one until the new one is ready. own is the
-// Gateway's own world. A zero world is none that can be had.
+// settle sets the Gateway's placements and addresses. to is the desired scope and own is the dedicated
+// scope; either is zero if unavailable. During a migration between shared and dedicated proxies, both
+// scopes serve the Gateway until the old Service is deleted. The old scope stays active, and first in
+// the list, until the new one is ready.
 func (g *Gateway) settle(to, own scope.Scope, site Site) {
 	if !site.Mapped {
 		g.place(to, site.plain)
@@ -66,7 +65,7 @@ func (g *Gateway) settle(to, own scope.Scope, site Site) {
 	}
 }
 
-// place adds a world, with the bound ports that are known.
+// place adds a scope with the ports mapped so far.
 func (g *Gateway) place(in scope.Scope, bound func(uint32) uint32) {
 	if in.IsZero() {
 		return

@@ -14,28 +14,26 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Section is one listener of a Gateway, or of a ListenerSet that is attached to it, as its
-// spec says it; "listener" alone is Envoy's here. Certificates are not in it: routes
-// depend on sections and not on those.
+// Section is one listener of a Gateway or ListenerSet. It is named after sectionName, to distinguish
+// it from an Envoy listener. It omits certificates so that routes do not depend on them.
 type Section struct {
 	Name     string
-	Set      key.Name  // the ListenerSet that it is of; zero: the Gateway itself
-	Created  int64     // of that object, Unix seconds
-	Table    key.Table // its Gateway and port too
+	Set      key.Name  // the owning ListenerSet; zero for the Gateway's own listeners
+	Created  int64     // creation time of the owner, in Unix seconds
+	Table    key.Table // also identifies the Gateway and port
 	Secure   bool
-	Host     string            // lower case; hostname.Any if it names none
+	Host     string            // lower case; hostname.Any if unset
 	Rejected condition.Problem // why it is not accepted
-	Conflict bool              // Rejected is because of another section
-	Overlap  []string          // accepted HTTPS sections of the port whose hostnames overlap
-	Crowded  bool              // its port has more HTTPS sections than each can know the hosts of
+	Conflict bool              // rejected because of another listener
+	Overlap  []string          // accepted HTTPS listeners on the port with overlapping hostnames
+	Crowded  bool              // the port has more than [MaxMutual] HTTPS listeners
 	Kinds    []gatewayv1.RouteGroupKind
-	BadKinds condition.Problem // kinds asked for that may not attach
+	BadKinds condition.Problem // unsupported entries in allowedRoutes.kinds
 	From     gatewayv1.FromNamespaces
 	Selector *metav1.LabelSelector
 }
 
-// ID names the section among all of its Gateway, those of ListenerSets too: no two have
-// the same, whatever their names.
+// ID returns an identifier that is unique among the listeners of a Gateway and its ListenerSets.
 func (s Section) ID() string {
 	if s.Set == (key.Name{}) {
 		return s.Name
@@ -43,7 +41,7 @@ func (s Section) ID() string {
 	return s.Set.String() + "/" + s.Name
 }
 
-// Parent is what the section is of.
+// Parent returns the Gateway or ListenerSet that declares the listener.
 func (s Section) Parent() key.Parent {
 	if s.Set == (key.Name{}) {
 		return key.Parent{Kind: object.Gateway, Name: s.Table.Gateway}
@@ -51,11 +49,11 @@ func (s Section) Parent() key.Parent {
 	return key.Parent{Kind: object.ListenerSet, Name: s.Set}
 }
 
-// Accepted reports whether the section can be served as far as the Gateway decides it.
+// Accepted reports whether the listener is valid and has no conflict within its Gateway.
 func (s Section) Accepted() bool { return s.Rejected.IsZero() }
 
-// sections reads the listeners of a Gateway and of what is attached to it, in the order of
-// precedence, and finds their conflicts.
+// sections returns the listeners of a Gateway and its ListenerSets in order of precedence, with
+// conflicts marked.
 func sections(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, site Site) []Section {
 	n := key.Name{Namespace: gw.Namespace, Name: gw.Name}
 	list := make([]Section, 0, len(gw.Spec.Listeners))
@@ -97,8 +95,8 @@ func readSection(gw, set key.Name, l *gatewayv1.Listener, site Site) Section {
 	return s
 }
 
-// reject says what of a listener cannot be served. What would weaken security if it were
-// ignored is in here.
+// reject returns a problem if a listener cannot be served. That includes unsupported settings that
+// would weaken security if they were ignored.
 func (s Section) reject(l *gatewayv1.Listener, site Site) condition.Problem {
 	switch {
 	case l.Protocol != gatewayv1.HTTPProtocolType && !s.Secure:
@@ -119,8 +117,7 @@ func (s Section) reject(l *gatewayv1.Listener, site Site) condition.Problem {
 	return condition.Problem{}
 }
 
-// badSelector is what is wrong with the selector of namespaces, which the definitions do not
-// look at.
+// badSelector validates the namespace selector, which the CRD does not check.
 func badSelector(l *gatewayv1.Listener) error {
 	if l.AllowedRoutes == nil || l.AllowedRoutes.Namespaces == nil || ptr.Deref(l.AllowedRoutes.Namespaces.From, "") != gatewayv1.NamespacesFromSelector {
 		return nil

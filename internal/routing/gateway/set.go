@@ -14,8 +14,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// AllowsAnySet reports whether ListenerSets of some namespace may attach to the Gateway:
-// only if it says so.
+// AllowsAnySet reports whether the Gateway allows ListenerSets from any namespace. By default it
+// allows none.
 func AllowsAnySet(gw *gatewayv1.Gateway) bool {
 	from, _ := allowedSets(gw)
 	return from != gatewayv1.NamespacesFromNone
@@ -28,9 +28,8 @@ func allowedSets(gw *gatewayv1.Gateway) (gatewayv1.FromNamespaces, *metav1.Label
 	return gatewayv1.NamespacesFromNone, nil
 }
 
-// Attached is those of the ListenerSets that the Gateway allows, in the order of
-// precedence: the oldest first, then by namespace/name. labelsOf gives a namespace's
-// labels and is called only if a selector asks for them.
+// Attached returns the ListenerSets that the Gateway allows, oldest first, then by namespace/name.
+// labelsOf returns a namespace's labels, and is called only for selectors.
 func Attached(gw *gatewayv1.Gateway, sets map[key.Name]*gatewayv1.ListenerSet, labelsOf func(string) labels.Set) []*gatewayv1.ListenerSet {
 	from, selector := allowedSets(gw)
 	var list []*gatewayv1.ListenerSet
@@ -45,7 +44,7 @@ func Attached(gw *gatewayv1.Gateway, sets map[key.Name]*gatewayv1.ListenerSet, l
 	return list
 }
 
-// GatewayOf is the Gateway that a ListenerSet names, if it names one.
+// GatewayOf returns a ListenerSet's parent, or false if the parent is not a Gateway.
 func GatewayOf(s *gatewayv1.ListenerSet) (key.Name, bool) {
 	ref := s.Spec.ParentRef
 	if ptr.Deref(ref.Group, gatewayv1.GroupName) != gatewayv1.GroupName || string(ptr.Deref(ref.Kind, "Gateway")) != string(object.Gateway) {
@@ -54,7 +53,7 @@ func GatewayOf(s *gatewayv1.ListenerSet) (key.Name, bool) {
 	return key.In(s.Namespace, ref.Namespace, ref.Name), true
 }
 
-// allows reports whether what is in a namespace may attach to what is in namespace own.
+// allows reports whether objects in namespace may attach to a parent in namespace own.
 func allows(from gatewayv1.FromNamespaces, selector *metav1.LabelSelector, own, namespace string, labelsOf func(string) labels.Set) bool {
 	switch from {
 	case gatewayv1.NamespacesFromAll:

@@ -1,5 +1,5 @@
-// Package hostname is the arithmetic of host names with wildcards, as the Gateway API
-// defines them. Names are in lower case. It looks nothing up.
+// Package hostname matches and orders hostnames and wildcards as the Gateway API defines them. All
+// names must be in lower case.
 package hostname
 
 import (
@@ -9,14 +9,14 @@ import (
 	"aether.io/aether/internal/envoy"
 )
 
-// Any stands for every host: that of a listener which names none.
+// Any matches every host. It represents a listener without a hostname.
 const Any = "*"
 
 // IsWildcard reports whether host is "*" or "*.x".
 func IsWildcard(host string) bool { return strings.HasPrefix(host, "*") }
 
-// Covers reports whether every name that host stands for also matches pattern. A
-// wildcard stands for any number of labels, at least one.
+// Covers reports whether pattern matches every name that host matches. A wildcard matches one or more
+// labels.
 func Covers(pattern, host string) bool {
 	switch {
 	case pattern == Any || pattern == host:
@@ -27,8 +27,8 @@ func Covers(pattern, host string) bool {
 	return strings.HasSuffix(host, pattern[1:])
 }
 
-// Patterns is the names that cover host, the most specific first: itself, then wildcards
-// with ever fewer labels, then Any.
+// Patterns returns the patterns that cover host, most specific first: host itself, each enclosing
+// wildcard, then Any.
 func Patterns(host string) []string {
 	list := []string{host}
 	_, rest, _ := strings.Cut(strings.TrimPrefix(host, "*."), ".")
@@ -41,7 +41,7 @@ func Patterns(host string) []string {
 	return list
 }
 
-// Intersect is the hostname of what matches both, if anything does.
+// Intersect returns the more specific of two hostnames, or false if they do not overlap.
 func Intersect(a, b string) (string, bool) {
 	switch {
 	case Covers(a, b):
@@ -52,8 +52,8 @@ func Intersect(a, b string) (string, bool) {
 	return "", false
 }
 
-// CompareSpecificity orders names as a request looks for its listener: exact ones, then
-// wildcards with more labels, then Any.
+// CompareSpecificity orders listener hostnames: exact names, wildcards from most to fewest labels,
+// then Any.
 func CompareSpecificity(a, b string) int {
 	rank := func(h string) int {
 		switch {
@@ -67,9 +67,8 @@ func CompareSpecificity(a, b string) int {
 	return cmp.Compare(rank(b), rank(a))
 }
 
-// ComparePrecedence orders the names by which routes have a host, by the specification's
-// text (HTTPRouteSpec.hostnames): most "characters in a matching non-wildcard hostname",
-// then most "characters in a matching hostname". No name at all, which has none, is last.
+// ComparePrecedence orders route hostnames as HTTPRouteSpec.hostnames requires: by the most characters
+// in a non-wildcard hostname, then by the most characters. The empty name is last.
 func ComparePrecedence(a, b string) int {
 	return cmp.Or(cmp.Compare(exact(b), exact(a)), cmp.Compare(len(b), len(a)))
 }
@@ -81,8 +80,7 @@ func exact(host string) int {
 	return len(host)
 }
 
-// Own is the name by which a route that has these has host: the one of them that is first
-// by ComparePrecedence, or none if it has none, whatever its listener calls the host.
+// Own returns the name with the highest precedence that covers host, or "" if none does.
 func Own(names []string, host string) string {
 	best := ""
 	for _, n := range names {
@@ -93,7 +91,7 @@ func Own(names []string, host string) string {
 	return best
 }
 
-// Valid reports whether Envoy takes the name.
+// Valid reports whether Envoy accepts host as a virtual host domain.
 func Valid(host string) bool {
 	probe := envoy.Scope{Table: "table", Host: Any, VirtualHosts: []envoy.VirtualHost{{Host: host}}}
 	return probe.Validate() == nil

@@ -44,7 +44,7 @@ func TestCompareSpecificity(t *testing.T) {
 	}
 }
 
-func TestTheNameOfARouteThatIsMostPrecise(t *testing.T) {
+func TestBestMatch(t *testing.T) {
 	for name, tc := range map[string]struct {
 		names []string
 		host  string
@@ -64,7 +64,7 @@ func TestTheNameOfARouteThatIsMostPrecise(t *testing.T) {
 	}
 }
 
-func TestARouteThatNamesNoHostIsAfterThoseThatNameOne(t *testing.T) {
+func TestComparePrecedence(t *testing.T) {
 	order := []string{"a.example.com", "a.test", "*.example.com", "*.com", ""}
 	for i, a := range order {
 		for j, b := range order {
@@ -75,7 +75,7 @@ func TestARouteThatNamesNoHostIsAfterThoseThatNameOne(t *testing.T) {
 	}
 }
 
-func TestPatternsAreWhatCoversAHostTheMostSpecificFirst(t *testing.T) {
+func TestPatterns(t *testing.T) {
 	for host, want := range map[string]string{
 		"a.b.example": "a.b.example *.b.example *.example *",
 		"*.b.example": "*.b.example *.example *",

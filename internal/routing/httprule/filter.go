@@ -12,15 +12,14 @@ import (
 	"aether.io/aether/internal/routing/condition"
 )
 
-// filters is what a list of filters asks for.
+// filters is a compiled list of filters.
 type filters struct {
 	route.Filters
-	rewrites   bool // there is a URLRewrite
-	unresolved bool // there is one that is not known: it must not be skipped, so requests fail
+	rewrites   bool // the list has a URLRewrite
+	unresolved bool // the list has an ExtensionRef; it must not be skipped, so requests fail
 }
 
-// compileFilters reads a rule's or a backend's filters, or says why they cannot be had.
-// References that are not good go to refs.
+// compileFilters compiles the filters of a rule or backend. It records invalid references in refs.
 func compileFilters(list []gatewayv1.HTTPRouteFilter, refs *references) (filters, condition.Problem) {
 	var out filters
 	seen := map[gatewayv1.HTTPRouteFilterType]bool{}
@@ -37,8 +36,8 @@ func compileFilters(list []gatewayv1.HTTPRouteFilter, refs *references) (filters
 	return out, out.incompatible()
 }
 
-// incompatible names what cannot be combined: there is nothing left to rewrite or to
-// mirror of a request that is redirected.
+// incompatible returns a problem if a redirect is combined with a rewrite or mirror, which both need a
+// forwarded request.
 func (o filters) incompatible() condition.Problem {
 	switch {
 	case o.Redirect == nil:
@@ -51,7 +50,7 @@ func (o filters) incompatible() condition.Problem {
 	return condition.Problem{}
 }
 
-// add reads one filter, or says what is not understood of it.
+// add compiles one filter. It returns an error message if the filter is unsupported.
 func (o *filters) add(f *gatewayv1.HTTPRouteFilter, refs *references) string {
 	switch {
 	case f.Type == gatewayv1.HTTPRouteFilterRequestHeaderModifier && f.RequestHeaderModifier != nil:
@@ -86,9 +85,8 @@ func (o *filters) add(f *gatewayv1.HTTPRouteFilter, refs *references) string {
 	return ""
 }
 
-// compileChange reads changes of headers. Names are compared without regard to case, and
-// of equivalent ones in one list only the first counts (HTTPHeader.name). To set Host is
-// to rewrite it.
+// compileChange compiles a header modifier. Names are case-insensitive, and the first entry for a name
+// in each list wins (HTTPHeader.name). Setting the request's Host is returned as a host rewrite.
 func compileChange(f *gatewayv1.HTTPHeaderFilter, ofRequest bool) (c route.HeaderChange, host string) {
 	headers := func(list []gatewayv1.HTTPHeader) (out []route.Header) {
 		for _, h := range list {
@@ -136,8 +134,8 @@ func compilePath(p *gatewayv1.HTTPPathModifier) (route.PathChange, string) {
 	return route.PathChange{}, fmt.Sprintf("path type %s is unknown or its value is missing", p.Type)
 }
 
-// mirror adds a mirror. One to a backend that is not good is left out, and a condition
-// says so (HTTPRequestMirrorFilter.backendRef).
+// mirror adds a mirror. A mirror with an invalid backend is omitted and reported in ResolvedRefs
+// (HTTPRequestMirrorFilter.backendRef).
 func (o *filters) mirror(f *gatewayv1.HTTPRequestMirrorFilter, refs *references) {
 	cluster := refs.cluster(&gatewayv1.BackendRef{BackendObjectReference: f.BackendRef})
 	if share := perMillion(f); cluster != "" && share > 0 {
@@ -145,7 +143,7 @@ func (o *filters) mirror(f *gatewayv1.HTTPRequestMirrorFilter, refs *references)
 	}
 }
 
-// perMillion is the share to mirror. One that is not 0 does not become 0 by rounding.
+// perMillion returns the fraction of requests to mirror. It never rounds a positive fraction to zero.
 func perMillion(f *gatewayv1.HTTPRequestMirrorFilter) uint32 {
 	numerator, denominator := int64(1), int64(1)
 	switch {
@@ -160,7 +158,7 @@ func perMillion(f *gatewayv1.HTTPRequestMirrorFilter) uint32 {
 	return uint32(min(max((numerator*route.Million+denominator/2)/denominator, 1), route.Million))
 }
 
-// defaultMaxAge is what the CRD puts where nothing is said.
+// defaultMaxAge is the CRD's default for the CORS maxAge, in seconds.
 const defaultMaxAge = 5
 
 func compileCORS(f *gatewayv1.HTTPCORSFilter) *route.CORS {

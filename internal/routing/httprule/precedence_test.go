@@ -8,12 +8,12 @@ import (
 )
 
 // The specification orders by the text "{namespace}/{name}", in which "-" is before "/".
-func TestOfRoutesOfOneAgeTheFirstByNamespaceAndNameIsFirst(t *testing.T) {
+func TestRoutesOfEqualAgeSortByNamespaceAndName(t *testing.T) {
 	for name, c := range map[string]struct{ first, second key.Name }{
-		"by name":                        {key.Name{Namespace: "a", Name: "a"}, key.Name{Namespace: "a", Name: "b"}},
-		"by namespace":                   {key.Name{Namespace: "a", Name: "b"}, key.Name{Namespace: "b", Name: "a"}},
-		"a namespace that goes on":       {key.Name{Namespace: "ab", Name: "b"}, key.Name{Namespace: "abc", Name: "a"}},
-		"a namespace that goes on in -b": {key.Name{Namespace: "a-b", Name: "z"}, key.Name{Namespace: "a", Name: "a"}},
+		"by name":                                {key.Name{Namespace: "a", Name: "a"}, key.Name{Namespace: "a", Name: "b"}},
+		"by namespace":                           {key.Name{Namespace: "a", Name: "b"}, key.Name{Namespace: "b", Name: "a"}},
+		"one namespace is a prefix of the other": {key.Name{Namespace: "ab", Name: "b"}, key.Name{Namespace: "abc", Name: "a"}},
+		"a hyphen sorts before the slash":        {key.Name{Namespace: "a-b", Name: "z"}, key.Name{Namespace: "a", Name: "a"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, b := httprule.Match{From: c.first}, httprule.Match{From: c.second}

@@ -14,18 +14,18 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// references is what a rule refers to, and what of it is not good.
+// references collects the valid and invalid references of a rule.
 type references struct {
 	resolve  Resolver
 	protocol envoy.Protocol
 	good     []key.Service
-	asked    []key.Service // those of good that are sent something: their weight is not 0
+	asked    []key.Service // the valid backends with a weight above zero
 	bad      []condition.Problem
 }
 
 func (r *references) complain(why condition.Problem) { r.bad = append(r.bad, why) }
 
-// cluster is the name of the cluster of a backendRef, empty if that is no backend.
+// cluster resolves a backendRef to a cluster name, or to "" if the reference is invalid.
 func (r *references) cluster(ref *gatewayv1.BackendRef) string {
 	k, why := r.resolve(ref, r.protocol)
 	if !why.IsZero() {
@@ -39,7 +39,7 @@ func (r *references) cluster(ref *gatewayv1.BackendRef) string {
 	return k.Cluster()
 }
 
-// compileTarget reads what is done with a rule's requests, whatever they match.
+// compileTarget compiles the action of a rule: its filters, backends and timeout.
 func compileTarget(r *Rule, refs *references) (t envoy.Route, invalid condition.Problem) {
 	if r.Unsupported != "" {
 		invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s is not supported", r.Unsupported)
@@ -61,14 +61,14 @@ func compileTarget(r *Rule, refs *references) (t envoy.Route, invalid condition.
 	}
 	t = envoy.Route{Filters: own.Filters, Timeout: timeout, Backends: backends}
 	if t.Redirect != nil {
-		t.Rewrite = route.Rewrite{} // of a Host that was set: the request goes nowhere
+		t.Rewrite = route.Rewrite{} // a redirect is not forwarded, so drop any Host rewrite
 	}
 	return t, invalid
 }
 
-// compileTimeouts is the time limit of a rule. What reached a backend is not sent again,
-// so the limit of one request to a backend is that of the whole, where it is there, and
-// tries that reach none count; 0 is none.
+// compileTimeouts returns the shorter of the two timeouts, or zero for none. One limit suffices,
+// because a request that reached a backend is never retried. Failed connection attempts count toward
+// it.
 func compileTimeouts(t *gatewayv1.HTTPRouteTimeouts) (time.Duration, condition.Problem) {
 	if t == nil {
 		return 0, condition.Problem{}
@@ -89,9 +89,9 @@ func compileTimeouts(t *gatewayv1.HTTPRouteTimeouts) (time.Duration, condition.P
 	return limit, condition.Problem{}
 }
 
-// compileBackends resolves a rule's backendRefs. One that is not good, or has a filter
-// that is not known, keeps its share, which is answered with 500; one of weight 0 stays,
-// so that raising it needs no new cluster.
+// compileBackends resolves a rule's backendRefs. A backend that is invalid or has an unknown filter
+// keeps its share of requests, which fail. A backend with weight 0 is retained, so that raising its
+// weight needs no new cluster.
 func compileBackends(r *Rule, own filters, refs *references) (list []envoy.WeightedBackend, invalid condition.Problem) {
 	for i := range r.BackendRefs {
 		ref := &r.BackendRefs[i]
@@ -124,8 +124,7 @@ func compileBackends(r *Rule, own filters, refs *references) (list []envoy.Weigh
 	return list, invalid
 }
 
-// over is what a backend's filters and those of its rule are together, as far as they
-// may not meet.
+// over merges the backend and rule filters that can be incompatible with each other.
 func (o filters) over(rule filters) filters {
 	both := filters{rewrites: o.rewrites || rule.rewrites}
 	both.Redirect = o.Redirect

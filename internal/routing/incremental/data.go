@@ -2,7 +2,7 @@ package incremental
 
 import "reflect"
 
-// Input is a column of values that are set from outside. The zero Input is empty.
+// Input is a map of values that the caller sets. The zero Input is empty.
 type Input[K comparable, V any] struct {
 	cells map[K]*given[V]
 }
@@ -39,14 +39,14 @@ func (i *Input[K, V]) cell(k K) *given[V] {
 	return n
 }
 
-// Set gives k a value; whoever read it, or its absence, is computed again.
+// Set stores a value and invalidates the nodes that read k.
 func (i *Input[K, V]) Set(k K, v V) {
 	n := i.cell(k)
 	n.value, n.there = v, true
 	n.touch()
 }
 
-// Delete takes k's value away.
+// Delete removes a value and invalidates the nodes that read k.
 func (i *Input[K, V]) Delete(k K) {
 	n := i.cells[k]
 	if n == nil || !n.there {
@@ -58,28 +58,27 @@ func (i *Input[K, V]) Delete(k K) {
 	n.tidy()
 }
 
-// Get is the value of k, if there is one. That there is none is remembered too.
+// Get returns the value of k. It records the dependency even if k is absent.
 func (i *Input[K, V]) Get(by *Cell, k K) (V, bool) {
 	n := i.cell(k)
 	by.read(n)
 	return n.value, n.there
 }
 
-// Group is a column of sets: each group has members with values, put there by cells. A
-// cell's puts are withdrawn when it no longer makes them. One
-// member has one origin; of two, the later put stays. The zero Group has no groups.
+// Group collects members from many nodes under a key. A member is removed when its node no longer puts
+// it. If two nodes put the same member, the later one owns it. The zero Group is empty.
 type Group[G, M comparable, V any] struct {
 	groups map[G]*members[M, V]
 	wants  []pinner[G]
 }
 
-// pinner is a formula of any value type.
+// pinner is a [Collection] of any value type.
 type pinner[K comparable] interface {
 	Pin(K)
 	Unpin(K)
 }
 
-// members is one group: itself, what reads all of it, and what reads only its size.
+// members is the content of one group. Readers of only its size are tracked separately.
 type members[M comparable, V any] struct {
 	readers
 	size size
@@ -117,8 +116,7 @@ func (n *size) leave(c *Cell) {
 	n.tidy()
 }
 
-// Want has the formula's cell of a group's key pinned for as long as the group has a
-// member. It must be called before the first member is put.
+// Want pins the node of f for each group key that has members. Call it before the first Put.
 func (g *Group[G, M, V]) Want(f pinner[G]) { g.wants = append(g.wants, f) }
 
 func (g *Group[G, M, V]) group(k G) *members[M, V] {
@@ -134,7 +132,7 @@ func (g *Group[G, M, V]) group(k G) *members[M, V] {
 	return n
 }
 
-// Put makes m a member of group k for as long as the cell by puts it.
+// Put adds m to group k until the node is removed or recomputed without this call.
 func (g *Group[G, M, V]) Put(by *Cell, k G, m M, v V) {
 	type where struct {
 		in *Group[G, M, V]
@@ -177,7 +175,7 @@ func (g *Group[G, M, V]) remove(by *Cell, k G, m M) {
 	}
 }
 
-// All is every member of group k with its value, in no order.
+// All returns a copy of the members of group k.
 func (g *Group[G, M, V]) All(by *Cell, k G) map[M]V {
 	n := g.group(k)
 	by.read(n)
@@ -188,29 +186,28 @@ func (g *Group[G, M, V]) All(by *Cell, k G) map[M]V {
 	return all
 }
 
-// Len is the number of members of group k. Who asks only for this is not computed again
-// when a member's value changes.
+// Len returns the size of group k. A change to a member's value does not invalidate the caller.
 func (g *Group[G, M, V]) Len(by *Cell, k G) int {
 	n := g.group(k)
 	by.read(&n.size)
 	return len(n.all)
 }
 
-// Output is a column of values that cells put for the outside, and remembers which have
-// changed since it was last drained. The zero Output is empty.
+// Output holds the values that nodes publish, and tracks changes between calls to Drain. The zero
+// Output is empty.
 type Output[K comparable, V any] struct {
 	all     map[K]member[V]
-	touched map[K]*V // what was there when last drained; nil: nothing
+	touched map[K]*V // value at the last Drain; nil if absent
 }
 
-// Change is one value that differs from what was there at the last Drain.
+// Change is a value that has changed since the last Drain.
 type Change[K comparable, V any] struct {
 	Key   K
 	Value V
-	Gone  bool // there is no value any more
+	Gone  bool
 }
 
-// Put gives k a value for as long as the cell by puts it.
+// Put publishes a value until the node is removed or recomputed without this call.
 func (o *Output[K, V]) Put(by *Cell, k K, v V) {
 	type where struct {
 		in *Output[K, V]
@@ -229,7 +226,7 @@ func (o *Output[K, V]) Put(by *Cell, k K, v V) {
 	o.all[k] = member[V]{value: v, owner: by}
 }
 
-// Get is the value of k as of the last Settle; the zero V if there is none.
+// Get returns the most recently published value of k, or the zero value.
 func (o *Output[K, V]) Get(k K) V { return o.all[k].value }
 
 func (o *Output[K, V]) touch(k K) {
@@ -245,7 +242,7 @@ func (o *Output[K, V]) touch(k K) {
 	}
 }
 
-// Drain returns what has changed since it was last called, in no order.
+// Drain returns the changes since the previous call, in unspecified order.
 func (o *Output[K, V]) Drain() []Change[K, V] {
 	var changes []Change[K, V]
 	for k, old := range o.touched {

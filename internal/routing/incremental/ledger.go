@@ -2,9 +2,8 @@ package incremental
 
 import "aether.io/aether/internal/routing/quota"
 
-// Ledger is a column of accounts (package ledger): cells put members into them, and others
-// read whether a member has what it asks for. Who reads it is computed again only when that
-// changes for the member, whatever becomes of the others.
+// Ledger connects one quota tracker per key to the graph. A reader is invalidated only when its own
+// member is updated, or gains or loses its grant.
 type Ledger[G, M, I comparable] struct {
 	bound    int64
 	cost     func(I) int64
@@ -19,7 +18,7 @@ type account[M, I comparable] struct {
 	drop    func()
 }
 
-// answer is whether one member has what it asks for, for those who read it.
+// answer tracks the nodes that depend on whether one member's request is granted.
 type answer struct {
 	readers
 	tidy func()
@@ -32,7 +31,7 @@ func (n *answer) leave(c *Cell) {
 	n.tidy()
 }
 
-// NewLedger makes a ledger of no accounts; each has the bound for itself.
+// NewLedger returns an empty Quota. The limit applies to each key separately.
 func NewLedger[G, M, I comparable](bound int64, cost func(I) int64, compare func(a, b M) int) *Ledger[G, M, I] {
 	return &Ledger[G, M, I]{bound: bound, cost: cost, compare: compare, accounts: map[G]*account[M, I]{}}
 }
@@ -64,7 +63,7 @@ func (a *account[M, I]) tell(m M, others []M) {
 	}
 }
 
-// Put makes m a member of account k for as long as the cell by puts it.
+// Put requests quota for m under key k until the node is removed or recomputed without this call.
 func (l *Ledger[G, M, I]) Put(by *Cell, k G, m M, b quota.Bid[I]) {
 	type where struct {
 		in *Ledger[G, M, I]
@@ -84,7 +83,7 @@ func (l *Ledger[G, M, I]) Put(by *Cell, k G, m M, b quota.Bid[I]) {
 	a.tell(m, a.Account.Put(m, b))
 }
 
-// Get is whether m of account k has what it asks for, and what that would cost alone.
+// Get reports whether m's request under key k is granted, and returns its cost without sharing.
 func (l *Ledger[G, M, I]) Get(by *Cell, k G, m M) (has bool, alone int64) {
 	a := l.account(k)
 	n := a.answers[m]

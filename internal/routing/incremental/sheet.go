@@ -1,33 +1,29 @@
-// Package incremental is a spreadsheet without the paper: cells whose values are computed from
-// other cells, each computed again only when something that it read has changed.
+// Package incremental implements a dependency graph that recomputes a node only when a value it read
+// has changed.
 //
-// Values enter through Inputs and Groups, flow through Formulas and leave through
-// Outputs. Whatever a formula reads is remembered, whether it exists or not, so the way
-// from a change to everything that depends on it needs no index of its own, and a cell
-// that comes out as it was before stops the change there. Formulas must be pure: the
-// same reads, the same value and the same puts. The cost of a change is then the cost
-// of the cells that it reaches, however many there are beside them.
+// Values enter through an [Input], pass through each [Collection] and [Group], and leave through an
+// [Output]. Every read records a dependency, even the read of a missing key, so callers need no
+// reverse indexes. Propagation stops at a node whose value is unchanged. Compute functions must be
+// pure: the same reads must produce the same value and the same puts.
 //
-// A Sheet has one owner; nothing in it is safe for concurrent use. It knows nothing of
-// what the values mean.
+// The types in this package are not safe for concurrent use.
 package incremental
 
 import "reflect"
 
-// Sheet is a set of formulas, inputs, groups and outputs that are settled together.
-// The zero Sheet is empty and ready.
+// Sheet schedules the recomputation of a set of collections. The zero value is ready to use.
 type Sheet struct {
-	queue [][]*Cell // cells to compute, by level; entries that are no longer queued are skipped
-	low   int       // no level below it holds a cell
-	loose []*Cell   // cells that may have lost their last reader
+	queue [][]*Cell // stale nodes by level; entries that are no longer queued are skipped
+	low   int       // all queues below this level are empty
+	loose []*Cell   // nodes that may have lost their last reader
 	runs  int
 }
 
-// Runs is the number of cells computed since the sheet was made.
+// Runs returns the total number of node computations.
 func (s *Sheet) Runs() int { return s.runs }
 
-// Settle computes every cell that a change has reached, lowest level first, and drops
-// those that nobody wants any more. It ends because a cell only reads lower levels.
+// Settle recomputes all stale nodes, lowest level first, and removes unused ones. It terminates
+// because a node reads only from lower levels.
 func (s *Sheet) Settle() {
 	for {
 		if c := s.next(); c != nil {
@@ -63,7 +59,7 @@ func (s *Sheet) enqueue(c *Cell) {
 	s.low = min(s.low, c.level)
 }
 
-// sweep drops the loose cells that have neither a reader nor a pin.
+// sweep removes the nodes that have neither a reader nor a pin.
 func (s *Sheet) sweep() {
 	loose := s.loose
 	s.loose = nil
@@ -82,21 +78,22 @@ func (s *Sheet) sweep() {
 	}
 }
 
-// Cell is one computed value: what a formula's function reads and puts through.
+// Cell is one computed value. A compute function passes its node to every Get and Put, which records
+// the node's dependencies and outputs.
 type Cell struct {
 	sheet   *Sheet
 	level   int
 	compute func() (changed bool)
-	forget  func() // takes it out of its formula
+	forget  func() // removes the node from its collection
 	readers readers
 	reads   map[node]struct{}
-	puts    map[any]func() // what withdraws each put, by where it went
-	pins    int            // groups and callers that want the cell whether it is read or not
+	puts    map[any]func() // undo function for each put, by destination
+	pins    int            // a pinned node is retained even without readers
 	queued  bool
 	dropped bool
 }
 
-// node is what a cell can read.
+// node is a value that a [Node] can read.
 type node interface {
 	join(*Cell)
 	leave(*Cell)
@@ -152,7 +149,7 @@ func (c *Cell) loosen() {
 	}
 }
 
-// Formula is a column of cells that one function computes from their keys.
+// Formula is a set of nodes that one function computes from their keys.
 type Formula[K comparable, V any] struct {
 	sheet   *Sheet
 	level   int
@@ -165,16 +162,15 @@ type computed[V any] struct {
 	value V
 }
 
-// NewFormula adds a formula above all that the sheet has: its cells may read those made
-// before it and what those put. Values that reflect.DeepEqual calls equal are the same.
+// NewFormula adds a collection at the highest level of the graph. Its nodes may read only earlier
+// collections and the values that those put. Changes are detected with reflect.DeepEqual.
 func NewFormula[K comparable, V any](s *Sheet, compute func(*Cell, K) V) *Formula[K, V] {
 	s.queue = append(s.queue, nil)
 	return &Formula[K, V]{sheet: s, level: len(s.queue) - 1, compute: compute, cells: map[K]*computed[V]{}}
 }
 
-// Get is the value of the cell of that key, which is computed if it is new or stale.
-// To read a formula that was made later than the reader's own is a mistake in the
-// program and panics.
+// Get returns the value for k, computing it if it is new or stale. It panics unless f was created
+// before the reader's collection.
 func (f *Formula[K, V]) Get(by *Cell, k K) V {
 	if by.level <= f.level {
 		panic("incremental: a collection may read only collections that were created before it")
@@ -190,8 +186,7 @@ func (f *Formula[K, V]) Get(by *Cell, k K) V {
 	return c.value
 }
 
-// Pin keeps the cell of that key computed although nobody may read it, until Unpin has
-// been called as often.
+// Pin keeps the node for k up to date even without readers. Each Pin needs its own Unpin.
 func (f *Formula[K, V]) Pin(k K) {
 	c := f.cells[k]
 	if c == nil {
@@ -200,7 +195,7 @@ func (f *Formula[K, V]) Pin(k K) {
 	c.pins++
 }
 
-// Unpin takes back one Pin.
+// Unpin reverses one call to Pin.
 func (f *Formula[K, V]) Unpin(k K) {
 	if c := f.cells[k]; c != nil && c.pins > 0 {
 		c.pins--

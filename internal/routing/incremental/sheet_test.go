@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/internal/routing/incremental"
 )
 
-// ledger: rows of a sheet are filed by their first letter, and each letter has a sum.
+// ledger is a test graph that groups rows by their first letter and sums each group.
 type ledger struct {
 	incremental.Sheet
 	rows   incremental.Input[string, int]
@@ -60,7 +60,7 @@ func (l *ledger) settle() (ran []string, totals map[string]int, gone []string) {
 	return slices.Sorted(slices.Values(l.ran)), totals, gone
 }
 
-func TestOnlyWhatAChangeReachesIsComputed(t *testing.T) {
+func TestOnlyAffectedNodesAreRecomputed(t *testing.T) {
 	l := newLedger()
 	for _, k := range []string{"a1", "a2", "b1"} {
 		l.set(k, 10)
@@ -80,7 +80,7 @@ func TestOnlyWhatAChangeReachesIsComputed(t *testing.T) {
 		t.Errorf("after a change (-want +got):\n%s", diff)
 	}
 
-	l.set("a1", 31) // files as before
+	l.set("a1", 31) // puts the same value as before
 	ran, totals, _ = l.settle()
 	if diff := cmp.Diff([]any{[]string{"row a1"}, map[string]int{}}, []any{ran, totals}); diff != "" {
 		t.Errorf("after a change that makes no difference (-want +got):\n%s", diff)
@@ -92,10 +92,10 @@ func TestOnlyWhatAChangeReachesIsComputed(t *testing.T) {
 		t.Errorf("after the last of b: totals %v, gone %v", totals, gone)
 	}
 	before := l.Runs()
-	l.set("b1", 10) // nobody wants it any more
+	l.set("b1", 10) // no longer pinned or read
 	l.settle()
 	if l.Runs() != before {
-		t.Error("a cell that was dropped was computed")
+		t.Error("a removed node was recomputed")
 	}
 }
 
@@ -111,7 +111,7 @@ func TestAnAbsentValueIsADependency(t *testing.T) {
 	}
 }
 
-func TestAValueThatComesBackIsNoNews(t *testing.T) {
+func TestRestoredValueIsNotAChange(t *testing.T) {
 	l := newLedger()
 	l.set("a1", 50)
 	l.row.Pin("a1")
@@ -120,7 +120,7 @@ func TestAValueThatComesBackIsNoNews(t *testing.T) {
 	l.Settle()
 	l.set("a1", 50)
 	if _, totals, gone := l.settle(); len(totals) > 0 || len(gone) > 0 {
-		t.Errorf("handed out %v, gone %v", totals, gone)
+		t.Errorf("published %v, gone %v", totals, gone)
 	}
 }
 

@@ -13,61 +13,58 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// The internal ports: what an unprivileged process may bind, below those from which the
-// kernel takes the ports of outgoing connections.
+// The range of internal ports. It is unprivileged and below the kernel's ephemeral port range.
 const (
 	FirstPort = 10000
 	LastPort  = 32767
 )
 
 const (
-	// FieldManager is whose fields of objects are ours.
+	// FieldManager is the controller's field manager for server-side apply.
 	FieldManager = "aether-controller"
-	// ManagedByLabel is on everything that we make, with FieldManager as its value.
+	// ManagedByLabel is set to FieldManager on every object that the controller creates.
 	ManagedByLabel = "app.kubernetes.io/managed-by"
-	// OfAnnotation is the Gateway that an object is of, <namespace>/<name>: a label's value
-	// may be too short for it.
+	// OfAnnotation names the owning Gateway as <namespace>/<name>, which may not fit in a label.
 	OfAnnotation = "config.aether.io/gateway"
-	// ParametersAnnotation is the part of the parameters by which the Gateway is served, for
-	// when they cannot be read.
+	// ParametersAnnotation stores the Gateway's last known good parameters.
 	ParametersAnnotation = "config.aether.io/parameters"
-	// SupersededAnnotation is since when (RFC 3339) the Gateway's other Service is the one
-	// that counts. Both are served and published.
+	// SupersededAnnotation is the time (RFC 3339) at which the Gateway's other Service became active.
+	// Both Services still carry traffic and appear in status.addresses.
 	SupersededAnnotation = "config.aether.io/superseded-at"
-	// RetiredAnnotation is since when (RFC 3339) a superseded Service is not published any
-	// more. It is still served, for those who read its address before.
+	// RetiredAnnotation is the time (RFC 3339) at which a superseded Service was removed from
+	// status.addresses. It still carries traffic for clients that cached its address.
 	RetiredAnnotation = "config.aether.io/retired-at"
 )
 
-// Front is a Gateway of ours and what is wanted in front of it. It never depends on what is
-// there.
+// Front is the desired infrastructure of a Gateway. It never depends on the infrastructure that
+// exists.
 type Front struct {
 	Gateway key.Name
 	Class   string
 	UID     types.UID // of the Gateway
-	// Keep says that nothing is wanted but that what is there stays as it is: the Gateway
-	// cannot be read as it is now.
+	// Keep means that the existing infrastructure must stay unchanged, because the Gateway is invalid
+	// or quarantined.
 	Keep      bool
-	Dedicated bool     // it has proxies of its own
-	Ports     []uint32 // of its accepted listeners, sorted
+	Dedicated bool
+	Ports     []uint32 // ports of the accepted listeners, sorted
 
 	Type                  corev1.ServiceType
-	ExternalTrafficPolicy corev1.ServiceExternalTrafficPolicy // empty: the default
-	LoadBalancerClass     string                              // empty: the cluster's own
-	Labels                map[string]string                   // of spec.infrastructure
-	Annotations           map[string]string                   // of spec.infrastructure
-	ServiceAnnotations    map[string]string                   // of its parameters; those of spec.infrastructure win
-	Address               string                              // the IP that is asked for; empty: any
+	ExternalTrafficPolicy corev1.ServiceExternalTrafficPolicy // empty for the Kubernetes default
+	LoadBalancerClass     string                              // empty for the cluster's default
+	Labels                map[string]string                   // from spec.infrastructure
+	Annotations           map[string]string                   // from spec.infrastructure
+	ServiceAnnotations    map[string]string                   // from GatewayParameters; Annotations take precedence
+	Address               string                              // the requested IP, if any
 
-	Parameters string  // ParametersAnnotation
-	Proxies    Proxies // its own
+	Parameters string  // value of ParametersAnnotation
+	Proxies    Proxies // set only if Dedicated
 }
 
-// Proxies is how the proxies of a dedicated Gateway are run.
+// Proxies holds the workload settings for dedicated proxies.
 type Proxies struct {
 	Replicas     *int32 // one of Replicas and Autoscaling is set
 	Autoscaling  *configv1.Autoscaling
-	Pod          configv1.PodTemplate // what of it is allowed
+	Pod          configv1.PodTemplate // only the allowed settings
 	DrainSeconds int32
-	Dropped      []string // what of it is not, for people
+	Dropped      []string // messages about the disallowed pod template settings
 }

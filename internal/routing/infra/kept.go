@@ -10,15 +10,15 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Kept is the kind of the objects that have on record how a Gateway was served last, where
-// there are no Services: GatewayParameters with the Gateway's namespace and name. Nobody can write one.
+// Kept is an internal kind that holds a Gateway's last known good parameters when there are no
+// Services. Its objects are GatewayParameters named after the Gateway. Users cannot create them.
 const Kept object.Kind = "KeptParameters"
 
-// classAnnotation is the class of the Gateway: with it what is on record ends.
+// classAnnotation records the Gateway's class. The parameters no longer apply if the class changes.
 const classAnnotation = "config.aether.io/gateway-class"
 
-// Keep is what has on record that the Gateway of a class was served by parameters, which a
-// Front has. An error: they are not of that form.
+// Keep returns a change that records a Gateway's last known good parameters, given as the JSON from a
+// [Front]. It returns an error if the JSON is invalid.
 func Keep(gw key.Name, class, parameters string) (object.Change, error) {
 	o := &configv1.GatewayParameters{ObjectMeta: metav1.ObjectMeta{
 		Namespace: gw.Namespace, Name: gw.Name, Annotations: map[string]string{classAnnotation: class},
@@ -27,14 +27,14 @@ func Keep(gw key.Name, class, parameters string) (object.Change, error) {
 	return object.Change{Key: gw.Object(Kept), Object: o, Implied: true}, err
 }
 
-// ReadKept is the parameters by which a Gateway of that class was served last; empty: none
-// are on record.
+// ReadKept returns the last known good parameters as JSON, or "" if o is nil or was recorded for
+// another class.
 func ReadKept(o *configv1.GatewayParameters, class string) string {
 	if o == nil || o.Annotations[classAnnotation] != class {
 		return ""
 	}
 	text, err := json.Marshal(o.Spec)
-	if err != nil { // it has nothing in it that cannot be encoded
+	if err != nil { // not expected: every field can be encoded
 		return ""
 	}
 	return string(text)

@@ -12,24 +12,24 @@ import (
 
 const (
 	maxServiceName    = 63
-	maxDeploymentName = 63 // a pod's name has more to it, and is a host name
+	maxDeploymentName = 63 // pod names extend this name and serve as hostnames
 	maxLabelValue     = 63
 )
 
-// SharedName is the Service's in front of the shared proxies, in the release namespace:
-// {ns}-{gateway}-{class}, or something like it and a hash where a Service cannot be called so.
+// SharedName returns the name of a shared Gateway's Service in the release namespace:
+// {ns}-{gateway}-{class}. An invalid Service name is sanitized and gets a hash suffix.
 func SharedName(gw key.Name, class string) string {
 	return serviceName(gw.Namespace+"-"+gw.Name+"-"+class, gw.Namespace+"/"+gw.Name+"/"+class)
 }
 
-// OwnName is the Service's in front of a Gateway's own proxies, in the Gateway's
-// namespace: {gateway}-{class}, or something like it and a hash.
+// OwnName returns the name of a dedicated Gateway's Service in the Gateway's namespace:
+// {gateway}-{class}. An invalid Service name is sanitized and gets a hash suffix.
 func OwnName(gw key.Name, class string) string {
 	return serviceName(Account(gw, class), gw.Name+"/"+class)
 }
 
-// DeploymentName is that of a Gateway's own proxies, and of what goes with them: {gateway}-{class},
-// cut and hashed past 63 characters.
+// DeploymentName returns the name of a dedicated Gateway's Deployment and related objects:
+// {gateway}-{class}, truncated with a hash suffix if it exceeds 63 characters.
 func DeploymentName(gw key.Name, class string) string {
 	if name := Account(gw, class); len(name) <= maxDeploymentName {
 		return name
@@ -37,25 +37,24 @@ func DeploymentName(gw key.Name, class string) string {
 	return Cut(Account(gw, class), gw.Name+"/"+class, maxDeploymentName)
 }
 
-// Account is the ServiceAccount of a Gateway's own proxies. It is always the literal
-// {gateway}-{class}, for it is their identity; none can have a name of more than
-// 253 characters.
+// Account returns the ServiceAccount name of a Gateway's dedicated proxies. It is part of their
+// identity and is never shortened, so it can exceed the limit of 253 characters.
 func Account(gw key.Name, class string) string { return gw.Name + "-" + class }
 
-// serviceName is name if that is a DNS label (RFC 1035) of at most 63 characters, which a
-// Service's name must be.
+// serviceName returns name if it is an RFC 1035 label, and otherwise a sanitized name with a hash of
+// whole.
 func serviceName(name, whole string) string {
 	if len(validation.IsDNS1035Label(name)) == 0 {
 		return name
 	}
 	like := strings.ReplaceAll(name, ".", "-")
-	if like[0] < 'a' { // a name may begin with a digit
+	if like[0] < 'a' { // a Service name must not start with a digit
 		like = "ns-" + like
 	}
 	return Cut(like, whole, maxServiceName)
 }
 
-// Label is a name as a label's value, which is shorter than an object's name may be.
+// Label shortens an object name, if needed, to fit in a label value.
 func Label(name string) string {
 	if len(name) <= maxLabelValue {
 		return name
@@ -63,7 +62,7 @@ func Label(name string) string {
 	return Cut(name, name, maxLabelValue)
 }
 
-// Cut is the beginning of name and a hash of what it stands for.
+// Cut returns a prefix of name followed by a hash of whole, in at most limit characters.
 func Cut(name, whole string, limit int) string {
 	sum := sha256.Sum256([]byte(whole))
 	hash := "-" + hex.EncodeToString(sum[:5])

@@ -1,7 +1,3 @@
-// Package infra says what of a PodTemplate may become part of a proxy's pod. The type
-// has no field for volumes, accounts, host access or privileges; what this package drops
-// is what gets those through a name: labels and annotations that others act upon,
-// environment that changes which code runs or whom it trusts, resources that are devices.
 package infra
 
 import (
@@ -15,8 +11,12 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// Allow is what of t is allowed, and for people, sorted, what is not. It shares what it
-// keeps with t.
+// FilterPodTemplate returns the allowed part of t, which shares memory with t, and a sorted message
+// for each dropped setting.
+//
+// PodTemplate has no fields for volumes, ServiceAccounts, host access or privileges. This filter
+// removes the indirect ways to get them: labels and annotations that other controllers act on,
+// environment variables that change code or trust, and device resources.
 func FilterPodTemplate(t configv1.PodTemplate) (kept configv1.PodTemplate, dropped []string) {
 	drop := func(field, name, why string) {
 		dropped = append(dropped, fmt.Sprintf("podTemplate.%s %s is dropped: %s", field, name, why))
@@ -46,7 +46,7 @@ func FilterPodTemplate(t configv1.PodTemplate) (kept configv1.PodTemplate, dropp
 	return kept, dropped
 }
 
-// Pairs is those of labels or annotations that why has nothing against.
+// FilterMetadata returns the labels or annotations for which why returns "".
 func FilterMetadata(all map[string]string, why func(name string) string) map[string]string {
 	return allowed(all, why, func(string, string) {})
 }

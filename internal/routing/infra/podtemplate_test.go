@@ -13,8 +13,8 @@ import (
 	"aether.io/aether/internal/routing/infra"
 )
 
-// What gets a pod privileges, host access, volumes or another identity by a name is
-// dropped, and said to be.
+// Settings that could grant privileges, host access, volumes or another identity must be dropped and
+// reported.
 func TestHostileNamesAreDropped(t *testing.T) {
 	annotations := []string{
 		"container.apparmor.security.beta.kubernetes.io/envoy", "seccomp.security.alpha.kubernetes.io/pod", "container.seccomp.security.alpha.kubernetes.io/envoy",
@@ -55,14 +55,14 @@ func TestHostileNamesAreDropped(t *testing.T) {
 		t.Errorf("kept %+v", kept)
 	}
 	if want := len(annotations) + len(labels) + len(variables) + 2*len(resources) + 1; len(dropped) != want {
-		t.Errorf("%d things are said to be dropped, want %d:\n%s", len(dropped), want, strings.Join(dropped, "\n"))
+		t.Errorf("got %d messages, want %d:\n%s", len(dropped), want, strings.Join(dropped, "\n"))
 	}
 	if !slices.IsSorted(dropped) {
-		t.Error("what is dropped is told in no order")
+		t.Error("the messages are not sorted")
 	}
 }
 
-func TestWhatIsHarmlessIsKept(t *testing.T) {
+func TestHarmlessSettingsAreAllowed(t *testing.T) {
 	priority, seconds := "web", int64(30)
 	in := configv1.PodTemplate{
 		Labels:       map[string]string{"team": "shop", "example.com/tier": "edge", "kubernetes.io.example.com/x": "y"},

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// systemPriority begins the names of priority classes that Kubernetes keeps for itself.
+// systemPriority is the prefix of the priority classes that Kubernetes reserves.
 const systemPriority = "system-"
 
-// Why something is not allowed.
+// Reasons for dropping a setting.
 const (
 	whyOurs     = "the name is reserved for Aether"
 	whyCluster  = "the prefix is reserved for Kubernetes"
@@ -17,27 +17,25 @@ const (
 	whyVariable = "it can change the code that the proxy runs, or the peers that it contacts or trusts"
 )
 
-// safe is what of Kubernetes' own domains only says something of the pod to those who
-// place or evict it.
+// safe lists the allowed keys under Kubernetes domains. They affect only eviction and scale-down.
 var safe = []string{
 	"cluster-autoscaler.kubernetes.io/safe-to-evict",
 	"controller.kubernetes.io/pod-deletion-cost",
 	"descheduler.alpha.kubernetes.io/evict",
 }
 
-// injectors are domains by whose labels and annotations admission webhooks and runtimes are
-// known to add something to a pod. It cannot be complete: what an admission webhook of a
-// cluster does to a pod is that cluster's to decide.
+// injectors lists domains whose labels and annotations make admission webhooks or runtimes modify a
+// pod. The list cannot be complete, because each cluster chooses its own webhooks.
 var injectors = []string{
 	"cncf.io", "cilium.io", "projectcalico.org", "ovn.org", "noderesource.dev", "nri.io", "nvidia.com", "intel.com",
 	"istio.io", "linkerd.io", "kuma.io", "dapr.io", "openservicemesh.io", "opentelemetry.io", "datadoghq.com", "dynatrace.com",
 	"hashicorp.com", "azure.workload.identity", "amazonaws.com", "google.com", "gke.io", "bank-vaults.io", "akeyless.io",
 }
 
-// Label is why a label may not be on a pod; empty: it may.
+// CheckLabel returns the reason why a pod label is not allowed, or "".
 func CheckLabel(name string) string { return reserved(name) }
 
-// Annotation is why an annotation may not be on a pod; empty: it may.
+// CheckAnnotation returns the reason why a pod annotation is not allowed, or "".
 func CheckAnnotation(name string) string { return reserved(name) }
 
 func reserved(name string) string {
@@ -48,7 +46,7 @@ func reserved(name string) string {
 		return whyHash
 	case slices.Contains(safe, name):
 		return ""
-	case strings.HasPrefix(name, "io.kubernetes.") || strings.HasPrefix(name, "io.containerd.") || strings.HasPrefix(name, "io.katacontainers."): // runtimes' have no domain
+	case strings.HasPrefix(name, "io.kubernetes.") || strings.HasPrefix(name, "io.containerd.") || strings.HasPrefix(name, "io.katacontainers."): // container runtime keys have no domain prefix
 		return whyInjected
 	case !has:
 		return ""
@@ -63,20 +61,19 @@ func reserved(name string) string {
 	return ""
 }
 
-// within reports whether a name is a domain or below it.
+// within reports whether name is domain or one of its subdomains.
 func within(name, domain string) bool { return name == domain || strings.HasSuffix(name, "."+domain) }
 
-// Names of environment variables that are not the user's: our programs' and Envoy's own, what
-// Kubernetes sets, and what loaders, allocators, the Go runtime, its resolver, gRPC and
-// TLS libraries read.
+// Environment variables that users may not set: those of Aether, Envoy and Kubernetes, and those read
+// by loaders, allocators, the Go runtime, resolvers, gRPC and TLS libraries.
 var (
 	ourVariables      = []string{"AETHER_", "COXSWAIN_", "ENVOY_", "KUBERNETES_", "NODE_", "OTEL_", "POD_"}
 	reservedVariables = []string{"LD_", "GLIBC_", "MALLOC_", "TCMALLOC_", "GRPC_", "SSL_", "OPENSSL_", "GODEBUG", "GOTRACEBACK", "GOCOVERDIR", "HEAPPROFILE", "CPUPROFILE", "SSLKEYLOGFILE", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY", "RES_OPTIONS", "LOCALDOMAIN", "HOSTALIASES", "RESOLV_HOST_CONF"}
 	exactVariables    = []string{"PATH", "HOME", "SHELL", "IFS", "TMPDIR", "ENV", "BASH_ENV", "HOSTNAME"}
 )
 
-// Variable is why an environment variable may not be set; empty: it may. Case does not
-// matter, as some of them are read in both.
+// CheckEnvVar returns the reason why an environment variable is not allowed, or "". It ignores case,
+// because programs also read some of them in lower case.
 func CheckEnvVar(name string) string {
 	name = strings.ToUpper(name)
 	begins := func(prefix string) bool { return strings.HasPrefix(name, prefix) }

@@ -9,18 +9,18 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// State is what a Service in front of a Gateway says. The zero State is of one that is not
-// there, or is not that Gateway's.
+// State is the data stored in a Gateway's Service. It is zero if the Service is missing or belongs to
+// something else.
 type State struct {
 	There      bool
-	Ports      map[uint32]uint32 // the internal port of each of the Gateway's
-	Addresses  []string          // at which it is reached; empty: it is not known yet
-	Superseded bool              // the other one counts
-	Retired    bool              // and this one is published no more
-	Parameters string            // by which the Gateway was served last
+	Ports      map[uint32]uint32 // internal port by listener port
+	Addresses  []string          // empty until assigned
+	Superseded bool              // the Gateway's other Service is active
+	Retired    bool              // no longer listed in status.addresses
+	Parameters string            // last known good parameters, as JSON
 }
 
-// Read reads the Service in front of a Gateway; nil: there is none of that name.
+// Read returns the state in a Gateway's Service; s is nil if the Service does not exist.
 func Read(s *corev1.Service, gw key.Name) State {
 	if s == nil || !Ours(s, gw) {
 		return State{}
@@ -32,10 +32,9 @@ func Read(s *corev1.Service, gw key.Name) State {
 	}
 }
 
-// Ours reports whether an object that has the name of one in front of a Gateway is what we made
-// for it. Label and annotation say so each by itself, as somebody may have taken the other
-// off, for which the Gateway is not to go away; it is put back. The label alone does not if the
-// annotation names another Gateway.
+// Ours reports whether the controller created o for the Gateway, given that o has the expected name.
+// The annotation decides; without it, the label does. Removing one of the two therefore causes no
+// outage before the controller restores it.
 func Ours(o metav1.Object, gw key.Name) bool {
 	of, named := o.GetAnnotations()[OfAnnotation]
 	if !named {
@@ -44,7 +43,7 @@ func Ours(o metav1.Object, gw key.Name) bool {
 	return of == gw.String()
 }
 
-// Ports is the internal port of each of a Gateway's ports, as its Service has them.
+// Ports returns a Service's mapping from listener ports to internal ports.
 func Ports(s *corev1.Service) map[uint32]uint32 {
 	out := map[uint32]uint32{}
 	for _, p := range s.Spec.Ports {
@@ -55,8 +54,8 @@ func Ports(s *corev1.Service) map[uint32]uint32 {
 	return out
 }
 
-// Addresses is where a Service is reached: the addresses of its load balancer, IPs or host
-// names, or its own in the cluster if it has none to wait for. Empty: it is not known yet.
+// Addresses returns the IPs or hostnames of a LoadBalancer Service, or the cluster IPs of any other
+// type. The result is empty until they are assigned.
 func Addresses(s *corev1.Service) []string {
 	if s.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		return slices.DeleteFunc(slices.Clone(s.Spec.ClusterIPs), func(ip string) bool { return ip == corev1.ClusterIPNone })

@@ -1,7 +1,6 @@
-// Package key names what the routing graph computes: ports, route tables, hosts and
-// clusters, by the objects they come from. The names of Envoy resources are made here
-// and nowhere else, so that a person who reads a config dump, a metric or an access log
-// knows what they see, and so that a name is stable for the life of its object.
+// Package key defines the keys of ports, route tables, hosts and clusters in the routing graph, and
+// their Envoy resource names. The names derive from object names, so they are stable and easy to
+// recognize in config dumps, metrics and access logs.
 package key
 
 import (
@@ -14,10 +13,10 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// Name is the namespace and name of an object whose kind is clear from where it stands.
+// Name is the namespace and name of an object whose kind is known from context.
 type Name struct{ Namespace, Name string }
 
-// In is the name of an object that is referred to from namespace own and may say another.
+// In resolves a reference with an optional namespace, which defaults to own.
 func In[N, M ~string](own string, other *N, named M) Name {
 	if other != nil && *other != "" {
 		own = string(*other)
@@ -25,16 +24,16 @@ func In[N, M ~string](own string, other *N, named M) Name {
 	return Name{own, string(named)}
 }
 
-// String is namespace/name.
+// String returns namespace/name.
 func (n Name) String() string { return n.Namespace + "/" + n.Name }
 
-// ParseName reads what String wrote; false if it did not.
+// ParseName parses namespace/name and reports whether it is well formed.
 func ParseName(s string) (Name, bool) {
 	namespace, name, is := strings.Cut(s, "/")
 	return Name{Namespace: namespace, Name: name}, is && namespace != "" && name != "" && !strings.Contains(name, "/")
 }
 
-// Object is the key of the object of that kind.
+// Object returns the key of the object with this name and the given kind.
 func (n Name) Object(k object.Kind) object.Key {
 	return object.Key{Kind: k, Namespace: n.Namespace, Name: n.Name}
 }
@@ -44,16 +43,16 @@ func (n Name) Compare(o Name) int {
 	return cmp.Or(cmp.Compare(n.Namespace, o.Namespace), cmp.Compare(n.Name, o.Name))
 }
 
-// Port is one port of one Gateway: what Envoy knows as one listener.
+// Port is one port of a Gateway. It corresponds to one Envoy listener.
 type Port struct {
 	Gateway Name
-	Port    uint32 // as the Gateway says it
+	Port    uint32 // as written in the Gateway spec
 }
 
-// String is the listener's name, <namespace>/<gateway>/<port>.
+// String returns the Envoy listener name, <namespace>/<gateway>/<port>.
 func (p Port) String() string { return fmt.Sprintf("%s/%d", p.Gateway, p.Port) }
 
-// Parent is what routes attach to: a Gateway or a ListenerSet.
+// Parent identifies a Gateway or ListenerSet that routes attach to.
 type Parent struct {
 	Kind object.Kind
 	Name
@@ -65,15 +64,15 @@ type Section struct {
 	Section string
 }
 
-// Table is one route table: all HTTP sections of a port, or one HTTPS section.
+// Table identifies a route table. The HTTP listeners of a port share one; each HTTPS listener has its
+// own.
 type Table struct {
 	Port
 	Name string // <namespace>/<gateway>/<port>, or for HTTPS …/<section>, or …/<namespace>/<listenerset>/<section>
 }
 
-// NewTable names the table of a section, which is of a ListenerSet unless set is zero.
-// The names of HTTP and HTTPS tables cannot meet: a section's name that could be taken
-// for a port gets a dot, with which no section's name begins.
+// NewTable returns the route table of a listener. set is zero for a Gateway's own listeners. A numeric
+// HTTPS listener name gets a leading dot, so that it cannot collide with an HTTP port's table.
 func NewTable(p Port, set Name, section string, secure bool) Table {
 	switch {
 	case !secure:
@@ -86,7 +85,7 @@ func NewTable(p Port, set Name, section string, secure bool) Table {
 	return Table{p, p.Gateway.String() + "/" + section}
 }
 
-// Secure reports whether it is that of an HTTPS section.
+// Secure reports whether the table belongs to an HTTPS listener.
 func (t Table) Secure() bool { return t.Name != t.Port.String() }
 
 // Host is one host of one table: exact, "*.x" or "*", in lower case.
@@ -100,11 +99,11 @@ func (h Host) Compare(o Host) int {
 	return cmp.Or(cmp.Compare(h.Table.Name, o.Table.Name), cmp.Compare(h.Host, o.Host))
 }
 
-// Service is one port of one Service, as what speaks to it does.
+// Service identifies a cluster: a Service port and the options for connecting to it.
 type Service struct {
 	Service Name
 	Port    uint32
-	Client  Name // the Gateway whose certificate is shown; zero: none is
+	Client  Name // the Gateway that presents a client certificate, if any
 	HTTP2   bool // use HTTP/2 although the port's appProtocol does not select it
 }
 
@@ -127,13 +126,13 @@ func (s Service) Base() Service { return Service{Service: s.Service, Port: s.Por
 // Compare orders by the cluster's name.
 func (s Service) Compare(o Service) int { return cmp.Compare(s.Cluster(), o.Cluster()) }
 
-// Placed is a thing in one scope.
+// Placed qualifies a key with the scope of the proxies that receive it.
 type Placed[K comparable] struct {
 	Scope scope.Scope
 	Of    K
 }
 
-// Sorted is the keys of a map in the order of compare.
+// Sorted returns the keys of m, sorted by compare.
 func Sorted[K comparable, V any](m map[K]V, compare func(a, b K) int) []K {
 	keys := make([]K, 0, len(m))
 	for k := range m {
@@ -143,8 +142,8 @@ func Sorted[K comparable, V any](m map[K]V, compare func(a, b K) int) []K {
 	return keys
 }
 
-// Oldest is the one of the lowest age, then the first by namespace and name; zero: there
-// are none.
+// Oldest returns the name with the earliest creation time, breaking ties by namespace and name. It
+// returns the zero Name for an empty map.
 func Oldest(created map[Name]int64) Name {
 	var first Name
 	for i, n := range Sorted(created, Name.Compare) {

@@ -1,7 +1,6 @@
-// Package quota shares a bound among members by age: who comes first has, until the sum is
-// above the bound; the rest has nothing. What it costs to change one member is logarithmic in
-// their number, and linear in how many others that lets in or leaves out. It knows nothing of
-// what is shared, and is not safe for concurrent use.
+// Package quota grants requests from oldest to newest until their total exceeds a limit, and denies
+// the rest. An update takes time logarithmic in the number of members, plus time linear in the number
+// of grants that change. It is not safe for concurrent use.
 package quota
 
 import (
@@ -9,26 +8,25 @@ import (
 	"slices"
 )
 
-// Bid is what a member asks for: something of its own, and items that cost once, however
-// many members ask for them.
+// Bid is one member's request for quota.
 type Bid[I comparable] struct {
 	Age   int64 // lower is older
-	Own   int64 // at least 0
-	Items []I   // each once
+	Own   int64 // cost that is not shared; must not be negative
+	Items []I   // distinct items, each charged once however many members use it
 }
 
-// Account is the members among whom one bound is shared.
+// Account divides one quota among its members.
 type Account[M, I comparable] struct {
 	bound   int64
 	cost    func(I) int64
 	compare func(a, b M) int
 	bids    map[M]Bid[I]
-	tree    tree[M]        // of those that do not exceed the bound alone
-	users   map[I]*tree[M] // likewise
+	tree    tree[M]        // the members whose request fits the limit by itself
+	users   map[I]*tree[M] // the same members, by item
 }
 
-// New makes an account of no members. cost is what an item costs, always the same, and at least
-// 0; compare orders members of the same age.
+// New returns an empty tracker. cost must return a constant, non-negative cost for each item. compare
+// orders members of the same age.
 func New[M, I comparable](bound int64, cost func(I) int64, compare func(a, b M) int) *Account[M, I] {
 	return &Account[M, I]{
 		bound: bound, cost: cost, compare: compare,
@@ -36,10 +34,10 @@ func New[M, I comparable](bound int64, cost func(I) int64, compare func(a, b M) 
 	}
 }
 
-// Len is the number of members.
+// Len returns the number of members.
 func (a *Account[M, I]) Len() int { return len(a.bids) }
 
-// alone is what a bid costs if nobody else asks for its items.
+// alone returns the cost of a request if no other member shares its items.
 func (a *Account[M, I]) alone(b Bid[I]) int64 {
 	sum := b.Own
 	for _, i := range b.Items {
@@ -48,11 +46,11 @@ func (a *Account[M, I]) alone(b Bid[I]) int64 {
 	return sum
 }
 
-// Alone is what a member would cost by itself.
+// Alone returns the cost of m's request if no other member shares its items.
 func (a *Account[M, I]) Alone(m M) int64 { return a.alone(a.bids[m]) }
 
-// Has reports whether a member has what it asks for. One that exceeds the bound alone never
-// has, and takes nothing from those after it.
+// Has reports whether m's request is granted. A request that exceeds the limit by itself is denied and
+// does not count against newer requests.
 func (a *Account[M, I]) Has(m M) bool {
 	b, there := a.bids[m]
 	if !there || a.alone(b) > a.bound {
@@ -62,8 +60,7 @@ func (a *Account[M, I]) Has(m M) bool {
 	return first == nil || a.tree.order(place[M]{b.Age, m}, first.at) < 0
 }
 
-// Put makes m a member, or changes what it asks for, and returns the other members who have
-// what they ask for since and had not, or the other way round.
+// Put sets m's request. It returns the other members that gained or lost their grant.
 func (a *Account[M, I]) Put(m M, b Bid[I]) (others []M) {
 	if old, there := a.bids[m]; there && old.Age == b.Age && old.Own == b.Own && slices.Equal(old.Items, b.Items) {
 		return nil
@@ -75,7 +72,7 @@ func (a *Account[M, I]) Put(m M, b Bid[I]) (others []M) {
 	})
 }
 
-// Remove makes m no member, and returns what Put does.
+// Remove deletes m's request. It returns the other members that gained or lost their grant.
 func (a *Account[M, I]) Remove(m M) (others []M) {
 	return a.change(m, func() {
 		a.withdraw(m)
@@ -102,7 +99,7 @@ func (a *Account[M, I]) change(m M, do func()) (others []M) {
 	return others
 }
 
-// cut is the place of the first member who has nothing; nil: each has.
+// cut returns the position at which the total first exceeds the limit, or nil.
 func (a *Account[M, I]) cut() *place[M] {
 	if n := a.tree.over(a.bound); n != nil {
 		return &n.at
@@ -142,7 +139,7 @@ func (a *Account[M, I]) withdraw(m M) {
 	a.tree.remove(at)
 }
 
-// pass has the first of an item's users pay its cost, whoever that is before and after do.
+// pass calls do, and moves an item's cost to its oldest user if that user changed.
 func (a *Account[M, I]) pass(users *tree[M], cost int64, do func()) {
 	before := users.first()
 	do()
@@ -158,7 +155,7 @@ func (a *Account[M, I]) pass(users *tree[M], cost int64, do func()) {
 	}
 }
 
-// place is where a member stands.
+// place is the sort key of a member.
 type place[M comparable] struct {
 	age    int64
 	member M

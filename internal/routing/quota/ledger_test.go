@@ -12,12 +12,12 @@ import (
 
 const bound = 100
 
-// cost is another one for each item.
+// cost gives each item a different cost.
 func cost(item string) int64 { return 3 + 2*int64(item[0]-'0') }
 
 type bids map[int]quota.Bid[string]
 
-// have is who has what they ask for, said plainly.
+// have is a simple reference implementation that returns the granted members.
 func (b bids) have() map[int]bool {
 	out, paid, sum, full := map[int]bool{}, map[string]bool{}, int64(0), false
 	members := make([]int, 0, len(b))
@@ -46,7 +46,7 @@ func (b bids) have() map[int]bool {
 	return out
 }
 
-func TestTheFirstHaveAndOthersAreTold(t *testing.T) {
+func TestTrackerAgreesWithReferenceImplementation(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		a, want := quota.New[int, string](bound, cost, cmp.Compare[int]), bids{}
@@ -81,7 +81,7 @@ func TestTheFirstHaveAndOthersAreTold(t *testing.T) {
 			}
 			slices.Sort(told)
 			if !slices.Equal(told, differ) {
-				t.Fatalf("seed %d, step %d: told of %v, want %v", seed, step, told, differ)
+				t.Fatalf("seed %d, step %d: changed members = %v, want %v", seed, step, told, differ)
 			}
 			if a.Len() != len(want) {
 				t.Fatalf("seed %d, step %d: %d members, want %d", seed, step, a.Len(), len(want))
@@ -90,7 +90,7 @@ func TestTheFirstHaveAndOthersAreTold(t *testing.T) {
 	}
 }
 
-// TestTheCostIsLogarithmic counts comparisons, of which a full count would need thousands.
+// A linear scan would need thousands of comparisons.
 func TestTheCostIsLogarithmic(t *testing.T) {
 	compared := 0
 	a := quota.New[int, string](1<<40, cost, func(x, y int) int { compared++; return cmp.Compare(x, y) })
@@ -99,7 +99,7 @@ func TestTheCostIsLogarithmic(t *testing.T) {
 	}
 	compared = 0
 	a.Put(5_000, quota.Bid[string]{Own: 2, Items: []string{"1 for all"}})
-	a.Put(0, quota.Bid[string]{Own: 2}) // who paid
+	a.Put(0, quota.Bid[string]{Own: 2}) // member 0 was charged for the shared item
 	if !a.Has(5_000) || compared > 1_000 {
 		t.Errorf("%d comparisons", compared)
 	}

@@ -1,7 +1,7 @@
 package quota
 
-// tree is places in their order with weights, of which the sum up to a place is found as fast
-// as a place: a treap, whose nodes know the sum of their branches.
+// tree is a treap of weighted positions. Each node stores the total weight of its subtree, so prefix
+// sums take logarithmic time.
 type tree[M comparable] struct {
 	root    *node[M]
 	compare func(a, b M) int
@@ -11,7 +11,7 @@ type tree[M comparable] struct {
 type node[M comparable] struct {
 	at          place[M]
 	weight, sum int64
-	rank        uint64 // below that of what it hangs on
+	rank        uint64 // heap priority; lower than the parent's
 	left, right *node[M]
 }
 
@@ -24,7 +24,7 @@ func (n *node[M]) total() int64 {
 
 func (n *node[M]) count() { n.sum = n.weight + n.left.total() + n.right.total() }
 
-// add adds a weight to a place, which it makes if it is not there.
+// add adds weight to a position, inserting the position if needed.
 func (t *tree[M]) add(at place[M], weight int64) { t.root = t.insert(t.root, at, weight) }
 
 func (t *tree[M]) insert(n *node[M], at place[M], weight int64) *node[M] {
@@ -53,8 +53,7 @@ func (t *tree[M]) insert(n *node[M], at place[M], weight int64) *node[M] {
 	return n
 }
 
-// next is a number that looks random (splitmix64): it decides how deep the tree is, and
-// nothing of what comes of it.
+// next returns a pseudorandom priority (splitmix64). It affects only the shape of the tree.
 func (t *tree[M]) next() uint64 {
 	t.seed += 0x9e3779b97f4a7c15
 	z := t.seed
@@ -63,7 +62,7 @@ func (t *tree[M]) next() uint64 {
 	return z ^ z>>31
 }
 
-// remove takes a place out, with all its weight.
+// remove deletes a position and its weight.
 func (t *tree[M]) remove(at place[M]) { t.root = t.cut(t.root, at) }
 
 func (t *tree[M]) cut(n *node[M], at place[M]) *node[M] {
@@ -82,7 +81,7 @@ func (t *tree[M]) cut(n *node[M], at place[M]) *node[M] {
 	return n
 }
 
-// join makes one of two, of which every place of the first is before those of the second.
+// join merges two subtrees. Every position in a must precede every position in b.
 func join[M comparable](a, b *node[M]) *node[M] {
 	switch {
 	case a == nil:
@@ -99,7 +98,7 @@ func join[M comparable](a, b *node[M]) *node[M] {
 	return b
 }
 
-// over is the first place with which the sum is above a bound; nil: the whole is not.
+// over returns the first node whose prefix sum exceeds the limit, or nil.
 func (t *tree[M]) over(bound int64) *node[M] {
 	var found *node[M]
 	var before int64
@@ -121,7 +120,7 @@ func (t *tree[M]) first() *node[M] {
 	return n
 }
 
-// between visits the members from a place to before another, or to the end if that is nil.
+// between visits the members in [from, to). A nil to means no upper bound.
 func (t *tree[M]) between(from place[M], to *place[M], visit func(M)) {
 	t.walk(t.root, from, to, visit)
 }

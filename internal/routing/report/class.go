@@ -7,15 +7,15 @@ import (
 	"aether.io/aether/internal/routing/condition"
 )
 
-// GatewayClass is the status of a class of ours. invalid says why its parameters cannot
-// be used.
+// GatewayClass returns the status of a managed class. A non-empty invalid explains why its parameters
+// are unusable.
 func GatewayClass(generation int64, invalid string, supportedFeatures []gatewayv1.SupportedFeature) *gatewayv1.GatewayClassStatus {
 	kind, reason := gatewayv1.GatewayClassConditionStatusAccepted, gatewayv1.GatewayClassReasonAccepted
 	accepted := condition.True(kind, reason, "Gateways of this class are served")
 	if invalid != "" {
 		accepted = condition.False(kind, gatewayv1.GatewayClassReasonInvalidParameters, invalid)
 	}
-	// The objects were admitted by the definitions of the version that this is built with.
+	// Objects are validated against the CRD version built into this binary.
 	supported := condition.True(gatewayv1.GatewayClassConditionStatusSupportedVersion, gatewayv1.GatewayClassReasonSupportedVersion, "Gateway API "+consts.BundleVersion)
 	return &gatewayv1.GatewayClassStatus{
 		Conditions:        condition.Of(generation, accepted, supported),

@@ -15,28 +15,28 @@ import (
 	"aether.io/aether/internal/routing/gateway"
 )
 
-// Gateway is what is known of a Gateway of ours.
+// Gateway holds the inputs for a Gateway's status.
 type Gateway struct {
 	gateway.Gateway
-	Held     bool              // nothing is made of it for now, which observation explains
-	Client   condition.Problem // why it cannot show backends the certificate that it is to show
-	Sections []Section         // its own, in the order of the spec
-	Sets     int               // the ListenerSets that are attached
-	Unlisted []object.Key      // BackendTLSPolicies that apply to it and have no room to say so
-	Served   bool              // something of it can be programmed; whether it is must be observed
+	Held     bool              // the status writer adds the quarantine details
+	Client   condition.Problem // problem with the backend client certificate
+	Sections []Section         // the Gateway's own listeners, in spec order
+	Sets     int               // number of attached ListenerSets
+	Unlisted []object.Key      // policies whose status.ancestors is too full to list the Gateway
+	Served   bool              // at least one listener is published to proxies
 }
 
-// Section is what is known of one of its listeners.
+// Section holds the inputs for a listener's status.
 type Section struct {
 	gateway.Section
-	Rejected condition.Problem // why it is not accepted, other Gateways and proxies considered
-	Refs     condition.Problem // why its references are not good
-	Unmapped bool              // what is in front of its Gateway has no port for it yet
+	Rejected condition.Problem // for Accepted=False, including port conflicts and Envoy validation
+	Refs     condition.Problem // for ResolvedRefs=False
+	Unmapped bool              // the Gateway's Service does not expose the port yet
 	Attached int
-	Served   bool // it can be programmed; whether it is must be observed
+	Served   bool // the listener is published to proxies
 }
 
-// Status is the Gateway's status.
+// Status returns the Gateway's status.
 func (g Gateway) Status() *gatewayv1.GatewayStatus {
 	value := &gatewayv1.GatewayStatus{Addresses: addresses(g.Addresses), AttachedListenerSets: new(int32(g.Sets))}
 	for _, s := range g.Sections {
@@ -51,7 +51,7 @@ func (g Gateway) Status() *gatewayv1.GatewayStatus {
 	return value
 }
 
-// maxAddresses is what the list of a GatewayStatus holds.
+// maxAddresses is the Gateway API's limit on status.addresses.
 const maxAddresses = 16
 
 func addresses(published []string) []gatewayv1.GatewayStatusAddress {
@@ -66,8 +66,8 @@ func addresses(published []string) []gatewayv1.GatewayStatusAddress {
 	return list
 }
 
-// accepted: a Gateway with some valid listeners is accepted for those, and says which
-// are not. Those of ListenerSets count, for they are the Gateway's.
+// accepted returns the Accepted condition. One valid listener suffices, even if it comes from a
+// ListenerSet. The message names the invalid listeners.
 func (g Gateway) accepted() metav1.Condition {
 	notes := slices.Clone(g.Idle)
 	if len(g.Unlisted) > 0 {
@@ -90,7 +90,7 @@ func (g Gateway) accepted() metav1.Condition {
 	return condition.True(kind, invalid, noting(listeners, notes))
 }
 
-// standing adds to why it is not as it should be that it is served even so.
+// standing extends an error message if the Gateway is served with last known good parameters.
 func (g Gateway) standing(message string) string {
 	if !g.Stands {
 		return message
@@ -98,7 +98,7 @@ func (g Gateway) standing(message string) string {
 	return message + "; the Gateway is still served with its last known good parameters"
 }
 
-// maxNamed is the number of objects or hosts that a message names.
+// maxNamed limits the number of objects or hosts named in one message.
 const maxNamed = 8
 
 // Abbreviate joins the first few items of a list and counts the rest.
@@ -117,12 +117,12 @@ func policies(list []object.Key) string {
 	return "policies " + Abbreviate(names)
 }
 
-// noting adds to a message what else there is to know.
+// noting appends notes to a message. Package analyze splits them off at the first "; ".
 func noting(message string, notes []string) string {
 	return strings.Join(slices.Concat([]string{message}, notes), "; ")
 }
 
-// programmed is Unknown if there is something to observe.
+// programmed returns the Programmed condition, which is Unknown if it depends on proxies.
 func (g Gateway) programmed() metav1.Condition {
 	kind := gatewayv1.GatewayConditionProgrammed
 	switch {
@@ -140,7 +140,7 @@ func (g Gateway) programmed() metav1.Condition {
 
 func (g Gateway) resolved() metav1.Condition {
 	kind := gatewayv1.GatewayConditionResolvedRefs
-	if !g.Client.IsZero() { // has no listener's condition to stand in
+	if !g.Client.IsZero() { // checked first, because no listener condition reports it
 		return condition.False(kind, g.Client.Reason, g.Client.Message)
 	}
 	if bad := named(g.Sections, func(s Section) bool { return !s.Refs.IsZero() }); bad != "" {
@@ -149,7 +149,7 @@ func (g Gateway) resolved() metav1.Condition {
 	return condition.True(kind, gatewayv1.GatewayReasonResolvedRefs, "every reference is resolved")
 }
 
-// named is the names of the sections for which is says true.
+// named returns the comma-separated names of the listeners that satisfy the predicate.
 func named(sections []Section, is func(Section) bool) string {
 	var list []string
 	for _, s := range sections {

@@ -9,8 +9,8 @@ import (
 	"aether.io/aether/internal/routing/condition"
 )
 
-// MeshConfig is the status of a MeshConfig with what is in effect in its namespace.
-// Whether it is projected and applied is for others to say.
+// MeshConfig returns the status of a MeshConfig, including its namespace's effective settings. The
+// controller adds the conditions about projection and rollout.
 func MeshConfig(o *configv1.MeshConfig, generation int64, e meshconfig.Effective) *configv1.MeshConfigStatus {
 	unknown := condition.False(configv1.MeshConfigUnknownFields, configv1.MeshConfigReasonNone, "every field is known")
 	if len(o.UnknownFields) > 0 {
@@ -24,8 +24,8 @@ func MeshConfig(o *configv1.MeshConfig, generation int64, e meshconfig.Effective
 	}
 }
 
-// Refused is the status of a MeshConfig that is not in effect as it is written, which the
-// reason says with what is in effect instead; o is nil if nothing of it ever was.
+// Refused returns the status of an invalid MeshConfig, and a message that names the settings in effect
+// instead. o is the last known good version, or nil.
 func Refused(o *configv1.MeshConfig, generation int64, e meshconfig.Effective, why string) (status *configv1.MeshConfigStatus, reason string) {
 	instead := "the inherited settings are in effect"
 	if o != nil {

@@ -1,6 +1,5 @@
-// Package report writes the statuses of objects as far as objects decide them. It is
-// given what was found out and finds out nothing. A condition that only observation can
-// decide is Unknown here, and comes with the requirements that must be observed.
+// Package report builds object statuses from the results of translation. A condition that depends on
+// proxies is left Unknown, along with the requirements that the controller must check.
 package report
 
 import (
@@ -12,22 +11,22 @@ import (
 	"aether.io/aether/internal/routing/condition"
 )
 
-// Status is what is to be said of one object.
+// Status is the part of an object's status that depends only on configuration.
 type Status struct {
 	Key        object.Key
-	Generation int64 // of the newest object, also while an older one is in effect
-	// UID is the newest object's: what is said of it must not be taken for what is said of
-	// another of the same name. Empty of one that is gone, and where the source gives none.
+	Generation int64 // of the newest version, even while an older one is in effect
+	// UID distinguishes the object from earlier ones with the same name. It is empty if the object was
+	// deleted or the source has no UIDs.
 	UID types.UID
-	// Value is *gatewayv1.GatewayClassStatus, *gatewayv1.GatewayStatus, *gatewayv1.ListenerSetStatus, *gatewayv1.RouteStatus
-	// (only the parents that are ours), *gatewayv1.PolicyStatus (only the ancestors that are
-	// ours) or *configv1.MeshConfigStatus. It is immutable and
-	// no condition in it has a lastTransitionTime. Nil: the object is gone, or no longer ours.
+	// Value points to a GatewayClassStatus, GatewayStatus, ListenerSetStatus, RouteStatus,
+	// PolicyStatus or MeshConfigStatus. It lists only this controller's parents and ancestors, has no
+	// lastTransitionTime, and must not be modified. It is nil if the object was deleted or is no
+	// longer managed.
 	Value any
-	// Refused is why the newest object is not in effect, for people, with what is instead: of
-	// a MeshConfig only. Live is then what must be live for that.
+	// Refused explains why the newest version of a MeshConfig is not in effect. The requirements then
+	// refer to the fallback settings. It is empty for other kinds.
 	Refused string
-	Live    []Requirement // what must be live in proxies for the parts of it to be in effect
+	Live    []Requirement // resources that proxies must apply
 	Causes  []Cause       // routes only: the fields that cause failed conditions
 }
 
@@ -38,11 +37,11 @@ type Cause struct {
 	condition.Problem
 }
 
-// Requirement is what proxies must run for one part of a status to be in effect.
+// Requirement lists the resources that proxies must apply for part of an object to take effect.
 type Requirement struct {
 	Scope     scope.Scope
-	Section   string          // Gateway, ListenerSet: the listener's name; <namespace>/<listenerset>/<name> if it is not its own
-	Parent    int             // HTTPRoute: index in Value.Parents
+	Section   string          // listener name; <namespace>/<listenerset>/<name> for a ListenerSet's listener in a Gateway status
+	Parent    int             // for routes, the index in Value.Parents
 	Resources []resource.Name // sorted
-	Port      uint32          // must be bound; 0: none
+	Port      uint32          // port that must be bound, or zero
 }

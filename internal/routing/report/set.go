@@ -10,29 +10,28 @@ import (
 	"aether.io/aether/internal/routing/condition"
 )
 
-// parentNotProgrammed is a reason that the API names in the text of
-// ListenerSetConditionProgrammed and has no constant for.
+// parentNotProgrammed is a reason that the Gateway API documents without defining a constant.
 const parentNotProgrammed = "ParentNotProgrammed"
 
-// Set is what is known of a ListenerSet that names a Gateway of ours.
+// Set holds the inputs for a ListenerSet's status.
 type Set struct {
 	Generation int64
-	Held       bool              // nothing is made of it for now, which observation explains
-	Allowed    bool              // by the Gateway
+	Held       bool              // the status writer adds the quarantine details
+	Allowed    bool              // the Gateway allows the ListenerSet
 	Parent     condition.Problem // why the Gateway is not accepted
 	Unusable   condition.Problem // why the Gateway can never be programmed
-	Sections   []Section         // its own, in the order of the spec
+	Sections   []Section         // the ListenerSet's listeners, in spec order
 }
 
-// Accepted reports whether it counts as attached: some of its listeners can be served.
+// Accepted reports whether the ListenerSet counts as attached to its Gateway.
 func (s Set) Accepted() bool {
 	return s.Allowed && s.Parent.IsZero() && (s.Held || slices.ContainsFunc(s.Sections, s.good))
 }
 
-// good: one that cannot be served for want of a certificate is not, though it is valid.
+// good reports whether a listener is usable. A valid listener without a certificate is not.
 func (s Set) good(l Section) bool { return l.Rejected.IsZero() && (l.Served || !s.Unusable.IsZero()) }
 
-// Status is the ListenerSet's status. It says nothing of listeners that are not its own.
+// Status returns the ListenerSet's status, which covers only its own listeners.
 func (s Set) Status() *gatewayv1.ListenerSetStatus {
 	value := &gatewayv1.ListenerSetStatus{Conditions: condition.Of(s.Generation, s.accepted(), s.programmed())}
 	for _, l := range s.Sections {
@@ -58,7 +57,7 @@ func (s Set) accepted() metav1.Condition {
 	return condition.True(kind, gatewayv1.ListenerSetReasonAccepted, "every listener is valid")
 }
 
-// programmed is Unknown if there is something to observe.
+// programmed returns the Programmed condition, which is Unknown if it depends on proxies.
 func (s Set) programmed() metav1.Condition {
 	kind := gatewayv1.ListenerSetConditionProgrammed
 	switch {

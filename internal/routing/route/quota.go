@@ -86,7 +86,7 @@ func (r *Routes) checkQuota(c *incremental.Cell, k object.Key, b binding) condit
 		amount(alone), why, amount(r.config.SharedMemory))
 }
 
-// amount is a number of bytes as people read it.
+// amount formats a number of bytes in Ki or Mi.
 func amount(n int64) string {
 	if n < 1<<20 {
 		return fmt.Sprintf("%dKi", (n+1<<10-1)>>10)

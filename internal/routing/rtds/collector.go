@@ -14,22 +14,23 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Collector is what proxies export to. The zero Collector is none.
+// Collector is the OpenTelemetry collector that proxies export to. The zero value disables export.
 type Collector struct {
 	Host string
 	Port uint32
 	TLS  bool
-	// ServerName is what its certificate must be for; with TLS it is needed, and no address.
+	// ServerName is the DNS name to verify in the collector's certificate. TLS requires it.
 	ServerName string
-	// Authorities is the ConfigMap of the release namespace that has them; empty: TrustFile.
+	// Authorities names a ConfigMap with CA certificates in the release namespace. If it is empty,
+	// TrustFile is used.
 	Authorities string
-	TrustFile   string // PEM bundle beside each proxy
+	TrustFile   string // path of a PEM bundle on each proxy
 }
 
-// IsZero reports whether there is none.
+// IsZero reports whether no collector is configured.
 func (t Collector) IsZero() bool { return t == Collector{} }
 
-// Check tells what is wrong with it.
+// Check validates the settings.
 func (t Collector) Check() error {
 	switch {
 	case t.IsZero():
@@ -54,14 +55,14 @@ func (t Collector) model() envoy.Collector {
 	return m
 }
 
-// shipCollector gives a scope the collector's cluster and the authorities that it is
-// verified by. While there are none, nothing is exported; nobody is believed in their place.
+// shipCollector publishes the collector's cluster and CA bundle in a scope. While the bundle is
+// missing, exports fail; there is no fallback to other CAs.
 func (l *Layers) shipCollector(c *incremental.Cell, s scope.Scope) []resource.Name {
 	if l.config.Collector.IsZero() {
 		return nil
 	}
 	cluster, err := l.config.Collector.model().Resource()
-	if err != nil { // it was checked when the graph was made
+	if err != nil { // not expected: routing.New validated the collector
 		return nil
 	}
 	l.put(c, s, cluster)
@@ -73,7 +74,8 @@ func (l *Layers) shipCollector(c *incremental.Cell, s scope.Scope) []resource.Na
 	return names
 }
 
-// authorities is the collector's as a secret; nil: there are none, or the ConfigMap is bad.
+// authorities returns the collector's CA bundle as a secret, or nil if it is unset, missing or
+// invalid.
 func (l *Layers) authorities(c *incremental.Cell) *resource.Resource {
 	if l.config.Collector.Authorities == "" {
 		return nil

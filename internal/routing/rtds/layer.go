@@ -1,7 +1,5 @@
-// Package rtds is the part of the routing graph that keeps runtime layers: what proxies
-// of one scope are told that no listener or route is rebuilt for, as the mesh
-// configuration of each Gateway's namespace says. Which Gateways and tables there are
-// comes from outside.
+// Package rtds computes the Envoy runtime layer of each scope. The layer carries MeshConfig settings
+// and connection limits, so that they can change without rebuilding listeners or routes.
 package rtds
 
 import (
@@ -19,23 +17,23 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Config is what is the same for every layer.
+// Config holds the settings common to all layers.
 type Config struct {
-	ReleaseNamespace string            // whose MeshConfig every namespace inherits
-	System           meshconfig.System // what MeshConfigs inherit in the end
+	ReleaseNamespace string            // every namespace inherits this namespace's MeshConfig
+	System           meshconfig.System // defaults for fields that no MeshConfig sets
 	Collector        Collector
 }
 
-// Layers is every runtime layer.
+// Layers computes all runtime layers. The caller fills its groups.
 type Layers struct {
-	// Gateways is the served Gateways of each scope, which has a layer as long as it has
-	// one; the shared pool always has.
+	// Gateways holds the served Gateways of each scope. A dedicated scope has a layer only while it
+	// has a Gateway.
 	Gateways incremental.Group[scope.Scope, key.Name, struct{}]
-	// Scopes is the scopes of each served Gateway, by namespace; "": of all.
+	// Scopes holds the scopes of each served Gateway, by namespace. The key "" covers all namespaces.
 	Scopes incremental.Group[string, key.Name, []scope.Scope]
-	// Tables is the tables of each scope whose requests are logged.
+	// Tables holds the route tables in use in each scope.
 	Tables incremental.Group[scope.Scope, key.Table, struct{}]
-	// Limits is the connections that each scope's listeners hold.
+	// Limits holds the connection limit of each listener in each scope.
 	Limits incremental.Group[scope.Scope, key.Port, uint32]
 
 	config  Config
@@ -46,29 +44,29 @@ type Layers struct {
 	layer     *incremental.Formula[scope.Scope, []resource.Name]
 }
 
-// New adds the formulas of runtime layers to a sheet, above those of what fills its
-// groups; put takes what is to be served.
+// New adds the runtime layer collections to a graph. Call it after creating the collections that fill
+// the groups. put publishes a resource.
 func New(s *incremental.Sheet, c Config, entries *store.Entries, put func(*incremental.Cell, scope.Scope, *resource.Resource)) *Layers {
 	l := &Layers{config: c, entries: entries, put: put}
 	l.effective = incremental.NewFormula(s, l.computeEffective)
 	l.layer = incremental.NewFormula(s, l.computeLayer)
 	l.Gateways.Want(l.layer)
-	l.layer.Pin(scope.SharedPool()) // a world that always exists
+	l.layer.Pin(scope.SharedPool()) // the shared pool always has a layer
 	return l
 }
 
-// Effective is the mesh configuration in effect in a namespace.
+// Effective returns the mesh configuration in effect in a namespace.
 func (l *Layers) Effective(c *incremental.Cell, namespace string) meshconfig.Effective {
 	return l.effective.Get(c, namespace).Effective
 }
 
-// Get is the name of the layer of a scope; none if there is none.
+// Get returns the resource names of a scope's runtime layer and collector.
 func (l *Layers) Get(c *incremental.Cell, s scope.Scope) []resource.Name { return l.layer.Get(c, s) }
 
 // effective is the mesh configuration in effect in one namespace.
 type effective struct {
 	meshconfig.Effective
-	Origin []object.Key // the objects that there are, sorted
+	Origin []object.Key // the contributing MeshConfigs, sorted
 }
 
 func (l *Layers) computeEffective(c *incremental.Cell, namespace string) effective {
@@ -91,8 +89,8 @@ func (l *Layers) computeEffective(c *incremental.Cell, namespace string) effecti
 	return out
 }
 
-// computeLayer makes the runtime layer of a scope: how each table is logged, by the
-// configuration of its Gateway's namespace.
+// computeLayer publishes the runtime layer of a scope. Each route table uses the telemetry settings of
+// its Gateway's namespace.
 func (l *Layers) computeLayer(c *incremental.Cell, s scope.Scope) []resource.Name {
 	m := envoy.Runtime{
 		AccessLogs: map[string]envoy.AccessLog{}, Traces: map[string]float64{}, PodStats: map[string]bool{}, Connections: map[string]uint32{},
@@ -112,15 +110,15 @@ func (l *Layers) computeLayer(c *incremental.Cell, s scope.Scope) []resource.Nam
 		m.Origin = append(m.Origin, e.Origin...)
 	}
 	r, err := m.Resource()
-	if err != nil { // its numbers were validated with the objects, and its names are ours
+	if err != nil { // not expected: the values are validated and the names are generated
 		return nil
 	}
 	l.put(c, s, r)
 	return append([]resource.Name{r.Name}, l.shipCollector(c, s)...)
 }
 
-// ScopesOf is the scopes with a Gateway in the namespace; for the release namespace, from
-// which every other inherits, it is all of them.
+// ScopesOf returns the scopes that a namespace's MeshConfig affects. For the release namespace, that
+// is every scope.
 func (l *Layers) ScopesOf(c *incremental.Cell, namespace string) []scope.Scope {
 	found := map[scope.Scope]struct{}{}
 	if namespace == l.config.ReleaseNamespace {

@@ -9,8 +9,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Allows reports whether g, which is in the namespace of to, lets a Gateway API object of
-// kind from in namespace own refer to the core object to.
+// GrantAllows reports whether g lets Gateway API objects of kind from, in namespace own, reference the
+// core object to. The grant must be in the target's namespace.
 func GrantAllows(g *gatewayv1.ReferenceGrant, from object.Kind, own string, kind object.Kind, to key.Name) bool {
 	return allowsFrom(g, from, own) && allowsTo(g, kind, to.Name)
 }
@@ -24,7 +24,7 @@ func allowsFrom(g *gatewayv1.ReferenceGrant, kind object.Kind, namespace string)
 	return false
 }
 
-// allowsTo: no name, or an empty one, is every object of the kind.
+// allowsTo reports whether g covers the target. An entry without a name covers the whole kind.
 func allowsTo(g *gatewayv1.ReferenceGrant, kind object.Kind, name string) bool {
 	for _, t := range g.Spec.To {
 		named := string(ptr.Deref(t.Name, ""))

@@ -1,6 +1,4 @@
-// Package store is where objects enter the routing graph: what is seen under each key,
-// what is computed for as long as it is there, and which objects may refer to which. It
-// makes nothing of them.
+// Package store holds the input objects of the routing graph and evaluates ReferenceGrants.
 package store
 
 import (
@@ -14,18 +12,18 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Entry is an object as the units see it.
+// Entry is an object with its validation and quarantine state.
 type Entry struct {
-	Object     object.Object // nil: none was ever admitted
-	Generation int64         // of the newest object, which may not be this one, nor admitted
-	UID        types.UID     // likewise
-	Refused    string        // why what is written now is not this object; empty if it is
-	RefusedAt  int64         // generation of what is refused; 0: nothing is, or it is not known
-	// Held says that nothing may be made of the object, though it exists and has a status.
+	Object     object.Object // the version in effect; nil if no version was ever valid
+	Generation int64         // of the newest version, which may differ from Object
+	UID        types.UID     // of the newest version
+	Refused    string        // why the newest version failed validation, if it did
+	RefusedAt  int64         // zero if no version is rejected or its generation is unknown
+	// Held means that the object gets a status but must not generate resources.
 	Held bool
 }
 
-// Entries is every object there is.
+// Entries holds all input objects.
 type Entries struct {
 	objects incremental.Input[object.Key, Entry]
 	rooted  map[object.Key]struct{}
@@ -33,7 +31,7 @@ type Entries struct {
 	grants  incremental.Group[string, string, *gatewayv1.ReferenceGrant] // by namespace
 }
 
-// Root is a formula by name, of any value.
+// Root is a collection that has a node for every object of a kind.
 type Root[K comparable] interface {
 	Pin(K)
 	Unpin(K)
@@ -45,15 +43,14 @@ type byName struct{ root Root[key.Name] }
 func (r byName) Pin(k object.Key)   { r.root.Pin(key.Name{Namespace: k.Namespace, Name: k.Name}) }
 func (r byName) Unpin(k object.Key) { r.root.Unpin(key.Name{Namespace: k.Namespace, Name: k.Name}) }
 
-// New adds what reads ReferenceGrants to a sheet.
+// New returns an empty store and adds the ReferenceGrant index to a graph.
 func New(s *incremental.Sheet) *Entries {
 	e := &Entries{rooted: map[object.Key]struct{}{}, roots: map[object.Kind][]Root[object.Key]{}}
 	e.Root(object.ReferenceGrant, incremental.NewFormula(s, e.computeGrant))
 	return e
 }
 
-// Root has formulas computed for as long as an object of that kind exists. It must be
-// called before the first Set.
+// Root makes each collection compute a node for every object of a kind. Call it before the first Set.
 func (e *Entries) Root(kind object.Kind, list ...Root[key.Name]) {
 	for _, r := range list {
 		e.RootByKey(kind, byName{r})
@@ -65,7 +62,7 @@ func (e *Entries) RootByKey(kind object.Kind, list ...Root[object.Key]) {
 	e.roots[kind] = append(e.roots[kind], list...)
 }
 
-// Set makes what is seen under k.
+// Set stores the entry for k.
 func (e *Entries) Set(k object.Key, seen Entry) {
 	e.objects.Set(k, seen)
 	if _, known := e.rooted[k]; !known {
@@ -76,7 +73,7 @@ func (e *Entries) Set(k object.Key, seen Entry) {
 	}
 }
 
-// Delete makes nothing seen under k.
+// Delete removes the entry for k.
 func (e *Entries) Delete(k object.Key) {
 	e.objects.Delete(k)
 	if _, known := e.rooted[k]; known {
@@ -87,14 +84,14 @@ func (e *Entries) Delete(k object.Key) {
 	}
 }
 
-// See reads an object that has a status: it is there even while nothing may be made of it.
+// See returns an object and its entry, even if it is quarantined. Use it to compute status.
 func See[T object.Object](e *Entries, c *incremental.Cell, k object.Key) (T, Entry, bool) {
 	seen, there := e.objects.Get(c, k)
 	o, typed := seen.Object.(T)
 	return o, seen, there && typed
 }
 
-// Get reads an object to make something of it; it is the zero T if there is none.
+// Get returns an object, or false if it is missing or quarantined without a replacement.
 func Get[T object.Object](e *Entries, c *incremental.Cell, k object.Key) (T, bool) {
 	o, seen, there := See[T](e, c, k)
 	if !there || seen.Held {
@@ -104,7 +101,7 @@ func Get[T object.Object](e *Entries, c *incremental.Cell, k object.Key) (T, boo
 	return o, true
 }
 
-// Refused is why what is written now under k is not what is seen there; empty if it is.
+// Refused returns the reason why the newest version of k failed validation, or "".
 func (e *Entries) Refused(c *incremental.Cell, k object.Key) string {
 	seen, _ := e.objects.Get(c, k)
 	return seen.Refused

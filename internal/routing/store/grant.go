@@ -9,8 +9,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// computeGrant files a ReferenceGrant under its namespace. The API serves it in two
-// versions of one shape, of which the older is the one that is stored.
+// computeGrant indexes a ReferenceGrant by namespace. It accepts both v1 and the identical v1beta1,
+// which is the storage version.
 func (e *Entries) computeGrant(c *incremental.Cell, n key.Name) struct{} {
 	if o, there := Get[*gatewayv1.ReferenceGrant](e, c, n.Object(object.ReferenceGrant)); there {
 		e.grants.Put(c, n.Namespace, n.Name, o)
@@ -21,8 +21,8 @@ func (e *Entries) computeGrant(c *incremental.Cell, n key.Name) struct{} {
 	return struct{}{}
 }
 
-// Granted reports whether a Gateway API object of that kind in namespace from may refer
-// to the core object to. Within a namespace it always may.
+// Granted reports whether a Gateway API object of the given kind in namespace from may reference the
+// core object to. References within a namespace need no grant.
 func (e *Entries) Granted(c *incremental.Cell, kind object.Kind, from string, toKind object.Kind, to key.Name) bool {
 	if from == to.Namespace {
 		return true

@@ -13,7 +13,7 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// cut is how a table that can be reached is served.
+// cut describes how a table is split into route scopes, and which proxies receive it.
 type cut struct {
 	Live    bool
 	PerHost bool
@@ -36,8 +36,8 @@ func (t *Tables) computeCut(c *incremental.Cell, k key.Table) cut {
 	return out
 }
 
-// computeStar makes the scope of every host that has none of its own. It exists whenever
-// the table can be reached, so that a listener never waits for it.
+// computeStar publishes the default route scope, for hosts without their own. It exists whenever the
+// table is in use, so that a listener never waits for it.
 func (t *Tables) computeStar(c *incremental.Cell, k key.Table) []resource.Name {
 	how := t.cut.Get(c, k)
 	if !how.Live {
@@ -62,7 +62,7 @@ func (t *Tables) computeStar(c *incremental.Cell, k key.Table) []resource.Name {
 	return t.serve(c, how.Scopes, m)
 }
 
-// computeScope finds the scope that a host is in, and makes it if it is the host's own.
+// computeScope returns the route scope of a host, and publishes it if the host has its own.
 func (t *Tables) computeScope(c *incremental.Cell, k key.Host) []resource.Name {
 	how := t.cut.Get(c, k.Table)
 	switch {
@@ -80,8 +80,8 @@ func (t *Tables) computeScope(c *incremental.Cell, k key.Host) []resource.Name {
 	})
 }
 
-// serve hands a scope out. What is in it was validated where it was made; should the
-// whole be refused even so, it alone is missing and its requests get 404.
+// serve publishes a route scope. Its routes are already validated. If encoding still fails, only this
+// scope is omitted, and its requests get 404.
 func (t *Tables) serve(c *incremental.Cell, in []scope.Scope, m envoy.Scope) []resource.Name {
 	r, err := m.Resource()
 	if err != nil {

@@ -1,6 +1,5 @@
-// Package table is the part of the routing graph that keeps route tables: the virtual
-// hosts that routes make together, and how they are cut into scopes, which is how Envoy
-// gets them. What routes there are, and which tables can be reached, comes from outside.
+// Package table merges route matches into virtual hosts, and splits each route table into route scopes
+// (Envoy ScopedRouteConfigurations).
 package table
 
 import (
@@ -18,34 +17,33 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// maxSingleHosts is the number of hosts up to which a table is one scope, unless the
-// Gateway's parameters pin it: a larger one costs more to rebuild than the miss path of
-// scopes by host costs each request. There is no hysteresis, so that equal objects give
-// equal bytes.
+// maxSingleHosts is the most hosts that routeScopes: Auto keeps in one route scope. Above it, the cost
+// of rebuilding one large scope outweighs the per-request cost of the fallback lookup for per-host
+// scopes. There is no hysteresis, so that the output depends only on the current objects.
 const maxSingleHosts = 200
 
-// Contribution is what one object adds to one host of one table. A Gateway's own has no
-// matches and makes the host exist.
+// Contribution holds the matches that one object adds to a virtual host. A listener contributes no
+// matches; it only makes the virtual host exist.
 type Contribution struct {
 	Matches []httprule.Match
 	Origin  object.Key
 }
 
-// Reach is whether and where a table can be reached, and how its Gateway wants it cut.
+// Reach describes where a table is in use, and the layout that its Gateway requests.
 type Reach struct {
 	Live        bool
 	Scopes      []scope.Scope
 	RouteScopes configv1.RouteScopes
 }
 
-// Tables is every route table.
+// Tables computes all route tables. The caller fills its groups.
 type Tables struct {
-	// Routes is what objects contribute to each host.
+	// Routes holds the contributions to each virtual host.
 	Routes incremental.Group[key.Host, object.Key, Contribution]
-	// Sections is the sections that share each table, which exists as long as it has one.
+	// Sections holds the listeners of each table. A table exists while it has a listener.
 	Sections incremental.Group[key.Table, string, struct{}]
-	// Elsewhere is the hosts of each table's port that other tables have, sorted, as one
-	// member. What no object contributes to is answered as misdirected.
+	// Elsewhere holds one member per table: the sorted hostnames of the other tables on its port.
+	// Requests for them get 421 unless the table has that virtual host too.
 	Elsewhere incremental.Group[key.Table, struct{}, []string]
 
 	reach func(*incremental.Cell, key.Table) Reach
@@ -60,8 +58,8 @@ type Tables struct {
 	scope *incremental.Formula[key.Host, []resource.Name]
 }
 
-// New adds the formulas of tables to a sheet. reach must read only what is below them,
-// and what contributes must be below them too; put takes what is to be served.
+// New adds the table collections to a graph. Call it after creating the collections that fill the
+// groups or that usage reads. put publishes a resource.
 func New(s *incremental.Sheet, reach func(*incremental.Cell, key.Table) Reach, put func(*incremental.Cell, scope.Scope, *resource.Resource)) *Tables {
 	t := &Tables{reach: reach, put: put}
 	t.host = incremental.NewFormula(s, t.computeHost)
@@ -77,26 +75,25 @@ func New(s *incremental.Sheet, reach func(*incremental.Cell, key.Table) Reach, p
 // PerHost reports whether the table has a scope for each host.
 func (t *Tables) PerHost(c *incremental.Cell, k key.Table) bool { return t.cut.Get(c, k).PerHost }
 
-// Star is the name of the scope that holds every host without one of its own; none if
-// the table cannot be reached.
+// Star returns the name of the route scope for hosts without their own, or nil if the table is unused.
 func (t *Tables) Star(c *incremental.Cell, k key.Table) []resource.Name { return t.star.Get(c, k) }
 
-// Scope is the name of the scope that a host is in; none if its table cannot be reached.
+// Scope returns the name of a host's route scope, or nil if its table is unused.
 func (t *Tables) Scope(c *incremental.Cell, k key.Host) []resource.Name { return t.scope.Get(c, k) }
 
-// host is one virtual host and what it was made of; the zero host is none.
+// host is a virtual host and the objects that contribute to it.
 type host struct {
 	Model  envoy.VirtualHost
 	Origin []object.Key
 }
 
-// placed is a match at a host.
+// placed is a match within a virtual host.
 type placed struct {
 	httprule.Match
-	own string // what its route calls the host: *.example.com, where the listener makes it shop.example.com; empty: nothing
+	own string // the route's most specific hostname that covers the virtual host, if any
 }
 
-// compare: a route that names the host more precisely is before every other one.
+// compare orders by hostname precedence first, then by match precedence.
 func (p placed) compare(o placed) int {
 	return cmp.Or(hostname.ComparePrecedence(p.own, o.own), p.Match.Compare(o.Match))
 }
@@ -120,7 +117,7 @@ func (t *Tables) computeHost(c *incremental.Cell, k key.Host) host {
 	for _, m := range matches {
 		out.Model.Routes = append(out.Model.Routes, m.Route)
 	}
-	// A host without routes is there to answer 404; that of every name need not be.
+	// A named host without routes must exist to return 404. An empty catch-all host can be omitted.
 	if k.Host != hostname.Any || len(matches) > 0 {
 		t.hosts.Put(c, k.Table, k.Host, struct{}{})
 		if hostname.IsWildcard(k.Host) {

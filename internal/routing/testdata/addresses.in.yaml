@@ -1,4 +1,4 @@
-# Addresses cannot be chosen, but for those that are there.
+# spec.addresses may name only addresses that the installation publishes.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

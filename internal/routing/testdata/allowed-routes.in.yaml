@@ -1,4 +1,4 @@
-# Same, All and Selector; a namespace without an object has its own name as label.
+# allowedRoutes with Same, All and Selector. A namespace without a Namespace object has only its name label.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# Services spoken to by TLS: which policy of several counts, what a broken one does (never plaintext), what each says at its Gateways.
+# BackendTLSPolicy precedence and status. An invalid policy never falls back to plaintext.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# Backends that are missing, of another kind, not granted, without weight; their share is answered with 500.
+# Backends that are missing, unsupported, not granted or without weight. Their requests get 500.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

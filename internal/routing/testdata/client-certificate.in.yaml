@@ -1,4 +1,4 @@
-# Gateways that show backends a certificate have clusters of their own, but only for Services that are spoken to by TLS.
+# A Gateway with a backend client certificate gets separate clusters, but only for TLS backends.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# What GatewayParameters say of clients: the Gateway's wins field by field, and every field acts.
+# Client settings in GatewayParameters. The Gateway's settings override the class's field by field.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

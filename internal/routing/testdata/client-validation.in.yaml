@@ -1,4 +1,4 @@
-# Client certificates are asked for by port or by default. While no authority is good nobody is served; plain listeners are not concerned.
+# Default and per-port client certificate validation. Without a valid CA, HTTPS listeners are rejected; HTTP listeners are unaffected.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

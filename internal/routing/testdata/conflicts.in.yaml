@@ -1,4 +1,4 @@
-# No listener wins a conflict; the others of the Gateway are served.
+# All conflicting listeners are rejected. The Gateway's other listeners are served.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# A dedicated Gateway has a world of its own and may bind what another binds; two that would run under one account: the older has it.
+# A dedicated Gateway has its own scope and can reuse ports. The older Gateway wins a ServiceAccount name collision.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# Ready addresses of both families by the name of the Service port; not ready, other ports, host names and doubles are left out.
+# Ready IPv4 and IPv6 endpoints are selected by port name. Unready endpoints, other ports, hostnames and duplicates are skipped.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# Filters of rules and of backends, timeouts, names of rules; references of filters that are not good.
+# Rule and backend filters, timeouts, rule names and invalid references in filters.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# Gateways whose own listeners cannot be served: those of their ListenerSets are, if there are good ones.
+# A Gateway without a usable listener still serves the valid listeners of its ListenerSets.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
@@ -20,7 +20,7 @@ spec:
   allowedListeners: {namespaces: {from: All}}
   listeners: [{name: tcp, port: 9000, protocol: TCP}]
 ---
-# Its port is an older Gateway's.
+# An older Gateway owns this port.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {namespace: infra, name: without-its-port, creationTimestamp: "2026-01-03T00:00:00Z"}
@@ -29,7 +29,7 @@ spec:
   allowedListeners: {namespaces: {from: All}}
   listeners: [{name: http, port: 80, protocol: HTTP}]
 ---
-# Its certificate does not exist: its listener is valid all the same.
+# The certificate is missing, but the listener is still accepted.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {namespace: infra, name: unresolved, creationTimestamp: "2026-01-04T00:00:00Z"}
@@ -46,7 +46,7 @@ spec:
   allowedListeners: {namespaces: {from: All}}
   listeners: [{name: tcp, port: 9001, protocol: TCP}]
 ---
-# What makes the whole Gateway unusable is not mended by a ListenerSet.
+# A ListenerSet cannot fix a problem that affects the whole Gateway.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {namespace: infra, name: at-another-address, creationTimestamp: "2026-01-06T00:00:00Z"}

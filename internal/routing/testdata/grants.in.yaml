@@ -1,4 +1,4 @@
-# ReferenceGrants hold for their group, kind, namespace and name, in the namespace of what is referred to; entries are combined by or.
+# A ReferenceGrant in the target's namespace must match by group, kind, namespace and name. Any matching entry suffices.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# A request goes to the most specific listener of its port only: hosts of less specific ones that it covers are not served there.
+# Only the most specific listener on a port receives a request. Less specific listeners do not serve its hostnames.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# Kinds of routes that listeners of Gateways and ListenerSets ask for: what is supported of them is listed, the rest is named.
+# allowedRoutes.kinds on Gateways and ListenerSets. Status lists the supported kinds and reports the others.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

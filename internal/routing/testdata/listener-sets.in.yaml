@@ -1,4 +1,4 @@
-# Listeners of ListenerSets are merged into their Gateway's, the Gateway's first, then the oldest; routes attach to their direct parent only.
+# A Gateway's listeners take precedence, then its ListenerSets by age. Routes attach only to their direct parent.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
@@ -47,7 +47,7 @@ spec:
   - {name: wild, port: 443, protocol: HTTPS, hostname: "*.example.com", tls: {certificateRefs: [{name: cert}]}}
   - {name: twin, port: 81, protocol: HTTP, hostname: twin.example.com}
 ---
-# What a Gateway may refer to its ListenerSets may not, and the other way around.
+# A ReferenceGrant for a Gateway does not cover its ListenerSets, and vice versa.
 apiVersion: gateway.networking.k8s.io/v1
 kind: ListenerSet
 metadata: {namespace: red, name: by-the-gateways-grant, creationTimestamp: "2026-01-04T00:00:00Z"}

@@ -1,4 +1,4 @@
-# Access logs by namespace: its own MeshConfig, then the release namespace, then the system.
+# Access log settings come from the namespace's MeshConfig, then the release namespace's, then the system config.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

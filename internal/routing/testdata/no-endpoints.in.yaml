@@ -1,4 +1,4 @@
-# A Service that requests are sent to and that has no endpoint is told, with what is missing; one of weight 0 is not, and references stay resolved.
+# Status explains why a backend has no endpoints, unless its weight is 0. ResolvedRefs stays True.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

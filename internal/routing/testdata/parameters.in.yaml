@@ -1,4 +1,4 @@
-# The class's parameters are defaults field by field; what cannot be read takes the Gateway down rather than being defaulted.
+# The class's parameters supply defaults field by field. A Gateway with an invalid parametersRef is not served with defaults.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# Several parents, sections and ports; parents that do not exist or are not ours are not spoken of.
+# Several parents, sections and ports. Missing and unmanaged parents get no status entry.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

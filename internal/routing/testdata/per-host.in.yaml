@@ -1,4 +1,4 @@
-# A scope for each exact host; wildcards and what no host matches stay in the table's own.
+# Each exact host gets a route scope. Wildcards and unmatched hosts use the table's default scope.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# Whose a port of the shared proxies is: the Gateway that has it by the oldest object. A ListenerSet is no older than it is, however old its Gateway.
+# The oldest claim wins a shared port. A ListenerSet does not inherit the age of an older Gateway.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
@@ -35,7 +35,7 @@ spec:
   parentRef: {name: oldest, namespace: infra}
   listeners: [{name: http, port: 9091, protocol: HTTP}]
 ---
-# It was made before its Gateway, and has nothing before there is one.
+# This ListenerSet predates its Gateway, so its claim dates from the Gateway's creation.
 apiVersion: gateway.networking.k8s.io/v1
 kind: ListenerSet
 metadata: {namespace: shop, name: before-its-gateway, creationTimestamp: "2025-01-01T00:00:00Z"}

@@ -1,4 +1,4 @@
-# Two shared Gateways on one port: the older has it, whatever their names.
+# The older of two shared Gateways wins a port, regardless of their names.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# All matches of one host in the order of the specification, across routes.
+# The matches of all routes on one host follow Gateway API precedence.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

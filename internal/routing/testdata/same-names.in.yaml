@@ -1,4 +1,4 @@
-# One name for a listener of a Gateway and of its ListenerSets: routes, counts and certificates are of the object that is meant.
+# Listeners with the same name in a Gateway and its ListenerSets have separate routes, counts and certificates.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
@@ -32,7 +32,7 @@ spec:
   listeners:
   - {name: main, port: 443, protocol: HTTPS, hostname: c.example.com, tls: {certificateRefs: [{name: one}]}}
 ---
-# A ListenerSet of no Gateway of ours, though the name is that of one.
+# This parent is not a managed Gateway, although it has the same name as one.
 apiVersion: gateway.networking.k8s.io/v1
 kind: ListenerSet
 metadata: {namespace: infra, name: of-another-kind, creationTimestamp: "2026-01-03T00:00:00Z"}
@@ -47,7 +47,7 @@ spec:
   parentRefs: [{name: web, sectionName: main}, {name: web, kind: ListenerSet, sectionName: main}]
   rules: [{backendRefs: [{name: app, port: 80}]}]
 ---
-# Its host is the ListenerSet's, which has it more specifically than the Gateway.
+# The ListenerSet has a more specific listener for this host than the Gateway.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata: {namespace: infra, name: to-the-gateway, creationTimestamp: "2026-01-04T00:00:00Z"}

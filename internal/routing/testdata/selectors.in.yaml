@@ -1,4 +1,4 @@
-# Selectors of namespaces: none, an empty one, expressions that also hold without labels, ones that are invalid, namespaces that are only referred to.
+# Namespace selectors that are missing, empty, invalid or true without labels, and namespaces without a Namespace object.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# HTTPS listeners whose hostnames overlap say so; requests for client certificates are refused, not ignored.
+# HTTPS listeners report overlapping hostnames. Unusable client certificate settings are rejected, not ignored.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

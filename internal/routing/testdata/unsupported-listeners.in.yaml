@@ -1,4 +1,4 @@
-# Protocols, kinds and values that are not served, each with the condition that the specification names.
+# Unsupported protocols, kinds and values get the conditions that the Gateway API specifies.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

@@ -1,4 +1,4 @@
-# A rule that cannot be served answers 500 and is named; a match that is not understood is left out.
+# An invalid rule returns 500 and is named in status. An invalid match is omitted.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass

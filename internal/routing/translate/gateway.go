@@ -21,10 +21,10 @@ import (
 	"aether.io/aether/internal/routing/table"
 )
 
-// class is what a GatewayClass means to its Gateways. The zero class is another controller's.
+// class is a resolved GatewayClass. The zero value belongs to another controller.
 type class struct {
 	Ours       bool
-	Absent     bool   // it does not exist
+	Absent     bool   // the GatewayClass does not exist
 	Invalid    string // why its parameters cannot be used
 	Parameters gateway.Parameters
 }
@@ -41,7 +41,7 @@ func (u *Units) computeClass(c *incremental.Cell, n key.Name) class {
 	return out
 }
 
-// parameters reads the object that a parametersRef names, or says why it cannot.
+// parameters resolves a parametersRef. It returns an error message if the reference is invalid.
 func (u *Units) parameters(c *incremental.Cell, group gatewayv1.Group, kind gatewayv1.Kind, n key.Name) (gateway.Parameters, string) {
 	switch {
 	case group != configv1.GroupName || kind != configv1.KindGatewayParameters:
@@ -56,7 +56,7 @@ func (u *Units) parameters(c *incremental.Cell, group gatewayv1.Group, kind gate
 	return gateway.ReadParameters(o), ""
 }
 
-// ownGateway is a Gateway by itself; Held says that nothing may be made of it.
+// ownGateway is a Gateway before conflicts with other Gateways are resolved.
 type ownGateway struct {
 	gateway.Gateway
 	Held bool
@@ -67,11 +67,11 @@ func (g ownGateway) servable() bool {
 	return g.Ours && !g.Held && good
 }
 
-// kept reports whether what is in front of it stays as it is, because it says nothing that
-// could be made.
+// kept reports whether the Gateway's infrastructure must stay unchanged, because the Gateway is
+// invalid or quarantined.
 func (g ownGateway) kept() bool { return g.Held || !g.Rejected.IsZero() || g.Wants.IsZero() }
 
-// scopes are the proxies by which it is served, or is to be; each once.
+// scopes returns the Gateway's desired and current scopes, without duplicates.
 func (g ownGateway) scopes() []scope.Scope {
 	var out []scope.Scope
 	if !g.Wants.IsZero() {
@@ -85,7 +85,7 @@ func (g ownGateway) scopes() []scope.Scope {
 	return out
 }
 
-// computeGateway also claims what the Gateway cannot share with others.
+// computeGateway resolves a Gateway and claims its ports, Service names and ServiceAccount name.
 func (u *Units) computeGateway(c *incremental.Cell, n key.Name) ownGateway {
 	o, e, there := store.See[*gatewayv1.Gateway](u.entries, c, n.Object(object.Gateway))
 	if !there {
@@ -96,7 +96,8 @@ func (u *Units) computeGateway(c *incremental.Cell, n key.Name) ownGateway {
 	parameters, invalid := of.Parameters, of.Invalid
 	switch {
 	case of.Absent && site.Known():
-		// It was ours. What is made by a class does not go with it: that it is gone may be a mistake.
+		// Keep serving a Gateway that this controller managed: its class may have been deleted by
+		// mistake.
 		invalid = fmt.Sprintf("GatewayClass %s does not exist", o.Spec.GatewayClassName)
 	case !of.Ours:
 		return ownGateway{}
@@ -137,8 +138,8 @@ func (u *Units) computeGateway(c *incremental.Cell, n key.Name) ownGateway {
 	return out
 }
 
-// service is the name of the Service between a Gateway and the proxies of a scope. That of
-// a dedicated Gateway in the release namespace may be that of somebody's shared one.
+// service returns the name of a Gateway's Service for a scope. The name for a dedicated Gateway in the
+// release namespace can collide with the name for a shared Gateway.
 func (u *Units) service(n key.Name, class string, s scope.Scope) key.Name {
 	if s.IsSharedPool() {
 		return key.Name{Namespace: u.config.ReleaseNamespace, Name: infra.SharedName(n, class)}
@@ -146,8 +147,8 @@ func (u *Units) service(n key.Name, class string, s scope.Scope) key.Name {
 	return key.Name{Namespace: n.Namespace, Name: infra.OwnName(n, class)}
 }
 
-// site is where a Gateway is reached: as the installation says, or as the Services in front
-// of it do; and how it was served last, if that is on record.
+// site returns a Gateway's port mapping, addresses and last known good parameters. They come from its
+// Services, or from the installation if it has no Services.
 func (u *Units) site(c *incremental.Cell, n key.Name, class string) gateway.Site {
 	switch {
 	case u.config.Pooled:
@@ -170,8 +171,8 @@ func (u *Units) site(c *incremental.Cell, n key.Name, class string) gateway.Site
 	}
 }
 
-// askFront hands out what is wanted in front of a Gateway, whatever is there: what is wanted
-// must not depend on what came of it.
+// askFront publishes a Gateway's desired infrastructure. The result must not depend on the
+// infrastructure that exists, or provisioning would form a feedback loop.
 func (u *Units) askFront(c *incremental.Cell, n key.Name) none {
 	gw := u.gateway.Get(c, n)
 	if !(u.config.Fronts || u.config.Pooled) || !gw.Ours {
@@ -185,15 +186,15 @@ func (u *Units) askFront(c *incremental.Cell, n key.Name) none {
 	return none{}
 }
 
-// claim is something that only one Gateway can have: a port bound by the shared pool, the
-// identity of a dedicated Gateway's proxies, or a Service in front of it.
+// claim is a resource that only one Gateway can own: a port on the shared proxies, a ServiceAccount
+// name or a Service name.
 type claim struct {
 	port    uint32
 	account key.Name
 	service key.Name
 }
 
-// lost is why what a Gateway is to have is another's.
+// lost returns a problem if an older Gateway owns this Gateway's ServiceAccount or Service name.
 func (u *Units) lost(c *incremental.Cell, n key.Name, gw ownGateway) condition.Problem {
 	if !gw.Wants.IsSharedPool() && gw.Account != (key.Name{}) {
 		if owner := u.owner.Get(c, claim{account: gw.Account}); owner != n {
@@ -209,24 +210,24 @@ func (u *Units) lost(c *incremental.Cell, n key.Name, gw ownGateway) condition.P
 	return condition.Problem{}
 }
 
-// computeOwner: the oldest has it, then the first by namespace and name.
+// computeOwner awards a claim to the oldest Gateway, breaking ties by namespace and name.
 func (u *Units) computeOwner(c *incremental.Cell, k claim) key.Name {
 	return key.Oldest(u.claims.All(c, k))
 }
 
-// parent is a Gateway without what does not reach routes: certificates, generations and
-// the like.
+// parent holds the parts of a Gateway that routes depend on. It omits certificates and the generation,
+// so that changing those does not recompute routes.
 type parent struct {
 	Ours        bool
 	Served      bool
-	Unusable    condition.Problem // other Gateways considered
-	Scopes      []scope.Scope     // in which it is served; the one that counts is first
+	Unusable    condition.Problem // includes conflicts with other Gateways
+	Scopes      []scope.Scope     // the active scope is first
 	RouteScopes configv1.RouteScopes
 	Sections    []gateway.Section
-	Of          map[key.Parent][]gateway.Section // the same by what they are of
+	Of          map[key.Parent][]gateway.Section // the listeners of the Gateway and of each ListenerSet
 }
 
-// computeParent also makes the units of the Gateway's ports and tables exist.
+// computeParent resolves name conflicts and registers the Gateway's ports and route tables.
 func (u *Units) computeParent(c *incremental.Cell, n key.Name) parent {
 	gw := u.gateway.Get(c, n)
 	out := parent{Ours: gw.Ours, Served: gw.servable(), Unusable: gw.Unusable, RouteScopes: gw.RouteScopes, Sections: gw.Sections}
@@ -239,7 +240,7 @@ func (u *Units) computeParent(c *incremental.Cell, n key.Name) parent {
 	for _, s := range out.Sections {
 		out.Of[s.Parent()] = append(out.Of[s.Parent()], s)
 	}
-	if why := u.lost(c, n, gw); out.Served && !why.IsZero() { // where it was before, it may be still
+	if why := u.lost(c, n, gw); out.Served && !why.IsZero() { // the previous scope may still serve it
 		out.Unusable = why
 		out.Scopes = slices.DeleteFunc(out.Scopes, func(s scope.Scope) bool { return s == gw.Wants })
 		out.Served = len(out.Scopes) > 0
@@ -262,8 +263,8 @@ func (u *Units) computeParent(c *incremental.Cell, n key.Name) parent {
 		if hosts := gateway.Elsewhere(out.Sections, s); len(hosts) > 0 {
 			u.tables.Elsewhere.Put(c, s.Table, none{}, hosts)
 		}
-		// What no route takes of a section's hosts is answered there, and never falls to
-		// a less specific section.
+		// Give the listener's hostname a virtual host even without routes, so that unmatched requests
+		// never fall through to a less specific listener.
 		u.tables.Routes.Put(c, key.Host{Table: s.Table, Host: s.Host}, object.Key{Name: s.ID()}, table.Contribution{Origin: s.Parent().Object(s.Parent().Kind)})
 	}
 	return out

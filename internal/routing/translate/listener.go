@@ -17,24 +17,23 @@ import (
 	"aether.io/aether/internal/routing/table"
 )
 
-// listener is one port of one Gateway: where it is bound, the tables that are reached
-// through it, and why those of other sections are not. How tables are cut into scopes is
-// not in it.
+// listener is one validated port of a Gateway. It omits the layout of the route tables, so it does not
+// depend on routes.
 type listener struct {
-	Places   []socket                     // the one that counts is first
-	Rejected map[string]condition.Problem // by section: it cannot be had
-	Refs     map[string]condition.Problem // by section: its references are not good
+	Places   []socket                     // the active scope is first
+	Rejected map[string]condition.Problem // Accepted problems, by section ID
+	Refs     map[string]condition.Problem // ResolvedRefs problems, by section ID
 	Chains   []chain                      // in the order of their sections
-	Origin   []object.Key                 // the Gateway, and what else its sections are of
+	Origin   []object.Key                 // the Gateway and the ListenerSets that use the port
 }
 
-// socket is a port that is bound in one world.
+// socket is a port that the proxies of one scope bind.
 type socket struct {
 	Scope scope.Scope
 	Port  uint32
 }
 
-// bound reports whether it is known where the listener is bound.
+// bound reports whether the listener has a port to bind.
 func (l listener) bound() bool { return len(l.Places) > 0 }
 
 func (l listener) scopes() []scope.Scope {
@@ -45,7 +44,7 @@ func (l listener) scopes() []scope.Scope {
 	return list
 }
 
-// chain is a table and how it is reached.
+// chain describes an Envoy filter chain and its route table.
 type chain struct {
 	Table   key.Table
 	SNI     []string
@@ -57,7 +56,7 @@ func (l listener) reaches(t key.Table) bool {
 	return slices.ContainsFunc(l.Chains, func(ch chain) bool { return ch.Table == t })
 }
 
-// computeListener also asks for the certificates and the runtime keys that its chains need.
+// computeListener validates a port's filter chains and requests their secrets and runtime keys.
 func (u *Units) computeListener(c *incremental.Cell, k key.Port) listener {
 	gw, as := u.gateway.Get(c, k.Gateway), u.parent.Get(c, k.Gateway)
 	l := listener{
@@ -107,14 +106,14 @@ func (u *Units) computeListener(c *incremental.Cell, k key.Port) listener {
 	return l
 }
 
-// socketTaken is a port of the shared pool that another Gateway has.
+// socketTaken is a port on the shared proxies that another Gateway owns.
 type socketTaken struct {
 	Port uint32
 	By   key.Name
 }
 
-// from says that a section cannot have it. Who has attached a ListenerSet may not be
-// allowed to see whose it is.
+// from returns the PortUnavailable problem for a listener. It hides the port's owner from
+// ListenerSets, whose authors may lack permission to see that Gateway.
 func (t socketTaken) from(s gateway.Section) condition.Problem {
 	by := "Gateway " + t.By.String()
 	if s.Set != (key.Name{}) {
@@ -123,7 +122,7 @@ func (t socketTaken) from(s gateway.Section) condition.Problem {
 	return condition.Problemf(gatewayv1.ListenerReasonPortUnavailable, "port %d is already in use by %s; choose a different port", t.Port, by)
 }
 
-// sockets is where a port of a Gateway is bound in some worlds, and where it cannot be.
+// sockets returns the sockets of a Gateway port in the given scopes, and any port conflict.
 func (u *Units) sockets(c *incremental.Cell, k key.Port, gw ownGateway, in []scope.Scope) (list []socket, taken socketTaken) {
 	for _, at := range gw.Places {
 		port := at.Bound[k.Port]
@@ -141,7 +140,7 @@ func (u *Units) sockets(c *incremental.Cell, k key.Port, gw ownGateway, in []sco
 	return list, taken
 }
 
-// secure finds what an HTTPS section's chain needs, and notes in l what it does not find.
+// secure resolves the TLS settings of an HTTPS listener into next, and records problems in l.
 func (u *Units) secure(c *incremental.Cell, s gateway.Section, next *chain, l listener, gw ownGateway) {
 	var bad condition.Problem
 	next.Secrets, bad = u.credentials.Certificates(c, s.Parent(), gw.Certificates[s.ID()])
@@ -160,10 +159,10 @@ func (u *Units) secure(c *incremental.Cell, s gateway.Section, next *chain, l li
 	}
 }
 
-// refuse says why Envoy would not take a chain.
+// refuse returns a problem if Envoy would reject the filter chain.
 func (u *Units) refuse(s gateway.Section, l listener, ch chain, gw ownGateway) condition.Problem {
 	if len(ch.Secrets) == 0 {
-		ch.SNI, ch.Clients = nil, envoy.ClientCertificates{} // without certificates there is nothing to check of TLS
+		ch.SNI, ch.Clients = nil, envoy.ClientCertificates{} // TLS settings cannot be validated without certificates
 	}
 	if err := u.model(s.Table.Port, l, l.Places[0].Port, []envoy.Chain{u.chain(ch, gw)}, gw).Validate(); err != nil {
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "%v", err)
@@ -171,7 +170,7 @@ func (u *Units) refuse(s gateway.Section, l listener, ch chain, gw ownGateway) c
 	return condition.Problem{}
 }
 
-// chain is Envoy's model of a chain, but for how its table is cut.
+// chain converts a filter chain to the Envoy model. The caller sets PerHost.
 func (u *Units) chain(ch chain, gw ownGateway) envoy.Chain {
 	m := envoy.Chain{
 		Name: ch.Table.Name, SNI: ch.SNI, AccessLog: u.config.AccessLogPath, Collector: !u.config.Collector.IsZero(), Port: ch.Table.Port.Port,
@@ -190,18 +189,18 @@ func (u *Units) model(k key.Port, l listener, port uint32, chains []envoy.Chain,
 	}
 }
 
-// validation is how the clients of a port are to be verified; nil: not at all.
+// validation returns a port's client certificate validation settings, or nil.
 func (u *Units) validation(c *incremental.Cell, k key.Port) *gatewayv1.FrontendTLSValidation {
 	return u.gateway.Get(c, k.Gateway).Validation(k.Port)
 }
 
-// reach is whether and where a table is reached.
+// reach returns the scopes in which a filter chain uses the route table.
 func (u *Units) reach(c *incremental.Cell, k key.Table) table.Reach {
 	l := u.listener.Get(c, k.Port)
 	return table.Reach{Live: l.reaches(k), Scopes: l.scopes(), RouteScopes: u.parent.Get(c, k.Gateway).RouteScopes}
 }
 
-// computeBound makes the listener that Envoy binds, if any table is reached through it.
+// computeBound publishes the Envoy listener of a port, if it has a filter chain.
 func (u *Units) computeBound(c *incremental.Cell, k key.Port) []resource.Name {
 	l, gw := u.listener.Get(c, k), u.gateway.Get(c, k.Gateway)
 	if len(l.Chains) == 0 {
@@ -220,10 +219,10 @@ func (u *Units) computeBound(c *incremental.Cell, k key.Port) []resource.Name {
 	var put []resource.Name
 	for _, at := range l.Places {
 		r, err := u.model(k, l, at.Port, chains, gw).Resource()
-		if err != nil { // each chain is good alone, and what two could share is a conflict
+		if err != nil { // not expected: the chains are valid and conflicts are already rejected
 			return nil
 		}
-		put = u.put(c, at.Scope, r, trust) // it has the same name in each
+		put = u.put(c, at.Scope, r, trust) // the names are the same in every scope
 	}
 	return put
 }

@@ -11,13 +11,13 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Set makes e what is seen under k.
+// Set stores the entry for k.
 func (u *Units) Set(k object.Key, e store.Entry) { u.entries.Set(k, e) }
 
-// Delete makes nothing seen under k.
+// Delete removes the entry for k.
 func (u *Units) Delete(k object.Key) { u.entries.Delete(k) }
 
-// put hands resources to the world of s and returns their names; nil ones are left out.
+// put publishes the non-nil resources in scope s and returns their names.
 func (u *Units) put(c *incremental.Cell, s scope.Scope, list ...*resource.Resource) []resource.Name {
 	for _, r := range list {
 		if r != nil {
@@ -27,15 +27,14 @@ func (u *Units) put(c *incremental.Cell, s scope.Scope, list ...*resource.Resour
 	return names(list...)
 }
 
-// Resource is what is in that place now, nil if nothing is.
+// Resource returns a published resource, or nil.
 func (u *Units) Resource(at Resource) *resource.Resource { return u.world.Get(at) }
 
 func (u *Units) putOne(c *incremental.Cell, s scope.Scope, r *resource.Resource) { u.put(c, s, r) }
 
-// say hands out a status.
 func (u *Units) say(c *incremental.Cell, s report.Status) { u.statuses.Put(c, s.Key, s) }
 
-// names is the sorted names of those resources that are not nil.
+// names returns the sorted names of the non-nil resources.
 func names(list ...*resource.Resource) []resource.Name {
 	var out []resource.Name
 	for _, r := range list {

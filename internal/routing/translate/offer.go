@@ -12,8 +12,8 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// computeSet files a ListenerSet under the Gateway that it names, and says which that is,
-// also while nothing may be made of it.
+// computeSet returns the Gateway that a ListenerSet references. Unless the ListenerSet is quarantined,
+// it also indexes it under that Gateway.
 func (u *Units) computeSet(c *incremental.Cell, n key.Name) key.Name {
 	o, e, there := store.See[*gatewayv1.ListenerSet](u.entries, c, n.Object(object.ListenerSet))
 	if !there {
@@ -40,16 +40,16 @@ func (u *Units) computeOffer(c *incremental.Cell, k key.Parent) route.Parent {
 	return route.Parent{Ours: as.Ours, Served: as.Served, Scopes: as.Scopes, Gateway: gw, Sections: as.Of[k]}
 }
 
-// pattern is a hostname that a section of a port has.
+// pattern is the hostname of a listener on a port.
 type pattern struct {
 	Port key.Port
 	Host string
 }
 
-// holder is the ID of the section that requests for host reach: the most specific one.
+// holder returns the ID of the most specific listener that matches host, or "".
 func (u *Units) holder(c *incremental.Cell, port key.Port, host string) string {
 	for _, p := range hostname.Patterns(host) {
-		for id := range u.patterns.All(c, pattern{port, p}) { // at most one: sections are distinct
+		for id := range u.patterns.All(c, pattern{port, p}) { // at most one, because duplicate listeners are rejected
 			return id
 		}
 	}

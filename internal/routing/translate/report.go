@@ -55,8 +55,7 @@ func (u *Units) reportGateway(c *incremental.Cell, n key.Name) none {
 	return none{}
 }
 
-// reportJoined is what must be live for a Gateway of which nothing is served but the
-// listeners of its ListenerSets.
+// reportJoined returns the requirements of a Gateway that serves only listeners from ListenerSets.
 func (u *Units) reportJoined(c *incremental.Cell, as parent) []report.Requirement {
 	var list []report.Requirement
 	for _, section := range as.Sections {
@@ -68,7 +67,7 @@ func (u *Units) reportJoined(c *incremental.Cell, as parent) []report.Requiremen
 	return list
 }
 
-// reportSet is about ListenerSets that name a Gateway of ours.
+// reportSet publishes the status of a ListenerSet that references a managed Gateway.
 func (u *Units) reportSet(c *incremental.Cell, n key.Name) none {
 	o, e, there := store.See[*gatewayv1.ListenerSet](u.entries, c, n.Object(object.ListenerSet))
 	if !there {
@@ -100,7 +99,7 @@ func (u *Units) reportSet(c *incremental.Cell, n key.Name) none {
 	return none{}
 }
 
-// reportSection is what is known of one section, and what must be live for it.
+// reportSection returns the state of a listener and the resources that proxies need to serve it.
 func (u *Units) reportSection(c *incremental.Cell, as parent, s gateway.Section) (report.Section, report.Requirement) {
 	known := report.Section{
 		Section: s, Rejected: s.Rejected, Refs: s.BadKinds,
@@ -130,7 +129,8 @@ func (u *Units) reportSection(c *incremental.Cell, as parent, s gateway.Section)
 	return known, need
 }
 
-// reportMeshConfig: it is applied when every scope that takes it runs its runtime layer.
+// reportMeshConfig publishes the status of a MeshConfig. It counts as applied once every affected
+// scope has its runtime layer.
 func (u *Units) reportMeshConfig(c *incremental.Cell, n key.Name) none {
 	o, e, there := store.See[*configv1.MeshConfig](u.entries, c, n.Object(object.MeshConfig))
 	refused := e.RefusedAt > 0

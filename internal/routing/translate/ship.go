@@ -5,14 +5,13 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// shipSecret puts a certificate into a world in which some listener uses it.
+// shipSecret publishes a certificate in a scope where a listener or cluster uses it.
 func (u *Units) shipSecret(c *incremental.Cell, k key.Placed[key.Name]) none {
 	u.put(c, k.Scope, u.credentials.Secret(c, k.Of).Resource)
 	return none{}
 }
 
-// shipCluster puts a cluster into a world in which some route uses it, and asks for what
-// its TLS needs there.
+// shipCluster publishes a cluster in a scope where a route uses it, and requests its TLS secrets.
 func (u *Units) shipCluster(c *incremental.Cell, k key.Placed[key.Service]) none {
 	of := u.clusters.Get(c, k.Of)
 	u.put(c, k.Scope, of.Cluster, of.Endpoints)
@@ -25,7 +24,7 @@ func (u *Units) shipCluster(c *incremental.Cell, k key.Placed[key.Service]) none
 	return none{}
 }
 
-// shipTrust puts a policy's authorities into a world in which some cluster needs them.
+// shipTrust publishes a policy's CA bundle in a scope where a cluster uses it.
 func (u *Units) shipTrust(c *incremental.Cell, k key.Placed[key.Name]) none {
 	u.put(c, k.Scope, u.backendTLS.Get(c, k.Of).Trust)
 	return none{}

@@ -1,16 +1,10 @@
-// Package translate is the formulas of the routing graph: from each kind of object to what
-// proxies are to serve and what is to be said of it. It gathers what a unit needs, has
-// the pure packages beside it decide, and hands the outcome to the units that depend on
-// it. It knows nothing of where objects come from or what becomes of the outcome.
-// The parts that stand by themselves have formulas of their own: entry, credential,
-// cluster, table and layer.
+// Package translate assembles the routing graph. It computes Gateways and listeners, and connects them
+// to the collections of the packages shown in brackets:
 //
-//	class ─► gateway ─► parent ─► offer ─► route ─► admitted ─► host ─► table ─► star, hostScope ─► world
-//	  set ─────┘│         │                  └─► cluster ────────────────────────────► world
-//	            │         │                        └─► trust ────────────────────────► world
-//	          owner    listener ─► bound, secret, layer ─────────────────────────────► world
+// # DIAGRAM
 //
-// Values enter by Set and Delete; Settle computes, Drain hands out.
+// All collections read objects from package store. The status collections come last, because they read
+// the others. Call Set and Delete to change objects, then Recompute, then Drain.
 package translate
 
 import (
@@ -35,30 +29,28 @@ import (
 	"aether.io/aether/internal/routing/table"
 )
 
-// Config is what the units must know beside the objects. Every field but the paths is
-// needed.
+// Config holds the installation settings. See routing.Config for details.
 type Config struct {
 	RouteKinds       route.Kinds
 	Features         []gatewayv1.SupportedFeature
 	ControllerName   string
 	ReleaseNamespace string
 	Address          string // IP that listeners bind
-	AccessLogPath    string // empty: no logger
-	TrustFile        string // the system's authorities beside each proxy; empty: none
+	AccessLogPath    string // empty disables the access log
+	TrustFile        string // path of the system CA bundle on each proxy, if any
 	Site             gateway.Site
-	Fronts           bool // each shared Gateway has a site of its own, as the Service in front of it says
-	Pooled           bool // no Gateway can have proxies of its own, nor a Service in front
+	Fronts           bool // a Service supplies each Gateway's bound ports and addresses
+	Pooled           bool // the shared proxies serve every Gateway, without Services
 	System           meshconfig.System
 	Collector        rtds.Collector
-	// SharedMemory is the bytes that the routes of one namespace may take of each shared
-	// proxy, by estimate; 0: any.
+	// SharedMemory is the quota of each namespace on a shared proxy, in bytes. Zero means no quota.
 	SharedMemory int64
 }
 
-// Resource is a resource's place.
+// Resource identifies a resource within a scope.
 type Resource = key.Placed[resource.Name]
 
-// Units is every unit there is. It has one user at a time.
+// Units holds all collections of the routing graph. It is not safe for concurrent use.
 type Units struct {
 	config Config
 	sheet  incremental.Sheet
@@ -72,15 +64,15 @@ type Units struct {
 	tables      *table.Tables
 	layers      *rtds.Layers
 
-	// What passes from many units to one. Members that stand for themselves are empty.
-	claims   incremental.Group[claim, key.Name, int64]                     // who wants it, and its age
-	sets     incremental.Group[key.Name, key.Name, *gatewayv1.ListenerSet] // by the Gateway that they name
-	ports    incremental.Group[key.Port, string, none]                     // its sections
-	patterns incremental.Group[pattern, string, none]                      // the section that has it
-	joined   incremental.Group[key.Name, key.Name, none]                   // by Gateway: its ListenerSets that are accepted
-	secrets  incremental.Group[key.Placed[key.Name], string, none]         // the tables that use it
+	// Indexes that many nodes contribute to.
+	claims   incremental.Group[claim, key.Name, int64]                     // competing Gateways and their creation times
+	sets     incremental.Group[key.Name, key.Name, *gatewayv1.ListenerSet] // by parent Gateway
+	ports    incremental.Group[key.Port, string, none]                     // listener IDs by port
+	patterns incremental.Group[pattern, string, none]                      // listener ID by port and hostname
+	joined   incremental.Group[key.Name, key.Name, none]                   // accepted ListenerSets by Gateway
+	secrets  incremental.Group[key.Placed[key.Name], string, none]         // tables and clusters by Secret
 	users    incremental.Group[key.Name, route.Use, none]                  // by Service
-	trusts   incremental.Group[key.Placed[key.Name], string, none]         // by policy: the clusters that need it
+	trusts   incremental.Group[key.Placed[key.Name], string, none]         // clusters by BackendTLSPolicy
 
 	class    *incremental.Formula[key.Name, class]
 	gateway  *incremental.Formula[key.Name, ownGateway]
@@ -98,15 +90,14 @@ type Units struct {
 
 type none = struct{}
 
-// New wires the units of no objects.
+// New returns a Translator without objects.
 func New(c Config) *Units {
 	u := &Units{config: c}
 	u.makeFormulas()
 	return u
 }
 
-// makeFormulas makes the formulas in the order in which they may read each other, and
-// says which of them a group keeps computed.
+// makeFormulas creates the collections in dependency order: each may read only earlier ones.
 func (u *Units) makeFormulas() {
 	s := &u.sheet
 	u.entries = store.New(s)
@@ -155,20 +146,20 @@ func (u *Units) makeFormulas() {
 	u.entries.Root(object.MeshConfig, incremental.NewFormula(s, u.reportMeshConfig))
 }
 
-// Settle computes everything that the objects set since the last Settle reach.
+// Settle recomputes the nodes affected by Set and Delete since the previous call.
 func (u *Units) Settle() { u.sheet.Settle() }
 
-// Runs is the number of units computed so far.
+// Runs returns the total number of node computations.
 func (u *Units) Runs() int { return u.sheet.Runs() }
 
-// Changes is what came out differently, in no order.
+// Changes holds the changed outputs, in unspecified order.
 type Changes struct {
 	Resources []incremental.Change[Resource, *resource.Resource]
 	Statuses  []incremental.Change[object.Key, report.Status]
 	Fronts    []incremental.Change[key.Name, infra.Front]
 }
 
-// Drain hands out what has changed since the last Drain.
+// Drain returns the changes since the previous call.
 func (u *Units) Drain() Changes {
 	return Changes{Resources: u.world.Drain(), Statuses: u.statuses.Drain(), Fronts: u.fronts.Drain()}
 }

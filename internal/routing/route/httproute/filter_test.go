@@ -16,7 +16,7 @@ import (
 	"aether.io/aether/internal/routing/route/httproute"
 )
 
-// compile compiles one rule of which every backend is good.
+// compile compiles rules as if every backend were valid.
 func compile(rules ...gatewayv1.HTTPRouteRule) httprule.Set {
 	r := &gatewayv1.HTTPRoute{}
 	r.Namespace, r.Name, r.Spec.Rules = "ns", "r", rules
@@ -27,7 +27,7 @@ func compile(rules ...gatewayv1.HTTPRouteRule) httprule.Set {
 
 func TestTimeoutsBecomeOneLimit(t *testing.T) {
 	for _, c := range []struct {
-		request, backend gatewayv1.Duration // empty: absent
+		request, backend gatewayv1.Duration // empty means unset
 		want             time.Duration
 	}{
 		{"", "", 0},
@@ -55,11 +55,11 @@ func TestTimeoutsBecomeOneLimit(t *testing.T) {
 	}
 }
 
-func TestSharesToMirrorAreMillionths(t *testing.T) {
+func TestMirrorFractionIsInMillionths(t *testing.T) {
 	for name, c := range map[string]struct {
 		percent  *int32
 		fraction *gatewayv1.Fraction
-		want     uint32 // 0: nothing is mirrored
+		want     uint32 // zero means no mirror
 	}{
 		"nothing said":                        {want: 1_000_000},
 		"a percentage":                        {percent: ptr.To[int32](42), want: 420_000},
@@ -87,7 +87,7 @@ func TestSharesToMirrorAreMillionths(t *testing.T) {
 	}
 }
 
-func TestRulesAreCalledByTheirNamesIfThoseAreTheirOwn(t *testing.T) {
+func TestRuleNamesFallBackToIndex(t *testing.T) {
 	var rules []gatewayv1.HTTPRouteRule
 	for _, name := range []gatewayv1.SectionName{"", "cart", "3", "cart", "v2.cart", "4x"} {
 		r := gatewayv1.HTTPRouteRule{}

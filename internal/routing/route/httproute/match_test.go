@@ -7,7 +7,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-func TestPathsMeanWhatTheyMeanInARequest(t *testing.T) {
+func TestPathsAreNormalizedLikeRequests(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind        gatewayv1.PathMatchType
 		value, want string

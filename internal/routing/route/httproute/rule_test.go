@@ -8,7 +8,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-func TestAComplaintSaysWhatBecomesOfRequests(t *testing.T) {
+func TestInvalidRuleMessageDescribesEffect(t *testing.T) {
 	regex := gatewayv1.HTTPRouteMatch{Path: &gatewayv1.HTTPPathMatch{Type: ptr.To(gatewayv1.PathMatchRegularExpression), Value: ptr.To("/(?=a)")}}
 	prefix := gatewayv1.HTTPRouteMatch{Path: &gatewayv1.HTTPPathMatch{Value: ptr.To("/a")}}
 	const gets500, unread = "matching requests get 500", "invalid matches are ignored"
@@ -16,9 +16,9 @@ func TestAComplaintSaysWhatBecomesOfRequests(t *testing.T) {
 		rule      gatewayv1.HTTPRouteRule
 		says, not string
 	}{
-		"a rule that cannot be served answers 500":      {gatewayv1.HTTPRouteRule{Retry: &gatewayv1.HTTPRouteRetry{}}, gets500, unread},
-		"a match that is not understood gets no 500":    {gatewayv1.HTTPRouteRule{Matches: []gatewayv1.HTTPRouteMatch{regex}}, unread, gets500},
-		"of a match beside one that is understood, too": {gatewayv1.HTTPRouteRule{Matches: []gatewayv1.HTTPRouteMatch{regex, prefix}}, gets500 + "; " + unread, "none"},
+		"a rule that cannot be served answers 500": {gatewayv1.HTTPRouteRule{Retry: &gatewayv1.HTTPRouteRetry{}}, gets500, unread},
+		"an invalid match is ignored":              {gatewayv1.HTTPRouteRule{Matches: []gatewayv1.HTTPRouteMatch{regex}}, unread, gets500},
+		"one valid and one invalid match":          {gatewayv1.HTTPRouteRule{Matches: []gatewayv1.HTTPRouteMatch{regex, prefix}}, gets500 + "; " + unread, "none"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := &gatewayv1.HTTPRoute{}
