@@ -24,7 +24,7 @@ statuses:
       - "IPAddress 127.0.0.1"
     conditions:
       - "Accepted=True"
-      - "Programmed=False AddressNotUsable: address 192.0.2.1 is not one of this installation's"
+      - "Programmed=False AddressNotUsable: address 192.0.2.1 is not published by this installation; correct or remove spec.addresses"
       - "ResolvedRefs=True"
     listeners:
       http:

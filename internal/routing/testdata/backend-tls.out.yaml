@@ -3,7 +3,7 @@ statuses:
   BackendTLSPolicy/shop/another-whole:
     ancestors:
       "Gateway infra/web":
-        - "Accepted=False Conflicted: BackendTLSPolicy shop/whole, which comes first, has the same target"
+        - "Accepted=False Conflicted: BackendTLSPolicy shop/whole has the same target and takes precedence"
         - "ResolvedRefs=True"
   BackendTLSPolicy/shop/broken-a:
     ancestors:
@@ -18,22 +18,22 @@ statuses:
   BackendTLSPolicy/shop/broken-c:
     ancestors:
       "Gateway infra/web":
-        - "Accepted=False NoValidCACertificate: caCertificateRef: ConfigMap shop/garbage: ca.crt: there is no PEM certificate"
-        - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap shop/garbage: ca.crt: there is no PEM certificate"
+        - "Accepted=False NoValidCACertificate: caCertificateRef: ConfigMap shop/garbage: ca.crt: no PEM certificate found"
+        - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap shop/garbage: ca.crt: no PEM certificate found"
   BackendTLSPolicy/shop/broken-d:
     ancestors:
       "Gateway infra/web":
-        - "Accepted=False NoValidCACertificate: caCertificateRef ca: Bucket of group \"example.com\" is not supported, want ConfigMap or Secret"
-        - "ResolvedRefs=False InvalidKind: caCertificateRef ca: Bucket of group \"example.com\" is not supported, want ConfigMap or Secret"
+        - "Accepted=False NoValidCACertificate: caCertificateRef ca: Bucket of group \"example.com\" is not supported; use a ConfigMap or Secret"
+        - "ResolvedRefs=False InvalidKind: caCertificateRef ca: Bucket of group \"example.com\" is not supported; use a ConfigMap or Secret"
   BackendTLSPolicy/shop/broken-e:
     ancestors:
       "Gateway infra/web":
-        - "Accepted=False Invalid: wellKnownCACertificates example.com/ours is not supported, want System"
+        - "Accepted=False Invalid: wellKnownCACertificates example.com/ours is not supported; use System"
         - "ResolvedRefs=True"
   BackendTLSPolicy/shop/broken-f:
     ancestors:
       "Gateway infra/web":
-        - "Accepted=False Invalid: TLS: server name \"10.0.0.1\": want a host name, neither an address nor a wildcard"
+        - "Accepted=False Invalid: TLS: server name \"10.0.0.1\": must be a hostname, not an IP address or a wildcard"
         - "ResolvedRefs=True"
   BackendTLSPolicy/shop/broken-g:
     ancestors:
@@ -48,7 +48,7 @@ statuses:
   BackendTLSPolicy/shop/many:
     ancestors:
       "Gateway infra/web":
-        - "Accepted=False Invalid: more than one targetRef is not supported"
+        - "Accepted=False Invalid: more than one targetRef is not supported; create one policy per target"
         - "ResolvedRefs=True"
   BackendTLSPolicy/shop/part-three:
     ancestors:
@@ -63,7 +63,7 @@ statuses:
   BackendTLSPolicy/shop/part-two-b:
     ancestors:
       "Gateway infra/web":
-        - "Accepted=False Conflicted: BackendTLSPolicy shop/part-two-a, which comes first, has the same target"
+        - "Accepted=False Conflicted: BackendTLSPolicy shop/part-two-a has the same target and takes precedence"
         - "ResolvedRefs=True"
   BackendTLSPolicy/shop/parts-of-all:
     ancestors:
@@ -78,7 +78,7 @@ statuses:
   BackendTLSPolicy/shop/whole:
     ancestors:
       "Gateway infra/web":
-        - "Accepted=True Accepted: backends are spoken to by TLS as it says; it has no effect on ports that are not TCP"
+        - "Accepted=True Accepted: connections to the target use TLS as specified; the policy has no effect on non-TCP ports"
         - "ResolvedRefs=True"
   Gateway/infra/web:
     addresses:
@@ -109,8 +109,8 @@ statuses:
     parents:
       "0 to web":
         - "Accepted=True"
-        - "ResolvedRefs=False InvalidBackendTLSPolicy: Service shop/broken port 1: BackendTLSPolicy shop/broken-a: caCertificateRef: ConfigMap shop/gone: does not exist; Service shop/broken port 2: BackendTLSPolicy shop/broken-b: caCertificateRef: ConfigMap shop/no-ca: has no entry ca.crt; Service shop/broken port 3: BackendTLSPolicy shop/broken-c: caCertificateRef: ConfigMap shop/garbage: ca.crt: there is no PEM certificate; Service shop/broken port 4: BackendTLSPolicy shop/broken-d: caCertificateRef ca: Bucket of group \"example.com\" is not supported, want ConfigMap or Secret; Service shop/broken port 5: BackendTLSPolicy shop/broken-e: wellKnownCACertificates example.com/ours is not supported, want System; Service shop/broken port 6: BackendTLSPolicy shop/broken-f: TLS: server name \"10.0.0.1\": want a host name, neither an address nor a wildcard; Service shop/broken port 7: BackendTLSPolicy shop/broken-g: caCertificateRef: ConfigMap shop/elsewhere: does not exist; Service shop/many port 443: BackendTLSPolicy shop/many: more than one targetRef is not supported; and 2 more"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/broken port 8 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: broken"
+        - "ResolvedRefs=False InvalidBackendTLSPolicy: Service shop/broken port 1: BackendTLSPolicy shop/broken-a: caCertificateRef: ConfigMap shop/gone: does not exist; Service shop/broken port 2: BackendTLSPolicy shop/broken-b: caCertificateRef: ConfigMap shop/no-ca: has no entry ca.crt; Service shop/broken port 3: BackendTLSPolicy shop/broken-c: caCertificateRef: ConfigMap shop/garbage: ca.crt: no PEM certificate found; Service shop/broken port 4: BackendTLSPolicy shop/broken-d: caCertificateRef ca: Bucket of group \"example.com\" is not supported; use a ConfigMap or Secret; Service shop/broken port 5: BackendTLSPolicy shop/broken-e: wellKnownCACertificates example.com/ours is not supported; use System; Service shop/broken port 6: BackendTLSPolicy shop/broken-f: TLS: server name \"10.0.0.1\": must be a hostname, not an IP address or a wildcard; Service shop/broken port 7: BackendTLSPolicy shop/broken-g: caCertificateRef: ConfigMap shop/elsewhere: does not exist; Service shop/many port 443: BackendTLSPolicy shop/many: more than one targetRef is not supported; create one policy per target; and 2 more"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/broken port 8 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=broken"
   HTTPRoute/shop/good:
     live:
       - "parent 0 in SharedPool: Cluster shop/parts/443; Cluster shop/parts/444; Cluster shop/whole/443; Cluster shop/whole/8443; ClusterLoadAssignment shop/parts/443; ClusterLoadAssignment shop/parts/444; ClusterLoadAssignment shop/whole/443; ClusterLoadAssignment shop/whole/8443; ScopedRouteConfiguration infra/web/80|*; Secret shop/part-two-a/backend-ca; Secret shop/parts-of-all/backend-ca"
@@ -118,7 +118,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/whole port 443 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: whole; Service shop/whole port 8443 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: whole; Service shop/parts port 443 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: parts; Service shop/parts port 444 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: parts"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/whole port 443 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=whole; Service shop/whole port 8443 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=whole; Service shop/parts port 443 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=parts; Service shop/parts port 444 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=parts"
 worlds:
   SharedPool:
     Cluster:

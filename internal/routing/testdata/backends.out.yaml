@@ -30,7 +30,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoWeight: every backend of rule 0 has weight 0, requests that match get 500"
+        - "config.aether.io/Endpoints=False NoWeight: every backend of rule 0 has weight 0, so matching requests get 500"
   HTTPRoute/shop/external:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration infra/web/80|*"
@@ -45,7 +45,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service vault/granted port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: granted"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service vault/granted port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=granted"
   HTTPRoute/shop/h2c:
     live:
       - "parent 0 in SharedPool: Cluster shop/h2c/80; ClusterLoadAssignment shop/h2c/80; ScopedRouteConfiguration infra/web/80|*"
@@ -53,14 +53,14 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/h2c port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: h2c"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/h2c port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=h2c"
   HTTPRoute/shop/kind:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration infra/web/80|*"
     parents:
       "0 to web":
         - "Accepted=True"
-        - "ResolvedRefs=False InvalidKind: backendRef shop/good: Bucket of group \"example.com\" is not supported, want Service"
+        - "ResolvedRefs=False InvalidKind: backendRef shop/good: Bucket of group \"example.com\" is not supported; use a Service"
   HTTPRoute/shop/missing:
     live:
       - "parent 0 in SharedPool: Cluster shop/good/80; ClusterLoadAssignment shop/good/80; ScopedRouteConfiguration infra/web/80|*"
@@ -68,14 +68,14 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=False BackendNotFound: Service shop/nowhere does not exist"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/good port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: good"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/good port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=good"
   HTTPRoute/shop/no-port:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration infra/web/80|*"
     parents:
       "0 to web":
         - "Accepted=True"
-        - "ResolvedRefs=False BackendNotFound: backendRef shop/good: a Service needs a port"
+        - "ResolvedRefs=False BackendNotFound: backendRef shop/good: port is required for a Service"
   HTTPRoute/shop/none:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration infra/web/80|*"
@@ -90,7 +90,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=False RefNotPermitted: backendRef vault/secret: no ReferenceGrant in namespace vault allows it"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/good port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: good"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/good port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=good"
   HTTPRoute/shop/port:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration infra/web/80|*"
@@ -111,7 +111,7 @@ statuses:
     parents:
       "0 to web":
         - "Accepted=True"
-        - "ResolvedRefs=False UnsupportedProtocol: Service shop/wss port 80: its appProtocol is spoken over TLS, for which it needs a BackendTLSPolicy"
+        - "ResolvedRefs=False UnsupportedProtocol: Service shop/wss port 80: appProtocol requires TLS; add a BackendTLSPolicy for this port"
   HTTPRoute/shop/zero:
     live:
       - "parent 0 in SharedPool: Cluster shop/good/80; Cluster shop/h2c/80; ClusterLoadAssignment shop/good/80; ClusterLoadAssignment shop/h2c/80; ScopedRouteConfiguration infra/web/80|*"
@@ -119,7 +119,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/h2c port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: h2c"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/h2c port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=h2c"
 worlds:
   SharedPool:
     Cluster:

@@ -6,7 +6,7 @@ statuses:
     conditions:
       - "Accepted=True"
       - "Programmed=Unknown"
-      - "ResolvedRefs=False ListenersNotResolved: listeners with references that are not good: one-missing, mismatch, opaque, kind, not-granted, no-tls"
+      - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: one-missing, mismatch, opaque, kind, not-granted, no-tls"
     listeners:
       every-name:
         attachedRoutes: 0
@@ -40,7 +40,7 @@ statuses:
         conditions:
           - "Accepted=True"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
-          - "ResolvedRefs=False InvalidCertificateRef: certificateRef infra/cert: ConfigMap of group \"\" is not supported, want Secret"
+          - "ResolvedRefs=False InvalidCertificateRef: certificateRef infra/cert: ConfigMap of group \"\" is not supported; use a Secret"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
@@ -58,7 +58,7 @@ statuses:
         conditions:
           - "Accepted=True"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
-          - "ResolvedRefs=False InvalidCertificateRef: no certificateRefs are given"
+          - "ResolvedRefs=False InvalidCertificateRef: an HTTPS listener requires tls.certificateRefs"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

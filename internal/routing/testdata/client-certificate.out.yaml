@@ -127,23 +127,23 @@ statuses:
       "0 to anonymous":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/secure port 443 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: secure; Service shop/plain port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: plain"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/secure port 443 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=secure; Service shop/plain port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain"
       "1 to known":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/secure port 443 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: secure; Service shop/plain port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: plain"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/secure port 443 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=secure; Service shop/plain port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain"
       "2 to broken":
         - "Accepted=True"
         - "ResolvedRefs=False InvalidClientCertificateRef: Gateway infra/broken: clientCertificateRef: Secret infra/gone: does not exist"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: plain"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain"
       "3 to not-granted":
         - "Accepted=True"
         - "ResolvedRefs=False RefNotPermitted: Gateway infra/not-granted: clientCertificateRef vault/client: no ReferenceGrant in namespace vault allows it"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: plain"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain"
       "4 to granted":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/secure port 443 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: secure; Service shop/plain port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: plain"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/secure port 443 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=secure; Service shop/plain port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain"
 worlds:
   SharedPool:
     Cluster:

@@ -4,10 +4,10 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: missing, kind, not-granted; accepted: http, default, default-too, fallback, none, granted, one-of-two"
+      - "Accepted=True ListenersNotValid: invalid listeners: missing, kind, not-granted; accepted: http, default, default-too, fallback, none, granted, one-of-two"
       - "Programmed=Unknown"
-      - "ResolvedRefs=False ListenersNotResolved: listeners with references that are not good: missing, kind, not-granted, one-of-two"
-      - "InsecureFrontendValidationMode=True ConfigurationChanged: clients are served whether their certificate verifies or not"
+      - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: missing, kind, not-granted, one-of-two"
+      - "InsecureFrontendValidationMode=True ConfigurationChanged: clients are accepted even without a valid certificate"
     listeners:
       default:
         attachedRoutes: 0
@@ -57,16 +57,16 @@ statuses:
       kind:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False NoValidCACertificate: no caCertificateRef is good, so no client can be verified"
+          - "Accepted=False NoValidCACertificate: no caCertificateRef is valid, so client certificates cannot be verified"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
-          - "ResolvedRefs=False InvalidCACertificateKind: caCertificateRef infra/ca: Service of group \"\" is not supported, want ConfigMap"
+          - "ResolvedRefs=False InvalidCACertificateKind: caCertificateRef infra/ca: Service of group \"\" is not supported; use a ConfigMap"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       missing:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False NoValidCACertificate: no caCertificateRef is good, so no client can be verified"
+          - "Accepted=False NoValidCACertificate: no caCertificateRef is valid, so client certificates cannot be verified"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap infra/nowhere: does not exist"
         supportedKinds:
@@ -84,7 +84,7 @@ statuses:
       not-granted:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False NoValidCACertificate: no caCertificateRef is good, so no client can be verified"
+          - "Accepted=False NoValidCACertificate: no caCertificateRef is valid, so client certificates cannot be verified"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=False RefNotPermitted: caCertificateRef vault/ca: no ReferenceGrant in namespace vault allows it"
         supportedKinds:
@@ -95,7 +95,7 @@ statuses:
         conditions:
           - "Accepted=True"
           - "Programmed=Unknown"
-          - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap infra/garbage: ca.crt: there is no PEM certificate"
+          - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap infra/garbage: ca.crt: no PEM certificate found"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

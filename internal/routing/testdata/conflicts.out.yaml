@@ -4,27 +4,27 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=False ListenersNotValid: listeners that are not valid: twin-a, twin-b; accepted: none"
+      - "Accepted=False ListenersNotValid: invalid listeners: twin-a, twin-b; accepted: none"
       - "Programmed=False Invalid: the Gateway is not accepted"
       - "ResolvedRefs=True"
     listeners:
       twin-a:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as listener twin-b"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-b"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       twin-b:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as listener twin-a"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-a"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
@@ -32,7 +32,7 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: twin-a, twin-b, plain, secure; accepted: good, beside"
+      - "Accepted=True ListenersNotValid: invalid listeners: twin-a, twin-b, plain, secure; accepted: good, beside"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
@@ -57,40 +57,40 @@ statuses:
       plain:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False ProtocolConflict: the same port and another protocol as listener secure"
+          - "Accepted=False ProtocolConflict: the port is also used with a different protocol by listener secure"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True ProtocolConflict: the same port and another protocol as listener secure"
+          - "Conflicted=True ProtocolConflict: the port is also used with a different protocol by listener secure"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       secure:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False ProtocolConflict: the same port and another protocol as listener plain"
+          - "Accepted=False ProtocolConflict: the port is also used with a different protocol by listener plain"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True ProtocolConflict: the same port and another protocol as listener plain"
+          - "Conflicted=True ProtocolConflict: the port is also used with a different protocol by listener plain"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       twin-a:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as listener twin-b"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-b"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       twin-b:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as listener twin-a"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-a"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

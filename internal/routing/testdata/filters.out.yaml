@@ -49,8 +49,8 @@ statuses:
     parents:
       "0 to web/http":
         - "Accepted=True"
-        - "ResolvedRefs=False InvalidKind: extensionRef x: Auth of group \"example.com\" is no filter that is known"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a; Service shop/b port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: b"
+        - "ResolvedRefs=False InvalidKind: extensionRef x: Auth of group \"example.com\" is not a supported filter"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a; Service shop/b port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=b"
   HTTPRoute/shop/good:
     live:
       - "parent 0 in SharedPool: Cluster shop/a/80; Cluster shop/b/80; Cluster shop/spy/80; ClusterLoadAssignment shop/a/80; ClusterLoadAssignment shop/b/80; ClusterLoadAssignment shop/spy/80; ScopedRouteConfiguration infra/web/80|*"
@@ -58,7 +58,7 @@ statuses:
       "0 to web/http":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a; Service shop/spy port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: spy; Service shop/b port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: b"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a; Service shop/spy port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=spy; Service shop/b port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=b"
   HTTPRoute/shop/mirror-forbidden:
     live:
       - "parent 0 in SharedPool: Cluster shop/a/80; ClusterLoadAssignment shop/a/80; ScopedRouteConfiguration infra/web/80|*"
@@ -66,7 +66,7 @@ statuses:
       "0 to web/http":
         - "Accepted=True"
         - "ResolvedRefs=False RefNotPermitted: backendRef vault/spy: no ReferenceGrant in namespace vault allows it"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
   HTTPRoute/shop/mirror-missing:
     live:
       - "parent 0 in SharedPool: Cluster shop/a/80; ClusterLoadAssignment shop/a/80; ScopedRouteConfiguration infra/web/80|*"
@@ -74,7 +74,7 @@ statuses:
       "0 to web/http":
         - "Accepted=True"
         - "ResolvedRefs=False BackendNotFound: Service shop/nobody does not exist"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
   HTTPRoute/shop/moved:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration infra/web/8080|*; ScopedRouteConfiguration infra/web/80|*; ScopedRouteConfiguration infra/web/https|*"

@@ -5,8 +5,8 @@ statuses:
       - "IPAddress 127.0.0.1"
     attachedListenerSets: 1
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: tcp; accepted: none; accepted ListenerSets: 1"
-      - "Programmed=False AddressNotUsable: address 192.0.2.1 is not one of this installation's"
+      - "Accepted=True ListenersNotValid: invalid listeners: tcp; accepted: none; accepted ListenerSets: 1"
+      - "Programmed=False AddressNotUsable: address 192.0.2.1 is not published by this installation; correct or remove spec.addresses"
       - "ResolvedRefs=True"
     listeners:
       tcp:
@@ -20,7 +20,7 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=False ListenersNotValid: listeners that are not valid: tcp; accepted: none"
+      - "Accepted=False ListenersNotValid: invalid listeners: tcp; accepted: none"
       - "Programmed=False Invalid: no listener can be programmed"
       - "ResolvedRefs=True"
     listeners:
@@ -57,7 +57,7 @@ statuses:
     conditions:
       - "Accepted=True"
       - "Programmed=Unknown"
-      - "ResolvedRefs=False ListenersNotResolved: listeners with references that are not good: https"
+      - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: https"
     listeners:
       https:
         attachedRoutes: 0
@@ -75,7 +75,7 @@ statuses:
       - "IPAddress 127.0.0.1"
     attachedListenerSets: 1
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: tcp; accepted: none; accepted ListenerSets: 1"
+      - "Accepted=True ListenersNotValid: invalid listeners: tcp; accepted: none; accepted ListenerSets: 1"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
@@ -93,15 +93,15 @@ statuses:
       - "IPAddress 127.0.0.1"
     attachedListenerSets: 1
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: http; accepted: none; accepted ListenerSets: 1"
+      - "Accepted=True ListenersNotValid: invalid listeners: http; accepted: none; accepted ListenerSets: 1"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
       http:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False PortUnavailable: port 10080 is bound by Gateway infra/oldest, which had it first"
-          - "Programmed=False PortUnavailable: port 10080 is bound by Gateway infra/oldest, which had it first"
+          - "Accepted=False PortUnavailable: port 10080 is already in use by Gateway infra/oldest; choose a different port"
+          - "Programmed=False PortUnavailable: port 10080 is already in use by Gateway infra/oldest; choose a different port"
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
@@ -121,15 +121,15 @@ statuses:
       "0 to ListenerSet of-unsupported":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
       "1 to ListenerSet of-without-its-port":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
       "2 to ListenerSet of-unresolved":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
   ListenerSet/shop/of-another-address:
     conditions:
       - "Accepted=True"

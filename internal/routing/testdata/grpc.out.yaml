@@ -7,8 +7,8 @@ statuses:
       "0 to web/http":
         - "Accepted=True"
         - "ResolvedRefs=False RefNotPermitted: backendRef other/for-http: no ReferenceGrant in namespace other allows it"
-        - "PartiallyInvalid=True UnsupportedValue: Dropped Rule 3 (match 0: method.service: error parsing regexp: missing closing ): `(`): requests that match get UNAVAILABLE; what is not understood matches nothing, its requests go where the next match sends them, or get UNIMPLEMENTED"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoint, what is sent to it gets UNAVAILABLE: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: plain; Service other/for-grpc port 80 has no endpoint, what is sent to it gets UNAVAILABLE: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: for-grpc; Service shop/h2c port 80 has no endpoint, what is sent to it gets UNAVAILABLE: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: h2c"
+        - "PartiallyInvalid=True UnsupportedValue: Dropped Rule 3 (match 0: method.service: error parsing regexp: missing closing ): `(`): matching requests get UNAVAILABLE; invalid matches are ignored, so their requests go to the next matching rule or get UNIMPLEMENTED"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoints, so requests to it get UNAVAILABLE: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain; Service other/for-grpc port 80 has no endpoints, so requests to it get UNAVAILABLE: no EndpointSlice in its namespace has the label kubernetes.io/service-name=for-grpc; Service shop/h2c port 80 has no endpoints, so requests to it get UNAVAILABLE: no EndpointSlice in its namespace has the label kubernetes.io/service-name=h2c"
   Gateway/shop/web:
     addresses:
       - "IPAddress 127.0.0.1"
@@ -48,9 +48,9 @@ statuses:
       "0 to web/http":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: plain"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain"
       "1 to web/grpc":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace shop"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace shop"
         - "ResolvedRefs=True"
 worlds:
   SharedPool:

@@ -46,7 +46,7 @@ statuses:
   HTTPRoute/shop/elsewhere:
     parents:
       "0 to web/wild":
-        - "Accepted=False NoMatchingListenerHostname: no listener's hostname matches one of the route's"
+        - "Accepted=False NoMatchingListenerHostname: none of the route's hostnames matches a listener hostname"
         - "ResolvedRefs=True"
   HTTPRoute/shop/mixed:
     live:
@@ -55,7 +55,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
   HTTPRoute/shop/none:
     live:
       - "parent 0 in SharedPool: Cluster shop/a/80; ClusterLoadAssignment shop/a/80; ScopedRouteConfiguration infra/web/8080|*; ScopedRouteConfiguration infra/web/80|*; ScopedRouteConfiguration infra/web/9090|*"
@@ -63,7 +63,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
 worlds:
   SharedPool:
     Cluster:

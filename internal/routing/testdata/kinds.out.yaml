@@ -5,9 +5,9 @@ statuses:
       - "IPAddress 127.0.0.1"
     attachedListenerSets: 1
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: tcp; accepted: both, none, core, empty, both-bad"
+      - "Accepted=True ListenersNotValid: invalid listeners: tcp; accepted: both, none, core, empty, both-bad"
       - "Programmed=Unknown"
-      - "ResolvedRefs=False ListenersNotResolved: listeners with references that are not good: both, none, core, both-bad"
+      - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: both, none, core, both-bad"
     listeners:
       both:
         attachedRoutes: 1
@@ -72,35 +72,35 @@ statuses:
         - "Accepted=True"
         - "ResolvedRefs=True"
       "1 to web/none":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace infra"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
         - "ResolvedRefs=True"
       "2 to web/core":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace infra"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
         - "ResolvedRefs=True"
       "3 to web/tcp":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace infra"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
         - "ResolvedRefs=True"
       "4 to web/empty":
         - "Accepted=True"
         - "ResolvedRefs=True"
       "5 to web/both-bad":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace infra"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
         - "ResolvedRefs=True"
       "6 to ListenerSet more":
         - "Accepted=True"
         - "ResolvedRefs=True"
   ListenerSet/infra/more:
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: conflicted; the others are accepted"
+      - "Accepted=True ListenersNotValid: invalid listeners: conflicted; the others are accepted"
       - "Programmed=Unknown"
     listeners:
       conflicted:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Programmed=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

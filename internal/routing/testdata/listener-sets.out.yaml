@@ -38,17 +38,17 @@ statuses:
   HTTPRoute/blue/from-elsewhere:
     parents:
       "0 to ListenerSet older":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace blue"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace blue"
         - "ResolvedRefs=False BackendNotFound: Service blue/app does not exist"
       "1 to ListenerSet not-allowed":
-        - "Accepted=False NoMatchingParent: ListenerSet blue/not-allowed has no listener of that name and port"
+        - "Accepted=False NoMatchingParent: ListenerSet blue/not-allowed has no listener that matches the parentRef's sectionName and port"
         - "ResolvedRefs=False BackendNotFound: Service blue/app does not exist"
   HTTPRoute/red-too/isolated:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration infra/web/red-too/younger/wild|*"
     parents:
       "0 to ListenerSet younger/wild":
-        - "Accepted=True Accepted: the route is attached; requests for these of its hosts go to a more specific listener of the port: older.example.com"
+        - "Accepted=True Accepted: the route is attached; a more specific listener on the same port receives the requests for these hostnames: older.example.com"
         - "ResolvedRefs=False BackendNotFound: Service red-too/app does not exist"
   HTTPRoute/red/to-the-gateway:
     live:
@@ -57,9 +57,9 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service red/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service red/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
       "1 to web/wild":
-        - "Accepted=False NoMatchingParent: Gateway infra/web has no listener of that name and port"
+        - "Accepted=False NoMatchingParent: Gateway infra/web has no listener that matches the parentRef's sectionName and port"
         - "ResolvedRefs=True"
   HTTPRoute/red/to-the-set:
     live:
@@ -68,7 +68,7 @@ statuses:
       "0 to ListenerSet older":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service red/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service red/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
   HTTPRoute/red/to-the-sets-port:
     live:
       - "parent 0 in SharedPool: Cluster red/app/80; ClusterLoadAssignment red/app/80; ScopedRouteConfiguration infra/web/red/older/https|*"
@@ -76,27 +76,27 @@ statuses:
       "0 to ListenerSet older":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service red/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service red/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
       "1 to ListenerSet older/nowhere":
-        - "Accepted=False NoMatchingParent: ListenerSet red/older has no listener of that name and port"
+        - "Accepted=False NoMatchingParent: ListenerSet red/older has no listener that matches the parentRef's sectionName and port"
         - "ResolvedRefs=True"
   ListenerSet/blue/not-allowed:
     conditions:
-      - "Accepted=False NotAllowed: the Gateway's allowedListeners do not allow it"
-      - "Programmed=False NotAllowed: the Gateway's allowedListeners do not allow it"
+      - "Accepted=False NotAllowed: the Gateway's allowedListeners does not allow this ListenerSet"
+      - "Programmed=False NotAllowed: the Gateway's allowedListeners does not allow this ListenerSet"
     listeners: {}
   ListenerSet/red-too/younger:
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: http; the others are accepted"
+      - "Accepted=True ListenersNotValid: invalid listeners: http; the others are accepted"
       - "Programmed=Unknown"
     listeners:
       http:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Programmed=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
@@ -154,7 +154,7 @@ statuses:
           - "GRPCRoute"
   ListenerSet/red/older:
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: like-the-gateways, other-protocol, tcp, twin-a, twin-b; the others are accepted"
+      - "Accepted=True ListenersNotValid: invalid listeners: like-the-gateways, other-protocol, tcp, twin-a, twin-b; the others are accepted"
       - "Programmed=Unknown"
     listeners:
       http:
@@ -179,48 +179,48 @@ statuses:
       like-the-gateways:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Programmed=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as a listener of the Gateway or of another ListenerSet"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       other-protocol:
         attachedRoutes: 2
         conditions:
-          - "Accepted=False ProtocolConflict: the same port and another protocol as a listener of the Gateway or of another ListenerSet"
-          - "Programmed=False ProtocolConflict: the same port and another protocol as a listener of the Gateway or of another ListenerSet"
+          - "Accepted=False ProtocolConflict: the port is already used with a different protocol by the Gateway or another ListenerSet"
+          - "Programmed=False ProtocolConflict: the port is already used with a different protocol by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
-          - "Conflicted=True ProtocolConflict: the same port and another protocol as a listener of the Gateway or of another ListenerSet"
+          - "Conflicted=True ProtocolConflict: the port is already used with a different protocol by the Gateway or another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       tcp:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False ProtocolConflict: the same port and another protocol as a listener of the Gateway or of another ListenerSet"
-          - "Programmed=False ProtocolConflict: the same port and another protocol as a listener of the Gateway or of another ListenerSet"
+          - "Accepted=False ProtocolConflict: the port is already used with a different protocol by the Gateway or another ListenerSet"
+          - "Programmed=False ProtocolConflict: the port is already used with a different protocol by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
-          - "Conflicted=True ProtocolConflict: the same port and another protocol as a listener of the Gateway or of another ListenerSet"
+          - "Conflicted=True ProtocolConflict: the port is already used with a different protocol by the Gateway or another ListenerSet"
         supportedKinds: []
       twin-a:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as listener twin-b"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname as listener twin-b"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
+          - "Programmed=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-b"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       twin-b:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname as listener twin-a"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname as listener twin-a"
+          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
+          - "Programmed=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname as listener twin-a"
+          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

@@ -69,7 +69,7 @@ statuses:
       - "in SharedPool: Runtime aether"
   MeshConfig/quiet/default:
     conditions:
-      - "UnknownFields=True UnknownFields: not known to this version and without effect: proxy.accessLogEnable"
+      - "UnknownFields=True UnknownFields: this version ignores these unknown fields: proxy.accessLogEnable"
     effective: "logs false by quiet/default, success 10% by aether-system/default"
     live:
       - "in SharedPool: Runtime aether"

@@ -37,7 +37,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/selecting port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: selecting, and none is made from its selector; Service shop/misspelt port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: misspelt; Service shop/other-port port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice of it has a TCP port named http, as the Service's is; Service shop/starting port 80 has no endpoint, what is sent to it gets 503: none of the addresses in its EndpointSlices is ready"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/selecting port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=selecting, and none has been generated from its selector; Service shop/misspelt port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=misspelt; Service shop/other-port port 80 has no endpoints, so requests to it get 503: none of its EndpointSlices has a TCP port named http to match the Service port; Service shop/starting port 80 has no endpoints, so requests to it get 503: none of the addresses in its EndpointSlices is ready"
 worlds:
   SharedPool:
     Cluster:

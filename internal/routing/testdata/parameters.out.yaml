@@ -22,7 +22,7 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=False InvalidParameters: parametersRef: ConfigMap of group \"\" is not supported, want GatewayParameters of config.aether.io"
+      - "Accepted=False InvalidParameters: parametersRef: ConfigMap of group \"\" is not supported; use GatewayParameters of group config.aether.io"
       - "Programmed=False Invalid: the Gateway is not accepted"
       - "ResolvedRefs=True"
     listeners:
@@ -56,7 +56,7 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=False InvalidParameters: GatewayClass broken: parametersRef: GatewayParameters defaults: no namespace is given"
+      - "Accepted=False InvalidParameters: GatewayClass broken: parametersRef: GatewayParameters defaults: namespace is required"
       - "Programmed=False Invalid: the Gateway is not accepted"
       - "ResolvedRefs=True"
     listeners:
@@ -73,7 +73,7 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True Accepted: every listener is valid; drainSeconds of its parameters has no effect on shared proxies, which drain as their installation says"
+      - "Accepted=True Accepted: every listener is valid; GatewayParameters drainSeconds has no effect on shared proxies, which use the installation's drain time"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
@@ -90,7 +90,7 @@ statuses:
       - "http, port 10081 in SharedPool: Listener infra/overrides/81; ScopedRouteConfiguration infra/overrides/81|*others"
   GatewayClass/broken:
     conditions:
-      - "Accepted=False InvalidParameters: parametersRef: GatewayParameters defaults: no namespace is given"
+      - "Accepted=False InvalidParameters: parametersRef: GatewayParameters defaults: namespace is required"
       - "SupportedVersion=True"
   GatewayClass/coxswain:
     conditions:

@@ -60,16 +60,16 @@ statuses:
       "0 to web/b":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
       "1 to web/nope":
-        - "Accepted=False NoMatchingParent: Gateway infra/web has no listener of that name and port"
+        - "Accepted=False NoMatchingParent: Gateway infra/web has no listener that matches the parentRef's sectionName and port"
         - "ResolvedRefs=True"
       "2 to second":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
       "3 to second":
-        - "Accepted=False NoMatchingParent: Gateway infra/second has no listener of that name and port"
+        - "Accepted=False NoMatchingParent: Gateway infra/second has no listener that matches the parentRef's sectionName and port"
         - "ResolvedRefs=True"
 worlds:
   SharedPool:

@@ -24,15 +24,15 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: early; accepted: http"
+      - "Accepted=True ListenersNotValid: invalid listeners: early; accepted: http"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
       early:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False PortUnavailable: port 19091 is bound by Gateway infra/oldest, which had it first"
-          - "Programmed=False PortUnavailable: port 19091 is bound by Gateway infra/oldest, which had it first"
+          - "Accepted=False PortUnavailable: port 19091 is already in use by Gateway infra/oldest; choose a different port"
+          - "Programmed=False PortUnavailable: port 19091 is already in use by Gateway infra/oldest; choose a different port"
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
@@ -60,22 +60,22 @@ statuses:
       http:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False PortUnavailable: port 10080 is bound by another Gateway, which had it first"
-          - "Programmed=False PortUnavailable: port 10080 is bound by another Gateway, which had it first"
+          - "Accepted=False PortUnavailable: port 10080 is already in use by another Gateway; choose a different port"
+          - "Programmed=False PortUnavailable: port 10080 is already in use by another Gateway; choose a different port"
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
   ListenerSet/shop/takes-what-is-there:
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: http; the others are accepted"
+      - "Accepted=True ListenersNotValid: invalid listeners: http; the others are accepted"
       - "Programmed=Unknown"
     listeners:
       http:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False PortUnavailable: port 19090 is bound by another Gateway, which had it first"
-          - "Programmed=False PortUnavailable: port 19090 is bound by another Gateway, which had it first"
+          - "Accepted=False PortUnavailable: port 19090 is already in use by another Gateway; choose a different port"
+          - "Programmed=False PortUnavailable: port 19090 is already in use by another Gateway; choose a different port"
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"

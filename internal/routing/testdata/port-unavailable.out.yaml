@@ -4,15 +4,15 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: http; accepted: own"
+      - "Accepted=True ListenersNotValid: invalid listeners: http; accepted: own"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
       http:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False PortUnavailable: port 10080 is bound by Gateway infra/b-older, which had it first"
-          - "Programmed=False PortUnavailable: port 10080 is bound by Gateway infra/b-older, which had it first"
+          - "Accepted=False PortUnavailable: port 10080 is already in use by Gateway infra/b-older; choose a different port"
+          - "Programmed=False PortUnavailable: port 10080 is already in use by Gateway infra/b-older; choose a different port"
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
@@ -51,15 +51,15 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=False ListenersNotValid: listeners that are not valid: http; accepted: none"
+      - "Accepted=False ListenersNotValid: invalid listeners: http; accepted: none"
       - "Programmed=False Invalid: no listener can be programmed"
       - "ResolvedRefs=True"
     listeners:
       http:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False PortUnavailable: port 10080 is bound by Gateway infra/b-older, which had it first"
-          - "Programmed=False PortUnavailable: port 10080 is bound by Gateway infra/b-older, which had it first"
+          - "Accepted=False PortUnavailable: port 10080 is already in use by Gateway infra/b-older; choose a different port"
+          - "Programmed=False PortUnavailable: port 10080 is already in use by Gateway infra/b-older; choose a different port"
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
@@ -76,11 +76,11 @@ statuses:
       "0 to a-younger":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
       "1 to b-older":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
 worlds:
   SharedPool:
     Cluster:

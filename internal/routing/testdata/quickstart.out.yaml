@@ -30,7 +30,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/blog port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: blog"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/blog port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=blog"
   HTTPRoute/shop/cart:
     live:
       - "parent 0 in SharedPool: Cluster shop/cart-v2/80; Cluster shop/cart/80; ClusterLoadAssignment shop/cart-v2/80; ClusterLoadAssignment shop/cart/80; ScopedRouteConfiguration infra/web/80|*"
@@ -38,7 +38,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/cart-v2 port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: cart-v2"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/cart-v2 port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=cart-v2"
 worlds:
   SharedPool:
     Cluster:

@@ -41,12 +41,12 @@ statuses:
       "0 to ListenerSet web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service infra/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service infra/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
       "1 to web/main":
-        - "Accepted=False NoMatchingParent: Gateway infra/web has no listener of that name and port"
+        - "Accepted=False NoMatchingParent: Gateway infra/web has no listener that matches the parentRef's sectionName and port"
         - "ResolvedRefs=True"
       "2 to ListenerSet another":
-        - "Accepted=False NoMatchingParent: ListenerSet infra/another has no listener of that name and port"
+        - "Accepted=False NoMatchingParent: ListenerSet infra/another has no listener that matches the parentRef's sectionName and port"
         - "ResolvedRefs=True"
   HTTPRoute/infra/to-both:
     live:
@@ -56,19 +56,19 @@ statuses:
       "0 to web/main":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service infra/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service infra/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
       "1 to ListenerSet web/main":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service infra/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service infra/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
   HTTPRoute/infra/to-the-gateway:
     live:
       - "parent 0 in SharedPool: Cluster infra/app/80; ClusterLoadAssignment infra/app/80; ScopedRouteConfiguration infra/web/80|*"
     parents:
       "0 to web":
-        - "Accepted=True Accepted: the route is attached; requests for these of its hosts go to a more specific listener of the port: b.example.com"
+        - "Accepted=True Accepted: the route is attached; a more specific listener on the same port receives the requests for these hostnames: b.example.com"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service infra/app port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: app"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service infra/app port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=app"
   ListenerSet/infra/another:
     conditions:
       - "Accepted=True"

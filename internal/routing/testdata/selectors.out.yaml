@@ -4,7 +4,7 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True Accepted: every listener is valid; allowedListeners.namespaces.selector selects nothing: \"Sideways\" is not a valid label selector operator"
+      - "Accepted=True Accepted: every listener is valid; allowedListeners.namespaces.selector is invalid and selects no namespace: \"Sideways\" is not a valid label selector operator"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
@@ -23,7 +23,7 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: invalid; accepted: no-selector, empty, not-blue, without-team, both, by-name, ignored"
+      - "Accepted=True ListenersNotValid: invalid listeners: invalid; accepted: no-selector, empty, not-blue, without-team, both, by-name, ignored"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
@@ -118,7 +118,7 @@ statuses:
       - "parent 3 in SharedPool: ScopedRouteConfiguration infra/web/83|*"
     parents:
       "0 to web/no-selector":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace bare"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace bare"
         - "ResolvedRefs=True"
       "1 to web/empty":
         - "Accepted=True"
@@ -130,7 +130,7 @@ statuses:
         - "Accepted=True"
         - "ResolvedRefs=True"
       "4 to web/both":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace bare"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace bare"
         - "ResolvedRefs=True"
   HTTPRoute/labelled/app:
     live:
@@ -138,7 +138,7 @@ statuses:
       - "parent 2 in SharedPool: ScopedRouteConfiguration infra/web/82|*"
     parents:
       "0 to web/no-selector":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace labelled"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace labelled"
         - "ResolvedRefs=True"
       "1 to web/empty":
         - "Accepted=True"
@@ -147,19 +147,19 @@ statuses:
         - "Accepted=True"
         - "ResolvedRefs=True"
       "3 to web/without-team":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace labelled"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace labelled"
         - "ResolvedRefs=True"
       "4 to web/both":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace labelled"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace labelled"
         - "ResolvedRefs=True"
       "5 to web/by-name":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace labelled"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace labelled"
         - "ResolvedRefs=True"
       "6 to web/invalid":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace labelled"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace labelled"
         - "ResolvedRefs=True"
       "7 to web/ignored":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace labelled"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace labelled"
         - "ResolvedRefs=True"
   HTTPRoute/referred-to/app:
     live:
@@ -170,8 +170,8 @@ statuses:
         - "ResolvedRefs=True"
   ListenerSet/labelled/not-selected:
     conditions:
-      - "Accepted=False NotAllowed: the Gateway's allowedListeners do not allow it"
-      - "Programmed=False NotAllowed: the Gateway's allowedListeners do not allow it"
+      - "Accepted=False NotAllowed: the Gateway's allowedListeners does not allow this ListenerSet"
+      - "Programmed=False NotAllowed: the Gateway's allowedListeners does not allow this ListenerSet"
     listeners: {}
 worlds:
   SharedPool:

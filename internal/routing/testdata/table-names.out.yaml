@@ -40,7 +40,7 @@ statuses:
       "0 to web/plain":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
   HTTPRoute/shop/secure:
     live:
       - "parent 0 in SharedPool: Cluster shop/a/80; ClusterLoadAssignment shop/a/80; ScopedRouteConfiguration infra/web/.80|*"
@@ -48,7 +48,7 @@ statuses:
       "0 to web/80":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoint, what is sent to it gets 503: no EndpointSlice in its namespace is labelled kubernetes.io/service-name: a"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
 worlds:
   SharedPool:
     Cluster:

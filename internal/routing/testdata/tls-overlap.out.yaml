@@ -4,14 +4,14 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: a; accepted: b"
+      - "Accepted=True ListenersNotValid: invalid listeners: a; accepted: b"
       - "Programmed=Unknown"
-      - "ResolvedRefs=False ListenersNotResolved: listeners with references that are not good: a"
+      - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: a"
     listeners:
       a:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False NoValidCACertificate: no caCertificateRef is good, so no client can be verified"
+          - "Accepted=False NoValidCACertificate: no caCertificateRef is valid, so client certificates cannot be verified"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=False InvalidCACertificateRef: caCertificateRef: ConfigMap infra/ca: does not exist"
         supportedKinds:

@@ -4,15 +4,15 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=False ListenersNotValid: listeners that are not valid: high; accepted: none"
+      - "Accepted=False ListenersNotValid: invalid listeners: high; accepted: none"
       - "Programmed=False Invalid: the Gateway is not accepted"
       - "ResolvedRefs=True"
     listeners:
       high:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False PortUnavailable: port 60000 would be bound as 70000, which is no port"
-          - "Programmed=False PortUnavailable: port 60000 would be bound as 70000, which is no port"
+          - "Accepted=False PortUnavailable: port 60000 plus the port offset is 70000, which is outside the range 1-65535"
+          - "Programmed=False PortUnavailable: port 60000 plus the port offset is 70000, which is outside the range 1-65535"
           - "ResolvedRefs=True"
         supportedKinds:
           - "HTTPRoute"
@@ -21,9 +21,9 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: listeners that are not valid: tcp, passthrough, options, no-host; accepted: kinds, no-kinds"
+      - "Accepted=True ListenersNotValid: invalid listeners: tcp, passthrough, options, no-host; accepted: kinds, no-kinds"
       - "Programmed=Unknown"
-      - "ResolvedRefs=False ListenersNotResolved: listeners with references that are not good: kinds, no-kinds"
+      - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: kinds, no-kinds"
     listeners:
       kinds:
         attachedRoutes: 0
@@ -36,7 +36,7 @@ statuses:
       no-host:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False UnsupportedValue: \"under_score.example.com\" is no hostname"
+          - "Accepted=False UnsupportedValue: \"under_score.example.com\" is not a valid hostname"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
         supportedKinds:
@@ -82,7 +82,7 @@ statuses:
   HTTPRoute/infra/no-kinds:
     parents:
       "0 to web/no-kinds":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes of namespace infra"
+        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
         - "ResolvedRefs=False BackendNotFound: Service infra/a does not exist"
 worlds:
   SharedPool:
