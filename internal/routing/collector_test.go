@@ -33,8 +33,8 @@ func TestTelemetryChangeUpdatesOneResource(t *testing.T) {
 	if r.graph, err = New(config); err != nil {
 		t.Fatal(err)
 	}
-	r.apply(append(town(300), change(townGateway(), object.Gateway))...)
-	pool := r.worlds[scope.SharedPool()]
+	r.apply(append(fixture(300), change(fixtureGateway(), object.Gateway))...)
+	pool := r.resources[scope.SharedPool()]
 	if pool[resource.Name{TypeURL: envoy.ClusterType, Name: envoy.CollectorName}] == nil {
 		t.Fatal("the collector cluster is missing")
 	}

@@ -23,8 +23,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// newFronted returns a replica whose Gateways are exposed through Services.
-func newFronted(t *testing.T) *replica {
+// newWithServices returns a replica whose Gateways are exposed through Services.
+func newWithServices(t *testing.T) *replica {
 	t.Helper()
 	config := testConfig()
 	config.Fronts = true
@@ -37,7 +37,7 @@ func newConfigured(t *testing.T, config Config) *replica {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &replica{t: t, graph: g, worlds: map[scope.Scope]map[resource.Name]*resource.Resource{}, statuses: map[object.Key]Status{}}
+	return &replica{t: t, graph: g, resources: map[scope.Scope]map[resource.Name]*resource.Resource{}, statuses: map[object.Key]Status{}}
 }
 
 var web = key.Name{Namespace: "shop", Name: "web"}
@@ -113,12 +113,12 @@ func serviceOf(n key.Name, class string, own bool, port int32, address string, a
 	return change(s, object.Service)
 }
 
-// places returns the scopes that have a listener, and checks that each also has a cluster.
-func places(r *replica) []string {
+// servingScopes returns the scopes that have a listener, and checks that each also has a cluster.
+func servingScopes(r *replica) []string {
 	var out []string
-	for s, world := range r.worlds {
+	for s, scoped := range r.resources {
 		listener, cluster := false, false
-		for n := range world {
+		for n := range scoped {
 			listener = listener || n.TypeURL == "type.googleapis.com/envoy.config.listener.v3.Listener"
 			cluster = cluster || n.TypeURL == "type.googleapis.com/envoy.config.cluster.v3.Cluster"
 		}
@@ -143,7 +143,7 @@ func published(r *replica) []string {
 
 // At every step of a migration to dedicated proxies and back, all published addresses must be served.
 func TestMigrationServesBothScopesUntilOldServiceIsDeleted(t *testing.T) {
-	r := newFronted(t)
+	r := newWithServices(t)
 	dedicated := configv1.GatewayParametersSpec{Mode: ptr.To(configv1.GatewayModeDedicated)}
 	shared, own := "SharedPool", "Gateway/shop/web"
 	backend := change(&corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "shop", Generation: 1}, Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 80}}}}, object.Service)
@@ -178,7 +178,7 @@ func TestMigrationServesBothScopesUntilOldServiceIsDeleted(t *testing.T) {
 		if step.change.Key.Kind == object.Service && len(d.Fronts) > 0 {
 			t.Errorf("%s: a Service change altered the desired infrastructure: %v", step.what, d.Fronts)
 		}
-		if diff := cmp.Diff(step.served, places(r)); diff != "" {
+		if diff := cmp.Diff(step.served, servingScopes(r)); diff != "" {
 			t.Errorf("%s: served (-want +got):\n%s", step.what, diff)
 		}
 		if diff := cmp.Diff(step.published, published(r)); diff != "" {
@@ -194,7 +194,7 @@ func TestMigrationServesBothScopesUntilOldServiceIsDeleted(t *testing.T) {
 }
 
 func TestMissingParametersFallBackToLastKnownGood(t *testing.T) {
-	r := newFronted(t)
+	r := newWithServices(t)
 	spec := configv1.GatewayParametersSpec{
 		Mode:    ptr.To(configv1.GatewayModeDedicated),
 		Clients: &configv1.ClientPolicy{ProxyProtocol: &configv1.ProxyProtocol{Mode: ptr.To(configv1.ProxyProtocolRequire)}, TLS: &configv1.ClientTLS{MinVersion: ptr.To(configv1.TLS13)}},
@@ -207,7 +207,7 @@ func TestMissingParametersFallBackToLastKnownGood(t *testing.T) {
 	}
 	r.apply(serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.ParametersAnnotation, f.Parameters))
 	listener := func() *resource.Resource {
-		for n, res := range r.worlds[ownScope(t, web)] {
+		for n, res := range r.resources[ownScope(t, web)] {
 			if n.TypeURL == "type.googleapis.com/envoy.config.listener.v3.Listener" {
 				return res
 			}
@@ -255,17 +255,17 @@ func TestGatewaySurvivesClassDeletion(t *testing.T) {
 	}, object.GatewayClass)
 	for name, dedicated := range map[string]bool{"shared": false, "dedicated": true} {
 		t.Run(name, func(t *testing.T) {
-			world, spec := scope.SharedPool(), configv1.GatewayParametersSpec{}
+			scoped, spec := scope.SharedPool(), configv1.GatewayParametersSpec{}
 			if dedicated {
-				world, spec.Mode = ownScope(t, web), ptr.To(configv1.GatewayModeDedicated)
+				scoped, spec.Mode = ownScope(t, web), ptr.To(configv1.GatewayModeDedicated)
 			}
 			objects := []object.Change{routeTo(web), parametersOf("shop", "p", spec), gatewayOf(web, "coxswain", "p", 1)}
-			r := newFronted(t)
+			r := newWithServices(t)
 			f := r.apply(append(objects, class)...).Fronts[web]
 			service := serviceOf(web, "coxswain", dedicated, 10007, "192.0.2.2", infra.ParametersAnnotation, f.Parameters)
 			r.apply(service)
 			listeners := func(of *replica) (n int) {
-				for name := range of.worlds[world] {
+				for name := range of.resources[scoped] {
 					if name.TypeURL == "type.googleapis.com/envoy.config.listener.v3.Listener" {
 						n++
 					}
@@ -275,13 +275,13 @@ func TestGatewaySurvivesClassDeletion(t *testing.T) {
 			if listeners(r) != 1 {
 				t.Fatal("it is not served")
 			}
-			late := newFronted(t)
-			fronts := map[string]*infra.Front{
+			late := newWithServices(t)
+			specs := map[string]*infra.Front{
 				"that was there":       r.apply(object.Change{Key: class.Key}).Fronts[web],
 				"that starts after it": late.apply(append(objects, service)...).Fronts[web],
 			}
 			for who, g := range map[string]*replica{"that was there": r, "that starts after it": late} {
-				if f := fronts[who]; f == nil || !f.Keep {
+				if f := specs[who]; f == nil || !f.Keep {
 					t.Errorf("a graph %s wants infrastructure: %+v", who, f)
 				}
 				if n := listeners(g); n != 1 {
@@ -317,17 +317,17 @@ func TestOlderGatewayWinsNameCollision(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, order := range [][2]int{{0, 1}, {1, 0}} {
-				r := newFronted(t)
+				r := newWithServices(t)
 				r.apply(classOf("x"), classOf("b-x"), parametersOf("shop", "p", dedicated), parametersOf("aether-system", "p", dedicated))
 				changes := []object.Change{gatewayOf(tt.older, tt.classes[0], tt.parameters[0], 1), gatewayOf(tt.younger, tt.classes[1], tt.parameters[1], 2)}
-				fronts := map[key.Name]*infra.Front{}
+				specs := map[key.Name]*infra.Front{}
 				for _, i := range order {
-					maps.Copy(fronts, r.apply(changes[i]).Fronts)
+					maps.Copy(specs, r.apply(changes[i]).Fronts)
 				}
-				if f := fronts[tt.older]; f == nil || f.Keep {
+				if f := specs[tt.older]; f == nil || f.Keep {
 					t.Errorf("order %v: the older has %+v", order, f)
 				}
-				if f := fronts[tt.younger]; f == nil || !f.Keep {
+				if f := specs[tt.younger]; f == nil || !f.Keep {
 					t.Errorf("order %v: the younger has %+v", order, f)
 				}
 				if got := programmedReason(gatewayStatus(t, r, tt.younger.Object(object.Gateway)).Conditions); got != "Invalid" {
@@ -338,8 +338,8 @@ func TestOlderGatewayWinsNameCollision(t *testing.T) {
 	}
 }
 
-// fronted returns a random change to a Gateway's Service.
-func (g *generator) fronted() object.Change {
+// gatewayService returns a random change to a Gateway's Service.
+func (g *generator) gatewayService() object.Change {
 	n := key.Name{Namespace: g.namespace(), Name: pick(g, "one", "two", "three")}
 	var annotations []string
 	for _, name := range []string{infra.SupersededAnnotation, infra.RetiredAnnotation} {
@@ -362,7 +362,7 @@ func TestIncrementalResultWithServicesEqualsFreshGraph(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 2))}
 			all := map[object.Key]object.Object{}
-			r, fronts := newFronted(t), map[key.Name]*infra.Front{}
+			r, specs := newWithServices(t), map[key.Name]*infra.Front{}
 			follow := func(d Delta, into map[key.Name]*infra.Front) {
 				for n, f := range d.Fronts {
 					if into[n] = f; f == nil {
@@ -373,20 +373,20 @@ func TestIncrementalResultWithServicesEqualsFreshGraph(t *testing.T) {
 			for range 80 {
 				c := g.change()
 				if c.Refused = ""; g.IntN(3) == 0 {
-					c = g.fronted()
+					c = g.gatewayService()
 				}
 				if all[c.Key] = c.Object; c.Object == nil {
 					delete(all, c.Key)
 				}
-				follow(r.apply(c), fronts)
+				follow(r.apply(c), specs)
 			}
-			fresh, anew := newFronted(t), map[key.Name]*infra.Front{}
+			fresh, freshSpecs := newWithServices(t), map[key.Name]*infra.Front{}
 			var changes []object.Change
 			for _, k := range shuffled(g, key.Sorted(all, object.Key.Compare)) {
 				changes = append(changes, object.Change{Key: k, Object: copyOf(all[k])})
 			}
-			follow(fresh.apply(changes...), anew)
-			requireEqual(t, []any{fresh.state(), anew}, []any{r.state(), fronts})
+			follow(fresh.apply(changes...), freshSpecs)
+			requireEqual(t, []any{fresh.state(), freshSpecs}, []any{r.state(), specs})
 		})
 	}
 }

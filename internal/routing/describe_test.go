@@ -28,24 +28,24 @@ func newReader(data []byte) *bufio.Reader { return bufio.NewReader(bytes.NewRead
 
 // describe renders a replica for a golden file.
 func (r *replica) describe() string {
-	statuses, worlds := map[string]any{}, map[string]any{}
+	statuses, resources := map[string]any{}, map[string]any{}
 	for k, s := range r.statuses {
 		statuses[k.String()] = describeStatus(s)
 	}
-	for s, w := range r.worlds {
-		world := map[string]any{}
+	for s, w := range r.resources {
+		scoped := map[string]any{}
 		for n, res := range w {
 			kind, name, _ := strings.Cut(n.String(), " ")
-			if world[kind] == nil {
-				world[kind] = map[string]any{}
+			if scoped[kind] == nil {
+				scoped[kind] = map[string]any{}
 			}
-			world[kind].(map[string]any)[name] = describeResource(res)
+			scoped[kind].(map[string]any)[name] = describeResource(res)
 		}
-		worlds[s.String()] = world
+		resources[s.String()] = scoped
 	}
 	var b strings.Builder
 	b.WriteString("---")
-	render(&b, "", map[string]any{"statuses": statuses, "worlds": worlds})
+	render(&b, "", map[string]any{"statuses": statuses, "worlds": resources})
 	return strings.Replace(b.String(), "---", "---\n", 1)
 }
 

@@ -73,16 +73,16 @@ type Delta struct {
 
 // Graph holds the objects and all values derived from them. It is not safe for concurrent use.
 type Graph struct {
-	units  *translate.Units
-	newest map[object.Key]object.Object // latest valid version from the source
-	// refused holds the objects whose current version failed validation. An earlier version may still
+	translator *translate.Translator
+	newest     map[object.Key]object.Object // latest valid version from the source
+	// rejected holds the objects whose current version failed validation. An earlier version may still
 	// be in newest.
-	refused map[object.Key]refusal
-	held    map[object.Key]object.Object // replacement to compile; nil generates no resources
+	rejected    map[object.Key]rejection
+	quarantined map[object.Key]object.Object // replacement to compile; nil generates no resources
 }
 
-// refusal records why a version of an object failed validation. Its generation and UID may be unset.
-type refusal struct {
+// rejection records why a version of an object failed validation. Its generation and UID may be unset.
+type rejection struct {
 	why        string
 	generation int64
 	uid        types.UID
@@ -111,10 +111,10 @@ func New(c Config) (*Graph, error) {
 		return nil, fmt.Errorf("routing: %w", err)
 	}
 	return &Graph{
-		newest:  map[object.Key]object.Object{},
-		refused: map[object.Key]refusal{},
-		held:    map[object.Key]object.Object{},
-		units: translate.New(translate.Config{
+		newest:      map[object.Key]object.Object{},
+		rejected:    map[object.Key]rejection{},
+		quarantined: map[object.Key]object.Object{},
+		translator: translate.New(translate.Config{
 			RouteKinds:       RouteKinds(),
 			Features:         SupportedFeatures(),
 			ControllerName:   c.ControllerName,
@@ -122,9 +122,9 @@ func New(c Config) (*Graph, error) {
 			Address:          ip.String(),
 			AccessLogPath:    c.AccessLogPath,
 			TrustFile:        c.TrustFile,
-			Site:             gateway.Site{RouteKinds: RouteKinds().ByProtocol(), PublishAddresses: slices.Clone(c.PublishAddresses), PortOffset: c.PortOffset},
-			Fronts:           c.Fronts,
-			Pooled:           c.Pooled,
+			Exposure:         gateway.Exposure{RouteKinds: RouteKinds().ByProtocol(), PublishAddresses: slices.Clone(c.PublishAddresses), PortOffset: c.PortOffset},
+			GatewayServices:  c.Fronts,
+			Standalone:       c.Pooled,
 			System:           c.System,
 			Collector:        c.Collector,
 			SharedMemory:     c.SharedMemory,
@@ -135,11 +135,11 @@ func New(c Config) (*Graph, error) {
 // Apply applies object changes. The last change to a key wins. The first call returns the initial
 // resources, even if there are no changes.
 func (g *Graph) Apply(changes []object.Change) Delta {
-	g.take(changes)
-	return g.settle()
+	g.storeChanges(changes)
+	return g.recompute()
 }
 
-func (g *Graph) take(changes []object.Change) {
+func (g *Graph) storeChanges(changes []object.Change) {
 	for _, c := range changes {
 		if c.Object == nil {
 			delete(g.newest, c.Key)
@@ -147,78 +147,80 @@ func (g *Graph) take(changes []object.Change) {
 			g.newest[c.Key] = c.Object
 		}
 		if c.Refused == "" {
-			delete(g.refused, c.Key)
+			delete(g.rejected, c.Key)
 		} else {
-			g.refused[c.Key] = refusal{c.Refused, c.Generation, c.UID}
+			g.rejected[c.Key] = rejection{c.Refused, c.Generation, c.UID}
 		}
-		delete(g.held, c.Key)
-		g.enter(c.Key)
+		delete(g.quarantined, c.Key)
+		g.updateEntry(c.Key)
 	}
 }
 
 // Hold replaces the set of objects that are quarantined because Envoy rejected their resources. The
 // graph compiles the given version instead of the newest, and reports that version's conditions. A nil
 // version generates no resources. Changing an object ends its quarantine. Unknown keys are ignored.
-func (g *Graph) Hold(held map[object.Key]object.Object) Delta { return g.Update(nil, held) }
+func (g *Graph) Hold(quarantined map[object.Key]object.Object) Delta {
+	return g.Update(nil, quarantined)
+}
 
 // Update applies changes and replaces the quarantine set in one step, so that a quarantined version is
 // never published in between.
-func (g *Graph) Update(changes []object.Change, held map[object.Key]object.Object) Delta {
-	g.take(changes)
-	g.hold(held)
-	return g.settle()
+func (g *Graph) Update(changes []object.Change, quarantined map[object.Key]object.Object) Delta {
+	g.storeChanges(changes)
+	g.quarantine(quarantined)
+	return g.recompute()
 }
 
-func (g *Graph) hold(held map[object.Key]object.Object) {
-	before := g.held
-	g.held = make(map[object.Key]object.Object, len(held))
-	for k, o := range held {
+func (g *Graph) quarantine(quarantined map[object.Key]object.Object) {
+	before := g.quarantined
+	g.quarantined = make(map[object.Key]object.Object, len(quarantined))
+	for k, o := range quarantined {
 		if g.newest[k] == nil {
 			continue
 		}
-		g.held[k] = o
+		g.quarantined[k] = o
 		if old, was := before[k]; !was || old != o {
-			g.enter(k)
+			g.updateEntry(k)
 		}
 	}
 	for k := range before {
-		if _, still := g.held[k]; !still {
-			g.enter(k)
+		if _, still := g.quarantined[k]; !still {
+			g.updateEntry(k)
 		}
 	}
 }
 
-// enter updates the store entry for k, substituting the replacement of a quarantined object.
-func (g *Graph) enter(k object.Key) {
-	newest, refused := g.newest[k], g.refused[k]
+// updateEntry updates the store entry for k, substituting the replacement of a quarantined object.
+func (g *Graph) updateEntry(k object.Key) {
+	newest, rejected := g.newest[k], g.rejected[k]
 	switch {
-	case newest == nil && refused.why == "":
-		g.units.Delete(k)
+	case newest == nil && rejected.why == "":
+		g.translator.Delete(k)
 		return
 	case newest == nil:
-		g.units.Set(k, store.Entry{Refused: refused.why, RefusedAt: refused.generation, Generation: refused.generation, UID: refused.uid})
+		g.translator.Set(k, store.Entry{Rejection: rejected.why, RejectedGeneration: rejected.generation, Generation: rejected.generation, UID: rejected.uid})
 		return
 	}
-	e := store.Entry{Object: newest, Generation: newest.GetGeneration(), UID: newest.GetUID(), Refused: refused.why}
-	if refused.generation > 0 {
-		e.Generation, e.RefusedAt, e.UID = refused.generation, refused.generation, refused.uid
+	e := store.Entry{Object: newest, Generation: newest.GetGeneration(), UID: newest.GetUID(), Rejection: rejected.why}
+	if rejected.generation > 0 {
+		e.Generation, e.RejectedGeneration, e.UID = rejected.generation, rejected.generation, rejected.uid
 	}
-	if older, held := g.held[k]; held {
-		if e.Held = older == nil; older != nil {
+	if older, quarantined := g.quarantined[k]; quarantined {
+		if e.Quarantined = older == nil; older != nil {
 			e.Object = older
 		}
 	}
-	g.units.Set(k, e)
+	g.translator.Set(k, e)
 }
 
-// settle recomputes the affected nodes and returns the changed outputs.
-func (g *Graph) settle() Delta {
-	g.units.Settle()
-	changed := g.units.Drain()
+// recompute recomputes the affected nodes and returns the changed outputs.
+func (g *Graph) recompute() Delta {
+	g.translator.Recompute()
+	changed := g.translator.Drain()
 	d := Delta{Worlds: map[scope.Scope]resource.Delta{}}
 	for _, c := range changed.Resources {
 		w := d.Worlds[c.Key.Scope]
-		if c.Gone {
+		if c.Deleted {
 			w.Removed = append(w.Removed, c.Key.Of)
 		} else {
 			w.Changed = append(w.Changed, c.Value)
@@ -231,7 +233,7 @@ func (g *Graph) settle() Delta {
 	}
 	for _, c := range changed.Statuses {
 		s := c.Value
-		if c.Gone {
+		if c.Deleted {
 			s = Status{Key: c.Key}
 			if o := g.newest[c.Key]; o != nil {
 				s.Generation, s.UID = o.GetGeneration(), o.GetUID()
@@ -240,11 +242,11 @@ func (g *Graph) settle() Delta {
 		d.Statuses = append(d.Statuses, s)
 	}
 	slices.SortFunc(d.Statuses, func(a, b Status) int { return a.Key.Compare(b.Key) })
-	for _, c := range changed.Fronts {
+	for _, c := range changed.Infrastructure {
 		if d.Fronts == nil {
 			d.Fronts = map[key.Name]*infra.Front{}
 		}
-		if d.Fronts[c.Key] = &c.Value; c.Gone {
+		if d.Fronts[c.Key] = &c.Value; c.Deleted {
 			d.Fronts[c.Key] = nil
 		}
 	}

@@ -44,7 +44,7 @@ func TestEmptyGraphPublishesSharedRuntimeLayer(t *testing.T) {
 // routeOf returns the only route in the shared pool's HTTP table.
 func (r *replica) routeOf(t *testing.T) string {
 	t.Helper()
-	d := r.worlds[scope.SharedPool()][resource.Name{TypeURL: envoy.ScopedRouteType, Name: "infra/web/80|*"}]
+	d := r.resources[scope.SharedPool()][resource.Name{TypeURL: envoy.ScopedRouteType, Name: "infra/web/80|*"}]
 	if d == nil {
 		t.Fatal("the table has no scope")
 	}
@@ -57,7 +57,7 @@ func (r *replica) routeOf(t *testing.T) string {
 
 func TestQuarantineKeepsOlderRouteInEffect(t *testing.T) {
 	r := newReplica(t)
-	r.apply(town(1)...)
+	r.apply(fixture(1)...)
 	key := object.Key{Kind: object.HTTPRoute, Namespace: "shop", Name: "r0"}
 	one, two := "shop/r0/0/0: prefix /v1 -> shop/s0/80", "shop/r0/0/0: prefix /v2 -> shop/s0/80"
 	expect := func(when, want string, generation, observed int64) {
@@ -75,19 +75,19 @@ func TestQuarantineKeepsOlderRouteInEffect(t *testing.T) {
 			}
 		}
 	}
-	r.apply(change(townRoute(0, 2), object.HTTPRoute))
+	r.apply(change(fixtureRoute(0, 2), object.HTTPRoute))
 	expect("before", two, 2, 2)
-	r.take(r.graph.Hold(map[object.Key]object.Object{key: townRoute(0, 1)}))
+	r.take(r.graph.Hold(map[object.Key]object.Object{key: fixtureRoute(0, 1)}))
 	expect("held to the older", one, 2, 1)
 	r.take(r.graph.Hold(map[object.Key]object.Object{key: nil}))
 	expect("held as absent", "", 2, 2)
 	if len(r.statuses[key].Live) > 0 {
 		t.Error("a route quarantined without a replacement still has requirements")
 	}
-	r.apply(change(townRoute(0, 2), object.HTTPRoute))
+	r.apply(change(fixtureRoute(0, 2), object.HTTPRoute))
 	expect("after a change", two, 2, 2)
 	r.apply(object.Change{Key: key})
-	if d := r.graph.Hold(map[object.Key]object.Object{key: townRoute(0, 1)}); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
+	if d := r.graph.Hold(map[object.Key]object.Object{key: fixtureRoute(0, 1)}); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
 		t.Errorf("quarantining a missing object returned %v", d)
 	}
 }
@@ -103,7 +103,7 @@ func TestPrivateKeyIsRemovedWithItsGrant(t *testing.T) {
 		r.apply(c)
 	}
 	secret := resource.Name{TypeURL: envoy.SecretType, Name: "vault/cert"}
-	holds := func() bool { return r.worlds[scope.SharedPool()][secret] != nil }
+	holds := func() bool { return r.resources[scope.SharedPool()][secret] != nil }
 	if !holds() {
 		t.Fatal("the certificate is not there though it is granted")
 	}
@@ -115,7 +115,7 @@ func TestPrivateKeyIsRemovedWithItsGrant(t *testing.T) {
 		t.Error("the certificate did not come back with its grant")
 	}
 	r.apply(object.Change{Key: object.Key{Kind: object.Gateway, Namespace: "infra", Name: "web"}})
-	for n := range r.worlds[scope.SharedPool()] {
+	for n := range r.resources[scope.SharedPool()] {
 		if n.TypeURL == envoy.SecretType {
 			t.Errorf("%s is there though no Gateway is", n)
 		}

@@ -46,16 +46,16 @@ func (l levels) effective(ns string) *configv1.MeshConfigEffective {
 	}.Status()
 }
 
-// told holds the compared fields of a MeshConfig status.
-type told struct {
+// reported holds the compared fields of a MeshConfig status.
+type reported struct {
 	generation int64
 	effective  configv1.MeshConfigEffective
 }
 
-func (l levels) told() map[object.Key]told {
-	out := map[object.Key]told{}
+func (l levels) reported() map[object.Key]reported {
+	out := map[object.Key]reported{}
 	for ns, o := range l.objects {
-		out[object.Key{Kind: object.MeshConfig, Namespace: ns, Name: "default"}] = told{o.Generation, *l.effective(ns)}
+		out[object.Key{Kind: object.MeshConfig, Namespace: ns, Name: "default"}] = reported{o.Generation, *l.effective(ns)}
 	}
 	return out
 }
@@ -97,7 +97,7 @@ func TestMeshConfigChangeUpdatesOnlyAffectedStatusesAndScopes(t *testing.T) {
 			l := levels{release: release, system: config.System, objects: map[string]*configv1.MeshConfig{}}
 			for step := range 40 {
 				ns := []string{release, "shared", "own", "none", "other"}[r.IntN(5)]
-				before := l.told()
+				before := l.reported()
 				logs := map[string]*configv1.MeshConfigEffective{"shared": l.effective("shared"), "own": l.effective("own")}
 				c := object.Change{Key: object.Key{Kind: object.MeshConfig, Namespace: ns, Name: "default"}}
 				if r.IntN(4) == 0 {
@@ -111,8 +111,8 @@ func TestMeshConfigChangeUpdatesOnlyAffectedStatusesAndScopes(t *testing.T) {
 				}
 				d := g.Apply([]object.Change{c})
 
-				want := map[object.Key]told{}
-				now := l.told()
+				want := map[object.Key]reported{}
+				now := l.reported()
 				for k, s := range now {
 					if old, was := before[k]; !was || old != s {
 						want[k] = s
@@ -120,22 +120,22 @@ func TestMeshConfigChangeUpdatesOnlyAffectedStatusesAndScopes(t *testing.T) {
 				}
 				for k := range before {
 					if _, still := now[k]; !still {
-						want[k] = told{}
+						want[k] = reported{}
 					}
 				}
-				got := map[object.Key]told{}
+				got := map[object.Key]reported{}
 				for _, s := range d.Statuses {
 					v, is := s.Value.(*configv1.MeshConfigStatus)
 					switch {
 					case s.Value == nil:
-						got[s.Key] = told{}
+						got[s.Key] = reported{}
 					case is:
-						got[s.Key] = told{v.ObservedGeneration, *v.Effective}
+						got[s.Key] = reported{v.ObservedGeneration, *v.Effective}
 					default:
 						t.Errorf("step %d, %s: the status of %s", step, ns, s.Key)
 					}
 				}
-				if diff := cmp.Diff(want, got, cmp.AllowUnexported(told{})); diff != "" {
+				if diff := cmp.Diff(want, got, cmp.AllowUnexported(reported{})); diff != "" {
 					t.Fatalf("step %d, %s (-want +got):\n%s", step, ns, diff)
 				}
 				for s := range d.Worlds {

@@ -37,18 +37,18 @@ func (r *replica) accepted(name, listener string) string {
 func TestFullPolicyStatusListsOldestGateways(t *testing.T) {
 	r := newReplica(t)
 	const gateways = policy.MaxAncestors + 2
-	changes := town(1)
-	route := townRoute(0, 1)
+	changes := fixture(1)
+	route := fixtureRoute(0, 1)
 	route.Spec.ParentRefs = nil
 	for i := range gateways { // name order is the reverse of age order
-		gw := townGateway()
+		gw := fixtureGateway()
 		gw.Name, gw.CreationTimestamp = fmt.Sprintf("g%02d", i), metav1.NewTime(time.Unix(int64(2000-i), 0))
 		gw.Spec.Listeners = gw.Spec.Listeners[:1]
 		gw.Spec.Listeners[0].Port = int32(1000 + i)
 		route.Spec.ParentRefs = append(route.Spec.ParentRefs, gatewayv1.ParentReference{Namespace: ptr.To[gatewayv1.Namespace]("infra"), Name: gatewayv1.ObjectName(gw.Name)})
 		changes = append(changes, change(gw, object.Gateway))
 	}
-	r.apply(append(changes, change(route, object.HTTPRoute), change(townPolicy(0), object.BackendTLSPolicy))...)
+	r.apply(append(changes, change(route, object.HTTPRoute), change(fixturePolicy(0), object.BackendTLSPolicy))...)
 
 	expect := func(when string, more int, without ...string) {
 		t.Helper()
@@ -70,8 +70,8 @@ func TestFullPolicyStatusListsOldestGateways(t *testing.T) {
 			if r.statuses[object.Key{Kind: object.Gateway, Namespace: "infra", Name: name}].Value == nil {
 				continue
 			}
-			if told := strings.Contains(r.accepted(name, ""), "BackendTLSPolicy/shop/tls"); told != slices.Contains(without, name) {
-				t.Errorf("%s: status of Gateway %s mentions the policy: %v", when, name, told)
+			if reported := strings.Contains(r.accepted(name, ""), "BackendTLSPolicy/shop/tls"); reported != slices.Contains(without, name) {
+				t.Errorf("%s: status of Gateway %s mentions the policy: %v", when, name, reported)
 			}
 		}
 	}
@@ -84,11 +84,11 @@ func TestFullPolicyStatusListsOldestGateways(t *testing.T) {
 
 func TestListenerStatusReportsMisdirectionLimit(t *testing.T) {
 	r := newReplica(t)
-	changes := town(0)
+	changes := fixture(0)
 	gw := changes[1].Object.(*gatewayv1.Gateway)
 	https := gw.Spec.Listeners[1]
 	gw.Spec.Listeners = nil
-	for i := range gateway.MaxMutual {
+	for i := range gateway.MisdirectionLimit {
 		l := *https.DeepCopy()
 		l.Name, l.Hostname = gatewayv1.SectionName(fmt.Sprintf("l%d", i)), ptr.To(gatewayv1.Hostname(fmt.Sprintf("h%d.example.com", i)))
 		gw.Spec.Listeners = append(gw.Spec.Listeners, l)
@@ -96,7 +96,7 @@ func TestListenerStatusReportsMisdirectionLimit(t *testing.T) {
 	gw.Spec.AllowedListeners = &gatewayv1.AllowedListeners{Namespaces: &gatewayv1.ListenerNamespaces{From: ptr.To(gatewayv1.NamespacesFromAll)}}
 	r.apply(changes...)
 	if said := r.accepted("web", "l7"); said != "the listener is valid" {
-		t.Errorf("%d listeners: %s", gateway.MaxMutual, said)
+		t.Errorf("%d listeners: %s", gateway.MisdirectionLimit, said)
 	}
 	set := &gatewayv1.ListenerSet{ObjectMeta: metav1.ObjectMeta{Namespace: "infra", Name: "one-more", Generation: 1}}
 	set.Spec.ParentRef.Name = "web"

@@ -11,17 +11,17 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// suburb returns a ListenerSet with one listener, an attached route and a policy for the route's
+// fixtureListenerSet returns a ListenerSet with one listener, an attached route and a policy for the route's
 // Service.
-func suburb(i int) []object.Change {
+func fixtureListenerSet(i int) []object.Change {
 	name := fmt.Sprintf("set%d", i)
 	set := &gatewayv1.ListenerSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Generation: 1}}
 	set.Spec.ParentRef = gatewayv1.ParentGatewayReference{Name: "web", Namespace: ptr.To[gatewayv1.Namespace]("infra")}
 	set.Spec.Listeners = []gatewayv1.ListenerEntry{{Name: "http", Port: 80, Protocol: gatewayv1.HTTPProtocolType, Hostname: ptr.To(gatewayv1.Hostname(name + ".example.net"))}}
-	r := townRoute(i, 1)
+	r := fixtureRoute(i, 1)
 	r.Name, r.Spec.Hostnames = name, nil
 	r.Spec.ParentRefs = []gatewayv1.ParentReference{{Kind: ptr.To[gatewayv1.Kind]("ListenerSet"), Name: gatewayv1.ObjectName(name)}}
-	p := townPolicy(i)
+	p := fixturePolicy(i)
 	p.Name = name
 	return []object.Change{change(set, object.ListenerSet), change(r, object.HTTPRoute), change(p, object.BackendTLSPolicy)}
 }
@@ -31,22 +31,22 @@ func suburb(i int) []object.Change {
 func TestListenerSetDoesNotRecomputeOtherRoutes(t *testing.T) {
 	cost := func(n int) (set, route int) {
 		r := newReplica(t)
-		changes := town(1)
+		changes := fixture(1)
 		changes[1].Object.(*gatewayv1.Gateway).Spec.AllowedListeners = &gatewayv1.AllowedListeners{
 			Namespaces: &gatewayv1.ListenerNamespaces{From: ptr.To(gatewayv1.NamespacesFromAll)},
 		}
 		for i := range n {
-			changes = append(changes, suburb(i)...)
+			changes = append(changes, fixtureListenerSet(i)...)
 		}
 		r.apply(changes...)
 		measure := func(c object.Change) int {
-			before := r.graph.units.Runs()
+			before := r.graph.translator.Runs()
 			if d := r.apply(c); len(d.Worlds) == 0 {
 				t.Errorf("%s: nothing was published", c.Key)
 			}
-			return r.graph.units.Runs() - before
+			return r.graph.translator.Runs() - before
 		}
-		next := suburb(n)
+		next := fixtureListenerSet(n)
 		return measure(next[0]), measure(next[1])
 	}
 	fewSet, fewRoute := cost(10)

@@ -19,7 +19,7 @@ func TestIncrementalResultEqualsFreshGraph(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 1))}
-			all, refused, held := map[object.Key]object.Object{}, map[object.Key]string{}, map[object.Key]object.Object{}
+			all, rejected, quarantined := map[object.Key]object.Object{}, map[object.Key]string{}, map[object.Key]object.Object{}
 			config := testConfig()
 			if seed%2 == 1 {
 				config.SharedMemory = 150_000 // too small for some routes
@@ -28,64 +28,64 @@ func TestIncrementalResultEqualsFreshGraph(t *testing.T) {
 			r.apply()
 			for step := range 60 {
 				if g.IntN(12) == 0 {
-					held = g.hold(all)
-					r.take(r.graph.Hold(held))
+					quarantined = g.quarantine(all)
+					r.take(r.graph.Hold(quarantined))
 				}
 				var batch []object.Change
 				for range 1 + g.IntN(4) {
 					c := g.change()
 					batch = append(batch, c)
-					delete(held, c.Key)
+					delete(quarantined, c.Key)
 					if all[c.Key] = c.Object; c.Object == nil {
 						delete(all, c.Key)
 					}
-					if refused[c.Key] = c.Refused; c.Refused == "" {
-						delete(refused, c.Key)
+					if rejected[c.Key] = c.Refused; c.Refused == "" {
+						delete(rejected, c.Key)
 					}
 				}
 				r.apply(batch...)
 				if step%20 == 19 {
-					requireFresh(t, g, newReplicaOf(t, config), r, all, refused, held)
+					requireFresh(t, g, newReplicaOf(t, config), r, all, rejected, quarantined)
 				}
 			}
 		})
 	}
 }
 
-// hold returns a random quarantine set, with and without replacements.
-func (g *generator) hold(all map[object.Key]object.Object) map[object.Key]object.Object {
-	held := map[object.Key]object.Object{}
+// quarantine returns a random quarantine set, with and without replacements.
+func (g *generator) quarantine(all map[object.Key]object.Object) map[object.Key]object.Object {
+	quarantined := map[object.Key]object.Object{}
 	for _, k := range key.Sorted(all, object.Key.Compare) {
 		switch g.IntN(8) {
 		case 0:
-			held[k] = nil
+			quarantined[k] = nil
 		case 1:
-			held[k] = g.object(k)
+			quarantined[k] = g.object(k)
 		}
 	}
-	return held
+	return quarantined
 }
 
 // requireFresh applies the final objects to the empty replica fresh, in one shuffled batch, and
 // compares the result with r.
-func requireFresh(t *testing.T, g *generator, fresh, r *replica, all map[object.Key]object.Object, refused map[object.Key]string, held map[object.Key]object.Object) {
+func requireFresh(t *testing.T, g *generator, fresh, r *replica, all map[object.Key]object.Object, rejected map[object.Key]string, quarantined map[object.Key]object.Object) {
 	t.Helper()
 	final := map[object.Key]object.Change{}
-	for k, why := range refused {
+	for k, why := range rejected {
 		final[k] = object.Change{Key: k, Refused: why}
 	}
 	for k, o := range all {
-		final[k] = object.Change{Key: k, Object: copyOf(o), Refused: refused[k]}
+		final[k] = object.Change{Key: k, Object: copyOf(o), Refused: rejected[k]}
 	}
 	var changes []object.Change
 	for _, k := range shuffled(g, key.Sorted(final, object.Key.Compare)) {
 		changes = append(changes, final[k])
 	}
 	fresh.apply(changes...)
-	fresh.take(fresh.graph.Hold(held))
+	fresh.take(fresh.graph.Hold(quarantined))
 	requireEqual(t, fresh.state(), r.state())
 	// Applying equal objects again must produce an empty delta.
-	if len(held) == 0 {
+	if len(quarantined) == 0 {
 		if d := r.graph.Apply(changes); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
 			t.Fatalf("published though nothing changed: %v", d)
 		}

@@ -20,7 +20,7 @@ import (
 
 // tenant returns a route with one host and the given number of regular expressions.
 func tenant(namespace string, i, patterns int) *gatewayv1.HTTPRoute {
-	r := townRoute(i, 1)
+	r := fixtureRoute(i, 1)
 	r.Namespace, r.CreationTimestamp = namespace, metav1.NewTime(time.Unix(int64(1000+i), 0))
 	r.Spec.Hostnames = []gatewayv1.Hostname{gatewayv1.Hostname(fmt.Sprintf("h%d.%s.example.com", i, namespace))}
 	rule := &r.Spec.Rules[0]
@@ -33,8 +33,8 @@ func tenant(namespace string, i, patterns int) *gatewayv1.HTTPRoute {
 	return r
 }
 
-// leftOut returns the routes that exceed the quota.
-func leftOut(t *testing.T, r *replica) (out []string) {
+// overQuota returns the routes that exceed the quota.
+func overQuota(t *testing.T, r *replica) (out []string) {
 	t.Helper()
 	for k, s := range r.statuses {
 		v, is := s.Value.(*gatewayv1.RouteStatus)
@@ -57,7 +57,7 @@ func leftOut(t *testing.T, r *replica) (out []string) {
 
 // mentions reports whether the route configuration of a scope contains text.
 func mentions(r *replica, in scope.Scope, text string) bool {
-	for n, res := range r.worlds[in] {
+	for n, res := range r.resources[in] {
 		if n.TypeURL == envoy.ScopedRouteType && strings.Contains(string(res.Payload), text) {
 			return true
 		}
@@ -65,9 +65,9 @@ func mentions(r *replica, in scope.Scope, text string) bool {
 	return false
 }
 
-func requireLeftOut(t *testing.T, r *replica, want ...string) {
+func requireOverQuota(t *testing.T, r *replica, want ...string) {
 	t.Helper()
-	if got := leftOut(t, r); !slices.Equal(got, want) {
+	if got := overQuota(t, r); !slices.Equal(got, want) {
 		t.Fatalf("over quota: %v, want %v", got, want)
 	}
 }
@@ -76,27 +76,27 @@ func TestQuotaRejectsNewestRoutes(t *testing.T) {
 	c := testConfig()
 	c.SharedMemory = 1_000_000 // fits three routes of about 270 kB each, across two tables
 	r := newReplicaOf(t, c)
-	r.apply(town(0)...)
+	r.apply(fixture(0)...)
 	for i := range 5 {
 		r.apply(change(tenant("red", 4-i, 10), object.HTTPRoute)) // the newest first
 	}
 	r.apply(change(tenant("blue", 9, 10), object.HTTPRoute))
-	requireLeftOut(t, r, "red/r3", "red/r4")
+	requireOverQuota(t, r, "red/r3", "red/r4")
 	for i, served := range []bool{true, true, true, false, false} {
 		if host := fmt.Sprintf("h%d.red.example.com", i); mentions(r, scope.SharedPool(), host) != served {
 			t.Errorf("%s: served: %t, want %t", host, !served, served)
 		}
 	}
-	if s := r.statuses[change(townGateway(), object.Gateway).Key].Value.(*gatewayv1.GatewayStatus); s.Listeners[0].AttachedRoutes != 4 {
+	if s := r.statuses[change(fixtureGateway(), object.Gateway).Key].Value.(*gatewayv1.GatewayStatus); s.Listeners[0].AttachedRoutes != 4 {
 		t.Errorf("%d routes are attached, want 4", s.Listeners[0].AttachedRoutes)
 	}
 
 	r.apply(change(tenant("red", 0, 1), object.HTTPRoute)) // frees quota
-	requireLeftOut(t, r, "red/r4")
+	requireOverQuota(t, r, "red/r4")
 	r.apply(object.Change{Key: change(tenant("red", 1, 0), object.HTTPRoute).Key})
-	requireLeftOut(t, r)
+	requireOverQuota(t, r)
 	r.apply(change(tenant("red", 0, 100), object.HTTPRoute)) // exceeds the quota by itself, so it displaces no other route
-	requireLeftOut(t, r, "red/r0")
+	requireOverQuota(t, r, "red/r0")
 	if !mentions(r, scope.SharedPool(), "h9.blue.example.com") {
 		t.Error("another namespace's route is not served")
 	}
@@ -106,9 +106,9 @@ func TestMoreGatewaysDoNotIncreaseQuota(t *testing.T) {
 	c := testConfig()
 	c.SharedMemory = 500_000
 	r := newReplicaOf(t, c)
-	r.apply(town(0)...)
+	r.apply(fixture(0)...)
 	for i := range 5 {
-		gw := townGateway()
+		gw := fixtureGateway()
 		gw.Namespace, gw.Name = "red", fmt.Sprintf("own-%d", i)
 		gw.Spec.Listeners = gw.Spec.Listeners[:1]
 		gw.Spec.Listeners[0].Port = gatewayv1.PortNumber(8000 + i)
@@ -116,7 +116,7 @@ func TestMoreGatewaysDoNotIncreaseQuota(t *testing.T) {
 		route.Spec.ParentRefs[0].Namespace, route.Spec.ParentRefs[0].Name = nil, gatewayv1.ObjectName(gw.Name)
 		r.apply(change(gw, object.Gateway), change(route, object.HTTPRoute))
 	}
-	if got := leftOut(t, r); len(got) == 0 || got[len(got)-1] != "red/r4" {
+	if got := overQuota(t, r); len(got) == 0 || got[len(got)-1] != "red/r4" {
 		t.Errorf("over quota: %v, want the newest", got)
 	}
 }
@@ -125,18 +125,18 @@ func TestDedicatedProxiesHaveNoQuota(t *testing.T) {
 	c := testConfig()
 	c.SharedMemory = 100_000
 	r := newReplicaOf(t, c)
-	r.apply(town(0)...)
+	r.apply(fixture(0)...)
 	own := &configv1.GatewayParameters{ObjectMeta: metav1.ObjectMeta{Namespace: "infra", Name: "own"}}
 	own.Spec.Mode = ptr.To(configv1.GatewayModeDedicated)
-	gw := townGateway()
+	gw := fixtureGateway()
 	gw.Spec.Infrastructure = &gatewayv1.GatewayInfrastructure{ParametersRef: &gatewayv1.LocalParametersReference{
 		Group: configv1.GroupName, Kind: configv1.KindGatewayParameters, Name: "own",
 	}}
 	route := change(tenant("red", 1, 10), object.HTTPRoute)
 	r.apply(route)
-	requireLeftOut(t, r, "red/r1")
+	requireOverQuota(t, r, "red/r1")
 	r.apply(change(own, object.GatewayParameters), change(gw, object.Gateway))
-	requireLeftOut(t, r)
+	requireOverQuota(t, r)
 	in, err := scope.Gateway("infra", "web")
 	if err != nil {
 		t.Fatal(err)
@@ -148,8 +148,8 @@ func TestDedicatedProxiesHaveNoQuota(t *testing.T) {
 
 func TestDefaultQuotaFitsFiveThousandRoutes(t *testing.T) {
 	r := newReplica(t)
-	r.apply(town(5000)...)
-	requireLeftOut(t, r)
+	r.apply(fixture(5000)...)
+	requireOverQuota(t, r)
 }
 
 // largeRoutes returns 120 schema-valid routes with 16 hosts and 128 regular expressions each, which
@@ -180,9 +180,9 @@ func largeRoutes(do func(*gatewayv1.HTTPRouteRule)) (changes []object.Change) {
 
 func TestQuotaLimitsLargeRoutes(t *testing.T) {
 	r := newReplica(t)
-	r.apply(town(0)...)
+	r.apply(fixture(0)...)
 	r.apply(largeRoutes(func(*gatewayv1.HTTPRouteRule) {})...)
-	out := leftOut(t, r)
+	out := overQuota(t, r)
 	if len(out) < 60 || slices.Contains(out, "red/r0") || !slices.Contains(out, "red/r119") {
 		t.Errorf("%d routes are left out, want most, and not the oldest", len(out))
 	}
@@ -191,7 +191,7 @@ func TestQuotaLimitsLargeRoutes(t *testing.T) {
 // Invalid rules use memory too, because their matches are programmed to return errors.
 func TestInvalidRulesCountTowardQuota(t *testing.T) {
 	r := newReplica(t)
-	r.apply(town(0)...)
+	r.apply(fixture(0)...)
 	routes := largeRoutes(func(rule *gatewayv1.HTTPRouteRule) { rule.Retry = &gatewayv1.HTTPRouteRetry{} })
 	r.apply(routes...)
 	served := 0

@@ -18,8 +18,8 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// townAuthorities returns n distinct certificates of about 350 bytes of PEM each.
-func townAuthorities(t *testing.T, n int) []byte {
+// fixtureCACerts returns n distinct certificates of about 350 bytes of PEM each.
+func fixtureCACerts(t *testing.T, n int) []byte {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -39,13 +39,13 @@ func townAuthorities(t *testing.T, n int) []byte {
 	return out.Bytes()
 }
 
-func townBundle(pem []byte) object.Change {
+func fixtureBundle(pem []byte) object.Change {
 	return change(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "ca"}, Data: map[string]string{"ca.crt": string(pem)}}, object.ConfigMap)
 }
 
 // bundled returns a policy for Service s<i> that uses the ConfigMap ca.
 func bundled(i int) *gatewayv1.BackendTLSPolicy {
-	p := townPolicy(i)
+	p := fixturePolicy(i)
 	p.Name = fmt.Sprintf("tls%d", i)
 	p.Spec.Validation.WellKnownCACertificates = nil
 	p.Spec.Validation.CACertificateRefs = []gatewayv1.LocalObjectReference{{Kind: "ConfigMap", Name: "ca"}}
@@ -53,53 +53,53 @@ func bundled(i int) *gatewayv1.BackendTLSPolicy {
 }
 
 func TestCABundleCountsTowardQuotaPerCluster(t *testing.T) {
-	large, small := townBundle(townAuthorities(t, 180)), townBundle(townAuthorities(t, 1))
+	large, small := fixtureBundle(fixtureCACerts(t, 180)), fixtureBundle(fixtureCACerts(t, 1))
 	c := testConfig()
 	c.SharedMemory = 380_000 // fits three 55 kB routes with their clusters, and two 100 kB bundles
 	r := newReplicaOf(t, c)
-	r.apply(append(town(3), large)...)
-	requireLeftOut(t, r)
+	r.apply(append(fixture(3), large)...)
+	requireOverQuota(t, r)
 	for i := range 3 {
 		r.apply(change(bundled(i), object.BackendTLSPolicy))
 	}
-	requireLeftOut(t, r, "shop/r2")
+	requireOverQuota(t, r, "shop/r2")
 
-	shared := townRoute(2, 2)
+	shared := fixtureRoute(2, 2)
 	shared.Spec.Rules[0].BackendRefs[0].Name = "s1" // this cluster is already charged
 	r.apply(change(shared, object.HTTPRoute))
-	requireLeftOut(t, r)
-	r.apply(change(townRoute(2, 3), object.HTTPRoute))
-	requireLeftOut(t, r, "shop/r2")
+	requireOverQuota(t, r)
+	r.apply(change(fixtureRoute(2, 3), object.HTTPRoute))
+	requireOverQuota(t, r, "shop/r2")
 
 	r.apply(small)
-	requireLeftOut(t, r)
+	requireOverQuota(t, r)
 	r.apply(large)
-	requireLeftOut(t, r, "shop/r2")
+	requireOverQuota(t, r, "shop/r2")
 	r.apply(object.Change{Key: change(bundled(0), object.BackendTLSPolicy).Key})
-	requireLeftOut(t, r)
+	requireOverQuota(t, r)
 
-	r.apply(change(townPolicy(0), object.BackendTLSPolicy)) // the system CA bundle exceeds the quota by itself
-	requireLeftOut(t, r, "shop/r0")                         // so this route displaces no other
+	r.apply(change(fixturePolicy(0), object.BackendTLSPolicy)) // the system CA bundle exceeds the quota by itself
+	requireOverQuota(t, r, "shop/r0")                          // so this route displaces no other
 }
 
 func TestClientCertificateCountsTowardQuotaPerCluster(t *testing.T) {
 	c := testConfig()
 	c.SharedMemory = 380_000
 	r := newReplicaOf(t, c)
-	r.apply(append(town(3), townBundle(townAuthorities(t, 1)))...)
+	r.apply(append(fixture(3), fixtureBundle(fixtureCACerts(t, 1)))...)
 	for i := range 3 {
 		r.apply(change(bundled(i), object.BackendTLSPolicy))
 	}
-	shown := townSecret(0)
+	shown := fixtureSecret(0)
 	shown.Name = "shown"
-	gw := townGateway()
+	gw := fixtureGateway()
 	gw.Spec.TLS = &gatewayv1.GatewayTLSConfig{Backend: &gatewayv1.GatewayBackendTLS{ClientCertificateRef: &gatewayv1.SecretObjectReference{Name: "shown"}}}
 	r.apply(change(shown, object.Secret), change(gw, object.Gateway))
-	requireLeftOut(t, r)
+	requireOverQuota(t, r)
 	long := shown.DeepCopy()
-	long.Data[corev1.TLSCertKey] = append(long.Data[corev1.TLSCertKey], townAuthorities(t, 110)...)
+	long.Data[corev1.TLSCertKey] = append(long.Data[corev1.TLSCertKey], fixtureCACerts(t, 110)...)
 	r.apply(change(long, object.Secret))
-	requireLeftOut(t, r, "shop/r2")
+	requireOverQuota(t, r, "shop/r2")
 	r.apply(change(shown, object.Secret))
-	requireLeftOut(t, r)
+	requireOverQuota(t, r)
 }

@@ -13,8 +13,8 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// said formats a condition of a listener, Gateway or policy.
-func said(s Status, listener, kind string) string {
+// conditionText formats a condition of a listener, Gateway or policy.
+func conditionText(s Status, listener, kind string) string {
 	var list []metav1.Condition
 	switch v := s.Value.(type) {
 	case *gatewayv1.GatewayStatus:
@@ -81,21 +81,21 @@ func TestRejectedObjectIsReportedByItsReferrers(t *testing.T) {
 			secret := resource.Name{TypeURL: envoy.SecretType, Name: c.resource}
 			expect := func(when, want string, there bool) {
 				t.Helper()
-				if got := said(r.statuses[c.by], c.listener, "ResolvedRefs"); got != want {
+				if got := conditionText(r.statuses[c.by], c.listener, "ResolvedRefs"); got != want {
 					t.Errorf("%s: ResolvedRefs is\n%s, want\n%s", when, got, want)
 				}
-				if got := r.worlds[scope.SharedPool()][secret] != nil; got != there {
+				if got := r.resources[scope.SharedPool()][secret] != nil; got != there {
 					t.Errorf("%s: %s is there: %v", when, secret, got)
 				}
 			}
 			expect("at first", "True ResolvedRefs: every reference is resolved", true)
 			before := r.state()
-			refused := fmt.Sprintf("False %s: %s: was rejected: data: too bad", c.reason, c.said)
+			rejected := fmt.Sprintf("False %s: %s: was rejected: data: too bad", c.reason, c.said)
 			r.apply(object.Change{Key: c.key, Object: own.Object, Refused: "data: too bad"})
-			expect("refused", refused+"; the last known good version is in effect", true)
+			expect("refused", rejected+"; the last known good version is in effect", true)
 			// A policy also reports that none of its CA references is currently valid.
 			if want := "False NoValidCACertificate: " + c.said + ": was rejected: data: too bad; the last known good version is in effect"; c.by.Kind == object.BackendTLSPolicy {
-				if got := said(r.statuses[c.by], "", "Accepted"); got != want {
+				if got := conditionText(r.statuses[c.by], "", "Accepted"); got != want {
 					t.Errorf("Accepted is\n%s, want\n%s", got, want)
 				}
 			}
@@ -103,7 +103,7 @@ func TestRejectedObjectIsReportedByItsReferrers(t *testing.T) {
 			requireEqual(t, before, r.state())
 			r.apply(object.Change{Key: c.key})
 			r.apply(object.Change{Key: c.key, Refused: "data: too bad"})
-			expect("refused from the first", refused, false)
+			expect("refused from the first", rejected, false)
 			r.apply(own)
 			requireEqual(t, before, r.state())
 		})

@@ -24,10 +24,10 @@ import (
 
 // replica reconstructs the output of a graph from its deltas.
 type replica struct {
-	t        *testing.T
-	graph    *Graph
-	worlds   map[scope.Scope]map[resource.Name]*resource.Resource
-	statuses map[object.Key]Status
+	t         *testing.T
+	graph     *Graph
+	resources map[scope.Scope]map[resource.Name]*resource.Resource
+	statuses  map[object.Key]Status
 }
 
 func testConfig() Config {
@@ -55,7 +55,7 @@ func newReplicaOf(t *testing.T, c Config) *replica {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &replica{t: t, graph: g, worlds: map[scope.Scope]map[resource.Name]*resource.Resource{}, statuses: map[object.Key]Status{}}
+	return &replica{t: t, graph: g, resources: map[scope.Scope]map[resource.Name]*resource.Resource{}, statuses: map[object.Key]Status{}}
 }
 
 func (r *replica) apply(changes ...object.Change) Delta { return r.take(r.graph.Apply(changes)) }
@@ -67,26 +67,26 @@ func (r *replica) take(d Delta) Delta {
 		if w.IsZero() {
 			r.t.Errorf("scope %s: an empty delta was published", s)
 		}
-		if r.worlds[s] == nil {
-			r.worlds[s] = map[resource.Name]*resource.Resource{}
+		if r.resources[s] == nil {
+			r.resources[s] = map[resource.Name]*resource.Resource{}
 		}
 		if !slices.IsSortedFunc(w.Changed, func(a, b *resource.Resource) int { return a.Name.Compare(b.Name) }) || !slices.IsSortedFunc(w.Removed, resource.Name.Compare) {
 			r.t.Errorf("scope %s: the delta is not sorted", s)
 		}
 		for _, c := range w.Changed {
-			if old := r.worlds[s][c.Name]; old != nil && cmp.Equal(old, c, same) {
+			if old := r.resources[s][c.Name]; old != nil && cmp.Equal(old, c, same) {
 				r.t.Errorf("scope %s: %s was published unchanged", s, c.Name)
 			}
-			r.worlds[s][c.Name] = c
+			r.resources[s][c.Name] = c
 		}
 		for _, n := range w.Removed {
-			if r.worlds[s][n] == nil {
+			if r.resources[s][n] == nil {
 				r.t.Errorf("scope %s: %s was removed and was not there", s, n)
 			}
-			delete(r.worlds[s], n)
+			delete(r.resources[s], n)
 		}
-		if len(r.worlds[s]) == 0 {
-			delete(r.worlds, s)
+		if len(r.resources[s]) == 0 {
+			delete(r.resources, s)
 		}
 	}
 	for i, s := range d.Statuses {
@@ -113,18 +113,18 @@ var same = cmp.Options{
 
 // state returns the content of the replica for comparison.
 func (r *replica) state() any {
-	worlds := map[string]map[string]*resource.Resource{}
-	for s, w := range r.worlds {
-		worlds[s.String()] = map[string]*resource.Resource{}
+	resources := map[string]map[string]*resource.Resource{}
+	for s, w := range r.resources {
+		resources[s.String()] = map[string]*resource.Resource{}
 		for n, res := range w {
-			worlds[s.String()][n.String()] = res
+			resources[s.String()][n.String()] = res
 		}
 	}
 	statuses := map[string]Status{}
 	for k, s := range r.statuses {
 		statuses[k.String()] = s
 	}
-	return []any{worlds, statuses}
+	return []any{resources, statuses}
 }
 
 // pair is a certificate with its key, both PEM.

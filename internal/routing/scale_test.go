@@ -16,21 +16,21 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// town returns a Gateway with an HTTP and an HTTPS listener, and n hosts with one route, Service and
+// fixture returns a Gateway with an HTTP and an HTTPS listener, and n hosts with one route, Service and
 // EndpointSlice each.
-func town(n int) []object.Change {
+func fixture(n int) []object.Change {
 	class := &gatewayv1.GatewayClass{ObjectMeta: metav1.ObjectMeta{Name: "coxswain"}}
 	class.Spec.ControllerName = gatewayv1.GatewayController(testConfig().ControllerName)
-	changes := []object.Change{change(class, object.GatewayClass), change(townGateway(), object.Gateway), change(townSecret(0), object.Secret)}
+	changes := []object.Change{change(class, object.GatewayClass), change(fixtureGateway(), object.Gateway), change(fixtureSecret(0), object.Secret)}
 	for i := range n {
 		service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprintf("s%d", i)}}
 		service.Spec.Ports = []corev1.ServicePort{{Port: 80}}
-		changes = append(changes, change(service, object.Service), change(townSlice(i, "10.0.0.1"), object.EndpointSlice), change(townRoute(i, 1), object.HTTPRoute))
+		changes = append(changes, change(service, object.Service), change(fixtureSlice(i, "10.0.0.1"), object.EndpointSlice), change(fixtureRoute(i, 1), object.HTTPRoute))
 	}
 	return changes
 }
 
-func townGateway() *gatewayv1.Gateway {
+func fixtureGateway() *gatewayv1.Gateway {
 	gw := &gatewayv1.Gateway{ObjectMeta: metav1.ObjectMeta{Namespace: "infra", Name: "web"}}
 	all := &gatewayv1.AllowedRoutes{Namespaces: &gatewayv1.RouteNamespaces{From: ptr.To(gatewayv1.NamespacesFromAll)}}
 	gw.Spec = gatewayv1.GatewaySpec{GatewayClassName: "coxswain", Listeners: []gatewayv1.Listener{
@@ -43,7 +43,7 @@ func townGateway() *gatewayv1.Gateway {
 	return gw
 }
 
-func townSecret(which int) *corev1.Secret {
+func fixtureSecret(which int) *corev1.Secret {
 	p := pairs()[which]
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "infra", Name: "cert"}, Type: corev1.SecretTypeTLS,
@@ -51,7 +51,7 @@ func townSecret(which int) *corev1.Secret {
 	}
 }
 
-func townSlice(i int, ip string) *discoveryv1.EndpointSlice {
+func fixtureSlice(i int, ip string) *discoveryv1.EndpointSlice {
 	return &discoveryv1.EndpointSlice{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprintf("s%d", i), Labels: map[string]string{discoveryv1.LabelServiceName: fmt.Sprintf("s%d", i)}},
 		Ports:      []discoveryv1.EndpointPort{{Port: ptr.To[int32](8080)}},
@@ -59,7 +59,7 @@ func townSlice(i int, ip string) *discoveryv1.EndpointSlice {
 	}
 }
 
-func townPolicy(i int) *gatewayv1.BackendTLSPolicy {
+func fixturePolicy(i int) *gatewayv1.BackendTLSPolicy {
 	p := &gatewayv1.BackendTLSPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "tls"}}
 	p.Spec.TargetRefs = []gatewayv1.LocalPolicyTargetReferenceWithSectionName{{LocalPolicyTargetReference: gatewayv1.LocalPolicyTargetReference{
 		Kind: "Service", Name: gatewayv1.ObjectName(fmt.Sprintf("s%d", i)),
@@ -69,7 +69,7 @@ func townPolicy(i int) *gatewayv1.BackendTLSPolicy {
 	return p
 }
 
-func townRoute(i, version int) *gatewayv1.HTTPRoute {
+func fixtureRoute(i, version int) *gatewayv1.HTTPRoute {
 	r := &gatewayv1.HTTPRoute{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprintf("r%d", i), Generation: int64(version)}}
 	r.Spec.ParentRefs = []gatewayv1.ParentReference{{Namespace: ptr.To[gatewayv1.Namespace]("infra"), Name: "web"}}
 	r.Spec.Hostnames = []gatewayv1.Hostname{gatewayv1.Hostname(fmt.Sprintf("h%d.example.com", i))}
@@ -85,26 +85,26 @@ func townRoute(i, version int) *gatewayv1.HTTPRoute {
 // costs returns the number of nodes that each type of change recomputes, given n hosts.
 func costs(t *testing.T, n int, route int) map[string]int {
 	r := newReplica(t)
-	r.apply(town(n)...)
+	r.apply(fixture(n)...)
 	out := map[string]int{}
 	measure := func(what string, c object.Change) {
-		before := r.graph.units.Runs()
+		before := r.graph.translator.Runs()
 		d := r.apply(c)
-		out[what] = r.graph.units.Runs() - before
+		out[what] = r.graph.translator.Runs() - before
 		if len(d.Worlds) == 0 {
 			t.Errorf("%s: nothing was published", what)
 		}
 	}
-	measure("route edit", change(townRoute(route, 2), object.HTTPRoute))
-	measure("endpoint change", change(townSlice(route, "10.0.0.2"), object.EndpointSlice))
-	measure("certificate rotation", change(townSecret(1), object.Secret))
+	measure("route edit", change(fixtureRoute(route, 2), object.HTTPRoute))
+	measure("endpoint change", change(fixtureSlice(route, "10.0.0.2"), object.EndpointSlice))
+	measure("certificate rotation", change(fixtureSecret(1), object.Secret))
 	measure("mesh configuration", change(&configv1.MeshConfig{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "infra", Name: "default"},
 		Spec:       &configv1.MeshConfigSpec{Proxy: &configv1.ProxyConfig{AccessLogsEnabled: ptr.To(true)}},
 	}, object.MeshConfig))
-	measure("TLS to a backend", change(townPolicy(route), object.BackendTLSPolicy))
-	measure("new host", change(townRoute(n, 1), object.HTTPRoute))
-	measure("host removed", object.Change{Key: change(townRoute(n, 1), object.HTTPRoute).Key})
+	measure("TLS to a backend", change(fixturePolicy(route), object.BackendTLSPolicy))
+	measure("new host", change(fixtureRoute(n, 1), object.HTTPRoute))
+	measure("host removed", object.Change{Key: change(fixtureRoute(n, 1), object.HTTPRoute).Key})
 	return out
 }
 
@@ -123,9 +123,9 @@ func TestChangeCostIsIndependentOfRouteCount(t *testing.T) {
 
 func TestTableSplitsAboveHostThreshold(t *testing.T) {
 	r := newReplica(t)
-	r.apply(town(200)...)
+	r.apply(fixture(200)...)
 	count := func() (scopes int) {
-		for n := range r.worlds[scope.SharedPool()] {
+		for n := range r.resources[scope.SharedPool()] {
 			if n.TypeURL == envoy.ScopedRouteType {
 				scopes++
 			}
@@ -136,13 +136,13 @@ func TestTableSplitsAboveHostThreshold(t *testing.T) {
 		t.Fatalf("200 hosts in each of two tables: %d scopes, want one a table", n)
 	}
 	small := r.state()
-	extra := change(townRoute(200, 1), object.HTTPRoute)
+	extra := change(fixtureRoute(200, 1), object.HTTPRoute)
 	r.apply(extra)
 	if n := count(); n != 2*202 {
 		t.Fatalf("201 hosts in each of two tables: %d scopes, want one a host and one a table", n)
 	}
 	big := newReplica(t)
-	big.apply(append(town(200), extra)...)
+	big.apply(append(fixture(200), extra)...)
 	requireEqual(t, big.state(), r.state())
 	r.apply(object.Change{Key: extra.Key})
 	requireEqual(t, small, r.state())
@@ -155,12 +155,12 @@ func BenchmarkRouteEdit(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			g.Apply(town(n))
+			g.Apply(fixture(n))
 			version := 1
 			b.ReportAllocs()
 			for b.Loop() {
 				version++
-				if d := g.Apply([]object.Change{change(townRoute(n/2, version), object.HTTPRoute)}); len(d.Worlds) == 0 {
+				if d := g.Apply([]object.Change{change(fixtureRoute(n/2, version), object.HTTPRoute)}); len(d.Worlds) == 0 {
 					b.Fatal("nothing was published")
 				}
 			}

@@ -42,7 +42,7 @@ func TestGatewayBindsTargetPortsOfItsService(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &replica{t: t, graph: g, worlds: map[scope.Scope]map[resource.Name]*resource.Resource{}, statuses: map[object.Key]Status{}}
+	r := &replica{t: t, graph: g, resources: map[scope.Scope]map[resource.Name]*resource.Resource{}, statuses: map[object.Key]Status{}}
 	class := &gatewayv1.GatewayClass{ObjectMeta: metav1.ObjectMeta{Name: "coxswain", Generation: 1}, Spec: gatewayv1.GatewayClassSpec{ControllerName: "config.aether.io/gateway-controller"}}
 	gw := &gatewayv1.Gateway{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", Generation: 1},
@@ -132,7 +132,7 @@ func TestGatewayBindsTargetPortsOfItsService(t *testing.T) {
 // listeners returns the names of the shared pool's listeners.
 func listeners(r *replica) []string {
 	var out []string
-	for n := range r.worlds[scope.SharedPool()] {
+	for n := range r.resources[scope.SharedPool()] {
 		if n.TypeURL == "type.googleapis.com/envoy.config.listener.v3.Listener" {
 			out = append(out, n.Name)
 		}

@@ -14,8 +14,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// newPooled returns a replica in which the shared proxies serve every Gateway.
-func newPooled(t *testing.T) *replica {
+// newStandalone returns a replica in which the shared proxies serve every Gateway.
+func newStandalone(t *testing.T) *replica {
 	t.Helper()
 	config := testConfig()
 	config.Pooled = true
@@ -23,7 +23,7 @@ func newPooled(t *testing.T) *replica {
 }
 
 func (r *replica) listener() *resource.Resource {
-	for n, res := range r.worlds[scope.SharedPool()] {
+	for n, res := range r.resources[scope.SharedPool()] {
 		if n.TypeURL == "type.googleapis.com/envoy.config.listener.v3.Listener" {
 			return res
 		}
@@ -42,11 +42,11 @@ func (r *replica) wantAccepted(n key.Name, status, reason, message string) {
 }
 
 func TestStandaloneServesDedicatedGatewayOnSharedProxy(t *testing.T) {
-	r := newPooled(t)
+	r := newStandalone(t)
 	r.apply(classOf("coxswain"), routeTo(web), gatewayOf(web, "coxswain", "p", 1),
 		parametersOf("shop", "p", configv1.GatewayParametersSpec{Mode: ptr.To(configv1.GatewayModeDedicated)}))
-	if r.listener() == nil || len(r.worlds[ownScope(t, web)]) > 0 {
-		t.Errorf("it is not served by the shared proxies, or by its own: %v", r.worlds)
+	if r.listener() == nil || len(r.resources[ownScope(t, web)]) > 0 {
+		t.Errorf("it is not served by the shared proxies, or by its own: %v", r.resources)
 	}
 	r.wantAccepted(web, "True", "Accepted", "mode Dedicated has no effect")
 }
@@ -57,7 +57,7 @@ func TestStandaloneFallsBackToLastKnownGoodParameters(t *testing.T) {
 		ProxyProtocol: &configv1.ProxyProtocol{Mode: ptr.To(configv1.ProxyProtocolRequire)},
 	}}
 	class, route, p, gw := classOf("coxswain"), routeTo(web), parametersOf("shop", "p", strict), gatewayOf(web, "coxswain", "p", 1)
-	r := newPooled(t)
+	r := newStandalone(t)
 	f := r.apply(class, route, p, gw).Fronts[web]
 	before := r.listener()
 	if f == nil || f.Keep || before == nil {
@@ -73,8 +73,8 @@ func TestStandaloneFallsBackToLastKnownGoodParameters(t *testing.T) {
 			t.Errorf("%s: the listener is %v, want %v", who, now, before)
 		}
 	}
-	if r.apply(kept); len(r.worlds) > 1 {
-		t.Errorf("the saved parameters created a scope: %v", r.worlds)
+	if r.apply(kept); len(r.resources) > 1 {
+		t.Errorf("the saved parameters created a scope: %v", r.resources)
 	}
 	asBefore("on record", r)
 
@@ -85,11 +85,11 @@ func TestStandaloneFallsBackToLastKnownGoodParameters(t *testing.T) {
 	asBefore("without its parameters", r)
 	r.wantAccepted(web, "False", "InvalidParameters", "GatewayParameters shop/p does not exist; the Gateway is still served with its last known good parameters")
 
-	late := newPooled(t)
+	late := newStandalone(t)
 	late.apply(kept, class, route, gw)
 	asBefore("after a restart", late)
 
-	fresh := newPooled(t)
+	fresh := newStandalone(t)
 	fresh.apply(class, route, gw)
 	if fresh.listener() != nil {
 		t.Error("a Gateway that was never served is served by defaults")

@@ -11,13 +11,13 @@ import (
 // Try returns a route scope as it would be with exactly the given objects quarantined, or nil if it
 // would not exist. The result is a probe that receives no requests (see [envoy.Trial]). The call does
 // not affect later deltas.
-func (g *Graph) Try(s scope.Scope, of resource.Name, held map[object.Key]object.Object) *resource.Resource {
-	before := g.held
-	g.hold(held)
-	g.units.Settle()
-	r := g.units.Resource(translate.Resource{Scope: s, Of: of})
-	g.hold(before)
-	g.units.Settle()
+func (g *Graph) Try(s scope.Scope, of resource.Name, quarantined map[object.Key]object.Object) *resource.Resource {
+	before := g.quarantined
+	g.quarantine(quarantined)
+	g.translator.Recompute()
+	r := g.translator.Resource(translate.Resource{Scope: s, Of: of})
+	g.quarantine(before)
+	g.translator.Recompute()
 	if r == nil {
 		return nil
 	}

@@ -15,30 +15,30 @@ func TestTryPredictsQuarantineWithoutSideEffects(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 3))}
-			all, held := map[object.Key]object.Object{}, map[object.Key]object.Object{}
+			all, quarantined := map[object.Key]object.Object{}, map[object.Key]object.Object{}
 			tried, rejected := newReplica(t), map[object.Key]string{}
 			tried.apply()
 			for range 30 {
 				if g.IntN(6) == 0 {
-					held = g.hold(all)
+					quarantined = g.quarantine(all)
 				}
 				var batch []object.Change
 				for range 1 + g.IntN(6) {
 					c := g.change()
 					batch = append(batch, c)
-					delete(held, c.Key)
+					delete(quarantined, c.Key)
 					rejected[c.Key] = c.Refused
 					if all[c.Key] = c.Object; c.Object == nil {
 						delete(all, c.Key)
 					}
 				}
-				tried.take(tried.graph.Update(batch, held))
+				tried.take(tried.graph.Update(batch, quarantined))
 				tryAll(t, g, tried, all)
 			}
-			if d := tried.graph.Hold(held); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
+			if d := tried.graph.Hold(quarantined); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
 				t.Errorf("trying has left a difference: %v", d)
 			}
-			requireFresh(t, g, newReplica(t), tried, all, rejected, held)
+			requireFresh(t, g, newReplica(t), tried, all, rejected, quarantined)
 		})
 	}
 }
@@ -47,16 +47,16 @@ func TestTryPredictsQuarantineWithoutSideEffects(t *testing.T) {
 // graph that applies that set.
 func tryAll(t *testing.T, g *generator, r *replica, all map[object.Key]object.Object) {
 	t.Helper()
-	other := g.hold(all)
+	other := g.quarantine(all)
 	would := newReplica(t)
 	would.take(would.graph.Update(changesTo(all), other))
-	for s, w := range r.worlds {
+	for s, w := range r.resources {
 		for n := range w {
 			if n.TypeURL != envoy.ScopedRouteType {
 				continue
 			}
 			got := r.graph.Try(s, n, other)
-			there := would.worlds[s][n]
+			there := would.resources[s][n]
 			if there == nil {
 				if got != nil {
 					t.Fatalf("%s: Try returned %s, want nil", n, got.Name)
@@ -88,7 +88,7 @@ func TestOnlyScopesAreTried(t *testing.T) {
 	for range 200 {
 		r.apply(g.change())
 	}
-	for s, w := range r.worlds {
+	for s, w := range r.resources {
 		for n := range w {
 			if n.TypeURL != envoy.ScopedRouteType && r.graph.Try(s, n, nil) != nil {
 				t.Errorf("%s was tried", n)

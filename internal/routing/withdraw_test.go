@@ -23,19 +23,19 @@ func TestDisallowedListenerSetIsRemoved(t *testing.T) {
 	key := func(kind object.Kind, name string) object.Key {
 		return object.Key{Kind: kind, Namespace: "red", Name: name}
 	}
-	world := func(kind, name string) bool {
-		return r.worlds[scope.SharedPool()][resource.Name{TypeURL: kind, Name: name}] != nil
+	scoped := func(kind, name string) bool {
+		return r.resources[scope.SharedPool()][resource.Name{TypeURL: kind, Name: name}] != nil
 	}
 	before := r.state()
 	label := func(team string) {
 		ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "red", Labels: map[string]string{"team": team}, Generation: 1}}
 		r.apply(object.Change{Key: object.Key{Kind: object.Namespace, Name: "red"}, Object: ns})
 	}
-	if !world(envoy.SecretType, "red/cert") || !world(envoy.ListenerType, "infra/web/443") {
+	if !scoped(envoy.SecretType, "red/cert") || !scoped(envoy.ListenerType, "infra/web/443") {
 		t.Fatal("the set's certificate is not there at first")
 	}
 	label("blue")
-	if world(envoy.SecretType, "red/cert") {
+	if scoped(envoy.SecretType, "red/cert") {
 		t.Error("the private key stays")
 	}
 	set := r.statuses[key(object.ListenerSet, "older")].Value.(*gatewayv1.ListenerSetStatus)

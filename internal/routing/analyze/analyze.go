@@ -1,11 +1,9 @@
-// Package analyze says what is wrong with configuration objects before, or without, their being
-// served: objects come in as they were read, findings with stable codes come out. What is not
-// as it should be is not decided here: the controller's own routing graph is run over the
-// objects, and what it would write into their statuses is translated. So an analysis cannot
-// disagree with the controller. Beside that there are lints of what no status says.
+// Package analyze finds problems in configuration objects and reports them with stable codes. It runs
+// the controller's routing graph and converts the resulting statuses to findings, so it always agrees
+// with the controller. Additional lints cover problems that no status reports.
 //
-// Of files not everything is known: what they refer to and do not have is stood in for, unless
-// they are said to be complete. It reads no file and asks nobody.
+// Unless the input is declared complete, stubs replace referenced objects that are missing. The
+// package performs no I/O.
 package analyze
 
 import (
@@ -77,19 +75,19 @@ type Finding struct {
 func Run(c Config, documents []Document) ([]Finding, error) {
 	c.Complete = c.Complete || c.Live
 	a := &analysis{
-		c: c, codes: code.All(), written: map[object.Key]*Document{}, refused: map[object.Key]bool{}, stood: map[object.Key]bool{},
+		c: c, codes: code.All(), documents: map[object.Key]*Document{}, rejected: map[object.Key]bool{}, stubs: map[object.Key]bool{},
 		objects: map[object.Key]object.Object{},
 	}
 	for i := range documents {
-		a.take(&documents[i])
+		a.addDocument(&documents[i])
 	}
 	for _, k := range slices.Sorted(maps.Keys(c.Unlisted)) {
 		a.findings = append(a.findings, Finding{Code: code.Unlisted, Severity: code.Info, Object: string(k), Message: "cannot be listed: " + c.Unlisted[k]})
 	}
 	a.routes = a.readRoutes()
 	a.refs = a.references()
-	a.standIn()
-	if err := a.route(); err != nil {
+	a.addStubs()
+	if err := a.runGraph(); err != nil {
 		return nil, err
 	}
 	a.lint()
@@ -98,49 +96,49 @@ func Run(c Config, documents []Document) ([]Finding, error) {
 
 // analysis holds the state of one call to Run.
 type analysis struct {
-	c        Config
-	codes    []code.Code
-	written  map[object.Key]*Document     // the first document for each key
-	refused  map[object.Key]bool          // documents that failed validation
-	objects  map[object.Key]object.Object // valid input objects and stubs
-	stood    map[object.Key]bool
-	refs     []reference // references from the input objects
-	routes   map[object.Key]routeInfo
-	graph    *routing.Graph
-	statuses map[object.Key]routing.Status
-	tables   map[placed]*resource.Resource // the generated route scopes
-	findings []Finding
+	c         Config
+	codes     []code.Code
+	documents map[object.Key]*Document     // the first document for each key
+	rejected  map[object.Key]bool          // documents that failed validation
+	objects   map[object.Key]object.Object // valid input objects and stubs
+	stubs     map[object.Key]bool
+	refs      []reference // references from the input objects
+	routes    map[object.Key]routeInfo
+	graph     *routing.Graph
+	statuses  map[object.Key]routing.Status
+	tables    map[scopedName]*resource.Resource // the generated route scopes
+	findings  []Finding
 }
 
-// placed identifies a resource within a scope.
-type placed struct {
+// scopedName identifies a resource within a scope.
+type scopedName struct {
 	in   scope.Scope
 	name resource.Name
 }
 
-// take adds a document to the analysis and reports its load problems.
-func (a *analysis) take(d *Document) {
+// addDocument adds a document to the analysis and reports its load problems.
+func (a *analysis) addDocument(d *Document) {
 	for _, w := range d.Wrong {
-		id, severity := d.judge(w)
+		id, severity := d.classify(w)
 		a.add(d, Finding{Code: id, Severity: severity, Path: w.Path, Message: w.Message})
 	}
 	if d.Key == (object.Key{}) {
 		return
 	}
-	if first, twice := a.written[d.Key]; twice {
-		a.add(d, Finding{Code: code.Twice, Severity: code.Error, Message: "is already defined in " + place(first) + "; only that definition is analyzed"})
+	if first, twice := a.documents[d.Key]; twice {
+		a.add(d, Finding{Code: code.Twice, Severity: code.Error, Message: "is already defined in " + location(first) + "; only that definition is analyzed"})
 		return
 	}
-	a.written[d.Key] = d
+	a.documents[d.Key] = d
 	if d.Object == nil {
-		a.refused[d.Key] = true
+		a.rejected[d.Key] = true
 		return
 	}
 	a.objects[d.Key] = d.Object
 }
 
-// judge returns the code and severity for a load problem.
-func (d *Document) judge(w Wrong) (code.ID, code.Severity) {
+// classify returns the code and severity for a load problem.
+func (d *Document) classify(w Wrong) (code.ID, code.Severity) {
 	mesh := d.Key.Kind == object.MeshConfig
 	switch {
 	case w.Ignored:
@@ -173,14 +171,14 @@ func (a *analysis) add(d *Document, f Finding) {
 	a.findings = append(a.findings, f)
 }
 
-// say records a finding for an input object.
-func (a *analysis) say(k object.Key, id code.ID, path, format string, args ...any) {
-	a.sayAs(k, id, "", path, format, args...)
+// report records a finding for an input object.
+func (a *analysis) report(k object.Key, id code.ID, path, format string, args ...any) {
+	a.reportAs(k, id, "", path, format, args...)
 }
 
-// sayAs is like report, but a non-empty severity overrides the code's default.
-func (a *analysis) sayAs(k object.Key, id code.ID, severity code.Severity, path, format string, args ...any) {
-	d := a.written[k]
+// reportAs is like report, but a non-empty severity overrides the code's default.
+func (a *analysis) reportAs(k object.Key, id code.ID, severity code.Severity, path, format string, args ...any) {
+	d := a.documents[k]
 	if d == nil {
 		return // stubs have no findings
 	}
@@ -190,8 +188,8 @@ func (a *analysis) sayAs(k object.Key, id code.ID, severity code.Severity, path,
 	a.add(d, Finding{Code: id, Severity: severity, Path: path, Message: fmt.Sprintf(format, args...)})
 }
 
-// knows reports whether the objects of a kind could be listed.
-func (a *analysis) knows(k object.Kind) bool {
+// listed reports whether the objects of a kind could be listed.
+func (a *analysis) listed(k object.Kind) bool {
 	_, unlisted := a.c.Unlisted[k]
 	return !unlisted
 }
@@ -211,8 +209,8 @@ func (a *analysis) sorted() []Finding {
 	return slices.Compact(a.findings)
 }
 
-// place formats the location of a document.
-func place(d *Document) string {
+// location formats the location of a document.
+func location(d *Document) string {
 	if d.File == "" {
 		return "the cluster"
 	}

@@ -63,23 +63,23 @@ func codes(list []analyze.Finding) []code.ID {
 	return slices.Compact(out)
 }
 
-// elsewhere maps each code without example manifests to a function that triggers it.
-var elsewhere = map[code.ID]func(*testing.T) []analyze.Finding{
-	code.ClassGoes:       aClassThatGoes,
+// triggers maps each code without example manifests to a function that triggers it.
+var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
+	code.ClassGoes:       deletingClass,
 	code.Unlisted:        aKindThatIsNotListed,
 	code.CertificateSoon: func(t *testing.T) []analyze.Finding { return aCertificate(t, "shop.example.com", 10*day) },
 	code.CertificateDead: func(t *testing.T) []analyze.Finding { return aCertificate(t, "shop.example.com", -day) },
 	code.CertificateHost: func(t *testing.T) []analyze.Finding { return aCertificate(t, "blog.example.com", 90*day) },
 	code.Uncoded:         aConditionWithoutACode,
 	"AET1104":            aGatewayWithoutAnAddress,
-	"AET2008":            aRouteThatTakesTooMuch,
+	"AET2008":            routeOverQuota,
 }
 
 func TestEveryCodeIsTriggeredByItsExampleAndNotByTheFix(t *testing.T) {
 	for _, c := range code.All() {
 		t.Run(string(c.ID), func(t *testing.T) {
 			wrong, right := c.Example()
-			other := elsewhere[c.ID]
+			other := triggers[c.ID]
 			if (wrong == "") == (other == nil) {
 				t.Fatalf("want an example or a test of its own, and not both")
 			}

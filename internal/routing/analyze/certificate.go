@@ -14,8 +14,8 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// soon is how long before expiry a certificate gets a warning.
-const soon = 30 * 24 * time.Hour
+// expiryWarning is how long before expiry a certificate gets a warning.
+const expiryWarning = 30 * 24 * time.Hour
 
 // lintCertificates checks the dates and hostnames of referenced certificates. The routing graph checks
 // that they are well formed.
@@ -46,7 +46,7 @@ func (a *analysis) lintCertificates() {
 // leaf returns the leaf certificate of an input Secret, or nil if it cannot be parsed.
 func (a *analysis) leaf(k object.Key) *x509.Certificate {
 	s, is := a.objects[k].(*corev1.Secret)
-	if !is || a.stood[k] || s.Type != corev1.SecretTypeTLS {
+	if !is || a.stubs[k] || s.Type != corev1.SecretTypeTLS {
 		return nil
 	}
 	block, _ := pem.Decode(s.Data[corev1.TLSCertKey])
@@ -64,11 +64,11 @@ func (a *analysis) lintDates(r reference, leaf *x509.Certificate) {
 	const day = "2006-01-02 15:04 MST"
 	switch end := leaf.NotAfter.UTC(); {
 	case a.c.Now.After(end):
-		a.say(r.To, code.CertificateDead, "data[tls.crt]", "the certificate expired at %s; %s uses it", end.Format(day), r.From)
+		a.report(r.To, code.CertificateDead, "data[tls.crt]", "the certificate expired at %s; %s uses it", end.Format(day), r.From)
 	case a.c.Now.Before(leaf.NotBefore):
-		a.say(r.To, code.CertificateDead, "data[tls.crt]", "the certificate is not valid before %s; %s uses it", leaf.NotBefore.UTC().Format(day), r.From)
-	case end.Sub(a.c.Now) < soon:
-		a.say(r.To, code.CertificateSoon, "data[tls.crt]", "the certificate expires at %s; %s uses it", end.Format(day), r.From)
+		a.report(r.To, code.CertificateDead, "data[tls.crt]", "the certificate is not valid before %s; %s uses it", leaf.NotBefore.UTC().Format(day), r.From)
+	case end.Sub(a.c.Now) < expiryWarning:
+		a.report(r.To, code.CertificateSoon, "data[tls.crt]", "the certificate expires at %s; %s uses it", end.Format(day), r.From)
 	}
 }
 
@@ -90,7 +90,7 @@ func (a *analysis) lintHostname(k object.Key, at string, hostname *gatewayv1.Hos
 		names = append(names, leaf.DNSNames...)
 	}
 	if len(names) > 0 {
-		a.say(k, code.CertificateHost, at+".hostname", "no certificate covers %s; the listener's certificates cover %s", *hostname, strings.Join(names, ", "))
+		a.report(k, code.CertificateHost, at+".hostname", "no certificate covers %s; the listener's certificates cover %s", *hostname, strings.Join(names, ", "))
 	}
 }
 

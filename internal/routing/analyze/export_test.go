@@ -7,9 +7,9 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// Told returns the finding for a condition of an object.
-func Told(k object.Key, c metav1.Condition) Finding {
-	a := &analysis{codes: code.All(), written: map[object.Key]*Document{k: {Key: k}}}
+// FindingFor returns the finding for a condition of an object.
+func FindingFor(k object.Key, c metav1.Condition) Finding {
+	a := &analysis{codes: code.All(), documents: map[object.Key]*Document{k: {Key: k}}}
 	a.condition(k, "", c)
 	return a.findings[0]
 }

@@ -21,8 +21,8 @@ import (
 // systemTrust is the default path of the system CA bundle on proxies.
 const systemTrust = "/etc/ssl/certs/ca-certificates.crt"
 
-// route runs the routing graph and converts its statuses to findings.
-func (a *analysis) route() error {
+// runGraph runs the routing graph and converts its statuses to findings.
+func (a *analysis) runGraph() error {
 	var asked []string
 	for _, o := range a.objects {
 		if gw, is := o.(*gatewayv1.Gateway); is {
@@ -34,21 +34,21 @@ func (a *analysis) route() error {
 	slices.Sort(asked)
 	graph, err := routing.New(routing.Config{
 		ControllerName: a.c.ControllerName, ReleaseNamespace: a.c.ReleaseNamespace, Address: "0.0.0.0",
-		PublishAddresses: append([]string{documentation}, asked...), PortOffset: a.c.PortOffset,
+		PublishAddresses: append([]string{stubAddress}, asked...), PortOffset: a.c.PortOffset,
 		Fronts: !a.c.Standalone, Pooled: a.c.Standalone, TrustFile: systemTrust, System: a.c.System,
 		SharedMemory: routing.DefaultSharedMemory, // the installation's quota is unknown
 	})
 	if err != nil {
 		return fmt.Errorf("create routing graph: %w", err)
 	}
-	a.graph, a.statuses, a.tables = graph, map[object.Key]routing.Status{}, map[placed]*resource.Resource{}
+	a.graph, a.statuses, a.tables = graph, map[object.Key]routing.Status{}, map[scopedName]*resource.Resource{}
 	changes := make([]object.Change, 0, len(a.objects))
 	for _, k := range slices.SortedFunc(maps.Keys(a.objects), object.Key.Compare) {
 		changes = append(changes, object.Change{Key: k, Object: a.objects[k]})
 	}
 	wanted := a.apply(changes).Fronts
 	if !a.c.Live && !a.c.Standalone {
-		a.apply(a.fronts(wanted))
+		a.apply(a.gatewayServices(wanted))
 	}
 	for _, k := range slices.SortedFunc(maps.Keys(a.statuses), object.Key.Compare) {
 		a.translate(a.statuses[k])
@@ -62,11 +62,11 @@ func (a *analysis) apply(changes []object.Change) routing.Delta {
 	for in, w := range d.Worlds {
 		for _, r := range w.Changed {
 			if r.TypeURL == envoy.ScopedRouteType {
-				a.tables[placed{in, r.Name}] = r
+				a.tables[scopedName{in, r.Name}] = r
 			}
 		}
 		for _, n := range w.Removed {
-			delete(a.tables, placed{in, n})
+			delete(a.tables, scopedName{in, n})
 		}
 	}
 	for _, s := range d.Statuses {
@@ -79,9 +79,9 @@ func (a *analysis) apply(changes []object.Change) routing.Delta {
 	return d
 }
 
-// fronts simulates the Services that the controller would create for Gateways, with the requested
+// gatewayServices simulates the Services that the controller would create for Gateways, with the requested
 // addresses. It skips names that existing Services use.
-func (a *analysis) fronts(wanted map[key.Name]*infra.Front) []object.Change {
+func (a *analysis) gatewayServices(wanted map[key.Name]*infra.Front) []object.Change {
 	var out []object.Change
 	next := int32(infra.FirstPort)
 	for _, gw := range slices.SortedFunc(maps.Keys(wanted), key.Name.Compare) {
@@ -102,7 +102,7 @@ func (a *analysis) fronts(wanted map[key.Name]*infra.Front) []object.Change {
 				Labels:      map[string]string{infra.ManagedByLabel: infra.FieldManager},
 				Annotations: map[string]string{infra.OfAnnotation: gw.String(), infra.ParametersAnnotation: f.Parameters},
 			},
-			Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeClusterIP, ClusterIPs: []string{documentation}},
+			Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeClusterIP, ClusterIPs: []string{stubAddress}},
 		}
 		if f.Address != "" {
 			s.Spec.ClusterIPs = []string{f.Address}

@@ -16,7 +16,7 @@ import (
 
 // lint reports the problems that do not appear in any status.
 func (a *analysis) lint() {
-	for _, k := range slices.SortedFunc(maps.Keys(a.written), object.Key.Compare) {
+	for _, k := range slices.SortedFunc(maps.Keys(a.documents), object.Key.Compare) {
 		switch o := a.objects[k].(type) {
 		case *gatewayv1.GatewayClass:
 			a.lintClass(k, o)
@@ -29,10 +29,10 @@ func (a *analysis) lint() {
 		case a.objects[k] == nil:
 		case isRoute(k.Kind):
 			a.lintRoute(k, a.routes[k])
-		case k.Kind == object.BackendTLSPolicy && !a.reported(k):
-			a.say(k, code.PolicyUnused, "spec.targetRefs", "no attached route sends requests to the policy's target")
-		case k.Kind == object.GatewayParameters && a.sees(object.Gateway, object.GatewayClass) && !a.used(k):
-			a.say(k, code.ParametersUnused, "", "no Gateway or GatewayClass references these parameters")
+		case k.Kind == object.BackendTLSPolicy && !a.hasStatus(k):
+			a.report(k, code.PolicyUnused, "spec.targetRefs", "no attached route sends requests to the policy's target")
+		case k.Kind == object.GatewayParameters && a.hasAll(object.Gateway, object.GatewayClass) && !a.used(k):
+			a.report(k, code.ParametersUnused, "", "no Gateway or GatewayClass references these parameters")
 		case k.Kind == object.MeshConfig:
 			a.lintMeshConfig(k)
 		}
@@ -41,20 +41,20 @@ func (a *analysis) lint() {
 	a.shadows()
 }
 
-// sees reports whether the input includes every object of the given kinds.
-func (a *analysis) sees(kinds ...object.Kind) bool {
-	return a.c.Complete && !slices.ContainsFunc(kinds, func(k object.Kind) bool { return !a.knows(k) })
+// hasAll reports whether the input includes every object of the given kinds.
+func (a *analysis) hasAll(kinds ...object.Kind) bool {
+	return a.c.Complete && !slices.ContainsFunc(kinds, func(k object.Kind) bool { return !a.listed(k) })
 }
 
-// reported reports whether the graph produced a status for an object.
-func (a *analysis) reported(k object.Key) bool { return a.statuses[k].Value != nil }
+// hasStatus reports whether the graph produced a status for an object.
+func (a *analysis) hasStatus(k object.Key) bool { return a.statuses[k].Value != nil }
 
 func (a *analysis) used(k object.Key) bool {
 	return slices.ContainsFunc(a.refs, func(r reference) bool { return r.To == k })
 }
 
-// there reports whether an object is in the input or has a stub.
-func (a *analysis) there(k object.Key) bool { return a.objects[k] != nil || a.refused[k] }
+// exists reports whether an object is in the input or has a stub.
+func (a *analysis) exists(k object.Key) bool { return a.objects[k] != nil || a.rejected[k] }
 
 func (a *analysis) lintClass(k object.Key, o *gatewayv1.GatewayClass) {
 	if string(o.Spec.ControllerName) != a.c.ControllerName {
@@ -68,24 +68,24 @@ func (a *analysis) lintClass(k object.Key, o *gatewayv1.GatewayClass) {
 	}
 	switch {
 	case users > 0 && o.DeletionTimestamp != nil:
-		a.say(k, code.ClassGoes, "metadata.deletionTimestamp", "deletion has been pending since %s, but %d Gateways still use this class", o.DeletionTimestamp.UTC().Format("2006-01-02 15:04:05"), users)
-	case users == 0 && a.sees(object.Gateway):
-		a.say(k, code.ClassUnused, "", "no Gateway uses this class")
+		a.report(k, code.ClassGoes, "metadata.deletionTimestamp", "deletion has been pending since %s, but %d Gateways still use this class", o.DeletionTimestamp.UTC().Format("2006-01-02 15:04:05"), users)
+	case users == 0 && a.hasAll(object.Gateway):
+		a.report(k, code.ClassUnused, "", "no Gateway uses this class")
 	}
 }
 
 func (a *analysis) lintGateway(k object.Key, o *gatewayv1.Gateway) {
 	class := object.Key{Kind: object.GatewayClass, Name: string(o.Spec.GatewayClassName)}
-	if !a.there(class) {
-		a.say(k, code.ClassMissing, "spec.gatewayClassName", "%s does not exist", class)
+	if !a.exists(class) {
+		a.report(k, code.ClassMissing, "spec.gatewayClassName", "%s does not exist", class)
 	}
 	v, is := a.statuses[k].Value.(*gatewayv1.GatewayStatus)
 	if !is {
 		return
 	}
 	for i, l := range v.Listeners {
-		if l.AttachedRoutes == 0 && a.seesRoutes(l.SupportedKinds) && isTrue(l.Conditions, string(gatewayv1.ListenerConditionAccepted)) && !conflicts(l.Conditions) {
-			a.say(k, code.NoRoutes, fmt.Sprintf("spec.listeners[%d]", i), "no route is attached to listener %s: requests get 404", l.Name)
+		if l.AttachedRoutes == 0 && a.hasAllRoutes(l.SupportedKinds) && isTrue(l.Conditions, string(gatewayv1.ListenerConditionAccepted)) && !conflicts(l.Conditions) {
+			a.report(k, code.NoRoutes, fmt.Sprintf("spec.listeners[%d]", i), "no route is attached to listener %s: requests get 404", l.Name)
 		}
 	}
 }
@@ -98,14 +98,14 @@ func conflicts(list []metav1.Condition) bool {
 func (a *analysis) lintGrant(k object.Key, o *gatewayv1.ReferenceGrant) {
 	for _, f := range o.Spec.From {
 		from := object.Kind(f.Kind)
-		if f.Group != gatewayv1.GroupName || from != object.Gateway && from != object.ListenerSet && !isRoute(from) || !a.sees(from) {
+		if f.Group != gatewayv1.GroupName || from != object.Gateway && from != object.ListenerSet && !isRoute(from) || !a.hasAll(from) {
 			return // objects outside the analysis may use the grant
 		}
 	}
 	for _, r := range a.refs {
-		if r.cross() && r.To.Namespace == k.Namespace && store.GrantAllows(o, r.From.Kind, r.From.Namespace, r.To.Kind, key.Name{Namespace: r.To.Namespace, Name: r.To.Name}) {
+		if r.needsGrant() && r.To.Namespace == k.Namespace && store.GrantAllows(o, r.From.Kind, r.From.Namespace, r.To.Kind, key.Name{Namespace: r.To.Namespace, Name: r.To.Name}) {
 			return
 		}
 	}
-	a.say(k, code.GrantUnused, "", "no reference uses this grant")
+	a.report(k, code.GrantUnused, "", "no reference uses this grant")
 }

@@ -49,7 +49,7 @@ func analyzed(t *testing.T, c analyze.Config, documents []analyze.Document) []an
 	return list
 }
 
-func aClassThatGoes(t *testing.T) []analyze.Finding {
+func deletingClass(t *testing.T) []analyze.Finding {
 	documents := read(t, class+web)
 	now := metav1.Now()
 	for _, d := range documents {
@@ -71,7 +71,7 @@ func aGatewayWithoutAnAddress(t *testing.T) []analyze.Finding {
 }
 
 func aConditionWithoutACode(*testing.T) []analyze.Finding {
-	return []analyze.Finding{analyze.Told(object.Key{Kind: object.Gateway, Namespace: "default", Name: "web"}, metav1.Condition{
+	return []analyze.Finding{analyze.FindingFor(object.Key{Kind: object.Gateway, Namespace: "default", Name: "web"}, metav1.Condition{
 		Type: "Sundry", Status: metav1.ConditionFalse, Reason: "NobodyKnows", Message: "something",
 	})}
 }

@@ -30,17 +30,17 @@ func (a *analysis) lintMeshConfig(k object.Key) {
 			severity = code.Info // the real installation may override the defaults
 			message = "has no effect with the default installation values: " + idle.Reason
 		}
-		a.sayAs(k, code.MeshIdle, severity, "spec."+idle.Path, "%s", message)
+		a.reportAs(k, code.MeshIdle, severity, "spec."+idle.Path, "%s", message)
 	}
-	if k.Namespace != a.c.ReleaseNamespace && (a.sees(object.Gateway) || a.anyGateway("")) && !a.anyGateway(k.Namespace) {
-		a.say(k, code.MeshAlone, "metadata.namespace", "namespace %s has no Aether Gateway, so this MeshConfig affects no proxy", k.Namespace)
+	if k.Namespace != a.c.ReleaseNamespace && (a.hasAll(object.Gateway) || a.anyGateway("")) && !a.anyGateway(k.Namespace) {
+		a.report(k, code.MeshAlone, "metadata.namespace", "namespace %s has no Aether Gateway, so this MeshConfig affects no proxy", k.Namespace)
 	}
 }
 
 // anyGateway reports whether a namespace has a managed Gateway. An empty namespace means all.
 func (a *analysis) anyGateway(namespace string) bool {
 	for k, o := range a.objects {
-		if _, is := o.(*gatewayv1.Gateway); is && (namespace == "" || k.Namespace == namespace) && a.reported(k) {
+		if _, is := o.(*gatewayv1.Gateway); is && (namespace == "" || k.Namespace == namespace) && a.hasStatus(k) {
 			return true
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-// aRouteThatTakesTooMuch analyzes a schema-valid route with 16 hosts and 128 regular expressions.
-func aRouteThatTakesTooMuch(t *testing.T) []analyze.Finding {
+// routeOverQuota analyzes a schema-valid route with 16 hosts and 128 regular expressions.
+func routeOverQuota(t *testing.T) []analyze.Finding {
 	var b strings.Builder
 	b.WriteString(gatewayOfOne + `---
 apiVersion: gateway.networking.k8s.io/v1

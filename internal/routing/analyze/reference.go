@@ -24,8 +24,8 @@ type reference struct {
 	Parent bool  // From attaches to To
 }
 
-// cross reports whether the reference needs a ReferenceGrant.
-func (r reference) cross() bool {
+// needsGrant reports whether the reference needs a ReferenceGrant.
+func (r reference) needsGrant() bool {
 	return !r.Parent && r.From.Namespace != "" && r.To.Namespace != "" && r.From.Namespace != r.To.Namespace
 }
 

@@ -47,13 +47,13 @@ func isRoute(k object.Kind) bool {
 	return d.IsRoute()
 }
 
-// seesRoutes reports whether the input is complete enough to call a listener unused. HTTPRoutes
+// hasAllRoutes reports whether the input is complete enough to call a listener unused. HTTPRoutes
 // suffice if the listener allows them, because a cluster may lack the CRDs of the other kinds.
-func (a *analysis) seesRoutes(kinds []gatewayv1.RouteGroupKind) bool {
+func (a *analysis) hasAllRoutes(kinds []gatewayv1.RouteGroupKind) bool {
 	if slices.ContainsFunc(kinds, func(k gatewayv1.RouteGroupKind) bool { return object.Kind(k.Kind) == object.HTTPRoute }) {
-		return a.sees(object.HTTPRoute)
+		return a.hasAll(object.HTTPRoute)
 	}
-	return a.c.Complete && !slices.ContainsFunc(kinds, func(k gatewayv1.RouteGroupKind) bool { return !a.knows(object.Kind(k.Kind)) })
+	return a.c.Complete && !slices.ContainsFunc(kinds, func(k gatewayv1.RouteGroupKind) bool { return !a.listed(object.Kind(k.Kind)) })
 }
 
 // routeStatus reports attachment problems for each parent of a route, and rule and backend
@@ -87,10 +87,10 @@ func (a *analysis) attachment(k object.Key, p *gatewayv1.RouteParentStatus, c me
 	switch {
 	case c.Status == metav1.ConditionTrue:
 		if _, notes, ok := strings.Cut(c.Message, "; "); ok {
-			a.say(k, code.Isolated, path, "%s", notes)
+			a.report(k, code.Isolated, path, "%s", notes)
 		}
 	case c.Reason == string(gatewayv1.RouteReasonNotAllowedByListeners) && a.labelsUnknown(k, p):
-		a.sayAs(k, "AET2002", code.Info, path, "%s, unless the namespace's labels match a listener's selector; add the Namespace to the input to check", c.Message)
+		a.reportAs(k, "AET2002", code.Info, path, "%s, unless the namespace's labels match a listener's selector; add the Namespace to the input to check", c.Message)
 	default:
 		a.condition(k, path, c)
 	}
@@ -120,7 +120,7 @@ func (a *analysis) reportCauses(k object.Key, c metav1.Condition, aboutRules boo
 // labelsUnknown reports whether the parent has a listener with a namespace selector while the route's
 // Namespace is missing from the input.
 func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) bool {
-	if a.c.Complete || a.written[object.Key{Kind: object.Namespace, Name: k.Namespace}] != nil {
+	if a.c.Complete || a.documents[object.Key{Kind: object.Namespace, Name: k.Namespace}] != nil {
 		return false
 	}
 	of := object.Key{Kind: object.Gateway, Namespace: string(ptr.Deref(p.ParentRef.Namespace, gatewayv1.Namespace(k.Namespace))), Name: string(p.ParentRef.Name)}
@@ -139,19 +139,19 @@ func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) b
 // lintRoute reports missing parents and rules without weight.
 func (a *analysis) lintRoute(k object.Key, r routeInfo) {
 	if len(r.Parents) == 0 {
-		a.say(k, code.Nowhere, "spec.parentRefs", "the route has no parentRefs")
+		a.report(k, code.Nowhere, "spec.parentRefs", "the route has no parentRefs")
 	}
 	for i, ref := range r.Parents {
 		path := fmt.Sprintf("spec.parentRefs[%d]", i)
 		parent, supported := route.ParentOf(k.Namespace, &ref)
 		switch to := parent.Object(parent.Kind); {
 		case !supported:
-			a.say(k, code.Nowhere, path, "Aether does not support parents of kind %s in group %q", to.Kind, ptr.Deref(ref.Group, gatewayv1.GroupName))
-		case a.sees(to.Kind) && !a.there(to):
-			a.sayAs(k, code.Nowhere, code.Error, path, "%s does not exist", to)
+			a.report(k, code.Nowhere, path, "Aether does not support parents of kind %s in group %q", to.Kind, ptr.Deref(ref.Group, gatewayv1.GroupName))
+		case a.hasAll(to.Kind) && !a.exists(to):
+			a.reportAs(k, code.Nowhere, code.Error, path, "%s does not exist", to)
 		}
 	}
 	for _, rule := range r.Rules.ZeroWeight {
-		a.say(k, code.NoWeight, fmt.Sprintf("spec.rules[%d].backendRefs", rule.Index), "every backend has weight 0: requests get %s", r.Rules.Protocol.InvalidStatus())
+		a.report(k, code.NoWeight, fmt.Sprintf("spec.rules[%d].backendRefs", rule.Index), "every backend has weight 0: requests get %s", r.Rules.Protocol.InvalidStatus())
 	}
 }

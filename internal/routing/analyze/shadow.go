@@ -20,8 +20,8 @@ import (
 // shadow is a match that receives no requests because an identical match precedes it.
 type shadow struct{ match, by string } // Envoy route names: namespace/name/rule/index
 
-// mostHosts limits the number of hosts named in one finding.
-const mostHosts = 8
+// maxHosts limits the number of hosts named in one finding.
+const maxHosts = 8
 
 // shadows reports matches that follow an identical match in a generated virtual host. It skips two
 // cases that are usually intended: the earlier route has a more specific hostname, or the match still
@@ -53,7 +53,7 @@ func (a *analysis) shadows() {
 	for _, one := range slices.SortedFunc(maps.Keys(found), func(x, y shadow) int {
 		return cmp.Or(strings.Compare(x.match, y.match), strings.Compare(x.by, y.by))
 	}) {
-		a.tellShadow(matches[one.match], matches[one.by], found[one])
+		a.reportShadow(matches[one.match], matches[one.by], found[one])
 	}
 }
 
@@ -64,10 +64,10 @@ func note[K comparable](in map[K]map[string]bool, k K, host string) {
 	in[k][host] = true
 }
 
-func (a *analysis) tellShadow(m, by match, at map[string]bool) {
+func (a *analysis) reportShadow(m, by match, at map[string]bool) {
 	hosts := slices.Sorted(maps.Keys(at))
-	if more := len(hosts) - mostHosts; more > 0 {
-		hosts = append(hosts[:mostHosts], fmt.Sprintf("%d more", more))
+	if more := len(hosts) - maxHosts; more > 0 {
+		hosts = append(hosts[:maxHosts], fmt.Sprintf("%d more", more))
 	}
 	why := "it comes first in the same route"
 	switch {
@@ -79,7 +79,7 @@ func (a *analysis) tellShadow(m, by match, at map[string]bool) {
 	default:
 		why = "its route sorts first by name (on a cluster, the older route wins)"
 	}
-	a.say(m.owner, code.Shadowed, matchPath(m), "receives no requests for %s: the identical match %s of %s wins because %s",
+	a.report(m.owner, code.Shadowed, matchPath(m), "receives no requests for %s: the identical match %s of %s wins because %s",
 		strings.Join(hosts, ", "), matchPath(by), by.owner, why)
 }
 
@@ -102,21 +102,21 @@ func shadowed(v *routev3.VirtualHost, matches map[string]match) (out []shadow, f
 			continue
 		}
 		seen[name] = true
-		by, taken := first[asked(m)]
+		by, taken := first[conditionKey(m)]
 		if !taken {
-			first[asked(m)], free = name, append(free, name)
+			first[conditionKey(m)], free = name, append(free, name)
 			continue
 		}
 		host := v.GetDomains()[0]
-		if hostname.ComparePrecedence(hostname.Own(matches[by].Hostnames, host), hostname.Own(m.Hostnames, host)) == 0 {
+		if hostname.ComparePrecedence(hostname.BestMatch(matches[by].Hostnames, host), hostname.BestMatch(m.Hostnames, host)) == 0 {
 			out = append(out, shadow{name, by})
 		}
 	}
 	return out, free
 }
 
-// asked returns a key that is equal for matches with the same conditions.
-func asked(m match) string {
+// conditionKey returns a key that is equal for matches with the same conditions.
+func conditionKey(m match) string {
 	path := m.Path
 	if path.Kind == envoy.PathPrefix { // a trailing slash is insignificant
 		path.Value = strings.TrimRight(path.Value, "/")

@@ -99,8 +99,8 @@ func TestMatchReachableOnAnotherListenerIsNotShadowed(t *testing.T) {
 	gateway := strings.Replace(gatewayOfOne, "port: 80}", "port: 80}\n  - {name: other, protocol: HTTP, port: 8080}", 1)
 	first := strings.Replace(routeWith("a", "shop.example.com", matching(cart)), "{name: web}", "{name: web, sectionName: other}", 1)
 	for name, c := range map[string]struct {
-		second string
-		told   bool
+		second   string
+		reported bool
 	}{
 		"at both":           {routeWith("b", "shop.example.com", matching(cart)), false},
 		"at no other":       {strings.Replace(routeWith("b", "shop.example.com", matching(cart)), "{name: web}", "{name: web, sectionName: other}", 1), true},
@@ -108,9 +108,9 @@ func TestMatchReachableOnAnotherListenerIsNotShadowed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			all := run(t, config(code.Anywhere), gateway+first+c.second)
-			told := slices.ContainsFunc(all, func(f analyze.Finding) bool { return f.Code == code.Shadowed })
-			if told != c.told {
-				t.Errorf("reported = %t, want %t: %+v", told, c.told, all)
+			reported := slices.ContainsFunc(all, func(f analyze.Finding) bool { return f.Code == code.Shadowed })
+			if reported != c.reported {
+				t.Errorf("reported = %t, want %t: %+v", reported, c.reported, all)
 			}
 		})
 	}

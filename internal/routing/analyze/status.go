@@ -66,7 +66,7 @@ func (a *analysis) gateway(k object.Key, v *gatewayv1.GatewayStatus) {
 			a.condition(k, path, c)
 		case c.Type == string(gatewayv1.GatewayConditionAccepted) && c.Status == metav1.ConditionTrue:
 			if _, notes, has := strings.Cut(c.Message, "; "); has && c.Reason == string(gatewayv1.GatewayReasonAccepted) {
-				a.say(k, code.GatewayIdle, "spec", "%s", notes)
+				a.report(k, code.GatewayIdle, "spec", "%s", notes)
 			}
 		default:
 			a.condition(k, path, c)
@@ -125,7 +125,7 @@ func (a *analysis) listeners(k object.Key, list []gatewayv1.ListenerStatus) (bad
 // mentioned returns the path of a reference of k whose target appears in message, preferring paths
 // under below. It returns other if there is none.
 func (a *analysis) mentioned(k object.Key, below, message, other string) string {
-	any := ""
+	fallback := ""
 	for _, r := range a.refs {
 		if r.From != k || !strings.Contains(message, r.To.Namespace+"/"+r.To.Name) {
 			continue
@@ -133,10 +133,10 @@ func (a *analysis) mentioned(k object.Key, below, message, other string) string 
 		if strings.HasPrefix(r.Path, below+".") {
 			return r.Path
 		}
-		any = r.Path
+		fallback = r.Path
 	}
-	if any != "" {
-		return any
+	if fallback != "" {
+		return fallback
 	}
 	return other
 }
@@ -165,10 +165,10 @@ func (a *analysis) condition(k object.Key, path string, c metav1.Condition) bool
 	}
 	as, known := code.Of(a.codes, code.Condition{Kind: kind, Type: c.Type, Reason: c.Reason})
 	if !known {
-		a.say(k, code.Uncoded, path, "%s=%s %s: %s", c.Type, c.Status, c.Reason, c.Message)
+		a.report(k, code.Uncoded, path, "%s=%s %s: %s", c.Type, c.Status, c.Reason, c.Message)
 		return true
 	}
-	a.say(k, as.ID, path, "%s", c.Message)
+	a.report(k, as.ID, path, "%s", c.Message)
 	return true
 }
 

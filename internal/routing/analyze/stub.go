@@ -30,30 +30,30 @@ import (
 // DefaultClass is the GatewayClass that the Helm chart creates, so manifests need not include it.
 const DefaultClass = "coxswain"
 
-// documentation is an address reserved for documentation (RFC 5737).
-const documentation = "192.0.2.1"
+// stubAddress is an address reserved for documentation (RFC 5737).
+const stubAddress = "192.0.2.1"
 
-// standIn creates stubs for missing referenced objects, so that findings concern only the input.
+// addStubs creates stubs for missing referenced objects, so that findings concern only the input.
 // Invalid objects get stubs too, because their errors are already reported.
-func (a *analysis) standIn() {
+func (a *analysis) addStubs() {
 	for _, r := range a.refs {
-		if _, there := a.objects[r.To]; there && !a.stood[r.To] {
+		if _, there := a.objects[r.To]; there && !a.stubs[r.To] {
 			continue
 		}
-		if !a.refused[r.To] {
-			if a.c.Complete && a.knows(r.To.Kind) {
+		if !a.rejected[r.To] {
+			if a.c.Complete && a.listed(r.To.Kind) {
 				continue
 			}
-			a.tellAbsent(r)
+			a.reportAbsent(r)
 		}
-		a.make(r)
-		if r.cross() {
+		a.addStub(r)
+		if r.needsGrant() {
 			a.allow(r)
 		}
 	}
-	if !a.knows(object.ReferenceGrant) {
+	if !a.listed(object.ReferenceGrant) {
 		for _, r := range a.refs {
-			if r.cross() {
+			if r.needsGrant() {
 				a.allow(r)
 			}
 		}
@@ -61,7 +61,7 @@ func (a *analysis) standIn() {
 	a.endpoints()
 }
 
-func (a *analysis) tellAbsent(r reference) {
+func (a *analysis) reportAbsent(r reference) {
 	if r.To.Kind == object.GatewayClass && r.To.Name == DefaultClass {
 		return
 	}
@@ -71,14 +71,14 @@ func (a *analysis) tellAbsent(r reference) {
 		what = "cannot check whether Aether manages it or whether it has a matching listener"
 	case r.To.Kind == object.GatewayClass:
 		what = "assuming that Aether manages it"
-	case r.cross():
+	case r.needsGrant():
 		what += fmt.Sprintf(", and that a ReferenceGrant in namespace %s allows the reference", r.To.Namespace)
 	}
-	a.say(r.From, code.Absent, r.Path, "%s is not in the input; %s", r.To, what)
+	a.report(r.From, code.Absent, r.Path, "%s is not in the input; %s", r.To, what)
 }
 
-// make creates a stub for the target of a reference, or extends an existing stub.
-func (a *analysis) make(r reference) {
+// addStub creates a stub for the target of a reference, or extends an existing stub.
+func (a *analysis) addStub(r reference) {
 	meta := metav1.ObjectMeta{Namespace: r.To.Namespace, Name: r.To.Name}
 	old := a.objects[r.To]
 	var o object.Object
@@ -88,12 +88,12 @@ func (a *analysis) make(r reference) {
 	case object.GatewayParameters:
 		o = &configv1.GatewayParameters{ObjectMeta: meta}
 	case object.Secret:
-		chain, key := pair()
+		chain, key := stubKeyPair()
 		o = &corev1.Secret{ObjectMeta: meta, Type: corev1.SecretTypeTLS, Data: map[string][]byte{
 			corev1.TLSCertKey: chain, corev1.TLSPrivateKeyKey: key, certs.BundleKey: chain,
 		}}
 	case object.ConfigMap:
-		chain, _ := pair()
+		chain, _ := stubKeyPair()
 		o = &corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{certs.BundleKey: string(chain)}}
 	case object.Service:
 		s, is := old.(*corev1.Service)
@@ -105,7 +105,7 @@ func (a *analysis) make(r reference) {
 	default: // no meaningful stub exists for other kinds
 		return
 	}
-	a.objects[r.To], a.stood[r.To] = o, true
+	a.objects[r.To], a.stubs[r.To] = o, true
 }
 
 // addPort adds the referenced port to a stub Service.
@@ -126,7 +126,7 @@ func (a *analysis) addPort(s *corev1.Service, r reference) {
 // allow creates a stub ReferenceGrant for a reference.
 func (a *analysis) allow(r reference) {
 	k := object.Key{Kind: object.ReferenceGrant, Namespace: r.To.Namespace, Name: fmt.Sprintf("stand-in-%d", len(a.objects))}
-	a.objects[k], a.stood[k] = &gatewayv1.ReferenceGrant{
+	a.objects[k], a.stubs[k] = &gatewayv1.ReferenceGrant{
 		ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name},
 		Spec: gatewayv1.ReferenceGrantSpec{
 			From: []gatewayv1.ReferenceGrantFrom{{Group: gatewayv1.GroupName, Kind: gatewayv1.Kind(r.From.Kind), Namespace: gatewayv1.Namespace(r.From.Namespace)}},
@@ -138,7 +138,7 @@ func (a *analysis) allow(r reference) {
 // endpoints creates a stub EndpointSlice for each stub Service, and for each Service whose endpoints a
 // cluster would generate.
 func (a *analysis) endpoints() {
-	if a.c.Live && a.knows(object.EndpointSlice) {
+	if a.c.Live && a.listed(object.EndpointSlice) {
 		return
 	}
 	has := map[object.Key]bool{}
@@ -154,13 +154,13 @@ func (a *analysis) endpoints() {
 	for _, s := range services {
 		k := object.Key{Kind: object.Service, Namespace: s.Namespace, Name: s.Name}
 		made := len(s.Spec.Selector) > 0 && !a.c.Standalone
-		if has[k] || !made && !a.stood[k] && a.knows(object.EndpointSlice) {
+		if has[k] || !made && !a.stubs[k] && a.listed(object.EndpointSlice) {
 			continue
 		}
 		slice := &discoveryv1.EndpointSlice{
 			ObjectMeta:  metav1.ObjectMeta{Namespace: s.Namespace, Name: "stand-in-" + s.Name, Labels: map[string]string{discoveryv1.LabelServiceName: s.Name}},
 			AddressType: discoveryv1.AddressTypeIPv4,
-			Endpoints:   []discoveryv1.Endpoint{{Addresses: []string{documentation}}},
+			Endpoints:   []discoveryv1.Endpoint{{Addresses: []string{stubAddress}}},
 		}
 		for _, p := range s.Spec.Ports {
 			slice.Ports = append(slice.Ports, discoveryv1.EndpointPort{
@@ -168,12 +168,12 @@ func (a *analysis) endpoints() {
 			})
 		}
 		at := object.Key{Kind: object.EndpointSlice, Namespace: slice.Namespace, Name: slice.Name}
-		a.objects[at], a.stood[at] = slice, true
+		a.objects[at], a.stubs[at] = slice, true
 	}
 }
 
-// pair returns the PEM certificate and key for stubs. They are never served.
-var pair = sync.OnceValues(func() (chain, key []byte) {
+// stubKeyPair returns the PEM certificate and key for stubs. They are never served.
+var stubKeyPair = sync.OnceValues(func() (chain, key []byte) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil // the graph reports the empty certificate

@@ -40,18 +40,18 @@ func ReadPort(k key.Service, s *corev1.Service) Port {
 		if p.Port != int32(k.Port) || p.Protocol != "" && p.Protocol != corev1.ProtocolTCP {
 			continue
 		}
-		speaks, known := readProtocol(p)
+		app, known := readProtocol(p)
 		if !known {
 			return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol, "Service %s port %d: appProtocol %s is not supported", k.Service, k.Port, *p.AppProtocol)}
 		}
-		return Port{Name: p.Name, Selector: len(s.Spec.Selector) > 0, Protocol: speaks.protocol, Secure: speaks.secure}
+		return Port{Name: p.Name, Selector: len(s.Spec.Selector) > 0, Protocol: app.protocol, Secure: app.secure}
 	}
 	return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port %d", k.Service, k.Port)}
 }
 
-// By applies a BackendTLSPolicy to the port. policy is zero if there is none, and invalid is the
+// WithPolicy applies a BackendTLSPolicy to the port. policy is zero if there is none, and invalid is the
 // policy's problem, if any.
-func (p Port) By(k key.Service, policy key.Name, invalid condition.Problem) Port {
+func (p Port) WithPolicy(k key.Service, policy key.Name, invalid condition.Problem) Port {
 	switch {
 	case !p.Invalid.IsZero():
 		return p

@@ -17,10 +17,10 @@ import (
 
 // Endpoints collects the addresses of one Service port from its EndpointSlices.
 type Endpoints struct {
-	ready   []envoy.Address
-	leaving []envoy.Address // terminating but still serving
-	slices  int             // number of slices added
-	ported  int             // number of slices that have the port
+	ready       []envoy.Address
+	terminating []envoy.Address // terminating but still serving
+	slices      int             // number of slices added
+	withPort    int             // number of slices that have the port
 }
 
 // Add collects a slice's addresses for the named Service port, and reports whether it found any. Ports
@@ -31,7 +31,7 @@ func (e *Endpoints) Add(s *discoveryv1.EndpointSlice, port string) bool {
 	if number < 1 || number > 65535 {
 		return false
 	}
-	e.ported++
+	e.withPort++
 	found := false
 	for i := range s.Endpoints {
 		to := e.list(s.Endpoints[i].Conditions)
@@ -69,7 +69,7 @@ func (e *Endpoints) list(c discoveryv1.EndpointConditions) *[]envoy.Address {
 	case ptr.Deref(c.Ready, true):
 		return &e.ready
 	case ptr.Deref(c.Serving, true) && ptr.Deref(c.Terminating, false):
-		return &e.leaving
+		return &e.terminating
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (e *Endpoints) list(c discoveryv1.EndpointConditions) *[]envoy.Address {
 func (e *Endpoints) Addresses() []envoy.Address {
 	list := e.ready
 	if len(list) == 0 {
-		list = e.leaving
+		list = e.terminating
 	}
 	slices.SortFunc(list, func(a, b envoy.Address) int {
 		return cmp.Or(cmp.Compare(a.IP, b.IP), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Pod, b.Pod))
@@ -87,18 +87,18 @@ func (e *Endpoints) Addresses() []envoy.Address {
 	return slices.CompactFunc(list, func(a, b envoy.Address) bool { return a.IP == b.IP && a.Port == b.Port })
 }
 
-// Lack explains why the Service port has no endpoints, or returns "" if it has some.
-func (e *Endpoints) Lack(service key.Name, port Port) string {
+// EmptyReason explains why the Service port has no endpoints, or returns "" if it has some.
+func (e *Endpoints) EmptyReason(service key.Name, port Port) string {
 	switch {
-	case len(e.ready)+len(e.leaving) > 0:
+	case len(e.ready)+len(e.terminating) > 0:
 		return ""
 	case e.slices == 0 && port.Selector:
 		return fmt.Sprintf("no EndpointSlice in its namespace has the label %s=%s, and none has been generated from its selector", discoveryv1.LabelServiceName, service.Name)
 	case e.slices == 0:
 		return fmt.Sprintf("no EndpointSlice in its namespace has the label %s=%s", discoveryv1.LabelServiceName, service.Name)
-	case e.ported == 0 && port.Name == "":
+	case e.withPort == 0 && port.Name == "":
 		return "the Service port is unnamed, but none of its EndpointSlices has an unnamed TCP port"
-	case e.ported == 0:
+	case e.withPort == 0:
 		return fmt.Sprintf("none of its EndpointSlices has a TCP port named %s to match the Service port", port.Name)
 	}
 	return "none of the addresses in its EndpointSlices is ready"

@@ -22,18 +22,18 @@ type Policies struct {
 	credentials *credential.Credentials
 	trustFile   string
 
-	compiled *incremental.Formula[key.Name, Policy]
+	compiled *incremental.Collection[key.Name, Policy]
 	index    *policy.Index
-	target   *incremental.Formula[Target, Attachment]
+	target   *incremental.Collection[Target, Attachment]
 }
 
 // New adds the policy collections to a graph. trustFile is the path of the system CA bundle on
 // each proxy, or empty if there is none.
-func New(s *incremental.Sheet, entries *store.Entries, credentials *credential.Credentials, trustFile string) *Policies {
+func New(s *incremental.Graph, entries *store.Entries, credentials *credential.Credentials, trustFile string) *Policies {
 	p := &Policies{entries: entries, credentials: credentials, trustFile: trustFile}
-	p.compiled = incremental.NewFormula(s, p.compile)
+	p.compiled = incremental.NewCollection(s, p.compile)
 	p.index = policy.NewIndex(s)
-	p.target = incremental.NewFormula(s, func(c *incremental.Cell, t Target) Attachment {
+	p.target = incremental.NewCollection(s, func(c *incremental.Node, t Target) Attachment {
 		service, _ := store.Get[*corev1.Service](entries, c, t.Service.Object(object.Service))
 		return t.Attach(service)
 	})
@@ -42,10 +42,10 @@ func New(s *incremental.Sheet, entries *store.Entries, credentials *credential.C
 }
 
 // Get returns a compiled policy, or the zero Policy if it does not exist.
-func (p *Policies) Get(c *incremental.Cell, n key.Name) Policy { return p.compiled.Get(c, n) }
+func (p *Policies) Get(c *incremental.Node, n key.Name) Policy { return p.compiled.Get(c, n) }
 
 // For returns the name of the policy that applies to a Service port, or the zero name.
-func (p *Policies) For(c *incremental.Cell, t Target) key.Name {
+func (p *Policies) For(c *incremental.Node, t Target) key.Name {
 	return p.index.Effective(c, t.indexKey())
 }
 
@@ -53,16 +53,16 @@ func (t Target) indexKey() policy.Target {
 	return policy.Target{Object: t.Service.Object(object.Service), Section: t.Port}
 }
 
-func (p *Policies) compile(c *incremental.Cell, n key.Name) Policy {
-	o, entry, exists := store.See[*gatewayv1.BackendTLSPolicy](p.entries, c, n.Object(object.BackendTLSPolicy))
+func (p *Policies) compile(c *incremental.Node, n key.Name) Policy {
+	o, entry, exists := store.Lookup[*gatewayv1.BackendTLSPolicy](p.entries, c, n.Object(object.BackendTLSPolicy))
 	if !exists {
 		return Policy{}
 	}
 	out := Read(o, p.trustFile, func(kind object.Kind, from key.Name) certs.Bundle {
 		return p.credentials.Bundle(c, from.Object(kind))
 	})
-	if entry.Held {
-		out = out.Withhold()
+	if entry.Quarantined {
+		out = out.Quarantined()
 	}
 	for _, t := range out.Targets {
 		p.index.Attach(c, t.indexKey(), n, out.Created)
@@ -72,12 +72,12 @@ func (p *Policies) compile(c *incremental.Cell, n key.Name) Policy {
 
 // Evaluate returns the input for a policy's status. gateways returns the Gateways that send
 // requests to a target.
-func (p *Policies) Evaluate(c *incremental.Cell, o object.Object, gateways func(*incremental.Cell, Target) []key.Name) policy.Result {
+func (p *Policies) Evaluate(c *incremental.Node, o object.Object, gateways func(*incremental.Node, Target) []key.Name) policy.Result {
 	n := key.Name{Namespace: o.GetNamespace(), Name: o.GetName()}
 	compiled := p.Get(c, n)
 	out := policy.Result{
 		Generation: o.GetGeneration(), Message: "connections to the target use TLS as specified",
-		Rejected: cmp.Or(compiled.Invalid, compiled.Behind), Refs: compiled.Refs, Gateways: map[key.Name]struct{}{},
+		Rejected: cmp.Or(compiled.Invalid, compiled.NoValidCA), Refs: compiled.Refs, Gateways: map[key.Name]struct{}{},
 	}
 	for _, t := range compiled.Targets {
 		found, used := p.target.Get(c, t), t

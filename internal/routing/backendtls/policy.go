@@ -21,13 +21,13 @@ import (
 
 // Policy is a BackendTLSPolicy, compiled without regard to Services or other policies.
 type Policy struct {
-	Created int64 // Unix seconds
-	Targets []Target
-	Invalid condition.Problem  // why the policy is unusable; if set, TLS and Trust are zero
-	Behind  condition.Problem  // no CA reference is currently valid; last known good versions may be in use
-	Refs    condition.Problem  // the invalid caCertificateRefs
-	TLS     envoy.UpstreamTLS  // excludes the client certificate, which the Gateway supplies
-	Trust   *resource.Resource // the CA bundle; nil if TLS uses the system bundle
+	Created   int64 // Unix seconds
+	Targets   []Target
+	Invalid   condition.Problem  // why the policy is unusable; if set, TLS and Trust are zero
+	NoValidCA condition.Problem  // no CA reference is currently valid; last known good versions may be in use
+	Refs      condition.Problem  // the invalid caCertificateRefs
+	TLS       envoy.UpstreamTLS  // excludes the client certificate, which the Gateway supplies
+	Trust     *resource.Resource // the CA bundle; nil if TLS uses the system bundle
 }
 
 // Finder returns the CA bundle in a ConfigMap or Secret.
@@ -76,8 +76,8 @@ func Read(o *gatewayv1.BackendTLSPolicy, systemTrust string, find Finder) Policy
 	return p
 }
 
-// Withhold returns the policy in its quarantined form: invalid, but still claiming its targets.
-func (p Policy) Withhold() Policy {
+// Quarantined returns the policy in its quarantined form: invalid, but still claiming its targets.
+func (p Policy) Quarantined() Policy {
 	p.TLS, p.Trust = envoy.UpstreamTLS{}, nil
 	p.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "proxies rejected the configuration generated from this policy")
 	return p
@@ -147,10 +147,10 @@ func (p *Policy) readRefs(n key.Name, refs []gatewayv1.LocalObjectReference, fin
 	}
 	p.Refs.Message = strings.Join(bad, "; ")
 	if !good {
-		p.Behind = condition.Problemf(gatewayv1.BackendTLSPolicyReasonNoValidCACertificate, "%s", p.Refs.Message)
+		p.NoValidCA = condition.Problemf(gatewayv1.BackendTLSPolicyReasonNoValidCACertificate, "%s", p.Refs.Message)
 	}
 	if t.Authorities == nil {
-		p.Invalid = p.Behind
+		p.Invalid = p.NoValidCA
 		return
 	}
 	r, err := t.Resource()

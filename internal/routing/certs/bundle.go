@@ -17,12 +17,12 @@ type Bundle struct {
 	Problem     string // why the bundle is unusable or out of date, if it is
 }
 
-// Behind records why the object's newest version was rejected. An empty reason changes nothing.
-func (b Bundle) Behind(refused string) Bundle {
-	if refused == "" {
+// WithRejection records why the object's newest version was rejected. An empty reason changes nothing.
+func (b Bundle) WithRejection(reason string) Bundle {
+	if reason == "" {
 		return b
 	}
-	if b.Problem = "was rejected: " + refused; b.Authorities != nil {
+	if b.Problem = "was rejected: " + reason; b.Authorities != nil {
 		b.Problem += "; the last known good version is in effect"
 	}
 	return b
@@ -33,11 +33,11 @@ func BundleFromConfigMap(o *corev1.ConfigMap) Bundle {
 	if o == nil {
 		return Bundle{Problem: "does not exist"}
 	}
-	if text, there := o.Data[BundleKey]; there {
+	if text, exists := o.Data[BundleKey]; exists {
 		return read([]byte(text), true)
 	}
-	data, there := o.BinaryData[BundleKey]
-	return read(data, there)
+	data, exists := o.BinaryData[BundleKey]
+	return read(data, exists)
 }
 
 // BundleFromSecret parses the CA bundle in a Secret, ignoring its other keys; o is nil if it does not
@@ -46,12 +46,12 @@ func BundleFromSecret(o *corev1.Secret) Bundle {
 	if o == nil {
 		return Bundle{Problem: "does not exist"}
 	}
-	data, there := o.Data[BundleKey]
-	return read(data, there)
+	data, exists := o.Data[BundleKey]
+	return read(data, exists)
 }
 
-func read(data []byte, there bool) Bundle {
-	if !there {
+func read(data []byte, exists bool) Bundle {
+	if !exists {
 		return Bundle{Problem: "has no entry " + BundleKey}
 	}
 	pem, err := check.Authorities(data)

@@ -19,12 +19,12 @@ type Certificate struct {
 	Problem  string             // why the certificate is unusable or out of date, if it is
 }
 
-// Behind records why the Secret's newest version was rejected. An empty reason changes nothing.
-func (c Certificate) Behind(refused string) Certificate {
-	if refused == "" {
+// WithRejection records why the Secret's newest version was rejected. An empty reason changes nothing.
+func (c Certificate) WithRejection(reason string) Certificate {
+	if reason == "" {
 		return c
 	}
-	if c.Problem = "was rejected: " + refused; c.Resource != nil {
+	if c.Problem = "was rejected: " + reason; c.Resource != nil {
 		c.Problem += "; the last known good version is in effect"
 	}
 	return c

@@ -13,19 +13,19 @@ import (
 )
 
 // computePort extracts one port, so that other changes to the Service do not propagate.
-func (t *Clusters) computePort(c *incremental.Cell, k key.Service) backend.Port {
+func (t *Clusters) computePort(c *incremental.Node, k key.Service) backend.Port {
 	o, _ := store.Get[*corev1.Service](t.entries, c, k.Service.Object(object.Service))
 	return backend.ReadPort(k, o)
 }
 
 // computeBackend adds the name and validity of the port's BackendTLSPolicy. It omits the TLS settings,
 // which affect only the cluster and not its routes.
-func (t *Clusters) computeBackend(c *incremental.Cell, k key.Service) backend.Port {
+func (t *Clusters) computeBackend(c *incremental.Node, k key.Service) backend.Port {
 	port := t.port.Get(c, k)
 	by := t.policies.For(c, backendtls.Target{Service: k.Service, Port: port.Name})
 	var invalid condition.Problem
 	if by != (key.Name{}) {
 		invalid = t.policies.Get(c, by).Invalid
 	}
-	return port.By(k, by, invalid)
+	return port.WithPolicy(k, by, invalid)
 }

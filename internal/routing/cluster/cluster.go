@@ -24,39 +24,39 @@ type Clusters struct {
 
 	slices incremental.Group[key.Name, string, *discoveryv1.EndpointSlice] // by Service
 
-	footprint *incremental.Formula[key.Name, int64] // bytes per cluster, by BackendTLSPolicy
-	chain     *incremental.Formula[key.Name, int64] // bytes per cluster, by client certificate Secret
-	port      *incremental.Formula[key.Service, backend.Port]
-	backend   *incremental.Formula[key.Service, backend.Port]
-	cluster   *incremental.Formula[key.Service, Cluster]
+	footprint *incremental.Collection[key.Name, int64] // bytes per cluster, by BackendTLSPolicy
+	chain     *incremental.Collection[key.Name, int64] // bytes per cluster, by client certificate Secret
+	port      *incremental.Collection[key.Service, backend.Port]
+	backend   *incremental.Collection[key.Service, backend.Port]
+	cluster   *incremental.Collection[key.Service, Cluster]
 }
 
 // New adds the cluster collections to a graph.
-func New(s *incremental.Sheet, entries *store.Entries, credentials *credential.Credentials, policies *backendtls.Policies) *Clusters {
+func New(s *incremental.Graph, entries *store.Entries, credentials *credential.Credentials, policies *backendtls.Policies) *Clusters {
 	t := &Clusters{entries: entries, credentials: credentials, policies: policies}
-	slice := incremental.NewFormula(s, t.computeSlice)
-	t.footprint = incremental.NewFormula(s, t.computeFootprint)
-	t.chain = incremental.NewFormula(s, t.computeChain)
-	t.port = incremental.NewFormula(s, t.computePort)
-	t.backend = incremental.NewFormula(s, t.computeBackend)
-	t.cluster = incremental.NewFormula(s, t.computeCluster)
+	slice := incremental.NewCollection(s, t.computeSlice)
+	t.footprint = incremental.NewCollection(s, t.computeFootprint)
+	t.chain = incremental.NewCollection(s, t.computeChain)
+	t.port = incremental.NewCollection(s, t.computePort)
+	t.backend = incremental.NewCollection(s, t.computeBackend)
+	t.cluster = incremental.NewCollection(s, t.computeCluster)
 	entries.Root(object.EndpointSlice, slice)
 	return t
 }
 
 // Port returns a Service port without its BackendTLSPolicy.
-func (t *Clusters) Port(c *incremental.Cell, k key.Service) backend.Port { return t.port.Get(c, k) }
+func (t *Clusters) Port(c *incremental.Node, k key.Service) backend.Port { return t.port.Get(c, k) }
 
 // Backend returns a Service port with its BackendTLSPolicy applied.
-func (t *Clusters) Backend(c *incremental.Cell, k key.Service) backend.Port {
+func (t *Clusters) Backend(c *incremental.Node, k key.Service) backend.Port {
 	return t.backend.Get(c, k)
 }
 
 // Get returns the cluster of a Service port.
-func (t *Clusters) Get(c *incremental.Cell, k key.Service) Cluster { return t.cluster.Get(c, k) }
+func (t *Clusters) Get(c *incremental.Node, k key.Service) Cluster { return t.cluster.Get(c, k) }
 
 // Resources returns the resources that a proxy needs to use a cluster. Elements may be nil.
-func (t *Clusters) Resources(c *incremental.Cell, k key.Service) []*resource.Resource {
+func (t *Clusters) Resources(c *incremental.Node, k key.Service) []*resource.Resource {
 	of := t.cluster.Get(c, k)
 	list := []*resource.Resource{of.Cluster, of.Endpoints}
 	if of.Policy != (key.Name{}) {
@@ -74,10 +74,10 @@ type Cluster struct {
 	Cluster, Endpoints *resource.Resource
 	Policy             key.Name // the policy that supplies the CA bundle, if any
 	Certificate        key.Name // the client certificate Secret, if any
-	Lack               string   // why there are no endpoints; empty if there are some
+	EmptyReason        string   // why there are no endpoints; empty if there are some
 }
 
-func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
+func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 	port := t.backend.Get(c, k.Base())
 	if !port.Invalid.IsZero() {
 		return Cluster{}
@@ -98,7 +98,7 @@ func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
 	}
 	if k.Client != (key.Name{}) {
 		id := t.credentials.Identity(c, k.Client)
-		if m.TLS == nil || !id.Shown() { // stale key: the route is about to switch clusters
+		if m.TLS == nil || !id.Usable() { // stale key: the route is about to switch clusters
 			return Cluster{}
 		}
 		out.Certificate = id.Secret
@@ -117,7 +117,7 @@ func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
 		}
 	}
 	ends.Addresses = found.Addresses()
-	out.Lack = found.Lack(k.Service, port)
+	out.EmptyReason = found.EmptyReason(k.Service, port)
 	if out.Endpoints, err = ends.Resource(); err != nil {
 		return Cluster{}
 	}
@@ -125,8 +125,8 @@ func (t *Clusters) computeCluster(c *incremental.Cell, k key.Service) Cluster {
 }
 
 // computeSlice indexes an EndpointSlice by its Service.
-func (t *Clusters) computeSlice(c *incremental.Cell, n key.Name) struct{} {
-	if o, there := store.Get[*discoveryv1.EndpointSlice](t.entries, c, n.Object(object.EndpointSlice)); there {
+func (t *Clusters) computeSlice(c *incremental.Node, n key.Name) struct{} {
+	if o, exists := store.Get[*discoveryv1.EndpointSlice](t.entries, c, n.Object(object.EndpointSlice)); exists {
 		if service := o.Labels[discoveryv1.LabelServiceName]; service != "" {
 			t.slices.Put(c, key.Name{Namespace: n.Namespace, Name: service}, n.Name, o)
 		}

@@ -7,20 +7,20 @@ import (
 )
 
 // Footprint estimates the Envoy memory of a cluster in bytes, excluding endpoints.
-func (t *Clusters) Footprint(c *incremental.Cell, k key.Service) int64 {
+func (t *Clusters) Footprint(c *incremental.Node, k key.Service) int64 {
 	size := int64(footprint.Cluster)
 	if by := t.backend.Get(c, k.Base()).Policy; by != (key.Name{}) {
 		size += t.footprint.Get(c, by)
 	}
-	if shown := t.credentials.Identity(c, k.Client).Secret; shown != (key.Name{}) {
-		size += t.chain.Get(c, shown)
+	if secret := t.credentials.Identity(c, k.Client).Secret; secret != (key.Name{}) {
+		size += t.chain.Get(c, secret)
 	}
 	return size
 }
 
 // computeChain estimates the memory of a client certificate per cluster. It shields routes from Secret
 // changes that keep the size.
-func (t *Clusters) computeChain(c *incremental.Cell, n key.Name) int64 {
+func (t *Clusters) computeChain(c *incremental.Node, n key.Name) int64 {
 	if r := t.credentials.Secret(c, n).Resource; r != nil {
 		return footprint.Chain(len(r.Payload))
 	}
@@ -29,7 +29,7 @@ func (t *Clusters) computeChain(c *incremental.Cell, n key.Name) int64 {
 
 // computeFootprint estimates the memory of a policy's TLS context per cluster. It shields routes from
 // policy changes that keep the size.
-func (t *Clusters) computeFootprint(c *incremental.Cell, n key.Name) int64 {
+func (t *Clusters) computeFootprint(c *incremental.Node, n key.Name) int64 {
 	switch p := t.policies.Get(c, n); {
 	case p.Trust != nil:
 		return footprint.TLS + footprint.Authorities(len(p.Trust.Payload))

@@ -32,25 +32,25 @@ func (p Problem) And(o Problem) Problem {
 	return Problem{p.Reason, p.Message + "; " + o.Message}
 }
 
-// mostTold limits the number of problems listed in one message.
-const mostTold = 8
+// maxListed limits the number of problems listed in one message.
+const maxListed = 8
 
-// Several combines problems under the first reason. The message lists the first few distinct problems
+// Combine combines problems under the first reason. The message lists the first few distinct problems
 // and counts the rest. An empty list yields the zero Problem.
-func Several(list []Problem) Problem {
-	var told []string
+func Combine(list []Problem) Problem {
+	var messages []string
 	for _, p := range list {
-		if !slices.Contains(told, p.Message) {
-			told = append(told, p.Message)
+		if !slices.Contains(messages, p.Message) {
+			messages = append(messages, p.Message)
 		}
 	}
-	if len(told) == 0 {
+	if len(messages) == 0 {
 		return Problem{}
 	}
-	if more := len(told) - mostTold; more > 0 {
-		told = append(told[:mostTold], fmt.Sprintf("and %d more", more))
+	if more := len(messages) - maxListed; more > 0 {
+		messages = append(messages[:maxListed], fmt.Sprintf("and %d more", more))
 	}
-	return Problem{list[0].Reason, strings.Join(told, "; ")}
+	return Problem{list[0].Reason, strings.Join(messages, "; ")}
 }
 
 // True returns a condition with status True.
@@ -68,16 +68,16 @@ func Unknown[T, R ~string](kind T, reason R) metav1.Condition {
 	return condition(metav1.ConditionUnknown, string(kind), string(reason), "waiting for proxies")
 }
 
-// Unless returns a False condition for a problem, or a True condition if p is zero.
-func Unless[T, R ~string](p Problem, kind T, good R, message string) metav1.Condition {
+// TrueUnless returns a False condition for a problem, or a True condition if p is zero.
+func TrueUnless[T, R ~string](p Problem, kind T, good R, message string) metav1.Condition {
 	if p.IsZero() {
 		return True(kind, good, message)
 	}
 	return False(kind, p.Reason, p.Message)
 }
 
-// Of sets observedGeneration on the conditions and returns them.
-func Of(generation int64, list ...metav1.Condition) []metav1.Condition {
+// WithGeneration sets observedGeneration on the conditions and returns them.
+func WithGeneration(generation int64, list ...metav1.Condition) []metav1.Condition {
 	for i := range list {
 		list[i].ObservedGeneration = generation
 	}

@@ -16,7 +16,7 @@ import (
 
 // Clients holds the client certificate validation of a port. The zero value requests no certificate.
 type Clients struct {
-	Wanted   bool
+	Enabled  bool
 	Optional bool               // accept clients without a valid certificate
 	Trust    *resource.Resource // CA bundle; if nil, the HTTPS listeners are rejected
 	Name     string             // resource name of Trust
@@ -26,17 +26,17 @@ type Clients struct {
 
 // computeClients builds a port's CA bundle. Skipping invalid references is safe, because it can only
 // reject more clients.
-func (m *Credentials) computeClients(c *incremental.Cell, k key.Port) Clients {
+func (m *Credentials) computeClients(c *incremental.Node, k key.Port) Clients {
 	v := m.validation(c, k)
 	if v == nil {
 		return Clients{}
 	}
-	out := Clients{Wanted: true, Optional: v.Mode == gatewayv1.AllowInsecureFallback, Name: k.String() + "/clients"}
+	out := Clients{Enabled: true, Optional: v.Mode == gatewayv1.AllowInsecureFallback, Name: k.String() + "/clients"}
 	model := envoy.Trust{Name: out.Name, Origin: []object.Key{k.Gateway.Object(object.Gateway)}}
 	var bad []string
 	for _, ref := range v.CACertificateRefs {
-		n := key.In(k.Gateway.Namespace, ref.Namespace, ref.Name)
-		pem, why := m.authorities(c, k.Gateway.Namespace, n, &ref)
+		n := key.Resolve(k.Gateway.Namespace, ref.Namespace, ref.Name)
+		pem, why := m.resolveCARef(c, k.Gateway.Namespace, n, &ref)
 		if !why.IsZero() {
 			bad = append(bad, why.Message)
 			if out.Refs.IsZero() {
@@ -62,9 +62,9 @@ func (m *Credentials) computeClients(c *incremental.Cell, k key.Port) Clients {
 	return out
 }
 
-// authorities resolves one caCertificateRef. It returns both certificates and a problem if a last
+// resolveCARef resolves one caCertificateRef. It returns both certificates and a problem if a last
 // known good version is in effect.
-func (m *Credentials) authorities(c *incremental.Cell, from string, n key.Name, ref *gatewayv1.ObjectReference) ([]byte, condition.Problem) {
+func (m *Credentials) resolveCARef(c *incremental.Node, from string, n key.Name, ref *gatewayv1.ObjectReference) ([]byte, condition.Problem) {
 	switch {
 	case ref.Group != "" || ref.Kind != "ConfigMap":
 		return nil, condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateKind, "caCertificateRef %s: %s of group %q is not supported; use a ConfigMap", n, ref.Kind, ref.Group)

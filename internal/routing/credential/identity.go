@@ -18,20 +18,20 @@ type Identity struct {
 	Problem condition.Problem // why the certificate is unusable or out of date
 }
 
-// Wanted reports whether the Gateway sets clientCertificateRef.
-func (i Identity) Wanted() bool { return i.Shown() || !i.Problem.IsZero() }
+// Configured reports whether the Gateway sets clientCertificateRef.
+func (i Identity) Configured() bool { return i.Usable() || !i.Problem.IsZero() }
 
-// Shown reports whether there is a certificate to present.
-func (i Identity) Shown() bool { return i.Secret != key.Name{} }
+// Usable reports whether there is a certificate to present.
+func (i Identity) Usable() bool { return i.Secret != key.Name{} }
 
 // computeIdentity resolves a Gateway's clientCertificateRef.
-func (m *Credentials) computeIdentity(c *incremental.Cell, n key.Name) Identity {
+func (m *Credentials) computeIdentity(c *incremental.Node, n key.Name) Identity {
 	o, _ := store.Get[*gatewayv1.Gateway](m.entries, c, n.Object(object.Gateway))
 	if o == nil || o.Spec.TLS == nil || o.Spec.TLS.Backend == nil || o.Spec.TLS.Backend.ClientCertificateRef == nil {
 		return Identity{}
 	}
 	ref := o.Spec.TLS.Backend.ClientCertificateRef
-	to := key.In(n.Namespace, ref.Namespace, ref.Name)
+	to := key.Resolve(n.Namespace, ref.Namespace, ref.Name)
 	invalid := gatewayv1.GatewayReasonInvalidClientCertificateRef
 	switch group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Secret"); {
 	case group != "" || kind != "Secret":

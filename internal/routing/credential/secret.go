@@ -16,15 +16,15 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-func (m *Credentials) computeSecret(c *incremental.Cell, n key.Name) certs.Certificate {
+func (m *Credentials) computeSecret(c *incremental.Node, n key.Name) certs.Certificate {
 	k := n.Object(object.Secret)
 	o, _ := store.Get[*corev1.Secret](m.entries, c, k)
-	return certs.Read(n, o).Behind(m.entries.Refused(c, k))
+	return certs.Read(n, o).WithRejection(m.entries.Rejection(c, k))
 }
 
 // Certificates resolves a listener's certificateRefs and returns the usable Secrets. The problem lists
 // all invalid references, with the reason of the first.
-func (m *Credentials) Certificates(c *incremental.Cell, of key.Parent, refs []gatewayv1.SecretObjectReference) ([]key.Name, condition.Problem) {
+func (m *Credentials) Certificates(c *incremental.Node, of key.Parent, refs []gatewayv1.SecretObjectReference) ([]key.Name, condition.Problem) {
 	invalid := gatewayv1.ListenerReasonInvalidCertificateRef
 	if len(refs) == 0 {
 		return nil, condition.Problemf(invalid, "an HTTPS listener requires tls.certificateRefs")
@@ -33,13 +33,13 @@ func (m *Credentials) Certificates(c *incremental.Cell, of key.Parent, refs []ga
 	var bad []condition.Problem
 	missing := false
 	for i := range refs {
-		n := key.In(of.Namespace, refs[i].Namespace, refs[i].Name)
-		there, why := m.certificate(c, of, n, &refs[i])
+		n := key.Resolve(of.Namespace, refs[i].Namespace, refs[i].Name)
+		usable, why := m.certificate(c, of, n, &refs[i])
 		if !why.IsZero() {
 			bad = append(bad, why)
 		}
 		switch {
-		case !there:
+		case !usable:
 			missing = true
 		case !slices.Contains(list, n):
 			list = append(list, n)
@@ -59,7 +59,7 @@ func (m *Credentials) Certificates(c *incremental.Cell, of key.Parent, refs []ga
 }
 
 // certificate reports whether a certificateRef yields a usable certificate, and returns any problem.
-func (m *Credentials) certificate(c *incremental.Cell, of key.Parent, n key.Name, ref *gatewayv1.SecretObjectReference) (there bool, why condition.Problem) {
+func (m *Credentials) certificate(c *incremental.Node, of key.Parent, n key.Name, ref *gatewayv1.SecretObjectReference) (usable bool, why condition.Problem) {
 	invalid := gatewayv1.ListenerReasonInvalidCertificateRef
 	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Secret")
 	switch {

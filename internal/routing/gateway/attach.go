@@ -31,7 +31,7 @@ type Attachment struct {
 // with it. labelsOf returns a namespace's labels, and is called only for selectors. listenerFor
 // returns the ID of the most specific listener for a port and host, or "". Only that listener's routes
 // receive the host's requests (listener isolation).
-func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.ParentReference, labelsOf func(string) labels.Set, holder func(key.Port, string) string) Attachment {
+func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.ParentReference, labelsOf func(string) labels.Set, listenerFor func(key.Port, string) string) Attachment {
 	var a Attachment
 	var lost []key.Host
 	selected, allowed := false, false
@@ -45,7 +45,7 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 			continue
 		}
 		allowed = true
-		shared := s.shared(r.Hostnames)
+		shared := s.commonHosts(r.Hostnames)
 		if len(shared) == 0 {
 			continue
 		}
@@ -54,7 +54,7 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 			if !s.Accepted() {
 				continue
 			}
-			switch holder(s.Table.Port, h) {
+			switch listenerFor(s.Table.Port, h) {
 			case s.ID():
 				a.Hosts = append(a.Hosts, key.Host{Table: s.Table, Host: h})
 			case "": // the Gateway is not served
@@ -84,15 +84,15 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 	return a
 }
 
-// shared returns the intersection of the listener's and the route's hostnames, in lower case.
-func (s Section) shared(route []gatewayv1.Hostname) []string {
+// commonHosts returns the intersection of the listener's and the route's hostnames, in lower case.
+func (s Section) commonHosts(route []gatewayv1.Hostname) []string {
 	if len(route) == 0 {
 		return []string{s.Host}
 	}
 	var list []string
 	for _, h := range route {
-		host, meet := hostname.Intersect(strings.ToLower(string(h)), s.Host)
-		if meet && hostname.Valid(host) {
+		host, overlaps := hostname.Intersect(strings.ToLower(string(h)), s.Host)
+		if overlaps && hostname.Valid(host) {
 			list = append(list, host)
 		}
 	}

@@ -25,18 +25,18 @@ func markConflicts(list []Section) {
 		for i := from; i < to; i++ {
 			taken.check(&list[i])
 		}
-		within(list[from:to])
+		markOwnConflicts(list[from:to])
 		for i := from; i < to; i++ {
 			taken.add(list[i])
 		}
 		from = to
 	}
 	markOverlaps(list)
-	markCrowds(list)
+	markOverLimit(list)
 }
 
-// within marks conflicts among the listeners of one object.
-func within(list []Section) {
+// markOwnConflicts marks conflicts among the listeners of one object.
+func markOwnConflicts(list []Section) {
 	protocols, hosts := map[uint32][2][]string{}, map[claimed][]string{}
 	for _, s := range list {
 		if !s.Accepted() {
@@ -96,10 +96,10 @@ type claims struct {
 // check rejects a ListenerSet's listener if it conflicts with an earlier claim. An unsupported
 // protocol on a claimed port counts as a protocol conflict.
 func (c claims) check(s *Section) {
-	secure, there := c.ports[s.Table.Port.Port]
+	secure, exists := c.ports[s.Table.Port.Port]
 	unsupported := s.Rejected.Reason == string(gatewayv1.ListenerReasonUnsupportedProtocol)
 	switch {
-	case !there || !s.Accepted() && !unsupported || s.Set == key.Name{}:
+	case !exists || !s.Accepted() && !unsupported || s.Set == key.Name{}:
 	case unsupported || secure != s.Secure:
 		s.conflict(gatewayv1.ListenerReasonProtocolConflict, "the port is already used with a different protocol by the Gateway or another ListenerSet")
 	case c.hosts[claimed{s.Table.Port.Port, s.Host}]:
@@ -132,7 +132,7 @@ func markOverlaps(list []Section) {
 			continue
 		}
 		for _, w := range wildcards[s.Table.Port.Port] {
-			if _, meet := hostname.Intersect(s.Host, list[w].Host); meet && w != i {
+			if _, overlaps := hostname.Intersect(s.Host, list[w].Host); overlaps && w != i {
 				with[i] = append(with[i], w)
 				if !hostname.IsWildcard(s.Host) {
 					with[w] = append(with[w], i)

@@ -21,81 +21,81 @@ import (
 // Gateway is an interpreted Gateway. The zero value represents a Gateway that is missing or belongs to
 // another controller.
 type Gateway struct {
-	Ours        bool
-	Generation  int64
-	Created     int64                // Unix seconds
-	Rejected    condition.Problem    // why Accepted is False
-	Unusable    condition.Problem    // why the Gateway cannot be programmed
-	Stands      bool                 // rejected, but served with its last known good parameters
-	Wants       scope.Scope          // zero if the Gateway cannot have the scope it asks for
-	Account     key.Name             // ServiceAccount of the dedicated proxies, if any
-	Places      []Place              // the active scope is first
-	RouteScopes configv1.RouteScopes // empty means Auto
-	Clients     Clients
-	Sections    []Section         // the Gateway's listeners, then those of its ListenerSets
-	Sets        map[key.Name]bool // the allowed ListenerSets
+	Managed        bool
+	Generation     int64
+	Created        int64                // Unix seconds
+	Rejected       condition.Problem    // why Accepted is False
+	Unusable       condition.Problem    // why the Gateway cannot be programmed
+	UsesLastGood   bool                 // rejected, but served with its last known good parameters
+	DesiredScope   scope.Scope          // zero if the Gateway cannot have the scope it asks for
+	ServiceAccount key.Name             // ServiceAccount of the dedicated proxies, if any
+	Placements     []Placement          // the active scope is first
+	RouteScopes    configv1.RouteScopes // empty means Auto
+	Clients        Clients
+	Sections       []Section         // the Gateway's listeners, then those of its ListenerSets
+	Sets           map[key.Name]bool // the allowed ListenerSets
 	// Certificates is keyed by section ID. It is separate from Sections so that routes do not depend
 	// on it.
-	Certificates map[string][]gatewayv1.SecretObjectReference
-	Frontend     *gatewayv1.FrontendTLSConfig // nil if client certificates are not requested
-	Idle         []string                     // messages about settings that have no effect
-	Addresses    []string                     // for status.addresses
-	Unreachable  condition.Problem            // set while waiting for an address; the Gateway is still served
-	Front        infra.Front                  // desired Service and dedicated proxies
+	Certificates   map[string][]gatewayv1.SecretObjectReference
+	Frontend       *gatewayv1.FrontendTLSConfig // nil if client certificates are not requested
+	Warnings       []string                     // messages about settings that have no effect
+	Addresses      []string                     // for status.addresses
+	Unreachable    condition.Problem            // set while waiting for an address; the Gateway is still served
+	Infrastructure infra.Front                  // desired Service and dedicated proxies
 }
 
 // Read interprets a managed Gateway, given its allowed ListenerSets in order of precedence and its
 // merged parameters. A non-empty invalid explains why the parameters are unusable. The Gateway then
 // uses its last known good parameters, if any, and is never served with defaults.
-func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, invalid string, site Site) Gateway {
+func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, invalid string, exposure Exposure) Gateway {
 	g := Gateway{
-		Ours: true, Generation: gw.Generation, Created: gw.CreationTimestamp.Unix(),
-		Sections:     sections(gw, sets, site),
+		Managed: true, Generation: gw.Generation, Created: gw.CreationTimestamp.Unix(),
+		Sections:     sections(gw, sets, exposure),
 		Sets:         map[key.Name]bool{},
 		Certificates: map[string][]gatewayv1.SecretObjectReference{},
 	}
 	if invalid != "" {
-		p, g.Stands = site.recall()
+		p, g.UsesLastGood = exposure.lastGood()
 	}
-	own, why := ownWorld(gw)
-	g.Wants = scope.SharedPool()
+	own, why := dedicatedScope(gw)
+	g.DesiredScope = scope.SharedPool()
 	dedicated := p.set(&g)
-	if dedicated && site.Pooled {
-		g.Idle = append(g.Idle, "GatewayParameters mode Dedicated has no effect in standalone mode, where one proxy serves all Gateways")
+	if dedicated && exposure.Standalone {
+		g.Warnings = append(g.Warnings, "GatewayParameters mode Dedicated has no effect in standalone mode, where one proxy serves all Gateways")
 	}
-	if dedicated && !site.Pooled {
-		g.Wants, g.Unusable = own, why
+	if dedicated && !exposure.Standalone {
+		g.DesiredScope, g.Unusable = own, why
 	} else if p.drains {
-		g.Idle = append(g.Idle, "GatewayParameters drainSeconds has no effect on shared proxies, which use the installation's drain time")
+		g.Warnings = append(g.Warnings, "GatewayParameters drainSeconds has no effect on shared proxies, which use the installation's drain time")
 	}
-	g.settle(g.Wants, own, site)
-	if slices.ContainsFunc(g.Places, func(p Place) bool { return p.Scope == own }) {
-		g.Account = key.Name{Namespace: gw.Namespace, Name: infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))}
+	g.assignScopes(g.DesiredScope, own, exposure)
+	if slices.ContainsFunc(g.Placements, func(p Placement) bool { return p.Scope == own }) {
+		g.ServiceAccount = key.Name{Namespace: gw.Namespace, Name: infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))}
 	}
 	if from, selector := allowedSets(gw); from == gatewayv1.NamespacesFromSelector {
 		if _, err := metav1.LabelSelectorAsSelector(selector); err != nil {
-			g.Idle = append(g.Idle, fmt.Sprintf("allowedListeners.namespaces.selector is invalid and selects no namespace: %v", err))
+			g.Warnings = append(g.Warnings, fmt.Sprintf("allowedListeners.namespaces.selector is invalid and selects no namespace: %v", err))
 		}
 	}
 	if gw.Spec.TLS != nil {
 		g.Frontend = gw.Spec.TLS.Frontend
 	}
 	for _, l := range gw.Spec.Listeners {
-		g.secure(Section{Name: string(l.Name)}, l.TLS)
+		g.addCertificates(Section{Name: string(l.Name)}, l.TLS)
 	}
 	for _, set := range sets {
 		n := key.Name{Namespace: set.Namespace, Name: set.Name}
 		g.Sets[n] = true
 		for _, l := range set.Spec.Listeners {
-			g.secure(Section{Name: string(l.Name), Set: n}, l.TLS)
+			g.addCertificates(Section{Name: string(l.Name), Set: n}, l.TLS)
 		}
 	}
-	g.Front = p.front(gw, g)
-	g.Idle = append(g.Idle, g.Front.Proxies.Dropped...)
-	if site.Mapped && len(g.Addresses) == 0 {
-		g.Unreachable = unreachable(g.Front.Address)
+	g.Infrastructure = p.infrastructure(gw, g)
+	g.Warnings = append(g.Warnings, g.Infrastructure.Proxies.Dropped...)
+	if exposure.Mapped && len(g.Addresses) == 0 {
+		g.Unreachable = unreachable(g.Infrastructure.Address)
 	}
-	g.checkAddresses(gw, site)
+	g.checkAddresses(gw, exposure)
 	switch {
 	case invalid != "":
 		g.Rejected = condition.Problemf(gatewayv1.GatewayReasonInvalidParameters, "%s", invalid)
@@ -108,18 +108,18 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 // Ports returns the ports that accepted listeners bind in a scope, each with the Unix time of its
 // oldest claim. A ListenerSet's claim is never older than the ListenerSet. Otherwise, attaching one to
 // an old Gateway could steal another Gateway's port.
-func (g Gateway) Ports(at Place) map[uint32]int64 {
+func (g Gateway) Ports(at Placement) map[uint32]int64 {
 	ports := map[uint32]int64{}
 	for _, s := range g.Sections {
 		bound, age := at.Bound[s.Table.Port.Port], max(g.Created, s.Created)
-		if first, there := ports[bound]; s.Accepted() && bound > 0 && (!there || age < first) {
+		if first, exists := ports[bound]; s.Accepted() && bound > 0 && (!exists || age < first) {
 			ports[bound] = age
 		}
 	}
 	return ports
 }
 
-func (g *Gateway) secure(s Section, config *gatewayv1.ListenerTLSConfig) {
+func (g *Gateway) addCertificates(s Section, config *gatewayv1.ListenerTLSConfig) {
 	if config != nil {
 		g.Certificates[s.ID()] = config.CertificateRefs
 	}
@@ -128,9 +128,9 @@ func (g *Gateway) secure(s Section, config *gatewayv1.ListenerTLSConfig) {
 // maxAccountName is the maximum length of a ServiceAccount name.
 const maxAccountName = 253
 
-// ownWorld returns the scope of a Gateway's dedicated proxies, or a problem if their ServiceAccount
+// dedicatedScope returns the scope of a Gateway's dedicated proxies, or a problem if their ServiceAccount
 // name, {gateway}-{class}, is too long.
-func ownWorld(gw *gatewayv1.Gateway) (scope.Scope, condition.Problem) {
+func dedicatedScope(gw *gatewayv1.Gateway) (scope.Scope, condition.Problem) {
 	account := infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))
 	own, err := scope.Gateway(gw.Namespace, gw.Name)
 	if err != nil || len(account) > maxAccountName {
@@ -150,14 +150,14 @@ func unreachable(asked string) condition.Problem {
 
 // checkAddresses checks spec.addresses against the addresses that the installation publishes or that
 // the Gateway's Service was assigned.
-func (g *Gateway) checkAddresses(gw *gatewayv1.Gateway, site Site) {
+func (g *Gateway) checkAddresses(gw *gatewayv1.Gateway, exposure Exposure) {
 	for _, a := range gw.Spec.Addresses {
 		switch {
 		case a.Type != nil && *a.Type != gatewayv1.IPAddressType:
 			g.Rejected = condition.Problemf(gatewayv1.GatewayReasonUnsupportedAddress, "addresses of type %s are not supported", *a.Type)
-		case site.Mapped && len(g.Addresses) == 0: // the address may still be assigned
-		case a.Value == "" || slices.Contains(g.published(site), a.Value):
-		case site.Mapped:
+		case exposure.Mapped && len(g.Addresses) == 0: // the address may still be assigned
+		case a.Value == "" || slices.Contains(g.published(exposure), a.Value):
+		case exposure.Mapped:
 			g.Unusable = condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s was requested, but the Gateway's Service was assigned %s", a.Value, strings.Join(g.Addresses, ", "))
 		default:
 			g.Unusable = condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s is not published by this installation; correct or remove spec.addresses", a.Value)
@@ -166,9 +166,9 @@ func (g *Gateway) checkAddresses(gw *gatewayv1.Gateway, site Site) {
 }
 
 // published returns the addresses that are valid in spec.addresses.
-func (g *Gateway) published(site Site) []string {
-	if site.Mapped {
+func (g *Gateway) published(exposure Exposure) []string {
+	if exposure.Mapped {
 		return g.Addresses
 	}
-	return site.PublishAddresses
+	return exposure.PublishAddresses
 }

@@ -50,7 +50,7 @@ func GatewayOf(s *gatewayv1.ListenerSet) (key.Name, bool) {
 	if ptr.Deref(ref.Group, gatewayv1.GroupName) != gatewayv1.GroupName || string(ptr.Deref(ref.Kind, "Gateway")) != string(object.Gateway) {
 		return key.Name{}, false
 	}
-	return key.In(s.Namespace, ref.Namespace, ref.Name), true
+	return key.Resolve(s.Namespace, ref.Namespace, ref.Name), true
 }
 
 // allows reports whether objects in namespace may attach to a parent in namespace own.

@@ -7,13 +7,13 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// MaxMutual is the most HTTPS listeners per port for which all misdirected requests are detected.
+// MisdirectionLimit is the most HTTPS listeners per port for which all misdirected requests are detected.
 // Detection has quadratic cost, because each route table lists the hostnames of all the others. The
 // value is twice the number of listeners that a Gateway can declare.
-const MaxMutual = 128
+const MisdirectionLimit = 128
 
-// markCrowds marks the accepted HTTPS listeners of ports that exceed [MaxMutual].
-func markCrowds(list []Section) {
+// markOverLimit marks the accepted HTTPS listeners of ports that exceed [MisdirectionLimit].
+func markOverLimit(list []Section) {
 	on := map[key.Port]int{}
 	for _, s := range list {
 		if s.Secure && s.Accepted() {
@@ -22,14 +22,14 @@ func markCrowds(list []Section) {
 	}
 	for i := range list {
 		s := &list[i]
-		s.Crowded = s.Secure && s.Accepted() && on[s.Table.Port] > MaxMutual
+		s.OverMisdirectionLimit = s.Secure && s.Accepted() && on[s.Table.Port] > MisdirectionLimit
 	}
 }
 
-// Elsewhere returns the sorted hostnames of the other HTTPS listeners on s's port. Requests for them
-// on a connection to s get 421 (Listener.hostname). Above [MaxMutual], it returns only the hostnames
+// MisdirectedHosts returns the sorted hostnames of the other HTTPS listeners on s's port. Requests for them
+// on a connection to s get 421 (Listener.hostname). Above [MisdirectionLimit], it returns only the hostnames
 // that s would otherwise serve; the rest get 404.
-func Elsewhere(sections []Section, s Section) []string {
+func MisdirectedHosts(sections []Section, s Section) []string {
 	if !s.Secure || !s.Accepted() {
 		return nil
 	}
@@ -38,7 +38,7 @@ func Elsewhere(sections []Section, s Section) []string {
 		if o.Table == s.Table || !o.Secure || !o.Accepted() || o.Table.Port != s.Table.Port {
 			continue
 		}
-		if !s.Crowded || hostname.Covers(s.Host, o.Host) {
+		if !s.OverMisdirectionLimit || hostname.Covers(s.Host, o.Host) {
 			list = append(list, o.Host)
 		}
 	}

@@ -31,37 +31,37 @@ func TestMisdirectedHosts(t *testing.T) {
 		"other-port": nil, "plain": nil, "plain-any": nil, "rejected": nil,
 	} {
 		i := slices.IndexFunc(list, func(s Section) bool { return s.Name == name })
-		got := Elsewhere(list, list[i])
+		got := MisdirectedHosts(list, list[i])
 		slices.Sort(got)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
 	crowded := func() int {
-		markCrowds(list)
+		markOverLimit(list)
 		n := 0
 		for _, s := range list {
-			if s.Crowded {
+			if s.OverMisdirectionLimit {
 				n++
 			}
 		}
 		return n
 	}
 	list = append(list, section("below", "x.example", 443, true))
-	for i := range MaxMutual - 5 { // the port already has five listeners
+	for i := range MisdirectionLimit - 5 { // the port already has five listeners
 		list = append(list, section(fmt.Sprintf("more-%d", i), fmt.Sprintf("h%d.other", i), 443, true))
 	}
 	if n := crowded(); n > 0 {
-		t.Errorf("%d of %d sections are crowded", n, MaxMutual)
+		t.Errorf("%d of %d sections are crowded", n, MisdirectionLimit)
 	}
-	if got := len(Elsewhere(list, list[1])); got != MaxMutual-1 {
-		t.Errorf("at the limit: got %d misdirected hosts, want %d", got, MaxMutual-1)
+	if got := len(MisdirectedHosts(list, list[1])); got != MisdirectionLimit-1 {
+		t.Errorf("at the limit: got %d misdirected hosts, want %d", got, MisdirectionLimit-1)
 	}
 	list = append(list, section("one-more", "one-more.other", 443, true))
-	if n := crowded(); n != MaxMutual+1 {
-		t.Errorf("%d of %d sections are crowded", n, MaxMutual+1)
+	if n := crowded(); n != MisdirectionLimit+1 {
+		t.Errorf("%d of %d sections are crowded", n, MisdirectionLimit+1)
 	}
-	got := Elsewhere(list, list[1])
+	got := MisdirectedHosts(list, list[1])
 	slices.Sort(got)
 	if diff := cmp.Diff([]string{"*.deep.example", "a.example", "x.example"}, got); diff != "" {
 		t.Errorf("above the limit, want only covered hostnames (-want +got):\n%s", diff)

@@ -30,9 +30,9 @@ func (p Parameters) Or(class Parameters) Parameters {
 	return Parameters{*configv1.EffectiveGatewayParameters(&class.spec, &p.spec), p.drains || class.drains}
 }
 
-// record returns, as JSON, the parameters needed to keep serving a Gateway on its existing
+// encode returns, as JSON, the parameters needed to keep serving a Gateway on its existing
 // infrastructure.
-func (p Parameters) record() string {
+func (p Parameters) encode() string {
 	text, err := json.Marshal(configv1.GatewayParametersSpec{Mode: p.spec.Mode, RouteScopes: p.spec.RouteScopes, Clients: p.spec.Clients})
 	if err != nil { // not expected: every field can be encoded
 		return ""
@@ -40,9 +40,9 @@ func (p Parameters) record() string {
 	return string(text)
 }
 
-// recall returns the last known good parameters, preferring those on the active Service.
-func (s Site) recall() (p Parameters, known bool) {
-	list := []infra.State{s.Shared, s.Own}
+// lastGood returns the last known good parameters, preferring those on the active Service.
+func (s Exposure) lastGood() (p Parameters, known bool) {
+	list := []infra.State{s.Shared, s.Dedicated}
 	if s.Shared.Superseded {
 		slices.Reverse(list)
 	}
@@ -58,19 +58,19 @@ func (s Site) recall() (p Parameters, known bool) {
 	return p, false
 }
 
-// Known reports whether last known good parameters exist, which shows that this controller has served
+// HasLastGood reports whether last known good parameters exist, which shows that this controller has served
 // the Gateway before.
-func (s Site) Known() bool {
-	_, known := s.recall()
+func (s Exposure) HasLastGood() bool {
+	_, known := s.lastGood()
 	return known
 }
 
 // Clients holds a Gateway's settings for downstream connections.
 type Clients struct {
-	TrustedHops uint32
-	Proxied     envoy.Proxied
-	Connections uint32 // maximum concurrent connections per listener; zero means no limit
-	MinTLS13    bool
+	TrustedHops   uint32
+	ProxyProtocol envoy.Proxied
+	Connections   uint32 // maximum concurrent connections per listener; zero means no limit
+	MinTLS13      bool
 }
 
 func (p Parameters) set(g *Gateway) (dedicated bool) {
@@ -83,24 +83,24 @@ func (p Parameters) set(g *Gateway) (dedicated bool) {
 	}
 	switch *e.Clients.ProxyProtocol.Mode {
 	case configv1.ProxyProtocolAccept:
-		g.Clients.Proxied.Mode = envoy.ProxyAccept
+		g.Clients.ProxyProtocol.Mode = envoy.ProxyAccept
 	case configv1.ProxyProtocolRequire:
-		g.Clients.Proxied.Mode = envoy.ProxyRequire
+		g.Clients.ProxyProtocol.Mode = envoy.ProxyRequire
 	case configv1.ProxyProtocolOff:
 		return *e.Mode == configv1.GatewayModeDedicated
 	}
 	for _, cidr := range e.Clients.ProxyProtocol.TrustedCIDRs {
-		g.Clients.Proxied.Trusted = append(g.Clients.Proxied.Trusted, string(cidr))
+		g.Clients.ProxyProtocol.Trusted = append(g.Clients.ProxyProtocol.Trusted, string(cidr))
 	}
 	return *e.Mode == configv1.GatewayModeDedicated
 }
 
-// front returns the desired infrastructure of a Gateway.
-func (p Parameters) front(gw *gatewayv1.Gateway, g Gateway) infra.Front {
+// infrastructure returns the desired infrastructure of a Gateway.
+func (p Parameters) infrastructure(gw *gatewayv1.Gateway, g Gateway) infra.Front {
 	e := configv1.EffectiveGatewayParameters(nil, &p.spec)
 	out := infra.Front{
 		Gateway: key.Name{Namespace: gw.Namespace, Name: gw.Name}, Class: string(gw.Spec.GatewayClassName), UID: gw.UID,
-		Dedicated: *e.Mode == configv1.GatewayModeDedicated, Parameters: p.record(),
+		Dedicated: *e.Mode == configv1.GatewayModeDedicated, Parameters: p.encode(),
 		Type: corev1.ServiceType(*e.Service.Type), ExternalTrafficPolicy: corev1.ServiceExternalTrafficPolicy(*e.Service.ExternalTrafficPolicy),
 		LoadBalancerClass: *e.Service.LoadBalancerClass, Labels: map[string]string{}, Annotations: map[string]string{},
 		ServiceAnnotations: maps.Clone(e.Service.Annotations),

@@ -7,48 +7,48 @@ import (
 	"aether.io/aether/internal/routing/infra"
 )
 
-// Site describes how the installation exposes a Gateway.
-type Site struct {
+// Exposure describes how the installation exposes a Gateway.
+type Exposure struct {
 	RouteKinds       RouteKinds // the route kinds that the installation serves
 	PublishAddresses []string   // IPs or hostnames of a shared Gateway; ignored if Mapped
 	PortOffset       uint32     // added to a listener's port to get the bound port; ignored if Mapped
 	// Mapped means that a Service maps listener ports to internal ports. A port is not bound until the
 	// Service maps it.
-	Mapped bool
-	Pooled bool        // dedicated proxies are unavailable
-	Shared infra.State // the Gateway's Service for shared proxies
-	Own    infra.State // the Gateway's Service for dedicated proxies
+	Mapped     bool
+	Standalone bool        // dedicated proxies are unavailable
+	Shared     infra.State // the Gateway's Service for shared proxies
+	Dedicated  infra.State // the Gateway's Service for dedicated proxies
 }
 
-// plain returns the bound port for a listener port when there is no Service.
-func (s Site) plain(port uint32) uint32 { return port + s.PortOffset }
+// offsetPort returns the bound port for a listener port when there is no Service.
+func (s Exposure) offsetPort(port uint32) uint32 { return port + s.PortOffset }
 
-// Place is a scope that serves a Gateway, with the ports bound there.
-type Place struct {
+// Placement is a scope that serves a Gateway, with the ports bound there.
+type Placement struct {
 	Scope scope.Scope
 	Bound map[uint32]uint32 // bound port by listener port; unmapped ports are absent
 }
 
-// settle sets the Gateway's placements and addresses. to is the desired scope and own is the dedicated
+// assignScopes sets the Gateway's placements and addresses. to is the desired scope and own is the dedicated
 // scope; either is zero if unavailable. During a migration between shared and dedicated proxies, both
 // scopes serve the Gateway until the old Service is deleted. The old scope stays active, and first in
 // the list, until the new one is ready.
-func (g *Gateway) settle(to, own scope.Scope, site Site) {
-	if !site.Mapped {
-		g.place(to, site.plain)
+func (g *Gateway) assignScopes(to, own scope.Scope, exposure Exposure) {
+	if !exposure.Mapped {
+		g.addPlacement(to, exposure.offsetPort)
 		if to.IsSharedPool() {
-			g.Addresses = site.PublishAddresses
+			g.Addresses = exposure.PublishAddresses
 		}
 		return
 	}
-	now, before, other := site.Shared, site.Own, own
+	now, before, other := exposure.Shared, exposure.Dedicated, own
 	if !to.IsSharedPool() {
-		now, before, other = site.Own, site.Shared, scope.SharedPool()
+		now, before, other = exposure.Dedicated, exposure.Shared, scope.SharedPool()
 	}
-	placeNow := func() { g.place(to, func(port uint32) uint32 { return now.Ports[port] }) }
-	placeBefore := func() { g.place(other, func(port uint32) uint32 { return before.Ports[port] }) }
+	placeNow := func() { g.addPlacement(to, func(port uint32) uint32 { return now.Ports[port] }) }
+	placeBefore := func() { g.addPlacement(other, func(port uint32) uint32 { return before.Ports[port] }) }
 	switch {
-	case !before.There:
+	case !before.Exists:
 		placeNow()
 		g.Addresses = now.Addresses
 	case !before.Superseded:
@@ -65,16 +65,16 @@ func (g *Gateway) settle(to, own scope.Scope, site Site) {
 	}
 }
 
-// place adds a scope with the ports mapped so far.
-func (g *Gateway) place(in scope.Scope, bound func(uint32) uint32) {
+// addPlacement adds a scope with the ports mapped so far.
+func (g *Gateway) addPlacement(in scope.Scope, bound func(uint32) uint32) {
 	if in.IsZero() {
 		return
 	}
-	p := Place{Scope: in, Bound: map[uint32]uint32{}}
+	p := Placement{Scope: in, Bound: map[uint32]uint32{}}
 	for _, s := range g.Sections {
 		if b := bound(s.Table.Port.Port); b > 0 {
 			p.Bound[s.Table.Port.Port] = b
 		}
 	}
-	g.Places = append(g.Places, p)
+	g.Placements = append(g.Placements, p)
 }

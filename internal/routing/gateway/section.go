@@ -17,20 +17,20 @@ import (
 // Section is one listener of a Gateway or ListenerSet. It is named after sectionName, to distinguish
 // it from an Envoy listener. It omits certificates so that routes do not depend on them.
 type Section struct {
-	Name     string
-	Set      key.Name  // the owning ListenerSet; zero for the Gateway's own listeners
-	Created  int64     // creation time of the owner, in Unix seconds
-	Table    key.Table // also identifies the Gateway and port
-	Secure   bool
-	Host     string            // lower case; hostname.Any if unset
-	Rejected condition.Problem // why it is not accepted
-	Conflict bool              // rejected because of another listener
-	Overlap  []string          // accepted HTTPS listeners on the port with overlapping hostnames
-	Crowded  bool              // the port has more than [MaxMutual] HTTPS listeners
-	Kinds    []gatewayv1.RouteGroupKind
-	BadKinds condition.Problem // unsupported entries in allowedRoutes.kinds
-	From     gatewayv1.FromNamespaces
-	Selector *metav1.LabelSelector
+	Name                  string
+	Set                   key.Name  // the owning ListenerSet; zero for the Gateway's own listeners
+	Created               int64     // creation time of the owner, in Unix seconds
+	Table                 key.Table // also identifies the Gateway and port
+	Secure                bool
+	Host                  string            // lower case; hostname.Any if unset
+	Rejected              condition.Problem // why it is not accepted
+	Conflict              bool              // rejected because of another listener
+	Overlap               []string          // accepted HTTPS listeners on the port with overlapping hostnames
+	OverMisdirectionLimit bool              // the port has more than [MisdirectionLimit] HTTPS listeners
+	Kinds                 []gatewayv1.RouteGroupKind
+	BadKinds              condition.Problem // unsupported entries in allowedRoutes.kinds
+	From                  gatewayv1.FromNamespaces
+	Selector              *metav1.LabelSelector
 }
 
 // ID returns an identifier that is unique among the listeners of a Gateway and its ListenerSets.
@@ -54,18 +54,18 @@ func (s Section) Accepted() bool { return s.Rejected.IsZero() }
 
 // sections returns the listeners of a Gateway and its ListenerSets in order of precedence, with
 // conflicts marked.
-func sections(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, site Site) []Section {
+func sections(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, exposure Exposure) []Section {
 	n := key.Name{Namespace: gw.Namespace, Name: gw.Name}
 	list := make([]Section, 0, len(gw.Spec.Listeners))
 	for i := range gw.Spec.Listeners {
-		s := readSection(n, key.Name{}, &gw.Spec.Listeners[i], site)
+		s := readSection(n, key.Name{}, &gw.Spec.Listeners[i], exposure)
 		s.Created = gw.CreationTimestamp.Unix()
 		list = append(list, s)
 	}
 	for _, set := range sets {
 		for _, l := range set.Spec.Listeners {
 			as := gatewayv1.Listener(l)
-			s := readSection(n, key.Name{Namespace: set.Namespace, Name: set.Name}, &as, site)
+			s := readSection(n, key.Name{Namespace: set.Namespace, Name: set.Name}, &as, exposure)
 			s.Created = set.CreationTimestamp.Unix()
 			list = append(list, s)
 		}
@@ -74,7 +74,7 @@ func sections(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, site Site) [
 	return list
 }
 
-func readSection(gw, set key.Name, l *gatewayv1.Listener, site Site) Section {
+func readSection(gw, set key.Name, l *gatewayv1.Listener, exposure Exposure) Section {
 	port := key.Port{Gateway: gw, Port: uint32(l.Port)}
 	s := Section{
 		Name:   string(l.Name),
@@ -87,22 +87,22 @@ func readSection(gw, set key.Name, l *gatewayv1.Listener, site Site) Section {
 	if s.Host == "" {
 		s.Host = hostname.Any
 	}
-	s.Rejected = s.reject(l, site)
+	s.Rejected = s.reject(l, exposure)
 	if a := l.AllowedRoutes; a != nil && a.Namespaces != nil && a.Namespaces.From != nil {
 		s.From, s.Selector = *a.Namespaces.From, a.Namespaces.Selector
 	}
-	s.Kinds, s.BadKinds = site.RouteKinds.supported(l)
+	s.Kinds, s.BadKinds = exposure.RouteKinds.supported(l)
 	return s
 }
 
 // reject returns a problem if a listener cannot be served. That includes unsupported settings that
 // would weaken security if they were ignored.
-func (s Section) reject(l *gatewayv1.Listener, site Site) condition.Problem {
+func (s Section) reject(l *gatewayv1.Listener, exposure Exposure) condition.Problem {
 	switch {
 	case l.Protocol != gatewayv1.HTTPProtocolType && !s.Secure:
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedProtocol, "protocol %s is not supported", l.Protocol)
-	case !site.Mapped && (site.plain(s.Table.Port.Port) == 0 || site.plain(s.Table.Port.Port) > math.MaxUint16):
-		return condition.Problemf(gatewayv1.ListenerReasonPortUnavailable, "port %d plus the port offset is %d, which is outside the range 1-65535", l.Port, site.plain(s.Table.Port.Port))
+	case !exposure.Mapped && (exposure.offsetPort(s.Table.Port.Port) == 0 || exposure.offsetPort(s.Table.Port.Port) > math.MaxUint16):
+		return condition.Problemf(gatewayv1.ListenerReasonPortUnavailable, "port %d plus the port offset is %d, which is outside the range 1-65535", l.Port, exposure.offsetPort(s.Table.Port.Port))
 	case !hostname.Valid(s.Host):
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "%q is not a valid hostname", s.Host)
 	case badSelector(l) != nil:

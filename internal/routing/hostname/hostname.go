@@ -80,8 +80,8 @@ func exact(host string) int {
 	return len(host)
 }
 
-// Own returns the name with the highest precedence that covers host, or "" if none does.
-func Own(names []string, host string) string {
+// BestMatch returns the name with the highest precedence that covers host, or "" if none does.
+func BestMatch(names []string, host string) string {
 	best := ""
 	for _, n := range names {
 		if Covers(n, host) && (best == "" || ComparePrecedence(n, best) < 0) {

@@ -57,7 +57,7 @@ func TestBestMatch(t *testing.T) {
 		"a short exact one before a wildcard": {names: []string{"*.example.com", "a.example.com"}, host: "a.example.com", want: "a.example.com"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := hostname.Own(tc.names, tc.host); got != tc.want {
+			if got := hostname.BestMatch(tc.names, tc.host); got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})

@@ -77,7 +77,7 @@ func (o *filters) add(f *gatewayv1.HTTPRouteFilter, refs *references) string {
 		o.CORS = compileCORS(f.CORS)
 	case f.Type == gatewayv1.HTTPRouteFilterExtensionRef && f.ExtensionRef != nil:
 		o.unresolved = true
-		refs.complain(condition.Problemf(gatewayv1.RouteReasonInvalidKind, "extensionRef %s: %s of group %q is not a supported filter",
+		refs.addProblem(condition.Problemf(gatewayv1.RouteReasonInvalidKind, "extensionRef %s: %s of group %q is not a supported filter",
 			f.ExtensionRef.Name, f.ExtensionRef.Kind, f.ExtensionRef.Group))
 	default:
 		return "the type is unknown or its settings are missing"

@@ -61,7 +61,7 @@ func Compile(r Route, resolve Resolver) Set {
 		unresolved = append(unresolved, refs.bad...)
 		if problem.IsZero() {
 			set.Backends = append(set.Backends, refs.good...)
-			set.Weighted = append(set.Weighted, refs.asked...)
+			set.Weighted = append(set.Weighted, refs.weighted...)
 			if allWeightsZero(rule.BackendRefs) {
 				set.ZeroWeight = append(set.ZeroWeight, id)
 			}
@@ -75,7 +75,7 @@ func Compile(r Route, resolve Resolver) Set {
 			set.Matches = append(set.Matches, m)
 		}
 	}
-	set.Refs = condition.Several(unresolved)
+	set.Refs = condition.Combine(unresolved)
 	return set
 }
 

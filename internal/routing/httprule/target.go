@@ -19,22 +19,22 @@ type references struct {
 	resolve  Resolver
 	protocol envoy.Protocol
 	good     []key.Service
-	asked    []key.Service // the valid backends with a weight above zero
+	weighted []key.Service // the valid backends with a weight above zero
 	bad      []condition.Problem
 }
 
-func (r *references) complain(why condition.Problem) { r.bad = append(r.bad, why) }
+func (r *references) addProblem(why condition.Problem) { r.bad = append(r.bad, why) }
 
 // cluster resolves a backendRef to a cluster name, or to "" if the reference is invalid.
 func (r *references) cluster(ref *gatewayv1.BackendRef) string {
 	k, why := r.resolve(ref, r.protocol)
 	if !why.IsZero() {
-		r.complain(why)
+		r.addProblem(why)
 		return ""
 	}
 	r.good = append(r.good, k)
 	if ptr.Deref(ref.Weight, 1) > 0 {
-		r.asked = append(r.asked, k)
+		r.weighted = append(r.weighted, k)
 	}
 	return k.Cluster()
 }
@@ -101,7 +101,7 @@ func compileBackends(r *Rule, own filters, refs *references) (list []envoy.Weigh
 		}
 		of, why := compileFilters(ref.Filters, refs)
 		if why.IsZero() {
-			why = of.over(own).incompatible()
+			why = of.mergedWith(own).incompatible()
 		}
 		if !why.IsZero() && invalid.IsZero() {
 			why.Message = fmt.Sprintf("backendRef %d: %s", i, why.Message)
@@ -124,8 +124,8 @@ func compileBackends(r *Rule, own filters, refs *references) (list []envoy.Weigh
 	return list, invalid
 }
 
-// over merges the backend and rule filters that can be incompatible with each other.
-func (o filters) over(rule filters) filters {
+// mergedWith merges the backend and rule filters that can be incompatible with each other.
+func (o filters) mergedWith(rule filters) filters {
 	both := filters{rewrites: o.rewrites || rule.rewrites}
 	both.Redirect = o.Redirect
 	both.Mirrors = slices.Concat(rule.Mirrors, o.Mirrors)

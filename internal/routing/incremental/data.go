@@ -4,72 +4,72 @@ import "reflect"
 
 // Input is a map of values that the caller sets. The zero Input is empty.
 type Input[K comparable, V any] struct {
-	cells map[K]*given[V]
+	nodes map[K]*inputNode[V]
 }
 
-type given[V any] struct {
+type inputNode[V any] struct {
 	readers
-	value V
-	there bool
-	drop  func()
+	value  V
+	exists bool
+	drop   func()
 }
 
-func (n *given[V]) join(c *Cell) { n.readers[c] = struct{}{} }
+func (n *inputNode[V]) addReader(c *Node) { n.readers[c] = struct{}{} }
 
-func (n *given[V]) leave(c *Cell) {
+func (n *inputNode[V]) removeReader(c *Node) {
 	delete(n.readers, c)
-	n.tidy()
+	n.dropIfUnused()
 }
 
-func (n *given[V]) tidy() {
-	if len(n.readers) == 0 && !n.there {
+func (n *inputNode[V]) dropIfUnused() {
+	if len(n.readers) == 0 && !n.exists {
 		n.drop()
 	}
 }
 
-func (i *Input[K, V]) cell(k K) *given[V] {
-	n := i.cells[k]
+func (i *Input[K, V]) node(k K) *inputNode[V] {
+	n := i.nodes[k]
 	if n == nil {
-		if i.cells == nil {
-			i.cells = map[K]*given[V]{}
+		if i.nodes == nil {
+			i.nodes = map[K]*inputNode[V]{}
 		}
-		n = &given[V]{readers: readers{}, drop: func() { delete(i.cells, k) }}
-		i.cells[k] = n
+		n = &inputNode[V]{readers: readers{}, drop: func() { delete(i.nodes, k) }}
+		i.nodes[k] = n
 	}
 	return n
 }
 
 // Set stores a value and invalidates the nodes that read k.
 func (i *Input[K, V]) Set(k K, v V) {
-	n := i.cell(k)
-	n.value, n.there = v, true
-	n.touch()
+	n := i.node(k)
+	n.value, n.exists = v, true
+	n.invalidate()
 }
 
 // Delete removes a value and invalidates the nodes that read k.
 func (i *Input[K, V]) Delete(k K) {
-	n := i.cells[k]
-	if n == nil || !n.there {
+	n := i.nodes[k]
+	if n == nil || !n.exists {
 		return
 	}
 	var none V
-	n.value, n.there = none, false
-	n.touch()
-	n.tidy()
+	n.value, n.exists = none, false
+	n.invalidate()
+	n.dropIfUnused()
 }
 
 // Get returns the value of k. It records the dependency even if k is absent.
-func (i *Input[K, V]) Get(by *Cell, k K) (V, bool) {
-	n := i.cell(k)
+func (i *Input[K, V]) Get(by *Node, k K) (V, bool) {
+	n := i.node(k)
 	by.read(n)
-	return n.value, n.there
+	return n.value, n.exists
 }
 
 // Group collects members from many nodes under a key. A member is removed when its node no longer puts
 // it. If two nodes put the same member, the later one owns it. The zero Group is empty.
 type Group[G, M comparable, V any] struct {
 	groups map[G]*members[M, V]
-	wants  []pinner[G]
+	pinned []pinner[G]
 }
 
 // pinner is a [Collection] of any value type.
@@ -88,36 +88,36 @@ type members[M comparable, V any] struct {
 
 type member[V any] struct {
 	value V
-	owner *Cell
+	owner *Node
 }
 
 type size struct {
 	readers
-	tidy func()
+	dropIfUnused func()
 }
 
-func (n *members[M, V]) join(c *Cell) { n.readers[c] = struct{}{} }
+func (n *members[M, V]) addReader(c *Node) { n.readers[c] = struct{}{} }
 
-func (n *members[M, V]) leave(c *Cell) {
+func (n *members[M, V]) removeReader(c *Node) {
 	delete(n.readers, c)
-	n.tidy()
+	n.dropIfUnused()
 }
 
-func (n *members[M, V]) tidy() {
+func (n *members[M, V]) dropIfUnused() {
 	if len(n.readers) == 0 && len(n.size.readers) == 0 && len(n.all) == 0 {
 		n.drop()
 	}
 }
 
-func (n *size) join(c *Cell) { n.readers[c] = struct{}{} }
+func (n *size) addReader(c *Node) { n.readers[c] = struct{}{} }
 
-func (n *size) leave(c *Cell) {
+func (n *size) removeReader(c *Node) {
 	delete(n.readers, c)
-	n.tidy()
+	n.dropIfUnused()
 }
 
-// Want pins the node of f for each group key that has members. Call it before the first Put.
-func (g *Group[G, M, V]) Want(f pinner[G]) { g.wants = append(g.wants, f) }
+// PinKeys pins the node of f for each group key that has members. Call it before the first Put.
+func (g *Group[G, M, V]) PinKeys(f pinner[G]) { g.pinned = append(g.pinned, f) }
 
 func (g *Group[G, M, V]) group(k G) *members[M, V] {
 	n := g.groups[k]
@@ -126,14 +126,14 @@ func (g *Group[G, M, V]) group(k G) *members[M, V] {
 			g.groups = map[G]*members[M, V]{}
 		}
 		n = &members[M, V]{readers: readers{}, all: map[M]member[V]{}, drop: func() { delete(g.groups, k) }}
-		n.size = size{readers: readers{}, tidy: n.tidy}
+		n.size = size{readers: readers{}, dropIfUnused: n.dropIfUnused}
 		g.groups[k] = n
 	}
 	return n
 }
 
 // Put adds m to group k until the node is removed or recomputed without this call.
-func (g *Group[G, M, V]) Put(by *Cell, k G, m M, v V) {
+func (g *Group[G, M, V]) Put(by *Node, k G, m M, v V) {
 	type where struct {
 		in *Group[G, M, V]
 		k  G
@@ -144,19 +144,19 @@ func (g *Group[G, M, V]) Put(by *Cell, k G, m M, v V) {
 	old, known := n.all[m]
 	n.all[m] = member[V]{value: v, owner: by}
 	if !known {
-		n.size.touch()
+		n.size.invalidate()
 		if len(n.all) == 1 {
-			for _, f := range g.wants {
+			for _, f := range g.pinned {
 				f.Pin(k)
 			}
 		}
 	}
 	if !known || !reflect.DeepEqual(old.value, v) {
-		n.touch()
+		n.invalidate()
 	}
 }
 
-func (g *Group[G, M, V]) remove(by *Cell, k G, m M) {
+func (g *Group[G, M, V]) remove(by *Node, k G, m M) {
 	n := g.groups[k]
 	if n == nil {
 		return
@@ -165,18 +165,18 @@ func (g *Group[G, M, V]) remove(by *Cell, k G, m M) {
 		return
 	}
 	delete(n.all, m)
-	n.size.touch()
-	n.touch()
+	n.size.invalidate()
+	n.invalidate()
 	if len(n.all) == 0 {
-		for _, f := range g.wants {
+		for _, f := range g.pinned {
 			f.Unpin(k)
 		}
-		n.tidy()
+		n.dropIfUnused()
 	}
 }
 
 // All returns a copy of the members of group k.
-func (g *Group[G, M, V]) All(by *Cell, k G) map[M]V {
+func (g *Group[G, M, V]) All(by *Node, k G) map[M]V {
 	n := g.group(k)
 	by.read(n)
 	all := make(map[M]V, len(n.all))
@@ -187,7 +187,7 @@ func (g *Group[G, M, V]) All(by *Cell, k G) map[M]V {
 }
 
 // Len returns the size of group k. A change to a member's value does not invalidate the caller.
-func (g *Group[G, M, V]) Len(by *Cell, k G) int {
+func (g *Group[G, M, V]) Len(by *Node, k G) int {
 	n := g.group(k)
 	by.read(&n.size)
 	return len(n.all)
@@ -202,13 +202,13 @@ type Output[K comparable, V any] struct {
 
 // Change is a value that has changed since the last Drain.
 type Change[K comparable, V any] struct {
-	Key   K
-	Value V
-	Gone  bool
+	Key     K
+	Value   V
+	Deleted bool
 }
 
 // Put publishes a value until the node is removed or recomputed without this call.
-func (o *Output[K, V]) Put(by *Cell, k K, v V) {
+func (o *Output[K, V]) Put(by *Node, k K, v V) {
 	type where struct {
 		in *Output[K, V]
 		k  K
@@ -237,7 +237,7 @@ func (o *Output[K, V]) touch(k K) {
 		o.touched = map[K]*V{}
 	}
 	o.touched[k] = nil
-	if old, there := o.all[k]; there {
+	if old, exists := o.all[k]; exists {
 		o.touched[k] = &old.value
 	}
 }
@@ -246,11 +246,11 @@ func (o *Output[K, V]) touch(k K) {
 func (o *Output[K, V]) Drain() []Change[K, V] {
 	var changes []Change[K, V]
 	for k, old := range o.touched {
-		now, there := o.all[k]
+		now, exists := o.all[k]
 		switch {
-		case !there && old != nil:
-			changes = append(changes, Change[K, V]{Key: k, Gone: true})
-		case there && (old == nil || !reflect.DeepEqual(*old, now.value)):
+		case !exists && old != nil:
+			changes = append(changes, Change[K, V]{Key: k, Deleted: true})
+		case exists && (old == nil || !reflect.DeepEqual(*old, now.value)):
 			changes = append(changes, Change[K, V]{Key: k, Value: now.value})
 		}
 	}

@@ -11,33 +11,33 @@ package incremental
 
 import "reflect"
 
-// Sheet schedules the recomputation of a set of collections. The zero value is ready to use.
-type Sheet struct {
-	queue [][]*Cell // stale nodes by level; entries that are no longer queued are skipped
-	low   int       // all queues below this level are empty
-	loose []*Cell   // nodes that may have lost their last reader
-	runs  int
+// Graph schedules the recomputation of a set of collections. The zero value is ready to use.
+type Graph struct {
+	queue   [][]*Node // stale nodes by level; entries that are no longer queued are skipped
+	low     int       // all queues below this level are empty
+	orphans []*Node   // nodes that may have lost their last reader
+	runs    int
 }
 
 // Runs returns the total number of node computations.
-func (s *Sheet) Runs() int { return s.runs }
+func (s *Graph) Runs() int { return s.runs }
 
-// Settle recomputes all stale nodes, lowest level first, and removes unused ones. It terminates
+// Recompute recomputes all stale nodes, lowest level first, and removes unused ones. It terminates
 // because a node reads only from lower levels.
-func (s *Sheet) Settle() {
+func (s *Graph) Recompute() {
 	for {
 		if c := s.next(); c != nil {
 			c.run()
 			continue
 		}
-		if len(s.loose) == 0 {
+		if len(s.orphans) == 0 {
 			return
 		}
 		s.sweep()
 	}
 }
 
-func (s *Sheet) next() *Cell {
+func (s *Graph) next() *Node {
 	for ; s.low < len(s.queue); s.low++ {
 		for n := len(s.queue[s.low]); n > 0; n = len(s.queue[s.low]) {
 			c := s.queue[s.low][n-1]
@@ -50,7 +50,7 @@ func (s *Sheet) next() *Cell {
 	return nil
 }
 
-func (s *Sheet) enqueue(c *Cell) {
+func (s *Graph) enqueue(c *Node) {
 	if c.queued {
 		return
 	}
@@ -60,135 +60,135 @@ func (s *Sheet) enqueue(c *Cell) {
 }
 
 // sweep removes the nodes that have neither a reader nor a pin.
-func (s *Sheet) sweep() {
-	loose := s.loose
-	s.loose = nil
-	for _, c := range loose {
+func (s *Graph) sweep() {
+	orphans := s.orphans
+	s.orphans = nil
+	for _, c := range orphans {
 		if c.pins > 0 || len(c.readers) > 0 || c.dropped {
 			continue
 		}
 		c.dropped, c.queued = true, false
 		c.forget()
-		for _, withdraw := range c.puts {
-			withdraw()
+		for _, undo := range c.puts {
+			undo()
 		}
 		for n := range c.reads {
-			n.leave(c)
+			n.removeReader(c)
 		}
 	}
 }
 
-// Cell is one computed value. A compute function passes its node to every Get and Put, which records
+// Node is one computed value. A compute function passes its node to every Get and Put, which records
 // the node's dependencies and outputs.
-type Cell struct {
-	sheet   *Sheet
+type Node struct {
+	graph   *Graph
 	level   int
 	compute func() (changed bool)
 	forget  func() // removes the node from its collection
 	readers readers
-	reads   map[node]struct{}
+	reads   map[dependency]struct{}
 	puts    map[any]func() // undo function for each put, by destination
 	pins    int            // a pinned node is retained even without readers
 	queued  bool
 	dropped bool
 }
 
-// node is a value that a [Node] can read.
-type node interface {
-	join(*Cell)
-	leave(*Cell)
+// dependency is a value that a [Node] can read.
+type dependency interface {
+	addReader(*Node)
+	removeReader(*Node)
 }
 
-type readers map[*Cell]struct{}
+type readers map[*Node]struct{}
 
-func (r readers) touch() {
+func (r readers) invalidate() {
 	for c := range r {
-		c.sheet.enqueue(c)
+		c.graph.enqueue(c)
 	}
 }
 
-func (c *Cell) run() {
+func (c *Node) run() {
 	c.queued = false
-	c.sheet.runs++
+	c.graph.runs++
 	reads, puts := c.reads, c.puts
-	c.reads = make(map[node]struct{}, len(reads))
+	c.reads = make(map[dependency]struct{}, len(reads))
 	c.puts = make(map[any]func(), len(puts))
 	changed := c.compute()
-	for where, withdraw := range puts {
+	for where, undo := range puts {
 		if _, again := c.puts[where]; !again {
-			withdraw()
+			undo()
 		}
 	}
 	for n := range reads {
 		if _, again := c.reads[n]; !again {
-			n.leave(c)
+			n.removeReader(c)
 		}
 	}
 	if changed {
-		c.readers.touch()
+		c.readers.invalidate()
 	}
 }
 
-func (c *Cell) read(n node) {
+func (c *Node) read(n dependency) {
 	if _, known := c.reads[n]; !known {
 		c.reads[n] = struct{}{}
-		n.join(c)
+		n.addReader(c)
 	}
 }
 
-func (c *Cell) join(by *Cell) { c.readers[by] = struct{}{} }
+func (c *Node) addReader(by *Node) { c.readers[by] = struct{}{} }
 
-func (c *Cell) leave(by *Cell) {
+func (c *Node) removeReader(by *Node) {
 	delete(c.readers, by)
-	c.loosen()
+	c.markIfOrphaned()
 }
 
-func (c *Cell) loosen() {
+func (c *Node) markIfOrphaned() {
 	if len(c.readers) == 0 && c.pins == 0 {
-		c.sheet.loose = append(c.sheet.loose, c)
+		c.graph.orphans = append(c.graph.orphans, c)
 	}
 }
 
-// Formula is a set of nodes that one function computes from their keys.
-type Formula[K comparable, V any] struct {
-	sheet   *Sheet
+// Collection is a set of nodes that one function computes from their keys.
+type Collection[K comparable, V any] struct {
+	graph   *Graph
 	level   int
-	compute func(*Cell, K) V
-	cells   map[K]*computed[V]
+	compute func(*Node, K) V
+	nodes   map[K]*computed[V]
 }
 
 type computed[V any] struct {
-	Cell
+	Node
 	value V
 }
 
-// NewFormula adds a collection at the highest level of the graph. Its nodes may read only earlier
+// NewCollection adds a collection at the highest level of the graph. Its nodes may read only earlier
 // collections and the values that those put. Changes are detected with reflect.DeepEqual.
-func NewFormula[K comparable, V any](s *Sheet, compute func(*Cell, K) V) *Formula[K, V] {
+func NewCollection[K comparable, V any](s *Graph, compute func(*Node, K) V) *Collection[K, V] {
 	s.queue = append(s.queue, nil)
-	return &Formula[K, V]{sheet: s, level: len(s.queue) - 1, compute: compute, cells: map[K]*computed[V]{}}
+	return &Collection[K, V]{graph: s, level: len(s.queue) - 1, compute: compute, nodes: map[K]*computed[V]{}}
 }
 
 // Get returns the value for k, computing it if it is new or stale. It panics unless f was created
 // before the reader's collection.
-func (f *Formula[K, V]) Get(by *Cell, k K) V {
+func (f *Collection[K, V]) Get(by *Node, k K) V {
 	if by.level <= f.level {
 		panic("incremental: a collection may read only collections that were created before it")
 	}
-	c := f.cells[k]
+	c := f.nodes[k]
 	if c == nil {
 		c = f.add(k)
 	}
 	if c.queued {
 		c.run()
 	}
-	by.read(&c.Cell)
+	by.read(&c.Node)
 	return c.value
 }
 
 // Pin keeps the node for k up to date even without readers. Each Pin needs its own Unpin.
-func (f *Formula[K, V]) Pin(k K) {
-	c := f.cells[k]
+func (f *Collection[K, V]) Pin(k K) {
+	c := f.nodes[k]
 	if c == nil {
 		c = f.add(k)
 	}
@@ -196,22 +196,22 @@ func (f *Formula[K, V]) Pin(k K) {
 }
 
 // Unpin reverses one call to Pin.
-func (f *Formula[K, V]) Unpin(k K) {
-	if c := f.cells[k]; c != nil && c.pins > 0 {
+func (f *Collection[K, V]) Unpin(k K) {
+	if c := f.nodes[k]; c != nil && c.pins > 0 {
 		c.pins--
-		c.loosen()
+		c.markIfOrphaned()
 	}
 }
 
-func (f *Formula[K, V]) add(k K) *computed[V] {
-	c := &computed[V]{Cell: Cell{sheet: f.sheet, level: f.level, readers: readers{}}}
+func (f *Collection[K, V]) add(k K) *computed[V] {
+	c := &computed[V]{Node: Node{graph: f.graph, level: f.level, readers: readers{}}}
 	c.compute = func() bool {
 		before := c.value
-		c.value = f.compute(&c.Cell, k)
+		c.value = f.compute(&c.Node, k)
 		return !reflect.DeepEqual(before, c.value)
 	}
-	c.forget = func() { delete(f.cells, k) }
-	f.cells[k] = c
-	f.sheet.enqueue(&c.Cell)
+	c.forget = func() { delete(f.nodes, k) }
+	f.nodes[k] = c
+	f.graph.enqueue(&c.Node)
 	return c
 }

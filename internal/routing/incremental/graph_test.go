@@ -10,48 +10,48 @@ import (
 	"aether.io/aether/internal/routing/incremental"
 )
 
-// ledger is a test graph that groups rows by their first letter and sums each group.
-type ledger struct {
-	incremental.Sheet
-	rows   incremental.Input[string, int]
-	filed  incremental.Group[byte, string, int]
-	totals incremental.Output[byte, int]
-	row    *incremental.Formula[string, int]
-	sum    *incremental.Formula[byte, int]
-	ran    []string
+// sumGraph is a test graph that groups rows by their first letter and sums each group.
+type sumGraph struct {
+	incremental.Graph
+	rows    incremental.Input[string, int]
+	grouped incremental.Group[byte, string, int]
+	totals  incremental.Output[byte, int]
+	row     *incremental.Collection[string, int]
+	sum     *incremental.Collection[byte, int]
+	ran     []string
 }
 
-func newLedger() *ledger {
-	l := &ledger{}
-	l.row = incremental.NewFormula(&l.Sheet, func(c *incremental.Cell, k string) int {
+func newSumGraph() *sumGraph {
+	l := &sumGraph{}
+	l.row = incremental.NewCollection(&l.Graph, func(c *incremental.Node, k string) int {
 		l.ran = append(l.ran, "row "+k)
-		v, there := l.rows.Get(c, k)
-		if there {
-			l.filed.Put(c, k[0], k, v/10)
+		v, exists := l.rows.Get(c, k)
+		if exists {
+			l.grouped.Put(c, k[0], k, v/10)
 		}
 		return v
 	})
-	l.sum = incremental.NewFormula(&l.Sheet, func(c *incremental.Cell, k byte) int {
+	l.sum = incremental.NewCollection(&l.Graph, func(c *incremental.Node, k byte) int {
 		l.ran = append(l.ran, "sum "+string(k))
 		total := 0
-		for _, v := range l.filed.All(c, k) {
+		for _, v := range l.grouped.All(c, k) {
 			total += v
 		}
 		l.totals.Put(c, k, total)
 		return total
 	})
-	l.filed.Want(l.sum)
+	l.grouped.PinKeys(l.sum)
 	return l
 }
 
-func (l *ledger) set(k string, v int) { l.rows.Set(k, v) }
+func (l *sumGraph) set(k string, v int) { l.rows.Set(k, v) }
 
-func (l *ledger) settle() (ran []string, totals map[string]int, gone []string) {
+func (l *sumGraph) settle() (ran []string, totals map[string]int, gone []string) {
 	l.ran = nil
-	l.Settle()
+	l.Recompute()
 	totals = map[string]int{}
 	for _, c := range l.totals.Drain() {
-		if c.Gone {
+		if c.Deleted {
 			gone = append(gone, string(c.Key))
 		} else {
 			totals[string(c.Key)] = c.Value
@@ -61,7 +61,7 @@ func (l *ledger) settle() (ran []string, totals map[string]int, gone []string) {
 }
 
 func TestOnlyAffectedNodesAreRecomputed(t *testing.T) {
-	l := newLedger()
+	l := newSumGraph()
 	for _, k := range []string{"a1", "a2", "b1"} {
 		l.set(k, 10)
 		l.row.Pin(k)
@@ -100,7 +100,7 @@ func TestOnlyAffectedNodesAreRecomputed(t *testing.T) {
 }
 
 func TestAnAbsentValueIsADependency(t *testing.T) {
-	l := newLedger()
+	l := newSumGraph()
 	l.row.Pin("a1")
 	if _, totals, _ := l.settle(); len(totals) > 0 {
 		t.Fatalf("totals %v of nothing", totals)
@@ -112,12 +112,12 @@ func TestAnAbsentValueIsADependency(t *testing.T) {
 }
 
 func TestRestoredValueIsNotAChange(t *testing.T) {
-	l := newLedger()
+	l := newSumGraph()
 	l.set("a1", 50)
 	l.row.Pin("a1")
 	l.settle()
 	l.rows.Delete("a1")
-	l.Settle()
+	l.Recompute()
 	l.set("a1", 50)
 	if _, totals, gone := l.settle(); len(totals) > 0 || len(gone) > 0 {
 		t.Errorf("published %v, gone %v", totals, gone)
@@ -125,15 +125,15 @@ func TestRestoredValueIsNotAChange(t *testing.T) {
 }
 
 func TestReadingUpwardPanics(t *testing.T) {
-	var s incremental.Sheet
-	var upper *incremental.Formula[int, int]
-	lower := incremental.NewFormula(&s, func(c *incremental.Cell, k int) int { return upper.Get(c, k) })
-	upper = incremental.NewFormula(&s, func(*incremental.Cell, int) int { return 1 })
+	var s incremental.Graph
+	var upper *incremental.Collection[int, int]
+	lower := incremental.NewCollection(&s, func(c *incremental.Node, k int) int { return upper.Get(c, k) })
+	upper = incremental.NewCollection(&s, func(*incremental.Node, int) int { return 1 })
 	lower.Pin(1)
 	defer func() {
 		if recover() == nil {
 			t.Error("no panic")
 		}
 	}()
-	s.Settle()
+	s.Recompute()
 }

@@ -2,101 +2,101 @@ package incremental
 
 import "aether.io/aether/internal/routing/quota"
 
-// Ledger connects one quota tracker per key to the graph. A reader is invalidated only when its own
+// Quota connects one quota tracker per key to the graph. A reader is invalidated only when its own
 // member is updated, or gains or loses its grant.
-type Ledger[G, M, I comparable] struct {
-	bound    int64
+type Quota[G, M, I comparable] struct {
+	limit    int64
 	cost     func(I) int64
 	compare  func(a, b M) int
-	accounts map[G]*account[M, I]
+	trackers map[G]*tracker[M, I]
 }
 
-type account[M, I comparable] struct {
-	*quota.Account[M, I]
-	owners  map[M]*Cell
-	answers map[M]*answer
-	drop    func()
+type tracker[M, I comparable] struct {
+	*quota.Tracker[M, I]
+	owners map[M]*Node
+	grants map[M]*grant
+	drop   func()
 }
 
-// answer tracks the nodes that depend on whether one member's request is granted.
-type answer struct {
+// grant tracks the nodes that depend on whether one member's request is granted.
+type grant struct {
 	readers
-	tidy func()
+	dropIfUnused func()
 }
 
-func (n *answer) join(c *Cell) { n.readers[c] = struct{}{} }
+func (n *grant) addReader(c *Node) { n.readers[c] = struct{}{} }
 
-func (n *answer) leave(c *Cell) {
+func (n *grant) removeReader(c *Node) {
 	delete(n.readers, c)
-	n.tidy()
+	n.dropIfUnused()
 }
 
-// NewLedger returns an empty Quota. The limit applies to each key separately.
-func NewLedger[G, M, I comparable](bound int64, cost func(I) int64, compare func(a, b M) int) *Ledger[G, M, I] {
-	return &Ledger[G, M, I]{bound: bound, cost: cost, compare: compare, accounts: map[G]*account[M, I]{}}
+// NewQuota returns an empty Quota. The limit applies to each key separately.
+func NewQuota[G, M, I comparable](limit int64, cost func(I) int64, compare func(a, b M) int) *Quota[G, M, I] {
+	return &Quota[G, M, I]{limit: limit, cost: cost, compare: compare, trackers: map[G]*tracker[M, I]{}}
 }
 
-func (l *Ledger[G, M, I]) account(k G) *account[M, I] {
-	a := l.accounts[k]
+func (l *Quota[G, M, I]) tracker(k G) *tracker[M, I] {
+	a := l.trackers[k]
 	if a == nil {
-		a = &account[M, I]{
-			Account: quota.New[M, I](l.bound, l.cost, l.compare),
-			owners:  map[M]*Cell{}, answers: map[M]*answer{},
-			drop: func() { delete(l.accounts, k) },
+		a = &tracker[M, I]{
+			Tracker: quota.New[M, I](l.limit, l.cost, l.compare),
+			owners:  map[M]*Node{}, grants: map[M]*grant{},
+			drop: func() { delete(l.trackers, k) },
 		}
-		l.accounts[k] = a
+		l.trackers[k] = a
 	}
 	return a
 }
 
-func (a *account[M, I]) tidy() {
-	if a.Len() == 0 && len(a.answers) == 0 {
+func (a *tracker[M, I]) dropIfUnused() {
+	if a.Len() == 0 && len(a.grants) == 0 {
 		a.drop()
 	}
 }
 
-func (a *account[M, I]) tell(m M, others []M) {
+func (a *tracker[M, I]) invalidate(m M, others []M) {
 	for _, o := range append(others, m) {
-		if n := a.answers[o]; n != nil {
-			n.touch()
+		if n := a.grants[o]; n != nil {
+			n.invalidate()
 		}
 	}
 }
 
 // Put requests quota for m under key k until the node is removed or recomputed without this call.
-func (l *Ledger[G, M, I]) Put(by *Cell, k G, m M, b quota.Bid[I]) {
+func (l *Quota[G, M, I]) Put(by *Node, k G, m M, b quota.Request[I]) {
 	type where struct {
-		in *Ledger[G, M, I]
+		in *Quota[G, M, I]
 		k  G
 		m  M
 	}
-	a := l.account(k)
+	a := l.tracker(k)
 	by.puts[where{l, k, m}] = func() {
 		if a.owners[m] != by {
 			return
 		}
 		delete(a.owners, m)
-		a.tell(m, a.Remove(m))
-		a.tidy()
+		a.invalidate(m, a.Remove(m))
+		a.dropIfUnused()
 	}
 	a.owners[m] = by
-	a.tell(m, a.Account.Put(m, b))
+	a.invalidate(m, a.Tracker.Put(m, b))
 }
 
 // Get reports whether m's request under key k is granted, and returns its cost without sharing.
-func (l *Ledger[G, M, I]) Get(by *Cell, k G, m M) (has bool, alone int64) {
-	a := l.account(k)
-	n := a.answers[m]
+func (l *Quota[G, M, I]) Get(by *Node, k G, m M) (has bool, alone int64) {
+	a := l.tracker(k)
+	n := a.grants[m]
 	if n == nil {
-		n = &answer{readers: readers{}}
-		n.tidy = func() {
+		n = &grant{readers: readers{}}
+		n.dropIfUnused = func() {
 			if len(n.readers) == 0 {
-				delete(a.answers, m)
-				a.tidy()
+				delete(a.grants, m)
+				a.dropIfUnused()
 			}
 		}
-		a.answers[m] = n
+		a.grants[m] = n
 	}
 	by.read(n)
-	return a.Has(m), a.Alone(m)
+	return a.Granted(m), a.UnsharedCost(m)
 }

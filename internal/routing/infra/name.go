@@ -34,7 +34,7 @@ func DeploymentName(gw key.Name, class string) string {
 	if name := Account(gw, class); len(name) <= maxDeploymentName {
 		return name
 	}
-	return Cut(Account(gw, class), gw.Name+"/"+class, maxDeploymentName)
+	return truncateWithHash(Account(gw, class), gw.Name+"/"+class, maxDeploymentName)
 }
 
 // Account returns the ServiceAccount name of a Gateway's dedicated proxies. It is part of their
@@ -51,7 +51,7 @@ func serviceName(name, whole string) string {
 	if like[0] < 'a' { // a Service name must not start with a digit
 		like = "ns-" + like
 	}
-	return Cut(like, whole, maxServiceName)
+	return truncateWithHash(like, whole, maxServiceName)
 }
 
 // Label shortens an object name, if needed, to fit in a label value.
@@ -59,11 +59,11 @@ func Label(name string) string {
 	if len(name) <= maxLabelValue {
 		return name
 	}
-	return Cut(name, name, maxLabelValue)
+	return truncateWithHash(name, name, maxLabelValue)
 }
 
-// Cut returns a prefix of name followed by a hash of whole, in at most limit characters.
-func Cut(name, whole string, limit int) string {
+// truncateWithHash returns a prefix of name followed by a hash of whole, in at most limit characters.
+func truncateWithHash(name, whole string, limit int) string {
 	sum := sha256.Sum256([]byte(whole))
 	hash := "-" + hex.EncodeToString(sum[:5])
 	return strings.TrimRight(name[:min(len(name), limit-len(hash))], "-.") + hash

@@ -1,8 +1,8 @@
-// Package infra says what is wanted in front of a Gateway: a Service that maps its ports to
-// internal ones and has its addresses and, behind it, the shared proxies or proxies of its
-// own. The Service is the record of ports and addresses, of how the Gateway was served
-// last, and of how far a change between shared and dedicated proxies has come: this
-// package names and reads it. Who makes it is package provision.
+// Package infra describes the infrastructure of a Gateway: a Service that maps listener ports to
+// internal ports, and optionally dedicated proxies. Package provision creates those objects.
+//
+// The Service also persists the Gateway's ports, addresses, last known good parameters and progress in
+// a migration between shared and dedicated proxies. This package names and reads it.
 package infra
 
 import (

@@ -12,7 +12,7 @@ import (
 // State is the data stored in a Gateway's Service. It is zero if the Service is missing or belongs to
 // something else.
 type State struct {
-	There      bool
+	Exists     bool
 	Ports      map[uint32]uint32 // internal port by listener port
 	Addresses  []string          // empty until assigned
 	Superseded bool              // the Gateway's other Service is active
@@ -26,7 +26,7 @@ func Read(s *corev1.Service, gw key.Name) State {
 		return State{}
 	}
 	return State{
-		There: true, Ports: Ports(s), Addresses: Addresses(s),
+		Exists: true, Ports: Ports(s), Addresses: Addresses(s),
 		Superseded: s.Annotations[SupersededAnnotation] != "", Retired: s.Annotations[RetiredAnnotation] != "",
 		Parameters: s.Annotations[ParametersAnnotation],
 	}

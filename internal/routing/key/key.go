@@ -16,8 +16,8 @@ import (
 // Name is the namespace and name of an object whose kind is known from context.
 type Name struct{ Namespace, Name string }
 
-// In resolves a reference with an optional namespace, which defaults to own.
-func In[N, M ~string](own string, other *N, named M) Name {
+// Resolve resolves a reference with an optional namespace, which defaults to own.
+func Resolve[N, M ~string](own string, other *N, named M) Name {
 	if other != nil && *other != "" {
 		own = string(*other)
 	}
@@ -126,8 +126,8 @@ func (s Service) Base() Service { return Service{Service: s.Service, Port: s.Por
 // Compare orders by the cluster's name.
 func (s Service) Compare(o Service) int { return cmp.Compare(s.Cluster(), o.Cluster()) }
 
-// Placed qualifies a key with the scope of the proxies that receive it.
-type Placed[K comparable] struct {
+// Scoped qualifies a key with the scope of the proxies that receive it.
+type Scoped[K comparable] struct {
 	Scope scope.Scope
 	Of    K
 }

@@ -36,13 +36,13 @@ type Target struct {
 // Index finds the policy of one kind that applies to a target.
 type Index struct {
 	attached incremental.Group[Target, key.Name, int64] // creation time of each policy
-	winner   *incremental.Formula[Target, key.Name]
+	winner   *incremental.Collection[Target, key.Name]
 }
 
 // NewIndex adds an index to a graph. Add it after the collection that calls [Index.Attach].
-func NewIndex(s *incremental.Sheet) *Index {
+func NewIndex(s *incremental.Graph) *Index {
 	x := &Index{}
-	x.winner = incremental.NewFormula(s, func(c *incremental.Cell, t Target) key.Name {
+	x.winner = incremental.NewCollection(s, func(c *incremental.Node, t Target) key.Name {
 		return key.Oldest(x.attached.All(c, t))
 	})
 	return x
@@ -50,16 +50,16 @@ func NewIndex(s *incremental.Sheet) *Index {
 
 // Attach records that a policy, created at the given Unix time, names a target. Attach invalid
 // policies too: otherwise a newer policy, or no policy, would silently take their place.
-func (x *Index) Attach(c *incremental.Cell, t Target, name key.Name, created int64) {
+func (x *Index) Attach(c *incremental.Node, t Target, name key.Name, created int64) {
 	x.attached.Put(c, t, name, created)
 }
 
 // Winner returns the oldest policy that names exactly this target, or the zero name.
-func (x *Index) Winner(c *incremental.Cell, t Target) key.Name { return x.winner.Get(c, t) }
+func (x *Index) Winner(c *incremental.Node, t Target) key.Name { return x.winner.Get(c, t) }
 
 // Effective returns the policy that applies to a target, or the zero name. A section without a
 // policy of its own inherits the policy of the whole object.
-func (x *Index) Effective(c *incremental.Cell, t Target) key.Name {
+func (x *Index) Effective(c *incremental.Node, t Target) key.Name {
 	if n := x.Winner(c, t); n != (key.Name{}) {
 		return n
 	}

@@ -30,14 +30,14 @@ type Result struct {
 type Ancestors struct {
 	controller string
 	// created shields policy status from all changes to a Gateway except its creation time.
-	created  *incremental.Formula[key.Name, int64]
+	created  *incremental.Collection[key.Name, int64]
 	unlisted incremental.Group[key.Name, object.Key, struct{}] // by Gateway
 }
 
 // NewAncestors adds the collections for policy status to a graph.
-func NewAncestors(s *incremental.Sheet, entries *store.Entries, controller string) *Ancestors {
-	return &Ancestors{controller: controller, created: incremental.NewFormula(s, func(c *incremental.Cell, n key.Name) int64 {
-		if o, _, exists := store.See[*gatewayv1.Gateway](entries, c, n.Object(object.Gateway)); exists {
+func NewAncestors(s *incremental.Graph, entries *store.Entries, controller string) *Ancestors {
+	return &Ancestors{controller: controller, created: incremental.NewCollection(s, func(c *incremental.Node, n key.Name) int64 {
+		if o, _, exists := store.Lookup[*gatewayv1.Gateway](entries, c, n.Object(object.Gateway)); exists {
 			return o.CreationTimestamp.Unix()
 		}
 		return 0
@@ -45,13 +45,13 @@ func NewAncestors(s *incremental.Sheet, entries *store.Entries, controller strin
 }
 
 // Unlisted returns the policies that affect a Gateway but cannot list it within [MaxAncestors].
-func (a *Ancestors) Unlisted(c *incremental.Cell, gw key.Name) []object.Key {
+func (a *Ancestors) Unlisted(c *incremental.Node, gw key.Name) []object.Key {
 	return key.Sorted(a.unlisted.All(c, gw), object.Key.Compare)
 }
 
 // Status returns the status of a policy. It lists the oldest Gateways first, so that a new
 // Gateway never displaces a listed one.
-func (a *Ancestors) Status(c *incremental.Cell, k object.Key, r Result) *gatewayv1.PolicyStatus {
+func (a *Ancestors) Status(c *incremental.Node, k object.Key, r Result) *gatewayv1.PolicyStatus {
 	gateways := key.Sorted(r.Gateways, func(x, y key.Name) int {
 		return cmp.Or(cmp.Compare(a.created.Get(c, x), a.created.Get(c, y)), x.Compare(y))
 	})
@@ -72,9 +72,9 @@ func (a *Ancestors) Status(c *incremental.Cell, k object.Key, r Result) *gateway
 				Name:      gatewayv1.ObjectName(gw.Name),
 			},
 			ControllerName: gatewayv1.GatewayController(a.controller),
-			Conditions: condition.Of(r.Generation,
-				condition.Unless(r.Rejected, gatewayv1.PolicyConditionAccepted, gatewayv1.PolicyReasonAccepted, r.Message),
-				condition.Unless(r.Refs, gatewayv1.BackendTLSPolicyConditionResolvedRefs, gatewayv1.BackendTLSPolicyReasonResolvedRefs, "every reference is resolved"),
+			Conditions: condition.WithGeneration(r.Generation,
+				condition.TrueUnless(r.Rejected, gatewayv1.PolicyConditionAccepted, gatewayv1.PolicyReasonAccepted, r.Message),
+				condition.TrueUnless(r.Refs, gatewayv1.BackendTLSPolicyConditionResolvedRefs, gatewayv1.BackendTLSPolicyReasonResolvedRefs, "every reference is resolved"),
 			),
 		})
 	}

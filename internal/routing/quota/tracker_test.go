@@ -10,15 +10,15 @@ import (
 	"aether.io/aether/internal/routing/quota"
 )
 
-const bound = 100
+const limit = 100
 
 // cost gives each item a different cost.
 func cost(item string) int64 { return 3 + 2*int64(item[0]-'0') }
 
-type bids map[int]quota.Bid[string]
+type requests map[int]quota.Request[string]
 
-// have is a simple reference implementation that returns the granted members.
-func (b bids) have() map[int]bool {
+// granted is a simple reference implementation that returns the granted members.
+func (b requests) granted() map[int]bool {
 	out, paid, sum, full := map[int]bool{}, map[string]bool{}, int64(0), false
 	members := make([]int, 0, len(b))
 	for m := range b {
@@ -30,7 +30,7 @@ func (b bids) have() map[int]bool {
 		for _, i := range b[m].Items {
 			alone += cost(i)
 		}
-		if alone > bound {
+		if alone > limit {
 			continue
 		}
 		sum += b[m].Own
@@ -40,7 +40,7 @@ func (b bids) have() map[int]bool {
 				sum += cost(i)
 			}
 		}
-		full = full || sum > bound
+		full = full || sum > limit
 		out[m] = !full
 	}
 	return out
@@ -49,17 +49,17 @@ func (b bids) have() map[int]bool {
 func TestTrackerAgreesWithReferenceImplementation(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 1))
-		a, want := quota.New[int, string](bound, cost, cmp.Compare[int]), bids{}
+		a, want := quota.New[int, string](limit, cost, cmp.Compare[int]), requests{}
 		for step := range 400 {
-			m, before := r.IntN(20), want.have()
-			var told []int
+			m, before := r.IntN(20), want.granted()
+			var changed []int
 			if r.IntN(3) == 0 {
 				delete(want, m)
-				told = a.Remove(m)
+				changed = a.Remove(m)
 			} else {
-				b := quota.Bid[string]{Age: int64(r.IntN(8)), Own: int64(r.IntN(25))}
+				b := quota.Request[string]{Age: int64(r.IntN(8)), Own: int64(r.IntN(25))}
 				if r.IntN(10) == 0 {
-					b.Own = bound + 1
+					b.Own = limit + 1
 				}
 				for i := range 4 {
 					if r.IntN(3) == 0 {
@@ -67,21 +67,21 @@ func TestTrackerAgreesWithReferenceImplementation(t *testing.T) {
 					}
 				}
 				want[m] = b
-				told = a.Put(m, b)
+				changed = a.Put(m, b)
 			}
-			after := want.have()
+			after := want.granted()
 			var differ []int
 			for o := range 20 {
-				if a.Has(o) != after[o] {
-					t.Fatalf("seed %d, step %d: %d has: %t, want %t", seed, step, o, a.Has(o), after[o])
+				if a.Granted(o) != after[o] {
+					t.Fatalf("seed %d, step %d: %d has: %t, want %t", seed, step, o, a.Granted(o), after[o])
 				}
 				if o != m && before[o] != after[o] {
 					differ = append(differ, o)
 				}
 			}
-			slices.Sort(told)
-			if !slices.Equal(told, differ) {
-				t.Fatalf("seed %d, step %d: changed members = %v, want %v", seed, step, told, differ)
+			slices.Sort(changed)
+			if !slices.Equal(changed, differ) {
+				t.Fatalf("seed %d, step %d: changed members = %v, want %v", seed, step, changed, differ)
 			}
 			if a.Len() != len(want) {
 				t.Fatalf("seed %d, step %d: %d members, want %d", seed, step, a.Len(), len(want))
@@ -95,12 +95,12 @@ func TestTheCostIsLogarithmic(t *testing.T) {
 	compared := 0
 	a := quota.New[int, string](1<<40, cost, func(x, y int) int { compared++; return cmp.Compare(x, y) })
 	for m := range 10_000 {
-		a.Put(m, quota.Bid[string]{Own: 1, Items: []string{"1 for all"}})
+		a.Put(m, quota.Request[string]{Own: 1, Items: []string{"1 for all"}})
 	}
 	compared = 0
-	a.Put(5_000, quota.Bid[string]{Own: 2, Items: []string{"1 for all"}})
-	a.Put(0, quota.Bid[string]{Own: 2}) // member 0 was charged for the shared item
-	if !a.Has(5_000) || compared > 1_000 {
+	a.Put(5_000, quota.Request[string]{Own: 2, Items: []string{"1 for all"}})
+	a.Put(0, quota.Request[string]{Own: 2}) // member 0 was charged for the shared item
+	if !a.Granted(5_000) || compared > 1_000 {
 		t.Errorf("%d comparisons", compared)
 	}
 }

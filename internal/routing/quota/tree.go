@@ -9,9 +9,9 @@ type tree[M comparable] struct {
 }
 
 type node[M comparable] struct {
-	at          place[M]
+	at          position[M]
 	weight, sum int64
-	rank        uint64 // heap priority; lower than the parent's
+	priority    uint64 // heap priority; lower than the parent's
 	left, right *node[M]
 }
 
@@ -25,25 +25,25 @@ func (n *node[M]) total() int64 {
 func (n *node[M]) count() { n.sum = n.weight + n.left.total() + n.right.total() }
 
 // add adds weight to a position, inserting the position if needed.
-func (t *tree[M]) add(at place[M], weight int64) { t.root = t.insert(t.root, at, weight) }
+func (t *tree[M]) add(at position[M], weight int64) { t.root = t.insert(t.root, at, weight) }
 
-func (t *tree[M]) insert(n *node[M], at place[M], weight int64) *node[M] {
+func (t *tree[M]) insert(n *node[M], at position[M], weight int64) *node[M] {
 	if n == nil {
-		return &node[M]{at: at, weight: weight, sum: weight, rank: t.next()}
+		return &node[M]{at: at, weight: weight, sum: weight, priority: t.next()}
 	}
 	switch c := t.order(at, n.at); {
 	case c == 0:
 		n.weight += weight
 	case c < 0:
 		n.left = t.insert(n.left, at, weight)
-		if l := n.left; l.rank > n.rank {
+		if l := n.left; l.priority > n.priority {
 			n.left, l.right = l.right, n
 			n.count()
 			n = l
 		}
 	default:
 		n.right = t.insert(n.right, at, weight)
-		if r := n.right; r.rank > n.rank {
+		if r := n.right; r.priority > n.priority {
 			n.right, r.left = r.left, n
 			n.count()
 			n = r
@@ -63,9 +63,9 @@ func (t *tree[M]) next() uint64 {
 }
 
 // remove deletes a position and its weight.
-func (t *tree[M]) remove(at place[M]) { t.root = t.cut(t.root, at) }
+func (t *tree[M]) remove(at position[M]) { t.root = t.removeFrom(t.root, at) }
 
-func (t *tree[M]) cut(n *node[M], at place[M]) *node[M] {
+func (t *tree[M]) removeFrom(n *node[M], at position[M]) *node[M] {
 	if n == nil {
 		return nil
 	}
@@ -73,9 +73,9 @@ func (t *tree[M]) cut(n *node[M], at place[M]) *node[M] {
 	case c == 0:
 		return join(n.left, n.right)
 	case c < 0:
-		n.left = t.cut(n.left, at)
+		n.left = t.removeFrom(n.left, at)
 	default:
-		n.right = t.cut(n.right, at)
+		n.right = t.removeFrom(n.right, at)
 	}
 	n.count()
 	return n
@@ -88,7 +88,7 @@ func join[M comparable](a, b *node[M]) *node[M] {
 		return b
 	case b == nil:
 		return a
-	case a.rank > b.rank:
+	case a.priority > b.priority:
 		a.right = join(a.right, b)
 		a.count()
 		return a
@@ -98,12 +98,12 @@ func join[M comparable](a, b *node[M]) *node[M] {
 	return b
 }
 
-// over returns the first node whose prefix sum exceeds the limit, or nil.
-func (t *tree[M]) over(bound int64) *node[M] {
+// firstOver returns the first node whose prefix sum exceeds the limit, or nil.
+func (t *tree[M]) firstOver(limit int64) *node[M] {
 	var found *node[M]
 	var before int64
 	for n := t.root; n != nil; {
-		if with := before + n.left.total() + n.weight; with > bound {
+		if with := before + n.left.total() + n.weight; with > limit {
 			found, n = n, n.left
 		} else {
 			before, n = with, n.right
@@ -121,11 +121,11 @@ func (t *tree[M]) first() *node[M] {
 }
 
 // between visits the members in [from, to). A nil to means no upper bound.
-func (t *tree[M]) between(from place[M], to *place[M], visit func(M)) {
+func (t *tree[M]) between(from position[M], to *position[M], visit func(M)) {
 	t.walk(t.root, from, to, visit)
 }
 
-func (t *tree[M]) walk(n *node[M], from place[M], to *place[M], visit func(M)) {
+func (t *tree[M]) walk(n *node[M], from position[M], to *position[M], visit func(M)) {
 	if n == nil {
 		return
 	}

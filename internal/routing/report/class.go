@@ -18,7 +18,7 @@ func GatewayClass(generation int64, invalid string, supportedFeatures []gatewayv
 	// Objects are validated against the CRD version built into this binary.
 	supported := condition.True(gatewayv1.GatewayClassConditionStatusSupportedVersion, gatewayv1.GatewayClassReasonSupportedVersion, "Gateway API "+consts.BundleVersion)
 	return &gatewayv1.GatewayClassStatus{
-		Conditions:        condition.Of(generation, accepted, supported),
+		Conditions:        condition.WithGeneration(generation, accepted, supported),
 		SupportedFeatures: supportedFeatures,
 	}
 }

@@ -18,12 +18,12 @@ import (
 // Gateway holds the inputs for a Gateway's status.
 type Gateway struct {
 	gateway.Gateway
-	Held     bool              // the status writer adds the quarantine details
-	Client   condition.Problem // problem with the backend client certificate
-	Sections []Section         // the Gateway's own listeners, in spec order
-	Sets     int               // number of attached ListenerSets
-	Unlisted []object.Key      // policies whose status.ancestors is too full to list the Gateway
-	Served   bool              // at least one listener is published to proxies
+	Quarantined bool              // the status writer adds the quarantine details
+	Client      condition.Problem // problem with the backend client certificate
+	Sections    []Section         // the Gateway's own listeners, in spec order
+	Sets        int               // number of attached ListenerSets
+	Unlisted    []object.Key      // policies whose status.ancestors is too full to list the Gateway
+	Served      bool              // at least one listener is published to proxies
 }
 
 // Section holds the inputs for a listener's status.
@@ -40,14 +40,14 @@ type Section struct {
 func (g Gateway) Status() *gatewayv1.GatewayStatus {
 	value := &gatewayv1.GatewayStatus{Addresses: addresses(g.Addresses), AttachedListenerSets: new(int32(g.Sets))}
 	for _, s := range g.Sections {
-		value.Listeners = append(value.Listeners, s.status(g.Generation, g.Held))
+		value.Listeners = append(value.Listeners, s.status(g.Generation, g.Quarantined))
 	}
 	list := []metav1.Condition{g.accepted(), g.programmed(), g.resolved()}
 	if g.Insecure() {
 		list = append(list, condition.True(gatewayv1.GatewayConditionInsecureFrontendValidationMode, gatewayv1.GatewayReasonConfigurationChanged,
 			"clients are accepted even without a valid certificate"))
 	}
-	value.Conditions = condition.Of(g.Generation, list...)
+	value.Conditions = condition.WithGeneration(g.Generation, list...)
 	return value
 }
 
@@ -69,7 +69,7 @@ func addresses(published []string) []gatewayv1.GatewayStatusAddress {
 // accepted returns the Accepted condition. One valid listener suffices, even if it comes from a
 // ListenerSet. The message names the invalid listeners.
 func (g Gateway) accepted() metav1.Condition {
-	notes := slices.Clone(g.Idle)
+	notes := slices.Clone(g.Warnings)
 	if len(g.Unlisted) > 0 {
 		notes = append(notes, fmt.Sprintf("%s apply to this Gateway, but cannot list it because their status.ancestors is full", policies(g.Unlisted)))
 	}
@@ -79,20 +79,20 @@ func (g Gateway) accepted() metav1.Condition {
 	listeners := fmt.Sprintf("invalid listeners: %s; accepted: %s", cmp.Or(bad, "none"), cmp.Or(good, "none"))
 	switch {
 	case !g.Rejected.IsZero() && g.Rejected.Reason != string(invalid):
-		return condition.False(kind, g.Rejected.Reason, g.standing(g.Rejected.Message))
+		return condition.False(kind, g.Rejected.Reason, g.withLastGoodNote(g.Rejected.Message))
 	case bad == "":
-		return condition.True(kind, gatewayv1.GatewayReasonAccepted, noting("every listener is valid", notes))
+		return condition.True(kind, gatewayv1.GatewayReasonAccepted, withNotes("every listener is valid", notes))
 	case good == "" && g.Sets == 0:
 		return condition.False(kind, invalid, listeners)
 	case good == "":
 		listeners += fmt.Sprintf("; accepted ListenerSets: %d", g.Sets)
 	}
-	return condition.True(kind, invalid, noting(listeners, notes))
+	return condition.True(kind, invalid, withNotes(listeners, notes))
 }
 
-// standing extends an error message if the Gateway is served with last known good parameters.
-func (g Gateway) standing(message string) string {
-	if !g.Stands {
+// withLastGoodNote extends an error message if the Gateway is served with last known good parameters.
+func (g Gateway) withLastGoodNote(message string) string {
+	if !g.UsesLastGood {
 		return message
 	}
 	return message + "; the Gateway is still served with its last known good parameters"
@@ -117,8 +117,8 @@ func policies(list []object.Key) string {
 	return "policies " + Abbreviate(names)
 }
 
-// noting appends notes to a message. Package analyze splits them off at the first "; ".
-func noting(message string, notes []string) string {
+// withNotes appends notes to a message. Package analyze splits them off at the first "; ".
+func withNotes(message string, notes []string) string {
 	return strings.Join(slices.Concat([]string{message}, notes), "; ")
 }
 
@@ -127,12 +127,12 @@ func (g Gateway) programmed() metav1.Condition {
 	kind := gatewayv1.GatewayConditionProgrammed
 	switch {
 	case !g.Rejected.IsZero():
-		return condition.False(kind, gatewayv1.GatewayReasonInvalid, g.standing("the Gateway is not accepted"))
+		return condition.False(kind, gatewayv1.GatewayReasonInvalid, g.withLastGoodNote("the Gateway is not accepted"))
 	case !g.Unusable.IsZero():
 		return condition.False(kind, g.Unusable.Reason, g.Unusable.Message)
 	case !g.Unreachable.IsZero():
 		return condition.False(kind, g.Unreachable.Reason, g.Unreachable.Message)
-	case !g.Held && !g.Served:
+	case !g.Quarantined && !g.Served:
 		return condition.False(kind, gatewayv1.GatewayReasonInvalid, "no listener can be programmed")
 	}
 	return condition.Unknown(kind, gatewayv1.GatewayReasonPending)
@@ -162,13 +162,13 @@ func named(sections []Section, is func(Section) bool) string {
 
 func (s Section) status(generation int64, held bool) gatewayv1.ListenerStatus {
 	valid := "the listener is valid"
-	if s.Crowded {
-		valid += fmt.Sprintf("; its port has more than %d HTTPS listeners, so a request for another listener's hostname gets 404 instead of 421", gateway.MaxMutual)
+	if s.OverMisdirectionLimit {
+		valid += fmt.Sprintf("; its port has more than %d HTTPS listeners, so a request for another listener's hostname gets 404 instead of 421", gateway.MisdirectionLimit)
 	}
 	list := []metav1.Condition{
-		condition.Unless(s.Rejected, gatewayv1.ListenerConditionAccepted, gatewayv1.ListenerReasonAccepted, valid),
+		condition.TrueUnless(s.Rejected, gatewayv1.ListenerConditionAccepted, gatewayv1.ListenerReasonAccepted, valid),
 		s.programmed(held),
-		condition.Unless(s.Refs, gatewayv1.ListenerConditionResolvedRefs, gatewayv1.ListenerReasonResolvedRefs, "every reference is resolved"),
+		condition.TrueUnless(s.Refs, gatewayv1.ListenerConditionResolvedRefs, gatewayv1.ListenerReasonResolvedRefs, "every reference is resolved"),
 	}
 	if s.Conflict {
 		list = append(list, condition.True(gatewayv1.ListenerConditionConflicted, s.Rejected.Reason, s.Rejected.Message))
@@ -182,7 +182,7 @@ func (s Section) status(generation int64, held bool) gatewayv1.ListenerStatus {
 		Name:           gatewayv1.SectionName(s.Name),
 		SupportedKinds: s.Kinds,
 		AttachedRoutes: int32(s.Attached),
-		Conditions:     condition.Of(generation, list...),
+		Conditions:     condition.WithGeneration(generation, list...),
 	}
 }
 

@@ -19,14 +19,14 @@ func MeshConfig(o *configv1.MeshConfig, generation int64, e meshconfig.Effective
 	}
 	return &configv1.MeshConfigStatus{
 		ObservedGeneration: generation,
-		Conditions:         condition.Of(generation, unknown),
+		Conditions:         condition.WithGeneration(generation, unknown),
 		Effective:          e.Status(),
 	}
 }
 
-// Refused returns the status of an invalid MeshConfig, and a message that names the settings in effect
+// RejectedMeshConfig returns the status of an invalid MeshConfig, and a message that names the settings in effect
 // instead. o is the last known good version, or nil.
-func Refused(o *configv1.MeshConfig, generation int64, e meshconfig.Effective, why string) (status *configv1.MeshConfigStatus, reason string) {
+func RejectedMeshConfig(o *configv1.MeshConfig, generation int64, e meshconfig.Effective, why string) (status *configv1.MeshConfigStatus, reason string) {
 	instead := "the inherited settings are in effect"
 	if o != nil {
 		instead = fmt.Sprintf("generation %d stays in effect", o.Generation)

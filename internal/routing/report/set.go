@@ -13,34 +13,36 @@ import (
 // parentNotProgrammed is a reason that the Gateway API documents without defining a constant.
 const parentNotProgrammed = "ParentNotProgrammed"
 
-// Set holds the inputs for a ListenerSet's status.
-type Set struct {
-	Generation int64
-	Held       bool              // the status writer adds the quarantine details
-	Allowed    bool              // the Gateway allows the ListenerSet
-	Parent     condition.Problem // why the Gateway is not accepted
-	Unusable   condition.Problem // why the Gateway can never be programmed
-	Sections   []Section         // the ListenerSet's listeners, in spec order
+// ListenerSet holds the inputs for a ListenerSet's status.
+type ListenerSet struct {
+	Generation  int64
+	Quarantined bool              // the status writer adds the quarantine details
+	Allowed     bool              // the Gateway allows the ListenerSet
+	Parent      condition.Problem // why the Gateway is not accepted
+	Unusable    condition.Problem // why the Gateway can never be programmed
+	Sections    []Section         // the ListenerSet's listeners, in spec order
 }
 
 // Accepted reports whether the ListenerSet counts as attached to its Gateway.
-func (s Set) Accepted() bool {
-	return s.Allowed && s.Parent.IsZero() && (s.Held || slices.ContainsFunc(s.Sections, s.good))
+func (s ListenerSet) Accepted() bool {
+	return s.Allowed && s.Parent.IsZero() && (s.Quarantined || slices.ContainsFunc(s.Sections, s.good))
 }
 
 // good reports whether a listener is usable. A valid listener without a certificate is not.
-func (s Set) good(l Section) bool { return l.Rejected.IsZero() && (l.Served || !s.Unusable.IsZero()) }
+func (s ListenerSet) good(l Section) bool {
+	return l.Rejected.IsZero() && (l.Served || !s.Unusable.IsZero())
+}
 
 // Status returns the ListenerSet's status, which covers only its own listeners.
-func (s Set) Status() *gatewayv1.ListenerSetStatus {
-	value := &gatewayv1.ListenerSetStatus{Conditions: condition.Of(s.Generation, s.accepted(), s.programmed())}
+func (s ListenerSet) Status() *gatewayv1.ListenerSetStatus {
+	value := &gatewayv1.ListenerSetStatus{Conditions: condition.WithGeneration(s.Generation, s.accepted(), s.programmed())}
 	for _, l := range s.Sections {
-		value.Listeners = append(value.Listeners, gatewayv1.ListenerEntryStatus(l.status(s.Generation, s.Held)))
+		value.Listeners = append(value.Listeners, gatewayv1.ListenerEntryStatus(l.status(s.Generation, s.Quarantined)))
 	}
 	return value
 }
 
-func (s Set) accepted() metav1.Condition {
+func (s ListenerSet) accepted() metav1.Condition {
 	kind := gatewayv1.ListenerSetConditionAccepted
 	invalid := gatewayv1.ListenerSetReasonListenersNotValid
 	bad := named(s.Sections, func(l Section) bool { return !s.good(l) })
@@ -58,7 +60,7 @@ func (s Set) accepted() metav1.Condition {
 }
 
 // programmed returns the Programmed condition, which is Unknown if it depends on proxies.
-func (s Set) programmed() metav1.Condition {
+func (s ListenerSet) programmed() metav1.Condition {
 	kind := gatewayv1.ListenerSetConditionProgrammed
 	switch {
 	case !s.Allowed:

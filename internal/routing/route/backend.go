@@ -20,11 +20,11 @@ type rules struct {
 
 // compiler returns a function that compiles a route for a Gateway. The result depends only on the
 // Gateway's client certificate, so all Gateways without one share a result.
-func (r *Routes) compiler(c *incremental.Cell, k object.Key, kind Kind, o object.Object) func(gw key.Name) rules {
+func (r *Routes) compiler(c *incremental.Node, k object.Key, kind Kind, o object.Object) func(gw key.Name) rules {
 	cache := map[key.Name]rules{}
 	return func(gw key.Name) rules {
 		var client key.Name
-		if r.config.Credentials.Identity(c, gw).Wanted() {
+		if r.config.Credentials.Identity(c, gw).Configured() {
 			client = gw
 		}
 		out, cached := cache[client]
@@ -45,7 +45,7 @@ func (r *Routes) compiler(c *incremental.Cell, k object.Key, kind Kind, o object
 
 // resolve returns the cluster through which a Gateway reaches a backend of a route, using at least
 // the given HTTP version. The cluster is zero if the reference is malformed or not permitted.
-func (r *Routes) resolve(c *incremental.Cell, from object.Key, gw key.Name, ref *gatewayv1.BackendRef, protocol envoy.Protocol) (key.Service, condition.Problem) {
+func (r *Routes) resolve(c *incremental.Node, from object.Key, gw key.Name, ref *gatewayv1.BackendRef, protocol envoy.Protocol) (key.Service, condition.Problem) {
 	service, problem := r.servicePort(c, from, ref)
 	if !problem.IsZero() {
 		return service, problem
@@ -56,19 +56,19 @@ func (r *Routes) resolve(c *incremental.Cell, from object.Key, gw key.Name, ref 
 	}
 	service.HTTP2 = protocol == envoy.HTTP2 && port.Protocol != envoy.HTTP2
 	id := r.config.Credentials.Identity(c, gw)
-	if port.Policy == (key.Name{}) || !id.Wanted() {
+	if port.Policy == (key.Name{}) || !id.Configured() {
 		return service, condition.Problem{}
 	}
 	service.Client = gw
-	if !id.Shown() {
+	if !id.Usable() {
 		return service, condition.Problemf(id.Problem.Reason, "Gateway %s: %s", gw, id.Problem.Message)
 	}
 	return service, condition.Problem{}
 }
 
 // servicePort validates a backendRef and checks ReferenceGrants. It does not read the Service.
-func (r *Routes) servicePort(c *incremental.Cell, from object.Key, ref *gatewayv1.BackendRef) (key.Service, condition.Problem) {
-	n := key.In(from.Namespace, ref.Namespace, ref.Name)
+func (r *Routes) servicePort(c *incremental.Node, from object.Key, ref *gatewayv1.BackendRef) (key.Service, condition.Problem) {
+	n := key.Resolve(from.Namespace, ref.Namespace, ref.Name)
 	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Service")
 	switch {
 	case group != "" || kind != "Service":

@@ -24,7 +24,7 @@ type conflicts struct {
 	losers    incremental.Group[object.Key, int, condition.Problem] // by route and binding index
 	// wildcardKinds holds the kinds that list a wildcard. It shields the hostnames under the
 	// wildcard from changes to individual routes.
-	wildcardKinds *incremental.Formula[listenerHost, map[object.Kind]bool]
+	wildcardKinds *incremental.Collection[listenerHost, map[object.Kind]bool]
 }
 
 // listenerHost is a hostname or wildcard on one listener.
@@ -58,9 +58,9 @@ type claim struct {
 	listed bool
 }
 
-func newConflicts(s *incremental.Sheet, kinds Kinds) *conflicts {
+func newConflicts(s *incremental.Graph, kinds Kinds) *conflicts {
 	x := &conflicts{kinds: kinds}
-	x.wildcardKinds = incremental.NewFormula(s, func(c *incremental.Cell, h listenerHost) map[object.Kind]bool {
+	x.wildcardKinds = incremental.NewCollection(s, func(c *incremental.Node, h listenerHost) map[object.Kind]bool {
 		kinds := map[object.Kind]bool{}
 		for who, claim := range x.claims.All(c, h) {
 			if claim.listed {
@@ -69,13 +69,13 @@ func newConflicts(s *incremental.Sheet, kinds Kinds) *conflicts {
 		}
 		return kinds
 	})
-	x.claims.Want(incremental.NewFormula(s, x.detect))
-	x.contested.Want(incremental.NewFormula(s, x.resolve))
+	x.claims.PinKeys(incremental.NewCollection(s, x.detect))
+	x.contested.PinKeys(incremental.NewCollection(s, x.resolve))
 	return x
 }
 
 // detect marks a hostname as contested if more than one kind claims or covers it.
-func (x *conflicts) detect(c *incremental.Cell, h listenerHost) none {
+func (x *conflicts) detect(c *incremental.Node, h listenerHost) none {
 	kinds := map[object.Kind]bool{}
 	for who := range x.claims.All(c, h) {
 		kinds[who.route.Kind] = true
@@ -98,7 +98,7 @@ type contender struct {
 
 // resolve admits a Gateway's contenders from oldest to newest. A rejected route holds none of its
 // hostnames, so it cannot displace a third route.
-func (x *conflicts) resolve(c *incremental.Cell, gw key.Name) none {
+func (x *conflicts) resolve(c *incremental.Node, gw key.Name) none {
 	taken := occupancy{kinds: x.kinds, routes: map[slot]object.Key{}}
 	for _, next := range x.contenders(c, gw) {
 		if problem := taken.conflict(next); !problem.IsZero() {
@@ -111,7 +111,7 @@ func (x *conflicts) resolve(c *incremental.Cell, gw key.Name) none {
 }
 
 // contenders returns the bindings that claim or cover a contested hostname, in order of precedence.
-func (x *conflicts) contenders(c *incremental.Cell, gw key.Name) []contender {
+func (x *conflicts) contenders(c *incremental.Node, gw key.Name) []contender {
 	hosts := map[listenerHost]none{}
 	for h := range x.contested.All(c, gw) {
 		for _, related := range append(h.wildcards(), h) {

@@ -17,8 +17,8 @@ import (
 // newQuota creates the tracker for the memory that routes use on each shared proxy. Older routes
 // are admitted first. The quota applies per route namespace. A quota per Gateway could be
 // exhausted by one tenant of that Gateway, or multiplied by creating more Gateways.
-func newQuota(limit int64) *incremental.Ledger[string, object.Key, sharedCluster] {
-	return incremental.NewLedger[string](limit, func(c sharedCluster) int64 { return c.size }, func(a, b object.Key) int {
+func newQuota(limit int64) *incremental.Quota[string, object.Key, sharedCluster] {
+	return incremental.NewQuota[string](limit, func(c sharedCluster) int64 { return c.size }, func(a, b object.Key) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
 	})
 }
@@ -34,11 +34,11 @@ func (b binding) usesSharedProxies() bool {
 }
 
 // requestQuota requests memory for a route's clusters and for its matches in each virtual host.
-func (r *Routes) requestQuota(c *incremental.Cell, k object.Key, compiled route) {
+func (r *Routes) requestQuota(c *incremental.Node, k object.Key, compiled route) {
 	if r.config.SharedMemory == 0 {
 		return
 	}
-	request := quota.Bid[sharedCluster]{Age: compiled.Created}
+	request := quota.Request[sharedCluster]{Age: compiled.Created}
 	hosts, clusters := map[key.Host]none{}, map[key.Service]none{}
 	for _, b := range compiled.Parents {
 		if !b.usesSharedProxies() {
@@ -69,7 +69,7 @@ func (r *Routes) requestQuota(c *incremental.Cell, k object.Key, compiled route)
 
 // checkQuota returns a problem if a binding exceeds the quota. The message omits the namespace's
 // total usage; otherwise every route change would update the status of all rejected routes.
-func (r *Routes) checkQuota(c *incremental.Cell, k object.Key, b binding) condition.Problem {
+func (r *Routes) checkQuota(c *incremental.Node, k object.Key, b binding) condition.Problem {
 	if r.config.SharedMemory == 0 || !b.usesSharedProxies() {
 		return condition.Problem{}
 	}
@@ -83,11 +83,11 @@ func (r *Routes) checkQuota(c *incremental.Cell, k object.Key, b binding) condit
 	}
 	return condition.Problemf(ReasonQuotaExceeded, "the route needs about %s of memory on each shared proxy, which %s exceeds the namespace quota of %s; "+
 		"use fewer hostnames, matches, regular expressions, backends or backend CA certificates, delete unused routes in the namespace, or attach the route to a Gateway with dedicated proxies",
-		amount(alone), why, amount(r.config.SharedMemory))
+		formatBytes(alone), why, formatBytes(r.config.SharedMemory))
 }
 
-// amount formats a number of bytes in Ki or Mi.
-func amount(n int64) string {
+// formatBytes formats a number of bytes in Ki or Mi.
+func formatBytes(n int64) string {
 	if n < 1<<20 {
 		return fmt.Sprintf("%dKi", (n+1<<10-1)>>10)
 	}

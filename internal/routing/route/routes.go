@@ -33,17 +33,17 @@ type Config struct {
 	Clusters    *cluster.Clusters
 
 	// Parent looks up the Gateway or ListenerSet that a parentRef names.
-	Parent func(*incremental.Cell, key.Parent) Parent
+	Parent func(*incremental.Node, key.Parent) Parent
 	// Listener returns the ID of the listener that receives a port's requests for a host, or "".
-	Listener func(c *incremental.Cell, port key.Port, host string) string
+	Listener func(c *incremental.Node, port key.Port, host string) string
 	// Serve adds the matches of a route to a virtual host.
-	Serve func(*incremental.Cell, key.Host, object.Key, []httprule.Match)
+	Serve func(*incremental.Node, key.Host, object.Key, []httprule.Match)
 }
 
 // Parent is a Gateway or ListenerSet as its routes see it. It holds only that object's own
 // listeners, so adding a ListenerSet does not recompute the routes of the Gateway's other parents.
 type Parent struct {
-	Ours     bool          // this controller manages the Gateway
+	Managed  bool          // this controller manages the Gateway
 	Served   bool          // proxies receive configuration for the Gateway
 	Scopes   []scope.Scope // the active scope is first
 	Gateway  key.Name
@@ -62,15 +62,15 @@ type Routes struct {
 	// Attached holds the accepted routes of each listener.
 	Attached incremental.Group[key.Section, object.Key, none]
 	// Backends holds the routes that need each cluster in each scope.
-	Backends incremental.Group[key.Placed[key.Service], object.Key, none]
+	Backends incremental.Group[key.Scoped[key.Service], object.Key, none]
 	// Uses holds the accepted routes that reference each Service port, even if the port is invalid.
 	Uses incremental.Group[Use, object.Key, none]
 
 	config    Config
-	compiled  *incremental.Formula[object.Key, route]
-	quota     *incremental.Ledger[string, object.Key, sharedCluster] // by namespace
+	compiled  *incremental.Collection[object.Key, route]
+	quota     *incremental.Quota[string, object.Key, sharedCluster] // by namespace
 	conflicts *conflicts
-	admitted  *incremental.Formula[object.Key, route]
+	admitted  *incremental.Collection[object.Key, route]
 }
 
 type none = struct{}
@@ -93,11 +93,11 @@ type binding struct {
 }
 
 // New adds the route collections to a graph.
-func New(s *incremental.Sheet, c Config) *Routes {
+func New(s *incremental.Graph, c Config) *Routes {
 	r := &Routes{config: c, quota: newQuota(c.SharedMemory)}
-	r.compiled = incremental.NewFormula(s, r.attach)
+	r.compiled = incremental.NewCollection(s, r.attach)
 	r.conflicts = newConflicts(s, c.Kinds)
-	r.admitted = incremental.NewFormula(s, r.admit)
+	r.admitted = incremental.NewCollection(s, r.admit)
 	for _, k := range c.Kinds {
 		c.Entries.RootByKey(k.Kind, r.compiled, r.admitted)
 	}
@@ -105,8 +105,8 @@ func New(s *incremental.Sheet, c Config) *Routes {
 }
 
 // attach binds a route to its parents, compiles its rules, and claims hostnames and quota.
-func (r *Routes) attach(c *incremental.Cell, k object.Key) route {
-	o, entry, exists := store.See[object.Object](r.config.Entries, c, k)
+func (r *Routes) attach(c *incremental.Node, k object.Key) route {
+	o, entry, exists := store.Lookup[object.Object](r.config.Entries, c, k)
 	if !exists {
 		return route{}
 	}
@@ -121,7 +121,7 @@ func (r *Routes) attach(c *incremental.Cell, k object.Key) route {
 			continue
 		}
 		parent := r.config.Parent(c, to)
-		if !parent.Ours {
+		if !parent.Managed {
 			continue
 		}
 		b := binding{Ref: *ref, Parent: to, Gateway: parent.Gateway, Scopes: parent.Scopes, Rules: compile(parent.Gateway)}
@@ -132,7 +132,7 @@ func (r *Routes) attach(c *incremental.Cell, k object.Key) route {
 			problem := b.Rules.Problem()
 			b.Rejected = condition.Problemf(problem.Reason, "no rule can be served: rule %s", problem.Message)
 		}
-		if !parent.Served || entry.Held {
+		if !parent.Served || entry.Quarantined {
 			b.Hosts = nil
 		}
 		for _, h := range b.Hosts {
@@ -148,12 +148,12 @@ func (r *Routes) attach(c *incremental.Cell, k object.Key) route {
 // ParentOf returns the object that a parentRef of a route in the given namespace names, and
 // reports whether routes can attach to its kind.
 func ParentOf(namespace string, ref *gatewayv1.ParentReference) (key.Parent, bool) {
-	p := key.Parent{Kind: object.Kind(ptr.Deref(ref.Kind, "Gateway")), Name: key.In(namespace, ref.Namespace, ref.Name)}
+	p := key.Parent{Kind: object.Kind(ptr.Deref(ref.Kind, "Gateway")), Name: key.Resolve(namespace, ref.Namespace, ref.Name)}
 	return p, ptr.Deref(ref.Group, gatewayv1.GroupName) == gatewayv1.GroupName && (p.Kind == object.Gateway || p.Kind == object.ListenerSet)
 }
 
 // admit rejects the bindings that other routes displace, and publishes the rest.
-func (r *Routes) admit(c *incremental.Cell, k object.Key) route {
+func (r *Routes) admit(c *incremental.Node, k object.Key) route {
 	out, conflicts := r.compiled.Get(c, k), r.conflicts.losers.All(c, k)
 	for i, b := range out.Parents {
 		// A route without a valid rule needs admission too: its matches return errors.
@@ -168,7 +168,7 @@ func (r *Routes) admit(c *incremental.Cell, k object.Key) route {
 }
 
 // publish adds a binding to its listeners and virtual hosts, and requests its clusters.
-func (r *Routes) publish(c *incremental.Cell, k object.Key, b binding) {
+func (r *Routes) publish(c *incremental.Node, k object.Key, b binding) {
 	if b.Rejected.IsZero() {
 		for _, s := range b.Sections {
 			r.Attached.Put(c, key.Section{Parent: b.Parent, Section: s}, k, none{})
@@ -185,7 +185,7 @@ func (r *Routes) publish(c *incremental.Cell, k object.Key, b binding) {
 	}
 	for _, service := range b.Rules.Backends {
 		for _, s := range b.Scopes {
-			r.Backends.Put(c, key.Placed[key.Service]{Scope: s, Of: service}, k, none{})
+			r.Backends.Put(c, key.Scoped[key.Service]{Scope: s, Of: service}, k, none{})
 		}
 	}
 }

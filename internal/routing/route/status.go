@@ -35,8 +35,8 @@ const (
 )
 
 // Status returns the status of a route, or false if this controller manages none of its parents.
-func (r *Routes) Status(c *incremental.Cell, k object.Key, tables *table.Tables) (report.Status, bool) {
-	o, entry, exists := store.See[object.Object](r.config.Entries, c, k)
+func (r *Routes) Status(c *incremental.Node, k object.Key, tables *table.Tables) (report.Status, bool) {
+	o, entry, exists := store.Lookup[object.Object](r.config.Entries, c, k)
 	admitted := r.admitted.Get(c, k)
 	if !exists || len(admitted.Parents) == 0 {
 		return report.Status{}, false
@@ -48,7 +48,7 @@ func (r *Routes) Status(c *incremental.Cell, k object.Key, tables *table.Tables)
 		value.Parents = append(value.Parents, gatewayv1.RouteParentStatus{
 			ParentRef:      b.Ref,
 			ControllerName: gatewayv1.GatewayController(r.config.ControllerName),
-			Conditions:     condition.Of(admitted.Generation, b.conditions(unreachable)...),
+			Conditions:     condition.WithGeneration(admitted.Generation, b.conditions(unreachable)...),
 		})
 		if required := r.requiredResources(c, b, tables); len(required) > 0 {
 			s.Live = append(s.Live, report.Requirement{Scope: b.Scopes[0], Parent: i, Resources: required})
@@ -66,8 +66,8 @@ func (b binding) conditions(unreachable condition.Problem) []metav1.Condition {
 		attached += "; a more specific listener on the same port receives the requests for these hostnames: " + report.Abbreviate(b.Isolated)
 	}
 	list := []metav1.Condition{
-		condition.Unless(b.Rejected, gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, attached),
-		condition.Unless(b.Rules.Refs, gatewayv1.RouteConditionResolvedRefs, gatewayv1.RouteReasonResolvedRefs, "every reference is resolved"),
+		condition.TrueUnless(b.Rejected, gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, attached),
+		condition.TrueUnless(b.Rules.Refs, gatewayv1.RouteConditionResolvedRefs, gatewayv1.RouteReasonResolvedRefs, "every reference is resolved"),
 	}
 	if !b.Rejected.IsZero() {
 		return list
@@ -82,7 +82,7 @@ func (b binding) conditions(unreachable condition.Problem) []metav1.Condition {
 }
 
 // requiredResources returns the sorted resources that a proxy needs to serve a binding.
-func (r *Routes) requiredResources(c *incremental.Cell, b binding, tables *table.Tables) []resource.Name {
+func (r *Routes) requiredResources(c *incremental.Node, b binding, tables *table.Tables) []resource.Name {
 	var names []resource.Name
 	for _, h := range b.Hosts {
 		names = append(names, tables.Scope(c, h)...)
@@ -102,7 +102,7 @@ func (r *Routes) requiredResources(c *incremental.Cell, b binding, tables *table
 }
 
 // unreachable returns the problem for [ConditionEndpoints], if there is one.
-func (r *Routes) unreachable(c *incremental.Cell, b binding) condition.Problem {
+func (r *Routes) unreachable(c *incremental.Node, b binding) condition.Problem {
 	if len(b.Hosts) == 0 {
 		return condition.Problem{}
 	}
@@ -115,11 +115,11 @@ func (r *Routes) unreachable(c *incremental.Cell, b binding) condition.Problem {
 	for _, rule := range b.Rules.ZeroWeight {
 		list = append(list, condition.Problemf(ReasonNoWeight, "every backend of rule %s has weight 0, so matching requests get %s", rule.Name, b.Rules.Protocol.InvalidStatus()))
 	}
-	return condition.Several(list)
+	return condition.Combine(list)
 }
 
-func (r *Routes) noEndpoints(c *incremental.Cell, k key.Service, protocol httprule.Protocol) condition.Problem {
-	why := r.config.Clusters.Get(c, k).Lack
+func (r *Routes) noEndpoints(c *incremental.Node, k key.Service, protocol httprule.Protocol) condition.Problem {
+	why := r.config.Clusters.Get(c, k).EmptyReason
 	if why == "" {
 		return condition.Problem{}
 	}
@@ -128,7 +128,7 @@ func (r *Routes) noEndpoints(c *incremental.Cell, k key.Service, protocol httpru
 
 // appendBackendCauses attributes backend problems to the fields that cause them. The first parent
 // that has a problem with a field supplies the message.
-func (r *Routes) appendBackendCauses(c *incremental.Cell, causes []report.Cause, k object.Key, o object.Object, b binding) []report.Cause {
+func (r *Routes) appendBackendCauses(c *incremental.Node, causes []report.Cause, k object.Key, o object.Object, b binding) []report.Cause {
 	kind, _ := r.config.Kinds.Find(k.Kind)
 	for _, ref := range kind.Backends(o) {
 		service, problem := r.resolve(c, k, b.Gateway, &gatewayv1.BackendRef{BackendObjectReference: ref.To}, b.Rules.Protocol.Upstream())

@@ -55,9 +55,9 @@ func (t Collector) model() envoy.Collector {
 	return m
 }
 
-// shipCollector publishes the collector's cluster and CA bundle in a scope. While the bundle is
+// publishCollector publishes the collector's cluster and CA bundle in a scope. While the bundle is
 // missing, exports fail; there is no fallback to other CAs.
-func (l *Layers) shipCollector(c *incremental.Cell, s scope.Scope) []resource.Name {
+func (l *Layers) publishCollector(c *incremental.Node, s scope.Scope) []resource.Name {
 	if l.config.Collector.IsZero() {
 		return nil
 	}
@@ -67,16 +67,16 @@ func (l *Layers) shipCollector(c *incremental.Cell, s scope.Scope) []resource.Na
 	}
 	l.put(c, s, cluster)
 	names := []resource.Name{cluster.Name}
-	if r := l.authorities(c); r != nil {
+	if r := l.caBundle(c); r != nil {
 		l.put(c, s, r)
 		names = append(names, r.Name)
 	}
 	return names
 }
 
-// authorities returns the collector's CA bundle as a secret, or nil if it is unset, missing or
+// caBundle returns the collector's CA bundle as a secret, or nil if it is unset, missing or
 // invalid.
-func (l *Layers) authorities(c *incremental.Cell) *resource.Resource {
+func (l *Layers) caBundle(c *incremental.Node) *resource.Resource {
 	if l.config.Collector.Authorities == "" {
 		return nil
 	}

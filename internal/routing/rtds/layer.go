@@ -38,30 +38,30 @@ type Layers struct {
 
 	config  Config
 	entries *store.Entries
-	put     func(*incremental.Cell, scope.Scope, *resource.Resource)
+	put     func(*incremental.Node, scope.Scope, *resource.Resource)
 
-	effective *incremental.Formula[string, effective]
-	layer     *incremental.Formula[scope.Scope, []resource.Name]
+	effective *incremental.Collection[string, effective]
+	layer     *incremental.Collection[scope.Scope, []resource.Name]
 }
 
 // New adds the runtime layer collections to a graph. Call it after creating the collections that fill
 // the groups. put publishes a resource.
-func New(s *incremental.Sheet, c Config, entries *store.Entries, put func(*incremental.Cell, scope.Scope, *resource.Resource)) *Layers {
+func New(s *incremental.Graph, c Config, entries *store.Entries, put func(*incremental.Node, scope.Scope, *resource.Resource)) *Layers {
 	l := &Layers{config: c, entries: entries, put: put}
-	l.effective = incremental.NewFormula(s, l.computeEffective)
-	l.layer = incremental.NewFormula(s, l.computeLayer)
-	l.Gateways.Want(l.layer)
+	l.effective = incremental.NewCollection(s, l.computeEffective)
+	l.layer = incremental.NewCollection(s, l.computeLayer)
+	l.Gateways.PinKeys(l.layer)
 	l.layer.Pin(scope.SharedPool()) // the shared pool always has a layer
 	return l
 }
 
 // Effective returns the mesh configuration in effect in a namespace.
-func (l *Layers) Effective(c *incremental.Cell, namespace string) meshconfig.Effective {
+func (l *Layers) Effective(c *incremental.Node, namespace string) meshconfig.Effective {
 	return l.effective.Get(c, namespace).Effective
 }
 
 // Get returns the resource names of a scope's runtime layer and collector.
-func (l *Layers) Get(c *incremental.Cell, s scope.Scope) []resource.Name { return l.layer.Get(c, s) }
+func (l *Layers) Get(c *incremental.Node, s scope.Scope) []resource.Name { return l.layer.Get(c, s) }
 
 // effective is the mesh configuration in effect in one namespace.
 type effective struct {
@@ -69,12 +69,12 @@ type effective struct {
 	Origin []object.Key // the contributing MeshConfigs, sorted
 }
 
-func (l *Layers) computeEffective(c *incremental.Cell, namespace string) effective {
+func (l *Layers) computeEffective(c *incremental.Node, namespace string) effective {
 	var out effective
 	read := func(namespace string) *configv1.MeshConfig {
 		k := object.Key{Kind: object.MeshConfig, Namespace: namespace, Name: configv1.MeshConfigName}
-		o, there := store.Get[*configv1.MeshConfig](l.entries, c, k)
-		if there {
+		o, exists := store.Get[*configv1.MeshConfig](l.entries, c, k)
+		if exists {
 			out.Origin = append(out.Origin, k)
 		}
 		return o
@@ -91,7 +91,7 @@ func (l *Layers) computeEffective(c *incremental.Cell, namespace string) effecti
 
 // computeLayer publishes the runtime layer of a scope. Each route table uses the telemetry settings of
 // its Gateway's namespace.
-func (l *Layers) computeLayer(c *incremental.Cell, s scope.Scope) []resource.Name {
+func (l *Layers) computeLayer(c *incremental.Node, s scope.Scope) []resource.Name {
 	m := envoy.Runtime{
 		AccessLogs: map[string]envoy.AccessLog{}, Traces: map[string]float64{}, PodStats: map[string]bool{}, Connections: map[string]uint32{},
 	}
@@ -114,12 +114,12 @@ func (l *Layers) computeLayer(c *incremental.Cell, s scope.Scope) []resource.Nam
 		return nil
 	}
 	l.put(c, s, r)
-	return append([]resource.Name{r.Name}, l.shipCollector(c, s)...)
+	return append([]resource.Name{r.Name}, l.publishCollector(c, s)...)
 }
 
 // ScopesOf returns the scopes that a namespace's MeshConfig affects. For the release namespace, that
 // is every scope.
-func (l *Layers) ScopesOf(c *incremental.Cell, namespace string) []scope.Scope {
+func (l *Layers) ScopesOf(c *incremental.Node, namespace string) []scope.Scope {
 	found := map[scope.Scope]struct{}{}
 	if namespace == l.config.ReleaseNamespace {
 		namespace = ""

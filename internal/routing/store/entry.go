@@ -14,13 +14,13 @@ import (
 
 // Entry is an object with its validation and quarantine state.
 type Entry struct {
-	Object     object.Object // the version in effect; nil if no version was ever valid
-	Generation int64         // of the newest version, which may differ from Object
-	UID        types.UID     // of the newest version
-	Refused    string        // why the newest version failed validation, if it did
-	RefusedAt  int64         // zero if no version is rejected or its generation is unknown
-	// Held means that the object gets a status but must not generate resources.
-	Held bool
+	Object             object.Object // the version in effect; nil if no version was ever valid
+	Generation         int64         // of the newest version, which may differ from Object
+	UID                types.UID     // of the newest version
+	Rejection          string        // why the newest version failed validation, if it did
+	RejectedGeneration int64         // zero if no version is rejected or its generation is unknown
+	// Quarantined means that the object gets a status but must not generate resources.
+	Quarantined bool
 }
 
 // Entries holds all input objects.
@@ -44,9 +44,9 @@ func (r byName) Pin(k object.Key)   { r.root.Pin(key.Name{Namespace: k.Namespace
 func (r byName) Unpin(k object.Key) { r.root.Unpin(key.Name{Namespace: k.Namespace, Name: k.Name}) }
 
 // New returns an empty store and adds the ReferenceGrant index to a graph.
-func New(s *incremental.Sheet) *Entries {
+func New(s *incremental.Graph) *Entries {
 	e := &Entries{rooted: map[object.Key]struct{}{}, roots: map[object.Kind][]Root[object.Key]{}}
-	e.Root(object.ReferenceGrant, incremental.NewFormula(s, e.computeGrant))
+	e.Root(object.ReferenceGrant, incremental.NewCollection(s, e.computeGrant))
 	return e
 }
 
@@ -63,8 +63,8 @@ func (e *Entries) RootByKey(kind object.Kind, list ...Root[object.Key]) {
 }
 
 // Set stores the entry for k.
-func (e *Entries) Set(k object.Key, seen Entry) {
-	e.objects.Set(k, seen)
+func (e *Entries) Set(k object.Key, entry Entry) {
+	e.objects.Set(k, entry)
 	if _, known := e.rooted[k]; !known {
 		e.rooted[k] = struct{}{}
 		for _, f := range e.roots[k.Kind] {
@@ -84,32 +84,32 @@ func (e *Entries) Delete(k object.Key) {
 	}
 }
 
-// See returns an object and its entry, even if it is quarantined. Use it to compute status.
-func See[T object.Object](e *Entries, c *incremental.Cell, k object.Key) (T, Entry, bool) {
-	seen, there := e.objects.Get(c, k)
-	o, typed := seen.Object.(T)
-	return o, seen, there && typed
+// Lookup returns an object and its entry, even if it is quarantined. Use it to compute status.
+func Lookup[T object.Object](e *Entries, c *incremental.Node, k object.Key) (T, Entry, bool) {
+	entry, exists := e.objects.Get(c, k)
+	o, typed := entry.Object.(T)
+	return o, entry, exists && typed
 }
 
 // Get returns an object, or false if it is missing or quarantined without a replacement.
-func Get[T object.Object](e *Entries, c *incremental.Cell, k object.Key) (T, bool) {
-	o, seen, there := See[T](e, c, k)
-	if !there || seen.Held {
+func Get[T object.Object](e *Entries, c *incremental.Node, k object.Key) (T, bool) {
+	o, entry, exists := Lookup[T](e, c, k)
+	if !exists || entry.Quarantined {
 		var zero T
 		return zero, false
 	}
 	return o, true
 }
 
-// Refused returns the reason why the newest version of k failed validation, or "".
-func (e *Entries) Refused(c *incremental.Cell, k object.Key) string {
-	seen, _ := e.objects.Get(c, k)
-	return seen.Refused
+// Rejection returns the reason why the newest version of k failed validation, or "".
+func (e *Entries) Rejection(c *incremental.Node, k object.Key) string {
+	entry, _ := e.objects.Get(c, k)
+	return entry.Rejection
 }
 
 // NamespaceLabels returns the labels of a namespace. Without a Namespace object, it returns the
 // label that Kubernetes sets on every namespace.
-func (e *Entries) NamespaceLabels(c *incremental.Cell, namespace string) labels.Set {
+func (e *Entries) NamespaceLabels(c *incremental.Node, namespace string) labels.Set {
 	if o, exists := Get[*corev1.Namespace](e, c, object.Key{Kind: object.Namespace, Name: namespace}); exists {
 		return o.Labels
 	}

@@ -12,11 +12,11 @@ import (
 
 // computeGrant indexes a ReferenceGrant by namespace. It accepts both v1 and the identical v1beta1,
 // which is the storage version.
-func (e *Entries) computeGrant(c *incremental.Cell, n key.Name) struct{} {
-	if o, there := Get[*gatewayv1.ReferenceGrant](e, c, n.Object(object.ReferenceGrant)); there {
+func (e *Entries) computeGrant(c *incremental.Node, n key.Name) struct{} {
+	if o, exists := Get[*gatewayv1.ReferenceGrant](e, c, n.Object(object.ReferenceGrant)); exists {
 		e.grants.Put(c, n.Namespace, n.Name, o)
 	}
-	if o, there := Get[*gatewayv1beta1.ReferenceGrant](e, c, n.Object(object.ReferenceGrant)); there {
+	if o, exists := Get[*gatewayv1beta1.ReferenceGrant](e, c, n.Object(object.ReferenceGrant)); exists {
 		e.grants.Put(c, n.Namespace, n.Name, (*gatewayv1.ReferenceGrant)(o))
 	}
 	return struct{}{}
@@ -24,7 +24,7 @@ func (e *Entries) computeGrant(c *incremental.Cell, n key.Name) struct{} {
 
 // Granted reports whether a Gateway API object of the given kind in namespace from may reference the
 // core object to. References within a namespace need no grant.
-func (e *Entries) Granted(c *incremental.Cell, kind object.Kind, from string, toKind object.Kind, to key.Name) bool {
+func (e *Entries) Granted(c *incremental.Node, kind object.Kind, from string, toKind object.Kind, to key.Name) bool {
 	if from == to.Namespace {
 		return true
 	}

@@ -13,19 +13,19 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// cut describes how a table is split into route scopes, and which proxies receive it.
-type cut struct {
-	Live    bool
+// layout describes how a table is split into route scopes, and which proxies receive it.
+type layout struct {
+	InUse   bool
 	PerHost bool
 	Scopes  []scope.Scope
 }
 
-func (t *Tables) computeCut(c *incremental.Cell, k key.Table) cut {
-	r := t.reach(c, k)
-	if !r.Live {
-		return cut{}
+func (t *Tables) computeLayout(c *incremental.Node, k key.Table) layout {
+	r := t.usage(c, k)
+	if !r.InUse {
+		return layout{}
 	}
-	out := cut{Live: true, Scopes: r.Scopes}
+	out := layout{InUse: true, Scopes: r.Scopes}
 	switch r.RouteScopes {
 	case configv1.RouteScopesPerHost:
 		out.PerHost = true
@@ -36,11 +36,11 @@ func (t *Tables) computeCut(c *incremental.Cell, k key.Table) cut {
 	return out
 }
 
-// computeStar publishes the default route scope, for hosts without their own. It exists whenever the
+// computeDefaultScope publishes the default route scope, for hosts without their own. It exists whenever the
 // table is in use, so that a listener never waits for it.
-func (t *Tables) computeStar(c *incremental.Cell, k key.Table) []resource.Name {
-	how := t.cut.Get(c, k)
-	if !how.Live {
+func (t *Tables) computeDefaultScope(c *incremental.Node, k key.Table) []resource.Name {
+	how := t.layout.Get(c, k)
+	if !how.InUse {
 		return nil
 	}
 	in := &t.hosts
@@ -49,7 +49,7 @@ func (t *Tables) computeStar(c *incremental.Cell, k key.Table) []resource.Name {
 	}
 	m := envoy.Scope{Table: k.Name, Host: hostname.Any, PerHost: how.PerHost, Origin: []object.Key{k.Gateway.Object(object.Gateway)}}
 	own := in.All(c, k)
-	for _, name := range t.Elsewhere.All(c, k)[struct{}{}] {
+	for _, name := range t.MisdirectedHosts.All(c, k)[struct{}{}] {
 		if _, is := own[name]; !is {
 			m.Elsewhere = append(m.Elsewhere, name)
 		}
@@ -63,13 +63,13 @@ func (t *Tables) computeStar(c *incremental.Cell, k key.Table) []resource.Name {
 }
 
 // computeScope returns the route scope of a host, and publishes it if the host has its own.
-func (t *Tables) computeScope(c *incremental.Cell, k key.Host) []resource.Name {
-	how := t.cut.Get(c, k.Table)
+func (t *Tables) computeScope(c *incremental.Node, k key.Host) []resource.Name {
+	how := t.layout.Get(c, k.Table)
 	switch {
-	case !how.Live:
+	case !how.InUse:
 		return nil
 	case !how.PerHost || hostname.IsWildcard(k.Host):
-		return t.star.Get(c, k.Table)
+		return t.defaultScope.Get(c, k.Table)
 	}
 	h := t.host.Get(c, k)
 	if h.Model.Host == "" {
@@ -82,7 +82,7 @@ func (t *Tables) computeScope(c *incremental.Cell, k key.Host) []resource.Name {
 
 // serve publishes a route scope. Its routes are already validated. If encoding still fails, only this
 // scope is omitted, and its requests get 404.
-func (t *Tables) serve(c *incremental.Cell, in []scope.Scope, m envoy.Scope) []resource.Name {
+func (t *Tables) serve(c *incremental.Node, in []scope.Scope, m envoy.Scope) []resource.Name {
 	r, err := m.Resource()
 	if err != nil {
 		return nil

@@ -29,9 +29,9 @@ type Contribution struct {
 	Origin  object.Key
 }
 
-// Reach describes where a table is in use, and the layout that its Gateway requests.
-type Reach struct {
-	Live        bool
+// Usage describes where a table is in use, and the layout that its Gateway requests.
+type Usage struct {
+	InUse       bool
 	Scopes      []scope.Scope
 	RouteScopes configv1.RouteScopes
 }
@@ -42,44 +42,46 @@ type Tables struct {
 	Routes incremental.Group[key.Host, object.Key, Contribution]
 	// Sections holds the listeners of each table. A table exists while it has a listener.
 	Sections incremental.Group[key.Table, string, struct{}]
-	// Elsewhere holds one member per table: the sorted hostnames of the other tables on its port.
+	// MisdirectedHosts holds one member per table: the sorted hostnames of the other tables on its port.
 	// Requests for them get 421 unless the table has that virtual host too.
-	Elsewhere incremental.Group[key.Table, struct{}, []string]
+	MisdirectedHosts incremental.Group[key.Table, struct{}, []string]
 
-	reach func(*incremental.Cell, key.Table) Reach
-	put   func(*incremental.Cell, scope.Scope, *resource.Resource)
+	usage func(*incremental.Node, key.Table) Usage
+	put   func(*incremental.Node, scope.Scope, *resource.Resource)
 
 	hosts     incremental.Group[key.Table, string, struct{}]
 	wildcards incremental.Group[key.Table, string, struct{}]
 
-	host  *incremental.Formula[key.Host, host]
-	cut   *incremental.Formula[key.Table, cut]
-	star  *incremental.Formula[key.Table, []resource.Name]
-	scope *incremental.Formula[key.Host, []resource.Name]
+	host         *incremental.Collection[key.Host, host]
+	layout       *incremental.Collection[key.Table, layout]
+	defaultScope *incremental.Collection[key.Table, []resource.Name]
+	scope        *incremental.Collection[key.Host, []resource.Name]
 }
 
 // New adds the table collections to a graph. Call it after creating the collections that fill the
 // groups or that usage reads. put publishes a resource.
-func New(s *incremental.Sheet, reach func(*incremental.Cell, key.Table) Reach, put func(*incremental.Cell, scope.Scope, *resource.Resource)) *Tables {
-	t := &Tables{reach: reach, put: put}
-	t.host = incremental.NewFormula(s, t.computeHost)
-	t.cut = incremental.NewFormula(s, t.computeCut)
-	t.star = incremental.NewFormula(s, t.computeStar)
-	t.scope = incremental.NewFormula(s, t.computeScope)
-	t.Sections.Want(t.star)
-	t.Routes.Want(t.host)
-	t.Routes.Want(t.scope)
+func New(s *incremental.Graph, usage func(*incremental.Node, key.Table) Usage, put func(*incremental.Node, scope.Scope, *resource.Resource)) *Tables {
+	t := &Tables{usage: usage, put: put}
+	t.host = incremental.NewCollection(s, t.computeHost)
+	t.layout = incremental.NewCollection(s, t.computeLayout)
+	t.defaultScope = incremental.NewCollection(s, t.computeDefaultScope)
+	t.scope = incremental.NewCollection(s, t.computeScope)
+	t.Sections.PinKeys(t.defaultScope)
+	t.Routes.PinKeys(t.host)
+	t.Routes.PinKeys(t.scope)
 	return t
 }
 
 // PerHost reports whether the table has a scope for each host.
-func (t *Tables) PerHost(c *incremental.Cell, k key.Table) bool { return t.cut.Get(c, k).PerHost }
+func (t *Tables) PerHost(c *incremental.Node, k key.Table) bool { return t.layout.Get(c, k).PerHost }
 
-// Star returns the name of the route scope for hosts without their own, or nil if the table is unused.
-func (t *Tables) Star(c *incremental.Cell, k key.Table) []resource.Name { return t.star.Get(c, k) }
+// DefaultScope returns the name of the route scope for hosts without their own, or nil if the table is unused.
+func (t *Tables) DefaultScope(c *incremental.Node, k key.Table) []resource.Name {
+	return t.defaultScope.Get(c, k)
+}
 
 // Scope returns the name of a host's route scope, or nil if its table is unused.
-func (t *Tables) Scope(c *incremental.Cell, k key.Host) []resource.Name { return t.scope.Get(c, k) }
+func (t *Tables) Scope(c *incremental.Node, k key.Host) []resource.Name { return t.scope.Get(c, k) }
 
 // host is a virtual host and the objects that contribute to it.
 type host struct {
@@ -87,33 +89,33 @@ type host struct {
 	Origin []object.Key
 }
 
-// placed is a match within a virtual host.
-type placed struct {
+// hostMatch is a match within a virtual host.
+type hostMatch struct {
 	httprule.Match
 	own string // the route's most specific hostname that covers the virtual host, if any
 }
 
 // compare orders by hostname precedence first, then by match precedence.
-func (p placed) compare(o placed) int {
+func (p hostMatch) compare(o hostMatch) int {
 	return cmp.Or(hostname.ComparePrecedence(p.own, o.own), p.Match.Compare(o.Match))
 }
 
-func (t *Tables) computeHost(c *incremental.Cell, k key.Host) host {
+func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 	all := t.Routes.All(c, k)
 	if len(all) == 0 {
 		return host{}
 	}
 	out := host{Model: envoy.VirtualHost{Host: k.Host, Port: k.Table.Port.Port, Secure: k.Table.Secure()}}
-	var matches []placed
+	var matches []hostMatch
 	for _, from := range all {
 		out.Origin = append(out.Origin, from.Origin)
 		for _, m := range from.Matches {
-			matches = append(matches, placed{Match: m, own: hostname.Own(m.Hostnames, k.Host)})
+			matches = append(matches, hostMatch{Match: m, own: hostname.BestMatch(m.Hostnames, k.Host)})
 		}
 	}
 	slices.SortFunc(out.Origin, object.Key.Compare)
 	out.Origin = slices.Compact(out.Origin)
-	slices.SortFunc(matches, placed.compare)
+	slices.SortFunc(matches, hostMatch.compare)
 	for _, m := range matches {
 		out.Model.Routes = append(out.Model.Routes, m.Route)
 	}

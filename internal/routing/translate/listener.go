@@ -20,7 +20,7 @@ import (
 // listener is one validated port of a Gateway. It omits the layout of the route tables, so it does not
 // depend on routes.
 type listener struct {
-	Places   []socket                     // the active scope is first
+	Sockets  []socket                     // the active scope is first
 	Rejected map[string]condition.Problem // Accepted problems, by section ID
 	Refs     map[string]condition.Problem // ResolvedRefs problems, by section ID
 	Chains   []chain                      // in the order of their sections
@@ -34,11 +34,11 @@ type socket struct {
 }
 
 // bound reports whether the listener has a port to bind.
-func (l listener) bound() bool { return len(l.Places) > 0 }
+func (l listener) bound() bool { return len(l.Sockets) > 0 }
 
 func (l listener) scopes() []scope.Scope {
 	var list []scope.Scope
-	for _, at := range l.Places {
+	for _, at := range l.Sockets {
 		list = append(list, at.Scope)
 	}
 	return list
@@ -52,41 +52,41 @@ type chain struct {
 	Clients envoy.ClientCertificates
 }
 
-func (l listener) reaches(t key.Table) bool {
+func (l listener) usesTable(t key.Table) bool {
 	return slices.ContainsFunc(l.Chains, func(ch chain) bool { return ch.Table == t })
 }
 
 // computeListener validates a port's filter chains and requests their secrets and runtime keys.
-func (u *Units) computeListener(c *incremental.Cell, k key.Port) listener {
-	gw, as := u.gateway.Get(c, k.Gateway), u.parent.Get(c, k.Gateway)
+func (tr *Translator) computeListener(c *incremental.Node, k key.Port) listener {
+	gw, parent := tr.gateway.Get(c, k.Gateway), tr.parent.Get(c, k.Gateway)
 	l := listener{
 		Rejected: map[string]condition.Problem{}, Refs: map[string]condition.Problem{},
 		Origin: []object.Key{k.Gateway.Object(object.Gateway)},
 	}
-	if !as.Served {
+	if !parent.Served {
 		return l
 	}
-	var taken socketTaken
-	if l.Places, taken = u.sockets(c, k, gw, as.Scopes); !l.bound() && taken == (socketTaken{}) {
+	var taken portConflict
+	if l.Sockets, taken = tr.sockets(c, k, gw, parent.Scopes); !l.bound() && taken == (portConflict{}) {
 		return l
 	}
-	for _, s := range as.Sections {
+	for _, s := range parent.Sections {
 		if !s.Accepted() || s.Table.Port != k {
 			continue
 		}
 		l.Origin = append(l.Origin, s.Parent().Object(s.Parent().Kind))
 		next := chain{Table: s.Table}
 		if s.Secure {
-			u.secure(c, s, &next, l, gw)
+			tr.resolveTLS(c, s, &next, l, gw)
 			if _, bad := l.Rejected[s.ID()]; bad {
 				continue
 			}
 		}
 		if !l.bound() {
-			l.Rejected[s.ID()] = taken.from(s)
-		} else if why := u.refuse(s, l, next, gw); !why.IsZero() {
+			l.Rejected[s.ID()] = taken.problem(s)
+		} else if why := tr.validateChain(s, l, next, gw); !why.IsZero() {
 			l.Rejected[s.ID()] = why
-		} else if (!s.Secure || len(next.Secrets) > 0) && !l.reaches(s.Table) { // HTTP sections share a table
+		} else if (!s.Secure || len(next.Secrets) > 0) && !l.usesTable(s.Table) { // HTTP sections share a table
 			l.Chains = append(l.Chains, next)
 		}
 	}
@@ -94,27 +94,27 @@ func (u *Units) computeListener(c *incremental.Cell, k key.Port) listener {
 	l.Origin = slices.Compact(l.Origin)
 	for _, in := range l.scopes() {
 		if n := gw.Clients.Connections; n > 0 && len(l.Chains) > 0 {
-			u.layers.Limits.Put(c, in, k, n)
+			tr.layers.Limits.Put(c, in, k, n)
 		}
 		for _, ch := range l.Chains {
-			u.layers.Tables.Put(c, in, ch.Table, none{})
+			tr.layers.Tables.Put(c, in, ch.Table, none{})
 			for _, s := range ch.Secrets {
-				u.secrets.Put(c, key.Placed[key.Name]{Scope: in, Of: s}, ch.Table.Name, none{})
+				tr.secrets.Put(c, key.Scoped[key.Name]{Scope: in, Of: s}, ch.Table.Name, none{})
 			}
 		}
 	}
 	return l
 }
 
-// socketTaken is a port on the shared proxies that another Gateway owns.
-type socketTaken struct {
+// portConflict is a port on the shared proxies that another Gateway owns.
+type portConflict struct {
 	Port uint32
 	By   key.Name
 }
 
-// from returns the PortUnavailable problem for a listener. It hides the port's owner from
+// problem returns the PortUnavailable problem for a listener. It hides the port's owner from
 // ListenerSets, whose authors may lack permission to see that Gateway.
-func (t socketTaken) from(s gateway.Section) condition.Problem {
+func (t portConflict) problem(s gateway.Section) condition.Problem {
 	by := "Gateway " + t.By.String()
 	if s.Set != (key.Name{}) {
 		by = "another Gateway"
@@ -123,15 +123,15 @@ func (t socketTaken) from(s gateway.Section) condition.Problem {
 }
 
 // sockets returns the sockets of a Gateway port in the given scopes, and any port conflict.
-func (u *Units) sockets(c *incremental.Cell, k key.Port, gw ownGateway, in []scope.Scope) (list []socket, taken socketTaken) {
-	for _, at := range gw.Places {
+func (tr *Translator) sockets(c *incremental.Node, k key.Port, gw resolvedGateway, in []scope.Scope) (list []socket, taken portConflict) {
+	for _, at := range gw.Placements {
 		port := at.Bound[k.Port]
 		if port == 0 || !slices.Contains(in, at.Scope) {
 			continue
 		}
 		if at.Scope.IsSharedPool() {
-			if owner := u.owner.Get(c, claim{port: port}); owner != k.Gateway {
-				taken = socketTaken{port, owner}
+			if owner := tr.owner.Get(c, claim{port: port}); owner != k.Gateway {
+				taken = portConflict{port, owner}
 				continue
 			}
 		}
@@ -140,40 +140,40 @@ func (u *Units) sockets(c *incremental.Cell, k key.Port, gw ownGateway, in []sco
 	return list, taken
 }
 
-// secure resolves the TLS settings of an HTTPS listener into next, and records problems in l.
-func (u *Units) secure(c *incremental.Cell, s gateway.Section, next *chain, l listener, gw ownGateway) {
+// resolveTLS resolves the TLS settings of an HTTPS listener into next, and records problems in l.
+func (tr *Translator) resolveTLS(c *incremental.Node, s gateway.Section, next *chain, l listener, gw resolvedGateway) {
 	var bad condition.Problem
-	next.Secrets, bad = u.credentials.Certificates(c, s.Parent(), gw.Certificates[s.ID()])
+	next.Secrets, bad = tr.credentials.Certificates(c, s.Parent(), gw.Certificates[s.ID()])
 	if s.Host != hostname.Any {
 		next.SNI = []string{s.Host}
 	}
-	verified := u.credentials.Clients(c, s.Table.Port)
+	verified := tr.credentials.Clients(c, s.Table.Port)
 	if bad = bad.And(verified.Refs); !bad.IsZero() {
 		l.Refs[s.ID()] = bad
 	}
 	if !verified.Rejected.IsZero() {
 		l.Rejected[s.ID()] = verified.Rejected
 	}
-	if verified.Wanted {
+	if verified.Enabled {
 		next.Clients = envoy.ClientCertificates{Trust: verified.Name, Optional: verified.Optional}
 	}
 }
 
-// refuse returns a problem if Envoy would reject the filter chain.
-func (u *Units) refuse(s gateway.Section, l listener, ch chain, gw ownGateway) condition.Problem {
+// validateChain returns a problem if Envoy would reject the filter chain.
+func (tr *Translator) validateChain(s gateway.Section, l listener, ch chain, gw resolvedGateway) condition.Problem {
 	if len(ch.Secrets) == 0 {
 		ch.SNI, ch.Clients = nil, envoy.ClientCertificates{} // TLS settings cannot be validated without certificates
 	}
-	if err := u.model(s.Table.Port, l, l.Places[0].Port, []envoy.Chain{u.chain(ch, gw)}, gw).Validate(); err != nil {
+	if err := tr.model(s.Table.Port, l, l.Sockets[0].Port, []envoy.Chain{tr.chain(ch, gw)}, gw).Validate(); err != nil {
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "%v", err)
 	}
 	return condition.Problem{}
 }
 
 // chain converts a filter chain to the Envoy model. The caller sets PerHost.
-func (u *Units) chain(ch chain, gw ownGateway) envoy.Chain {
+func (tr *Translator) chain(ch chain, gw resolvedGateway) envoy.Chain {
 	m := envoy.Chain{
-		Name: ch.Table.Name, SNI: ch.SNI, AccessLog: u.config.AccessLogPath, Collector: !u.config.Collector.IsZero(), Port: ch.Table.Port.Port,
+		Name: ch.Table.Name, SNI: ch.SNI, AccessLog: tr.config.AccessLogPath, Collector: !tr.config.Collector.IsZero(), Port: ch.Table.Port.Port,
 		TrustedHops: gw.Clients.TrustedHops, Clients: ch.Clients, MinTLS13: gw.Clients.MinTLS13 && len(ch.Secrets) > 0,
 	}
 	for _, s := range ch.Secrets {
@@ -182,47 +182,47 @@ func (u *Units) chain(ch chain, gw ownGateway) envoy.Chain {
 	return m
 }
 
-func (u *Units) model(k key.Port, l listener, port uint32, chains []envoy.Chain, gw ownGateway) envoy.Listener {
+func (tr *Translator) model(k key.Port, l listener, port uint32, chains []envoy.Chain, gw resolvedGateway) envoy.Listener {
 	return envoy.Listener{
-		Name: k.String(), Address: u.config.Address, Port: port, Chains: chains, Proxied: gw.Clients.Proxied,
+		Name: k.String(), Address: tr.config.Address, Port: port, Chains: chains, Proxied: gw.Clients.ProxyProtocol,
 		Origin: l.Origin,
 	}
 }
 
 // validation returns a port's client certificate validation settings, or nil.
-func (u *Units) validation(c *incremental.Cell, k key.Port) *gatewayv1.FrontendTLSValidation {
-	return u.gateway.Get(c, k.Gateway).Validation(k.Port)
+func (tr *Translator) validation(c *incremental.Node, k key.Port) *gatewayv1.FrontendTLSValidation {
+	return tr.gateway.Get(c, k.Gateway).Validation(k.Port)
 }
 
-// reach returns the scopes in which a filter chain uses the route table.
-func (u *Units) reach(c *incremental.Cell, k key.Table) table.Reach {
-	l := u.listener.Get(c, k.Port)
-	return table.Reach{Live: l.reaches(k), Scopes: l.scopes(), RouteScopes: u.parent.Get(c, k.Gateway).RouteScopes}
+// tableUsage returns the scopes in which a filter chain uses the route table.
+func (tr *Translator) tableUsage(c *incremental.Node, k key.Table) table.Usage {
+	l := tr.listener.Get(c, k.Port)
+	return table.Usage{InUse: l.usesTable(k), Scopes: l.scopes(), RouteScopes: tr.parent.Get(c, k.Gateway).RouteScopes}
 }
 
-// computeBound publishes the Envoy listener of a port, if it has a filter chain.
-func (u *Units) computeBound(c *incremental.Cell, k key.Port) []resource.Name {
-	l, gw := u.listener.Get(c, k), u.gateway.Get(c, k.Gateway)
+// computeEnvoyListener publishes the Envoy listener of a port, if it has a filter chain.
+func (tr *Translator) computeEnvoyListener(c *incremental.Node, k key.Port) []resource.Name {
+	l, gw := tr.listener.Get(c, k), tr.gateway.Get(c, k.Gateway)
 	if len(l.Chains) == 0 {
 		return nil
 	}
 	var chains []envoy.Chain
 	var trust *resource.Resource
 	for _, ch := range l.Chains {
-		m := u.chain(ch, gw)
+		m := tr.chain(ch, gw)
 		if ch.Clients.Trust != "" {
-			trust = u.credentials.Clients(c, k).Trust
+			trust = tr.credentials.Clients(c, k).Trust
 		}
-		m.PerHost = u.tables.PerHost(c, ch.Table)
+		m.PerHost = tr.tables.PerHost(c, ch.Table)
 		chains = append(chains, m)
 	}
 	var put []resource.Name
-	for _, at := range l.Places {
-		r, err := u.model(k, l, at.Port, chains, gw).Resource()
+	for _, at := range l.Sockets {
+		r, err := tr.model(k, l, at.Port, chains, gw).Resource()
 		if err != nil { // not expected: the chains are valid and conflicts are already rejected
 			return nil
 		}
-		put = u.put(c, at.Scope, r, trust) // the names are the same in every scope
+		put = tr.put(c, at.Scope, r, trust) // the names are the same in every scope
 	}
 	return put
 }

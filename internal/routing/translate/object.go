@@ -12,27 +12,29 @@ import (
 )
 
 // Set stores the entry for k.
-func (u *Units) Set(k object.Key, e store.Entry) { u.entries.Set(k, e) }
+func (tr *Translator) Set(k object.Key, e store.Entry) { tr.entries.Set(k, e) }
 
 // Delete removes the entry for k.
-func (u *Units) Delete(k object.Key) { u.entries.Delete(k) }
+func (tr *Translator) Delete(k object.Key) { tr.entries.Delete(k) }
 
 // put publishes the non-nil resources in scope s and returns their names.
-func (u *Units) put(c *incremental.Cell, s scope.Scope, list ...*resource.Resource) []resource.Name {
+func (tr *Translator) put(c *incremental.Node, s scope.Scope, list ...*resource.Resource) []resource.Name {
 	for _, r := range list {
 		if r != nil {
-			u.world.Put(c, Resource{Scope: s, Of: r.Name}, r)
+			tr.resources.Put(c, Resource{Scope: s, Of: r.Name}, r)
 		}
 	}
 	return names(list...)
 }
 
 // Resource returns a published resource, or nil.
-func (u *Units) Resource(at Resource) *resource.Resource { return u.world.Get(at) }
+func (tr *Translator) Resource(at Resource) *resource.Resource { return tr.resources.Get(at) }
 
-func (u *Units) putOne(c *incremental.Cell, s scope.Scope, r *resource.Resource) { u.put(c, s, r) }
+func (tr *Translator) putOne(c *incremental.Node, s scope.Scope, r *resource.Resource) {
+	tr.put(c, s, r)
+}
 
-func (u *Units) say(c *incremental.Cell, s report.Status) { u.statuses.Put(c, s.Key, s) }
+func (tr *Translator) putStatus(c *incremental.Node, s report.Status) { tr.statuses.Put(c, s.Key, s) }
 
 // names returns the sorted names of the non-nil resources.
 func names(list ...*resource.Resource) []resource.Name {

@@ -14,30 +14,30 @@ import (
 
 // computeSet returns the Gateway that a ListenerSet references. Unless the ListenerSet is quarantined,
 // it also indexes it under that Gateway.
-func (u *Units) computeSet(c *incremental.Cell, n key.Name) key.Name {
-	o, e, there := store.See[*gatewayv1.ListenerSet](u.entries, c, n.Object(object.ListenerSet))
-	if !there {
+func (tr *Translator) computeSet(c *incremental.Node, n key.Name) key.Name {
+	o, e, exists := store.Lookup[*gatewayv1.ListenerSet](tr.entries, c, n.Object(object.ListenerSet))
+	if !exists {
 		return key.Name{}
 	}
 	to, named := gateway.GatewayOf(o)
 	if !named {
 		return key.Name{}
 	}
-	if !e.Held {
-		u.sets.Put(c, to, n, o)
+	if !e.Quarantined {
+		tr.sets.Put(c, to, n, o)
 	}
 	return to
 }
 
-func (u *Units) computeOffer(c *incremental.Cell, k key.Parent) route.Parent {
+func (tr *Translator) computeRouteParent(c *incremental.Node, k key.Parent) route.Parent {
 	gw := k.Name
 	if k.Kind == object.ListenerSet {
-		if gw = u.set.Get(c, k.Name); gw == (key.Name{}) {
+		if gw = tr.set.Get(c, k.Name); gw == (key.Name{}) {
 			return route.Parent{}
 		}
 	}
-	as := u.parent.Get(c, gw)
-	return route.Parent{Ours: as.Ours, Served: as.Served, Scopes: as.Scopes, Gateway: gw, Sections: as.Of[k]}
+	parent := tr.parent.Get(c, gw)
+	return route.Parent{Managed: parent.Managed, Served: parent.Served, Scopes: parent.Scopes, Gateway: gw, Sections: parent.ByParent[k]}
 }
 
 // pattern is the hostname of a listener on a port.
@@ -46,10 +46,10 @@ type pattern struct {
 	Host string
 }
 
-// holder returns the ID of the most specific listener that matches host, or "".
-func (u *Units) holder(c *incremental.Cell, port key.Port, host string) string {
+// listenerFor returns the ID of the most specific listener that matches host, or "".
+func (tr *Translator) listenerFor(c *incremental.Node, port key.Port, host string) string {
 	for _, p := range hostname.Patterns(host) {
-		for id := range u.patterns.All(c, pattern{port, p}) { // at most one, because duplicate listeners are rejected
+		for id := range tr.patterns.All(c, pattern{port, p}) { // at most one, because duplicate listeners are rejected
 			return id
 		}
 	}

@@ -12,16 +12,16 @@ import (
 )
 
 // indexUse indexes a use by its Service, once for all routes that share it.
-func (u *Units) indexUse(c *incremental.Cell, k route.Use) none {
-	u.users.Put(c, k.Service.Service, k, none{})
+func (tr *Translator) indexUse(c *incremental.Node, k route.Use) none {
+	tr.users.Put(c, k.Service.Service, k, none{})
 	return none{}
 }
 
 // gatewaysUsing returns the Gateways that send requests to a Service, or to its named port.
-func (u *Units) gatewaysUsing(c *incremental.Cell, t backendtls.Target) []key.Name {
+func (tr *Translator) gatewaysUsing(c *incremental.Node, t backendtls.Target) []key.Name {
 	var out []key.Name
-	for use := range u.users.All(c, t.Service) {
-		if t.Port == "" || u.clusters.Port(c, use.Service).Name == t.Port {
+	for use := range tr.users.All(c, t.Service) {
+		if t.Port == "" || tr.clusters.Port(c, use.Service).Name == t.Port {
 			out = append(out, use.Gateway)
 		}
 	}
@@ -29,14 +29,14 @@ func (u *Units) gatewaysUsing(c *incremental.Cell, t backendtls.Target) []key.Na
 }
 
 // reportPolicies publishes the status of every policy of a kind that affects a managed Gateway.
-func (u *Units) reportPolicies(kind object.Kind, evaluate func(*incremental.Cell, object.Object) policy.Result) {
-	u.entries.RootByKey(kind, incremental.NewFormula(&u.sheet, func(c *incremental.Cell, k object.Key) none {
-		o, entry, exists := store.See[object.Object](u.entries, c, k)
+func (tr *Translator) reportPolicies(kind object.Kind, evaluate func(*incremental.Node, object.Object) policy.Result) {
+	tr.entries.RootByKey(kind, incremental.NewCollection(&tr.graph, func(c *incremental.Node, k object.Key) none {
+		o, entry, exists := store.Lookup[object.Object](tr.entries, c, k)
 		if !exists {
 			return none{}
 		}
 		if result := evaluate(c, o); len(result.Gateways) > 0 {
-			u.say(c, report.Status{Key: k, Generation: entry.Generation, UID: entry.UID, Value: u.ancestors.Status(c, k, result)})
+			tr.putStatus(c, report.Status{Key: k, Generation: entry.Generation, UID: entry.UID, Value: tr.ancestors.Status(c, k, result)})
 		}
 		return none{}
 	}))

@@ -5,27 +5,27 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// shipSecret publishes a certificate in a scope where a listener or cluster uses it.
-func (u *Units) shipSecret(c *incremental.Cell, k key.Placed[key.Name]) none {
-	u.put(c, k.Scope, u.credentials.Secret(c, k.Of).Resource)
+// publishSecret publishes a certificate in a scope where a listener or cluster uses it.
+func (tr *Translator) publishSecret(c *incremental.Node, k key.Scoped[key.Name]) none {
+	tr.put(c, k.Scope, tr.credentials.Secret(c, k.Of).Resource)
 	return none{}
 }
 
-// shipCluster publishes a cluster in a scope where a route uses it, and requests its TLS secrets.
-func (u *Units) shipCluster(c *incremental.Cell, k key.Placed[key.Service]) none {
-	of := u.clusters.Get(c, k.Of)
-	u.put(c, k.Scope, of.Cluster, of.Endpoints)
+// publishCluster publishes a cluster in a scope where a route uses it, and requests its TLS secrets.
+func (tr *Translator) publishCluster(c *incremental.Node, k key.Scoped[key.Service]) none {
+	of := tr.clusters.Get(c, k.Of)
+	tr.put(c, k.Scope, of.Cluster, of.Endpoints)
 	if of.Policy != (key.Name{}) {
-		u.trusts.Put(c, key.Placed[key.Name]{Scope: k.Scope, Of: of.Policy}, k.Of.Cluster(), none{})
+		tr.caBundles.Put(c, key.Scoped[key.Name]{Scope: k.Scope, Of: of.Policy}, k.Of.Cluster(), none{})
 	}
 	if of.Certificate != (key.Name{}) {
-		u.secrets.Put(c, key.Placed[key.Name]{Scope: k.Scope, Of: of.Certificate}, "cluster "+k.Of.Cluster(), none{})
+		tr.secrets.Put(c, key.Scoped[key.Name]{Scope: k.Scope, Of: of.Certificate}, "cluster "+k.Of.Cluster(), none{})
 	}
 	return none{}
 }
 
-// shipTrust publishes a policy's CA bundle in a scope where a cluster uses it.
-func (u *Units) shipTrust(c *incremental.Cell, k key.Placed[key.Name]) none {
-	u.put(c, k.Scope, u.backendTLS.Get(c, k.Of).Trust)
+// publishCABundle publishes a policy's CA bundle in a scope where a cluster uses it.
+func (tr *Translator) publishCABundle(c *incremental.Node, k key.Scoped[key.Name]) none {
+	tr.put(c, k.Scope, tr.backendTLS.Get(c, k.Of).Trust)
 	return none{}
 }

@@ -38,9 +38,9 @@ type Config struct {
 	Address          string // IP that listeners bind
 	AccessLogPath    string // empty disables the access log
 	TrustFile        string // path of the system CA bundle on each proxy, if any
-	Site             gateway.Site
-	Fronts           bool // a Service supplies each Gateway's bound ports and addresses
-	Pooled           bool // the shared proxies serve every Gateway, without Services
+	Exposure         gateway.Exposure
+	GatewayServices  bool // a Service supplies each Gateway's bound ports and addresses
+	Standalone       bool // the shared proxies serve every Gateway, without Services
 	System           meshconfig.System
 	Collector        rtds.Collector
 	// SharedMemory is the quota of each namespace on a shared proxy, in bytes. Zero means no quota.
@@ -48,12 +48,12 @@ type Config struct {
 }
 
 // Resource identifies a resource within a scope.
-type Resource = key.Placed[resource.Name]
+type Resource = key.Scoped[resource.Name]
 
-// Units holds all collections of the routing graph. It is not safe for concurrent use.
-type Units struct {
+// Translator holds all collections of the routing graph. It is not safe for concurrent use.
+type Translator struct {
 	config Config
-	sheet  incremental.Sheet
+	graph  incremental.Graph
 
 	entries     *store.Entries
 	credentials *credential.Credentials
@@ -65,101 +65,101 @@ type Units struct {
 	layers      *rtds.Layers
 
 	// Indexes that many nodes contribute to.
-	claims   incremental.Group[claim, key.Name, int64]                     // competing Gateways and their creation times
-	sets     incremental.Group[key.Name, key.Name, *gatewayv1.ListenerSet] // by parent Gateway
-	ports    incremental.Group[key.Port, string, none]                     // listener IDs by port
-	patterns incremental.Group[pattern, string, none]                      // listener ID by port and hostname
-	joined   incremental.Group[key.Name, key.Name, none]                   // accepted ListenerSets by Gateway
-	secrets  incremental.Group[key.Placed[key.Name], string, none]         // tables and clusters by Secret
-	users    incremental.Group[key.Name, route.Use, none]                  // by Service
-	trusts   incremental.Group[key.Placed[key.Name], string, none]         // clusters by BackendTLSPolicy
+	claims       incremental.Group[claim, key.Name, int64]                     // competing Gateways and their creation times
+	sets         incremental.Group[key.Name, key.Name, *gatewayv1.ListenerSet] // by parent Gateway
+	ports        incremental.Group[key.Port, string, none]                     // listener IDs by port
+	patterns     incremental.Group[pattern, string, none]                      // listener ID by port and hostname
+	acceptedSets incremental.Group[key.Name, key.Name, none]                   // accepted ListenerSets by Gateway
+	secrets      incremental.Group[key.Scoped[key.Name], string, none]         // tables and clusters by Secret
+	users        incremental.Group[key.Name, route.Use, none]                  // by Service
+	caBundles    incremental.Group[key.Scoped[key.Name], string, none]         // clusters by BackendTLSPolicy
 
-	class    *incremental.Formula[key.Name, class]
-	gateway  *incremental.Formula[key.Name, ownGateway]
-	set      *incremental.Formula[key.Name, key.Name]
-	owner    *incremental.Formula[claim, key.Name]
-	parent   *incremental.Formula[key.Name, parent]
-	offer    *incremental.Formula[key.Parent, route.Parent]
-	listener *incremental.Formula[key.Port, listener]
-	bound    *incremental.Formula[key.Port, []resource.Name]
+	class         *incremental.Collection[key.Name, class]
+	gateway       *incremental.Collection[key.Name, resolvedGateway]
+	set           *incremental.Collection[key.Name, key.Name]
+	owner         *incremental.Collection[claim, key.Name]
+	parent        *incremental.Collection[key.Name, parent]
+	routeParent   *incremental.Collection[key.Parent, route.Parent]
+	listener      *incremental.Collection[key.Port, listener]
+	envoyListener *incremental.Collection[key.Port, []resource.Name]
 
-	world    incremental.Output[Resource, *resource.Resource]
-	statuses incremental.Output[object.Key, report.Status]
-	fronts   incremental.Output[key.Name, infra.Front]
+	resources      incremental.Output[Resource, *resource.Resource]
+	statuses       incremental.Output[object.Key, report.Status]
+	infrastructure incremental.Output[key.Name, infra.Front]
 }
 
 type none = struct{}
 
 // New returns a Translator without objects.
-func New(c Config) *Units {
-	u := &Units{config: c}
-	u.makeFormulas()
-	return u
+func New(c Config) *Translator {
+	tr := &Translator{config: c}
+	tr.addCollections()
+	return tr
 }
 
-// makeFormulas creates the collections in dependency order: each may read only earlier ones.
-func (u *Units) makeFormulas() {
-	s := &u.sheet
-	u.entries = store.New(s)
-	u.class = incremental.NewFormula(s, u.computeClass)
-	u.ancestors = policy.NewAncestors(s, u.entries, u.config.ControllerName)
-	u.set = incremental.NewFormula(s, u.computeSet)
-	u.gateway = incremental.NewFormula(s, u.computeGateway)
-	u.owner = incremental.NewFormula(s, u.computeOwner)
-	u.parent = incremental.NewFormula(s, u.computeParent)
-	u.offer = incremental.NewFormula(s, u.computeOffer)
-	u.credentials = credential.New(s, u.entries, u.validation)
-	u.listener = incremental.NewFormula(s, u.computeListener)
-	u.backendTLS = backendtls.New(s, u.entries, u.credentials, u.config.TrustFile)
-	u.clusters = cluster.New(s, u.entries, u.credentials, u.backendTLS)
-	u.routes = route.New(s, route.Config{
-		Kinds: u.config.RouteKinds, ControllerName: u.config.ControllerName, SharedMemory: u.config.SharedMemory,
-		Entries: u.entries, Credentials: u.credentials, Clusters: u.clusters, Parent: u.offer.Get, Listener: u.holder,
-		Serve: func(c *incremental.Cell, h key.Host, k object.Key, matches []httprule.Match) {
-			u.tables.Routes.Put(c, h, k, table.Contribution{Matches: matches, Origin: k})
+// addCollections creates the collections in dependency order: each may read only earlier ones.
+func (tr *Translator) addCollections() {
+	s := &tr.graph
+	tr.entries = store.New(s)
+	tr.class = incremental.NewCollection(s, tr.computeClass)
+	tr.ancestors = policy.NewAncestors(s, tr.entries, tr.config.ControllerName)
+	tr.set = incremental.NewCollection(s, tr.computeSet)
+	tr.gateway = incremental.NewCollection(s, tr.computeGateway)
+	tr.owner = incremental.NewCollection(s, tr.computeOwner)
+	tr.parent = incremental.NewCollection(s, tr.computeParent)
+	tr.routeParent = incremental.NewCollection(s, tr.computeRouteParent)
+	tr.credentials = credential.New(s, tr.entries, tr.validation)
+	tr.listener = incremental.NewCollection(s, tr.computeListener)
+	tr.backendTLS = backendtls.New(s, tr.entries, tr.credentials, tr.config.TrustFile)
+	tr.clusters = cluster.New(s, tr.entries, tr.credentials, tr.backendTLS)
+	tr.routes = route.New(s, route.Config{
+		Kinds: tr.config.RouteKinds, ControllerName: tr.config.ControllerName, SharedMemory: tr.config.SharedMemory,
+		Entries: tr.entries, Credentials: tr.credentials, Clusters: tr.clusters, Parent: tr.routeParent.Get, Listener: tr.listenerFor,
+		Serve: func(c *incremental.Node, h key.Host, k object.Key, matches []httprule.Match) {
+			tr.tables.Routes.Put(c, h, k, table.Contribution{Matches: matches, Origin: k})
 		},
 	})
-	u.tables = table.New(s, u.reach, u.putOne)
-	u.bound = incremental.NewFormula(s, u.computeBound)
-	u.layers = rtds.New(s, rtds.Config{
-		ReleaseNamespace: u.config.ReleaseNamespace, System: u.config.System, Collector: u.config.Collector,
-	}, u.entries, u.putOne)
+	tr.tables = table.New(s, tr.tableUsage, tr.putOne)
+	tr.envoyListener = incremental.NewCollection(s, tr.computeEnvoyListener)
+	tr.layers = rtds.New(s, rtds.Config{
+		ReleaseNamespace: tr.config.ReleaseNamespace, System: tr.config.System, Collector: tr.config.Collector,
+	}, tr.entries, tr.putOne)
 
-	u.ports.Want(u.bound)
-	u.routes.Uses.Want(incremental.NewFormula(s, u.indexUse))
-	u.routes.Backends.Want(incremental.NewFormula(s, u.shipCluster))
-	u.secrets.Want(incremental.NewFormula(s, u.shipSecret))
-	u.trusts.Want(incremental.NewFormula(s, u.shipTrust))
+	tr.ports.PinKeys(tr.envoyListener)
+	tr.routes.Uses.PinKeys(incremental.NewCollection(s, tr.indexUse))
+	tr.routes.Backends.PinKeys(incremental.NewCollection(s, tr.publishCluster))
+	tr.secrets.PinKeys(incremental.NewCollection(s, tr.publishSecret))
+	tr.caBundles.PinKeys(incremental.NewCollection(s, tr.publishCABundle))
 
 	// Policies come before Gateways, whose status lists the policies that have too many ancestors.
-	u.reportPolicies(object.BackendTLSPolicy, func(c *incremental.Cell, o object.Object) policy.Result {
-		return u.backendTLS.Evaluate(c, o, u.gatewaysUsing)
+	tr.reportPolicies(object.BackendTLSPolicy, func(c *incremental.Node, o object.Object) policy.Result {
+		return tr.backendTLS.Evaluate(c, o, tr.gatewaysUsing)
 	})
-	reportSet := incremental.NewFormula(s, u.reportSet) // before Gateways, which count them
-	u.entries.Root(object.GatewayClass, incremental.NewFormula(s, u.reportClass))
-	u.entries.Root(object.Gateway, u.parent, incremental.NewFormula(s, u.askFront), incremental.NewFormula(s, u.reportGateway))
-	u.entries.Root(object.ListenerSet, u.set, reportSet)
-	reportRoute := incremental.NewFormula(s, u.reportRoute)
-	for _, k := range u.config.RouteKinds {
-		u.entries.RootByKey(k.Kind, reportRoute)
+	reportSet := incremental.NewCollection(s, tr.reportSet) // before Gateways, which count them
+	tr.entries.Root(object.GatewayClass, incremental.NewCollection(s, tr.reportClass))
+	tr.entries.Root(object.Gateway, tr.parent, incremental.NewCollection(s, tr.publishInfrastructure), incremental.NewCollection(s, tr.reportGateway))
+	tr.entries.Root(object.ListenerSet, tr.set, reportSet)
+	reportRoute := incremental.NewCollection(s, tr.reportRoute)
+	for _, k := range tr.config.RouteKinds {
+		tr.entries.RootByKey(k.Kind, reportRoute)
 	}
-	u.entries.Root(object.MeshConfig, incremental.NewFormula(s, u.reportMeshConfig))
+	tr.entries.Root(object.MeshConfig, incremental.NewCollection(s, tr.reportMeshConfig))
 }
 
-// Settle recomputes the nodes affected by Set and Delete since the previous call.
-func (u *Units) Settle() { u.sheet.Settle() }
+// Recompute recomputes the nodes affected by Set and Delete since the previous call.
+func (tr *Translator) Recompute() { tr.graph.Recompute() }
 
 // Runs returns the total number of node computations.
-func (u *Units) Runs() int { return u.sheet.Runs() }
+func (tr *Translator) Runs() int { return tr.graph.Runs() }
 
 // Changes holds the changed outputs, in unspecified order.
 type Changes struct {
-	Resources []incremental.Change[Resource, *resource.Resource]
-	Statuses  []incremental.Change[object.Key, report.Status]
-	Fronts    []incremental.Change[key.Name, infra.Front]
+	Resources      []incremental.Change[Resource, *resource.Resource]
+	Statuses       []incremental.Change[object.Key, report.Status]
+	Infrastructure []incremental.Change[key.Name, infra.Front]
 }
 
 // Drain returns the changes since the previous call.
-func (u *Units) Drain() Changes {
-	return Changes{Resources: u.world.Drain(), Statuses: u.statuses.Drain(), Fronts: u.fronts.Drain()}
+func (tr *Translator) Drain() Changes {
+	return Changes{Resources: tr.resources.Drain(), Statuses: tr.statuses.Drain(), Infrastructure: tr.infrastructure.Drain()}
 }
