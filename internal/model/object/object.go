@@ -33,15 +33,6 @@ const (
 	BackendTLSPolicy  Kind = "BackendTLSPolicy"
 )
 
-// Kinds lists every kind in the order in which they are best applied: what is
-// referred to before what refers to it.
-func Kinds() []Kind {
-	return []Kind{
-		Namespace, GatewayClass, GatewayParameters, MeshConfig, ReferenceGrant,
-		Secret, ConfigMap, BackendTLSPolicy, Service, EndpointSlice, Gateway, ListenerSet, HTTPRoute,
-	}
-}
-
 // Namespaced reports whether objects of the kind live in a namespace.
 func (k Kind) Namespaced() bool { return k != GatewayClass && k != Namespace }
 
