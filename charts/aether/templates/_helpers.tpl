@@ -99,7 +99,7 @@ coxswain-controller-discovery.{{ .Release.Namespace }}.svc
   valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
 - name: POD_NAMESPACE
   valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-# What its telemetry is of.
+# Identifies the pod in exported telemetry.
 - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
 {{- end }}
 

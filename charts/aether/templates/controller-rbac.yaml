@@ -172,7 +172,7 @@ subjects:
   - apiGroups: [config.aether.io]
     resources: [meshconfigs/status]
     verbs: [update]
-  - apiGroups: [events.k8s.io]
+  - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [create, patch]
   # Find proxy pods.
