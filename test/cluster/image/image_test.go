@@ -68,7 +68,7 @@ func TestArchiveIsCompleteAndReproducible(t *testing.T) {
 	}
 	files, _ := contents(t, data)
 	digest := config.RootFS.DiffIDs[0].Hex
-	blob := []byte(files[digest+".tar.gz"])
+	blob := []byte(files[digest+".tar"])
 	if sum := sha256.Sum256(blob); hex.EncodeToString(sum[:]) != digest {
 		t.Errorf("the archive has no layer with digest %s", digest)
 	}
