@@ -31,7 +31,8 @@ COMMANDS  := $(notdir $(wildcard cmd/*))
 EMBEDDED  := internal/source/crd/gateway-api/.from-go-mod
 PROTOS    := $(wildcard api/*/v1/*.proto)
 GENERATED := $(wildcard api/*/v1/*.pb.go api/*/v1/zz_generated.*.go charts/crds/templates/*.yaml examples/README.md docs/reference/features.md \
-             docs/reference/configuration.md docs/reference/commands.md docs/reference/codes.md docs/reference/values.md)
+             docs/reference/configuration.md docs/reference/commands.md docs/reference/codes.md docs/reference/values.md \
+             charts/aether/templates/_kinds.tpl)
 # Files with tests that need a real Envoy.
 COMPONENT_FILES := $(shell find . -name '*_component_test.go' -not -path './.build/*' -not -path './tools/*')
 # The test runner is cached separately, so that running tests does not build the other tools.
@@ -120,6 +121,7 @@ generate: $(TOOLS) $(OWN) ## generate code, CRDs and reference pages
 	  charts/crds/templates/config.aether.io_meshconfigs.yaml
 	@rm -f $(EMBEDDED)
 	@$(MAKE) $(EMBEDDED)
+	$(GO) run ./tools/rbacgen
 	$(GO) run ./tools/catalog
 	$(OWN)/refgen docs/reference
 
