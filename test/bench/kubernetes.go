@@ -23,7 +23,7 @@ const (
 )
 
 func onKubernetes(ctx context.Context, what, cluster, programs, envoy string, edits, writers int) error {
-	r, stop, err := system(ctx, cluster, programs, envoy)
+	r, stop, err := system(ctx, cluster, rig.Config{Programs: programs, Envoy: envoy})
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func onKubernetes(ctx context.Context, what, cluster, programs, envoy string, ed
 
 // system attaches to the test cluster in the given directory. If cluster is empty, it starts a
 // temporary API server, controller and proxy.
-func system(ctx context.Context, cluster, programs, envoy string) (*rig.Rig, func(), error) {
+func system(ctx context.Context, cluster string, config rig.Config) (*rig.Rig, func(), error) {
 	if cluster != "" {
 		r, err := rig.Attach(ctx, cluster)
 		if err != nil {
@@ -58,7 +58,8 @@ func system(ctx context.Context, cluster, programs, envoy string) (*rig.Rig, fun
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err := rig.Start(ctx, rig.Config{Programs: programs, Envoy: envoy, Dir: dir})
+	config.Dir = dir
+	r, err := rig.Start(ctx, config)
 	if err != nil {
 		_ = os.RemoveAll(dir)
 		return nil, nil, err

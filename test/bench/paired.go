@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"aether.io/aether/test/bench/kube"
+	"aether.io/aether/test/bench/rig"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/instance"
 )
@@ -32,12 +33,12 @@ func paired(ctx context.Context, name string, o options) error {
 	if err != nil {
 		return err
 	}
-	baseline, stopBaseline, err := start(ctx, filepath.Join(dir, "bin"), o)
+	baseline, stopBaseline, err := start(ctx, rig.Config{Programs: filepath.Join(dir, "bin"), Envoy: o.envoy, Bind: "127.0.0.2"}, o)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", o.baseline, err)
 	}
 	defer stopBaseline()
-	current, stopCurrent, err := start(ctx, filepath.Dir(o.aetherctl), o)
+	current, stopCurrent, err := start(ctx, rig.Config{Programs: filepath.Dir(o.aetherctl), Envoy: o.envoy, Bind: "127.0.0.3"}, o)
 	if err != nil {
 		return fmt.Errorf("start this tree: %w", err)
 	}
@@ -74,22 +75,22 @@ func alternate(contenders [2]contender, rounds int) error {
 	return nil
 }
 
-// standaloneContender starts a new standalone instance from the binaries in bin for each round.
-func standaloneContender(ctx context.Context, bin string, o options) (c contender, stop func(), err error) {
+// standaloneContender starts a new standalone instance for each round.
+func standaloneContender(ctx context.Context, config rig.Config, o options) (c contender, stop func(), err error) {
 	backend, err := instance.StartBackend("ok", 0)
 	if err != nil {
 		return nil, nil, err
 	}
 	return func() ([]time.Duration, error) {
-		s, err := wholePath(ctx, filepath.Join(bin, "aetherctl"), o.envoy, backend.Port, o.routes, o.edits)
+		s, err := wholePath(ctx, filepath.Join(config.Programs, "aetherctl"), config.Envoy, backend.Port, o.routes, o.edits)
 		return s.took, errors.Join(err, s.checkCodes())
 	}, backend.Close, nil
 }
 
 // kubernetesContender uses one API server for all rounds, because creating the existing routes is
 // slow. It stays idle during the other contender's rounds.
-func kubernetesContender(ctx context.Context, bin string, o options) (c contender, stop func(), err error) {
-	r, stop, err := system(ctx, "", bin, o.envoy)
+func kubernetesContender(ctx context.Context, config rig.Config, o options) (c contender, stop func(), err error) {
+	r, stop, err := system(ctx, "", config)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -113,7 +113,7 @@ func (r *Rig) processes(ctx context.Context) error {
 	stream, boot := strconv.Itoa(ports[0]), strconv.Itoa(ports[1])
 	inspect := strconv.Itoa(ports[2])
 	run, err := r.run(filepath.Join(r.c.Programs, "aether-controller"), "--kubeconfig="+kubeconfig, "--release-namespace="+release,
-		"--discovery-bind=127.0.0.1", "--discovery-port="+stream, "--discovery-bootstrap-port="+boot, "--inspect-port="+inspect)
+		"--bind="+r.c.Bind, "--discovery-bind=127.0.0.1", "--discovery-port="+stream, "--discovery-bootstrap-port="+boot, "--inspect-port="+inspect)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@
 package rig
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,9 @@ type Config struct {
 	Programs string // directory of aether-controller and aether-proxy
 	Envoy    string
 	Dir      string // working directory; must be short because it holds Unix sockets
+	// Bind is the loopback address of Envoy's listeners; the default is 127.0.0.1. Rigs that run at
+	// the same time need different addresses, because they allocate the same ports.
+	Bind string
 }
 
 // Rig is a running benchmark environment.
@@ -61,6 +65,7 @@ type process struct {
 
 // Start starts the API server, controller, proxy and Envoy. On failure it stops them again.
 func Start(ctx context.Context, c Config) (*Rig, error) {
+	c.Bind = cmp.Or(c.Bind, "127.0.0.1")
 	r := &Rig{c: c, User: controller, programs: map[string]*program{}}
 	if err := r.start(ctx); err != nil {
 		err = fmt.Errorf("%w\n%s", err, r.logs())
@@ -204,7 +209,7 @@ func (r *Rig) reachInternal(ctx context.Context, gateway string) (string, error)
 		if err != nil || len(s.Spec.Ports) == 0 {
 			return false
 		}
-		at = fmt.Sprintf("127.0.0.1:%d", s.Spec.Ports[0].TargetPort.IntValue())
+		at = net.JoinHostPort(r.c.Bind, s.Spec.Ports[0].TargetPort.String())
 		s.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1", IPMode: ptr.To(corev1.LoadBalancerIPModeVIP)}}
 		_, err = r.API.Core.Services(release).UpdateStatus(ctx, s, metav1.UpdateOptions{})
 		return err == nil && answers(ctx, at)
