@@ -99,7 +99,7 @@ func (f *flags) register(cmd *cobra.Command) {
 		Enabled: "Required for the access log and tracing defaults that MeshConfigs inherit", Logs: "Also the MeshConfig default for exporting access logs",
 		TraceExport: "Also the MeshConfig default for exporting request traces", SampleRate: "Also the MeshConfig default for the fraction of requests to trace",
 	})
-	s.StringVar(&f.common.OTLP.Authorities, otlpflag.ControllerAuthorities, "", "ConfigMap in the release namespace whose ca.crt verifies the collector's certificate; if empty, use the system CA certificates")
+	s.StringVar(&f.common.OTLP.CASource, otlpflag.ControllerCAFlag, "", "ConfigMap in the release namespace whose ca.crt verifies the collector's certificate; if empty, use the system CA certificates")
 	s.BoolVar(&f.debug, "debug", false, "enable debug logging")
 	cmd.MarkFlagsRequiredTogether("directory", "state-dir", "stream-fd", "bootstrap-fd")
 	for _, name := range []string{
@@ -165,7 +165,7 @@ func (f *flags) check() error {
 	domain, err := svid.ParseTrustDomain(f.common.TrustDomain)
 	rejectIf(err != nil, "--discovery-trust-domain: %w", err)
 	if err == nil {
-		_, err = svid.Controller(domain, f.common.ReleaseNamespace)
+		_, err = svid.ControllerID(domain, f.common.ReleaseNamespace)
 		rejectIf(err != nil, "--release-namespace: %w", err)
 	}
 	_, err = labels.ConvertSelectorToLabelsMap(f.cluster.SharedProxySelector)

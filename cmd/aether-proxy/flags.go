@@ -49,7 +49,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.DurationVar(&f.config.Drain.Delay, "drain-delay", 5*time.Second, "time between reporting not ready and closing connections, so that load balancers can stop sending traffic")
 	s.DurationVar(&f.config.Drain.Timeout, "drain-timeout", 45*time.Second, "maximum duration of a drain, including --drain-delay; must be shorter than the pod's termination grace period")
 	f.config.OTLP.Register(s, otlpflag.Help{Enabled: "Envoy also exports its metrics, unless --otlp-ca-discovered is set"})
-	s.BoolVar(&f.otlpDiscovered, otlpflag.ProxyAuthorities, false, "verify the collector with CA certificates from the controller instead of the system roots (requires --otlp-tls); nothing is exported until they arrive")
+	s.BoolVar(&f.otlpDiscovered, otlpflag.ProxyCAFlag, false, "verify the collector with CA certificates from the controller instead of the system roots (requires --otlp-tls); nothing is exported until they arrive")
 	s.BoolVar(&f.debug, "debug", false, "enable debug logging")
 	for _, name := range []string{
 		"discovery-endpoint", "discovery-bootstrap-endpoint", "discovery-server-id", "proxy-id", "scope",
@@ -91,7 +91,7 @@ func (f *flags) complete() error {
 		errs = append(errs, fmt.Errorf("--discovery-server-id: %w", err))
 	}
 	if f.otlpDiscovered {
-		f.config.OTLP.Authorities = envoy.CollectorName
+		f.config.OTLP.CASource = envoy.CollectorName
 	}
 	if err := f.config.OTLP.Check(); err != nil {
 		errs = append(errs, err)

@@ -49,7 +49,7 @@ func root() *cobra.Command {
 			}
 			c := f.config
 			// Report the controller's namespace, even if this proxy runs in a Gateway's.
-			releaseNamespace, _, _ := svid.Parse(c.ServerID)
+			releaseNamespace, _, _ := svid.ParseServiceAccount(c.ServerID)
 			p := telemetry.Program{Component: "proxy", Namespace: releaseNamespace, Debug: f.debug, Flags: c.OTLP}
 			return run.Failed(p.Run(cmd.Context(), cmd.ErrOrStderr(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
 				c.Log, c.Metrics, c.Telemetry = log, metrics, exports

@@ -168,7 +168,7 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io
 		fmt.Fprintf(stderr, "aetherctl: cannot read the controller's telemetry settings, assuming the defaults: %v\n", i.explain(err))
 		return out, nil
 	}
-	a.c.System, a.c.SystemKnown = live.System.Inherited(), true
+	a.c.System, a.c.SystemKnown = live.System.Model(), true
 	return out, nil
 }
 

@@ -123,7 +123,7 @@ func (i *instance) meshConfig(ctx context.Context) (*meshLive, error) {
 
 func readMesh(c inspect.Config, resources []inspect.Resource) (*meshLive, error) {
 	live := &meshLive{
-		release: c.ReleaseNamespace, system: c.System.Inherited(),
+		release: c.ReleaseNamespace, system: c.System.Model(),
 		objects: map[string]*configv1.MeshConfig{}, served: map[string][]string{},
 	}
 	for _, m := range c.MeshConfigs {

@@ -84,10 +84,10 @@ func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.M
 		if d.Key.Kind != object.MeshConfig && d.Key.Kind != "" {
 			continue
 		}
-		for _, w := range d.Wrong {
+		for _, w := range d.Problems {
 			text := fmt.Sprintf("%s: %s", location(d, w), w.Message)
 			switch {
-			case w.Refused:
+			case w.Rejected:
 				bad = append(bad, errors.New(text))
 			case !w.Ignored:
 				fmt.Fprintln(cmd.ErrOrStderr(), "aetherctl: "+printer.OneLine(text))
@@ -109,7 +109,7 @@ func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.M
 }
 
 // location formats the file, line and field of a problem.
-func location(d analyze.Document, w analyze.Wrong) string {
+func location(d analyze.Document, w analyze.LoadProblem) string {
 	at := d.File
 	if d.Line != nil {
 		if line := d.Line(w.Path); line > 0 {

@@ -69,7 +69,7 @@ func (t *target) resetEpoch(ctx context.Context, out io.Writer, yes bool) error 
 	if at.Namespace == "" {
 		at.Namespace = remote.DefaultNamespace
 	}
-	epochs, err := sourcekube.EpochIn(client, at)
+	epochs, err := sourcekube.NewEpochStore(client, at)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func explained(list []code.Code) []explanation {
 	out := []explanation{}
 	for _, c := range list {
 		wrong, right := c.Example()
-		out = append(out, explanation{c.ID, c.Severity, c.Title, c.Meaning, c.Mend, c.Scope, wrong, right})
+		out = append(out, explanation{c.ID, c.Severity, c.Title, c.Meaning, c.Fix, c.Scope, wrong, right})
 	}
 	return out
 }

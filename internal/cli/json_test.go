@@ -35,7 +35,7 @@ func outputs() map[string]any {
 		"analyze": []analyze.Finding{{
 			Code: code.MeshUnknown, Severity: code.Error, Object: "MeshConfig/aether-system/default", Path: "spec.proxy.accessLogEnabled", File: "mesh.yaml", Line: 7, Message: "is not known",
 		}},
-		"explain":    explained([]code.Code{{ID: code.MeshUnknown, Severity: code.Error, Title: "t", Meaning: "m", Mend: "n", Scope: code.Cluster}}),
+		"explain":    explained([]code.Code{{ID: code.MeshUnknown, Severity: code.Error, Title: "t", Meaning: "m", Fix: "n", Scope: code.Cluster}}),
 		"config-get": []meshValue{{Namespace: "shop", Named: meshconfig.Named{Path: "proxy.traceSampleRate", Value: 0.5, From: "shop/default"}}},
 		"config-diff": difference{
 			Changes: []meshChange{{
@@ -52,7 +52,7 @@ func outputs() map[string]any {
 			},
 			Scope: scope.SharedPool(), ScopeName: "shared", Connected: true, Since: at, Version: "0b", Current: true,
 			Laggard: fleet.LagPending, LaggardFrom: at, Pending: []resource.Name{name},
-			Refused: []resource.Refusal{{Name: name, Hash: resource.Hash{1, 2}, Detail: "no"}}, BoundPorts: []uint32{8080},
+			Refused: []resource.Rejection{{Name: name, Hash: resource.Hash{1, 2}, Detail: "no"}}, BoundPorts: []uint32{8080},
 			Status: fleet.Status{
 				EnvoyVersion: "1.40.0", SVIDSerial: "0a", IssuerKeyID: "0c", SVIDNotAfter: at, MountedRoots: []string{"0d"}, PushedRoots: []string{"0d"},
 				Checks: []fleet.Check{{Name: "envoy", State: "Ready", Reason: "Connected", Since: at}},

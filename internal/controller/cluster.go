@@ -48,7 +48,7 @@ type cluster struct {
 	term   *election.Term
 
 	projection *projection.Engine
-	lastGood   *lastgood.Keeper
+	lastGood   *lastgood.Store
 }
 
 func (c *controller) setupCluster() error {
@@ -70,35 +70,35 @@ func (c *controller) setupCluster() error {
 func (k *cluster) setupSource() error {
 	cfg, namespace := k.cfg.Cluster, k.cfg.ReleaseNamespace
 	sink, err := statuskube.New(statuskube.Config{
-		Client: k.client, ControllerName: controllerName, FieldManager: statusManager + namespace, Former: legacyStatusManager,
+		Client: k.client, ControllerName: controllerName, FieldManager: statusManager + namespace, FormerFieldManager: legacyStatusManager,
 	})
 	if err != nil {
 		return err
 	}
 	// The epoch is stored with the trust bundle, which proxies already mount.
-	epochs, err := sourcekube.EpochIn(k.client, types.NamespacedName{Namespace: namespace, Name: cakube.BundleName})
+	epochs, err := sourcekube.NewEpochStore(k.client, types.NamespacedName{Namespace: namespace, Name: cakube.BundleName})
 	if err != nil {
 		return err
 	}
 	objects, err := sourcekube.New(sourcekube.Config{
 		Client: k.client, Namespaces: cfg.Namespaces, Class: cfg.GatewayClass,
 		Withheld: types.NamespacedName{Namespace: namespace, Name: cfg.CASecret},
-		Seen: func(id object.Key, o object.Object) {
+		OnObject: func(id object.Key, o object.Object) {
 			k.projection.Seen(id, o)
 			if sink.Has(id.Kind) {
-				k.statuses.Seen(id, o.GetUID(), sink.HasOurs(o), func(d status.Document) bool { return sink.Shows(o, d) })
+				k.statuses.ObserveStored(id, o.GetUID(), sink.HasOurs(o), func(d status.Document) bool { return sink.Matches(o, d) })
 			}
 		},
-		Epochs: epochs, Memory: k.lastGood, Log: k.cfg.Log, Registerer: k.cfg.Metrics,
+		Epochs: epochs, LastGood: k.lastGood, Log: k.cfg.Log, Registerer: k.cfg.Metrics,
 	})
 	if err != nil {
 		return err
 	}
 	k.platform.statusSink = leaderSink{sink, k.term}
-	k.platform.sourceError = objects.Lacks
+	k.platform.sourceError = objects.CheckSynced
 	k.platform.watch = func(ctx context.Context, apply batchFunc) error {
 		return objects.Run(ctx, func(ctx context.Context, b source.Batch) error {
-			defer k.lastGood.Look() // the batch may change which last known good versions are in use
+			defer k.lastGood.Notify() // the batch may change which last known good versions are in use
 			return apply(ctx, b)
 		})
 	}
@@ -113,10 +113,10 @@ func (k *cluster) setupCAStorage() error {
 		return err
 	}
 	bundle, err := cakube.NewBundle(cakube.BundleConfig{
-		Client: k.client, Home: namespace,
-		Namespaces: func() []string { return k.bundles.Needed() },
-		Spent:      func() []string { return k.bundles.Unneeded() },
-		OnTaken: func(namespaces []string) {
+		Client: k.client, ReleaseNamespace: namespace,
+		Namespaces:         func() []string { return k.bundles.Needed() },
+		ObsoleteNamespaces: func() []string { return k.bundles.Unneeded() },
+		OnConflict: func(namespaces []string) {
 			for _, ns := range k.problems.SetTrustConflicts(namespaces) {
 				for _, gw := range k.pipeline.DedicatedIn(ns) {
 					k.events.Warn(event.Regarding(gw), events.ReasonTrustConflict, trustbundle.ConflictMessage)
@@ -145,7 +145,7 @@ func (k *cluster) setupPods() (err error) {
 		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces,
 		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.AllPods,
 		Owned:   func(ctx context.Context, w svid.Workload) error { return k.accounts.Owned(ctx, w) },
-		Changed: func() { k.statuses.Pulse() },
+		Changed: func() { k.statuses.ProxiesChanged() },
 		Log:     k.cfg.Log,
 	})
 	if err != nil {

@@ -41,12 +41,12 @@ func (k *cluster) setupElection() error {
 	owner, err := ownership.New(ownership.Config{
 		Store: api, Namespace: k.cfg.ReleaseNamespace, Release: cfg.ReleaseName,
 		Watches: ownership.Watches{Class: cfg.GatewayClass, Namespaces: cfg.Namespaces},
-		Able: func(ctx context.Context, namespace string, permission ownership.Right) (bool, error) {
-			return api.Able(ctx, namespace, serviceAccountName, permission)
+		HasPermission: func(ctx context.Context, namespace string, permission ownership.Permission) (bool, error) {
+			return api.HasPermission(ctx, namespace, serviceAccountName, permission)
 		},
-		OnLoss:  k.reportOverlap,
-		OnReach: k.problems.SetOwnershipLeases,
-		Log:     k.cfg.Log, Registerer: k.cfg.Metrics,
+		OnOverlap:    k.reportOverlap,
+		OnLeaseError: k.problems.SetOwnershipLeases,
+		Log:          k.cfg.Log, Registerer: k.cfg.Metrics,
 	})
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (k *cluster) setupElection() error {
 	k.platform.add("ownership Lease", owner.Run)
 	k.platform.add("leader", func(ctx context.Context) error { return owner.While(ctx, lead) })
 	k.platform.addLeader("term", k.runTerm)
-	k.platform.readiness = append(k.platform.readiness, healthz.Part{Name: "releases", Lacks: owner.Lacks})
+	k.platform.readiness = append(k.platform.readiness, healthz.Part{Name: "releases", Check: owner.CheckActive})
 	return nil
 }
 
@@ -82,10 +82,10 @@ func (k *cluster) reportOverlap(err error) {
 // runTerm enables writes for the components that run on every replica. Each rechecks all of its
 // output first, because the previous leader may have written something else, or nothing.
 func (k *cluster) runTerm(ctx context.Context) error {
-	defer k.statuses.Lead(false)
+	defer k.statuses.SetLeader(false)
 	return k.term.Run(ctx, func() {
-		k.statuses.Lead(true)
-		k.ca.Look()
+		k.statuses.SetLeader(true)
+		k.ca.TriggerRefresh()
 		k.pipeline.Save()
 	})
 }
@@ -131,7 +131,7 @@ type leaderStore struct {
 }
 
 // Save implements [pipeline.Store].
-func (s leaderStore) Save(ctx context.Context, entries map[object.Key]quarantine.Conviction) error {
+func (s leaderStore) Save(ctx context.Context, entries map[object.Key]quarantine.Entry) error {
 	_, err := s.term.Do(ctx, func(ctx context.Context) error { return s.Store.Save(ctx, entries) })
 	return err
 }

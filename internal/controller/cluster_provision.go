@@ -53,7 +53,7 @@ func (k *cluster) reportProvisioning(problems map[key.Name]condition.Problem) {
 	for gw, p := range problems {
 		byObject[gw.Object(object.Gateway)] = p
 	}
-	k.statuses.Lack(byObject)
+	k.statuses.SetInfraProblems(byObject)
 }
 
 // setupProjection copies MeshConfigs to the ConfigMap that agents mount, and reports the result in
@@ -100,7 +100,7 @@ type provisionerFanout struct {
 }
 
 // Update passes the changes to all three engines.
-func (f provisionerFanout) Update(changes []object.Change, wanted map[key.Name]*infra.Front, complete bool) {
+func (f provisionerFanout) Update(changes []object.Change, wanted map[key.Name]*infra.Spec, complete bool) {
 	f.finalizers.Observe(changes, complete)
 	f.projection.Observe(changes, complete)
 	f.provisioner.Update(changes, wanted, complete)

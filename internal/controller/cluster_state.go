@@ -29,7 +29,7 @@ func (k *cluster) setupLastGood() error {
 		return err
 	}
 	k.lastGood, err = lastgood.New(lastgood.Config{
-		Place:   storage,
+		Backend: storage,
 		Key:     func() ([]byte, error) { return k.ca.Derive(lastgood.Purpose) },
 		Await:   k.awaitCA,
 		Used:    k.inUse,
@@ -57,7 +57,7 @@ func (k *cluster) inUse(keys []object.Key) map[object.Key]bool {
 func (k *cluster) watchCAKey(ctx context.Context) error {
 	for {
 		changed := k.ca.Changed()
-		k.lastGood.Look()
+		k.lastGood.Notify()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -55,7 +55,7 @@ type controller struct {
 
 	// Routing.
 	pipeline     *pipeline.Pipeline
-	cache        *cache.World
+	cache        *cache.Cache
 	statuses     *status.Engine
 	propagation  *propagation.Log
 	exportHealth *exporthealth.Engine
@@ -94,8 +94,8 @@ func Run(ctx context.Context, cfg Config) error {
 	if err := inOrder(c.setupPlatform, c.setupCA, c.setupRouting, c.setupDiscovery, c.setupWebhook); err != nil {
 		return err
 	}
-	cfg.Telemetry.TrustTo(c.collectorRoots)
-	c.statuses.Lead(cfg.Standalone != nil) // a cluster replica must win the election first
+	cfg.Telemetry.SetCASource(c.collectorRoots)
+	c.statuses.SetLeader(cfg.Standalone != nil) // a cluster replica must win the election first
 	return run.All(ctx, cfg.Log, shutdownGrace, append([]run.Part{
 		{Name: "snapshot cache", Run: c.cache.Run},
 		{Name: "certificate authority", Run: c.ca.Run},
@@ -113,7 +113,7 @@ func Run(ctx context.Context, cfg Config) error {
 
 // runSource restores the quarantine entries and then feeds the source's batches to apply.
 func (c *controller) runSource(ctx context.Context) error {
-	if err := c.pipeline.Recall(ctx); err != nil {
+	if err := c.pipeline.Restore(ctx); err != nil {
 		c.cfg.Log.Warn("cannot restore quarantine entries", logkey.Error, err)
 		c.journal.Add(time.Now(), journal.Problem, fmt.Sprintf("cannot restore quarantine entries, so routes that Envoy still rejects will not be served: %v", err), nil)
 	}
@@ -125,7 +125,7 @@ func (c *controller) apply(_ context.Context, b source.Batch) error {
 	c.problems.SetManifests(b.Problems)
 	c.bundles.Observe(b.Changes)
 	if c.replicas.Observe(b.Changes) {
-		defer c.statuses.Pulse()
+		defer c.statuses.ProxiesChanged()
 	}
 	c.pipeline.Apply(pipeline.Batch{Changes: b.Changes, Mark: b.Mark, Synced: b.Synced, Cause: b.Files, Noticed: b.Noticed})
 	c.release.Observe(b.Changes)

@@ -30,7 +30,7 @@ func (c *controller) setupDiscovery() (err error) {
 	}
 	c.issuer, err = bootstrap.New(bootstrap.Config{
 		Attester: c.platform.attester, Allow: allow, CA: c.ca, TrustDomain: domain, Events: c.events,
-		Calls: c.cfg.Telemetry.Calls(trace.SpanKindServer), Log: c.cfg.Log, Registerer: c.cfg.Metrics,
+		Calls: c.cfg.Telemetry.CallSpans(trace.SpanKindServer), Log: c.cfg.Log, Registerer: c.cfg.Metrics,
 	})
 	if err != nil {
 		return err
@@ -44,12 +44,12 @@ func (c *controller) setupDiscovery() (err error) {
 	c.streams, err = server.New(server.Config{
 		TrustDomain: domain,
 		Authorizer:  server.Rule{TrustDomain: domain, ReleaseNamespace: namespace, Gateways: c.pipeline},
-		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (server.Subscription, error) {
+		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 			sub, err := c.cache.Subscribe(ctx, s, p, have, superseded)
-			c.revisions.Note(p.ID, err)
+			c.revisions.Record(p.ID, err)
 			return sub, err
 		},
-		Calls: c.cfg.Telemetry.Openings(trace.SpanKindServer), Tracer: c.cfg.Telemetry.Tracer(discoveryTracer),
+		Calls: c.cfg.Telemetry.StreamSetupSpans(trace.SpanKindServer), Tracer: c.cfg.Telemetry.Tracer(discoveryTracer),
 		Proxies: c.cache.Proxies, Log: c.cfg.Log, Registerer: c.cfg.Metrics,
 	})
 	return err

@@ -62,10 +62,10 @@ func (c *controller) readinessChecks() []healthz.Part {
 		}
 	}
 	return append([]healthz.Part{
-		{Name: "ca", Lacks: c.ca.Usable},
-		{Name: "source", Lacks: c.checkSynced},
-		{Name: "bootstrap listener", Lacks: listening(&c.bootstrapOpen)},
-		{Name: "stream listener", Lacks: listening(&c.streamOpen)},
+		{Name: "ca", Check: c.ca.Usable},
+		{Name: "source", Check: c.checkSynced},
+		{Name: "bootstrap listener", Check: listening(&c.bootstrapOpen)},
+		{Name: "stream listener", Check: listening(&c.streamOpen)},
 	}, c.platform.readiness...)
 }
 

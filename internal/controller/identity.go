@@ -21,7 +21,7 @@ func (c *controller) setupCA() error {
 	if err != nil {
 		return fmt.Errorf("parse trust domain: %w", err)
 	}
-	if c.id, err = svid.Controller(domain, c.cfg.ReleaseNamespace); err != nil {
+	if c.id, err = svid.ControllerID(domain, c.cfg.ReleaseNamespace); err != nil {
 		return fmt.Errorf("build the controller's SPIFFE ID: %w", err)
 	}
 	c.ca, err = ca.New(ca.Config{

@@ -21,7 +21,7 @@ func (c *controller) setupRouting() error {
 		ControllerName: controllerName, ReleaseNamespace: c.cfg.ReleaseNamespace,
 		Address: c.cfg.ListenerAddress, PublishAddresses: []string{c.cfg.ListenerAddress}, PortOffset: c.cfg.PortOffset,
 		AccessLogPath: c.cfg.AccessLog, TrustFile: c.cfg.SystemCAFile, System: c.cfg.system(), Collector: c.collector(),
-		Fronts: !standalone, Pooled: standalone, SharedMemory: c.cfg.SharedProxyMemory,
+		GatewayServices: !standalone, Standalone: standalone, SharedMemory: c.cfg.SharedProxyMemory,
 	})
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func (c *controller) setupRouting() error {
 	c.propagation = propagation.New(c.cache, c.journal, time.Now)
 	c.statuses, err = status.New(status.Config{
 		Observer: c.cache, Sink: c.platform.statusSink, Pods: c.platform.pods, Sweep: c.platform.sweepStatuses,
-		Grace: c.cfg.AckDeadline, ReleaseNamespace: c.cfg.ReleaseNamespace, Elsewhere: c.replicas.HasPeers,
+		Grace: c.cfg.AckDeadline, ReleaseNamespace: c.cfg.ReleaseNamespace, HasOtherReplicas: c.replicas.HasPeers,
 		Log: c.cfg.Log, Registerer: c.cfg.Metrics,
 	})
 	if err != nil {
@@ -40,7 +40,7 @@ func (c *controller) setupRouting() error {
 		return err
 	}
 	c.pipeline, err = pipeline.New(pipeline.Config{
-		Graph: graph, World: c.cache, Store: c.platform.quarantine, Provisioner: c.platform.provisioner,
+		Graph: graph, Cache: c.cache, Store: c.platform.quarantine, Provisioner: c.platform.provisioner,
 		Statuses: statusFanout{c.statuses, c.exportHealth},
 		Recorder: recorderFanout{c.propagation, c.events},
 		Tracer:   c.cfg.Telemetry.Tracer(pipelineTracer), Log: c.cfg.Log,
@@ -66,8 +66,8 @@ type recorderFanout struct {
 	events *events.Reporter
 }
 
-// Judged implements [pipeline.Recorder].
-func (f recorderFanout) Judged(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
-	f.Recorder.Judged(quarantined, rejected)
+// SetRejected implements [pipeline.Recorder].
+func (f recorderFanout) SetRejected(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
+	f.Recorder.SetRejected(quarantined, rejected)
 	f.events.SetQuarantined(quarantined)
 }

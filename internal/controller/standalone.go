@@ -53,7 +53,7 @@ func (c *controller) setupStandalone() error {
 				return apply(ctx, b)
 			})
 		},
-		quarantine:      store.File{Path: state.Convictions()},
+		quarantine:      store.File{Path: state.Quarantine()},
 		provisioner:     parameters,
 		statusSink:      statuses,
 		sweepStatuses:   statuses.KeepOnly,
@@ -80,7 +80,7 @@ func (c *controller) setupStandalone() error {
 
 // watchStateDir calls rewrite whenever the state directory has been recreated, until ctx is done.
 func (c *controller) watchStateDir(ctx context.Context, state statedir.Dir, rewrite func()) error {
-	last, err := state.Made()
+	last, err := state.ID()
 	if err != nil {
 		c.cfg.Log.Warn("cannot identify the state directory", logkey.Error, err)
 	}
@@ -88,7 +88,7 @@ func (c *controller) watchStateDir(ctx context.Context, state statedir.Dir, rewr
 		if err := run.Sleep(ctx, stateCheckInterval); err != nil {
 			return err
 		}
-		if current, err := state.Made(); err == nil && !current.Same(last) {
+		if current, err := state.ID(); err == nil && !current.Same(last) {
 			last = current
 			c.cfg.Log.Warn("the state directory was recreated; rewriting its contents")
 			rewrite()

@@ -29,7 +29,7 @@ func (c *controller) collector() routing.Collector {
 	if host == "" {
 		return routing.Collector{}
 	}
-	out := routing.Collector{Host: host, Port: port, TLS: otlp.TLS, ServerName: otlp.ServerName, Authorities: otlp.Authorities}
+	out := routing.Collector{Host: host, Port: port, TLS: otlp.TLS, ServerName: otlp.ServerName, CAConfigMap: otlp.CASource}
 	if out.TLS {
 		out.ServerName = cmp.Or(out.ServerName, host)
 		out.TrustFile = c.cfg.SystemCAFile
@@ -39,7 +39,7 @@ func (c *controller) collector() routing.Collector {
 
 // collectorCAKey names the ConfigMap that holds the collector's CA certificates.
 func (c *controller) collectorCAKey() object.Key {
-	return object.Key{Kind: object.ConfigMap, Namespace: c.cfg.ReleaseNamespace, Name: c.cfg.OTLP.Authorities}
+	return object.Key{Kind: object.ConfigMap, Namespace: c.cfg.ReleaseNamespace, Name: c.cfg.OTLP.CASource}
 }
 
 // collectorRoots returns the collector's CA certificates from the same ConfigMap that proxies use.
@@ -48,11 +48,11 @@ func (c *controller) collectorRoots() (*x509.CertPool, error) {
 	k := c.collectorCAKey()
 	configMap, _ := c.pipeline.Object(k).(*corev1.ConfigMap)
 	b := certs.BundleFromConfigMap(configMap)
-	if b.Authorities == nil {
+	if b.CACerts == nil {
 		return nil, fmt.Errorf("ConfigMap %s/%s %s", k.Namespace, k.Name, b.Problem)
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(b.Authorities) {
+	if !pool.AppendCertsFromPEM(b.CACerts) {
 		return nil, fmt.Errorf("ConfigMap %s/%s contains no valid PEM certificate", k.Namespace, k.Name)
 	}
 	return pool, nil
@@ -62,18 +62,18 @@ func (c *controller) collectorRoots() (*x509.CertPool, error) {
 // from proxies reaches the collector.
 func (c *controller) setupExportHealth() (err error) {
 	otlp := c.cfg.OTLP
-	to := exporthealth.Collector{Address: otlp.Endpoint, Metrics: otlp.Enabled && otlp.Endpoint != "" && otlp.Authorities == ""}
-	if otlp.Authorities != "" {
+	to := exporthealth.Collector{Address: otlp.Endpoint, Metrics: otlp.Enabled && otlp.Endpoint != "" && otlp.CASource == ""}
+	if otlp.CASource != "" {
 		to.CA = c.collectorCAKey()
 	}
 	c.exportHealth, err = exporthealth.New(exporthealth.Config{
 		Collector: to, ReleaseNamespace: c.cfg.ReleaseNamespace, Proxies: c.cache,
-		Tell: func(t exporthealth.Told) {
+		OnResult: func(t exporthealth.Result) {
 			c.statuses.Add(t.Key, status.Addition{UID: t.UID, Generation: t.Generation, Condition: t.Condition, Absent: t.Absent, Minor: true})
 		},
-		Forget: func(k object.Key) { c.statuses.Withdraw(k, configv1.MeshConfigTelemetryDelivered) },
-		Say:    func(message string) { c.problems.SetCollector(to.Address, message) },
-		Log:    c.cfg.Log, Registerer: c.cfg.Metrics,
+		OnDelete:  func(k object.Key) { c.statuses.Withdraw(k, configv1.MeshConfigTelemetryDelivered) },
+		OnProblem: func(message string) { c.problems.SetCollector(to.Address, message) },
+		Log:       c.cfg.Log, Registerer: c.cfg.Metrics,
 	})
 	return err
 }

@@ -40,7 +40,7 @@ func (c *controller) setupWebhook() error {
 		return err
 	}
 	c.platform.add("webhook", s.Run)
-	c.platform.readiness = append(c.platform.readiness, healthz.Part{Name: "webhook listener", Lacks: s.CheckListening})
+	c.platform.readiness = append(c.platform.readiness, healthz.Part{Name: "webhook listener", Check: s.CheckListening})
 	return nil
 }
 
@@ -63,6 +63,6 @@ func (c *controller) webhookCertificates(cfg WebhookConfig) (webhook.Certificate
 		c.platform.add("webhook certificate", files.Run)
 		return files, nil, nil
 	}
-	issued := c.ca.Named(cfg.ServerName)
+	issued := c.ca.DNSCertificate(cfg.ServerName)
 	return issued, issued, nil
 }

@@ -55,20 +55,20 @@ func NameToProto(n resource.Name) *discoveryv1.ResourceName {
 
 // SubscribeHave extracts the client's version, watermark and rejected resources from a Subscribe
 // message.
-func SubscribeHave(m *discoveryv1.Subscribe) (snapshot.Have, error) {
-	h := snapshot.Have{Version: m.GetHaveVersion(), Mark: MarkFromProto(m.GetWatermark())}
+func SubscribeHave(m *discoveryv1.Subscribe) (snapshot.ClientState, error) {
+	h := snapshot.ClientState{Version: m.GetHaveVersion(), Mark: MarkFromProto(m.GetWatermark())}
 	for _, p := range m.GetRefused() {
 		r, err := refFrom(p)
 		if err != nil {
-			return snapshot.Have{}, fmt.Errorf("rejected resource in Subscribe: %w", err)
+			return snapshot.ClientState{}, fmt.Errorf("rejected resource in Subscribe: %w", err)
 		}
-		h.Refused = append(h.Refused, resource.Refusal{Name: r.Name, Hash: r.Hash})
+		h.Refused = append(h.Refused, resource.Rejection{Name: r.Name, Hash: r.Hash})
 	}
 	return h, nil
 }
 
 // RefusedToProto converts rejected resources to the form used in Subscribe.
-func RefusedToProto(refused []resource.Refusal) []*discoveryv1.ResourceRef {
+func RefusedToProto(refused []resource.Rejection) []*discoveryv1.ResourceRef {
 	out := make([]*discoveryv1.ResourceRef, 0, len(refused))
 	for _, r := range refused {
 		out = append(out, &discoveryv1.ResourceRef{TypeUrl: r.TypeURL, Name: r.Name.Name, Hash: r.Hash[:]})
@@ -77,7 +77,7 @@ func RefusedToProto(refused []resource.Refusal) []*discoveryv1.ResourceRef {
 }
 
 // AnswerToProto returns a Nack message if any resource was rejected, and an Ack otherwise.
-func AnswerToProto(a snapshot.Answer) *discoveryv1.ClientMessage {
+func AnswerToProto(a snapshot.Response) *discoveryv1.ClientMessage {
 	pending := make([]*discoveryv1.ResourceName, 0, len(a.Pending))
 	for _, n := range a.Pending {
 		pending = append(pending, NameToProto(n))
@@ -97,30 +97,30 @@ func AnswerToProto(a snapshot.Answer) *discoveryv1.ClientMessage {
 }
 
 // AckFromProto validates and converts an Ack.
-func AckFromProto(m *discoveryv1.Ack) (snapshot.Answer, error) {
+func AckFromProto(m *discoveryv1.Ack) (snapshot.Response, error) {
 	pending, err := namesFrom(m.GetPending())
 	if err != nil {
-		return snapshot.Answer{}, fmt.Errorf("ack: %w", err)
+		return snapshot.Response{}, fmt.Errorf("ack: %w", err)
 	}
-	return snapshot.Answer{Nonce: m.GetNonce(), Version: m.GetVersion(), Outcome: resource.Outcome{Pending: pending}}, nil
+	return snapshot.Response{Nonce: m.GetNonce(), Version: m.GetVersion(), Outcome: resource.Outcome{Pending: pending}}, nil
 }
 
 // NackFromProto validates and converts a Nack, which must list at least one rejected resource.
-func NackFromProto(m *discoveryv1.Nack) (snapshot.Answer, error) {
+func NackFromProto(m *discoveryv1.Nack) (snapshot.Response, error) {
 	pending, err := namesFrom(m.GetPending())
 	if err != nil {
-		return snapshot.Answer{}, fmt.Errorf("nack: %w", err)
+		return snapshot.Response{}, fmt.Errorf("nack: %w", err)
 	}
 	if len(m.GetErrors()) == 0 {
-		return snapshot.Answer{}, fmt.Errorf("nack: %w: no rejected resources are listed", ErrProtocol)
+		return snapshot.Response{}, fmt.Errorf("nack: %w: no rejected resources are listed", ErrProtocol)
 	}
-	a := snapshot.Answer{Nonce: m.GetNonce(), Version: m.GetVersion(), Outcome: resource.Outcome{Pending: pending}}
+	a := snapshot.Response{Nonce: m.GetNonce(), Version: m.GetVersion(), Outcome: resource.Outcome{Pending: pending}}
 	for _, e := range m.GetErrors() {
 		n, err := nameFrom(e.GetTypeUrl(), e.GetName())
 		if err != nil {
-			return snapshot.Answer{}, fmt.Errorf("nack: %w", err)
+			return snapshot.Response{}, fmt.Errorf("nack: %w", err)
 		}
-		a.Refused = append(a.Refused, resource.Refusal{Name: n, Detail: e.GetDetail()})
+		a.Refused = append(a.Refused, resource.Rejection{Name: n, Detail: e.GetDetail()})
 	}
 	return a, nil
 }

@@ -332,12 +332,12 @@ func TestScopes(t *testing.T) {
 
 func TestAckNackAndStatusRoundTrip(t *testing.T) {
 	n := resource.Name{TypeURL: "t", Name: "n"}
-	ack := snapshot.Answer{Nonce: 4, Version: "v", Outcome: resource.Outcome{Pending: []resource.Name{n}}}
+	ack := snapshot.Response{Nonce: 4, Version: "v", Outcome: resource.Outcome{Pending: []resource.Name{n}}}
 	if got, err := discovery.AckFromProto(discovery.AnswerToProto(ack).GetAck()); err != nil || !cmp.Equal(got, ack) {
 		t.Errorf("ack: %v %s", err, cmp.Diff(ack, got))
 	}
 	nack := ack
-	nack.Refused = []resource.Refusal{{Name: n, Detail: "no"}}
+	nack.Refused = []resource.Rejection{{Name: n, Detail: "no"}}
 	if got, err := discovery.NackFromProto(discovery.AnswerToProto(nack).GetNack()); err != nil || !cmp.Equal(got, nack) {
 		t.Errorf("nack: %v %s", err, cmp.Diff(nack, got))
 	}
@@ -355,9 +355,9 @@ func TestAckNackAndStatusRoundTrip(t *testing.T) {
 	if _, _, err := discovery.StatusFromProto(&discoveryv1.NodeStatus{BoundPorts: []uint32{80, 70000}}); !errors.Is(err, discovery.ErrProtocol) {
 		t.Errorf("port 70000: error %v", err)
 	}
-	refused := []resource.Refusal{{Name: n, Hash: resource.Hash{7}}}
+	refused := []resource.Rejection{{Name: n, Hash: resource.Hash{7}}}
 	have, err := discovery.SubscribeHave(&discoveryv1.Subscribe{HaveVersion: "v", Refused: discovery.RefusedToProto(refused)})
-	if err != nil || !cmp.Equal(have, snapshot.Have{Version: "v", Refused: refused}) {
+	if err != nil || !cmp.Equal(have, snapshot.ClientState{Version: "v", Refused: refused}) {
 		t.Errorf("have: %v %+v", err, have)
 	}
 }

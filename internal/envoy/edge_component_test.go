@@ -177,7 +177,7 @@ func edge(t *testing.T, r *rig) (*recorder, uint32) {
 	models := append([]model{envoy.Runtime{}}, cluster(name, envoy.HTTP1, rec.address)...)
 	models = append(models, envoy.Scope{
 		Table: name, Host: "*", VirtualHosts: []envoy.VirtualHost{{Host: "a.example", Routes: []envoy.Route{{Name: "ns/a/0/0", Backends: to(name)}}}},
-		Elsewhere: []string{"*.c.example", "c.example"},
+		MisdirectedHosts: []string{"*.c.example", "c.example"},
 	})
 	r.serve(t, models...)
 	ready := name + "::127.0.0.1"

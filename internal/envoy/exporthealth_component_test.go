@@ -114,7 +114,7 @@ func TestCollectorFailuresAreDiagnosedFromStats(t *testing.T) {
 			admin := envoyadmin.New(r.dir + "/admin.sock")
 			defer admin.Close()
 			w, err := exporthealth.New(exporthealth.Config{
-				Envoy: admin, Exporting: func() bool { return true }, Every: 100 * time.Millisecond, Confirm: 300 * time.Millisecond,
+				Envoy: admin, Exporting: func() bool { return true }, Interval: 100 * time.Millisecond, Confirm: 300 * time.Millisecond,
 			})
 			if err != nil {
 				t.Fatal(err)

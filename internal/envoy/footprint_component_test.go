@@ -114,10 +114,10 @@ func TestCertificateFootprintPerCluster(t *testing.T) {
 		"many": {40, 1400},
 	} {
 		t.Run(name, func(t *testing.T) {
-			trust := envoy.Trust{Name: "ns/p/backend-ca", Authorities: authorities(t, c.authorities)}
+			trust := envoy.Trust{Name: "ns/p/backend-ca", CACerts: authorities(t, c.authorities)}
 			r := newRig(t)
 			r.serve(t, trust)
-			requireClusters(t, r, c.clusters, footprint.Cluster+footprint.TLS+footprint.Authorities(len(trust.Authorities)), func(i int) []model {
+			requireClusters(t, r, c.clusters, footprint.Cluster+footprint.TLS+footprint.CABundle(len(trust.CACerts)), func(i int) []model {
 				return secured(i, envoy.UpstreamTLS{Trust: trust.Name})
 			})
 		})
@@ -128,10 +128,10 @@ func TestCertificateFootprintPerCluster(t *testing.T) {
 		if err := os.WriteFile(file, pem, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if len(pem) < footprint.SystemAuthorities*8/10 || len(pem) > footprint.SystemAuthorities {
+		if len(pem) < footprint.SystemCABundleSize*8/10 || len(pem) > footprint.SystemCABundleSize {
 			t.Fatalf("the file has %d bytes", len(pem))
 		}
-		requireClusters(t, newRig(t), 100, footprint.Cluster+footprint.TLS+footprint.Authorities(footprint.SystemAuthorities), func(i int) []model {
+		requireClusters(t, newRig(t), 100, footprint.Cluster+footprint.TLS+footprint.CABundle(footprint.SystemCABundleSize), func(i int) []model {
 			return secured(i, envoy.UpstreamTLS{TrustFile: file})
 		})
 	})
@@ -140,8 +140,8 @@ func TestCertificateFootprintPerCluster(t *testing.T) {
 		shown := by.secret(t, "ns/shown", ecKey(), "a.example")
 		shown.Chain = append(shown.Chain, authorities(t, 1400)...)
 		r := newRig(t)
-		r.serve(t, envoy.Trust{Name: "ns/p/backend-ca", Authorities: by.CertPEM()}, shown)
-		estimate := footprint.Cluster + footprint.TLS + footprint.Authorities(len(by.CertPEM())) + footprint.Chain(len(shown.Chain))
+		r.serve(t, envoy.Trust{Name: "ns/p/backend-ca", CACerts: by.CertPEM()}, shown)
+		estimate := footprint.Cluster + footprint.TLS + footprint.CABundle(len(by.CertPEM())) + footprint.Chain(len(shown.Chain))
 		requireClusters(t, r, 40, estimate, func(i int) []model {
 			return secured(i, envoy.UpstreamTLS{Trust: "ns/p/backend-ca", Certificate: shown.Name})
 		})

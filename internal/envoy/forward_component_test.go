@@ -83,7 +83,7 @@ func TestForwardingHeadersCannotBeForged(t *testing.T) {
 			}},
 			"a trusted hop sends no headers": {hops: 1, want: own},
 			"forged headers from an untrusted PROXY peer": {
-				listen: envoy.Listener{Proxied: envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: []string{"192.0.2.0/24"}}}, send: forgery, want: own,
+				listen: envoy.Listener{ProxyProtocol: envoy.ProxyProtocol{Mode: envoy.ProxyAccept, Trusted: []string{"192.0.2.0/24"}}}, send: forgery, want: own,
 			},
 		} {
 			t.Run(fmt.Sprintf("%s, per host %v", name, perHost), func(t *testing.T) {
@@ -113,33 +113,33 @@ func TestProxyProtocolModesAndTrustedPeers(t *testing.T) {
 	nobody, us := []string{"192.0.2.0/24"}, []string{"192.0.2.0/24", "127.0.0.0/8"}
 	const refused = ""
 	for name, tc := range map[string]struct {
-		proxied envoy.Proxied
+		proxied envoy.ProxyProtocol
 		header  string
 		want    string // X-Forwarded-For
 	}{
-		"off, no header":                           {envoy.Proxied{}, "", "127.0.0.1"},
-		"off, version 1":                           {envoy.Proxied{}, v1, refused},
-		"off, version 2":                           {envoy.Proxied{}, proxyV2("198.51.100.8"), refused},
-		"accepted, all trusted, no header":         {envoy.Proxied{Mode: envoy.ProxyAccept}, "", "127.0.0.1"},
-		"accepted, all trusted, version 1":         {envoy.Proxied{Mode: envoy.ProxyAccept}, v1, "198.51.100.7"},
-		"accepted, all trusted, version 2":         {envoy.Proxied{Mode: envoy.ProxyAccept}, proxyV2("198.51.100.8"), "198.51.100.8"},
-		"accepted, trusted peer, no header":        {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, "", "127.0.0.1"},
-		"accepted, trusted peer, version 1":        {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, v1, "198.51.100.7"},
-		"accepted, trusted peer, version 2":        {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: us}, proxyV2("198.51.100.8"), "198.51.100.8"},
-		"accepted, untrusted peer, no header":      {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, "", "127.0.0.1"},
-		"accepted, untrusted peer, version 1":      {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, v1, "127.0.0.1"},
-		"accepted, untrusted peer, spoofed source": {envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: nobody}, proxyV2("192.0.2.1"), "127.0.0.1"},
-		"required, all trusted, no header":         {envoy.Proxied{Mode: envoy.ProxyRequire}, "", refused},
-		"required, all trusted, version 1":         {envoy.Proxied{Mode: envoy.ProxyRequire}, v1, "198.51.100.7"},
-		"required, trusted peer, version 2":        {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: us}, proxyV2("198.51.100.8"), "198.51.100.8"},
-		"required, trusted peer, no header":        {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: us}, "", refused},
-		"required, untrusted peer, no header":      {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, "", refused},
-		"required, untrusted peer, version 1":      {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, v1, refused},
-		"required, untrusted peer, spoofed source": {envoy.Proxied{Mode: envoy.ProxyRequire, Trusted: nobody}, proxyV2("192.0.2.1"), refused},
-		"required, a header that is cut off":       {envoy.Proxied{Mode: envoy.ProxyRequire}, "PROXY TCP4 198.51.100.7 4711 80\r\n", refused},
+		"off, no header":                           {envoy.ProxyProtocol{}, "", "127.0.0.1"},
+		"off, version 1":                           {envoy.ProxyProtocol{}, v1, refused},
+		"off, version 2":                           {envoy.ProxyProtocol{}, proxyV2("198.51.100.8"), refused},
+		"accepted, all trusted, no header":         {envoy.ProxyProtocol{Mode: envoy.ProxyAccept}, "", "127.0.0.1"},
+		"accepted, all trusted, version 1":         {envoy.ProxyProtocol{Mode: envoy.ProxyAccept}, v1, "198.51.100.7"},
+		"accepted, all trusted, version 2":         {envoy.ProxyProtocol{Mode: envoy.ProxyAccept}, proxyV2("198.51.100.8"), "198.51.100.8"},
+		"accepted, trusted peer, no header":        {envoy.ProxyProtocol{Mode: envoy.ProxyAccept, Trusted: us}, "", "127.0.0.1"},
+		"accepted, trusted peer, version 1":        {envoy.ProxyProtocol{Mode: envoy.ProxyAccept, Trusted: us}, v1, "198.51.100.7"},
+		"accepted, trusted peer, version 2":        {envoy.ProxyProtocol{Mode: envoy.ProxyAccept, Trusted: us}, proxyV2("198.51.100.8"), "198.51.100.8"},
+		"accepted, untrusted peer, no header":      {envoy.ProxyProtocol{Mode: envoy.ProxyAccept, Trusted: nobody}, "", "127.0.0.1"},
+		"accepted, untrusted peer, version 1":      {envoy.ProxyProtocol{Mode: envoy.ProxyAccept, Trusted: nobody}, v1, "127.0.0.1"},
+		"accepted, untrusted peer, spoofed source": {envoy.ProxyProtocol{Mode: envoy.ProxyAccept, Trusted: nobody}, proxyV2("192.0.2.1"), "127.0.0.1"},
+		"required, all trusted, no header":         {envoy.ProxyProtocol{Mode: envoy.ProxyRequire}, "", refused},
+		"required, all trusted, version 1":         {envoy.ProxyProtocol{Mode: envoy.ProxyRequire}, v1, "198.51.100.7"},
+		"required, trusted peer, version 2":        {envoy.ProxyProtocol{Mode: envoy.ProxyRequire, Trusted: us}, proxyV2("198.51.100.8"), "198.51.100.8"},
+		"required, trusted peer, no header":        {envoy.ProxyProtocol{Mode: envoy.ProxyRequire, Trusted: us}, "", refused},
+		"required, untrusted peer, no header":      {envoy.ProxyProtocol{Mode: envoy.ProxyRequire, Trusted: nobody}, "", refused},
+		"required, untrusted peer, version 1":      {envoy.ProxyProtocol{Mode: envoy.ProxyRequire, Trusted: nobody}, v1, refused},
+		"required, untrusted peer, spoofed source": {envoy.ProxyProtocol{Mode: envoy.ProxyRequire, Trusted: nobody}, proxyV2("192.0.2.1"), refused},
+		"required, a header that is cut off":       {envoy.ProxyProtocol{Mode: envoy.ProxyRequire}, "PROXY TCP4 198.51.100.7 4711 80\r\n", refused},
 	} {
 		t.Run(name, func(t *testing.T) {
-			port := serveCatchAll(t, r, envoy.Listener{Proxied: tc.proxied}, envoy.Chain{Port: 80})
+			port := serveCatchAll(t, r, envoy.Listener{ProxyProtocol: tc.proxied}, envoy.Chain{Port: 80})
 			conn, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 			if err != nil {
 				t.Fatal(err)

@@ -43,7 +43,7 @@ func goldens() map[string]model {
 		},
 		"listener-guarded": envoy.Listener{
 			Name: "shop/web/443", Address: "0.0.0.0", Port: 10443, Origin: origin,
-			Proxied: envoy.Proxied{Mode: envoy.ProxyAccept, Trusted: []string{"10.0.0.0/8", "fd00::1/64"}},
+			ProxyProtocol: envoy.ProxyProtocol{Mode: envoy.ProxyAccept, Trusted: []string{"10.0.0.0/8", "fd00::1/64"}},
 			Chains: []envoy.Chain{
 				{Name: "shop/web/any", Port: 443, Secrets: []string{"shop/any"}, MinTLS13: true, Clients: envoy.ClientCertificates{Trust: "shop/web/443/clients"}},
 				{Name: "shop/web/https", Port: 443, SNI: []string{"shop.example"}, Secrets: []string{"shop/any"}, Clients: envoy.ClientCertificates{Trust: "shop/web/443/clients", Optional: true}},
@@ -51,7 +51,7 @@ func goldens() map[string]model {
 		},
 		"scope-misdirected": envoy.Scope{
 			Table: "shop/web/https", Host: "*", PerHost: true, Origin: origin,
-			VirtualHosts: []envoy.VirtualHost{{Host: "shop.example"}}, Elsewhere: []string{"*.other.example", "other.example"},
+			VirtualHosts: []envoy.VirtualHost{{Host: "shop.example"}}, MisdirectedHosts: []string{"*.other.example", "other.example"},
 		},
 		"scope-single": envoy.Scope{
 			Table: "shop/web/80", Host: "*", Origin: origin,

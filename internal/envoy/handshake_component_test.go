@@ -164,7 +164,7 @@ func TestClientCertificateVerification(t *testing.T) {
 	root := newAuthority(t, "root", nil)
 	clients, others := newAuthority(t, "clients", nil), newAuthority(t, "others", nil)
 	under := newAuthority(t, "under", clients)
-	r.serve(t, root.secret(t, "ns/cert", ecKey(), "a.example"), envoy.Trust{Name: "ns/gw/443/clients", Authorities: clients.CertPEM()})
+	r.serve(t, root.secret(t, "ns/cert", ecKey(), "a.example"), envoy.Trust{Name: "ns/gw/443/clients", CACerts: clients.CertPEM()})
 	chain := func(optional bool) uint32 {
 		return serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{
 			Secrets: []string{"ns/cert"}, Clients: envoy.ClientCertificates{Trust: "ns/gw/443/clients", Optional: optional},
@@ -213,7 +213,7 @@ func TestCertificateRotationDropsNoRequests(t *testing.T) {
 	root, clients := newAuthority(t, "root", nil), newAuthority(t, "clients", nil)
 	mine := clients.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)
 	first := root.secret(t, "ns/cert", ecKey(), "a.example")
-	r.serve(t, first, envoy.Trust{Name: "ns/clients", Authorities: clients.CertPEM()})
+	r.serve(t, first, envoy.Trust{Name: "ns/clients", CACerts: clients.CertPEM()})
 	port := serveCatchAll(t, r, envoy.Listener{}, envoy.Chain{Secrets: []string{"ns/cert"}, Clients: envoy.ClientCertificates{Trust: "ns/clients"}})
 	config := func(own tls.Certificate) *tls.Config {
 		return &tls.Config{RootCAs: root.Pool(), ServerName: "a.example", Certificates: []tls.Certificate{own}}
@@ -272,7 +272,7 @@ func TestCertificateRotationDropsNoRequests(t *testing.T) {
 	if get(theirs) {
 		t.Error("a client was accepted before its CA was trusted")
 	}
-	r.serve(t, envoy.Trust{Name: "ns/clients", Authorities: append(clients.CertPEM(), more.CertPEM()...)})
+	r.serve(t, envoy.Trust{Name: "ns/clients", CACerts: append(clients.CertPEM(), more.CertPEM()...)})
 	await(t, "the second CA", func() bool { return get(theirs) }, func() string { return r.get("/certs") })
 	at := sent.Load()
 	await(t, "more requests", func() bool { return sent.Load() > at+20 }, func() string { return fmt.Sprint(sent.Load()) })
@@ -281,6 +281,6 @@ func TestCertificateRotationDropsNoRequests(t *testing.T) {
 	if failed.Load() > 0 {
 		t.Errorf("%d of %d requests failed", failed.Load(), sent.Load())
 	}
-	r.serve(t, envoy.Trust{Name: "ns/clients", Authorities: more.CertPEM()})
+	r.serve(t, envoy.Trust{Name: "ns/clients", CACerts: more.CertPEM()})
 	await(t, "removal of the first CA", func() bool { return !get(mine) }, func() string { return r.get("/certs") })
 }

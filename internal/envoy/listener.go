@@ -43,7 +43,7 @@ func (l Listener) check() error {
 	if err := check.Port(l.Port); err != nil {
 		return within(fmt.Sprintf("port %d", l.Port), err)
 	}
-	if err := l.Proxied.check(); err != nil {
+	if err := l.ProxyProtocol.check(); err != nil {
 		return within("PROXY protocol", err)
 	}
 	if len(l.Chains) == 0 {
@@ -133,7 +133,7 @@ func (l Listener) Resource() (*resource.Resource, error) {
 		tls = tls || len(c.Secrets) > 0
 	}
 	for _, c := range l.Chains {
-		for _, peers := range l.Proxied.peerGroups() {
+		for _, peers := range l.ProxyProtocol.peerGroups() {
 			chain, err := c.encode(tls, peers)
 			if err != nil {
 				return nil, withOrigin(l.Origin, within("listener "+l.Name+": chain "+c.Name, err))
@@ -149,8 +149,8 @@ func (l Listener) Resource() (*resource.Resource, error) {
 
 // addListenerFilters adds the PROXY protocol and TLS inspector listener filters, if needed.
 func (l Listener) addListenerFilters(m *listenerv3.Listener, tls bool) error {
-	if l.Proxied.Mode != ProxyOff {
-		f, err := l.Proxied.filter()
+	if l.ProxyProtocol.Mode != ProxyOff {
+		f, err := l.ProxyProtocol.filter()
 		if err != nil {
 			return err
 		}

@@ -13,17 +13,17 @@ import (
 
 // Listener is one bound port of one Gateway.
 type Listener struct {
-	Name    string // <ns>/<gateway>/<port>
-	Address string // IP to bind
-	Port    uint32 // port to bind, including any port offset
-	Chains  []Chain
-	Proxied Proxied
-	Origin  []object.Key
+	Name          string // <ns>/<gateway>/<port>
+	Address       string // IP to bind
+	Port          uint32 // port to bind, including any port offset
+	Chains        []Chain
+	ProxyProtocol ProxyProtocol
+	Origin        []object.Key
 }
 
-// Proxied configures support for PROXY protocol versions 1 and 2. The zero value treats a PROXY header
+// ProxyProtocol configures support for PROXY protocol versions 1 and 2. The zero value treats a PROXY header
 // as a client error.
-type Proxied struct {
+type ProxyProtocol struct {
 	Mode ProxyMode
 	// Trusted lists the CIDRs of peers whose PROXY header is trusted. If it is empty, all peers are
 	// trusted. Untrusted peers are rejected in ProxyRequire mode. Otherwise they are served, and the
@@ -67,12 +67,12 @@ type ClientCertificates struct {
 // Scope is an Envoy route scope that holds the routes for one host of a route table. If Host is "*",
 // it holds all virtual hosts of the table that have no scope of their own.
 type Scope struct {
-	Table        string
-	Host         string // exact host in lower case, or "*"
-	PerHost      bool   // the table is in scope-per-host mode
-	VirtualHosts []VirtualHost
-	Elsewhere    []string // hosts served by other tables on the same port, which get 421; requires Host "*"
-	Origin       []object.Key
+	Table            string
+	Host             string // exact host in lower case, or "*"
+	PerHost          bool   // the table is in scope-per-host mode
+	VirtualHosts     []VirtualHost
+	MisdirectedHosts []string // hosts served by other tables on the same port, which get 421; requires Host "*"
+	Origin           []object.Key
 }
 
 // VirtualHost holds the routes of one host in match order. A request that matches no route gets 404.
@@ -145,9 +145,9 @@ type SubjectName struct {
 
 // Trust is a bundle of CA certificates that the caller has already validated.
 type Trust struct {
-	Name        string // <ns>/<policy>/backend-ca
-	Authorities []byte // PEM
-	Origin      []object.Key
+	Name    string // <ns>/<policy>/backend-ca
+	CACerts []byte // PEM
+	Origin  []object.Key
 }
 
 // Endpoints holds the sorted, unique addresses of one cluster.

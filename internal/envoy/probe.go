@@ -11,10 +11,10 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Trial returns a copy of a scope under a name and key that no request can reach. Sending it tests
+// ProbeCopy returns a copy of a scope under a name and key that no request can reach. Sending it tests
 // whether Envoy accepts the content, without affecting traffic. Only scopes can be probed this way: a
 // copied cluster would open connections, and a copied listener would bind a port.
-func Trial(scope *resource.Resource) (*resource.Resource, error) {
+func ProbeCopy(scope *resource.Resource) (*resource.Resource, error) {
 	if scope.TypeURL != ScopedRouteType {
 		return nil, fmt.Errorf("create probe copy of %s: %w", scope.Name, errors.New("only scopes can be copied"))
 	}

@@ -25,7 +25,7 @@ func TestRequestsCannotReachProbeCopy(t *testing.T) {
 		table := fmt.Sprintf("ns/gw/%d", port)
 		models = append(models, scopes(table, perHost, hosts("ns/a/80"))...)
 		for _, m := range scopes(table, perHost, hosts("ns/trial/80")) {
-			copied, err := envoy.Trial(resourceOf(t, m))
+			copied, err := envoy.ProbeCopy(resourceOf(t, m))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -37,7 +37,7 @@ func TestProbeCopyDiffersOnlyInNameAndKey(t *testing.T) {
 		Table: "ns/web/80", Host: "*", Origin: []object.Key{{Kind: object.HTTPRoute, Namespace: "ns", Name: "a"}},
 		VirtualHosts: []envoy.VirtualHost{{Host: "a.example", Routes: []envoy.Route{{Name: "ns/a/0/0"}}}},
 	})
-	trial, err := envoy.Trial(original)
+	trial, err := envoy.ProbeCopy(original)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func TestProbeCopyDiffersOnlyInNameAndKey(t *testing.T) {
 }
 
 func TestProbeCopyRequiresScope(t *testing.T) {
-	if r, err := envoy.Trial(resourceOf(t, envoy.Cluster{Name: "ns/a/80"})); err == nil {
+	if r, err := envoy.ProbeCopy(resourceOf(t, envoy.Cluster{Name: "ns/a/80"})); err == nil {
 		t.Errorf("got %s, want an error", r.Name)
 	}
 }
@@ -71,7 +71,7 @@ func TestProbeKeyContainsSeparator(t *testing.T) {
 		if perHost {
 			host = "a.example"
 		}
-		trial, err := envoy.Trial(resourceOf(t, envoy.Scope{
+		trial, err := envoy.ProbeCopy(resourceOf(t, envoy.Scope{
 			Table: "ns/web/80", Host: host, PerHost: perHost, VirtualHosts: []envoy.VirtualHost{{Host: "a.example"}},
 		}))
 		if err != nil {

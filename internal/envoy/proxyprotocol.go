@@ -13,7 +13,7 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-func (p Proxied) check() error {
+func (p ProxyProtocol) check() error {
 	if p.Mode > ProxyRequire {
 		return fmt.Errorf("mode %d is unknown", p.Mode)
 	}
@@ -30,7 +30,7 @@ func (p Proxied) check() error {
 
 // filter returns the listener filter that reads the PROXY header. It must be the first listener
 // filter.
-func (p Proxied) filter() (*listenerv3.ListenerFilter, error) {
+func (p ProxyProtocol) filter() (*listenerv3.ListenerFilter, error) {
 	config, err := wire.Pack(&proxyv3.ProxyProtocol{AllowRequestsWithoutProxyProtocol: p.Mode == ProxyAccept})
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (p Proxied) filter() (*listenerv3.ListenerFilter, error) {
 // protocol filter cannot be limited to trusted peers, so filter chain matching enforces trust.
 // Untrusted peers get a chain that ignores the header's address in ProxyAccept mode, and no chain in
 // ProxyRequire mode.
-func (p Proxied) peerGroups() []peerGroup {
+func (p ProxyProtocol) peerGroups() []peerGroup {
 	if p.Mode == ProxyOff || len(p.Trusted) == 0 {
 		return []peerGroup{{}}
 	}

@@ -43,17 +43,17 @@ func (s Scope) check() error {
 	if s.Host != anyHost && (len(s.VirtualHosts) != 1 || s.VirtualHosts[0].Host != s.Host) {
 		return invalid(field+": virtual hosts", "must contain exactly one virtual host, for the scope's host")
 	}
-	if s.Host != anyHost && len(s.Elsewhere) > 0 {
+	if s.Host != anyHost && len(s.MisdirectedHosts) > 0 {
 		return invalid(field+": misdirected hosts", "allowed only in the scope for host *")
 	}
-	hosts := make([]string, 0, len(s.VirtualHosts)+len(s.Elsewhere))
+	hosts := make([]string, 0, len(s.VirtualHosts)+len(s.MisdirectedHosts))
 	for _, v := range s.VirtualHosts {
 		hosts = append(hosts, v.Host)
 		if err := v.check(); err != nil {
 			return within(field, err)
 		}
 	}
-	for _, host := range s.Elsewhere {
+	for _, host := range s.MisdirectedHosts {
 		hosts = append(hosts, host)
 		if err := check.Host(host); err != nil {
 			return within(fmt.Sprintf("%s: misdirected host %q", field, host), err)
@@ -100,7 +100,7 @@ func (s Scope) Resource() (*resource.Resource, error) {
 		// one route, not a rejection of the whole scope.
 		ValidateClusters: wrapperspb.Bool(false),
 		// The fallback filter must run only for requests that matched no route.
-		TypedPerFilterConfig: map[string]*anypb.Any{hcm.MissFilter: off},
+		TypedPerFilterConfig: map[string]*anypb.Any{hcm.FallbackFilter: off},
 	}
 	for _, v := range s.VirtualHosts {
 		m, err := v.encode(s.Table)
@@ -109,7 +109,7 @@ func (s Scope) Resource() (*resource.Resource, error) {
 		}
 		config.VirtualHosts = append(config.VirtualHosts, m)
 	}
-	if len(s.Elsewhere) > 0 {
+	if len(s.MisdirectedHosts) > 0 {
 		config.VirtualHosts = append(config.VirtualHosts, s.misdirected())
 	}
 	return encode(s.name(), &routev3.ScopedRouteConfiguration{
@@ -153,7 +153,7 @@ const misdirectedHost = "*elsewhere"
 // the other n-1.
 func (s Scope) misdirected() *routev3.VirtualHost {
 	m := &routev3.VirtualHost{Name: hcm.ScopeKey(s.Table, misdirectedHost)}
-	for _, host := range s.Elsewhere {
+	for _, host := range s.MisdirectedHosts {
 		m.Domains = append(m.Domains, domains(host)...)
 	}
 	m.Routes = []*routev3.Route{catchAllRoute(m.GetName(), 421)}

@@ -73,7 +73,7 @@ func target(c *collector.Collector) (envoy.Collector, []model) {
 		return to, nil
 	}
 	to.TLS = envoy.CollectorTLS("localhost", "")
-	return to, []model{envoy.Trust{Name: envoy.CollectorName, Authorities: c.CA}}
+	return to, []model{envoy.Trust{Name: envoy.CollectorName, CACerts: c.CA}}
 }
 
 // fetch sends n requests from four goroutines over keep-alive connections, and counts the responses by

@@ -22,13 +22,13 @@ func (t Trust) read() ([]byte, error) {
 	if err := check.Name(t.Name); err != nil {
 		return nil, withOrigin(t.Origin, within(field+": name", err))
 	}
-	authorities, err := check.Authorities(t.Authorities)
+	authorities, err := check.CABundle(t.CACerts)
 	return authorities, withOrigin(t.Origin, within(field, err))
 }
 
-// CollectorAuthorities returns the PEM certificates in r if r is the collector's CA bundle. The second
+// CollectorCABundle returns the PEM certificates in r if r is the collector's CA bundle. The second
 // result is false for any other resource.
-func CollectorAuthorities(r *resource.Resource) (pem []byte, ok bool, err error) {
+func CollectorCABundle(r *resource.Resource) (pem []byte, ok bool, err error) {
 	if r.Name != (resource.Name{TypeURL: SecretType, Name: CollectorName}) {
 		return nil, false, nil
 	}

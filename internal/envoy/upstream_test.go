@@ -48,7 +48,7 @@ func TestInvalidUpstreamTLSIsRejected(t *testing.T) {
 func TestCABundleEncodingIsCanonical(t *testing.T) {
 	one := newSecret(t, "x", ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), "one").Chain
 	two := newSecret(t, "x", ed25519.NewKeyFromSeed(bytes.Repeat([]byte("2"), ed25519.SeedSize)), "two").Chain
-	clean, err := envoy.Trust{Name: "ns/p/backend-ca", Authorities: slices.Concat(one, two)}.Resource()
+	clean, err := envoy.Trust{Name: "ns/p/backend-ca", CACerts: slices.Concat(one, two)}.Resource()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestCABundleEncodingIsCanonical(t *testing.T) {
 		t.Errorf("got type %s, want a Secret", clean.TypeURL)
 	}
 	reformatted := slices.Concat([]byte("# the first\r\n"), bytes.ReplaceAll(one, []byte("\n"), []byte("\r\n")), two, one)
-	again, err := envoy.Trust{Name: "ns/p/backend-ca", Authorities: reformatted}.Resource()
+	again, err := envoy.Trust{Name: "ns/p/backend-ca", CACerts: reformatted}.Resource()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestMalformedCABundleIsRejected(t *testing.T) {
 		"not a certificate":    []byte("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"),
 		"more than a megabyte": bytes.Repeat(s.Chain, 1<<20/len(s.Chain)+1),
 	} {
-		_, err := envoy.Trust{Name: "ns/p/backend-ca", Authorities: bundle, Origin: []object.Key{{Kind: object.ConfigMap, Name: "ca"}}}.Resource()
+		_, err := envoy.Trust{Name: "ns/p/backend-ca", CACerts: bundle, Origin: []object.Key{{Kind: object.ConfigMap, Name: "ca"}}}.Resource()
 		if e, ok := errors.AsType[*envoy.InvalidError](err); !ok || len(e.Origin) != 1 {
 			t.Errorf("%s: got %v, want an InvalidError with an origin", name, err)
 		}

@@ -17,7 +17,7 @@ const systemCAFile = "/etc/ssl/certs/ca-certificates.crt"
 // static bootstrap cannot use CA certificates that come from the controller.
 func (c Config) collector() *envoy.Collector {
 	host, port := c.OTLP.Target()
-	if host == "" || !c.OTLP.Enabled || c.OTLP.Authorities != "" {
+	if host == "" || !c.OTLP.Enabled || c.OTLP.CASource != "" {
 		return nil
 	}
 	collector := &envoy.Collector{Host: host, Port: port}
@@ -38,7 +38,7 @@ func (p *proxy) exports() bool {
 func (p *proxy) collectorCAs() (*x509.CertPool, error) {
 	held := p.xds.Held().Resources
 	for _, r := range held {
-		pem, is, err := envoy.CollectorAuthorities(r)
+		pem, is, err := envoy.CollectorCABundle(r)
 		if err != nil {
 			return nil, fmt.Errorf("read the collector's CA certificates: %w", err)
 		}

@@ -82,7 +82,7 @@ func Run(ctx context.Context, c Config) error {
 	}); err != nil {
 		return err
 	}
-	c.Telemetry.TrustTo(p.collectorCAs)
+	c.Telemetry.SetCASource(p.collectorCAs)
 	servers, err := p.servers()
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func (p *proxy) setupStream() error {
 	var err error
 	p.stream, err = client.New(client.Config{
 		Endpoint: p.c.DiscoveryEndpoint, Identity: p.identity, Applier: p.xds, Scope: p.c.Scope, NodeID: p.c.NodeID,
-		BuildVersion: build.Version, BuildRevision: build.Revision, Watch: p.exportHealth, Calls: p.c.Telemetry.Openings(trace.SpanKindClient), Log: p.c.Log, Registerer: p.c.Metrics,
+		BuildVersion: build.Version, BuildRevision: build.Revision, ExtraChecks: p.exportHealth, Calls: p.c.Telemetry.StreamSetupSpans(trace.SpanKindClient), Log: p.c.Log, Registerer: p.c.Metrics,
 		OnState: func(s health.State) {
 			p.journal.Add(time.Now(), journal.State, fmt.Sprintf("proxy %s %s", s.State, s.Reason), s)
 		},
@@ -140,7 +140,7 @@ func (p *proxy) newIdentity() (*identity.Source, error) {
 	c := p.c
 	return identity.New(identity.Config{
 		Endpoint: c.BootstrapEndpoint, TokenPath: c.TokenPath, BundlePath: c.BundlePath, TrustDomain: c.TrustDomain, ServerID: c.ServerID,
-		Calls: c.Telemetry.Calls(trace.SpanKindClient), Log: c.Log, Registerer: c.Metrics,
+		Calls: c.Telemetry.CallSpans(trace.SpanKindClient), Log: c.Log, Registerer: c.Metrics,
 		OnSVID: func(s *identity.SVID) {
 			p.journal.Add(time.Now(), journal.SVIDIssued, fmt.Sprintf("SVID issued: %s until %s", s.ID(), s.NotAfter().Local().Format("Jan 2 15:04")), s.Serial())
 		},

@@ -16,10 +16,10 @@ import (
 // kinds counts the shared pool's changed and removed resources by type.
 func kinds(d Delta) map[string]int {
 	n := map[string]int{}
-	for _, r := range d.Worlds[scope.SharedPool()].Changed {
+	for _, r := range d.Resources[scope.SharedPool()].Changed {
 		n[r.Name.TypeURL]++
 	}
-	for _, r := range d.Worlds[scope.SharedPool()].Removed {
+	for _, r := range d.Resources[scope.SharedPool()].Removed {
 		n["removed "+r.TypeURL]++
 	}
 	return n
@@ -28,7 +28,7 @@ func kinds(d Delta) map[string]int {
 func TestTelemetryChangeUpdatesOneResource(t *testing.T) {
 	r := newReplica(t)
 	config := testConfig()
-	config.Collector = Collector{Host: "collector", Port: 4317, TLS: true, ServerName: "collector", Authorities: "ca", TrustFile: config.TrustFile}
+	config.Collector = Collector{Host: "collector", Port: 4317, TLS: true, ServerName: "collector", CAConfigMap: "ca", TrustFile: config.TrustFile}
 	var err error
 	if r.graph, err = New(config); err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestInvalidCollectorIsRejected(t *testing.T) {
 		"no name":                 {Host: "a_b c", Port: 1},
 		"TLS to an address":       {Host: "10.0.0.1", Port: 1, TLS: true, ServerName: "10.0.0.1", TrustFile: "/ca"},
 		"TLS without a CA bundle": {Host: "c", Port: 1, TLS: true, ServerName: "c"},
-		"authorities without TLS": {Host: "c", Port: 1, Authorities: "ca"},
+		"authorities without TLS": {Host: "c", Port: 1, CAConfigMap: "ca"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := testConfig()

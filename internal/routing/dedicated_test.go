@@ -27,7 +27,7 @@ import (
 func newWithServices(t *testing.T) *replica {
 	t.Helper()
 	config := testConfig()
-	config.Fronts = true
+	config.GatewayServices = true
 	return newConfigured(t, config)
 }
 
@@ -96,10 +96,10 @@ func serviceOf(n key.Name, class string, own bool, port int32, address string, a
 	m := metav1.ObjectMeta{
 		Namespace: "aether-system", Name: infra.SharedName(n, class), Generation: 1,
 		Labels:      map[string]string{infra.ManagedByLabel: infra.FieldManager},
-		Annotations: map[string]string{infra.OfAnnotation: n.String()},
+		Annotations: map[string]string{infra.GatewayAnnotation: n.String()},
 	}
 	if own {
-		m.Namespace, m.Name = n.Namespace, infra.OwnName(n, class)
+		m.Namespace, m.Name = n.Namespace, infra.DedicatedName(n, class)
 	}
 	for i := 0; i < len(annotations); i += 2 {
 		m.Annotations[annotations[i]] = annotations[i+1]
@@ -175,8 +175,8 @@ func TestMigrationServesBothScopesUntilOldServiceIsDeleted(t *testing.T) {
 	}
 	for _, step := range steps {
 		d := r.apply(step.change)
-		if step.change.Key.Kind == object.Service && len(d.Fronts) > 0 {
-			t.Errorf("%s: a Service change altered the desired infrastructure: %v", step.what, d.Fronts)
+		if step.change.Key.Kind == object.Service && len(d.Infrastructure) > 0 {
+			t.Errorf("%s: a Service change altered the desired infrastructure: %v", step.what, d.Infrastructure)
 		}
 		if diff := cmp.Diff(step.served, servingScopes(r)); diff != "" {
 			t.Errorf("%s: served (-want +got):\n%s", step.what, diff)
@@ -185,7 +185,7 @@ func TestMigrationServesBothScopesUntilOldServiceIsDeleted(t *testing.T) {
 			t.Errorf("%s: published (-want +got):\n%s", step.what, diff)
 		}
 		for _, k := range []object.Key{web.Object(object.Gateway), {Kind: object.HTTPRoute, Namespace: "shop", Name: "route"}} {
-			live := r.statuses[k].Live
+			live := r.statuses[k].Requirements
 			if len(live) != 1 || live[0].Scope.String() != step.counts {
 				t.Errorf("%s: %s depends on %+v, want %s", step.what, k, live, step.counts)
 			}
@@ -201,7 +201,7 @@ func TestMissingParametersFallBackToLastKnownGood(t *testing.T) {
 	}
 	p := parametersOf("shop", "p", spec)
 	d := r.apply(classOf("coxswain"), routeTo(web), p, gatewayOf(web, "coxswain", "p", 1))
-	f := d.Fronts[web]
+	f := d.Infrastructure[web]
 	if f == nil || !f.Dedicated || f.Keep || f.UID != "uid-1" || f.Proxies.DrainSeconds != 600 || *f.Proxies.Replicas != 2 {
 		t.Fatalf("desired infrastructure: %+v", f)
 	}
@@ -219,7 +219,7 @@ func TestMissingParametersFallBackToLastKnownGood(t *testing.T) {
 		t.Fatal("no listener")
 	}
 	d = r.apply(object.Change{Key: p.Key})
-	if f := d.Fronts[web]; f == nil || !f.Keep {
+	if f := d.Infrastructure[web]; f == nil || !f.Keep {
 		t.Errorf("desired infrastructure: %+v", f)
 	}
 	if now := listener(); now == nil || now.Hash != before.Hash {
@@ -240,8 +240,8 @@ func TestMissingParametersFallBackToLastKnownGood(t *testing.T) {
 		t.Error("the Gateway is served by defaults")
 	}
 	// Restoring the parameters restores the Gateway.
-	if d = r.apply(p); d.Fronts[web] == nil || d.Fronts[web].Keep || listener() == nil {
-		t.Errorf("desired infrastructure: %+v", d.Fronts[web])
+	if d = r.apply(p); d.Infrastructure[web] == nil || d.Infrastructure[web].Keep || listener() == nil {
+		t.Errorf("desired infrastructure: %+v", d.Infrastructure[web])
 	}
 }
 
@@ -261,7 +261,7 @@ func TestGatewaySurvivesClassDeletion(t *testing.T) {
 			}
 			objects := []object.Change{routeTo(web), parametersOf("shop", "p", spec), gatewayOf(web, "coxswain", "p", 1)}
 			r := newWithServices(t)
-			f := r.apply(append(objects, class)...).Fronts[web]
+			f := r.apply(append(objects, class)...).Infrastructure[web]
 			service := serviceOf(web, "coxswain", dedicated, 10007, "192.0.2.2", infra.ParametersAnnotation, f.Parameters)
 			r.apply(service)
 			listeners := func(of *replica) (n int) {
@@ -276,9 +276,9 @@ func TestGatewaySurvivesClassDeletion(t *testing.T) {
 				t.Fatal("it is not served")
 			}
 			late := newWithServices(t)
-			specs := map[string]*infra.Front{
-				"that was there":       r.apply(object.Change{Key: class.Key}).Fronts[web],
-				"that starts after it": late.apply(append(objects, service)...).Fronts[web],
+			specs := map[string]*infra.Spec{
+				"that was there":       r.apply(object.Change{Key: class.Key}).Infrastructure[web],
+				"that starts after it": late.apply(append(objects, service)...).Infrastructure[web],
 			}
 			for who, g := range map[string]*replica{"that was there": r, "that starts after it": late} {
 				if f := specs[who]; f == nil || !f.Keep {
@@ -293,7 +293,7 @@ func TestGatewaySurvivesClassDeletion(t *testing.T) {
 					}
 				}
 			}
-			if f := r.apply(class).Fronts[web]; f == nil || f.Keep {
+			if f := r.apply(class).Infrastructure[web]; f == nil || f.Keep {
 				t.Errorf("when it is back, desired infrastructure: %+v", f)
 			}
 			if r.apply(foreign); listeners(r) != 0 {
@@ -320,9 +320,9 @@ func TestOlderGatewayWinsNameCollision(t *testing.T) {
 				r := newWithServices(t)
 				r.apply(classOf("x"), classOf("b-x"), parametersOf("shop", "p", dedicated), parametersOf("aether-system", "p", dedicated))
 				changes := []object.Change{gatewayOf(tt.older, tt.classes[0], tt.parameters[0], 1), gatewayOf(tt.younger, tt.classes[1], tt.parameters[1], 2)}
-				specs := map[key.Name]*infra.Front{}
+				specs := map[key.Name]*infra.Spec{}
 				for _, i := range order {
-					maps.Copy(specs, r.apply(changes[i]).Fronts)
+					maps.Copy(specs, r.apply(changes[i]).Infrastructure)
 				}
 				if f := specs[tt.older]; f == nil || f.Keep {
 					t.Errorf("order %v: the older has %+v", order, f)
@@ -362,9 +362,9 @@ func TestIncrementalResultWithServicesEqualsFreshGraph(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(seed, 2))}
 			all := map[object.Key]object.Object{}
-			r, specs := newWithServices(t), map[key.Name]*infra.Front{}
-			follow := func(d Delta, into map[key.Name]*infra.Front) {
-				for n, f := range d.Fronts {
+			r, specs := newWithServices(t), map[key.Name]*infra.Spec{}
+			follow := func(d Delta, into map[key.Name]*infra.Spec) {
+				for n, f := range d.Infrastructure {
 					if into[n] = f; f == nil {
 						delete(into, n)
 					}
@@ -372,7 +372,7 @@ func TestIncrementalResultWithServicesEqualsFreshGraph(t *testing.T) {
 			}
 			for range 80 {
 				c := g.change()
-				if c.Refused = ""; g.IntN(3) == 0 {
+				if c.Rejection = ""; g.IntN(3) == 0 {
 					c = g.gatewayService()
 				}
 				if all[c.Key] = c.Object; c.Object == nil {
@@ -380,7 +380,7 @@ func TestIncrementalResultWithServicesEqualsFreshGraph(t *testing.T) {
 				}
 				follow(r.apply(c), specs)
 			}
-			fresh, freshSpecs := newWithServices(t), map[key.Name]*infra.Front{}
+			fresh, freshSpecs := newWithServices(t), map[key.Name]*infra.Spec{}
 			var changes []object.Change
 			for _, k := range shuffled(g, key.Sorted(all, object.Key.Compare)) {
 				changes = append(changes, object.Change{Key: k, Object: copyOf(all[k])})

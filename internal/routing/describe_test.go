@@ -52,7 +52,7 @@ func (r *replica) describe() string {
 func describeStatus(s Status) any {
 	out := map[string]any{}
 	var live []any
-	for _, r := range s.Live {
+	for _, r := range s.Requirements {
 		of := fmt.Sprintf("%s, port %d", r.Section, r.Port)
 		if _, is := s.Value.(*gatewayv1.RouteStatus); is {
 			of = fmt.Sprintf("parent %d", r.Parent)

@@ -35,13 +35,13 @@ type Config struct {
 	Address          string   // IP that listeners bind
 	PublishAddresses []string // status.addresses of shared Gateways: IPs or host names; may be empty
 	PortOffset       uint32   // added to a listener's port to get the bound one
-	// Fronts means that a Service exposes each Gateway. The Service supplies the bound ports and the
+	// GatewayServices means that a Service exposes each Gateway. The Service supplies the bound ports and the
 	// addresses, so PortOffset and PublishAddresses are ignored.
-	Fronts bool
-	// Pooled means that the shared proxies serve every Gateway, without Services. The caller persists
-	// the parameters from each [Delta] and passes them back as [infra.Kept] objects. It cannot be
+	GatewayServices bool
+	// Standalone means that the shared proxies serve every Gateway, without Services. The caller persists
+	// the parameters from each [Delta] and passes them back as [infra.LastGoodKind] objects. It cannot be
 	// combined with GatewayServices.
-	Pooled        bool
+	Standalone    bool
 	AccessLogPath string            // JSON lines access log; empty disables it
 	TrustFile     string            // path of the system CA bundle on each proxy, if any
 	System        meshconfig.System // defaults for fields that no MeshConfig sets
@@ -66,9 +66,9 @@ type Requirement = report.Requirement
 
 // Delta holds the outputs that one update of the graph changed.
 type Delta struct {
-	Worlds   map[scope.Scope]resource.Delta // scopes in which a resource or its origin changed
-	Statuses []Status                       // changed statuses, sorted by key
-	Fronts   map[key.Name]*infra.Front      // changed infrastructure by Gateway; nil means delete
+	Resources      map[scope.Scope]resource.Delta // scopes in which a resource or its origin changed
+	Statuses       []Status                       // changed statuses, sorted by key
+	Infrastructure map[key.Name]*infra.Spec       // changed infrastructure by Gateway; nil means delete
 }
 
 // Graph holds the objects and all values derived from them. It is not safe for concurrent use.
@@ -101,7 +101,7 @@ func New(c Config) (*Graph, error) {
 	case ip.Zone() != "":
 		return nil, fmt.Errorf("routing: bind address %s: IPv6 zones are not supported", ip)
 	}
-	if c.Fronts && c.Pooled {
+	if c.GatewayServices && c.Standalone {
 		return nil, errors.New("routing: Gateway Services cannot be enabled in standalone mode")
 	}
 	if c.SharedMemory < 0 {
@@ -123,8 +123,8 @@ func New(c Config) (*Graph, error) {
 			AccessLogPath:    c.AccessLogPath,
 			TrustFile:        c.TrustFile,
 			Exposure:         gateway.Exposure{RouteKinds: RouteKinds().ByProtocol(), PublishAddresses: slices.Clone(c.PublishAddresses), PortOffset: c.PortOffset},
-			GatewayServices:  c.Fronts,
-			Standalone:       c.Pooled,
+			GatewayServices:  c.GatewayServices,
+			Standalone:       c.Standalone,
 			System:           c.System,
 			Collector:        c.Collector,
 			SharedMemory:     c.SharedMemory,
@@ -146,20 +146,20 @@ func (g *Graph) storeChanges(changes []object.Change) {
 		} else {
 			g.newest[c.Key] = c.Object
 		}
-		if c.Refused == "" {
+		if c.Rejection == "" {
 			delete(g.rejected, c.Key)
 		} else {
-			g.rejected[c.Key] = rejection{c.Refused, c.Generation, c.UID}
+			g.rejected[c.Key] = rejection{c.Rejection, c.Generation, c.UID}
 		}
 		delete(g.quarantined, c.Key)
 		g.updateEntry(c.Key)
 	}
 }
 
-// Hold replaces the set of objects that are quarantined because Envoy rejected their resources. The
+// Quarantine replaces the set of objects that are quarantined because Envoy rejected their resources. The
 // graph compiles the given version instead of the newest, and reports that version's conditions. A nil
 // version generates no resources. Changing an object ends its quarantine. Unknown keys are ignored.
-func (g *Graph) Hold(quarantined map[object.Key]object.Object) Delta {
+func (g *Graph) Quarantine(quarantined map[object.Key]object.Object) Delta {
 	return g.Update(nil, quarantined)
 }
 
@@ -217,17 +217,17 @@ func (g *Graph) updateEntry(k object.Key) {
 func (g *Graph) recompute() Delta {
 	g.translator.Recompute()
 	changed := g.translator.Drain()
-	d := Delta{Worlds: map[scope.Scope]resource.Delta{}}
+	d := Delta{Resources: map[scope.Scope]resource.Delta{}}
 	for _, c := range changed.Resources {
-		w := d.Worlds[c.Key.Scope]
+		w := d.Resources[c.Key.Scope]
 		if c.Deleted {
 			w.Removed = append(w.Removed, c.Key.Of)
 		} else {
 			w.Changed = append(w.Changed, c.Value)
 		}
-		d.Worlds[c.Key.Scope] = w
+		d.Resources[c.Key.Scope] = w
 	}
-	for _, w := range d.Worlds {
+	for _, w := range d.Resources {
 		slices.SortFunc(w.Changed, func(a, b *resource.Resource) int { return a.Name.Compare(b.Name) })
 		slices.SortFunc(w.Removed, resource.Name.Compare)
 	}
@@ -243,11 +243,11 @@ func (g *Graph) recompute() Delta {
 	}
 	slices.SortFunc(d.Statuses, func(a, b Status) int { return a.Key.Compare(b.Key) })
 	for _, c := range changed.Infrastructure {
-		if d.Fronts == nil {
-			d.Fronts = map[key.Name]*infra.Front{}
+		if d.Infrastructure == nil {
+			d.Infrastructure = map[key.Name]*infra.Spec{}
 		}
-		if d.Fronts[c.Key] = &c.Value; c.Deleted {
-			d.Fronts[c.Key] = nil
+		if d.Infrastructure[c.Key] = &c.Value; c.Deleted {
+			d.Infrastructure[c.Key] = nil
 		}
 	}
 	return d

@@ -33,10 +33,10 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 func TestEmptyGraphPublishesSharedRuntimeLayer(t *testing.T) {
 	r := newReplica(t)
 	d := r.apply()
-	if w := d.Worlds[scope.SharedPool()]; len(d.Worlds) != 1 || len(w.Changed) != 1 || w.Changed[0].TypeURL != envoy.RuntimeType {
-		t.Errorf("published %v, want the shared pool's runtime layer", d.Worlds)
+	if w := d.Resources[scope.SharedPool()]; len(d.Resources) != 1 || len(w.Changed) != 1 || w.Changed[0].TypeURL != envoy.RuntimeType {
+		t.Errorf("published %v, want the shared pool's runtime layer", d.Resources)
 	}
-	if d := r.apply(); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
+	if d := r.apply(); len(d.Resources) > 0 || len(d.Statuses) > 0 {
 		t.Errorf("published again: %v", d)
 	}
 }
@@ -77,17 +77,17 @@ func TestQuarantineKeepsOlderRouteInEffect(t *testing.T) {
 	}
 	r.apply(change(fixtureRoute(0, 2), object.HTTPRoute))
 	expect("before", two, 2, 2)
-	r.take(r.graph.Hold(map[object.Key]object.Object{key: fixtureRoute(0, 1)}))
+	r.take(r.graph.Quarantine(map[object.Key]object.Object{key: fixtureRoute(0, 1)}))
 	expect("held to the older", one, 2, 1)
-	r.take(r.graph.Hold(map[object.Key]object.Object{key: nil}))
+	r.take(r.graph.Quarantine(map[object.Key]object.Object{key: nil}))
 	expect("held as absent", "", 2, 2)
-	if len(r.statuses[key].Live) > 0 {
+	if len(r.statuses[key].Requirements) > 0 {
 		t.Error("a route quarantined without a replacement still has requirements")
 	}
 	r.apply(change(fixtureRoute(0, 2), object.HTTPRoute))
 	expect("after a change", two, 2, 2)
 	r.apply(object.Change{Key: key})
-	if d := r.graph.Hold(map[object.Key]object.Object{key: fixtureRoute(0, 1)}); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
+	if d := r.graph.Quarantine(map[object.Key]object.Object{key: fixtureRoute(0, 1)}); len(d.Resources) > 0 || len(d.Statuses) > 0 {
 		t.Errorf("quarantining a missing object returned %v", d)
 	}
 }
@@ -107,7 +107,7 @@ func TestPrivateKeyIsRemovedWithItsGrant(t *testing.T) {
 	if !holds() {
 		t.Fatal("the certificate is not there though it is granted")
 	}
-	if d := r.apply(object.Change{Key: grant.Key}); holds() || !slices.Contains(d.Worlds[scope.SharedPool()].Removed, secret) {
+	if d := r.apply(object.Change{Key: grant.Key}); holds() || !slices.Contains(d.Resources[scope.SharedPool()].Removed, secret) {
 		t.Error("the certificate is there though its grant is gone")
 	}
 	r.apply(grant)

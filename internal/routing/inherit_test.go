@@ -72,7 +72,7 @@ func anyProxyConfig(r *rand.Rand) *configv1.ProxyConfig {
 func TestMeshConfigChangeUpdatesOnlyAffectedStatusesAndScopes(t *testing.T) {
 	config := testConfig()
 	config.System = meshconfig.System{OTelEnabled: true, OTelLogs: true, TraceSampleRate: 0.1}
-	config.Fronts = false
+	config.GatewayServices = false
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 9))
@@ -138,14 +138,14 @@ func TestMeshConfigChangeUpdatesOnlyAffectedStatusesAndScopes(t *testing.T) {
 				if diff := cmp.Diff(want, got, cmp.AllowUnexported(reported{})); diff != "" {
 					t.Fatalf("step %d, %s (-want +got):\n%s", step, ns, diff)
 				}
-				for s := range d.Worlds {
+				for s := range d.Resources {
 					if !slices.Contains(reach[ns], s) {
 						t.Fatalf("step %d: %s reaches %s", step, ns, s)
 					}
 				}
 				for s, of := range at {
 					a, b := logs[of].Proxy, l.effective(of).Proxy
-					_, changed := d.Worlds[s]
+					_, changed := d.Resources[s]
 					if !changed && (a.AccessLogsEnabled.Value != b.AccessLogsEnabled.Value || a.AccessLogSuccessSampleRate.Value != b.AccessLogSuccessSampleRate.Value) {
 						t.Fatalf("step %d: %s does not reach %s", step, ns, s)
 					}

@@ -41,7 +41,7 @@ func TestListenerSetDoesNotRecomputeOtherRoutes(t *testing.T) {
 		r.apply(changes...)
 		measure := func(c object.Change) int {
 			before := r.graph.translator.Runs()
-			if d := r.apply(c); len(d.Worlds) == 0 {
+			if d := r.apply(c); len(d.Resources) == 0 {
 				t.Errorf("%s: nothing was published", c.Key)
 			}
 			return r.graph.translator.Runs() - before

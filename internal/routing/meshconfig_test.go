@@ -36,20 +36,20 @@ func TestRejectedMeshConfigHasStatus(t *testing.T) {
 		value, _ := d.Statuses[0].Value.(*configv1.MeshConfigStatus)
 		return d.Statuses[0], value
 	}
-	s, v := one(object.Change{Refused: "spec.proxy.traceSampleRate: no", Generation: 1, UID: "u"})
+	s, v := one(object.Change{Rejection: "spec.proxy.traceSampleRate: no", Generation: 1, UID: "u"})
 	if s.Generation != 1 || s.UID != "u" || v.ObservedGeneration != 1 || v.Effective.Proxy.AccessLogSuccessSampleRate.From != "default" {
 		t.Errorf("never good: %+v %+v", s, v)
 	}
-	if !strings.Contains(s.Refused, "inherit") || !strings.Contains(s.Refused, "spec.proxy.traceSampleRate: no") {
-		t.Errorf("never good: %q", s.Refused)
+	if !strings.Contains(s.Rejection, "inherit") || !strings.Contains(s.Rejection, "spec.proxy.traceSampleRate: no") {
+		t.Errorf("never good: %q", s.Rejection)
 	}
 	good := meshConfig("shop", 2, ptr.To[uint32](7))
 	s, v = one(object.Change{Object: good})
-	if s.Refused != "" || s.Generation != 2 || v.ObservedGeneration != 2 || v.Effective.Proxy.AccessLogSuccessSampleRate.From != "shop/default" {
+	if s.Rejection != "" || s.Generation != 2 || v.ObservedGeneration != 2 || v.Effective.Proxy.AccessLogSuccessSampleRate.From != "shop/default" {
 		t.Errorf("good: %+v %+v", s, v)
 	}
-	s, v = one(object.Change{Object: good, Refused: "spec: no", Generation: 3, UID: "u"})
-	if s.Generation != 3 || v.ObservedGeneration != 3 || v.Effective.Proxy.AccessLogSuccessSampleRate.Value != 7 || !strings.Contains(s.Refused, "generation 2 stays in effect") {
+	s, v = one(object.Change{Object: good, Rejection: "spec: no", Generation: 3, UID: "u"})
+	if s.Generation != 3 || v.ObservedGeneration != 3 || v.Effective.Proxy.AccessLogSuccessSampleRate.Value != 7 || !strings.Contains(s.Rejection, "generation 2 stays in effect") {
 		t.Errorf("bad again: %+v %+v", s, v)
 	}
 	if s, _ = one(object.Change{}); s.Value != nil {

@@ -29,7 +29,7 @@ func TestIncrementalResultEqualsFreshGraph(t *testing.T) {
 			for step := range 60 {
 				if g.IntN(12) == 0 {
 					quarantined = g.quarantine(all)
-					r.take(r.graph.Hold(quarantined))
+					r.take(r.graph.Quarantine(quarantined))
 				}
 				var batch []object.Change
 				for range 1 + g.IntN(4) {
@@ -39,7 +39,7 @@ func TestIncrementalResultEqualsFreshGraph(t *testing.T) {
 					if all[c.Key] = c.Object; c.Object == nil {
 						delete(all, c.Key)
 					}
-					if rejected[c.Key] = c.Refused; c.Refused == "" {
+					if rejected[c.Key] = c.Rejection; c.Rejection == "" {
 						delete(rejected, c.Key)
 					}
 				}
@@ -72,21 +72,21 @@ func requireFresh(t *testing.T, g *generator, fresh, r *replica, all map[object.
 	t.Helper()
 	final := map[object.Key]object.Change{}
 	for k, why := range rejected {
-		final[k] = object.Change{Key: k, Refused: why}
+		final[k] = object.Change{Key: k, Rejection: why}
 	}
 	for k, o := range all {
-		final[k] = object.Change{Key: k, Object: copyOf(o), Refused: rejected[k]}
+		final[k] = object.Change{Key: k, Object: copyOf(o), Rejection: rejected[k]}
 	}
 	var changes []object.Change
 	for _, k := range shuffled(g, key.Sorted(final, object.Key.Compare)) {
 		changes = append(changes, final[k])
 	}
 	fresh.apply(changes...)
-	fresh.take(fresh.graph.Hold(quarantined))
+	fresh.take(fresh.graph.Quarantine(quarantined))
 	requireEqual(t, fresh.state(), r.state())
 	// Applying equal objects again must produce an empty delta.
 	if len(quarantined) == 0 {
-		if d := r.graph.Apply(changes); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
+		if d := r.graph.Apply(changes); len(d.Resources) > 0 || len(d.Statuses) > 0 {
 			t.Fatalf("published though nothing changed: %v", d)
 		}
 	}
@@ -103,11 +103,11 @@ func TestLiftingQuarantineRestoresState(t *testing.T) {
 	for k := range r.graph.newest {
 		all[k] = nil
 	}
-	r.take(r.graph.Hold(all))
+	r.take(r.graph.Quarantine(all))
 	if cmp.Equal(before, r.state(), same) {
 		t.Fatal("holding every object as absent changed nothing")
 	}
-	r.take(r.graph.Hold(nil))
+	r.take(r.graph.Quarantine(nil))
 	requireEqual(t, before, r.state())
 }
 

@@ -45,8 +45,8 @@ func overQuota(t *testing.T, r *replica) (out []string) {
 			if c.Reason != string(route.ReasonQuotaExceeded) {
 				continue
 			}
-			if c.Type != "Accepted" || c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, "i of memory") || len(s.Live) > 0 {
-				t.Errorf("%s: %+v, live: %v", k, c, s.Live)
+			if c.Type != "Accepted" || c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, "i of memory") || len(s.Requirements) > 0 {
+				t.Errorf("%s: %+v, live: %v", k, c, s.Requirements)
 			}
 			out = append(out, k.Namespace+"/"+k.Name)
 		}

@@ -67,7 +67,7 @@ func (g *generator) change() object.Change {
 		c.Object = g.object(key)
 	}
 	if g.IntN(6) == 0 {
-		c.Refused = "is odd"
+		c.Rejection = "is odd"
 	}
 	return c
 }

@@ -91,7 +91,7 @@ func TestRejectedObjectIsReportedByItsReferrers(t *testing.T) {
 			expect("at first", "True ResolvedRefs: every reference is resolved", true)
 			before := r.state()
 			rejected := fmt.Sprintf("False %s: %s: was rejected: data: too bad", c.reason, c.said)
-			r.apply(object.Change{Key: c.key, Object: own.Object, Refused: "data: too bad"})
+			r.apply(object.Change{Key: c.key, Object: own.Object, Rejection: "data: too bad"})
 			expect("refused", rejected+"; the last known good version is in effect", true)
 			// A policy also reports that none of its CA references is currently valid.
 			if want := "False NoValidCACertificate: " + c.said + ": was rejected: data: too bad; the last known good version is in effect"; c.by.Kind == object.BackendTLSPolicy {
@@ -102,7 +102,7 @@ func TestRejectedObjectIsReportedByItsReferrers(t *testing.T) {
 			r.apply(own)
 			requireEqual(t, before, r.state())
 			r.apply(object.Change{Key: c.key})
-			r.apply(object.Change{Key: c.key, Refused: "data: too bad"})
+			r.apply(object.Change{Key: c.key, Rejection: "data: too bad"})
 			expect("refused from the first", rejected, false)
 			r.apply(own)
 			requireEqual(t, before, r.state())

@@ -63,7 +63,7 @@ func (r *replica) apply(changes ...object.Change) Delta { return r.take(r.graph.
 // take applies a delta and checks that it is sorted and has no duplicate or unchanged entries.
 func (r *replica) take(d Delta) Delta {
 	r.t.Helper()
-	for s, w := range d.Worlds {
+	for s, w := range d.Resources {
 		if w.IsZero() {
 			r.t.Errorf("scope %s: an empty delta was published", s)
 		}

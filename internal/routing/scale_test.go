@@ -91,7 +91,7 @@ func costs(t *testing.T, n int, route int) map[string]int {
 		before := r.graph.translator.Runs()
 		d := r.apply(c)
 		out[what] = r.graph.translator.Runs() - before
-		if len(d.Worlds) == 0 {
+		if len(d.Resources) == 0 {
 			t.Errorf("%s: nothing was published", what)
 		}
 	}
@@ -160,7 +160,7 @@ func BenchmarkRouteEdit(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				version++
-				if d := g.Apply([]object.Change{change(fixtureRoute(n/2, version), object.HTTPRoute)}); len(d.Worlds) == 0 {
+				if d := g.Apply([]object.Change{change(fixtureRoute(n/2, version), object.HTTPRoute)}); len(d.Resources) == 0 {
 					b.Fatal("nothing was published")
 				}
 			}

@@ -37,7 +37,7 @@ func programmedReason(list []metav1.Condition) string {
 // On Kubernetes, a listener is bound only after the Gateway's Service maps its port.
 func TestGatewayBindsTargetPortsOfItsService(t *testing.T) {
 	config := testConfig()
-	config.Fronts = true
+	config.GatewayServices = true
 	g, err := New(config)
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestGatewayBindsTargetPortsOfItsService(t *testing.T) {
 	}
 	n := key.Name{Namespace: "shop", Name: "web"}
 	d := r.apply(change(class, object.GatewayClass), change(gw, object.Gateway))
-	want := d.Fronts[n]
+	want := d.Infrastructure[n]
 	if want == nil || !slices.Equal(want.Ports, []uint32{80, 8080}) || want.Address != "192.0.2.1" || want.Labels["team"] != "a" || want.Type != corev1.ServiceTypeLoadBalancer {
 		t.Fatalf("desired infrastructure: %+v", want)
 	}
@@ -97,9 +97,9 @@ func TestGatewayBindsTargetPortsOfItsService(t *testing.T) {
 
 	// The managed Service maps only port 80.
 	ours := service.DeepCopy()
-	ours.Labels, ours.Annotations = map[string]string{infra.ManagedByLabel: infra.FieldManager}, map[string]string{infra.OfAnnotation: n.String()}
-	if d := r.apply(change(ours, object.Service)); len(d.Fronts) > 0 {
-		t.Errorf("a Service change altered the desired infrastructure: %v", d.Fronts)
+	ours.Labels, ours.Annotations = map[string]string{infra.ManagedByLabel: infra.FieldManager}, map[string]string{infra.GatewayAnnotation: n.String()}
+	if d := r.apply(change(ours, object.Service)); len(d.Infrastructure) > 0 {
+		t.Errorf("a Service change altered the desired infrastructure: %v", d.Infrastructure)
 	}
 	if got := listeners(r); !slices.Equal(got, []string{"shop/web/80"}) {
 		t.Errorf("listeners %v, want that of port 80", got)
@@ -108,7 +108,7 @@ func TestGatewayBindsTargetPortsOfItsService(t *testing.T) {
 	if len(status.Addresses) != 1 || status.Addresses[0].Value != "192.0.2.1" {
 		t.Errorf("addresses %v", status.Addresses)
 	}
-	if got := r.statuses[n.Object(object.Gateway)].Live; len(got) != 1 || got[0].Port != 12345 {
+	if got := r.statuses[n.Object(object.Gateway)].Requirements; len(got) != 1 || got[0].Port != 12345 {
 		t.Errorf("requirements = %+v, want port 12345", got)
 	}
 	if got := programmedReason(status.Listeners[1].Conditions); got != "Pending" {
@@ -124,8 +124,8 @@ func TestGatewayBindsTargetPortsOfItsService(t *testing.T) {
 	}
 
 	// Deleting the Gateway deletes its infrastructure.
-	if d := r.apply(object.Change{Key: n.Object(object.Gateway)}); len(d.Fronts) != 1 || d.Fronts[n] != nil {
-		t.Errorf("infrastructure = %v, want one deletion", d.Fronts)
+	if d := r.apply(object.Change{Key: n.Object(object.Gateway)}); len(d.Infrastructure) != 1 || d.Infrastructure[n] != nil {
+		t.Errorf("infrastructure = %v, want one deletion", d.Infrastructure)
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 func newStandalone(t *testing.T) *replica {
 	t.Helper()
 	config := testConfig()
-	config.Pooled = true
+	config.Standalone = true
 	return newConfigured(t, config)
 }
 
@@ -58,12 +58,12 @@ func TestStandaloneFallsBackToLastKnownGoodParameters(t *testing.T) {
 	}}
 	class, route, p, gw := classOf("coxswain"), routeTo(web), parametersOf("shop", "p", strict), gatewayOf(web, "coxswain", "p", 1)
 	r := newStandalone(t)
-	f := r.apply(class, route, p, gw).Fronts[web]
+	f := r.apply(class, route, p, gw).Infrastructure[web]
 	before := r.listener()
 	if f == nil || f.Keep || before == nil {
 		t.Fatalf("wanted %+v, listener %v", f, before)
 	}
-	kept, err := infra.Keep(web, "coxswain", f.Parameters)
+	kept, err := infra.LastGoodChange(web, "coxswain", f.Parameters)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func TestStandaloneFallsBackToLastKnownGoodParameters(t *testing.T) {
 	asBefore("on record", r)
 
 	gone := object.Change{Key: p.Key}
-	if f := r.apply(gone).Fronts[web]; f == nil || !f.Keep {
+	if f := r.apply(gone).Infrastructure[web]; f == nil || !f.Keep {
 		t.Errorf("the saved parameters would be replaced: %+v", f)
 	}
 	asBefore("without its parameters", r)

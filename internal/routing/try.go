@@ -9,7 +9,7 @@ import (
 )
 
 // Try returns a route scope as it would be with exactly the given objects quarantined, or nil if it
-// would not exist. The result is a probe that receives no requests (see [envoy.Trial]). The call does
+// would not exist. The result is a probe that receives no requests (see [envoy.ProbeCopy]). The call does
 // not affect later deltas.
 func (g *Graph) Try(s scope.Scope, of resource.Name, quarantined map[object.Key]object.Object) *resource.Resource {
 	before := g.quarantined
@@ -21,7 +21,7 @@ func (g *Graph) Try(s scope.Scope, of resource.Name, quarantined map[object.Key]
 	if r == nil {
 		return nil
 	}
-	trial, err := envoy.Trial(r)
+	trial, err := envoy.ProbeCopy(r)
 	if err != nil { // not a route scope; no other resource combines several routes
 		return nil
 	}

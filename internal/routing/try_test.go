@@ -27,7 +27,7 @@ func TestTryPredictsQuarantineWithoutSideEffects(t *testing.T) {
 					c := g.change()
 					batch = append(batch, c)
 					delete(quarantined, c.Key)
-					rejected[c.Key] = c.Refused
+					rejected[c.Key] = c.Rejection
 					if all[c.Key] = c.Object; c.Object == nil {
 						delete(all, c.Key)
 					}
@@ -35,7 +35,7 @@ func TestTryPredictsQuarantineWithoutSideEffects(t *testing.T) {
 				tried.take(tried.graph.Update(batch, quarantined))
 				tryAll(t, g, tried, all)
 			}
-			if d := tried.graph.Hold(quarantined); len(d.Worlds) > 0 || len(d.Statuses) > 0 {
+			if d := tried.graph.Quarantine(quarantined); len(d.Resources) > 0 || len(d.Statuses) > 0 {
 				t.Errorf("trying has left a difference: %v", d)
 			}
 			requireFresh(t, g, newReplica(t), tried, all, rejected, quarantined)
@@ -63,7 +63,7 @@ func tryAll(t *testing.T, g *generator, r *replica, all map[object.Key]object.Ob
 				}
 				continue
 			}
-			want, err := envoy.Trial(there)
+			want, err := envoy.ProbeCopy(there)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -46,8 +46,8 @@ func TestDisallowedListenerSetIsRemoved(t *testing.T) {
 		t.Errorf("its listeners have statuses: %v", set.Listeners)
 	}
 	route := r.statuses[key(object.HTTPRoute, "to-the-set")]
-	if c := route.Value.(*gatewayv1.RouteStatus).Parents[0].Conditions[0]; c.Status != metav1.ConditionFalse || c.Reason != string(gatewayv1.RouteReasonNoMatchingParent) || len(route.Live) > 0 {
-		t.Errorf("the route's Accepted is %s %s, live: %v", c.Status, c.Reason, route.Live)
+	if c := route.Value.(*gatewayv1.RouteStatus).Parents[0].Conditions[0]; c.Status != metav1.ConditionFalse || c.Reason != string(gatewayv1.RouteReasonNoMatchingParent) || len(route.Requirements) > 0 {
+		t.Errorf("the route's Accepted is %s %s, live: %v", c.Status, c.Reason, route.Requirements)
 	}
 	// The newer ListenerSet, which had lost the conflict, now gets the hostname.
 	younger := r.statuses[object.Key{Kind: object.ListenerSet, Namespace: "red-too", Name: "younger"}].Value.(*gatewayv1.ListenerSetStatus)

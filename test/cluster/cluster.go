@@ -217,11 +217,11 @@ func (u *up) publish(admin string) error {
 	if err := atomicfile.Write(u.Kubeconfig(), text, 0o600); err != nil {
 		return err
 	}
-	return u.Offer("kubectl", u.kubernetes.Path("kubectl"))
+	return u.LinkProgram("kubectl", u.kubernetes.Path("kubectl"))
 }
 
-// Offer links a program into the cluster's directory, which users add to their PATH.
-func (c Cluster) Offer(name, program string) error {
+// LinkProgram links a program into the cluster's directory, which users add to their PATH.
+func (c Cluster) LinkProgram(name, program string) error {
 	link := c.path(name)
 	if now, err := os.Readlink(link); err == nil && now == program {
 		return nil

@@ -41,16 +41,16 @@ func (u *up) images(ctx context.Context) error {
 		{Name: node.SandboxImage, Entrypoint: []string{"/pause"}, User: "65535:65535", Files: map[string]string{"/pause": u.pause}},
 		{Name: dnsImage, Entrypoint: []string{"/coredns"}, Files: map[string]string{"/coredns": u.coreDNS}},
 	} {
-		if err := u.Give(ctx, img); err != nil {
+		if err := u.ImportImage(ctx, img); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Give builds an image and imports it into each node that has no image of that name. Pods must use
+// ImportImage builds an image and imports it into each node that has no image of that name. Pods must use
 // imagePullPolicy IfNotPresent.
-func (c Cluster) Give(ctx context.Context, img image.Image) error {
+func (c Cluster) ImportImage(ctx context.Context, img image.Image) error {
 	archive := c.path("image-" + strconv.Itoa(os.Getpid()) + ".tar")
 	defer os.Remove(archive)
 	made := false

@@ -49,7 +49,7 @@ func run(folder string) error {
 	if err != nil {
 		return err
 	}
-	certificates, err := stage.Make(e)
+	certificates, err := stage.GenerateCertificates(e)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func run(folder string) error {
 		return err
 	}
 	if len(certificates.Objects) > 0 {
-		path := filepath.Join(folder, example.MadeFile)
+		path := filepath.Join(folder, example.GeneratedFile)
 		if err := writeCertificates(certificates, path); err != nil {
 			return err
 		}
@@ -104,7 +104,7 @@ func read(folder string) (*example.Example, error) {
 		e.Manifests[filepath.Base(path)] = string(text)
 	}
 	objects, err := stage.Objects(e)
-	if err == nil && len(stage.Places(objects)) == 0 {
+	if err == nil && len(stage.Endpoints(objects)) == 0 {
 		err = fmt.Errorf("no .yaml file in %s has an EndpointSlice with an address", folder)
 	}
 	return e, err
@@ -117,7 +117,7 @@ func start(ctx context.Context, e *example.Example, certificates *stage.Certific
 		return nil, err
 	}
 	var servers []*echo.Server
-	for _, p := range stage.Places(objects) {
+	for _, p := range stage.Endpoints(objects) {
 		if e.Backends[p.Slice].Absent {
 			continue
 		}

@@ -62,7 +62,7 @@ func TestClientFileHoldsCertificateAndKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	certificates, err := stage.Make(e)
+	certificates, err := stage.GenerateCertificates(e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestManifestsWithoutRequestsHaveBackendsToo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := len(stage.Places(objects)); got != 2 {
+	if got := len(stage.Endpoints(objects)); got != 2 {
 		t.Errorf("the quickstart has %d backends, want 2", got)
 	}
 }

@@ -128,7 +128,7 @@ func (i *Installation) Leader(ctx context.Context) (Pod, error) {
 
 // LeaderClient returns a client that looks up the leader on each connection. The caller must close it.
 func (i *Installation) LeaderClient() *inspect.Client {
-	return inspect.NewClientOver(func(ctx context.Context) (net.Conn, error) {
+	return inspect.NewRemoteClient(func(ctx context.Context) (net.Conn, error) {
 		p, err := i.Leader(ctx)
 		if err != nil {
 			return nil, err
@@ -139,7 +139,7 @@ func (i *Installation) LeaderClient() *inspect.Client {
 
 // PodClient returns a client for one pod. The caller must close it.
 func (i *Installation) PodClient(p Pod) *inspect.Client {
-	return inspect.NewClientOver(func(ctx context.Context) (net.Conn, error) { return i.dial(ctx, p) })
+	return inspect.NewRemoteClient(func(ctx context.Context) (net.Conn, error) { return i.dial(ctx, p) })
 }
 
 func (i *Installation) dial(ctx context.Context, p Pod) (net.Conn, error) {

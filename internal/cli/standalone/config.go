@@ -73,7 +73,7 @@ func New(c Config) (*Instance, error) {
 		return nil, fmt.Errorf("manifest directory: %w", err)
 	}
 	c.Dir = abs
-	if err := c.State.Apart(c.Dir); err != nil {
+	if err := c.State.ValidateOutside(c.Dir); err != nil {
 		return nil, err
 	}
 	const beside = "; it must be in the same directory as aetherctl, where \"make build\" puts it"

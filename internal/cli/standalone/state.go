@@ -20,7 +20,7 @@ const stateCheckInterval = time.Second
 // rewrites its own files. The proxy is restarted to recreate its sockets and last known good store.
 // Envoy keeps running, so traffic is not interrupted.
 func (in *Instance) watchState(ctx context.Context, n *progress.Printer, r *running, logs *logFiles, settings []byte) error {
-	made, err := in.c.State.Made()
+	made, err := in.c.State.ID()
 	if err != nil { // already deleted; the first check recreates it
 		in.c.Log.Debug("cannot stat the state directory", logkey.Error, err)
 	}
@@ -34,7 +34,7 @@ func (in *Instance) watchState(ctx context.Context, n *progress.Printer, r *runn
 			return ctx.Err()
 		case <-tick.C:
 		}
-		if now, err := in.c.State.Made(); err == nil && now.Same(made) {
+		if now, err := in.c.State.ID(); err == nil && now.Same(made) {
 			continue
 		}
 		release, err := in.recreateState(ctx, n, r, logs, settings)
@@ -48,7 +48,7 @@ func (in *Instance) watchState(ctx context.Context, n *progress.Printer, r *runn
 		before := releaseAll
 		releaseAll = func() { release(); before() }
 		reported = ""
-		if made, err = in.c.State.Made(); err != nil {
+		if made, err = in.c.State.ID(); err != nil {
 			continue // deleted again
 		}
 	}

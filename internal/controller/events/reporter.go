@@ -93,10 +93,10 @@ func (r *Reporter) Observe(changes []object.Change) {
 		if c.Key.Kind != object.MeshConfig && c.Key.Kind != object.GatewayParameters {
 			continue
 		}
-		if c.Refused == "" {
+		if c.Rejection == "" {
 			delete(r.invalid, c.Key)
 		} else {
-			r.invalid[c.Key] = invalidObject{message: c.Refused, ref: corev1.ObjectReference{
+			r.invalid[c.Key] = invalidObject{message: c.Rejection, ref: corev1.ObjectReference{
 				APIVersion: configv1.GroupVersion().String(), Kind: string(c.Key.Kind), Namespace: c.Key.Namespace, Name: c.Key.Name, UID: c.UID,
 			}}
 		}

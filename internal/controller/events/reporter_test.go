@@ -54,18 +54,18 @@ func TestValidityChangesAreReportedOnce(t *testing.T) {
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "default", UID: "u"},
 		}
 		r, expect := start(t, good)
-		bad := object.Change{Key: k, Object: good, Refused: "first error", Generation: 2, UID: "u"}
+		bad := object.Change{Key: k, Object: good, Rejection: "first error", Generation: 2, UID: "u"}
 		r.Observe([]object.Change{bad})
 		expect("Warning InvalidConfig first error")
 		r.Observe([]object.Change{bad})
 		expect()
-		bad.Refused = "second error"
+		bad.Rejection = "second error"
 		r.Observe([]object.Change{bad})
 		expect("Warning InvalidConfig second error")
 		r.Observe([]object.Change{{Key: k, Object: good}})
 		expect("Normal ValidConfig the configuration is valid again and in effect")
 		// Only Aether's own kinds get these Events.
-		r.Observe([]object.Change{{Key: object.Key{Kind: object.Secret, Namespace: "shop", Name: "default"}, Refused: "bad key"}, bad})
+		r.Observe([]object.Change{{Key: object.Key{Kind: object.Secret, Namespace: "shop", Name: "default"}, Rejection: "bad key"}, bad})
 		expect("Warning InvalidConfig second error")
 	})
 }

@@ -40,7 +40,7 @@ func WhileLeader(c Config, lead func(context.Context) error) (func(context.Conte
 	}
 	e, err := election.New(election.Config{
 		Lock: lease, Lead: lead, Log: c.Log, Registerer: c.Registerer,
-		OnReach: func(err error) { c.OnLeaseError("Lease/"+c.Namespace+"/"+leaseName, err) },
+		OnLeaseAccess: func(err error) { c.OnLeaseError("Lease/"+c.Namespace+"/"+leaseName, err) },
 		OnChange: func(leading bool) {
 			text := "this replica is no longer the leader"
 			if leading {

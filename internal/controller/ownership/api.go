@@ -98,8 +98,8 @@ func (a *API) Delete(ctx context.Context, l *coordinationv1.Lease) error {
 	})
 }
 
-// Able reports whether a ServiceAccount has a permission, using a SubjectAccessReview.
-func (a *API) Able(ctx context.Context, namespace, account string, right Right) (bool, error) {
+// HasPermission reports whether a ServiceAccount has a permission, using a SubjectAccessReview.
+func (a *API) HasPermission(ctx context.Context, namespace, account string, right Permission) (bool, error) {
 	attributes := authorizationv1.ResourceAttributes{Verb: "create", Group: "authentication.k8s.io", Resource: "tokenreviews"}
 	switch {
 	case right.Class != "":

@@ -47,21 +47,21 @@ type Config struct {
 	Namespace string // the release namespace
 	Release   string // the release name
 	Watches   Watches
-	// Able reports whether the release in a namespace has a permission. Nil trusts every Lease.
-	Able func(ctx context.Context, namespace string, right Right) (bool, error)
-	// OnLoss is optional. It runs when the reason for waiting changes, with nil when the release
+	// HasPermission reports whether the release in a namespace has a permission. Nil trusts every Lease.
+	HasPermission func(ctx context.Context, namespace string, right Permission) (bool, error)
+	// OnOverlap is optional. It runs when the reason for waiting changes, with nil when the release
 	// becomes active. It must not block.
-	OnLoss func(reason error)
-	// OnReach is optional. It runs when the error from accessing Leases changes, with nil on recovery.
-	OnReach    func(err error)
-	Log        *slog.Logger
-	Registerer prometheus.Registerer // nil disables metrics
+	OnOverlap func(reason error)
+	// OnLeaseError is optional. It runs when the error from accessing Leases changes, with nil on recovery.
+	OnLeaseError func(err error)
+	Log          *slog.Logger
+	Registerer   prometheus.Registerer // nil disables metrics
 }
 
 // Claim tracks, for one replica, whether its release is active.
 type Claim struct {
 	c           Config
-	permissions *cache.LRUExpireCache // results of Config.Able
+	permissions *cache.LRUExpireCache // results of Config.HasPermission
 
 	// Only Run's goroutine uses these fields.
 	seen      map[leaseID]observation
@@ -86,7 +86,7 @@ func New(c Config) (*Claim, error) {
 		err := c.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "aether_release_held", Help: "1 while this release owns its GatewayClass and namespaces, 0 while it waits.",
 		}, func() float64 {
-			if claim.Lacks() == nil {
+			if claim.CheckActive() == nil {
 				return 1
 			}
 			return 0
@@ -98,8 +98,8 @@ func New(c Config) (*Claim, error) {
 	return claim, nil
 }
 
-// Lacks returns the reason why the release is waiting, or nil if it is active.
-func (c *Claim) Lacks() error {
+// CheckActive returns the reason why the release is waiting, or nil if it is active.
+func (c *Claim) CheckActive() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.waiting
@@ -119,8 +119,8 @@ func (c *Claim) Run(ctx context.Context) error {
 		} else {
 			c.c.Log.Info("ownership Leases are accessible again")
 		}
-		if c.c.OnReach != nil {
-			c.c.OnReach(err)
+		if c.c.OnLeaseError != nil {
+			c.c.OnLeaseError(err)
 		}
 	}, renewInterval)
 	return ctx.Err()
@@ -173,8 +173,8 @@ func (c *Claim) setWaiting(reason error) {
 	} else {
 		c.c.Log.Warn("this release overlaps another release; waiting until the overlap ends", logkey.Reason, reason)
 	}
-	if c.c.OnLoss != nil {
-		c.c.OnLoss(reason)
+	if c.c.OnOverlap != nil {
+		c.c.OnOverlap(reason)
 	}
 }
 

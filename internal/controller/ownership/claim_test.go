@@ -26,10 +26,10 @@ type fakeStore struct {
 	leases  map[string]coordinationv1.Lease
 	version int
 	down    bool
-	denied  []string           // namespaces whose releases have no permissions
-	bound   map[string][]Right // permissions by namespace; unlisted namespaces have all
-	broken  bool               // permission checks fail
-	asked   int                // number of permission checks
+	denied  []string                // namespaces whose releases have no permissions
+	bound   map[string][]Permission // permissions by namespace; unlisted namespaces have all
+	broken  bool                    // permission checks fail
+	asked   int                     // number of permission checks
 }
 
 func (s *fakeStore) key(l *coordinationv1.Lease) string { return l.Namespace + "/" + l.Name }
@@ -102,14 +102,14 @@ func (s *fakeStore) Update(_ context.Context, l *coordinationv1.Lease) error {
 	return nil
 }
 
-func (s *fakeStore) able(_ context.Context, namespace string, right Right) (bool, error) {
+func (s *fakeStore) able(_ context.Context, namespace string, right Permission) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.asked++
 	if s.broken {
 		return false, errors.New("no answer in time")
 	}
-	if may, bound := s.bound[namespace]; bound && right != (Right{}) {
+	if may, bound := s.bound[namespace]; bound && right != (Permission{}) {
 		return slices.Contains(may, right), nil
 	}
 	return !slices.Contains(s.denied, namespace), nil
@@ -175,13 +175,13 @@ func (s *fakeStore) join(t *testing.T, namespace string, w Watches) *replica {
 	var err error
 	m.Claim, err = New(Config{
 		Store: s, Namespace: namespace, Release: "aether", Watches: w,
-		Able: s.able,
-		OnReach: func(err error) {
+		HasPermission: s.able,
+		OnLeaseError: func(err error) {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			m.reach = text(err)
 		},
-		OnLoss: func(reason error) {
+		OnOverlap: func(reason error) {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			m.losses = append(m.losses, text(reason))
@@ -237,7 +237,7 @@ func withStore(t *testing.T, f func(t *testing.T, s *fakeStore)) {
 func (m *replica) expect(t *testing.T, when string, active bool, names ...string) {
 	t.Helper()
 	synctest.Wait()
-	reason := m.Lacks()
+	reason := m.CheckActive()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.active != active || (reason == nil) != active {
@@ -574,7 +574,7 @@ func TestClaimBeyondPermissionsIsIgnored(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStore(t, func(t *testing.T, s *fakeStore) {
-				s.bound = map[string][]Right{"team-a": {{Namespace: "team-a"}, {Namespace: "x"}, {Class: "a"}}}
+				s.bound = map[string][]Permission{"team-a": {{Namespace: "team-a"}, {Namespace: "x"}, {Class: "a"}}}
 				a := s.join(t, "team-a", c.claimed)
 				time.Sleep(2 * time.Second)
 				b := s.join(t, "team-b", c.ours)

@@ -12,9 +12,9 @@ const (
 	maxCachedPermissions = 4096
 )
 
-// Right is an RBAC permission that backs a claim. The zero value is permission to create
+// Permission is an RBAC permission that backs a claim. The zero value is permission to create
 // TokenReviews, which every release has and which a namespace administrator cannot grant.
-type Right struct {
+type Permission struct {
 	Class     string // update the status of this GatewayClass
 	Namespace string // list Gateways in this namespace, or in all for "*"
 }
@@ -22,10 +22,10 @@ type Right struct {
 // authorized reports whether a Lease belongs to a real release that has access to at least one
 // contested item. Without this check, anyone who can write a Lease could stop this release.
 func (c *Claim) authorized(ctx context.Context, e entry) (bool, error) {
-	if c.c.Able == nil || e.Namespace == c.c.Namespace {
+	if c.c.HasPermission == nil || e.Namespace == c.c.Namespace {
 		return true, nil
 	}
-	if ok, err := c.allowed(ctx, e.Namespace, Right{}); err != nil || !ok {
+	if ok, err := c.allowed(ctx, e.Namespace, Permission{}); err != nil || !ok {
 		return false, err
 	}
 	items := common(c.c.Watches, e.Watches)
@@ -35,20 +35,20 @@ func (c *Claim) authorized(ctx context.Context, e entry) (bool, error) {
 		items = []item{{namespace: e.Namespace}} // every release watches its own namespace
 	}
 	for _, i := range items {
-		if ok, err := c.allowed(ctx, e.Namespace, Right{i.class, i.namespace}); err != nil || ok {
+		if ok, err := c.allowed(ctx, e.Namespace, Permission{i.class, i.namespace}); err != nil || ok {
 			return ok, err
 		}
 	}
 	return false, nil
 }
 
-// allowed calls Config.Able through a cache. Errors are not cached.
-func (c *Claim) allowed(ctx context.Context, namespace string, r Right) (bool, error) {
+// allowed calls Config.HasPermission through a cache. Errors are not cached.
+func (c *Claim) allowed(ctx context.Context, namespace string, r Permission) (bool, error) {
 	key := [...]string{namespace, r.Class, r.Namespace}
 	if cached, found := c.permissions.Get(key); found {
 		return cached.(bool), nil
 	}
-	ok, err := c.c.Able(ctx, namespace, r)
+	ok, err := c.c.HasPermission(ctx, namespace, r)
 	if err != nil {
 		return false, err
 	}

@@ -88,7 +88,7 @@ func TestSimultaneousInstallsAreNeverBothActive(t *testing.T) {
 			a, b := newSteppedClaim(t, s, "team-a"), newSteppedClaim(t, s, "team-b")
 			check := func(when string) {
 				t.Helper()
-				if a.Lacks() == nil && b.Lacks() == nil {
+				if a.CheckActive() == nil && b.CheckActive() == nil {
 					t.Fatalf("schedule %012b, %s: both are active", schedule, when)
 				}
 			}
@@ -110,8 +110,8 @@ func TestSimultaneousInstallsAreNeverBothActive(t *testing.T) {
 					check(fmt.Sprintf("round %d", round))
 				}
 			}
-			if a.Lacks() != nil && b.Lacks() != nil {
-				t.Fatalf("schedule %012b: neither is active: %v; %v", schedule, a.Lacks(), b.Lacks())
+			if a.CheckActive() != nil && b.CheckActive() != nil {
+				t.Fatalf("schedule %012b: neither is active: %v; %v", schedule, a.CheckActive(), b.CheckActive())
 			}
 		})
 		if t.Failed() {

@@ -11,7 +11,7 @@ import (
 // Restore loads the quarantine entries that a previous process saved. Call it before the first Apply.
 // An error is not fatal: readable entries are still used, and the other routes are bisected again and
 // omitted if no earlier version is known.
-func (p *Pipeline) Recall(ctx context.Context) error {
+func (p *Pipeline) Restore(ctx context.Context) error {
 	if p.c.Store == nil {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (p *Pipeline) persist(ctx context.Context) {
 	}
 	retry := time.NewTimer(time.Hour)
 	defer retry.Stop()
-	var fault run.Fault
+	var fault run.LastError
 	for {
 		select {
 		case <-ctx.Done():
@@ -57,7 +57,7 @@ func (p *Pipeline) persist(ctx context.Context) {
 		p.mu.Unlock()
 		retry.Stop()
 		err := p.c.Store.Save(ctx, entries)
-		isNew := fault.Becomes(err)
+		isNew := fault.Changed(err)
 		switch {
 		case err == nil:
 			continue

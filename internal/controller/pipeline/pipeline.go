@@ -53,10 +53,10 @@ type Cache interface {
 // Statuses receives object statuses and notifications that proxy state has changed.
 type Statuses interface {
 	Update(statuses []routing.Status)
-	Hold(held map[object.Key]string)
-	Pulse()
-	Refused(names []resource.Name)
-	Rebound()
+	SetQuarantined(held map[object.Key]string)
+	ProxiesChanged()
+	RejectionsChanged(names []resource.Name)
+	PortsChanged()
 }
 
 // Recorder records the effect of each batch.
@@ -65,7 +65,7 @@ type Recorder interface {
 	// SetRejected receives the quarantined objects with their reasons, and the rejected resources that
 	// are not being bisected. It is called before fallbacks are published. The maps are not modified
 	// afterwards.
-	Judged(quarantined map[object.Key]string, rejected map[resource.Name]bool)
+	SetRejected(quarantined map[object.Key]string, rejected map[resource.Name]bool)
 }
 
 // Provisioner manages Gateway infrastructure, such as Services.
@@ -73,14 +73,14 @@ type Provisioner interface {
 	// Update receives object changes together with changes to the desired infrastructure, where nil
 	// means removal. They arrive in one call so that Services and Gateways stay consistent. Both are
 	// partial until complete reports that the initial sync is done.
-	Update(changes []object.Change, wanted map[key.Name]*infra.Front, complete bool)
+	Update(changes []object.Change, wanted map[key.Name]*infra.Spec, complete bool)
 }
 
 // Store persists quarantine entries across restarts.
 type Store interface {
 	// Load returns the saved entries. On error it still returns the readable ones.
-	Load(ctx context.Context) (map[object.Key]quarantine.Conviction, error)
-	Save(ctx context.Context, entries map[object.Key]quarantine.Conviction) error
+	Load(ctx context.Context) (map[object.Key]quarantine.Entry, error)
+	Save(ctx context.Context, entries map[object.Key]quarantine.Entry) error
 }
 
 // Batch is a set of changes that were observed together.
@@ -95,7 +95,7 @@ type Batch struct {
 // Config configures a Pipeline. Graph, Cache, Statuses and Recorder are required.
 type Config struct {
 	Graph       Graph
-	World       Cache
+	Cache       Cache
 	Statuses    Statuses
 	Recorder    Recorder
 	Provisioner Provisioner   // optional
@@ -117,19 +117,19 @@ type Pipeline struct {
 	objects   map[object.Key]object.Object
 	mark      resource.Watermark
 	current   map[scope.Scope]map[resource.Name]*resource.Resource
-	probes    map[scope.Scope]*resource.Resource   // published probes; not included in current
-	rejected  map[resource.Name]bool               // rejected and not being bisected, as of the last observe
-	bound     uint64                               // the cache's listener binding counter, as of the last observe
-	messages  map[object.Key]string                // status message of each quarantined object
-	persisted map[object.Key]quarantine.Conviction // entries that are saved or about to be
-	restored  bool                                 // Restore has run
-	shared    *resource.Resource                   // added to every scope; may be nil
+	probes    map[scope.Scope]*resource.Resource // published probes; not included in current
+	rejected  map[resource.Name]bool             // rejected and not being bisected, as of the last observe
+	bound     uint64                             // the cache's listener binding counter, as of the last observe
+	messages  map[object.Key]string              // status message of each quarantined object
+	persisted map[object.Key]quarantine.Entry    // entries that are saved or about to be
+	restored  bool                               // Restore has run
+	shared    *resource.Resource                 // added to every scope; may be nil
 	synced    bool
 }
 
 // New validates c and returns a Pipeline.
 func New(c Config) (*Pipeline, error) {
-	if c.Graph == nil || c.World == nil || c.Statuses == nil || c.Recorder == nil {
+	if c.Graph == nil || c.Cache == nil || c.Statuses == nil || c.Recorder == nil {
 		return nil, errors.New("pipeline needs a graph, a snapshot cache, a status engine and a recorder")
 	}
 	if c.Log == nil {
@@ -179,11 +179,11 @@ func (p *Pipeline) Apply(b Batch) {
 	p.publish(delta)
 	if b.Synced && !p.synced {
 		p.synced = true
-		p.c.World.SetSynced()
+		p.c.Cache.SetSynced()
 	}
 	p.c.Statuses.Update(delta.Statuses)
 	if p.c.Provisioner != nil {
-		p.c.Provisioner.Update(b.Changes, delta.Fronts, p.synced)
+		p.c.Provisioner.Update(b.Changes, delta.Infrastructure, p.synced)
 	}
 	if len(b.Changes) > 0 {
 		p.c.Recorder.Record(b, delta)
@@ -192,7 +192,7 @@ func (p *Pipeline) Apply(b Batch) {
 
 func rebuilt(d routing.Delta) []*resource.Resource {
 	var out []*resource.Resource
-	for _, w := range d.Worlds {
+	for _, w := range d.Resources {
 		out = append(out, w.Changed...)
 	}
 	return out
@@ -207,7 +207,7 @@ func (p *Pipeline) Share(r *resource.Resource) {
 	for s := range p.current {
 		deltas[s] = resource.Delta{Changed: []*resource.Resource{r}}
 	}
-	p.c.World.Publish(deltas, p.mark)
+	p.c.Cache.Publish(deltas, p.mark)
 }
 
 // Object returns the latest version of an object, or nil if it does not exist.
@@ -288,8 +288,8 @@ func (p *Pipeline) Synced() bool {
 
 // publish sends changed resources and probes to the snapshot cache in one step.
 func (p *Pipeline) publish(d routing.Delta) {
-	deltas := make(map[scope.Scope]resource.Delta, len(d.Worlds)+1)
-	for s, delta := range d.Worlds {
+	deltas := make(map[scope.Scope]resource.Delta, len(d.Resources)+1)
+	for s, delta := range d.Resources {
 		deltas[s] = resource.Delta{Changed: slices.Clone(delta.Changed), Removed: slices.Clone(delta.Removed)}
 		if p.current[s] == nil {
 			p.current[s] = map[resource.Name]*resource.Resource{}
@@ -312,7 +312,7 @@ func (p *Pipeline) publish(d routing.Delta) {
 		slices.SortFunc(w.Changed, func(a, b *resource.Resource) int { return a.Name.Compare(b.Name) })
 		slices.SortFunc(w.Removed, resource.Name.Compare)
 	}
-	p.c.World.Publish(deltas, p.mark)
+	p.c.Cache.Publish(deltas, p.mark)
 }
 
 // updateProbes adds probe changes to deltas, so that a scope has a probe exactly when it contains the
@@ -351,7 +351,7 @@ func change(deltas map[scope.Scope]resource.Delta, s scope.Scope, r *resource.Re
 
 // Run processes reports from proxies and persists quarantine entries until ctx is done.
 func (p *Pipeline) Run(ctx context.Context) error {
-	events, stop := p.c.World.Observe()
+	events, stop := p.c.Cache.Observe()
 	defer stop()
 	persisted := make(chan struct{})
 	go func() {
@@ -384,17 +384,17 @@ func (p *Pipeline) observe() {
 		p.publish(delta)
 		p.c.Statuses.Update(delta.Statuses)
 		if p.c.Provisioner != nil {
-			p.c.Provisioner.Update(nil, delta.Fronts, p.synced)
+			p.c.Provisioner.Update(nil, delta.Infrastructure, p.synced)
 		}
 		p.noteRejected()
 	}
 	p.noteProxies()
-	p.c.Statuses.Pulse()
+	p.c.Statuses.ProxiesChanged()
 }
 
 // noteRejected passes currently rejected resources to the bisector.
 func (p *Pipeline) noteRejected() {
-	for _, r := range p.c.World.Reported().Refused {
+	for _, r := range p.c.Cache.Reported().Refused {
 		if cur := p.current[r.Scope][r.Name]; cur != nil && cur.Hash == r.Hash {
 			p.bisector.NoteRejected(cur)
 		}
@@ -416,8 +416,8 @@ func (p *Pipeline) syncQuarantine() {
 	}
 	if !maps.Equal(messages, p.messages) {
 		p.messages = messages
-		p.c.Statuses.Hold(messages)
-		p.c.Recorder.Judged(p.messages, p.rejected)
+		p.c.Statuses.SetQuarantined(messages)
+		p.c.Recorder.SetRejected(p.messages, p.rejected)
 	}
 	if !maps.Equal(entries, p.persisted) {
 		p.persisted = entries
@@ -429,7 +429,7 @@ func (p *Pipeline) syncQuarantine() {
 }
 
 // quarantineMessage returns the status message for a quarantined object.
-func quarantineMessage(v quarantine.Conviction) string {
+func quarantineMessage(v quarantine.Entry) string {
 	effect := "an earlier version, which Envoy accepts, stays in effect"
 	if v.Fallback == nil {
 		effect = "it is left out, because no earlier version that Envoy accepts is known"
@@ -440,7 +440,7 @@ func quarantineMessage(v quarantine.Conviction) string {
 // noteProxies reports changes in proxy state since the last call. It skips resources that are being
 // bisected, because most of their routes are not at fault.
 func (p *Pipeline) noteProxies() {
-	reported, rejected := p.c.World.Reported(), map[resource.Name]bool{}
+	reported, rejected := p.c.Cache.Reported(), map[resource.Name]bool{}
 	for _, r := range reported.Refused {
 		cur := p.current[r.Scope][r.Name]
 		if cur != nil && cur.Hash == r.Hash && !p.bisector.Bisecting(r.Name) { // ignore rejections of superseded content
@@ -460,12 +460,12 @@ func (p *Pipeline) noteProxies() {
 	}
 	p.rejected = rejected
 	if len(changed) > 0 {
-		p.c.Statuses.Refused(changed)
-		p.c.Recorder.Judged(p.messages, p.rejected)
+		p.c.Statuses.RejectionsChanged(changed)
+		p.c.Recorder.SetRejected(p.messages, p.rejected)
 	}
 	if reported.Bindings != p.bound {
 		p.bound = reported.Bindings
-		p.c.Statuses.Rebound()
+		p.c.Statuses.PortsChanged()
 	}
 }
 
@@ -498,7 +498,7 @@ func (p *Pipeline) ask(in func(scope.Scope) (resource.Name, bool)) (quarantine.A
 		if !has {
 			continue
 		}
-		v := p.c.World.Verdict(s, []resource.Name{n}, 0)
+		v := p.c.Cache.Verdict(s, []resource.Name{n}, 0)
 		switch {
 		case v.Total > 0 && v.Refusing == v.Total:
 			return quarantine.Rejected, v.Refused[0].Detail

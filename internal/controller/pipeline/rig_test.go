@@ -36,7 +36,7 @@ type graph struct {
 func newGraph() *graph { return &graph{objects: map[object.Key]object.Object{}} }
 
 func (g *graph) Update(changes []object.Change, held map[object.Key]object.Object) routing.Delta {
-	d := routing.Delta{Worlds: map[scope.Scope]resource.Delta{}}
+	d := routing.Delta{Resources: map[scope.Scope]resource.Delta{}}
 	before := g.built()
 	for _, c := range changes {
 		if g.objects[c.Key] = c.Object; c.Object == nil {
@@ -46,9 +46,9 @@ func (g *graph) Update(changes []object.Change, held map[object.Key]object.Objec
 		if s, err := scope.Gateway(c.Key.Namespace, c.Key.Name); c.Key.Kind == object.Gateway && err == nil {
 			r := must(resource.New(c.Key.Name, &discoveryv1.Scope{}))
 			if c.Object == nil {
-				d.Worlds[s] = resource.Delta{Removed: []resource.Name{r.Name}}
+				d.Resources[s] = resource.Delta{Removed: []resource.Name{r.Name}}
 			} else {
-				d.Worlds[s] = resource.Delta{Changed: []*resource.Resource{r}}
+				d.Resources[s] = resource.Delta{Changed: []*resource.Resource{r}}
 			}
 		}
 	}
@@ -65,7 +65,7 @@ func (g *graph) Update(changes []object.Change, held map[object.Key]object.Objec
 			pool.Removed = append(pool.Removed, n)
 		}
 	}
-	d.Worlds[scope.SharedPool()] = pool
+	d.Resources[scope.SharedPool()] = pool
 	return d
 }
 
@@ -142,7 +142,7 @@ func (s *statuses) Update(list []routing.Status) {
 	}
 }
 
-func (s *statuses) Hold(held map[object.Key]string) {
+func (s *statuses) SetQuarantined(held map[object.Key]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.held = held
@@ -154,7 +154,7 @@ func (s *statuses) quarantined() map[object.Key]string {
 	return s.held
 }
 
-func (s *statuses) Refused(names []resource.Name) {
+func (s *statuses) RejectionsChanged(names []resource.Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.rejected = append(s.rejected, names...)
@@ -166,13 +166,13 @@ func (s *statuses) reportedRejected() []resource.Name {
 	return slices.Clone(s.rejected)
 }
 
-func (s *statuses) Pulse() {
+func (s *statuses) ProxiesChanged() {
 	select {
 	case s.pulses <- struct{}{}:
 	default: // a signal is already pending
 	}
 }
-func (s *statuses) Rebound() {}
+func (s *statuses) PortsChanged() {}
 
 // recorder is a pipeline.Recorder that records its calls.
 type recorder struct {
@@ -188,7 +188,7 @@ func (r *recorder) Record(pipeline.Batch, routing.Delta) {
 	r.batches++
 }
 
-func (r *recorder) Judged(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
+func (r *recorder) SetRejected(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.quarantined, r.rejected = quarantined, rejected
@@ -197,18 +197,18 @@ func (r *recorder) Judged(quarantined map[object.Key]string, rejected map[resour
 // store is a pipeline.Store in memory.
 type store struct {
 	mu      sync.Mutex // guards the fields below
-	saved   map[object.Key]quarantine.Conviction
+	saved   map[object.Key]quarantine.Entry
 	saves   int
 	failing error
 }
 
-func (s *store) Load(context.Context) (map[object.Key]quarantine.Conviction, error) {
+func (s *store) Load(context.Context) (map[object.Key]quarantine.Entry, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return maps.Clone(s.saved), s.failing
 }
 
-func (s *store) Save(_ context.Context, entries map[object.Key]quarantine.Conviction) error {
+func (s *store) Save(_ context.Context, entries map[object.Key]quarantine.Entry) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.saves++
@@ -354,7 +354,7 @@ func (e *envoy) turn(ctx context.Context) bool {
 // serve responds to snapshots until ctx is done.
 func (e *envoy) serve(ctx context.Context, s *cache.Subscription) error {
 	defer s.Close()
-	rejected := map[resource.Name]resource.Refusal{}
+	rejected := map[resource.Name]resource.Rejection{}
 	for {
 		snap, wait, err := s.Next()
 		if err != nil {
@@ -375,13 +375,13 @@ func (e *envoy) serve(ctx context.Context, s *cache.Subscription) error {
 		for _, r := range snap.Changed {
 			delete(rejected, r.Name)
 			if detail := e.apply(r); detail != "" {
-				rejected[r.Name] = resource.Refusal{Name: r.Name, Hash: r.Hash, Detail: detail}
+				rejected[r.Name] = resource.Rejection{Name: r.Name, Hash: r.Hash, Detail: detail}
 			}
 		}
 		if !e.turn(ctx) {
 			return nil
 		}
-		a := snapshot.Answer{Nonce: snap.Nonce, Version: snap.Version}
+		a := snapshot.Response{Nonce: snap.Nonce, Version: snap.Version}
 		a.Refused = slices.Collect(maps.Values(rejected))
 		if err := s.Answer(a); err != nil {
 			return err
@@ -399,7 +399,7 @@ func must[T any](v T, err error) T {
 // publisher wraps the snapshot cache and checks that every published shared resource contains the
 // latest version of every valid route.
 type publisher struct {
-	*cache.World
+	*cache.Cache
 	graph     *graph
 	bad       func(content string) bool // nil disables the check
 	onMissing func(content string)
@@ -417,14 +417,14 @@ func (p publisher) Publish(deltas map[scope.Scope]resource.Delta, mark resource.
 			}
 		}
 	}
-	p.World.Publish(deltas, mark)
+	p.Cache.Publish(deltas, mark)
 }
 
 // rig is a controller and its proxies.
 type rig struct {
 	t          *testing.T
 	p          *pipeline.Pipeline
-	cache      *cache.World
+	cache      *cache.Cache
 	statuses   *statuses
 	recorder   *recorder
 	store      *store
@@ -456,10 +456,10 @@ func newStrictRig(t *testing.T, bad func(content string) bool) *rig {
 func (r *rig) start() {
 	r.cache, r.statuses, r.recorder = cache.New(cache.Config{}), &statuses{pulses: make(chan struct{}, 1)}, &recorder{}
 	g := newGraph()
-	w := publisher{World: r.cache, graph: g, bad: r.bad, onMissing: func(content string) {
+	w := publisher{Cache: r.cache, graph: g, bad: r.bad, onMissing: func(content string) {
 		r.t.Errorf("the shared resource was published without the valid route %s", content)
 	}}
-	r.p = must(pipeline.New(pipeline.Config{Graph: g, World: w, Statuses: r.statuses, Recorder: r.recorder, Store: r.store}))
+	r.p = must(pipeline.New(pipeline.Config{Graph: g, Cache: w, Statuses: r.statuses, Recorder: r.recorder, Store: r.store}))
 	var cancel context.CancelFunc
 	r.ctx, cancel = context.WithCancel(context.Background())
 	r.parts = &sync.WaitGroup{}
@@ -470,7 +470,7 @@ func (r *rig) start() {
 	for k := range r.store.saved {
 		r.restored[k] = true
 	}
-	r.restoreErr = p.Recall(ctx)
+	r.restoreErr = p.Restore(ctx)
 }
 
 // restart stops the controller, makes the edits, starts a new controller and connects the proxies.
@@ -534,7 +534,7 @@ func (r *rig) apply(versions map[int]int64) {
 // connect subscribes a proxy, which responds until the controller stops.
 func (r *rig) connect(e *envoy) {
 	r.t.Helper()
-	s, err := r.cache.Subscribe(r.t.Context(), scope.SharedPool(), fleet.Peer{ID: e.id}, snapshot.Have{}, func() {})
+	s, err := r.cache.Subscribe(r.t.Context(), scope.SharedPool(), fleet.Peer{ID: e.id}, snapshot.ClientState{}, func() {})
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -67,7 +67,7 @@ func (c *Checker) Check(ctx context.Context, w svid.Workload, gw Gateway) error 
 		return err
 	}
 	switch of := metav1.GetControllerOf(deployment); {
-	case deployment.Name != infra.DeploymentName(gw.Name, gw.Class) || !infra.Ours(deployment, gw.Name):
+	case deployment.Name != infra.DeploymentName(gw.Name, gw.Class) || !infra.ManagedFor(deployment, gw.Name):
 		return notAllowed("Deployment %s does not belong to Gateway %s", deployment.Name, gw.Name)
 	case of == nil || of.Kind != "Gateway" || group(of.APIVersion) != gatewayv1.GroupName || of.UID != gw.UID:
 		return notAllowed("Deployment %s is not controlled by the current Gateway %s", deployment.Name, gw.Name)

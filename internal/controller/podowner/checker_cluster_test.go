@@ -36,7 +36,7 @@ func meta(name string, of *metav1.OwnerReference, of2 ...string) metav1.ObjectMe
 	}
 	if len(of2) > 0 {
 		m.Labels[infra.ManagedByLabel] = infra.FieldManager
-		m.Annotations = map[string]string{infra.OfAnnotation: of2[0]}
+		m.Annotations = map[string]string{infra.GatewayAnnotation: of2[0]}
 	}
 	return m
 }

@@ -36,7 +36,7 @@ func (t *Tracker) SetOverlap(deployment string, err error) {
 	defer t.mu.Unlock()
 	k := topic{category: releaseOverlap}
 	if err == nil {
-		t.resolve(k, journal.Mended, "no other release overlaps with this one now")
+		t.resolve(k, journal.Resolved, "no other release overlaps with this one now")
 		return
 	}
 	t.report(k, source.Problem{
@@ -73,7 +73,7 @@ func (t *Tracker) SetNewerProxies(ids []string) {
 	defer t.mu.Unlock()
 	k := topic{category: newerProxies}
 	if len(ids) == 0 {
-		t.resolve(k, journal.Mended, "no proxy has newer configuration than this controller now")
+		t.resolve(k, journal.Resolved, "no proxy has newer configuration than this controller now")
 		return
 	}
 	names := strings.Join(ids[:min(len(ids), maxNamed)], ", ")
@@ -101,7 +101,7 @@ func (t *Tracker) SetCollector(address, message string) {
 	defer t.mu.Unlock()
 	k, name := topic{category: collector}, "Collector/"+address
 	if message == "" {
-		t.resolve(k, journal.Mended, name+": telemetry is being delivered again")
+		t.resolve(k, journal.Resolved, name+": telemetry is being delivered again")
 		return
 	}
 	t.update(k, source.Problem{Severity: source.Warning, Object: name, Message: message})
@@ -114,7 +114,7 @@ func (t *Tracker) SetPersistence(location string, err error) {
 	defer t.mu.Unlock()
 	k := topic{persistence, location}
 	if err == nil {
-		t.resolve(k, journal.Mended, location+resolvedSuffix)
+		t.resolve(k, journal.Resolved, location+resolvedSuffix)
 		return
 	}
 	if old, ok := t.open[k]; ok && old[0].Message == err.Error() {
@@ -141,7 +141,7 @@ func (t *Tracker) SetTrustConflicts(namespaces []string) (added []string) {
 	}
 	for _, k := range t.topics() {
 		if k.category == trustConflict && !current[k] {
-			t.resolve(k, journal.Mended, k.object+resolvedSuffix)
+			t.resolve(k, journal.Resolved, k.object+resolvedSuffix)
 		}
 	}
 	return added

@@ -45,7 +45,7 @@ func (t *Tracker) SetManifests(current []source.Problem) {
 		}
 	}
 	if len(ignored) > 0 {
-		t.c.Journal.Add(time.Now(), journal.Unread, describeIgnored(ignored), ignored)
+		t.c.Journal.Add(time.Now(), journal.Ignored, describeIgnored(ignored), ignored)
 		t.c.Log.Info("ignoring unsupported documents", logkey.Count, len(ignored), logkey.File, ignored[0].File, logkey.Reason, ignored[0].Message)
 	}
 	for _, l := range resolved(previous, current, added) {
@@ -56,7 +56,7 @@ func (t *Tracker) SetManifests(current []source.Problem) {
 			}
 			text = l.name() + " was deleted, which resolves its problems"
 		}
-		t.c.Journal.Add(time.Now(), journal.Mended, text, nil)
+		t.c.Journal.Add(time.Now(), journal.Resolved, text, nil)
 		t.c.Log.Info("manifest problem resolved", logkey.File, l.file, logkey.Reason, text)
 	}
 }

@@ -69,7 +69,7 @@ func choose(entries map[string]*entry, release string, foreign int) plan {
 
 // same reports whether the ConfigMap's managed keys are exactly want.
 func same(s configmap.State, want map[string]string) bool {
-	return len(s.Amiss) == 0 && maps.Equal(s.Text, want)
+	return len(s.BinaryKeys) == 0 && maps.Equal(s.Text, want)
 }
 
 // render sets the entry's text, once. An invalid MeshConfig with no known earlier version adopts the

@@ -50,9 +50,9 @@ func IsManagedKey(key string) bool {
 
 // Storage reads and writes the ConfigMap. [configmap.Part] implements it.
 type Storage interface {
-	Look(ctx context.Context) (configmap.State, error)
+	Get(ctx context.Context) (configmap.State, error)
 	Replace(ctx context.Context, was configmap.State, text map[string]string) (configmap.State, error)
-	Of(m *corev1.ConfigMap) configmap.State
+	StateOf(m *corev1.ConfigMap) configmap.State
 }
 
 // Config configures an Engine.
@@ -153,17 +153,17 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 func (e *Engine) set(c object.Change) {
 	e.changed = true
 	before := e.entries[c.Key.Namespace]
-	if c.Object == nil && c.Refused == "" {
+	if c.Object == nil && c.Rejection == "" {
 		delete(e.entries, c.Key.Namespace)
 		return
 	}
-	next := &entry{rejected: c.Refused}
+	next := &entry{rejected: c.Rejection}
 	if o, is := c.Object.(*configv1.MeshConfig); is {
 		next.spec, next.inEffect, next.uid, next.generation = o.Spec, true, o.UID, o.Generation
 	} else if before != nil {
 		next.text, next.checked = before.text, before.checked
 	}
-	if c.Refused != "" && c.Generation > 0 {
+	if c.Rejection != "" && c.Generation > 0 {
 		next.uid, next.generation = c.UID, c.Generation
 	}
 	e.entries[c.Key.Namespace] = next
@@ -176,10 +176,10 @@ func (e *Engine) Seen(k object.Key, o object.Object) {
 	if !is || k != e.at {
 		return
 	}
-	now := e.c.Storage.Of(m)
+	now := e.c.Storage.StateOf(m)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.known != nil && (now.Version == e.known.Version || same(now, e.known.Text) && now.Foreign == e.known.Foreign) {
+	if e.known != nil && (now.Version == e.known.Version || same(now, e.known.Text) && now.ForeignBytes == e.known.ForeignBytes) {
 		return
 	}
 	e.stale = true // if this version merely predates the last write, it costs one extra read

@@ -107,7 +107,7 @@ func TestInvalidVersionIsNotProjected(t *testing.T) {
 	const complaint = "proxy.accessLogSuccessSampleRate: 200 is more than 100"
 	const generation = 5 // of the invalid version
 	rejected := func(instead object.Object) object.Change {
-		return object.Change{Key: of("shop"), Object: instead, Refused: complaint, Generation: generation}
+		return object.Change{Key: of("shop"), Object: instead, Rejection: complaint, Generation: generation}
 	}
 	good := written("shop", 1, 7)
 	for name, tc := range map[string]struct {
@@ -437,7 +437,7 @@ func TestProjectedSpecsRoundTrip(t *testing.T) {
 		for i, s := range specs {
 			key := fmt.Sprintf("ns.n%d.yaml", i)
 			got, unknown, err := meshconfig.Parse([]byte(data[key]))
-			if err != nil || len(unknown) > 0 || !object.Alike(orEmpty(s), got) {
+			if err != nil || len(unknown) > 0 || !object.SemanticEqual(orEmpty(s), got) {
 				t.Errorf("%v was projected as %q, which reads %v, %v, %v", s, data[key], got, unknown, err)
 			}
 		}

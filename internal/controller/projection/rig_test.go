@@ -42,24 +42,24 @@ type fakeStorage struct {
 
 func newStorage() *fakeStorage { return &fakeStorage{} }
 
-func (p *fakeStorage) Of(m *corev1.ConfigMap) configmap.State {
+func (p *fakeStorage) StateOf(m *corev1.ConfigMap) configmap.State {
 	s := configmap.State{Version: m.ResourceVersion, Text: map[string]string{}}
 	for k, v := range m.Data {
 		if projection.IsManagedKey(k) {
 			s.Text[k] = v
 		} else {
-			s.Foreign += len(k) + len(v)
+			s.ForeignBytes += len(k) + len(v)
 		}
 	}
 	for k := range m.BinaryData {
 		if projection.IsManagedKey(k) {
-			s.Amiss = append(s.Amiss, k)
+			s.BinaryKeys = append(s.BinaryKeys, k)
 		}
 	}
 	return s
 }
 
-func (p *fakeStorage) Look(ctx context.Context) (configmap.State, error) {
+func (p *fakeStorage) Get(ctx context.Context) (configmap.State, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -68,7 +68,7 @@ func (p *fakeStorage) Look(ctx context.Context) (configmap.State, error) {
 	case p.now == nil:
 		return configmap.State{}, ctx.Err()
 	}
-	return p.Of(p.now), ctx.Err()
+	return p.StateOf(p.now), ctx.Err()
 }
 
 func (p *fakeStorage) Replace(_ context.Context, was configmap.State, text map[string]string) (configmap.State, error) {
@@ -92,7 +92,7 @@ func (p *fakeStorage) Replace(_ context.Context, was configmap.State, text map[s
 	case p.failWith != nil:
 		return configmap.State{}, p.failWith
 	case was.Version != "" && was.Version != version:
-		return configmap.State{}, fmt.Errorf("write: %w", configmap.ErrMoved)
+		return configmap.State{}, fmt.Errorf("write: %w", configmap.ErrConflict)
 	}
 	p.writes++
 	p.edit(func(m *corev1.ConfigMap) {
@@ -100,7 +100,7 @@ func (p *fakeStorage) Replace(_ context.Context, was configmap.State, text map[s
 		maps.DeleteFunc(m.BinaryData, func(k string, _ []byte) bool { return projection.IsManagedKey(k) })
 		maps.Copy(m.Data, text)
 	})
-	return p.Of(p.now), nil
+	return p.StateOf(p.now), nil
 }
 
 // edit modifies the ConfigMap, creating it if needed. The caller holds mu.

@@ -168,7 +168,7 @@ func (e *Engine) apply(ctx context.Context) (now *configmap.State, want plan, wr
 		e.mu.Lock()
 		e.stale = true // the write may have succeeded despite the error
 		e.mu.Unlock()
-		if !errors.Is(err, configmap.ErrMoved) || try == maxConflicts {
+		if !errors.Is(err, configmap.ErrConflict) || try == maxConflicts {
 			return now, want, false, err
 		}
 	}
@@ -183,7 +183,7 @@ func (e *Engine) read(ctx context.Context) (*configmap.State, error) {
 	if known != nil && !stale {
 		return known, nil
 	}
-	now, err := e.c.Storage.Look(ctx)
+	now, err := e.c.Storage.Get(ctx)
 	if err != nil {
 		e.mu.Lock()
 		e.stale = true
@@ -209,7 +209,7 @@ func (e *Engine) plan(now configmap.State) (plan, error) {
 			return plan{}, fmt.Errorf("MeshConfig of %s: %w", ns, err)
 		}
 	}
-	return choose(e.entries, e.c.Namespace, now.Foreign), nil
+	return choose(e.entries, e.c.Namespace, now.ForeignBytes), nil
 }
 
 // reportResults reports the results that changed and withdraws those of deleted MeshConfigs.

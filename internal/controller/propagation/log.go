@@ -32,9 +32,9 @@ const maxOpen = 256
 type Progress interface {
 	// Position returns the sequence number of the scope's latest update.
 	Position(s scope.Scope) uint64
-	// Standing summarizes how the scope's proxies responded to updates up to position, and to the
+	// Progress summarizes how the scope's proxies responded to updates up to position, and to the
 	// current content of the named resources.
-	Standing(s scope.Scope, position uint64, names []resource.Name) fleet.Standing
+	Progress(s scope.Scope, position uint64, names []resource.Name) fleet.Progress
 	Observe() (events <-chan struct{}, stop func())
 }
 
@@ -84,7 +84,7 @@ func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 			delete(l.candidates, c.Key)
 		}
 		name := c.Key.String()
-		if c.Implied || c.Object == nil && c.Refused != "" { // implicit object, or rejected with no earlier version
+		if c.Implied || c.Object == nil && c.Rejection != "" { // implicit object, or rejected with no earlier version
 			continue
 		}
 		if c.Object == nil {
@@ -97,7 +97,7 @@ func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 	}
 	slices.Sort(e.Objects)
 	targets := map[scope.Scope]target{}
-	for s, w := range d.Worlds {
+	for s, w := range d.Resources {
 		if w.IsZero() {
 			continue
 		}
@@ -141,7 +141,7 @@ func (l *Log) Candidates() []object.Key {
 }
 
 // SetRejected records the quarantined objects, and the rejected resources not being bisected.
-func (l *Log) Judged(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
+func (l *Log) SetRejected(quarantined map[object.Key]string, rejected map[resource.Name]bool) {
 	l.mu.Lock()
 	l.quarantined, l.rejected = quarantined, rejected
 	l.mu.Unlock()
@@ -195,9 +195,9 @@ func (l *Log) closeFinished() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open = slices.DeleteFunc(l.open, func(o open) bool {
-		var progress fleet.Standing
+		var progress fleet.Progress
 		for s, t := range o.targets {
-			in := l.progress.Standing(s, t.position, t.names)
+			in := l.progress.Progress(s, t.position, t.names)
 			progress.Connected, progress.Reached, progress.Running = progress.Connected+in.Connected, progress.Reached+in.Reached, progress.Running+in.Running
 			progress.Refused, progress.Differed = append(progress.Refused, in.Refused...), max(progress.Differed, in.Differed)
 			if in.At.After(progress.At) {
@@ -230,7 +230,7 @@ func (l *Log) closeFinished() {
 }
 
 // liveAt returns when the last proxy applied the change, which is slightly before it is noticed.
-func liveAt(progress fleet.Standing, changed, now time.Time) time.Time {
+func liveAt(progress fleet.Progress, changed, now time.Time) time.Time {
 	if progress.At.Before(changed) || progress.At.After(now) {
 		return now // proxies already had this content, or the clock was adjusted
 	}
@@ -238,7 +238,7 @@ func liveAt(progress fleet.Standing, changed, now time.Time) time.Time {
 }
 
 // state returns the outcome of a batch, or "" if it is not known yet.
-func (l *Log) state(progress fleet.Standing, late bool) State {
+func (l *Log) state(progress fleet.Progress, late bool) State {
 	rejected := len(progress.Refused) > 0
 	// Wait for bisection, which may show that only part of the batch is at fault.
 	decided := !slices.ContainsFunc(progress.Refused, func(n resource.Name) bool { return !l.rejected[n] })

@@ -29,12 +29,12 @@ type proxies struct {
 	events chan struct{}
 
 	mu sync.Mutex
-	at fleet.Standing
+	at fleet.Progress
 }
 
 func (p *proxies) Position(scope.Scope) uint64 { return 1 }
 
-func (p *proxies) Standing(scope.Scope, uint64, []resource.Name) fleet.Standing {
+func (p *proxies) Progress(scope.Scope, uint64, []resource.Name) fleet.Progress {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.at
@@ -42,7 +42,7 @@ func (p *proxies) Standing(scope.Scope, uint64, []resource.Name) fleet.Standing 
 
 func (p *proxies) Observe() (events <-chan struct{}, stop func()) { return p.events, func() {} }
 
-func (p *proxies) set(at fleet.Standing) {
+func (p *proxies) set(at fleet.Progress) {
 	p.mu.Lock()
 	p.at = at
 	p.at.At = time.Now()
@@ -54,12 +54,12 @@ var (
 	web         = object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "web"}
 	shop        = object.Key{Kind: object.HTTPRoute, Namespace: "default", Name: "shop"}
 	shared      = resource.Name{TypeURL: "type.googleapis.com/x.Scope", Name: "default/gw/80|*"}
-	effect      = routing.Delta{Worlds: map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{{Name: shared}}}}}
+	effect      = routing.Delta{Resources: map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{{Name: shared}}}}}
 	quarantined = map[object.Key]string{web: "no"}
 
-	silent    = fleet.Standing{Connected: 1}
-	live      = fleet.Standing{Connected: 1, Reached: 1, Running: 1}
-	rejecting = fleet.Standing{Connected: 1, Reached: 1, Refused: []resource.Name{shared}}
+	silent    = fleet.Progress{Connected: 1}
+	live      = fleet.Progress{Connected: 1, Reached: 1, Running: 1}
+	rejecting = fleet.Progress{Connected: 1, Reached: 1, Refused: []resource.Name{shared}}
 )
 
 func batch(keys ...object.Key) pipeline.Batch {
@@ -109,9 +109,9 @@ func TestEntryDescribesOutcome(t *testing.T) {
 		"every proxy runs it": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
-				p.set(fleet.Standing{Connected: 2, Reached: 2, Running: 1})
+				p.set(fleet.Progress{Connected: 2, Reached: 2, Running: 1})
 				rest()
-				p.set(fleet.Standing{Connected: 2, Reached: 2, Running: 2})
+				p.set(fleet.Progress{Connected: 2, Reached: 2, Running: 2})
 			},
 			propagation.Live, "HTTPRoute/default/web: 1 resource changed, live in 2 proxies after 3ms",
 		},
@@ -128,12 +128,12 @@ func TestEntryDescribesOutcome(t *testing.T) {
 			propagation.NoEffect, "HTTPRoute/default/web: no resource changes",
 		},
 		"no proxy is connected": {
-			func(l *propagation.Log, p *proxies) { p.set(fleet.Standing{}); l.Record(batch(web), effect) },
+			func(l *propagation.Log, p *proxies) { p.set(fleet.Progress{}); l.Record(batch(web), effect) },
 			propagation.NoProxies, "HTTPRoute/default/web: 1 resource changed, no proxies (live in 0)",
 		},
 		"one proxy does not answer": {
 			func(l *propagation.Log, p *proxies) {
-				p.set(fleet.Standing{Connected: 2, Reached: 1, Running: 1})
+				p.set(fleet.Progress{Connected: 2, Reached: 1, Running: 1})
 				l.Record(batch(web), effect)
 			},
 			propagation.Late, "HTTPRoute/default/web: 1 resource changed, late (live in 1)",
@@ -142,14 +142,14 @@ func TestEntryDescribesOutcome(t *testing.T) {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
 				p.set(rejecting)
-				l.Judged(nil, rejectedShared)
+				l.SetRejected(nil, rejectedShared)
 			},
 			propagation.Rejected, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
 		},
 		"rejection is recorded before the proxy's response": {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(web), effect)
-				l.Judged(nil, rejectedShared)
+				l.SetRejected(nil, rejectedShared)
 				p.set(rejecting)
 			},
 			propagation.Rejected, "HTTPRoute/default/web: 1 resource changed, rejected by Envoy: Scope default/gw/80|*",
@@ -163,7 +163,7 @@ func TestEntryDescribesOutcome(t *testing.T) {
 				l.Record(batch(web), effect)
 				p.set(rejecting)
 				rest()
-				l.Judged(quarantined, nil)
+				l.SetRejected(quarantined, nil)
 				p.set(silent) // the fallback is published
 				rest()
 				p.set(live)
@@ -175,7 +175,7 @@ func TestEntryDescribesOutcome(t *testing.T) {
 				l.Record(batch(web, shop), effect)
 				p.set(rejecting)
 				rest()
-				l.Judged(quarantined, nil)
+				l.SetRejected(quarantined, nil)
 				p.set(silent)
 				rest()
 				p.set(live)
@@ -186,7 +186,7 @@ func TestEntryDescribesOutcome(t *testing.T) {
 			func(l *propagation.Log, p *proxies) {
 				l.Record(batch(shop), effect)
 				p.set(rejecting)
-				l.Judged(quarantined, nil)
+				l.SetRejected(quarantined, nil)
 				rest()
 				p.set(live)
 			},
@@ -194,7 +194,7 @@ func TestEntryDescribesOutcome(t *testing.T) {
 		},
 		"the object stays quarantined": {
 			func(l *propagation.Log, _ *proxies) {
-				l.Judged(quarantined, nil)
+				l.SetRejected(quarantined, nil)
 				l.Record(batch(web), routing.Delta{})
 			},
 			propagation.Quarantined, "HTTPRoute/default/web: quarantined, rejected by Envoy",
@@ -215,21 +215,21 @@ func TestEntryDescribesOutcome(t *testing.T) {
 
 func TestInitialEntryCountsLoadedObjects(t *testing.T) {
 	cases := map[string]struct {
-		at   fleet.Standing
+		at   fleet.Progress
 		bad  map[object.Key]string
 		text string
 	}{
 		"proxies have all":             {live, nil, "2 objects loaded: proxies are up to date"},
-		"a proxy has nothing":          {fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 7}, nil, "2 objects loaded: 7 resources differ, live in 1 proxy after 3ms"},
+		"a proxy has nothing":          {fleet.Progress{Connected: 1, Reached: 1, Running: 1, Differed: 7}, nil, "2 objects loaded: 7 resources differ, live in 1 proxy after 3ms"},
 		"a route is still quarantined": {live, quarantined, "2 objects loaded: proxies are up to date; quarantined HTTPRoute/default/web, rejected by Envoy"},
-		"no proxy is connected":        {fleet.Standing{}, nil, "2 objects loaded: no proxies (live in 0)"},
+		"no proxy is connected":        {fleet.Progress{}, nil, "2 objects loaded: no proxies (live in 0)"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			e := play(t, func(l *propagation.Log, p *proxies) {
 				b := batch(web, shop)
 				b.Synced = true
-				l.Judged(c.bad, nil)
+				l.SetRejected(c.bad, nil)
 				l.Record(b, effect)
 				time.Sleep(3 * time.Millisecond)
 				p.set(c.at)
@@ -262,7 +262,7 @@ func TestRejectedNewObjectIsNotAChange(t *testing.T) {
 	var j journal.Journal
 	l := propagation.New(&proxies{}, &j, time.Now)
 	b := batch()
-	b.Changes = []object.Change{{Key: web, Refused: "is odd"}}
+	b.Changes = []object.Change{{Key: web, Rejection: "is odd"}}
 	l.Record(b, routing.Delta{Statuses: []routing.Status{{}}})
 	if got := j.Since(0); len(got) > 0 {
 		t.Errorf("journal = %v", got)
@@ -288,7 +288,7 @@ func TestCandidatesAreExistingObjects(t *testing.T) {
 	if got := l.Candidates(); len(got) != 1 || got[0] != web {
 		t.Errorf("got %v, want %s", got, web)
 	}
-	l.Record(pipeline.Batch{Changes: []object.Change{{Key: web, Refused: "no"}}}, routing.Delta{})
+	l.Record(pipeline.Batch{Changes: []object.Change{{Key: web, Rejection: "no"}}}, routing.Delta{})
 	if got := l.Candidates(); len(got) != 0 {
 		t.Errorf("a rejected object is a candidate: %v", got)
 	}

@@ -64,7 +64,7 @@ func (p *planner) reserve(shared *pool) {
 
 // isFrozen reports whether a Service belongs to a Gateway whose infrastructure must not change.
 func (p *planner) isFrozen(s *corev1.Service) bool {
-	return slices.ContainsFunc(p.Wanted, func(f infra.Front) bool { return f.Keep && infra.Ours(s, f.Gateway) })
+	return slices.ContainsFunc(p.Wanted, func(f infra.Spec) bool { return f.Keep && infra.ManagedFor(s, f.Gateway) })
 }
 
 // pool allocates the internal ports of one set of proxies.
@@ -101,7 +101,7 @@ func (a *pool) restore(list []slot) {
 		a.existing[s.at] = map[uint32]uint32{}
 		ports := infra.Ports(s.existing)
 		for _, p := range slices.Sorted(maps.Keys(ports)) {
-			if slices.Contains(s.Front.Ports, p) && !a.taken[ports[p]] {
+			if slices.Contains(s.Spec.Ports, p) && !a.taken[ports[p]] {
 				a.taken[ports[p]] = true
 				a.existing[s.at][p] = ports[p]
 			}
@@ -112,7 +112,7 @@ func (a *pool) restore(list []slot) {
 // assign adds a Service's port mapping to out, allocating internal ports as needed.
 func (a *pool) assign(s slot, out allocations) {
 	mapped := map[uint32]uint32{}
-	for _, p := range slices.Compact(slices.Sorted(slices.Values(s.Front.Ports))) {
+	for _, p := range slices.Compact(slices.Sorted(slices.Values(s.Spec.Ports))) {
 		if kept, has := a.existing[s.at][p]; has {
 			mapped[p] = kept
 			continue

@@ -72,7 +72,7 @@ type Engine struct {
 
 	mu       sync.Mutex // guards this group of fields; not held during API calls
 	complete bool       // the initial sync is done
-	desired  map[key.Name]*infra.Front
+	desired  map[key.Name]*infra.Spec
 	seen     map[key.Name]*corev1.Service // every Service
 	ready    map[key.Name]map[string]bool // per managed Service, which EndpointSlices have a ready endpoint
 	trust    map[string]bool              // namespaces with a trust bundle
@@ -121,7 +121,7 @@ func New(c Config) (*Engine, error) {
 	}
 	e := &Engine{
 		c: c, services: services, objects: objects, wake: make(chan struct{}, 1), retry: backoff.Exact(c.Retry, maxRetry),
-		desired: map[key.Name]*infra.Front{}, seen: map[key.Name]*corev1.Service{}, ready: map[key.Name]map[string]bool{}, trust: map[string]bool{},
+		desired: map[key.Name]*infra.Spec{}, seen: map[key.Name]*corev1.Service{}, ready: map[key.Name]map[string]bool{}, trust: map[string]bool{},
 		built: map[key.Name]built{}, applied: map[inventory.Key]applied{}, dropped: map[key.Name]string{}, problems: map[key.Name]condition.Problem{},
 	}
 	e.inventory, err = inventory.New(inventory.Config{Client: c.Client, Namespaces: c.Namespaces, Changed: e.notify, Log: c.Log})
@@ -131,7 +131,7 @@ func New(c Config) (*Engine, error) {
 // Update records changes to Services, EndpointSlices and trust bundles, together with changes to the
 // desired infrastructure, where nil means removal. Both arrive in one call so that a Service never
 // looks orphaned. The engine does nothing until complete is true.
-func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Front, complete bool) {
+func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Spec, complete bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, c := range changes {

@@ -131,8 +131,8 @@ func (c *realCluster) start(overlap time.Duration) {
 	c.stop = sync.OnceFunc(func() { cancel(); <-done })
 }
 
-func (c *realCluster) want(desired ...infra.Front) {
-	changed := map[key.Name]*infra.Front{}
+func (c *realCluster) want(desired ...infra.Spec) {
+	changed := map[key.Name]*infra.Spec{}
 	for _, f := range desired {
 		changed[f.Gateway] = &f
 	}
@@ -166,13 +166,13 @@ func (c *realCluster) state() string {
 }
 
 // existing lists which of a dedicated Gateway's objects exist.
-func (c *realCluster) existing(gw infra.Front) string {
+func (c *realCluster) existing(gw infra.Spec) string {
 	var out []string
 	name := infra.DeploymentName(gw.Gateway, gw.Class)
 	ns := gw.Gateway.Namespace
 	for kind, get := range map[string]func() error{
 		"account": func() error {
-			_, err := c.client.CoreV1().ServiceAccounts(ns).Get(c.Context(), infra.Account(gw.Gateway, gw.Class), metav1.GetOptions{})
+			_, err := c.client.CoreV1().ServiceAccounts(ns).Get(c.Context(), infra.ServiceAccountName(gw.Gateway, gw.Class), metav1.GetOptions{})
 			return err
 		},
 		"autoscaler": func() error {
@@ -188,7 +188,7 @@ func (c *realCluster) existing(gw infra.Front) string {
 			return err
 		},
 		"service": func() error {
-			_, err := c.client.CoreV1().Services(ns).Get(c.Context(), infra.OwnName(gw.Gateway, gw.Class), metav1.GetOptions{})
+			_, err := c.client.CoreV1().Services(ns).Get(c.Context(), infra.DedicatedName(gw.Gateway, gw.Class), metav1.GetOptions{})
 			return err
 		},
 	} {
@@ -200,7 +200,7 @@ func (c *realCluster) existing(gw infra.Front) string {
 	return strings.Join(out, " ")
 }
 
-func (c *realCluster) has(gw infra.Front, want string) func() string {
+func (c *realCluster) has(gw infra.Spec, want string) func() string {
 	return func() string {
 		if got := c.existing(gw); got != want {
 			return fmt.Sprintf("there are %q, want %q", got, want)
@@ -210,7 +210,7 @@ func (c *realCluster) has(gw infra.Front, want string) func() string {
 }
 
 // hasProblem returns a check that the Gateway's problem has the given reason and text.
-func (c *realCluster) hasProblem(gw infra.Front, reason, words string) func() string {
+func (c *realCluster) hasProblem(gw infra.Spec, reason, words string) func() string {
 	return func() string {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -253,7 +253,7 @@ func (c *realCluster) balance(n key.Name, ip string) {
 	}
 }
 
-func ownGateway(name string) infra.Front {
+func ownGateway(name string) infra.Spec {
 	gw := dedicated(gateway(shop, name, 80))
 	gw.UID = "11111111-2222-3333-4444-555555555555"
 	gw.Proxies = infra.Proxies{Replicas: new(int32(2)), DrainSeconds: 30}
@@ -383,7 +383,7 @@ func TestDedicatedProxiesAreReconciled(t *testing.T) {
 	}
 
 	// Removing the Gateway deletes all its objects.
-	c.engine.Update(nil, map[key.Name]*infra.Front{gw.Gateway: nil}, true)
+	c.engine.Update(nil, map[key.Name]*infra.Spec{gw.Gateway: nil}, true)
 	c.eventually("the end", c.has(gw, ""))
 }
 
@@ -516,11 +516,11 @@ func TestMigrationResumesAfterLeaderChange(t *testing.T) {
 	}
 
 	// Nothing changes while the parameters are unreadable. Then migrate back to shared proxies.
-	c.want(infra.Front{Gateway: own.Gateway, Class: own.Class, Keep: true})
+	c.want(infra.Spec{Gateway: own.Gateway, Class: own.Class, Keep: true})
 	c.stop()
 	c.start(2 * time.Second)
 	c.replay()
-	c.want(infra.Front{Gateway: own.Gateway, Class: own.Class, Keep: true}, gateway("blog", "web", 80))
+	c.want(infra.Spec{Gateway: own.Gateway, Class: own.Class, Keep: true}, gateway("blog", "web", 80))
 	c.eventually("another Gateway's Service", exists(at(gateway("blog", "web", 80)), ""))
 	if got := c.existing(own); got != all {
 		t.Errorf("objects of the frozen Gateway: %q", got)

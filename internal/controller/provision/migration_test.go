@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-func dedicated(gw infra.Front) infra.Front {
+func dedicated(gw infra.Spec) infra.Spec {
 	gw.Dedicated, gw.UID = true, "uid"
 	return gw
 }
@@ -46,7 +46,7 @@ func TestMigrationPhases(t *testing.T) {
 	own := dedicated(shared)
 	c.reconcile(shared)
 	c.balance(at(shared))
-	want := func(what string, wanted infra.Front, states [2]string, again time.Duration) {
+	want := func(what string, wanted infra.Spec, states [2]string, again time.Duration) {
 		t.Helper()
 		p := c.reconcile(wanted)
 		if got := [2]string{c.state(at(shared)), c.state(ownAt(own))}; got != states {
@@ -95,7 +95,7 @@ func TestFrozenGatewaysAreLeftUnchanged(t *testing.T) {
 	a, b := gateway("shop", "web", 80), dedicated(gateway("shop", "own", 80))
 	c.reconcile(a, b)
 	before := c.ports(a)
-	keep := func(f infra.Front) infra.Front { return infra.Front{Gateway: f.Gateway, Class: f.Class, Keep: true} }
+	keep := func(f infra.Spec) infra.Spec { return infra.Spec{Gateway: f.Gateway, Class: f.Class, Keep: true} }
 	other := gateway("blog", "web", 80)
 	p := c.reconcile(keep(a), keep(b), other)
 	if len(p.Delete) > 0 || len(p.Apply) != 1 || !p.Stay[b.Gateway] {
@@ -110,12 +110,12 @@ func TestFrozenGatewaysAreLeftUnchanged(t *testing.T) {
 	// A frozen Gateway gives up a Service name that another Gateway is entitled to.
 	twin := gateway("sho", "p-web", 80)
 	twin.Gateway = key.Name{Namespace: "shop-web", Name: "x"}
-	clash := infra.Front{Gateway: key.Name{Namespace: "shop", Name: "web-x"}, Class: "coxswain", Keep: true}
+	clash := infra.Spec{Gateway: key.Name{Namespace: "shop", Name: "web-x"}, Class: "coxswain", Keep: true}
 	c.reconcile(gateway("shop", "web-x", 80))
 	if p := c.reconcile(clash, twin); len(p.Delete) != 1 || p.Problems[twin.Gateway].IsZero() {
 		t.Errorf("plan %+v", p)
 	}
-	if c.reconcile(clash, twin); c.services[at(twin)] == nil || !infra.Ours(c.services[at(twin)], twin.Gateway) {
+	if c.reconcile(clash, twin); c.services[at(twin)] == nil || !infra.ManagedFor(c.services[at(twin)], twin.Gateway) {
 		t.Error("the Gateway entitled to the name did not get it")
 	}
 }
@@ -124,7 +124,7 @@ func TestNoServiceForUnprovisionedProxies(t *testing.T) {
 	c := newCluster()
 	gw := dedicated(gateway("shop", "web", 80))
 	p := provision.Services(provision.Input{
-		Namespace: namespace, Selector: selector(), Wanted: []infra.Front{gw}, Ready: func(key.Name) bool { return false },
+		Namespace: namespace, Selector: selector(), Wanted: []infra.Spec{gw}, Ready: func(key.Name) bool { return false },
 		Blocked: map[key.Name]bool{gw.Gateway: true}, Now: c.now, Overlap: overlap, Linger: linger,
 	})
 	if len(p.Apply) != 0 {
@@ -137,7 +137,7 @@ func TestGatewayStaysReachableThroughRandomChanges(t *testing.T) {
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 3))
 		c := newCluster()
-		wanted, reached := map[string]infra.Front{}, map[string]bool{}
+		wanted, reached := map[string]infra.Spec{}, map[string]bool{}
 		for step := range 60 {
 			id := fmt.Sprint("g", random.IntN(3))
 			gw := gateway("ns", id, 80)

@@ -22,7 +22,7 @@ import (
 type Input struct {
 	Namespace string            // release namespace, where the shared proxies' Services live
 	Selector  map[string]string // labels of the shared proxies
-	Wanted    []infra.Front
+	Wanted    []infra.Spec
 	Existing  []*corev1.Service   // all managed Services, and any others that have a needed name
 	Ready     func(key.Name) bool // reports whether a Service has a ready endpoint
 	Blocked   map[key.Name]bool   // Gateways whose proxies cannot be provisioned; they get no new Service
@@ -44,7 +44,7 @@ type Plan struct {
 
 // slot describes one of a Gateway's two possible Services, shared or dedicated.
 type slot struct {
-	infra.Front
+	infra.Spec
 	at        key.Name
 	dedicated bool
 	existing  *corev1.Service
@@ -52,7 +52,7 @@ type slot struct {
 
 // ours returns the existing Service if it belongs to this Gateway, else nil.
 func (s slot) ours() *corev1.Service {
-	if s.existing != nil && infra.Ours(s.existing, s.Gateway) {
+	if s.existing != nil && infra.ManagedFor(s.existing, s.Gateway) {
 		return s.existing
 	}
 	return nil
@@ -81,7 +81,7 @@ func Services(in Input) Plan {
 	for _, s := range in.Existing {
 		p.services[key.Name{Namespace: s.Namespace, Name: s.Name}] = s
 	}
-	p.Wanted = slices.SortedFunc(slices.Values(in.Wanted), func(a, b infra.Front) int { return a.Gateway.Compare(b.Gateway) })
+	p.Wanted = slices.SortedFunc(slices.Values(in.Wanted), func(a, b infra.Spec) int { return a.Gateway.Compare(b.Gateway) })
 	now, before := map[key.Name]slot{}, map[key.Name]slot{}
 	for _, gw := range p.Wanted {
 		if gw.Keep {
@@ -94,7 +94,7 @@ func Services(in Input) Plan {
 		}
 		at := now[gw.Gateway].at
 		p.used[at] = true
-		if old := p.services[at]; p.named[at] == "" || old != nil && infra.Ours(old, gw.Gateway) {
+		if old := p.services[at]; p.named[at] == "" || old != nil && infra.ManagedFor(old, gw.Gateway) {
 			p.named[at] = gw.Gateway.String()
 		}
 	}
@@ -115,13 +115,13 @@ func Services(in Input) Plan {
 
 // managed reports whether Aether created a Service and it is not being deleted.
 func managed(s *corev1.Service) bool {
-	return s.Labels[infra.ManagedByLabel] == infra.FieldManager && s.Annotations[infra.OfAnnotation] != "" && s.DeletionTimestamp == nil
+	return s.Labels[infra.ManagedByLabel] == infra.FieldManager && s.Annotations[infra.GatewayAnnotation] != "" && s.DeletionTimestamp == nil
 }
 
 // slots returns the two Services that a Gateway may have.
-func (p *planner) slots(gw infra.Front) (shared, own slot) {
-	shared = slot{Front: gw, at: key.Name{Namespace: p.Namespace, Name: infra.SharedName(gw.Gateway, gw.Class)}}
-	own = slot{Front: gw, at: key.Name{Namespace: gw.Gateway.Namespace, Name: infra.OwnName(gw.Gateway, gw.Class)}, dedicated: true}
+func (p *planner) slots(gw infra.Spec) (shared, own slot) {
+	shared = slot{Spec: gw, at: key.Name{Namespace: p.Namespace, Name: infra.SharedName(gw.Gateway, gw.Class)}}
+	own = slot{Spec: gw, at: key.Name{Namespace: gw.Gateway.Namespace, Name: infra.DedicatedName(gw.Gateway, gw.Class)}, dedicated: true}
 	shared.existing, own.existing = p.services[shared.at], p.services[own.at]
 	return shared, own
 }
@@ -137,7 +137,7 @@ func (p *planner) retainFrozen() {
 		}
 	}
 	for at, s := range p.services {
-		if gw, is := kept[s.Annotations[infra.OfAnnotation]]; is && infra.Ours(s, gw) {
+		if gw, is := kept[s.Annotations[infra.GatewayAnnotation]]; is && infra.ManagedFor(s, gw) {
 			p.used[at] = true
 		}
 	}

@@ -29,7 +29,7 @@ import (
 
 // built caches the objects generated from a Gateway's desired infrastructure.
 type built struct {
-	from    infra.Front
+	from    infra.Spec
 	objects []workload.Object
 }
 
@@ -41,7 +41,7 @@ type applied struct {
 
 // applyProxies applies the workloads of dedicated Gateways. It returns the reason for each Gateway
 // whose proxies cannot be provisioned.
-func (e *Engine) applyProxies(ctx context.Context, wanted []infra.Front) (blocked map[key.Name]condition.Problem, errs []error) {
+func (e *Engine) applyProxies(ctx context.Context, wanted []infra.Spec) (blocked map[key.Name]condition.Problem, errs []error) {
 	blocked = map[key.Name]condition.Problem{}
 	missing, complete := e.inventory.Complete()
 	for _, f := range wanted {
@@ -88,12 +88,12 @@ func (e *Engine) hasTrustBundle(namespace string) bool {
 }
 
 // hasDeployment reports whether a Gateway has its Deployment already.
-func (e *Engine) hasDeployment(f infra.Front) bool {
+func (e *Engine) hasDeployment(f infra.Spec) bool {
 	return e.inventory.Get(inventory.Key{Resource: workload.Deployments, Namespace: f.Gateway.Namespace, Name: infra.DeploymentName(f.Gateway, f.Class)}) != nil
 }
 
 // objectsOf returns a Gateway's workload objects, rebuilding them only when f changes.
-func (e *Engine) objectsOf(f infra.Front) ([]workload.Object, error) {
+func (e *Engine) objectsOf(f infra.Spec) ([]workload.Object, error) {
 	if b, is := e.built[f.Gateway]; is && equality.Semantic.DeepEqual(b.from, f) {
 		return b.objects, nil
 	}
@@ -106,7 +106,7 @@ func (e *Engine) objectsOf(f infra.Front) ([]workload.Object, error) {
 }
 
 // reportDropped emits an Event when the set of disallowed fields in a Gateway's pod template changes.
-func (e *Engine) reportDropped(f infra.Front) {
+func (e *Engine) reportDropped(f infra.Spec) {
 	text := strings.Join(f.Proxies.Dropped, "; ")
 	if e.dropped[f.Gateway] == text {
 		return
@@ -125,7 +125,7 @@ var errForeign = errors.New("exists and is not this Gateway's")
 
 // ensure applies an object if it is missing, or if its actual or desired state has changed since it
 // was last applied.
-func (e *Engine) ensure(ctx context.Context, f infra.Front, o workload.Object) error {
+func (e *Engine) ensure(ctx context.Context, f infra.Spec, o workload.Object) error {
 	k := inventory.Key{Resource: o.Resource, Namespace: o.GetNamespace(), Name: o.GetName()}
 	now := e.inventory.Get(k)
 	if now == nil { // it may exist without Aether's label, or be too new for the cache
@@ -140,7 +140,7 @@ func (e *Engine) ensure(ctx context.Context, f infra.Front, o workload.Object) e
 	}
 	last := e.applied[k]
 	switch {
-	case now != nil && !infra.Ours(now, f.Gateway) && !ownedBy(now, f.UID): // the owner reference counts even if the label was removed
+	case now != nil && !infra.ManagedFor(now, f.Gateway) && !ownedBy(now, f.UID): // the owner reference counts even if the label was removed
 		return fmt.Errorf("%s %w", k, errForeign)
 	case now != nil && now.DeletionTimestamp != nil: // its deletion will trigger another reconcile
 		return nil
@@ -161,7 +161,7 @@ func ownedBy(o metav1.Object, uid types.UID) bool {
 }
 
 // apply applies an object and returns the result.
-func (e *Engine) apply(ctx context.Context, f infra.Front, k inventory.Key, o *unstructured.Unstructured, exists bool) (*unstructured.Unstructured, error) {
+func (e *Engine) apply(ctx context.Context, f infra.Spec, k inventory.Key, o *unstructured.Unstructured, exists bool) (*unstructured.Unstructured, error) {
 	if k.Resource != workload.Deployments {
 		return e.patch(ctx, k, o, infra.FieldManager)
 	}
@@ -183,7 +183,7 @@ func (e *Engine) patch(ctx context.Context, k inventory.Key, o *unstructured.Uns
 }
 
 // sweep deletes the workload objects that no Gateway needs.
-func (e *Engine) sweep(ctx context.Context, wanted []infra.Front, stay map[key.Name]bool) (errs []error) {
+func (e *Engine) sweep(ctx context.Context, wanted []infra.Spec, stay map[key.Name]bool) (errs []error) {
 	if _, complete := e.inventory.Complete(); !complete {
 		return nil
 	}

@@ -58,7 +58,7 @@ func (e *Engine) gather() (in Input, complete bool) {
 		in.Wanted = append(in.Wanted, *f)
 		for _, at := range []key.Name{
 			{Namespace: e.c.Namespace, Name: infra.SharedName(f.Gateway, f.Class)},
-			{Namespace: f.Gateway.Namespace, Name: infra.OwnName(f.Gateway, f.Class)},
+			{Namespace: f.Gateway.Namespace, Name: infra.DedicatedName(f.Gateway, f.Class)},
 		} {
 			if s := e.seen[at]; s != nil {
 				existing[at] = s
@@ -141,7 +141,7 @@ func (e *Engine) deleteServices(ctx context.Context, p Plan) (errs []error) {
 
 // gatewayOf returns the Gateway that an object's annotations name as its owner.
 func gatewayOf(annotations map[string]string) (key.Name, bool) {
-	return key.ParseName(annotations[infra.OfAnnotation])
+	return key.ParseName(annotations[infra.GatewayAnnotation])
 }
 
 // isPermanent reports whether retrying alone cannot fix an API error.

@@ -34,7 +34,7 @@ func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps 
 			delete(annotations, ours)
 		}
 	}
-	annotations[infra.OfAnnotation] = s.Gateway.String()
+	annotations[infra.GatewayAnnotation] = s.Gateway.String()
 	annotations[infra.ParametersAnnotation] = s.Parameters
 	selector := shared
 	if s.dedicated {

@@ -23,8 +23,8 @@ const namespace = "aether-system"
 
 func selector() map[string]string { return map[string]string{"app": "shared-proxy"} }
 
-func gateway(ns, name string, ports ...uint32) infra.Front {
-	return infra.Front{Gateway: key.Name{Namespace: ns, Name: name}, Class: "coxswain", Ports: ports, Type: corev1.ServiceTypeLoadBalancer}
+func gateway(ns, name string, ports ...uint32) infra.Spec {
+	return infra.Spec{Gateway: key.Name{Namespace: ns, Name: name}, Class: "coxswain", Ports: ports, Type: corev1.ServiceTypeLoadBalancer}
 }
 
 // cluster is a fake API server that stores only Services.
@@ -48,20 +48,20 @@ func newCluster() *cluster {
 func nameOf(s *corev1.Service) key.Name { return key.Name{Namespace: s.Namespace, Name: s.Name} }
 
 // at returns the name of a Gateway's shared Service.
-func at(gw infra.Front) key.Name {
+func at(gw infra.Spec) key.Name {
 	return key.Name{Namespace: namespace, Name: infra.SharedName(gw.Gateway, gw.Class)}
 }
 
 // ownAt returns the name of a Gateway's dedicated Service.
-func ownAt(gw infra.Front) key.Name {
-	return key.Name{Namespace: gw.Gateway.Namespace, Name: infra.OwnName(gw.Gateway, gw.Class)}
+func ownAt(gw infra.Spec) key.Name {
+	return key.Name{Namespace: gw.Gateway.Namespace, Name: infra.DedicatedName(gw.Gateway, gw.Class)}
 }
 
 func (c *cluster) existing() []*corev1.Service {
 	return slices.SortedFunc(maps.Values(c.services), func(a, b *corev1.Service) int { return nameOf(a).Compare(nameOf(b)) })
 }
 
-func (c *cluster) reconcile(wanted ...infra.Front) provision.Plan {
+func (c *cluster) reconcile(wanted ...infra.Spec) provision.Plan {
 	p := provision.Services(provision.Input{
 		Namespace: namespace, Selector: selector(), Wanted: wanted, Existing: c.existing(), Ready: func(n key.Name) bool { return c.ready[n] },
 		Now: c.now, Overlap: overlap, Linger: linger, Last: c.last,
@@ -100,7 +100,7 @@ func (c *cluster) apply(a *coreac.ServiceApplyConfiguration) {
 	}
 }
 
-func (c *cluster) ports(gw infra.Front) map[uint32]uint32 {
+func (c *cluster) ports(gw infra.Spec) map[uint32]uint32 {
 	s := c.services[at(gw)]
 	if s == nil {
 		return nil
@@ -113,7 +113,7 @@ func TestEqualGatewayPortsGetDistinctInternalPorts(t *testing.T) {
 	a, b := gateway("shop", "web", 80, 443), gateway("blog", "web", 80)
 	c.reconcile(a, b)
 	seen := map[uint32]bool{}
-	for _, gw := range []infra.Front{a, b} {
+	for _, gw := range []infra.Spec{a, b} {
 		for p, in := range c.ports(gw) {
 			if seen[in] {
 				t.Errorf("internal port %d of %s port %d is allocated twice", in, gw.Gateway, p)
@@ -174,7 +174,7 @@ func TestOnlyOutdatedServicesAreWritten(t *testing.T) {
 	}
 	for name, lose := range map[string]func(){
 		"label":      func() { delete(s.Labels, infra.ManagedByLabel) },
-		"annotation": func() { delete(s.Annotations, infra.OfAnnotation) },
+		"annotation": func() { delete(s.Annotations, infra.GatewayAnnotation) },
 	} {
 		lose()
 		p := c.reconcile(gw)
@@ -207,7 +207,7 @@ func TestContestedServiceStaysWithItsOwner(t *testing.T) {
 	for name, has := range map[string]int{"the dedicated one": 0, "the shared one": 1} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster()
-			both := []infra.Front{gateway(namespace, "shop-web", 80), gateway("shop", "web", 80)}
+			both := []infra.Spec{gateway(namespace, "shop-web", 80), gateway("shop", "web", 80)}
 			both[0].Dedicated = true
 			if ownAt(both[0]) != at(both[1]) {
 				t.Fatalf("%s and %s: want one name", ownAt(both[0]), at(both[1]))
@@ -215,7 +215,7 @@ func TestContestedServiceStaysWithItsOwner(t *testing.T) {
 			c.reconcile(both[has])
 			p := c.reconcile(both...)
 			for _, a := range p.Apply {
-				if got := a.Annotations[infra.OfAnnotation]; got != both[has].Gateway.String() {
+				if got := a.Annotations[infra.GatewayAnnotation]; got != both[has].Gateway.String() {
 					t.Errorf("the Service was reassigned to %s", got)
 				}
 			}
@@ -246,7 +246,7 @@ func TestAllocationsAreKeptThroughRandomChanges(t *testing.T) {
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		c := newCluster()
-		wanted := map[string]infra.Front{}
+		wanted := map[string]infra.Spec{}
 		for step := range 50 {
 			before := map[string]map[uint32]uint32{}
 			for id, gw := range wanted {

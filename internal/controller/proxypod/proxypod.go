@@ -285,5 +285,5 @@ func podOf(p *corev1.Pod) fleet.Pod {
 	if p.Status.StartTime != nil {
 		since = p.Status.StartTime.Time
 	}
-	return fleet.Pod{Name: p.Name, UID: string(p.UID), Since: since, Leaving: p.DeletionTimestamp != nil}
+	return fleet.Pod{Name: p.Name, UID: string(p.UID), Since: since, Terminating: p.DeletionTimestamp != nil}
 }

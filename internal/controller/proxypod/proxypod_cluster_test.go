@@ -115,7 +115,7 @@ func TestRunningListsOnlyVerifiedPods(t *testing.T) {
 			list, known := w.Running(s)
 			leaving := map[string]bool{}
 			for _, p := range list {
-				leaving[p.Name] = p.Leaving
+				leaving[p.Name] = p.Terminating
 				if p.UID == "" || p.Since.IsZero() {
 					t.Errorf("%s: %+v", when, p)
 				}

@@ -44,7 +44,7 @@ type Bisector struct {
 	// unconfirmed holds, for each shared resource awaiting acceptance, the routes that changed since
 	// the resource was last accepted.
 	unconfirmed map[resource.Name]map[object.Key]history
-	entries     map[object.Key]Conviction
+	entries     map[object.Key]Entry
 	queue       []*resource.Resource // rejected resources waiting to be bisected
 	running     *bisection
 	// unexplained holds the hashes of rejected resources in which bisection found no bad route. The
@@ -56,21 +56,21 @@ type Bisector struct {
 // quarantined one, or nil if the object does not exist.
 func New(newest func(object.Key) object.Object) *Bisector {
 	return &Bisector{
-		newest: newest, unconfirmed: map[resource.Name]map[object.Key]history{}, entries: map[object.Key]Conviction{}, unexplained: map[resource.Name]resource.Hash{},
+		newest: newest, unconfirmed: map[resource.Name]map[object.Key]history{}, entries: map[object.Key]Entry{}, unexplained: map[resource.Name]resource.Hash{},
 	}
 }
 
 // Restore adds the entries that a previous process saved. Call it before the first Changed, which
 // drops the entries of objects whose content has changed since.
-func (c *Bisector) Restore(quarantined map[object.Key]Conviction) { maps.Copy(c.entries, quarantined) }
+func (c *Bisector) Restore(quarantined map[object.Key]Entry) { maps.Copy(c.entries, quarantined) }
 
 // Prune drops the entries of objects that no longer exist. Call it after the initial sync.
 func (c *Bisector) Prune() {
-	maps.DeleteFunc(c.entries, func(k object.Key, _ Conviction) bool { return c.newest(k) == nil })
+	maps.DeleteFunc(c.entries, func(k object.Key, _ Entry) bool { return c.newest(k) == nil })
 }
 
 // Entries returns a copy of the quarantine entries.
-func (c *Bisector) Entries() map[object.Key]Conviction { return maps.Clone(c.entries) }
+func (c *Bisector) Entries() map[object.Key]Entry { return maps.Clone(c.entries) }
 
 // Probe returns the resource being bisected and the object versions to substitute in its probe copy.
 // ok is false if no bisection is running.
@@ -246,7 +246,7 @@ func (c *Bisector) try(probe Ask) bool {
 // quarantine adds an entry for the one route being probed.
 func (c *Bisector) quarantine(t *bisection, fallback object.Object) {
 	k := t.probing[0]
-	c.entries[k] = Conviction{Content: ContentOf(c.newest(k)), Fallback: fallback, Resource: t.target, Detail: t.detail}
+	c.entries[k] = Entry{Content: ContentOf(c.newest(k)), Fallback: fallback, Resource: t.target, Detail: t.detail}
 	delete(t.suspects, k)
 	t.earlier, t.found = nil, true
 }

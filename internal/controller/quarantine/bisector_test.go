@@ -491,8 +491,8 @@ func TestBisectionEndsWhenResourceIsDeletedOrUnshared(t *testing.T) {
 }
 
 func TestRestoredEntryAppliesOnlyToSameContent(t *testing.T) {
-	of := func(fallback object.Object) map[object.Key]quarantine.Conviction {
-		return map[object.Key]quarantine.Conviction{key(1): {Content: quarantine.ContentOf(route(1, 1)), Fallback: fallback, Detail: "bad r001"}}
+	of := func(fallback object.Object) map[object.Key]quarantine.Entry {
+		return map[object.Key]quarantine.Entry{key(1): {Content: quarantine.ContentOf(route(1, 1)), Fallback: fallback, Detail: "bad r001"}}
 	}
 	cases := map[string]struct {
 		now   map[int]int

@@ -9,7 +9,7 @@ import (
 )
 
 // Entry records why an object is quarantined. It applies only while the object's content is unchanged.
-type Conviction struct {
+type Entry struct {
 	Content  Content
 	Fallback object.Object // version served in its place; nil omits the object
 	Resource resource.Name // resource that Envoy rejected because of the object

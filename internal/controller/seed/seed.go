@@ -84,7 +84,7 @@ func New(c Config) (*Seeder, error) {
 
 // Run retries Seed until it succeeds, then waits for ctx to be done. Only the leader calls it.
 func (s *Seeder) Run(ctx context.Context) error {
-	var fault run.Fault
+	var fault run.LastError
 	retry := backoff.Jittered(minRetry, maxRetry)
 	for {
 		err := s.Seed(ctx)
@@ -95,7 +95,7 @@ func (s *Seeder) Run(ctx context.Context) error {
 			return ctx.Err()
 		}
 		wait := retry.Next()
-		if fault.Becomes(err) {
+		if fault.Changed(err) {
 			s.c.Log.Warn("cannot create the default MeshConfig; will retry", logkey.Error, err, logkey.Wait, wait)
 		}
 		if err := run.Sleep(ctx, wait); err != nil {

@@ -38,12 +38,14 @@ func (e *Engine) Update(statuses []routing.Status) {
 	signal(e.wake)
 }
 
-// Hold replaces the set of quarantined objects. Each message explains the rejection and names the
+// SetQuarantined replaces the set of quarantined objects. Each message explains the rejection and names the
 // version in effect.
-func (e *Engine) Hold(quarantined map[object.Key]string) { replace(e, &e.quarantined, quarantined) }
+func (e *Engine) SetQuarantined(quarantined map[object.Key]string) {
+	replace(e, &e.quarantined, quarantined)
+}
 
-// Lack replaces the set of Gateways that have an infrastructure problem, such as no free port.
-func (e *Engine) Lack(problems map[object.Key]condition.Problem) {
+// SetInfraProblems replaces the set of Gateways that have an infrastructure problem, such as no free port.
+func (e *Engine) SetInfraProblems(problems map[object.Key]condition.Problem) {
 	replace(e, &e.infraProblems, problems)
 }
 
@@ -68,9 +70,9 @@ func (e *Engine) Rewrite() {
 	e.forceAll()
 }
 
-// Lead sets whether this replica writes statuses, which it does by default. A follower computes
+// SetLeader sets whether this replica writes statuses, which it does by default. A follower computes
 // statuses but starts no writes. A new leader rewrites them all, since another may have changed them.
-func (e *Engine) Lead(leads bool) {
+func (e *Engine) SetLeader(leads bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if leads && e.follower {
@@ -88,11 +90,11 @@ func (e *Engine) forceAll() {
 	}
 }
 
-// Seen reports a watch event from the sink. The caller says whether the stored status has any of
+// ObserveStored reports a watch event from the sink. The caller says whether the stored status has any of
 // Aether's fields (ours) and whether it matches a given document (shows). The engine restores a
 // status that another writer changed, and removes one that an earlier process left behind.
 // An event that predates the latest write costs one extra read.
-func (e *Engine) Seen(k object.Key, uid types.UID, ours bool, shows func(Document) bool) {
+func (e *Engine) ObserveStored(k object.Key, uid types.UID, ours bool, shows func(Document) bool) {
 	e.mu.Lock()
 	en := e.entries[k]
 	if en == nil && ours {
@@ -126,22 +128,22 @@ func (e *Engine) Seen(k object.Key, uid types.UID, ours bool, shows func(Documen
 	}
 }
 
-// Pulse reports that the state of proxies or their pods has changed.
-func (e *Engine) Pulse() {
+// ProxiesChanged reports that the state of proxies or their pods has changed.
+func (e *Engine) ProxiesChanged() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.proxiesChanged = true
 	signal(e.wake)
 }
 
-// Refused reports that proxies have started or stopped rejecting the named resources.
-func (e *Engine) Refused(names []resource.Name) {
+// RejectionsChanged reports that proxies have started or stopped rejecting the named resources.
+func (e *Engine) RejectionsChanged(names []resource.Name) {
 	changed := sets.New(names...)
 	e.enqueueRequiring(func(r routing.Requirement) bool { return changed.HasAny(r.Resources...) })
 }
 
-// Rebound reports that a proxy has bound or lost a port.
-func (e *Engine) Rebound() {
+// PortsChanged reports that a proxy has bound or lost a port.
+func (e *Engine) PortsChanged() {
 	e.enqueueRequiring(func(r routing.Requirement) bool { return r.Port != 0 })
 }
 
@@ -151,7 +153,7 @@ func (e *Engine) enqueueRequiring(match func(routing.Requirement) bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, en := range e.entries {
-		if slices.ContainsFunc(en.desired.Live, match) {
+		if slices.ContainsFunc(en.desired.Requirements, match) {
 			e.enqueue(en)
 		}
 	}

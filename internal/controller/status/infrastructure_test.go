@@ -34,13 +34,13 @@ func TestInfrastructureProblemInGatewayStatus(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			runEngine(t, func(t *testing.T, e *fakeEnv, engine *status.Engine) {
 				engine.Update([]routing.Status{tt.status})
-				engine.Lack(problems)
+				engine.SetInfraProblems(problems)
 				advance(time.Minute)
 				c := programmed(t, e.last(t).Status.(*gatewayv1.GatewayStatus).Conditions)
 				if c.Reason != tt.reason || c.Message != tt.message || c.Status != tt.programmedYet {
 					t.Errorf("Programmed is %+v", c)
 				}
-				engine.Lack(nil)
+				engine.SetInfraProblems(nil)
 				advance(time.Minute)
 				if c := programmed(t, e.last(t).Status.(*gatewayv1.GatewayStatus).Conditions); c.Reason != tt.afterwards {
 					t.Errorf("afterwards Programmed is %+v", c)

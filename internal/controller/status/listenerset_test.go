@@ -21,7 +21,7 @@ func TestListenerSetIsProgrammedWhenItsListenersAreLive(t *testing.T) {
 				Conditions: []metav1.Condition{{Type: "Accepted", Status: metav1.ConditionTrue, Reason: "Accepted", ObservedGeneration: 1}},
 				Listeners:  []gatewayv1.ListenerEntryStatus{{Name: "a"}, {Name: "rejected"}},
 			},
-			Live: []routing.Requirement{{Scope: scope.SharedPool(), Section: "a", Port: 80}},
+			Requirements: []routing.Requirement{{Scope: scope.SharedPool(), Section: "a", Port: 80}},
 		}
 		e.set(waiting)
 		engine.Update([]routing.Status{s})
@@ -35,7 +35,7 @@ func TestListenerSetIsProgrammedWhenItsListenersAreLive(t *testing.T) {
 			t.Errorf("while a proxy is behind: %v, %v", own, listener)
 		}
 		e.set(live)
-		engine.Pulse()
+		engine.ProxiesChanged()
 		nextBatch()
 		own, listener, others := read()
 		if own.Status != metav1.ConditionTrue || own.ObservedGeneration != 1 || listener.Status != metav1.ConditionTrue || others != 0 {
@@ -53,8 +53,8 @@ func TestGatewayIsProgrammedByListenerSetListeners(t *testing.T) {
 	runEngine(t, func(t *testing.T, e *fakeEnv, engine *status.Engine) {
 		s := routing.Status{
 			Key: object.Key{Kind: object.Gateway, Namespace: "default", Name: "gw"}, Generation: 1,
-			Value: &gatewayv1.GatewayStatus{Listeners: []gatewayv1.ListenerStatus{{Name: "a"}}},
-			Live:  []routing.Requirement{{Scope: scope.SharedPool(), Section: "shop/set/a", Port: 80}},
+			Value:        &gatewayv1.GatewayStatus{Listeners: []gatewayv1.ListenerStatus{{Name: "a"}}},
+			Requirements: []routing.Requirement{{Scope: scope.SharedPool(), Section: "shop/set/a", Port: 80}},
 		}
 		read := func() (own metav1.Condition, listener int) {
 			v := e.last(t).Status.(*gatewayv1.GatewayStatus)
@@ -68,13 +68,13 @@ func TestGatewayIsProgrammedByListenerSetListeners(t *testing.T) {
 			t.Errorf("while a proxy is behind: %v", own)
 		}
 		e.set(live)
-		engine.Pulse()
+		engine.ProxiesChanged()
 		nextBatch()
 		if own, listener := read(); own.Status != metav1.ConditionTrue || listener != 0 {
 			t.Errorf("when all are live: %v, and %d conditions of a listener of its own", own, listener)
 		}
 		e.set(waiting)
-		engine.Pulse()
+		engine.ProxiesChanged()
 		advance(time.Minute)
 		nextBatch()
 		if own, _ := read(); own.Status != metav1.ConditionTrue {

@@ -103,7 +103,7 @@ func (in *inputs) observeRoute(proxies Observer, parents []gatewayv1.RouteParent
 		}
 		return rejected
 	}
-	for _, r := range in.desired.Live {
+	for _, r := range in.desired.Requirements {
 		if r.Parent < len(parents) {
 			o := programmedOutcome(proxies.Verdict(r.Scope, r.Resources, r.Port), in.wasTrue(routePath(r.Parent), RouteProgrammed))
 			in.set(&parents[r.Parent].Conditions, RouteProgrammed, o)
@@ -118,7 +118,7 @@ func (in *inputs) observeRoute(proxies Observer, parents []gatewayv1.RouteParent
 func (in *inputs) observeListeners(proxies Observer, lists map[string]*[]metav1.Condition) (p phase) {
 	const programmed = string(gatewayv1.GatewayConditionProgrammed)
 	overall := outcome{settled, metav1.ConditionTrue, string(gatewayv1.GatewayReasonProgrammed), "all valid listeners are live on all responsive proxies"}
-	for _, r := range in.desired.Live {
+	for _, r := range in.desired.Requirements {
 		path := listenerPath(r.Section)
 		if lists[path] == nil { // a ListenerSet's listener affects only the Gateway's top-level condition
 			path = topLevel
@@ -137,7 +137,7 @@ func (in *inputs) observeListeners(proxies Observer, lists map[string]*[]metav1.
 		}
 	}
 	// Keep a False condition from the routing graph, such as AddressNotAssigned.
-	if len(in.desired.Live) > 0 && !meta.IsStatusConditionFalse(*lists[topLevel], programmed) {
+	if len(in.desired.Requirements) > 0 && !meta.IsStatusConditionFalse(*lists[topLevel], programmed) {
 		in.set(lists[topLevel], programmed, overall)
 	}
 	return p
@@ -178,7 +178,7 @@ func programmedOutcome(v fleet.Verdict, wasLive bool) outcome {
 	}
 }
 
-func formatRejections(refused []fleet.Refused) string {
+func formatRejections(refused []fleet.ProxyRejection) string {
 	var parts []string
 	for _, r := range refused {
 		parts = append(parts, fmt.Sprintf("%s rejected %s: %s", r.Proxy, r.Name, r.Detail))

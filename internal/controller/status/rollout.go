@@ -53,7 +53,7 @@ func (c counts) outcome() outcome {
 // progress returns a scope's progress toward a MeshConfig's newest revision. The caller holds mu
 // and has checked summariesCover.
 func (e *Engine) progress(en *entry, s scope.Scope) summary.Progress {
-	if en.desired.Refused != "" {
+	if en.desired.Rejection != "" {
 		return e.scopes[s].summary.Unpublished()
 	}
 	history := en.rollout.history[s]
@@ -93,7 +93,7 @@ func (e *Engine) reportRollout(en *entry) rolloutReport {
 		}
 		for _, m := range p.Laggards {
 			since, reason := m.Since, cmp.Or(m.Lag, fleet.LagNoAck)
-			if en.desired.Refused != "" {
+			if en.desired.Rejection != "" {
 				since, reason = en.rollout.updated, fleet.LagRejected
 			} else if since.IsZero() {
 				since = en.rollout.updated

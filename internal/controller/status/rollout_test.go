@@ -41,7 +41,7 @@ func (c *fakeFleet) Position(scope.Scope) uint64 {
 	return c.position
 }
 
-func (c *fakeFleet) Roll(_ scope.Scope, _ []resource.Name, position uint64) []fleet.Member {
+func (c *fakeFleet) Members(_ scope.Scope, _ []resource.Name, position uint64) []fleet.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	out := make([]fleet.Member, 0, len(c.names))
@@ -72,7 +72,7 @@ func (c *fakeFleet) see(list ...fleet.Member) {
 		c.members[m.Name] = m
 	}
 	c.mu.Unlock()
-	c.engine.Pulse()
+	c.engine.ProxiesChanged()
 }
 
 // edit publishes a generation.
@@ -89,7 +89,7 @@ func mesh(generation int64, rate int) routing.Status {
 		Value: &configv1.MeshConfigStatus{ObservedGeneration: generation, Effective: &configv1.MeshConfigEffective{
 			Proxy: configv1.MeshConfigEffectiveProxy{AccessLogSuccessSampleRate: configv1.EffectiveUint32{Value: uint32(rate), From: "default"}},
 		}},
-		Live: []routing.Requirement{{Scope: scope.SharedPool(), Resources: []resource.Name{layerName}}},
+		Requirements: []routing.Requirement{{Scope: scope.SharedPool(), Resources: []resource.Name{layerName}}},
 	}
 }
 
@@ -151,7 +151,7 @@ func (c *fakeFleet) setPods(pods ...fleet.Pod) {
 	c.mu.Lock()
 	c.pods = pods
 	c.mu.Unlock()
-	c.engine.Pulse()
+	c.engine.ProxiesChanged()
 }
 
 func (c *fakeFleet) message(t *testing.T) string {
@@ -263,7 +263,7 @@ func TestRunningPodCountsEvenIfDisconnected(t *testing.T) {
 		advance(time.Minute)
 		c.want(t, "b has missed an edit", "False/Progressing g2 1/2 b:1:Disconnected")
 		leaving := pod("b")
-		leaving.Leaving = true
+		leaving.Terminating = true
 		c.setPods(pod("a"), leaving)
 		nextBatch()
 		c.want(t, "b's pod is being deleted", "True/Applied g2 1/1")
@@ -284,7 +284,7 @@ func TestRunningPodCountsEvenIfDisconnected(t *testing.T) {
 func TestMeshConfigWithoutProxies(t *testing.T) {
 	runWithFleet(t, true, func(t *testing.T, c *fakeFleet) {
 		s := mesh(1, 1)
-		s.Live = nil
+		s.Requirements = nil
 		c.engine.Update([]routing.Status{s})
 		nextBatch()
 		c.want(t, "no scope", "True/Applied g1 0/0")
@@ -442,11 +442,11 @@ func TestInvalidMeshConfigIsNotApplied(t *testing.T) {
 		c.edit(1)
 		nextBatch()
 		bad := mesh(2, 1)
-		bad.Refused = "it is not valid, and generation 1 stays in effect: spec.x: no"
+		bad.Rejection = "it is not valid, and generation 1 stays in effect: spec.x: no"
 		c.engine.Update([]routing.Status{bad})
 		nextBatch()
 		c.want(t, "after an invalid edit", "False/Rejected g2 0/1 a:1:Rejected")
-		if got := c.message(t); got != bad.Refused {
+		if got := c.message(t); got != bad.Rejection {
 			t.Errorf("message %q", got)
 		}
 		c.engine.Update([]routing.Status{mesh(3, 1)})

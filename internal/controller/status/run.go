@@ -156,7 +156,7 @@ func (e *Engine) evaluate(en *entry) (w write, ready bool) {
 
 // rejection explains why an object is invalid or quarantined, or is empty. The caller holds mu.
 func (e *Engine) rejection(en *entry) string {
-	return cmp.Or(en.desired.Refused, e.quarantined[en.desired.Key])
+	return cmp.Or(en.desired.Rejection, e.quarantined[en.desired.Key])
 }
 
 // forgetIfIdle drops an entry that has no status and no pending work. The caller holds mu.

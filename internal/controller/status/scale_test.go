@@ -300,7 +300,7 @@ func TestMinorConditionsAreRateLimitedAndOrdered(t *testing.T) {
 		all := many(configs, 1)
 		for i := range all {
 			if i%2 == 0 {
-				all[i].Live = nil // affects no proxies
+				all[i].Requirements = nil // affects no proxies
 			}
 		}
 		all[0].Key.Namespace = "zoo" // the release namespace
@@ -399,7 +399,7 @@ func TestProxiesOnOtherReplicasAreNotLaggards(t *testing.T) {
 		c := &fakeFleet{members: map[string]fleet.Member{}, pods: []fleet.Pod{{Name: "a", UID: "a"}, {Name: "b", UID: "b"}, {Name: "c", UID: "c"}}}
 		others := true
 		var err error
-		c.engine, err = status.New(status.Config{Observer: c, Sink: c, Pods: c, Elsewhere: func() bool { return others }})
+		c.engine, err = status.New(status.Config{Observer: c, Sink: c, Pods: c, HasOtherReplicas: func() bool { return others }})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -431,7 +431,7 @@ func TestProxiesOnOtherReplicasAreNotLaggards(t *testing.T) {
 		advance(time.Minute)
 		c.want(t, "b has left, and there was an edit", "Unknown/PartlySeen g3 2/3")
 		others = false
-		c.engine.Pulse()
+		c.engine.ProxiesChanged()
 		advance(time.Minute)
 		c.want(t, "the other replicas are gone", "False/Progressing g3 2/3 b:2:Disconnected")
 		cancel()
@@ -451,7 +451,7 @@ func (s *staticFleet) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdic
 	return fleet.Verdict{}
 }
 
-func (s *staticFleet) Roll(_ scope.Scope, _ []resource.Name, position uint64) []fleet.Member {
+func (s *staticFleet) Members(_ scope.Scope, _ []resource.Name, position uint64) []fleet.Member {
 	out := slices.Clone(s.members)
 	for i := range out {
 		out[i].Reached = min(out[i].Reached, position)
@@ -487,7 +487,7 @@ func BenchmarkManyMeshConfigs(b *testing.B) {
 			b.Run(name+"/answer", func(b *testing.B) {
 				for i := range b.N {
 					s.members[proxies/2].Lag = []string{fleet.LagPending, ""}[i%2]
-					e.Pulse()
+					e.ProxiesChanged()
 					step()
 				}
 			})
@@ -497,10 +497,10 @@ func BenchmarkManyMeshConfigs(b *testing.B) {
 			b.Run(name+"/join", func(b *testing.B) {
 				for range b.N {
 					s.members = append(s.members, fleet.Member{Name: "q", UID: "u", Connected: true})
-					e.Pulse()
+					e.ProxiesChanged()
 					step()
 					s.members = s.members[:proxies]
-					e.Pulse()
+					e.ProxiesChanged()
 					step()
 				}
 			})

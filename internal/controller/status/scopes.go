@@ -46,7 +46,7 @@ func (e *Engine) positions(statuses []routing.Status) map[scope.Scope]uint64 {
 		if s.Key.Kind != object.MeshConfig {
 			continue
 		}
-		for _, r := range s.Live {
+		for _, r := range s.Requirements {
 			if _, known := out[r.Scope]; !known {
 				out[r.Scope] = e.c.Observer.Position(r.Scope)
 			}
@@ -67,8 +67,8 @@ func (e *Engine) trackRollout(en *entry, s routing.Status, positions map[scope.S
 	}
 	before, _ := en.desired.Value.(*configv1.MeshConfigStatus)
 	after, _ := s.Value.(*configv1.MeshConfigStatus)
-	history := make(map[scope.Scope][]revision, len(s.Live))
-	for _, r := range s.Live {
+	history := make(map[scope.Scope][]revision, len(s.Requirements))
+	for _, r := range s.Requirements {
 		t := e.scopes[r.Scope]
 		if t == nil {
 			t = &trackedScope{users: map[*entry]bool{}}
@@ -79,9 +79,9 @@ func (e *Engine) trackRollout(en *entry, s routing.Status, positions map[scope.S
 			list = nil
 		}
 		switch {
-		case s.Refused != "" && len(list) == 0: // no generation was ever valid
+		case s.Rejection != "" && len(list) == 0: // no generation was ever valid
 			list = []revision{{0, positions[r.Scope]}}
-		case s.Refused != "": // the last valid generation stays in effect
+		case s.Rejection != "": // the last valid generation stays in effect
 		case len(list) == 0 || list[len(list)-1].generation != s.Generation || !sameEffective(before, after):
 			list = prune(append(list, revision{s.Generation, positions[r.Scope]}), t.summary)
 		}
@@ -136,7 +136,7 @@ func (e *Engine) refreshScopes(all bool) {
 		}
 		next, resources, position := t.summary, t.resources, t.position
 		e.unlocked(func() {
-			options.OtherReplicas = e.c.Elsewhere != nil && e.c.Elsewhere()
+			options.OtherReplicas = e.c.HasOtherReplicas != nil && e.c.HasOtherReplicas()
 			next = summary.Update(next, e.listProxies(s, resources, position), position, options)
 		})
 		if next != t.summary {
@@ -160,7 +160,7 @@ func (e *Engine) refreshScopes(all bool) {
 // listProxies merges the Observer's proxies with the scope's running pods, sorted by name.
 // It omits terminating pods, and disconnected proxies whose pod is gone.
 func (e *Engine) listProxies(s scope.Scope, names []resource.Name, position uint64) []fleet.Member {
-	members := e.c.Observer.Roll(s, names, position)
+	members := e.c.Observer.Members(s, names, position)
 	var pods []fleet.Pod
 	known := false
 	if e.c.Pods != nil {
@@ -173,7 +173,7 @@ func (e *Engine) listProxies(s scope.Scope, names []resource.Name, position uint
 	members = slices.DeleteFunc(members, func(m fleet.Member) bool {
 		p, hasPod := byName[m.Name]
 		hasPod = hasPod && (p.UID == m.UID || m.UID == "")
-		if hasPod && !p.Leaving {
+		if hasPod && !p.Terminating {
 			delete(byName, m.Name)
 			return false
 		}
@@ -181,7 +181,7 @@ func (e *Engine) listProxies(s scope.Scope, names []resource.Name, position uint
 	})
 	connected := len(members)
 	for _, p := range pods {
-		if _, missing := byName[p.Name]; missing && !p.Leaving {
+		if _, missing := byName[p.Name]; missing && !p.Terminating {
 			since := p.Since
 			if since.Before(e.started) { // it may have been connected to the previous process
 				since = e.started

@@ -46,8 +46,8 @@ type Observer interface {
 	Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict
 	// Position returns the position of the latest change published to a scope.
 	Position(s scope.Scope) uint64
-	// Roll returns a scope's proxies, sorted by name, with their progress toward position.
-	Roll(s scope.Scope, names []resource.Name, position uint64) []fleet.Member
+	// Members returns a scope's proxies, sorted by name, with their progress toward position.
+	Members(s scope.Scope, names []resource.Name, position uint64) []fleet.Member
 }
 
 // Pods lists the pods that run proxies.
@@ -92,12 +92,12 @@ type Config struct {
 	// ReleaseNamespace is the namespace whose MeshConfig is written before the others.
 	ReleaseNamespace string
 	// Elsewhere, if set, reports whether proxies may be connected to other controller replicas.
-	// Call [Engine.Pulse] when its result changes.
-	Elsewhere func() bool
-	Retry     time.Duration // first delay after a failed write; doubles up to ten times this value
-	InFlight  int           // maximum number of concurrent writes
+	// Call [Engine.ProxiesChanged] when its result changes.
+	HasOtherReplicas func() bool
+	Retry            time.Duration // first delay after a failed write; doubles up to ten times this value
+	InFlight         int           // maximum number of concurrent writes
 	// Sweep removes the stored statuses of all objects not in keys. It runs before the first write
-	// and is retried until it succeeds. If nil, report leftover statuses through [Engine.Seen].
+	// and is retried until it succeeds. If nil, report leftover statuses through [Engine.ObserveStored].
 	Sweep      func(ctx context.Context, keys []object.Key) error
 	Now        func() time.Time
 	Log        *slog.Logger

@@ -55,7 +55,7 @@ func (e *fakeEnv) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict {
 
 func (e *fakeEnv) Position(scope.Scope) uint64 { return 0 }
 
-func (e *fakeEnv) Roll(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
+func (e *fakeEnv) Members(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
 
 func (e *fakeEnv) Write(_ context.Context, d status.Document) (bool, error) {
 	e.mu.Lock()
@@ -111,7 +111,7 @@ func routeStatus(generation int64) routing.Status {
 			ParentRef:  gatewayv1.ParentReference{Name: "gw"},
 			Conditions: []metav1.Condition{{Type: "Accepted", Status: metav1.ConditionTrue, Reason: "Accepted", ObservedGeneration: generation}},
 		}}},
-		Live: []routing.Requirement{{Scope: scope.SharedPool(), Resources: []resource.Name{scopeName}}},
+		Requirements: []routing.Requirement{{Scope: scope.SharedPool(), Resources: []resource.Name{scopeName}}},
 	}
 }
 
@@ -120,7 +120,7 @@ func gatewayStatus(sections ...string) routing.Status {
 	v := &gatewayv1.GatewayStatus{}
 	for i, section := range sections {
 		v.Listeners = append(v.Listeners, gatewayv1.ListenerStatus{Name: gatewayv1.SectionName(section)})
-		s.Live = append(s.Live, routing.Requirement{Scope: scope.SharedPool(), Section: section, Port: uint32(80 + i)})
+		s.Requirements = append(s.Requirements, routing.Requirement{Scope: scope.SharedPool(), Section: section, Port: uint32(80 + i)})
 	}
 	s.Value = v
 	return s
@@ -181,7 +181,7 @@ func TestUnchangedStatusIsWrittenOnce(t *testing.T) {
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue || c.ObservedGeneration != 1 || c.LastTransitionTime.IsZero() {
 			t.Fatalf("got %+v", c)
 		}
-		en.Pulse()
+		en.ProxiesChanged()
 		en.Update([]routing.Status{routeStatus(1)})
 		time.Sleep(time.Hour)
 		nextBatch()
@@ -200,7 +200,7 @@ func TestFastRolloutNeedsOneWrite(t *testing.T) {
 			t.Fatalf("%d writes before proxies could answer, settled: %t", len(e.written), en.Settled())
 		}
 		e.set(live)
-		en.Pulse()
+		en.ProxiesChanged()
 		nextBatch()
 		if c := routeCondition(t, e.last(t)); len(e.written) != 1 || c.Status != metav1.ConditionTrue || !en.Settled() {
 			t.Fatalf("%d writes, the last %+v, settled: %t", len(e.written), c, en.Settled())
@@ -240,7 +240,7 @@ func TestUpdateDuringEvaluationGetsFullRolloutWait(t *testing.T) {
 			t.Errorf("%d writes, want one of generation 1", n)
 		}
 		m.set(live)
-		en.Pulse()
+		en.ProxiesChanged()
 		nextBatch()
 		if c := routeCondition(t, m.last(t)); m.writes() != 2 || c.Status != metav1.ConditionTrue || c.ObservedGeneration != 2 {
 			t.Errorf("%d writes, the last %+v", m.writes(), c)
@@ -262,7 +262,7 @@ func TestSlowProxiesAreReportedAfterRolloutWait(t *testing.T) {
 		}
 		first := c.LastTransitionTime
 		e.set(live)
-		en.Pulse()
+		en.ProxiesChanged()
 		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue || !c.LastTransitionTime.After(first.Add(-time.Second)) {
 			t.Fatalf("got %+v", c)
@@ -286,15 +286,15 @@ func TestRejectionIsReportedImmediatelyAndCleared(t *testing.T) {
 	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		en.Update([]routing.Status{routeStatus(1)})
 		nextBatch()
-		e.set(fleet.Verdict{Total: 1, Refused: []fleet.Refused{{Proxy: "p1", Refusal: resource.Refusal{Name: scopeName, Detail: "bad regex"}}}})
-		en.Refused([]resource.Name{scopeName})
+		e.set(fleet.Verdict{Total: 1, Refused: []fleet.ProxyRejection{{Proxy: "p1", Rejection: resource.Rejection{Name: scopeName, Detail: "bad regex"}}}})
+		en.RejectionsChanged([]resource.Name{scopeName})
 		nextBatch()
 		c := routeCondition(t, e.last(t))
 		if c.Status != metav1.ConditionFalse || c.Reason != status.ReasonRefused || !strings.Contains(c.Message, "p1 rejected ScopedRouteConfiguration default/gw/80|*: bad regex") {
 			t.Fatalf("got %+v", c)
 		}
 		e.set(live)
-		en.Pulse()
+		en.ProxiesChanged()
 		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue {
 			t.Fatalf("got %+v", c)
@@ -305,12 +305,12 @@ func TestRejectionIsReportedImmediatelyAndCleared(t *testing.T) {
 func TestQuarantinedObjectReportsEnvoyError(t *testing.T) {
 	runEngine(t, func(t *testing.T, e *fakeEnv, en *status.Engine) {
 		en.Update([]routing.Status{routeStatus(1)})
-		en.Hold(map[object.Key]string{routeKey: "bad regex"})
+		en.SetQuarantined(map[object.Key]string{routeKey: "bad regex"})
 		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, "bad regex") {
 			t.Fatalf("got %+v", c)
 		}
-		en.Hold(nil)
+		en.SetQuarantined(nil)
 		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue {
 			t.Fatalf("got %+v", c)
@@ -324,8 +324,8 @@ func TestRouteStaysProgrammedWhileProxiesAreDisconnected(t *testing.T) {
 		en.Update([]routing.Status{routeStatus(1)})
 		nextBatch()
 		e.set(fleet.Verdict{})
-		en.Hold(map[object.Key]string{})
-		en.Refused([]resource.Name{scopeName})
+		en.SetQuarantined(map[object.Key]string{})
+		en.RejectionsChanged([]resource.Name{scopeName})
 		time.Sleep(time.Minute)
 		nextBatch()
 		if c := routeCondition(t, e.last(t)); c.Status != metav1.ConditionTrue {
@@ -341,7 +341,7 @@ func TestRouteStaysProgrammedWhileProxiesAreDisconnected(t *testing.T) {
 }
 
 func refused(detail string) fleet.Verdict {
-	return fleet.Verdict{Total: 1, Refused: []fleet.Refused{{Proxy: "p1", Refusal: resource.Refusal{Detail: detail}}}}
+	return fleet.Verdict{Total: 1, Refused: []fleet.ProxyRejection{{Proxy: "p1", Rejection: resource.Rejection{Detail: detail}}}}
 }
 
 func TestGatewayIsProgrammedWhenAllListenersAre(t *testing.T) {

@@ -51,7 +51,7 @@ func (a *api) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict { retu
 
 func (a *api) Position(scope.Scope) uint64 { return 0 }
 
-func (a *api) Roll(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
+func (a *api) Members(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
 
 // begin records a call, simulates its latency and returns its error.
 func (a *api) begin(ctx context.Context, k object.Key) error {
@@ -119,7 +119,7 @@ func (a *api) event(k object.Key) {
 	a.mu.Lock()
 	now, there := a.shown[k]
 	a.mu.Unlock()
-	a.engine.Seen(k, uidOf(k), there, func(d status.Document) bool { return there && equal(now, d) })
+	a.engine.ObserveStored(k, uidOf(k), there, func(d status.Document) bool { return there && equal(now, d) })
 }
 
 // removeExternally deletes the stored status, as another controller might.
@@ -341,9 +341,9 @@ func TestRecreatedObjectGetsNewStatus(t *testing.T) {
 func TestOrphanedStatusIsRemovedAfterFirstUpdate(t *testing.T) {
 	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		for _, k := range []object.Key{routeNamed(0), routeNamed(1)} {
-			en.Seen(k, uidOf(k), true, func(status.Document) bool { return false })
+			en.ObserveStored(k, uidOf(k), true, func(status.Document) bool { return false })
 		}
-		en.Seen(routeNamed(2), "another's", false, func(status.Document) bool { return false })
+		en.ObserveStored(routeNamed(2), "another's", false, func(status.Document) bool { return false })
 		advance(time.Minute)
 		synctest.Wait()
 		if len(a.removed) > 0 {
@@ -360,9 +360,9 @@ func TestOrphanedStatusIsRemovedAfterFirstUpdate(t *testing.T) {
 func TestNonLeaderComputesButDoesNotWrite(t *testing.T) {
 	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		a.lead = false
-		en.Lead(false)
+		en.SetLeader(false)
 		stray := routeNamed(9)
-		en.Seen(stray, uidOf(stray), true, func(status.Document) bool { return false })
+		en.ObserveStored(stray, uidOf(stray), true, func(status.Document) bool { return false })
 		en.Update([]routing.Status{routeWithMessage(routeNamed(0), 1, "one"), routeWithMessage(routeNamed(1), 1, "two")})
 		en.Update([]routing.Status{{Key: routeNamed(1)}})
 		advance(time.Minute)
@@ -371,18 +371,18 @@ func TestNonLeaderComputesButDoesNotWrite(t *testing.T) {
 			t.Errorf("Documents = %v", got)
 		}
 		a.set(func() { a.lead = true })
-		en.Lead(true)
+		en.SetLeader(true)
 		nextBatch()
 		if a.count(routeNamed(0)) != 1 || len(a.removed) != 1 {
 			t.Errorf("written %v, removed %v", a.writes, a.removed)
 		}
 		// Another leader changes a status. On regaining leadership, the engine checks every object.
-		en.Lead(false)
+		en.SetLeader(false)
 		synctest.Wait()
 		a.set(func() { a.lead = false; delete(a.shown, routeNamed(0)) })
 		advance(time.Minute)
 		a.set(func() { a.lead = true })
-		en.Lead(true)
+		en.SetLeader(true)
 		nextBatch()
 		if _, there := a.shown[routeNamed(0)]; !there {
 			t.Error("the status that another leader removed was not restored")
@@ -417,7 +417,7 @@ func TestRandomEventsConvergeOnLatestStatus(t *testing.T) {
 					case 1:
 						a.removeExternally(k)
 					case 2:
-						en.Pulse()
+						en.ProxiesChanged()
 					case 3:
 						en.Rewrite()
 					case 4:
@@ -470,12 +470,12 @@ func TestStatusThatReturnsDuringRemovalIsWrittenAgain(t *testing.T) {
 func TestFollowerForgetsOrphanThatLeaderRemoved(t *testing.T) {
 	runWithAPI(t, func(t *testing.T, a *api, en *status.Engine) {
 		k := routeNamed(0)
-		en.Lead(false)
+		en.SetLeader(false)
 		en.Update(nil)
-		en.Seen(k, uidOf(k), true, func(status.Document) bool { return false })
+		en.ObserveStored(k, uidOf(k), true, func(status.Document) bool { return false })
 		nextBatch()
 		a.removeExternally(k)
-		en.Lead(true)
+		en.SetLeader(true)
 		advance(time.Minute)
 		if len(a.removed) != 0 || !en.Settled() {
 			t.Errorf("removed %v, settled %t", a.removed, en.Settled())

@@ -26,7 +26,7 @@ func TestReleaseConfigTracksOnlyReleaseNamespace(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	k := object.Key{Kind: object.MeshConfig, Namespace: "aether-system", Name: "default"}
-	r.Observe([]object.Change{{Key: k, Object: want, Refused: "spec: no"}})
+	r.Observe([]object.Change{{Key: k, Object: want, Rejection: "spec: no"}})
 	if got := r.Get(); got != want {
 		t.Errorf("after an invalid update got %v, want the last known good version", got)
 	}

@@ -117,7 +117,7 @@ func (j validator) respond(r *request) (*admissionv1.AdmissionResponse, error) {
 		}
 		return &admissionv1.AdmissionResponse{Result: denial(r.Name, violations)}, nil
 	}
-	c, violations, err := meshconfig.Judge(r.Object)
+	c, violations, err := meshconfig.ValidateObject(r.Object)
 	switch {
 	case err != nil:
 		return nil, err

@@ -47,7 +47,7 @@ func domain(t testing.TB) svid.TrustDomain {
 
 func controller(t testing.TB) svid.ID {
 	t.Helper()
-	id, err := svid.Controller(domain(t), release)
+	id, err := svid.ControllerID(domain(t), release)
 	if err != nil {
 		t.Fatal(err)
 	}

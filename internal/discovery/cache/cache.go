@@ -26,7 +26,7 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 )
 
-// Config configures a [World]. Zero fields take their defaults.
+// Config configures a [Cache]. Zero fields take their defaults.
 type Config struct {
 	AckDeadline     time.Duration    // time a proxy has to ACK or NACK before it counts as lagging; default 30s
 	Retention       time.Duration    // how long a disconnected proxy stays listed; default 10m
@@ -47,9 +47,9 @@ const (
 	DefaultMaxDelay = 200 * time.Millisecond
 )
 
-// World holds the resources and subscribed proxies of every scope. It is safe for concurrent use, but
+// Cache holds the resources and subscribed proxies of every scope. It is safe for concurrent use, but
 // only one goroutine may publish at a time.
-type World struct {
+type Cache struct {
 	cfg Config
 
 	// rearm wakes Run when a deadline is added that precedes its current timer. Sends never block.
@@ -68,7 +68,7 @@ type World struct {
 }
 
 // New returns an empty cache. It starts no goroutines.
-func New(cfg Config) *World {
+func New(cfg Config) *Cache {
 	if cfg.AckDeadline == 0 {
 		cfg.AckDeadline = 30 * time.Second
 	}
@@ -99,7 +99,7 @@ func New(cfg Config) *World {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &World{
+	return &Cache{
 		cfg:       cfg,
 		rearm:     make(chan struct{}, 1),
 		advanced:  make(chan struct{}),
@@ -114,7 +114,7 @@ func New(cfg Config) *World {
 // even with an empty delta. The zero scope is ignored.
 //
 // Subscribers are notified immediately, or within MaxDelay if earlier changes exceeded Rate.
-func (c *World) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark) {
+func (c *Cache) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.seq++
@@ -133,7 +133,7 @@ func (c *World) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Wat
 
 // SetSynced records that the source's initial state has been fully published. It also creates the
 // shared pool's scope, which may be empty.
-func (c *World) SetSynced() {
+func (c *Cache) SetSynced() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.synced {
@@ -144,7 +144,7 @@ func (c *World) SetSynced() {
 }
 
 // Synced reports whether SetSynced was called.
-func (c *World) Synced() bool {
+func (c *Cache) Synced() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.synced
@@ -165,7 +165,7 @@ type scopeState struct {
 
 // ensureScope returns the scope's state, creating it if necessary. The scope of a deleted Gateway is
 // never removed, so that it is served as empty and not treated as unknown.
-func (c *World) ensureScope(s scope.Scope) *scopeState {
+func (c *Cache) ensureScope(s scope.Scope) *scopeState {
 	a := c.scopes[s]
 	if a == nil {
 		a = &scopeState{
@@ -177,7 +177,7 @@ func (c *World) ensureScope(s scope.Scope) *scopeState {
 	return a
 }
 
-func (c *World) notifyAdvanced() {
+func (c *Cache) notifyAdvanced() {
 	close(c.advanced)
 	c.advanced = make(chan struct{})
 }
@@ -192,7 +192,7 @@ func (c *World) notifyAdvanced() {
 // The optional superseded callback runs once if a newer stream takes over. It lets the caller stop a
 // stream that is blocked in a send and so cannot see ErrSuperseded. It must not block or call the
 // cache.
-func (c *World) Subscribe(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (*Subscription, error) {
+func (c *Cache) Subscribe(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (*Subscription, error) {
 	if s.IsZero() {
 		return nil, fmt.Errorf("subscribe: %w", scope.ErrInvalid)
 	}
@@ -209,7 +209,7 @@ func (c *World) Subscribe(ctx context.Context, s scope.Scope, p fleet.Peer, have
 	}
 }
 
-func (c *World) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (*Subscription, <-chan struct{}, error) {
+func (c *Cache) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (*Subscription, <-chan struct{}, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	a := c.scopes[s]
@@ -227,7 +227,7 @@ func (c *World) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.Have, su
 // Observe returns a channel that is signaled when the state of any proxy changes, and a function that
 // stops the notifications. Signals are coalesced. The channel starts out signaled, so that the
 // receiver also sees the initial state. Publish itself does not signal.
-func (c *World) Observe() (events <-chan struct{}, stop func()) {
+func (c *Cache) Observe() (events <-chan struct{}, stop func()) {
 	ch := make(chan struct{}, 1)
 	ch <- struct{}{}
 	c.mu.Lock()
@@ -240,7 +240,7 @@ func (c *World) Observe() (events <-chan struct{}, stop func()) {
 	}
 }
 
-func (c *World) notifyObservers() {
+func (c *Cache) notifyObservers() {
 	for ch := range c.observers {
 		select {
 		case ch <- struct{}{}:
@@ -250,7 +250,7 @@ func (c *World) notifyObservers() {
 }
 
 // Scopes lists all scopes, sorted by their string form.
-func (c *World) Scopes() []scope.Scope {
+func (c *Cache) Scopes() []scope.Scope {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	out := make([]scope.Scope, 0, len(c.scopes))
@@ -262,7 +262,7 @@ func (c *World) Scopes() []scope.Scope {
 }
 
 // Resources lists the scope's resources, sorted by name.
-func (c *World) Resources(s scope.Scope) []*resource.Resource {
+func (c *Cache) Resources(s scope.Scope) []*resource.Resource {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	a := c.scopes[s]
@@ -273,7 +273,7 @@ func (c *World) Resources(s scope.Scope) []*resource.Resource {
 }
 
 // Version returns the scope's current version, or "" if the scope does not exist.
-func (c *World) Version(s scope.Scope) string {
+func (c *Cache) Version(s scope.Scope) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if a := c.scopes[s]; a != nil {

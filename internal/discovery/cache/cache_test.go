@@ -48,14 +48,14 @@ func remove(rs ...*resource.Resource) map[scope.Scope]resource.Delta {
 	return map[scope.Scope]resource.Delta{pool: d}
 }
 
-func synced(cfg cache.Config, deltas map[scope.Scope]resource.Delta) *cache.World {
+func synced(cfg cache.Config, deltas map[scope.Scope]resource.Delta) *cache.Cache {
 	w := cache.New(cfg)
 	w.Publish(deltas, resource.Watermark{})
 	w.SetSynced()
 	return w
 }
 
-func subscribe(t testing.TB, w *cache.World, id string, have snapshot.Have) *cache.Subscription {
+func subscribe(t testing.TB, w *cache.Cache, id string, have snapshot.ClientState) *cache.Subscription {
 	t.Helper()
 	s, err := w.Subscribe(t.Context(), pool, fleet.Peer{ID: id}, have, nil)
 	if err != nil {
@@ -86,13 +86,13 @@ func idle(t testing.TB, s *cache.Subscription) <-chan struct{} {
 
 func ack(t testing.TB, s *cache.Subscription, snap snapshot.Snapshot, o resource.Outcome) {
 	t.Helper()
-	if err := s.Answer(snapshot.Answer{Nonce: snap.Nonce, Version: snap.Version, Outcome: o}); err != nil {
+	if err := s.Answer(snapshot.Response{Nonce: snap.Nonce, Version: snap.Version, Outcome: o}); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func refused(r *resource.Resource) resource.Outcome {
-	return resource.Outcome{Refused: []resource.Refusal{{Name: r.Name, Detail: "no"}}}
+	return resource.Outcome{Refused: []resource.Rejection{{Name: r.Name, Detail: "no"}}}
 }
 
 func names(rs ...*resource.Resource) []resource.Name {
@@ -106,7 +106,7 @@ func names(rs ...*resource.Resource) []resource.Name {
 func TestSnapshotsContainCoalescedDeltas(t *testing.T) {
 	a, b, b2, c := res(t, "a", "1"), res(t, "b", "1"), res(t, "b", "2"), res(t, "c", "1")
 	w := synced(cache.Config{}, change(a, b))
-	s := subscribe(t, w, "p", snapshot.Have{})
+	s := subscribe(t, w, "p", snapshot.ClientState{})
 	defer s.Close()
 
 	first := next(t, s)
@@ -144,13 +144,13 @@ func TestSnapshotsContainCoalescedDeltas(t *testing.T) {
 func TestResume(t *testing.T) {
 	a, a2, b := res(t, "a", "1"), res(t, "a", "2"), res(t, "b", "1")
 	w := synced(cache.Config{}, change(a, b))
-	s := subscribe(t, w, "p", snapshot.Have{})
+	s := subscribe(t, w, "p", snapshot.ClientState{})
 	v1 := next(t, s)
 	ack(t, s, v1, resource.Outcome{})
 	s.Close()
 
 	t.Run("the current version gets an empty snapshot", func(t *testing.T) {
-		s := subscribe(t, w, "p", snapshot.Have{Version: v1.Version})
+		s := subscribe(t, w, "p", snapshot.ClientState{Version: v1.Version})
 		defer s.Close()
 		if got := next(t, s); got.Full || len(got.Changed)+len(got.Removed) != 0 || got.Version != v1.Version {
 			t.Errorf("got %+v", got)
@@ -158,16 +158,16 @@ func TestResume(t *testing.T) {
 	})
 	w.Publish(change(a2), resource.Watermark{})
 	t.Run("a previously sent version gets a delta", func(t *testing.T) {
-		s := subscribe(t, w, "p", snapshot.Have{Version: v1.Version})
+		s := subscribe(t, w, "p", snapshot.ClientState{Version: v1.Version})
 		defer s.Close()
 		if got := next(t, s); got.Full || !cmp.Equal(got.Changed, []*resource.Resource{a2}) {
 			t.Errorf("got %+v", got)
 		}
 	})
 	t.Run("an unknown version gets a delta from the inventory", func(t *testing.T) {
-		s := subscribe(t, w, "p", snapshot.Have{Version: "unknown version"})
+		s := subscribe(t, w, "p", snapshot.ClientState{Version: "unknown version"})
 		defer s.Close()
-		if err := s.Inventory(nil); !errors.Is(err, snapshot.ErrAnswer) {
+		if err := s.Inventory(nil); !errors.Is(err, snapshot.ErrUnexpectedResponse) {
 			t.Errorf("unsolicited inventory: %v, want ErrAnswer", err)
 		}
 		if _, _, err := s.Next(); !errors.Is(err, snapshot.ErrUnknownVersion) {
@@ -185,7 +185,7 @@ func TestResume(t *testing.T) {
 		if diff := cmp.Diff(want, got.Update); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
-		if err := s.Inventory(nil); !errors.Is(err, snapshot.ErrAnswer) {
+		if err := s.Inventory(nil); !errors.Is(err, snapshot.ErrUnexpectedResponse) {
 			t.Errorf("a second inventory: %v", err)
 		}
 	})
@@ -200,17 +200,17 @@ func TestSubscribePreconditions(t *testing.T) {
 		return resource.Watermark{Positions: map[string]uint64{"routes": n}}
 	}
 	tests := map[string]struct {
-		prepare func(*cache.World)
+		prepare func(*cache.Cache)
 		scope   scope.Scope
 		want    error
 	}{
-		"no scope":                             {func(w *cache.World) { w.SetSynced() }, scope.Scope{}, scope.ErrInvalid},
-		"source not synced":                    {func(w *cache.World) { w.Publish(change(), mark(9)) }, pool, snapshot.ErrNotSynced},
-		"a source behind the subscriber":       {func(w *cache.World) { w.Publish(change(), mark(4)); w.SetSynced() }, pool, snapshot.ErrBehind},
-		"unknown Gateway":                      {func(w *cache.World) { w.Publish(change(), mark(9)); w.SetSynced() }, gw, snapshot.ErrNotSynced},
-		"empty shared pool":                    {func(w *cache.World) { w.Publish(nil, mark(9)); w.SetSynced() }, pool, nil},
-		"source at the subscriber's watermark": {func(w *cache.World) { w.Publish(nil, mark(5)); w.SetSynced() }, pool, nil},
-		"Gateway without resources":            {func(w *cache.World) { w.Publish(map[scope.Scope]resource.Delta{gw: {}}, mark(5)); w.SetSynced() }, gw, nil},
+		"no scope":                             {func(w *cache.Cache) { w.SetSynced() }, scope.Scope{}, scope.ErrInvalid},
+		"source not synced":                    {func(w *cache.Cache) { w.Publish(change(), mark(9)) }, pool, snapshot.ErrNotSynced},
+		"a source behind the subscriber":       {func(w *cache.Cache) { w.Publish(change(), mark(4)); w.SetSynced() }, pool, snapshot.ErrBehind},
+		"unknown Gateway":                      {func(w *cache.Cache) { w.Publish(change(), mark(9)); w.SetSynced() }, gw, snapshot.ErrNotSynced},
+		"empty shared pool":                    {func(w *cache.Cache) { w.Publish(nil, mark(9)); w.SetSynced() }, pool, nil},
+		"source at the subscriber's watermark": {func(w *cache.Cache) { w.Publish(nil, mark(5)); w.SetSynced() }, pool, nil},
+		"Gateway without resources":            {func(w *cache.Cache) { w.Publish(map[scope.Scope]resource.Delta{gw: {}}, mark(5)); w.SetSynced() }, gw, nil},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -218,7 +218,7 @@ func TestSubscribePreconditions(t *testing.T) {
 			tt.prepare(w)
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
-			s, err := w.Subscribe(ctx, tt.scope, fleet.Peer{ID: "p"}, snapshot.Have{Mark: mark(5)}, nil)
+			s, err := w.Subscribe(ctx, tt.scope, fleet.Peer{ID: "p"}, snapshot.ClientState{Mark: mark(5)}, nil)
 			if !errors.Is(err, tt.want) {
 				t.Fatalf("error %v, want %v", err, tt.want)
 			}
@@ -232,7 +232,7 @@ func TestSubscribePreconditions(t *testing.T) {
 			w := cache.New(cache.Config{})
 			done := make(chan error)
 			go func() {
-				s, err := w.Subscribe(t.Context(), pool, fleet.Peer{ID: "p"}, snapshot.Have{Mark: mark(5)}, nil)
+				s, err := w.Subscribe(t.Context(), pool, fleet.Peer{ID: "p"}, snapshot.ClientState{Mark: mark(5)}, nil)
 				if err == nil {
 					s.Close()
 				}
@@ -257,7 +257,7 @@ func TestSubscribePreconditions(t *testing.T) {
 func TestAcksAndNacks(t *testing.T) {
 	a, b, a2 := res(t, "a", "1"), res(t, "b", "1"), res(t, "a", "2")
 	w := synced(cache.Config{}, change(a, b))
-	s, other := subscribe(t, w, "p", snapshot.Have{}), subscribe(t, w, "q", snapshot.Have{})
+	s, other := subscribe(t, w, "p", snapshot.ClientState{}), subscribe(t, w, "q", snapshot.ClientState{})
 	defer s.Close()
 	defer other.Close()
 	live := func(want int, rs ...*resource.Resource) {
@@ -268,12 +268,12 @@ func TestAcksAndNacks(t *testing.T) {
 	}
 
 	first := next(t, s)
-	for name, bad := range map[string]snapshot.Answer{
+	for name, bad := range map[string]snapshot.Response{
 		"no nonce":        {Version: first.Version},
 		"unsent nonce":    {Nonce: first.Nonce + 1, Version: first.Version},
 		"another version": {Nonce: first.Nonce, Version: "x"},
 	} {
-		if err := s.Answer(bad); !errors.Is(err, snapshot.ErrAnswer) {
+		if err := s.Answer(bad); !errors.Is(err, snapshot.ErrUnexpectedResponse) {
 			t.Errorf("%s: error %v", name, err)
 		}
 	}
@@ -327,7 +327,7 @@ func TestAcksAndNacks(t *testing.T) {
 func TestPorts(t *testing.T) {
 	a := res(t, "a", "1")
 	w := synced(cache.Config{}, change(a))
-	s := subscribe(t, w, "p", snapshot.Have{})
+	s := subscribe(t, w, "p", snapshot.ClientState{})
 	defer s.Close()
 	ack(t, s, next(t, s), resource.Outcome{})
 	if v := w.Verdict(pool, names(a), 443); v.IsLive() || len(v.Unbound) != 1 {
@@ -351,18 +351,18 @@ func TestPorts(t *testing.T) {
 func TestNewStreamSupersedesOldStream(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	w := synced(cache.Config{}, change(a))
-	old := subscribe(t, w, "p", snapshot.Have{})
+	old := subscribe(t, w, "p", snapshot.ClientState{})
 	first := next(t, old)
 	ack(t, old, first, resource.Outcome{})
 	wait := idle(t, old)
 
-	young := subscribe(t, w, "p", snapshot.Have{Version: first.Version})
+	young := subscribe(t, w, "p", snapshot.ClientState{Version: first.Version})
 	defer young.Close()
 	<-wait
 	if _, _, err := old.Next(); !errors.Is(err, snapshot.ErrSuperseded) {
 		t.Errorf("the old stream's Next: %v", err)
 	}
-	if err := old.Answer(snapshot.Answer{Nonce: 1, Version: first.Version}); !errors.Is(err, snapshot.ErrSuperseded) {
+	if err := old.Answer(snapshot.Response{Nonce: 1, Version: first.Version}); !errors.Is(err, snapshot.ErrSuperseded) {
 		t.Errorf("the old stream's Answer: %v", err)
 	}
 	old.Report([]uint32{1}, fleet.Status{})
@@ -374,13 +374,13 @@ func TestNewStreamSupersedesOldStream(t *testing.T) {
 	if got := next(t, young); !cmp.Equal(got.Changed, []*resource.Resource{b}) {
 		t.Errorf("the new stream got %+v, want the difference", got)
 	}
-	oldest := subscribe(t, w, "p", snapshot.Have{Version: first.Version})
+	oldest := subscribe(t, w, "p", snapshot.ClientState{Version: first.Version})
 	defer oldest.Close()
 	ack(t, oldest, next(t, oldest), resource.Outcome{})
 	if v := w.Verdict(pool, names(b), 0); !v.IsLive() {
 		t.Errorf("answered: %+v, want it live", v)
 	}
-	back := subscribe(t, w, "p", snapshot.Have{Version: first.Version})
+	back := subscribe(t, w, "p", snapshot.ClientState{Version: first.Version})
 	defer back.Close()
 	if v := w.Verdict(pool, names(b), 0); v.Total != 1 || v.Live != 0 {
 		t.Errorf("after takeover by a stream with an older version: %+v", v)
@@ -394,14 +394,14 @@ func TestNewStreamSupersedesOldStream(t *testing.T) {
 func TestReconnectedProxyIsNotCountedUntilItResponds(t *testing.T) {
 	a := res(t, "a", "1")
 	w := synced(cache.Config{}, change(a))
-	s := subscribe(t, w, "p", snapshot.Have{})
+	s := subscribe(t, w, "p", snapshot.ClientState{})
 	first := next(t, s)
 	ack(t, s, first, refused(a))
 	s.Close()
 	if v := w.Verdict(pool, names(a), 0); v.Total != 0 || len(v.Laggards) != 1 || v.Laggards[0].Reason != fleet.LagNotConnected {
 		t.Errorf("after disconnecting: %+v", v)
 	}
-	s = subscribe(t, w, "p", snapshot.Have{Version: first.Version, Refused: []resource.Refusal{{Name: a.Name, Hash: a.Hash}}})
+	s = subscribe(t, w, "p", snapshot.ClientState{Version: first.Version, Refused: []resource.Rejection{{Name: a.Name, Hash: a.Hash}}})
 	defer s.Close()
 	if v := w.Verdict(pool, names(a), 0); v.Total != 0 || len(v.Laggards) != 1 || v.Laggards[0].Reason != fleet.LagNoAck {
 		t.Errorf("after reconnecting: %+v", v)
@@ -432,8 +432,8 @@ func TestLaggards(t *testing.T) {
 				}
 			}
 		}
-		slow, warm := subscribe(t, w, "slow", snapshot.Have{}), subscribe(t, w, "warm", snapshot.Have{})
-		mute := subscribe(t, w, "mute", snapshot.Have{Version: "unknown"})
+		slow, warm := subscribe(t, w, "slow", snapshot.ClientState{}), subscribe(t, w, "warm", snapshot.ClientState{})
+		mute := subscribe(t, w, "mute", snapshot.ClientState{Version: "unknown"})
 		s1, s2 := next(t, slow), next(t, warm)
 		if _, _, err := mute.Next(); !errors.Is(err, snapshot.ErrUnknownVersion) {
 			t.Fatal(err)
@@ -483,7 +483,7 @@ func TestDisconnectedProxiesAndTombstonesAreBounded(t *testing.T) {
 	now := t0
 	w := synced(cache.Config{MaxDisconnected: 3, Tombstones: 5, Versions: 2, Now: func() time.Time { now = now.Add(1); return now }}, change())
 	for i := range 10 {
-		subscribe(t, w, fmt.Sprintf("p%d", i), snapshot.Have{}).Close()
+		subscribe(t, w, fmt.Sprintf("p%d", i), snapshot.ClientState{}).Close()
 	}
 	var ids []string
 	for _, p := range w.Proxies() {
@@ -493,7 +493,7 @@ func TestDisconnectedProxiesAndTombstonesAreBounded(t *testing.T) {
 		t.Errorf("remembered %v, want %v", ids, want)
 	}
 	// A subscriber that needs discarded tombstones is asked for its inventory.
-	s := subscribe(t, w, "p", snapshot.Have{})
+	s := subscribe(t, w, "p", snapshot.ClientState{})
 	defer s.Close()
 	ack(t, s, next(t, s), resource.Outcome{})
 	for i := range 100 {
@@ -512,9 +512,9 @@ func TestProgressCountsConnectedProxies(t *testing.T) {
 	now := t0
 	answered := time.Time{} // time of the connected proxy's last response
 	w := synced(cache.Config{Now: func() time.Time { return now }}, change(a))
-	s := subscribe(t, w, "p", snapshot.Have{})
+	s := subscribe(t, w, "p", snapshot.ClientState{})
 	defer s.Close()
-	subscribe(t, w, "gone", snapshot.Have{}).Close()
+	subscribe(t, w, "gone", snapshot.ClientState{}).Close()
 	answer := func(snap snapshot.Snapshot, o resource.Outcome) {
 		t.Helper()
 		now = now.Add(time.Second)
@@ -522,38 +522,38 @@ func TestProgressCountsConnectedProxies(t *testing.T) {
 		ack(t, s, snap, o)
 		now = now.Add(time.Second)
 	}
-	standing := func(position uint64, want fleet.Standing, of ...*resource.Resource) {
+	standing := func(position uint64, want fleet.Progress, of ...*resource.Resource) {
 		t.Helper()
 		want.At = answered
-		if diff := cmp.Diff(want, w.Standing(pool, position, names(of...))); diff != "" {
+		if diff := cmp.Diff(want, w.Progress(pool, position, names(of...))); diff != "" {
 			t.Errorf("progress for %v at position %d (-want +got):\n%s", names(of...), position, diff)
 		}
 	}
 	one := w.Position(pool)
-	standing(one, fleet.Standing{Connected: 1}, a)
+	standing(one, fleet.Progress{Connected: 1}, a)
 	first := next(t, s)
 	answer(first, resource.Outcome{Pending: names(a)})
-	standing(one, fleet.Standing{Connected: 1, Differed: 1}, a)
+	standing(one, fleet.Progress{Connected: 1, Differed: 1}, a)
 	answer(first, resource.Outcome{})
-	standing(one, fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a)
+	standing(one, fleet.Progress{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a)
 	w.Publish(change(a), resource.Watermark{})
 	if got := w.Position(pool); got != one {
 		t.Errorf("publishing an unchanged resource moved the position from %d to %d", one, got)
 	}
 	w.Publish(change(b), resource.Watermark{})
 	two := w.Position(pool)
-	standing(two, fleet.Standing{Connected: 1, Differed: 1}, b)
-	standing(one, fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a)
-	standing(one, fleet.Standing{Connected: 1, Reached: 1, Differed: 1}, a, b)
-	answer(next(t, s), resource.Outcome{Refused: []resource.Refusal{{Name: b.Name}}})
-	standing(two, fleet.Standing{Connected: 1, Reached: 1, Refused: names(b), Differed: 1}, a, b)
-	standing(two, fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a)
+	standing(two, fleet.Progress{Connected: 1, Differed: 1}, b)
+	standing(one, fleet.Progress{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a)
+	standing(one, fleet.Progress{Connected: 1, Reached: 1, Differed: 1}, a, b)
+	answer(next(t, s), resource.Outcome{Refused: []resource.Rejection{{Name: b.Name}}})
+	standing(two, fleet.Progress{Connected: 1, Reached: 1, Refused: names(b), Differed: 1}, a, b)
+	standing(two, fleet.Progress{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a)
 	w.Publish(remove(b), resource.Watermark{})
-	standing(two, fleet.Standing{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a, b)
+	standing(two, fleet.Progress{Connected: 1, Reached: 1, Running: 1, Differed: 1}, a, b)
 	if got := w.Position(scope.Scope{}); got != 0 {
 		t.Errorf("position of the zero scope is %d, want 0", got)
 	}
-	if got := w.Standing(scope.Scope{}, 0, nil); got.Connected != 0 {
+	if got := w.Progress(scope.Scope{}, 0, nil); got.Connected != 0 {
 		t.Errorf("progress of the zero scope is %+v, want no proxies", got)
 	}
 }
@@ -561,14 +561,14 @@ func TestProgressCountsConnectedProxies(t *testing.T) {
 func TestProgressReportsSizeOfFirstDelta(t *testing.T) {
 	a, b := res(t, "a", "1"), res(t, "b", "1")
 	w := synced(cache.Config{}, change(a))
-	old := subscribe(t, w, "p", snapshot.Have{})
+	old := subscribe(t, w, "p", snapshot.ClientState{})
 	version := next(t, old).Version
 	old.Close()
 	for want, r := range []*resource.Resource{a, b} {
 		w.Publish(change(r), resource.Watermark{})
-		s := subscribe(t, w, "p", snapshot.Have{Version: version})
+		s := subscribe(t, w, "p", snapshot.ClientState{Version: version})
 		next(t, s)
-		if got := w.Standing(pool, 0, nil).Differed; got != want {
+		if got := w.Progress(pool, 0, nil).Differed; got != want {
 			t.Errorf("first snapshot changed %d resources, want %d", got, want)
 		}
 		s.Close()

@@ -7,7 +7,7 @@ import (
 
 // Run marks proxies as lagging when they miss the ACK deadline, and removes disconnected proxies after
 // the retention period. It returns nil when ctx is done. The other methods work without Run.
-func (c *World) Run(ctx context.Context) error {
+func (c *Cache) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -26,7 +26,7 @@ func (c *World) Run(ctx context.Context) error {
 }
 
 // expire handles the deadlines that have passed and returns the time until the next one, if any.
-func (c *World) expire() (next time.Duration, ok bool) {
+func (c *Cache) expire() (next time.Duration, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.cfg.Now()
@@ -64,7 +64,7 @@ func (p *proxy) deadlines(cfg Config) []time.Time {
 }
 
 // arm ensures that Run wakes up no later than t.
-func (c *World) arm(t time.Time) {
+func (c *Cache) arm(t time.Time) {
 	if !c.armed.IsZero() && !t.Before(c.armed) {
 		return
 	}
@@ -75,7 +75,7 @@ func (c *World) arm(t time.Time) {
 	}
 }
 
-func (c *World) armPending(p *proxy) {
+func (c *Cache) armPending(p *proxy) {
 	if t := p.oldestPending(); !t.IsZero() {
 		c.arm(t.Add(c.cfg.AckDeadline))
 	}

@@ -6,10 +6,10 @@ import (
 	"aether.io/aether/internal/model/scope"
 )
 
-// Roll lists the scope's connected and recently disconnected proxies, sorted by pod name. Each entry
+// Members lists the scope's connected and recently disconnected proxies, sorted by pod name. Each entry
 // shows the proxy's progress toward position and the current content of the named resources. Lagging
 // proxies are included.
-func (c *World) Roll(s scope.Scope, names []resource.Name, position uint64) []fleet.Member {
+func (c *Cache) Members(s scope.Scope, names []resource.Name, position uint64) []fleet.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	a := c.scopes[s]

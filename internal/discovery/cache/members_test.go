@@ -18,7 +18,7 @@ func TestProxyListShowsProgressOfEveryProxy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layer, layer2, other := res(t, "layer", "1"), res(t, "layer", "2"), res(t, "other", "1")
 		w := synced(cache.Config{}, change(layer))
-		a, b, c := subscribe(t, w, "a", snapshot.Have{}), subscribe(t, w, "b", snapshot.Have{}), subscribe(t, w, "c", snapshot.Have{})
+		a, b, c := subscribe(t, w, "a", snapshot.ClientState{}), subscribe(t, w, "b", snapshot.ClientState{}), subscribe(t, w, "c", snapshot.ClientState{})
 		defer a.Close()
 		defer b.Close()
 		defer c.Close()
@@ -26,7 +26,7 @@ func TestProxyListShowsProgressOfEveryProxy(t *testing.T) {
 		first := w.Position(pool)
 		want := func(when string, position uint64, list ...fleet.Member) {
 			t.Helper()
-			if diff := cmp.Diff(list, w.Roll(pool, names(layer), position)); diff != "" {
+			if diff := cmp.Diff(list, w.Members(pool, names(layer), position)); diff != "" {
 				t.Errorf("%s (-want +got):\n%s", when, diff)
 			}
 		}
@@ -66,7 +66,7 @@ func TestProxyListShowsProgressOfEveryProxy(t *testing.T) {
 			return m
 		}
 		want("a and c disconnected", second, gone("a", second, "", time.Time{}), one("b", second, "", time.Time{}), gone("c", first, fleet.LagNotConnected, left))
-		back := subscribe(t, w, "a", snapshot.Have{})
+		back := subscribe(t, w, "a", snapshot.ClientState{})
 		defer back.Close()
 		want("a reconnected and has not ACKed", second, one("a", 0, fleet.LagNoAck, left), one("b", second, "", time.Time{}), gone("c", first, fleet.LagNotConnected, left))
 	})

@@ -10,7 +10,7 @@ import (
 
 // Position returns the sequence number of the last Publish call that changed the scope, or 0 if the
 // scope does not exist.
-func (c *World) Position(s scope.Scope) uint64 {
+func (c *Cache) Position(s scope.Scope) uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if a := c.scopes[s]; a != nil {
@@ -19,13 +19,13 @@ func (c *World) Position(s scope.Scope) uint64 {
 	return 0
 }
 
-// Standing reports how many of the scope's connected proxies have applied all changes up to position,
+// Progress reports how many of the scope's connected proxies have applied all changes up to position,
 // and how many also run the current content of the named resources. Names that are no longer in the
 // scope are ignored.
-func (c *World) Standing(s scope.Scope, position uint64, names []resource.Name) fleet.Standing {
+func (c *Cache) Progress(s scope.Scope, position uint64, names []resource.Name) fleet.Progress {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var out fleet.Standing
+	var out fleet.Progress
 	a := c.scopes[s]
 	if a == nil {
 		return out

@@ -20,10 +20,10 @@ import (
 // bad returns true.
 type client struct {
 	t    testing.TB
-	w    *cache.World
+	w    *cache.Cache
 	id   string
 	s    *cache.Subscription
-	hold *snapshot.Holding
+	hold *snapshot.Store
 	last *snapshot.Snapshot // not yet acknowledged
 	done *snapshot.Snapshot // last acknowledged on this stream
 
@@ -33,11 +33,11 @@ type client struct {
 
 func bad(r *resource.Resource) bool { return r.Hash[0]%4 == 0 }
 
-func (c *client) refused() []resource.Refusal {
-	var out []resource.Refusal
+func (c *client) refused() []resource.Rejection {
+	var out []resource.Rejection
 	for r := range c.hold.All() {
 		if bad(r) {
-			out = append(out, resource.Refusal{Name: r.Name, Hash: r.Hash, Detail: "bad"})
+			out = append(out, resource.Rejection{Name: r.Name, Hash: r.Hash, Detail: "bad"})
 		}
 	}
 	return out
@@ -46,10 +46,10 @@ func (c *client) refused() []resource.Refusal {
 func (c *client) connect(forget bool) {
 	c.t.Helper()
 	if forget {
-		c.hold = &snapshot.Holding{}
+		c.hold = &snapshot.Store{}
 	}
 	old := c.s
-	c.s = subscribe(c.t, c.w, c.id, snapshot.Have{Version: c.hold.Version(), Refused: c.refused()})
+	c.s = subscribe(c.t, c.w, c.id, snapshot.ClientState{Version: c.hold.Version(), Refused: c.refused()})
 	c.last, c.done, c.listed = nil, nil, false
 	if old != nil {
 		old.Close()
@@ -164,7 +164,7 @@ func TestProxiesConvergeOnCacheContents(t *testing.T) {
 		w := synced(cache.Config{Tombstones: rng.IntN(20), Versions: 1 + rng.IntN(10)}, nil)
 		var clients []*client
 		for i := range 3 {
-			clients = append(clients, &client{t: t, w: w, id: fmt.Sprint("p", i), hold: &snapshot.Holding{}, touched: map[resource.Name]bool{}})
+			clients = append(clients, &client{t: t, w: w, id: fmt.Sprint("p", i), hold: &snapshot.Store{}, touched: map[resource.Name]bool{}})
 		}
 		model := map[resource.Name]*resource.Resource{}
 		for range 400 {
@@ -209,7 +209,7 @@ func TestProxiesConvergeOnCacheContents(t *testing.T) {
 			if bad(r) {
 				want.Live = 0
 				for _, c := range clients {
-					want.Refused = append(want.Refused, fleet.Refused{Proxy: c.id, Refusal: resource.Refusal{Name: n, Hash: r.Hash, Detail: "bad"}})
+					want.Refused = append(want.Refused, fleet.ProxyRejection{Proxy: c.id, Rejection: resource.Rejection{Name: n, Hash: r.Hash, Detail: "bad"}})
 				}
 			}
 			if diff := cmp.Diff(want, v); diff != "" {

@@ -28,8 +28,8 @@ type proxy struct {
 	// initialDiff is the number of resources changed or removed by the stream's first snapshot.
 	initialDiff int
 	pending     map[resource.Name]time.Time
-	rejected    map[resource.Name]resource.Refusal // an entry applies only while its hash is current
-	rejectedAt  map[resource.Name]time.Time        // time of the first NACK; absent if only listed in Subscribe
+	rejected    map[resource.Name]resource.Rejection // an entry applies only while its hash is current
+	rejectedAt  map[resource.Name]time.Time          // time of the first NACK; absent if only listed in Subscribe
 	ports       []uint32
 	status      fleet.Status
 	lagReason   string
@@ -37,7 +37,7 @@ type proxy struct {
 }
 
 // connect creates a subscription for the peer, superseding any existing one for the same pod.
-func (c *World) connect(a *scopeState, peer fleet.Peer, have snapshot.Have) *Subscription {
+func (c *Cache) connect(a *scopeState, peer fleet.Peer, have snapshot.ClientState) *Subscription {
 	p := a.proxies[peer.ID]
 	if p == nil {
 		p = &proxy{state: a}
@@ -79,8 +79,8 @@ func (c *World) connect(a *scopeState, peer fleet.Peer, have snapshot.Have) *Sub
 
 // restoreRejected records the rejections listed in a Subscribe message. That message has no error
 // details, so earlier details are reused where the hash matches.
-func (p *proxy) restoreRejected(rejected []resource.Refusal) {
-	now := make(map[resource.Name]resource.Refusal, len(rejected))
+func (p *proxy) restoreRejected(rejected []resource.Rejection) {
+	now := make(map[resource.Name]resource.Rejection, len(rejected))
 	for _, r := range rejected {
 		if b, ok := p.rejected[r.Name]; ok && b.Hash == r.Hash {
 			r.Detail = b.Detail
@@ -91,7 +91,7 @@ func (p *proxy) restoreRejected(rejected []resource.Refusal) {
 }
 
 // setRejected replaces the proxy's rejections and updates the scope's count of rejecting proxies.
-func (p *proxy) setRejected(now map[resource.Name]resource.Refusal) {
+func (p *proxy) setRejected(now map[resource.Name]resource.Rejection) {
 	if len(p.rejected) > 0 {
 		p.state.rejecting--
 	}
@@ -102,7 +102,7 @@ func (p *proxy) setRejected(now map[resource.Name]resource.Refusal) {
 }
 
 // recordAnswer records the proxy's ACK or NACK of a sent snapshot.
-func (p *proxy) recordAnswer(of sent, a snapshot.Answer, now time.Time) {
+func (p *proxy) recordAnswer(of sent, a snapshot.Response, now time.Time) {
 	p.acked, p.answered, p.seq, p.version = true, now, of.seq, of.version
 	pending := make(map[resource.Name]time.Time, len(a.Pending))
 	for _, n := range a.Pending {
@@ -115,7 +115,7 @@ func (p *proxy) recordAnswer(of sent, a snapshot.Answer, now time.Time) {
 		}
 	}
 	p.pending = pending
-	rejected, rejectedAt := make(map[resource.Name]resource.Refusal, len(a.Refused)), make(map[resource.Name]time.Time, len(a.Refused))
+	rejected, rejectedAt := make(map[resource.Name]resource.Rejection, len(a.Refused)), make(map[resource.Name]time.Time, len(a.Refused))
 	for _, r := range a.Refused {
 		cur, seq := p.state.Current(r.Name)
 		if cur == nil || seq > of.seq {
@@ -136,7 +136,7 @@ func (p *proxy) recordAnswer(of sent, a snapshot.Answer, now time.Time) {
 
 // disconnect marks the proxy as disconnected. If the scope then has too many disconnected proxies, it
 // drops the oldest.
-func (c *World) disconnect(p *proxy) {
+func (c *Cache) disconnect(p *proxy) {
 	p.sub, p.since = nil, c.cfg.Now()
 	c.updateLag(p)
 	c.arm(p.since.Add(c.cfg.Retention))
@@ -167,7 +167,7 @@ func (a *scopeState) drop(id string) {
 }
 
 // updateLag recomputes whether the proxy is lagging. On a change it logs and notifies observers.
-func (c *World) updateLag(p *proxy) {
+func (c *Cache) updateLag(p *proxy) {
 	reason, from := p.lag(c.cfg.Now(), c.cfg.AckDeadline)
 	was := p.lagReason
 	p.lagReason, p.lagSince = reason, from

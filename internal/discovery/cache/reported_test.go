@@ -14,16 +14,16 @@ import (
 func TestReportedTracksRejectionsAndPortChanges(t *testing.T) {
 	a, a2, b := res(t, "a", "1"), res(t, "a", "2"), res(t, "b", "1")
 	w := synced(cache.Config{}, change(a, b))
-	s, u := subscribe(t, w, "p", snapshot.Have{}), subscribe(t, w, "q", snapshot.Have{})
+	s, u := subscribe(t, w, "p", snapshot.ClientState{}), subscribe(t, w, "q", snapshot.ClientState{})
 	defer s.Close()
 	defer u.Close()
 	want := func(when string, bindings uint64, of ...*resource.Resource) {
 		t.Helper()
 		expected := fleet.Reported{Bindings: bindings}
 		for _, r := range of {
-			expected.Refused = append(expected.Refused, fleet.Objection{Scope: pool, Refusal: resource.Refusal{Name: r.Name, Hash: r.Hash, Detail: "no"}})
+			expected.Refused = append(expected.Refused, fleet.ScopeRejection{Scope: pool, Rejection: resource.Rejection{Name: r.Name, Hash: r.Hash, Detail: "no"}})
 		}
-		if diff := cmp.Diff(expected, w.Reported(), cmp.Comparer(func(x, y fleet.Objection) bool { return x.Scope == y.Scope && x.Refusal == y.Refusal })); diff != "" {
+		if diff := cmp.Diff(expected, w.Reported(), cmp.Comparer(func(x, y fleet.ScopeRejection) bool { return x.Scope == y.Scope && x.Rejection == y.Rejection })); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", when, diff)
 		}
 	}
@@ -49,7 +49,7 @@ func TestReportedTracksRejectionsAndPortChanges(t *testing.T) {
 	want("both proxies accept everything", 2)
 
 	// A third proxy lists a rejection in Subscribe and then disconnects.
-	v := subscribe(t, w, "r", snapshot.Have{Version: w.Version(pool), Refused: []resource.Refusal{{Name: b.Name, Hash: b.Hash, Detail: "no"}}})
+	v := subscribe(t, w, "r", snapshot.ClientState{Version: w.Version(pool), Refused: []resource.Rejection{{Name: b.Name, Hash: b.Hash, Detail: "no"}}})
 	want("new proxy subscribed with a rejection", 2, b)
 	v.Close()
 	want("rejecting proxy disconnected", 2, b)

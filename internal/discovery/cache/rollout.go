@@ -19,7 +19,7 @@ const maxListed = 10
 const unbound = "Unbound"
 
 // Proxies lists the connected and recently disconnected proxies, sorted by scope and pod name.
-func (c *World) Proxies() []fleet.Proxy {
+func (c *Cache) Proxies() []fleet.Proxy {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var out []fleet.Proxy
@@ -36,7 +36,7 @@ func (c *World) Proxies() []fleet.Proxy {
 
 // Reported returns the current resources that any proxy rejects, and a counter of changes to bound
 // ports. Scopes without rejections are skipped without visiting their proxies.
-func (c *World) Reported() fleet.Reported {
+func (c *Cache) Reported() fleet.Reported {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	out := fleet.Reported{Bindings: c.bindings}
@@ -50,12 +50,12 @@ func (c *World) Reported() fleet.Reported {
 			for n, r := range p.rejected {
 				if !known[n] && p.rejects(n) {
 					known[n] = true
-					out.Refused = append(out.Refused, fleet.Objection{Scope: s, Refusal: r})
+					out.Refused = append(out.Refused, fleet.ScopeRejection{Scope: s, Rejection: r})
 				}
 			}
 		}
 	}
-	slices.SortFunc(out.Refused, func(x, y fleet.Objection) int {
+	slices.SortFunc(out.Refused, func(x, y fleet.ScopeRejection) int {
 		return cmp.Or(strings.Compare(x.Scope.String(), y.Scope.String()), x.Compare(y.Name))
 	})
 	return out
@@ -79,7 +79,7 @@ func (p *proxy) observed() fleet.Proxy {
 			out.Refused = append(out.Refused, r)
 		}
 	}
-	slices.SortFunc(out.Refused, func(x, y resource.Refusal) int { return x.Compare(y.Name) })
+	slices.SortFunc(out.Refused, func(x, y resource.Rejection) int { return x.Compare(y.Name) })
 	return out
 }
 
@@ -99,7 +99,7 @@ func (p *proxy) rejects(n resource.Name) bool {
 // A proxy is counted if it is connected, has sent at least one ACK or NACK, has not missed the ACK
 // deadline, and has none of the named resources warming for longer than that deadline. A resource that
 // never finishes warming therefore does not affect the result for other resources.
-func (c *World) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
+func (c *Cache) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	v := fleet.Verdict{At: c.cfg.Now()}
@@ -125,7 +125,7 @@ func (c *World) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet
 			if len(p.rejected) > 0 && p.rejects(n) {
 				runs, rejects = false, true
 				if len(v.Refused) < maxListed {
-					v.Refused = append(v.Refused, fleet.Refused{Proxy: id, Refusal: p.rejected[n]})
+					v.Refused = append(v.Refused, fleet.ProxyRejection{Proxy: id, Rejection: p.rejected[n]})
 				}
 			}
 		}

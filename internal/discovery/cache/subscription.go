@@ -24,7 +24,7 @@ const (
 // Subscription is one stream's view of its scope. Only one goroutine may call Next. The other methods
 // are safe for concurrent use.
 type Subscription struct {
-	cache *World
+	cache *Cache
 	state *scopeState
 	proxy *proxy
 
@@ -130,7 +130,7 @@ func (s *Subscription) update() (u resource.Update, ok bool) {
 	return u, true
 }
 
-// Inventory supplies the list of resources that the subscriber has. It returns snapshot.ErrAnswer if
+// Inventory supplies the list of resources that the subscriber has. It returns snapshot.ErrUnexpectedResponse if
 // no inventory was requested.
 func (s *Subscription) Inventory(refs []snapshot.Ref) error {
 	s.cache.mu.Lock()
@@ -139,7 +139,7 @@ func (s *Subscription) Inventory(refs []snapshot.Ref) error {
 		return err
 	}
 	if s.mode != awaitInventory {
-		return fmt.Errorf("inventory: %w", snapshot.ErrAnswer)
+		return fmt.Errorf("inventory: %w", snapshot.ErrUnexpectedResponse)
 	}
 	s.mode, s.refs = fromInventory, refs
 	s.waiting = time.Time{}
@@ -149,9 +149,9 @@ func (s *Subscription) Inventory(refs []snapshot.Ref) error {
 }
 
 // Answer records an ACK or NACK for the snapshot in flight, or replaces the previous response to the
-// last completed snapshot. Responses to older snapshots are ignored. It returns snapshot.ErrAnswer for
+// last completed snapshot. Responses to older snapshots are ignored. It returns snapshot.ErrUnexpectedResponse for
 // a snapshot that was never sent.
-func (s *Subscription) Answer(a snapshot.Answer) error {
+func (s *Subscription) Answer(a snapshot.Response) error {
 	s.cache.mu.Lock()
 	defer s.cache.mu.Unlock()
 	if err := s.err(); err != nil {
@@ -163,11 +163,11 @@ func (s *Subscription) Answer(a snapshot.Answer) error {
 	}
 	switch {
 	case a.Nonce == 0 || a.Nonce > of.nonce:
-		return fmt.Errorf("nonce %d: %w", a.Nonce, snapshot.ErrAnswer)
+		return fmt.Errorf("nonce %d: %w", a.Nonce, snapshot.ErrUnexpectedResponse)
 	case a.Nonce < of.nonce:
 		return nil
 	case a.Version != of.version:
-		return fmt.Errorf("nonce %d, version %q: %w", a.Nonce, a.Version, snapshot.ErrAnswer)
+		return fmt.Errorf("nonce %d, version %q: %w", a.Nonce, a.Version, snapshot.ErrUnexpectedResponse)
 	}
 	if s.inFlight != nil && of.nonce == s.inFlight.nonce {
 		s.inFlight, s.done = nil, of

@@ -45,7 +45,7 @@ func (p *throttle) refill(now time.Time) {
 
 // release makes a scope's changes available to its subscribers as soon as the throttle allows. A
 // subscriber's first snapshot bypasses the throttle. The caller must hold mu.
-func (c *World) release(a *scopeState) {
+func (c *Cache) release(a *scopeState) {
 	if a.throttled {
 		return // the pending timer releases this change too
 	}
@@ -64,7 +64,7 @@ func (c *World) release(a *scopeState) {
 }
 
 // send releases the scope's current state and wakes its subscribers. The caller must hold mu.
-func (c *World) send(a *scopeState, now time.Time) {
+func (c *Cache) send(a *scopeState, now time.Time) {
 	a.released = a.Seq()
 	c.throttle.take(now, len(a.subs))
 	for sub := range a.subs {

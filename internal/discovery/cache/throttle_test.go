@@ -14,16 +14,16 @@ import (
 // proxyGroup simulates proxies that ACK every snapshot immediately.
 type proxyGroup struct {
 	t    testing.TB
-	w    *cache.World
+	w    *cache.Cache
 	subs []*cache.Subscription
 	sent int // total snapshots received
 }
 
-func newProxyGroup(t testing.TB, w *cache.World, n int) *proxyGroup {
+func newProxyGroup(t testing.TB, w *cache.Cache, n int) *proxyGroup {
 	t.Helper()
 	c := &proxyGroup{t: t, w: w}
 	for i := range n {
-		c.subs = append(c.subs, subscribe(t, w, fmt.Sprintf("p%d", i), snapshot.Have{}))
+		c.subs = append(c.subs, subscribe(t, w, fmt.Sprintf("p%d", i), snapshot.ClientState{}))
 	}
 	c.take()
 	return c
@@ -64,7 +64,7 @@ func (c *proxyGroup) leave() {
 	}
 }
 
-func publish(t testing.TB, w *cache.World, i int) {
+func publish(t testing.TB, w *cache.Cache, i int) {
 	w.Publish(change(res(t, "a", fmt.Sprint(i))), resource.Watermark{})
 }
 
@@ -150,7 +150,7 @@ func TestThrottlingDelayIsCapped(t *testing.T) {
 		w := synced(cache.Config{Rate: 1, MaxDelay: hold}, change(res(t, "a", "")))
 		c := newProxyGroup(t, w, proxies)
 		defer c.leave()
-		mute := subscribe(t, w, "mute", snapshot.Have{})
+		mute := subscribe(t, w, "mute", snapshot.ClientState{})
 		defer mute.Close()
 		next(t, mute)
 		publish(t, w, 0)
@@ -181,7 +181,7 @@ func TestFirstSnapshotIsNotThrottled(t *testing.T) {
 		publish(t, w, 0)
 		c.take()
 		publish(t, w, 1) // throttled
-		late := subscribe(t, w, "late", snapshot.Have{})
+		late := subscribe(t, w, "late", snapshot.ClientState{})
 		defer late.Close()
 		first := next(t, late)
 		if first.Version != w.Version(pool) {

@@ -34,7 +34,7 @@ type Applier interface {
 	Apply(ctx context.Context, u resource.Update) (resource.Outcome, error)
 	// Held returns the resources received from the controller or restored from the last known good
 	// snapshot.
-	Held() resource.Held
+	Held() resource.Received
 	// Observe returns a channel that is signaled when the result of Observed may have changed. It
 	// always returns the same channel, which has capacity 1.
 	Observe() <-chan struct{}
@@ -67,7 +67,7 @@ type Config struct {
 	SkewRenew    time.Duration // SVID renewal interval during a wire version mismatch; default 10m
 	HealthyAfter time.Duration // time a stream must stay healthy to reset the backoff; default 1m
 
-	Watch CheckSource // optional additional health checks
+	ExtraChecks CheckSource // optional additional health checks
 
 	Calls      stats.Handler        // optional gRPC instrumentation
 	OnState    func(health.State)   // called by Run for each new state; must not block
@@ -134,8 +134,8 @@ func (c *Client) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	var watched <-chan struct{} // nil blocks forever
-	if c.cfg.Watch != nil {
-		watched = c.cfg.Watch.Observe()
+	if c.cfg.ExtraChecks != nil {
+		watched = c.cfg.ExtraChecks.Observe()
 	}
 
 	for {

@@ -244,7 +244,7 @@ func (w *checkSource) Observe() <-chan struct{} { return w.changed }
 
 func TestExtraChecksAreReportedWithoutAffectingState(t *testing.T) {
 	w := &checkSource{changed: make(chan struct{}, 1)}
-	r := start(t, controller.New(t), newEnvoy(), func(c *client.Config) { c.Watch = w })
+	r := start(t, controller.New(t), newEnvoy(), func(c *client.Config) { c.ExtraChecks = w })
 	st := r.Next(t)
 	st.Snapshot(fullSnapshot(1, res(t, "a", "1")))
 	st.Answer(t)
@@ -265,8 +265,8 @@ func TestExtraChecksAreReportedWithoutAffectingState(t *testing.T) {
 func TestRejectionsAreReportedUntilResourceChanges(t *testing.T) {
 	r := start(t, controller.New(t), newEnvoy())
 	good, bad := res(t, "good", "1"), res(t, "bad", "1")
-	refusal := resource.Refusal{Name: bad.Name, Hash: bad.Hash, Detail: strings.Repeat("no \xff", 1<<20)}
-	r.envoy.update(func(e *envoy) { e.outcome.Refused = []resource.Refusal{refusal} })
+	refusal := resource.Rejection{Name: bad.Name, Hash: bad.Hash, Detail: strings.Repeat("no \xff", 1<<20)}
+	r.envoy.update(func(e *envoy) { e.outcome.Refused = []resource.Rejection{refusal} })
 	st := r.Next(t)
 	st.Snapshot(fullSnapshot(1, good, bad))
 	a := st.Answer(t)
@@ -307,7 +307,7 @@ func TestChangedOutcomeIsAcknowledgedAgain(t *testing.T) {
 		t.Errorf("unexpected ACK or NACK: %+v", got)
 	}
 	r.envoy.update(func(e *envoy) { // Envoy restarts and now rejects b
-		e.now.Outcome = resource.Outcome{Refused: []resource.Refusal{{Name: b.Name, Hash: b.Hash, Detail: "no"}}}
+		e.now.Outcome = resource.Outcome{Refused: []resource.Rejection{{Name: b.Name, Hash: b.Hash, Detail: "no"}}}
 	})
 	if got := st.Answer(t); len(got.Pending) != 0 || len(got.Refused) != 1 || got.Nonce != 7 {
 		t.Errorf("unexpected ACK or NACK: %+v", got)

@@ -19,9 +19,9 @@ import (
 
 // content tracks the resources received from the controller and their state in Envoy.
 type content struct {
-	holding  *snapshot.Holding  // all received resources, including rejected ones
-	mark     resource.Watermark // highest watermark received
-	rejected []resource.Refusal // trust bundles that the client itself rejected, sorted
+	holding  *snapshot.Store      // all received resources, including rejected ones
+	mark     resource.Watermark   // highest watermark received
+	rejected []resource.Rejection // trust bundles that the client itself rejected, sorted
 	observed resource.Observed
 	applying bool   // an Apply call is in progress
 	awaited  string // latest applied version that is not yet live in Envoy, if any
@@ -38,7 +38,7 @@ type applied struct {
 // restore resets the client's resource set to the Applier's.
 func (v *supervisor) restore() {
 	held := v.cfg.Applier.Held()
-	v.holding = snapshot.NewHolding(held.Resources)
+	v.holding = snapshot.NewStore(held.Resources)
 	v.mark = held.Mark
 	v.observed = v.cfg.Applier.Observed()
 	v.updateTrust()
@@ -54,9 +54,9 @@ func (v *supervisor) refs() []snapshot.Ref {
 
 // currentRejections returns the rejections, by Envoy or the client, that match the current content of
 // a resource.
-func (v *supervisor) currentRejections() []resource.Refusal {
+func (v *supervisor) currentRejections() []resource.Rejection {
 	all := slices.Concat(v.rejected, v.cfg.Applier.Held().Refused)
-	return slices.DeleteFunc(all, func(r resource.Refusal) bool {
+	return slices.DeleteFunc(all, func(r resource.Rejection) bool {
 		held := v.holding.Get(r.Name)
 		return held == nil || held.Hash != r.Hash
 	})
@@ -78,7 +78,7 @@ func (v *supervisor) applyQueued(ctx context.Context) {
 	delta, err := v.holding.Apply(snap.Update)
 	if err != nil {
 		v.cfg.Log.Error("snapshot failed verification; requesting a full snapshot", logkey.Endpoint, v.endpoint.String(), logkey.Error, err)
-		v.holding = &snapshot.Holding{}
+		v.holding = &snapshot.Store{}
 		v.handleEnd(s, err)
 		return
 	}
@@ -107,7 +107,7 @@ func (v *supervisor) finishApply(r applied) {
 		return
 	}
 	if r.from == v.current {
-		v.answer(r.from, snapshot.Answer{Nonce: r.snap.Nonce, Version: r.snap.Version, Outcome: v.withClientRejections(r.outcome)})
+		v.answer(r.from, snapshot.Response{Nonce: r.snap.Nonce, Version: r.snap.Version, Outcome: v.withClientRejections(r.outcome)})
 	}
 	v.awaited = r.snap.Version // not live yet if Envoy is disconnected
 	v.observe()
@@ -131,10 +131,10 @@ func (v *supervisor) observe() {
 	if slices.Equal(now.Pending, s.answered.Pending) && slices.Equal(now.Refused, s.answered.Refused) {
 		return
 	}
-	v.answer(s, snapshot.Answer{Nonce: s.answered.Nonce, Version: s.answered.Version, Outcome: now})
+	v.answer(s, snapshot.Response{Nonce: s.answered.Nonce, Version: s.answered.Version, Outcome: now})
 }
 
-func (v *supervisor) answer(s *link, a snapshot.Answer) {
+func (v *supervisor) answer(s *link, a snapshot.Response) {
 	whole := a
 	s.answered = &whole
 	a.Refused = truncateDetails(a.Refused)
@@ -145,7 +145,7 @@ func (v *supervisor) answer(s *link, a snapshot.Answer) {
 func (v *supervisor) withClientRejections(o resource.Outcome) resource.Outcome {
 	o.Pending = slices.Clone(o.Pending)
 	o.Refused = slices.Concat(o.Refused, v.rejected)
-	slices.SortFunc(o.Refused, func(a, b resource.Refusal) int { return a.Compare(b.Name) })
+	slices.SortFunc(o.Refused, func(a, b resource.Rejection) int { return a.Compare(b.Name) })
 	return o
 }
 
@@ -154,7 +154,7 @@ const maxDetail = 2 << 10
 
 // truncateDetails limits the individual and total size of error details, so that the NACK fits in one
 // message.
-func truncateDetails(refused []resource.Refusal) []resource.Refusal {
+func truncateDetails(refused []resource.Rejection) []resource.Rejection {
 	out := slices.Clone(refused)
 	for i := range out {
 		limit := min(maxDetail, discovery.MaxMessage/2/len(out))
@@ -184,7 +184,7 @@ func (v *supervisor) updateTrust() {
 		}
 		roots, err := parseTrust(r.Payload)
 		if err != nil {
-			v.rejected = append(v.rejected, resource.Refusal{Name: r.Name, Hash: r.Hash, Detail: err.Error()})
+			v.rejected = append(v.rejected, resource.Rejection{Name: r.Name, Hash: r.Hash, Detail: err.Error()})
 			continue
 		}
 		all = all.With(roots...)

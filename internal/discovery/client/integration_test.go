@@ -38,7 +38,7 @@ type realController struct {
 	td     spiffeid.TrustDomain
 	id     spiffeid.ID
 	ca     *ca.Authority
-	cache  *cache.World
+	cache  *cache.Cache
 	token  string // path
 	bundle string
 	dir    string
@@ -124,7 +124,7 @@ func (r *realController) streams(addr string, change ...func(*server.Config)) (a
 	r.t.Helper()
 	cfg := server.Config{
 		TrustDomain: r.td, Authorizer: server.Rule{TrustDomain: r.td, ReleaseNamespace: release},
-		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (server.Subscription, error) {
+		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 			return r.cache.Subscribe(ctx, s, p, have, superseded)
 		},
 	}
@@ -153,7 +153,7 @@ func (r *realController) until(what string, is func(fleet.Proxy) bool) {
 	r.t.Helper()
 	events, stop := r.cache.Observe()
 	defer stop()
-	late := time.After(controller.Patience)
+	late := time.After(controller.Timeout)
 	for {
 		all := r.cache.Proxies()
 		if len(all) == 1 && is(all[0]) {
@@ -216,7 +216,9 @@ func TestAgainstTheRealController(t *testing.T) {
 	})
 	t.Run("a rejection is reported and survives a server restart", func(t *testing.T) {
 		bad := res(t, "b", "bad")
-		e.update(func(e *envoy) { e.outcome.Refused = []resource.Refusal{{Name: bad.Name, Hash: bad.Hash, Detail: "no"}} })
+		e.update(func(e *envoy) {
+			e.outcome.Refused = []resource.Rejection{{Name: bad.Name, Hash: bad.Hash, Detail: "no"}}
+		})
 		r.publish(2, nil, bad)
 		refused := func(p fleet.Proxy) bool { return p.Connected && len(p.Refused) == 1 && p.Refused[0].Detail == "no" }
 		r.until("refused", refused)
@@ -255,7 +257,7 @@ func TestAgainstTheRealController(t *testing.T) {
 		_, s, stop = r.streams(addr, func(c *server.Config) {
 			c.MaxConnectionAge, c.GoodbyeGrace = 500*time.Millisecond, 10*time.Second
 			inner := c.Subscribe
-			c.Subscribe = func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (server.Subscription, error) {
+			c.Subscribe = func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 				addrs <- p.Addr
 				return inner(ctx, s, p, have, superseded)
 			}

@@ -23,7 +23,7 @@ func (s *session) sendInventory(refs []snapshot.Ref) {
 }
 
 // sendAnswer queues an ACK or NACK, replacing any unsent one.
-func (s *session) sendAnswer(a snapshot.Answer) {
+func (s *session) sendAnswer(a snapshot.Response) {
 	s.out.put(func(o *outbox) { o.answer = discovery.AnswerToProto(a) })
 }
 

@@ -225,7 +225,7 @@ func TestWireVersionMismatchPausesReconnectsUntilBootstrapMatches(t *testing.T) 
 	r.Next(t).End(status.Error(codes.FailedPrecondition, "wire version 1, want 2"))
 	r.state(t, health.Degraded, health.WireVersionMismatch)
 	for range 5 { // renewals continue during the mismatch
-		controller.Wait(t, "a bootstrap request", c.Asked)
+		controller.Wait(t, "a bootstrap request", c.BootstrapRequests)
 	}
 	if len(c.Opened) != 0 {
 		t.Error("the stream was tried again")

@@ -18,8 +18,8 @@ const reportInterval = 50 * time.Millisecond
 func (v *supervisor) facts() health.Facts {
 	id := v.cfg.Identity.Current()
 	var others []fleet.Check
-	if v.cfg.Watch != nil {
-		others = v.cfg.Watch.Checks()
+	if v.cfg.ExtraChecks != nil {
+		others = v.cfg.ExtraChecks.Checks()
 	}
 	return health.Facts{
 		Configured:  v.observed.Configured,

@@ -55,9 +55,9 @@ func TestDecideRetry(t *testing.T) {
 }
 
 func TestTruncatedNackFitsInOneMessage(t *testing.T) {
-	refused, detail := make([]resource.Refusal, 4000), strings.Repeat("ü", 10_000)
+	refused, detail := make([]resource.Rejection, 4000), strings.Repeat("ü", 10_000)
 	for i := range refused {
-		refused[i] = resource.Refusal{
+		refused[i] = resource.Rejection{
 			Name:   resource.Name{TypeURL: "type.googleapis.com/envoy.config.route.v3.ScopedRouteConfiguration", Name: fmt.Sprintf("name-%d", i)},
 			Detail: detail,
 		}

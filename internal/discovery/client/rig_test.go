@@ -35,7 +35,7 @@ type envoy struct {
 	applied chan resource.Update
 
 	mu           sync.Mutex // guards the fields below
-	holding      *snapshot.Holding
+	holding      *snapshot.Store
 	mark         resource.Watermark
 	outcome      resource.Outcome
 	gate         chan struct{} // if not nil, Apply waits for it to be closed
@@ -45,7 +45,7 @@ type envoy struct {
 }
 
 func newEnvoy(held ...*resource.Resource) *envoy {
-	e := &envoy{changed: make(chan struct{}, 1), applied: make(chan resource.Update, 1024), holding: snapshot.NewHolding(held)}
+	e := &envoy{changed: make(chan struct{}, 1), applied: make(chan resource.Update, 1024), holding: snapshot.NewStore(held)}
 	e.now = resource.Observed{EnvoyConnected: true, EnvoyVersion: "1.40.0"}
 	if len(held) > 0 {
 		e.now.Version, e.now.Configured = e.holding.Version(), true
@@ -79,10 +79,10 @@ func (e *envoy) Apply(ctx context.Context, u resource.Update) (resource.Outcome,
 	return e.outcome, nil
 }
 
-func (e *envoy) Held() resource.Held {
+func (e *envoy) Held() resource.Received {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return resource.Held{
+	return resource.Received{
 		Version: e.holding.Version(), Resources: slices.Collect(e.holding.All()), Refused: e.now.Refused, Mark: e.mark,
 	}
 }
@@ -191,7 +191,7 @@ func start(t *testing.T, c *controller.Controller, e *envoy, change ...func(*cli
 // state waits for the given state and reason, skipping any others.
 func (r *rig) state(t *testing.T, state, reason string) {
 	t.Helper()
-	late := time.After(controller.Patience)
+	late := time.After(controller.Timeout)
 	for {
 		select {
 		case s := <-r.states:
@@ -208,7 +208,7 @@ func (r *rig) state(t *testing.T, state, reason string) {
 // logged.
 func (r *rig) wait(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	late := time.After(controller.Patience)
+	late := time.After(controller.Timeout)
 	for !is() {
 		select {
 		case <-r.log.wrote:

@@ -55,7 +55,7 @@ type link struct {
 	deadline   time.Time          // deadline for the controller's first message
 	queued     *snapshot.Snapshot // snapshot waiting to be applied
 	applying   bool               // its snapshot is being applied
-	answered   *snapshot.Answer   // last ACK or NACK sent
+	answered   *snapshot.Response // last ACK or NACK sent
 	dirty      bool               // the status may have changed since the last report
 	reported   *discoveryv1.NodeStatus
 	reportedAt time.Time

@@ -105,7 +105,7 @@ func TestSourceObtainsSVIDForItsOwnKey(t *testing.T) {
 	cfg.Registerer = registry
 	s, issued := run(t, cfg)
 	got := controller.Wait(t, "an SVID", issued)
-	r := controller.Wait(t, "a request", c.Asked)
+	r := controller.Wait(t, "a request", c.BootstrapRequests)
 
 	if got.ID().String() != controller.ProxyID || got != s.Current() || s.Failure() != nil || got.Sequence() != 1 {
 		t.Fatalf("got %s, current %v, failure %v", got, s.Current(), s.Failure())
@@ -166,7 +166,7 @@ func TestSourceNeverSendsTokenToUntrustedServer(t *testing.T) {
 			if !errors.Is(err, dial.ErrHandshake) || !strings.Contains(err.Error(), strings.TrimPrefix(c.Bootstrap.Endpoint(), "https://")) {
 				t.Errorf("got %v, want ErrHandshake with the endpoint", err)
 			}
-			if len(c.Asked) != 0 || s.Current() != nil {
+			if len(c.BootstrapRequests) != 0 || s.Current() != nil {
 				t.Error("the token was sent")
 			}
 		})
@@ -277,9 +277,9 @@ func TestSourceRereadsFilesAndGeneratesNewKeyOnEachAttempt(t *testing.T) {
 	controller.Wait(t, "an SVID", issued)
 
 	keys := map[string]bool{}
-	attempts := len(c.Asked)
+	attempts := len(c.BootstrapRequests)
 	for range attempts {
-		r := <-c.Asked
+		r := <-c.BootstrapRequests
 		csr, err := x509.ParseCertificateRequest(r.GetCsrDer())
 		if err != nil {
 			t.Fatal(err)

@@ -58,7 +58,7 @@ func statusOf(err error) *status.Status {
 		return status.New(codes.Unauthenticated, "unauthenticated")
 	case errors.Is(err, errExpired):
 		return status.New(codes.Unauthenticated, errExpired.Error())
-	case errors.Is(err, discovery.ErrProtocol), errors.Is(err, snapshot.ErrAnswer):
+	case errors.Is(err, discovery.ErrProtocol), errors.Is(err, snapshot.ErrUnexpectedResponse):
 		return status.New(codes.InvalidArgument, err.Error())
 	case errors.Is(err, snapshot.ErrNotSynced), errors.Is(err, snapshot.ErrBehind),
 		errors.Is(err, errStopping), errors.Is(err, errAged):

@@ -85,8 +85,8 @@ func (m *RevisionMonitor) count() int {
 	return len(m.reported)
 }
 
-// Note records the result of a proxy's subscription attempt. A nil error means success.
-func (m *RevisionMonitor) Note(id string, err error) {
+// Record records the result of a proxy's subscription attempt. A nil error means success.
+func (m *RevisionMonitor) Record(id string, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err == nil {

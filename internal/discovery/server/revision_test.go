@@ -44,7 +44,7 @@ func TestRevisionMonitorReportsPersistentRejections(t *testing.T) {
 		rounds := func(n int, ids ...string) {
 			for range n {
 				for _, id := range ids {
-					w.Note(id, errBehind)
+					w.Record(id, errBehind)
 				}
 				time.Sleep(10 * time.Second)
 				synctest.Wait()
@@ -64,15 +64,15 @@ func TestRevisionMonitorReportsPersistentRejections(t *testing.T) {
 			}
 		}
 		rounds(3, "b") // this replica briefly lags behind another
-		w.Note("b", nil)
+		w.Record("b", nil)
 		rounds(1, "b")
-		w.Note("c", errors.New("something else"))
+		w.Record("c", errors.New("something else"))
 		check("brief rejection", 0)
 		rounds(4, "b")
 		check("persistent rejection", 1, "b")
 		rounds(5, "a", "b")
 		check("second proxy rejected", 2, "b", "a,b")
-		w.Note("b", nil)
+		w.Record("b", nil)
 		rounds(1, "a")
 		check("one proxy recovered", 1, "b", "a,b", "a")
 		rounds(20) // proxy a stops retrying against this replica

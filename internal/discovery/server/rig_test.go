@@ -163,7 +163,7 @@ func (g *gateways) set(key, class string) {
 type rig struct {
 	t     testing.TB
 	ca    *authority
-	cache *cache.World
+	cache *cache.Cache
 	gws   *gateways
 	s     *server.Server
 	addr  string
@@ -228,7 +228,7 @@ func newRig(t testing.TB, change ...func(*server.Config)) *rig {
 	cfg := server.Config{
 		TrustDomain: td,
 		Authorizer:  server.Rule{TrustDomain: td, ReleaseNamespace: "aether-system", Gateways: r.gws},
-		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (server.Subscription, error) {
+		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 			return r.cache.Subscribe(ctx, s, p, have, superseded)
 		},
 		Proxies: r.cache.Proxies,
@@ -375,7 +375,7 @@ func (c *client) snapshot() snapshot.Snapshot {
 
 func (c *client) answer(s snapshot.Snapshot, o resource.Outcome) {
 	c.t.Helper()
-	c.send(discovery.AnswerToProto(snapshot.Answer{Nonce: s.Nonce, Version: s.Version, Outcome: o}))
+	c.send(discovery.AnswerToProto(snapshot.Response{Nonce: s.Nonce, Version: s.Version, Outcome: o}))
 }
 
 // end reads until the stream ends.

@@ -37,7 +37,7 @@ type Subscription interface {
 	// ErrUnknownVersion means that the caller must request the client's inventory.
 	Next() (snap snapshot.Snapshot, wait <-chan struct{}, err error)
 	Inventory(refs []snapshot.Ref) error
-	Answer(a snapshot.Answer) error
+	Answer(a snapshot.Response) error
 	Report(ports []uint32, status fleet.Status)
 	Close()
 }
@@ -55,7 +55,7 @@ type Config struct {
 	// Subscribe opens a subscription, blocking until the snapshot cache can serve it. If ctx is done
 	// first, it returns snapshot.ErrNotSynced or snapshot.ErrBehind. It calls superseded, which does
 	// not block, when a newer stream from the same pod takes over.
-	Subscribe func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (Subscription, error)
+	Subscribe func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (Subscription, error)
 	Proxies   func() []fleet.Proxy // optional; enables the metric for lagging proxies
 	Calls     stats.Handler        // optional gRPC instrumentation
 	Tracer    trace.Tracer         // optional; traces each snapshot until its ACK or NACK

@@ -42,7 +42,7 @@ func TestStreamLifecycleAndMetrics(t *testing.T) {
 		t.Errorf("first snapshot %+v", first)
 	}
 	publish(r, res(t, "b", "2"))
-	c.answer(first, resource.Outcome{Refused: []resource.Refusal{{Name: first.Changed[0].Name, Detail: "no"}}})
+	c.answer(first, resource.Outcome{Refused: []resource.Rejection{{Name: first.Changed[0].Name, Detail: "no"}}})
 	second := c.snapshot()
 	if second.Full || len(second.Changed) != 1 || second.Changed[0].Name.Name != "b" {
 		t.Errorf("second snapshot %+v, want b alone", second)
@@ -299,7 +299,7 @@ func TestBootstrapIsUnimplemented(t *testing.T) {
 
 func TestUnavailableBeforeSourceSyncs(t *testing.T) {
 	r := newRig(t, func(c *server.Config) {
-		c.Subscribe = func(_ context.Context, _ scope.Scope, _ fleet.Peer, _ snapshot.Have, _ func()) (server.Subscription, error) {
+		c.Subscribe = func(_ context.Context, _ scope.Scope, _ fleet.Peer, _ snapshot.ClientState, _ func()) (server.Subscription, error) {
 			return nil, fmt.Errorf("subscribe: %w", snapshot.ErrNotSynced)
 		}
 	})

@@ -288,7 +288,7 @@ func (st *stream) handle(m *discoveryv1.ClientMessage) error {
 		return nil
 	case *discoveryv1.ClientMessage_Inventory:
 		if !st.wantInventory.Load() { // reject an unsolicited inventory before buffering any of it
-			return fmt.Errorf("inventory: %w", snapshot.ErrAnswer)
+			return fmt.Errorf("inventory: %w", snapshot.ErrUnexpectedResponse)
 		}
 		refs, done, err := st.inventory.Add(m.Inventory)
 		if err != nil || !done {
@@ -302,7 +302,7 @@ func (st *stream) handle(m *discoveryv1.ClientMessage) error {
 	return fmt.Errorf("%w: unknown message type", discovery.ErrProtocol)
 }
 
-func (st *stream) answer(a snapshot.Answer) error {
+func (st *stream) answer(a snapshot.Response) error {
 	if err := st.sub.Answer(a); err != nil {
 		return err
 	}

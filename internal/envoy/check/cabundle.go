@@ -7,10 +7,10 @@ import (
 	"fmt"
 )
 
-// Authorities parses a PEM bundle of CA certificates and re-encodes it canonically, in the same order
+// CABundle parses a PEM bundle of CA certificates and re-encodes it canonically, in the same order
 // and without duplicates. It rejects all other PEM blocks: a private key does not belong in the
 // bundle, and a malformed block might be a certificate that the user needs.
-func Authorities(bundle []byte) ([]byte, error) {
+func CABundle(bundle []byte) ([]byte, error) {
 	if len(bundle) > maxPEM {
 		return nil, fmt.Errorf("PEM data is larger than %d bytes", maxPEM)
 	}

@@ -68,7 +68,7 @@ func TestEnvoyLoadsAllValidatedCertificates(t *testing.T) {
 		} else if o.wantErr != "" && envoyError(t, listenerCerts{o.name, cert, key, nil}) == "" {
 			t.Errorf("%s: Envoy accepts the certificate, but KeyPair rejects it: %v", o.name, err)
 		}
-		if _, err := Authorities(cert); err == nil {
+		if _, err := CABundle(cert); err == nil {
 			all = append(all, listenerCerts{o.name + ", as a CA", plainCert, plainKey, cert})
 		}
 	}

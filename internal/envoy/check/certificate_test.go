@@ -268,11 +268,11 @@ func FuzzAuthorities(f *testing.F) {
 		f.Add(append(cert, cert...))
 	}
 	f.Fuzz(func(t *testing.T, bundle []byte) {
-		out, err := Authorities(bundle)
+		out, err := CABundle(bundle)
 		if err != nil {
 			return
 		}
-		again, err := Authorities(out)
+		again, err := CABundle(out)
 		if err != nil || !bytes.Equal(again, out) {
 			t.Errorf("re-encoding is not idempotent: %v", err)
 		}

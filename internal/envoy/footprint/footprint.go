@@ -25,17 +25,17 @@ const (
 	message   = 100
 )
 
-// SystemAuthorities is the assumed size in bytes of the proxy's system CA bundle. Only Envoy reads
+// SystemCABundleSize is the assumed size in bytes of the proxy's system CA bundle. Only Envoy reads
 // that file, so the controller cannot measure it.
-const SystemAuthorities = 240_000
+const SystemCABundleSize = 240_000
 
 // step is the unit that PEM sizes are rounded up to. Renewal usually changes a certificate's size
 // slightly, and every change to the estimate causes routes to be re-evaluated.
 const step = 4096
 
-// Authorities estimates the memory that a PEM CA bundle of the given length uses in each cluster that
+// CABundle estimates the memory that a PEM CA bundle of the given length uses in each cluster that
 // trusts it.
-func Authorities(length int) int64 { return rounded(length) * 14 / 10 }
+func CABundle(length int) int64 { return rounded(length) * 14 / 10 }
 
 // Chain estimates the memory that a PEM client certificate chain of the given length uses in each
 // cluster that presents it.

@@ -33,9 +33,9 @@ const (
 	// it before forwarding.
 	ClientAddressHeader = "x-envoy-external-address"
 
-	// MissFilter is the name of the Lua filter that retries a failed scope lookup. Every scope
+	// FallbackFilter is the name of the Lua filter that retries a failed scope lookup. Every scope
 	// disables it, so it runs only for requests that matched no route.
-	MissFilter = "aether.miss"
+	FallbackFilter = "aether.miss"
 
 	// CORSFilter is the name of the filter that adds CORS response headers. Routes configure it
 	// individually.
@@ -223,7 +223,7 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 		return nil, err
 	}
 	if c.PerHost {
-		if err := add(MissFilter, &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)}); err != nil {
+		if err := add(FallbackFilter, &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)}); err != nil {
 			return nil, err
 		}
 	}

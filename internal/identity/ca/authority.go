@@ -127,8 +127,8 @@ func (a *Authority) Run(ctx context.Context) error {
 	return nil // the loop only ever returns ctx.Err()
 }
 
-// Look makes Run reload the CA and publish the trust bundle immediately. It does not block.
-func (a *Authority) Look() {
+// TriggerRefresh makes Run reload the CA and publish the trust bundle immediately. It does not block.
+func (a *Authority) TriggerRefresh() {
 	select {
 	case a.wake <- struct{}{}:
 	default: // a refresh is already pending

@@ -11,22 +11,24 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// Named provides an in-memory server certificate for a DNS name, for clients that verify hostnames,
+// DNSCertificate provides an in-memory server certificate for a DNS name, for clients that verify hostnames,
 // such as the API server. The certificate has no SPIFFE ID, so it cannot authenticate on the discovery
 // channel.
-type Named struct {
+type DNSCertificate struct {
 	a      *Authority
 	name   string
 	cached serverCertificate
 }
 
-// Named returns a certificate source for dnsName. The certificate is issued on first use.
-func (a *Authority) Named(dnsName string) *Named { return &Named{a: a, name: dnsName} }
+// DNSCertificate returns a certificate source for dnsName. The certificate is issued on first use.
+func (a *Authority) DNSCertificate(dnsName string) *DNSCertificate {
+	return &DNSCertificate{a: a, name: dnsName}
+}
 
 // Certificate returns the current certificate, renewing it at half of its lifetime or when the issuer
 // changes. If renewal fails, the old certificate is returned until it expires. The error wraps
 // svid.ErrUnusable if there is no CA, or ErrUnverified if the CA may not issue for the name.
-func (n *Named) Certificate() (*tls.Certificate, error) {
+func (n *DNSCertificate) Certificate() (*tls.Certificate, error) {
 	n.cached.mu.Lock()
 	defer n.cached.mu.Unlock()
 	return n.cached.get(n.a.serverIssuer(), n.a.cfg.Now(), func(by *issuer, now time.Time) (*tls.Certificate, error) {
@@ -39,10 +41,10 @@ func (n *Named) Certificate() (*tls.Certificate, error) {
 }
 
 // Roots returns the CA certificates that clients should trust, including those of earlier issuers.
-func (n *Named) Roots() svid.Bundle { return n.a.Roots() }
+func (n *DNSCertificate) Roots() svid.Bundle { return n.a.Roots() }
 
 // Changed returns a channel that is closed when the roots or the issuer next change.
-func (n *Named) Changed() <-chan struct{} { return n.a.Changed() }
+func (n *DNSCertificate) Changed() <-chan struct{} { return n.a.Changed() }
 
 // issueDNS issues a certificate for a DNS name. It verifies the result, because an external CA may
 // have name constraints that exclude the name.

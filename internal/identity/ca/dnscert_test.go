@@ -21,7 +21,7 @@ func TestDNSCertificateIsIssuedAndRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "ca")
 		a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: dir}, Lifetime: 48 * time.Hour, SVIDTTL: 24 * time.Hour})
-		n := a.Named(webhookHost)
+		n := a.DNSCertificate(webhookHost)
 		synctest.Wait()
 		first, err := n.Certificate()
 		if err != nil {
@@ -76,10 +76,10 @@ func TestDNSCertificateRespectsNameConstraints(t *testing.T) {
 	}).material(t))
 	a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: dir}})
 	<-a.Ready()
-	if _, err := a.Named(webhookHost).Certificate(); !errors.Is(err, ca.ErrUnverified) {
+	if _, err := a.DNSCertificate(webhookHost).Certificate(); !errors.Is(err, ca.ErrUnverified) {
 		t.Errorf("got %v, want ErrUnverified", err)
 	}
-	if _, err := a.Named("webhook.example.com").Certificate(); err != nil {
+	if _, err := a.DNSCertificate("webhook.example.com").Certificate(); err != nil {
 		t.Error(err)
 	}
 }
@@ -89,10 +89,10 @@ func TestNoCertificateWithoutACA(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if cert, err := a.Named(webhookHost).Certificate(); !errors.Is(err, svid.ErrUnusable) {
+	if cert, err := a.DNSCertificate(webhookHost).Certificate(); !errors.Is(err, svid.ErrUnusable) {
 		t.Errorf("got %v, %v", cert, err)
 	}
-	if got := a.Named(webhookHost).Roots(); !slices.Equal(got.Fingerprints(), []string{}) {
+	if got := a.DNSCertificate(webhookHost).Roots(); !slices.Equal(got.Fingerprints(), []string{}) {
 		t.Errorf("roots %v", got.Fingerprints())
 	}
 }

@@ -59,13 +59,13 @@ func ForServiceAccount(td TrustDomain, namespace, account string) (ID, error) {
 	return id, nil
 }
 
-// Controller returns the SPIFFE ID of the controller in releaseNamespace.
-func Controller(td TrustDomain, releaseNamespace string) (ID, error) {
+// ControllerID returns the SPIFFE ID of the controller in releaseNamespace.
+func ControllerID(td TrustDomain, releaseNamespace string) (ID, error) {
 	return ForServiceAccount(td, releaseNamespace, ControllerAccount)
 }
 
-// Parse returns the namespace and service account of an ID, or ErrNotServiceAccount.
-func Parse(id ID) (namespace, account string, err error) {
+// ParseServiceAccount returns the namespace and service account of an ID, or ErrNotServiceAccount.
+func ParseServiceAccount(id ID) (namespace, account string, err error) {
 	part := strings.Split(id.Path(), "/")
 	if len(part) != 5 || part[0] != "" || part[1] != "ns" || part[3] != "sa" {
 		return "", "", fmt.Errorf("%q: %w", id, ErrNotServiceAccount)

@@ -72,7 +72,7 @@ func TestForServiceAccount(t *testing.T) {
 			if err != nil || id.String() != tc.want {
 				t.Fatalf("got %q, %v; want %q", id, err, tc.want)
 			}
-			ns, sa, err := svid.Parse(id)
+			ns, sa, err := svid.ParseServiceAccount(id)
 			if err != nil || ns != tc.namespace || sa != tc.account {
 				t.Errorf("Parse(%q) = %q, %q, %v", id, ns, sa, err)
 			}
@@ -84,7 +84,7 @@ func TestForServiceAccount(t *testing.T) {
 }
 
 func TestController(t *testing.T) {
-	id, err := svid.Controller(domain(t, "mesh.example"), "aether-system")
+	id, err := svid.ControllerID(domain(t, "mesh.example"), "aether-system")
 	if want := "spiffe://mesh.example/ns/aether-system/sa/aether-controller"; err != nil || id.String() != want {
 		t.Errorf("got %q, %v; want %q", id, err, want)
 	}
@@ -101,11 +101,11 @@ func TestParseRejectsOtherPaths(t *testing.T) {
 		"spiffe://cluster.local/ns/a_b/sa/c",
 		"spiffe://cluster.local/ns/a/sa/B",
 	} {
-		if ns, sa, err := svid.Parse(spiffeid.RequireFromString(s)); !errors.Is(err, svid.ErrNotServiceAccount) {
+		if ns, sa, err := svid.ParseServiceAccount(spiffeid.RequireFromString(s)); !errors.Is(err, svid.ErrNotServiceAccount) {
 			t.Errorf("Parse(%q) = %q, %q, %v; want ErrNotServiceAccount", s, ns, sa, err)
 		}
 	}
-	if _, _, err := svid.Parse(svid.ID{}); !errors.Is(err, svid.ErrNotServiceAccount) {
+	if _, _, err := svid.ParseServiceAccount(svid.ID{}); !errors.Is(err, svid.ErrNotServiceAccount) {
 		t.Errorf("the zero ID gave %v", err)
 	}
 }

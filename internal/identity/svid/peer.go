@@ -41,7 +41,7 @@ func PeerFromCertificate(td TrustDomain, cert *x509.Certificate) (Identity, erro
 	if !id.MemberOf(td) {
 		return Identity{}, fmt.Errorf("%s: %w", id, ErrTrustDomain)
 	}
-	namespace, account, err := Parse(id)
+	namespace, account, err := ParseServiceAccount(id)
 	if err != nil {
 		return Identity{}, err
 	}

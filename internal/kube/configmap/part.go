@@ -15,8 +15,8 @@ import (
 	coreac "k8s.io/client-go/applyconfigurations/core/v1"
 )
 
-// ErrMoved means that the ConfigMap was modified or deleted after it was read.
-var ErrMoved = errors.New("the ConfigMap was modified concurrently")
+// ErrConflict means that the ConfigMap was modified or deleted after it was read.
+var ErrConflict = errors.New("the ConfigMap was modified concurrently")
 
 // Part manages a subset of a ConfigMap's entries. Ownership depends only on the key, not on who wrote
 // the entry. Other entries are left unchanged.
@@ -28,12 +28,12 @@ type Part struct {
 // State is a snapshot of a Part. The zero value represents a missing ConfigMap.
 type State struct {
 	Text map[string]string // the owned entries
-	// Amiss lists the owned keys found in binaryData, sorted. They are never read, and the API server
+	// BinaryKeys lists the owned keys found in binaryData, sorted. They are never read, and the API server
 	// rejects a data entry with the same key until they are removed.
-	Amiss   []string
-	Foreign int    // total bytes of the keys and values that are not owned
-	Version string // resourceVersion; empty if the ConfigMap does not exist
-	UID     types.UID
+	BinaryKeys   []string
+	ForeignBytes int    // total bytes of the keys and values that are not owned
+	Version      string // resourceVersion; empty if the ConfigMap does not exist
+	UID          types.UID
 }
 
 // NewPart validates c and returns a Part that manages the keys for which owns returns true.
@@ -48,29 +48,29 @@ func NewPart(c Config, owns func(key string) bool) (*Part, error) {
 	return &Part{m, owns}, nil
 }
 
-// Of extracts the Part's state from m. It does not retain m.
-func (p *Part) Of(m *corev1.ConfigMap) State {
+// StateOf extracts the Part's state from m. It does not retain m.
+func (p *Part) StateOf(m *corev1.ConfigMap) State {
 	s := State{Version: m.ResourceVersion, UID: m.UID, Text: map[string]string{}}
 	for k, v := range m.Data {
 		if p.owns(k) {
 			s.Text[k] = v
 		} else {
-			s.Foreign += len(k) + len(v)
+			s.ForeignBytes += len(k) + len(v)
 		}
 	}
 	for k, v := range m.BinaryData {
 		if p.owns(k) {
-			s.Amiss = append(s.Amiss, k)
+			s.BinaryKeys = append(s.BinaryKeys, k)
 		} else {
-			s.Foreign += len(k) + len(v)
+			s.ForeignBytes += len(k) + len(v)
 		}
 	}
-	slices.Sort(s.Amiss)
+	slices.Sort(s.BinaryKeys)
 	return s
 }
 
-// Look reads the current state from the API server.
-func (p *Part) Look(ctx context.Context) (State, error) {
+// Get reads the current state from the API server.
+func (p *Part) Get(ctx context.Context) (State, error) {
 	now, err := p.maps.Get(ctx, p.name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return State{}, nil
@@ -78,18 +78,18 @@ func (p *Part) Look(ctx context.Context) (State, error) {
 	if err != nil {
 		return State{}, fmt.Errorf("read %s: %w", p.description, err)
 	}
-	return p.Of(now), nil
+	return p.StateOf(now), nil
 }
 
 // Replace sets the owned entries to text and returns the new state. If the ConfigMap has changed since
-// prev, it writes nothing and returns [ErrMoved]. A late write from a former leader therefore has no
+// prev, it writes nothing and returns [ErrConflict]. A late write from a former leader therefore has no
 // effect.
 //
 // Server-side apply takes over the keys in text by force, but does not remove owned keys that another
 // field manager wrote. A separate patch removes those.
 func (p *Part) Replace(ctx context.Context, prev State, text map[string]string) (State, error) {
-	if len(prev.Amiss) > 0 {
-		now, err := p.drop(ctx, prev.Version, nil, prev.Amiss)
+	if len(prev.BinaryKeys) > 0 {
+		now, err := p.drop(ctx, prev.Version, nil, prev.BinaryKeys)
 		if err != nil {
 			return State{}, err
 		}
@@ -103,7 +103,7 @@ func (p *Part) Replace(ctx context.Context, prev State, text map[string]string) 
 	if err != nil {
 		return State{}, p.writeError(err)
 	}
-	now := p.Of(written)
+	now := p.StateOf(written)
 	left := slices.DeleteFunc(slices.Sorted(maps.Keys(now.Text)), func(k string) bool { _, owns := text[k]; return owns })
 	if len(left) == 0 {
 		return now, nil
@@ -130,12 +130,12 @@ func (p *Part) drop(ctx context.Context, version string, text, binary []string) 
 	if err != nil {
 		return State{}, p.writeError(err)
 	}
-	return p.Of(now), nil
+	return p.StateOf(now), nil
 }
 
 func (p *Part) writeError(err error) error {
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
-		return fmt.Errorf("write %s: %w (%w)", p.description, ErrMoved, err)
+		return fmt.Errorf("write %s: %w (%w)", p.description, ErrConflict, err)
 	}
 	return fmt.Errorf("write %s: %w", p.description, err)
 }

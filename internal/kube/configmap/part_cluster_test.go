@@ -51,7 +51,7 @@ func TestPartManagesOnlyOwnedKeys(t *testing.T) {
 	}
 	expectState := func(want configmap.State) configmap.State {
 		t.Helper()
-		got, err := p.Look(t.Context())
+		got, err := p.Get(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,7 +66,7 @@ func TestPartManagesOnlyOwnedKeys(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if now := expectState(configmap.State{Text: text, Foreign: got.Foreign}); now.Version != got.Version {
+		if now := expectState(configmap.State{Text: text, ForeignBytes: got.ForeignBytes}); now.Version != got.Version {
 			t.Errorf("resourceVersion is %s, but Replace returned %s", now.Version, got.Version)
 		}
 		return got
@@ -81,13 +81,13 @@ func TestPartManagesOnlyOwnedKeys(t *testing.T) {
 	// Other writers' entries are preserved, unless they use an owned key.
 	kubectl("", "patch", "configmap", "part", "--type=merge", "-p", `{"data":{"their-c":"33","our-b":"by hand","our-d":"stray"},"binaryData":{"our-e":"/w=="}}`)
 	kubectl("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: part, namespace: default}\ndata: {our-a: theirs, our-f: theirs}\n", "apply", "--server-side", "--force-conflicts", "--field-manager=other", "-f", "-")
-	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); !errors.Is(err, configmap.ErrMoved) {
+	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); !errors.Is(err, configmap.ErrConflict) {
 		t.Errorf("Replace with stale state: %v, want a conflict", err)
 	}
-	now = expectState(configmap.State{Text: map[string]string{"our-a": "theirs", "our-b": "by hand", "our-d": "stray", "our-f": "theirs"}, Amiss: []string{"our-e"}, Foreign: len("their-c") + len("33")})
+	now = expectState(configmap.State{Text: map[string]string{"our-a": "theirs", "our-b": "by hand", "our-d": "stray", "our-f": "theirs"}, BinaryKeys: []string{"our-e"}, ForeignBytes: len("their-c") + len("33")})
 	now = replace(now, map[string]string{"our-a": "1", "our-e": "5"})
-	if now.Foreign != len("their-c")+len("33") {
-		t.Errorf("unexpected size of foreign entries: %d bytes", now.Foreign)
+	if now.ForeignBytes != len("their-c")+len("33") {
+		t.Errorf("unexpected size of foreign entries: %d bytes", now.ForeignBytes)
 	}
 	now = replace(now, map[string]string{})
 	if got := kubectl("", "get", "configmap", "part", "-o", "jsonpath={.data}"); got != `{"their-c":"33"}` {
@@ -96,7 +96,7 @@ func TestPartManagesOnlyOwnedKeys(t *testing.T) {
 
 	// Replace must not recreate a ConfigMap that was deleted after it was read.
 	kubectl("", "delete", "configmap", "part")
-	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); !errors.Is(err, configmap.ErrMoved) {
+	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); !errors.Is(err, configmap.ErrConflict) {
 		t.Errorf("Replace of a deleted ConfigMap: %v, want a conflict", err)
 	}
 	now = expectState(configmap.State{})
@@ -108,11 +108,11 @@ func TestPartManagesOnlyOwnedKeys(t *testing.T) {
 	}
 	now = replace(now, large)
 	kubectl("", "patch", "configmap", "part", "--type=merge", "-p", `{"immutable":true}`)
-	now, err = p.Look(t.Context())
+	now, err = p.Get(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); err == nil || errors.Is(err, configmap.ErrMoved) || !strings.Contains(err.Error(), "write ConfigMap default/part: ") {
+	if _, err := p.Replace(t.Context(), now, map[string]string{"our-a": "1"}); err == nil || errors.Is(err, configmap.ErrConflict) || !strings.Contains(err.Error(), "write ConfigMap default/part: ") {
 		t.Errorf("Replace of an immutable ConfigMap: %v", err)
 	}
 }

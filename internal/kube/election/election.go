@@ -39,9 +39,9 @@ type Config struct {
 	// once per term. If it returns earlier, Run fails.
 	Lead     func(ctx context.Context) error
 	OnChange func(leading bool) // called when a term starts or ends; must not block
-	// OnReach is called with each new error in reading or writing the Lease, and with nil on recovery.
+	// OnLeaseAccess is called with each new error in reading or writing the Lease, and with nil on recovery.
 	// It must not block. Optional.
-	OnReach func(err error)
+	OnLeaseAccess func(err error)
 	// The lease duration, renew deadline and retry period, as in client-go. The defaults apply if all
 	// three are zero.
 	Lease, Renew, Retry time.Duration
@@ -67,7 +67,7 @@ func New(c Config) (*Election, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	e := &Election{c: c, lock: &lock{Interface: c.Lock, log: c.Log, onAccess: c.OnReach}}
+	e := &Election{c: c, lock: &lock{Interface: c.Lock, log: c.Log, onAccess: c.OnLeaseAccess}}
 	if _, err := e.elector(func(context.Context) {}); err != nil { // validates the durations
 		return nil, fmt.Errorf("election: %w", err)
 	}

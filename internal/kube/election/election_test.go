@@ -48,7 +48,7 @@ func withFixture(t *testing.T, test func(*testing.T, *fixture)) {
 
 func (h *fixture) start(name string) *replica {
 	h.t.Helper()
-	e, err := election.New(election.Config{Lock: &fakeLock{lease: h.lease, identity: name}, Lead: func(ctx context.Context) error { return h.lead(ctx, name) }, OnReach: h.onAccess})
+	e, err := election.New(election.Config{Lock: &fakeLock{lease: h.lease, identity: name}, Lead: func(ctx context.Context) error { return h.lead(ctx, name) }, OnLeaseAccess: h.onAccess})
 	if err != nil {
 		h.t.Fatal(err)
 	}

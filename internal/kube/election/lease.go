@@ -48,7 +48,7 @@ type lock struct {
 	onAccess func(error) // optional
 
 	mu      sync.Mutex // guards lastErr
-	lastErr run.Fault
+	lastErr run.LastError
 }
 
 // Get implements resourcelock.Interface.
@@ -79,7 +79,7 @@ func (l *lock) report(err error) {
 		return
 	}
 	l.mu.Lock()
-	changed := l.lastErr.Becomes(err)
+	changed := l.lastErr.Changed(err)
 	l.mu.Unlock()
 	if !changed {
 		return

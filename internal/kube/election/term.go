@@ -44,8 +44,8 @@ func (t *Term) Do(ctx context.Context, f func(ctx context.Context) error) (did b
 	return true, f(ctx)
 }
 
-// Begun reports whether the term is active.
-func (t *Term) Begun() bool {
+// Active reports whether the term is active.
+func (t *Term) Active() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.active

@@ -13,7 +13,7 @@ func TestDoRunsOnlyDuringTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var term election.Term
 		count := func(context.Context) error { return nil }
-		if did, _ := term.Do(t.Context(), count); did || term.Begun() {
+		if did, _ := term.Do(t.Context(), count); did || term.Active() {
 			t.Fatal("Do ran before the term started")
 		}
 		for range 2 { // a Term is reusable
@@ -22,7 +22,7 @@ func TestDoRunsOnlyDuringTerm(t *testing.T) {
 			done := make(chan error, 1)
 			go func() { done <- term.Run(ctx, func() { begun = true }) }()
 			synctest.Wait()
-			if did, err := term.Do(t.Context(), count); !did || err != nil || !begun || !term.Begun() {
+			if did, err := term.Do(t.Context(), count); !did || err != nil || !begun || !term.Active() {
 				t.Fatalf("did %t, %v, begun %t", did, err, begun)
 			}
 			ended := make(chan error, 1)

@@ -43,7 +43,7 @@ type Recorder struct {
 	correlator *record.EventCorrelator
 	repeats    *record.EventSourceObjectSpamFilter
 	writes     map[string][]time.Time // attempts in the last minute, by reason
-	lastErr    run.Fault
+	lastErr    run.LastError
 }
 
 // New validates c and returns a Recorder. Nothing is written until Run is called.
@@ -132,7 +132,7 @@ func (r *Recorder) deliver(ctx context.Context, w Written, repeat bool) bool {
 	for attempt := 1; r.allow(w.Reason); attempt++ {
 		// An attempt that timed out may still have created the Event.
 		err := r.write(ctx, w, repeat || attempt > 1)
-		if r.lastErr.Becomes(err) && err != nil && ctx.Err() == nil {
+		if r.lastErr.Changed(err) && err != nil && ctx.Err() == nil {
 			r.c.Log.Warn("cannot write Kubernetes Event", logkey.Reason, w.Reason, logkey.Error, err)
 		}
 		if err == nil {

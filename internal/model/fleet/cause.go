@@ -19,9 +19,9 @@ func (c Cause) String() string { return c.Reason + ": " + c.Text }
 // MaxCauseText limits the length of a cause's text in bytes, because it comes from a proxy.
 const MaxCauseText = 200
 
-// CauseOf parses the Reason field of a failed [Check]. A string without a known reason prefix becomes
+// ParseCause parses the Reason field of a failed [Check]. A string without a known reason prefix becomes
 // the text of a CollectorRefuses cause.
-func CauseOf(reason string) Cause {
+func ParseCause(reason string) Cause {
 	known := []string{
 		configv1.MeshConfigReasonCollectorCAMissing, configv1.MeshConfigReasonCollectorNotVerified, configv1.MeshConfigReasonCollectorUnreachable,
 		configv1.MeshConfigReasonCollectorRefuses, configv1.MeshConfigReasonCollectorNotAnswering, configv1.MeshConfigReasonCollectorOverloaded,

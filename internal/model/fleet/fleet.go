@@ -25,18 +25,18 @@ type Peer struct {
 // Proxy is the observed state of one proxy.
 type Proxy struct {
 	Peer
-	Scope       scope.Scope        `json:"-"`
-	ScopeName   string             `json:"scope"` // Scope as text
-	Connected   bool               `json:"connected"`
-	Since       time.Time          `json:"since"`             // when Connected last changed
-	Version     string             `json:"version,omitempty"` // last acknowledged version; empty before the first Ack
-	Current     bool               `json:"current"`           // Version is the scope's current one and nothing is pending
-	Laggard     string             `json:"laggard,omitempty"` // a Lag constant; empty if the proxy is not lagging
-	LaggardFrom time.Time          `json:"laggardFrom,omitzero"`
-	Pending     []resource.Name    `json:"pending,omitempty"`
-	Refused     []resource.Refusal `json:"refused,omitempty"`
-	BoundPorts  []uint32           `json:"boundPorts"`
-	Status      Status             `json:"status"`
+	Scope       scope.Scope          `json:"-"`
+	ScopeName   string               `json:"scope"` // Scope as text
+	Connected   bool                 `json:"connected"`
+	Since       time.Time            `json:"since"`             // when Connected last changed
+	Version     string               `json:"version,omitempty"` // last acknowledged version; empty before the first Ack
+	Current     bool                 `json:"current"`           // Version is the scope's current one and nothing is pending
+	Laggard     string               `json:"laggard,omitempty"` // a Lag constant; empty if the proxy is not lagging
+	LaggardFrom time.Time            `json:"laggardFrom,omitzero"`
+	Pending     []resource.Name      `json:"pending,omitempty"`
+	Refused     []resource.Rejection `json:"refused,omitempty"`
+	BoundPorts  []uint32             `json:"boundPorts"`
+	Status      Status               `json:"status"`
 }
 
 // Status is the latest self-report of a proxy.
@@ -78,35 +78,35 @@ const (
 
 // Verdict reports whether the proxies of a scope serve a set of resources.
 type Verdict struct {
-	Total    int       // responsive proxies: connected and not lagging
-	Live     int       // responsive proxies that serve all the resources
-	Refusing int       // responsive proxies that reject one of the resources
-	Refused  []Refused // rejections, sorted, at most 10
-	Laggards []Laggard // proxies excluded from Total, sorted, at most 10
-	Unbound  []Laggard // proxies that have the resources but have not bound the port, at most 10
-	At       time.Time // time of the observation
+	Total    int              // responsive proxies: connected and not lagging
+	Live     int              // responsive proxies that serve all the resources
+	Refusing int              // responsive proxies that reject one of the resources
+	Refused  []ProxyRejection // rejections, sorted, at most 10
+	Laggards []Laggard        // proxies excluded from Total, sorted, at most 10
+	Unbound  []Laggard        // proxies that have the resources but have not bound the port, at most 10
+	At       time.Time        // time of the observation
 }
 
 // IsLive reports whether there is at least one responsive proxy, and all responsive proxies serve the
 // resources with the port bound.
 func (v Verdict) IsLive() bool { return v.Total > 0 && v.Live == v.Total }
 
-// Refused is the rejection of a resource by one proxy.
-type Refused struct {
+// ProxyRejection is the rejection of a resource by one proxy.
+type ProxyRejection struct {
 	Proxy string
-	resource.Refusal
+	resource.Rejection
 }
 
 // Reported aggregates the proxy reports that the controller has to act on.
 type Reported struct {
-	Refused  []Objection // one entry per rejected resource, sorted by scope and name
-	Bindings uint64      // increases whenever a proxy's set of bound ports changes
+	Refused  []ScopeRejection // one entry per rejected resource, sorted by scope and name
+	Bindings uint64           // increases whenever a proxy's set of bound ports changes
 }
 
-// Objection is a rejection of the current version of a resource by any proxy of a scope.
-type Objection struct {
+// ScopeRejection is a rejection of the current version of a resource by any proxy of a scope.
+type ScopeRejection struct {
 	Scope scope.Scope
-	resource.Refusal
+	resource.Rejection
 }
 
 // Laggard names a lagging proxy, with the reason and the time the lag started.

@@ -22,8 +22,8 @@ func (m Member) Behind(position uint64) bool {
 
 // Pod is a pod that runs a proxy.
 type Pod struct {
-	Name    string
-	UID     string
-	Since   time.Time // when the pod started running
-	Leaving bool      // the pod is terminating
+	Name        string
+	UID         string
+	Since       time.Time // when the pod started running
+	Terminating bool      // the pod is terminating
 }

@@ -6,8 +6,8 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Standing is the rollout progress of one change across the connected proxies of a scope.
-type Standing struct {
+// Progress is the rollout progress of one change across the connected proxies of a scope.
+type Progress struct {
 	Connected int             // connected proxies
 	Reached   int             // connected proxies that acknowledged everything up to the change, with nothing pending
 	Running   int             // proxies in Reached that run the current version of the queried resources

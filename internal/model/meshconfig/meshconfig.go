@@ -54,11 +54,11 @@ func Load(data []byte) (*configv1.MeshConfig, error) {
 	return c, nil
 }
 
-// Judge validates a MeshConfig in the JSON form that the API server sends. It returns one message per
+// ValidateObject validates a MeshConfig in the JSON form that the API server sends. It returns one message per
 // invalid field, each starting with the field's path: metadata.name first, then the spec fields sorted
 // by path. c is nil if any field is invalid, and never includes metadata or status. An error means
 // that the input is not a MeshConfig.
-func Judge(object []byte) (c *configv1.MeshConfig, problems []string, err error) {
+func ValidateObject(object []byte) (c *configv1.MeshConfig, problems []string, err error) {
 	in, nameProblem, err := decodeHeader(object)
 	if err != nil {
 		return nil, nil, err

@@ -221,7 +221,7 @@ func TestAllInvalidFieldsAreReported(t *testing.T) {
 		"duplicate field":        {head + `"default"}, "spec": {"proxy": {"emitStatsPod": true, "emit_stats_pod": true}}}`, []string{`spec: (line 1:34): duplicate field "emit_stats_pod"`}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, wrong, err := meshconfig.Judge([]byte(tc.in))
+			c, wrong, err := meshconfig.ValidateObject([]byte(tc.in))
 			if err != nil || (c == nil) != (len(tc.want) > 0) {
 				t.Errorf("got %v, %v", c, err)
 			}
@@ -231,7 +231,7 @@ func TestAllInvalidFieldsAreReported(t *testing.T) {
 		})
 	}
 	for _, in := range []string{"", "{", "7", "null", `{"kind": "MeshConfig"}`, `{"apiVersion": "config.aether.io/v2", "kind": "MeshConfig"}`, head + `7}}`} {
-		if c, wrong, err := meshconfig.Judge([]byte(in)); err == nil {
+		if c, wrong, err := meshconfig.ValidateObject([]byte(in)); err == nil {
 			t.Errorf("%s: got %v, %v, want an error", in, c, wrong)
 		}
 	}

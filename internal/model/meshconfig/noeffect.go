@@ -4,14 +4,14 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// Idle describes a spec field that is set but has no effect in its namespace, given the other current
+// IneffectiveField describes a spec field that is set but has no effect in its namespace, given the other current
 // settings.
-type Idle struct {
+type IneffectiveField struct {
 	Path   string // dotted path below spec, such as proxy.traceSampleRate
 	Reason string // lower-case explanation that does not repeat the path
 }
 
-func (i Idle) String() string { return "spec." + i.Path + " has no effect: " + i.Reason }
+func (i IneffectiveField) String() string { return "spec." + i.Path + " has no effect: " + i.Reason }
 
 // NoEffect returns the fields set in spec that have no effect, sorted by path. e must be the
 // namespace's effective settings, including spec. A field with no effect in the release namespace may
@@ -19,30 +19,30 @@ func (i Idle) String() string { return "spec." + i.Path + " has no effect: " + i
 //
 // A field that repeats its inherited value is not reported, because it pins that value. If tracing is
 // enabled with a sample rate of 0, tracingEnabled is reported and the rate is not.
-func NoEffect(sys System, spec *configv1.MeshConfigSpec, e Effective) []Idle {
+func NoEffect(sys System, spec *configv1.MeshConfigSpec, e Effective) []IneffectiveField {
 	p := spec.GetProxy()
 	if p == nil {
 		return nil
 	}
-	var out []Idle
+	var out []IneffectiveField
 	if p.AccessLogSuccessSampleRate != nil && !e.AccessLogs.Value {
-		out = append(out, Idle{"proxy.accessLogSuccessSampleRate", "access logs are disabled by " + describeSource(e.AccessLogs.From)})
+		out = append(out, IneffectiveField{"proxy.accessLogSuccessSampleRate", "access logs are disabled by " + describeSource(e.AccessLogs.From)})
 	}
 	const noCollector = "there is no collector to send traces to (otel.endpoint)"
 	if p.TraceSampleRate != nil {
 		switch {
 		case !e.Tracing.Value:
-			out = append(out, Idle{"proxy.traceSampleRate", "tracing is disabled by " + describeSource(e.Tracing.From)})
+			out = append(out, IneffectiveField{"proxy.traceSampleRate", "tracing is disabled by " + describeSource(e.Tracing.From)})
 		case sys.OTelEndpoint == "":
-			out = append(out, Idle{"proxy.traceSampleRate", noCollector})
+			out = append(out, IneffectiveField{"proxy.traceSampleRate", noCollector})
 		}
 	}
 	switch {
 	case !p.GetTracingEnabled():
 	case sys.OTelEndpoint == "":
-		out = append(out, Idle{"proxy.tracingEnabled", noCollector})
+		out = append(out, IneffectiveField{"proxy.tracingEnabled", noCollector})
 	case e.TraceSampleRate.Value == 0:
-		out = append(out, Idle{"proxy.tracingEnabled", "the trace sample rate is set to 0 by " + describeSource(e.TraceSampleRate.From)})
+		out = append(out, IneffectiveField{"proxy.tracingEnabled", "the trace sample rate is set to 0 by " + describeSource(e.TraceSampleRate.From)})
 	}
 	return out
 }

@@ -19,7 +19,7 @@ func TestNoEffect(t *testing.T) {
 		rate        = "proxy.traceSampleRate"
 		tracing     = "proxy.tracingEnabled"
 	)
-	type list = []meshconfig.Idle
+	type list = []meshconfig.IneffectiveField
 	off := meshconfig.System{}
 	exporting := meshconfig.System{OTelEnabled: true, OTelLogs: true, OTelEndpoint: "collector:4317", TraceExport: true}
 	collector := meshconfig.System{OTelEndpoint: "collector:4317"}
@@ -97,7 +97,7 @@ func TestRemovingIneffectiveFieldsChangesNothing(t *testing.T) {
 		release, ns := object("aether-system"), object("shop")
 		before := meshconfig.Resolve(sys, release, ns)
 		idle := meshconfig.NoEffect(sys, ns.Spec, before)
-		if !slices.IsSortedFunc(idle, func(a, b meshconfig.Idle) int { return strings.Compare(a.Path, b.Path) }) {
+		if !slices.IsSortedFunc(idle, func(a, b meshconfig.IneffectiveField) int { return strings.Compare(a.Path, b.Path) }) {
 			t.Fatalf("not sorted: %v", idle)
 		}
 		found += len(idle)

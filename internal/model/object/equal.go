@@ -15,6 +15,6 @@ var semantic = func() interface{ DeepEqual(a, b any) bool } {
 	return e
 }()
 
-// Alike reports whether two objects, or parts of objects, are semantically equal. Use it instead of
+// SemanticEqual reports whether two objects, or parts of objects, are semantically equal. Use it instead of
 // equality.Semantic, which panics on the unexported protobuf fields of a MeshConfig spec.
-func Alike(a, b any) bool { return semantic.DeepEqual(a, b) }
+func SemanticEqual(a, b any) bool { return semantic.DeepEqual(a, b) }

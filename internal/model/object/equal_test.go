@@ -17,16 +17,16 @@ func TestMeshConfigsAreComparedSemantically(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := read.DeepCopy()
-	if !object.Alike(&read, other) {
+	if !object.SemanticEqual(&read, other) {
 		t.Error("a copy is not alike")
 	}
 	other.Spec.Proxy.AccessLogsEnabled = proto.Bool(false)
-	if object.Alike(&read, other) {
+	if object.SemanticEqual(&read, other) {
 		t.Error("another spec is alike")
 	}
 	other = read.DeepCopy()
 	other.Status.ObservedGeneration++
-	if object.Alike(&read, other) {
+	if object.SemanticEqual(&read, other) {
 		t.Error("another status is alike")
 	}
 }

@@ -78,9 +78,9 @@ type Object interface {
 type Change struct {
 	Key    Key
 	Object Object
-	// Refused is the reason why the current version failed validation, or empty. If it is set, Object
+	// Rejection is the reason why the current version failed validation, or empty. If it is set, Object
 	// is the last known good version, or nil if there is none.
-	Refused string
+	Rejection string
 	// Generation and UID identify the rejected version, if known.
 	Generation int64
 	UID        types.UID

@@ -104,8 +104,8 @@ type Delta struct {
 // IsZero reports whether the delta is empty.
 func (d Delta) IsZero() bool { return len(d.Changed) == 0 && len(d.Removed) == 0 }
 
-// Refusal records that Envoy rejected a resource.
-type Refusal struct {
+// Rejection records that Envoy rejected a resource.
+type Rejection struct {
 	Name
 	Hash   Hash   `json:"hash"`   // hash of the rejected content
 	Detail string `json:"detail"` // Envoy's error message

@@ -24,16 +24,16 @@ type Update struct {
 // Outcome is Envoy's response to all of a proxy's current resources, not only those in the latest
 // update.
 type Outcome struct {
-	Pending []Name    // accepted, still warming; sorted
-	Refused []Refusal // rejected, so the previous content stays in use; sorted
+	Pending []Name      // accepted, still warming; sorted
+	Refused []Rejection // rejected, so the previous content stays in use; sorted
 }
 
-// Held is a proxy's resource set exactly as the controller sent it. It includes rejected and
+// Received is a proxy's resource set exactly as the controller sent it. It includes rejected and
 // Aether-specific resources, so that Version matches Resources.
-type Held struct {
+type Received struct {
 	Version   string      // empty if the proxy has never had any resources
 	Resources []*Resource // sorted by name; read-only
-	Refused   []Refusal   // the Resources that Envoy rejected; sorted
+	Refused   []Rejection // the Resources that Envoy rejected; sorted
 	Mark      Watermark
 }
 

@@ -9,16 +9,16 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Holding tracks the resources that a subscriber has received. The zero value is empty and ready to
+// Store tracks the resources that a subscriber has received. The zero value is empty and ready to
 // use. It is not safe for concurrent use.
-type Holding struct {
+type Store struct {
 	set resource.Set
 	res map[resource.Name]*resource.Resource
 }
 
-// NewHolding returns a set that contains the given resources, typically restored from disk.
-func NewHolding(resources []*resource.Resource) *Holding {
-	h := &Holding{}
+// NewStore returns a set that contains the given resources, typically restored from disk.
+func NewStore(resources []*resource.Resource) *Store {
+	h := &Store{}
 	for _, r := range resources {
 		h.put(r)
 	}
@@ -26,7 +26,7 @@ func NewHolding(resources []*resource.Resource) *Holding {
 }
 
 // Version returns the version of the resource set, or "" if the set is empty.
-func (h *Holding) Version() string {
+func (h *Store) Version() string {
 	if len(h.res) == 0 {
 		return ""
 	}
@@ -34,13 +34,13 @@ func (h *Holding) Version() string {
 }
 
 // Len returns the number of resources.
-func (h *Holding) Len() int { return len(h.res) }
+func (h *Store) Len() int { return len(h.res) }
 
 // Get returns the resource of that name, or nil.
-func (h *Holding) Get(n resource.Name) *resource.Resource { return h.res[n] }
+func (h *Store) Get(n resource.Name) *resource.Resource { return h.res[n] }
 
 // All yields the resources sorted by name.
-func (h *Holding) All() iter.Seq[*resource.Resource] {
+func (h *Store) All() iter.Seq[*resource.Resource] {
 	return func(yield func(*resource.Resource) bool) {
 		for _, n := range slices.SortedFunc(maps.Keys(h.res), resource.Name.Compare) {
 			if !yield(h.res[n]) {
@@ -55,7 +55,7 @@ func (h *Holding) All() iter.Seq[*resource.Resource] {
 // an empty version.
 //
 // The cost is proportional to the size of the update, plus the size of the set if u.Full is true.
-func (h *Holding) Apply(u resource.Update) (resource.Delta, error) {
+func (h *Store) Apply(u resource.Update) (resource.Delta, error) {
 	var d resource.Delta
 	set := h.set
 	in := make(map[resource.Name]struct{}, len(u.Changed))
@@ -101,7 +101,7 @@ func (h *Holding) Apply(u resource.Update) (resource.Delta, error) {
 	return d, nil
 }
 
-func (h *Holding) put(r *resource.Resource) {
+func (h *Store) put(r *resource.Resource) {
 	if old := h.res[r.Name]; old != nil {
 		h.set.Remove(old.Name, old.Hash)
 	}
@@ -109,7 +109,7 @@ func (h *Holding) put(r *resource.Resource) {
 	h.store(r)
 }
 
-func (h *Holding) store(r *resource.Resource) {
+func (h *Store) store(r *resource.Resource) {
 	if h.res == nil {
 		h.res = make(map[resource.Name]*resource.Resource)
 	}

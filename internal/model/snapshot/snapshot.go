@@ -4,14 +4,14 @@
 // # Versions
 //
 // A version is the resource.Set of all resources in a scope, whether or not Envoy accepted them. A
-// subscriber therefore tracks every resource it received in a [Holding], including rejected content.
+// subscriber therefore tracks every resource it received in a [Store], including rejected content.
 // Only internal/proxy/xds tracks the resources that Envoy runs. The subscriber derives its version,
 // Subscribe.have_version and its Inventory from the received resources, so the controller never
 // resends an unchanged resource, even a rejected one.
 //
 // # Responses
 //
-// Each [Answer] covers the whole version, not only the latest changes. It lists every resource that is
+// Each [Response] covers the whole version, not only the latest changes. It lists every resource that is
 // rejected or still warming in Envoy, including earlier rejections that still apply. Each response
 // replaces the previous one.
 //
@@ -37,19 +37,19 @@ var (
 	// ErrUnknownVersion means that this replica does not recognize the subscriber's version. The
 	// subscriber must send an inventory.
 	ErrUnknownVersion = errors.New("the subscriber's version is unknown to this replica")
-	// ErrAnswer means that the subscriber sent an unsolicited response or inventory.
-	ErrAnswer = errors.New("response does not match any message sent on this stream")
+	// ErrUnexpectedResponse means that the subscriber sent an unsolicited response or inventory.
+	ErrUnexpectedResponse = errors.New("response does not match any message sent on this stream")
 	// ErrClosed means that the subscription was closed.
 	ErrClosed = errors.New("subscription closed")
 	// ErrVersion means that applying a snapshot does not produce its announced version.
 	ErrVersion = errors.New("content does not match the announced version")
 )
 
-// Have is the state that a subscriber reports when it subscribes.
-type Have struct {
-	Version string             // version of the received resources; empty if there are none
-	Refused []resource.Refusal // resources that Envoy rejected; Hash is set, Detail is not
-	Mark    resource.Watermark // highest watermark that the subscriber has seen
+// ClientState is the state that a subscriber reports when it subscribes.
+type ClientState struct {
+	Version string               // version of the received resources; empty if there are none
+	Refused []resource.Rejection // resources that Envoy rejected; Hash is set, Detail is not
+	Mark    resource.Watermark   // highest watermark that the subscriber has seen
 }
 
 // Ref is an inventory entry: a resource name and its content hash.
@@ -65,9 +65,9 @@ type Snapshot struct {
 	resource.Update
 }
 
-// Answer is a subscriber's reply to a snapshot. Envoy accepted every resource of the version that is
+// Response is a subscriber's reply to a snapshot. Envoy accepted every resource of the version that is
 // not listed as rejected. See the package comment for details.
-type Answer struct {
+type Response struct {
 	Nonce            uint64
 	Version          string
 	resource.Outcome // hashes of rejected resources are optional

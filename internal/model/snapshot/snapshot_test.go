@@ -59,7 +59,7 @@ func TestApply(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			h := snapshot.NewHolding(tt.held)
+			h := snapshot.NewStore(tt.held)
 			got, err := h.Apply(tt.update)
 			if !errors.Is(err, tt.err) {
 				t.Fatalf("Apply: error %v, want %v", err, tt.err)
@@ -82,7 +82,7 @@ func TestApply(t *testing.T) {
 }
 
 func TestEmptySetHasNoVersion(t *testing.T) {
-	var h snapshot.Holding
+	var h snapshot.Store
 	if got := h.Version(); got != "" {
 		t.Errorf("version of the empty set is %q, want none", got)
 	}

@@ -50,11 +50,11 @@ type Config struct {
 
 // Exit describes an exit of the child, or a failure to start it.
 type Exit struct {
-	State    string        // such as "exit status 3"; empty if Err is set
-	Signaled bool          // whether a signal killed the child
-	Err      error         // set if the child could not be started
-	InARow   int           // exits since the child last ran for Config.Healthy, including this one
-	Wait     time.Duration // delay before the restart
+	State       string        // such as "exit status 3"; empty if Err is set
+	Signaled    bool          // whether a signal killed the child
+	Err         error         // set if the child could not be started
+	Consecutive int           // exits since the child last ran for Config.Healthy, including this one
+	Wait        time.Duration // delay before the restart
 }
 
 // Process keeps one child running.
@@ -112,7 +112,7 @@ func (p *Process) Run(ctx context.Context) error {
 			restarts.Reset()
 		}
 		wait := restarts.Next()
-		p.reportExit(Exit{InARow: restarts.Failures(), Wait: wait, Err: err}, state)
+		p.reportExit(Exit{Consecutive: restarts.Failures(), Wait: wait, Err: err}, state)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -129,7 +129,7 @@ func (p *Process) reportExit(e Exit, state *os.ProcessState) {
 			e.Signaled = s.Signaled()
 		}
 	}
-	attrs := []any{logkey.Process, p.c.Name, logkey.Count, e.InARow, logkey.Wait, e.Wait}
+	attrs := []any{logkey.Process, p.c.Name, logkey.Count, e.Consecutive, logkey.Wait, e.Wait}
 	if e.Err != nil {
 		p.c.Log.Warn("cannot start child process; will retry", append(attrs, logkey.Error, e.Err)...)
 	} else {

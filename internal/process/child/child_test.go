@@ -155,7 +155,7 @@ func TestOnExitReportsCountAndRestartDelay(t *testing.T) {
 	go func() { done <- p.Run(ctx) }()
 	for i, wait := range []time.Duration{1, 2, 4, 4} {
 		e := <-ends
-		if want := (child.Exit{State: "exit status 3", InARow: i + 1, Wait: wait * time.Millisecond}); e != want {
+		if want := (child.Exit{State: "exit status 3", Consecutive: i + 1, Wait: wait * time.Millisecond}); e != want {
 			t.Errorf("OnExit got %+v, want %+v", e, want)
 		}
 	}
@@ -231,7 +231,7 @@ func TestUsageErrorIsFatalOnlyOnFirstRun(t *testing.T) {
 			defer cancel()
 			lines, runs := strings.Split(test.script, "\n"), 0
 			p, err := child.New(child.Config{Name: "sh", Usage: 64, MinWait: time.Millisecond, OnExit: func(e child.Exit) {
-				if e.InARow > len(lines) {
+				if e.Consecutive > len(lines) {
 					cancel()
 				}
 			}, Command: func() *exec.Cmd {

@@ -8,9 +8,9 @@ import (
 // Part is a component that must be ready for the process to be ready.
 type Part struct {
 	Name string
-	// Lacks returns nil if the component is ready, or an error that explains why not. It must not
+	// Check returns nil if the component is ready, or an error that explains why not. It must not
 	// block.
-	Lacks func() error
+	Check func() error
 }
 
 // Values of Check.State.
@@ -37,7 +37,7 @@ func evaluate(parts []Part) Report {
 	r := Report{Ready: true, Checks: make([]Check, 0, len(parts))}
 	for _, p := range parts {
 		c := Check{Name: p.Name, State: OK}
-		if err := p.Lacks(); err != nil {
+		if err := p.Check(); err != nil {
 			c.State, c.Reason, r.Ready = Failed, err.Error(), false
 		}
 		r.Checks = append(r.Checks, c)

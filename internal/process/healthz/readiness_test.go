@@ -15,8 +15,8 @@ import (
 func TestHandlerReportsUnreadyComponents(t *testing.T) {
 	var source error
 	h := healthz.Handler(
-		healthz.Part{Name: "ca", Lacks: func() error { return nil }},
-		healthz.Part{Name: "source", Lacks: func() error { return source }},
+		healthz.Part{Name: "ca", Check: func() error { return nil }},
+		healthz.Part{Name: "source", Check: func() error { return source }},
 	)
 	send := func() (int, healthz.Report) {
 		w := httptest.NewRecorder()

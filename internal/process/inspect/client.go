@@ -32,8 +32,8 @@ func NewClient(socket string) *Client {
 	return newClient(timeout, func(ctx context.Context) (net.Conn, error) { return d.DialContext(ctx, "unix", socket) })
 }
 
-// NewClientOver returns a Client for a remote process, using dial to connect.
-func NewClientOver(dial func(context.Context) (net.Conn, error)) *Client {
+// NewRemoteClient returns a Client for a remote process, using dial to connect.
+func NewRemoteClient(dial func(context.Context) (net.Conn, error)) *Client {
 	return newClient(remoteTimeout, func(ctx context.Context) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, remoteTimeout) // http.Transport dials without the request's deadline
 		defer cancel()
@@ -74,9 +74,9 @@ type Event struct {
 	Detail  json.RawMessage `json:"detail,omitempty"`
 }
 
-// Follow calls each for every event with a sequence number above since, until ctx is done or the
+// WatchEvents calls each for every event with a sequence number above since, until ctx is done or the
 // process exits.
-func (c *Client) Follow(ctx context.Context, since uint64, each func(Event)) error {
+func (c *Client) WatchEvents(ctx context.Context, since uint64, each func(Event)) error {
 	body, err := c.open(ctx, EventsPath+"?since="+strconv.FormatUint(since, 10))
 	if err != nil {
 		return err

@@ -37,7 +37,7 @@ func SystemOf(s meshconfig.System) System {
 	return System{OTelEnabled: s.OTelEnabled, OTelEndpoint: s.OTelEndpoint, OTelLogs: s.OTelLogs, TraceSampleRate: s.TraceSampleRate, TraceExport: s.TraceExport}
 }
 
-// Inherited converts s back from its JSON form.
-func (s System) Inherited() meshconfig.System {
+// Model converts s back from its JSON form.
+func (s System) Model() meshconfig.System {
 	return meshconfig.System{OTelEnabled: s.OTelEnabled, OTelEndpoint: s.OTelEndpoint, OTelLogs: s.OTelLogs, TraceSampleRate: s.TraceSampleRate, TraceExport: s.TraceExport}
 }

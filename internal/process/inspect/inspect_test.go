@@ -74,7 +74,7 @@ func TestEventsAreStreamed(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		defer close(got)
-		done <- c.Follow(ctx, 0, func(e inspect.Event) { got <- e })
+		done <- c.WatchEvents(ctx, 0, func(e inspect.Event) { got <- e })
 	}()
 	if e := <-got; e.Message != "before" {
 		t.Fatalf("first event %v", e)

@@ -23,9 +23,9 @@ const (
 	State          Kind = "state"   // a proxy changed state
 	Change         Kind = "change"  // the configuration changed; Detail is a propagation.Entry
 	Problem        Kind = "problem" // an input has an error
-	Unread         Kind = "unread"  // an input was ignored because Aether does not handle it
+	Ignored        Kind = "unread"  // an input was ignored because Aether does not handle it
 	Progress       Kind = "progress"
-	Mended         Kind = "mended" // an earlier Problem was resolved
+	Resolved       Kind = "mended" // an earlier Problem was resolved
 )
 
 // Event is one journal entry.

@@ -25,10 +25,10 @@ type Flags struct {
 	TraceExport bool
 	SampleRate  float64 // fraction of traces, 0..1
 
-	Endpoint    string // host:port; empty disables export
-	TLS         bool
-	ServerName  string // defaults to the endpoint's host
-	Authorities string // source of the CA certificates, set by a program-specific flag; empty uses the system roots
+	Endpoint   string // host:port; empty disables export
+	TLS        bool
+	ServerName string // defaults to the endpoint's host
+	CASource   string // source of the CA certificates, set by a program-specific flag; empty uses the system roots
 }
 
 // Help holds extra help text for flags that have additional effects in a program.
@@ -57,7 +57,7 @@ func (f *Flags) Register(s *pflag.FlagSet, more Help) {
 func (f *Flags) Check() error {
 	errs := []error{CheckSampleRate(f.SampleRate)}
 	if f.Endpoint == "" {
-		if f.TLS || f.ServerName != "" || f.Authorities != "" {
+		if f.TLS || f.ServerName != "" || f.CASource != "" {
 			errs = append(errs, errors.New("--otlp-tls, --otlp-server-name and the collector CA flag require --otlp-endpoint"))
 		}
 		return errors.Join(errs...)
@@ -66,7 +66,7 @@ func (f *Flags) Check() error {
 		return errors.Join(append(errs, err)...)
 	}
 	host, _ := f.Target()
-	if !f.TLS && (f.ServerName != "" || f.Authorities != "") {
+	if !f.TLS && (f.ServerName != "" || f.CASource != "") {
 		errs = append(errs, errors.New("--otlp-server-name and the collector CA flag cannot be used without --otlp-tls"))
 	}
 	if _, err := netip.ParseAddr(host); err == nil && f.TLS && f.ServerName == "" {

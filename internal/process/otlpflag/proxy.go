@@ -15,25 +15,25 @@ func ForProxy(controller []string) []string {
 	known := pflag.NewFlagSet("", pflag.ContinueOnError)
 	known.SetOutput(io.Discard)
 	f.Register(known, Help{})
-	known.StringVar(&configMap, ControllerAuthorities, "", "")
+	known.StringVar(&configMap, ControllerCAFlag, "", "")
 	var out []string
 	for _, arg := range controller {
 		name, _, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		if known.Lookup(name) == nil || known.Parse([]string{arg}) != nil {
 			continue
 		}
-		if name != ControllerAuthorities {
+		if name != ControllerCAFlag {
 			out = append(out, arg)
 		}
 	}
 	if configMap != "" {
-		out = append(out, "--"+ProxyAuthorities)
+		out = append(out, "--"+ProxyCAFlag)
 	}
 	return out
 }
 
 // Names of the flags that select the collector's CA certificates in each program.
 const (
-	ControllerAuthorities = "otlp-ca-config-map"
-	ProxyAuthorities      = "otlp-ca-discovered"
+	ControllerCAFlag = "otlp-ca-config-map"
+	ProxyCAFlag      = "otlp-ca-discovered"
 )

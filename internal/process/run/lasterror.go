@@ -1,12 +1,12 @@
 package run
 
-// Fault remembers the last error of a retried operation, so that a repeated error is logged only once.
+// LastError remembers the last error of a retried operation, so that a repeated error is logged only once.
 // The zero value means no error.
-type Fault struct{ text string }
+type LastError struct{ text string }
 
-// Becomes records the result of an attempt and reports whether its text differs from the previous
+// Changed records the result of an attempt and reports whether its text differs from the previous
 // result's.
-func (f *Fault) Becomes(err error) bool {
+func (f *LastError) Changed(err error) bool {
 	text := ""
 	if err != nil {
 		text = err.Error()

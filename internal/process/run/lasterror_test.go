@@ -8,7 +8,7 @@ import (
 )
 
 func TestRepeatedErrorIsReportedOnce(t *testing.T) {
-	var f run.Fault
+	var f run.LastError
 	for i, step := range []struct {
 		err     error
 		changed bool
@@ -21,7 +21,7 @@ func TestRepeatedErrorIsReportedOnce(t *testing.T) {
 		{nil, false},
 		{errors.New("refused"), true},
 	} {
-		if changed := f.Becomes(step.err); changed != step.changed {
+		if changed := f.Changed(step.err); changed != step.changed {
 			t.Errorf("step %d, %v: changed = %t, want %t", i, step.err, changed, step.changed)
 		}
 	}

@@ -58,7 +58,7 @@ func (d Dir) CA() string                 { return filepath.Join(d.root, "ca") } 
 func (d Dir) TrustBundle() string        { return filepath.Join(d.root, "trust-bundle", "ca.crt") }
 func (d Dir) Tokens() string             { return filepath.Join(d.root, "tokens.json") } // tokens that the controller accepts
 func (d Dir) Token() string              { return filepath.Join(d.root, "discovery-token", "token") }
-func (d Dir) Convictions() string        { return filepath.Join(d.root, "convictions.json") } // quarantine entries
+func (d Dir) Quarantine() string         { return filepath.Join(d.root, "convictions.json") } // quarantine entries
 func (d Dir) Served() string             { return filepath.Join(d.root, "served.json") }      // parameters that each Gateway was last served with
 func (d Dir) LastGood() string           { return filepath.Join(d.root, "last-good-proxy") }
 func (d Dir) Bootstrap() string          { return filepath.Join(d.root, "envoy", "bootstrap.json") }
@@ -107,24 +107,24 @@ func (d Dir) Open() (release func(), err error) {
 	return func() { clean(); _ = lock.Close() }, nil
 }
 
-// Made returns the directory's identity. It fails if the directory does not exist or was never opened.
-func (d Dir) Made() (Made, error) {
+// ID returns the directory's identity. It fails if the directory does not exist or was never opened.
+func (d Dir) ID() (ID, error) {
 	info, err := os.Stat(filepath.Join(d.root, "lock"))
-	return Made{info}, err
+	return ID{info}, err
 }
 
-// Made distinguishes a state directory from one created later at the same path.
-type Made struct{ lock os.FileInfo }
+// ID distinguishes a state directory from one created later at the same path.
+type ID struct{ lock os.FileInfo }
 
 // Same reports whether m and o identify the same directory. The lock file is never written, so its
 // modification time detects a reused inode number.
-func (m Made) Same(o Made) bool {
+func (m ID) Same(o ID) bool {
 	return os.SameFile(m.lock, o.lock) && m.lock.ModTime().Equal(o.lock.ModTime())
 }
 
-// Apart returns an error if the state directory is inside the manifest directory dir, where its files
+// ValidateOutside returns an error if the state directory is inside the manifest directory dir, where its files
 // would be read as manifests. Hidden subdirectories are not read, so they are allowed.
-func (d Dir) Apart(dir string) error {
+func (d Dir) ValidateOutside(dir string) error {
 	inside, err := filepath.Rel(resolve(dir), resolve(d.root))
 	if err != nil {
 		return fmt.Errorf("state directory: %w", err)

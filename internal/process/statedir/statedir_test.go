@@ -91,22 +91,22 @@ func TestRecreatedDirectoryHasNewIdentity(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "d")
 	d, release := open(t, path)
 	defer release()
-	first, err := d.Made()
+	first, err := d.ID()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, err := d.Made(); err != nil || !again.Same(first) {
+	if again, err := d.ID(); err != nil || !again.Same(first) {
 		t.Errorf("the identity of an unchanged directory changed (%v)", err)
 	}
 	if err := os.RemoveAll(path); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.Made(); err == nil {
+	if _, err := d.ID(); err == nil {
 		t.Error("a deleted directory still has an identity")
 	}
 	_, release = open(t, path) // succeeds although the deleted lock file is still locked
 	defer release()
-	if again, err := d.Made(); err != nil || again.Same(first) {
+	if again, err := d.ID(); err != nil || again.Same(first) {
 		t.Errorf("the recreated directory has the old identity (%v)", err)
 	}
 }
@@ -199,7 +199,7 @@ func TestStateInsideManifestDirectoryIsRejected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := d.Apart(manifests); (err == nil) != apart {
+		if err := d.ValidateOutside(manifests); (err == nil) != apart {
 			t.Errorf("%s: %v", path, err)
 		}
 	}

@@ -43,16 +43,16 @@ const (
 
 var errNoCA = errors.New("the collector's CA certificates are not available yet")
 
-// Authorities returns the CA certificates that verify the collector, or an error if they are
+// CASource returns the CA certificates that verify the collector, or an error if they are
 // unavailable. It is called for each handshake and must be safe for concurrent use.
-type Authorities func() (*x509.CertPool, error)
+type CASource func() (*x509.CertPool, error)
 
 // deferredCA holds a source of CA certificates that is set after construction.
-type deferredCA struct{ source atomic.Pointer[Authorities] }
+type deferredCA struct{ source atomic.Pointer[CASource] }
 
-// TrustTo sets the source of the collector's CA certificates. If Config.CustomCA is set, nothing is
+// SetCASource sets the source of the collector's CA certificates. If Config.CustomCA is set, nothing is
 // exported until it is called.
-func (t *Telemetry) TrustTo(a Authorities) { t.ca.source.Store(&a) }
+func (t *Telemetry) SetCASource(a CASource) { t.ca.source.Store(&a) }
 
 func (t *deferredCA) pool() (*x509.CertPool, error) {
 	source := t.source.Load()

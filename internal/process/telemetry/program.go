@@ -58,7 +58,7 @@ func (p Program) config(metrics *prometheus.Registry, log *slog.Logger) Config {
 		Metrics: metrics, Registerer: metrics, Log: log,
 	}
 	if f := p.Flags; f.Enabled {
-		c.Endpoint, c.TLS, c.ServerName, c.CustomCA = f.Endpoint, f.TLS, f.ServerName, f.Authorities != ""
+		c.Endpoint, c.TLS, c.ServerName, c.CustomCA = f.Endpoint, f.TLS, f.ServerName, f.CASource != ""
 		c.Logs, c.Traces, c.SampleRate = f.Logs, f.TraceExport, f.SampleRate
 	}
 	return c

@@ -12,10 +12,10 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Openings returns a gRPC stats handler that traces stream setup. The span runs from the call to the
+// StreamSetupSpans returns a gRPC stats handler that traces stream setup. The span runs from the call to the
 // server's first message, or to the end of the stream if that comes first. A span for the whole stream
 // would be exported hours too late to be useful.
-func (t *Telemetry) Openings(kind trace.SpanKind) stats.Handler {
+func (t *Telemetry) StreamSetupSpans(kind trace.SpanKind) stats.Handler {
 	return streamSetupHandler{t.Tracer("google.golang.org/grpc"), kind}
 }
 

@@ -170,13 +170,13 @@ func TestUnverifiedCollectorReceivesNothing(t *testing.T) {
 	c.TLS, c.CustomCA, c.ServerName = true, true, "collector.example"
 	c.Traces, c.Logs = false, false
 	tel := start(t, c)
-	for name, a := range map[string]Authorities{
+	for name, a := range map[string]CASource{
 		"without CA certificates":    nil,
 		"with the wrong CA":          func() (*x509.CertPool, error) { return pool(other), nil },
 		"with the wrong server name": func() (*x509.CertPool, error) { return pool(ca), nil },
 	} {
 		if a != nil {
-			tel.TrustTo(a)
+			tel.SetCASource(a)
 		}
 		before := value(t, r, "aether_otlp_exports_total", "failed")
 		until(t, "a failed export "+name, func() bool { return value(t, r, "aether_otlp_exports_total", "failed") > before }, func() any { return logged.String() })

@@ -19,8 +19,8 @@ var propagator = propagation.TraceContext{}
 // Tracer returns a tracer for the named component. It does nothing if trace export is off.
 func (t *Telemetry) Tracer(part string) trace.Tracer { return t.tracer.Tracer(part) }
 
-// Calls returns a gRPC stats handler that records a client or server span for each call.
-func (t *Telemetry) Calls(kind trace.SpanKind) stats.Handler {
+// CallSpans returns a gRPC stats handler that records a client or server span for each call.
+func (t *Telemetry) CallSpans(kind trace.SpanKind) stats.Handler {
 	options := []otelgrpc.Option{
 		otelgrpc.WithTracerProvider(t.tracer), otelgrpc.WithPropagators(propagator), otelgrpc.WithMeterProvider(metricnoop.NewMeterProvider()),
 	}

@@ -93,11 +93,11 @@ func TestOverflowIsOverloadOnlyIfSomeExportsSucceed(t *testing.T) {
 
 func TestCauseRoundTrip(t *testing.T) {
 	c := counts{wrongName: 1}.cause()
-	if got := fleet.CauseOf(c.String()); got != c {
+	if got := fleet.ParseCause(c.String()); got != c {
 		t.Errorf("%+v came back as %+v", c, got)
 	}
 	for _, foreign := range []string{"Nonsense: text", "", strings.Repeat("ä", 5000)} {
-		if got := fleet.CauseOf(foreign); got.Reason != configv1.MeshConfigReasonCollectorRefuses || len(got.Text) > fleet.MaxCauseText+len("…") {
+		if got := fleet.ParseCause(foreign); got.Reason != configv1.MeshConfigReasonCollectorRefuses || len(got.Text) > fleet.MaxCauseText+len("…") {
 			t.Errorf("%.20q: %s, %d bytes", foreign, got.Reason, len(got.Text))
 		}
 	}

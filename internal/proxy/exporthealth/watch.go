@@ -25,8 +25,8 @@ const (
 
 // Defaults for zero fields of Config.
 const (
-	DefaultEvery   = 5 * time.Second
-	DefaultConfirm = 10 * time.Second
+	DefaultInterval = 5 * time.Second
+	DefaultConfirm  = 10 * time.Second
 )
 
 // idleFactor stretches the interval after a slow poll, so that polling takes at most 1% of Envoy's
@@ -43,7 +43,7 @@ type Envoy interface {
 type Config struct {
 	Envoy      Envoy
 	Exporting  func() bool   // reports whether a collector is configured; if not, Envoy is not polled
-	Every      time.Duration // polling interval
+	Interval   time.Duration // polling interval
 	Confirm    time.Duration // how long failure or success must last before the check changes
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
@@ -66,7 +66,7 @@ func New(c Config) (*Watch, error) {
 	if c.Envoy == nil || c.Exporting == nil {
 		return nil, errors.New("the export health check requires Config.Envoy and Config.Exporting")
 	}
-	c.Every, c.Confirm = cmp.Or(c.Every, DefaultEvery), cmp.Or(c.Confirm, DefaultConfirm)
+	c.Interval, c.Confirm = cmp.Or(c.Interval, DefaultInterval), cmp.Or(c.Confirm, DefaultConfirm)
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	w := &Watch{c: c, changed: make(chan struct{}, 1), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "aether_telemetry_undelivered", Help: "1 while Envoy's telemetry does not reach the collector, otherwise 0. The telemetry check in /readyz gives the reason.",
@@ -81,14 +81,14 @@ func New(c Config) (*Watch, error) {
 
 // Run polls Envoy until ctx is done, then returns nil.
 func (w *Watch) Run(ctx context.Context) error {
-	for interval := w.c.Every; ; {
+	for interval := w.c.Interval; ; {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(interval):
 			start := time.Now()
 			w.poll(ctx, start)
-			interval = max(w.c.Every, idleFactor*time.Since(start))
+			interval = max(w.c.Interval, idleFactor*time.Since(start))
 		}
 	}
 }

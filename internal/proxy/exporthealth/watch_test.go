@@ -69,7 +69,7 @@ func TestWatchReportsExportHealth(t *testing.T) {
 					}
 					e.stats[name] += n
 				})
-				time.Sleep(DefaultEvery) // fake clock
+				time.Sleep(DefaultInterval) // fake clock
 				synctest.Wait()
 			}
 		}

@@ -150,7 +150,7 @@ func (s *Server) Apply(ctx context.Context, u resource.Update) (resource.Outcome
 
 // Held returns the committed configuration: the controller's resources that Envoy has ACKed or NACKed.
 // It blocks until Run has restored the persisted state.
-func (s *Server) Held() resource.Held {
+func (s *Server) Held() resource.Received {
 	<-s.restored
 	s.mu.Lock()
 	rec := lastgood.Record{Version: s.image.Version, Mark: s.image.Mark.Clone()}
@@ -158,8 +158,8 @@ func (s *Server) Held() resource.Held {
 	rec.Refused = slices.Collect(maps.Values(s.image.Refused))
 	s.mu.Unlock()
 	slices.SortFunc(rs, func(a, b *resource.Resource) int { return a.Compare(b.Name) })
-	slices.SortFunc(rec.Refused, func(a, b resource.Refusal) int { return a.Compare(b.Name) })
-	return resource.Held{Version: rec.Version, Resources: rs, Refused: rec.Refused, Mark: rec.Mark}
+	slices.SortFunc(rec.Refused, func(a, b resource.Rejection) int { return a.Compare(b.Name) })
+	return resource.Received{Version: rec.Version, Resources: rs, Refused: rec.Refused, Mark: rec.Mark}
 }
 
 // Holds reports whether Held includes the named resource. It returns false until Run has restored the

@@ -43,20 +43,20 @@ type Config struct {
 
 // Document is one input object and its location.
 type Document struct {
-	File   string           // empty for an object from a cluster
-	Line   func(string) int // optional; 1-based line of a field path ("" for the object), or 0 if unknown
-	Key    object.Key       // zero if the document does not identify an object
-	Object object.Object    // nil if the object failed validation
-	Wrong  []Wrong          // problems found while loading
+	File     string           // empty for an object from a cluster
+	Line     func(string) int // optional; 1-based line of a field path ("" for the object), or 0 if unknown
+	Key      object.Key       // zero if the document does not identify an object
+	Object   object.Object    // nil if the object failed validation
+	Problems []LoadProblem    // problems found while loading
 }
 
-// Wrong is a problem found while loading a document.
-type Wrong struct {
-	Path    string
-	Message string
-	Refused bool // the problem makes the object invalid
-	Ignored bool // Aether does not read this kind
-	Unknown bool // the field is unknown
+// LoadProblem is a problem found while loading a document.
+type LoadProblem struct {
+	Path     string
+	Message  string
+	Rejected bool // the problem makes the object invalid
+	Ignored  bool // Aether does not read this kind
+	Unknown  bool // the field is unknown
 }
 
 // Finding is one result of an analysis.
@@ -118,7 +118,7 @@ type scopedName struct {
 
 // addDocument adds a document to the analysis and reports its load problems.
 func (a *analysis) addDocument(d *Document) {
-	for _, w := range d.Wrong {
+	for _, w := range d.Problems {
 		id, severity := d.classify(w)
 		a.add(d, Finding{Code: id, Severity: severity, Path: w.Path, Message: w.Message})
 	}
@@ -126,7 +126,7 @@ func (a *analysis) addDocument(d *Document) {
 		return
 	}
 	if first, twice := a.documents[d.Key]; twice {
-		a.add(d, Finding{Code: code.Twice, Severity: code.Error, Message: "is already defined in " + location(first) + "; only that definition is analyzed"})
+		a.add(d, Finding{Code: code.Duplicate, Severity: code.Error, Message: "is already defined in " + location(first) + "; only that definition is analyzed"})
 		return
 	}
 	a.documents[d.Key] = d
@@ -138,25 +138,25 @@ func (a *analysis) addDocument(d *Document) {
 }
 
 // classify returns the code and severity for a load problem.
-func (d *Document) classify(w Wrong) (code.ID, code.Severity) {
+func (d *Document) classify(w LoadProblem) (code.ID, code.Severity) {
 	mesh := d.Key.Kind == object.MeshConfig
 	switch {
 	case w.Ignored:
-		return code.NotRead, code.Info
+		return code.IgnoredKind, code.Info
 	case d.Key == (object.Key{}):
 		return code.Unreadable, code.Error
 	case mesh && w.Unknown:
 		return code.MeshUnknown, code.Error
 	case w.Unknown:
 		return code.Unknown, code.Error
-	case !w.Refused:
+	case !w.Rejected:
 		return code.Dropped, code.Warning
 	case mesh && d.Key.Name != meshConfigName:
 		return code.MeshName, code.Error
 	case mesh:
 		return code.MeshInvalid, code.Error
 	}
-	return code.Refused, code.Error
+	return code.SchemaViolation, code.Error
 }
 
 // add records a finding at its location in a document.

@@ -18,7 +18,7 @@ import (
 func config(scope code.Scope) analyze.Config {
 	return analyze.Config{
 		ControllerName: "config.aether.io/gateway-controller", ReleaseNamespace: "aether-system", Now: time.Now(),
-		Complete: scope == code.Complete, Live: scope == code.Cluster, Standalone: scope == code.Instance,
+		Complete: scope == code.Complete, Live: scope == code.Cluster, Standalone: scope == code.Standalone,
 	}
 }
 
@@ -65,14 +65,14 @@ func codes(list []analyze.Finding) []code.ID {
 
 // triggers maps each code without example manifests to a function that triggers it.
 var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
-	code.ClassGoes:       deletingClass,
-	code.Unlisted:        aKindThatIsNotListed,
-	code.CertificateSoon: func(t *testing.T) []analyze.Finding { return aCertificate(t, "shop.example.com", 10*day) },
-	code.CertificateDead: func(t *testing.T) []analyze.Finding { return aCertificate(t, "shop.example.com", -day) },
-	code.CertificateHost: func(t *testing.T) []analyze.Finding { return aCertificate(t, "blog.example.com", 90*day) },
-	code.Uncoded:         aConditionWithoutACode,
-	"AET1104":            aGatewayWithoutAnAddress,
-	"AET2008":            routeOverQuota,
+	code.ClassDeleting:       deletingClass,
+	code.Unlisted:            aKindThatIsNotListed,
+	code.CertificateExpiring: func(t *testing.T) []analyze.Finding { return aCertificate(t, "shop.example.com", 10*day) },
+	code.CertificateExpired:  func(t *testing.T) []analyze.Finding { return aCertificate(t, "shop.example.com", -day) },
+	code.CertificateHost:     func(t *testing.T) []analyze.Finding { return aCertificate(t, "blog.example.com", 90*day) },
+	code.Uncoded:             aConditionWithoutACode,
+	"AET1104":                aGatewayWithoutAnAddress,
+	"AET2008":                routeOverQuota,
 }
 
 func TestEveryCodeIsTriggeredByItsExampleAndNotByTheFix(t *testing.T) {
@@ -112,7 +112,7 @@ func TestCodesAreWellFormed(t *testing.T) {
 			t.Errorf("%s is a duplicate or malformed", c.ID)
 		}
 		seen[c.ID] = true
-		for what, text := range map[string]string{"meaning": c.Meaning, "fix": c.Mend} {
+		for what, text := range map[string]string{"meaning": c.Meaning, "fix": c.Fix} {
 			if !strings.HasSuffix(text, ".") {
 				t.Errorf("%s: %s does not end with a period: %q", c.ID, what, text)
 			}

@@ -64,11 +64,11 @@ func (a *analysis) lintDates(r reference, leaf *x509.Certificate) {
 	const day = "2006-01-02 15:04 MST"
 	switch end := leaf.NotAfter.UTC(); {
 	case a.c.Now.After(end):
-		a.report(r.To, code.CertificateDead, "data[tls.crt]", "the certificate expired at %s; %s uses it", end.Format(day), r.From)
+		a.report(r.To, code.CertificateExpired, "data[tls.crt]", "the certificate expired at %s; %s uses it", end.Format(day), r.From)
 	case a.c.Now.Before(leaf.NotBefore):
-		a.report(r.To, code.CertificateDead, "data[tls.crt]", "the certificate is not valid before %s; %s uses it", leaf.NotBefore.UTC().Format(day), r.From)
+		a.report(r.To, code.CertificateExpired, "data[tls.crt]", "the certificate is not valid before %s; %s uses it", leaf.NotBefore.UTC().Format(day), r.From)
 	case end.Sub(a.c.Now) < expiryWarning:
-		a.report(r.To, code.CertificateSoon, "data[tls.crt]", "the certificate expires at %s; %s uses it", end.Format(day), r.From)
+		a.report(r.To, code.CertificateExpiring, "data[tls.crt]", "the certificate expires at %s; %s uses it", end.Format(day), r.From)
 	}
 }
 

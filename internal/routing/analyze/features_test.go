@@ -43,7 +43,7 @@ func TestExampleFindings(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, f := range list {
-			if f.Code == code.NotRead { // the example's test requests
+			if f.Code == code.IgnoredKind { // the example's test requests
 				continue
 			}
 			fmt.Fprintf(&got, "%s:%d %s %s %s %s: %s\n", strings.TrimPrefix(f.File, "../../../examples/"), f.Line, f.Severity, f.Code, f.Object, f.Path, f.Message)

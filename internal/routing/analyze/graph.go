@@ -35,7 +35,7 @@ func (a *analysis) runGraph() error {
 	graph, err := routing.New(routing.Config{
 		ControllerName: a.c.ControllerName, ReleaseNamespace: a.c.ReleaseNamespace, Address: "0.0.0.0",
 		PublishAddresses: append([]string{stubAddress}, asked...), PortOffset: a.c.PortOffset,
-		Fronts: !a.c.Standalone, Pooled: a.c.Standalone, TrustFile: systemTrust, System: a.c.System,
+		GatewayServices: !a.c.Standalone, Standalone: a.c.Standalone, TrustFile: systemTrust, System: a.c.System,
 		SharedMemory: routing.DefaultSharedMemory, // the installation's quota is unknown
 	})
 	if err != nil {
@@ -46,7 +46,7 @@ func (a *analysis) runGraph() error {
 	for _, k := range slices.SortedFunc(maps.Keys(a.objects), object.Key.Compare) {
 		changes = append(changes, object.Change{Key: k, Object: a.objects[k]})
 	}
-	wanted := a.apply(changes).Fronts
+	wanted := a.apply(changes).Infrastructure
 	if !a.c.Live && !a.c.Standalone {
 		a.apply(a.gatewayServices(wanted))
 	}
@@ -59,7 +59,7 @@ func (a *analysis) runGraph() error {
 // apply applies changes to the graph and stores the resulting route scopes and statuses.
 func (a *analysis) apply(changes []object.Change) routing.Delta {
 	d := a.graph.Apply(changes)
-	for in, w := range d.Worlds {
+	for in, w := range d.Resources {
 		for _, r := range w.Changed {
 			if r.TypeURL == envoy.ScopedRouteType {
 				a.tables[scopedName{in, r.Name}] = r
@@ -81,7 +81,7 @@ func (a *analysis) apply(changes []object.Change) routing.Delta {
 
 // gatewayServices simulates the Services that the controller would create for Gateways, with the requested
 // addresses. It skips names that existing Services use.
-func (a *analysis) gatewayServices(wanted map[key.Name]*infra.Front) []object.Change {
+func (a *analysis) gatewayServices(wanted map[key.Name]*infra.Spec) []object.Change {
 	var out []object.Change
 	next := int32(infra.FirstPort)
 	for _, gw := range slices.SortedFunc(maps.Keys(wanted), key.Name.Compare) {
@@ -91,7 +91,7 @@ func (a *analysis) gatewayServices(wanted map[key.Name]*infra.Front) []object.Ch
 		}
 		at := object.Key{Kind: object.Service, Namespace: a.c.ReleaseNamespace, Name: infra.SharedName(gw, f.Class)}
 		if f.Dedicated {
-			at.Namespace, at.Name = gw.Namespace, infra.OwnName(gw, f.Class)
+			at.Namespace, at.Name = gw.Namespace, infra.DedicatedName(gw, f.Class)
 		}
 		if _, taken := a.objects[at]; taken {
 			continue
@@ -100,7 +100,7 @@ func (a *analysis) gatewayServices(wanted map[key.Name]*infra.Front) []object.Ch
 			ObjectMeta: metav1.ObjectMeta{
 				Namespace: at.Namespace, Name: at.Name,
 				Labels:      map[string]string{infra.ManagedByLabel: infra.FieldManager},
-				Annotations: map[string]string{infra.OfAnnotation: gw.String(), infra.ParametersAnnotation: f.Parameters},
+				Annotations: map[string]string{infra.GatewayAnnotation: gw.String(), infra.ParametersAnnotation: f.Parameters},
 			},
 			Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeClusterIP, ClusterIPs: []string{stubAddress}},
 		}

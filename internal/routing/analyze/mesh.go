@@ -30,10 +30,10 @@ func (a *analysis) lintMeshConfig(k object.Key) {
 			severity = code.Info // the real installation may override the defaults
 			message = "has no effect with the default installation values: " + idle.Reason
 		}
-		a.reportAs(k, code.MeshIdle, severity, "spec."+idle.Path, "%s", message)
+		a.reportAs(k, code.MeshNoEffect, severity, "spec."+idle.Path, "%s", message)
 	}
 	if k.Namespace != a.c.ReleaseNamespace && (a.hasAll(object.Gateway) || a.anyGateway("")) && !a.anyGateway(k.Namespace) {
-		a.report(k, code.MeshAlone, "metadata.namespace", "namespace %s has no Aether Gateway, so this MeshConfig affects no proxy", k.Namespace)
+		a.report(k, code.MeshNoGateway, "metadata.namespace", "namespace %s has no Aether Gateway, so this MeshConfig affects no proxy", k.Namespace)
 	}
 }
 

@@ -139,16 +139,16 @@ func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) b
 // lintRoute reports missing parents and rules without weight.
 func (a *analysis) lintRoute(k object.Key, r routeInfo) {
 	if len(r.Parents) == 0 {
-		a.report(k, code.Nowhere, "spec.parentRefs", "the route has no parentRefs")
+		a.report(k, code.Unattached, "spec.parentRefs", "the route has no parentRefs")
 	}
 	for i, ref := range r.Parents {
 		path := fmt.Sprintf("spec.parentRefs[%d]", i)
 		parent, supported := route.ParentOf(k.Namespace, &ref)
 		switch to := parent.Object(parent.Kind); {
 		case !supported:
-			a.report(k, code.Nowhere, path, "Aether does not support parents of kind %s in group %q", to.Kind, ptr.Deref(ref.Group, gatewayv1.GroupName))
+			a.report(k, code.Unattached, path, "Aether does not support parents of kind %s in group %q", to.Kind, ptr.Deref(ref.Group, gatewayv1.GroupName))
 		case a.hasAll(to.Kind) && !a.exists(to):
-			a.reportAs(k, code.Nowhere, code.Error, path, "%s does not exist", to)
+			a.reportAs(k, code.Unattached, code.Error, path, "%s does not exist", to)
 		}
 	}
 	for _, rule := range r.Rules.ZeroWeight {

@@ -40,7 +40,7 @@ spec:
 		t.Run(name, func(t *testing.T) {
 			var got []code.Severity
 			for _, f := range run(t, c.config, gatewayOfOne+"---\n"+route) {
-				if f.Code == code.Nowhere {
+				if f.Code == code.Unattached {
 					got = append(got, f.Severity)
 				}
 			}

@@ -66,7 +66,7 @@ func (a *analysis) gateway(k object.Key, v *gatewayv1.GatewayStatus) {
 			a.condition(k, path, c)
 		case c.Type == string(gatewayv1.GatewayConditionAccepted) && c.Status == metav1.ConditionTrue:
 			if _, notes, has := strings.Cut(c.Message, "; "); has && c.Reason == string(gatewayv1.GatewayReasonAccepted) {
-				a.report(k, code.GatewayIdle, "spec", "%s", notes)
+				a.report(k, code.GatewayNoEffect, "spec", "%s", notes)
 			}
 		default:
 			a.condition(k, path, c)

@@ -139,17 +139,17 @@ func (p *Policy) readRefs(n key.Name, refs []gatewayv1.LocalObjectReference, fin
 			reject(gatewayv1.BackendTLSPolicyReasonInvalidCACertificateRef, "caCertificateRef: %s %s: %s", kind, from, b.Problem)
 		}
 		good = good || b.Problem == ""
-		if b.Authorities == nil {
+		if b.CACerts == nil {
 			continue
 		}
-		t.Authorities = slices.Concat(t.Authorities, b.Authorities)
+		t.CACerts = slices.Concat(t.CACerts, b.CACerts)
 		t.Origin = append(t.Origin, from.Object(kind))
 	}
 	p.Refs.Message = strings.Join(bad, "; ")
 	if !good {
 		p.NoValidCA = condition.Problemf(gatewayv1.BackendTLSPolicyReasonNoValidCACertificate, "%s", p.Refs.Message)
 	}
-	if t.Authorities == nil {
+	if t.CACerts == nil {
 		p.Invalid = p.NoValidCA
 		return
 	}

@@ -13,8 +13,8 @@ const BundleKey = "ca.crt"
 
 // Bundle holds the CA certificates from one object.
 type Bundle struct {
-	Authorities []byte // canonical PEM without duplicates; nil if unusable
-	Problem     string // why the bundle is unusable or out of date, if it is
+	CACerts []byte // canonical PEM without duplicates; nil if unusable
+	Problem string // why the bundle is unusable or out of date, if it is
 }
 
 // WithRejection records why the object's newest version was rejected. An empty reason changes nothing.
@@ -22,7 +22,7 @@ func (b Bundle) WithRejection(reason string) Bundle {
 	if reason == "" {
 		return b
 	}
-	if b.Problem = "was rejected: " + reason; b.Authorities != nil {
+	if b.Problem = "was rejected: " + reason; b.CACerts != nil {
 		b.Problem += "; the last known good version is in effect"
 	}
 	return b
@@ -54,9 +54,9 @@ func read(data []byte, exists bool) Bundle {
 	if !exists {
 		return Bundle{Problem: "has no entry " + BundleKey}
 	}
-	pem, err := check.Authorities(data)
+	pem, err := check.CABundle(data)
 	if err != nil {
 		return Bundle{Problem: fmt.Sprintf("%s: %v", BundleKey, err)}
 	}
-	return Bundle{Authorities: pem}
+	return Bundle{CACerts: pem}
 }

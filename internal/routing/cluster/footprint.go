@@ -32,9 +32,9 @@ func (t *Clusters) computeChain(c *incremental.Node, n key.Name) int64 {
 func (t *Clusters) computeFootprint(c *incremental.Node, n key.Name) int64 {
 	switch p := t.policies.Get(c, n); {
 	case p.Trust != nil:
-		return footprint.TLS + footprint.Authorities(len(p.Trust.Payload))
+		return footprint.TLS + footprint.CABundle(len(p.Trust.Payload))
 	case p.TLS.TrustFile != "":
-		return footprint.TLS + footprint.Authorities(footprint.SystemAuthorities)
+		return footprint.TLS + footprint.CABundle(footprint.SystemCABundleSize)
 	}
 	return 0
 }

@@ -46,14 +46,14 @@ func (m *Credentials) computeClients(c *incremental.Node, k key.Port) Clients {
 		if pem == nil {
 			continue
 		}
-		model.Authorities = append(model.Authorities, pem...)
+		model.CACerts = append(model.CACerts, pem...)
 		model.Origin = append(model.Origin, n.Object(object.ConfigMap))
 	}
 	out.Refs.Message = strings.Join(bad, "; ")
 	slices.SortFunc(model.Origin, object.Key.Compare)
 	model.Origin = slices.Compact(model.Origin)
 	var err error
-	if len(model.Authorities) > 0 {
+	if len(model.CACerts) > 0 {
 		out.Trust, err = model.Resource()
 	}
 	if err != nil || out.Trust == nil {
@@ -76,5 +76,5 @@ func (m *Credentials) resolveCARef(c *incremental.Node, from string, n key.Name,
 	if b.Problem != "" {
 		why = condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateRef, "caCertificateRef: ConfigMap %s: %s", n, b.Problem)
 	}
-	return b.Authorities, why
+	return b.CACerts, why
 }

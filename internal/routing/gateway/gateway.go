@@ -41,7 +41,7 @@ type Gateway struct {
 	Warnings       []string                     // messages about settings that have no effect
 	Addresses      []string                     // for status.addresses
 	Unreachable    condition.Problem            // set while waiting for an address; the Gateway is still served
-	Infrastructure infra.Front                  // desired Service and dedicated proxies
+	Infrastructure infra.Spec                   // desired Service and dedicated proxies
 }
 
 // Read interprets a managed Gateway, given its allowed ListenerSets in order of precedence and its
@@ -70,7 +70,7 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 	}
 	g.assignScopes(g.DesiredScope, own, exposure)
 	if slices.ContainsFunc(g.Placements, func(p Placement) bool { return p.Scope == own }) {
-		g.ServiceAccount = key.Name{Namespace: gw.Namespace, Name: infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))}
+		g.ServiceAccount = key.Name{Namespace: gw.Namespace, Name: infra.ServiceAccountName(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))}
 	}
 	if from, selector := allowedSets(gw); from == gatewayv1.NamespacesFromSelector {
 		if _, err := metav1.LabelSelectorAsSelector(selector); err != nil {
@@ -131,7 +131,7 @@ const maxAccountName = 253
 // dedicatedScope returns the scope of a Gateway's dedicated proxies, or a problem if their ServiceAccount
 // name, {gateway}-{class}, is too long.
 func dedicatedScope(gw *gatewayv1.Gateway) (scope.Scope, condition.Problem) {
-	account := infra.Account(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))
+	account := infra.ServiceAccountName(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))
 	own, err := scope.Gateway(gw.Namespace, gw.Name)
 	if err != nil || len(account) > maxAccountName {
 		return scope.Scope{}, condition.Problemf(gatewayv1.GatewayReasonInvalid, "the proxy ServiceAccount name %s has %d characters, but the limit is %d; shorten the Gateway's name", account, len(account), maxAccountName)

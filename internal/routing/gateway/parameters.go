@@ -68,7 +68,7 @@ func (s Exposure) HasLastGood() bool {
 // Clients holds a Gateway's settings for downstream connections.
 type Clients struct {
 	TrustedHops   uint32
-	ProxyProtocol envoy.Proxied
+	ProxyProtocol envoy.ProxyProtocol
 	Connections   uint32 // maximum concurrent connections per listener; zero means no limit
 	MinTLS13      bool
 }
@@ -96,9 +96,9 @@ func (p Parameters) set(g *Gateway) (dedicated bool) {
 }
 
 // infrastructure returns the desired infrastructure of a Gateway.
-func (p Parameters) infrastructure(gw *gatewayv1.Gateway, g Gateway) infra.Front {
+func (p Parameters) infrastructure(gw *gatewayv1.Gateway, g Gateway) infra.Spec {
 	e := configv1.EffectiveGatewayParameters(nil, &p.spec)
-	out := infra.Front{
+	out := infra.Spec{
 		Gateway: key.Name{Namespace: gw.Namespace, Name: gw.Name}, Class: string(gw.Spec.GatewayClassName), UID: gw.UID,
 		Dedicated: *e.Mode == configv1.GatewayModeDedicated, Parameters: p.encode(),
 		Type: corev1.ServiceType(*e.Service.Type), ExternalTrafficPolicy: corev1.ServiceExternalTrafficPolicy(*e.Service.ExternalTrafficPolicy),

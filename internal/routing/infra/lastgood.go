@@ -10,26 +10,26 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// Kept is an internal kind that holds a Gateway's last known good parameters when there are no
+// LastGoodKind is an internal kind that holds a Gateway's last known good parameters when there are no
 // Services. Its objects are GatewayParameters named after the Gateway. Users cannot create them.
-const Kept object.Kind = "KeptParameters"
+const LastGoodKind object.Kind = "KeptParameters"
 
 // classAnnotation records the Gateway's class. The parameters no longer apply if the class changes.
 const classAnnotation = "config.aether.io/gateway-class"
 
-// Keep returns a change that records a Gateway's last known good parameters, given as the JSON from a
-// [Front]. It returns an error if the JSON is invalid.
-func Keep(gw key.Name, class, parameters string) (object.Change, error) {
+// LastGoodChange returns a change that records a Gateway's last known good parameters, given as the JSON from a
+// [Spec]. It returns an error if the JSON is invalid.
+func LastGoodChange(gw key.Name, class, parameters string) (object.Change, error) {
 	o := &configv1.GatewayParameters{ObjectMeta: metav1.ObjectMeta{
 		Namespace: gw.Namespace, Name: gw.Name, Annotations: map[string]string{classAnnotation: class},
 	}}
 	err := json.Unmarshal([]byte(parameters), &o.Spec)
-	return object.Change{Key: gw.Object(Kept), Object: o, Implied: true}, err
+	return object.Change{Key: gw.Object(LastGoodKind), Object: o, Implied: true}, err
 }
 
-// ReadKept returns the last known good parameters as JSON, or "" if o is nil or was recorded for
+// ReadLastGood returns the last known good parameters as JSON, or "" if o is nil or was recorded for
 // another class.
-func ReadKept(o *configv1.GatewayParameters, class string) string {
+func ReadLastGood(o *configv1.GatewayParameters, class string) string {
 	if o == nil || o.Annotations[classAnnotation] != class {
 		return ""
 	}

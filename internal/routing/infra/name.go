@@ -22,24 +22,24 @@ func SharedName(gw key.Name, class string) string {
 	return serviceName(gw.Namespace+"-"+gw.Name+"-"+class, gw.Namespace+"/"+gw.Name+"/"+class)
 }
 
-// OwnName returns the name of a dedicated Gateway's Service in the Gateway's namespace:
+// DedicatedName returns the name of a dedicated Gateway's Service in the Gateway's namespace:
 // {gateway}-{class}. An invalid Service name is sanitized and gets a hash suffix.
-func OwnName(gw key.Name, class string) string {
-	return serviceName(Account(gw, class), gw.Name+"/"+class)
+func DedicatedName(gw key.Name, class string) string {
+	return serviceName(ServiceAccountName(gw, class), gw.Name+"/"+class)
 }
 
 // DeploymentName returns the name of a dedicated Gateway's Deployment and related objects:
 // {gateway}-{class}, truncated with a hash suffix if it exceeds 63 characters.
 func DeploymentName(gw key.Name, class string) string {
-	if name := Account(gw, class); len(name) <= maxDeploymentName {
+	if name := ServiceAccountName(gw, class); len(name) <= maxDeploymentName {
 		return name
 	}
-	return truncateWithHash(Account(gw, class), gw.Name+"/"+class, maxDeploymentName)
+	return truncateWithHash(ServiceAccountName(gw, class), gw.Name+"/"+class, maxDeploymentName)
 }
 
-// Account returns the ServiceAccount name of a Gateway's dedicated proxies. It is part of their
+// ServiceAccountName returns the ServiceAccount name of a Gateway's dedicated proxies. It is part of their
 // identity and is never shortened, so it can exceed the limit of 253 characters.
-func Account(gw key.Name, class string) string { return gw.Name + "-" + class }
+func ServiceAccountName(gw key.Name, class string) string { return gw.Name + "-" + class }
 
 // serviceName returns name if it is an RFC 1035 label, and otherwise a sanitized name with a hash of
 // whole.

@@ -24,8 +24,8 @@ const (
 	FieldManager = "aether-controller"
 	// ManagedByLabel is set to FieldManager on every object that the controller creates.
 	ManagedByLabel = "app.kubernetes.io/managed-by"
-	// OfAnnotation names the owning Gateway as <namespace>/<name>, which may not fit in a label.
-	OfAnnotation = "config.aether.io/gateway"
+	// GatewayAnnotation names the owning Gateway as <namespace>/<name>, which may not fit in a label.
+	GatewayAnnotation = "config.aether.io/gateway"
 	// ParametersAnnotation stores the Gateway's last known good parameters.
 	ParametersAnnotation = "config.aether.io/parameters"
 	// SupersededAnnotation is the time (RFC 3339) at which the Gateway's other Service became active.
@@ -36,9 +36,9 @@ const (
 	RetiredAnnotation = "config.aether.io/retired-at"
 )
 
-// Front is the desired infrastructure of a Gateway. It never depends on the infrastructure that
+// Spec is the desired infrastructure of a Gateway. It never depends on the infrastructure that
 // exists.
-type Front struct {
+type Spec struct {
 	Gateway key.Name
 	Class   string
 	UID     types.UID // of the Gateway

@@ -22,7 +22,7 @@ type State struct {
 
 // Read returns the state in a Gateway's Service; s is nil if the Service does not exist.
 func Read(s *corev1.Service, gw key.Name) State {
-	if s == nil || !Ours(s, gw) {
+	if s == nil || !ManagedFor(s, gw) {
 		return State{}
 	}
 	return State{
@@ -32,11 +32,11 @@ func Read(s *corev1.Service, gw key.Name) State {
 	}
 }
 
-// Ours reports whether the controller created o for the Gateway, given that o has the expected name.
+// ManagedFor reports whether the controller created o for the Gateway, given that o has the expected name.
 // The annotation decides; without it, the label does. Removing one of the two therefore causes no
 // outage before the controller restores it.
-func Ours(o metav1.Object, gw key.Name) bool {
-	of, named := o.GetAnnotations()[OfAnnotation]
+func ManagedFor(o metav1.Object, gw key.Name) bool {
+	of, named := o.GetAnnotations()[GatewayAnnotation]
 	if !named {
 		return o.GetLabels()[ManagedByLabel] == FieldManager
 	}

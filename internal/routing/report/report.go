@@ -23,11 +23,11 @@ type Status struct {
 	// lastTransitionTime, and must not be modified. It is nil if the object was deleted or is no
 	// longer managed.
 	Value any
-	// Refused explains why the newest version of a MeshConfig is not in effect. The requirements then
+	// Rejection explains why the newest version of a MeshConfig is not in effect. The requirements then
 	// refer to the fallback settings. It is empty for other kinds.
-	Refused string
-	Live    []Requirement // resources that proxies must apply
-	Causes  []Cause       // routes only: the fields that cause failed conditions
+	Rejection    string
+	Requirements []Requirement // resources that proxies must apply
+	Causes       []Cause       // routes only: the fields that cause failed conditions
 }
 
 // Cause attributes a failed condition to one field. A condition summarizes all of its causes.

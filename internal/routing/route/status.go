@@ -51,7 +51,7 @@ func (r *Routes) Status(c *incremental.Node, k object.Key, tables *table.Tables)
 			Conditions:     condition.WithGeneration(admitted.Generation, b.conditions(unreachable)...),
 		})
 		if required := r.requiredResources(c, b, tables); len(required) > 0 {
-			s.Live = append(s.Live, report.Requirement{Scope: b.Scopes[0], Parent: i, Resources: required})
+			s.Requirements = append(s.Requirements, report.Requirement{Scope: b.Scopes[0], Parent: i, Resources: required})
 		}
 		if !b.Rules.Refs.IsZero() || !unreachable.IsZero() {
 			s.Causes = r.appendBackendCauses(c, s.Causes, k, o, b)

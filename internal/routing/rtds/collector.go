@@ -21,9 +21,9 @@ type Collector struct {
 	TLS  bool
 	// ServerName is the DNS name to verify in the collector's certificate. TLS requires it.
 	ServerName string
-	// Authorities names a ConfigMap with CA certificates in the release namespace. If it is empty,
+	// CAConfigMap names a ConfigMap with CA certificates in the release namespace. If it is empty,
 	// TrustFile is used.
-	Authorities string
+	CAConfigMap string
 	TrustFile   string // path of a PEM bundle on each proxy
 }
 
@@ -35,9 +35,9 @@ func (t Collector) Check() error {
 	switch {
 	case t.IsZero():
 		return nil
-	case !t.TLS && (t.ServerName != "" || t.Authorities != ""):
+	case !t.TLS && (t.ServerName != "" || t.CAConfigMap != ""):
 		return errors.New("collector: a server name or CA bundle requires TLS")
-	case t.TLS && t.Authorities == "" && t.TrustFile == "":
+	case t.TLS && t.CAConfigMap == "" && t.TrustFile == "":
 		return errors.New("collector: TLS requires a CA bundle")
 	}
 	return t.model().Validate()
@@ -47,7 +47,7 @@ func (t Collector) model() envoy.Collector {
 	m := envoy.Collector{Host: t.Host, Port: t.Port}
 	if t.TLS {
 		file := t.TrustFile
-		if t.Authorities != "" {
+		if t.CAConfigMap != "" {
 			file = ""
 		}
 		m.TLS = envoy.CollectorTLS(t.ServerName, file)
@@ -77,16 +77,16 @@ func (l *Layers) publishCollector(c *incremental.Node, s scope.Scope) []resource
 // caBundle returns the collector's CA bundle as a secret, or nil if it is unset, missing or
 // invalid.
 func (l *Layers) caBundle(c *incremental.Node) *resource.Resource {
-	if l.config.Collector.Authorities == "" {
+	if l.config.Collector.CAConfigMap == "" {
 		return nil
 	}
-	k := object.Key{Kind: object.ConfigMap, Namespace: l.config.ReleaseNamespace, Name: l.config.Collector.Authorities}
+	k := object.Key{Kind: object.ConfigMap, Namespace: l.config.ReleaseNamespace, Name: l.config.Collector.CAConfigMap}
 	o, _ := store.Get[*corev1.ConfigMap](l.entries, c, k)
 	b := certs.BundleFromConfigMap(o)
-	if b.Authorities == nil {
+	if b.CACerts == nil {
 		return nil
 	}
-	r, err := envoy.Trust{Name: envoy.CollectorName, Authorities: b.Authorities, Origin: []object.Key{k}}.Resource()
+	r, err := envoy.Trust{Name: envoy.CollectorName, CACerts: b.CACerts, Origin: []object.Key{k}}.Resource()
 	if err != nil {
 		return nil
 	}

@@ -51,7 +51,7 @@ func (t *Tables) computeDefaultScope(c *incremental.Node, k key.Table) []resourc
 	own := in.All(c, k)
 	for _, name := range t.MisdirectedHosts.All(c, k)[struct{}{}] {
 		if _, is := own[name]; !is {
-			m.Elsewhere = append(m.Elsewhere, name)
+			m.MisdirectedHosts = append(m.MisdirectedHosts, name)
 		}
 	}
 	for _, name := range key.Sorted(own, strings.Compare) {

@@ -146,7 +146,7 @@ func (tr *Translator) service(n key.Name, class string, s scope.Scope) key.Name 
 	if s.IsSharedPool() {
 		return key.Name{Namespace: tr.config.ReleaseNamespace, Name: infra.SharedName(n, class)}
 	}
-	return key.Name{Namespace: n.Namespace, Name: infra.OwnName(n, class)}
+	return key.Name{Namespace: n.Namespace, Name: infra.DedicatedName(n, class)}
 }
 
 // exposure returns a Gateway's port mapping, addresses and last known good parameters. They come from its
@@ -154,9 +154,9 @@ func (tr *Translator) service(n key.Name, class string, s scope.Scope) key.Name 
 func (tr *Translator) exposure(c *incremental.Node, n key.Name, class string) gateway.Exposure {
 	switch {
 	case tr.config.Standalone:
-		kept, _ := store.Get[*configv1.GatewayParameters](tr.entries, c, n.Object(infra.Kept))
+		kept, _ := store.Get[*configv1.GatewayParameters](tr.entries, c, n.Object(infra.LastGoodKind))
 		out := tr.config.Exposure
-		out.Standalone, out.Shared.Parameters = true, infra.ReadKept(kept, class)
+		out.Standalone, out.Shared.Parameters = true, infra.ReadLastGood(kept, class)
 		return out
 	case !tr.config.GatewayServices:
 		return tr.config.Exposure
@@ -169,7 +169,7 @@ func (tr *Translator) exposure(c *incremental.Node, n key.Name, class string) ga
 		RouteKinds: tr.config.Exposure.RouteKinds,
 		Mapped:     true,
 		Shared:     read(tr.config.ReleaseNamespace, infra.SharedName(n, class)),
-		Dedicated:  read(n.Namespace, infra.OwnName(n, class)),
+		Dedicated:  read(n.Namespace, infra.DedicatedName(n, class)),
 	}
 }
 
@@ -182,7 +182,7 @@ func (tr *Translator) publishInfrastructure(c *incremental.Node, n key.Name) non
 	}
 	f := gw.Infrastructure
 	if gw.keepsInfrastructure() || !tr.nameConflict(c, n, gw).IsZero() {
-		f = infra.Front{Gateway: f.Gateway, Class: f.Class, UID: f.UID, Keep: true}
+		f = infra.Spec{Gateway: f.Gateway, Class: f.Class, UID: f.UID, Keep: true}
 	}
 	tr.infrastructure.Put(c, n, f)
 	return none{}

@@ -184,7 +184,7 @@ func (tr *Translator) chain(ch chain, gw resolvedGateway) envoy.Chain {
 
 func (tr *Translator) model(k key.Port, l listener, port uint32, chains []envoy.Chain, gw resolvedGateway) envoy.Listener {
 	return envoy.Listener{
-		Name: k.String(), Address: tr.config.Address, Port: port, Chains: chains, Proxied: gw.Clients.ProxyProtocol,
+		Name: k.String(), Address: tr.config.Address, Port: port, Chains: chains, ProxyProtocol: gw.Clients.ProxyProtocol,
 		Origin: l.Origin,
 	}
 }

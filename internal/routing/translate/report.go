@@ -43,13 +43,13 @@ func (tr *Translator) reportGateway(c *incremental.Node, n key.Name) none {
 		part, need := tr.reportSection(c, parent, section)
 		state.Sections = append(state.Sections, part)
 		if part.Served {
-			s.Live = append(s.Live, need)
+			s.Requirements = append(s.Requirements, need)
 		}
 	}
-	if len(s.Live) == 0 {
-		s.Live = tr.setRequirements(c, parent)
+	if len(s.Requirements) == 0 {
+		s.Requirements = tr.setRequirements(c, parent)
 	}
-	state.Served = len(s.Live) > 0
+	state.Served = len(s.Requirements) > 0
 	s.Value = state.Status()
 	tr.putStatus(c, s)
 	return none{}
@@ -88,7 +88,7 @@ func (tr *Translator) reportSet(c *incremental.Node, n key.Name) none {
 		part, need := tr.reportSection(c, parent, section)
 		state.Sections = append(state.Sections, part)
 		if part.Served {
-			s.Live = append(s.Live, need)
+			s.Requirements = append(s.Requirements, need)
 		}
 	}
 	if state.Accepted() {
@@ -139,13 +139,13 @@ func (tr *Translator) reportMeshConfig(c *incremental.Node, n key.Name) none {
 	}
 	s := report.Status{Key: n.Object(object.MeshConfig), Generation: e.Generation, UID: e.UID}
 	if effective := tr.layers.Effective(c, n.Namespace); refused {
-		s.Value, s.Refused = report.RejectedMeshConfig(o, e.Generation, effective, e.Rejection)
+		s.Value, s.Rejection = report.RejectedMeshConfig(o, e.Generation, effective, e.Rejection)
 	} else {
 		s.Value = report.MeshConfig(o, o.Generation, effective)
 	}
 	for _, in := range tr.layers.ScopesOf(c, n.Namespace) {
 		if layer := tr.layers.Get(c, in); len(layer) > 0 {
-			s.Live = append(s.Live, report.Requirement{Scope: in, Resources: layer})
+			s.Requirements = append(s.Requirements, report.Requirement{Scope: in, Resources: layer})
 		}
 	}
 	tr.putStatus(c, s)

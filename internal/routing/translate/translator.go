@@ -85,7 +85,7 @@ type Translator struct {
 
 	resources      incremental.Output[Resource, *resource.Resource]
 	statuses       incremental.Output[object.Key, report.Status]
-	infrastructure incremental.Output[key.Name, infra.Front]
+	infrastructure incremental.Output[key.Name, infra.Spec]
 }
 
 type none = struct{}
@@ -156,7 +156,7 @@ func (tr *Translator) Runs() int { return tr.graph.Runs() }
 type Changes struct {
 	Resources      []incremental.Change[Resource, *resource.Resource]
 	Statuses       []incremental.Change[object.Key, report.Status]
-	Infrastructure []incremental.Change[key.Name, infra.Front]
+	Infrastructure []incremental.Change[key.Name, infra.Spec]
 }
 
 // Drain returns the changes since the previous call.

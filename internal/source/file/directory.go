@@ -265,7 +265,7 @@ func (f *session) next(ctx context.Context) (batch *source.Batch, wait time.Dura
 func (f *session) emit(replacements []replaced, now time.Time) []object.Change {
 	changes := make([]object.Change, 0, len(replacements))
 	for _, r := range replacements {
-		changes = append(changes, object.Change{Key: r.key, Refused: r.refused, Implied: r.implied()})
+		changes = append(changes, object.Change{Key: r.key, Rejection: r.refused, Implied: r.implied()})
 	}
 	slices.SortFunc(changes, compareChanges(f.rank)) // sort first, so that positions increase in the same order
 	versions := make(map[object.Key]*version, len(replacements))

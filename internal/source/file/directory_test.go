@@ -122,14 +122,14 @@ func (r *rig) apply(b source.Batch) {
 		}
 		seen[c.Key] = true
 		if c.Object == nil {
-			if r.objects[c.Key] == nil && c.Refused == r.refused[c.Key] {
+			if r.objects[c.Key] == nil && c.Rejection == r.refused[c.Key] {
 				r.Errorf("%s is removed and was not there", c.Key)
 			}
 			delete(r.objects, c.Key)
 		} else {
 			r.objects[c.Key] = c.Object
 		}
-		r.refused[c.Key] = c.Refused
+		r.refused[c.Key] = c.Rejection
 	}
 	if !b.Synced || b.Mark.Behind(r.last.Mark) {
 		r.Errorf("synced %v, mark %v after %v", b.Synced, b.Mark, r.last.Mark)
@@ -388,7 +388,7 @@ func TestInvalidCABundleKeepsLastGoodVersion(t *testing.T) {
 		return func() bool {
 			for _, c := range r.last.Changes {
 				if c.Key == key {
-					return (part == "") == (c.Refused == "") && strings.Contains(c.Refused, part)
+					return (part == "") == (c.Rejection == "") && strings.Contains(c.Rejection, part)
 				}
 			}
 			return false

@@ -55,7 +55,7 @@ func TestMalformedObjectDoesNotAffectOthers(t *testing.T) {
 			if len(b.Changes) != 3 || b.Changes[0].Object == nil || b.Changes[1].Object != nil || b.Changes[2].Object == nil {
 				t.Fatalf("changes %+v, want objects for a and c only", b.Changes)
 			}
-			if c := b.Changes[1]; !strings.Contains(c.Refused, tt.path) || c.Generation != 1 || c.UID != "u-b" {
+			if c := b.Changes[1]; !strings.Contains(c.Rejection, tt.path) || c.Generation != 1 || c.UID != "u-b" {
 				t.Errorf("b: %+v, want it refused for %s", c, tt.path)
 			}
 			if len(b.Problems) != 1 || !strings.Contains(b.Problems[0].Message, tt.path) || b.Problems[0].Object != string(tt.kind)+"/b/default" {
@@ -66,14 +66,14 @@ func TestMalformedObjectDoesNotAffectOthers(t *testing.T) {
 				t.Fatal(err)
 			}
 			c := r.changes(t)
-			if len(c) != 1 || c[0].Object == nil || c[0].Object.GetGeneration() != 1 || c[0].Generation != 6 || !strings.Contains(c[0].Refused, tt.path) {
+			if len(c) != 1 || c[0].Object == nil || c[0].Object.GetGeneration() != 1 || c[0].Generation != 6 || !strings.Contains(c[0].Rejection, tt.path) {
 				t.Fatalf("after a became invalid: %+v, want its last good version", c)
 			}
 			if err := r.Update(own(t, "a", "7", tt.good)); err != nil {
 				t.Fatal(err)
 			}
 			b = r.collect()
-			if len(b.Changes) != 1 || b.Changes[0].Refused != "" || b.Changes[0].Object.GetGeneration() != 7 || len(b.Problems) != 1 {
+			if len(b.Changes) != 1 || b.Changes[0].Rejection != "" || b.Changes[0].Object.GetGeneration() != 7 || len(b.Problems) != 1 {
 				t.Fatalf("a is good again: %+v", b)
 			}
 		})
@@ -87,7 +87,7 @@ func TestUnknownFieldsAreDropped(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := r.changes(t)
-	if len(c) != 1 || c[0].Refused != "" {
+	if len(c) != 1 || c[0].Rejection != "" {
 		t.Fatalf("changes %+v", c)
 	}
 	m := c[0].Object.(*configv1.MeshConfig)
@@ -99,7 +99,7 @@ func TestUnknownFieldsAreDropped(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = r.changes(t)
-	if len(c) != 1 || c[0].Refused != "" || c[0].Object.GetUID() != types.UID("u-a") || c[0].Object.GetGeneration() != 1 {
+	if len(c) != 1 || c[0].Rejection != "" || c[0].Object.GetUID() != types.UID("u-a") || c[0].Object.GetGeneration() != 1 {
 		t.Fatalf("changes %+v", c)
 	}
 	if p := c[0].Object.(*configv1.GatewayParameters); p.Spec.Dedicated == nil || p.Spec.Dedicated.Replicas == nil || *p.Spec.Dedicated.Replicas != 3 {

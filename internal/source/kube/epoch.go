@@ -32,9 +32,9 @@ func newEpochState(epoch uint64) epochState {
 	return epochState{epoch: epoch, known: true, roundEnded: make(chan struct{}), wake: make(chan struct{}, 1)}
 }
 
-// Epochs stores the epoch for all controller replicas. After an etcd restore, the stored value may be
+// EpochStore stores the epoch for all controller replicas. After an etcd restore, the stored value may be
 // lower than the value that a running replica has.
-type Epochs interface {
+type EpochStore interface {
 	// Load returns the stored epoch, or 0 if there is none.
 	Load(ctx context.Context) (uint64, error)
 	// Save stores an epoch that is higher than the current one.

@@ -25,9 +25,9 @@ type annotation struct {
 	at     types.NamespacedName
 }
 
-// EpochIn returns an epoch store backed by a ConfigMap, which is created if needed. The client needs
+// NewEpochStore returns an epoch store backed by a ConfigMap, which is created if needed. The client needs
 // get, patch and create on it. This call does not contact the API server.
-func EpochIn(config *rest.Config, at types.NamespacedName) (Epochs, error) {
+func NewEpochStore(config *rest.Config, at types.NamespacedName) (EpochStore, error) {
 	if config == nil || at.Name == "" {
 		return nil, errors.New("epoch store: a client configuration and a ConfigMap name are required")
 	}

@@ -19,7 +19,7 @@ type Health struct {
 // Fault is a reason why the configuration may be out of date: a failed or stalled watch, or a CRD that
 // is missing or from another release.
 type Fault struct {
-	About   string // the affected resource or CRD
+	Subject string // the affected resource or CRD
 	Message string
 	Since   time.Time
 }
@@ -27,16 +27,16 @@ type Fault struct {
 // Health returns the current health. It is safe for concurrent use and does not block.
 func (s *Source) Health() Health { return s.batcher.health() }
 
-// Lacks returns why the initial sync is incomplete, or nil once it is complete. Later watch failures
+// CheckSynced returns why the initial sync is incomplete, or nil once it is complete. Later watch failures
 // do not count, because the controller can keep serving the objects it has.
-func (s *Source) Lacks() error {
+func (s *Source) CheckSynced() error {
 	h := s.Health()
 	if h.Synced {
 		return nil
 	}
 	var reason []string
 	for _, f := range h.Faults {
-		reason = append(reason, f.About+" "+f.Message)
+		reason = append(reason, f.Subject+" "+f.Message)
 	}
 	if len(h.Missing) > 0 {
 		reason = append(reason, "not listed yet: "+listing(h.Missing))
@@ -68,10 +68,10 @@ func (in *batcher) health() Health {
 	slices.Sort(h.Missing)
 	for about, p := range in.problems {
 		if in.faults[about] {
-			h.Faults = append(h.Faults, Fault{About: about, Message: p.Message, Since: p.Since})
+			h.Faults = append(h.Faults, Fault{Subject: about, Message: p.Message, Since: p.Since})
 		}
 	}
-	slices.SortFunc(h.Faults, func(a, b Fault) int { return strings.Compare(a.About, b.About) })
+	slices.SortFunc(h.Faults, func(a, b Fault) int { return strings.Compare(a.Subject, b.Subject) })
 	return h
 }
 

@@ -19,7 +19,7 @@ func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Lacks(); err == nil || !strings.Contains(err.Error(), "CRDs have not been listed yet") {
+	if err := s.CheckSynced(); err == nil || !strings.Contains(err.Error(), "CRDs have not been listed yet") {
 		t.Errorf("sync error at startup = %v", err)
 	}
 	of := func(name object.Kind) kind {
@@ -38,7 +38,7 @@ func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 	s.recordResult(of(object.Service), nil)
 	s.recordResult(of(object.Gateway), errors.New("forbidden"))
 	s.batcher.report("Secret/shop/pair", source.Refused, "nobody could use it") // an object problem is not a watch fault
-	if err := s.Lacks(); err == nil || !strings.Contains(err.Error(), "gateways.gateway.networking.k8s.io cannot be watched: forbidden") ||
+	if err := s.CheckSynced(); err == nil || !strings.Contains(err.Error(), "gateways.gateway.networking.k8s.io cannot be watched: forbidden") ||
 		!strings.Contains(err.Error(), "not listed yet: Gateway") {
 		t.Errorf("sync error = %v", err)
 	}
@@ -56,7 +56,7 @@ func TestWatchFailuresAppearInHealthAndMetrics(t *testing.T) {
 	s.recordResult(of(object.Gateway), nil)
 	s.reportStalled()
 	h := s.Health()
-	if err := s.Lacks(); err != nil || !h.Synced || len(h.Faults) != 1 || !strings.Contains(h.Faults[0].About, "Service") || !h.Faults[0].Since.Equal(now) {
+	if err := s.CheckSynced(); err != nil || !h.Synced || len(h.Faults) != 1 || !strings.Contains(h.Faults[0].Subject, "Service") || !h.Faults[0].Since.Equal(now) {
 		t.Errorf("Service watch silent since %s: sync error %v, health %+v", began, err, h)
 	}
 	got := measured(t, s)

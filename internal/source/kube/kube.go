@@ -44,7 +44,7 @@ type Config struct {
 	Namespaces []string
 	Class      string
 	// Epochs stores the watermark epoch. If nil, the epoch is 0 and etcd restores are not detected.
-	Epochs Epochs
+	Epochs EpochStore
 	Stale  time.Duration // defaults to DefaultStale
 	// Withheld optionally names the CA Secret. Its data is discarded, so that a reference to it cannot
 	// send the CA key to a proxy.
@@ -52,12 +52,12 @@ type Config struct {
 	// Seen, if set, is called with every version of every object, before its status is trimmed and the
 	// change is emitted. It is called concurrently, and must not block, retain the object or modify
 	// it.
-	Seen func(object.Key, object.Object)
+	OnObject func(object.Key, object.Object)
 	// Memory, if set, provides the last good versions from before a restart. It is read before any
 	// watch starts.
-	Memory Memory
-	Log    *slog.Logger     // nil discards logs
-	Now    func() time.Time // defaults to time.Now
+	LastGood LastGoodStore
+	Log      *slog.Logger     // nil discards logs
+	Now      func() time.Time // defaults to time.Now
 
 	Registerer prometheus.Registerer // nil disables metrics
 }
@@ -67,7 +67,7 @@ type Source struct {
 	config   *rest.Config
 	scheme   *runtime.Scheme
 	batcher  *batcher
-	epochs   Epochs
+	epochs   EpochStore
 	withheld types.NamespacedName
 	seen     func(object.Key, object.Object)
 	lastGood *lastGood
@@ -114,7 +114,7 @@ func New(c Config) (*Source, error) {
 			return nil, fmt.Errorf("register source metrics: %w", err)
 		}
 	}
-	return &Source{config: c.Client, scheme: scheme, batcher: in, epochs: c.Epochs, withheld: c.Withheld, seen: c.Seen, lastGood: &lastGood{store: c.Memory}, crds: crds, stale: c.Stale, log: c.Log, now: c.Now, namespaces: c.Namespaces, class: c.Class}, nil
+	return &Source{config: c.Client, scheme: scheme, batcher: in, epochs: c.Epochs, withheld: c.Withheld, seen: c.OnObject, lastGood: &lastGood{store: c.LastGood}, crds: crds, stale: c.Stale, log: c.Log, now: c.Now, namespaces: c.Namespaces, class: c.Class}, nil
 }
 
 // Run watches the API and calls sink with each batch, from the calling goroutine. Batches carry only

@@ -10,18 +10,18 @@ import (
 	"aether.io/aether/internal/source/validate"
 )
 
-// Memory persists the last good versions of invalid objects across restarts.
-type Memory interface {
-	// Recall returns the stored versions. It may return a partial result with an error.
-	Recall(ctx context.Context) (map[object.Key]object.Object, error)
-	// Keep records o as the last good version of k, or removes the entry if o is nil. It is called
+// LastGoodStore persists the last good versions of invalid objects across restarts.
+type LastGoodStore interface {
+	// Load returns the stored versions. It may return a partial result with an error.
+	Load(ctx context.Context) (map[object.Key]object.Object, error)
+	// Set records o as the last good version of k, or removes the entry if o is nil. It is called
 	// concurrently and must not block.
-	Keep(k object.Key, o object.Object)
+	Set(k object.Key, o object.Object)
 }
 
 // lastGood holds the last good versions loaded at startup. It is read-only after load.
 type lastGood struct {
-	store  Memory // may be nil
+	store  LastGoodStore // may be nil
 	loaded map[object.Key]object.Object
 }
 
@@ -31,7 +31,7 @@ func (p *lastGood) load(ctx context.Context, in *batcher) error {
 		return nil
 	}
 	var err error
-	if p.loaded, err = p.store.Recall(ctx); err != nil {
+	if p.loaded, err = p.store.Load(ctx); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -52,6 +52,6 @@ func (p *lastGood) get(k object.Key, uid types.UID) object.Object {
 
 func (p *lastGood) set(k object.Key, o object.Object) {
 	if p.store != nil {
-		p.store.Keep(k, o)
+		p.store.Set(k, o)
 	}
 }

@@ -24,11 +24,11 @@ type memory struct {
 	stored map[object.Key]object.Object
 }
 
-func (m *memory) Recall(context.Context) (map[object.Key]object.Object, error) {
+func (m *memory) Load(context.Context) (map[object.Key]object.Object, error) {
 	return m.loaded, m.err
 }
 
-func (m *memory) Keep(k object.Key, o object.Object) {
+func (m *memory) Set(k object.Key, o object.Object) {
 	if o == nil {
 		delete(m.stored, k)
 		return
@@ -81,7 +81,7 @@ func TestInvalidMeshConfigKeepsLastGoodVersion(t *testing.T) {
 	if err := r.Update(raw(t, mesh("u", "2", 101))); err != nil {
 		t.Fatal(err)
 	}
-	if got := r.changes(t); len(got) != 1 || got[0].Object != good || got[0].Refused == "" {
+	if got := r.changes(t); len(got) != 1 || got[0].Object != good || got[0].Rejection == "" {
 		t.Fatalf("a bad one gave %+v", got)
 	}
 	if m.stored[k] != good {
@@ -93,7 +93,7 @@ func TestInvalidMeshConfigKeepsLastGoodVersion(t *testing.T) {
 	if err := r.Replace([]any{raw(t, mesh("u", "3", 101))}, "3"); err != nil {
 		t.Fatal(err)
 	}
-	if got := r.changes(t); len(got) != 1 || got[0].Object != good || got[0].Refused == "" {
+	if got := r.changes(t); len(got) != 1 || got[0].Object != good || got[0].Rejection == "" {
 		t.Fatalf("after a restart it gave %+v", got)
 	}
 	if m.stored[k] != good {
@@ -102,7 +102,7 @@ func TestInvalidMeshConfigKeepsLastGoodVersion(t *testing.T) {
 	if err := r.Update(raw(t, mesh("u", "4", 20))); err != nil {
 		t.Fatal(err)
 	}
-	if got := r.changes(t); len(got) != 1 || got[0].Refused != "" || len(m.stored) != 0 {
+	if got := r.changes(t); len(got) != 1 || got[0].Rejection != "" || len(m.stored) != 0 {
 		t.Fatalf("a good one gave %+v, stored: %v", got, m.stored)
 	}
 }
@@ -118,7 +118,7 @@ func TestStoredVersionMustMatchUIDAndBeValid(t *testing.T) {
 			if err := r.Replace([]any{raw(t, mesh("u", "3", 101))}, "3"); err != nil {
 				t.Fatal(err)
 			}
-			if got := r.changes(t); len(got) != 1 || got[0].Object != nil || got[0].Refused == "" {
+			if got := r.changes(t); len(got) != 1 || got[0].Object != nil || got[0].Rejection == "" {
 				t.Errorf("got %+v", got)
 			}
 			if len(m.stored) != 0 {

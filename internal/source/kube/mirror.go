@@ -172,7 +172,7 @@ func (m *mirror) set(changes []object.Change, o object.Object, reason string) []
 		m.fallback[k] = old
 		m.lastGood.set(k, old)
 	}
-	return append(changes, object.Change{Key: k, Object: m.fallback[k], Refused: reason, Generation: o.GetGeneration(), UID: o.GetUID()})
+	return append(changes, object.Change{Key: k, Object: m.fallback[k], Rejection: reason, Generation: o.GetGeneration(), UID: o.GetUID()})
 }
 
 // remove appends the deletion of an object. For a known custom resource it only marks the deletion as
@@ -258,7 +258,7 @@ func same(a, b object.Object) bool {
 	version := b.GetResourceVersion()
 	b.SetResourceVersion(a.GetResourceVersion())
 	defer b.SetResourceVersion(version)
-	return object.Alike(a, b)
+	return object.SemanticEqual(a, b)
 }
 
 // position parses a resourceVersion, and returns 0 if it is not a number. The numbers are comparable

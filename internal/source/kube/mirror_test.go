@@ -61,14 +61,14 @@ func TestInvalidConfigMapKeepsLastGoodVersion(t *testing.T) {
 	if err := r.Replace([]any{good}, "5"); err != nil {
 		t.Fatal(err)
 	}
-	if got := r.changes(t); len(got) != 1 || got[0].Object == nil || got[0].Refused != "" {
+	if got := r.changes(t); len(got) != 1 || got[0].Object == nil || got[0].Rejection != "" {
 		t.Fatalf("a good one gave %+v", got)
 	}
 	if err := r.Update(config("6", "x", "no certificate")); err != nil {
 		t.Fatal(err)
 	}
 	b := r.collect()
-	if len(b.Changes) != 1 || b.Changes[0].Object != object.Object(good) || b.Changes[0].Refused == "" {
+	if len(b.Changes) != 1 || b.Changes[0].Object != object.Object(good) || b.Changes[0].Rejection == "" {
 		t.Fatalf("a bad one gave %+v, want the good one and why", b.Changes)
 	}
 	if len(b.Problems) != 0 {

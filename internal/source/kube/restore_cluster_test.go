@@ -28,7 +28,7 @@ func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 	r.kubectl(gateway+"---"+route, "create", "-f", "-")
 
 	start := func() *recorder {
-		epochs, err := kube.EpochIn(r.Config, types.NamespacedName{Namespace: "default", Name: "trust"})
+		epochs, err := kube.NewEpochStore(r.Config, types.NamespacedName{Namespace: "default", Name: "trust"})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,8 +8,8 @@ import (
 	"fmt"
 )
 
-// ErrSealed means that the stored data was encrypted with a different key or has been modified.
-var ErrSealed = errors.New("the data was encrypted with a different CA key or has been modified")
+// ErrDecrypt means that the stored data was encrypted with a different key or has been modified.
+var ErrDecrypt = errors.New("the data was encrypted with a different CA key or has been modified")
 
 // Purpose is the key derivation label and the AES-GCM additional data. Changing it makes stored data
 // unreadable.
@@ -29,18 +29,18 @@ func encrypt(key, text []byte) ([]byte, error) {
 	return aead.Seal(nonce, nonce, text, []byte(Purpose)), nil
 }
 
-// decrypt reverses encrypt. It returns [ErrSealed] if authentication fails.
+// decrypt reverses encrypt. It returns [ErrDecrypt] if authentication fails.
 func decrypt(key, ciphertext []byte) ([]byte, error) {
 	aead, err := cipherOf(key)
 	if err != nil {
 		return nil, err
 	}
 	if len(ciphertext) < aead.NonceSize() {
-		return nil, ErrSealed
+		return nil, ErrDecrypt
 	}
 	text, err := aead.Open(nil, ciphertext[:aead.NonceSize()], ciphertext[aead.NonceSize():], []byte(Purpose))
 	if err != nil {
-		return nil, ErrSealed
+		return nil, ErrDecrypt
 	}
 	return text, nil
 }

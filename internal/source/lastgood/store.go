@@ -30,8 +30,8 @@ const (
 
 // Keys of the ConfigMap.
 const (
-	NamesKey  = "objects" // one Kind/namespace/name per line, for operators and for the next leader
-	SealedKey = "sealed"  // the encrypted objects
+	NamesKey      = "objects" // one Kind/namespace/name per line, for operators and for the next leader
+	CiphertextKey = "sealed"  // the encrypted objects
 )
 
 const (
@@ -39,15 +39,15 @@ const (
 	retry = 10 * time.Second // delay after a failed write
 )
 
-// Place is the ConfigMap that holds the stored objects.
-type Place interface {
+// Backend is the ConfigMap that holds the stored objects.
+type Backend interface {
 	Await(ctx context.Context) (configmap.Content, error)
 	Save(ctx context.Context, c configmap.Content) error
 }
 
-// Config configures a [Keeper].
+// Config configures a [Store].
 type Config struct {
-	Place Place // required
+	Backend Backend // required
 	// Key returns the 32-byte encryption key that all replicas share, or an error if it is not
 	// available yet. Required.
 	Key func() ([]byte, error)
@@ -61,20 +61,20 @@ type Config struct {
 	Log     *slog.Logger // nil discards logs
 }
 
-// Keeper persists last good versions. It is safe for concurrent use.
-type Keeper struct {
+// Store persists last good versions. It is safe for concurrent use.
+type Store struct {
 	c    Config
 	wake chan struct{} // capacity 1; signals that a write may be needed
 
 	mu       sync.Mutex // guards the fields below
 	versions map[object.Key]object.Object
-	fault    run.Fault
+	fault    run.LastError
 	written  map[object.Key]bool // objects in the ConfigMap when it was last read or written
 }
 
-// New validates c and returns a [Keeper].
-func New(c Config) (*Keeper, error) {
-	if c.Place == nil || c.Key == nil || c.Await == nil || c.Used == nil || c.Synced == nil {
+// New validates c and returns a [Store].
+func New(c Config) (*Store, error) {
+	if c.Backend == nil || c.Key == nil || c.Await == nil || c.Used == nil || c.Synced == nil {
 		return nil, errors.New("last good store: the ConfigMap and the Key, Await, Used and Synced functions are required")
 	}
 	if c.Log == nil {
@@ -83,12 +83,12 @@ func New(c Config) (*Keeper, error) {
 	if c.OnFault == nil {
 		c.OnFault = func(error) {}
 	}
-	return &Keeper{c: c, wake: make(chan struct{}, 1), versions: map[object.Key]object.Object{}, written: map[object.Key]bool{}}, nil
+	return &Store{c: c, wake: make(chan struct{}, 1), versions: map[object.Key]object.Object{}, written: map[object.Key]bool{}}, nil
 }
 
-// Keep records o as the last good version of an invalid object. A nil o removes the entry, once the
+// Set records o as the last good version of an invalid object. A nil o removes the entry, once the
 // object is fixed or deleted. The caller must not modify o afterwards.
-func (k *Keeper) Keep(key object.Key, o object.Object) {
+func (k *Store) Set(key object.Key, o object.Object) {
 	k.mu.Lock()
 	if o == nil {
 		delete(k.versions, key)
@@ -96,27 +96,27 @@ func (k *Keeper) Keep(key object.Key, o object.Object) {
 		k.versions[key] = o
 	}
 	k.mu.Unlock()
-	k.Look()
+	k.Notify()
 }
 
-// Look schedules a check for unsaved changes. Call it when the key or the set of used objects may have
+// Notify schedules a check for unsaved changes. Call it when the key or the set of used objects may have
 // changed.
-func (k *Keeper) Look() {
+func (k *Store) Notify() {
 	select {
 	case k.wake <- struct{}{}:
 	default: // a wake-up is already pending
 	}
 }
 
-// Recall returns the stored versions. It blocks until the ConfigMap has been read and, if there is
+// Load returns the stored versions. It blocks until the ConfigMap has been read and, if there is
 // data, until the key is available. If some records are corrupt, it returns the others with an error.
-func (k *Keeper) Recall(ctx context.Context) (map[object.Key]object.Object, error) {
-	content, err := k.c.Place.Await(ctx)
+func (k *Store) Load(ctx context.Context) (map[object.Key]object.Object, error) {
+	content, err := k.c.Backend.Await(ctx)
 	if err != nil {
 		return nil, err
 	}
 	k.recordWritten(content)
-	ciphertext := content.Binary[SealedKey]
+	ciphertext := content.Binary[CiphertextKey]
 	if len(ciphertext) == 0 {
 		return nil, nil //nolint:nilnil // a nil map is a valid empty result
 	}
@@ -149,7 +149,7 @@ func (k *Keeper) Recall(ctx context.Context) (map[object.Key]object.Object, erro
 }
 
 // recordWritten records which objects the ConfigMap contains.
-func (k *Keeper) recordWritten(c configmap.Content) {
+func (k *Store) recordWritten(c configmap.Content) {
 	written := map[object.Key]bool{}
 	for line := range strings.Lines(c.Text[NamesKey]) {
 		if at, err := object.ParseKey(strings.TrimSuffix(line, "\n")); err == nil {
@@ -163,14 +163,14 @@ func (k *Keeper) recordWritten(c configmap.Content) {
 
 // Run saves changes until ctx is done. Only the leader may call it. Each call first reads the
 // ConfigMap, which another leader may have changed.
-func (k *Keeper) Run(ctx context.Context) error {
-	content, err := k.c.Place.Await(ctx)
+func (k *Store) Run(ctx context.Context) error {
+	content, err := k.c.Backend.Await(ctx)
 	if err != nil {
 		return err
 	}
 	k.recordWritten(content)
 	last := ""
-	var fault run.Fault
+	var fault run.LastError
 	for {
 		wait := pause
 		if k.c.Synced() {
@@ -179,7 +179,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		changed := fault.Becomes(err)
+		changed := fault.Changed(err)
 		if err != nil {
 			wait = retry
 			if changed {
@@ -194,7 +194,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 }
 
 // sleep waits for d. If untilNotified is true, it then also waits for a change.
-func (k *Keeper) sleep(ctx context.Context, d time.Duration, untilNotified bool) error {
+func (k *Store) sleep(ctx context.Context, d time.Duration, untilNotified bool) error {
 	if err := run.Sleep(ctx, d); err != nil || !untilNotified {
 		return err
 	}
@@ -207,7 +207,7 @@ func (k *Keeper) sleep(ctx context.Context, d time.Duration, untilNotified bool)
 }
 
 // write updates the ConfigMap if the key or the plaintext differs from *last, and then updates *last.
-func (k *Keeper) write(ctx context.Context, last *string) error {
+func (k *Store) write(ctx context.Context, last *string) error {
 	text, names, overflow, err := k.choose()
 	if err != nil {
 		return err
@@ -227,13 +227,13 @@ func (k *Keeper) write(ctx context.Context, last *string) error {
 		if err != nil {
 			return err
 		}
-		content = configmap.Content{Text: map[string]string{NamesKey: lines(names)}, Binary: map[string][]byte{SealedKey: ciphertext}}
+		content = configmap.Content{Text: map[string]string{NamesKey: lines(names)}, Binary: map[string][]byte{CiphertextKey: ciphertext}}
 	}
 	k.mu.Lock()
 	clean := len(names) == 0 && len(k.written) == 0
 	k.mu.Unlock()
 	if !clean {
-		if err := k.c.Place.Save(ctx, content); err != nil {
+		if err := k.c.Backend.Save(ctx, content); err != nil {
 			return err
 		}
 		k.recordWritten(content)
@@ -245,7 +245,7 @@ func (k *Keeper) write(ctx context.Context, last *string) error {
 
 // choose returns the plaintext to store and the keys of the objects in it. It selects objects that are
 // in use or already stored. The overflow error describes any that exceed the limits.
-func (k *Keeper) choose() (text []byte, names []object.Key, overflow, err error) {
+func (k *Store) choose() (text []byte, names []object.Key, overflow, err error) {
 	k.mu.Lock()
 	versions, written := maps.Clone(k.versions), k.written
 	k.mu.Unlock()
@@ -302,9 +302,9 @@ func lines(keys []object.Key) string {
 }
 
 // reportFault calls OnFault when the error changes or clears.
-func (k *Keeper) reportFault(err error) {
+func (k *Store) reportFault(err error) {
 	k.mu.Lock()
-	changed := k.fault.Becomes(err)
+	changed := k.fault.Changed(err)
 	k.mu.Unlock()
 	if changed {
 		k.c.OnFault(err)

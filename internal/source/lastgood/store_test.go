@@ -70,7 +70,7 @@ func (c *cluster) names() string { return c.content.Text[lastgood.NamesKey] }
 
 // process simulates one controller process.
 type process struct {
-	*lastgood.Keeper
+	*lastgood.Store
 	faults []error
 }
 
@@ -78,8 +78,8 @@ func (c *cluster) start(t *testing.T) *process {
 	t.Helper()
 	p := &process{}
 	var err error
-	p.Keeper, err = lastgood.New(lastgood.Config{
-		Place: c,
+	p.Store, err = lastgood.New(lastgood.Config{
+		Backend: c,
 		Key: func() ([]byte, error) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
@@ -150,7 +150,7 @@ func (c *cluster) recall(t *testing.T) (p *process, got map[object.Key]object.Ob
 	c.mu.Unlock()
 	defer c.mu.Lock()
 	p = c.start(t)
-	got, err = p.Recall(t.Context())
+	got, err = p.Load(t.Context())
 	return p, got, err
 }
 
@@ -185,7 +185,7 @@ func objects() map[object.Key]object.Object {
 
 func keep(p *process, all map[object.Key]object.Object) {
 	for k, o := range all {
-		p.Keep(k, o)
+		p.Set(k, o)
 	}
 }
 
@@ -221,19 +221,19 @@ func TestVersionsSurviveRestart(t *testing.T) {
 		// The new leader removes fixed or deleted objects. The others stay, even if unused.
 		c.unused = true
 		pair := key(object.Secret, "pair")
-		next.Keep(pair, got[pair])
+		next.Set(pair, got[pair])
 		defer c.lead(t, next)()
 		c.settle()
 		if want := "Secret/shop/pair\n"; c.names() != want {
 			t.Errorf("stored: %q, want %q", c.names(), want)
 		}
 		saves := c.saves
-		next.Look()
+		next.Notify()
 		c.settle()
 		if c.saves != saves {
 			t.Error("the same was written again")
 		}
-		next.Keep(pair, nil)
+		next.Set(pair, nil)
 		c.settle()
 		if !c.content.IsZero() || len(next.faults) > 0 {
 			t.Errorf("still stored: %q; faults: %v", c.names(), next.faults)
@@ -253,7 +253,7 @@ func TestUnusedObjectsAreNotStored(t *testing.T) {
 			t.Fatalf("stored: %q", c.names())
 		}
 		c.unused = false // a new Gateway references the objects
-		p.Look()
+		p.Notify()
 		c.settle()
 		if n := strings.Count(c.names(), "\n"); n != len(objects()) {
 			t.Errorf("stored: %q", c.names())
@@ -275,14 +275,14 @@ func TestNothingIsRemovedBeforeInitialSync(t *testing.T) {
 		c.unsynced, c.unused = true, true
 		next := c.start(t)
 		defer c.lead(t, next)()
-		next.Look()
+		next.Notify()
 		c.settle()
 		if c.names() != before {
 			t.Fatalf("stored: %q", c.names())
 		}
 		keep(next, objects())
 		c.unsynced = false
-		next.Look()
+		next.Notify()
 		c.settle()
 		if c.names() != before {
 			t.Errorf("stored: %q", c.names())
@@ -298,23 +298,23 @@ func TestEncryptionFollowsTheCAKey(t *testing.T) {
 		keep(p, objects())
 		c.settle()
 		c.key = bytes.Repeat([]byte{2}, 32)
-		p.Look()
+		p.Notify()
 		c.settle()
 		stop()
 		if _, got, err := c.recall(t); err != nil || len(got) != len(objects()) {
 			t.Errorf("with the new CA %d, %v", len(got), err)
 		}
 		c.key = bytes.Repeat([]byte{3}, 32) // changed while no controller ran
-		if _, got, err := c.recall(t); !errors.Is(err, lastgood.ErrSealed) || len(got) > 0 {
+		if _, got, err := c.recall(t); !errors.Is(err, lastgood.ErrDecrypt) || len(got) > 0 {
 			t.Errorf("with another one %d, %v", len(got), err)
 		}
 		c.key = bytes.Repeat([]byte{2}, 32)
-		for i := range c.content.Binary[lastgood.SealedKey] {
-			damaged := slices.Clone(c.content.Binary[lastgood.SealedKey])
+		for i := range c.content.Binary[lastgood.CiphertextKey] {
+			damaged := slices.Clone(c.content.Binary[lastgood.CiphertextKey])
 			damaged[i] ^= 1
 			other := newCluster()
-			other.key, other.content = c.key, configmap.Content{Binary: map[string][]byte{lastgood.SealedKey: damaged}}
-			if _, got, err := other.recall(t); !errors.Is(err, lastgood.ErrSealed) || len(got) > 0 {
+			other.key, other.content = c.key, configmap.Content{Binary: map[string][]byte{lastgood.CiphertextKey: damaged}}
+			if _, got, err := other.recall(t); !errors.Is(err, lastgood.ErrDecrypt) || len(got) > 0 {
 				t.Fatalf("with byte %d changed %d, %v", i, len(got), err)
 			}
 		}
@@ -324,7 +324,7 @@ func TestEncryptionFollowsTheCAKey(t *testing.T) {
 		last := c.start(t)
 		c.mu.Unlock()
 		go func() {
-			got, _ := last.Recall(t.Context())
+			got, _ := last.Load(t.Context())
 			done <- len(got)
 		}()
 		synctest.Wait()
@@ -367,16 +367,16 @@ func TestWriteFailuresAndOverflowAreReported(t *testing.T) {
 		}
 		// An oversized object does not displace smaller ones.
 		for k := range maps.Clone(all) {
-			p.Keep(k, nil)
+			p.Set(k, nil)
 		}
 		large := &corev1.Secret{ObjectMeta: meta("large"), Data: map[string][]byte{"ca.crt": make([]byte, lastgood.MaxBytes)}}
-		p.Keep(key(object.Secret, "large"), large)
+		p.Set(key(object.Secret, "large"), large)
 		keep(p, objects())
 		c.settle()
 		if n := strings.Count(c.names(), "\n"); n != len(objects()) || !strings.Contains(p.faults[len(p.faults)-1].Error(), "Secret/shop/large") {
 			t.Errorf("stored: %q, reported %v", c.names(), p.faults[len(p.faults)-1])
 		}
-		p.Keep(key(object.Secret, "large"), nil)
+		p.Set(key(object.Secret, "large"), nil)
 		c.settle()
 		if p.faults[len(p.faults)-1] != nil {
 			t.Errorf("fault was not cleared: %v", p.faults[len(p.faults)-1])

@@ -118,7 +118,7 @@ func (r *Reader) file(ctx context.Context, name string) ([]analyze.Document, err
 	if syntax, is := errors.AsType[*manifest.SyntaxError](err); is {
 		return []analyze.Document{{
 			File: name, Line: where.ofSyntaxError(syntax),
-			Wrong: []analyze.Wrong{{Message: syntax.Err.Error(), Refused: true}},
+			Problems: []analyze.LoadProblem{{Message: syntax.Err.Error(), Rejected: true}},
 		}}, nil
 	}
 	if err != nil {
@@ -148,9 +148,9 @@ func (r *Reader) decode(ctx context.Context, doc *manifest.Document) analyze.Doc
 		}
 	}
 	for _, f := range found {
-		d.Wrong = append(d.Wrong, analyze.Wrong{
+		d.Problems = append(d.Problems, analyze.LoadProblem{
 			Path: f.Path, Message: f.Message, Unknown: f.Unknown,
-			Refused: f.Severity == manifest.Refused, Ignored: f.Severity == manifest.Ignored,
+			Rejected: f.Severity == manifest.Refused, Ignored: f.Severity == manifest.Ignored,
 		})
 	}
 	return d

@@ -27,7 +27,7 @@ type simulated struct {
 	seen func(resource.Update) // called with each update
 
 	mu    sync.Mutex // guards what follows
-	held  resource.Held
+	held  resource.Received
 	names map[resource.Name]*resource.Resource
 }
 
@@ -43,14 +43,14 @@ func (s *simulated) Apply(_ context.Context, u resource.Update) (resource.Outcom
 	for _, n := range u.Removed {
 		delete(s.names, n)
 	}
-	s.held = resource.Held{Version: u.Version, Mark: u.Mark}
+	s.held = resource.Received{Version: u.Version, Mark: u.Mark}
 	s.mu.Unlock()
 	s.seen(u)
 	return resource.Outcome{}, nil
 }
 
 // Held implements client.Applier.
-func (s *simulated) Held() resource.Held {
+func (s *simulated) Held() resource.Received {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := s.held
@@ -130,7 +130,7 @@ func (r *Rig) proxyOf(name, token string, applier client.Applier) ([]func(contex
 	if err != nil {
 		return nil, err
 	}
-	server, err := svid.Controller(domain, release)
+	server, err := svid.ControllerID(domain, release)
 	if err != nil {
 		return nil, err
 	}

@@ -131,7 +131,7 @@ func install(ctx context.Context, c cluster.Cluster, envoy string, values []stri
 	if err != nil {
 		return err
 	}
-	if err := c.Offer("helm", helm); err != nil {
+	if err := c.LinkProgram("helm", helm); err != nil {
 		return err
 	}
 	probe, err := build.Tool(".", "probe")

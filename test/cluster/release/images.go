@@ -47,7 +47,7 @@ func (r Release) Load(ctx context.Context) error {
 		return err
 	}
 	for _, img := range append(images, envoy) {
-		if err := r.Cluster.Give(ctx, img); err != nil {
+		if err := r.Cluster.ImportImage(ctx, img); err != nil {
 			return err
 		}
 	}

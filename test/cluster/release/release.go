@@ -19,13 +19,13 @@ import (
 
 // The names that the installation guide recommends.
 const (
-	Namespace   = "aether-system"
-	Name        = "aether"
-	Definitions = "aether-crds" // Helm release of the CRD chart
+	Namespace  = "aether-system"
+	Name       = "aether"
+	CRDRelease = "aether-crds" // Helm release of the CRD chart
 )
 
-// Patience limits how long Helm waits for resources.
-const Patience = 3 * time.Minute
+// Timeout limits how long Helm waits for resources.
+const Timeout = 3 * time.Minute
 
 // Config configures a Release.
 type Config struct {
@@ -63,7 +63,7 @@ func (r Release) Up(ctx context.Context) error {
 		{"apply the Gateway API CRDs", r.GatewayAPI},
 		{"create the namespace", r.namespace},
 		{"install chart crds", func(ctx context.Context) error {
-			return r.Install(ctx, Definitions, filepath.Join(r.Root, "charts/crds"))
+			return r.Install(ctx, CRDRelease, filepath.Join(r.Root, "charts/crds"))
 		}},
 		{"install chart aether", func(ctx context.Context) error {
 			return r.Install(ctx, Name, filepath.Join(r.Root, "charts/aether"))
@@ -109,7 +109,7 @@ func (r Release) namespace(ctx context.Context) error {
 
 // Install installs or upgrades a chart with the images of Load and waits until it is ready.
 func (r Release) Install(ctx context.Context, name, chart string, args ...string) error {
-	all := []string{"upgrade", name, chart, "--install", "--wait", "--timeout", Patience.String()}
+	all := []string{"upgrade", name, chart, "--install", "--wait", "--timeout", Timeout.String()}
 	if name == Name {
 		images, err := r.Images(ctx)
 		if err != nil {

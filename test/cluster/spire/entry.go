@@ -37,8 +37,8 @@ func (s *SPIRE) Register(ctx context.Context, e Entry) error {
 	return s.put(ctx, e.ID(), args...)
 }
 
-// Forget deletes the entry, so its workloads get no more SVIDs.
-func (s *SPIRE) Forget(ctx context.Context, e Entry) error {
+// Unregister deletes the entry, so its workloads get no more SVIDs.
+func (s *SPIRE) Unregister(ctx context.Context, e Entry) error {
 	ids, err := s.entries(ctx, e.ID())
 	if err != nil {
 		return err

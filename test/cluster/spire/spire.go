@@ -124,7 +124,7 @@ func (s *SPIRE) Down(ctx context.Context) error {
 
 func (s *SPIRE) load(ctx context.Context) error {
 	const target = "/usr/local/bin/spire"
-	return s.Cluster.Give(ctx, image.Image{Name: s.image, Entrypoint: []string{target}, Files: map[string]string{target: s.Program}})
+	return s.Cluster.ImportImage(ctx, image.Image{Name: s.image, Entrypoint: []string{target}, Files: map[string]string{target: s.Program}})
 }
 
 // fill substitutes the settings into a manifest. They also go into a pod annotation to force a

@@ -85,14 +85,14 @@ func prepare(t *testing.T, e *example.Example) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stage.Make(e)
+	made, err := stage.GenerateCertificates(e)
 	if err != nil {
 		t.Fatal(err)
 	}
 	x := &fixture{Example: e, objects: objects, certs: made, backends: map[string][]*echo.Server{}, ports: map[int]int{}}
-	places := stage.Places(objects)
+	places := stage.Endpoints(objects)
 	for name := range e.Backends {
-		if !slices.ContainsFunc(places, func(p stage.Place) bool { return p.Slice == name }) {
+		if !slices.ContainsFunc(places, func(p stage.Endpoint) bool { return p.Slice == name }) {
 			t.Fatalf("backend %s: no EndpointSlice of that name has an address", name)
 		}
 	}
@@ -214,7 +214,7 @@ func (x *fixture) send(t *testing.T, m *mode, r *example.Request) []record {
 func (x *fixture) received(backend, id string) []echo.Seen {
 	var out []echo.Seen
 	for _, s := range x.backends[backend] {
-		out = append(out, s.Of(id)...)
+		out = append(out, s.Requests(id)...)
 	}
 	return out
 }
@@ -236,7 +236,7 @@ func (x *fixture) waitForCopies(ctx context.Context, r *example.Request, ids []s
 	for name, want := range r.Expect.Copies {
 		for _, s := range x.backends[name] {
 			for {
-				grown := s.Grown()
+				grown := s.Recorded()
 				if x.count(name, ids) >= want.Low {
 					break
 				}

@@ -42,7 +42,7 @@ func compile(objects []object.Object) compiled {
 	}
 	d := newGraph().Apply(changes)
 	out := compiled{byScope: map[scope.Scope][]*resource.Resource{}, statuses: map[object.Key]routing.Status{}}
-	for s, w := range d.Worlds {
+	for s, w := range d.Resources {
 		out.byScope[s] = w.Changed
 	}
 	for _, s := range d.Statuses {

@@ -117,8 +117,8 @@ func (r *rig) waitForControl() error {
 		select {
 		case <-deadline.C:
 			return fmt.Errorf("the control route answers %d", got)
-		case <-r.plane.Ended():
-			return dataplane.ErrEnded
+		case <-r.plane.Exited():
+			return dataplane.ErrExited
 		case <-tick.C:
 		}
 	}
@@ -143,7 +143,7 @@ func TestEnvoyAcceptsAllAdmittedObjects(t *testing.T) {
 		objects := g.set(seeded(seed))
 		if err := r.try(objects); err != nil {
 			select {
-			case <-r.plane.Ended():
+			case <-r.plane.Exited():
 				t.Fatalf("seed %d: %v\n%s", seed, err, describe(objects))
 			default:
 			}

@@ -118,8 +118,8 @@ func (w *rig) apply(manifests ...string) {
 		}
 		w.created = w.created.Add(time.Second)
 		o.SetCreationTimestamp(metav1.NewTime(w.created))
-		c := object.Change{Key: admit.Key(o), Refused: validate.Problem(o)}
-		if c.Refused == "" {
+		c := object.Change{Key: admit.Key(o), Rejection: validate.Problem(o)}
+		if c.Rejection == "" {
 			w.lastGood[c.Key] = o
 		}
 		c.Object = w.lastGood[c.Key]
@@ -141,7 +141,7 @@ func (w *rig) applyDelta(d routing.Delta) {
 	}
 	ctx, cancel := context.WithTimeout(w.t.Context(), waitTimeout)
 	defer cancel()
-	out, err := w.plane.Apply(ctx, d.Worlds[scope.SharedPool()])
+	out, err := w.plane.Apply(ctx, d.Resources[scope.SharedPool()])
 	if err != nil {
 		w.t.Fatal(err)
 	}

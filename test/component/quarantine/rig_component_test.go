@@ -82,7 +82,7 @@ func (p poisoned) Try(s scope.Scope, of resource.Name, held map[object.Key]objec
 }
 
 func corruptAll(d routing.Delta) routing.Delta {
-	for _, w := range d.Worlds {
+	for _, w := range d.Resources {
 		for i, r := range w.Changed {
 			if r.TypeURL == envoy.ScopedRouteType && bytes.Contains(r.Payload, []byte(poison)) {
 				w.Changed[i] = corrupt(r)
@@ -139,8 +139,8 @@ func (m *statusSink) Remove(_ context.Context, k object.Key, _ types.UID) error 
 // nopRecorder is a pipeline recorder that discards its input.
 type nopRecorder struct{}
 
-func (nopRecorder) Record(pipeline.Batch, routing.Delta)                 {}
-func (nopRecorder) Judged(map[object.Key]string, map[resource.Name]bool) {}
+func (nopRecorder) Record(pipeline.Batch, routing.Delta)                      {}
+func (nopRecorder) SetRejected(map[object.Key]string, map[resource.Name]bool) {}
 
 // rig runs the controller and proxy components in the test process, with a real Envoy. The controller
 // can be restarted.
@@ -169,7 +169,7 @@ func must[T any](v T, err error) T {
 // Identities of the controller and the proxy.
 var (
 	td  = must(svid.ParseTrustDomain("cluster.local"))
-	id  = must(svid.Controller(td, release))
+	id  = must(svid.ControllerID(td, release))
 	pod = svid.Pod{Name: "proxy", UID: "uid", Node: "node"}
 )
 
@@ -213,16 +213,16 @@ func (r *rig) controller() {
 	statuses := must(status.New(status.Config{Observer: w, Sink: r.statuses}))
 	graph := must(routing.New(routing.Config{ControllerName: "config.aether.io/gateway-controller", ReleaseNamespace: release, Address: "127.0.0.1", PortOffset: uint32(r.port)}))
 	p := must(pipeline.New(pipeline.Config{
-		Graph: poisoned{graph, &r.probes}, World: w, Statuses: statuses, Recorder: nopRecorder{}, Store: store.File{Path: r.at("convictions.json")},
+		Graph: poisoned{graph, &r.probes}, Cache: w, Statuses: statuses, Recorder: nopRecorder{}, Store: store.File{Path: r.at("convictions.json")},
 	}))
 	issuer := must(bootstrap.New(bootstrap.Config{Attester: attest.NewTokenFile(r.at("tokens.json")), Allow: bootstrap.AllowList{ReleaseNamespace: release}, CA: authority, TrustDomain: td}))
 	streams := must(server.New(server.Config{
 		TrustDomain: td, Authorizer: server.Rule{TrustDomain: td, ReleaseNamespace: release, Gateways: p},
-		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.Have, superseded func()) (server.Subscription, error) {
+		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 			return w.Subscribe(ctx, s, p, have, superseded)
 		},
 	}))
-	if err := p.Recall(r.t.Context()); err != nil {
+	if err := p.Restore(r.t.Context()); err != nil {
 		r.t.Fatal(err)
 	}
 	r.pipeline = p
@@ -450,7 +450,7 @@ func (r *rig) startTraffic(names ...string) (stop func() []string) {
 }
 
 // quarantined returns the stored quarantine entries.
-func (r *rig) quarantined() map[object.Key]quarantine.Conviction {
+func (r *rig) quarantined() map[object.Key]quarantine.Entry {
 	r.t.Helper()
 	entries, err := store.File{Path: r.at("convictions.json")}.Load(r.t.Context())
 	if err != nil {

@@ -133,7 +133,7 @@ func (r *rig) run(groups ...[]object.Object) {
 		}
 	}
 	r.applied = want
-	outcome, err := r.plane.Apply(r.t.Context(), r.graph.Apply(changes).Worlds[scope.SharedPool()])
+	outcome, err := r.plane.Apply(r.t.Context(), r.graph.Apply(changes).Resources[scope.SharedPool()])
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ spec:
 // fakeEnvoy stands in for Envoy and accepts every update.
 type fakeEnvoy struct {
 	mu      sync.Mutex
-	holding *snapshot.Holding
+	holding *snapshot.Store
 	updates int
 }
 
@@ -49,10 +49,10 @@ func (a *fakeEnvoy) Apply(_ context.Context, u resource.Update) (resource.Outcom
 	return resource.Outcome{}, err
 }
 
-func (a *fakeEnvoy) Held() resource.Held {
+func (a *fakeEnvoy) Held() resource.Received {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return resource.Held{Version: a.holding.Version(), Resources: slices.Collect(a.holding.All())}
+	return resource.Received{Version: a.holding.Version(), Resources: slices.Collect(a.holding.All())}
 }
 
 func (a *fakeEnvoy) Observe() <-chan struct{} { return nil }
@@ -82,7 +82,7 @@ func (w *rig) join(account, pod string) *fakeEnvoy {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	id, err := svid.Controller(td, standalone.ReleaseNamespace)
+	id, err := svid.ControllerID(td, standalone.ReleaseNamespace)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func (w *rig) join(account, pod string) *fakeEnvoy {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	applier := &fakeEnvoy{holding: &snapshot.Holding{}}
+	applier := &fakeEnvoy{holding: &snapshot.Store{}}
 	stream, err := client.New(client.Config{Endpoint: "https://" + settings.StreamAddr, Identity: source, Applier: applier, Scope: own, NodeID: pod})
 	if err != nil {
 		w.t.Fatal(err)

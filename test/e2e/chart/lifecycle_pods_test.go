@@ -29,8 +29,8 @@ func serving(t *testing.T) (r *pods.Rig, address string) {
 // settled waits until the controller and shared proxies have rolled out and their old pods are gone.
 func settled(r *pods.Rig) {
 	r.Helper()
-	r.Settled("aether-controller", "controller")
-	r.Settled("coxswain-shared-proxy", "shared-proxy")
+	r.WaitForRollout("aether-controller", "controller")
+	r.WaitForRollout("coxswain-shared-proxy", "shared-proxy")
 }
 
 func chart(r *pods.Rig) string { return filepath.Join(r.Root, "charts/aether") }
@@ -40,7 +40,7 @@ func chart(r *pods.Rig) string { return filepath.Join(r.Root, "charts/aether") }
 func restoreAfter(r *pods.Rig) {
 	r.Cleanup(func() {
 		ctx := context.WithoutCancel(r.Context())
-		if err := r.Install(ctx, release.Definitions, filepath.Join(r.Root, "charts/crds")); err != nil {
+		if err := r.Install(ctx, release.CRDRelease, filepath.Join(r.Root, "charts/crds")); err != nil {
 			r.Error(err)
 		}
 		if err := r.Install(ctx, release.Name, chart(r), "--take-ownership", "--force-conflicts"); err != nil {
@@ -52,7 +52,7 @@ func restoreAfter(r *pods.Rig) {
 // uninstall removes Aether and returns when its last pod has gone.
 func uninstall(r *pods.Rig) {
 	r.Helper()
-	helmDo(r, "uninstall", release.Name, "--wait", "--timeout", release.Patience.String())
+	helmDo(r, "uninstall", release.Name, "--wait", "--timeout", release.Timeout.String())
 	r.Eventually(func(context.Context) string {
 		left := r.System("get", "deployments,pods,roles,rolebindings,poddisruptionbudgets", "--output=name", "--selector=app.kubernetes.io/instance="+release.Name)
 		if left == "" {
@@ -75,7 +75,7 @@ func TestPodsProxyRestartLosesNoRequests(t *testing.T) {
 	r, address := serving(t)
 	flow := traffic.Start(t, address, host)
 	r.System("rollout", "restart", "deployment/coxswain-shared-proxy")
-	r.Settled("coxswain-shared-proxy", "shared-proxy")
+	r.WaitForRollout("coxswain-shared-proxy", "shared-proxy")
 	flow.Stop(t)
 }
 
@@ -92,7 +92,7 @@ func TestPodsUpgradeAndRollbackLoseNoRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	settled(r)
-	helmDo(r, "rollback", release.Name, "--wait", "--timeout", release.Patience.String())
+	helmDo(r, "rollback", release.Name, "--wait", "--timeout", release.Timeout.String())
 	settled(r)
 	flow.Stop(t)
 }
@@ -127,7 +127,7 @@ func TestPodsReinstallReusesRetainedObjects(t *testing.T) {
 	r.Kubectl("get", "gateway/web", "httproute/shop")
 	r.Kubectl("get", "customresourcedefinition", "gateways.gateway.networking.k8s.io", "meshconfigs.config.aether.io")
 	// Uninstalling the CRD chart also keeps the CRDs, and the next install adopts them.
-	helmDo(r, "uninstall", release.Definitions)
+	helmDo(r, "uninstall", release.CRDRelease)
 	r.Kubectl("get", "customresourcedefinition", "meshconfigs.config.aether.io", "gatewayparameters.config.aether.io")
 
 	if err := r.Up(r.Context()); err != nil {
@@ -165,7 +165,7 @@ func TestPodsRenderedAndApplied(t *testing.T) {
 	if out, err := r.Release.Helm(r.Context(), append([]string{"install", release.Name, chart(r)}, images...)...); err == nil || !strings.Contains(err.Error(), "exists and cannot be imported") {
 		t.Errorf("Helm did not reject objects that it does not own: %v\n%s", err, out)
 	}
-	helmDo(r, append([]string{"install", release.Name, chart(r), "--take-ownership", "--force-conflicts", "--wait", "--timeout", release.Patience.String()}, images...)...)
+	helmDo(r, append([]string{"install", release.Name, chart(r), "--take-ownership", "--force-conflicts", "--wait", "--timeout", release.Timeout.String()}, images...)...)
 	// kubectl still co-owns every field, which would cause conflicts in later tests.
 	uninstall(r)
 }

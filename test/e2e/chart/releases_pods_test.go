@@ -48,7 +48,7 @@ func install(r *pods.Rig, name, watches string, args ...string) *pods.Rig {
 			r.Error(err)
 		}
 	})
-	a := r.Another(name)
+	a := r.NewNamespace(name)
 	a.Class = ns
 	values := fmt.Sprintf("watchNamespaces={%s},gatewayClass.name=%s,sharedProxy.replicas=1,sharedProxy.drain.delaySeconds=1", watches, a.Class)
 	if err := r.Install(r.Context(), release.Name, chart(r), append([]string{"--namespace=" + ns, "--set", values}, args...)...); err != nil {
@@ -59,7 +59,7 @@ func install(r *pods.Rig, name, watches string, args ...string) *pods.Rig {
 
 // uninstallArgs returns the Helm arguments that uninstall the release in a namespace.
 func uninstallArgs(namespace string, args ...string) []string {
-	return append([]string{"uninstall", release.Name, "--namespace=" + namespace, "--wait", "--timeout", release.Patience.String()}, args...)
+	return append([]string{"uninstall", release.Name, "--namespace=" + namespace, "--wait", "--timeout", release.Timeout.String()}, args...)
 }
 
 // account returns the username of the controller's ServiceAccount in a namespace.
@@ -155,9 +155,9 @@ func checkWriteScope(r *pods.Rig, since int64, account, class string, namespaces
 // installed. The second release is independent of it, and the third overlaps with the second.
 func TestPodsReleasesOnOneCluster(t *testing.T) {
 	r, address := serving(t)
-	shop := r.Another("shop")
+	shop := r.NewNamespace("shop")
 	r.Cleanup(func() { // uninstalling leaves the GatewayClasses; this runs after the default release is restored
-		r.Kubectl("delete", "gatewayclass", r.Namespace+"-two", r.Namespace+"-three", "--ignore-not-found", "--timeout="+pods.Patience.String())
+		r.Kubectl("delete", "gatewayclass", r.Namespace+"-two", r.Namespace+"-three", "--ignore-not-found", "--timeout="+pods.Timeout.String())
 	})
 	restoreAfter(r)
 	r.Cleanup(func() { shop.Kubectl("delete", "gateway", "--all") })
@@ -165,7 +165,7 @@ func TestPodsReleasesOnOneCluster(t *testing.T) {
 	if err := r.Install(t.Context(), release.Name, chart(r), "--set", "watchNamespaces={"+r.Namespace+"}"); err != nil {
 		t.Fatal(err)
 	}
-	r.Settled("aether-controller", "controller")
+	r.WaitForRollout("aether-controller", "controller")
 	began, err := audit.Size(r.Cluster.AuditLog())
 	if err != nil {
 		t.Fatal(err)
@@ -210,7 +210,7 @@ func TestPodsReleasesOnOneCluster(t *testing.T) {
 
 	// Uninstalling the second release activates the third.
 	helmDo(r, uninstallArgs(two.Namespace)...)
-	three.Kubectl("rollout", "status", "deployment/aether-controller", "--timeout="+pods.Patience.String())
+	three.Kubectl("rollout", "status", "deployment/aether-controller", "--timeout="+pods.Timeout.String())
 	waitForStatusOutput(r, named, false, "--release-namespace="+three.Namespace)
 	r.Eventually(func(context.Context) string {
 		if reason := reason(shop, "late"); reason != "Accepted" {

@@ -82,7 +82,7 @@ func runCollector(t *testing.T, r *pods.Rig) (endpoint string, ca []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = r.Cluster.Give(t.Context(), image.Image{
+	err = r.Cluster.ImportImage(t.Context(), image.Image{
 		Name: collectorImage, Entrypoint: []string{"/usr/local/bin/collector"}, User: "65532:65532", Files: map[string]string{"/usr/local/bin/collector": program},
 	})
 	if err != nil {
@@ -95,7 +95,7 @@ func runCollector(t *testing.T, r *pods.Rig) (endpoint string, ca []byte) {
 		t.Fatal(err)
 	}
 	r.Apply(fmt.Sprintf(collectorManifest, files))
-	r.Kubectl("rollout", "status", "deployment/collector", "--timeout="+pods.Patience.String())
+	r.Kubectl("rollout", "status", "deployment/collector", "--timeout="+pods.Timeout.String())
 	return name + ":4317", ca
 }
 

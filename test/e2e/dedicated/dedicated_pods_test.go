@@ -100,7 +100,7 @@ func shortenOverlap(r *pods.Rig) {
 	if err := shortened.Up(r.Context()); err != nil {
 		r.Fatal(err)
 	}
-	r.Settled("aether-controller", "controller")
+	r.WaitForRollout("aether-controller", "controller")
 }
 
 // waitForConnections waits until the address accepts 40 consecutive connections. The Gateway's status ignores

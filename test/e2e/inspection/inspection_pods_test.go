@@ -240,10 +240,10 @@ func TestPodsStatusQueriesProxiesWithoutController(t *testing.T) {
 	r := pods.New(t)
 	r.Cleanup(func() {
 		r.System("scale", "deployment/aether-controller", "--replicas=1")
-		r.Settled("aether-controller", "controller")
+		r.WaitForRollout("aether-controller", "controller")
 	})
 	r.System("scale", "deployment/aether-controller", "--replicas=0")
-	r.Settled("aether-controller", "controller")
+	r.WaitForRollout("aether-controller", "controller")
 	degraded := regexp.MustCompile(`(?m)^coxswain-shared-proxy-\S+ +Ready +\d+ +Degraded +Disconnected`)
 	r.Eventually(func(ctx context.Context) string {
 		got := aetherctl(ctx, r, r.Cluster.Kubeconfig(), "status")

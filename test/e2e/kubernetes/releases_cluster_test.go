@@ -111,7 +111,7 @@ func (r *rig) writes(program string) (out []audit.Write) {
 		r.Fatal(err)
 	}
 	for _, w := range all {
-		if w.Program() == program && w.Done() {
+		if w.Program() == program && w.Succeeded() {
 			out = append(out, w)
 		}
 	}

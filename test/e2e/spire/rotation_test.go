@@ -83,13 +83,13 @@ func (r rig) use(ctx context.Context) {
 			return
 		}
 		for _, pod := range with { // Settled needs the test's context, which is canceled by now
-			r.System("wait", "--for=delete", pod, "--timeout="+pods.Patience.String())
+			r.System("wait", "--for=delete", pod, "--timeout="+pods.Timeout.String())
 		}
 	})
 	if err := r.Install(ctx, release.Name, chart, "--take-ownership", "--force-conflicts", "--values", filepath.Join(r.Root, spire.Values)); err != nil {
 		r.Fatal(err)
 	}
-	r.Settled("aether-controller", "controller")
+	r.WaitForRollout("aether-controller", "controller")
 }
 
 // waitForLog waits until the controller's log contains the text.

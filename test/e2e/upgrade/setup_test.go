@@ -86,7 +86,7 @@ func newCluster(t *testing.T) testCluster {
 	})
 	check(t, cluster.Up(t.Context(), config))
 	// Installing a release does not replace an image that the node already has.
-	check(t, c.Give(t.Context(), strictEnvoyImage(t, current.Envoy)))
+	check(t, c.ImportImage(t.Context(), strictEnvoyImage(t, current.Envoy)))
 	return testCluster{t: t, released: released, current: current}
 }
 

@@ -28,8 +28,8 @@ func (w Write) Program() string {
 	return name
 }
 
-// Done reports whether the request succeeded.
-func (w Write) Done() bool { return w.Response.Code < http.StatusMultipleChoices }
+// Succeeded reports whether the request succeeded.
+func (w Write) Succeeded() bool { return w.Response.Code < http.StatusMultipleChoices }
 
 // String returns the verb, resource and object of the request.
 func (w Write) String() string {

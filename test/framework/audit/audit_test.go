@@ -35,7 +35,7 @@ func TestSinceReturnsCompleteLinesAfterOffset(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, w := range list {
-			out = append(out, row{w.String(), w.User.Username, w.Program(), w.Done()})
+			out = append(out, row{w.String(), w.User.Username, w.Program(), w.Succeeded()})
 		}
 		return out
 	}

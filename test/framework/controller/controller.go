@@ -31,19 +31,19 @@ const (
 	WireVersion = 1
 )
 
-// Patience is the timeout for each wait in a test.
-const Patience = 20 * time.Second
+// Timeout is the timeout for each wait in a test.
+const Timeout = 20 * time.Second
 
 // Answer handles one Bootstrap request.
 type Answer func(*discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error)
 
 // Controller is a fake controller with a bootstrap listener, a stream listener and a CA.
 type Controller struct {
-	CA        *CA
-	Bootstrap *Listener
-	Streams   *Listener
-	Asked     chan *discoveryv1.BootstrapRequest // receives each Bootstrap request
-	Opened    chan *Stream                       // receives each stream after its first message
+	CA                *CA
+	Bootstrap         *Listener
+	Streams           *Listener
+	BootstrapRequests chan *discoveryv1.BootstrapRequest // receives each Bootstrap request
+	Opened            chan *Stream                       // receives each stream after its first message
 
 	t   testing.TB
 	dir string
@@ -59,7 +59,7 @@ func New(t testing.TB) *Controller {
 	t.Helper()
 	c := &Controller{
 		t: t, dir: t.TempDir(), CA: NewCA(t),
-		Asked: make(chan *discoveryv1.BootstrapRequest, 1024), Opened: make(chan *Stream, 1024),
+		BootstrapRequests: make(chan *discoveryv1.BootstrapRequest, 1024), Opened: make(chan *Stream, 1024),
 	}
 	c.answer = func(r *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
 		return c.Issue(c.CA, r, ProxyID, time.Hour), nil
@@ -181,6 +181,6 @@ func (s *bootstrapServer) Bootstrap(_ context.Context, r *discoveryv1.BootstrapR
 	s.c.mu.Lock()
 	answer := s.c.answer
 	s.c.mu.Unlock()
-	s.c.Asked <- r
+	s.c.BootstrapRequests <- r
 	return answer(r)
 }

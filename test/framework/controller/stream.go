@@ -120,7 +120,7 @@ func (s *Stream) AskInventory(t testing.TB) []snapshot.Ref {
 }
 
 // Answer waits for the next Ack or Nack.
-func (s *Stream) Answer(t testing.TB) snapshot.Answer {
+func (s *Stream) Answer(t testing.TB) snapshot.Response {
 	t.Helper()
 	m := s.Message(t, "an answer", func(m *discoveryv1.ClientMessage) bool { return m.GetAck() != nil || m.GetNack() != nil })
 	a, err := discovery.AckFromProto(m.GetAck())
@@ -144,7 +144,7 @@ func (s *Stream) Status(t testing.TB, what string, match func(*discoveryv1.NodeS
 // Message waits for a message that satisfies the predicate and discards earlier messages.
 func (s *Stream) Message(t testing.TB, what string, match func(*discoveryv1.ClientMessage) bool) *discoveryv1.ClientMessage {
 	t.Helper()
-	timeout := time.After(Patience)
+	timeout := time.After(Timeout)
 	var skipped []string
 	for {
 		select {
@@ -167,8 +167,8 @@ func Wait[T any](t testing.TB, what string, from <-chan T) T {
 	select {
 	case v := <-from:
 		return v
-	case <-time.After(Patience):
-		t.Fatalf("timed out waiting for %s after %s", what, Patience)
+	case <-time.After(Timeout):
+		t.Fatalf("timed out waiting for %s after %s", what, Timeout)
 		panic("unreachable")
 	}
 }

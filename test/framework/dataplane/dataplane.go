@@ -22,8 +22,8 @@ import (
 	"aether.io/aether/internal/proxy/xds"
 )
 
-// ErrEnded is returned when Envoy exits unexpectedly.
-var ErrEnded = errors.New("envoy exited")
+// ErrExited is returned when Envoy exits unexpectedly.
+var ErrExited = errors.New("envoy exited")
 
 // Config configures a Plane.
 type Config struct {
@@ -112,7 +112,7 @@ func (p *Plane) Replace(ctx context.Context, all []*resource.Resource) (resource
 			d.Changed = append(d.Changed, r)
 		}
 	}
-	for _, r := range p.Held() {
+	for _, r := range p.Resources() {
 		if !want[r.Name] {
 			d.Removed = append(d.Removed, r.Name)
 		}
@@ -127,8 +127,8 @@ func (p *Plane) forget(n resource.Name) {
 	}
 }
 
-// Held returns Envoy's desired resources, sorted by name.
-func (p *Plane) Held() []*resource.Resource {
+// Resources returns Envoy's desired resources, sorted by name.
+func (p *Plane) Resources() []*resource.Resource {
 	return slices.SortedFunc(maps.Values(p.resources), func(a, b *resource.Resource) int { return a.Compare(b.Name) })
 }
 
@@ -140,7 +140,7 @@ func (p *Plane) update(ctx context.Context, u resource.Update) (resource.Outcome
 	go func() { // returns when the update completes or Envoy exits
 		select {
 		case <-p.exited:
-			cancel(ErrEnded)
+			cancel(ErrExited)
 		case <-done:
 		}
 	}()
@@ -151,8 +151,8 @@ func (p *Plane) update(ctx context.Context, u resource.Update) (resource.Outcome
 	return out, nil
 }
 
-// Ended returns a channel that is closed when Envoy exits for any reason.
-func (p *Plane) Ended() <-chan struct{} { return p.exited }
+// Exited returns a channel that is closed when Envoy exits for any reason.
+func (p *Plane) Exited() <-chan struct{} { return p.exited }
 
 // Admin reads a page of Envoy's admin interface.
 func (p *Plane) Admin(ctx context.Context, page string) (string, error) {

@@ -95,15 +95,15 @@ func (s *Server) Close() {
 	}
 }
 
-// Of returns the requests with that echo-id, oldest first.
-func (s *Server) Of(id string) []Seen {
+// Requests returns the requests with that echo-id, oldest first.
+func (s *Server) Requests(id string) []Seen {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return append([]Seen(nil), s.byID[id]...)
 }
 
-// Grown returns a channel that is closed when the next request with an echo-id arrives.
-func (s *Server) Grown() <-chan struct{} {
+// Recorded returns a channel that is closed when the next request with an echo-id arrives.
+func (s *Server) Recorded() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.recorded

@@ -79,7 +79,7 @@ func TestEchoesEveryProtocolOnOnePort(t *testing.T) {
 			if seen.Protocol != tc.protocol || seen.Path != "/a%2Fb?c=d" || seen.Body != "hello" || seen.BodyBytes != 5 || (seen.TLS != nil) != (tc.scheme == "https") {
 				t.Errorf("saw %+v", seen)
 			}
-			if got := s.Of("one"); len(got) != 1 || got[0].Path != seen.Path {
+			if got := s.Requests("one"); len(got) != 1 || got[0].Path != seen.Path {
 				t.Errorf("recorded requests: %+v", got)
 			}
 		})

@@ -27,7 +27,7 @@ func (in *Instance) Apply(ctx context.Context, name, text string) (propagation.E
 	c := inspect.NewClient(in.State.ControllerSocket())
 	defer c.Close()
 	var found *propagation.Entry
-	err := c.Follow(ctx, 0, func(e inspect.Event) {
+	err := c.WatchEvents(ctx, 0, func(e inspect.Event) {
 		var entry propagation.Entry
 		if found == nil && e.Kind == "change" && json.Unmarshal(e.Detail, &entry) == nil &&
 			!entry.At.Before(before) && slices.Contains(entry.Cause, name) {

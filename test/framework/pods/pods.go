@@ -18,8 +18,8 @@ import (
 	"aether.io/aether/test/cluster/release"
 )
 
-// Patience is the timeout for each wait in a test.
-const Patience = 2 * time.Minute
+// Timeout is the timeout for each wait in a test.
+const Timeout = 2 * time.Minute
 
 // Rig gives one test access to the cluster.
 type Rig struct {
@@ -70,7 +70,7 @@ func New(t testing.TB) *Rig {
 		if t.Failed() {
 			t.Log(rel.State(ctx))
 		}
-		if _, err := c.Kubectl(ctx, "", append([]string{"delete", "namespace", "--timeout=" + Patience.String()}, *r.namespaces...)...); err != nil {
+		if _, err := c.Kubectl(ctx, "", append([]string{"delete", "namespace", "--timeout=" + Timeout.String()}, *r.namespaces...)...); err != nil {
 			t.Error(err)
 		}
 	})
@@ -84,9 +84,9 @@ func (r *Rig) createNamespace() {
 	r.Apply(fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {pod-security.kubernetes.io/enforce: restricted}}}", r.Namespace))
 }
 
-// Another creates an additional namespace and returns a Rig for it. The namespace is deleted with the
+// NewNamespace creates an additional namespace and returns a Rig for it. The namespace is deleted with the
 // test's first one, and its state is logged if the test fails.
-func (r *Rig) Another(name string) *Rig {
+func (r *Rig) NewNamespace(name string) *Rig {
 	r.Helper()
 	out := *r
 	out.Namespace = r.Namespace + "-" + name
@@ -103,7 +103,7 @@ func (r *Rig) Another(name string) *Rig {
 // cleanup.
 func (r *Rig) Kubectl(args ...string) string {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), 2*Patience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), 2*Timeout)
 	defer cancel()
 	out, err := r.Cluster.Kubectl(ctx, "", append([]string{"--namespace=" + r.Namespace}, args...)...)
 	if err != nil {
@@ -130,7 +130,7 @@ func (r *Rig) Apply(manifest string) {
 // the last string returned.
 func (r *Rig) Eventually(check func(context.Context) string) {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), Patience)
+	ctx, cancel := context.WithTimeout(r.Context(), Timeout)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -141,7 +141,7 @@ func (r *Rig) Eventually(check func(context.Context) string) {
 		}
 		select {
 		case <-ctx.Done():
-			r.Fatalf("after %s: %s", Patience, problem)
+			r.Fatalf("after %s: %s", Timeout, problem)
 		case <-tick.C:
 		}
 	}
@@ -177,7 +177,7 @@ spec: {selector: {app: NAME}, ports: [{port: 80, targetPort: 8080}]}
 func (r *Rig) Backend(name string) {
 	r.Helper()
 	r.Apply(strings.ReplaceAll(backend, "NAME", name))
-	r.Kubectl("rollout", "status", "deployment/"+name, "--timeout="+Patience.String())
+	r.Kubectl("rollout", "status", "deployment/"+name, "--timeout="+Timeout.String())
 }
 
 // Gateway creates a Gateway with an HTTP listener on port 80, and an HTTPRoute from host to service.
@@ -201,7 +201,7 @@ spec: {parentRefs: [{name: %[1]s}], hostnames: [%[2]s], rules: [{backendRefs: [{
 // until a connection succeeds, because Service routing is set up asynchronously.
 func (r *Rig) Address(gateway string) string {
 	r.Helper()
-	r.Kubectl("wait", "--for=condition=Programmed", "gateway/"+gateway, "--timeout="+Patience.String())
+	r.Kubectl("wait", "--for=condition=Programmed", "gateway/"+gateway, "--timeout="+Timeout.String())
 	address := net.JoinHostPort(r.Kubectl("get", "gateway", gateway, "--output=jsonpath={.status.addresses[0].value}"), "80")
 	r.Eventually(func(ctx context.Context) string {
 		conn, err := (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, "tcp", address)
@@ -214,11 +214,11 @@ func (r *Rig) Address(gateway string) string {
 	return address
 }
 
-// Settled waits until a Deployment in the release namespace has rolled out and its old pods have
+// WaitForRollout waits until a Deployment in the release namespace has rolled out and its old pods have
 // drained and been deleted.
-func (r *Rig) Settled(deployment, component string) {
+func (r *Rig) WaitForRollout(deployment, component string) {
 	r.Helper()
-	r.System("rollout", "status", "deployment/"+deployment, "--timeout="+Patience.String())
+	r.System("rollout", "status", "deployment/"+deployment, "--timeout="+Timeout.String())
 	want := r.System("get", "deployment", deployment, "--output=jsonpath={.spec.replicas}")
 	r.Eventually(func(context.Context) string {
 		names := strings.Fields(r.System("get", "pods", "--selector=app.kubernetes.io/component="+component, "--output=name"))

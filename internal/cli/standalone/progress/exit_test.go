@@ -17,10 +17,10 @@ func TestExitMessage(t *testing.T) {
 		exit    child.Exit
 		lastLog string
 	}{
-		"envoy ended with exit status 1; last log line: no such option (/log); restarting":                {child.Exit{State: "exit status 1", InARow: 1}, "no such option"},
-		"envoy ended with exit status 1; last log line: none (/log); 3 times in a row, retrying in 400ms": {child.Exit{State: "exit status 1", InARow: 3, Wait: 400 * time.Millisecond}, ""},
-		"envoy was terminated (signal: killed); restarting":                                               {child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, "all is well"},
-		"envoy cannot be started: no such file; 2 times in a row, retrying in 200ms":                      {child.Exit{Err: errors.New("no such file"), InARow: 2, Wait: 200 * time.Millisecond}, ""},
+		"envoy ended with exit status 1; last log line: no such option (/log); restarting":                {child.Exit{State: "exit status 1", Consecutive: 1}, "no such option"},
+		"envoy ended with exit status 1; last log line: none (/log); 3 times in a row, retrying in 400ms": {child.Exit{State: "exit status 1", Consecutive: 3, Wait: 400 * time.Millisecond}, ""},
+		"envoy was terminated (signal: killed); restarting":                                               {child.Exit{State: "signal: killed", Signaled: true, Consecutive: 1}, "all is well"},
+		"envoy cannot be started: no such file; 2 times in a row, retrying in 200ms":                      {child.Exit{Err: errors.New("no such file"), Consecutive: 2, Wait: 200 * time.Millisecond}, ""},
 	} {
 		if got := exitMessage("envoy", c.exit, c.lastLog, "/log"); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -32,14 +32,14 @@ func TestCrashLoopReportsAreRateLimited(t *testing.T) {
 	var out bytes.Buffer
 	n := New(Config{State: state(t), Out: &out})
 	for i := 1; i <= 20; i++ {
-		n.Exited("envoy", child.Exit{State: "exit status 1", InARow: i}, 0)
+		n.Exited("envoy", child.Exit{State: "exit status 1", Consecutive: i}, 0)
 	}
 	n.flush(time.Time{})
 	if got := strings.Count(out.String(), "envoy ended"); got != 5 { // after 1, 2, 4, 8, 16
 		t.Errorf("reported %d exits, want 5:\n%s", got, out.String())
 	}
 	n.ended["envoy"] = time.Now().Add(-2 * exitReportInterval)
-	n.Exited("envoy", child.Exit{State: "exit status 1", InARow: 21}, 0)
+	n.Exited("envoy", child.Exit{State: "exit status 1", Consecutive: 21}, 0)
 	n.flush(time.Time{})
 	if !strings.Contains(out.String(), "21 times in a row") {
 		t.Errorf("exit not reported after the interval:\n%s", out.String())

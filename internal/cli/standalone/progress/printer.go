@@ -76,7 +76,7 @@ func (n *Printer) StreamEvents(ctx context.Context, process, socket string) erro
 		if now := n.startsOf(process); now != run {
 			run, since = now, 0 // sequence numbers restart with the process
 		}
-		_ = client.Follow(ctx, since, func(e inspect.Event) { // fails when the process exits, which the supervisor reports
+		_ = client.WatchEvents(ctx, since, func(e inspect.Event) { // fails when the process exits, which the supervisor reports
 			since = e.Seq
 			n.printEvent(process, e)
 		})
@@ -211,7 +211,7 @@ func (n *Printer) Exited(process string, e child.Exit, from int64) {
 	if pid := n.expectedExits[process]; pid > 0 && pid == n.pids[process] { // the supervisor stopped it
 		return
 	}
-	if bits.OnesCount(uint(e.InARow)) > 1 && now.Sub(n.ended[process]) < exitReportInterval {
+	if bits.OnesCount(uint(e.Consecutive)) > 1 && now.Sub(n.ended[process]) < exitReportInterval {
 		return
 	}
 	n.ended[process] = now
@@ -233,10 +233,10 @@ func exitMessage(process string, e child.Exit, lastLog, path string) string {
 			s += "; Envoy does not normally exit on its own, so check that this binary is Envoy"
 		}
 	}
-	if e.InARow == 1 {
+	if e.Consecutive == 1 {
 		return s + "; restarting"
 	}
-	return s + fmt.Sprintf("; %d times in a row, retrying in %s", e.InARow, e.Wait)
+	return s + fmt.Sprintf("; %d times in a row, retrying in %s", e.Consecutive, e.Wait)
 }
 
 // LastLogLine returns the last line that a process logged after offset from, and the log's path.

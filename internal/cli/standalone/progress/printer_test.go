@@ -80,7 +80,7 @@ func TestControllerRestartIsReported(t *testing.T) {
 	n := New(Config{State: state(t), Out: &out})
 	ready := inspect.Event{At: time.Now(), Kind: "ca-ready", Message: "CA ready"}
 	n.printEvent("controller", ready)
-	n.Exited("controller", child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, 0)
+	n.Exited("controller", child.Exit{State: "signal: killed", Signaled: true, Consecutive: 1}, 0)
 	ready.At = time.Now()
 	n.printEvent("controller", ready)
 	expect(t, "it", printed(n, &out), "CA ready", "! controller was terminated (signal: killed); restarting", "the controller is back")
@@ -91,10 +91,10 @@ func TestExpectedExitIsNotReported(t *testing.T) {
 	n := New(Config{State: state(t), Out: &out})
 	n.Started("proxy", 7)
 	n.ExpectExit("proxy", 7)
-	n.Exited("proxy", child.Exit{State: "exit status 0", InARow: 1}, 0)
+	n.Exited("proxy", child.Exit{State: "exit status 0", Consecutive: 1}, 0)
 	expect(t, "the one", printed(n, &out))
 	n.Started("proxy", 8)
-	n.Exited("proxy", child.Exit{State: "signal: killed", Signaled: true, InARow: 1}, 0)
+	n.Exited("proxy", child.Exit{State: "signal: killed", Signaled: true, Consecutive: 1}, 0)
 	expect(t, "the next", printed(n, &out), "! proxy was terminated (signal: killed); restarting")
 }
 

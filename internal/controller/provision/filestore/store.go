@@ -95,7 +95,7 @@ func gatewayOf(s served) (key.Name, error) {
 		return key.Name{}, fmt.Errorf("%q is not the name of a Gateway", s.Gateway)
 	}
 	gw := key.Name{Namespace: k.Namespace, Name: k.Name}
-	if _, err := infra.Keep(gw, s.Class, s.Parameters); err != nil {
+	if _, err := infra.LastGoodChange(gw, s.Class, s.Parameters); err != nil {
 		return key.Name{}, fmt.Errorf("parameters of %s: %w", gw, err)
 	}
 	return gw, nil
@@ -112,9 +112,9 @@ func (r *Store) Prepend(changes []object.Change) []object.Change {
 	}
 	out := make([]object.Change, 0, len(r.pending)+len(changes))
 	for _, gw := range slices.SortedFunc(maps.Keys(r.pending), key.Name.Compare) {
-		ch := object.Change{Key: gw.Object(infra.Kept), Implied: true}
+		ch := object.Change{Key: gw.Object(infra.LastGoodKind), Implied: true}
 		if s, there := r.entries[gw]; there {
-			ch, _ = infra.Keep(gw, s.Class, s.Parameters) // already validated by Restore or the graph
+			ch, _ = infra.LastGoodChange(gw, s.Class, s.Parameters) // already validated by Restore or the graph
 		}
 		out = append(out, ch)
 	}
@@ -124,7 +124,7 @@ func (r *Store) Prepend(changes []object.Change) []object.Change {
 
 // Update records changed parameters. A nil value means that Aether no longer serves the Gateway. Once
 // the initial sync is complete, entries of Gateways that do not exist are dropped.
-func (r *Store) Update(_ []object.Change, wanted map[key.Name]*infra.Front, complete bool) {
+func (r *Store) Update(_ []object.Change, wanted map[key.Name]*infra.Spec, complete bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var changed bool

@@ -75,8 +75,8 @@ func process(t *testing.T, path string, reported *faults) (r *filestore.Store, s
 	}
 }
 
-func served(gw key.Name, parameters string) map[key.Name]*infra.Front {
-	return map[key.Name]*infra.Front{gw: {Gateway: gw, Class: "coxswain", Parameters: parameters}}
+func served(gw key.Name, parameters string) map[key.Name]*infra.Spec {
+	return map[key.Name]*infra.Spec{gw: {Gateway: gw, Class: "coxswain", Parameters: parameters}}
 }
 
 // onRecord returns the parameters that Prepend adds, by Gateway name. "-" marks a removal.
@@ -88,12 +88,12 @@ func onRecord(t *testing.T, r *filestore.Store) map[string]string {
 	}
 	out := map[string]string{}
 	for _, c := range list[:len(list)-1] {
-		if c.Key.Kind != infra.Kept || !c.Implied {
+		if c.Key.Kind != infra.LastGoodKind || !c.Implied {
 			t.Errorf("change %+v", c)
 		}
 		out[c.Key.Name] = "-"
 		if o, there := c.Object.(*configv1.GatewayParameters); there {
-			out[c.Key.Name] = infra.ReadKept(o, "coxswain")
+			out[c.Key.Name] = infra.ReadLastGood(o, "coxswain")
 		}
 	}
 	return out
@@ -119,7 +119,7 @@ func TestParametersSurviveRestart(t *testing.T) {
 		}
 		want(t, "served", onRecord(t, r), map[string]string{"web": strict, "other": single})
 		want(t, "handed out", onRecord(t, r), map[string]string{})
-		r.Update(nil, map[key.Name]*infra.Front{web: {Gateway: web, Class: "coxswain", Keep: true}}, true)
+		r.Update(nil, map[key.Name]*infra.Spec{web: {Gateway: web, Class: "coxswain", Keep: true}}, true)
 		r.Update(nil, served(other, single), true)
 		want(t, "nothing new", onRecord(t, r), map[string]string{})
 		synctest.Wait()
@@ -131,7 +131,7 @@ func TestParametersSurviveRestart(t *testing.T) {
 		want(t, "changed", onRecord(t, r), map[string]string{"web": single})
 		r.Update(nil, nil, true) // the list is complete, and other is not in it
 		want(t, "complete", onRecord(t, r), map[string]string{"other": "-"})
-		r.Update(nil, map[key.Name]*infra.Front{web: nil}, true)
+		r.Update(nil, map[key.Name]*infra.Spec{web: nil}, true)
 		want(t, "gone", onRecord(t, r), map[string]string{"web": "-"})
 		synctest.Wait()
 		stop()

@@ -42,7 +42,7 @@ func Selector(gw key.Name, class string) map[string]string {
 // For returns the pod template for a dedicated Gateway. In merged fields, such as labels, the
 // precedence is: this package, the template, GatewayParameters, spec.infrastructure. In other fields,
 // GatewayParameters replace the template's value.
-func (t *Template) For(f infra.Front) corev1.PodTemplateSpec {
+func (t *Template) For(f infra.Spec) corev1.PodTemplateSpec {
 	out := *t.template.DeepCopy()
 	selector := Selector(f.Gateway, f.Class)
 	own := maps.Clone(selector)
@@ -50,10 +50,10 @@ func (t *Template) For(f infra.Front) corev1.PodTemplateSpec {
 	in := f.Proxies.Pod
 	out.Labels = merge(own, out.Labels, infra.FilterMetadata(in.Labels, infra.CheckLabel), infra.FilterMetadata(f.Labels, infra.CheckLabel))
 	out.Annotations = merge(
-		map[string]string{infra.OfAnnotation: f.Gateway.String()}, out.Annotations,
+		map[string]string{infra.GatewayAnnotation: f.Gateway.String()}, out.Annotations,
 		infra.FilterMetadata(in.Annotations, infra.CheckAnnotation), infra.FilterMetadata(f.Annotations, infra.CheckAnnotation),
 	)
-	out.Spec.ServiceAccountName = infra.Account(f.Gateway, f.Class)
+	out.Spec.ServiceAccountName = infra.ServiceAccountName(f.Gateway, f.Class)
 	out.Spec.DeprecatedServiceAccount = ""
 	setScheduling(&out.Spec, in, selector)
 	proxy, envoy := named(out.Spec.InitContainers, proxyContainer), named(out.Spec.Containers, envoyContainer)

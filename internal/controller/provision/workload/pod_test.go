@@ -38,8 +38,8 @@ func template(t *testing.T) *workload.Template {
 	return parsed
 }
 
-func gateway() infra.Front {
-	return infra.Front{Gateway: key.Name{Namespace: "shop", Name: "web"}, Class: "coxswain", UID: "uid", Proxies: infra.Proxies{DrainSeconds: 600}}
+func gateway() infra.Spec {
+	return infra.Spec{Gateway: key.Name{Namespace: "shop", Name: "web"}, Class: "coxswain", UID: "uid", Proxies: infra.Proxies{DrainSeconds: 600}}
 }
 
 // Parameters must not be able to add privileges. Every field outside the allowed list must equal the

@@ -49,7 +49,7 @@ const revisions = 3
 
 // Objects returns a dedicated Gateway's objects in creation order. With autoscaling, the Deployment
 // leaves spec.replicas to the autoscaler.
-func Objects(f infra.Front, t *Template) ([]Object, error) {
+func Objects(f infra.Spec, t *Template) ([]Object, error) {
 	name, selector := infra.DeploymentName(f.Gateway, f.Class), &metav1.LabelSelector{MatchLabels: Selector(f.Gateway, f.Class)}
 	template := t.For(f)
 	deployment := &appsv1.Deployment{
@@ -67,7 +67,7 @@ func Objects(f infra.Front, t *Template) ([]Object, error) {
 		object   runtime.Object
 	}{
 		{ServiceAccounts, &corev1.ServiceAccount{
-			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"}, ObjectMeta: meta(f, infra.Account(f.Gateway, f.Class)),
+			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"}, ObjectMeta: meta(f, infra.ServiceAccountName(f.Gateway, f.Class)),
 			AutomountServiceAccountToken: new(bool),
 		}},
 		{Deployments, deployment},
@@ -99,7 +99,7 @@ func Objects(f infra.Front, t *Template) ([]Object, error) {
 	return out, nil
 }
 
-func autoscaler(f infra.Front, name string) *autoscalingv2.HorizontalPodAutoscaler {
+func autoscaler(f infra.Spec, name string) *autoscalingv2.HorizontalPodAutoscaler {
 	a := f.Proxies.Autoscaling
 	return &autoscalingv2.HorizontalPodAutoscaler{
 		TypeMeta: metav1.TypeMeta{APIVersion: "autoscaling/v2", Kind: "HorizontalPodAutoscaler"}, ObjectMeta: meta(f, name),
@@ -117,7 +117,7 @@ func autoscaler(f infra.Front, name string) *autoscalingv2.HorizontalPodAutoscal
 // meta returns the metadata common to a Gateway's objects. It includes the labels and annotations of
 // spec.infrastructure, except those that other controllers act on. For example, a ServiceAccount
 // annotation can grant a cloud identity.
-func meta(f infra.Front, name string) metav1.ObjectMeta {
+func meta(f infra.Spec, name string) metav1.ObjectMeta {
 	labels := infra.FilterMetadata(f.Labels, infra.CheckLabel)
 	if labels == nil {
 		labels = map[string]string{}
@@ -128,7 +128,7 @@ func meta(f infra.Front, name string) metav1.ObjectMeta {
 	if annotations == nil {
 		annotations = map[string]string{}
 	}
-	annotations[infra.OfAnnotation] = f.Gateway.String()
+	annotations[infra.GatewayAnnotation] = f.Gateway.String()
 	return metav1.ObjectMeta{
 		Namespace: f.Gateway.Namespace, Name: name, Labels: labels, Annotations: annotations,
 		OwnerReferences: []metav1.OwnerReference{{

@@ -20,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-func objects(t *testing.T, f infra.Front) []workload.Object {
+func objects(t *testing.T, f infra.Spec) []workload.Object {
 	t.Helper()
 	text, err := os.ReadFile("testdata/template.yaml")
 	if err != nil {
@@ -39,7 +39,7 @@ func objects(t *testing.T, f infra.Front) []workload.Object {
 
 func TestObjectsMatchGoldenFiles(t *testing.T) {
 	web := key.Name{Namespace: "shop", Name: "web"}
-	for name, f := range map[string]infra.Front{
+	for name, f := range map[string]infra.Spec{
 		"fixed": {
 			Gateway: web, Class: "coxswain", UID: "11111111-2222-3333-4444-555555555555",
 			Labels: map[string]string{"team": "shop"}, Annotations: map[string]string{"note": "n", "eks.amazonaws.com/role-arn": "arn:x"},
@@ -87,7 +87,7 @@ func TestObjectsMatchGoldenFiles(t *testing.T) {
 func TestGeneratedNamesAreValidAndDistinct(t *testing.T) {
 	seen := map[string]bool{}
 	for _, name := range []string{"web", strings.Repeat("x", 63), strings.Repeat("x", 240), strings.Repeat("x", 239) + "y", "a.b", "1a"} {
-		f := infra.Front{Gateway: key.Name{Namespace: "shop", Name: name}, Class: "coxswain", UID: "u", Proxies: infra.Proxies{Replicas: new(int32(1))}}
+		f := infra.Spec{Gateway: key.Name{Namespace: "shop", Name: name}, Class: "coxswain", UID: "u", Proxies: infra.Proxies{Replicas: new(int32(1))}}
 		for _, o := range objects(t, f) {
 			n := o.GetName()
 			switch o.Resource {
@@ -111,7 +111,7 @@ func TestGeneratedNamesAreValidAndDistinct(t *testing.T) {
 				seen[id] = true
 			}
 		}
-		if own := infra.OwnName(f.Gateway, f.Class); len(validation.IsDNS1035Label(own)) > 0 {
+		if own := infra.DedicatedName(f.Gateway, f.Class); len(validation.IsDNS1035Label(own)) > 0 {
 			t.Errorf("the Service of %s is called %q", name, own)
 		}
 	}

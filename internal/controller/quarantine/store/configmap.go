@@ -34,7 +34,7 @@ type ConfigMap struct {
 
 // Load waits for the API server and returns the saved entries. On error it still returns the readable
 // ones.
-func (m ConfigMap) Load(ctx context.Context) (map[object.Key]quarantine.Conviction, error) {
+func (m ConfigMap) Load(ctx context.Context) (map[object.Key]quarantine.Entry, error) {
 	content, err := m.Storage.Await(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read quarantine entries: %w", err)
@@ -49,7 +49,7 @@ func (m ConfigMap) Load(ctx context.Context) (map[object.Key]quarantine.Convicti
 // Save replaces the saved entries. If they do not fit, it first drops fallback versions, largest
 // first: after a restart such a route is omitted, and other routes are unaffected. It then drops whole
 // entries, which a restarted controller must bisect again.
-func (m ConfigMap) Save(ctx context.Context, quarantined map[object.Key]quarantine.Conviction) error {
+func (m ConfigMap) Save(ctx context.Context, quarantined map[object.Key]quarantine.Entry) error {
 	entries, err := encode(quarantined)
 	if err != nil {
 		return err

@@ -68,7 +68,7 @@ func TestOversizedEntriesAreReportedAndOthersSaved(t *testing.T) {
 	big := route("big", strings.Repeat("x", 600<<10))
 	bigger := route("bigger", strings.Repeat("x", 700<<10))
 	for _, o := range []object.Object{big, bigger} {
-		all[key(o.GetName())] = quarantine.Conviction{Content: quarantine.ContentOf(o), Fallback: o, Resource: n, Detail: "no"}
+		all[key(o.GetName())] = quarantine.Entry{Content: quarantine.ContentOf(o), Fallback: o, Resource: n, Detail: "no"}
 	}
 	if err := m.Save(t.Context(), all); err != nil {
 		t.Fatal(err)
@@ -91,9 +91,9 @@ func TestOversizedEntriesAreReportedAndOthersSaved(t *testing.T) {
 		t.Errorf("Save of entries that fit: %v, reported %v", err, *reported)
 	}
 	// Reasons can be long too.
-	all = map[object.Key]quarantine.Conviction{}
+	all = map[object.Key]quarantine.Entry{}
 	for i := range 4 {
-		all[key(fmt.Sprintf("r%d", i))] = quarantine.Conviction{Resource: n, Detail: strings.Repeat("x", 400<<10)}
+		all[key(fmt.Sprintf("r%d", i))] = quarantine.Entry{Resource: n, Detail: strings.Repeat("x", 400<<10)}
 	}
 	if err := m.Save(t.Context(), all); err != nil || *reported == nil {
 		t.Fatalf("%v, reported %v", err, *reported)
@@ -112,7 +112,7 @@ func TestReleasedFormatLoads(t *testing.T) {
 	}
 	m, storage, _ := newStore()
 	storage.content.Text = map[string]string{"convictions.json": string(text)}
-	for name, load := range map[string]func(context.Context) (map[object.Key]quarantine.Conviction, error){"file": file.Load, "ConfigMap": m.Load} {
+	for name, load := range map[string]func(context.Context) (map[object.Key]quarantine.Entry, error){"file": file.Load, "ConfigMap": m.Load} {
 		got, err := load(t.Context())
 		if diff := cmp.Diff(sampleEntries(), got); err != nil || diff != "" {
 			t.Errorf("%s: %v (-want +got):\n%s", name, err, diff)

@@ -35,7 +35,7 @@ type entry struct {
 
 // Load returns the saved entries, or none if the file does not exist. On error it still returns the
 // readable ones.
-func (f File) Load(context.Context) (map[object.Key]quarantine.Conviction, error) {
+func (f File) Load(context.Context) (map[object.Key]quarantine.Entry, error) {
 	text, err := os.ReadFile(f.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil //nolint:nilnil // a nil map is an empty one
@@ -47,7 +47,7 @@ func (f File) Load(context.Context) (map[object.Key]quarantine.Conviction, error
 }
 
 // Save replaces the saved entries.
-func (f File) Save(_ context.Context, quarantined map[object.Key]quarantine.Conviction) error {
+func (f File) Save(_ context.Context, quarantined map[object.Key]quarantine.Entry) error {
 	entries, err := encode(quarantined)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (f File) Save(_ context.Context, quarantined map[object.Key]quarantine.Conv
 }
 
 // encode returns the entries in stored form, sorted by object key.
-func encode(quarantined map[object.Key]quarantine.Conviction) ([]entry, error) {
+func encode(quarantined map[object.Key]quarantine.Entry) ([]entry, error) {
 	entries := make([]entry, 0, len(quarantined))
 	for k, v := range quarantined {
 		e := entry{Object: k.String(), Content: hex.EncodeToString(v.Content[:]), TypeURL: v.Resource.TypeURL, Resource: v.Resource.Name, Detail: v.Detail}
@@ -86,12 +86,12 @@ func format(entries []entry) ([]byte, error) {
 }
 
 // decode parses stored entries. On error it still returns the readable ones.
-func decode(text []byte, location string) (map[object.Key]quarantine.Conviction, error) {
+func decode(text []byte, location string) (map[object.Key]quarantine.Entry, error) {
 	var entries []entry
 	if err := json.Unmarshal(text, &entries); err != nil {
 		return nil, fmt.Errorf("read quarantine entries in %s: %w", location, err)
 	}
-	out := make(map[object.Key]quarantine.Conviction, len(entries))
+	out := make(map[object.Key]quarantine.Entry, len(entries))
 	var bad []error
 	for _, e := range entries {
 		k, v, err := e.decode()
@@ -104,15 +104,15 @@ func decode(text []byte, location string) (map[object.Key]quarantine.Conviction,
 	return out, errors.Join(bad...)
 }
 
-func (e entry) decode() (object.Key, quarantine.Conviction, error) {
-	fail := func(err error) (object.Key, quarantine.Conviction, error) {
-		return object.Key{}, quarantine.Conviction{}, fmt.Errorf("entry for %q: %w", e.Object, err)
+func (e entry) decode() (object.Key, quarantine.Entry, error) {
+	fail := func(err error) (object.Key, quarantine.Entry, error) {
+		return object.Key{}, quarantine.Entry{}, fmt.Errorf("entry for %q: %w", e.Object, err)
 	}
 	k, err := object.ParseKey(e.Object)
 	if err != nil {
 		return fail(err)
 	}
-	v := quarantine.Conviction{Resource: resource.Name{TypeURL: e.TypeURL, Name: e.Resource}, Detail: e.Detail}
+	v := quarantine.Entry{Resource: resource.Name{TypeURL: e.TypeURL, Name: e.Resource}, Detail: e.Detail}
 	content, err := hex.DecodeString(e.Content)
 	if err != nil || len(content) != len(v.Content) {
 		return fail(fmt.Errorf("content %q: want %d hexadecimal digits", e.Content, 2*len(v.Content)))

@@ -29,9 +29,9 @@ func route(name, host string) *gatewayv1.HTTPRoute {
 	}
 }
 
-func sampleEntries() map[object.Key]quarantine.Conviction {
+func sampleEntries() map[object.Key]quarantine.Entry {
 	n := resource.Name{TypeURL: "type.googleapis.com/t", Name: "ns/web/80|*"}
-	return map[object.Key]quarantine.Conviction{
+	return map[object.Key]quarantine.Entry{
 		key("held"): {Content: quarantine.ContentOf(route("held", "b.example")), Fallback: route("held", "a.example"), Resource: n, Detail: "no\nsuch <regex>"},
 		key("out"):  {Content: quarantine.ContentOf(route("out", "c.example")), Resource: n, Detail: "no"},
 	}
@@ -42,7 +42,7 @@ func TestFileRoundTrip(t *testing.T) {
 	if got, err := f.Load(t.Context()); err != nil || len(got) > 0 {
 		t.Fatalf("before anything was saved: %v, %v", got, err)
 	}
-	for _, want := range []map[object.Key]quarantine.Conviction{sampleEntries(), {}} {
+	for _, want := range []map[object.Key]quarantine.Entry{sampleEntries(), {}} {
 		if err := f.Save(t.Context(), want); err != nil {
 			t.Fatal(err)
 		}
@@ -101,13 +101,13 @@ func TestCorruptEntryDoesNotAffectOthers(t *testing.T) {
 }
 
 func TestRoutesOfEveryKindCanShareAName(t *testing.T) {
-	want := map[object.Key]quarantine.Conviction{}
+	want := map[object.Key]quarantine.Entry{}
 	for _, kind := range routing.Kinds() {
 		if kind.IsRoute() {
 			o := kind.New()
 			o.SetNamespace("default")
 			o.SetName("web")
-			want[object.Key{Kind: kind.Kind, Namespace: "default", Name: "web"}] = quarantine.Conviction{Fallback: o, Detail: string(kind.Kind)}
+			want[object.Key{Kind: kind.Kind, Namespace: "default", Name: "web"}] = quarantine.Entry{Fallback: o, Detail: string(kind.Kind)}
 		}
 	}
 	f := store.File{Path: filepath.Join(t.TempDir(), "convictions.json")}

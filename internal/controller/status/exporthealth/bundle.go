@@ -34,7 +34,7 @@ func readBundle(k object.Key, o object.Object) bundle {
 		return bundle{problem: problem(configv1.MeshConfigReasonCollectorCAInvalid, ": "+parsed.Problem)}
 	}
 	var expiry time.Time
-	for block, rest := pem.Decode(parsed.Authorities); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(parsed.CACerts); block != nil; block, rest = pem.Decode(rest) {
 		if c, err := x509.ParseCertificate(block.Bytes); err == nil && c.NotAfter.After(expiry) {
 			expiry = c.NotAfter
 		}

@@ -42,7 +42,7 @@ func diagnose(proxies []fleet.Proxy, address string) (d diagnosis, failing int) 
 		switch i := slices.IndexFunc(p.Status.Checks, func(c fleet.Check) bool { return c.Name == fleet.CheckTelemetry }); {
 		case i < 0: // nothing exported yet
 		case p.Status.Checks[i].State == fleet.CheckFailed:
-			failures = append(failures, failure{p.ID, fleet.CauseOf(p.Status.Checks[i].Reason), p.Status.Checks[i].Since})
+			failures = append(failures, failure{p.ID, fleet.ParseCause(p.Status.Checks[i].Reason), p.Status.Checks[i].Since})
 		case d.status == "":
 			d = diagnosis{metav1.ConditionTrue, configv1.MeshConfigReasonDelivered, "the collector at " + address + " accepts the proxies' telemetry"}
 		}

@@ -43,8 +43,8 @@ type Proxies interface {
 	Observe() (events <-chan struct{}, stop func())
 }
 
-// Told is the TelemetryDelivered condition of one MeshConfig.
-type Told struct {
+// Result is the TelemetryDelivered condition of one MeshConfig.
+type Result struct {
 	Key        object.Key
 	UID        types.UID
 	Generation int64
@@ -60,9 +60,9 @@ type Config struct {
 	Collector        Collector
 	ReleaseNamespace string
 	Proxies          Proxies
-	Tell             func(Told)       // receives each changed condition
-	Forget           func(object.Key) // receives each deleted MeshConfig
-	Say              func(string)     // receives the problem across all proxies, or "" once it is resolved
+	OnResult         func(Result)     // receives each changed condition
+	OnDelete         func(object.Key) // receives each deleted MeshConfig
+	OnProblem        func(string)     // receives the problem across all proxies, or "" once it is resolved
 	Log              *slog.Logger
 	Registerer       prometheus.Registerer
 }
@@ -86,12 +86,12 @@ type mesh struct {
 	scopes     []scope.Scope // that export for this MeshConfig; empty if it exports nothing
 	scopesKey  string        // scopes as a map key
 	observed   diagnosis     // latest result from proxies; stands until their replacements export something
-	reported   Told
+	reported   Result
 }
 
 // New returns an Engine, which reports nothing until Run is called.
 func New(c Config) (*Engine, error) {
-	if c.Proxies == nil || c.Tell == nil {
+	if c.Proxies == nil || c.OnResult == nil {
 		return nil, errors.New("export health requires a proxy list and a condition callback")
 	}
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
@@ -114,13 +114,13 @@ func (e *Engine) Update(statuses []routing.Status) {
 		old := e.meshes[s.Key]
 		v, exists := s.Value.(*configv1.MeshConfigStatus)
 		if !exists {
-			if delete(e.meshes, s.Key); old != nil && e.c.Forget != nil {
-				e.c.Forget(s.Key)
+			if delete(e.meshes, s.Key); old != nil && e.c.OnDelete != nil {
+				e.c.OnDelete(s.Key)
 			}
 			continue
 		}
 		m := &mesh{uid: s.UID, generation: s.Generation}
-		for _, r := range s.Live {
+		for _, r := range s.Requirements {
 			if e.exports(s.Key, v.Effective) && !slices.Contains(m.scopes, r.Scope) {
 				m.scopes = append(m.scopes, r.Scope)
 			}
@@ -231,14 +231,14 @@ func (e *Engine) evaluate(now time.Time) time.Duration {
 
 // reportCondition passes on a MeshConfig's condition if it changed. The caller holds mu.
 func (e *Engine) reportCondition(k object.Key, m *mesh, d diagnosis) {
-	r := Told{Key: k, UID: m.uid, Generation: m.generation, Absent: len(m.scopes) == 0}
+	r := Result{Key: k, UID: m.uid, Generation: m.generation, Absent: len(m.scopes) == 0}
 	if r.Absent {
 		d = diagnosis{}
 	}
 	r.Condition = metav1.Condition{Type: configv1.MeshConfigTelemetryDelivered, Status: d.status, Reason: d.reason, Message: d.message}
 	if r != m.reported {
 		m.reported = r
-		e.c.Tell(r)
+		e.c.OnResult(r)
 	}
 }
 
@@ -249,8 +249,8 @@ func (e *Engine) reportProblem(d diagnosis) {
 	if d.status != metav1.ConditionFalse || e.c.Collector.Address == "" {
 		d, text = diagnosis{}, ""
 	}
-	if d != e.problem && e.c.Say != nil {
-		e.c.Say(text)
+	if d != e.problem && e.c.OnProblem != nil {
+		e.c.OnProblem(text)
 	}
 	switch d.reason {
 	case e.problem.reason:

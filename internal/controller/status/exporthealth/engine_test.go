@@ -69,7 +69,7 @@ type rig struct {
 	proxies *proxies
 
 	mu       sync.Mutex // guards the fields below
-	reported map[object.Key]Told
+	reported map[object.Key]Result
 	updates  int
 	problem  string
 	log      strings.Builder
@@ -82,22 +82,22 @@ var ca = object.Key{Kind: object.ConfigMap, Namespace: "aether-system", Name: "c
 // start runs an engine until the test ends. Call it in a synctest bubble.
 func start(t *testing.T, of Collector) *rig {
 	t.Helper()
-	r := &rig{proxies: &proxies{events: make(chan struct{}, 1)}, reported: map[object.Key]Told{}}
+	r := &rig{proxies: &proxies{events: make(chan struct{}, 1)}, reported: map[object.Key]Result{}}
 	var err error
 	r.Engine, err = New(Config{
 		Collector: of, ReleaseNamespace: "aether-system", Proxies: r.proxies,
-		Tell: func(t Told) {
+		OnResult: func(t Result) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.reported[t.Key] = t
 			r.updates++
 		},
-		Forget: func(k object.Key) {
+		OnDelete: func(k object.Key) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			delete(r.reported, k)
 		},
-		Say: func(s string) {
+		OnProblem: func(s string) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.problem = s
@@ -155,7 +155,7 @@ func meshOf(namespace string, logs bool, scopes ...scope.Scope) routing.Status {
 	v.Effective.Proxy.AccessLogsEnabled.Value = logs
 	s := routing.Status{Key: key(namespace), UID: "1", Generation: 1, Value: v}
 	for _, in := range scopes {
-		s.Live = append(s.Live, routing.Requirement{Scope: in})
+		s.Requirements = append(s.Requirements, routing.Requirement{Scope: in})
 	}
 	return s
 }
@@ -272,8 +272,8 @@ func TestCallbacksRunUnderLock(t *testing.T) {
 	}
 	e, err := New(Config{
 		Collector: Collector{Address: address}, Proxies: &proxies{},
-		Tell:   func(Told) { locked(); reported++ },
-		Forget: func(object.Key) { locked(); forgotten++ },
+		OnResult: func(Result) { locked(); reported++ },
+		OnDelete: func(object.Key) { locked(); forgotten++ },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -289,7 +289,7 @@ func TestCallbacksRunUnderLock(t *testing.T) {
 
 func BenchmarkCollectorOutage(b *testing.B) {
 	of := &proxies{}
-	e, err := New(Config{Collector: Collector{Address: address}, Proxies: of, Tell: func(Told) {}})
+	e, err := New(Config{Collector: Collector{Address: address}, Proxies: of, OnResult: func(Result) {}})
 	if err != nil {
 		b.Fatal(err)
 	}

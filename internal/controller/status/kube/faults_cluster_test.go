@@ -34,7 +34,7 @@ func (noProxies) Verdict(scope.Scope, []resource.Name, uint32) fleet.Verdict { r
 
 func (noProxies) Position(scope.Scope) uint64 { return 0 }
 
-func (noProxies) Roll(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
+func (noProxies) Members(scope.Scope, []resource.Name, uint64) []fleet.Member { return nil }
 
 // faulty returns a client configuration for a reverse proxy in which fault can intercept requests.
 func faulty(t *testing.T, config *rest.Config, fault func(http.ResponseWriter, *http.Request) bool) *rest.Config {

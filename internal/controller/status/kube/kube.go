@@ -34,10 +34,10 @@ const (
 
 // Config configures a Sink. Only the former field manager is optional.
 type Config struct {
-	Client         *rest.Config // needs get on each kind that has a status, and update on its status subresource
-	ControllerName string       // identifies Aether's parent and ancestor entries
-	FieldManager   string       // unique to this release, at most 128 characters
-	Former         string       // field manager of earlier versions, whose fields this release also owns
+	Client             *rest.Config // needs get on each kind that has a status, and update on its status subresource
+	ControllerName     string       // identifies Aether's parent and ancestor entries
+	FieldManager       string       // unique to this release, at most 128 characters
+	FormerFieldManager string       // field manager of earlier versions, whose fields this release also owns
 }
 
 // Sink writes statuses to the API. It is safe for concurrent use.
@@ -72,8 +72,8 @@ func New(c Config) (*Sink, error) {
 		return nil, err
 	}
 	s := &Sink{controller: gatewayv1.GatewayController(c.ControllerName), managers: []string{c.FieldManager}, kinds: map[reflect.Type]object.Descriptor{}, clients: map[object.Kind]rest.Interface{}}
-	if c.Former != "" {
-		s.managers = append(s.managers, c.Former)
+	if c.FormerFieldManager != "" {
+		s.managers = append(s.managers, c.FormerFieldManager)
 	}
 	for _, kind := range routing.Kinds() {
 		if !hasStatus(kind) {
@@ -153,7 +153,7 @@ func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, edit fun
 		if err := edit(now); err != nil {
 			return false, fmt.Errorf("write status of %s: %w", k, err)
 		}
-		if object.Alike(before, now) {
+		if object.SemanticEqual(before, now) {
 			return false, nil
 		}
 		err = request(client.Put()).SubResource("status").VersionedParams(&metav1.UpdateOptions{FieldManager: s.managers[0]}, metav1.ParameterCodec).Body(now).Do(ctx).Error()

@@ -154,8 +154,8 @@ func TestOnlyOurEntriesAreWritten(t *testing.T) {
 	if after := r.route(); after.ResourceVersion != before.ResourceVersion {
 		t.Errorf("an unchanged status was rewritten: version %s became %s", before.ResourceVersion, after.ResourceVersion)
 	}
-	if !r.sink.HasOurs(before) || !r.sink.Shows(before, later) || r.sink.Shows(before, document("other")) {
-		t.Errorf("HasOurs = %t, Shows(same) = %t, Shows(other) = %t", r.sink.HasOurs(before), r.sink.Shows(before, later), r.sink.Shows(before, document("other")))
+	if !r.sink.HasOurs(before) || !r.sink.Matches(before, later) || r.sink.Matches(before, document("other")) {
+		t.Errorf("HasOurs = %t, Shows(same) = %t, Shows(other) = %t", r.sink.HasOurs(before), r.sink.Matches(before, later), r.sink.Matches(before, document("other")))
 	}
 
 	// Remove preserves the other controller's entry.

@@ -88,11 +88,11 @@ listeners:
 			s := &Sink{managers: []string{manager, former}}
 			before := gw.DeepCopy()
 			had := s.HasOurs(gw)
-			if !object.Alike(before, gw) {
+			if !object.SemanticEqual(before, gw) {
 				t.Errorf("HasOurs modified the object: %s", cmp.Diff(before, gw))
 			}
 			s.clear(gw)
-			if changed := !object.Alike(before, gw); changed != had {
+			if changed := !object.SemanticEqual(before, gw); changed != had {
 				t.Errorf("HasOurs = %t, but clear changed the object = %t", had, changed)
 			}
 			if got := left(gw.Status); got != test.want {

@@ -13,10 +13,10 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-// Shows reports whether Aether's part of the object's status matches d. It does not modify o.
-func (s *Sink) Shows(o object.Object, d status.Document) bool {
+// Matches reports whether Aether's part of the object's status matches d. It does not modify o.
+func (s *Sink) Matches(o object.Object, d status.Document) bool {
 	now, ok := o.DeepCopyObject().(object.Object)
-	return ok && s.merge(now, d) == nil && object.Alike(o, now)
+	return ok && s.merge(now, d) == nil && object.SemanticEqual(o, now)
 }
 
 // HasOurs reports whether Remove would change the object's status. It does not modify o.
@@ -159,7 +159,7 @@ func mergeEntries[T any](s *Sink, now, wanted []T, limit int, of func(*T) entry)
 			e.ref.Kind = ptr.To(gatewayv1.Kind("Gateway"))
 		}
 		for j := range now {
-			if old := of(&now[j]); old.controller == s.controller && object.Alike(old.ref, e.ref) {
+			if old := of(&now[j]); old.controller == s.controller && object.SemanticEqual(old.ref, e.ref) {
 				keepTransitions(*old.conditions, *e.conditions)
 			}
 		}

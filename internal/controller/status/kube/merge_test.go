@@ -33,11 +33,11 @@ func TestEveryRouteAndPolicyKindIsMergedAndCleared(t *testing.T) {
 			if err := s.merge(o, d); err != nil {
 				t.Fatal(err)
 			}
-			if !s.Has(kind.Kind) || !s.HasOurs(o) || !s.Shows(o, d) || s.observedGeneration(o) != 3 {
+			if !s.Has(kind.Kind) || !s.HasOurs(o) || !s.Matches(o, d) || s.observedGeneration(o) != 3 {
 				t.Errorf("the merged status is not recognized: %+v", o)
 			}
 			s.clear(o)
-			if s.HasOurs(o) || s.Shows(o, d) {
+			if s.HasOurs(o) || s.Matches(o, d) {
 				t.Errorf("the status remains after clear: %+v", o)
 			}
 		})

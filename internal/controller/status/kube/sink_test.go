@@ -76,11 +76,11 @@ func TestTransitionTimeNeverMovesBackward(t *testing.T) {
 			o := &configv1.MeshConfig{}
 			o.Status.Conditions = tt.now
 			d := status.Document{Key: object.Key{Kind: object.MeshConfig, Namespace: "team", Name: "default"}, Status: &configv1.MeshConfigStatus{Conditions: tt.wanted}}
-			if got, want := sink.Shows(o, d), tt.now[0].Status == tt.wanted[0].Status; got != want {
+			if got, want := sink.Matches(o, d), tt.now[0].Status == tt.wanted[0].Status; got != want {
 				t.Errorf("Shows = %t", got)
 			}
 			o.Status.Conditions = tt.want
-			if !sink.Shows(o, d) {
+			if !sink.Matches(o, d) {
 				t.Errorf("%+v does not become %+v", tt.now, tt.want)
 			}
 		})
@@ -115,7 +115,7 @@ func TestWriteRemovesAbsentConditions(t *testing.T) {
 	}
 	now := &configv1.MeshConfig{}
 	now.Status.Conditions = []metav1.Condition{{Type: configv1.MeshConfigTelemetryDelivered}}
-	if sink.Shows(now, d) {
+	if sink.Matches(now, d) {
 		t.Error("Shows = true for an object that still has the condition")
 	}
 	if wrote, err := sink.Write(t.Context(), d); err != nil || !wrote {

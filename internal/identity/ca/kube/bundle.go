@@ -32,13 +32,13 @@ type Bundle struct {
 
 // BundleConfig configures a Bundle.
 type BundleConfig struct {
-	Client     *rest.Config    // required; needs RBAC permissions to get, create, patch and delete ConfigMaps
-	Home       string          // optional namespace in which the ConfigMap is overwritten regardless of its owner
-	Namespaces func() []string // required; returns the namespaces that need the bundle
-	Spent      func() []string // optional; returns the namespaces to remove the bundle from
+	Client             *rest.Config    // required; needs RBAC permissions to get, create, patch and delete ConfigMaps
+	ReleaseNamespace   string          // optional namespace in which the ConfigMap is overwritten regardless of its owner
+	Namespaces         func() []string // required; returns the namespaces that need the bundle
+	ObsoleteNamespaces func() []string // optional; returns the namespaces to remove the bundle from
 	// OnTaken, if set, receives the sorted namespaces in which another owner's ConfigMap has the
 	// bundle's name but different content. It is called only when that list changes.
-	OnTaken func(namespaces []string)
+	OnConflict func(namespaces []string)
 }
 
 // NewBundle validates c and returns a Bundle. It does not contact the API server.
@@ -46,17 +46,17 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 	if c.Namespaces == nil {
 		return nil, errors.New("trust bundle: a Namespaces function is required")
 	}
-	if c.Spent == nil {
-		c.Spent = func() []string { return nil }
+	if c.ObsoleteNamespaces == nil {
+		c.ObsoleteNamespaces = func() []string { return nil }
 	}
-	if c.OnTaken == nil {
-		c.OnTaken = func([]string) {}
+	if c.OnConflict == nil {
+		c.OnConflict = func([]string) {}
 	}
 	client, err := newClient(c.Client)
 	if err != nil {
 		return nil, err
 	}
-	return &Bundle{client: client, home: c.Home, namespaces: c.Namespaces, obsolete: c.Spent, onConflict: c.OnTaken}, nil
+	return &Bundle{client: client, home: c.ReleaseNamespace, namespaces: c.Namespaces, obsolete: c.ObsoleteNamespaces, onConflict: c.OnConflict}, nil
 }
 
 // Publish implements ca.Publisher. It does not write ConfigMaps that are up to date or belong to

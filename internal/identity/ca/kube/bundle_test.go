@@ -71,8 +71,8 @@ func TestUnmanagedConfigMapIsNotOverwritten(t *testing.T) {
 	names := []string{"none", "release", "current", "edited", "restored", "foreign", "foreign-2", "same"}
 	var reported [][]string
 	bundle, err := kube.NewBundle(kube.BundleConfig{
-		Client: &rest.Config{Host: server.URL}, Home: "release", Namespaces: func() []string { return names },
-		OnTaken: func(in []string) { reported = append(reported, in) },
+		Client: &rest.Config{Host: server.URL}, ReleaseNamespace: "release", Namespaces: func() []string { return names },
+		OnConflict: func(in []string) { reported = append(reported, in) },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -84,11 +84,11 @@ func (b *Tracker) syncRejections(s *state, name string) {
 		delete(b.retryable, n)
 	}
 	old, was := b.rejected[n]
-	var now resource.Refusal
+	var now resource.Rejection
 	is := false
 	if e != nil && e.want != nil {
 		if r := e.rejection(e.want.Hash); r != nil {
-			now, is = resource.Refusal{Name: n, Hash: r.hash, Detail: r.detail}, true
+			now, is = resource.Rejection{Name: n, Hash: r.hash, Detail: r.detail}, true
 		}
 	}
 	if is == was && now == old {

@@ -51,13 +51,13 @@ func (b *Tracker) Close() {
 
 // Request handles a request from Envoy: an ACK or NACK, a subscription change, or both. It returns the
 // resources that the request rejects.
-func (b *Tracker) Request(req *discoveryv3.DeltaDiscoveryRequest) []resource.Refusal {
+func (b *Tracker) Request(req *discoveryv3.DeltaDiscoveryRequest) []resource.Rejection {
 	k, ok := kind.Of(req.GetTypeUrl())
 	if !ok {
 		return nil // this type is never served, and nothing waits for it
 	}
 	s := &b.kinds[k]
-	var refused []resource.Refusal
+	var refused []resource.Rejection
 	if n := req.GetResponseNonce(); n != "" {
 		if t := s.takeInflight(n); t != nil {
 			refused = b.handleReply(s, t, req)
@@ -135,7 +135,7 @@ func (s *state) takeInflight(nonce string) *batch {
 	return t
 }
 
-func (b *Tracker) handleReply(s *state, t *batch, req *discoveryv3.DeltaDiscoveryRequest) []resource.Refusal {
+func (b *Tracker) handleReply(s *state, t *batch, req *discoveryv3.DeltaDiscoveryRequest) []resource.Rejection {
 	s.answered = true
 	var before map[string]struct{}
 	if s.kind == kind.Listeners {
@@ -143,7 +143,7 @@ func (b *Tracker) handleReply(s *state, t *batch, req *discoveryv3.DeltaDiscover
 		b.scopesDue = len(t.items) > 0 && !b.kinds[kind.Scopes].subscribed && len(b.kinds[kind.Scopes].entries) > 0
 		before = s.scopeSubscriptions()
 	}
-	var refused []resource.Refusal
+	var refused []resource.Rejection
 	if req.GetErrorDetail() != nil {
 		refused = b.handleNACK(s, t, strings.TrimSpace(req.GetErrorDetail().GetMessage()))
 	} else {
@@ -221,7 +221,7 @@ func (s *state) forget(names []string) {
 
 // handleNACK handles a NACK. It returns the rejected resources if it can identify them, and otherwise
 // starts bisecting the batch.
-func (b *Tracker) handleNACK(s *state, t *batch, detail string) []resource.Refusal {
+func (b *Tracker) handleNACK(s *state, t *batch, detail string) []resource.Rejection {
 	names := make([]string, 0, len(t.items))
 	for _, i := range t.items {
 		names = append(names, i.name)
@@ -232,7 +232,7 @@ func (b *Tracker) handleNACK(s *state, t *batch, detail string) []resource.Refus
 	culprits := kind.ParseNACK(s.kind, names, detail)
 	switch {
 	case len(culprits) > 0: // Envoy applied the other resources
-		var out []resource.Refusal
+		var out []resource.Rejection
 		for _, i := range t.items {
 			if d, ok := culprits[i.name]; ok {
 				out = append(out, b.rejectItem(s, i, d)...)
@@ -263,7 +263,7 @@ func (b *Tracker) handleNACK(s *state, t *batch, detail string) []resource.Refus
 }
 
 // rejectItem records that Envoy rejected an item and still runs its previous version.
-func (b *Tracker) rejectItem(s *state, i item, detail string) []resource.Refusal {
+func (b *Tracker) rejectItem(s *state, i item, detail string) []resource.Rejection {
 	e := s.entries[i.name]
 	if i.res == nil { // a placeholder has no fallback
 		s.have[i.name] = absent
@@ -278,7 +278,7 @@ func (b *Tracker) rejectItem(s *state, i item, detail string) []resource.Refusal
 	b.syncRejections(s, i.name)
 	_, asked := s.names[i.name]
 	s.touch(i.name, asked) // a warming cluster may still be waiting for a valid response
-	return []resource.Refusal{{Name: resource.Name{TypeURL: s.kind.TypeURL(), Name: i.name}, Hash: i.res.Hash, Detail: detail}}
+	return []resource.Rejection{{Name: resource.Name{TypeURL: s.kind.TypeURL(), Name: i.name}, Hash: i.res.Hash, Detail: detail}}
 }
 
 // send records the batch as in flight and builds its response.

@@ -29,7 +29,7 @@ type Tracker struct {
 	own       map[resource.Name]*resource.Resource // desired resources that are not sent to Envoy
 	undo      map[resource.Name]*resource.Resource // desired versions before the current update; nil if absent
 	touched   map[resource.Name]struct{}           // changed since the last Commit
-	rejected  map[resource.Name]resource.Refusal   // desired resources that Envoy rejected
+	rejected  map[resource.Name]resource.Rejection // desired resources that Envoy rejected
 	retryable map[resource.Name]struct{}           // rejected for a transient reason
 }
 
@@ -84,7 +84,7 @@ func New(epoch string) *Tracker {
 		own:       map[resource.Name]*resource.Resource{},
 		undo:      map[resource.Name]*resource.Resource{},
 		touched:   map[resource.Name]struct{}{},
-		rejected:  map[resource.Name]resource.Refusal{},
+		rejected:  map[resource.Name]resource.Rejection{},
 		retryable: map[resource.Name]struct{}{},
 	}
 	for k := range kind.Kind(kind.Count) {
@@ -255,8 +255,8 @@ func (b *Tracker) Unacknowledged() []resource.Name {
 func (b *Tracker) Uncommitted() bool { return len(b.touched) > 0 }
 
 // Rejected returns the desired resources that Envoy rejected, sorted.
-func (b *Tracker) Rejected() []resource.Refusal {
-	return slices.SortedFunc(maps.Values(b.rejected), func(x, y resource.Refusal) int { return x.Compare(y.Name) })
+func (b *Tracker) Rejected() []resource.Rejection {
+	return slices.SortedFunc(maps.Values(b.rejected), func(x, y resource.Rejection) int { return x.Compare(y.Name) })
 }
 
 // Pending returns the warming clusters and the scopes and listeners that wait for them, sorted.

@@ -28,7 +28,7 @@ func record(version string, mark uint64, rs ...*resource.Resource) Record {
 // steps returns an initial record followed by a rejection, a removal and an update.
 func steps() []Record {
 	refused := record("v2", 2, res("b", "2"))
-	refused.Refused = []resource.Refusal{{Name: res("b", "").Name, Hash: res("b", "2").Hash, Detail: "no"}}
+	refused.Refused = []resource.Rejection{{Name: res("b", "").Name, Hash: res("b", "2").Hash, Detail: "no"}}
 	refused.Fallback = []*resource.Resource{res("b", "1")}
 	removed := record("v3", 3)
 	removed.Removed = []resource.Name{res("a", "").Name}

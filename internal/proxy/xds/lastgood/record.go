@@ -25,7 +25,7 @@ type Record struct {
 	Mark      resource.Watermark
 	Resources []*resource.Resource // as the controller sent them
 	Removed   []resource.Name
-	Refused   []resource.Refusal   // entries of Resources that Envoy rejected
+	Refused   []resource.Rejection // entries of Resources that Envoy rejected
 	Fallback  []*resource.Resource // last accepted versions of the Resources that Envoy has not accepted
 }
 
@@ -37,7 +37,7 @@ type Image struct {
 	Version   string
 	Mark      resource.Watermark
 	Resources map[resource.Name]*resource.Resource
-	Refused   map[resource.Name]resource.Refusal
+	Refused   map[resource.Name]resource.Rejection
 	Fallback  map[resource.Name]*resource.Resource
 }
 
@@ -45,7 +45,7 @@ type Image struct {
 func NewImage() *Image {
 	return &Image{
 		Resources: map[resource.Name]*resource.Resource{},
-		Refused:   map[resource.Name]resource.Refusal{},
+		Refused:   map[resource.Name]resource.Rejection{},
 		Fallback:  map[resource.Name]*resource.Resource{},
 	}
 }
@@ -83,7 +83,7 @@ func (im *Image) Record() Record {
 		Version:   im.Version,
 		Mark:      im.Mark,
 		Resources: slices.SortedFunc(maps.Values(im.Resources), byName),
-		Refused:   slices.SortedFunc(maps.Values(im.Refused), func(a, b resource.Refusal) int { return a.Compare(b.Name) }),
+		Refused:   slices.SortedFunc(maps.Values(im.Refused), func(a, b resource.Rejection) int { return a.Compare(b.Name) }),
 		Fallback:  slices.SortedFunc(maps.Values(im.Fallback), byName),
 	}
 }
@@ -145,7 +145,7 @@ func decode(data []byte) (Record, error) {
 		if !ok {
 			return Record{}, fmt.Errorf("decode record: rejected resource %s is not in the record", n)
 		}
-		r.Refused = append(r.Refused, resource.Refusal{Name: n, Hash: h, Detail: e.GetDetail()})
+		r.Refused = append(r.Refused, resource.Rejection{Name: n, Hash: h, Detail: e.GetDetail()})
 	}
 	return r, nil
 }

@@ -37,11 +37,11 @@ type Scope string
 
 // Values of Scope. They appear in JSON output and must not change.
 const (
-	Anywhere  Scope = ""                              // in files and on a cluster
-	Complete  Scope = "with --complete or -A"         // requires the complete set of objects
-	Cluster   Scope = "with -A"                       // requires live cluster state
-	Instance  Scope = "with --standalone"             // requires standalone mode, where listeners bind their ports directly
-	Dedicated Scope = "on a Gateway with own proxies" // requires a Gateway with dedicated proxies
+	Anywhere   Scope = ""                              // in files and on a cluster
+	Complete   Scope = "with --complete or -A"         // requires the complete set of objects
+	Cluster    Scope = "with -A"                       // requires live cluster state
+	Standalone Scope = "with --standalone"             // requires standalone mode, where listeners bind their ports directly
+	Dedicated  Scope = "on a Gateway with own proxies" // requires a Gateway with dedicated proxies
 )
 
 // Condition matches a status condition that the controller sets. Empty fields match any value.
@@ -57,7 +57,7 @@ type Code struct {
 	Severity Severity // default severity; a finding may override it
 	Title    string   // one line, lower case, without a period
 	Meaning  string   // cause and effect, in full sentences
-	Mend     string   // how to resolve the finding, in full sentences
+	Fix      string   // how to resolve the finding, in full sentences
 	Scope    Scope
 	From     []Condition // status conditions reported under this code; empty if a separate check reports it
 }
@@ -125,7 +125,7 @@ func (c Condition) specificity() int {
 // String returns the explanation that `aetherctl explain` prints.
 func (c Code) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s (%s): %s\n\n%s\n\n%s\n", c.ID, c.Severity, c.Title, wrap(c.Meaning), wrap("To fix it: "+c.Mend))
+	fmt.Fprintf(&b, "%s (%s): %s\n\n%s\n\n%s\n", c.ID, c.Severity, c.Title, wrap(c.Meaning), wrap("To fix it: "+c.Fix))
 	if c.Scope != Anywhere {
 		fmt.Fprintf(&b, "\nReported only %s.\n", c.Scope)
 	}

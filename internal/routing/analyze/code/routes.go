@@ -8,7 +8,7 @@ import (
 
 // Route codes that the analyzer refers to by name.
 const (
-	Nowhere      ID = "AET2006"
+	Unattached   ID = "AET2006"
 	Isolated     ID = "AET2007"
 	Shadowed     ID = "AET2009"
 	NoPermission ID = "AET2102"
@@ -22,25 +22,25 @@ func routes() []Code {
 		{
 			ID: "AET2001", Severity: Error, Title: "a route names a listener that its parent does not have",
 			Meaning: "No listener of the Gateway or ListenerSet matches the sectionName and port in the parentRef. The route is not served on that parent.",
-			Mend:    "Correct sectionName or port, or omit both to attach to every listener.",
+			Fix:     "Correct sectionName or port, or omit both to attach to every listener.",
 			From:    []Condition{{route, accepted, string(gatewayv1.RouteReasonNoMatchingParent)}},
 		},
 		{
 			ID: "AET2002", Severity: Error, Title: "no listener allows the route",
 			Meaning: "No listener's allowedRoutes permits this route's kind and namespace. By default, only routes in the Gateway's namespace can attach.",
-			Mend:    "Allow the namespace in a listener's allowedRoutes.namespaces (from: All, or a Selector that matches its labels), or move the route. If allowedRoutes.kinds is set, it must include the route's kind.",
+			Fix:     "Allow the namespace in a listener's allowedRoutes.namespaces (from: All, or a Selector that matches its labels), or move the route. If allowedRoutes.kinds is set, it must include the route's kind.",
 			From:    []Condition{{route, accepted, string(gatewayv1.RouteReasonNotAllowedByListeners)}},
 		},
 		{
 			ID: "AET2003", Severity: Error, Title: "no route hostname matches a listener",
 			Meaning: "A route is served only for the hostnames it has in common with a listener, and this route has none.",
-			Mend:    "Correct the hostnames of the route or of the listener.",
+			Fix:     "Correct the hostnames of the route or of the listener.",
 			From:    []Condition{{route, accepted, string(gatewayv1.RouteReasonNoMatchingListenerHostname)}},
 		},
 		{
 			ID: "AET2004", Severity: Error, Title: "a route rule has an unsupported value",
 			Meaning: "An unsupported rule returns 500 (UNAVAILABLE for a GRPCRoute), so that its requests do not fall through to another rule. An unsupported match selects no requests, so they go to the next matching rule or get 404. If no rule can be served, the route is not accepted.",
-			Mend:    "Correct or remove the value named in the message.",
+			Fix:     "Correct or remove the value named in the message.",
 			From: []Condition{
 				{route, accepted, string(gatewayv1.RouteReasonUnsupportedValue)},
 				{route, partially, string(gatewayv1.RouteReasonUnsupportedValue)},
@@ -50,78 +50,78 @@ func routes() []Code {
 		{
 			ID: "AET2005", Severity: Error, Title: "filters of a rule cannot be combined",
 			Meaning: "A redirect does not forward the request, so it cannot be combined with a rewrite, a mirror or backendRefs. The rule returns 500.",
-			Mend:    "Remove one of the conflicting settings, or split the rule in two.",
+			Fix:     "Remove one of the conflicting settings, or split the rule in two.",
 			From: []Condition{
 				{route, accepted, string(gatewayv1.RouteReasonIncompatibleFilters)}, {route, partially, string(gatewayv1.RouteReasonIncompatibleFilters)},
 			},
 		},
 		{
-			ID: Nowhere, Severity: Warning, Title: "a route is not attached to any Aether Gateway",
+			ID: Unattached, Severity: Warning, Title: "a route is not attached to any Aether Gateway",
 			Meaning: "No parentRef resolves to a Gateway that Aether manages, or to a ListenerSet of such a Gateway. Aether does not serve the route or write its status. With --complete or -A, a missing parent is an error.",
-			Mend:    "Correct the name, namespace and kind in the parentRef. The namespace defaults to the route's namespace.",
+			Fix:     "Correct the name, namespace and kind in the parentRef. The namespace defaults to the route's namespace.",
 		},
 		{
 			ID: Isolated, Severity: Info, Title: "hosts of a route are served by a more specific listener",
 			Meaning: "Each request goes to the listener with the most specific matching hostname on its port. Only routes attached to that listener can match it (listener isolation).",
-			Mend:    "If the route should handle those requests, also attach it to the more specific listener.",
+			Fix:     "If the route should handle those requests, also attach it to the more specific listener.",
 		},
 		{
 			ID: "AET2008", Severity: Error, Title: "a route exceeds its namespace's memory quota on shared proxies",
 			Meaning: "Each namespace has a memory quota on shared proxies, so that it cannot starve other namespaces. This route and the older routes in its namespace together exceed the quota, so this route is ignored. The analysis assumes the default quota.",
-			Mend:    "Use fewer hostnames, matches, regular expressions, backends or backend CA certificates, or delete unused routes. Alternatively, attach the route to a Gateway with dedicated proxies (mode: Dedicated), or raise the Helm value sharedProxy.memoryPerNamespace.",
+			Fix:     "Use fewer hostnames, matches, regular expressions, backends or backend CA certificates, or delete unused routes. Alternatively, attach the route to a Gateway with dedicated proxies (mode: Dedicated), or raise the Helm value sharedProxy.memoryPerNamespace.",
 			From:    []Condition{{route, accepted, "TooMuchForSharedProxies"}},
 		},
 		{
 			ID: Shadowed, Severity: Warning, Title: "a match is shadowed by an identical match",
 			Meaning: "When matches for the same host are identical, the oldest route wins, then the first route by namespace and name, then the first match within the route. The other matches receive no requests for that host. Their routes still appear accepted and programmed, because the Gateway API has no condition for this.",
-			Mend:    "Remove one match, or make them differ by path, method, header, query parameter or hostname. To split traffic, use one rule with weighted backends.",
+			Fix:     "Remove one match, or make them differ by path, method, header, query parameter or hostname. To split traffic, use one rule with weighted backends.",
 		},
 		{
 			ID: "AET2010", Severity: Error, Title: "an HTTPRoute and a GRPCRoute share a hostname on a listener",
 			Meaning: "Routes of different kinds cannot have overlapping hostnames on one listener. The older route wins, then the first by namespace and name, then the HTTPRoute. The other route serves none of its hostnames through that parentRef.",
-			Mend:    "Use separate hostnames, or attach the routes to separate listeners with sectionName. To serve HTTP and gRPC on one hostname and listener, use an HTTPRoute for both.",
+			Fix:     "Use separate hostnames, or attach the routes to separate listeners with sectionName. To serve HTTP and gRPC on one hostname and listener, use an HTTPRoute for both.",
 			From:    []Condition{{route, accepted, "HostnameConflict"}},
 		},
 		{
 			ID: "AET2101", Severity: Error, Title: "a backend does not exist",
 			Meaning: "The Service does not exist, it has no such TCP port, or the backendRef has no port. The backend's share of requests gets 500 (UNAVAILABLE for a GRPCRoute).",
-			Mend:    "Correct the name, namespace or port in the backendRef.",
+			Fix:     "Correct the name, namespace or port in the backendRef.",
 			From:    []Condition{{route, resolved, string(gatewayv1.RouteReasonBackendNotFound)}},
 		},
 		{
 			ID: NoPermission, Severity: Error, Title: "a route refers to another namespace without a ReferenceGrant",
 			Meaning: "A route can use a Service in another namespace only if a ReferenceGrant in that namespace allows it. The backend's share of requests gets 500 (UNAVAILABLE for a GRPCRoute).",
-			Mend:    "In the Service's namespace, add a ReferenceGrant from the route's kind (HTTPRoute or GRPCRoute) and namespace to kind Service.",
+			Fix:     "In the Service's namespace, add a ReferenceGrant from the route's kind (HTTPRoute or GRPCRoute) and namespace to kind Service.",
 			From:    []Condition{{route, resolved, string(gatewayv1.RouteReasonRefNotPermitted)}},
 		},
 		{
 			ID: "AET2103", Severity: Error, Title: "a backend or filter has an unsupported kind",
 			Meaning: "A backend must be a Service whose type is not ExternalName. ExtensionRef filters are not supported. Affected requests get 500 (UNAVAILABLE for a GRPCRoute).",
-			Mend:    "Reference a Service, and remove any ExtensionRef filter. For a backend outside the cluster, create a Service and an EndpointSlice with its addresses.",
+			Fix:     "Reference a Service, and remove any ExtensionRef filter. For a backend outside the cluster, create a Service and an EndpointSlice with its addresses.",
 			From:    []Condition{{route, resolved, string(gatewayv1.RouteReasonInvalidKind)}},
 		},
 		{
 			ID: "AET2104", Severity: Error, Title: "a backend uses an unsupported protocol",
 			Meaning: "The Service port's appProtocol is unknown, or it requires TLS and the Service has no BackendTLSPolicy. The backend's share of requests gets 500 (UNAVAILABLE for a GRPCRoute).",
-			Mend:    "Set appProtocol to kubernetes.io/h2c, kubernetes.io/ws or http, or omit it. For https and kubernetes.io/wss, add a BackendTLSPolicy.",
+			Fix:     "Set appProtocol to kubernetes.io/h2c, kubernetes.io/ws or http, or omit it. For https and kubernetes.io/wss, add a BackendTLSPolicy.",
 			From:    []Condition{{route, resolved, string(gatewayv1.RouteReasonUnsupportedProtocol)}},
 		},
 		{
 			ID: "AET2105", Severity: Error, Title: "a backend has an invalid BackendTLSPolicy",
 			Meaning: "Aether never falls back to plaintext, so requests to the backend get 500 (UNAVAILABLE for a GRPCRoute).",
-			Mend:    "Fix the policy. Its error is reported as a separate finding.",
+			Fix:     "Fix the policy. Its error is reported as a separate finding.",
 			From:    []Condition{{route, resolved, "InvalidBackendTLSPolicy"}},
 		},
 		{
 			ID: "AET2106", Severity: Warning, Title: "a backend has no endpoint",
 			Meaning: "The Service port has no ready endpoints. Requests to it get 503 (UNAVAILABLE for a GRPCRoute).",
-			Mend:    "Check that the pods are ready and match the Service's selector. A Service without a selector needs an EndpointSlice.",
+			Fix:     "Check that the pods are ready and match the Service's selector. A Service without a selector needs an EndpointSlice.",
 			From:    []Condition{{route, "config.aether.io/Endpoints", ""}},
 		},
 		{
 			ID: NoWeight, Severity: Warning, Title: "all backends of a rule have weight 0",
 			Meaning: "Requests that match the rule get 500 (UNAVAILABLE for a GRPCRoute).",
-			Mend:    "Give at least one backend a weight above 0, or remove the rule.",
+			Fix:     "Give at least one backend a weight above 0, or remove the rule.",
 			From:    []Condition{{route, "config.aether.io/Endpoints", "NoWeight"}},
 		},
 	}

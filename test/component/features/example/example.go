@@ -48,10 +48,10 @@ import (
 // Special files in an example directory, and the type of requests.yaml.
 const (
 	File = "requests.yaml"
-	// MadeFile holds the generated certificates when the example is run manually.
-	MadeFile   = "made.yaml"
-	apiVersion = "features.aether.io/v1"
-	kind       = "Requests"
+	// GeneratedFile holds the generated certificates when the example is run manually.
+	GeneratedFile = "made.yaml"
+	apiVersion    = "features.aether.io/v1"
+	kind          = "Requests"
 )
 
 // Example is a parsed example directory.
@@ -128,7 +128,7 @@ func Read(dir string) (*Example, error) {
 			return nil, err
 		}
 		switch name := filepath.Base(path); {
-		case strings.HasPrefix(name, "."), name == MadeFile:
+		case strings.HasPrefix(name, "."), name == GeneratedFile:
 		case name == File:
 			if err := e.parse(string(text)); err != nil {
 				return nil, fmt.Errorf("%s/%s: %w", e.Name, File, err)

@@ -33,8 +33,8 @@ type signer struct {
 	key  *ecdsa.PrivateKey
 }
 
-// Make generates new certificates for the example.
-func Make(e *example.Example) (*Certificates, error) {
+// GenerateCertificates generates new certificates for the example.
+func GenerateCertificates(e *example.Example) (*Certificates, error) {
 	c := &Certificates{Trust: x509.NewCertPool(), Clients: map[string]*tls.Certificate{}, signers: map[string]*signer{}}
 	for _, a := range e.Authorities {
 		_, s, err := issue(&x509.Certificate{

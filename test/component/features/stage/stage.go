@@ -74,17 +74,17 @@ func Objects(e *example.Example) ([]Object, error) {
 	return out, nil
 }
 
-// Place is the address on which a backend must listen.
-type Place struct {
+// Endpoint is the address on which a backend must listen.
+type Endpoint struct {
 	Slice   string // name of the EndpointSlice
 	Address string
 	Port    int
 }
 
-// Places returns the first address of each EndpointSlice, once per port. It skips slices without
+// Endpoints returns the first address of each EndpointSlice, once per port. It skips slices without
 // endpoints.
-func Places(objects []Object) []Place {
-	var out []Place
+func Endpoints(objects []Object) []Endpoint {
+	var out []Endpoint
 	for _, o := range objects {
 		endpoints, _ := o["endpoints"].([]any)
 		if o.Kind() != "EndpointSlice" || len(endpoints) == 0 {
@@ -99,7 +99,7 @@ func Places(objects []Object) []Place {
 		address, _ := addresses[0].(string)
 		for _, p := range ports(o) {
 			if n, ok := p["port"].(float64); ok {
-				out = append(out, Place{Slice: name, Address: address, Port: int(n)})
+				out = append(out, Endpoint{Slice: name, Address: address, Port: int(n)})
 			}
 		}
 	}
