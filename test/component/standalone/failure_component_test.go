@@ -182,7 +182,7 @@ func TestCrashLoopingEnvoyIsReportedRepeatedly(t *testing.T) {
 	reported := false
 	for lines := bufio.NewScanner(out); !reported && lines.Scan(); {
 		all = append(all, lines.Text())
-		reported = strings.Contains(lines.Text(), "envoy ended with exit status 3 and said last: cannot run on this machine") && strings.Contains(lines.Text(), "4 times in a row")
+		reported = strings.Contains(lines.Text(), "envoy ended with exit status 3; last log line: cannot run on this machine") && strings.Contains(lines.Text(), "4 times in a row")
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	_, _ = io.Copy(io.Discard, out) // drain the output written during shutdown
@@ -209,7 +209,7 @@ func TestRemovedStateDirectoryLosesNoRequests(t *testing.T) {
 		}
 	})
 	w.eventually("the output reports the removal", func() (bool, string) {
-		return strings.Contains(w.Output(), "was removed; it is made again"), w.Output()
+		return strings.Contains(w.Output(), "was removed and has been recreated"), w.Output()
 	})
 	w.conditionBecomes("httproute/default/one.yaml", "config.aether.io/Programmed", "True")
 	w.write("two.yaml", route("two", "a"))
@@ -260,7 +260,7 @@ func TestInvalidControllerFlagsStopInstance(t *testing.T) {
 		cancel()
 		name, _, _ := strings.Cut(flag, "=")
 		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-		if last := lines[len(lines)-1]; !strings.Contains(last, "start controller: it was started wrongly: aether-controller: ") || !strings.Contains(last, name) {
+		if last := lines[len(lines)-1]; !strings.Contains(last, "start controller: invalid flags or environment: aether-controller: ") || !strings.Contains(last, name) {
 			t.Errorf("%s: unexpected last line: %s", flag, last)
 		}
 	}

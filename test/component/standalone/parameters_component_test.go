@@ -45,13 +45,13 @@ func TestGatewayKeepsLastGoodParameters(t *testing.T) {
 
 	w.write("own.yaml", dedicated)
 	w.waitForResponse("one.example.com", http.StatusOK, "a")
-	w.waitForGatewayStatus("mode Dedicated of its parameters has no effect")
+	w.waitForGatewayStatus("mode Dedicated has no effect")
 
 	stop := w.load("one.example.com")
 	if err := os.Remove(filepath.Join(dir, "own.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	w.waitForGatewayStatus("InvalidParameters", "it is served as it was last")
+	w.waitForGatewayStatus("InvalidParameters", "still served with its last known good parameters")
 	w.killAndAwaitRestart("controller")
 	w.write("late.yaml", route("late", "a"))
 	w.waitForResponse("late.example.com", http.StatusOK, "a")
@@ -65,5 +65,5 @@ func TestGatewayKeepsLastGoodParameters(t *testing.T) {
 	}
 	w = startIn(t, dir, state, nil)
 	w.waitForResponse("late.example.com", http.StatusOK, "a")
-	w.waitForGatewayStatus("InvalidParameters", "it is served as it was last")
+	w.waitForGatewayStatus("InvalidParameters", "still served with its last known good parameters")
 }

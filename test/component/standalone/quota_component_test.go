@@ -30,7 +30,7 @@ func oversizedRoute(name, backend string) string {
 func TestRouteOverQuotaDoesNotAffectOthers(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "greedy.yaml": oversizedRoute("greedy", "a"), "route.yaml": route("one", "a")})
 	w.waitForResponse("one.example.com", http.StatusOK, "a")
-	w.conditionBecomes("httproute/default/greedy.yaml", "Accepted", "False TooMuchForSharedProxies: it would take about ")
+	w.conditionBecomes("httproute/default/greedy.yaml", "Accepted", "False TooMuchForSharedProxies: the route needs about ")
 	w.waitForResponse("h1.greedy.example.com", http.StatusNotFound, "")
 	w.write("greedy.yaml", route("greedy", "a"))
 	w.waitForResponse("greedy.example.com", http.StatusOK, "a")

@@ -18,6 +18,9 @@ import (
 const (
 	bootstrap = "coxswain.discovery.v1.Discovery/Bootstrap"
 	opening   = "open coxswain.discovery.v1.Discovery/Stream"
+
+	// exportFailed is the log message for an export failure.
+	exportFailed = "telemetry cannot be exported and is dropped"
 )
 
 // fromProgram reports whether the resource attributes fully identify the program.
@@ -148,7 +151,7 @@ func TestExportRecoversFromHangingCollector(t *testing.T) {
 	await(t, "both processes to log the export failure", func() string {
 		for name := range pids {
 			text, err := os.ReadFile(in.State.Log(name))
-			if err != nil || !strings.Contains(string(text), "telemetry cannot be exported") {
+			if err != nil || !strings.Contains(string(text), exportFailed) {
 				return fmt.Sprintf("%s has not logged it (%v)", name, err)
 			}
 		}
@@ -166,7 +169,7 @@ func TestExportRecoversFromHangingCollector(t *testing.T) {
 		}
 		text, _ := os.ReadFile(in.State.Log(name))
 		for _, signal := range []string{"traces", "logs", "metrics"} {
-			if n := strings.Count(string(text), `"telemetry cannot be exported and is dropped","component":"`+name+`","signal":"`+signal+`"`); n > 1 {
+			if n := strings.Count(string(text), `"`+exportFailed+`","component":"`+name+`","signal":"`+signal+`"`); n > 1 {
 				t.Errorf("%s logged %d export failures for %s, want at most 1", name, n, signal)
 			}
 		}

@@ -113,7 +113,7 @@ func (r *rig) kill(name string) {
 	if err := r.node().KillProgram(r.Context(), name); err != nil {
 		r.Fatal(err)
 	}
-	r.eventually(name+" is started again", func(ctx context.Context) error {
+	r.eventually(name+" has restarted", func(ctx context.Context) error {
 		now, err := starts(ctx)
 		if err == nil && now == was {
 			err = errors.New("not restarted yet")
@@ -228,7 +228,7 @@ func (r *rig) stopAPIServer() {
 		r.waitForBody(address+":8082", "/readyz", `"ready":true`)
 		r.waitForPositiveMetric(address, "aether_source_faults")
 	}
-	r.waitForStatusOutput("the API server does not answer")
+	r.waitForStatusOutput("the API server is unavailable")
 	if err := r.node().StartProgram(r.Context(), "kube-apiserver"); err != nil {
 		r.Fatal(err)
 	}

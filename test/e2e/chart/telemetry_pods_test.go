@@ -150,7 +150,7 @@ func TestPodsTelemetryDeliveryIsReported(t *testing.T) {
 	}
 
 	r.Kubectl("scale", "deployment/collector", "--replicas=0")
-	delivered(r, "False CollectorUnreachable: what ")
+	delivered(r, "False CollectorUnreachable: ")
 	waitForStatusOutput(r, "Collector/"+endpoint+": CollectorUnreachable: ", true)
 	r.Kubectl("scale", "deployment/collector", "--replicas=1")
 	delivered(r, "True Delivered: ")

@@ -191,8 +191,8 @@ func TestPodsDedicatedProxiesAreListed(t *testing.T) {
 func TestPodsMissingPermissionIsReported(t *testing.T) {
 	r := pods.New(t)
 	for account, test := range map[string]struct{ rules, want string }{
-		"nobody": {"", "needs the right to list pods in namespace aether-system"},
-		"lister": {`- {apiGroups: [""], resources: [pods], verbs: [list]}`, "needs the right to create pods/portforward in namespace aether-system"},
+		"nobody": {"", "you need permission to list pods in namespace aether-system"},
+		"lister": {`- {apiGroups: [""], resources: [pods], verbs: [list]}`, "you need permission to create pods/portforward in namespace aether-system"},
 	} {
 		t.Run(account, func(t *testing.T) {
 			got := aetherctl(t.Context(), r, kubeconfigFor(r, account, test.rules), "status")
@@ -202,7 +202,7 @@ func TestPodsMissingPermissionIsReported(t *testing.T) {
 		})
 	}
 	got := aetherctl(t.Context(), r, r.Cluster.Kubeconfig(), "status", "--release-namespace", r.Namespace)
-	if got.code != 1 || !strings.Contains(got.err, "there is none in namespace "+r.Namespace) {
+	if got.code != 1 || !strings.Contains(got.err, "found no controller pods in namespace "+r.Namespace) {
 		t.Errorf("status for a namespace without a release: %+v", got)
 	}
 }
@@ -248,7 +248,7 @@ func TestPodsStatusQueriesProxiesWithoutController(t *testing.T) {
 	r.Eventually(func(ctx context.Context) string {
 		got := aetherctl(ctx, r, r.Cluster.Kubeconfig(), "status")
 		want := r.System("get", "deployment", "coxswain-shared-proxy", "--output=jsonpath={.spec.replicas}")
-		if n := len(degraded.FindAllString(got.out, -1)); got.code != 1 || fmt.Sprint(n) != want || !strings.Contains(got.err, "no controller can be asked") {
+		if n := len(degraded.FindAllString(got.out, -1)); got.code != 1 || fmt.Sprint(n) != want || !strings.Contains(got.err, "no controller is available") {
 			return fmt.Sprintf("%d proxies are listed as Degraded, want %s: %+v", n, want, got)
 		}
 		return ""

@@ -169,7 +169,7 @@ func TestMeshConfigIsPartlySeenWithTwoReplicas(t *testing.T) {
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 20), "apply", "-f", "-")
 	waitForStatus("after an edit", "2 Unknown PartlySeen 2 20 "+namespace+"/default 1/2")
 	message := r.jsonpath("meshconfig", namespace, "default", `{.status.conditions[?(@.type=="Applied")].message}`)
-	if want := "1 of 2 proxies are known to run it; 1 are not connected to the controller that writes this"; !strings.HasPrefix(message, want) {
+	if want := "applied on at least 1 of 2 proxies; 1 proxy is not connected to this controller replica"; !strings.HasPrefix(message, want) {
 		t.Errorf("the Applied message is %q, want %q", message, want)
 	}
 

@@ -147,10 +147,10 @@ func TestResetEpochAfterUndetectedRestore(t *testing.T) {
 	}
 
 	before := epoch()
-	if output, err := aetherctl("discovery", "reset-epoch"); err != nil || !strings.Contains(output, "Nothing was done") || epoch() != before {
+	if output, err := aetherctl("discovery", "reset-epoch"); err != nil || !strings.Contains(output, "nothing was changed") || epoch() != before {
 		t.Fatalf("without --yes: %v\n%s\nthe epoch is %q, was %q", err, output, epoch(), before)
 	}
-	if output, err := aetherctl("discovery", "reset-epoch", "--yes"); err != nil || !strings.Contains(output, "It is raised") || epoch() == before {
+	if output, err := aetherctl("discovery", "reset-epoch", "--yes"); err != nil || !strings.Contains(output, "Epoch incremented") || epoch() == before {
 		t.Fatalf("with --yes: %v\n%s\nthe epoch is %q, was %q", err, output, epoch(), before)
 	}
 	r.eventually("the route created after the restore", answers("restored.example.com", http.StatusOK))

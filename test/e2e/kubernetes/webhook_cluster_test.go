@@ -53,8 +53,8 @@ func TestAPIServerRejectsInvalidMeshConfigs(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := []string{
-			"spec.proxy.tracingEnable is not known here and has no effect; is it spec.proxy.tracingEnabled?",
-			"spec.proxy.traceSampleRate has no effect: tracing is off, by system config",
+			"spec.proxy.tracingEnable is an unknown field and has no effect; did you mean spec.proxy.tracingEnabled?",
+			"spec.proxy.traceSampleRate has no effect: tracing is disabled by system config",
 		}
 		if got := a.warnings.take(); !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)

@@ -194,7 +194,7 @@ func TestWebhookCertificateRotatesUnderWrites(t *testing.T) {
 	if err := r.Agents(ctx, true); err != nil {
 		t.Fatal(err)
 	}
-	r.waitForLog("has not the DNS name " + webhook + "." + release.Namespace + ".svc")
+	r.waitForLog("lacks the DNS name " + webhook + "." + release.Namespace + ".svc")
 
 	if err := r.Register(ctx, entry); err != nil {
 		t.Fatal(err)
