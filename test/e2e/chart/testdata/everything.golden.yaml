@@ -35,7 +35,6 @@ spec:
             cidr: 192.0.2.0/28
     # Allow probes on networks that apply policies to the kubelet.
     - ports: [{port: health, protocol: TCP}]
-
 ---
 # Source: aether/templates/networkpolicies.yaml
 apiVersion: networking.k8s.io/v1
@@ -93,7 +92,6 @@ spec:
       app.kubernetes.io/name: aether
       app.kubernetes.io/instance: aether
       app.kubernetes.io/component: controller
-
 ---
 # Source: aether/templates/poddisruptionbudgets.yaml
 apiVersion: policy/v1
@@ -133,7 +131,6 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 automountServiceAccountToken: false
-
 ---
 # Source: aether/templates/serviceaccounts.yaml
 apiVersion: v1
@@ -221,7 +218,7 @@ data:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           ports:
             - {name: metrics, containerPort: 8080}
@@ -275,7 +272,7 @@ data:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           readinessProbe:
             httpGet: {path: /readyz, port: 8082}
@@ -309,7 +306,7 @@ data:
 
 ---
 # Source: aether/templates/controller-rbac.yaml
-# What it reads: everything that a Gateway can refer to is anywhere.
+# The controller's cluster-wide permissions: a Gateway can reference objects in any namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -328,29 +325,35 @@ rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [get, list, watch]
-  # A class that is in use has a finalizer.
+  # Set a finalizer on a GatewayClass that is in use.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses]
     verbs: [get, list, watch, patch]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses/status]
     verbs: [update]
-  # Who a proxy is.
+  # Authenticate proxies.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
-  # Which other releases there are, and whether a Lease is really of one.
+  # Find other releases and verify their Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-  # Whom API servers trust when they call the webhook.
+  # Publish the webhook's CA bundle.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
     resourceNames: [aether-controller-webhook.aether-system]
     verbs: [get, list, watch, patch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies, httproutes, grpcroutes]
+    verbs: [get, list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status]
+    verbs: [update]
   - apiGroups: [""]
     resources: [services, secrets, configmaps]
     verbs: [get, list, watch]
@@ -358,22 +361,22 @@ rules:
     resources: [endpointslices]
     verbs: [get, list, watch]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [gateways, listenersets, httproutes, backendtlspolicies, referencegrants]
+    resources: [gateways, listenersets, referencegrants]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
     resources: [gatewayparameters, meshconfigs]
     verbs: [get, list, watch]
-  # What it tells.
+  # Write status and Events.
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [gateways/status, listenersets/status, httproutes/status, backendtlspolicies/status]
+    resources: [gateways/status, listenersets/status]
     verbs: [update]
   - apiGroups: [config.aether.io]
     resources: [meshconfigs/status]
     verbs: [update]
-  - apiGroups: [events.k8s.io]
+  - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Which proxies there are.
+  # Find proxy pods.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
@@ -398,11 +401,10 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, watch, create, patch, delete]
-  # Where the API server insists on it for owner references that block a deletion.
+  # Some API servers require this for owner references that block deletion.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gateways/finalizers]
     verbs: [update]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -419,10 +421,9 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
-
 ---
 # Source: aether/templates/controller-rbac.yaml
-# What it does in its own namespace.
+# The controller's permissions in the release namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -436,7 +437,7 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 rules:
-  # Who of several leads.
+  # Elect a leader.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
@@ -444,21 +445,21 @@ rules:
     resources: [leases]
     resourceNames: [aether-controller]
     verbs: [get]
-  # What this release takes for its own: the Lease's name is made of that.
+  # Manage the ownership Lease, whose name derives from the release's class and namespaces.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [update, delete]
-  # What one leaves to the next: last good versions, which are sealed, and what is quarantined.
+  # Persist encrypted last known good objects and quarantine entries.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [aether-last-good, aether-quarantine]
     verbs: [create, patch, delete]
-  # What agents mount: every MeshConfig.
+  # Write the MeshConfig projection.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [aether-mesh-config]
     verbs: [create, patch]
-  # The default MeshConfig, and that it was made.
+  # Create the default MeshConfig and record its creation.
   - apiGroups: [config.aether.io]
     resources: [meshconfigs]
     verbs: [create]
@@ -466,10 +467,9 @@ rules:
     resources: [configmaps]
     resourceNames: [aether-seeded]
     verbs: [create, patch]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
-# The Secret of the CA is made by it, and by nobody in mode external.
+# The controller creates the CA Secret only in mode auto.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -486,7 +486,6 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -504,7 +503,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-controller}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -567,7 +565,6 @@ spec:
     app.kubernetes.io/component: controller
   ports:
     - {name: webhook, port: 443, targetPort: webhook}
-
 ---
 # Source: aether/templates/controller.yaml
 apiVersion: apps/v1
@@ -600,7 +597,7 @@ spec:
         team: edge
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 1c664948d5ffe010eda6eb8ee4eb5fd9c6a13ce047f2f1820a1cc69567f2835a
+        checksum/proxy-template: e1f36ece84b61c59299499e920f111a5c3afe867ac918fa26d0c63cd3458ac85
         example.com/scrape: "true"
     spec:
       serviceAccountName: aether-controller
@@ -672,7 +669,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
             - {name: COXSWAIN_DISCOVERY_CA_MODE, value: "auto"}
             - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: "coxswain-discovery-ca"}
@@ -819,7 +816,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           ports:
             - {name: metrics, containerPort: 8080}
@@ -873,7 +870,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           readinessProbe:
             httpGet: {path: /readyz, port: 8082}
@@ -940,7 +937,6 @@ webhooks:
 ---
 # Source: aether/templates/serviceaccounts.yaml
 # Each ServiceAccount is an identity on the discovery channel. The proxies have no RBAC permissions.
-
 ---
 # Source: aether/templates/gatewayclass.yaml
 apiVersion: gateway.networking.k8s.io/v1

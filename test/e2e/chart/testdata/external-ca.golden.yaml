@@ -13,7 +13,6 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 automountServiceAccountToken: false
-
 ---
 # Source: aether/templates/serviceaccounts.yaml
 apiVersion: v1
@@ -90,7 +89,7 @@ data:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           ports:
             - {name: metrics, containerPort: 8080}
@@ -142,7 +141,7 @@ data:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           readinessProbe:
             httpGet: {path: /readyz, port: 8082}
@@ -176,7 +175,7 @@ data:
 
 ---
 # Source: aether/templates/controller-rbac.yaml
-# What it reads: everything that a Gateway can refer to is anywhere.
+# The controller's cluster-wide permissions: a Gateway can reference objects in any namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -195,24 +194,30 @@ rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [get, list, watch]
-  # A class that is in use has a finalizer.
+  # Set a finalizer on a GatewayClass that is in use.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses]
     verbs: [get, list, watch, patch]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses/status]
     verbs: [update]
-  # Who a proxy is.
+  # Authenticate proxies.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
-  # Which other releases there are, and whether a Lease is really of one.
+  # Find other releases and verify their Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies, httproutes, grpcroutes]
+    verbs: [get, list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status]
+    verbs: [update]
   - apiGroups: [""]
     resources: [services, secrets, configmaps]
     verbs: [get, list, watch]
@@ -220,22 +225,22 @@ rules:
     resources: [endpointslices]
     verbs: [get, list, watch]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [gateways, listenersets, httproutes, backendtlspolicies, referencegrants]
+    resources: [gateways, listenersets, referencegrants]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
     resources: [gatewayparameters, meshconfigs]
     verbs: [get, list, watch]
-  # What it tells.
+  # Write status and Events.
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [gateways/status, listenersets/status, httproutes/status, backendtlspolicies/status]
+    resources: [gateways/status, listenersets/status]
     verbs: [update]
   - apiGroups: [config.aether.io]
     resources: [meshconfigs/status]
     verbs: [update]
-  - apiGroups: [events.k8s.io]
+  - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Which proxies there are.
+  # Find proxy pods.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
@@ -260,11 +265,10 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, watch, create, patch, delete]
-  # Where the API server insists on it for owner references that block a deletion.
+  # Some API servers require this for owner references that block deletion.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gateways/finalizers]
     verbs: [update]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -281,10 +285,9 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
-
 ---
 # Source: aether/templates/controller-rbac.yaml
-# What it does in its own namespace.
+# The controller's permissions in the release namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -298,7 +301,7 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 rules:
-  # Who of several leads.
+  # Elect a leader.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
@@ -306,21 +309,20 @@ rules:
     resources: [leases]
     resourceNames: [aether-controller]
     verbs: [get]
-  # What this release takes for its own: the Lease's name is made of that.
+  # Manage the ownership Lease, whose name derives from the release's class and namespaces.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [update, delete]
-  # What one leaves to the next: last good versions, which are sealed, and what is quarantined.
+  # Persist encrypted last known good objects and quarantine entries.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [aether-last-good, aether-quarantine]
     verbs: [create, patch, delete]
-  # What agents mount: every MeshConfig.
+  # Write the MeshConfig projection.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [aether-mesh-config]
     verbs: [create, patch]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -393,7 +395,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 5a940ae0bf58ce25c29b9ba305d09da0fb80007177ffaa32e6c6bd2055b18475
+        checksum/proxy-template: 984da09049bf80c451259114e2a2aa5499e7f338c6e3ca8c305fef1a62081ed6
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -439,7 +441,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
             - {name: COXSWAIN_DISCOVERY_CA_MODE, value: "external"}
             - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: "our-ca"}
@@ -558,7 +560,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           ports:
             - {name: metrics, containerPort: 8080}
@@ -610,7 +612,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           readinessProbe:
             httpGet: {path: /readyz, port: 8082}

@@ -21,7 +21,6 @@ spec:
       app.kubernetes.io/name: aether
       app.kubernetes.io/instance: aether
       app.kubernetes.io/component: controller
-
 ---
 # Source: aether/templates/poddisruptionbudgets.yaml
 apiVersion: policy/v1
@@ -61,7 +60,6 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 automountServiceAccountToken: false
-
 ---
 # Source: aether/templates/serviceaccounts.yaml
 apiVersion: v1
@@ -138,7 +136,7 @@ data:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           ports:
             - {name: metrics, containerPort: 8080}
@@ -190,7 +188,7 @@ data:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           readinessProbe:
             httpGet: {path: /readyz, port: 8082}
@@ -224,7 +222,7 @@ data:
 
 ---
 # Source: aether/templates/controller-rbac.yaml
-# What it reads and tells in each namespace that it watches.
+# The controller's permissions in each watched namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -237,6 +235,12 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 rules:
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies, httproutes, grpcroutes]
+    verbs: [get, list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status]
+    verbs: [update]
   - apiGroups: [""]
     resources: [services, secrets, configmaps]
     verbs: [get, list, watch]
@@ -244,22 +248,22 @@ rules:
     resources: [endpointslices]
     verbs: [get, list, watch]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [gateways, listenersets, httproutes, backendtlspolicies, referencegrants]
+    resources: [gateways, listenersets, referencegrants]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
     resources: [gatewayparameters, meshconfigs]
     verbs: [get, list, watch]
-  # What it tells.
+  # Write status and Events.
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [gateways/status, listenersets/status, httproutes/status, backendtlspolicies/status]
+    resources: [gateways/status, listenersets/status]
     verbs: [update]
   - apiGroups: [config.aether.io]
     resources: [meshconfigs/status]
     verbs: [update]
-  - apiGroups: [events.k8s.io]
+  - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Which proxies there are.
+  # Find proxy pods.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
@@ -284,14 +288,13 @@ rules:
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, watch, create, patch, delete]
-  # Where the API server insists on it for owner references that block a deletion.
+  # Some API servers require this for owner references that block deletion.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gateways/finalizers]
     verbs: [update]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
-# What it reads that is in no namespace.
+# The controller's permissions on cluster-scoped resources.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -310,7 +313,7 @@ rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [get, list, watch]
-  # A class that is in use has a finalizer.
+  # Set a finalizer on a GatewayClass that is in use.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses]
     resourceNames: [shops]
@@ -319,23 +322,22 @@ rules:
     resources: [gatewayclasses/status]
     resourceNames: [shops]
     verbs: [update]
-  # Who a proxy is.
+  # Authenticate proxies.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
-  # Which other releases there are, and whether a Lease is really of one.
+  # Find other releases and verify their Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-  # Whom API servers trust when they call the webhook.
+  # Publish the webhook's CA bundle.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
     resourceNames: [aether-controller-webhook.aether-system]
     verbs: [get, list, watch, patch]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -352,10 +354,9 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
-
 ---
 # Source: aether/templates/controller-rbac.yaml
-# What it does in its own namespace.
+# The controller's permissions in the release namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -369,7 +370,7 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 rules:
-  # Who of several leads.
+  # Elect a leader.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
@@ -377,24 +378,23 @@ rules:
     resources: [leases]
     resourceNames: [aether-controller]
     verbs: [get]
-  # What this release takes for its own: the Lease's name is made of that.
+  # Manage the ownership Lease, whose name derives from the release's class and namespaces.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [update, delete]
-  # What one leaves to the next: last good versions, which are sealed, and what is quarantined.
+  # Persist encrypted last known good objects and quarantine entries.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [aether-last-good, aether-quarantine]
     verbs: [create, patch, delete]
-  # What agents mount: every MeshConfig.
+  # Write the MeshConfig projection.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [aether-mesh-config]
     verbs: [create, patch]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
-# The Secret of the CA is made by it, and by nobody in mode external.
+# The controller creates the CA Secret only in mode auto.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -411,7 +411,6 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -429,7 +428,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller-namespaces:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -447,7 +445,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller-namespaces:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -465,7 +462,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller-namespaces:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -483,7 +479,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-controller}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
-
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -546,7 +541,6 @@ spec:
     app.kubernetes.io/component: controller
   ports:
     - {name: webhook, port: 443, targetPort: webhook}
-
 ---
 # Source: aether/templates/controller.yaml
 apiVersion: apps/v1
@@ -578,7 +572,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: c2a93e0cf601c09295f902a730eb5360670ddd9920cd9c3c6169d04f737272db
+        checksum/proxy-template: 002801791040bb2642b3076af4371ca75edefbd0442e4f160854a59cb83ecc08
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -628,7 +622,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
             - {name: COXSWAIN_DISCOVERY_CA_MODE, value: "auto"}
             - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: "coxswain-discovery-ca"}
@@ -748,7 +742,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           ports:
             - {name: metrics, containerPort: 8080}
@@ -800,7 +794,7 @@ spec:
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
-            # What its telemetry is of.
+            # Identifies the pod in exported telemetry.
             - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
           readinessProbe:
             httpGet: {path: /readyz, port: 8082}
@@ -870,7 +864,6 @@ webhooks:
 ---
 # Source: aether/templates/serviceaccounts.yaml
 # Each ServiceAccount is an identity on the discovery channel. The proxies have no RBAC permissions.
-
 ---
 # Source: aether/templates/gatewayclass.yaml
 apiVersion: gateway.networking.k8s.io/v1
