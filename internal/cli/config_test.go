@@ -143,9 +143,9 @@ shop       proxy.traceSampleRate  0.5 (shop/default)  0.1 (system)
 
 affected proxies (2): shared-a, shared-b
 `},
-		"one that would be refused": {in: mesh("shop", "traceSampleRate: 7"), status: 2, wantErr: "-:4: spec.proxy.traceSampleRate: "},
-		"no MeshConfig":             {in: "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", status: 2, wantErr: "no MeshConfig found in -"},
-		"no YAML":                   {in: "a: [", status: 2, wantErr: "-:1"},
+		"an invalid MeshConfig": {in: mesh("shop", "traceSampleRate: 7"), status: 2, wantErr: "-:4: spec.proxy.traceSampleRate: "},
+		"no MeshConfig":         {in: "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", status: 2, wantErr: "no MeshConfig found in -"},
+		"no YAML":               {in: "a: [", status: 2, wantErr: "-:1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, status, err := execute(t, c.in, "config", "diff", "-", "--state-dir", dir)

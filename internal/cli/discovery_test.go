@@ -52,7 +52,7 @@ func TestResetEpoch(t *testing.T) {
 		written string // expected epoch; empty if no write is expected
 	}{
 		"without --yes nothing is done":  {release: release{pods: pod, trust: trust("3")}, words: "current epoch 3, next epoch 4"},
-		"with --yes it is raised":        {release: release{pods: pod, trust: trust("3")}, args: "--yes", words: "Epoch incremented", written: "4"},
+		"with --yes the epoch is raised": {release: release{pods: pod, trust: trust("3")}, args: "--yes", words: "Epoch incremented", written: "4"},
 		"missing ConfigMap":              {release: release{pods: pod}, args: "--yes", words: "current epoch 0, next epoch 1", written: "1"},
 		"no controller in the namespace": {release: release{}, args: "--yes", words: "no Aether controller found in namespace aether-system"},
 		"epoch at its maximum":           {release: release{pods: pod, trust: trust("18446744073709551615")}, args: "--yes", words: "maximum value"},

@@ -160,18 +160,18 @@ func TestMigrationServesBothScopesUntilOldServiceIsDeleted(t *testing.T) {
 		counts    string // the active scope, which status depends on
 	}{
 		{"a shared Gateway with its Service", serviceOf(web, "coxswain", false, 10001, "192.0.2.1"), []string{shared}, []string{"192.0.2.1"}, shared},
-		{"it is to be dedicated", toOwn, []string{shared}, []string{"192.0.2.1"}, shared},
-		{"its own Service comes", serviceOf(web, "coxswain", true, 10007, ""), []string{own, shared}, []string{"192.0.2.1"}, shared},
-		{"and has an address", serviceOf(web, "coxswain", true, 10007, "192.0.2.2"), []string{own, shared}, []string{"192.0.2.1"}, shared},
-		{"it is ready", serviceOf(web, "coxswain", false, 10001, "192.0.2.1", infra.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.2", "192.0.2.1"}, own},
-		{"the shared one is retired", serviceOf(web, "coxswain", false, 10001, "192.0.2.1", infra.SupersededAnnotation, "x", infra.RetiredAnnotation, "y"), []string{own, shared}, []string{"192.0.2.2"}, own},
-		{"and gone", gone(false), []string{own}, []string{"192.0.2.2"}, own},
-		{"it is to be shared again", toShared, []string{own}, []string{"192.0.2.2"}, own},
-		{"the shared Service comes", serviceOf(web, "coxswain", false, 10002, "192.0.2.3"), []string{own, shared}, []string{"192.0.2.2"}, own},
-		{"it is ready too", serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
+		{"the Gateway switches to dedicated mode", toOwn, []string{shared}, []string{"192.0.2.1"}, shared},
+		{"the dedicated Service is created", serviceOf(web, "coxswain", true, 10007, ""), []string{own, shared}, []string{"192.0.2.1"}, shared},
+		{"the dedicated Service gets an address", serviceOf(web, "coxswain", true, 10007, "192.0.2.2"), []string{own, shared}, []string{"192.0.2.1"}, shared},
+		{"the shared Service is superseded", serviceOf(web, "coxswain", false, 10001, "192.0.2.1", infra.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.2", "192.0.2.1"}, own},
+		{"the shared Service is retired", serviceOf(web, "coxswain", false, 10001, "192.0.2.1", infra.SupersededAnnotation, "x", infra.RetiredAnnotation, "y"), []string{own, shared}, []string{"192.0.2.2"}, own},
+		{"the shared Service is deleted", gone(false), []string{own}, []string{"192.0.2.2"}, own},
+		{"the Gateway switches back to shared mode", toShared, []string{own}, []string{"192.0.2.2"}, own},
+		{"the shared Service is created", serviceOf(web, "coxswain", false, 10002, "192.0.2.3"), []string{own, shared}, []string{"192.0.2.2"}, own},
+		{"the dedicated Service is superseded", serviceOf(web, "coxswain", true, 10007, "192.0.2.2", infra.SupersededAnnotation, "x"), []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
 		{"the mode changes during migration", toOwn, []string{own, shared}, []string{"192.0.2.3"}, shared},
-		{"and once more", toShared, []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
-		{"its own is gone", gone(true), []string{shared}, []string{"192.0.2.3"}, shared},
+		{"the Gateway switches to shared mode once more", toShared, []string{own, shared}, []string{"192.0.2.3", "192.0.2.2"}, shared},
+		{"the dedicated Service is deleted", gone(true), []string{shared}, []string{"192.0.2.3"}, shared},
 	}
 	for _, step := range steps {
 		d := r.apply(step.change)
@@ -273,7 +273,7 @@ func TestGatewaySurvivesClassDeletion(t *testing.T) {
 				return n
 			}
 			if listeners(r) != 1 {
-				t.Fatal("it is not served")
+				t.Fatal("the Gateway is not served")
 			}
 			late := newWithServices(t)
 			specs := map[string]*infra.Spec{
@@ -297,7 +297,7 @@ func TestGatewaySurvivesClassDeletion(t *testing.T) {
 				t.Errorf("when it is back, desired infrastructure: %+v", f)
 			}
 			if r.apply(foreign); listeners(r) != 0 {
-				t.Error("it is served though its class is another's")
+				t.Error("the Gateway is served although its class belongs to another controller")
 			}
 		})
 	}
@@ -310,10 +310,10 @@ func TestOlderGatewayWinsNameCollision(t *testing.T) {
 		classes        [2]string
 		parameters     [2]string
 	}{
-		"a shared Service":                           {key.Name{Namespace: "a", Name: "b-c"}, key.Name{Namespace: "a-b", Name: "c"}, [2]string{"x", "x"}, [2]string{}},
-		"a shared Service that is a dedicated one's": {key.Name{Namespace: "aether-system", Name: "shop-web"}, key.Name{Namespace: "shop", Name: "web"}, [2]string{"x", "x"}, [2]string{"p"}},
-		"a dedicated Service that is a shared one's": {key.Name{Namespace: "shop", Name: "web"}, key.Name{Namespace: "aether-system", Name: "shop-web"}, [2]string{"x", "x"}, [2]string{1: "p"}},
-		"a dedicated account":                        {key.Name{Namespace: "shop", Name: "a"}, key.Name{Namespace: "shop", Name: "a-b"}, [2]string{"b-x", "x"}, [2]string{"p", "p"}},
+		"a shared Service": {key.Name{Namespace: "a", Name: "b-c"}, key.Name{Namespace: "a-b", Name: "c"}, [2]string{"x", "x"}, [2]string{}},
+		"a shared Service collides with a dedicated Service": {key.Name{Namespace: "aether-system", Name: "shop-web"}, key.Name{Namespace: "shop", Name: "web"}, [2]string{"x", "x"}, [2]string{"p"}},
+		"a dedicated Service collides with a shared Service": {key.Name{Namespace: "shop", Name: "web"}, key.Name{Namespace: "aether-system", Name: "shop-web"}, [2]string{"x", "x"}, [2]string{1: "p"}},
+		"a dedicated account":                                {key.Name{Namespace: "shop", Name: "a"}, key.Name{Namespace: "shop", Name: "a-b"}, [2]string{"b-x", "x"}, [2]string{"p", "p"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, order := range [][2]int{{0, 1}, {1, 0}} {
@@ -325,13 +325,13 @@ func TestOlderGatewayWinsNameCollision(t *testing.T) {
 					maps.Copy(specs, r.apply(changes[i]).Infrastructure)
 				}
 				if f := specs[tt.older]; f == nil || f.Keep {
-					t.Errorf("order %v: the older has %+v", order, f)
+					t.Errorf("order %v: the older Gateway has %+v", order, f)
 				}
 				if f := specs[tt.younger]; f == nil || !f.Keep {
-					t.Errorf("order %v: the younger has %+v", order, f)
+					t.Errorf("order %v: the newer Gateway has %+v", order, f)
 				}
 				if got := programmedReason(gatewayStatus(t, r, tt.younger.Object(object.Gateway)).Conditions); got != "Invalid" {
-					t.Errorf("order %v: the younger's Programmed is %s", order, got)
+					t.Errorf("order %v: the newer Gateway's Programmed is %s", order, got)
 				}
 			}
 		})

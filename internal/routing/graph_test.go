@@ -78,7 +78,7 @@ func TestQuarantineKeepsOlderRouteInEffect(t *testing.T) {
 	r.apply(change(fixtureRoute(0, 2), object.HTTPRoute))
 	expect("before", two, 2, 2)
 	r.take(r.graph.Quarantine(map[object.Key]object.Object{key: fixtureRoute(0, 1)}))
-	expect("held to the older", one, 2, 1)
+	expect("quarantined at the older version", one, 2, 1)
 	r.take(r.graph.Quarantine(map[object.Key]object.Object{key: nil}))
 	expect("held as absent", "", 2, 2)
 	if len(r.statuses[key].Requirements) > 0 {

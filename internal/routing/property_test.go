@@ -105,7 +105,7 @@ func TestLiftingQuarantineRestoresState(t *testing.T) {
 	}
 	r.take(r.graph.Quarantine(all))
 	if cmp.Equal(before, r.state(), same) {
-		t.Fatal("holding every object as absent changed nothing")
+		t.Fatal("quarantining every object as absent changed nothing")
 	}
 	r.take(r.graph.Quarantine(nil))
 	requireEqual(t, before, r.state())

@@ -103,7 +103,7 @@ func TestRejectedObjectIsReportedByItsReferrers(t *testing.T) {
 			requireEqual(t, before, r.state())
 			r.apply(object.Change{Key: c.key})
 			r.apply(object.Change{Key: c.key, Rejection: "data: too bad"})
-			expect("refused from the first", rejected, false)
+			expect("rejected without an earlier version", rejected, false)
 			r.apply(own)
 			requireEqual(t, before, r.state())
 		})

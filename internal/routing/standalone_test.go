@@ -46,7 +46,7 @@ func TestStandaloneServesDedicatedGatewayOnSharedProxy(t *testing.T) {
 	r.apply(classOf("coxswain"), routeTo(web), gatewayOf(web, "coxswain", "p", 1),
 		parametersOf("shop", "p", configv1.GatewayParametersSpec{Mode: ptr.To(configv1.GatewayModeDedicated)}))
 	if r.listener() == nil || len(r.resources[ownScope(t, web)]) > 0 {
-		t.Errorf("it is not served by the shared proxies, or by its own: %v", r.resources)
+		t.Errorf("the Gateway is not served by the shared proxies only: %v", r.resources)
 	}
 	r.wantAccepted(web, "True", "Accepted", "mode Dedicated has no effect")
 }

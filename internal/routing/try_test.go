@@ -36,7 +36,7 @@ func TestTryPredictsQuarantineWithoutSideEffects(t *testing.T) {
 				tryAll(t, g, tried, all)
 			}
 			if d := tried.graph.Quarantine(quarantined); len(d.Resources) > 0 || len(d.Statuses) > 0 {
-				t.Errorf("trying has left a difference: %v", d)
+				t.Errorf("the probe changed the graph: %v", d)
 			}
 			requireFresh(t, g, newReplica(t), tried, all, rejected, quarantined)
 		})

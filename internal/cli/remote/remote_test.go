@@ -172,13 +172,13 @@ func TestLeaderSelection(t *testing.T) {
 		want   string
 	}{
 		"the holder of the Lease": {[]corev1.Pod{replica("a", nil), replica("b", nil)}, "b_1", nil, "b"},
-		"one that is ready, if the holder is gone": {
+		"a ready pod, if the Lease holder is gone": {
 			[]corev1.Pod{replica("a", crashing), replica("b", unready), replica("c", nil)}, "gone_1", nil, "c",
 		},
-		"one that is ready, if the Lease may not be read": {
+		"a ready pod, if reading the Lease is forbidden": {
 			[]corev1.Pod{replica("a", nil), replica("b", nil)}, "b_1", map[string]int{"/leases/aether-controller": 403}, "a",
 		},
-		"one that runs, if none is ready": {[]corev1.Pod{replica("a", crashing), replica("b", unready)}, "", nil, "b"},
+		"a running pod, if none is ready": {[]corev1.Pod{replica("a", crashing), replica("b", unready)}, "", nil, "b"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &server{t: t, pods: test.pods, holder: test.holder, refuse: test.refuse, answers: map[string]string{inspect.IdentityPath: `{"trustDomain":"example.test"}`}}
@@ -210,8 +210,8 @@ func TestErrorsExplainTheCause(t *testing.T) {
 			&server{pods: []corev1.Pod{replica("a", nil)}, refuse: map[string]int{"/portforward": 403}}, nil,
 			[]string{"need permission to create pods/portforward in namespace aether-system", "you may not"},
 		},
-		"the credential is no good": {&server{refuse: map[string]int{"/pods": 401}}, nil, []string{"rejected your credentials"}},
-		"the API server is overrun": {&server{refuse: map[string]int{"/pods": 503}}, ErrUnreachable, []string{"proxies keep serving"}},
+		"invalid credentials":          {&server{refuse: map[string]int{"/pods": 401}}, nil, []string{"rejected your credentials"}},
+		"the API server is overloaded": {&server{refuse: map[string]int{"/pods": 503}}, ErrUnreachable, []string{"proxies keep serving"}},
 		"the API server has no etcd": {
 			&server{refuse: map[string]int{"/pods": 500}}, ErrUnreachable, []string{"because of a server error", "proxies keep serving"},
 		},

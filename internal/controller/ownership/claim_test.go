@@ -294,7 +294,7 @@ func TestNewerReleaseWaitsUntilOlderIsGone(t *testing.T) {
 				a = s.join(t, "team-a", Watches{Class: "coxswain"})
 				time.Sleep(renewInterval)
 				a.expect(t, "back", kept)
-				b.expect(t, "the other is back", !kept)
+				b.expect(t, "the other release is back", !kept)
 				a.stop()
 				b.stop()
 			})
@@ -312,11 +312,11 @@ func TestWaitingReleaseReservesNothing(t *testing.T) {
 		c := s.join(t, "c", Watches{Class: "c", Namespaces: []string{"c", "y"}})
 		time.Sleep(time.Hour)
 		a.expect(t, "the first", true)
-		b.expect(t, "it waits for the first", false, "namespace x")
+		b.expect(t, "b waits for the first release", false, "namespace x")
 		c.expect(t, "the last", true)
 		a.stop()
 		time.Sleep(10 * time.Minute)
-		b.expect(t, "now it waits for the last", false, "namespace y")
+		b.expect(t, "b now waits for the last release", false, "namespace y")
 		c.expect(t, "the last", true)
 		c.stop()
 		time.Sleep(10 * time.Minute)
@@ -358,10 +358,10 @@ func TestUpgradeThatAddsNamespaces(t *testing.T) {
 
 		fresh = s.join(t, "team-a", Watches{Class: "a", Namespaces: []string{"team-a", "x", "z"}})
 		fresh.expect(t, "new replica without an overlap", true)
-		old.expect(t, "until it is replaced", true)
+		old.expect(t, "old replica before it is replaced", true)
 		old.stop()
 		time.Sleep(10 * time.Minute)
-		fresh.expect(t, "after it has replaced the other", true)
+		fresh.expect(t, "new replica after replacing the old one", true)
 		if s.has("team-a/" + before.name()) {
 			t.Error("the Lease of the old claim was not deleted")
 		}
@@ -425,7 +425,7 @@ func TestRestartDoesNotWaitForExpiredLease(t *testing.T) {
 				b := s.join(t, "team-b", w)
 				a.stop()
 				time.Sleep(24 * time.Hour)
-				b.expect(t, "the other is gone", true)
+				b.expect(t, "the other release is gone", true)
 				if !all {
 					b.stop()
 				}
@@ -446,7 +446,7 @@ func TestRestartDoesNotWaitForExpiredLease(t *testing.T) {
 				a.expect(t, "back", true)
 				time.Sleep(2 * renewInterval)
 				a.expect(t, "back", true)
-				next.expect(t, "the older is back", false, "team-a")
+				next.expect(t, "the older release is back", false, "team-a")
 				if all {
 					b.stop()
 				}

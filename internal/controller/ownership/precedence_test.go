@@ -28,17 +28,17 @@ func TestPrecedence(t *testing.T) {
 		want   map[string]string // contested items, by namespace of the winning release
 	}{
 		"no other release": {own: at(1, "b", "coxswain"), want: map[string]string{}},
-		"two that share nothing": {
+		"two releases without an overlap": {
 			others: []entry{at(0, "a", "one", "a", "x").holding()}, own: at(1, "b", "two", "b", "y"), want: map[string]string{},
 		},
-		"the older of two that watch all": {
+		"the older of two cluster-wide releases": {
 			others: []entry{at(0, "a", "one").holding()}, own: at(1, "b", "two"), want: map[string]string{"a": "all namespaces"},
 		},
-		"one that watches all and one that watches some": {
+		"a cluster-wide release and a namespaced release": {
 			others: []entry{at(0, "a", "one").holding()}, own: at(1, "b", "two", "b", "y"),
 			want: map[string]string{"a": "namespace b, namespace y"},
 		},
-		"one that watches some and one that watches all": {
+		"a namespaced release and a cluster-wide release": {
 			others: []entry{at(0, "a", "one", "a", "x").holding()}, own: at(1, "b", "two"),
 			want: map[string]string{"a": "namespace a, namespace x"},
 		},
@@ -46,7 +46,7 @@ func TestPrecedence(t *testing.T) {
 			others: []entry{at(0, "a", "one", "a", "x").holding()}, own: at(1, "b", "two", "b", "x"),
 			want: map[string]string{"a": "namespace x"},
 		},
-		"the namespace of the other": {
+		"the other release's namespace": {
 			others: []entry{at(0, "a", "one", "a").holding()}, own: at(1, "b", "two", "a", "b"),
 			want: map[string]string{"a": "namespace a"},
 		},

@@ -36,10 +36,10 @@ func TestRejectedRouteIsQuarantinedAndOthersGoLive(t *testing.T) {
 	r.apply(map[int]int64{1: 1, 2: 1, 3: 1})
 	r.proxy("r2=2")
 	r.apply(map[int]int64{2: 2, 3: 2})
-	r.until("r2 is held at its earlier version and r3 is not", func() bool {
+	r.until("r2 is quarantined at its earlier version and r3 is not", func() bool {
 		return slices.Equal(r.current(), []string{"r1=1", "r2=1", "r3=2"}) && r.statuses.quarantined()[route(2)] == "an earlier version, which Envoy accepts, stays in effect; Envoy rejected this version: shared has no r2=2"
 	})
-	r.until("no copy is left", func() bool { return r.resource("shared:trial") == nil })
+	r.until("the probe is removed", func() bool { return r.resource("shared:trial") == nil })
 	r.apply(map[int]int64{2: 3})
 	if got := r.current(); !slices.Equal(got, []string{"r1=1", "r2=3", "r3=2"}) {
 		t.Fatalf("after a change the cache has %v", got)
@@ -67,7 +67,7 @@ func TestRejectionByOneProxyQuarantinesNothing(t *testing.T) {
 
 	// A route that both proxies reject is still quarantined, and the other route goes live.
 	r.apply(map[int]int64{2: 2, 3: 1})
-	r.until("r2 is held and r3 is not", func() bool {
+	r.until("r2 is quarantined and r3 is not", func() bool {
 		return slices.Equal(r.current(), []string{"r1=1", "r2=1", "r3=1"}) && r.statuses.quarantined()[route(2)] != "" && r.settled("good")
 	})
 	if lost := good.losses(); len(lost) > 0 {
@@ -109,18 +109,18 @@ func TestQuarantineSurvivesRestart(t *testing.T) {
 	r.apply(all(20, 1))
 	e := r.proxy("r7=2", "r7=3")
 	r.apply(map[int]int64{7: 2})
-	r.until("r7 is held, and that is saved", func() bool {
+	r.until("r7 is quarantined and the entry is saved", func() bool {
 		return r.statuses.quarantined()[route(7)] != "" && r.settled("proxy") && r.store.has(route(7))
 	})
 	tried := e.tried
 	for range 2 {
 		r.restart(nil, e)
 		if !strings.HasSuffix(r.statuses.quarantined()[route(7)], "this version: shared has no r7=2") || r.recorder.quarantined[route(7)] == "" {
-			t.Errorf("held at once: %v, recorded %v, want r7", r.statuses.quarantined(), r.recorder.quarantined)
+			t.Errorf("initially quarantined: %v, recorded %v, want r7", r.statuses.quarantined(), r.recorder.quarantined)
 		}
 		r.until("the proxy is up to date", func() bool { return r.settled("proxy") })
 		if !slices.Contains(e.runs(), "r7=1") {
-			t.Errorf("it runs %v, want r7 at 1", e.runs())
+			t.Errorf("the proxy runs %v, want r7 at version 1", e.runs())
 		}
 	}
 	if e.tried != tried {
@@ -151,7 +151,7 @@ func TestFailingStoreDoesNotBlockQuarantine(t *testing.T) {
 		t.Error("Restore did not return the store's error")
 	}
 	r.store.fail(nil)
-	r.until("it is saved once it can be", func() bool { return r.store.has(route(2)) })
+	r.until("the entry is saved after the store recovers", func() bool { return r.store.has(route(2)) })
 }
 
 func TestProxyCanConnectDuringBisection(t *testing.T) {
@@ -164,7 +164,7 @@ func TestProxyCanConnectDuringBisection(t *testing.T) {
 	for i := range 5 {
 		r.connect(rejecter(fmt.Sprintf("new%d", i), "r3=2", "r30=2"))
 	}
-	r.until("both are held and the rest runs everywhere", func() bool {
+	r.until("both routes are quarantined and the others run on every proxy", func() bool {
 		for i := range 5 {
 			if !r.settled(fmt.Sprintf("new%d", i)) {
 				return false
@@ -190,7 +190,7 @@ func TestBisectionDoesNotDelayBatches(t *testing.T) {
 	e.hold()
 	r.apply(map[int]int64{3: 2})
 	e.answer(r) // rejecting the original starts the bisection
-	r.until("a copy is published", func() bool { return r.resource("shared:trial") != nil })
+	r.until("a probe is published", func() bool { return r.resource("shared:trial") != nil })
 
 	r.p.Apply(pipeline.Batch{Synced: true, Mark: r.mark(), Changes: []object.Change{{Key: gw, Object: &gatewayv1.Gateway{}}}})
 	if len(r.cache.Resources(own)) != 1 {
@@ -207,7 +207,7 @@ func TestBisectionDoesNotDelayBatches(t *testing.T) {
 		t.Errorf("the cache has %v", got)
 	}
 	e.release()
-	r.until("r3 is held and r5 runs", func() bool {
+	r.until("r3 is quarantined and r5 runs", func() bool {
 		return slices.Contains(e.runs(), "r5=2") && slices.Contains(e.runs(), "r3=1") && r.settled("proxy")
 	})
 	if lost := e.losses(); len(lost) > 0 {

@@ -203,7 +203,7 @@ func (c *realCluster) existing(gw infra.Spec) string {
 func (c *realCluster) has(gw infra.Spec, want string) func() string {
 	return func() string {
 		if got := c.existing(gw); got != want {
-			return fmt.Sprintf("there are %q, want %q", got, want)
+			return fmt.Sprintf("existing objects are %q, want %q", got, want)
 		}
 		return ""
 	}
@@ -315,9 +315,9 @@ func TestDedicatedProxiesAreReconciled(t *testing.T) {
 	if err := c.client.CoreV1().ServiceAccounts(shop).Delete(t.Context(), "web-coxswain", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	c.eventually("the account comes back", c.has(gw, all))
+	c.eventually("the ServiceAccount is recreated", c.has(gw, all))
 	c.patch("serviceaccount", shop, "web-coxswain", "", `{"automountServiceAccountToken":true}`)
-	c.eventually("the account mounts no token", func() string {
+	c.eventually("the ServiceAccount mounts no token", func() string {
 		a, err := c.client.CoreV1().ServiceAccounts(shop).Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 		if err != nil || *a.AutomountServiceAccountToken {
 			return fmt.Sprint(a, err)
@@ -336,7 +336,7 @@ func TestDedicatedProxiesAreReconciled(t *testing.T) {
 		if _, err := c.server.Kubectl(t.Context(), "", "patch", "service", "-n", shop, "web-coxswain", "--type=json", "-p", patch); err != nil {
 			t.Fatal(err)
 		}
-		c.eventually("the ports are ours alone", func() string {
+		c.eventually("only the controller's ports remain", func() string {
 			s, err := services.Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 			if err != nil {
 				return err.Error()
@@ -355,9 +355,9 @@ func TestDedicatedProxiesAreReconciled(t *testing.T) {
 	}
 	c.patch("deployment", shop, "web-coxswain", "scale", `{"spec":{"replicas":5}}`)
 	c.patch("deployment", shop, "web-coxswain", "", `{"metadata":{"labels":{"app.kubernetes.io/managed-by":"x"}}}`)
-	c.eventually("what the autoscaler says, and our label", is(image+" 3 5 x aether-controller"))
+	c.eventually("the autoscaler's replica count stays and the label is restored", is(image+" 3 5 x aether-controller"))
 	c.want(gw)
-	c.eventually("the number is ours", is(image+" 3 2 x aether-controller"))
+	c.eventually("the controller sets the replica count", is(image+" 3 2 x aether-controller"))
 	c.eventually("no autoscaler", c.has(gw, all))
 
 	// Reconciling the Service does not rewrite an unchanged Deployment.
@@ -437,12 +437,12 @@ func TestForeignObjectIsReportedAndLeftAlone(t *testing.T) {
 	c.eventually("condition is so", c.hasProblem(gw, "Invalid", "serviceaccounts shop/web-coxswain exists and is not this Gateway's"))
 	a, err := c.client.CoreV1().ServiceAccounts(shop).Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 	if err != nil || len(a.OwnerReferences) > 0 || a.Labels[infra.ManagedByLabel] != "" {
-		t.Errorf("the account is %+v, %v", a, err)
+		t.Errorf("the ServiceAccount is %+v, %v", a, err)
 	}
 	if err := c.client.CoreV1().ServiceAccounts(shop).Delete(t.Context(), "web-coxswain", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	c.eventually("when it is gone ours is made", c.has(gw, all))
+	c.eventually("the objects are created after the conflicting one is deleted", c.has(gw, all))
 	c.eventually("no problem is reported", c.hasProblem(gw, "", ""))
 
 	// A Gateway in a missing namespace stays pending.
@@ -485,7 +485,7 @@ func TestMigrationResumesAfterLeaderChange(t *testing.T) {
 	c.want(own)
 	c.eventually("its own", c.has(own, all))
 	c.balance(ownAt(own), "192.0.2.2")
-	c.eventually("the shared one is superseded", exists(at(shared), infra.SupersededAnnotation))
+	c.eventually("the shared Service is superseded", exists(at(shared), infra.SupersededAnnotation))
 	s, err := c.client.CoreV1().Services(namespace).Get(t.Context(), at(shared).Name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -526,7 +526,7 @@ func TestMigrationResumesAfterLeaderChange(t *testing.T) {
 		t.Errorf("objects of the frozen Gateway: %q", got)
 	}
 	c.want(shared)
-	c.eventually("the shared one comes back", exists(at(shared), ""))
+	c.eventually("the shared Service is recreated", exists(at(shared), ""))
 	if got := c.existing(own); got != all {
 		t.Errorf("objects before the shared Service is ready: %q", got)
 	}

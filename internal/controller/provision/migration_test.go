@@ -80,9 +80,9 @@ func TestMigrationPhases(t *testing.T) {
 	c.ready[ownAt(own)] = true
 	want("shared again", shared, [2]string{"active", "active"}, 0)
 	c.balance(at(shared))
-	want("the shared one is ready", shared, [2]string{"active", "superseded"}, overlap)
+	want("the shared Service is ready", shared, [2]string{"active", "superseded"}, overlap)
 	c.now = c.now.Add(time.Minute)
-	want("a change of mind", own, [2]string{"superseded", "active"}, overlap)
+	want("the migration is reversed", own, [2]string{"superseded", "active"}, overlap)
 	want("another", shared, [2]string{"active", "superseded"}, overlap)
 	c.now = c.now.Add(overlap)
 	want("after the overlap", shared, [2]string{"active", "retired"}, linger)

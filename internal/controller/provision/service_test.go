@@ -195,7 +195,7 @@ func TestUnmanagedServiceIsLeftAlone(t *testing.T) {
 	c.services[name] = &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name}}
 	p := c.reconcile(gw)
 	if len(p.Apply)+len(p.Delete) != 0 || !strings.Contains(p.Problems[gw.Gateway].Message, name.String()) {
-		t.Fatalf("plan %+v, want only a complaint that names %s", p, name)
+		t.Fatalf("plan %+v, want only a problem that names %s", p, name)
 	}
 	if p := c.reconcile(); len(p.Delete) != 0 {
 		t.Fatalf("deletes %v", p.Delete)

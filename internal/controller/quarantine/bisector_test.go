@@ -407,7 +407,7 @@ func TestRestartedBisectionSkipsAcceptedRoutes(t *testing.T) {
 	b.change(map[int]int{35: 2})
 	b.step()
 	if _, held, _ := b.bisector.Probe(); len(held) != 17 {
-		t.Errorf("%d are suspected, want the other 16 and the one that has changed since", len(held))
+		t.Errorf("%d suspects, want the other 16 routes and the route that changed", len(held))
 	}
 	b.settle()
 	b.requireOnlyBadQuarantined("in the end")
@@ -503,7 +503,7 @@ func TestRestoredEntryAppliesOnlyToSameContent(t *testing.T) {
 		"route fixed":     {map[int]int{0: 0, 1: 2, 2: 0}, []string{}, false},
 		"route deleted":   {map[int]int{0: 0, 2: 0}, []string{}, false},
 		// The route is quarantined again with the same fallback.
-		"it is bad in another way": {map[int]int{0: 0, 1: 3, 2: 0}, []string{"r001"}, true},
+		"the new version is also rejected": {map[int]int{0: 0, 1: 3, 2: 0}, []string{"r001"}, true},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

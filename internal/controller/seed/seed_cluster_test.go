@@ -114,10 +114,10 @@ func TestDefaultMeshConfigIsCreatedOnce(t *testing.T) {
 		t.Errorf("Run: %v", err)
 	}
 	if got := r.get("meshconfig", "default", "{.spec}"); got != "{}" {
-		t.Errorf("its spec is %s", got)
+		t.Errorf("unexpected spec %s", got)
 	}
 	if got := r.get("meshconfig", "default", "{.metadata.labels}"); got != `{"app.kubernetes.io/managed-by":"aether-controller"}` {
-		t.Errorf("its labels are %s", got)
+		t.Errorf("unexpected labels %s", got)
 	}
 
 	// A new leader does not undo a user's edit or deletion.
@@ -150,6 +150,6 @@ func TestDefaultMeshConfigIsCreatedOnce(t *testing.T) {
 		t.Errorf("%v; the record says %q", err, r.record())
 	}
 	if got := r.get("meshconfig", "default", "{.spec}"); got != `{"proxy":{"tracingEnabled":true}}` {
-		t.Errorf("its spec is %s", got)
+		t.Errorf("unexpected spec %s", got)
 	}
 }

@@ -184,10 +184,10 @@ func TestMeshConfigIsAppliedWhenAllProxiesAcknowledge(t *testing.T) {
 		c.edit(2)
 		c.see(at("a", 2))
 		advance(time.Minute)
-		c.want(t, "b has not answered to the second", "False/Progressing g2 1/2 b:1:NotAcknowledged")
+		c.want(t, "b has not acknowledged the second generation", "False/Progressing g2 1/2 b:1:NotAcknowledged")
 		c.see(at("c", 2))
 		advance(time.Minute)
-		c.want(t, "a third has joined", "False/Progressing g2 2/3 b:1:NotAcknowledged")
+		c.want(t, "a third proxy has joined", "False/Progressing g2 2/3 b:1:NotAcknowledged")
 		gone := at("a", 2)
 		gone.Connected = false
 		c.see(gone)
@@ -338,7 +338,7 @@ func TestThousandProxiesCauseFewWrites(t *testing.T) {
 			if n := c.writes() - before; n > 8 {
 				t.Errorf("generation %d took %d writes", generation, n)
 			}
-			c.want(t, "when all have answered", fmt.Sprintf("True/Applied g%d 1000/1000", generation))
+			c.want(t, "after all proxies responded", fmt.Sprintf("True/Applied g%d 1000/1000", generation))
 			before = c.writes()
 			for i := range 20 { // acknowledgments of unrelated changes
 				c.see(at(name(i), uint64(generation)+1))
@@ -371,7 +371,7 @@ func TestStatusSettlesAfterManyEdits(t *testing.T) {
 		c.want(t, "after the storm", "False/Progressing g6000 1/2 late:3:NotAcknowledged")
 		c.see(at("late", 6000))
 		advance(2 * time.Second)
-		c.want(t, "when the last has answered", "True/Applied g6000 2/2")
+		c.want(t, "after the last proxy responded", "True/Applied g6000 2/2")
 		if !c.engine.Settled() {
 			t.Error("not settled")
 		}

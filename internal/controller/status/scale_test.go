@@ -409,7 +409,7 @@ func TestProxiesOnOtherReplicasAreNotLaggards(t *testing.T) {
 		c.see(at("a", 1))
 		c.edit(1)
 		advance(time.Minute)
-		c.want(t, "b and c are elsewhere", "Unknown/PartlySeen g1 1/3")
+		c.want(t, "b and c are connected to another replica", "Unknown/PartlySeen g1 1/3")
 		const elsewhere = "2 proxies are not connected to this controller replica; other replicas do not report their connections"
 		if got, want := c.message(t), "applied on at least 1 of 3 proxies; "+elsewhere; got != want {
 			t.Errorf("message %q, want %q", got, want)

@@ -399,7 +399,7 @@ func TestMessagesAreTruncatedToAPILimit(t *testing.T) {
 				nextBatch()
 				got := routeCondition(t, e.last(t)).Message
 				if n := utf8.RuneCountInString(got); n > most || !utf8.ValidString(got) || strings.Contains(got, c.detail) != c.whole {
-					t.Errorf("%d characters, valid %v, all of it %v", n, utf8.ValidString(got), strings.Contains(got, c.detail))
+					t.Errorf("%d characters, valid UTF-8: %v, contains the full detail: %v", n, utf8.ValidString(got), strings.Contains(got, c.detail))
 				}
 			})
 		})
@@ -435,12 +435,12 @@ func TestRewriteWritesEveryStatusOnce(t *testing.T) {
 		en.Rewrite()
 		nextBatch()
 		if n := len(e.written) - before; n != 2 {
-			t.Fatalf("%d were written again, want 2", n)
+			t.Fatalf("%d statuses were rewritten, want 2", n)
 		}
 		advance(time.Minute)
 		nextBatch()
 		if n := len(e.written) - before; n != 2 {
-			t.Fatalf("%d were written in the end, want 2", n)
+			t.Fatalf("%d statuses were written in the end, want 2", n)
 		}
 	})
 }

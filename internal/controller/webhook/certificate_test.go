@@ -66,7 +66,7 @@ func TestFilesAreReloaded(t *testing.T) {
 	r.eventually(func() error { return r.CheckCertificate() })
 	r.serves(one)
 	if got := r.notAfter(); got != float64(one.Leaf.NotAfter.Unix()) {
-		t.Errorf("the metric says %v", got)
+		t.Errorf("unexpected expiry metric %v", got)
 	}
 	r.client.Transport.(*http.Transport).TLSClientConfig.RootCAs = a.pool()
 	if err := os.WriteFile(filepath.Join(dir, CertFile), []byte("damaged"), 0o600); err != nil {
@@ -74,7 +74,7 @@ func TestFilesAreReloaded(t *testing.T) {
 	}
 	r.eventually(func() error {
 		if _, err := f.Certificate(); err == nil {
-			return errors.New("the damage is not seen")
+			return errors.New("the corrupt file is not detected")
 		}
 		return nil
 	})
@@ -133,21 +133,21 @@ func TestCertificateSelection(t *testing.T) {
 		from.err = errors.New("away")
 		is("the source has a fault", old)
 		from.cert, from.err = next, nil
-		is("nobody trusts the next", old)
+		is("the next certificate is not trusted", old)
 		time.Sleep(time.Minute)
 		is("still untrusted a minute later", old)
 		trusted = older.pool(newer)
-		is("both are trusted by now", old)
+		is("both CAs are trusted", old)
 		time.Sleep(bundlePropagation)
 		is("after the propagation delay", next)
 		from.cert = renewed
 		trusted = older.pool()
-		is("only the other is trusted", renewed)
+		is("only the older CA is trusted", renewed)
 		from.cert = next
-		is("nobody trusts the next, again", renewed)
+		is("the next certificate is untrusted again", renewed)
 		time.Sleep(3 * time.Hour)
 		from.cert = newer.issue(time.Now().Add(time.Hour))
-		is("the one before has expired", from.cert)
+		is("the previous certificate has expired", from.cert)
 		time.Sleep(2 * time.Hour)
 		is("all certificates have expired", nil)
 	})

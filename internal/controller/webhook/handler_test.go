@@ -60,7 +60,7 @@ func TestMalformedRequestsAreRejected(t *testing.T) {
 		"object of another kind": {change(func(r *admissionv1.AdmissionReview) {
 			r.Request.Object.Raw = []byte(`{"apiVersion":"v1","kind":"Pod"}`)
 		}), `got "v1" "Pod"`, 400},
-		"an object that goes very deep":  {strings.Replace(body(t, good), `"spec":{}`, `"spec":`+deep, 1), "exceeded max depth", 400},
+		"a deeply nested object":         {strings.Replace(body(t, good), `"spec":{}`, `"spec":`+deep, 1), "exceeded max depth", 400},
 		"invalid JSON at the size limit": {strings.Repeat("x", maxBody), "read AdmissionReview", 400},
 		"larger":                         {strings.Repeat("x", maxBody+1), "at most 3407872 bytes", 413},
 	} {

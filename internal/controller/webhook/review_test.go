@@ -40,7 +40,7 @@ func TestVerdicts(t *testing.T) {
 		obj, old  []byte
 		release   string // spec
 		want      verdict
-		asRelease bool // the object is the release namespace's
+		asRelease bool // the object is in the release namespace
 	}{
 		"valid create":                         {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `{"proxy":{"traceSampleRate":0.5}}`), want: verdict{Allowed: true}},
 		"no spec":                              {sys: on, op: "CREATE", obj: meshConfigJSON("shop", "default", `null`), want: verdict{Allowed: true}},

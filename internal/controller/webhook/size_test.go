@@ -74,7 +74,7 @@ func TestOversizedSpecIsDenied(t *testing.T) {
 		t.Errorf("changed: %+v", got)
 	}
 	if got := r.ask(review("UPDATE", large, large)); !got.Allowed || len(got.Warnings) != 1 || got.Warnings[0] != says {
-		t.Errorf("left as it was: %+v", got)
+		t.Errorf("unchanged spec: %+v", got)
 	}
 	if got := r.ask(review("UPDATE", meshConfigJSON("shop", "default", "{}"), large)); !got.Allowed || len(got.Warnings) != 0 {
 		t.Errorf("fixed: %+v", got)

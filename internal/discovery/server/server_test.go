@@ -380,7 +380,7 @@ func TestShutdownSendsGoodbye(t *testing.T) {
 	r.stop()
 	messages, err := c.end()
 	if len(messages) != 1 || messages[0].GetGoodbye() == nil || status.Code(err) != codes.Unavailable {
-		t.Errorf("it ended with %v, %v; want Goodbye, then unavailable", messages, err)
+		t.Errorf("the stream ended with %v, %v; want Goodbye, then unavailable", messages, err)
 	}
 }
 

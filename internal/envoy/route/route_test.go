@@ -292,7 +292,7 @@ func TestValidateRejectsInvalidRoutes(t *testing.T) {
 		"a value with a line break":          {request(HeaderChange{Add: []Header{{"x", "a\r\nb"}}}), "request header: x: "},
 		"a control character":                {request(HeaderChange{Add: []Header{{"x", "a\x01b"}}}), "request header: x: "},
 		"a header set and removed":           {request(HeaderChange{Set: []Header{{"x", "1"}}, Remove: []string{"x"}}), "request header: x: "},
-		"a response header that frames":      {with(Filters{Response: HeaderChange{Set: []Header{{"transfer-encoding", "chunked"}}}}), "response header: transfer-encoding: "},
+		"a response framing header":          {with(Filters{Response: HeaderChange{Set: []Header{{"transfer-encoding", "chunked"}}}}), "response header: transfer-encoding: "},
 		"an unknown scheme":                  {redirect(Redirect{Scheme: "ftp"}), "redirect: scheme "},
 		"an unknown status":                  {redirect(Redirect{Status: 304}), "redirect: status 304"},
 		"a port above 65535":                 {redirect(Redirect{Port: 65536}), "redirect: port 65536"},

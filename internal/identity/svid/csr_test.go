@@ -74,17 +74,17 @@ func TestParseCSRRejectsInvalidRequests(t *testing.T) {
 		der  []byte
 		want error
 	}{
-		"nothing":                    {nil, svid.ErrCSR},
-		"garbage":                    {[]byte("garbage"), svid.ErrCSR},
-		"a truncated request":        {good[:len(good)-9], svid.ErrCSR},
-		"bytes after the request":    {append(append([]byte{}, good...), 0), svid.ErrCSR},
-		"a broken signature":         {flipped, svid.ErrCSR},
-		"somebody else's public key": {stolen, svid.ErrCSR},
-		"more than 64 KiB":           {append(append([]byte{}, good...), make([]byte, svid.MaxCSR)...), svid.ErrCSR},
-		"P-224":                      {request(t, ec(t, elliptic.P224())), svid.ErrWeakKey},
-		"P-521":                      {request(t, ec(t, elliptic.P521())), svid.ErrWeakKey},
-		"RSA of 1024 bits":           {request(t, rsaKey(t, 1024)), svid.ErrWeakKey},
-		"an oversized RSA key":       {huge, svid.ErrWeakKey},
+		"nothing":                 {nil, svid.ErrCSR},
+		"garbage":                 {[]byte("garbage"), svid.ErrCSR},
+		"a truncated request":     {good[:len(good)-9], svid.ErrCSR},
+		"bytes after the request": {append(append([]byte{}, good...), 0), svid.ErrCSR},
+		"a broken signature":      {flipped, svid.ErrCSR},
+		"a public key that does not match the signature": {stolen, svid.ErrCSR},
+		"more than 64 KiB":     {append(append([]byte{}, good...), make([]byte, svid.MaxCSR)...), svid.ErrCSR},
+		"P-224":                {request(t, ec(t, elliptic.P224())), svid.ErrWeakKey},
+		"P-521":                {request(t, ec(t, elliptic.P521())), svid.ErrWeakKey},
+		"RSA of 1024 bits":     {request(t, rsaKey(t, 1024)), svid.ErrWeakKey},
+		"an oversized RSA key": {huge, svid.ErrWeakKey},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if pub, err := svid.ParseCSR(tc.der); !errors.Is(err, tc.want) || pub != nil {

@@ -18,15 +18,15 @@ func TestMeshConfigsAreComparedSemantically(t *testing.T) {
 	}
 	other := read.DeepCopy()
 	if !object.SemanticEqual(&read, other) {
-		t.Error("a copy is not alike")
+		t.Error("a copy is not equal to the original")
 	}
 	other.Spec.Proxy.AccessLogsEnabled = proto.Bool(false)
 	if object.SemanticEqual(&read, other) {
-		t.Error("another spec is alike")
+		t.Error("objects with different specs are equal")
 	}
 	other = read.DeepCopy()
 	other.Status.ObservedGeneration++
 	if object.SemanticEqual(&read, other) {
-		t.Error("another status is alike")
+		t.Error("objects with different statuses are equal")
 	}
 }

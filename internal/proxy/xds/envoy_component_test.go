@@ -198,7 +198,7 @@ func (r *fixture) timed() (took time.Duration, start time.Time) {
 func (r *fixture) clean(o resource.Outcome) {
 	r.t.Helper()
 	if len(o.Pending)+len(o.Refused) > 0 {
-		r.t.Fatalf("outcome %+v, want nothing refused or pending", o)
+		r.t.Fatalf("outcome %+v, want nothing rejected or pending", o)
 	}
 }
 
@@ -382,7 +382,7 @@ func TestOneBadScopeOfAHundred(t *testing.T) {
 	bad := r.badScope(host(42))
 	o := r.apply(true)
 	if len(o.Refused) != 1 || o.Refused[0].Name != bad || !strings.Contains(o.Refused[0].Detail, "missing )") {
-		t.Fatalf("outcome %+v, want %s refused", o, bad)
+		t.Fatalf("outcome %+v, want %s rejected", o, bad)
 	}
 	for i := range 100 {
 		if want := map[bool]int{true: 404, false: 200}[i == 42]; r.get(host(i)) != want {
@@ -393,10 +393,10 @@ func TestOneBadScopeOfAHundred(t *testing.T) {
 	before := r.stat("http.in.scoped_rds.scopes.update_rejected")
 	r.scope("more.test", "ns/svc1/80")
 	if o = r.apply(false); len(o.Refused) != 1 {
-		t.Errorf("outcome %+v, want still refused", o)
+		t.Errorf("outcome %+v, want still rejected", o)
 	}
 	if got := r.stat("http.in.scoped_rds.scopes.update_rejected"); got != before || before == 0 {
-		t.Errorf("refusals went from %d to %d", before, got)
+		t.Errorf("rejections went from %d to %d", before, got)
 	}
 	r.scope(host(42), "ns/svc42/80")
 	r.clean(r.apply(false))
@@ -404,7 +404,7 @@ func TestOneBadScopeOfAHundred(t *testing.T) {
 	// An invalid update to a live scope leaves the previous version in use.
 	r.badScope(host(7))
 	if o = r.apply(false); len(o.Refused) != 1 {
-		t.Errorf("outcome %+v, want one refused", o)
+		t.Errorf("outcome %+v, want one rejected resource", o)
 	}
 	r.want(host(7), 200)
 }
@@ -435,7 +435,7 @@ func TestInvalidResourcesDoNotBlockValidOnes(t *testing.T) {
 	want := []resource.Name{badCluster, undecodable, badEDS, badListener}
 	slices.SortFunc(want, resource.Name.Compare)
 	if !slices.Equal(got, want) {
-		t.Fatalf("refused %v, want %v; pending %v", got, want, o.Pending)
+		t.Fatalf("rejected %v, want %v; pending %v", got, want, o.Pending)
 	}
 	for i := range 10 {
 		r.want(host(i), map[bool]int{true: 503, false: 200}[i == 3])
@@ -543,7 +543,7 @@ func TestPortConflictAfterEnvoyRestartIsRetried(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.startEnvoy()
-	r.until("the listener is refused", func(o resource.Observed) bool { return len(o.Refused) == 1 && o.EnvoyConnected })
+	r.until("the listener is rejected", func(o resource.Observed) bool { return len(o.Refused) == 1 && o.EnvoyConnected })
 	taken.Close()
 	r.until("the listener is back", func(o resource.Observed) bool { return len(o.Refused) == 0 && len(o.BoundPorts) == 1 })
 	r.want(host(0), 200)
@@ -679,7 +679,7 @@ func TestListenerSecrets(t *testing.T) {
 	r.tlsListener("broken", broken, "ns/broken")
 	o := r.apply(false)
 	if len(o.Refused) != 2 || o.Refused[0].Name != badNew || o.Refused[1].Name != badOld {
-		t.Errorf("outcome %+v, want %s and %s refused", o, badNew, badOld)
+		t.Errorf("outcome %+v, want %s and %s rejected", o, badNew, badOld)
 	}
 	if a, l := r.certificate(port), r.certificate(late); a != "c.test" || l != "late.test" {
 		t.Errorf("certificates of %q and %q", a, l)

@@ -122,9 +122,9 @@ func TestNewerRouteIsShadowedOnCluster(t *testing.T) {
 		old  string
 		want string
 	}{
-		"the first by name is younger": {"b", "HTTPRoute/default/a: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/b wins because its route is older"},
-		"the first by name is older":   {"a", "HTTPRoute/default/b: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route is older"},
-		"they are as old":              {"", "HTTPRoute/default/b: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route is the same age and sorts first by namespace and name"},
+		"the first by name is younger":  {"b", "HTTPRoute/default/a: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/b wins because its route is older"},
+		"the first by name is older":    {"a", "HTTPRoute/default/b: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route is older"},
+		"both routes have the same age": {"", "HTTPRoute/default/b: receives no requests for shop.example.com: the identical match spec.rules[0].matches[0] of HTTPRoute/default/a wins because its route is the same age and sorts first by namespace and name"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			documents := read(t, gatewayOfOne+routeWith("a", "shop.example.com", matching(cart))+routeWith("b", "shop.example.com", matching(cart))+served)

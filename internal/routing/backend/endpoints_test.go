@@ -112,13 +112,13 @@ func TestInvalidOrForeignPodRefIsIgnored(t *testing.T) {
 		ref  *corev1.ObjectReference
 		want envoy.Address
 	}{
-		"its own":               {&corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: "cart-1"}, known},
-		"its own, unsaid":       {&corev1.ObjectReference{Kind: "Pod", Name: "cart-1"}, known},
-		"another namespace's":   {&corev1.ObjectReference{Kind: "Pod", Namespace: "bank", Name: "cart-1"}, unknown},
-		"a name that none has":  {&corev1.ObjectReference{Kind: "Pod", Name: "a\",code=\"5\n"}, unknown},
-		"a name that is long":   {&corev1.ObjectReference{Kind: "Pod", Name: strings.Repeat("a", 1<<10)}, unknown},
-		"none":                  {nil, unknown},
-		"something that is not": {&corev1.ObjectReference{Kind: "Node", Name: "n"}, unknown},
+		"its own":                    {&corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: "cart-1"}, known},
+		"its own, unsaid":            {&corev1.ObjectReference{Kind: "Pod", Name: "cart-1"}, known},
+		"another namespace's":        {&corev1.ObjectReference{Kind: "Pod", Namespace: "bank", Name: "cart-1"}, unknown},
+		"an invalid pod name":        {&corev1.ObjectReference{Kind: "Pod", Name: "a\",code=\"5\n"}, unknown},
+		"an overlong pod name":       {&corev1.ObjectReference{Kind: "Pod", Name: strings.Repeat("a", 1<<10)}, unknown},
+		"none":                       {nil, unknown},
+		"a target that is not a pod": {&corev1.ObjectReference{Kind: "Node", Name: "n"}, unknown},
 	} {
 		if diff := cmp.Diff(tt.want, of(tt.ref)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)

@@ -106,18 +106,18 @@ func TestAdmit(t *testing.T) {
 			in:     edit("[{name: gw}]", "[{name: gw}, {name: gw}]"),
 			errors: []string{"spec.parentRefs"},
 		},
-		"two entries of a map list with one key are refused": {
+		"duplicate keys in a map list are rejected": {
 			in:     edit(`[{name: x, value: "1"}]`, `[{name: x, value: "1"}, {name: x, value: "2"}]`),
 			errors: []string{"spec.rules[0].matches[0].headers[1]: Duplicate value"},
 		},
-		"a status is dropped, right or wrong": {in: route + "status: {parents: 7}\n"},
-		"a null field gets the default":       {in: edit("{value: /a}", "{value: /a, type: null}")},
-		"a beta version is served":            {in: edit("k8s.io/v1", "k8s.io/v1beta1")},
-		"a version that is not served is refused": {
+		"a status is dropped, valid or not": {in: route + "status: {parents: 7}\n"},
+		"a null field gets the default":     {in: edit("{value: /a}", "{value: /a, type: null}")},
+		"a beta version is served":          {in: edit("k8s.io/v1", "k8s.io/v1beta1")},
+		"a version that is not served is rejected": {
 			in:     edit("k8s.io/v1", "k8s.io/v1alpha2"),
 			errors: []string{`apiVersion: Unsupported value: "gateway.networking.k8s.io/v1alpha2": supported values: "gateway.networking.k8s.io/v1", "gateway.networking.k8s.io/v1beta1"`},
 		},
-		"a kind without a CRD is refused": {
+		"a kind without a CRD is rejected": {
 			in:     edit("HTTPRoute", "HTTPRouter"),
 			errors: []string{`apiVersion: Invalid value: "gateway.networking.k8s.io/v1": has no kind HTTPRouter`},
 		},

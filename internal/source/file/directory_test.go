@@ -399,7 +399,7 @@ func TestInvalidCABundleKeepsLastGoodVersion(t *testing.T) {
 	r.start()
 	r.until("missing certificate reported", reported("no PEM certificate"))
 	if r.objects[key] != nil {
-		t.Error("it is in effect")
+		t.Error("the object is in effect, want it absent")
 	}
 	r.write("a.yaml", ca(good))
 	r.until("rejection cleared", reported(""))
@@ -493,7 +493,7 @@ func TestEditResetsProblemTime(t *testing.T) {
 	}
 	setProblems(all, "f", list(), nil, first)
 	if setProblems(all, "f", list(), nil, later) {
-		t.Error("the same problems are a change")
+		t.Error("unchanged problems were reported as a change")
 	}
 	if !setProblems(all, "f", list(), map[string]bool{"b": true}, later) || !all["f"][0].Since.Equal(first) || !all["f"][1].Since.Equal(later) {
 		t.Errorf("problems %v, want the second since later", all["f"])
@@ -518,16 +518,16 @@ func TestNamespaceWithoutManifestIsImplied(t *testing.T) {
 	}
 	r.write("a.yaml", configMap("a", "1"))
 	r.wantValue("a", "1")
-	expect(true, "with its first object")
+	expect(true, "first object of the namespace added")
 	r.write("n.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: default, labels: {x: z}}")
 	r.until("it is written", func() bool { return r.objects[defaultNS].GetLabels()["x"] == "z" })
 	expect(false, "written")
 	r.remove("n.yaml")
-	r.until("it is not written", func() bool { return r.objects[defaultNS].GetLabels()["x"] == "" })
-	expect(false, "not written any more")
+	r.until("the Namespace manifest is removed", func() bool { return r.objects[defaultNS].GetLabels()["x"] == "" })
+	expect(false, "Namespace manifest removed")
 	r.remove("a.yaml")
 	r.want()
-	expect(true, "with its last object")
+	expect(true, "last object of the namespace removed")
 }
 
 func TestProblemsPerFileAreLimited(t *testing.T) {
@@ -731,7 +731,7 @@ func TestStateDirectoryInsideManifestsIsRejected(t *testing.T) {
 		}
 	}
 	if _, err := NewDirectory(DirectoryConfig{Validator: v}); err == nil {
-		t.Error("no directory at all is accepted")
+		t.Error("a configuration without a directory was accepted")
 	}
 }
 

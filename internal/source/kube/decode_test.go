@@ -41,7 +41,7 @@ func TestMalformedObjectDoesNotAffectOthers(t *testing.T) {
 		"a MeshConfig with a value out of range":  {object.MeshConfig, "{}", "{proxy: {accessLogSuccessSampleRate: 101}}", "accessLogSuccessSampleRate"},
 		"a MeshConfig whose spec is a text":       {object.MeshConfig, "{}", "none", "spec"},
 		"parameters with a string for a number":   {object.GatewayParameters, "{drainSeconds: 5}", "{drainSeconds: long}", "spec.drainSeconds"},
-		"parameters with a mode that is not one":  {object.GatewayParameters, "{mode: Shared}", "{mode: Both}", "spec.mode"},
+		"parameters with an unknown mode":         {object.GatewayParameters, "{mode: Shared}", "{mode: Both}", "spec.mode"},
 		"parameters with a number out of range":   {object.GatewayParameters, "{}", "{clients: {trustedHops: -1}}", "spec.clients.trustedHops"},
 		"parameters with an object for a list":    {object.GatewayParameters, "{}", "{clients: {proxyProtocol: {trustedCIDRs: {}}}}", "spec.clients.proxyProtocol.trustedCIDRs"},
 		"parameters whose spec is a list of them": {object.GatewayParameters, "{}", "[{}]", "spec"},
@@ -56,7 +56,7 @@ func TestMalformedObjectDoesNotAffectOthers(t *testing.T) {
 				t.Fatalf("changes %+v, want objects for a and c only", b.Changes)
 			}
 			if c := b.Changes[1]; !strings.Contains(c.Rejection, tt.path) || c.Generation != 1 || c.UID != "u-b" {
-				t.Errorf("b: %+v, want it refused for %s", c, tt.path)
+				t.Errorf("b: %+v, want it rejected for %s", c, tt.path)
 			}
 			if len(b.Problems) != 1 || !strings.Contains(b.Problems[0].Message, tt.path) || b.Problems[0].Object != string(tt.kind)+"/b/default" {
 				t.Errorf("problems %+v", b.Problems)

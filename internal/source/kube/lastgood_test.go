@@ -82,7 +82,7 @@ func TestInvalidMeshConfigKeepsLastGoodVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Object != good || got[0].Rejection == "" {
-		t.Fatalf("a bad one gave %+v", got)
+		t.Fatalf("changes after an invalid version: %+v", got)
 	}
 	if m.stored[k] != good {
 		t.Fatalf("stored: %v", m.stored)
@@ -94,7 +94,7 @@ func TestInvalidMeshConfigKeepsLastGoodVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Object != good || got[0].Rejection == "" {
-		t.Fatalf("after a restart it gave %+v", got)
+		t.Fatalf("changes after a restart: %+v", got)
 	}
 	if m.stored[k] != good {
 		t.Fatalf("stored: %v", m.stored)
@@ -110,8 +110,8 @@ func TestInvalidMeshConfigKeepsLastGoodVersion(t *testing.T) {
 func TestStoredVersionMustMatchUIDAndBeValid(t *testing.T) {
 	k := object.Key{Kind: object.MeshConfig, Namespace: "shop", Name: "default"}
 	for name, loaded := range map[string]*configv1.MeshConfig{
-		"another object of the name":      mesh("v", "1", 10),
-		"one that would be refused today": mesh("u", "1", 102),
+		"another object with the same name":       mesh("v", "1", 10),
+		"a saved version that is no longer valid": mesh("u", "1", 102),
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, m := remember(t, object.MeshConfig, map[object.Key]object.Object{k: loaded})
@@ -150,7 +150,7 @@ func TestDeletionDiscardsLastGoodVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Object != nil {
-		t.Errorf("another one gave %+v", got)
+		t.Errorf("changes for a different object: %+v", got)
 	}
 }
 

@@ -62,14 +62,14 @@ func TestInvalidConfigMapKeepsLastGoodVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Object == nil || got[0].Rejection != "" {
-		t.Fatalf("a good one gave %+v", got)
+		t.Fatalf("a valid version produced %+v", got)
 	}
 	if err := r.Update(config("6", "x", "no certificate")); err != nil {
 		t.Fatal(err)
 	}
 	b := r.collect()
 	if len(b.Changes) != 1 || b.Changes[0].Object != object.Object(good) || b.Changes[0].Rejection == "" {
-		t.Fatalf("a bad one gave %+v, want the good one and why", b.Changes)
+		t.Fatalf("an invalid version produced %+v, want the last known good version and a rejection", b.Changes)
 	}
 	if len(b.Problems) != 0 {
 		t.Fatalf("problems %+v, want none for a ConfigMap that may be unreferenced", b.Problems)
@@ -79,7 +79,7 @@ func TestInvalidConfigMapKeepsLastGoodVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := r.changes(t); len(got) != 1 || got[0].Object != object.Object(good) {
-		t.Fatalf("another bad one gave %+v", got)
+		t.Fatalf("a second invalid version produced %+v", got)
 	}
 	if err := r.Update(config("8", "y", "nor this")); err != nil {
 		t.Fatal(err)

@@ -82,7 +82,7 @@ func TestWatchSelectedNamespaces(t *testing.T) {
 	r.kubectl("", "create", "namespace", "missing")
 	r.kubectl(bind("missing"), "create", "-f", "-")
 	r.kubectl(in("missing", gateway)+"---"+in("also", route), "create", "-f", "-")
-	f.wait("the Gateway of the one that came", f.has(key(object.Gateway, "missing", "web")))
+	f.wait("the Gateway in the new namespace", f.has(key(object.Gateway, "missing", "web")))
 	f.wait("the route", f.has(key(object.HTTPRoute, "also", "shop")))
 	f.wait("all problems to clear", f.noProblems)
 

@@ -66,7 +66,7 @@ func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 		}
 	})
 	f.wait("another epoch", func() bool { return f.mark.Epoch == 1 })
-	f.wait("the end of what is in no backup", f.hasNot(later))
+	f.wait("removal of the route that is not in the backup", f.hasNot(later))
 	f.wait("the Gateway of the backup", f.has(web))
 	f.mu.Lock()
 	if f.objects[shop] == nil {
@@ -77,7 +77,7 @@ func TestEtcdRestoreIncrementsEpoch(t *testing.T) {
 	}
 	f.mu.Unlock()
 	r.kubectl(strings.Replace(route, "shop", "recent", 1), "create", "-f", "-")
-	f.wait("a route that was written after", f.has(recent))
+	f.wait("a route created after the restore", f.has(recent))
 
 	// Other replicas read the epoch from the ConfigMap, which is recreated if deleted.
 	if got := r.kubectl("", "get", "configmap", "trust", "-o", `jsonpath={.metadata.annotations.config\.aether\.io/epoch}`); got != "1" {

@@ -231,7 +231,7 @@ func TestVersionsSurviveRestart(t *testing.T) {
 		next.Notify()
 		c.settle()
 		if c.saves != saves {
-			t.Error("the same was written again")
+			t.Error("unchanged content was written again")
 		}
 		next.Set(pair, nil)
 		c.settle()
@@ -302,11 +302,11 @@ func TestEncryptionFollowsTheCAKey(t *testing.T) {
 		c.settle()
 		stop()
 		if _, got, err := c.recall(t); err != nil || len(got) != len(objects()) {
-			t.Errorf("with the new CA %d, %v", len(got), err)
+			t.Errorf("with the new CA: %d objects, error %v", len(got), err)
 		}
 		c.key = bytes.Repeat([]byte{3}, 32) // changed while no controller ran
 		if _, got, err := c.recall(t); !errors.Is(err, lastgood.ErrDecrypt) || len(got) > 0 {
-			t.Errorf("with another one %d, %v", len(got), err)
+			t.Errorf("with an unrelated CA: %d objects, error %v", len(got), err)
 		}
 		c.key = bytes.Repeat([]byte{2}, 32)
 		for i := range c.content.Binary[lastgood.CiphertextKey] {
@@ -315,7 +315,7 @@ func TestEncryptionFollowsTheCAKey(t *testing.T) {
 			other := newCluster()
 			other.key, other.content = c.key, configmap.Content{Binary: map[string][]byte{lastgood.CiphertextKey: damaged}}
 			if _, got, err := other.recall(t); !errors.Is(err, lastgood.ErrDecrypt) || len(got) > 0 {
-				t.Fatalf("with byte %d changed %d, %v", i, len(got), err)
+				t.Fatalf("with byte %d changed: %d objects, error %v", i, len(got), err)
 			}
 		}
 		// Loading waits for the CA.

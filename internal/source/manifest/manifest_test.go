@@ -63,7 +63,7 @@ func TestParse(t *testing.T) {
 	}{
 		"one document":                              {service, []string{"Service/default/a"}},
 		"documents between markers":                 {service + "---\n" + strings.ReplaceAll(service, "name: a", "name: b"), []string{"Service/default/a", "Service/default/b"}},
-		"empty documents are none":                  {"---\n# nothing\n---\n" + service + "---\n\n", []string{"Service/default/a"}},
+		"empty documents are skipped":               {"---\n# nothing\n---\n" + service + "---\n\n", []string{"Service/default/a"}},
 		"Windows line ends":                         {strings.ReplaceAll("---\n"+service+"---\n"+service, "\n", "\r\n"), []string{"Service/default/a", "Service/default/a"}},
 		"a directive, a comment, an end":            {"%YAML 1.1\n--- # one\n" + service + "...\n", []string{"Service/default/a"}},
 		"a document on the marker's line":           {`--- {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}`, []string{"Namespace/n"}},
@@ -93,11 +93,11 @@ func TestParse(t *testing.T) {
 
 func TestParseErrors(t *testing.T) {
 	cases := map[string]struct{ in, want string }{
-		"what is not YAML, with the file's line": {service + "---\na: b\nc: [\n", "document 2: line "},
-		"a key written twice":                    {"apiVersion: v1\napiVersion: v1\n", `document 1: line 2: key "apiVersion" already set in map`},
-		"a scalar":                               {"hello", "document 1: is not an object"},
-		"a List of scalars":                      {"apiVersion: v1\nkind: List\nitems: [1]", "document 1: items[0] is not an object"},
-		"a file that is cut in a string":         {service + "---\nkind: \"Gate", "document 2: "},
+		"invalid YAML reports the line in the file": {service + "---\na: b\nc: [\n", "document 2: line "},
+		"a key written twice":                       {"apiVersion: v1\napiVersion: v1\n", `document 1: line 2: key "apiVersion" already set in map`},
+		"a scalar":                                  {"hello", "document 1: is not an object"},
+		"a List of scalars":                         {"apiVersion: v1\nkind: List\nitems: [1]", "document 1: items[0] is not an object"},
+		"a file that is cut in a string":            {service + "---\nkind: \"Gate", "document 2: "},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -144,8 +144,8 @@ func TestUnidentifiedDocuments(t *testing.T) {
 		"no name":                      {"apiVersion: v1\nkind: Service\nmetadata: {generateName: x}", "Refused metadata.name: is required and must be a string (generateName is not supported in files)"},
 		"a number for a name":          {"apiVersion: v1\nkind: Service\nmetadata: {name: 7}", "Refused metadata.name: is required and must be a string (generateName is not supported in files)"},
 		"a number for a namespace":     {"apiVersion: v1\nkind: Service\nmetadata: {name: x, namespace: 7}", "Refused metadata.namespace: must be a string"},
-		"settings of something else":   {"replicas: 3", "Refused apiVersion: is required"},
-		"Kustomize's own file, say":    {"apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization", "Ignored : kustomize.config.k8s.io/v1beta1 Kustomization is not a supported kind"},
+		"another tool's settings":      {"replicas: 3", "Refused apiVersion: is required"},
+		"a Kustomize file":             {"apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization", "Ignored : kustomize.config.k8s.io/v1beta1 Kustomization is not a supported kind"},
 		"a kind that is not a string":  {"apiVersion: v1\nkind: [Service]", "Refused kind: is required"},
 		"a List item without a kind":   {"apiVersion: v1\nkind: List\nitems: [{apiVersion: v1}]", "Refused kind: is required"},
 		"metadata that is not a table": {"apiVersion: v1\nkind: Service\nmetadata: [name]", "Refused metadata: is required and must be an object"},
@@ -420,7 +420,7 @@ func TestDecodeComparesWithTheOldObject(t *testing.T) {
 	}
 	d := decoder(t)
 	if got := d.Decode(t.Context(), class("a.io/b"), class("a.io/b")); got.Object == nil {
-		t.Errorf("the same again is refused: %v", got.Findings)
+		t.Errorf("an unchanged object was rejected: %v", got.Findings)
 	}
 	got := d.Decode(t.Context(), class("a.io/c"), class("a.io/b"))
 	if got.Object != nil || !slices.ContainsFunc(got.Findings, func(f Finding) bool { return f.Path == "spec.controllerName" }) {
@@ -523,10 +523,10 @@ func TestAliasExpansionIsLimited(t *testing.T) {
 		text string
 		want string
 	}{
-		"a long text, often":   {head + "a: &a " + strings.Repeat("x", 100_000) + "\nb: [" + strings.Repeat("*a,", 5_000) + "]\n", "aliases"},
-		"a long key, often":    {head + "a: &a {" + strings.Repeat("x", 1000) + ": 1}\nb: [" + strings.Repeat("*a,", 40_000) + "]\n", "aliases"},
-		"lists of lists":       {head + "a: &a [x,x,x,x,x,x,x,x,x]\nb: &b [" + strings.Repeat("*a,", 300) + "]\nc: &c [" + strings.Repeat("*b,", 300) + "]\nd: [" + strings.Repeat("*c,", 300) + "]\n", "alias"},
-		"a few, as people use": {head + "data: {a: &a hello, b: *a}\n", ""},
+		"many aliases of a long string": {head + "a: &a " + strings.Repeat("x", 100_000) + "\nb: [" + strings.Repeat("*a,", 5_000) + "]\n", "aliases"},
+		"many aliases of a long key":    {head + "a: &a {" + strings.Repeat("x", 1000) + ": 1}\nb: [" + strings.Repeat("*a,", 40_000) + "]\n", "aliases"},
+		"lists of lists":                {head + "a: &a [x,x,x,x,x,x,x,x,x]\nb: &b [" + strings.Repeat("*a,", 300) + "]\nc: &c [" + strings.Repeat("*b,", 300) + "]\nd: [" + strings.Repeat("*c,", 300) + "]\n", "alias"},
+		"a few ordinary aliases":        {head + "data: {a: &a hello, b: *a}\n", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Parse([]byte(c.text))

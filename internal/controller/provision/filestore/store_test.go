@@ -115,7 +115,7 @@ func TestParametersSurviveRestart(t *testing.T) {
 		r.Update(nil, served(web, strict), true)
 		r.Update(nil, served(other, single), true)
 		if got := r.Prepend(nil); got != nil {
-			t.Errorf("without changes there are %v", got)
+			t.Errorf("Prepend(nil) = %v, want nil", got)
 		}
 		want(t, "served", onRecord(t, r), map[string]string{"web": strict, "other": single})
 		want(t, "handed out", onRecord(t, r), map[string]string{})

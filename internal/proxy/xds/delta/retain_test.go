@@ -147,14 +147,14 @@ func TestReleaseSkipsScopesOfRunningListener(t *testing.T) {
 	refused := tableResources(t, perHost, "T|*others", "T|a")
 	refused.put(badListener(t, perHost))
 	b.goTo(refused)
-	b.expect("the new listener is refused", []string{"T|*"}, nil)
+	b.expect("the new listener is rejected", []string{"T|*"}, nil)
 	b.tracker.Release(b.tracker.Retained())
 	b.settle()
 	b.expect("released", []string{"T|*"}, nil)
 	b.goTo(tableResources(t, perHost, "T|*others", "T|a"))
 	b.tracker.Release(b.tracker.Retained())
 	b.settle()
-	b.expect("released when it is accepted", nil, []string{"T|*"})
+	b.expect("released when the listener is accepted", nil, []string{"T|*"})
 }
 
 func TestScopesStayRetainedAfterReconnect(t *testing.T) {

@@ -325,7 +325,7 @@ func TestBisect(t *testing.T) {
 			refused = append(refused, f.Name.Name)
 		}
 		if want := slices.Sorted(maps.Keys(bad)); !slices.Equal(refused, want) {
-			t.Fatalf("seed %d: refused %q, want %q", seed, refused, want)
+			t.Fatalf("seed %d: rejected %q, want %q", seed, refused, want)
 		}
 		if len(b.envoy.scopes) != n-len(bad) {
 			t.Fatalf("seed %d: %d of %d scopes in use, %d bad", seed, len(b.envoy.scopes), n, len(bad))
@@ -544,7 +544,7 @@ func (h *history) check(seed uint64) {
 		}
 		bad := strings.Contains(string(r.Payload), "BAD")
 		if bad != refused[n] {
-			h.t.Fatalf("seed %d: %s: refused %v, bad %v", seed, n, refused[n], bad)
+			h.t.Fatalf("seed %d: %s: rejected %v, invalid %v", seed, n, refused[n], bad)
 		}
 		switch {
 		case !bad && !strings.HasPrefix(in[n.Name], string(r.Payload)): // kind.Mark may have appended metadata

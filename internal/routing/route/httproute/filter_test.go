@@ -61,14 +61,14 @@ func TestMirrorFractionIsInMillionths(t *testing.T) {
 		fraction *gatewayv1.Fraction
 		want     uint32 // zero means no mirror
 	}{
-		"nothing said":                        {want: 1_000_000},
-		"a percentage":                        {percent: ptr.To[int32](42), want: 420_000},
-		"nothing":                             {percent: ptr.To[int32](0)},
-		"a fraction":                          {fraction: &gatewayv1.Fraction{Numerator: 2, Denominator: ptr.To[int32](3)}, want: 666_667},
-		"a fraction of a hundred, by default": {fraction: &gatewayv1.Fraction{Numerator: 5}, want: 50_000},
-		"a fraction of nothing":               {fraction: &gatewayv1.Fraction{Numerator: 0, Denominator: ptr.To[int32](3)}},
-		"all of it":                           {fraction: &gatewayv1.Fraction{Numerator: 7, Denominator: ptr.To[int32](7)}, want: 1_000_000},
-		"less than a millionth":               {fraction: &gatewayv1.Fraction{Numerator: 1, Denominator: ptr.To[int32](2_000_000_000)}, want: 1},
+		"nothing said":                    {want: 1_000_000},
+		"a percentage":                    {percent: ptr.To[int32](42), want: 420_000},
+		"nothing":                         {percent: ptr.To[int32](0)},
+		"a fraction":                      {fraction: &gatewayv1.Fraction{Numerator: 2, Denominator: ptr.To[int32](3)}, want: 666_667},
+		"the denominator defaults to 100": {fraction: &gatewayv1.Fraction{Numerator: 5}, want: 50_000},
+		"a fraction of nothing":           {fraction: &gatewayv1.Fraction{Numerator: 0, Denominator: ptr.To[int32](3)}},
+		"all of it":                       {fraction: &gatewayv1.Fraction{Numerator: 7, Denominator: ptr.To[int32](7)}, want: 1_000_000},
+		"less than a millionth":           {fraction: &gatewayv1.Fraction{Numerator: 1, Denominator: ptr.To[int32](2_000_000_000)}, want: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			set := compile(gatewayv1.HTTPRouteRule{Filters: []gatewayv1.HTTPRouteFilter{{

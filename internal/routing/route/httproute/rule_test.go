@@ -25,7 +25,7 @@ func TestInvalidRuleMessageDescribesEffect(t *testing.T) {
 			r.Spec.Rules = []gatewayv1.HTTPRouteRule{c.rule}
 			got := Kind().Compile(r, nil).Problem().Message
 			if !strings.Contains(got, c.says) || strings.Contains(got, c.not) {
-				t.Errorf("it says %q, want %q in it and not %q", got, c.says, c.not)
+				t.Errorf("message %q, want it to contain %q and not %q", got, c.says, c.not)
 			}
 		})
 	}

@@ -192,11 +192,11 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.must(os.Link(f.path("a.txt"), f.path("a.yaml")))
 			f.want(map[string]string{"a.yaml": "1"})
 		},
-		"the root removed and made again": func(f *consumer) {
+		"the root removed and recreated": func(f *consumer) {
 			f.write("a/a.yaml", "1")
 			f.want(map[string]string{"a/a.yaml": "1"})
 			f.must(os.Rename(f.root, f.root+"-away"))
-			f.until("the root is missed", func() bool { return f.faults[""] != nil })
+			f.until("the missing root is reported", func() bool { return f.faults[""] != nil })
 			f.must(os.RemoveAll(f.root + "-away"))
 			if len(f.content) != 1 {
 				f.Errorf("content %v while the root is away, want it kept", f.content)
@@ -257,7 +257,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.must(os.WriteFile(filepath.Join(two, "b.yaml"), []byte("4"), 0o644))
 			f.want(map[string]string{"sub/b.yaml": "4"})
 		},
-		"a link in a circle": func(f *consumer) {
+		"a symlink loop": func(f *consumer) {
 			f.write("a/a.yaml", "1")
 			f.must(os.Symlink("..", f.path("a/up")))
 			f.write("a/b.yaml", "2")
@@ -321,7 +321,7 @@ func TestReadRejectsSpecialFilesWithoutBlocking(t *testing.T) {
 func TestRootCreatedLater(t *testing.T) {
 	f := newConsumer(t, filepath.Join(t.TempDir(), "late"))
 	if f.faults[""] == nil {
-		t.Fatal("a missing root is no fault")
+		t.Fatal("a missing root was not reported as a fault")
 	}
 	f.write("a.yaml", "1")
 	f.want(map[string]string{"a.yaml": "1"})
