@@ -21,9 +21,9 @@ func (g *Graph) Try(s scope.Scope, of resource.Name, quarantined map[object.Key]
 	if r == nil {
 		return nil
 	}
-	trial, err := envoy.ProbeCopy(r)
+	probe, err := envoy.ProbeCopy(r)
 	if err != nil { // not a route scope; no other resource combines several routes
 		return nil
 	}
-	return trial
+	return probe
 }

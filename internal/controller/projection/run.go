@@ -51,7 +51,7 @@ func (p *schedule) restore(now time.Time) {
 	p.restored = now
 }
 
-// fail notes a failure and returns how long to wait.
+// fail records a failure and returns the delay before the next attempt.
 func (p *schedule) fail(now time.Time) time.Duration {
 	wait := backoff.Jitter(backoff.Delay(minRetry, maxRetry, p.failures), 0.25)
 	p.failures++

@@ -44,7 +44,7 @@ type open struct {
 	targets map[scope.Scope]target
 }
 
-// target is what a batch changed in one scope.
+// target holds the changes that a batch made in one scope.
 type target struct {
 	position uint64
 	names    []resource.Name
@@ -71,7 +71,7 @@ func New(p Progress, j *journal.Journal, now func() time.Time) *Log {
 	return &Log{progress: p, journal: j, now: now, wake: make(chan struct{}, 1), candidates: map[object.Key]bool{}}
 }
 
-// Record notes a batch that has just been published.
+// Record adds a newly published batch to the log.
 func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

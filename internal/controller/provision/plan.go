@@ -143,7 +143,7 @@ func (p *planner) retainFrozen() {
 	}
 }
 
-// decide plans for one Gateway.
+// decide plans the changes for one Gateway.
 func (p *planner) decide(now, before slot, ports allocations) {
 	if now.existing != nil && now.ours() == nil {
 		p.plan.Problems[now.Gateway] = condition.Problemf(gatewayv1.GatewayReasonInvalid, "Service %s exists and is not this Gateway's", now.at)
@@ -210,7 +210,7 @@ func stamp(s *corev1.Service, annotation string) (time.Time, bool) {
 	return at, err == nil
 }
 
-// apply plans for one Service.
+// apply plans the changes for one Service.
 func (p *planner) apply(s slot, ports allocations, stamps map[string]string) {
 	mapped, ok := ports[s.at]
 	if !ok {

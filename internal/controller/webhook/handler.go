@@ -54,7 +54,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	select {
 	case h.active <- struct{}{}:
 	case <-r.Context().Done():
-		return // the caller has gone
+		return // the client has disconnected
 	}
 	answer, result, err := func() ([]byte, string, error) {
 		defer func() { <-h.active }()

@@ -120,8 +120,8 @@ func (s *Subscription) update() (u resource.Update, ok bool) {
 			return u, false
 		}
 		d.Changed = slices.DeleteFunc(d.Changed, func(r *resource.Resource) bool {
-			refusal, ok := s.proxy.rejected[r.Name]
-			return ok && refusal.Hash == r.Hash // reverted to content that the proxy already rejected
+			rejection, ok := s.proxy.rejected[r.Name]
+			return ok && rejection.Hash == r.Hash // reverted to content that the proxy already rejected
 		})
 	case needInventory, awaitInventory:
 		return u, false

@@ -23,7 +23,7 @@ type Section struct {
 	Table                 key.Table // also identifies the Gateway and port
 	Secure                bool
 	Host                  string            // lower case; hostname.Any if unset
-	Rejected              condition.Problem // why it is not accepted
+	Rejected              condition.Problem // why the listener is not accepted
 	Conflict              bool              // rejected because of another listener
 	Overlap               []string          // accepted HTTPS listeners on the port with overlapping hostnames
 	OverMisdirectionLimit bool              // the port has more than [MisdirectionLimit] HTTPS listeners

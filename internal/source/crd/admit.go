@@ -105,9 +105,9 @@ func (v *Validator) Admit(ctx context.Context, u, old *unstructured.Unstructured
 	if ver.fastPath != nil && ver.fastPath.Pass(u.Object) {
 		return nil, nil
 	}
-	lib, wrong := ver.library()
-	if wrong != nil {
-		return nil, field.ErrorList{notCompiled(u.GroupVersionKind(), wrong)}
+	lib, compileErr := ver.library()
+	if compileErr != nil {
+		return nil, field.ErrorList{notCompiled(u.GroupVersionKind(), compileErr)}
 	}
 	return lib.admit(ctx, u.Object, old)
 }

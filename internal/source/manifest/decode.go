@@ -320,12 +320,12 @@ func (r *decoding) into(fields map[string]any, out any, unknown Severity, at str
 		}
 		r.unknown(unknown, path)
 	}
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		message := fmt.Sprintf("want %s, got %s", wrong.Type, wrong.Value)
-		if wrong.Type.Kind() == reflect.String && (wrong.Value == "bool" || strings.HasPrefix(wrong.Value, "number")) {
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		message := fmt.Sprintf("want %s, got %s", typeErr.Type, typeErr.Value)
+		if typeErr.Type.Kind() == reflect.String && (typeErr.Value == "bool" || strings.HasPrefix(typeErr.Value, "number")) {
 			message += quoteHint
 		}
-		r.reject(strings.TrimPrefix(at+"."+wrong.Field, "."), message)
+		r.reject(strings.TrimPrefix(at+"."+typeErr.Field, "."), message)
 		return
 	}
 	if err != nil {

@@ -3,7 +3,7 @@ package echo
 import (
 	"bufio"
 	"crypto/rand"
-	"crypto/sha1" // RFC 6455 wants it; nothing rests on it
+	"crypto/sha1" // required by RFC 6455; not used for security
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"

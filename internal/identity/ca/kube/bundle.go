@@ -36,7 +36,7 @@ type BundleConfig struct {
 	ReleaseNamespace   string          // optional namespace in which the ConfigMap is overwritten regardless of its owner
 	Namespaces         func() []string // required; returns the namespaces that need the bundle
 	ObsoleteNamespaces func() []string // optional; returns the namespaces to remove the bundle from
-	// OnTaken, if set, receives the sorted namespaces in which another owner's ConfigMap has the
+	// OnConflict, if set, receives the sorted namespaces in which another owner's ConfigMap has the
 	// bundle's name but different content. It is called only when that list changes.
 	OnConflict func(namespaces []string)
 }
