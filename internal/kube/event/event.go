@@ -1,8 +1,7 @@
 // Package event records Kubernetes Events without blocking the caller.
 //
-// client-go's correlator merges identical Events into one object with a count. That object is
-// written at most once a minute, and each reason is limited to 60 writes in any minute. Excess
-// writes are dropped; a later write of the same Event includes them in its count.
+// client-go's correlator merges identical Events into one object with a count. Writes are
+// delayed by a rate limit. A caller that can emit Events without bound must aggregate them first.
 package event
 
 import (

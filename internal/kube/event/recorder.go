@@ -5,14 +5,13 @@ import (
 	"errors"
 	"log/slog"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/record"
-	"k8s.io/utils/clock"
 
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
@@ -21,9 +20,10 @@ import (
 
 const (
 	queueSize       = 1024 // Events waiting for Run; further ones are dropped
-	cacheSize       = 4096 // distinct Events whose count and rate limit are tracked
-	writesPerMinute = 60   // for each reason, so that one reason cannot starve the others
-	maxAttempts     = 12   // for each write; about 6 minutes with backoff
+	cacheSize       = 4096 // distinct Events whose count is tracked
+	writesPerSecond = 5    // after the burst; further Events wait in the queue
+	writeBurst      = 100
+	maxAttempts     = 12 // for each write; about 6 minutes with backoff
 )
 
 // Config configures a Recorder.
@@ -41,8 +41,7 @@ type Recorder struct {
 
 	// Only Run uses the fields below.
 	correlator *record.EventCorrelator
-	repeats    *record.EventSourceObjectSpamFilter
-	writes     map[string][]time.Time // attempts in the last minute, by reason
+	limit      *rate.Limiter
 	lastErr    run.LastError
 }
 
@@ -58,10 +57,9 @@ func New(c Config) (*Recorder, error) {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "aether_events_" + name + "_total", Help: help}, labels)
 	}
 	r := &Recorder{
-		c: c, queue: make(chan *corev1.Event, queueSize), writes: map[string][]time.Time{},
+		c: c, queue: make(chan *corev1.Event, queueSize), limit: rate.NewLimiter(writesPerSecond, writeBurst),
 		written: counter("written", "Attempts to write a Kubernetes Event, by reason and result (ok, failed).", "reason", "result"),
-		dropped: counter("dropped", "Kubernetes Events dropped because of a full queue, the rate limit or write errors, by reason.", "reason"),
-		repeats: record.NewEventSourceObjectSpamFilter(cacheSize, 1, 1.0/60, clock.RealClock{}, key),
+		dropped: counter("dropped", "Kubernetes Events dropped because of a full queue or write errors, by reason.", "reason"),
 		correlator: record.NewEventCorrelatorWithOptions(record.CorrelatorOptions{
 			LRUCacheSize: cacheSize,
 			// By default, Events that differ only in their note would be combined.
@@ -106,7 +104,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 			return ctx.Err()
 		case e := <-r.queue:
 			w, repeat := r.correlate(e)
-			if !r.repeats.Filter(e) && !r.deliver(ctx, w, repeat) {
+			if !r.deliver(ctx, w, repeat) {
 				r.dropped.WithLabelValues(e.Reason).Inc()
 			}
 		}
@@ -129,7 +127,7 @@ func (r *Recorder) correlate(e *corev1.Event) (w Written, repeat bool) {
 // deliver writes w, retrying transient errors, and reports whether it succeeded.
 func (r *Recorder) deliver(ctx context.Context, w Written, repeat bool) bool {
 	retry := backoff.Exact(time.Second, time.Minute)
-	for attempt := 1; r.allow(w.Reason); attempt++ {
+	for attempt := 1; r.limit.Wait(ctx) == nil; attempt++ {
 		// An attempt that timed out may still have created the Event.
 		err := r.write(ctx, w, repeat || attempt > 1)
 		if r.lastErr.Changed(err) && err != nil && ctx.Err() == nil {
@@ -155,15 +153,4 @@ func (r *Recorder) write(ctx context.Context, w Written, mayExist bool) error {
 		}
 	}
 	return r.c.Sink.Create(ctx, w)
-}
-
-// allow counts a write for reason if the limit permits it. It uses a sliding window, because a
-// token bucket with the same burst would permit twice as many writes in the first minute.
-func (r *Recorder) allow(reason string) bool {
-	r.writes[reason] = slices.DeleteFunc(r.writes[reason], func(t time.Time) bool { return time.Since(t) >= time.Minute })
-	if len(r.writes[reason]) >= writesPerMinute {
-		return false
-	}
-	r.writes[reason] = append(r.writes[reason], time.Now())
-	return true
 }

@@ -119,7 +119,7 @@ func rejected(note string) event.Event {
 	}
 }
 
-func TestRepeatsAreCountedAndWrittenOnceAMinute(t *testing.T) {
+func TestRepeatsAreCountedInOneEvent(t *testing.T) {
 	withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, _ *prometheus.Registry) {
 		want := func(writes, events, count int) {
 			t.Helper()
@@ -142,41 +142,30 @@ func TestRepeatsAreCountedAndWrittenOnceAMinute(t *testing.T) {
 		advance(49 * time.Second)
 		r.Record(five)
 		advance(time.Second)
-		want(1, 1, 1) // no second write within a minute
+		want(12, 1, 16) // every repeat is written, so the newest Event shows the current state
 		r.Record(five)
 		advance(time.Minute)
-		want(2, 1, 21) // the next write includes the suppressed occurrences
+		want(13, 1, 21)
 		s.expire()
 		r.Record(rejected("a"))
 		synctest.Wait()
-		want(3, 1, 22) // an expired Event is recreated
+		want(14, 1, 22) // an expired Event is recreated
 	})
 }
 
-func TestEachReasonIsLimitedToSixtyWritesAMinute(t *testing.T) {
+
+func TestBurstIsDelayedAndNotDropped(t *testing.T) {
 	withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, metrics *prometheus.Registry) {
 		for i := range 1000 {
 			r.Record(rejected(fmt.Sprint("peer ", i)))
 		}
-		advance(time.Second)
-		if n := len(s.counts()); n != 60 {
-			t.Fatalf("%d distinct notes were written, want 60", n)
+		advance(10*time.Second + time.Millisecond)
+		if n := len(s.counts()); n != 150 {
+			t.Fatalf("%d Events were written in 10 s, want 150", n)
 		}
-		advance(58 * time.Second)
-		r.Record(rejected("same minute"))
-		other := rejected("other reason")
-		other.Reason = "Quarantined"
-		r.Record(other)
-		advance(time.Second)
-		r.Record(rejected("next minute"))
-		synctest.Wait()
-		for note, want := range map[string]int{"same minute": 0, "other reason": 1, "next minute": 1} {
-			if got := s.counts()[note]; got != want {
-				t.Errorf("count of %q = %d, want %d", note, got, want)
-			}
-		}
-		if got := dropped(t, metrics); got != 1001-60 {
-			t.Errorf("%g Events were dropped, want %d", got, 1001-60)
+		advance(3 * time.Minute)
+		if n, lost := len(s.counts()), dropped(t, metrics); n != 1000 || lost != 0 {
+			t.Errorf("%d Events were written and %g dropped, want 1000 and 0", n, lost)
 		}
 	})
 }
