@@ -37,7 +37,7 @@ func newQueue(maxActive int) *queue {
 }
 
 // add queues an item, or merges it with the object's existing item, which keeps its rank.
-// A minor item never replaces a more urgent one.
+// A minor item never lowers the priority, and never shortens the backoff after a failed write.
 func (q *queue) add(it item) {
 	switch old := q.waiting[it.entry]; {
 	case old == nil:
@@ -46,7 +46,7 @@ func (q *queue) add(it item) {
 		q.waiting[it.entry] = &it
 	case old.priority == priorityMinor:
 		old.priority, old.notBefore = it.priority, it.notBefore
-	case it.priority != priorityMinor:
+	case it.priority != priorityMinor || it.entry.failures == 0:
 		old.priority, old.notBefore = min(old.priority, it.priority), earlier(old.notBefore, it.notBefore)
 	}
 }
