@@ -22,6 +22,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
+	"aether.io/aether/test/framework/freeport"
 )
 
 // waitTimeout limits how long a test waits for an expected event. It is generous because it is not a
@@ -186,17 +187,6 @@ func (r *rig) awaitListener(t *testing.T, port uint32) {
 	})
 }
 
-// freePort returns a port that is currently unused. It does not reserve the port.
-func freePort(t *testing.T) uint32 {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return uint32(l.Addr().(*net.TCPAddr).Port)
-}
-
 // seen is a request as received by a backend.
 type seen struct {
 	Backend string
@@ -295,4 +285,9 @@ func decode(t *testing.T, resp *http.Response) response {
 	}
 	_ = json.Unmarshal(body, &a.Seen)
 	return a
+}
+
+func freePort(t *testing.T) uint32 {
+	t.Helper()
+	return uint32(freeport.One(t))
 }

@@ -17,6 +17,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -79,7 +80,7 @@ func withCollector(ctx context.Context, envoyPath string, backend int, start fun
 		return nil, err
 	}
 	defer os.RemoveAll(work)
-	port, err := instance.FreeOffset(0)
+	port, err := freeport.Offset(0)
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +170,7 @@ func answering() (int, func(), error) {
 
 // absent returns a port with no listener.
 func absent() (int, func(), error) {
-	port, err := instance.FreeOffset(0)
+	port, err := freeport.Offset(0)
 	return port, func() {}, err
 }
 

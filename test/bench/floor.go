@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/xds"
-	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/freeport"
 )
 
 const table = "bench/web/8080"
@@ -27,7 +27,7 @@ func floor(ctx context.Context, envoyPath string, backend, n, edits int) (sample
 		return sample{}, err
 	}
 	defer os.RemoveAll(work)
-	port, err := instance.FreeOffset(0)
+	port, err := freeport.Offset(0)
 	if err != nil {
 		return sample{}, err
 	}

@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -221,7 +222,7 @@ func wholePath(ctx context.Context, aetherctl, envoy string, backend, n, edits i
 	if err := manifests(dir, backend, n); err != nil {
 		return sample{}, err
 	}
-	offset, err := instance.FreeOffset(listenerPort)
+	offset, err := freeport.Offset(listenerPort)
 	if err != nil {
 		return sample{}, err
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -58,7 +59,7 @@ func newStandalone(t *testing.T) standalone {
 	s := standalone{dir: dir, certificate: fixture.NewCertificate(t), config: instance.Config{
 		Envoy: fixture.StrictEnvoy(t, os.Getenv("AETHER_ENVOY")), Args: []string{"--drain=0"},
 		Dir: filepath.Join(dir, "manifests"), StateDir: filepath.Join(dir, "state"),
-		Offset: must(instance.FreeOffset(fixture.HTTPPort, fixture.HTTPSPort))(t),
+		Offset: must(freeport.Offset(fixture.HTTPPort, fixture.HTTPSPort))(t),
 	}}
 	write(t, filepath.Join(s.config.Dir, "gateway.yaml"), fmt.Sprintf(standaloneObjects, backend.Port)+fixture.Gateway)
 	write(t, filepath.Join(s.config.Dir, "secret.yaml"), s.certificate.Secret)

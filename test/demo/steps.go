@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -99,7 +100,7 @@ func printf(format string, args ...any) { fmt.Printf("   "+format+"\n", args...)
 
 func (d *demo) start(ctx context.Context, aetherctl, envoy string) error {
 	var err error
-	if d.offset, err = instance.FreeOffset(httpPort, httpsPort); err != nil {
+	if d.offset, err = freeport.Offset(httpPort, httpsPort); err != nil {
 		return err
 	}
 	began := time.Now()

@@ -42,6 +42,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/test/framework/freeport"
 )
 
 const bootstrap = `
@@ -85,7 +86,7 @@ func newFixture(t *testing.T, args ...string) *fixture {
 	dir := t.TempDir()
 	back := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") }))
 	t.Cleanup(back.Close)
-	r := &fixture{fakeController: newFakeController(t), dir: dir, back: back.Listener.Addr().(*net.TCPAddr).Port, port: freePort(t), args: args}
+	r := &fixture{fakeController: newFakeController(t), dir: dir, back: back.Listener.Addr().(*net.TCPAddr).Port, port: freeport.One(t), args: args}
 	r.client = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 4}}
 	t.Cleanup(r.client.CloseIdleConnections)
 	t.Cleanup(func() {
@@ -260,16 +261,6 @@ func (r *fixture) until(what string, ok func(resource.Observed) bool) {
 			r.t.Fatalf("timed out waiting for %q; observed %+v", what, r.srv.Observed())
 		}
 	}
-}
-
-func freePort(t testing.TB) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
 }
 
 // hammer requests hosts continuously until stopped, and counts the status codes.
@@ -649,7 +640,7 @@ func TestWarmingClusterBlocksOnlyItsDependents(t *testing.T) {
 
 func TestListenerSecrets(t *testing.T) {
 	r := newFixture(t)
-	port, late, broken := freePort(t), freePort(t), freePort(t)
+	port, late, broken := freeport.One(t), freeport.One(t), freeport.One(t)
 	r.secret("ns/a", "a.test")
 	r.tlsListener("tls", port, "ns/a")
 	r.service(0, r.back)

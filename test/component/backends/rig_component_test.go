@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -79,7 +80,7 @@ func start(t *testing.T, files map[string]string, args ...string) *rig {
 			t.Fatal(err)
 		}
 	}
-	offset, err := instance.FreeOffset(port, otherPort)
+	offset, err := freeport.Offset(port, otherPort)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/component/features/example"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -57,7 +58,7 @@ func startMode(t *testing.T, scopes string) *mode {
 		t.Fatal(err)
 	}
 	var err error
-	if m.offset, err = instance.FreeOffset(80, 443, 8080, 8081, 8443, 8444); err != nil {
+	if m.offset, err = freeport.Offset(80, 443, 8080, 8081, 8443, 8444); err != nil {
 		t.Fatal(err)
 	}
 	m.in, err = instance.Start(t.Context(), instance.Config{

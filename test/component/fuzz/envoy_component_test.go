@@ -21,6 +21,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/test/framework/admit"
 	"aether.io/aether/test/framework/dataplane"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -129,7 +130,7 @@ func TestEnvoyAcceptsAllAdmittedObjects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	base, err := instance.FreeOffset(0, 1, 2, 3, 4, 5)
+	base, err := freeport.Offset(0, 1, 2, 3, 4, 5)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +160,7 @@ func TestRigDetectsRejectionAndBrokenControlRoute(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	port, err := instance.FreeOffset(0)
+	port, err := freeport.Offset(0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/framework/admit"
-	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/freeport"
 )
 
 // largest returns objects as large as their CRDs and the API server's limit of about 1.5 MB allow.
@@ -77,7 +77,7 @@ func TestEnvoyAcceptsLargestObjects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	base, err := instance.FreeOffset(0, 1)
+	base, err := freeport.Offset(0, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -121,7 +122,7 @@ func startGateway(t *testing.T) *gateway {
 		check(t, os.WriteFile(filepath.Join(dir, name), []byte(ports.Replace(string(text))), 0o600))
 	}
 	var err error
-	g.offset, err = instance.FreeOffset(8080, 8443)
+	g.offset, err = freeport.Offset(8080, 8443)
 	check(t, err)
 	g.Instance, err = instance.Start(t.Context(), instance.Config{
 		Aetherctl: filepath.Join(programs, "aetherctl"), Envoy: os.Getenv("AETHER_ENVOY"),

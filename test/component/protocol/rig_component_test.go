@@ -23,6 +23,7 @@ import (
 
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -102,7 +103,7 @@ func start(dir, aetherctl, envoy, scopes string) (*rig, error) {
 	if err := os.WriteFile(filepath.Join(manifests, "gateway.yaml"), fmt.Appendf(nil, gateway, scopes), 0o600); err != nil {
 		return nil, err
 	}
-	offset, err := instance.FreeOffset(8080)
+	offset, err := freeport.Offset(8080)
 	if err != nil {
 		return nil, err
 	}

@@ -52,6 +52,7 @@ import (
 	"aether.io/aether/internal/model/snapshot"
 	"aether.io/aether/internal/proxy/xds"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -184,7 +185,7 @@ func start(t *testing.T) *rig {
 		t: t, dir: t.TempDir(), statuses: &statusSink{docs: map[object.Key]status.Document{}}, objects: map[object.Key]object.Object{},
 		client: &http.Client{Timeout: 5 * time.Second},
 	}
-	r.port = must(instance.FreeOffset(0))
+	r.port = must(freeport.Offset(0))
 	token := attest.NewToken()
 	if err := errors.Join(
 		attest.WriteTokenFile(r.at("tokens.json"), []attest.Entry{{Token: token, Identity: attest.Identity{Namespace: release, ServiceAccount: svid.SharedProxyAccount, Pod: pod}}}),

@@ -29,7 +29,7 @@ import (
 	"aether.io/aether/test/component/reference"
 	"aether.io/aether/test/framework/admit"
 	"aether.io/aether/test/framework/dataplane"
-	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/keypair"
 )
 
@@ -70,7 +70,7 @@ func newRig(t *testing.T) *rig {
 	for i := range ports {
 		ports[i] = i
 	}
-	free, err := instance.FreeOffset(ports...)
+	free, err := freeport.Offset(ports...)
 	if err != nil {
 		t.Fatal(err)
 	}

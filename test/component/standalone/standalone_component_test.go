@@ -20,6 +20,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -65,7 +66,7 @@ func startIn(t *testing.T, dir, state string, files map[string]string, args ...s
 			t.Fatal(err)
 		}
 	}
-	offset, err := instance.FreeOffset(port, port+1)
+	offset, err := freeport.Offset(port, port+1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"aether.io/aether/test/framework/collector"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -61,7 +62,7 @@ func start(t *testing.T, endpoint string, files map[string]string, flags ...stri
 			t.Fatal(err)
 		}
 	}
-	offset, err := instance.FreeOffset(port)
+	offset, err := freeport.Offset(port)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,6 +28,7 @@ import (
 
 	"aether.io/aether/test/cluster/apiserver"
 	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/freeport"
 )
 
 const (
@@ -130,17 +131,6 @@ func (r *rig) kubectl(input string, args ...string) string {
 		r.Fatal(err)
 	}
 	return out
-}
-
-// port returns a free port on the rig's address.
-func (r *rig) port() int {
-	r.Helper()
-	l, err := net.Listen("tcp", r.at(0))
-	if err != nil {
-		r.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
 }
 
 // at joins the rig's address and a port.
@@ -469,3 +459,5 @@ func TestObjectsAreServedAndStatusesWritten(t *testing.T) {
 		return r.jsonpath("service", namespace, "default-web-coxswain", "{.metadata.name}") == ""
 	})
 }
+
+func (r *rig) port() int { return freeport.One(r) }

@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -196,30 +194,6 @@ func Alive(pid int) bool {
 	}
 	_, rest, _ := strings.Cut(string(stat), ") ")
 	return !strings.HasPrefix(rest, "Z")
-}
-
-// FreeOffset returns an offset at which all the ports are free on 127.0.0.1. The search starts at a
-// random offset so that concurrent tests rarely collide, and stays below the ephemeral port range.
-func FreeOffset(listenerPorts ...int) (int, error) {
-	const first, step, count = 10000, 7, 1900
-	begin := rand.IntN(count)
-	for i := range count {
-		if offset := first + step*((begin+i)%count); free(offset, listenerPorts) {
-			return offset, nil
-		}
-	}
-	return 0, errors.New("no free ports")
-}
-
-func free(offset int, listenerPorts []int) bool {
-	for _, p := range listenerPorts {
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(p+offset)))
-		if err != nil {
-			return false
-		}
-		_ = l.Close()
-	}
-	return true
 }
 
 // Get sends a GET request for host to the listener port plus the offset. It returns the status code
