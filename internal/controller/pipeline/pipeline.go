@@ -432,7 +432,7 @@ func (p *Pipeline) syncQuarantine() {
 func quarantineMessage(v quarantine.Entry) string {
 	effect := "an earlier version, which Envoy accepts, stays in effect"
 	if v.Fallback == nil {
-		effect = "it is left out, because no earlier version that Envoy accepts is known"
+		effect = "the route is not served, because it has no last known good version"
 	}
 	return effect + "; Envoy rejected this version: " + v.Detail
 }

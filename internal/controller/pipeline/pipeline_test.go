@@ -99,7 +99,7 @@ func TestBisectionWithoutHistoryRemovesNoWorkingRoute(t *testing.T) {
 	if e.tried == 0 {
 		t.Error("no probe was sent")
 	}
-	if got, want := r.statuses.quarantined()[route(7)], "it is left out, because no earlier version that Envoy accepts is known; Envoy rejected this version: shared has no r7=2"; got != want {
+	if got, want := r.statuses.quarantined()[route(7)], "the route is not served, because it has no last known good version; Envoy rejected this version: shared has no r7=2"; got != want {
 		t.Errorf("message %q, want %q", got, want)
 	}
 }

@@ -434,7 +434,7 @@ func TestForeignObjectIsReportedAndLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.want(gw)
-	c.eventually("condition is so", c.hasProblem(gw, "Invalid", "serviceaccounts shop/web-coxswain exists and is not this Gateway's"))
+	c.eventually("condition is so", c.hasProblem(gw, "Invalid", "serviceaccounts shop/web-coxswain already exists and does not belong to this Gateway"))
 	a, err := c.client.CoreV1().ServiceAccounts(shop).Get(t.Context(), "web-coxswain", metav1.GetOptions{})
 	if err != nil || len(a.OwnerReferences) > 0 || a.Labels[infra.ManagedByLabel] != "" {
 		t.Errorf("the ServiceAccount is %+v, %v", a, err)

@@ -146,7 +146,7 @@ func (p *planner) retainFrozen() {
 // decide plans the changes for one Gateway.
 func (p *planner) decide(now, before slot, ports allocations) {
 	if now.existing != nil && now.ours() == nil {
-		p.plan.Problems[now.Gateway] = condition.Problemf(gatewayv1.GatewayReasonInvalid, "Service %s exists and is not this Gateway's", now.at)
+		p.plan.Problems[now.Gateway] = condition.Problemf(gatewayv1.GatewayReasonInvalid, "Service %s already exists and does not belong to this Gateway", now.at)
 		// Delete a managed Service whose Gateway is not entitled to the name. The routing graph
 		// prevents two Gateways from wanting one name. If it happens anyway, the current owner keeps
 		// it.

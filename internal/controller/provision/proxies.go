@@ -121,7 +121,7 @@ func (e *Engine) reportDropped(f infra.Spec) {
 }
 
 // errForeign means that an unrelated object already has the required name.
-var errForeign = errors.New("exists and is not this Gateway's")
+var errForeign = errors.New("already exists and does not belong to this Gateway")
 
 // ensure applies an object if it is missing, or if its actual or desired state has changed since it
 // was last applied.

@@ -91,7 +91,7 @@ type observedConfig struct {
 // NewBundle validates c. It does not call the API server.
 func NewBundle(c BundleConfig) (*Bundle, error) {
 	if c.Client == nil || c.Configuration == "" || c.Roots == nil {
-		return nil, errors.New("a caBundle needs a client configuration, the name of a configuration and roots")
+		return nil, errors.New("publishing a caBundle requires a client configuration, a webhook configuration name and CA certificates")
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)

@@ -68,7 +68,7 @@ func (a *analysis) lintClass(k object.Key, o *gatewayv1.GatewayClass) {
 	}
 	switch {
 	case users > 0 && o.DeletionTimestamp != nil:
-		a.report(k, code.ClassDeleting, "metadata.deletionTimestamp", "deletion has been pending since %s, but %d Gateways still use this class", o.DeletionTimestamp.UTC().Format("2006-01-02 15:04:05"), users)
+		a.report(k, code.ClassDeleting, "metadata.deletionTimestamp", "deletion has been pending since %s; Gateways that still use this class: %d", o.DeletionTimestamp.UTC().Format("2006-01-02 15:04:05"), users)
 	case users == 0 && a.hasAll(object.Gateway):
 		a.report(k, code.ClassUnused, "", "no Gateway uses this class")
 	}

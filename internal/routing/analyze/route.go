@@ -103,7 +103,7 @@ func (a *analysis) reportCauses(k object.Key, c metav1.Condition, aboutRules boo
 	if rules := a.routes[k].Rules; aboutRules {
 		for _, r := range rules.Invalid {
 			found = true
-			a.condition(k, fmt.Sprintf("spec.rules[%d]", r.Index), condition.False(gatewayv1.RouteConditionAccepted, r.Reason, rules.Effect(r)+": "+r.Message))
+			a.condition(k, fmt.Sprintf("spec.rules[%d]", r.Index), condition.False(gatewayv1.RouteConditionAccepted, r.Reason, r.Message+"; "+rules.Effect(r)))
 		}
 	}
 	for _, cause := range a.statuses[k].Causes {

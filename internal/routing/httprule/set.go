@@ -54,7 +54,7 @@ func (s Set) Problem() condition.Problem {
 func (s Set) Effect(rules ...InvalidRule) string {
 	var effects []string
 	if slices.ContainsFunc(rules, func(r InvalidRule) bool { return r.failing }) {
-		effects = append(effects, "matching requests get "+s.Protocol.InvalidStatus())
+		effects = append(effects, "requests for valid matches get "+s.Protocol.InvalidStatus())
 	}
 	if slices.ContainsFunc(rules, func(r InvalidRule) bool { return r.omitted }) {
 		effects = append(effects, "invalid matches are ignored, so their requests go to the next matching rule or get "+s.Protocol.NotFoundStatus())

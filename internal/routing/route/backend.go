@@ -74,7 +74,7 @@ func (r *Routes) servicePort(c *incremental.Node, from object.Key, ref *gatewayv
 	case group != "" || kind != "Service":
 		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "backendRef %s: %s of group %q is not supported; use a Service", n, kind, group)
 	case !r.config.Entries.Granted(c, from.Kind, from.Namespace, object.Service, n):
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows it", n, n.Namespace)
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows references from %ss in namespace %s", n, n.Namespace, from.Kind, from.Namespace)
 	case ref.Port == nil:
 		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "backendRef %s: port is required for a Service", n)
 	}

@@ -65,7 +65,7 @@ statuses:
     parents:
       "0 to web/http":
         - "Accepted=True"
-        - "ResolvedRefs=False RefNotPermitted: backendRef vault/spy: no ReferenceGrant in namespace vault allows it"
+        - "ResolvedRefs=False RefNotPermitted: backendRef vault/spy: no ReferenceGrant in namespace vault allows references from HTTPRoutes in namespace shop"
         - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
   HTTPRoute/shop/mirror-missing:
     live:

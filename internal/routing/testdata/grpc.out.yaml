@@ -6,8 +6,8 @@ statuses:
     parents:
       "0 to web/http":
         - "Accepted=True"
-        - "ResolvedRefs=False RefNotPermitted: backendRef other/for-http: no ReferenceGrant in namespace other allows it"
-        - "PartiallyInvalid=True UnsupportedValue: Dropped Rule 3 (match 0: method.service: error parsing regexp: missing closing ): `(`): matching requests get UNAVAILABLE; invalid matches are ignored, so their requests go to the next matching rule or get UNIMPLEMENTED"
+        - "ResolvedRefs=False RefNotPermitted: backendRef other/for-http: no ReferenceGrant in namespace other allows references from GRPCRoutes in namespace shop"
+        - "PartiallyInvalid=True UnsupportedValue: Dropped Rule 3 (match 0: method.service: error parsing regexp: missing closing ): `(`): requests for valid matches get UNAVAILABLE; invalid matches are ignored, so their requests go to the next matching rule or get UNIMPLEMENTED"
         - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoints, so requests to it get UNAVAILABLE: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain; Service other/for-grpc port 80 has no endpoints, so requests to it get UNAVAILABLE: no EndpointSlice in its namespace has the label kubernetes.io/service-name=for-grpc; Service shop/h2c port 80 has no endpoints, so requests to it get UNAVAILABLE: no EndpointSlice in its namespace has the label kubernetes.io/service-name=h2c"
   Gateway/shop/web:
     addresses:

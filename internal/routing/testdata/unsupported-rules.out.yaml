@@ -30,7 +30,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "PartiallyInvalid=True IncompatibleFilters: Dropped Rule redirected (RequestRedirect and backendRefs cannot be combined), mirrored (RequestRedirect and RequestMirror cannot be combined), a-backend-redirects-what-the-rule-rewrites (backendRef 0: RequestRedirect and URLRewrite cannot be combined), twice (filter CORS may be specified only once), exact (rewrite: a prefix replacement requires a PathPrefix match), status (redirect: status 304: must be 301, 302, 303, 307 or 308), scheme (redirect: scheme \"ftp\": must be http or https), path-type (filter RequestRedirect: path type ReplaceSuffix is unknown or its value is missing), set-and-removed (response header: x: is listed more than once), empty (filter URLRewrite: the type is unknown or its settings are missing), of-a-backend (backendRef 0: filter Unheard: the type is unknown or its settings are missing): matching requests get 500"
+        - "PartiallyInvalid=True IncompatibleFilters: Dropped Rule redirected (RequestRedirect and backendRefs cannot be combined), mirrored (RequestRedirect and RequestMirror cannot be combined), a-backend-redirects-what-the-rule-rewrites (backendRef 0: RequestRedirect and URLRewrite cannot be combined), twice (filter CORS may be specified only once), exact (rewrite: a prefix replacement requires a PathPrefix match), status (redirect: status 304: must be 301, 302, 303, 307 or 308), scheme (redirect: scheme \"ftp\": must be http or https), path-type (filter RequestRedirect: path type ReplaceSuffix is unknown or its value is missing), set-and-removed (response header: x: is listed more than once), empty (filter URLRewrite: the type is unknown or its settings are missing), of-a-backend (backendRef 0: filter Unheard: the type is unknown or its settings are missing): requests for valid matches get 500"
         - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
   HTTPRoute/shop/partly:
     live:
@@ -39,14 +39,14 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "PartiallyInvalid=True UnsupportedValue: Dropped Rule 1 (request header: content-length: cannot be modified), 2 (match 0: route shop/partly/2/0: path: regex \"/(\": error parsing regexp: missing closing ): `/(`), 3 (match 0: route shop/partly/3/0: method: CONNECT tunnels are not supported), 4 (retry is not supported), 5 (sessionPersistence is not supported), 6 (filter ExternalAuth: the type is unknown or its settings are missing): matching requests get 500; invalid matches are ignored, so their requests go to the next matching rule or get 404"
+        - "PartiallyInvalid=True UnsupportedValue: Dropped Rule 1 (request header: content-length: cannot be modified), 2 (match 0: route shop/partly/2/0: path: regex \"/(\": error parsing regexp: missing closing ): `/(`), 3 (match 0: route shop/partly/3/0: method: CONNECT tunnels are not supported), 4 (retry is not supported), 5 (sessionPersistence is not supported), 6 (filter ExternalAuth: the type is unknown or its settings are missing): requests for valid matches get 500; invalid matches are ignored, so their requests go to the next matching rule or get 404"
         - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
   HTTPRoute/shop/wholly:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration infra/web/80|*"
     parents:
       "0 to web":
-        - "Accepted=False IncompatibleFilters: no rule can be served: rule 0 (RequestRedirect and URLRewrite cannot be combined), 1 (match 0: path type Glob is unknown): matching requests get 500; invalid matches are ignored, so their requests go to the next matching rule or get 404"
+        - "Accepted=False IncompatibleFilters: no rule can be served: rule 0 (RequestRedirect and URLRewrite cannot be combined), 1 (match 0: path type Glob is unknown): requests for valid matches get 500; invalid matches are ignored, so their requests go to the next matching rule or get 404"
         - "ResolvedRefs=True"
 worlds:
   SharedPool:

@@ -56,7 +56,7 @@ func (t *problemTracker) update(a statusResponse) []statusChange {
 	}
 	for _, o := range slices.Sorted(maps.Keys(t.printed)) {
 		if now[o] == "" && exists[o] {
-			out = append(out, statusChange{object: o, text: "all problems resolved"})
+			out = append(out, statusChange{object: o, text: "status problems resolved"})
 		}
 	}
 	t.printed = now

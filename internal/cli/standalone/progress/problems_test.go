@@ -47,7 +47,7 @@ func TestProblemAndResolutionAreEachReportedOnce(t *testing.T) {
 	}{
 		{"new problem", texts(bad), []string{lost, "HTTPRoute/default/shop: parent web/http: ResolvedRefs=False BackendNotFound: no Service b"}},
 		{"unchanged problem", texts(bad), nil},
-		{"resolved problem", texts(good), []string{"HTTPRoute/default/shop: all problems resolved"}},
+		{"resolved problem", texts(good), []string{"HTTPRoute/default/shop: status problems resolved"}},
 		{"still resolved", texts(good), nil},
 	} {
 		if diff := cmp.Diff(step.want, step.got); diff != "" {

@@ -83,7 +83,7 @@ func TestWatchReportsChangesWithoutEvents(t *testing.T) {
 	}
 	await("listening on 127.0.0.1:8443")
 	c.set(`{"conditions":[`+condition("Programmed", "True", "Programmed", "live")+`]}`, 8080, 8443)
-	await("Gateway/default/web: all problems resolved")
+	await("Gateway/default/web: status problems resolved")
 	await("listening on 127.0.0.1:8080")
 	c.set(`{"conditions":[` + condition("Programmed", "True", "Programmed", "live") + `]}`)
 	await(noListener)

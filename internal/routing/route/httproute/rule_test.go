@@ -11,7 +11,7 @@ import (
 func TestInvalidRuleMessageDescribesEffect(t *testing.T) {
 	regex := gatewayv1.HTTPRouteMatch{Path: &gatewayv1.HTTPPathMatch{Type: ptr.To(gatewayv1.PathMatchRegularExpression), Value: ptr.To("/(?=a)")}}
 	prefix := gatewayv1.HTTPRouteMatch{Path: &gatewayv1.HTTPPathMatch{Value: ptr.To("/a")}}
-	const gets500, unread = "matching requests get 500", "invalid matches are ignored"
+	const gets500, unread = "requests for valid matches get 500", "invalid matches are ignored"
 	for name, c := range map[string]struct {
 		rule      gatewayv1.HTTPRouteRule
 		says, not string
