@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/freeport"
 )
 
 // startTimeout limits the wait for the collector to start listening.
@@ -44,7 +45,7 @@ func Start(t *testing.T, c Config) *Collector {
 	program := find(t)
 	out := &Collector{Host: "127.0.0.1", Port: c.Port, dir: t.TempDir()}
 	if out.Port == 0 {
-		out.Port = freePort(t)
+		out.Port = uint16(freeport.One(t))
 	}
 	tls := ""
 	if c.TLS {
@@ -147,17 +148,6 @@ func write(t *testing.T, path string, text []byte) {
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-}
-
-func freePort(t *testing.T) uint16 {
-	t.Helper()
-	var lc net.ListenConfig
-	l, err := lc.Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return uint16(l.Addr().(*net.TCPAddr).Port)
 }
 
 // Raw returns the telemetry received so far, as one OTLP/JSON request per line, oldest first.
