@@ -79,7 +79,7 @@ func TestAnalyzeClusterWithLimitedPermissions(t *testing.T) {
 		"warning AET1002: GatewayClass/coxswain: metadata.deletionTimestamp: deletion has been pending since 2026-01-02 03:04:05; Gateways that still use this class: 1",
 		"error AET2101: HTTPRoute/default/shop: spec.rules[0].backendRefs[1]: Service default/none does not exist",
 		"info AET0007: Secret: cannot be listed: you do not have permission to list it in all namespaces",
-		"info AET0006: Gateway/default/web: spec.listeners[0].tls.certificateRefs[0]: Secret/default/shop is not among",
+		"info AET0006: Gateway/default/web: spec.listeners[0].tls.certificateRefs[0]: Secret/default/shop is not in the input",
 		"warning AET1104: Gateway/default/web: spec: the Gateway's Service has not been assigned an address yet",
 		"AET4004: MeshConfig/default/default: spec.proxy.traceSampleRate: has no effect",
 	} {

@@ -91,7 +91,7 @@ func reasons(t *testing.T, tr tree) names {
 					maps.Copy(found, stringLiterals(node))
 				}
 			case *ast.SelectorExpr:
-				if m := gatewayAPIReason.FindStringSubmatch(node.Sel.Name); m != nil && m[1] != "Type" && m[1] != "Reason" {
+				if m := gatewayAPIReason.FindStringSubmatch(node.Sel.Name); len(m) > 1 && m[1] != "Type" && m[1] != "Reason" {
 					found[m[1]] = true
 				}
 			}

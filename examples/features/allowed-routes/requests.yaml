@@ -41,7 +41,7 @@ statuses:
 - object: Gateway/default/web
   listener: selected
   attachedRoutes: 1
-  supportedKinds: [HTTPRoute, GRPCRoute]
+  supportedKinds: [HTTPRoute]
 - object: HTTPRoute/team/same
   parent: web/same
   conditions:

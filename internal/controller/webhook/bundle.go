@@ -28,8 +28,8 @@ import (
 )
 
 const (
-	// Annotation, set to AnnotationValue on the ValidatingWebhookConfiguration, allows the controller
-	// to write its caBundle.
+	// Annotation allows the controller to write the caBundle of a ValidatingWebhookConfiguration
+	// on which it is set to AnnotationValue.
 	Annotation = "config.aether.io/ca-bundle"
 	// AnnotationValue is the only recognized value of Annotation.
 	AnnotationValue = "controller"

@@ -17,7 +17,7 @@ func TestCheckRejectsInvalidFlags(t *testing.T) {
 		"--otlp-endpoint=collector:0":           "is not host:port",
 		"--otlp-endpoint=:4317":                 "is not host:port",
 		"--otlp-endpoint=https://c:4317":        "is not host:port",
-		"--otlp-endpoint=my_collector:4317":     `label "my_collector": want lower-case`,
+		"--otlp-endpoint=my_collector:4317":     `label "my_collector": must contain only lower-case`,
 		"--otlp-endpoint=*.c:4317":              "wildcards are not allowed",
 		"--otlp-endpoint=[fe80::1%eth0]:4317":   "not a DNS name or IP address",
 		"--trace-sample-rate=1":                 "",
