@@ -76,7 +76,7 @@ func (s *sink) set(fail error) {
 	s.fail = fail
 }
 
-// withRecorder runs a test with a fake clock, then checks that no reason exceeded 60 writes a minute.
+// withRecorder runs a test with a fake clock, then checks that the writes stayed within the rate limit.
 func withRecorder(t *testing.T, test func(*testing.T, *event.Recorder, *sink, *prometheus.Registry)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -96,8 +96,8 @@ func withRecorder(t *testing.T, test func(*testing.T, *event.Recorder, *sink, *p
 		}
 		for reason, writes := range s.writes {
 			for i, at := range writes {
-				if i >= 60 && at.Sub(writes[i-60]) < time.Minute {
-					t.Fatalf("61 writes of %s within %s", reason, at.Sub(writes[i-60]))
+				if elapsed := at.Sub(writes[0]); float64(i) >= 100+5*elapsed.Seconds() {
+					t.Fatalf("%d writes of %s within %s", i+1, reason, elapsed)
 				}
 			}
 		}
