@@ -153,7 +153,6 @@ func TestRepeatsAreCountedInOneEvent(t *testing.T) {
 	})
 }
 
-
 func TestBurstIsDelayedAndNotDropped(t *testing.T) {
 	withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, metrics *prometheus.Registry) {
 		for i := range 1000 {
