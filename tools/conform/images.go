@@ -44,7 +44,7 @@ func load(ctx context.Context, c cluster.Cluster, out string) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(images)) {
-		img, err := image.Of(name, programs[images[name]])
+		img, err := image.FromProgram(name, programs[images[name]])
 		if err != nil {
 			return err
 		}

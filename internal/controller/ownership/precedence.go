@@ -12,7 +12,7 @@ import (
 type entry struct {
 	Namespace string // identifies the release
 	Release   string
-	Name      string // of the Lease
+	Name      string // Lease name
 	Watches   Watches
 	Holds     bool      // the Lease has a holder, so the release is active
 	Renewed   bool      // this process has seen a renewal

@@ -105,7 +105,7 @@ func TestChangesAreBatched(t *testing.T) {
 
 func TestInvalidVersionIsNotProjected(t *testing.T) {
 	const complaint = "proxy.accessLogSuccessSampleRate: 200 is more than 100"
-	const generation = 5 // of the invalid version
+	const generation = 5 // the invalid version's generation
 	rejected := func(instead object.Object) object.Change {
 		return object.Change{Key: of("shop"), Object: instead, Rejection: complaint, Generation: generation}
 	}

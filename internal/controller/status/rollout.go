@@ -32,7 +32,7 @@ type counts struct {
 	total, applied int
 	starting       int    // proxies that are behind but within their grace period
 	unseen         int    // proxies that are behind here but may be connected to another replica
-	hash           uint64 // of the proxies that the status names
+	hash           uint64 // hash of the proxies that the status names
 	hasScopes      bool
 	rejected       bool // invalid, quarantined or rejected by a proxy
 }

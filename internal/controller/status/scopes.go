@@ -20,7 +20,7 @@ import (
 type trackedScope struct {
 	users     map[*entry]bool
 	resources []resource.Name  // the resources that carry MeshConfig values
-	position  uint64           // of the newest revision of any user
+	position  uint64           // position of the newest revision among the statuses that use this scope
 	summary   *summary.Summary // nil until the first refresh
 }
 

@@ -19,7 +19,7 @@ type Match struct {
 	Rank        Rank
 	Created     int64    // creation time of the route, in Unix seconds
 	From        key.Name // the route
-	Hostnames   []string // of the route, in lower case; empty if it inherits them from its listeners
+	Hostnames   []string // the route's hostnames in lower case; empty if it inherits them from its listeners
 	Rule, Index int
 	Footprint   int64 // estimated Envoy memory per virtual host, in bytes
 }

@@ -41,7 +41,7 @@ const (
 type Spec struct {
 	Gateway key.Name
 	Class   string
-	UID     types.UID // of the Gateway
+	UID     types.UID // the Gateway's UID
 	// Keep means that the existing infrastructure must stay unchanged, because the Gateway is invalid
 	// or quarantined.
 	Keep      bool

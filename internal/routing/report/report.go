@@ -14,7 +14,7 @@ import (
 // Status is the part of an object's status that depends only on configuration.
 type Status struct {
 	Key        object.Key
-	Generation int64 // of the newest version, even while an older one is in effect
+	Generation int64 // the newest generation, even while an older one is in effect
 	// UID distinguishes the object from earlier ones with the same name. It is empty if the object was
 	// deleted or the source has no UIDs.
 	UID types.UID

@@ -15,8 +15,8 @@ import (
 // Entry is an object with its validation and quarantine state.
 type Entry struct {
 	Object             object.Object // the version in effect; nil if no version was ever valid
-	Generation         int64         // of the newest version, which may differ from Object
-	UID                types.UID     // of the newest version
+	Generation         int64         // the newest generation, which may differ from that of Object
+	UID                types.UID     // the newest version's UID
 	Rejection          string        // why the newest version failed validation, if it did
 	RejectedGeneration int64         // zero if no version is rejected or its generation is unknown
 	// Quarantined means that the object gets a status but must not generate resources.

@@ -110,8 +110,8 @@ func addFile(t *tar.Writer, name, from string) error {
 	return err
 }
 
-// Of returns an image that runs program from /usr/local/bin and includes its shared libraries.
-func Of(name, program string) (Image, error) {
+// FromProgram returns an image that runs program from /usr/local/bin and includes its shared libraries.
+func FromProgram(name, program string) (Image, error) {
 	files, err := Libraries(program)
 	if err != nil {
 		return Image{}, err

@@ -95,7 +95,7 @@ func TestArchiveIsCompleteAndReproducible(t *testing.T) {
 }
 
 func TestImageIncludesSharedLibraries(t *testing.T) {
-	i, err := Of("example.test/sh:1", "/bin/sh")
+	i, err := FromProgram("example.test/sh:1", "/bin/sh")
 	if err != nil {
 		t.Fatal(err)
 	}

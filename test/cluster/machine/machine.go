@@ -135,7 +135,7 @@ func (m Machine) launch(connect func(pid int) error) error {
 	}
 	// Reap the child so that it does not stay a zombie.
 	go func() { _ = cmd.Wait() }()
-	p, err := process.Of(cmd.Process.Pid)
+	p, err := process.Identify(cmd.Process.Pid)
 	if err != nil {
 		return err
 	}

@@ -23,8 +23,8 @@ type Process struct {
 	boot  string // boot ID
 }
 
-// Of identifies the running process with the given PID.
-func Of(pid int) (Process, error) {
+// Identify identifies the running process with the given PID.
+func Identify(pid int) (Process, error) {
 	p := Process{PID: pid}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -80,7 +80,7 @@ func (p Process) Alive() bool {
 	if p.PID == 0 {
 		return false
 	}
-	now, err := Of(p.PID)
+	now, err := Identify(p.PID)
 	return err == nil && now == p
 }
 

@@ -17,7 +17,7 @@ func sleeper(t *testing.T) (*exec.Cmd, Process) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	p, err := Of(cmd.Process.Pid)
+	p, err := Identify(cmd.Process.Pid)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func TestReusedPIDIsNotSignaled(t *testing.T) {
 	if err := p.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if now, err := Of(cmd.Process.Pid); err != nil || !now.Alive() {
+	if now, err := Identify(cmd.Process.Pid); err != nil || !now.Alive() {
 		t.Errorf("the other process: %+v, %v", now, err)
 	}
 }

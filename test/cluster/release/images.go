@@ -37,7 +37,7 @@ func (r Release) Load(ctx context.Context) error {
 		}
 		images = append(images, img)
 	}
-	envoy, err := image.Of(EnvoyImage, r.Envoy)
+	envoy, err := image.FromProgram(EnvoyImage, r.Envoy)
 	if err != nil {
 		return err
 	}

@@ -115,7 +115,7 @@ func (g *Group) Start(name string) error {
 }
 
 func (g *Group) started(r *running, pid int) {
-	p, _ := process.Of(pid) // zero if the process has already exited
+	p, _ := process.Identify(pid) // zero if the process has already exited
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	r.latest = p

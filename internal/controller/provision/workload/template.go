@@ -25,7 +25,7 @@ const (
 	scopeFlag        = "--scope="
 	drainDelayFlag   = "--drain-delay="
 	drainTimeoutFlag = "--drain-timeout="
-	waitFlag         = "--timeout=" // of the preStop command, which starts the drain and waits for it
+	waitFlag         = "--timeout=" // flag of the preStop command, which starts the drain and waits for it
 	envoyDrainFlag   = "--drain-time-s"
 
 	defaultDrainDelay = 5 * time.Second

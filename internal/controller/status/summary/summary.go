@@ -36,7 +36,7 @@ type Progress struct {
 	Unseen    int            // proxies in Behind that may be connected to another replica
 	Laggards  []fleet.Member // proxies in Behind but not Unseen; at most MaxNamed, longest lagging first
 	Rejecting []fleet.Member // at most MaxNamed, sorted by name
-	Hash      uint64         // of Laggards and Rejecting
+	Hash      uint64         // hash of Laggards and Rejecting, used to detect changes
 }
 
 // Summary is a snapshot of the proxies of one scope. It is not safe for concurrent use.

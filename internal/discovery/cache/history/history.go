@@ -14,8 +14,8 @@ import (
 // History is a set of resources with change tracking. It is not safe for concurrent use.
 type History struct {
 	entries map[resource.Name]*entry
-	order   *list.List // of *entry, most recently changed first
-	removed *list.List // of *entry, removed resources only, most recent first
+	order   *list.List // holds *entry values, most recently changed first
+	removed *list.List // holds *entry values for removed resources, most recent first
 	live    int        // number of entries that are not tombstones
 	set     resource.Set
 	version string

@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// of compiles a resource schema whose field v has the given schema.
-func of(t *testing.T, v string) *Validator {
+// compileField compiles a resource schema whose field v has the given schema.
+func compileField(t *testing.T, v string) *Validator {
 	t.Helper()
 	var external apiextensionsv1.JSONSchemaProps
 	if err := yaml.UnmarshalStrict([]byte("type: object\nproperties:\n  apiVersion: {type: string}\n  kind: {type: string}\n  metadata: {type: object}\n  v: "+v), &external); err != nil {
@@ -71,7 +71,7 @@ func TestEachConstraintIsEnforced(t *testing.T) {
 		"no null":                    {`{type: object, properties: {a: {type: string}}}`, fields(map[string]any{}), fields(map[string]any{"a": nil})},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := of(t, c.schema)
+			s := compileField(t, c.schema)
 			if !passes(s, c.good) {
 				t.Errorf("%v does not pass", c.good)
 			}
@@ -83,7 +83,7 @@ func TestEachConstraintIsEnforced(t *testing.T) {
 }
 
 func TestALargeObjectDoesNotPass(t *testing.T) {
-	s := of(t, `{type: array, items: {type: integer}}`)
+	s := compileField(t, `{type: array, items: {type: integer}}`)
 	most := MaxValues - len([]string{"the object", "apiVersion", "kind", "v"})
 	if !passes(s, list(most)) {
 		t.Errorf("an object of %d values does not pass", MaxValues)
@@ -97,16 +97,16 @@ func TestALargeObjectDoesNotPass(t *testing.T) {
 // it must decline anything that might exceed a limit.
 func TestWorstCaseRuleCostIsLimited(t *testing.T) {
 	const cubic = `, items: {type: integer}, x-kubernetes-validations: [{rule: "self.all(a, self.all(b, self.all(c, a + b + c > 0)))"}]}`
-	if s := of(t, `{type: array, maxItems: 10`+cubic); !passes(s, list(10)) {
+	if s := compileField(t, `{type: array, maxItems: 10`+cubic); !passes(s, list(10)) {
 		t.Error("a rule on a short list does not pass")
 	}
-	if s := of(t, `{type: array, maxItems: 1000`+cubic); passes(s, list(2)) {
+	if s := compileField(t, `{type: array, maxItems: 1000`+cubic); passes(s, list(2)) {
 		t.Error("a rule passes that may cost too much by itself")
 	}
-	if s := of(t, `{type: array`+cubic); passes(s, list(2)) {
+	if s := compileField(t, `{type: array`+cubic); passes(s, list(2)) {
 		t.Error("a rule on a list without bounds passes")
 	}
-	many := of(t, `{type: array, maxItems: 100, items: {type: array, maxItems: 30`+cubic+`}`)
+	many := compileField(t, `{type: array, maxItems: 100, items: {type: array, maxItems: 30`+cubic+`}`)
 	short := func(n int) []any { return slices.Repeat([]any{any(list(1))}, n) }
 	if !passes(many, short(10)) {
 		t.Error("a few rules do not pass")
