@@ -91,14 +91,9 @@ func (r *Routes) requiredResources(c *incremental.Node, b binding, tables *table
 		return nil
 	}
 	for _, service := range b.Rules.Backends {
-		for _, res := range r.config.Clusters.Resources(c, service) {
-			if res != nil {
-				names = append(names, res.Name)
-			}
-		}
+		names = append(names, resource.NamesOf(r.config.Clusters.Resources(c, service)...)...)
 	}
-	slices.SortFunc(names, resource.Name.Compare)
-	return slices.Compact(names)
+	return resource.SortNames(names)
 }
 
 // unreachable returns the problem for [ConditionEndpoints], if there is one.

@@ -1,8 +1,6 @@
 package translate
 
 import (
-	"slices"
-
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
@@ -24,7 +22,7 @@ func (tr *Translator) put(c *incremental.Node, s scope.Scope, list ...*resource.
 			tr.resources.Put(c, Resource{Scope: s, Of: r.Name}, r)
 		}
 	}
-	return names(list...)
+	return resource.NamesOf(list...)
 }
 
 // Resource returns a published resource, or nil.
@@ -35,19 +33,3 @@ func (tr *Translator) putOne(c *incremental.Node, s scope.Scope, r *resource.Res
 }
 
 func (tr *Translator) putStatus(c *incremental.Node, s report.Status) { tr.statuses.Put(c, s.Key, s) }
-
-// names returns the sorted names of the non-nil resources.
-func names(list ...*resource.Resource) []resource.Name {
-	var out []resource.Name
-	for _, r := range list {
-		if r != nil {
-			out = append(out, r.Name)
-		}
-	}
-	return sorted(out)
-}
-
-func sorted(list []resource.Name) []resource.Name {
-	slices.SortFunc(list, resource.Name.Compare)
-	return slices.Compact(list)
-}

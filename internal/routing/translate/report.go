@@ -7,6 +7,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -122,10 +123,10 @@ func (tr *Translator) reportSection(c *incremental.Node, parent parent, s gatewa
 		}
 		state.Served = len(bound) > 0 && len(defaultScope) > 0
 		for _, n := range ch.Secrets {
-			need.Resources = append(need.Resources, names(tr.credentials.Secret(c, n).Resource)...)
+			need.Resources = append(need.Resources, resource.NamesOf(tr.credentials.Secret(c, n).Resource)...)
 		}
 	}
-	need.Resources = sorted(slices.Concat(need.Resources, bound, defaultScope))
+	need.Resources = resource.SortNames(slices.Concat(need.Resources, bound, defaultScope))
 	return state, need
 }
 
