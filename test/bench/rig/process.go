@@ -17,6 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/freeport"
 )
 
 // pod is the name of the first proxy's pod.
@@ -106,12 +107,12 @@ func (r *Rig) processes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ports, err := freePorts(3)
+	port, err := freeport.Range(3)
 	if err != nil {
 		return err
 	}
-	stream, boot := strconv.Itoa(ports[0]), strconv.Itoa(ports[1])
-	inspect := strconv.Itoa(ports[2])
+	stream, boot := strconv.Itoa(port), strconv.Itoa(port+1)
+	inspect := strconv.Itoa(port + 2)
 	run, err := r.run(filepath.Join(r.c.Programs, "aether-controller"), "--kubeconfig="+kubeconfig, "--release-namespace="+release,
 		"--bind="+r.c.Bind, "--discovery-bind=127.0.0.1", "--discovery-port="+stream, "--discovery-bootstrap-port="+boot, "--inspect-port="+inspect)
 	if err != nil {
@@ -174,24 +175,4 @@ func (r *Rig) bundle(ctx context.Context) (text string, err error) {
 		return text != ""
 	})
 	return text, err
-}
-
-// freePorts returns n loopback ports that are currently unused.
-func freePorts(n int) ([]int, error) {
-	var out []int
-	var held []net.Listener // kept open until the end, so that the ports differ
-	defer func() {
-		for _, l := range held {
-			_ = l.Close()
-		}
-	}()
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		held = append(held, l)
-		out = append(out, l.Addr().(*net.TCPAddr).Port)
-	}
-	return out, nil
 }

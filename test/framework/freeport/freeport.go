@@ -19,12 +19,22 @@ import (
 // One reserves a port.
 func One(t testing.TB) int {
 	t.Helper()
-	const base = 9000
-	offset, err := Offset(base)
+	port, err := Range(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return base + offset
+	return port
+}
+
+// Range reserves n consecutive ports and returns the first.
+func Range(n int) (int, error) {
+	const base = 9000 // avoids the first internal ports, which a controller allocates without reserving
+	ports := make([]int, n)
+	for i := range ports {
+		ports[i] = base + i
+	}
+	offset, err := Offset(ports...)
+	return base + offset, err
 }
 
 // Offset finds an offset at which all the given ports are free, and reserves them there.
