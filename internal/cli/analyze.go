@@ -151,7 +151,7 @@ func isManifest(d analyze.Document) bool { return !d.Skipped }
 // cannot be listed is only reported, because another project's failure must not stop the analysis.
 func (a *analysis) foreignObjects(ctx context.Context, cluster *remote.Installation) ([]analyze.Document, error) {
 	list := func(c loader.Collection) []json.RawMessage {
-		items, err := cluster.List(ctx, c.Path, c.Selector)
+		items, err := cluster.List(ctx, c.Path)
 		if err != nil {
 			a.c.Unlisted[c.Kind] = err.Error() + "; policies and routes that have no effect may go unreported"
 		}

@@ -54,16 +54,12 @@ type OutlierDetection struct {
 // effectiveBackends leaves IdleTimeoutSeconds nil if it is unset, because its default depends on the
 // backend's protocol.
 func effectiveBackends(c, g *BackendPolicy) *BackendPolicy {
-	cw, gw := orZero(c.HTTP2), orZero(g.HTTP2)
 	return &BackendPolicy{
 		ConnectTimeoutMilliseconds: pick(1500, g.ConnectTimeoutMilliseconds, c.ConnectTimeoutMilliseconds),
 		IdleTimeoutSeconds:         cmp.Or(g.IdleTimeoutSeconds, c.IdleTimeoutSeconds),
 		TCPKeepalive:               effectiveKeepalive(orZero(c.TCPKeepalive), orZero(g.TCPKeepalive)),
 		RetryBufferKiB:             pick(1024, g.RetryBufferKiB, c.RetryBufferKiB),
 		OutlierDetection:           &OutlierDetection{Enabled: pick(true, orZero(g.OutlierDetection).Enabled, orZero(c.OutlierDetection).Enabled)},
-		HTTP2: &HTTP2Windows{
-			StreamWindowKiB:     pick(128, gw.StreamWindowKiB, cw.StreamWindowKiB),
-			ConnectionWindowKiB: pick(16384, gw.ConnectionWindowKiB, cw.ConnectionWindowKiB),
-		},
+		HTTP2:                      effectiveWindows(orZero(c.HTTP2), orZero(g.HTTP2), 128),
 	}
 }

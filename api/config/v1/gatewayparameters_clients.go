@@ -159,6 +159,6 @@ func effectiveClients(c, g *ClientPolicy) *ClientPolicy {
 		IdleTimeoutSeconds:       pick(3600, g.IdleTimeoutSeconds, c.IdleTimeoutSeconds),
 		StreamIdleTimeoutSeconds: pick(300, g.StreamIdleTimeoutSeconds, c.StreamIdleTimeoutSeconds),
 		TCPKeepalive:             keepalive,
-		HTTP2:                    effectiveWindows(orZero(c.HTTP2), orZero(g.HTTP2)),
+		HTTP2:                    effectiveWindows(orZero(c.HTTP2), orZero(g.HTTP2), 1024),
 	}
 }

@@ -50,9 +50,9 @@ func effectiveKeepalive(c, g *TCPKeepalive) *TCPKeepalive {
 	}
 }
 
-func effectiveWindows(c, g *HTTP2Windows) *HTTP2Windows {
+func effectiveWindows(c, g *HTTP2Windows, defaultStreamKiB int32) *HTTP2Windows {
 	return &HTTP2Windows{
-		StreamWindowKiB:     pick(1024, g.StreamWindowKiB, c.StreamWindowKiB),
+		StreamWindowKiB:     pick(defaultStreamKiB, g.StreamWindowKiB, c.StreamWindowKiB),
 		ConnectionWindowKiB: pick(16384, g.ConnectionWindowKiB, c.ConnectionWindowKiB),
 	}
 }

@@ -21,8 +21,8 @@ const (
 // Autoscaling are alternatives: setting either on the Gateway discards the other on the GatewayClass.
 //
 // Exactly one of Replicas and Autoscaling is set in the result. All other pointers are non-nil, except
-// IPFamilyPolicy and the fields of PodTemplate, which have no defaults, and the backend idle timeout and
-// keepalive, whose defaults depend on the protocol. The result shares no memory with the arguments.
+// IPFamilyPolicy and the fields of PodTemplate, which have no defaults, and the backend idle timeout,
+// whose default depends on the protocol. The result shares no memory with the arguments.
 func EffectiveGatewayParameters(class, gateway *GatewayParametersSpec) *GatewayParametersSpec {
 	c, g := orZero(class).DeepCopy(), orZero(gateway).DeepCopy()
 	return &GatewayParametersSpec{
@@ -56,24 +56,18 @@ func effectivePod(c, g *PodTemplate) *PodTemplate {
 	out.Labels = mapOf(g.Labels, c.Labels)
 	out.Annotations = mapOf(g.Annotations, c.Annotations)
 	out.NodeSelector = mapOf(g.NodeSelector, c.NodeSelector)
-	if g.Tolerations != nil {
-		out.Tolerations = g.Tolerations
-	}
+	out.Tolerations = listOf(g.Tolerations, c.Tolerations)
 	if g.Affinity != nil {
 		out.Affinity = g.Affinity
 	}
-	if g.TopologySpreadConstraints != nil {
-		out.TopologySpreadConstraints = g.TopologySpreadConstraints
-	}
+	out.TopologySpreadConstraints = listOf(g.TopologySpreadConstraints, c.TopologySpreadConstraints)
 	if g.PriorityClassName != nil {
 		out.PriorityClassName = g.PriorityClassName
 	}
 	if g.Resources != nil {
 		out.Resources = g.Resources
 	}
-	if g.Env != nil {
-		out.Env = g.Env
-	}
+	out.Env = listOf(g.Env, c.Env)
 	return &out
 }
 

@@ -26,10 +26,10 @@ type NotListedError struct {
 func (e *NotListedError) Error() string { return e.Reason }
 
 // List returns all objects of a collection as JSON, in API order. An example of path is
-// /apis/gateway.networking.k8s.io/v1/gateways, and selector is an optional field selector. The error
-// is a [*NotListedError] if only this kind is unavailable.
-func (i *Installation) List(ctx context.Context, path, selector string) ([]json.RawMessage, error) {
-	return i.list(ctx, listRequest{path: path, selector: selector, timeout: largePageTimeout})
+// /apis/gateway.networking.k8s.io/v1/gateways. The error is a [*NotListedError] if only this kind
+// is unavailable.
+func (i *Installation) List(ctx context.Context, path string) ([]json.RawMessage, error) {
+	return i.list(ctx, listRequest{path: path, timeout: largePageTimeout})
 }
 
 type listRequest struct {

@@ -9,12 +9,7 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 )
 
-func TestIneffectiveMatchesAndHeaderChanges(t *testing.T) {
-	const manifests = `apiVersion: config.aether.io/v1
-kind: GatewayParameters
-metadata: {name: web}
-spec: {clients: {%s}}
----
+const gatewayWithParameters = `---
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: web}
@@ -22,7 +17,14 @@ spec:
   gatewayClassName: coxswain
   infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: web}}
   listeners: [{name: http, protocol: HTTP, port: 80}]
----
+`
+
+func TestIneffectiveMatchesAndHeaderChanges(t *testing.T) {
+	const manifests = `apiVersion: config.aether.io/v1
+kind: GatewayParameters
+metadata: {name: web}
+spec: {clients: {%s}}
+` + gatewayWithParameters + `---
 apiVersion: gateway.networking.k8s.io/v1
 kind: %sRoute
 metadata: {name: shop}
@@ -80,15 +82,7 @@ func TestNodePortWithoutListener(t *testing.T) {
 kind: GatewayParameters
 metadata: {name: web}
 spec: {service: {type: NodePort, nodePorts: [{port: %d, nodePort: 30080}]}}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: Gateway
-metadata: {name: web}
-spec:
-  gatewayClassName: coxswain
-  infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: web}}
-  listeners: [{name: http, protocol: HTTP, port: 80}]
-`
+` + gatewayWithParameters
 	for port, want := range map[int]string{
 		80: "",
 		81: "GatewayParameters service.nodePorts: node port 30080 has no effect, because no listener has port 81",

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"slices"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
@@ -12,24 +13,26 @@ func (g Gateway) Validation(port uint32) *gatewayv1.FrontendTLSValidation {
 	if g.Frontend == nil {
 		return nil
 	}
-	for _, p := range g.Frontend.PerPort {
-		if uint32(p.Port) == port {
-			return p.TLS.Validation
-		}
+	if i := g.perPortIndex(port); i >= 0 {
+		return g.Frontend.PerPort[i].TLS.Validation
 	}
 	return g.Frontend.Default.Validation
 }
 
 // FrontendPath returns the path of the TLS settings from which Validation reads a port's validation.
 func (g Gateway) FrontendPath(port uint32) string {
-	if g.Frontend != nil {
-		for i, p := range g.Frontend.PerPort {
-			if uint32(p.Port) == port {
-				return fmt.Sprintf("spec.tls.frontend.perPort[%d].tls", i)
-			}
-		}
+	if i := g.perPortIndex(port); i >= 0 {
+		return fmt.Sprintf("spec.tls.frontend.perPort[%d].tls", i)
 	}
 	return "spec.tls.frontend.default"
+}
+
+// perPortIndex returns the index of a port's entry in spec.tls.frontend.perPort, or -1.
+func (g Gateway) perPortIndex(port uint32) int {
+	if g.Frontend == nil {
+		return -1
+	}
+	return slices.IndexFunc(g.Frontend.PerPort, func(p gatewayv1.TLSPortConfig) bool { return uint32(p.Port) == port })
 }
 
 // Insecure reports whether the default or any port uses AllowInsecureFallback.

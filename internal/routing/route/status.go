@@ -26,10 +26,6 @@ const (
 	ReasonNoWeight     gatewayv1.RouteConditionReason = "NoWeight"
 )
 
-// ConditionEffective is present, and False, while a match or a header change of an accepted route has
-// no effect. Its reasons are those of [httprule.Set.Warnings].
-const ConditionEffective gatewayv1.RouteConditionType = condition.Effective
-
 // Reasons of Accepted=False that the Gateway API does not define.
 const (
 	// ReasonQuotaExceeded means that the route exceeds its namespace's quota on shared proxies.
@@ -61,7 +57,7 @@ func (r *Routes) Status(c *incremental.Node, k object.Key, tables *table.Tables)
 			s.Causes = r.appendBackendCauses(c, s.Causes, k, o, b)
 		}
 		for _, w := range b.Rules.Warnings {
-			cause := report.Cause{Path: w.Field, Type: string(ConditionEffective), Problem: w}
+			cause := report.Cause{Path: w.Field, Type: condition.Effective, Problem: w}
 			if b.Rejected.IsZero() && !slices.Contains(s.Causes, cause) {
 				s.Causes = append(s.Causes, cause)
 			}
@@ -93,7 +89,7 @@ func (b binding) conditions(unreachable condition.Problem) []metav1.Condition {
 		warnings = append(warnings, condition.Problemf(w.Reason, "%s: %s", w.Field, w.Message))
 	}
 	if p := condition.Combine(warnings); !p.IsZero() {
-		list = append(list, condition.False(ConditionEffective, p.Reason, p.Message))
+		list = append(list, condition.False(condition.Effective, p.Reason, p.Message))
 	}
 	return list
 }

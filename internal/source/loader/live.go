@@ -18,9 +18,8 @@ import (
 
 // Collection describes how to list one kind from an API server.
 type Collection struct {
-	Kind     object.Kind
-	Path     string // URL path across all namespaces
-	Selector string // field selector; may be empty
+	Kind object.Kind
+	Path string // URL path across all namespaces
 }
 
 // Live converts the items of an API server list. Built-in objects are not validated again: the server
