@@ -21,7 +21,7 @@ import (
 type findings struct {
 	docs     []inspect.StatusDocument
 	idle     []string            // objects that have no status because they are not attached to anything
-	parents  map[string][]string // of the routes in idle
+	parents  map[string][]string // the parentRefs of each route in idle
 	settled  bool                // the controller has finished computing statuses
 	problems []problem
 	lagging  []fleet.Proxy // proxies that are not running the current configuration

@@ -69,8 +69,8 @@ func (c *realCluster) service(n key.Name, ok func(*corev1.Service) bool) (s *cor
 
 func exists(*corev1.Service) bool { return true }
 
-// settle waits until a whole reconcile has run after the call. Of two reconciles that write a marker
-// Service, the first is complete.
+// settle waits until a whole reconcile has run after the call. It waits for two reconciles that each
+// write a marker Service: the second write shows that the first reconcile has finished.
 func (c *realCluster) settle() {
 	c.Helper()
 	for range 2 {

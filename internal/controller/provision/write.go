@@ -22,7 +22,7 @@ import (
 // writtenService is the outcome of applying a Service. The result differs from the desired Service if
 // a field is immutable or an admission webhook overrides it. Applying it again would not help.
 type writtenService struct {
-	hash    string // of the desired Service
+	hash    string // hash of the desired Service
 	result  *corev1.Service
 	problem condition.Problem
 }

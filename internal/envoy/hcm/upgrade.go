@@ -71,5 +71,5 @@ func otherThan(words []string) string {
 	if slices.Contains(words, "") {
 		return group
 	}
-	return group + "?" // no word ends here, so the string may
+	return group + "?" // no word ends here, so a string that ends here matches
 }

@@ -17,9 +17,9 @@ import (
 const protobufPrefix = "k8s\x00"
 
 const (
-	rawField      protowire.Number = 2 // of runtime.Unknown
-	metadataField protowire.Number = 1 // of every list
-	itemsField    protowire.Number = 2 // of every list
+	rawField      protowire.Number = 2 // runtime.Unknown.Raw
+	metadataField protowire.Number = 1 // ListMeta in every list type
+	itemsField    protowire.Number = 2 // Items in every list type
 )
 
 // splitProtobuf calls visit with each item. The data is valid only during the call.

@@ -19,7 +19,7 @@ import (
 // Certificate is the result of parsing a TLS Secret.
 type Certificate struct {
 	Resource *resource.Resource // nil if there is no usable certificate
-	DNSNames []string           // of the leaf certificate, in lower case
+	DNSNames []string           // the leaf certificate's DNS names, in lower case
 	Problem  string             // why the certificate is unusable or out of date, if it is
 }
 

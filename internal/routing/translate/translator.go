@@ -122,7 +122,7 @@ func (tr *Translator) addCollections() {
 		Kinds: tr.config.RouteKinds, ControllerName: tr.config.ControllerName, SharedMemory: tr.config.SharedMemory,
 		Entries: tr.entries, Clusters: tr.clusters, Parent: tr.routeParent.Get, Listener: tr.listenerFor,
 		Serve: func(c *incremental.Node, h key.Host, k object.Key, rules httprule.Set) {
-			// The requests of an invalid match are unknown, so none of the host's may fall through.
+			// An invalid match could have selected any request, so no request for the host may fall through.
 			tr.tables.Routes.Put(c, h, k, table.Contribution{Matches: rules.Matches, Final: rules.Incomplete(), Origin: k})
 		},
 	})

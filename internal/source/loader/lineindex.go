@@ -36,8 +36,9 @@ func (o *lineIndex) read() []*yaml.Node {
 	return o.docs
 }
 
-// of returns the line lookup for a document. If the document is a List, item is the path of the object.
-func (o *lineIndex) of(number int, item string) func(path string) int {
+// forDocument returns a function that finds the line of a field in a document. If the document is a
+// List, item is the path of the object within it.
+func (o *lineIndex) forDocument(number int, item string) func(path string) int {
 	return func(path string) int {
 		docs := o.read()
 		if number < 1 || number > len(docs) {
@@ -75,11 +76,11 @@ func line(n *yaml.Node, path string) int {
 	return at
 }
 
-// ofSyntaxError returns a lookup for the line in the error message, or else for the start of the
+// forSyntaxError returns a lookup for the line in the error message, or else for the start of the
 // document.
-func (o *lineIndex) ofSyntaxError(err *manifest.SyntaxError) func(string) int {
+func (o *lineIndex) forSyntaxError(err *manifest.SyntaxError) func(string) int {
 	if n := manifest.LineIn(err.Err.Error()); n > 0 {
 		return func(string) int { return n }
 	}
-	return o.of(err.Document, "")
+	return o.forDocument(err.Document, "")
 }

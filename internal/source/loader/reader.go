@@ -143,7 +143,7 @@ func (r *Reader) parse(ctx context.Context, name string, data []byte) ([]analyze
 	where := &lineIndex{text: data}
 	if syntax, is := errors.AsType[*manifest.SyntaxError](err); is {
 		return []analyze.Document{{
-			File: name, Line: where.ofSyntaxError(syntax),
+			File: name, Line: where.forSyntaxError(syntax),
 			Problems: []analyze.LoadProblem{{Message: syntax.Err.Error(), Rejected: true}},
 		}}, nil
 	}
@@ -153,7 +153,7 @@ func (r *Reader) parse(ctx context.Context, name string, data []byte) ([]analyze
 	out := make([]analyze.Document, 0, len(docs))
 	for i := range docs {
 		d := r.decode(ctx, &docs[i])
-		d.File, d.Line = name, where.of(docs[i].Number, docs[i].Item)
+		d.File, d.Line = name, where.forDocument(docs[i].Number, docs[i].Item)
 		out = append(out, d)
 	}
 	return out, nil

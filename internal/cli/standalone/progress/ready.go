@@ -102,7 +102,7 @@ func (n *Printer) offsetHint() string {
 type statusResponse struct {
 	docs     []inspect.StatusDocument
 	idle     []string            // objects without a status; if settled, they have no effect
-	parents  map[string][]string // of the routes in idle
+	parents  map[string][]string // the parentRefs of each route in idle
 	received bool                // the controller responded
 	settled  bool                // the controller has finished computing statuses
 	took     time.Duration       // duration of the last request
