@@ -478,3 +478,19 @@ func everySpec() []*configv1.MeshConfigSpec {
 	}
 	return out
 }
+
+func TestEditThatOvertakesTheWriteResponseIsReverted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newReplica(t, newStorage())
+		edit := func(m *corev1.ConfigMap) { m.Data["ns.shop.yaml"] = text(99) }
+		r.storage.edit(edit)
+		r.storage.after = func() {
+			r.storage.edit(edit)
+			r.Seen(at(), r.storage.now)
+		}
+		r.lead()
+		r.Observe([]object.Change{written("shop", 1, 1)}, true)
+		settle()
+		r.expect(map[string]string{"ns.shop.yaml": text(1)})
+	})
+}

@@ -37,6 +37,7 @@ type fakeStorage struct {
 	writes   int
 	failWith error              // returned by reads and writes, if set
 	before   func(*fakeStorage) // simulates a concurrent writer, once; called with mu held
+	after    func()             // called once after the next write, before its response, with mu held
 	hold     <-chan struct{}    // if set, Replace blocks on it
 }
 
@@ -100,7 +101,12 @@ func (p *fakeStorage) Replace(_ context.Context, was configmap.State, text map[s
 		maps.DeleteFunc(m.BinaryData, func(k string, _ []byte) bool { return projection.IsManagedKey(k) })
 		maps.Copy(m.Data, text)
 	})
-	return p.StateOf(p.now), nil
+	response := p.StateOf(p.now)
+	if p.after != nil {
+		p.after()
+		p.after = nil
+	}
+	return response, nil
 }
 
 // edit modifies the ConfigMap, creating it if needed. The caller holds mu.

@@ -160,13 +160,14 @@ func (e *Engine) apply(ctx context.Context) (now *configmap.State, want plan, wr
 		if want, err = e.plan(*now); err != nil || same(*now, want.text) {
 			return now, want, false, err
 		}
+		e.note(nil) // otherwise Seen would ignore a writer that restores the old content before the response arrives
 		next, err := e.c.Storage.Replace(ctx, *now, want.text)
 		if err == nil {
 			e.note(&next)
 			return &next, want, true, nil
 		}
 		e.mu.Lock()
-		e.stale = true // the write may have succeeded despite the error
+		e.known, e.stale = now, true // the write may have succeeded despite the error
 		e.mu.Unlock()
 		if !errors.Is(err, configmap.ErrConflict) || try == maxConflicts {
 			return now, want, false, err
