@@ -106,8 +106,11 @@ func TestPodsExternalCA(t *testing.T) {
 	r.System("delete", "secret", secret)
 	restored := false
 	r.Cleanup(func() {
-		if !restored {
-			r.Apply(manifest)
+		if restored {
+			return
+		}
+		if _, err := r.Cluster.Kubectl(context.WithoutCancel(r.Context()), manifest, "create", "-f", "-"); err != nil {
+			t.Errorf("restore the CA Secret: %v", err)
 		}
 	})
 	r.System("rollout", "restart", "deployment/aether-controller")
@@ -119,8 +122,9 @@ func TestPodsExternalCA(t *testing.T) {
 		return "the controller has not logged the missing Secret:\n" + log
 	})
 	r.Eventually(func(context.Context) string { // the Deployment's status lags behind its pod's
-		ready := r.System("get", "deployment", "aether-controller", "--output=jsonpath={.status.updatedReplicas} {.status.conditions[?(@.type==\"Progressing\")].reason}")
-		if ready == "1 ReplicaSetUpdated" {
+		ready := r.System("get", "deployment", "aether-controller", "--output=jsonpath={.status.updatedReplicas} {.status.unavailableReplicas} {.status.conditions[?(@.type==\"Progressing\")].reason}")
+		// The new pod exists and is unavailable. Kubernetes gives an unfinished rollout either reason.
+		if ready == "1 1 ReplicaSetUpdated" || ready == "1 1 NewReplicaSetCreated" {
 			return ""
 		}
 		return fmt.Sprintf("the rollout must stall without a CA, but its state is %q", ready)
