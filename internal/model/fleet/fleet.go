@@ -26,7 +26,8 @@ type Peer struct {
 type Proxy struct {
 	Peer
 	Scope       scope.Scope          `json:"-"`
-	ScopeName   string               `json:"scope"` // Scope as text
+	ScopeName   string               `json:"scope"`             // Scope as text
+	Replica     string               `json:"replica,omitempty"` // controller pod that serves, or last served, the proxy
 	Connected   bool                 `json:"connected"`
 	Since       time.Time            `json:"since"`             // when Connected last changed
 	Version     string               `json:"version,omitempty"` // last acknowledged version; empty before the first Ack
