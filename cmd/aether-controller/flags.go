@@ -65,6 +65,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.cluster.SharedProxySelector, "shared-proxy-selector", "app.kubernetes.io/component=shared-proxy", "cluster: labels of the shared proxy pods")
 	s.BoolVar(&f.cluster.Mesh, "mesh-enabled", false, "cluster: run the service mesh: watch pods, serve the node agents and sign SVIDs for meshed pods")
 	s.StringVar(&f.cluster.AgentSelector, "agent-selector", "app.kubernetes.io/component=agent", "cluster: labels of the mesh agent pods")
+	s.StringVar(&f.cluster.RegistrarSelector, "registrar-selector", "app.kubernetes.io/component=registrar", "cluster: labels of the mesh registrar pods")
 	s.StringVar(&f.proxyTemplate, "proxy-template", "", "cluster: file with the shared proxies' pod template, used as the base for dedicated proxies; if empty, dedicated Gateways are disabled")
 	s.StringVar(&f.sharedMemory, "shared-proxy-memory", resource.NewQuantity(routing.DefaultSharedMemory, resource.BinarySI).String(), "per-namespace quota for the estimated memory that routes use in each shared Envoy, as a Kubernetes quantity; 0 means unlimited")
 	s.DurationVar(&f.cluster.ProxyOverlap, "proxy-overlap", provision.DefaultOverlap, "cluster: how long to publish both addresses after a Gateway moves between shared and dedicated proxies; the old address is then served for another fifth of this time")
@@ -109,7 +110,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	for _, name := range []string{
 		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
 		"discovery-port", "discovery-bootstrap-port", "inspect-port", "metrics-bind-address", "health-probe-bind-address", "leader-elect",
-		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "agent-selector", "metrics-enabled",
+		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "agent-selector", "registrar-selector", "metrics-enabled",
 		"webhook-bind-address", "webhook-certificate-dir", "webhook-configuration", "webhook-server-name", "spire-enabled", "spire-workload-socket",
 	} {
 		cmd.MarkFlagsMutuallyExclusive("directory", name)
@@ -177,6 +178,9 @@ func (f *flags) check() error {
 	_, err = labels.ConvertSelectorToLabelsMap(f.cluster.AgentSelector)
 	rejectIf(err != nil, "--agent-selector: %w", err)
 	rejectIf(f.cluster.Mesh && f.cluster.AgentSelector == "", "--mesh-enabled needs --agent-selector")
+	_, err = labels.ConvertSelectorToLabelsMap(f.cluster.RegistrarSelector)
+	rejectIf(err != nil, "--registrar-selector: %w", err)
+	rejectIf(f.cluster.Mesh && f.cluster.RegistrarSelector == "", "--mesh-enabled needs --registrar-selector")
 	rejectIf(net.ParseIP(f.common.ListenerAddress) == nil, "--bind %q is not an IP address", f.common.ListenerAddress)
 	rejectIf(f.common.PortOffset > 65534, "--port-offset %d is not in 0..65534", f.common.PortOffset)
 	rejectIf(f.common.CALifetime <= 0, "--discovery-ca-lifetime %s is not positive", f.common.CALifetime)

@@ -147,16 +147,16 @@ func (k *cluster) setupPods() (err error) {
 	if k.platform.owners, err = podowner.New(k.client); err != nil {
 		return err
 	}
-	agents := ""
+	var agents, registrars string
 	if k.cfg.mesh() {
-		agents = k.cfg.Cluster.AgentSelector
+		agents, registrars = k.cfg.Cluster.AgentSelector, k.cfg.Cluster.RegistrarSelector
 		if k.platform.conditions, err = enrollment.NewAPI(k.client); err != nil {
 			return err
 		}
 	}
 	pods, err := proxypod.New(proxypod.Config{
 		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces,
-		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.AllPods, Agents: agents,
+		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.AllPods, Agents: agents, Registrars: registrars,
 		Owned:   func(ctx context.Context, w svid.Workload) error { return k.accounts.Owned(ctx, w) },
 		Changed: func() { k.statuses.ProxiesChanged() },
 		Log:     k.cfg.Log,

@@ -52,8 +52,9 @@ type ClusterConfig struct {
 	ProxyTemplate       *workload.Template // nil disables dedicated Gateways
 	ProxyOverlap        time.Duration      // see [provision.DefaultOverlap]
 
-	Mesh          bool   // run the service mesh
-	AgentSelector string // labels of the agent pods, as key=value pairs
+	Mesh              bool   // run the service mesh
+	AgentSelector     string // labels of the agent pods, as key=value pairs
+	RegistrarSelector string // labels of the registrar pods, as key=value pairs
 
 	CASecret   string // Secret in the release namespace that holds the CA
 	ExternalCA bool   // wait for CASecret instead of creating it

@@ -57,8 +57,7 @@ func (c *controller) shareRoots(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		c.pipeline.Share(r)
-		c.cache.ShareWithNodes(r)
+		c.cache.Share(r)
 		if first {
 			c.journal.Add(ready, journal.CAReady, fmt.Sprintf("CA ready, %s after the controller started", ready.Sub(start).Round(time.Millisecond)), roots.Fingerprints())
 		}

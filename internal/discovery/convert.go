@@ -24,6 +24,8 @@ func ScopeToProto(s scope.Scope) *discoveryv1.Scope {
 		return &discoveryv1.Scope{Scope: &discoveryv1.Scope_Mesh_{Mesh: &discoveryv1.Scope_Mesh{}}}
 	case scope.Registry():
 		return &discoveryv1.Scope{Scope: &discoveryv1.Scope_Registry_{Registry: &discoveryv1.Scope_Registry{}}}
+	case scope.Trust():
+		return &discoveryv1.Scope{Scope: &discoveryv1.Scope_Trust_{Trust: &discoveryv1.Scope_Trust{}}}
 	}
 	if name, ok := s.NodeName(); ok {
 		return &discoveryv1.Scope{Scope: &discoveryv1.Scope_Node_{Node: &discoveryv1.Scope_Node{Name: name}}}
@@ -48,6 +50,8 @@ func ScopeFromProto(m *discoveryv1.Scope) (scope.Scope, error) {
 		return scope.Mesh(), nil
 	case *discoveryv1.Scope_Registry_:
 		return scope.Registry(), nil
+	case *discoveryv1.Scope_Trust_:
+		return scope.Trust(), nil
 	}
 	return scope.Scope{}, scope.ErrInvalid
 }
@@ -143,7 +147,7 @@ func NackFromProto(m *discoveryv1.Nack) (snapshot.Response, error) {
 func StatusToProto(ports []uint32, s fleet.Status) *discoveryv1.NodeStatus {
 	m := &discoveryv1.NodeStatus{
 		BoundPorts: ports, SvidSerial: s.SVIDSerial, IssuerKeyId: s.IssuerKeyID, SvidNotAfter: timeTo(s.SVIDNotAfter),
-		MountedRoots: s.MountedRoots, PushedRoots: s.PushedRoots, EnvoyVersion: s.EnvoyVersion,
+		MountedRoots: s.MountedRoots, PushedRoots: s.PushedRoots, WorkloadIssuerKeyIds: s.WorkloadIssuers, EnvoyVersion: s.EnvoyVersion,
 	}
 	for _, c := range s.Checks {
 		m.Checks = append(m.Checks, &discoveryv1.Check{Name: c.Name, State: c.State, Reason: c.Reason, Since: timeTo(c.Since)})
@@ -163,7 +167,7 @@ func StatusFromProto(m *discoveryv1.NodeStatus) ([]uint32, fleet.Status, error) 
 	s := fleet.Status{
 		SVIDSerial: m.GetSvidSerial(), IssuerKeyID: m.GetIssuerKeyId(), SVIDNotAfter: timeFrom(m.GetSvidNotAfter()),
 		MountedRoots: slices.Clone(m.GetMountedRoots()), PushedRoots: slices.Clone(m.GetPushedRoots()),
-		EnvoyVersion: m.GetEnvoyVersion(),
+		WorkloadIssuers: slices.Clone(m.GetWorkloadIssuerKeyIds()), EnvoyVersion: m.GetEnvoyVersion(),
 	}
 	for _, c := range m.GetChecks() {
 		s.Checks = append(s.Checks, fleet.Check{Name: c.GetName(), State: c.GetState(), Reason: c.GetReason(), Since: timeFrom(c.GetSince())})

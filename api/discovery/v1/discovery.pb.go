@@ -781,6 +781,7 @@ type Scope struct {
 	//	*Scope_Node_
 	//	*Scope_Mesh_
 	//	*Scope_Registry_
+	//	*Scope_Trust_
 	Scope         isScope_Scope `protobuf_oneof:"scope"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -868,6 +869,15 @@ func (x *Scope) GetRegistry() *Scope_Registry {
 	return nil
 }
 
+func (x *Scope) GetTrust() *Scope_Trust {
+	if x != nil {
+		if x, ok := x.Scope.(*Scope_Trust_); ok {
+			return x.Trust
+		}
+	}
+	return nil
+}
+
 type isScope_Scope interface {
 	isScope_Scope()
 }
@@ -892,6 +902,10 @@ type Scope_Registry_ struct {
 	Registry *Scope_Registry `protobuf:"bytes,5,opt,name=registry,proto3,oneof"`
 }
 
+type Scope_Trust_ struct {
+	Trust *Scope_Trust `protobuf:"bytes,6,opt,name=trust,proto3,oneof"`
+}
+
 func (*Scope_SharedPool_) isScope_Scope() {}
 
 func (*Scope_Gateway_) isScope_Scope() {}
@@ -901,6 +915,8 @@ func (*Scope_Node_) isScope_Scope() {}
 func (*Scope_Mesh_) isScope_Scope() {}
 
 func (*Scope_Registry_) isScope_Scope() {}
+
+func (*Scope_Trust_) isScope_Scope() {}
 
 type BuildInfo struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1605,13 +1621,17 @@ type NodeStatus struct {
 	SvidNotAfter *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=svid_not_after,json=svidNotAfter,proto3" json:"svid_not_after,omitempty"`
 	// SHA-256 fingerprints, lower-case hexadecimal, sorted.
 	MountedRoots []string `protobuf:"bytes,5,rep,name=mounted_roots,json=mountedRoots,proto3" json:"mounted_roots,omitempty"`
-	PushedRoots  []string `protobuf:"bytes,6,rep,name=pushed_roots,json=pushedRoots,proto3" json:"pushed_roots,omitempty"`
-	Checks       []*Check `protobuf:"bytes,7,rep,name=checks,proto3" json:"checks,omitempty"`
+	// The pushed roots that are in effect, in the client's Envoy too.
+	PushedRoots []string `protobuf:"bytes,6,rep,name=pushed_roots,json=pushedRoots,proto3" json:"pushed_roots,omitempty"`
+	Checks      []*Check `protobuf:"bytes,7,rep,name=checks,proto3" json:"checks,omitempty"`
 	// The version reported by Envoy. It is repeated here because Envoy may connect or be replaced
 	// after Subscribe was sent.
-	EnvoyVersion  string `protobuf:"bytes,8,opt,name=envoy_version,json=envoyVersion,proto3" json:"envoy_version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	EnvoyVersion string `protobuf:"bytes,8,opt,name=envoy_version,json=envoyVersion,proto3" json:"envoy_version,omitempty"`
+	// Authority key identifiers of the other certificates that the client still uses: workload SVIDs, a
+	// gateway's mesh client certificate, the registrar's server certificate. Lower-case hexadecimal, sorted.
+	WorkloadIssuerKeyIds []string `protobuf:"bytes,9,rep,name=workload_issuer_key_ids,json=workloadIssuerKeyIds,proto3" json:"workload_issuer_key_ids,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *NodeStatus) Reset() {
@@ -1700,6 +1720,13 @@ func (x *NodeStatus) GetEnvoyVersion() string {
 	return ""
 }
 
+func (x *NodeStatus) GetWorkloadIssuerKeyIds() []string {
+	if x != nil {
+		return x.WorkloadIssuerKeyIds
+	}
+	return nil
+}
+
 type Check struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1768,7 +1795,8 @@ func (x *Check) GetSince() *timestamppb.Timestamp {
 	return nil
 }
 
-// Renew asks the client to obtain a new SVID now.
+// Renew asks the client to obtain a new SVID now, and then to renew every certificate whose issuer
+// differs from that of the new SVID.
 type Renew struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -2121,6 +2149,43 @@ func (*Scope_Registry) Descriptor() ([]byte, []int) {
 	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10, 4}
 }
 
+// The trust bundle and the denial list, for the registrar.
+type Scope_Trust struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Scope_Trust) Reset() {
+	*x = Scope_Trust{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Scope_Trust) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Scope_Trust) ProtoMessage() {}
+
+func (x *Scope_Trust) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Scope_Trust.ProtoReflect.Descriptor instead.
+func (*Scope_Trust) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10, 5}
+}
+
 var File_api_discovery_v1_discovery_proto protoreflect.FileDescriptor
 
 const file_api_discovery_v1_discovery_proto_rawDesc = "" +
@@ -2172,14 +2237,15 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\arefused\x18\x05 \x03(\v2\".coxswain.discovery.v1.ResourceRefR\arefused\x12>\n" +
 	"\twatermark\x18\x06 \x01(\v2 .coxswain.discovery.v1.WatermarkR\twatermark\x126\n" +
 	"\x05build\x18\a \x01(\v2 .coxswain.discovery.v1.BuildInfoR\x05build\x12#\n" +
-	"\renvoy_version\x18\b \x01(\tR\fenvoyVersion\"\xd0\x03\n" +
+	"\renvoy_version\x18\b \x01(\tR\fenvoyVersion\"\x95\x04\n" +
 	"\x05Scope\x12J\n" +
 	"\vshared_pool\x18\x01 \x01(\v2'.coxswain.discovery.v1.Scope.SharedPoolH\x00R\n" +
 	"sharedPool\x12@\n" +
 	"\agateway\x18\x02 \x01(\v2$.coxswain.discovery.v1.Scope.GatewayH\x00R\agateway\x127\n" +
 	"\x04node\x18\x03 \x01(\v2!.coxswain.discovery.v1.Scope.NodeH\x00R\x04node\x127\n" +
 	"\x04mesh\x18\x04 \x01(\v2!.coxswain.discovery.v1.Scope.MeshH\x00R\x04mesh\x12C\n" +
-	"\bregistry\x18\x05 \x01(\v2%.coxswain.discovery.v1.Scope.RegistryH\x00R\bregistry\x1a\f\n" +
+	"\bregistry\x18\x05 \x01(\v2%.coxswain.discovery.v1.Scope.RegistryH\x00R\bregistry\x12:\n" +
+	"\x05trust\x18\x06 \x01(\v2\".coxswain.discovery.v1.Scope.TrustH\x00R\x05trust\x1a\f\n" +
 	"\n" +
 	"SharedPool\x1a;\n" +
 	"\aGateway\x12\x1c\n" +
@@ -2189,7 +2255,8 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x1a\x06\n" +
 	"\x04Mesh\x1a\n" +
 	"\n" +
-	"\bRegistryB\a\n" +
+	"\bRegistry\x1a\a\n" +
+	"\x05TrustB\a\n" +
 	"\x05scope\"A\n" +
 	"\tBuildInfo\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x1a\n" +
@@ -2238,7 +2305,7 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\rResourceError\x12\x19\n" +
 	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xd7\x02\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x8e\x03\n" +
 	"\n" +
 	"NodeStatus\x12\x1f\n" +
 	"\vbound_ports\x18\x01 \x03(\rR\n" +
@@ -2250,7 +2317,8 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\rmounted_roots\x18\x05 \x03(\tR\fmountedRoots\x12!\n" +
 	"\fpushed_roots\x18\x06 \x03(\tR\vpushedRoots\x124\n" +
 	"\x06checks\x18\a \x03(\v2\x1c.coxswain.discovery.v1.CheckR\x06checks\x12#\n" +
-	"\renvoy_version\x18\b \x01(\tR\fenvoyVersion\"{\n" +
+	"\renvoy_version\x18\b \x01(\tR\fenvoyVersion\x125\n" +
+	"\x17workload_issuer_key_ids\x18\t \x03(\tR\x14workloadIssuerKeyIds\"{\n" +
 	"\x05Check\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -2281,7 +2349,7 @@ func file_api_discovery_v1_discovery_proto_rawDescGZIP() []byte {
 	return file_api_discovery_v1_discovery_proto_rawDescData
 }
 
-var file_api_discovery_v1_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_api_discovery_v1_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_api_discovery_v1_discovery_proto_goTypes = []any{
 	(*BootstrapRequest)(nil),       // 0: coxswain.discovery.v1.BootstrapRequest
 	(*BootstrapResponse)(nil),      // 1: coxswain.discovery.v1.BootstrapResponse
@@ -2315,11 +2383,12 @@ var file_api_discovery_v1_discovery_proto_goTypes = []any{
 	(*Scope_Node)(nil),             // 29: coxswain.discovery.v1.Scope.Node
 	(*Scope_Mesh)(nil),             // 30: coxswain.discovery.v1.Scope.Mesh
 	(*Scope_Registry)(nil),         // 31: coxswain.discovery.v1.Scope.Registry
-	nil,                            // 32: coxswain.discovery.v1.Watermark.PositionsEntry
-	(*timestamppb.Timestamp)(nil),  // 33: google.protobuf.Timestamp
+	(*Scope_Trust)(nil),            // 32: coxswain.discovery.v1.Scope.Trust
+	nil,                            // 33: coxswain.discovery.v1.Watermark.PositionsEntry
+	(*timestamppb.Timestamp)(nil),  // 34: google.protobuf.Timestamp
 }
 var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
-	33, // 0: coxswain.discovery.v1.BootstrapResponse.not_after:type_name -> google.protobuf.Timestamp
+	34, // 0: coxswain.discovery.v1.BootstrapResponse.not_after:type_name -> google.protobuf.Timestamp
 	2,  // 1: coxswain.discovery.v1.IssueWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
 	2,  // 2: coxswain.discovery.v1.ReportWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
 	9,  // 3: coxswain.discovery.v1.ClientMessage.subscribe:type_name -> coxswain.discovery.v1.Subscribe
@@ -2340,30 +2409,31 @@ var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
 	29, // 18: coxswain.discovery.v1.Scope.node:type_name -> coxswain.discovery.v1.Scope.Node
 	30, // 19: coxswain.discovery.v1.Scope.mesh:type_name -> coxswain.discovery.v1.Scope.Mesh
 	31, // 20: coxswain.discovery.v1.Scope.registry:type_name -> coxswain.discovery.v1.Scope.Registry
-	32, // 21: coxswain.discovery.v1.Watermark.positions:type_name -> coxswain.discovery.v1.Watermark.PositionsEntry
-	12, // 22: coxswain.discovery.v1.Snapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
-	16, // 23: coxswain.discovery.v1.Snapshot.resources:type_name -> coxswain.discovery.v1.Resource
-	13, // 24: coxswain.discovery.v1.Snapshot.removed:type_name -> coxswain.discovery.v1.ResourceName
-	14, // 25: coxswain.discovery.v1.Inventory.resources:type_name -> coxswain.discovery.v1.ResourceRef
-	13, // 26: coxswain.discovery.v1.Ack.pending:type_name -> coxswain.discovery.v1.ResourceName
-	21, // 27: coxswain.discovery.v1.Nack.errors:type_name -> coxswain.discovery.v1.ResourceError
-	13, // 28: coxswain.discovery.v1.Nack.pending:type_name -> coxswain.discovery.v1.ResourceName
-	33, // 29: coxswain.discovery.v1.NodeStatus.svid_not_after:type_name -> google.protobuf.Timestamp
-	23, // 30: coxswain.discovery.v1.NodeStatus.checks:type_name -> coxswain.discovery.v1.Check
-	33, // 31: coxswain.discovery.v1.Check.since:type_name -> google.protobuf.Timestamp
-	0,  // 32: coxswain.discovery.v1.Discovery.Bootstrap:input_type -> coxswain.discovery.v1.BootstrapRequest
-	7,  // 33: coxswain.discovery.v1.Discovery.Stream:input_type -> coxswain.discovery.v1.ClientMessage
-	3,  // 34: coxswain.discovery.v1.Discovery.IssueWorkload:input_type -> coxswain.discovery.v1.IssueWorkloadRequest
-	5,  // 35: coxswain.discovery.v1.Discovery.ReportWorkload:input_type -> coxswain.discovery.v1.ReportWorkloadRequest
-	1,  // 36: coxswain.discovery.v1.Discovery.Bootstrap:output_type -> coxswain.discovery.v1.BootstrapResponse
-	8,  // 37: coxswain.discovery.v1.Discovery.Stream:output_type -> coxswain.discovery.v1.ServerMessage
-	4,  // 38: coxswain.discovery.v1.Discovery.IssueWorkload:output_type -> coxswain.discovery.v1.IssueWorkloadResponse
-	6,  // 39: coxswain.discovery.v1.Discovery.ReportWorkload:output_type -> coxswain.discovery.v1.ReportWorkloadResponse
-	36, // [36:40] is the sub-list for method output_type
-	32, // [32:36] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	32, // 21: coxswain.discovery.v1.Scope.trust:type_name -> coxswain.discovery.v1.Scope.Trust
+	33, // 22: coxswain.discovery.v1.Watermark.positions:type_name -> coxswain.discovery.v1.Watermark.PositionsEntry
+	12, // 23: coxswain.discovery.v1.Snapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
+	16, // 24: coxswain.discovery.v1.Snapshot.resources:type_name -> coxswain.discovery.v1.Resource
+	13, // 25: coxswain.discovery.v1.Snapshot.removed:type_name -> coxswain.discovery.v1.ResourceName
+	14, // 26: coxswain.discovery.v1.Inventory.resources:type_name -> coxswain.discovery.v1.ResourceRef
+	13, // 27: coxswain.discovery.v1.Ack.pending:type_name -> coxswain.discovery.v1.ResourceName
+	21, // 28: coxswain.discovery.v1.Nack.errors:type_name -> coxswain.discovery.v1.ResourceError
+	13, // 29: coxswain.discovery.v1.Nack.pending:type_name -> coxswain.discovery.v1.ResourceName
+	34, // 30: coxswain.discovery.v1.NodeStatus.svid_not_after:type_name -> google.protobuf.Timestamp
+	23, // 31: coxswain.discovery.v1.NodeStatus.checks:type_name -> coxswain.discovery.v1.Check
+	34, // 32: coxswain.discovery.v1.Check.since:type_name -> google.protobuf.Timestamp
+	0,  // 33: coxswain.discovery.v1.Discovery.Bootstrap:input_type -> coxswain.discovery.v1.BootstrapRequest
+	7,  // 34: coxswain.discovery.v1.Discovery.Stream:input_type -> coxswain.discovery.v1.ClientMessage
+	3,  // 35: coxswain.discovery.v1.Discovery.IssueWorkload:input_type -> coxswain.discovery.v1.IssueWorkloadRequest
+	5,  // 36: coxswain.discovery.v1.Discovery.ReportWorkload:input_type -> coxswain.discovery.v1.ReportWorkloadRequest
+	1,  // 37: coxswain.discovery.v1.Discovery.Bootstrap:output_type -> coxswain.discovery.v1.BootstrapResponse
+	8,  // 38: coxswain.discovery.v1.Discovery.Stream:output_type -> coxswain.discovery.v1.ServerMessage
+	4,  // 39: coxswain.discovery.v1.Discovery.IssueWorkload:output_type -> coxswain.discovery.v1.IssueWorkloadResponse
+	6,  // 40: coxswain.discovery.v1.Discovery.ReportWorkload:output_type -> coxswain.discovery.v1.ReportWorkloadResponse
+	37, // [37:41] is the sub-list for method output_type
+	33, // [33:37] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_api_discovery_v1_discovery_proto_init() }
@@ -2390,6 +2460,7 @@ func file_api_discovery_v1_discovery_proto_init() {
 		(*Scope_Node_)(nil),
 		(*Scope_Mesh_)(nil),
 		(*Scope_Registry_)(nil),
+		(*Scope_Trust_)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2397,7 +2468,7 @@ func file_api_discovery_v1_discovery_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_discovery_v1_discovery_proto_rawDesc), len(file_api_discovery_v1_discovery_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

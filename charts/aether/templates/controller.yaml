@@ -52,6 +52,7 @@ spec:
             {{- if include "aether.mesh" . }}
             - --mesh-enabled
             - --agent-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance={{ .Release.Name }},app.kubernetes.io/component=agent
+            - --registrar-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance={{ .Release.Name }},app.kubernetes.io/component=registrar
             {{- end }}
             - --proxy-template=/etc/aether/proxy-template/pod.yaml
             - --bind=0.0.0.0

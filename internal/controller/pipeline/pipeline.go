@@ -123,7 +123,6 @@ type Pipeline struct {
 	messages  map[object.Key]string                                // status message of each quarantined object
 	persisted map[object.Key]quarantine.Entry                      // entries that are saved or about to be
 	restored  bool                                                 // Restore has run
-	shared    *resource.Resource                                   // added to every scope; may be nil
 	synced    bool
 }
 
@@ -196,18 +195,6 @@ func rebuilt(d routing.Delta) []*resource.Resource {
 		out = append(out, w.Changed...)
 	}
 	return out
-}
-
-// Share adds r to every scope except those of nodes, replacing the previously shared resource.
-func (p *Pipeline) Share(r *resource.Resource) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.shared = r
-	deltas := map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{r}}}
-	for s := range p.current {
-		deltas[s] = resource.Delta{Changed: []*resource.Resource{r}}
-	}
-	p.c.Cache.Publish(deltas, p.mark)
 }
 
 // Object returns the latest version of an object, or nil if it does not exist.
@@ -296,9 +283,6 @@ func (p *Pipeline) publish(d routing.Delta) {
 		}
 		if p.current[s] == nil {
 			p.current[s] = map[resource.Name]*resource.Resource{}
-			if p.shared != nil {
-				change(deltas, s, p.shared)
-			}
 		}
 		for _, r := range delta.Changed {
 			p.current[s][r.Name] = r

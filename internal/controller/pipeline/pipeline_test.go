@@ -301,7 +301,7 @@ func TestRandomEditsAndRestartsRemoveNoWorkingRoute(t *testing.T) {
 func TestSharedResourceReachesEveryScope(t *testing.T) {
 	r := newRig(t)
 	trust := must(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{{1}}}))
-	r.p.Share(trust)
+	r.cache.Share(trust)
 	gw := object.Key{Kind: object.Gateway, Namespace: "apps", Name: "own"}
 	own := must(scope.Gateway("apps", "own"))
 	r.p.Apply(pipeline.Batch{Synced: true, Changes: []object.Change{{Key: gw, Object: &gatewayv1.Gateway{Spec: gatewayv1.GatewaySpec{GatewayClassName: "coxswain"}}}}})
@@ -318,7 +318,7 @@ func TestSharedResourceReachesEveryScope(t *testing.T) {
 	}
 
 	renewed := must(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{{2}}}))
-	r.p.Share(renewed)
+	r.cache.Share(renewed)
 	for _, res := range r.cache.Resources(own) {
 		if res.Name == trust.Name && res.Hash != renewed.Hash {
 			t.Error("the scope has the old bundle")

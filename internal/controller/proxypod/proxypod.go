@@ -34,13 +34,16 @@ const (
 	maxRetry = 5 * time.Minute
 )
 
-// Config configures a Watch. All fields except Agents, Namespaces and Log are required.
+// Config configures a Watch. All fields except Agents, Registrars, Namespaces and Log are required.
 type Config struct {
 	Client    *rest.Config // needs list and watch on pods
 	Namespace string       // namespace of the shared proxies and the agents
 	Shared    string       // label selector for shared proxy pods
 	Dedicated string       // label selector for dedicated proxy pods
 	Agents    string       // label selector for agent pods; empty if the mesh is disabled
+	// Registrars is the label selector for registrar pods, which count in the Trust scope only. It is
+	// empty if the mesh is disabled.
+	Registrars string
 	// Namespaces may contain dedicated Gateways. Empty means all.
 	Namespaces []string
 	// Owned returns nil if a pod really is a dedicated Gateway's proxy. Labels prove nothing, because
@@ -53,7 +56,7 @@ type Config struct {
 // Watch tracks proxy pods.
 type Watch struct {
 	c         Config
-	pools     map[scope.Scope]cache.SharedIndexInformer    // the shared proxies and the agents
+	pools     map[scope.Scope]cache.SharedIndexInformer    // the shared proxies, the agents and the registrars
 	dedicated map[string]cache.SharedIndexInformer         // by namespace; "" covers all
 	queue     workqueue.TypedRateLimitingInterface[string] // dedicated pods whose owner is not confirmed yet
 
@@ -82,6 +85,9 @@ func New(c Config) (*Watch, error) {
 	w.pools = map[scope.Scope]cache.SharedIndexInformer{scope.SharedPool(): of(c.Namespace, c.Shared)}
 	if c.Agents != "" {
 		w.pools[scope.Mesh()] = of(c.Namespace, c.Agents)
+	}
+	if c.Registrars != "" {
+		w.pools[scope.Trust()] = of(c.Namespace, c.Registrars)
 	}
 	for _, namespace := range c.Namespaces {
 		w.dedicated[namespace] = of(namespace, c.Dedicated)

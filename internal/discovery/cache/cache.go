@@ -61,7 +61,7 @@ type Cache struct {
 	mark      resource.Watermark
 	advanced  chan struct{} // closed and replaced when mark or synced changes
 	scopes    map[scope.Scope]*scopeState
-	nodeShare *resource.Resource // included in every Node scope; may be nil
+	shared    *resource.Resource // included in every scope; may be nil
 	observers map[chan struct{}]struct{}
 	throttle  throttle
 	bindings  uint64    // incremented whenever a proxy reports different bound ports
@@ -175,9 +175,7 @@ func (c *Cache) ensureScope(s scope.Scope) *scopeState {
 			scope:   s, subs: make(map[*Subscription]struct{}), proxies: make(map[string]*proxy),
 		}
 		c.scopes[s] = a
-		if a.isNode() {
-			c.seedNode(a)
-		}
+		c.seed(a)
 	}
 	return a
 }
@@ -192,7 +190,8 @@ func (c *Cache) notifyAdvanced() {
 //
 // Subscribe blocks while the source is not synced, the scope is unknown, or the peer has a newer
 // watermark than the cache. If ctx is done first, it returns snapshot.ErrNotSynced or
-// snapshot.ErrBehind. It returns scope.ErrInvalid for the zero scope. A Node scope is never unknown.
+// snapshot.ErrBehind. It returns scope.ErrInvalid for the zero scope. Node scopes and the Trust scope are
+// never unknown.
 //
 // The optional superseded callback runs once if a newer stream takes over. It lets the caller stop a
 // stream that is blocked in a send and so cannot see ErrSuperseded. It must not block or call the
@@ -219,7 +218,7 @@ func (c *Cache) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.ClientSt
 	defer c.mu.Unlock()
 	_, node := s.NodeName()
 	switch {
-	case !c.synced, c.scopes[s] == nil && !node:
+	case !c.synced, c.scopes[s] == nil && !node && s != scope.Trust():
 		return nil, c.advanced, snapshot.ErrNotSynced
 	case c.mark.Behind(have.Mark):
 		return nil, c.advanced, snapshot.ErrBehind

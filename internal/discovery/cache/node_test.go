@@ -34,7 +34,7 @@ func publishOnNode(w *cache.Cache, d resource.Delta) {
 func TestNodeWithoutPodsGetsTheSharedResource(t *testing.T) {
 	w := synced(cache.Config{}, nil)
 	roots, rotated, pod := res(t, "roots", "1"), res(t, "roots", "2"), res(t, "pod", "1")
-	w.ShareWithNodes(roots)
+	w.Share(roots)
 	sub := subscribeAgent(t, w, node)
 	defer sub.Close()
 	want := func(r *resource.Resource) {
@@ -48,17 +48,17 @@ func TestNodeWithoutPodsGetsTheSharedResource(t *testing.T) {
 	want(roots)
 	publishOnNode(w, resource.Delta{Changed: []*resource.Resource{pod}})
 	want(pod)
-	w.ShareWithNodes(rotated)
+	w.Share(rotated)
 	want(rotated)
 }
 
 func TestNodeScopeVersionDoesNotDependOnOrder(t *testing.T) {
 	roots, pod := res(t, "roots", "1"), resource.Delta{Changed: []*resource.Resource{res(t, "pod", "1")}}
 	rootsFirst, podFirst := synced(cache.Config{}, nil), synced(cache.Config{}, nil)
-	rootsFirst.ShareWithNodes(roots)
+	rootsFirst.Share(roots)
 	publishOnNode(rootsFirst, pod)
 	publishOnNode(podFirst, pod)
-	podFirst.ShareWithNodes(roots)
+	podFirst.Share(roots)
 	if a, b := rootsFirst.Version(node), podFirst.Version(node); a != b || len(podFirst.Resources(node)) != 2 {
 		t.Errorf("versions %s and %s with resources %v", a, b, podFirst.Resources(node))
 	}
@@ -79,7 +79,7 @@ func TestNodeScopeIsRemovedWithItsLastPodAndAgent(t *testing.T) {
 		}
 		pod := res(t, "pod", "1")
 		add, remove := resource.Delta{Changed: []*resource.Resource{pod}}, resource.Delta{Removed: names(pod)}
-		w.ShareWithNodes(res(t, "roots", "1"))
+		w.Share(res(t, "roots", "1"))
 		publishOnNode(w, add)
 		want("a pod without an agent", true)
 		publishOnNode(w, remove)

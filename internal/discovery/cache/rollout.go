@@ -25,7 +25,7 @@ func (c *Cache) Proxies() []fleet.Proxy {
 	defer c.mu.Unlock()
 	var out []fleet.Proxy
 	for _, a := range c.scopes {
-		if a.isNode() {
+		if a.isNode() || a.scope == scope.Trust() {
 			continue
 		}
 		for _, id := range a.ids {

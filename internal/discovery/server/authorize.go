@@ -18,7 +18,7 @@ type Gateways interface {
 // Rule is an Authorizer that allows one identity per scope. The shared pool requires the release's
 // shared proxy ServiceAccount. A dedicated Gateway requires the ServiceAccount {gateway}-{class} in
 // its namespace. The Mesh scope requires the agents' ServiceAccount, and a Node scope also requires
-// that the agent runs on that node.
+// that the agent runs on that node. The Trust scope requires the registrar's ServiceAccount.
 type Rule struct {
 	TrustDomain      svid.TrustDomain
 	ReleaseNamespace string
@@ -48,8 +48,10 @@ func (r Rule) required(s scope.Scope) (svid.ID, error) {
 		return svid.ForServiceAccount(r.TrustDomain, r.ReleaseNamespace, svid.SharedProxyAccount)
 	case s == scope.Registry():
 		return svid.ID{}, fmt.Errorf("scope %s is served by the registrar, not the controller", s)
-	case agent && !r.Mesh:
+	case (agent || s == scope.Trust()) && !r.Mesh:
 		return svid.ID{}, fmt.Errorf("scope %s requires --mesh-enabled on the controller", s)
+	case s == scope.Trust():
+		return svid.ForServiceAccount(r.TrustDomain, r.ReleaseNamespace, svid.RegistrarAccount)
 	case agent:
 		return svid.ForServiceAccount(r.TrustDomain, r.ReleaseNamespace, svid.AgentAccount)
 	}

@@ -48,7 +48,9 @@ type Status struct {
 	SVIDNotAfter time.Time `json:"svidNotAfter"`
 	MountedRoots []string  `json:"mountedRoots"` // fingerprints
 	PushedRoots  []string  `json:"pushedRoots"`  // fingerprints
-	Checks       []Check   `json:"checks,omitempty"`
+	// WorkloadIssuers holds the sorted issuer key IDs of the certificates that the client still uses besides its SVID.
+	WorkloadIssuers []string `json:"workloadIssuers,omitempty"`
+	Checks          []Check  `json:"checks,omitempty"`
 }
 
 // Check is one of a proxy's own health checks.

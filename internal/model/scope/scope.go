@@ -16,10 +16,11 @@ const (
 	node
 	mesh
 	registry
+	trust
 )
 
-// Scope identifies the shared proxy pool, the proxies of one dedicated Gateway, or one of the three
-// subscriptions of a mesh agent.
+// Scope identifies the shared proxy pool, the proxies of one dedicated Gateway, one of the three
+// subscriptions of a mesh agent, or the registrar's subscription.
 type Scope struct {
 	kind            kind
 	namespace, name string
@@ -50,6 +51,10 @@ func Mesh() Scope { return Scope{kind: mesh} }
 // Registry returns the scope in which the registrar serves Services and enrolled pods to all agents.
 func Registry() Scope { return Scope{kind: registry} }
 
+// Trust returns the scope in which the controller serves the trust bundle and the denial list to the
+// registrar.
+func Trust() Scope { return Scope{kind: trust} }
+
 // IsZero reports whether s is the zero Scope.
 func (s Scope) IsZero() bool { return s.kind == none }
 
@@ -64,8 +69,8 @@ func (s Scope) GatewayName() (namespace, name string, ok bool) {
 // NodeName returns the name of the node; ok is false for other scopes.
 func (s Scope) NodeName() (name string, ok bool) { return s.name, s.kind == node }
 
-// Kind returns "SharedPool", "Gateway", "Node", "Mesh", "Registry" or "". It is suitable as a metric
-// label value.
+// Kind returns "SharedPool", "Gateway", "Node", "Mesh", "Registry", "Trust" or "". It is suitable as a
+// metric label value.
 func (s Scope) Kind() string {
 	switch s.kind {
 	case sharedPool:
@@ -78,6 +83,8 @@ func (s Scope) Kind() string {
 		return "Mesh"
 	case registry:
 		return "Registry"
+	case trust:
+		return "Trust"
 	case none:
 	}
 	return ""

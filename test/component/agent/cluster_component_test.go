@@ -89,7 +89,7 @@ func newCluster(t *testing.T) *cluster {
 		Namespace: release, ServiceAccount: svid.AgentAccount, Pod: svid.Pod{Name: agentPod, UID: "agent-uid", Node: nodeName},
 	}}}))
 	start(t, c.cache.Run)
-	c.cache.ShareWithNodes(c.trust())
+	c.cache.Share(c.trust())
 	c.edit(func() {})
 	c.cache.SetSynced()
 	return c

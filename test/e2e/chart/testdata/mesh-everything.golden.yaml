@@ -1178,6 +1178,7 @@ spec:
             - --shared-proxy-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=shared-proxy
             - --mesh-enabled
             - --agent-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=agent
+            - --registrar-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=registrar
             - --proxy-template=/etc/aether/proxy-template/pod.yaml
             - --bind=0.0.0.0
             - --access-log=/dev/stdout
