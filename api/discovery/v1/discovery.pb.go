@@ -1942,6 +1942,69 @@ func (x *TrustBundle) GetRootsDer() [][]byte {
 	return nil
 }
 
+// DenialList holds the identities that no discovery server may serve. The Trust scope includes it as
+// a resource. Each list is sorted.
+type DenialList struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	SpiffeIds []string               `protobuf:"bytes,1,rep,name=spiffe_ids,json=spiffeIds,proto3" json:"spiffe_ids,omitempty"`
+	PodUids   []string               `protobuf:"bytes,2,rep,name=pod_uids,json=podUids,proto3" json:"pod_uids,omitempty"`
+	// SVID serial numbers, as at least 32 lower-case hexadecimal digits.
+	Serials       []string `protobuf:"bytes,3,rep,name=serials,proto3" json:"serials,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DenialList) Reset() {
+	*x = DenialList{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DenialList) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DenialList) ProtoMessage() {}
+
+func (x *DenialList) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DenialList.ProtoReflect.Descriptor instead.
+func (*DenialList) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *DenialList) GetSpiffeIds() []string {
+	if x != nil {
+		return x.SpiffeIds
+	}
+	return nil
+}
+
+func (x *DenialList) GetPodUids() []string {
+	if x != nil {
+		return x.PodUids
+	}
+	return nil
+}
+
+func (x *DenialList) GetSerials() []string {
+	if x != nil {
+		return x.Serials
+	}
+	return nil
+}
+
 type Scope_SharedPool struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1950,7 +2013,7 @@ type Scope_SharedPool struct {
 
 func (x *Scope_SharedPool) Reset() {
 	*x = Scope_SharedPool{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[27]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1962,7 +2025,7 @@ func (x *Scope_SharedPool) String() string {
 func (*Scope_SharedPool) ProtoMessage() {}
 
 func (x *Scope_SharedPool) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[27]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1988,7 +2051,7 @@ type Scope_Gateway struct {
 
 func (x *Scope_Gateway) Reset() {
 	*x = Scope_Gateway{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2063,7 @@ func (x *Scope_Gateway) String() string {
 func (*Scope_Gateway) ProtoMessage() {}
 
 func (x *Scope_Gateway) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2040,7 +2103,7 @@ type Scope_Node struct {
 
 func (x *Scope_Node) Reset() {
 	*x = Scope_Node{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +2115,7 @@ func (x *Scope_Node) String() string {
 func (*Scope_Node) ProtoMessage() {}
 
 func (x *Scope_Node) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2084,7 +2147,7 @@ type Scope_Mesh struct {
 
 func (x *Scope_Mesh) Reset() {
 	*x = Scope_Mesh{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2096,7 +2159,7 @@ func (x *Scope_Mesh) String() string {
 func (*Scope_Mesh) ProtoMessage() {}
 
 func (x *Scope_Mesh) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +2184,7 @@ type Scope_Registry struct {
 
 func (x *Scope_Registry) Reset() {
 	*x = Scope_Registry{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2133,7 +2196,7 @@ func (x *Scope_Registry) String() string {
 func (*Scope_Registry) ProtoMessage() {}
 
 func (x *Scope_Registry) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2221,7 @@ type Scope_Trust struct {
 
 func (x *Scope_Trust) Reset() {
 	*x = Scope_Trust{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2170,7 +2233,7 @@ func (x *Scope_Trust) String() string {
 func (*Scope_Trust) ProtoMessage() {}
 
 func (x *Scope_Trust) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2330,7 +2393,13 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\"*\n" +
 	"\vTrustBundle\x12\x1b\n" +
-	"\troots_der\x18\x01 \x03(\fR\brootsDer2\xa0\x03\n" +
+	"\troots_der\x18\x01 \x03(\fR\brootsDer\"`\n" +
+	"\n" +
+	"DenialList\x12\x1d\n" +
+	"\n" +
+	"spiffe_ids\x18\x01 \x03(\tR\tspiffeIds\x12\x19\n" +
+	"\bpod_uids\x18\x02 \x03(\tR\apodUids\x12\x18\n" +
+	"\aserials\x18\x03 \x03(\tR\aserials2\xa0\x03\n" +
 	"\tDiscovery\x12^\n" +
 	"\tBootstrap\x12'.coxswain.discovery.v1.BootstrapRequest\x1a(.coxswain.discovery.v1.BootstrapResponse\x12X\n" +
 	"\x06Stream\x12$.coxswain.discovery.v1.ClientMessage\x1a$.coxswain.discovery.v1.ServerMessage(\x010\x01\x12j\n" +
@@ -2349,7 +2418,7 @@ func file_api_discovery_v1_discovery_proto_rawDescGZIP() []byte {
 	return file_api_discovery_v1_discovery_proto_rawDescData
 }
 
-var file_api_discovery_v1_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_api_discovery_v1_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_api_discovery_v1_discovery_proto_goTypes = []any{
 	(*BootstrapRequest)(nil),       // 0: coxswain.discovery.v1.BootstrapRequest
 	(*BootstrapResponse)(nil),      // 1: coxswain.discovery.v1.BootstrapResponse
@@ -2378,17 +2447,18 @@ var file_api_discovery_v1_discovery_proto_goTypes = []any{
 	(*Renew)(nil),                  // 24: coxswain.discovery.v1.Renew
 	(*Goodbye)(nil),                // 25: coxswain.discovery.v1.Goodbye
 	(*TrustBundle)(nil),            // 26: coxswain.discovery.v1.TrustBundle
-	(*Scope_SharedPool)(nil),       // 27: coxswain.discovery.v1.Scope.SharedPool
-	(*Scope_Gateway)(nil),          // 28: coxswain.discovery.v1.Scope.Gateway
-	(*Scope_Node)(nil),             // 29: coxswain.discovery.v1.Scope.Node
-	(*Scope_Mesh)(nil),             // 30: coxswain.discovery.v1.Scope.Mesh
-	(*Scope_Registry)(nil),         // 31: coxswain.discovery.v1.Scope.Registry
-	(*Scope_Trust)(nil),            // 32: coxswain.discovery.v1.Scope.Trust
-	nil,                            // 33: coxswain.discovery.v1.Watermark.PositionsEntry
-	(*timestamppb.Timestamp)(nil),  // 34: google.protobuf.Timestamp
+	(*DenialList)(nil),             // 27: coxswain.discovery.v1.DenialList
+	(*Scope_SharedPool)(nil),       // 28: coxswain.discovery.v1.Scope.SharedPool
+	(*Scope_Gateway)(nil),          // 29: coxswain.discovery.v1.Scope.Gateway
+	(*Scope_Node)(nil),             // 30: coxswain.discovery.v1.Scope.Node
+	(*Scope_Mesh)(nil),             // 31: coxswain.discovery.v1.Scope.Mesh
+	(*Scope_Registry)(nil),         // 32: coxswain.discovery.v1.Scope.Registry
+	(*Scope_Trust)(nil),            // 33: coxswain.discovery.v1.Scope.Trust
+	nil,                            // 34: coxswain.discovery.v1.Watermark.PositionsEntry
+	(*timestamppb.Timestamp)(nil),  // 35: google.protobuf.Timestamp
 }
 var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
-	34, // 0: coxswain.discovery.v1.BootstrapResponse.not_after:type_name -> google.protobuf.Timestamp
+	35, // 0: coxswain.discovery.v1.BootstrapResponse.not_after:type_name -> google.protobuf.Timestamp
 	2,  // 1: coxswain.discovery.v1.IssueWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
 	2,  // 2: coxswain.discovery.v1.ReportWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
 	9,  // 3: coxswain.discovery.v1.ClientMessage.subscribe:type_name -> coxswain.discovery.v1.Subscribe
@@ -2404,13 +2474,13 @@ var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
 	14, // 13: coxswain.discovery.v1.Subscribe.refused:type_name -> coxswain.discovery.v1.ResourceRef
 	12, // 14: coxswain.discovery.v1.Subscribe.watermark:type_name -> coxswain.discovery.v1.Watermark
 	11, // 15: coxswain.discovery.v1.Subscribe.build:type_name -> coxswain.discovery.v1.BuildInfo
-	27, // 16: coxswain.discovery.v1.Scope.shared_pool:type_name -> coxswain.discovery.v1.Scope.SharedPool
-	28, // 17: coxswain.discovery.v1.Scope.gateway:type_name -> coxswain.discovery.v1.Scope.Gateway
-	29, // 18: coxswain.discovery.v1.Scope.node:type_name -> coxswain.discovery.v1.Scope.Node
-	30, // 19: coxswain.discovery.v1.Scope.mesh:type_name -> coxswain.discovery.v1.Scope.Mesh
-	31, // 20: coxswain.discovery.v1.Scope.registry:type_name -> coxswain.discovery.v1.Scope.Registry
-	32, // 21: coxswain.discovery.v1.Scope.trust:type_name -> coxswain.discovery.v1.Scope.Trust
-	33, // 22: coxswain.discovery.v1.Watermark.positions:type_name -> coxswain.discovery.v1.Watermark.PositionsEntry
+	28, // 16: coxswain.discovery.v1.Scope.shared_pool:type_name -> coxswain.discovery.v1.Scope.SharedPool
+	29, // 17: coxswain.discovery.v1.Scope.gateway:type_name -> coxswain.discovery.v1.Scope.Gateway
+	30, // 18: coxswain.discovery.v1.Scope.node:type_name -> coxswain.discovery.v1.Scope.Node
+	31, // 19: coxswain.discovery.v1.Scope.mesh:type_name -> coxswain.discovery.v1.Scope.Mesh
+	32, // 20: coxswain.discovery.v1.Scope.registry:type_name -> coxswain.discovery.v1.Scope.Registry
+	33, // 21: coxswain.discovery.v1.Scope.trust:type_name -> coxswain.discovery.v1.Scope.Trust
+	34, // 22: coxswain.discovery.v1.Watermark.positions:type_name -> coxswain.discovery.v1.Watermark.PositionsEntry
 	12, // 23: coxswain.discovery.v1.Snapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
 	16, // 24: coxswain.discovery.v1.Snapshot.resources:type_name -> coxswain.discovery.v1.Resource
 	13, // 25: coxswain.discovery.v1.Snapshot.removed:type_name -> coxswain.discovery.v1.ResourceName
@@ -2418,9 +2488,9 @@ var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
 	13, // 27: coxswain.discovery.v1.Ack.pending:type_name -> coxswain.discovery.v1.ResourceName
 	21, // 28: coxswain.discovery.v1.Nack.errors:type_name -> coxswain.discovery.v1.ResourceError
 	13, // 29: coxswain.discovery.v1.Nack.pending:type_name -> coxswain.discovery.v1.ResourceName
-	34, // 30: coxswain.discovery.v1.NodeStatus.svid_not_after:type_name -> google.protobuf.Timestamp
+	35, // 30: coxswain.discovery.v1.NodeStatus.svid_not_after:type_name -> google.protobuf.Timestamp
 	23, // 31: coxswain.discovery.v1.NodeStatus.checks:type_name -> coxswain.discovery.v1.Check
-	34, // 32: coxswain.discovery.v1.Check.since:type_name -> google.protobuf.Timestamp
+	35, // 32: coxswain.discovery.v1.Check.since:type_name -> google.protobuf.Timestamp
 	0,  // 33: coxswain.discovery.v1.Discovery.Bootstrap:input_type -> coxswain.discovery.v1.BootstrapRequest
 	7,  // 34: coxswain.discovery.v1.Discovery.Stream:input_type -> coxswain.discovery.v1.ClientMessage
 	3,  // 35: coxswain.discovery.v1.Discovery.IssueWorkload:input_type -> coxswain.discovery.v1.IssueWorkloadRequest
@@ -2468,7 +2538,7 @@ func file_api_discovery_v1_discovery_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_discovery_v1_discovery_proto_rawDesc), len(file_api_discovery_v1_discovery_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

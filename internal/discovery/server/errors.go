@@ -20,6 +20,9 @@ import (
 // errDenied means that the peer is not authorized for the requested subscription.
 var errDenied = errors.New("denied")
 
+// errListed means that an operator has denied the peer.
+var errListed = errors.New("on the denial list")
+
 // Errors that end a stream, in addition to those of packages discovery, scope and snapshot.
 var (
 	errNoPeer   = errors.New("the client did not present a valid SVID")
@@ -52,6 +55,8 @@ func statusOf(err error) *status.Status {
 		return status.New(codes.FailedPrecondition, wire.Error())
 	case errors.Is(err, scope.ErrInvalid):
 		return status.New(codes.InvalidArgument, scope.ErrInvalid.Error())
+	case errors.Is(err, errListed):
+		return discovery.Denied()
 	case errors.Is(err, errDenied):
 		return status.New(codes.PermissionDenied, "permission denied")
 	case errors.Is(err, errNoPeer):

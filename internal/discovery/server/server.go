@@ -14,15 +14,18 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
+	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/stats"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
+	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/scope"
@@ -82,6 +85,9 @@ type Server struct {
 	metrics *metrics
 	recheck chan struct{} // capacity 1; Recheck sends, Serve receives
 
+	denials   atomic.Pointer[deny.List] // nil until SetDenials is called
+	deniedLog rate.Sometimes            // limits the log lines about workload RPCs of denied callers
+
 	mu       sync.Mutex // guards the fields below
 	streams  map[*stream]struct{}
 	stopping bool
@@ -115,6 +121,7 @@ func New(cfg Config) (*Server, error) {
 		cfg.Tracer = noop.NewTracerProvider().Tracer("")
 	}
 	s := &Server{cfg: cfg, recheck: make(chan struct{}, 1), streams: make(map[*stream]struct{})}
+	s.deniedLog.Interval = time.Second
 	s.metrics = newMetrics(cfg.Proxies)
 	if cfg.Registerer != nil {
 		if err := s.metrics.register(cfg.Registerer); err != nil {

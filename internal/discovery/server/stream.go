@@ -151,6 +151,9 @@ func (st *stream) admit(m *discoveryv1.Subscribe) error {
 }
 
 func (st *stream) authorize() error {
+	if err := st.s.checkDenials(st.peer); err != nil {
+		return err
+	}
 	if err := st.s.cfg.Authorizer.Authorize(st.peer, st.scope); err != nil {
 		return fmt.Errorf("%w: %w", errDenied, err)
 	}

@@ -26,18 +26,18 @@ func workloadMethods() []grpc.MethodDesc {
 
 // IssueWorkload implements discoveryv1.DiscoveryServer. Serve exposes it only if Config.Workloads is set.
 func (s *Server) IssueWorkload(ctx context.Context, req *discoveryv1.IssueWorkloadRequest) (*discoveryv1.IssueWorkloadResponse, error) {
-	caller, err := s.identify(ctx)
+	caller, err := s.workloadCaller(ctx)
 	if err != nil {
-		return nil, statusOf(err).Err()
+		return nil, err
 	}
 	return s.cfg.Workloads.Issue(ctx, caller, req)
 }
 
 // ReportWorkload implements discoveryv1.DiscoveryServer. Serve exposes it only if Config.Workloads is set.
 func (s *Server) ReportWorkload(ctx context.Context, req *discoveryv1.ReportWorkloadRequest) (*discoveryv1.ReportWorkloadResponse, error) {
-	caller, err := s.identify(ctx)
+	caller, err := s.workloadCaller(ctx)
 	if err != nil {
-		return nil, statusOf(err).Err()
+		return nil, err
 	}
 	return s.cfg.Workloads.Report(ctx, caller, req)
 }
