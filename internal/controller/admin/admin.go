@@ -98,6 +98,7 @@ func (a *api) identity() inspect.Identity {
 	for _, e := range a.Audit() {
 		v.Issued = append(v.Issued, inspect.Issuance{
 			At: e.Time, Identity: e.Identity, Pod: e.Pod, Node: e.Node, Serial: e.Serial, NotAfter: e.NotAfter, Result: string(e.Result), Reason: string(e.Reason),
+			Addr: e.Addr, PodUID: e.PodUID, Message: e.Error, Fix: e.Reason.Fix(), ClaimedIdentity: e.ClaimedIdentity, ClaimedPod: e.ClaimedPod,
 		})
 	}
 	return v

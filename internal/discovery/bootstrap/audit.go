@@ -27,30 +27,6 @@ const (
 	Failed   Result = "failed"  // server error
 )
 
-// Reason explains why no SVID was issued. It is used as a metric label value.
-type Reason string
-
-// Reasons for a rejected or failed request.
-const (
-	ReasonRateLimited     Reason = "RateLimited"
-	ReasonTooLarge        Reason = "TooLarge"
-	ReasonMalformed       Reason = "Malformed"
-	ReasonUnauthenticated Reason = "Unauthenticated"
-	ReasonNotAllowed      Reason = "NotAllowed"
-	ReasonMalformedCSR    Reason = "MalformedCSR"
-	ReasonWeakKey         Reason = "WeakKey"
-	ReasonNoAttestation   Reason = "AttestationUnavailable"
-	ReasonNoDecision      Reason = "DecisionUnavailable"
-	ReasonCAUnusable      Reason = "CAUnusable"
-	ReasonInternal        Reason = "Internal"
-)
-
-// floodable reports whether an unauthenticated caller can trigger the reason at an unlimited rate. The
-// metric counts every such rejection, but logs and audit entries are aggregated.
-func (r Reason) floodable() bool {
-	return r == ReasonRateLimited || r == ReasonTooLarge || r == ReasonMalformed
-}
-
 // Entry is an audit record. It never contains a token, a CSR or a key.
 type Entry struct {
 	Time     time.Time `json:"time"`
@@ -66,6 +42,10 @@ type Entry struct {
 	Serial   string    `json:"serial,omitempty"`
 	NotAfter time.Time `json:"notAfter,omitzero"`
 	KeyID    string    `json:"keyID,omitempty"`
+
+	// The SPIFFE ID and pod that a rejected token names. Any caller can forge them.
+	ClaimedIdentity string `json:"claimedIdentity,omitempty"`
+	ClaimedPod      string `json:"claimedPod,omitempty"`
 }
 
 // Events records BootstrapRejected Kubernetes Events.
@@ -105,7 +85,7 @@ func newAudit(log *slog.Logger, events Events, reg prometheus.Registerer) (*audi
 
 // record records the outcome of one request. source is the client address without the port.
 func (a *audit) record(ctx context.Context, source string, e Entry) {
-	a.total.WithLabelValues(string(e.Result), string(e.Reason)).Inc()
+	a.total.WithLabelValues(string(e.Result), e.Reason.label()).Inc()
 	e.Count = 1
 	principal := e.Identity
 	if principal == "" {

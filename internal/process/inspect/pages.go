@@ -95,5 +95,13 @@ type Issuance struct {
 	Serial   string    `json:"serial,omitempty"`
 	NotAfter time.Time `json:"notAfter,omitzero"`
 	Result   string    `json:"result"`
-	Reason   string    `json:"reason,omitempty"`
+	Reason   string    `json:"reason,omitempty"` // a bootstrap.Reason
+	Addr     string    `json:"addr,omitempty"`
+	PodUID   string    `json:"podUid,omitempty"`
+	Message  string    `json:"message,omitempty"` // details of the reason
+	Fix      string    `json:"fix,omitempty"`
+
+	// The SPIFFE ID and pod that a rejected token names. Any caller can forge them.
+	ClaimedIdentity string `json:"claimedIdentity,omitempty"`
+	ClaimedPod      string `json:"claimedPod,omitempty"`
 }
