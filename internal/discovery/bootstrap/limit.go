@@ -12,6 +12,9 @@ import (
 )
 
 // Limits bounds the server resources that clients can use. Zero fields take their defaults.
+//
+// A request that obtains an SVID is charged to its pod, at the source rate, instead of to its source
+// and the total. The rates therefore limit failed requests, and the bursts limit concurrent ones.
 type Limits struct {
 	SourceRate  rate.Limit    // requests per second per source; default 5
 	SourceBurst int           // default 20
@@ -64,6 +67,15 @@ func (l *limiter) reserve(source string, now time.Time) time.Duration {
 		return d
 	}
 	return 0
+}
+
+// refund returns the tokens that reserve took and charges the pod instead, unless the pod has exceeded
+// its own rate. A large fleet can then bootstrap at once, even from one NAT address or IPv6 prefix.
+func (l *limiter) refund(source, podUID string, now time.Time) {
+	if l.bucket("pod "+podUID).AllowN(now, 1) {
+		l.bucket(source).AllowN(now, -1) // a negative count adds tokens, up to the burst
+		l.global.AllowN(now, -1)
+	}
 }
 
 // reserveSourceOnly is like reserve but bypasses the global bucket. Use it only for a small, known set

@@ -53,6 +53,30 @@ func TestLimiter(t *testing.T) {
 	take("a", 0)
 }
 
+// All pods of an IPv6 cluster can share one /64 prefix, and therefore one source.
+func TestDefaultLimitsAdmitAFleetFromOneSource(t *testing.T) {
+	l := newLimiter(Limits{}.withDefaults())
+	at := time.Unix(1000, 0)
+	for pod := range 2000 {
+		if wait := l.reserve("prefix", at); wait > 0 {
+			t.Fatalf("pod %d must wait %s", pod, wait)
+		}
+		l.refund("prefix", fmt.Sprint(pod), at)
+	}
+}
+
+func TestRefundsToOnePodAreLimited(t *testing.T) {
+	l := newLimiter(Limits{SourceRate: 1, SourceBurst: 3, GlobalRate: 10, GlobalBurst: 10, Sources: 10})
+	at := time.Unix(1000, 0)
+	admitted := 0
+	for ; admitted < 100 && l.reserve("source", at) == 0; admitted++ {
+		l.refund("source", "pod", at)
+	}
+	if admitted != 6 {
+		t.Errorf("%d requests were admitted, want the pod's burst of 3 and the source's burst of 3", admitted)
+	}
+}
+
 func TestLeastRecentlyUsedSourceIsEvicted(t *testing.T) {
 	l := newLimiter(Limits{SourceRate: 0.001, SourceBurst: 1, GlobalRate: 1e6, GlobalBurst: 1e6, Sources: 100})
 	at := time.Unix(1000, 0)

@@ -117,7 +117,8 @@ func (s *Server) Bootstrap(ctx context.Context, req *discoveryv1.BootstrapReques
 // reveals nothing to an unauthenticated client except that its token was rejected.
 func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, Entry, error) {
 	token := svid.TokenFromString(req.GetSaToken())
-	if wait := s.reserve(source, token); wait > 0 {
+	wait, refundable := s.reserve(source, token)
+	if wait > 0 {
 		return nil, Entry{Result: Rejected, Reason: ReasonRateLimited}, retryAfter(wait)
 	}
 	w, err := s.cfg.Attester.Attest(ctx, token)
@@ -128,16 +129,19 @@ func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.B
 	}
 	resp, e, err := s.issue(ctx, w, req.GetCsrDer())
 	e.Pod, e.PodUID, e.Node = w.Pod.Name, w.Pod.UID, w.Pod.Node
+	if err == nil && refundable {
+		s.limit.refund(source, w.Pod.UID, s.cfg.Now())
+	}
 	return resp, e, err
 }
 
 // reserve applies the rate limit and returns the time to wait, or 0 if the request may proceed.
 // Unrecognized tokens are limited by source, because a client could send a new one each time.
-func (s *Server) reserve(source string, token svid.Token) time.Duration {
+func (s *Server) reserve(source string, token svid.Token) (wait time.Duration, refundable bool) {
 	if r, ok := s.cfg.Attester.(Recognizer); ok && r.Recognizes(token) {
-		return s.limit.reserveSourceOnly(fmt.Sprintf("token %x", token.Hash()), s.cfg.Now())
+		return s.limit.reserveSourceOnly(fmt.Sprintf("token %x", token.Hash()), s.cfg.Now()), false
 	}
-	return s.limit.reserve(source, s.cfg.Now())
+	return s.limit.reserve(source, s.cfg.Now()), true
 }
 
 // issue authorizes an authenticated workload and signs its SVID.

@@ -433,8 +433,13 @@ func TestGlobalRateLimit(t *testing.T) {
 		c.Limits = bootstrap.Limits{GlobalRate: 0.001, GlobalBurst: 2}
 		c.Attester = reviewer{c.Attester}
 	}, e)
-	for i, want := range []codes.Code{codes.OK, codes.OK, codes.ResourceExhausted} {
-		_, err := r.dial(from(fmt.Sprintf("127.0.1.%d", i+1))).Bootstrap(callContext(t), request(t, e.Token))
+	// Only failed requests use up the limit, which then also applies to valid tokens.
+	for i, want := range []codes.Code{codes.OK, codes.OK, codes.OK, codes.Unauthenticated, codes.Unauthenticated, codes.ResourceExhausted} {
+		token := e.Token
+		if want == codes.Unauthenticated {
+			token = attest.NewToken()
+		}
+		_, err := r.dial(from(fmt.Sprintf("127.0.1.%d", i+1))).Bootstrap(callContext(t), request(t, token))
 		wantCode(t, err, want)
 	}
 }

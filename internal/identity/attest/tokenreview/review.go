@@ -75,6 +75,7 @@ func New(c Config) (*Reviewer, error) {
 	}
 	one := rest.CopyConfig(c.Client)
 	one.Timeout = callTimeout
+	one.QPS = -1 // the bootstrap server limits the rate and the concurrency of reviews
 	reviews, err := authenticationclient.NewForConfig(one)
 	if err != nil {
 		return nil, fmt.Errorf("create TokenReview client: %w", err)
