@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -87,6 +88,7 @@ type Config struct {
 	Liveness    Liveness    // optional
 
 	Calls      stats.Handler        // optional gRPC instrumentation
+	LocalAddr  net.Addr             // optional source address of connections
 	OnState    func(health.State)   // called by Run for each new state; must not block
 	OnLive     func(version string) // called by Run when a version is live in Envoy; must not block
 	Now        func() time.Time     // clock for SVID expiry and state timestamps; default time.Now
@@ -130,7 +132,7 @@ func New(cfg Config) (*Client, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	c := &Client{cfg: cfg, endpoint: endpoint, metrics: newMetrics(cfg.Now)}
+	c := &Client{cfg: cfg, endpoint: endpoint.From(cfg.LocalAddr), metrics: newMetrics(cfg.Now)}
 	c.state = health.State{State: health.NotReady, Reason: health.NoIdentity, Since: cfg.Now()}
 	c.metrics.state(health.NotReady)
 	if cfg.Registerer != nil {

@@ -47,7 +47,10 @@ const (
 )
 
 // Endpoint is the address of one of the controller's listeners: "https://host:port".
-type Endpoint struct{ hostPort string }
+type Endpoint struct {
+	hostPort string
+	local    net.Addr // nil lets the kernel choose
+}
 
 // ParseEndpoint parses "https://host:port". A path, query or fragment is an error.
 func ParseEndpoint(s string) (Endpoint, error) {
@@ -61,6 +64,12 @@ func ParseEndpoint(s string) (Endpoint, error) {
 		return Endpoint{}, fmt.Errorf("endpoint %q: want https://host:port", s)
 	}
 	return Endpoint{hostPort: u.Host}, nil
+}
+
+// From returns a copy of e that is dialed from the given local address, which may be nil.
+func (e Endpoint) From(local net.Addr) Endpoint {
+	e.local = local
+	return e
 }
 
 // String returns host:port.
@@ -86,7 +95,7 @@ func New(e Endpoint, config *tls.Config, calls stats.Handler) (*Conn, error) {
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(&watchedTLS{TransportCredentials: credentials.NewTLS(config), why: why}),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+			conn, err := (&net.Dialer{LocalAddr: e.local}).DialContext(ctx, "tcp", addr)
 			if err != nil {
 				why.set(fmt.Errorf("%w: %w", ErrUnreachable, err))
 			}

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"net"
 	"sync"
 	"time"
 
@@ -39,6 +40,7 @@ type Config struct {
 	Poll    time.Duration // interval for checking the trust bundle and the renewal time; default 10s
 
 	Calls      stats.Handler         // optional gRPC instrumentation
+	LocalAddr  net.Addr              // optional source address of connections
 	OnSVID     func(*SVID)           // called by Run for each new SVID; must not block
 	Now        func() time.Time      // clock for certificate validity; default time.Now
 	Log        *slog.Logger          // default: none
@@ -86,7 +88,7 @@ func New(cfg Config) (*Source, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Source{cfg: cfg, endpoint: endpoint, renew: make(chan struct{}, 1), changed: make(chan struct{})}
+	s := &Source{cfg: cfg, endpoint: endpoint.From(cfg.LocalAddr), renew: make(chan struct{}, 1), changed: make(chan struct{})}
 	s.trust = &trust{path: cfg.BundlePath, domain: cfg.TrustDomain, changed: s.notify}
 	if cfg.Registerer != nil {
 		err = cfg.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
