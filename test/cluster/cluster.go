@@ -46,6 +46,9 @@ type Config struct {
 	// Families are the cluster's IP families, primary first. The default is IPv4 only. They cannot
 	// change while the cluster exists.
 	Families []network.Family
+	// KubeletSync is the interval at which kubelets refresh mounted ConfigMaps and Secrets. The default is
+	// one minute.
+	KubeletSync time.Duration
 }
 
 // Cluster identifies a cluster by its directory.
@@ -205,7 +208,7 @@ func (u *up) machines(ctx context.Context) error {
 		}
 		err := node.Config{
 			Machine: u.Node(n), Kubernetes: u.kubernetes, Authority: authority, Server: plane.Server,
-			Node: n, Families: u.Families,
+			Node: n, Families: u.Families, KubeletSync: u.KubeletSync,
 		}.Configure(&spec)
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"text/template"
+	"time"
 
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/machine"
@@ -41,6 +42,8 @@ type Config struct {
 
 	network.Node
 	Families []network.Family // primary family first
+
+	KubeletSync time.Duration // the kubelet's syncFrequency; 0 selects its default
 }
 
 // Address returns the node's primary address.

@@ -27,3 +27,6 @@ makeIPTablesUtilChains: false
 volumePluginDir: /var/lib/kubelet/volume-plugins
 serializeImagePulls: false
 logging: {verbosity: 1}
+{{- with .KubeletSync}}
+syncFrequency: {{.}}
+{{- end}}
