@@ -35,7 +35,7 @@ func BenchmarkMesh(b *testing.B) {
 	meshed := newRig(b, managed, strict)
 	plain := meshed.sibling("plain")
 	for _, r := range []rig{plain, meshed} {
-		r.deploy(app{name: "server", node: serverNode}, app{name: "other", node: serverNode}, app{name: "client", node: clientNode})
+		r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "other", Node: serverNode}, app{Name: "client", Node: clientNode})
 	}
 	fmt.Printf("%-50s %10s %10s %10s\n", "median of each measurement", "unmeshed", "meshed", "difference")
 	for _, m := range []struct {
@@ -87,7 +87,7 @@ func get(ctx context.Context, transport *http.Transport, address string) (string
 // load runs clients with one connection each for a duration. Each calls next before a request, and
 // receives its latency afterwards.
 func (r rig) load(clients int, lasts time.Duration, next func(), done func(time.Duration)) {
-	dial, address := r.from("client"), r.service("server", "80")
+	dial, address := r.from("client"), r.ServiceAddress("server", "80")
 	end := time.Now().Add(lasts)
 	var all sync.WaitGroup
 	for range clients {
@@ -130,22 +130,22 @@ func (r rig) requestRate() []float64 {
 
 func (r rig) byteRate() []float64 {
 	const chunk, chunks = 1 << 20, 512
-	s := r.open(r.from("client"), r.service("server", "90"))
-	defer s.conn.Close()
-	if err := s.conn.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+	s := r.open(r.from("client"), r.ServiceAddress("server", "90"))
+	defer s.Conn.Close()
+	if err := s.Conn.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 		r.Fatal(err)
 	}
 	began, data := time.Now(), make([]byte, chunk)
 	go func() { // a failed write makes the read below fail
 		for range chunks {
-			if _, err := s.conn.Write(data); err != nil {
+			if _, err := s.Conn.Write(data); err != nil {
 				return
 			}
 		}
 	}()
 	buffer := make([]byte, chunk)
 	for range chunks {
-		if _, err := io.ReadFull(s.conn, buffer); err != nil {
+		if _, err := io.ReadFull(s.Conn, buffer); err != nil {
 			r.Fatal(err)
 		}
 	}
@@ -205,9 +205,9 @@ func (r rig) endpointChanges() (samples []float64) {
 		r.Fatal(err)
 	}
 	api := discoveryclient.NewForConfigOrDie(config).EndpointSlices(r.Namespace)
-	ips, names := []string{r.podField("server", ".status.podIP"), r.podField("other", ".status.podIP")}, []string{r.pod("server"), r.pod("other")}
+	ips, names := []string{r.PodField("server", ".status.podIP"), r.PodField("other", ".status.podIP")}, []string{r.pod("server"), r.pod("other")}
 	r.Apply(fmt.Sprintf(manualService, ips[0]))
-	dial, address := r.from("client"), r.service("manual", "80")
+	dial, address := r.from("client"), r.ServiceAddress("manual", "80")
 	r.awaitServer(dial, address, names[0])
 	for i := 1; i <= 6; i++ {
 		<-time.After(1500 * time.Millisecond) // kube-proxy delays changes that are less than a second apart
@@ -243,8 +243,8 @@ const manyPods = 40
 // added pod that has sent a request.
 func (r rig) memoryPerPod() float64 {
 	before := r.nodeMemory()
-	r.deploy(app{name: "many", node: clientNode, replicas: manyPods})
-	address := r.service("server", "80")
+	r.Deploy(app{Name: "many", Node: clientNode, Replicas: manyPods})
+	address := r.ServiceAddress("server", "80")
 	for pod := range strings.FieldsSeq(r.Kubectl("get", "pods", "--selector=app=many", "--output=jsonpath={.items[*].metadata.name}")) {
 		if _, _, err := (request{dial: r.DialFrom(pod), address: address}).send(r.Context()); err != nil {
 			r.Fatal(err)

@@ -73,8 +73,8 @@ func TestMeshCarriesDatabases(t *testing.T) {
 
 			// The server refuses plaintext from other pods, so the calls below can succeed only through the mesh.
 			outside := r.sibling("outside")
-			outside.deploy(app{name: "client", node: clientNode})
-			r.awaitRefusal(outside.from("client"), net.JoinHostPort(r.podField("server", ".status.podIP"), db.port))
+			outside.Deploy(app{Name: "client", Node: clientNode})
+			r.awaitRefusal(outside.from("client"), net.JoinHostPort(r.PodField("server", ".status.podIP"), db.port))
 
 			for _, host := range []string{"server", "server-headless"} {
 				for _, c := range db.calls {

@@ -85,13 +85,13 @@ func (r rig) roll(name string) {
 func TestPodsMeshLosesNoRequests(t *testing.T) {
 	r := newRig(t, managed, strict)
 	r.Gateway("edge", "shop.example.com", "server")
-	r.deploy(app{name: "server", node: serverNode, replicas: 2}, app{name: "client", node: clientNode})
-	client, address, gateway := r.from("client"), r.service("server", "80"), r.Address("edge")
+	r.Deploy(app{Name: "server", Node: serverNode, Replicas: 2}, app{Name: "client", Node: clientNode})
+	client, address, gateway := r.from("client"), r.ServiceAddress("server", "80"), r.Address("edge")
 
 	for _, component := range []string{"controller", "registrar", "agent"} {
 		t.Run("the "+component+" is killed", func(t *testing.T) {
 			r := r.in(t)
-			flow, open := traffic.StartFrom(t, client, address, "server", allKinds...), r.open(client, r.service("server", "90"))
+			flow, open := traffic.StartFrom(t, client, address, "server", allKinds...), r.open(client, r.ServiceAddress("server", "90"))
 			r.kill(component)
 			r.progress(flow)
 			flow.Stop(t)
@@ -100,7 +100,7 @@ func TestPodsMeshLosesNoRequests(t *testing.T) {
 	}
 	// The rollouts also show that the restarted components enroll pods and deliver endpoints. A server that
 	// closes its connections at SIGTERM can drop a request in transit, which must then be idempotent.
-	r.deploy(app{name: "delayed", node: serverNode, replicas: 2, stopDelay: 3})
+	r.Deploy(app{Name: "delayed", Node: serverNode, Replicas: 2, StopDelay: 3})
 	r.Gateway("edge-delayed", "shop.example.com", "delayed")
 	for server, tt := range map[string]struct {
 		gateway string
@@ -108,7 +108,7 @@ func TestPodsMeshLosesNoRequests(t *testing.T) {
 	}{"server": {gateway, traffic.Kinds}, "delayed": {r.Address("edge-delayed"), allKinds}} {
 		t.Run("Deployment "+server+" rolls", func(t *testing.T) {
 			r := r.in(t)
-			inner := traffic.StartFrom(t, client, r.service(server, "80"), server, tt.kinds...)
+			inner := traffic.StartFrom(t, client, r.ServiceAddress(server, "80"), server, tt.kinds...)
 			edge := traffic.Start(t, tt.gateway, "shop.example.com", tt.kinds...)
 			r.roll(server)
 			r.progress(inner)
@@ -142,17 +142,17 @@ func (r rig) freeze() (thaw func()) {
 func TestPodsOutsideTheMeshStartWhileAetherIsDown(t *testing.T) {
 	r := newRig(t, managed)
 	outside := r.sibling("outside")
-	r.deploy(app{name: "server", node: serverNode})
+	r.Deploy(app{Name: "server", Node: serverNode})
 	thaw := r.freeze()
 
-	r.Apply(app{name: "client", node: clientNode}.manifest())
-	outside.deploy(app{name: "client", node: clientNode})
-	outside.awaitCaller(outside.from("client"), r.service("server", "80"), "") // permissive mode admits plaintext
-	if phase := r.podField("client", ".status.phase"); phase != "Pending" {
+	r.Apply(app{Name: "client", Node: clientNode}.Manifest())
+	outside.Deploy(app{Name: "client", Node: clientNode})
+	outside.awaitCaller(outside.from("client"), r.ServiceAddress("server", "80"), "") // permissive mode admits plaintext
+	if phase := r.PodField("client", ".status.phase"); phase != "Pending" {
 		t.Errorf("a pod in a managed namespace is %s while its agent is down, want Pending", phase)
 	}
 
 	thaw()
 	r.Kubectl("rollout", "status", "deployment/client", waitFlag)
-	r.awaitCaller(r.from("client"), r.service("server", "80"), r.identity("client"))
+	r.awaitCaller(r.from("client"), r.ServiceAddress("server", "80"), r.identity("client"))
 }

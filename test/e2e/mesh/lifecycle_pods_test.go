@@ -36,9 +36,9 @@ func TestPodsJoinAndLeaveWithoutLosingConnections(t *testing.T) {
 	r := newRig(t)
 	outside := r.sibling("outside")
 	r.Gateway("edge", "shop.example.com", "server")
-	outside.deploy(app{name: "client", node: clientNode})
-	r.deploy(app{name: "server", node: serverNode}, app{name: "client", node: clientNode})
-	client, web, greeting := r.from("client"), r.service("server", "80"), r.service("server", "90")
+	outside.Deploy(app{Name: "client", Node: clientNode})
+	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
+	client, web, greeting := r.from("client"), r.ServiceAddress("server", "80"), r.ServiceAddress("server", "90")
 	inner, edge := traffic.StartFrom(t, client, web, "server", traffic.Kinds...), traffic.Start(t, r.Address("edge"), "shop.example.com")
 	plain := r.open(client, greeting)
 
@@ -62,7 +62,7 @@ func TestPodsJoinAndLeaveWithoutLosingConnections(t *testing.T) {
 	edge.Stop(t)
 
 	// The rules go once the last connection through Envoy has closed.
-	if err := meshed.conn.Close(); err != nil {
+	if err := meshed.Close(); err != nil {
 		t.Error(err)
 	}
 	r.awaitRules("client", "none", func(rules string) bool { return rules == "" })
@@ -86,8 +86,8 @@ func (r rig) awaitRules(name, description string, ok func(rules string) bool) {
 
 func TestPodsWorkAfterUninstalling(t *testing.T) {
 	r := newRig(t, managed, strict)
-	r.deploy(app{name: "server", node: serverNode}, app{name: "client", node: clientNode})
-	client, web := r.from("client"), r.service("server", "80")
+	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
+	client, web := r.from("client"), r.ServiceAddress("server", "80")
 	flow := traffic.StartFrom(t, client, web, "server", traffic.KeepAlive, traffic.Fresh, traffic.HTTP2)
 	r.RestoreAfter()
 

@@ -4,19 +4,16 @@
 package mesh_test
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"aether.io/aether/internal/model/mesh"
-	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/pods"
 	"aether.io/aether/test/framework/traffic"
@@ -72,92 +69,14 @@ func (r rig) label(labels ...string) {
 	}
 }
 
-// app is a Deployment of "probe app" with its own ServiceAccount. Its Service has HTTP on port 80 and a
-// server-first protocol on port 90. The pods listen on 8080 and 9090.
-type app struct {
-	name, node string
-	replicas   int    // default 1
-	labels     string // additional pod labels, as YAML flow entries
-	fetchFirst string // a URL that an init container fetches
-	stopDelay  int    // seconds of a preStop hook
-}
+type app = pods.App
 
-const restricted = "securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}"
+const restricted = pods.Restricted
 
-const appManifest = `
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: %[1]s}
----
-apiVersion: v1
-kind: Service
-metadata: {name: %[1]s}
-spec:
-  selector: {app: %[1]s}
-  ports: [{name: http, port: 80, targetPort: 8080}, {name: greeting, port: 90, targetPort: 9090}]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: %[1]s}
-spec:
-  replicas: %[3]d
-  selector: {matchLabels: {app: %[1]s}}
-  template:
-    metadata: {labels: {app: %[1]s, %[4]s}}
-    spec:
-      serviceAccountName: %[1]s
-      automountServiceAccountToken: false
-      nodeSelector: {kubernetes.io/hostname: %[2]s}
-      securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
-      initContainers: [%[5]s]
-      containers:
-        - name: app
-          image: ` + release.ProbeImage + `
-          args: [app, "8080,9090"]
-          ports: [{name: web, containerPort: 8080}]
-          readinessProbe: {httpGet: {port: web}, periodSeconds: 1}
-          lifecycle: {%[6]s}
-          ` + restricted + `
-`
-
-func (a app) manifest() string {
-	first, hook := "", ""
-	if a.fetchFirst != "" {
-		first = fmt.Sprintf("{name: first, image: %s, args: [get, %q], %s}", release.ProbeImage, a.fetchFirst, restricted)
-	}
-	if a.stopDelay > 0 {
-		hook = fmt.Sprintf("preStop: {sleep: {seconds: %d}}", a.stopDelay)
-	}
-	return fmt.Sprintf(appManifest, a.name, a.node, max(a.replicas, 1), a.labels, first, hook)
-}
-
-// deploy creates the applications and waits until their pods are ready.
-func (r rig) deploy(apps ...app) {
-	r.Helper()
-	for _, a := range apps {
-		r.Apply(a.manifest())
-	}
-	for _, a := range apps {
-		r.Kubectl("rollout", "status", "deployment/"+a.name, waitFlag)
-	}
-}
-
-// podField returns a field of an application's first pod.
-func (r rig) podField(name, path string) string {
-	r.Helper()
-	return r.Kubectl("get", "pods", "--selector=app="+name, "--output=jsonpath={.items[0]"+path+"}")
-}
-
-func (r rig) pod(name string) string { r.Helper(); return r.podField(name, ".metadata.name") }
+func (r rig) pod(name string) string { r.Helper(); return r.PodField(name, ".metadata.name") }
 
 // from returns a dialer inside an application's first pod.
 func (r rig) from(name string) traffic.Dial { r.Helper(); return r.DialFrom(r.pod(name)) }
-
-// service returns the cluster address of a Service port.
-func (r rig) service(name, port string) string {
-	r.Helper()
-	return net.JoinHostPort(r.Kubectl("get", "service", name, "--output=jsonpath={.spec.clusterIP}"), port)
-}
 
 func (r rig) identity(name string) string {
 	return "spiffe://cluster.local/ns/" + r.Namespace + "/sa/" + name
@@ -249,54 +168,23 @@ func caller(seen echo.Seen) string {
 }
 
 // session is a connection to the server-first protocol of "probe app".
-type session struct {
-	conn   net.Conn
-	in     *bufio.Reader
-	server string // the name in the greeting
-}
+type session struct{ *traffic.Session }
 
-// connect opens a session and reads the greeting before it sends anything.
-func connect(ctx context.Context, dial traffic.Dial, address string) (*session, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	conn, err := dial(ctx, "tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	s := &session{conn: conn, in: bufio.NewReader(conn)}
-	if s.server, err = s.line(); err != nil {
-		_ = conn.Close()
-		return nil, err
-	}
-	return s, nil
-}
-
-// open is like connect, but fails the test on error. The session ends with the test.
-func (r rig) open(dial traffic.Dial, address string) *session {
+// open opens a session that ends with the test.
+func (r rig) open(dial traffic.Dial, address string) session {
 	r.Helper()
-	s, err := connect(r.Context(), dial, address)
+	s, err := traffic.Connect(r.Context(), dial, address)
 	if err != nil {
 		r.Fatalf("connect to %s: %v", address, err)
 	}
-	r.Cleanup(func() { _ = s.conn.Close() })
-	return s
-}
-
-func (s *session) line() (string, error) {
-	if err := s.conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
-		return "", err
-	}
-	line, err := s.in.ReadString('\n')
-	return strings.TrimSpace(line), err
+	r.Cleanup(func() { _ = s.Close() })
+	return session{s}
 }
 
 // check fails the test unless the server echoes text.
-func (s *session) check(t testing.TB, text string) {
+func (s session) check(t testing.TB, text string) {
 	t.Helper()
-	_ = s.conn.SetDeadline(time.Now().Add(requestTimeout)) // a closed connection fails below
-	if _, err := fmt.Fprintln(s.conn, text); err != nil {
-		t.Errorf("send %q: %v", text, err)
-	} else if got, err := s.line(); got != text {
-		t.Errorf("sent %q, received %q: %v", text, got, err)
+	if err := s.Echo(text); err != nil {
+		t.Error(err)
 	}
 }

@@ -39,11 +39,11 @@ func TestPodsMeshTelemetry(t *testing.T) {
 	r.RestoreAfter()
 	r.upgrade("--set-string", "otel.endpoint="+endpoint, "--set", "otel.tls.enabled=true", "--set-string", "otel.tls.caConfigMap="+r.Namespace)
 	r.System("rollout", "status", "daemonset/aether-agent", waitFlag)
-	quiet.deploy(app{name: "server", node: serverNode}, app{name: "client", node: clientNode})
-	r.deploy(app{name: "server", node: serverNode}, app{name: "client", node: clientNode})
-	open := r.open(r.from("client"), r.service("server", "90"))
+	quiet.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
+	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
+	open := r.open(r.from("client"), r.ServiceAddress("server", "90"))
 	send := func(from rig, path string) {
-		if _, _, err := (request{dial: from.from("client"), address: from.service("server", "80"), path: path}).send(t.Context()); err != nil {
+		if _, _, err := (request{dial: from.from("client"), address: from.ServiceAddress("server", "80"), path: path}).send(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}

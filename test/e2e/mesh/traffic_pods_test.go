@@ -32,12 +32,12 @@ func TestPodsMeshTraffic(t *testing.T) {
 	outside := r.sibling("outside")
 	r.Apply("{apiVersion: v1, kind: Service, metadata: {name: headless}, spec: {clusterIP: None, selector: {app: server}}}")
 	r.Gateway("edge", "shop.example.com", "server")
-	r.deploy(app{name: "server", node: serverNode}) // it turns ready only if the kubelet's probes pass
-	outside.deploy(app{name: "client", node: clientNode}, app{name: "server", node: serverNode})
-	r.deploy(
-		app{name: "alice", node: clientNode, fetchFirst: "http://server"},
-		app{name: "bob", node: clientNode},
-		app{name: "opted-out", node: clientNode, labels: mesh.ManagedLabel + `: "false"`},
+	r.Deploy(app{Name: "server", Node: serverNode}) // it turns ready only if the kubelet's probes pass
+	outside.Deploy(app{Name: "client", Node: clientNode}, app{Name: "server", Node: serverNode})
+	r.Deploy(
+		app{Name: "alice", Node: clientNode, FetchFirst: "http://server"},
+		app{Name: "bob", Node: clientNode},
+		app{Name: "opted-out", Node: clientNode, Labels: mesh.ManagedLabel + `: "false"`},
 	)
 	for name, check := range map[string]func(strictMesh){
 		"HTTP versions and gRPC trailers are preserved": strictMesh.checkHTTP,
@@ -56,7 +56,7 @@ func TestPodsMeshTraffic(t *testing.T) {
 }
 
 func (m strictMesh) checkHTTP() {
-	q := request{dial: m.from("alice"), address: m.service("server", "80")}
+	q := request{dial: m.from("alice"), address: m.ServiceAddress("server", "80")}
 	for protocol, http2 := range map[string]bool{"HTTP/1.1": false, "HTTP/2.0": true} {
 		q.http2, q.header = http2, http.Header{"X-Forwarded-Client-Cert": {"URI=spiffe://cluster.local/ns/other/sa/forged"}}
 		seen, _, err := q.send(m.Context())
@@ -71,16 +71,16 @@ func (m strictMesh) checkHTTP() {
 }
 
 func (m strictMesh) checkWebSocket() {
-	flow := traffic.StartFrom(m, m.from("alice"), m.service("server", "80"), "server", traffic.WebSocket, traffic.KeepAlive)
+	flow := traffic.StartFrom(m, m.from("alice"), m.ServiceAddress("server", "80"), "server", traffic.WebSocket, traffic.KeepAlive)
 	m.progress(flow)
 	flow.Stop(m)
 }
 
 func (m strictMesh) checkTCP() {
-	for _, address := range []string{m.service("server", "90"), net.JoinHostPort(m.podField("server", ".status.podIP"), "9090")} {
+	for _, address := range []string{m.ServiceAddress("server", "90"), net.JoinHostPort(m.PodField("server", ".status.podIP"), "9090")} {
 		s := m.open(m.from("alice"), address)
-		if want := m.pod("server"); s.server != want {
-			m.Errorf("%s greeted as %q, want %q", address, s.server, want)
+		if want := m.pod("server"); s.Server != want {
+			m.Errorf("%s greeted as %q, want %q", address, s.Server, want)
 		}
 		s.check(m, "hello")
 	}
@@ -90,7 +90,7 @@ func (m strictMesh) checkInitContainer() {
 	if out := m.Kubectl("logs", m.pod("alice"), "--container=first"); !strings.Contains(out, "URI="+m.identity("alice")) {
 		m.Errorf("the init container's request had no identity:\n%s", out)
 	}
-	if restarts := m.podField("alice", ".status.initContainerStatuses[0].restartCount"); restarts != "0" {
+	if restarts := m.PodField("alice", ".status.initContainerStatuses[0].restartCount"); restarts != "0" {
 		m.Errorf("the init container restarted %s times", restarts)
 	}
 }
@@ -110,7 +110,7 @@ func (m strictMesh) checkNames() {
 }
 
 func (m strictMesh) checkIdentities() {
-	address := m.service("server", "80")
+	address := m.ServiceAddress("server", "80")
 	var clients sync.WaitGroup
 	for _, name := range []string{"alice", "bob"} {
 		dial := m.from(name)
@@ -131,8 +131,8 @@ func (m strictMesh) checkIdentities() {
 
 func (m strictMesh) checkEncryption() {
 	const secret, control = "content-of-a-meshed-request", "content-of-a-plain-request"
-	alice, web, greeting := m.from("alice"), m.service("server", "80"), m.service("server", "90")
-	unmeshed := request{dial: m.outside.from("client"), address: m.outside.service("server", "80"), path: "/" + control}
+	alice, web, greeting := m.from("alice"), m.ServiceAddress("server", "80"), m.ServiceAddress("server", "90")
+	unmeshed := request{dial: m.outside.from("client"), address: m.outside.ServiceAddress("server", "80"), path: "/" + control}
 	capture, err := sniff.Start(network.Bridge)
 	if err != nil {
 		m.Fatal(err)
@@ -143,7 +143,7 @@ func (m strictMesh) checkEncryption() {
 		}
 	}
 	m.open(alice, greeting).check(m, secret)
-	m.open(alice, net.JoinHostPort(m.podField("server", ".status.podIP"), "9090")).check(m, secret)
+	m.open(alice, net.JoinHostPort(m.PodField("server", ".status.podIP"), "9090")).check(m, secret)
 	packets, err := capture.Stop()
 	if err != nil {
 		m.Fatal(err)
@@ -158,7 +158,7 @@ func (m strictMesh) checkEncryption() {
 
 func (m strictMesh) checkPlaintextRefused() {
 	for name, dial := range map[string]traffic.Dial{"another namespace": m.outside.from("client"), "an opted-out pod": m.from("opted-out")} {
-		for _, address := range []string{m.service("server", "80"), net.JoinHostPort(m.podField("server", ".status.podIP"), "9090")} {
+		for _, address := range []string{m.ServiceAddress("server", "80"), net.JoinHostPort(m.PodField("server", ".status.podIP"), "9090")} {
 			conn, err := dial(m.Context(), "tcp", address)
 			if err == nil {
 				_ = conn.Close()

@@ -58,7 +58,7 @@ func New(t testing.TB) *Rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &Rig{TB: t, Release: rel, Namespace: "test-" + strings.ToLower(rand.Text()[:8]), Class: "coxswain", namespaces: &[]string{}}
+	r := In(t, rel, "test-"+strings.ToLower(rand.Text()[:8]))
 	if _, err := os.Stat(c.Kubeconfig()); err != nil {
 		t.Fatalf("there is no cluster: run make cluster-up (%v)", err)
 	}
@@ -80,6 +80,11 @@ func New(t testing.TB) *Rig {
 	})
 	r.createNamespace()
 	return r
+}
+
+// In returns a Rig for a namespace of the release's cluster. It neither creates nor deletes the namespace.
+func In(t testing.TB, rel release.Release, namespace string) *Rig {
+	return &Rig{TB: t, Release: rel, Namespace: namespace, Class: "coxswain", namespaces: &[]string{}}
 }
 
 func (r *Rig) createNamespace() {

@@ -1,9 +1,11 @@
 // Package traffic sends continuous requests and counts failures, so that a test can check that an
-// operation loses no traffic. Its clients use HTTP/1.1 with and without keep-alive, h2c and WebSocket.
-// Like most real clients, they retry when a reused connection closes before any response arrives.
+// operation loses no traffic. Its clients use HTTP/1.1 with and without keep-alive, h2c, WebSocket
+// and plain TCP. Like most real clients, KeepAlive retries when a reused connection closes before any
+// response arrives. The other clients never repeat a request that the server may have processed.
 package traffic
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -28,13 +30,15 @@ const (
 	WebSocket Kind = "WebSocket"
 	// Once sends non-idempotent requests, so it does not retry.
 	Once Kind = "HTTP/1.1 keep-alive without retries"
+	// TCP opens a new [Session] for each message. In the mesh, each one needs a new TLS handshake.
+	TCP Kind = "TCP with a new connection per message"
 )
 
-// Kinds is the default set of clients: all kinds except Once.
+// Kinds is the default set of clients: all kinds except Once and TCP.
 var Kinds = []Kind{KeepAlive, Fresh, HTTP2, WebSocket}
 
 const (
-	// requestInterval is the minimum interval between a client's requests.
+	// requestInterval is the default minimum interval between a client's requests.
 	requestInterval = 10 * time.Millisecond
 	// clientsPerKind is the number of clients of each kind. A single client might reach only one replica.
 	clientsPerKind = 2
@@ -46,8 +50,10 @@ const (
 
 // Flow is a set of running clients.
 type Flow struct {
-	stop context.CancelFunc
-	work sync.WaitGroup
+	stop     context.CancelFunc // aborts the requests in flight
+	finish   context.CancelFunc // stops the clients between requests
+	interval time.Duration
+	work     sync.WaitGroup
 
 	mu     sync.Mutex // guards the fields below
 	counts map[Kind]int
@@ -68,28 +74,58 @@ type Dial = func(ctx context.Context, network, address string) (net.Conn, error)
 // StartFrom is like [Start], but opens its connections with dial.
 func StartFrom(t testing.TB, dial Dial, address, host string, kinds ...Kind) *Flow {
 	t.Helper()
-	if len(kinds) == 0 {
-		kinds = Kinds
+	return StartWith(t, Config{Dial: dial, Address: address, Host: host, Kinds: kinds})
+}
+
+// Config configures StartWith. Address is required.
+type Config struct {
+	Dial     Dial          // default: connect from this process
+	Address  string        // host:port
+	Host     string        // the HTTP Host header
+	Kinds    []Kind        // default [Kinds]
+	Interval time.Duration // minimum interval between a client's requests; default 10 ms
+}
+
+func (c Config) client(k Kind) client {
+	if c.Dial == nil {
+		c.Dial = (&net.Dialer{}).DialContext
+	}
+	return client{kind: k, dial: c.Dial, address: c.Address, host: c.Host}
+}
+
+// Send performs one request of a kind on a new connection.
+func (c Config) Send(ctx context.Context, k Kind) error {
+	one := c.client(k)
+	defer one.close()
+	return one.send(ctx)
+}
+
+// StartWith is like [Start], with all settings.
+func StartWith(t testing.TB, config Config) *Flow {
+	t.Helper()
+	if len(config.Kinds) == 0 {
+		config.Kinds = Kinds
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	f := &Flow{stop: cancel, counts: map[Kind]int{}}
+	sending, finish := context.WithCancel(ctx)
+	f := &Flow{stop: cancel, finish: finish, interval: cmp.Or(config.Interval, requestInterval), counts: map[Kind]int{}}
 	t.Cleanup(func() { cancel(); f.work.Wait() })
-	for _, k := range kinds {
+	for _, k := range config.Kinds {
 		for range clientsPerKind {
-			c := client{kind: k, dial: dial, address: address, host: host}
+			c := config.client(k)
 			if err := c.send(ctx); err != nil {
 				t.Fatalf("%s: initial request failed: %v", k, err)
 			}
-			f.work.Go(func() { f.run(ctx, c) })
+			f.work.Go(func() { f.run(ctx, sending.Done(), c) })
 		}
 	}
 	return f
 }
 
-// run sends requests until ctx is done. A request in flight at that point is not counted.
-func (f *Flow) run(ctx context.Context, c client) {
+// run sends requests until finished is closed. A request that ctx aborts is not counted.
+func (f *Flow) run(ctx context.Context, finished <-chan struct{}, c client) {
 	defer c.close()
-	tick := time.NewTicker(requestInterval)
+	tick := time.NewTicker(f.interval)
 	defer tick.Stop()
 	for {
 		started := time.Now()
@@ -99,7 +135,7 @@ func (f *Flow) run(ctx context.Context, c client) {
 		}
 		f.record(c.kind, started, err)
 		select {
-		case <-ctx.Done():
+		case <-finished:
 			return
 		case <-tick.C:
 		}
@@ -130,6 +166,13 @@ func (f *Flow) Losses() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.losses
+}
+
+// Finish stops the clients after their requests in flight have ended, so that a request that hangs counts
+// as lost.
+func (f *Flow) Finish() {
+	f.finish()
+	f.work.Wait()
 }
 
 // Stop stops the clients. It fails the test if any request failed or none was sent.
@@ -171,6 +214,9 @@ func (c *client) send(ctx context.Context) error {
 	defer cancel()
 	if c.kind == WebSocket {
 		return session(ctx, c.dial, c.address, c.host)
+	}
+	if c.kind == TCP {
+		return exchange(ctx, c.dial, c.address)
 	}
 	if c.http == nil {
 		transport := &http.Transport{DisableKeepAlives: c.kind == Fresh, Protocols: &http.Protocols{}}

@@ -1,9 +1,11 @@
 package traffic_test
 
 import (
+	"context"
 	"net"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -41,6 +43,30 @@ func TestHealthyServerLosesNoRequests(t *testing.T) {
 		}
 	}
 	f.Stop(t)
+}
+
+func TestFinishCountsRequestsInFlight(t *testing.T) {
+	s := start(t, 0)
+	var failing atomic.Bool
+	inFlight, fail := make(chan struct{}, 2), make(chan struct{})
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if !failing.Load() {
+			return (&net.Dialer{}).DialContext(ctx, network, address)
+		}
+		select {
+		case inFlight <- struct{}{}:
+		default: // the test has stopped receiving
+		}
+		<-fail
+		return nil, net.ErrClosed
+	}
+	f := traffic.StartFrom(t, dial, net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port)), "example.com", traffic.Fresh)
+	failing.Store(true)
+	<-inFlight
+	go close(fail)
+	if f.Finish(); f.Losses() == 0 {
+		t.Error("the request in flight was not counted as lost")
+	}
 }
 
 func TestEveryKindDetectsStoppedServer(t *testing.T) {
