@@ -5,14 +5,11 @@ package mesh_test
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,8 +23,8 @@ import (
 	"aether.io/aether/test/framework/traffic"
 )
 
-// rounds is how often each measurement alternates between unmeshed and meshed pods.
-const rounds = 3
+// rounds is how often each measurement alternates between the things that it compares.
+const rounds = 5
 
 // BenchmarkMesh prints the cost of the mesh beside unmeshed pods on the same nodes. Run it with
 // -benchtime 1x.
@@ -37,26 +34,35 @@ func BenchmarkMesh(b *testing.B) {
 	for _, r := range []rig{plain, meshed} {
 		r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "other", Node: serverNode}, app{Name: "client", Node: clientNode})
 	}
-	fmt.Printf("%-50s %10s %10s %10s\n", "median of each measurement", "unmeshed", "meshed", "difference")
-	for _, m := range []struct {
-		name    string
-		measure func(rig) []float64
-	}{
-		{"HTTP latency at 1,000 requests/s (ms)", rig.latencies},
-		{"HTTP throughput, 32 connections (requests/s)", rig.requestRate},
-		{"TCP throughput, one echoed stream (MB/s)", rig.byteRate},
-		{"pod creation to application start (ms)", rig.startTimes},
-		{"EndpointSlice write to first response (ms)", rig.endpointChanges},
-	} {
-		var without, with []float64
-		for range rounds {
-			without, with = append(without, m.measure(plain)...), append(with, m.measure(meshed)...)
-		}
-		base, got := quantile(without, 0.5), quantile(with, 0.5)
-		fmt.Printf("%-50s %10.2f %10.2f %+10.2f   (%d samples; 90th percentile %.2f and %.2f)\n", m.name, base, got, got-base, len(with), quantile(without, 0.9), quantile(with, 0.9))
+	through := meshed.path()
+	for _, node := range []string{clientNode, serverNode} {
+		through.envoys = append(through.envoys, meshed.Process(release.Namespace, meshed.systemPod("agent", node), "envoy"))
 	}
-	base, got := plain.memoryPerPod(), meshed.memoryPerPod()
-	fmt.Printf("%-50s %10.2f %10.2f %+10.2f   (%d pods)\n", "agent and Envoy memory per pod (MiB)", base, got, got-base, manyPods)
+	paths := []path{plain.path(), plain.floor(), through}
+	fmt.Printf("%-50s %20s %20s %20s\n", "median (90th percentile)", "unmeshed", "two minimal Envoys", "meshed")
+	compare("HTTP latency at 1,000 requests/s (ms)", plain.latencies, paths...)
+	compare("Envoy CPU time per request, 32 connections (µs)", plain.requestCost, paths...)
+	compare("HTTP throughput, 32 connections (requests/s)", plain.requestRate, paths...)
+	compare("TCP throughput, one echoed stream (MB/s)", plain.byteRate, paths...)
+	fmt.Printf("%-50s %20s %20s\n", "", "unmeshed", "meshed")
+	compare("pod creation to application start (ms)", rig.startTimes, plain, meshed)
+	compare("EndpointSlice write to first response (ms)", rig.endpointChanges, plain, meshed)
+	fmt.Printf("%-50s %20.2f %20.2f\n", "agent and Envoy memory per pod (MiB)", plain.memoryPerPod(), meshed.memoryPerPod())
+}
+
+// compare measures the subjects in alternating rounds and prints one line.
+func compare[Subject rig | path](name string, measure func(Subject) []float64, subjects ...Subject) {
+	samples := make([][]float64, len(subjects))
+	for range rounds {
+		for i, s := range subjects {
+			samples[i] = append(samples[i], measure(s)...)
+		}
+	}
+	fmt.Printf("%-50s", name)
+	for _, s := range samples {
+		fmt.Printf(" %20s", fmt.Sprintf("%.2f (%.2f)", quantile(s, 0.5), quantile(s, 0.9)))
+	}
+	fmt.Println()
 }
 
 func quantile(samples []float64, q float64) float64 {
@@ -65,92 +71,6 @@ func quantile(samples []float64, q float64) float64 {
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
-
-// get sends one request and returns the name of the pod that responded.
-func get(ctx context.Context, transport *http.Transport, address string) (string, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address, http.NoBody)
-	if err != nil {
-		return "", err
-	}
-	req.Header.Set("echo-body", "ok")
-	resp, err := transport.RoundTrip(req)
-	if err != nil {
-		return "", err
-	}
-	defer resp.Body.Close()
-	if _, err := io.Copy(io.Discard, resp.Body); err != nil || resp.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("%s (read error: %w)", resp.Status, err)
-	}
-	return resp.Header.Get("echo-backend"), nil
-}
-
-// load runs clients with one connection each for a duration. Each calls next before a request, and
-// receives its latency afterwards.
-func (r rig) load(clients int, lasts time.Duration, next func(), done func(time.Duration)) {
-	dial, address := r.from("client"), r.ServiceAddress("server", "80")
-	end := time.Now().Add(lasts)
-	var all sync.WaitGroup
-	for range clients {
-		all.Go(func() {
-			transport := &http.Transport{DialContext: dial}
-			defer transport.CloseIdleConnections()
-			for time.Now().Before(end) {
-				next()
-				began := time.Now()
-				if _, err := get(r.Context(), transport, address); err != nil {
-					r.Error(err)
-					return
-				}
-				done(time.Since(began))
-			}
-		})
-	}
-	all.Wait()
-}
-
-func (r rig) latencies() (samples []float64) {
-	const lasts = 5 * time.Second
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	var mu sync.Mutex
-	r.load(4, lasts, func() { <-tick.C }, func(took time.Duration) {
-		mu.Lock()
-		defer mu.Unlock()
-		samples = append(samples, milliseconds(took))
-	})
-	return samples
-}
-
-func (r rig) requestRate() []float64 {
-	const lasts = 4 * time.Second
-	var requests atomic.Int64
-	r.load(32, lasts, func() {}, func(time.Duration) { requests.Add(1) })
-	return []float64{float64(requests.Load()) / lasts.Seconds()}
-}
-
-func (r rig) byteRate() []float64 {
-	const chunk, chunks = 1 << 20, 512
-	s := r.open(r.from("client"), r.ServiceAddress("server", "90"))
-	defer s.Conn.Close()
-	if err := s.Conn.SetDeadline(time.Now().Add(time.Minute)); err != nil {
-		r.Fatal(err)
-	}
-	began, data := time.Now(), make([]byte, chunk)
-	go func() { // a failed write makes the read below fail
-		for range chunks {
-			if _, err := s.Conn.Write(data); err != nil {
-				return
-			}
-		}
-	}()
-	buffer := make([]byte, chunk)
-	for range chunks {
-		if _, err := io.ReadFull(s.Conn, buffer); err != nil {
-			r.Fatal(err)
-		}
-	}
-	return []float64{chunk * chunks / 1e6 / time.Since(began).Seconds()}
-}
 
 const singlePod = `
 apiVersion: v1
@@ -167,7 +87,7 @@ spec:
 // startTimes includes the issuance of an SVID, because each pod has a new ServiceAccount. Both results
 // include the start of kubectl.
 func (r rig) startTimes() (samples []float64) {
-	for range 4 {
+	for range 2 {
 		name := "start-" + strconv.FormatInt(time.Now().UnixNano(), 36)
 		r.Kubectl("create", "serviceaccount", name)
 		began := time.Now()
@@ -209,7 +129,7 @@ func (r rig) endpointChanges() (samples []float64) {
 	r.Apply(fmt.Sprintf(manualService, ips[0]))
 	dial, address := r.from("client"), r.ServiceAddress("manual", "80")
 	r.awaitServer(dial, address, names[0])
-	for i := 1; i <= 6; i++ {
+	for i := 1; i <= 4; i++ {
 		<-time.After(1500 * time.Millisecond) // kube-proxy delays changes that are less than a second apart
 		began := time.Now()
 		patch := fmt.Appendf(nil, `{"endpoints":[{"addresses":[%q]}]}`, ips[i%2])
