@@ -9,8 +9,10 @@ import (
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -18,12 +20,13 @@ import (
 
 const (
 	callTimeout = 5 * time.Second // per request
-	pageSize    = 20              // small, because a single Lease can be 1.5 MiB
+	// bindingSelector matches the ClusterRoleBinding of each release's controller.
+	bindingSelector = "app.kubernetes.io/name=aether,app.kubernetes.io/component=controller"
 )
 
-// API is a Store backed by Kubernetes. It needs permission to list Leases in all namespaces, to
-// create, update and delete them in the release namespace, to get the controller's Deployment, and to
-// create SubjectAccessReviews.
+// API is a Store backed by Kubernetes. It needs permission to list ClusterRoleBindings, to list Leases
+// in all namespaces, to create, update and delete them in the release namespace, to get the
+// controller's Deployment, and to create SubjectAccessReviews.
 type API struct {
 	client     kubernetes.Interface
 	deployment string
@@ -47,21 +50,45 @@ func NewAPI(config *rest.Config, deployment string) (*API, error) {
 	return &API{client: client, deployment: deployment}, nil
 }
 
-// List implements Store. It sets no resourceVersion, so the read is consistent.
-func (a *API) List(ctx context.Context, visit func([]coordinationv1.Lease) error) error {
-	options := metav1.ListOptions{LabelSelector: Label, Limit: pageSize}
-	for {
-		page, err := a.client.CoordinationV1().Leases(metav1.NamespaceAll).List(ctx, options)
-		if err != nil {
-			return err
-		}
-		if err := visit(page.Items); err != nil {
-			return err
-		}
-		if options.Continue = page.Continue; options.Continue == "" {
-			return nil
+// Namespaces implements Store. It finds releases by their ClusterRoleBindings, which only a cluster
+// administrator can create. Other users therefore cannot add to the Leases that a release reads.
+func (a *API) Namespaces(ctx context.Context) ([]string, error) {
+	bindings, err := a.client.RbacV1().ClusterRoleBindings().List(ctx, metav1.ListOptions{LabelSelector: bindingSelector})
+	if err != nil {
+		return nil, err
+	}
+	var out []string
+	for _, b := range bindings.Items {
+		for _, s := range b.Subjects {
+			if s.Kind == rbacv1.ServiceAccountKind {
+				out = append(out, s.Namespace)
+			}
 		}
 	}
+	return out, nil
+}
+
+// Get implements Store. It uses a list, because the controller may get only the leader Lease.
+func (a *API) Get(ctx context.Context, namespace, name string) (*coordinationv1.Lease, error) {
+	list, err := a.client.CoordinationV1().Leases(namespace).List(ctx, metav1.ListOptions{
+		FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, name).String(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(list.Items) == 0 {
+		return nil, apierrors.NewNotFound(coordinationv1.Resource("leases"), name)
+	}
+	return &list.Items[0], nil
+}
+
+// List implements Store. It sets no resourceVersion, so the read is consistent.
+func (a *API) List(ctx context.Context, namespace string) ([]coordinationv1.Lease, error) {
+	list, err := a.client.CoordinationV1().Leases(namespace).List(ctx, metav1.ListOptions{LabelSelector: Label, Limit: maxPerNamespace})
+	if err != nil {
+		return nil, err
+	}
+	return list.Items, nil
 }
 
 // Create implements Store. It fails once the Deployment has been deleted. Otherwise the last pods of

@@ -32,9 +32,12 @@ const (
 
 // Store reads and writes Leases.
 type Store interface {
-	// List passes the current ownership Leases of all namespaces to visit, one page at a time.
-	// It stops at the first error. The visit function must not retain the slice.
-	List(ctx context.Context, visit func([]coordinationv1.Lease) error) error
+	// Namespaces returns the namespaces of the installed releases, in any order.
+	Namespaces(ctx context.Context) ([]string, error)
+	// Get returns a Lease, whether or not it has the label, or a NotFound error.
+	Get(ctx context.Context, namespace, name string) (*coordinationv1.Lease, error)
+	// List returns a bounded number of a namespace's current ownership Leases.
+	List(ctx context.Context, namespace string) ([]coordinationv1.Lease, error)
 	Create(ctx context.Context, l *coordinationv1.Lease) error
 	// Update and Delete return a conflict error if the Lease changed since it was listed.
 	Update(ctx context.Context, l *coordinationv1.Lease) error

@@ -26,6 +26,7 @@ type fakeStore struct {
 	leases  map[string]coordinationv1.Lease
 	version int
 	down    bool
+	stalled bool                    // listing the release namespaces times out
 	denied  []string                // namespaces whose releases have no permissions
 	bound   map[string][]Permission // permissions by namespace; unlisted namespaces have all
 	broken  bool                    // permission checks fail
@@ -47,32 +48,52 @@ func (s *fakeStore) put(l *coordinationv1.Lease) {
 	s.stamp(l)
 }
 
-func (s *fakeStore) List(_ context.Context, visit func([]coordinationv1.Lease) error) error {
+// Namespaces treats every namespace with a Lease as a release namespace.
+func (s *fakeStore) Namespaces(ctx context.Context) (out []string, _ error) {
+	s.mu.Lock()
+	stalled := s.stalled
+	for _, l := range s.leases {
+		out = append(out, l.Namespace)
+	}
+	s.mu.Unlock()
+	if stalled {
+		<-ctx.Done()
+	}
+	return out, ctx.Err()
+}
+
+func (s *fakeStore) Get(_ context.Context, namespace, name string) (*coordinationv1.Lease, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.down {
-		return errors.New("no route to the API")
+		return nil, errors.New("no route to the API")
 	}
+	l, there := s.leases[namespace+"/"+name]
+	if !there {
+		return nil, apierrors.NewNotFound(leases, name)
+	}
+	return &l, nil
+}
+
+func (s *fakeStore) List(_ context.Context, namespace string) (out []coordinationv1.Lease, _ error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for _, l := range s.leases {
-		if _, labeled := l.Labels[Label]; !labeled {
-			continue
-		}
-		if err := visit([]coordinationv1.Lease{l}); err != nil {
-			return err
+		if _, labeled := l.Labels[Label]; labeled && l.Namespace == namespace {
+			out = append(out, l)
 		}
 	}
-	return nil
+	return out, nil
 }
 
 // labeled returns the number of Leases with the release label.
-func (s *fakeStore) labeled(t *testing.T) (n int) {
-	t.Helper()
-	err := s.List(t.Context(), func(page []coordinationv1.Lease) error {
-		n += len(page)
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
+func (s *fakeStore) labeled() (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.leases {
+		if _, labeled := l.Labels[Label]; labeled {
+			n++
+		}
 	}
 	return n
 }
@@ -89,7 +110,10 @@ func (s *fakeStore) Create(_ context.Context, l *coordinationv1.Lease) error {
 	return nil
 }
 
-func (s *fakeStore) Update(_ context.Context, l *coordinationv1.Lease) error {
+func (s *fakeStore) Update(ctx context.Context, l *coordinationv1.Lease) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.down {
@@ -333,7 +357,7 @@ func TestReplicasShareOneLease(t *testing.T) {
 		one.stop()
 		time.Sleep(10 * time.Minute)
 		two.expect(t, "alone", true)
-		if n := s.labeled(t); n != 1 || two.activations() != 1 {
+		if n := s.labeled(); n != 1 || two.activations() != 1 {
 			t.Errorf("%d Leases and %d activations, want 1 each", n, two.activations())
 		}
 		two.stop()
@@ -587,17 +611,32 @@ func TestClaimBeyondPermissionsIsIgnored(t *testing.T) {
 	}
 }
 
-func TestMissingLabelOnOwnLeaseIsReported(t *testing.T) {
+func TestMissingLabelOnOwnLeaseIsRestored(t *testing.T) {
 	withStore(t, func(t *testing.T, s *fakeStore) {
 		w := Watches{Class: "coxswain"}
-		s.stamp(&coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: w.name()}})
-		a, err := New(Config{Store: s, Namespace: "team-a", Release: "aether", Watches: w})
-		if err != nil {
-			t.Fatal(err)
+		s.put(&coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "team-a", Name: w.name()}})
+		a := s.join(t, "team-a", w)
+		a.expect(t, "the Lease existed without the label", true)
+		if n := s.labeled(); n != 1 {
+			t.Errorf("%d labeled Leases, want 1", n)
 		}
-		if err := a.reconcile(t.Context()); err == nil || !strings.Contains(err.Error(), "team-a/"+w.name()) {
-			t.Errorf("%v", err)
+		a.stop()
+	})
+}
+
+func TestLeaseIsRenewedWhileListsTimeOut(t *testing.T) {
+	withStore(t, func(t *testing.T, s *fakeStore) {
+		w := Watches{Class: "coxswain"}
+		a := s.join(t, "team-a", w)
+		s.mu.Lock()
+		s.stalled = true
+		s.mu.Unlock()
+		time.Sleep(10 * leaseDuration)
+		a.expect(t, "lists time out", true)
+		if l, err := s.Get(t.Context(), "team-a", w.name()); err != nil || time.Since(l.Spec.RenewTime.Time) >= leaseDuration {
+			t.Errorf("the Lease has expired: %v, %v", l, err)
 		}
+		a.stop()
 	})
 }
 

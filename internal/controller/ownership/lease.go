@@ -23,21 +23,21 @@ const (
 // reconcile renews the release's Lease and decides whether the release is active. It lists again
 // after acquiring the Lease, so if two releases acquire at once, at least one sees the other.
 func (c *Claim) reconcile(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
+	limited, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
 	for range maxSteps {
-		all, err := c.list(ctx)
+		all, err := c.list(limited)
 		if err != nil {
-			if all.own != nil { // no decision is possible, but the Lease must not expire
+			if all.own != nil { // no decision is possible, but the Lease must not expire, even after a timeout
 				err = errors.Join(err, c.renew(ctx, all.own))
 			}
 			return err
 		}
-		if again, err := c.step(ctx, all); err != nil || !again {
+		if again, err := c.step(limited, all); err != nil || !again {
 			return err
 		}
 	}
-	return fmt.Errorf("ownership Lease %s/%s keeps changing or lacks the label %s", c.c.Namespace, c.c.Watches.name(), Label)
+	return fmt.Errorf("ownership Lease %s/%s keeps changing", c.c.Namespace, c.c.Watches.name())
 }
 
 // step acts on one list of Leases, and reports whether another list is needed.

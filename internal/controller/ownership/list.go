@@ -3,21 +3,19 @@ package ownership
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 )
 
-// Any user with access to one namespace can create labeled Leases, so everything read is bounded.
+// Bounds on the Leases of a release namespace, which can have other writers.
 const (
-	maxLeases       = 5000    // with the label
-	maxEntries      = 500     // well-formed and unexpired
-	maxPerNamespace = 8       // a release has one Lease, or a few during upgrades
+	maxPerNamespace = 20      // a release has one Lease, or a few during upgrades; each can be 1.5 MiB
 	maxAnnotation   = 8 << 10 // bytes; 65 namespaces of 63 characters take 4.3 KiB
 	maxDuration     = 5 * time.Minute
 )
@@ -42,72 +40,63 @@ type listing struct {
 	expired []metav1.ObjectMeta   // in the release namespace
 }
 
-// list reads and validates all ownership Leases. On error, it still returns own if it was found.
+// list reads and validates the ownership Leases of all releases. On error, it still returns own if it
+// was found.
 func (c *Claim) list(ctx context.Context) (listing, error) {
 	var out listing
-	now, ownName, total := time.Now(), c.c.Watches.name(), 0
-	seen, byNamespace := map[leaseID]observation{}, map[string][]entry{}
-	err := c.c.Store.List(ctx, func(page []coordinationv1.Lease) error {
-		for i := range page {
-			l := &page[i]
-			e, valid := toEntry(l)
-			if l.Namespace == c.c.Namespace && l.Name == ownName { // reuse it even if it expired or was edited
-				e.Watches = c.c.Watches
-				out.own, out.entries = l.DeepCopy(), []entry{e}
-				continue
-			}
-			if !valid {
-				continue
-			}
-			id := leaseID{l.Namespace, l.Name, l.UID}
-			last, known := c.seen[id]
-			if !known || last.resourceVersion != l.ResourceVersion {
-				last = observation{l.ResourceVersion, now, known}
-			}
-			seen[id], e.Renewed = last, last.renewed
-			if now.Sub(last.at) <= duration(l) {
-				byNamespace[l.Namespace] = oldest(append(byNamespace[l.Namespace], e))
-			} else if l.Namespace == c.c.Namespace {
-				out.expired = append(out.expired, metav1.ObjectMeta{Namespace: l.Namespace, Name: l.Name, UID: l.UID, ResourceVersion: l.ResourceVersion})
+	switch own, err := c.c.Store.Get(ctx, c.c.Namespace, c.c.Watches.name()); {
+	case err == nil: // reuse it even if it expired or was edited
+		e, _ := toEntry(own)
+		e.Watches = c.c.Watches
+		out.own, out.entries = own, []entry{e}
+	case !apierrors.IsNotFound(err):
+		return out, fmt.Errorf("read the ownership Lease: %w", err)
+	}
+	namespaces, err := c.c.Store.Namespaces(ctx)
+	if err != nil {
+		return out, fmt.Errorf("find other releases: %w", err)
+	}
+	namespaces = append(namespaces, c.c.Namespace)
+	slices.Sort(namespaces)
+	seen := map[leaseID]observation{}
+	for _, namespace := range slices.Compact(namespaces) {
+		leases, err := c.c.Store.List(ctx, namespace)
+		if err != nil {
+			return out, fmt.Errorf("list the ownership Leases of namespace %s: %w", namespace, err)
+		}
+		for i := range leases {
+			if err := c.add(ctx, &leases[i], &out, seen); err != nil {
+				return out, err
 			}
 		}
-		total += len(page)
-		return checkLimits(total, byNamespace)
-	})
-	if err != nil {
-		return out, fmt.Errorf("list ownership Leases: %w", err)
 	}
 	c.seen = seen
-	for _, namespace := range slices.Sorted(maps.Keys(byNamespace)) {
-		for _, e := range byNamespace[namespace] {
-			if ok, err := c.authorized(ctx, e); err != nil {
-				return out, err
-			} else if ok {
-				out.entries = append(out.entries, e)
-			}
-		}
-	}
 	return out, nil
 }
 
-// oldest returns up to maxPerNamespace entries, oldest first.
-func oldest(entries []entry) []entry {
-	slices.SortStableFunc(entries, func(a, b entry) int { return a.Since.Compare(b.Since) })
-	return entries[:min(len(entries), maxPerNamespace)]
-}
-
-func checkLimits(leases int, byNamespace map[string][]entry) error {
-	entries := 0
-	for _, list := range byNamespace {
-		entries += len(list)
+// add records a valid Lease of another claim in seen, and adds it to the listing.
+func (c *Claim) add(ctx context.Context, l *coordinationv1.Lease, to *listing, seen map[leaseID]observation) error {
+	e, valid := toEntry(l)
+	if !valid || l.Namespace == c.c.Namespace && l.Name == c.c.Watches.name() {
+		return nil
 	}
-	switch {
-	case leases > maxLeases:
-		return fmt.Errorf("more than %d Leases have the label %s", maxLeases, Label)
-	case entries > maxEntries:
-		return fmt.Errorf("more than %d Leases claim to belong to a release", maxEntries)
+	id := leaseID{l.Namespace, l.Name, l.UID}
+	last, known := c.seen[id]
+	if !known || last.resourceVersion != l.ResourceVersion {
+		last = observation{l.ResourceVersion, time.Now(), known}
 	}
-	return nil
+	seen[id], e.Renewed = last, last.renewed
+	if time.Since(last.at) > duration(l) {
+		if l.Namespace == c.c.Namespace {
+			to.expired = append(to.expired, metav1.ObjectMeta{Namespace: l.Namespace, Name: l.Name, UID: l.UID, ResourceVersion: l.ResourceVersion})
+		}
+		return nil
+	}
+	ok, err := c.authorized(ctx, e)
+	if ok {
+		to.entries = append(to.entries, e)
+	}
+	return err
 }
 
 // toEntry parses a Lease. Its name must match its annotation, so that nobody can gain precedence

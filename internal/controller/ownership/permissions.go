@@ -20,7 +20,7 @@ type Permission struct {
 }
 
 // authorized reports whether a Lease belongs to a real release that has access to at least one
-// contested item. Without this check, anyone who can write a Lease could stop this release.
+// contested item. Otherwise anyone who can write a Lease in another release's namespace could stop this release.
 func (c *Claim) authorized(ctx context.Context, e entry) (bool, error) {
 	if c.c.HasPermission == nil || e.Namespace == c.c.Namespace {
 		return true, nil

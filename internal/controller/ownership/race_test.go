@@ -13,12 +13,19 @@ import (
 // gate is a Store that blocks each request until the test releases it.
 type gate struct {
 	*fakeStore
+	own  string // the release namespace
 	next chan struct{}
 }
 
-func (g gate) List(ctx context.Context, visit func([]coordinationv1.Lease) error) error {
-	<-g.next
-	return g.fakeStore.List(ctx, visit)
+// Namespaces does not block: the ClusterRoleBindings exist before the releases start.
+func (gate) Namespaces(context.Context) ([]string, error) { return []string{"team-a", "team-b"}, nil }
+
+// List blocks only for the other release's namespace, because only that release writes there.
+func (g gate) List(ctx context.Context, namespace string) ([]coordinationv1.Lease, error) {
+	if namespace != g.own {
+		<-g.next
+	}
+	return g.fakeStore.List(ctx, namespace)
 }
 
 func (g gate) Create(ctx context.Context, l *coordinationv1.Lease) error {
@@ -40,7 +47,7 @@ type steppedClaim struct {
 
 func newSteppedClaim(t *testing.T, s *fakeStore, namespace string) *steppedClaim {
 	t.Helper()
-	g := gate{s, make(chan struct{})}
+	g := gate{s, namespace, make(chan struct{})}
 	c, err := New(Config{Store: g, Namespace: namespace, Release: "aether", Watches: Watches{Class: "coxswain"}})
 	if err != nil {
 		t.Fatal(err)

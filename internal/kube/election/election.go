@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -67,7 +68,7 @@ func New(c Config) (*Election, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	e := &Election{c: c, lock: &lock{Interface: c.Lock, log: c.Log, onAccess: c.OnLeaseAccess}}
+	e := &Election{c: c, lock: &lock{Interface: c.Lock, log: c.Log, onAccess: c.OnLeaseAccess, maxSeconds: int(math.Ceil(c.Lease.Seconds()))}}
 	if _, err := e.elector(func(context.Context) {}); err != nil { // validates the durations
 		return nil, fmt.Errorf("election: %w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
 
@@ -44,18 +45,24 @@ func Lease(client *rest.Config, namespace, name, identity string) (resourcelock.
 // lock wraps a resource lock and reports each error once instead of on every attempt.
 type lock struct {
 	resourcelock.Interface
-	log      *slog.Logger
-	onAccess func(error) // optional
+	log        *slog.Logger
+	onAccess   func(error) // optional
+	maxSeconds int         // the longest lease duration that is honored
 
 	mu      sync.Mutex // guards lastErr
 	lastErr run.LastError
 }
 
-// Get implements resourcelock.Interface.
+// Get implements resourcelock.Interface. It corrects the values with which another writer's Lease would
+// never be taken over: a duration of years, and a transition count that overflows on the next takeover.
 func (l *lock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
 	record, raw, err := l.Interface.Get(ctx)
 	if !apierrors.IsNotFound(err) {
 		l.report(err)
+	}
+	if err == nil {
+		record.LeaseDurationSeconds = min(record.LeaseDurationSeconds, l.maxSeconds)
+		record.LeaderTransitions %= math.MaxInt32
 	}
 	return record, raw, err
 }
