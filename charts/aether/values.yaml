@@ -242,6 +242,11 @@ sharedProxy:
   # Quota for the estimated memory that one namespace's routes use in each shared Envoy. Routes over the quota
   # are rejected, newest first. 0 disables the quota. Keep it well below proxy.envoy.resources.limits.memory.
   memoryPerNamespace: 384Mi
+  # Quota for the listeners of one namespace's Gateways and ListenerSets on the shared proxies. Listeners over
+  # the quota are rejected, those of the newest objects first. 0 disables the quota.
+  listenersPerNamespace: 2000
+  # Quota for the certificateRefs of those listeners. A Secret counts once for each reference. 0 disables the quota.
+  certificatesPerNamespace: 4000
   # Connection draining when a proxy shuts down.
   drain:
     # Seconds to keep serving normally after becoming unready, so that load balancers can stop sending
@@ -270,6 +275,13 @@ sharedProxy:
   topologySpreadConstraints: []
   # Pod PriorityClass.
   priorityClassName: ""
+
+# Gateways that have their own proxies (GatewayParameters mode Dedicated).
+dedicatedGateways:
+  # Allow dedicated Gateways. If false, the controller has no permission to manage workloads, and writes Services
+  # only in the release namespace. Existing dedicated proxies keep running without updates, so first move
+  # their Gateways to the shared proxies.
+  enabled: true
 
 # The service mesh: an agent with one Envoy on each node, a CNI plugin and the registrar.
 mesh:

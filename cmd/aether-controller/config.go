@@ -24,6 +24,7 @@ func (f *flags) config() (cfg controller.Config, err error) {
 	cfg.Cluster = &f.cluster
 	cfg.Cluster.Namespaces = f.watched()
 	cfg.Cluster.ExternalCA = f.caMode == caExternal
+	cfg.Cluster.SharedOnly = !f.dedicated
 	if !f.metricsEnabled {
 		cfg.Cluster.MetricsAddress = ""
 	}

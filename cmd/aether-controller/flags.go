@@ -36,6 +36,7 @@ type flags struct {
 	caMode          string
 	watchNamespaces []string
 	metricsEnabled  bool
+	dedicated       bool
 	spireEnabled    bool
 	debug           bool
 }
@@ -68,6 +69,9 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.cluster.RegistrarSelector, "registrar-selector", "app.kubernetes.io/component=registrar", "cluster: labels of the mesh registrar pods")
 	s.StringVar(&f.proxyTemplate, "proxy-template", "", "cluster: file with the shared proxies' pod template, used as the base for dedicated proxies; if empty, dedicated Gateways are disabled")
 	s.StringVar(&f.sharedMemory, "shared-proxy-memory", resource.NewQuantity(routing.DefaultSharedMemory, resource.BinarySI).String(), "per-namespace quota for the estimated memory that routes use in each shared Envoy, as a Kubernetes quantity; 0 means unlimited")
+	s.IntVar(&f.common.SharedProxyListeners, "shared-proxy-listeners", routing.DefaultSharedListeners, "per-namespace quota for the listeners of Gateways and ListenerSets on the shared proxies; 0 means unlimited")
+	s.IntVar(&f.common.SharedProxyCertificates, "shared-proxy-certificates", routing.DefaultSharedCertificates, "per-namespace quota for the certificateRefs of those listeners; 0 means unlimited")
+	s.BoolVar(&f.dedicated, "dedicated-gateways", true, "cluster: run dedicated proxies for Gateways that ask for them; if false, the controller needs no permission to manage workloads")
 	s.DurationVar(&f.cluster.ProxyOverlap, "proxy-overlap", provision.DefaultOverlap, "cluster: how long to publish both addresses after a Gateway moves between shared and dedicated proxies; the old address is then served for another fifth of this time")
 	s.StringVar(&f.caMode, "discovery-ca-mode", caAuto, "cluster: "+caAuto+" creates the CA Secret; "+caExternal+" waits for you to provide it")
 	s.StringVar(&f.cluster.CASecret, "discovery-ca-secret", cakube.DefaultSecret, "cluster: Secret in the release namespace that holds the CA")
@@ -108,7 +112,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.BoolVar(&f.debug, "debug", false, "enable debug logging")
 	cmd.MarkFlagsRequiredTogether("directory", "state-dir", "stream-fd", "bootstrap-fd")
 	for _, name := range []string{
-		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
+		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "dedicated-gateways", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
 		"discovery-port", "discovery-bootstrap-port", "inspect-port", "metrics-bind-address", "health-probe-bind-address", "leader-elect",
 		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "agent-selector", "registrar-selector", "metrics-enabled",
 		"webhook-bind-address", "webhook-certificate-dir", "webhook-configuration", "webhook-server-name", "spire-enabled", "spire-workload-socket",
@@ -167,6 +171,8 @@ func (f *flags) check() error {
 	memory, err := resource.ParseQuantity(f.sharedMemory)
 	rejectIf(err != nil || memory.Sign() < 0, "--shared-proxy-memory %q must be a non-negative quantity, such as 256Mi", f.sharedMemory)
 	f.common.SharedProxyMemory = memory.Value()
+	rejectIf(f.common.SharedProxyListeners < 0, "--shared-proxy-listeners %d is negative", f.common.SharedProxyListeners)
+	rejectIf(f.common.SharedProxyCertificates < 0, "--shared-proxy-certificates %d is negative", f.common.SharedProxyCertificates)
 	domain, err := svid.ParseTrustDomain(f.common.TrustDomain)
 	rejectIf(err != nil, "--discovery-trust-domain: %w", err)
 	if err == nil {

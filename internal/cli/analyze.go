@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
@@ -53,8 +55,9 @@ contacted.
 
 With -A, the command analyzes a live cluster using your credentials, and uses the controller's
 settings if it can reach the controller. Resources you lack permission to list are reported and
-assumed to exist. The controller's pod shows whether the mesh is enabled. For files, the mesh is
-assumed to be enabled, except with --standalone.
+assumed to exist. The controller's pod shows the quotas, and whether the mesh and dedicated
+Gateways are enabled. For files, the default quotas apply and both are assumed to be enabled,
+except with --standalone.
 
 Each finding has a stable code and, where known, a file, line and field. Run
 "aetherctl explain CODE" for details.
@@ -202,7 +205,7 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io
 		return nil, err
 	}
 	out = append(out, others...)
-	a.c.Mesh = meshState(ctx, i.cluster, stderr)
+	a.readSettings(ctx, i.cluster, stderr)
 	if a.c.SystemKnown {
 		return out, nil
 	}
@@ -215,16 +218,28 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io
 	return out, nil
 }
 
-// meshState reads whether the installation runs the mesh. It writes a warning to stderr if it cannot.
-func meshState(ctx context.Context, cluster *remote.Installation, stderr io.Writer) analyze.MeshState {
-	switch s, err := cluster.Settings(ctx); {
-	case err != nil:
-		fmt.Fprintf(stderr, "aetherctl: cannot read whether the mesh is enabled, assuming that it is: %v\n", err)
-		return analyze.MeshUnknown
-	case s.MeshEnabled:
-		return analyze.MeshEnabled
+// readSettings reads the installation's mesh state and limits. It writes a warning to stderr if it cannot.
+func (a *analysis) readSettings(ctx context.Context, cluster *remote.Installation, stderr io.Writer) {
+	s, err := cluster.Settings(ctx)
+	if err != nil {
+		fmt.Fprintf(stderr, "aetherctl: cannot read whether the mesh is enabled, assuming that it is and that the default limits apply: %v\n", err)
+		return
 	}
-	return analyze.MeshDisabled
+	if a.c.Mesh = analyze.MeshDisabled; s.MeshEnabled {
+		a.c.Mesh = analyze.MeshEnabled
+	}
+	limits := analyze.DefaultLimits() // they apply to absent flags; the controller does not start with malformed ones
+	limits.SharedOnly = s.SharedOnly
+	if memory, err := resource.ParseQuantity(s.SharedMemory); err == nil {
+		limits.SharedMemory = memory.Value()
+	}
+	if n, err := strconv.Atoi(s.SharedListeners); err == nil {
+		limits.SharedListeners = n
+	}
+	if n, err := strconv.Atoi(s.SharedCertificates); err == nil {
+		limits.SharedCertificates = n
+	}
+	a.c.Limits = &limits
 }
 
 func (a *analysis) check() error {

@@ -119,7 +119,9 @@ func TestAnalyzeReadsWhetherTheMeshIsEnabled(t *testing.T) {
 			t.Fatal(err)
 		}
 		var warning strings.Builder
-		if got := meshState(t.Context(), installation, &warning); got != c.want || (warning.Len() > 0) != (got == analyze.MeshUnknown) {
+		var a analysis
+		a.readSettings(t.Context(), installation, &warning)
+		if got := a.c.Mesh; got != c.want || (warning.Len() > 0) != (got == analyze.MeshUnknown) {
 			t.Errorf("%s: got %d with warning %q, want %d", name, got, &warning, c.want)
 		}
 	}

@@ -120,7 +120,7 @@ func (k *cluster) setupCAStorage() error {
 	bundle, err := cakube.NewBundle(cakube.BundleConfig{
 		Client: k.client, ReleaseNamespace: namespace,
 		Namespaces:         func() []string { return k.bundles.Needed() },
-		ObsoleteNamespaces: func() []string { return k.bundles.Unneeded() },
+		ObsoleteNamespaces: k.obsoleteBundles,
 		OnConflict: func(namespaces []string) {
 			for _, ns := range k.problems.SetTrustConflicts(namespaces) {
 				for _, gw := range k.pipeline.DedicatedIn(ns) {

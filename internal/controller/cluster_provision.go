@@ -33,7 +33,7 @@ func (k *cluster) setupProvisioning() error {
 	}
 	provisioner, err := provision.New(provision.Config{
 		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: cfg.Namespaces,
-		Selector: selector, Template: cfg.ProxyTemplate, Overlap: cfg.ProxyOverlap,
+		Selector: selector, Template: cfg.ProxyTemplate, Overlap: cfg.ProxyOverlap, SharedOnly: cfg.SharedOnly,
 		OnProblems: k.reportProvisioning,
 		Warn:       func(about corev1.ObjectReference, reason, note string) { k.events.Warn(about, reason, note) },
 		Log:        k.cfg.Log,
@@ -45,6 +45,15 @@ func (k *cluster) setupProvisioning() error {
 	k.platform.addLeader("provisioning", provisioner.Run)
 	k.platform.addLeader("GatewayClass finalizers", finalizers.Run)
 	return nil
+}
+
+// obsoleteBundles returns the namespaces whose trust bundle the controller should delete. Without
+// dedicated Gateways, it has no permission to delete any.
+func (k *cluster) obsoleteBundles() []string {
+	if k.cfg.sharedOnly() {
+		return nil
+	}
+	return k.bundles.Unneeded()
 }
 
 // reportProvisioning shows provisioning failures in Gateway statuses.

@@ -27,6 +27,9 @@ type Config struct {
 	SystemCAFile      string // path of the system CA certificates on the proxies
 	SharedProxyMemory int64  // per-namespace route quota on shared proxies, in bytes; 0 is unlimited
 
+	SharedProxyListeners    int // per-namespace listener quota on shared proxies; 0 is unlimited
+	SharedProxyCertificates int // per-namespace quota of certificateRefs on shared proxies; 0 is unlimited
+
 	TrustDomain string        // SPIFFE trust domain of the discovery channel
 	CALifetime  time.Duration // lifetime of a newly created CA
 	SVIDTTL     time.Duration // lifetime of SVIDs and server certificates
@@ -50,6 +53,7 @@ type ClusterConfig struct {
 
 	SharedProxySelector string             // labels of the shared proxy pods, as key=value pairs
 	ProxyTemplate       *workload.Template // nil disables dedicated Gateways
+	SharedOnly          bool               // disable dedicated Gateways, and every request that needs their RBAC permissions
 	ProxyOverlap        time.Duration      // see [provision.DefaultOverlap]
 
 	Mesh              bool   // run the service mesh
@@ -89,6 +93,9 @@ type StandaloneConfig struct {
 
 // mesh reports whether the service mesh is enabled.
 func (c *Config) mesh() bool { return c.Cluster != nil && c.Cluster.Mesh }
+
+// sharedOnly reports whether dedicated Gateways are disabled.
+func (c *Config) sharedOnly() bool { return c.Cluster != nil && c.Cluster.SharedOnly }
 
 // namespaces returns the watched namespaces, or nil for all.
 func (c *Config) namespaces() []string {

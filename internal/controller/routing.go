@@ -26,6 +26,7 @@ func (c *controller) setupRouting() error {
 		Address: c.cfg.ListenerAddress, PublishAddresses: []string{c.cfg.ListenerAddress}, PortOffset: c.cfg.PortOffset,
 		AccessLogPath: c.cfg.AccessLog, TrustFile: c.cfg.SystemCAFile, System: c.cfg.system(), Collector: c.collector(),
 		GatewayServices: !standalone, Standalone: standalone, SharedMemory: c.cfg.SharedProxyMemory, SharedWorkers: workers,
+		SharedListeners: c.cfg.SharedProxyListeners, SharedCertificates: c.cfg.SharedProxyCertificates, SharedOnly: c.cfg.sharedOnly(),
 		Mesh: c.cfg.mesh(), TrustDomain: c.id.TrustDomain().Name(), Namespaces: c.cfg.namespaces(),
 	})
 	if err != nil {

@@ -49,6 +49,11 @@ type Config struct {
 	// SharedMemory limits the estimated memory that one namespace's routes use on each shared proxy,
 	// in bytes. Zero means no limit. Dedicated proxies have no quota.
 	SharedMemory int64
+	// SharedListeners and SharedCertificates limit the listeners, and their certificateRefs, that one
+	// namespace's Gateways and ListenerSets have on the shared proxies. Zero means no limit.
+	SharedListeners, SharedCertificates int
+	// SharedOnly disables dedicated Gateways. A Gateway that asks for dedicated proxies is not programmed.
+	SharedOnly bool
 	// SharedWorkers is the number of workers in each shared Envoy, or 0 if it is unknown.
 	SharedWorkers int
 	// Mesh enables the service mesh: the scopes of the agents, and routes attached to Services. The caller
@@ -63,6 +68,12 @@ type Config struct {
 // DefaultSharedMemory fits about 7,000 routes, each with its own host and Service. It leaves an Envoy
 // limited to 1 GiB enough headroom to apply an update.
 const DefaultSharedMemory = 384 << 20
+
+// Default quotas of one namespace on the shared proxies. They allow two certificates for each listener.
+const (
+	DefaultSharedListeners    = 2000
+	DefaultSharedCertificates = 4000
+)
 
 // Collector is the OpenTelemetry collector that proxies export to. The zero value disables export.
 type Collector = rtds.Collector
@@ -119,6 +130,9 @@ func New(c Config) (*Graph, error) {
 	if c.SharedMemory < 0 {
 		return nil, fmt.Errorf("routing: the namespace memory quota must not be negative, got %d bytes", c.SharedMemory)
 	}
+	if c.SharedListeners < 0 || c.SharedCertificates < 0 {
+		return nil, fmt.Errorf("routing: the namespace quotas must not be negative, got %d listeners and %d certificates", c.SharedListeners, c.SharedCertificates)
+	}
 	if err := c.Collector.Check(); err != nil {
 		return nil, fmt.Errorf("routing: %w", err)
 	}
@@ -127,23 +141,25 @@ func New(c Config) (*Graph, error) {
 		rejected:    map[object.Key]rejection{},
 		quarantined: map[object.Key]object.Object{},
 		translator: translate.New(translate.Config{
-			RouteKinds:       RouteKinds(),
-			Features:         implementedFeatures(),
-			ControllerName:   c.ControllerName,
-			ReleaseNamespace: c.ReleaseNamespace,
-			Address:          ip.String(),
-			AccessLogPath:    c.AccessLogPath,
-			TrustFile:        c.TrustFile,
-			Exposure:         gateway.Exposure{RouteKinds: RouteKinds().ByProtocol(), PublishAddresses: slices.Clone(c.PublishAddresses), PortOffset: c.PortOffset},
-			GatewayServices:  c.GatewayServices,
-			Standalone:       c.Standalone,
-			System:           c.System,
-			Collector:        c.Collector,
-			SharedMemory:     c.SharedMemory,
-			SharedWorkers:    c.SharedWorkers,
-			Mesh:             c.Mesh,
-			TrustDomain:      c.TrustDomain,
-			Namespaces:       slices.Clone(c.Namespaces),
+			RouteKinds:         RouteKinds(),
+			Features:           implementedFeatures(),
+			ControllerName:     c.ControllerName,
+			ReleaseNamespace:   c.ReleaseNamespace,
+			Address:            ip.String(),
+			AccessLogPath:      c.AccessLogPath,
+			TrustFile:          c.TrustFile,
+			Exposure:           gateway.Exposure{RouteKinds: RouteKinds().ByProtocol(), PublishAddresses: slices.Clone(c.PublishAddresses), PortOffset: c.PortOffset, SharedOnly: c.SharedOnly},
+			GatewayServices:    c.GatewayServices,
+			Standalone:         c.Standalone,
+			System:             c.System,
+			Collector:          c.Collector,
+			SharedMemory:       c.SharedMemory,
+			SharedListeners:    c.SharedListeners,
+			SharedCertificates: c.SharedCertificates,
+			SharedWorkers:      c.SharedWorkers,
+			Mesh:               c.Mesh,
+			TrustDomain:        c.TrustDomain,
+			Namespaces:         slices.Clone(c.Namespaces),
 		}),
 	}, nil
 }

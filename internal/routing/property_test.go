@@ -27,6 +27,10 @@ func TestIncrementalResultEqualsFreshGraph(t *testing.T) {
 			if seed%2 == 1 {
 				config.SharedMemory = 150_000 // too small for some routes
 			}
+			if seed%3 == 1 {
+				config.SharedListeners, config.SharedCertificates = 3, 2 // too small for some listeners
+			}
+			config.SharedOnly = seed%5 == 1
 			r := newReplicaOf(t, config)
 			r.apply()
 			for step := range 60 {

@@ -32,15 +32,17 @@ type replica struct {
 
 func testConfig() Config {
 	return Config{
-		ControllerName:   "config.aether.io/gateway-controller",
-		ReleaseNamespace: "aether-system",
-		Address:          "127.0.0.1",
-		PublishAddresses: []string{"127.0.0.1"},
-		PortOffset:       10000,
-		AccessLogPath:    "/logs/access.log",
-		TrustFile:        "/trust.pem",
-		System:           meshconfig.System{OTelEnabled: true, TraceSampleRate: 0.1},
-		SharedMemory:     DefaultSharedMemory,
+		ControllerName:     "config.aether.io/gateway-controller",
+		ReleaseNamespace:   "aether-system",
+		Address:            "127.0.0.1",
+		PublishAddresses:   []string{"127.0.0.1"},
+		PortOffset:         10000,
+		AccessLogPath:      "/logs/access.log",
+		TrustFile:          "/trust.pem",
+		System:             meshconfig.System{OTelEnabled: true, TraceSampleRate: 0.1},
+		SharedMemory:       DefaultSharedMemory,
+		SharedListeners:    DefaultSharedListeners,
+		SharedCertificates: DefaultSharedCertificates,
 	}
 }
 

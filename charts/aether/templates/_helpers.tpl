@@ -68,6 +68,11 @@ coxswain-controller-discovery.{{ .Release.Namespace }}.svc
 {{- end }}
 {{- end }}
 
+{{/* "true" if dedicated Gateways are enabled, otherwise empty. helm upgrade --reuse-values may omit the value. */}}
+{{- define "aether.dedicated" -}}
+{{- if ne (toString (.Values.dedicatedGateways).enabled) "false" }}true{{ end }}
+{{- end }}
+
 {{/* Telemetry export flags, one per line. Callers add the flag for the collector's CA. */}}
 {{- define "aether.otelFlags" -}}
 {{- with .Values.otel }}

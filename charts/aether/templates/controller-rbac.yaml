@@ -58,6 +58,9 @@ rules:
     resources: [tokenreviews]
     verbs: [create]
   # Find other releases and verify their Leases.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterrolebindings]
+    verbs: [list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
@@ -114,6 +117,23 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ .Release.Name }}-mesh-config]
     verbs: [create, patch]
+{{- if not (include "aether.dedicated" .) }}
+  # With dedicated Gateways, the rules for the watched namespaces include the next three.
+  # Publish the trust bundle.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [coxswain-discovery-trust]
+    verbs: [create, patch]
+  # Manage the Services of shared Gateways.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [create, patch, delete]
+  # Make the controller's Deployment the owner of the ownership Lease.
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [aether-controller]
+    verbs: [get]
+{{- end }}
 {{- if and .Values.meshConfig.createDefault (eq .Values.meshConfig.seeder "controller") }}
   # Create the default MeshConfig and record its creation.
   - apiGroups: [config.aether.io]
@@ -185,6 +205,7 @@ subjects:
     resources: [pods/status]
     verbs: [patch]
   {{- end }}
+  {{- if include "aether.dedicated" . }}
   # The trust bundle, in every namespace that has a dedicated Gateway.
   - apiGroups: [""]
     resources: [configmaps]
@@ -210,4 +231,5 @@ subjects:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gateways/finalizers]
     verbs: [update]
+  {{- end }}
 {{- end }}

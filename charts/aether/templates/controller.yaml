@@ -62,6 +62,15 @@ spec:
             {{- if not (kindIs "invalid" .Values.sharedProxy.memoryPerNamespace) }}
             - --shared-proxy-memory={{ .Values.sharedProxy.memoryPerNamespace }}
             {{- end }}
+            {{- if not (kindIs "invalid" .Values.sharedProxy.listenersPerNamespace) }}
+            - --shared-proxy-listeners={{ int64 .Values.sharedProxy.listenersPerNamespace }}
+            {{- end }}
+            {{- if not (kindIs "invalid" .Values.sharedProxy.certificatesPerNamespace) }}
+            - --shared-proxy-certificates={{ int64 .Values.sharedProxy.certificatesPerNamespace }}
+            {{- end }}
+            {{- if not (include "aether.dedicated" .) }}
+            - --dedicated-gateways=false
+            {{- end }}
             - --proxy-overlap={{ .Values.controller.proxyOverlap }}
             - --inspect-port=8083
             - --metrics-bind-address=:8080

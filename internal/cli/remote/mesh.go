@@ -21,6 +21,10 @@ type Settings struct {
 	MeshDomain  string // empty if no registrar pod exists
 	TrustDomain string
 	Watched     []string // empty means all namespaces
+
+	SharedOnly bool // dedicatedGateways.enabled is false
+	// The per-namespace quotas on shared proxies, as flag values. Empty means the default.
+	SharedMemory, SharedListeners, SharedCertificates string
 }
 
 // Namespace returns the release namespace.
@@ -45,6 +49,10 @@ func (i *Installation) Settings(ctx context.Context) (Settings, error) {
 	if watched := flagValue(controller, "--watch-namespaces"); watched != "" {
 		s.Watched = strings.Split(watched, ",")
 	}
+	s.SharedOnly = flagValue(controller, "--dedicated-gateways") == "false"
+	s.SharedMemory = flagValue(controller, "--shared-proxy-memory")
+	s.SharedListeners = flagValue(controller, "--shared-proxy-listeners")
+	s.SharedCertificates = flagValue(controller, "--shared-proxy-certificates")
 	if !s.MeshEnabled {
 		return s, nil
 	}

@@ -54,6 +54,9 @@ type Config struct {
 	Template   *workload.Template // nil disables dedicated Gateways
 	Overlap    time.Duration      // defaults to DefaultOverlap
 	Retry      time.Duration      // defaults to DefaultRetry
+	// SharedOnly limits the engine to Services in the release namespace, so Client needs no other
+	// permission. The objects of earlier dedicated Gateways stay unchanged.
+	SharedOnly bool
 	// OnProblems receives all current provisioning problems whenever they change. It must not call the
 	// engine. Optional.
 	OnProblems func(map[key.Name]condition.Problem)
@@ -166,6 +169,9 @@ func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Spec
 // observeService records a Service, and wakes the engine if it is managed or may have occupied a
 // needed name. The caller holds mu.
 func (e *Engine) observeService(at key.Name, o object.Object) {
+	if e.c.SharedOnly && at.Namespace != e.c.Namespace {
+		return
+	}
 	old := e.seen[at]
 	now, there := o.(*corev1.Service)
 	if there {
@@ -207,6 +213,9 @@ func (e *Engine) observeSlice(at key.Name, o object.Object) {
 
 // Run reconciles until ctx is done, and reverts other writers' changes. It can be called again.
 func (e *Engine) Run(ctx context.Context) error {
+	if e.c.SharedOnly { // the inventory stays incomplete, so no workload is applied or deleted
+		return run.Loop(ctx, e.wake, e.step)
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {

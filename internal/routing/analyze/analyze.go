@@ -39,9 +39,25 @@ type Config struct {
 	PortOffset uint32 // added to each listener port in standalone mode
 	// Mesh says whether the installation runs the service mesh. Standalone implies MeshDisabled.
 	Mesh MeshState
+	// Limits holds the installation's restrictions. Nil means the defaults.
+	Limits *Limits
 	// Unlisted maps each kind that could not be listed to the error. Complete does not apply to these
 	// kinds.
 	Unlisted map[object.Kind]string
+}
+
+// Limits holds the settings of an installation that reject valid objects. See [routing.Config].
+type Limits struct {
+	SharedOnly                          bool
+	SharedMemory                        int64
+	SharedListeners, SharedCertificates int
+}
+
+// DefaultLimits returns the limits of an installation with the default Helm values.
+func DefaultLimits() Limits {
+	return Limits{
+		SharedMemory: routing.DefaultSharedMemory, SharedListeners: routing.DefaultSharedListeners, SharedCertificates: routing.DefaultSharedCertificates,
+	}
 }
 
 // MeshState says whether an installation runs the service mesh.

@@ -72,6 +72,8 @@ var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
 	code.CertificateHost:     func(t *testing.T) []analyze.Finding { return aCertificate(t, "blog.example.com", 90*day) },
 	code.Uncoded:             aConditionWithoutACode,
 	"AET1104":                aGatewayWithoutAnAddress,
+	"AET1110":                aDedicatedGatewayWhileDisabled,
+	"AET1215":                aListenerOverQuota,
 	"AET2008":                routeOverQuota,
 }
 

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
@@ -32,12 +33,13 @@ func (a *analysis) runGraph() error {
 		}
 	}
 	slices.Sort(asked)
+	limits := ptr.Deref(a.c.Limits, DefaultLimits())
 	graph, err := routing.New(routing.Config{
 		ControllerName: a.c.ControllerName, ReleaseNamespace: a.c.ReleaseNamespace, Address: "0.0.0.0",
 		PublishAddresses: append([]string{stubAddress}, asked...), PortOffset: a.c.PortOffset,
 		GatewayServices: !a.c.Standalone, Standalone: a.c.Standalone, TrustFile: systemTrust, System: a.c.System,
-		SharedMemory: routing.DefaultSharedMemory, // the installation's quota is unknown
-		Mesh:         a.c.Mesh != MeshDisabled, TrustDomain: "stand-in.invalid",
+		SharedOnly: limits.SharedOnly, SharedMemory: limits.SharedMemory, SharedListeners: limits.SharedListeners, SharedCertificates: limits.SharedCertificates,
+		Mesh: a.c.Mesh != MeshDisabled, TrustDomain: "stand-in.invalid",
 	})
 	if err != nil {
 		return fmt.Errorf("create routing graph: %w", err)

@@ -31,3 +31,21 @@ spec:
 	}
 	return run(t, config(code.Anywhere), b.String())
 }
+
+func aListenerOverQuota(t *testing.T) []analyze.Finding {
+	c := config(code.Anywhere)
+	c.Limits = &analyze.Limits{SharedListeners: 1}
+	return run(t, c, gatewayOfOne+"  - {name: second, protocol: HTTP, port: 81}\n")
+}
+
+func aDedicatedGatewayWhileDisabled(t *testing.T) []analyze.Finding {
+	c := config(code.Cluster)
+	c.Limits = &analyze.Limits{SharedOnly: true}
+	return run(t, c, gatewayOfOne+`  infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: own}}
+---
+apiVersion: config.aether.io/v1
+kind: GatewayParameters
+metadata: {name: own}
+spec: {mode: Dedicated}
+`)
+}

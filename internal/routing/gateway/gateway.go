@@ -62,21 +62,7 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 	if invalid != "" {
 		p, g.UsesLastGood = exposure.lastGood()
 	}
-	own, why := dedicatedScope(gw)
-	g.DesiredScope = scope.SharedPool()
-	dedicated := p.set(&g)
-	if dedicated && exposure.Standalone {
-		g.Warnings = append(g.Warnings, "GatewayParameters mode Dedicated has no effect in standalone mode, where one proxy serves all Gateways")
-	}
-	if dedicated && !exposure.Standalone {
-		g.DesiredScope, g.Unusable = own, why
-	} else if p.drains {
-		g.Warnings = append(g.Warnings, "GatewayParameters drainSeconds has no effect on shared proxies, which use the installation's drain time")
-	}
-	g.assignScopes(g.DesiredScope, own, exposure)
-	if slices.ContainsFunc(g.Placements, func(p Placement) bool { return p.Scope == own }) {
-		g.ServiceAccount = key.Name{Namespace: gw.Namespace, Name: infra.ServiceAccountName(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))}
-	}
+	g.place(gw, p, exposure)
 	if from, selector := allowedSets(gw); from == gatewayv1.NamespacesFromSelector {
 		if _, err := metav1.LabelSelectorAsSelector(selector); err != nil {
 			g.BadSetSelector = fmt.Sprintf("allowedListeners.namespaces.selector is invalid and selects no namespace: %v", err)
@@ -105,9 +91,37 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 	case invalid != "":
 		g.Rejected = condition.Problemf(gatewayv1.GatewayReasonInvalidParameters, "%s", invalid)
 	case g.Rejected.IsZero() && !slices.ContainsFunc(g.Sections, Section.Accepted):
-		g.Rejected = condition.Problemf(gatewayv1.GatewayReasonListenersNotValid, "no listener is valid").At("spec.listeners")
+		g.Rejected = noValidListener()
 	}
 	return g
+}
+
+func noValidListener() condition.Problem {
+	return condition.Problemf(gatewayv1.GatewayReasonListenersNotValid, "no listener is valid").At("spec.listeners")
+}
+
+// place applies the parameters, and selects the proxies that serve the Gateway.
+func (g *Gateway) place(gw *gatewayv1.Gateway, p Parameters, exposure Exposure) {
+	own, why := dedicatedScope(gw)
+	g.DesiredScope = scope.SharedPool()
+	dedicated := p.set(g)
+	switch {
+	case exposure.SharedOnly && dedicated:
+		own, why = scope.Scope{}, exposure.dedicatedDisabled()
+	case exposure.SharedOnly: // the controller cannot update a remaining dedicated Service, so it must not wait for that
+		exposure.Dedicated = infra.State{}
+	case exposure.Standalone && dedicated:
+		g.Warnings = append(g.Warnings, "GatewayParameters mode Dedicated has no effect in standalone mode, where one proxy serves all Gateways")
+	}
+	if dedicated && !exposure.Standalone {
+		g.DesiredScope, g.Unusable = own, why
+	} else if p.drains {
+		g.Warnings = append(g.Warnings, "GatewayParameters drainSeconds has no effect on shared proxies, which use the installation's drain time")
+	}
+	g.assignScopes(g.DesiredScope, own, exposure)
+	if slices.ContainsFunc(g.Placements, func(p Placement) bool { return p.Scope == own }) {
+		g.ServiceAccount = key.Name{Namespace: gw.Namespace, Name: infra.ServiceAccountName(key.Name{Namespace: gw.Namespace, Name: gw.Name}, string(gw.Spec.GatewayClassName))}
+	}
 }
 
 // Ports returns the ports that accepted listeners bind in a scope, each with the Unix time of its
@@ -161,6 +175,7 @@ func (g *Gateway) checkAddresses(gw *gatewayv1.Gateway, exposure Exposure) {
 		case a.Type != nil && *a.Type != gatewayv1.IPAddressType:
 			g.Rejected = condition.Problemf(gatewayv1.GatewayReasonUnsupportedAddress, "addresses of type %s are not supported", *a.Type).At("spec.addresses[%d].type", i)
 		case exposure.Mapped && len(g.Addresses) == 0: // the address may still be assigned
+		case g.DesiredScope.IsZero(): // Unusable already has the cause, and the Service is not updated
 		case a.Value == "" || containsIP(g.published(exposure), a.Value):
 		case exposure.Mapped:
 			g.Unusable = condition.Problemf(gatewayv1.GatewayReasonAddressNotUsable, "address %s was requested, but the Gateway's Service was assigned %s", a.Value, strings.Join(g.Addresses, ", ")).At("spec.addresses[%d]", i)

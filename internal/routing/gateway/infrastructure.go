@@ -36,17 +36,22 @@ func (p Parameters) infrastructure(gw *gatewayv1.Gateway, g Gateway) infra.Spec 
 			out.Address = canonicalIP(a.Value)
 		}
 	}
-	for _, s := range g.Sections {
-		if s.Accepted() {
-			out.Ports = append(out.Ports, s.Table.Port.Port)
-		}
-	}
-	slices.Sort(out.Ports)
-	out.Ports = slices.Compact(out.Ports)
+	out.Ports = acceptedPorts(g.Sections)
 	if out.Dedicated {
 		out.Proxies = proxies(e)
 	}
 	return out
+}
+
+// acceptedPorts returns the distinct ports of the accepted listeners, sorted.
+func acceptedPorts(list []Section) (ports []uint32) {
+	for _, s := range list {
+		if s.Accepted() {
+			ports = append(ports, s.Table.Port.Port)
+		}
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
 }
 
 // setService copies the effective Service parameters to out.

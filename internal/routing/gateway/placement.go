@@ -3,7 +3,10 @@ package gateway
 import (
 	"slices"
 
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/infra"
 )
 
@@ -18,6 +21,7 @@ type Exposure struct {
 	Standalone bool        // dedicated proxies are unavailable
 	Shared     infra.State // the Gateway's Service for shared proxies
 	Dedicated  infra.State // the Gateway's Service for dedicated proxies
+	SharedOnly bool        // dedicated Gateways are disabled, so a Gateway that asks for them is not programmed
 }
 
 // offsetPort returns the bound port for a listener port when there is no Service.
@@ -64,6 +68,27 @@ func (g *Gateway) assignScopes(to, own scope.Scope, exposure Exposure) {
 		}
 	}
 }
+
+// ReasonDedicatedDisabled means that a Gateway asks for dedicated proxies in an installation without them.
+const ReasonDedicatedDisabled gatewayv1.GatewayConditionReason = "DedicatedGatewaysDisabled"
+
+// dedicatedDisabled returns the problem of a Gateway that asks for dedicated proxies and cannot have them.
+func (s Exposure) dedicatedDisabled() condition.Problem {
+	state := "the Gateway is not served"
+	switch {
+	case s.Shared.Exists:
+		state = "the Gateway stays on the shared proxies, and its Service is not updated"
+	case s.Dedicated.Exists:
+		state = "the Gateway's existing proxies receive no updates"
+	}
+	return condition.Problemf(ReasonDedicatedDisabled,
+		"GatewayParameters mode is Dedicated, but the Helm value dedicatedGateways.enabled is false, so %s; set mode to Shared, or ask the administrator to enable dedicated Gateways", state)
+}
+
+// OnSharedProxies reports whether the shared proxies are one of the Gateway's placements.
+func (g Gateway) OnSharedProxies() bool { return slices.ContainsFunc(g.Placements, Placement.isShared) }
+
+func (p Placement) isShared() bool { return p.Scope.IsSharedPool() }
 
 // addPlacement adds a scope with the ports mapped so far.
 func (g *Gateway) addPlacement(in scope.Scope, bound func(uint32) uint32) {

@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/gateway"
 )
 
 // NoEffect is the Type of a [Cause] for a setting that is ignored without failing a condition.
@@ -20,9 +21,13 @@ func (g Gateway) Causes() []Cause {
 	if rejected.Reason == string(gatewayv1.GatewayReasonInvalidParameters) {
 		rejected.Field = g.parametersPath()
 	}
+	unusable := cmp.Or(g.Unusable, g.Unreachable)
+	if unusable.Reason == string(gateway.ReasonDedicatedDisabled) {
+		unusable.Field = g.parametersPath()
+	}
 	return slices.Concat(
 		cause(gatewayv1.GatewayConditionAccepted, rejected),
-		cause(gatewayv1.GatewayConditionProgrammed, cmp.Or(g.Unusable, g.Unreachable)),
+		cause(gatewayv1.GatewayConditionProgrammed, unusable),
 		cause(gatewayv1.GatewayConditionResolvedRefs, g.Client.At("spec.tls.backend.clientCertificateRef")),
 		g.notes(),
 		listenerCauses(g.Sections, g.FrontendPath),

@@ -87,8 +87,8 @@ func (g resolvedGateway) scopes() []scope.Scope {
 	return out
 }
 
-// computeGateway resolves a Gateway and claims its ports, Service names and ServiceAccount name.
-func (tr *Translator) computeGateway(c *incremental.Node, n key.Name) resolvedGateway {
+// computeCandidate resolves a Gateway as if there were no quota, and requests quota for its listeners.
+func (tr *Translator) computeCandidate(c *incremental.Node, n key.Name) resolvedGateway {
 	o, e, exists := store.Lookup[*gatewayv1.Gateway](tr.entries, c, n.Object(object.Gateway))
 	if !exists {
 		return resolvedGateway{}
@@ -124,11 +124,18 @@ func (tr *Translator) computeGateway(c *incremental.Node, n key.Name) resolvedGa
 	}
 	out := resolvedGateway{Gateway: gateway.Read(o, sets, parameters, invalid, site), Quarantined: e.Quarantined}
 	out.OwnParameters = ownParameters
+	if out.servable() && !site.Standalone { // a class's entries are not checked: they may be meant for other Gateways
+		out.Ineffective = own.UnusedNodePort(out.Sections)
+	}
+	tr.requestQuota(c, out)
+	return out
+}
+
+// computeGateway applies the quota to a Gateway, and claims its ports, Service names and ServiceAccount name.
+func (tr *Translator) computeGateway(c *incremental.Node, n key.Name) resolvedGateway {
+	out := tr.applyQuota(c, tr.candidate.Get(c, n))
 	if !out.servable() {
 		return out
-	}
-	if !site.Standalone { // a class's entries are not checked: they may be meant for other Gateways
-		out.Ineffective = own.UnusedNodePort(out.Sections)
 	}
 	if out.ServiceAccount != (key.Name{}) {
 		tr.claims.Put(c, claim{account: out.ServiceAccount}, n, out.Created)
@@ -142,7 +149,7 @@ func (tr *Translator) computeGateway(c *incremental.Node, n key.Name) resolvedGa
 	}
 	if tr.config.GatewayServices {
 		for _, s := range out.scopes() {
-			tr.claims.Put(c, claim{service: tr.service(n, string(o.Spec.GatewayClassName), s)}, n, out.Created)
+			tr.claims.Put(c, claim{service: tr.service(n, out.Infrastructure.Class, s)}, n, out.Created)
 		}
 	}
 	return out
@@ -176,6 +183,7 @@ func (tr *Translator) exposure(c *incremental.Node, n key.Name, class string) ga
 	return gateway.Exposure{
 		RouteKinds: tr.config.Exposure.RouteKinds,
 		Mapped:     true,
+		SharedOnly: tr.config.Exposure.SharedOnly,
 		Shared:     read(tr.config.ReleaseNamespace, infra.SharedName(n, class)),
 		Dedicated:  read(n.Namespace, infra.DedicatedName(n, class)),
 	}

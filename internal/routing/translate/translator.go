@@ -48,6 +48,8 @@ type Config struct {
 	Collector        rtds.Collector
 	// SharedMemory is the quota of each namespace on a shared proxy, in bytes. Zero means no quota.
 	SharedMemory int64
+	// SharedListeners and SharedCertificates limit their number in each namespace. Zero means no quota.
+	SharedListeners, SharedCertificates int
 	// SharedWorkers is the number of workers in each shared Envoy, or 0 if it is unknown.
 	SharedWorkers int
 	Mesh          bool     // the service mesh is enabled, and the store holds Pods
@@ -62,6 +64,7 @@ type Resource = key.Scoped[resource.Name]
 type Translator struct {
 	config Config
 	graph  incremental.Graph
+	quotas []countQuota
 
 	entries     *store.Entries
 	namespaces  *workload.Namespaces
@@ -85,6 +88,7 @@ type Translator struct {
 	caBundles    incremental.Group[key.Scoped[key.Name], string, none]         // clusters by BackendTLSPolicy
 
 	class         *incremental.Collection[key.Name, class]
+	candidate     *incremental.Collection[key.Name, resolvedGateway]
 	gateway       *incremental.Collection[key.Name, resolvedGateway]
 	set           *incremental.Collection[key.Name, key.Name]
 	owner         *incremental.Collection[claim, key.Name]
@@ -102,7 +106,7 @@ type none = struct{}
 
 // New returns a Translator without objects.
 func New(c Config) *Translator {
-	tr := &Translator{config: c}
+	tr := &Translator{config: c, quotas: countQuotas(c)}
 	tr.addCollections()
 	return tr
 }
@@ -115,6 +119,7 @@ func (tr *Translator) addCollections() {
 	tr.class = incremental.NewCollection(s, tr.computeClass)
 	tr.ancestors = policy.NewAncestors(s, tr.entries, tr.config.ControllerName)
 	tr.set = incremental.NewCollection(s, tr.computeSet)
+	tr.candidate = incremental.NewCollection(s, tr.computeCandidate)
 	tr.gateway = incremental.NewCollection(s, tr.computeGateway)
 	tr.owner = incremental.NewCollection(s, tr.computeOwner)
 	tr.parent = incremental.NewCollection(s, tr.computeParent)
@@ -158,7 +163,7 @@ func (tr *Translator) addCollections() {
 	})
 	reportSet := incremental.NewCollection(s, tr.reportSet) // before Gateways, which count them
 	tr.entries.Root(object.GatewayClass, incremental.NewCollection(s, tr.reportClass))
-	tr.entries.Root(object.Gateway, tr.parent, incremental.NewCollection(s, tr.publishInfrastructure), incremental.NewCollection(s, tr.reportGateway))
+	tr.entries.Root(object.Gateway, tr.candidate, tr.parent, incremental.NewCollection(s, tr.publishInfrastructure), incremental.NewCollection(s, tr.reportGateway))
 	tr.entries.Root(object.ListenerSet, tr.set, reportSet)
 	reportRoute := incremental.NewCollection(s, tr.reportRoute)
 	for _, k := range tr.config.RouteKinds {

@@ -4,6 +4,8 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/route"
 )
 
 // Codes for GatewayClass, Gateway and listener checks that the analyzer runs in addition to reading
@@ -95,6 +97,13 @@ func gateways() []Code {
 			Meaning: "The reference tls.backend.clientCertificateRef does not resolve to a kubernetes.io/tls Secret with a certificate and matching key, or it points to another namespace without a ReferenceGrant. Backends that require a client certificate cannot be reached.",
 			Fix:     "Reference a valid TLS Secret. If it is in another namespace, add a ReferenceGrant there.",
 			From:    []Condition{{object.Gateway, resolved, string(gatewayv1.GatewayReasonInvalidClientCertificateRef)}},
+		},
+		{
+			ID: "AET1110", Severity: Error, Title: "a Gateway asks for dedicated proxies, which the installation has disabled",
+			Meaning: "The Gateway's parameters, or those of its class, set mode to Dedicated, but the Helm value dedicatedGateways.enabled is false. The Gateway is not programmed. Its existing dedicated proxies receive no updates.",
+			Fix:     "Set mode to Shared in the GatewayParameters, or set dedicatedGateways.enabled to true.",
+			From:    []Condition{{object.Gateway, programmed, string(gateway.ReasonDedicatedDisabled)}},
+			Scope:   Cluster,
 		},
 		{
 			ID: "AET1201", Severity: Error, Title: "a listener's protocol is not supported",
@@ -190,6 +199,15 @@ func gateways() []Code {
 			ID: CertificateHost, Severity: Warning, Title: "no certificate matches a listener's hostname",
 			Meaning: "Clients that connect to this hostname reject the certificate.",
 			Fix:     "Add a certificate whose subject alternative names include the hostname, or correct the hostname.",
+		},
+		{
+			ID: "AET1215", Severity: Error, Title: "a listener exceeds its namespace's quota on shared proxies",
+			Meaning: "Each namespace may have a limited number of listeners and certificate references on the shared proxies. Listeners of older Gateways and ListenerSets take precedence. This listener is not served.",
+			Fix:     "Remove unused listeners or certificateRefs, use a Gateway with dedicated proxies (mode: Dedicated), or raise the Helm value sharedProxy.listenersPerNamespace or sharedProxy.certificatesPerNamespace.",
+			From: []Condition{
+				{object.Gateway, accepted, string(route.ReasonQuotaExceeded)},
+				{object.ListenerSet, accepted, string(route.ReasonQuotaExceeded)},
+			},
 		},
 		{
 			ID: "AET1301", Severity: Error, Title: "a ListenerSet is not allowed by its Gateway",
