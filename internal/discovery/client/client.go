@@ -160,8 +160,8 @@ func (c *Client) Run(ctx context.Context) error {
 		watched = c.cfg.ExtraChecks.Observe()
 	}
 
+	identityChanged := c.cfg.Identity.Changed() // always before the identity is read, so that no change is missed
 	for {
-		identityChanged := c.cfg.Identity.Changed() // before step reads the identity, so that no change is missed
 		v.step(ctx)
 		timer.Reset(v.nextWakeup())
 		select {
@@ -176,7 +176,8 @@ func (c *Client) Run(ctx context.Context) error {
 		case <-watched: // the next step publishes the new checks
 		case <-probed:
 		case <-identityChanged:
-			v.markDirty()
+			identityChanged = c.cfg.Identity.Changed()
+			v.observe()
 		case <-timer.C:
 		}
 	}

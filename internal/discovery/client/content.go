@@ -41,7 +41,7 @@ func (v *supervisor) restore() {
 	v.holding = snapshot.NewStore(held.Resources)
 	v.mark = held.Mark
 	v.observed = v.cfg.Applier.Observed()
-	v.updateTrust()
+	v.updateTrust(v.cfg.Identity.RestorePushedRoots)
 }
 
 func (v *supervisor) refs() []snapshot.Ref {
@@ -84,8 +84,8 @@ func (v *supervisor) applyQueued(ctx context.Context) {
 	}
 	v.mark = highest(v.mark, snap.Mark)
 	snap.Mark = v.mark
-	if touchesTrust(delta) {
-		v.updateTrust()
+	if s.answered == nil || touchesTrust(delta) { // the first snapshot also confirms unchanged roots
+		v.updateTrust(v.cfg.Identity.SetPushedRoots)
 	}
 	v.metrics.snapshot(v.cfg.Now())
 	s.applying, v.applying = true, true
@@ -173,9 +173,9 @@ func touchesTrust(d resource.Delta) bool {
 		slices.ContainsFunc(d.Removed, func(n resource.Name) bool { return n.TypeURL == trustBundleType })
 }
 
-// updateTrust passes the received CA certificates to the identity source. If a bundle cannot be
+// updateTrust passes the received CA certificates to set. If a bundle cannot be
 // parsed, it is rejected and the previous certificates stay in use.
-func (v *supervisor) updateTrust() {
+func (v *supervisor) updateTrust(set func(svid.Bundle)) {
 	if v.cfg.IgnoreTrust {
 		return
 	}
@@ -193,7 +193,7 @@ func (v *supervisor) updateTrust() {
 		all = all.With(roots...)
 	}
 	if len(v.rejected) == 0 {
-		v.cfg.Identity.SetPushedRoots(all)
+		set(all)
 	}
 }
 

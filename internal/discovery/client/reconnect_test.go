@@ -307,7 +307,9 @@ func TestRestoredTrustBundleIsUsedForFirstConnection(t *testing.T) {
 	c := controller.New(t)
 	nextCA := controller.NewCA(t)
 	c.Answer(func(req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
-		return c.Issue(c.CA, req, controller.ProxyID, time.Hour), nil
+		resp := c.Issue(c.CA, req, controller.ProxyID, time.Hour)
+		resp.TrustBundleDer = append(resp.TrustBundleDer, nextCA.Root.Raw)
+		return resp, nil
 	})
 	c.Present(nextCA.Server(t, controller.ServerID))
 	bundle := protoResource(t, "trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{nextCA.Root.Raw}})

@@ -84,9 +84,12 @@ func (v *supervisor) report(now time.Time) {
 	s := v.current
 	s.dirty = false
 	mounted, pushed := v.cfg.Identity.Roots()
+	if inEnvoy := v.observed.Mesh.Roots; len(inEnvoy) > 0 {
+		pushed = slices.DeleteFunc(pushed, func(root string) bool { return !slices.Contains(inEnvoy, root) })
+	}
 	m := discovery.StatusToProto(v.observed.BoundPorts, fleet.Status{
 		EnvoyVersion: v.observed.EnvoyVersion, SVIDSerial: s.svid.Serial(), IssuerKeyID: s.svid.IssuerKeyID(), SVIDNotAfter: s.svid.NotAfter(),
-		MountedRoots: mounted, PushedRoots: pushed, Checks: v.State().Checks,
+		MountedRoots: mounted, PushedRoots: pushed, WorkloadIssuers: v.observed.Mesh.Issuers, Checks: v.State().Checks,
 	})
 	if s.reported != nil && proto.Equal(m, s.reported) {
 		return

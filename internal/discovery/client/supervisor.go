@@ -41,25 +41,28 @@ type supervisor struct {
 	streamErr  error     // why there is no stream; nil while connected
 	opened     int       // number of sessions opened
 	skew       *skew     // nil unless the wire version differs
+	// unverified holds the credentials of the last session if its TLS handshake failed, and is nil otherwise.
+	unverified *identity.Credentials
 }
 
 // link is a session together with the supervisor's state for it.
 type link struct {
 	*session
-	svid *identity.SVID
-	stop context.CancelFunc
+	svid        *identity.SVID
+	credentials identity.Credentials // as of the start of the session
+	stop        context.CancelFunc
 
-	subscribed bool
-	leaving    bool               // the controller has sent Goodbye
-	accepted   bool               // the controller has sent a message
-	promotedAt time.Time          // when it became the current session
-	deadline   time.Time          // deadline for the controller's first message
-	queued     *snapshot.Snapshot // snapshot waiting to be applied
-	applying   bool               // its snapshot is being applied
-	answered   *snapshot.Response // last ACK or NACK sent
-	dirty      bool               // the status may have changed since the last report
-	reported   *discoveryv1.NodeStatus
-	reportedAt time.Time
+	subscribed   bool
+	leaving      bool               // the controller has sent Goodbye
+	accepted     bool               // the controller has sent a message
+	healthySince time.Time          // when it, or the first of the sessions that it took over from, became current
+	deadline     time.Time          // deadline for the controller's first message
+	queued       *snapshot.Snapshot // snapshot waiting to be applied
+	applying     bool               // its snapshot is being applied
+	answered     *snapshot.Response // last ACK or NACK sent
+	dirty        bool               // the status may have changed since the last report
+	reported     *discoveryv1.NodeStatus
+	reportedAt   time.Time
 }
 
 // event is a session event together with its sender.
@@ -94,6 +97,12 @@ func (v *supervisor) step(ctx context.Context) {
 		}
 	}
 	v.checkSkew(now)
+	if v.unverified != nil && *v.unverified != v.cfg.Identity.Credentials() {
+		v.unverified, v.retryAt = nil, now
+	}
+	if v.current == nil && !v.cfg.IgnoreTrust {
+		v.cfg.Identity.StreamEnded()
+	}
 	if v.needsSession() && !now.Before(v.retryAt) {
 		v.open(ctx, now)
 	}
@@ -138,6 +147,7 @@ func (v *supervisor) needsSession() bool {
 
 func (v *supervisor) open(ctx context.Context, now time.Time) {
 	ctx, stop := context.WithCancel(ctx)
+	credentials := v.cfg.Identity.Credentials()
 	id := v.cfg.Identity.Current()
 	config := v.cfg.Identity.ClientTLS(id)
 	if !v.cfg.ServerID.IsZero() {
@@ -145,9 +155,9 @@ func (v *supervisor) open(ctx context.Context, now time.Time) {
 	}
 	s := &link{
 		session: newSession(v.endpoint, config, v.cfg.Calls),
-		svid:    id, stop: stop, deadline: now.Add(v.cfg.FirstMessage),
+		svid:    id, credentials: credentials, stop: stop, deadline: now.Add(v.cfg.FirstMessage),
 	}
-	v.next = s
+	v.next, v.unverified = s, nil
 	if v.opened++; v.opened > 1 {
 		v.metrics.reconnects.Inc()
 	}
@@ -203,11 +213,12 @@ func (v *supervisor) handle(e event) {
 // session or closes the current one in its favor.
 func (v *supervisor) promote() {
 	s := v.next
+	s.healthySince = time.Now()
 	if v.current != nil {
+		s.healthySince = v.current.healthySince // otherwise frequent renewals would keep the backoff from resetting
 		v.drop(v.current)
 	}
 	v.current, v.next = s, nil
-	s.promotedAt = time.Now()
 	s.dirty = true
 	v.loggedKind, v.streamErr = "", nil
 	v.cfg.Log.Info("stream established", logkey.Endpoint, v.endpoint.String(), logkey.Serial, s.svid.Serial(), logkey.Scope, v.cfg.Scope.String())
@@ -234,7 +245,7 @@ const maxGoodbyeDelay = 10 * time.Minute
 // enough.
 func (v *supervisor) resetBackoffIfHealthy(now time.Time) bool {
 	s := v.current
-	if s == nil || now.Sub(s.promotedAt) < v.cfg.HealthyAfter || now.Sub(v.lastFailed) < v.cfg.HealthyAfter {
+	if s == nil || now.Sub(s.healthySince) < v.cfg.HealthyAfter || now.Sub(v.lastFailed) < v.cfg.HealthyAfter {
 		return false
 	}
 	v.failures.Reset()
@@ -259,11 +270,11 @@ func (v *supervisor) handleEnd(s *link, err error) {
 	if wasCurrent {
 		v.resetBackoffIfHealthy(now)
 	}
-	v.drop(s)
 	if wasCurrent && v.next != nil && v.next.subscribed {
 		v.promote() // the next session superseded this one
 		return
 	}
+	v.drop(s)
 	if v.current == nil {
 		v.streamErr = err
 	}
@@ -273,6 +284,9 @@ func (v *supervisor) handleEnd(s *link, err error) {
 	v.lastFailed = now
 	decision := decideRetry(err, &v.failures)
 	v.retryAt = now.Add(decision.wait)
+	if errors.Is(err, dial.ErrHandshake) || errors.Is(err, dial.ErrRejected) {
+		v.unverified = &s.credentials
+	}
 	if decision.renew {
 		v.cfg.Identity.Renew()
 	}
@@ -284,7 +298,7 @@ func (v *supervisor) handleEnd(s *link, err error) {
 	if kind := dial.Kind(err); kind != v.loggedKind {
 		v.loggedKind = kind
 		log = v.cfg.Log.Warn
-		if decision.bug {
+		if decision.bug && v.cfg.Scope != scope.Trust() { // older controllers do not know that scope
 			log = v.cfg.Log.Error
 		}
 	}

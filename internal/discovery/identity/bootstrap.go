@@ -66,7 +66,8 @@ func (s *Source) callBootstrap(ctx context.Context, token svid.Token, csr []byte
 	return resp, nil
 }
 
-// accept parses the response and verifies that it contains a valid SVID for key.
+// accept parses the response and verifies that it contains a valid SVID for key. It also takes
+// the response's roots, which verify the SVID's peers before a stream delivers any.
 func (s *Source) accept(resp *discoveryv1.BootstrapResponse, key *ecdsa.PrivateKey) (*SVID, error) {
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -79,6 +80,11 @@ func (s *Source) accept(resp *discoveryv1.BootstrapResponse, key *ecdsa.PrivateK
 	if err := verify(got, s.cfg.TrustDomain, s.cfg.Now()); err != nil {
 		return nil, fmt.Errorf("verify SVID: %w", err)
 	}
+	roots, err := x509.ParseCertificates(bytes.Join(resp.GetTrustBundleDer(), nil))
+	if err != nil {
+		return nil, fmt.Errorf("parse the response's trust bundle: %w: %w", ErrMalformed, err)
+	}
+	s.trust.push(svid.NewBundle(roots...), fromBootstrap)
 	return &SVID{svid: got, wire: resp.GetWireVersion()}, nil
 }
 

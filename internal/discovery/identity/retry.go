@@ -30,8 +30,9 @@ func (r *retry) succeeded(now time.Time) {
 }
 
 // failed returns the delay after a failed attempt. A rejected CSR needs no special handling, because
-// every attempt uses a new key.
-func (r *retry) failed(err error) time.Duration {
+// every attempt uses a new key. The delay shrinks with the SVID's remaining lifetime, so that a
+// short-lived SVID does not expire during the backoff.
+func (r *retry) failed(err error, remaining time.Duration) time.Duration {
 	st, _ := status.FromError(err)
 	switch st.Code() { //nolint:exhaustive // all other codes use the normal backoff
 	case codes.PermissionDenied:
@@ -40,6 +41,9 @@ func (r *retry) failed(err error) time.Duration {
 		if after, ok := RetryAfter(st); ok {
 			return max(after+backoff.Spread(after/20, 1), r.failures.Next())
 		}
+	}
+	if remaining > 0 {
+		return min(r.failures.Next(), backoff.Jitter(max(remaining/4, time.Second), 0.5))
 	}
 	return r.failures.Next()
 }

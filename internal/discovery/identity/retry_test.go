@@ -38,7 +38,7 @@ func TestRetryDelays(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for range 100 {
 				var r retry
-				if got := r.failed(tc.err); got < tc.least || got > tc.most {
+				if got := r.failed(tc.err, 0); got < tc.least || got > tc.most {
 					t.Fatalf("waits %s, want %s to %s", got, tc.least, tc.most)
 				}
 			}

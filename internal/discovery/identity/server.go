@@ -19,14 +19,8 @@ func (s *SVID) Certificate() tls.Certificate {
 	return c
 }
 
-// TrustedRoots returns the mounted CA certificates together with those pushed by the controller.
-func (s *Source) TrustedRoots() svid.Bundle {
-	mounted, pushed := s.trust.bundles()
-	return mounted.With(pushed.Certificates()...)
-}
-
 // ServerTLS returns a mutual TLS 1.3 configuration for a gRPC server. Each handshake presents the
-// current SVID and requires a client SVID of the trust domain that the current CA certificates verify.
+// current SVID and requires a client SVID of the trust domain that PeerRoots verifies.
 // Handshakes fail until the first SVID is issued. The caller must authorize the client.
 func (s *Source) ServerTLS() *tls.Config {
 	base := &tls.Config{
@@ -51,7 +45,7 @@ func (s *Source) ServerTLS() *tls.Config {
 		s.trust.reload()
 		c := base.Clone()
 		c.Certificates = []tls.Certificate{own.Certificate()}
-		c.ClientCAs = s.TrustedRoots().Pool()
+		c.ClientCAs = s.PeerRoots().Pool()
 		return c, nil
 	}
 	return conf

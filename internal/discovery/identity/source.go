@@ -22,7 +22,6 @@ import (
 
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/dial"
-	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 )
@@ -37,7 +36,7 @@ type Config struct {
 	WireVersion uint32      // sent to the controller; default discovery.WireVersion
 
 	Timeout time.Duration // timeout per attempt; default 15s
-	Poll    time.Duration // interval for checking the trust bundle and the renewal time; default 10s
+	Poll    time.Duration // interval for checking the trust bundle and the renewal time; default 2s
 
 	Calls      stats.Handler         // optional gRPC instrumentation
 	LocalAddr  net.Addr              // optional source address of connections
@@ -80,7 +79,7 @@ func New(cfg Config) (*Source, error) {
 		cfg.Timeout = 15 * time.Second
 	}
 	if cfg.Poll <= 0 {
-		cfg.Poll = 10 * time.Second
+		cfg.Poll = 2 * time.Second
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -89,7 +88,7 @@ func New(cfg Config) (*Source, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	s := &Source{cfg: cfg, endpoint: endpoint.From(cfg.LocalAddr), renew: make(chan struct{}, 1), changed: make(chan struct{})}
-	s.trust = &trust{path: cfg.BundlePath, domain: cfg.TrustDomain, changed: s.notify}
+	s.trust = &trust{path: cfg.BundlePath, domain: cfg.TrustDomain, now: cfg.Now, changed: s.notify}
 	if cfg.Registerer != nil {
 		err = cfg.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coxswain_discovery_client_svid_remaining_seconds",
@@ -110,8 +109,9 @@ func (s *Source) Run(ctx context.Context) error {
 	defer poll.Stop()
 	timer := time.NewTimer(0) // fires when the next attempt is due
 	defer timer.Stop()
-	var due time.Time // also polled, because timers pause while the machine is suspended
-	waiting := false  // the last attempt succeeded, so the next one is a scheduled renewal
+	var due time.Time     // also polled, because timers pause while the machine is suspended
+	waiting := false      // the last attempt succeeded, so the next one is a scheduled renewal
+	var tried Credentials // as of the last attempt
 
 	for {
 		select {
@@ -119,7 +119,8 @@ func (s *Source) Run(ctx context.Context) error {
 			return nil
 		case <-poll.C:
 			s.trust.reload()
-			if !waiting || s.cfg.Now().Before(due) {
+			newRoots := s.Credentials() != tried && errors.Is(s.Failure(), dial.ErrHandshake)
+			if !newRoots && (!waiting || s.cfg.Now().Before(due)) {
 				continue
 			}
 		case <-s.renew:
@@ -131,6 +132,8 @@ func (s *Source) Run(ctx context.Context) error {
 			continue
 		case <-timer.C:
 		}
+		s.trust.reload()
+		tried = s.Credentials()
 		got, err := s.issue(ctx)
 		if ctx.Err() != nil {
 			return nil
@@ -141,7 +144,7 @@ func (s *Source) Run(ctx context.Context) error {
 			try.succeeded(time.Now())
 			wait = renewIn(s.cfg.Now(), got.NotAfter())
 		} else {
-			wait = try.failed(err)
+			wait = try.failed(err, s.untilExpiry())
 		}
 		due = s.cfg.Now().Add(wait)
 		timer.Reset(wait)
@@ -213,19 +216,6 @@ func (s *Source) Renew() {
 	}
 }
 
-// SetPushedRoots replaces the CA certificates received from the controller over an authenticated
-// stream. They are trusted in addition to the mounted ones.
-func (s *Source) SetPushedRoots(pushed svid.Bundle) {
-	s.trust.push(pushed)
-}
-
-// Roots returns the sorted SHA-256 fingerprints, in lowercase hex, of the mounted CA certificates and
-// of those pushed by the controller.
-func (s *Source) Roots() (mounted, pushed []string) {
-	m, p := s.trust.bundles()
-	return m.Fingerprints(), p.Fingerprints()
-}
-
 // ClientTLS returns a mutual TLS configuration that presents the given SVID and accepts only the
 // controller's SPIFFE ID.
 func (s *Source) ClientTLS(own *SVID) *tls.Config { return s.ClientTLSFor(own, s.cfg.ServerID) }
@@ -235,6 +225,14 @@ func (s *Source) ClientTLSFor(own *SVID, server spiffeid.ID) *tls.Config {
 	c := tlsconfig.MTLSClientConfig(own.svid, s.trust, tlsconfig.AuthorizeID(server))
 	c.MinVersion = tls.VersionTLS13
 	return c
+}
+
+// untilExpiry returns the remaining lifetime of the SVID. It is not positive without a valid SVID.
+func (s *Source) untilExpiry() time.Duration {
+	if c := s.Current(); c != nil {
+		return c.NotAfter().Sub(s.cfg.Now())
+	}
+	return 0
 }
 
 func (s *Source) remaining() float64 {

@@ -318,7 +318,7 @@ func TestSourceRenewsOnDemandAndOnSchedule(t *testing.T) {
 	}
 }
 
-func TestSourceTrustsPushedAndMountedRoots(t *testing.T) {
+func TestSourceTrustsPushedRoots(t *testing.T) {
 	c := controller.New(t)
 	nextCA := controller.NewCA(t)
 	c.Present(nextCA.Server(t, controller.ServerID))
@@ -331,10 +331,6 @@ func TestSourceTrustsPushedAndMountedRoots(t *testing.T) {
 	if len(mounted) != 1 || len(pushed) != 1 || mounted[0] == pushed[0] || len(mounted[0]) != 64 {
 		t.Errorf("mounted %v, pushed %v", mounted, pushed)
 	}
-
-	c.Present(c.CA.Server(t, controller.ServerID)) // the mounted roots are still trusted
-	s.Renew()
-	controller.Wait(t, "an SVID", issued)
 }
 
 func TestSourceReloadsMountedBundleAndKeepsLastKnownGood(t *testing.T) {

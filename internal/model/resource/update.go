@@ -47,4 +47,12 @@ type Observed struct {
 	// Configured is true once the currently connected Envoy has applied a full snapshot, either from
 	// the controller or from the last known good state.
 	Configured bool
+	Mesh       MeshTrust
+}
+
+// MeshTrust describes the mesh certificates that Envoy has accepted. Its lists are sorted, read-only, and
+// empty if Envoy has no such certificates.
+type MeshTrust struct {
+	Roots   []string // fingerprints of the roots that verify peers
+	Issuers []string // authority key IDs of the SVIDs
 }

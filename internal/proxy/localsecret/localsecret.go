@@ -116,7 +116,7 @@ func (a *Applier) wanted() []*resource.Resource {
 	if !a.needed || own == nil {
 		return a.secrets
 	}
-	roots, rootsErr := envoy.Trust{Name: envoy.ProxyRootsName, CACerts: a.identity.TrustedRoots().PEM()}.Resource()
+	roots, rootsErr := envoy.Trust{Name: envoy.ProxyRootsName, CACerts: a.identity.PeerRoots().PEM()}.Resource()
 	secret, err := encode(own)
 	if err := errors.Join(rootsErr, err); err != nil {
 		a.log.Error("cannot pass the SVID to Envoy; connections to meshed backends may fail", logkey.Serial, own.Serial(), logkey.Error, err)

@@ -73,7 +73,7 @@ func newLoop(s *Server, tracker *delta.Tracker, store *lastgood.Store) *loop {
 	}
 	return &loop{
 		Server: s, tracker: tracker, store: store,
-		current: resource.Observed{Version: s.image.Version, Outcome: resource.Outcome{Refused: tracker.Rejected()}},
+		current: resource.Observed{Version: s.image.Version, Outcome: resource.Outcome{Refused: tracker.Rejected()}, Mesh: s.mesh.trust()},
 		polls:   make(chan pollRequest, 1), results: make(chan pollResult, 1),
 		tick: stopped(), repoll: stopped(), retry: stopped(), drained: stopped(), envoyDrainTime: -1,
 		pollBackoff: backoff.Exact(minPollDelay, maxPollDelay), retryBackoff: backoff.Exact(minRetryDelay, maxRetryDelay),
@@ -269,6 +269,9 @@ func (l *loop) commit(ctx context.Context) {
 		l.mu.Lock()
 		l.image.Apply(rec)
 		l.mu.Unlock()
+	}
+	if l.mesh.update(l.image, append(resource.NamesOf(rec.Resources...), rec.Removed...)) {
+		l.current.Mesh = l.mesh.trust()
 	}
 	if l.firstCommit.IsZero() {
 		l.firstCommit = l.cfg.Now()

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -101,6 +103,8 @@ func (s *Server) restore(ctx context.Context, tracker *delta.Tracker) (*lastgood
 	s.mu.Lock()
 	s.image = im
 	s.observed.Version, s.observed.Refused = im.Version, tracker.Rejected()
+	s.mesh.update(im, slices.Collect(maps.Keys(im.Resources)))
+	s.observed.Mesh = s.mesh.trust()
 	s.mu.Unlock()
 	s.log.LogAttrs(ctx, slog.LevelInfo, "restored the last known good configuration",
 		slog.String(logkey.Version, im.Version), slog.Int(logkey.Count, len(im.Resources)))

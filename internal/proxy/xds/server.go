@@ -57,6 +57,8 @@ type Server struct {
 	restored  chan struct{}       // closed once restoring has finished or failed
 	stopped   chan struct{}       // closed when the loop has ended
 
+	mesh meshSecrets // owned by the loop
+
 	mu       sync.Mutex // guards the fields below, which only the loop writes
 	image    *lastgood.Image
 	observed resource.Observed
@@ -106,6 +108,7 @@ func New(cfg Config) (*Server, error) {
 		restored:  make(chan struct{}),
 		stopped:   make(chan struct{}),
 		image:     lastgood.NewImage(),
+		mesh:      meshSecrets{},
 	}
 	s.applySlot <- struct{}{}
 	return s, nil
@@ -206,5 +209,6 @@ func (s *Server) observe(o resource.Observed) {
 func equal(a, b resource.Observed) bool {
 	return a.Version == b.Version && a.EnvoyConnected == b.EnvoyConnected && a.EnvoyVersion == b.EnvoyVersion &&
 		a.Configured == b.Configured && slices.Equal(a.BoundPorts, b.BoundPorts) &&
-		slices.Equal(a.Pending, b.Pending) && slices.Equal(a.Refused, b.Refused)
+		slices.Equal(a.Pending, b.Pending) && slices.Equal(a.Refused, b.Refused) &&
+		slices.Equal(a.Mesh.Roots, b.Mesh.Roots) && slices.Equal(a.Mesh.Issuers, b.Mesh.Issuers)
 }
