@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
+	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/mesh/agent/condition"
 	"aether.io/aether/internal/mesh/agent/meshfile"
 	"aether.io/aether/internal/mesh/agent/reconcile"
@@ -89,10 +90,11 @@ func Run(ctx context.Context, c Config) (err error) {
 		c.Log.Warn("SPIRE is enabled, but the SVIDs of pods come from the built-in CA")
 	}
 	return run.All(ctx, c.Log, core.Grace, slices.Concat(a.Parts(), servers, []run.Part{
-		{Name: "Mesh stream", Run: a.mesh.client.Run},
-		{Name: "Node stream", Run: a.node.client.Run},
-		{Name: "Registry stream", Run: a.registry.client.Run},
+		{Name: "Mesh stream", Run: a.afterRestore(a.mesh.client.Run)},
+		{Name: "Node stream", Run: a.afterRestore(a.node.client.Run)},
+		{Name: "Registry stream", Run: a.afterRestore(a.registry.client.Run)},
 		{Name: "pod SVIDs", Run: a.svids.Run},
+		{Name: "SVID issuer", Run: a.watchIssuer},
 		{Name: "pod conditions", Run: a.conditions.Run},
 		{Name: "MeshConfig files", Run: a.meshFile.Run},
 		{Name: "reconciler", Run: a.reconciler.Run},
@@ -100,6 +102,23 @@ func Run(ctx context.Context, c Config) (err error) {
 		{Name: "CNI installer", Run: a.installer.Run},
 		{Name: "health", Run: a.monitor.Run},
 	})...)
+}
+
+// watchIssuer passes the issuer of each new SVID of the agent to the pods' SVID store, until ctx is done.
+func (a *agent) watchIssuer(ctx context.Context) error {
+	var seen *identity.SVID
+	for {
+		changed := a.Identity.Changed()
+		if own := a.Identity.Current(); own != seen {
+			seen = own
+			a.svids.SetIssuer(own.IssuerKeyID())
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changed:
+		}
+	}
 }
 
 func (a *agent) close() error {

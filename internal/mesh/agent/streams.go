@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -39,6 +40,19 @@ func (a *agent) setupStreams() error {
 		a.subscribe(&a.node, node, func(*client.Config) {}),
 		a.subscribe(&a.registry, scope.Registry(), func(c *client.Config) { c.Endpoint, c.ServerID = a.c.RegistrarEndpoint, registrar }),
 	)
+}
+
+// afterRestore delays a stream until its feed knows which certificates Envoy has. An earlier report would
+// list none, which could end a step of a CA rotation.
+func (a *agent) afterRestore(run func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-a.reconciler.Restored():
+			return run(ctx)
+		}
+	}
 }
 
 func (a *agent) subscribe(s *stream, to scope.Scope, adjust func(*client.Config)) (err error) {

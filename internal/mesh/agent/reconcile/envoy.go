@@ -166,8 +166,21 @@ func (r *Reconciler) answerFeeds(envoy resource.Observed) {
 		r.answered, r.sent = r.sent[0].revision, r.sent[1:]
 	}
 	envoy.Version = "" // each feed has its own
+	envoy.Mesh.Issuers = r.withPlannedIssuers(envoy.Mesh.Issuers)
 	status := feed.Status{Envoy: envoy, Answered: r.answered, Stalled: !r.planned || !envoy.EnvoyConnected}
 	r.c.Mesh.Report(status)
 	r.c.Node.Report(feed.Status{Envoy: envoy})
 	r.c.Registry.Report(feed.Status{Envoy: envoy})
+}
+
+// withPlannedIssuers adds the issuers of the SVIDs that Envoy has yet to get.
+func (r *Reconciler) withPlannedIssuers(issuers []string) []string {
+	all := slices.Clone(issuers)
+	for _, svid := range r.svids {
+		if !slices.Contains(all, svid.Issuer) {
+			all = append(all, svid.Issuer)
+		}
+	}
+	slices.Sort(all)
+	return all
 }

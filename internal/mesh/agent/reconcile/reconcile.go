@@ -59,9 +59,10 @@ type Config struct {
 
 // Reconciler is the agent's control loop. Its exported methods are safe for concurrent use.
 type Reconciler struct {
-	c       Config
-	metrics *metrics
-	tasks   sync.WaitGroup // the pods' workers and the search
+	c        Config
+	metrics  *metrics
+	tasks    sync.WaitGroup // the pods' workers and the search
+	restored chan struct{}
 
 	mu sync.Mutex // guards the fields below; held throughout a step
 	records
@@ -91,7 +92,7 @@ func New(c Config) (*Reconciler, error) {
 		return nil, err
 	}
 	return &Reconciler{
-		c: c, metrics: m, records: newRecords(), pods: map[string]*pod{},
+		c: c, metrics: m, restored: make(chan struct{}), records: newRecords(), pods: map[string]*pod{},
 		planner: plan.New(c.Plan), sender: delivery.New(c.Envoy, c.Wake.Send), sets: sets.New(),
 		listeners: map[string]bool{}, svids: map[string]*svidstore.SVID{},
 	}, nil
@@ -116,8 +117,14 @@ func (r *Reconciler) Run(ctx context.Context) error {
 			}
 		}
 	})
+	r.c.Envoy.Held() // waits until the xDS server has restored its state
+	r.step(ctx)
+	close(r.restored)
 	return run.Loop(ctx, r.c.Wake, r.step)
 }
+
+// Restored returns a channel that is closed once the feeds describe the state that Run has restored.
+func (r *Reconciler) Restored() <-chan struct{} { return r.restored }
 
 func (r *Reconciler) step(ctx context.Context) time.Time {
 	r.mu.Lock()

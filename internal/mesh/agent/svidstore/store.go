@@ -48,25 +48,30 @@ type Store struct {
 	c    Config
 	wake run.Signal
 
-	mu      sync.Mutex // guards entries and the files
+	mu      sync.Mutex // guards the fields below and the files
 	entries map[string]*entry
+	rotation
 }
 
 // entry is the state of one identity.
 type entry struct {
-	svid     *SVID               // nil before the first is issued
-	pod      *discoveryv1.PodRef // the pod to request it for; nil if it must not be renewed
-	due      time.Time           // time of the next request
-	busy     bool                // a request is in progress
-	failure  error               // the error of the last request
-	failures backoff.Backoff
+	svid         *SVID               // nil before the first is issued
+	pod          *discoveryv1.PodRef // the pod to request it for; nil if it must not be renewed
+	due          time.Time           // time of the next request
+	busy         bool                // a request is in progress
+	failure      error               // the error of the last request
+	failures     backoff.Backoff
+	replaceAt    time.Time // earliest time to replace an SVID of a superseded issuer
+	replacements backoff.Backoff
 }
 
-func newEntry() *entry { return &entry{failures: backoff.Jittered(minRetry, maxRetry)} }
+func newEntry() *entry {
+	return &entry{failures: backoff.Jittered(minRetry, maxRetry), replacements: backoff.Jittered(minReplaceRetry, maxReplaceRetry)}
+}
 
 // Open restores the persisted SVIDs. They are kept until the first call to Want.
 func Open(c Config) (*Store, error) {
-	s := &Store{c: c, wake: run.NewSignal(), entries: map[string]*entry{}}
+	s := &Store{c: c, wake: run.NewSignal(), entries: map[string]*entry{}, rotation: rotation{superseded: map[string]bool{}}}
 	restored, err := load(c.Dir, c.Log)
 	for _, svid := range restored {
 		e := newEntry()
@@ -127,13 +132,15 @@ func (s *Store) Run(ctx context.Context) error {
 		now := time.Now()
 		again := now.Add(pollInterval)
 		for id, e := range s.entries {
-			switch pod := e.pod; {
+			switch pod, due := e.pod, s.due(e); {
 			case pod == nil || e.busy:
-			case !now.Before(e.due):
-				e.busy = true
+			case !now.Before(due):
+				if e.busy = true; now.Before(e.due) {
+					s.startReplacement(e, now)
+				}
 				requests.Go(func() { s.request(ctx, id, pod, e) })
-			case e.due.Before(again):
-				again = e.due
+			case due.Before(again):
+				again = due
 			}
 		}
 		return again
@@ -160,9 +167,13 @@ func (s *Store) request(ctx context.Context, id string, pod *discoveryv1.PodRef,
 		return
 	}
 	s.c.Requests.WithLabelValues("issued").Inc()
-	s.c.Log.Info("pod SVID issued", logkey.Identity, id, logkey.NotAfter, svid.NotAfter)
+	s.c.Log.Info("pod SVID issued", logkey.Identity, id, logkey.KeyID, svid.Issuer, logkey.NotAfter, svid.NotAfter)
 	e.failures.Reset()
 	e.svid, e.due = svid, svid.renewAt()
+	if !s.superseded[svid.Issuer] {
+		e.replaceAt = time.Time{}
+		e.replacements.Reset()
+	}
 	if err := save(s.c.Dir, svid); err != nil {
 		s.c.Log.Error("cannot persist a pod's SVID", logkey.Identity, id, logkey.Error, err)
 	}

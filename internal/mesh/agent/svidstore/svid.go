@@ -7,6 +7,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
+	"encoding/hex"
 	"fmt"
 	"time"
 
@@ -22,6 +23,7 @@ type SVID struct {
 	ChainPEM []byte
 	KeyPEM   []byte
 	NotAfter time.Time
+	Issuer   string    // authority key ID in lower-case hexadecimal
 	issued   time.Time // when the agent received it; certificates are backdated
 }
 
@@ -43,7 +45,10 @@ func newSVID(parsed *x509svid.SVID, issued time.Time) (*SVID, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode SVID: %w", err)
 	}
-	return &SVID{ID: parsed.ID.String(), ChainPEM: chain, KeyPEM: key, NotAfter: parsed.Certificates[0].NotAfter, issued: issued}, nil
+	leaf := parsed.Certificates[0]
+	return &SVID{
+		ID: parsed.ID.String(), ChainPEM: chain, KeyPEM: key, NotAfter: leaf.NotAfter, Issuer: hex.EncodeToString(leaf.AuthorityKeyId), issued: issued,
+	}, nil
 }
 
 // issue requests an SVID for a new key. It verifies the result, because an invalid secret can crash Envoy.
