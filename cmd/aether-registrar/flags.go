@@ -37,9 +37,11 @@ type flags struct {
 
 func (f *flags) register(cmd *cobra.Command) {
 	s := cmd.Flags()
+	s.StringVar(&f.config.PodName, "pod-name", "", "name of this pod; must match the token (required)")
+	s.StringVar(&f.config.DiscoveryEndpoint, "discovery-endpoint", "", "URL of the controller's discovery stream, https://host:port (required)")
 	s.StringVar(&f.config.BootstrapEndpoint, "discovery-bootstrap-endpoint", "", "URL of the controller's bootstrap service, https://host:port (required)")
 	s.StringVar(&f.config.TokenPath, "discovery-sa-token-path", "/var/run/secrets/coxswain/discovery-token/token", "file with the ServiceAccount token that authenticates this pod to the controller")
-	s.StringVar(&f.config.BundlePath, "discovery-ca-bundle-path", "/var/run/secrets/coxswain/trust-bundle/ca.crt", "file with the CA certificates that verify the controller and the agents")
+	s.StringVar(&f.config.BundlePath, "discovery-ca-bundle-path", "/var/run/secrets/coxswain/trust-bundle/ca.crt", "file with the CA certificates that verify the controller")
 	s.StringVar(&f.trustDomain, "discovery-trust-domain", "cluster.local", "trust domain; must match the controller's")
 	s.StringVar(&f.serverID, "discovery-server-id", "", "SPIFFE ID of the controller; only agents in its namespace may subscribe (required)")
 	s.StringVar(&f.config.GRPCAddress, "grpc-address", ":8443", "host:port on which to serve agents over mutual TLS")
@@ -57,7 +59,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	f.otlp.Register(s, otlpflag.Help{})
 	s.StringVar(&f.otlp.CASource, "otlp-ca-file", "", "PEM file with the CA certificates that verify the collector (requires --otlp-tls); if empty, use the system CA certificates")
 	s.BoolVar(&f.debug, "debug", false, "enable debug logging")
-	for _, name := range []string{"discovery-bootstrap-endpoint", "discovery-server-id"} {
+	for _, name := range []string{"pod-name", "discovery-endpoint", "discovery-bootstrap-endpoint", "discovery-server-id"} {
 		if err := cmd.MarkFlagRequired(name); err != nil {
 			panic(err) // only if the flag is not registered above
 		}
@@ -82,6 +84,7 @@ func (f *flags) complete() error {
 	rejectIf(c.MetricsAddress != "" && err != nil, "--metrics-bind-address: %w", err)
 	err = healthz.ValidateAddress(c.HealthAddress)
 	rejectIf(c.HealthAddress != "" && err != nil, "--health-probe-bind-address: %w", err)
+	rejectIf(c.PodName == "", "--pod-name must not be empty")
 	rejectIf(c.InspectPort == 0, "--inspect-port 0 is invalid: use a port from 1 to 65535")
 	rejectIf(f.backend != kubernetesBackend, "--registry-backend %q is not supported: use %s", f.backend, kubernetesBackend)
 	rejectIf(f.kube.SyncInterval <= 0, "--sync-interval %s is not positive", f.kube.SyncInterval)

@@ -11,7 +11,10 @@ import (
 func parse(args ...string) (*flags, error) {
 	f, cmd := &flags{}, &cobra.Command{}
 	f.register(cmd)
-	required := []string{"--discovery-bootstrap-endpoint=https://controller:50052", "--discovery-server-id=spiffe://cluster.local/ns/release/sa/aether-controller"}
+	required := []string{
+		"--pod-name=registrar-1", "--discovery-endpoint=https://controller:50051",
+		"--discovery-bootstrap-endpoint=https://controller:50052", "--discovery-server-id=spiffe://cluster.local/ns/release/sa/aether-controller",
+	}
 	if err := cmd.ParseFlags(append(required, args...)); err != nil {
 		return nil, err
 	}

@@ -88,6 +88,8 @@ spec:
           image: {{ include "aether.image" (dict "root" . "image" .Values.images.registrar) | quote }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
           args:
+            - --pod-name=$(POD_NAME)
+            - --discovery-endpoint=https://{{ include "aether.discoveryHost" . }}:{{ .Values.discovery.port }}
             - --grpc-address=:8443
             - --registry-backend=kubernetes
             {{- with .Values.watchNamespaces }}

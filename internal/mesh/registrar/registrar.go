@@ -2,7 +2,7 @@
 // where Services and enrolled pods are:
 //
 //	backend ──records──► snapshot cache ──► discovery server ══ mutual TLS ══► agents
-//	controller ══ identity (SVID) ────────────────┘
+//	controller ══ SVID, roots, denial list ───────┘
 //
 // Replicas share no state. The package does not read flags, environment variables or MeshConfig.
 package registrar
@@ -19,6 +19,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"aether.io/aether/internal/discovery/cache"
+	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/discovery/server"
 	"aether.io/aether/internal/identity/svid"
@@ -30,6 +31,7 @@ import (
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/telemetry"
+	"aether.io/aether/internal/process/version"
 )
 
 const (
@@ -59,9 +61,11 @@ type Backend interface {
 type Config struct {
 	Backend Backend
 
+	PodName           string           // must match the token
+	DiscoveryEndpoint string           // https://host:port of the controller's stream listener
 	BootstrapEndpoint string           // https://host:port of the controller's service that issues SVIDs
 	TokenPath         string           // file with the token that authenticates this pod
-	BundlePath        string           // file with the CA certificates that verify the controller and the agents
+	BundlePath        string           // file with the CA certificates that verify the controller
 	TrustDomain       svid.TrustDomain // must match the controller's
 	ServerID          svid.ID          // the controller's SPIFFE ID; its namespace is the release namespace
 
@@ -82,6 +86,7 @@ type registrar struct {
 	identity *identity.Source
 	cache    *cache.Cache
 	streams  *server.Server
+	trust    *client.Client
 }
 
 // Run serves agents until ctx is done or a component fails. It then asks them to reconnect, and returns
@@ -98,6 +103,7 @@ func Run(ctx context.Context, c Config) error {
 	}
 	return run.All(ctx, c.Log, grace, append([]run.Part{
 		{Name: "identity", Run: r.identity.Run},
+		{Name: "Trust stream", Run: r.trust.Run},
 		{Name: "backend", Run: func(ctx context.Context) error { return c.Backend.Run(ctx, r.publish) }},
 		{Name: "snapshot cache", Run: r.cache.Run},
 		{Name: "discovery server", Run: func(ctx context.Context) error { return r.streams.Serve(ctx, listener, r.identity.ServerTLS()) }},
@@ -130,6 +136,15 @@ func newRegistrar(c Config) (*registrar, error) {
 		TrustDomain: c.TrustDomain, Authorizer: agentsOnly{agent}, Subscribe: r.subscribe, Proxies: r.cache.Proxies,
 		MaxConnectionAge: streamAge, GoodbyeGrace: goodbyeGrace,
 		Calls: c.Telemetry.StreamSetupSpans(trace.SpanKindServer), Log: c.Log, Registerer: c.Metrics,
+	}); err != nil {
+		return nil, err
+	}
+	build := version.Get()
+	if r.trust, err = client.New(client.Config{
+		Endpoint: c.DiscoveryEndpoint, Identity: r.identity, Scope: scope.Trust(), NodeID: c.PodName, QuietState: true,
+		Applier:      &trustScope{identity: r.identity, setDenials: r.streams.SetDenials, log: c.Log},
+		BuildVersion: build.Version, BuildRevision: build.Revision,
+		Calls: c.Telemetry.StreamSetupSpans(trace.SpanKindClient), Log: c.Log, Registerer: c.Metrics,
 	}); err != nil {
 		return nil, err
 	}

@@ -86,6 +86,7 @@ func startReplica(t *testing.T, ca *controller.Controller, address string, backe
 		t.Fatal(err)
 	}
 	r := &replica{t: t, Config: registrar.Config{
+		PodName: "registrar", DiscoveryEndpoint: ca.Streams.Endpoint(),
 		Backend: backend, BootstrapEndpoint: ca.Bootstrap.Endpoint(), TokenPath: ca.TokenPath(), BundlePath: ca.BundlePath(),
 		TrustDomain: spiffeid.RequireTrustDomainFromString(controller.TrustDomain), ServerID: spiffeid.RequireFromString(controller.ServerID),
 		GRPCAddress: address, InspectPort: uint16(freeport.One(t)), MetricsAddress: loopback(t), HealthAddress: loopback(t),

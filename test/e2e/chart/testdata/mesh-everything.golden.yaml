@@ -1316,6 +1316,8 @@ spec:
           image: "registry.example.com/registrar:v1.2.3"
           imagePullPolicy: IfNotPresent
           args:
+            - --pod-name=$(POD_NAME)
+            - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
             - --grpc-address=:8443
             - --registry-backend=kubernetes
             - --watch-namespaces=shop

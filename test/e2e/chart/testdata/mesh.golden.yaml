@@ -1026,6 +1026,8 @@ spec:
           image: "aether.io/aether-registrar:0.1.0"
           imagePullPolicy: IfNotPresent
           args:
+            - --pod-name=$(POD_NAME)
+            - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
             - --grpc-address=:8443
             - --registry-backend=kubernetes
             - --cluster-name=aether
