@@ -29,10 +29,16 @@ func NewList(targets ...Target) List {
 // Len returns the number of distinct targets.
 func (l List) Len() int { return len(l.targets) }
 
+// Has reports whether the list contains t.
+func (l List) Has(t Target) bool {
+	_, has := l.targets[t]
+	return has
+}
+
 // Match returns the broadest target that denies c, or false if c is not denied.
 func (l List) Match(c Client) (Target, bool) {
 	for _, t := range c.targets() {
-		if _, denied := l.targets[t]; denied {
+		if l.Has(t) {
 			return t, true
 		}
 	}

@@ -63,6 +63,16 @@ func ParseTarget(text string) (Target, error) {
 // String returns the kind and the value, for messages.
 func (t Target) String() string { return string(t.Kind) + " " + t.Value }
 
+// Account returns the parts of a SPIFFE ID, or empty strings for the other kinds.
+func (t Target) Account() (domain, namespace, account string) {
+	id, err := spiffeid.FromString(t.Value)
+	if err != nil {
+		return "", "", ""
+	}
+	namespace, account, _ = svid.ParseServiceAccount(id) // checked by ParseTarget
+	return id.TrustDomain().Name(), namespace, account
+}
+
 // Client holds the properties by which a caller or a workload can be denied. Unknown ones are empty.
 type Client struct {
 	Identity string // SPIFFE ID
