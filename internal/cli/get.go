@@ -299,6 +299,9 @@ func identityTable(w io.Writer, v inspect.Identity) {
 	fmt.Fprintln(w)
 	row(w, "AT", "IDENTITY", "POD", "SERIAL", "UNTIL", "RESULT", "REASON")
 	for _, s := range v.Issued {
+		if s.ClaimedIdentity != "" {
+			s.Identity, s.Pod = "unverified:"+s.ClaimedIdentity, s.ClaimedPod
+		}
 		row(w, s.At.Format(time.RFC3339), s.Identity, s.Pod, short(s.Serial), s.NotAfter.Format(time.RFC3339), s.Result, s.Reason)
 	}
 }

@@ -22,6 +22,8 @@ import (
 // Event reasons.
 const (
 	ReasonBootstrapRejected = "BootstrapRejected"
+	ReasonInvalidDenial     = "InvalidDenial"
+	ReasonDenialWarning     = "DenialWarning"
 	ReasonQuarantined       = "Quarantined"
 	ReasonTrustConflict     = "TrustBundleNotOurs"
 	ReasonReleasesOverlap   = "ReleasesOverlap"
@@ -69,6 +71,12 @@ func (r *Reporter) Warn(about corev1.ObjectReference, reason, note string) {
 // BootstrapRejected implements [bootstrap.Events].
 func (r *Reporter) BootstrapRejected(principal string, e bootstrap.Entry) {
 	note := fmt.Sprintf("%s: %s", principal, e.Reason)
+	if e.Error != "" {
+		note += ": " + e.Error
+	}
+	if fix := e.Reason.Fix(); fix != "" {
+		note += ". Fix: " + fix
+	}
 	r.c.Journal.Add(e.Time, journal.Problem, ReasonBootstrapRejected+": "+note, e)
 	r.c.Record(event.Event{
 		Regarding: corev1.ObjectReference{APIVersion: "v1", Kind: "Service", Namespace: r.c.Service.Namespace, Name: r.c.Service.Name},

@@ -90,8 +90,8 @@ func TestQuarantineIsReportedOncePerReason(t *testing.T) {
 
 func TestRejectedBootstrapReachesJournalWithoutRecorder(t *testing.T) {
 	j := &journal.Journal{}
-	New(Config{Journal: j}).BootstrapRejected("shop/web", bootstrap.Entry{Time: time.Now(), Reason: "denied"})
-	if got := j.Since(0); len(got) != 1 || got[0].Message != "BootstrapRejected: shop/web: denied" {
+	New(Config{Journal: j}).BootstrapRejected("shop/web", bootstrap.Entry{Time: time.Now(), Reason: bootstrap.ReasonTokenExpired, Error: "details"})
+	if got := j.Since(0); len(got) != 1 || got[0].Message != "BootstrapRejected: shop/web: TokenExpired: details. Fix: "+bootstrap.ReasonTokenExpired.Fix() {
 		t.Errorf("journal = %+v", got)
 	}
 }

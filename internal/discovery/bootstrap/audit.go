@@ -14,7 +14,7 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// auditCapacity is the number of entries in each of the audit log's two ring buffers.
+// auditCapacity is the number of entries in each of the audit log's three ring buffers.
 const auditCapacity = 512
 
 // Result is the outcome of a bootstrap request.
@@ -48,11 +48,26 @@ type Entry struct {
 	ClaimedPod      string `json:"claimedPod,omitempty"`
 }
 
+// principal describes the caller for an operator. source is its address without the port.
+func (e Entry) principal(source string) string {
+	switch {
+	case e.Identity != "" && e.Pod != "":
+		return e.Identity + " (pod " + e.Pod + ")"
+	case e.Identity != "":
+		return e.Identity
+	case e.ClaimedPod != "":
+		return "unverified " + e.ClaimedIdentity + " (pod " + e.ClaimedPod + ", " + source + ")"
+	case e.ClaimedIdentity != "":
+		return "unverified " + e.ClaimedIdentity + " (" + source + ")"
+	}
+	return "unknown (" + source + ")"
+}
+
 // Events records BootstrapRejected Kubernetes Events.
 type Events interface {
-	// BootstrapRejected must not block. It is called at most once per minute for each principal and
-	// reason, and at most 60 times per minute in total. e.Count is the number of aggregated
-	// rejections.
+	// BootstrapRejected must not block. It is called at most once per minute for each reason and
+	// caller, which is a verified identity or else an address. Of at most 60 calls per minute, at
+	// most 30 are for unverified callers. e.Count is the number of aggregated rejections.
 	BootstrapRejected(principal string, e Entry)
 }
 
@@ -62,10 +77,10 @@ type audit struct {
 	events Events
 	total  *prometheus.CounterVec
 
-	mu       sync.Mutex // guards the fields below
-	issued   ring
-	rejected ring // separate, so that a flood of rejections cannot evict issuance records
-	reports  aggregator
+	// A flood of rejections cannot evict issuances, and unverified callers cannot evict verified ones.
+	mu                           sync.Mutex // guards the fields below
+	issued, verified, unverified ring
+	reports                      aggregator
 }
 
 func newAudit(log *slog.Logger, events Events, reg prometheus.Registerer) (*audit, error) {
@@ -87,14 +102,12 @@ func newAudit(log *slog.Logger, events Events, reg prometheus.Registerer) (*audi
 func (a *audit) record(ctx context.Context, source string, e Entry) {
 	a.total.WithLabelValues(string(e.Result), e.Reason.label()).Inc()
 	e.Count = 1
-	principal := e.Identity
-	if principal == "" {
-		principal = "unknown (" + source + ")"
-	}
+	// Claims are not part of the key, because a caller could change them with each request.
+	key := rejection{principal: cmp.Or(e.Identity, source), reason: e.Reason, verified: e.Identity != ""}
 	a.mu.Lock()
 	toReport := 0
 	if e.Result == Rejected {
-		toReport = a.reports.admit(rejection{principal, e.Reason}, e.Time)
+		toReport = a.reports.admit(key, e.Time)
 	}
 	if e.Reason.floodable() {
 		if toReport == 0 {
@@ -103,16 +116,19 @@ func (a *audit) record(ctx context.Context, source string, e Entry) {
 		}
 		e.Count = toReport
 	}
-	if e.Result == Issued {
+	switch {
+	case e.Result == Issued:
 		a.issued.add(e)
-	} else {
-		a.rejected.add(e)
+	case key.verified:
+		a.verified.add(e)
+	default:
+		a.unverified.add(e)
 	}
 	a.mu.Unlock()
 	a.write(ctx, e)
 	if toReport > 0 && a.events != nil {
 		e.Count = toReport
-		a.events.BootstrapRejected(principal, e)
+		a.events.BootstrapRejected(e.principal(source), e)
 	}
 }
 
@@ -128,6 +144,9 @@ func (a *audit) write(ctx context.Context, e Entry) {
 	}
 	attrs = append(attrs, slog.String(logkey.Reason, string(e.Reason)),
 		slog.String(logkey.Error, e.Error), slog.Int(logkey.Count, e.Count))
+	if e.ClaimedIdentity != "" {
+		attrs = append(attrs, slog.String(logkey.ClaimedIdentity, e.ClaimedIdentity), slog.String(logkey.ClaimedPod, e.ClaimedPod))
+	}
 	if e.Result == Failed {
 		a.log.LogAttrs(ctx, slog.LevelError, "bootstrap failed", attrs...)
 		return
@@ -138,7 +157,7 @@ func (a *audit) write(ctx context.Context, e Entry) {
 // entries returns the stored audit records, oldest first.
 func (a *audit) entries() []Entry {
 	a.mu.Lock()
-	out := append(a.issued.list(), a.rejected.list()...)
+	out := slices.Concat(a.issued.list(), a.verified.list(), a.unverified.list())
 	a.mu.Unlock()
 	slices.SortStableFunc(out, func(x, y Entry) int { return cmp.Compare(x.Time.UnixNano(), y.Time.UnixNano()) })
 	return out
@@ -163,14 +182,16 @@ func (r *ring) list() []Entry { return append(slices.Clone(r.entries[r.next:]), 
 
 // rejection is the key by which rejected requests are aggregated.
 type rejection struct {
-	principal string
+	principal string // the SPIFFE ID if verified, otherwise the source address
 	reason    Reason
+	verified  bool
 }
 
 // Rate limits for reporting rejections.
 const (
 	reportInterval = time.Minute
 	maxReports     = 60 // per reportInterval
+	maxUnverified  = 30 // the share of maxReports that unverified callers can use
 )
 
 type lastReport struct {
@@ -184,13 +205,15 @@ type aggregator struct {
 	last   map[rejection]*lastReport
 	window time.Time // start of the current one-minute window
 	count  int       // reports made in the current window
+
+	unverified int // the part of count that is for unverified callers
 }
 
 // admit counts a rejection. It returns the number of rejections with this key to report now, or 0 if
 // the report is suppressed.
 func (g *aggregator) admit(r rejection, now time.Time) int {
 	if now.Sub(g.window) >= reportInterval {
-		g.window, g.count = now, 0
+		g.window, g.count, g.unverified = now, 0, 0
 		for k, t := range g.last { // drop entries older than the previous window
 			if now.Sub(t.at) >= 2*reportInterval {
 				delete(g.last, k)
@@ -199,7 +222,7 @@ func (g *aggregator) admit(r rejection, now time.Time) int {
 	}
 	t := g.last[r]
 	switch {
-	case t != nil && now.Sub(t.at) < reportInterval, g.count >= maxReports:
+	case t != nil && now.Sub(t.at) < reportInterval, g.count >= maxReports, !r.verified && g.unverified >= maxUnverified:
 		if t != nil {
 			t.suppressed++
 		}
@@ -211,5 +234,8 @@ func (g *aggregator) admit(r rejection, now time.Time) int {
 	n := t.suppressed + 1
 	t.at, t.suppressed = now, 0
 	g.count++
+	if !r.verified {
+		g.unverified++
+	}
 	return n
 }

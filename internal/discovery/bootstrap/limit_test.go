@@ -103,13 +103,13 @@ func TestLeastRecentlyUsedSourceIsEvicted(t *testing.T) {
 func TestRejectionIsReportedOncePerMinute(t *testing.T) {
 	g := aggregator{last: map[rejection]*lastReport{}}
 	at := time.Unix(1000, 0)
-	a := rejection{"a", ReasonNotAllowed}
+	a := rejection{"a", ReasonNotAllowed, true}
 	for i, want := range []int{1, 0, 0, 0} {
 		if got := g.admit(a, at.Add(time.Duration(i)*time.Second)); got != want {
 			t.Errorf("rejection %d: reported %d, want %d", i, got, want)
 		}
 	}
-	if got := g.admit(rejection{"a", ReasonWeakKey}, at); got != 1 {
+	if got := g.admit(rejection{"a", ReasonWeakKey, true}, at); got != 1 {
 		t.Errorf("different reason: reported %d, want 1", got)
 	}
 	if got := g.admit(a, at.Add(time.Minute)); got != 4 {
@@ -124,7 +124,7 @@ func TestRejectionReportsAreLimitedToSixtyPerMinute(t *testing.T) {
 		sum := 0
 		for i := range 5000 { // a new principal each time
 			now := at.Add(time.Duration(minute)*time.Minute + time.Duration(i)*10*time.Millisecond)
-			sum += g.admit(rejection{fmt.Sprint(minute, i), ReasonUnauthenticated}, now)
+			sum += g.admit(rejection{fmt.Sprint(minute, i), ReasonNotAllowed, true}, now)
 		}
 		if sum != maxReports || len(g.last) > 3*maxReports {
 			t.Errorf("minute %d: %d reports, %d tracked keys", minute, sum, len(g.last))
@@ -148,5 +148,34 @@ func TestRejectionFloodDoesNotEvictIssuances(t *testing.T) {
 	}
 	if first, last := got[1].Time, got[auditCapacity].Time; !first.Equal(at.Add(2*auditCapacity)) || !last.Equal(at.Add(3*auditCapacity-1)) {
 		t.Errorf("retained rejections span %s to %s, want the most recent ones", first, last)
+	}
+}
+
+// counter counts the BootstrapRejected calls, by whether the caller is verified.
+type counter map[bool]int
+
+func (c counter) BootstrapRejected(_ string, e Entry) { c[e.Identity != ""]++ }
+
+func TestUnverifiedCallersDoNotCrowdOutVerifiedOnes(t *testing.T) {
+	events := counter{}
+	a, err := newAudit(slog.New(slog.DiscardHandler), events, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const id = "spiffe://td/ns/shop/sa/web"
+	at := time.Unix(1000, 0)
+	flood := func() {
+		for i := range 2 * auditCapacity {
+			a.record(t.Context(), fmt.Sprint("address ", i), Entry{Time: at.Add(1), Result: Rejected, Reason: ReasonPodGone, ClaimedIdentity: id})
+		}
+	}
+	flood()
+	a.record(t.Context(), "address 0", Entry{Time: at, Result: Rejected, Reason: ReasonPodGone, Identity: id})
+	flood()
+	if events[false] != maxUnverified || events[true] != 1 {
+		t.Errorf("%d unverified and %d verified Events, want %d and 1", events[false], events[true], maxUnverified)
+	}
+	if got := a.entries()[0]; got.Identity != id {
+		t.Errorf("the verified rejection was evicted; the oldest entry is %+v", got)
 	}
 }

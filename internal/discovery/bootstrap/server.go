@@ -24,13 +24,15 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
+	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/identity/svid"
 )
 
 // Attester resolves a token to a workload identity.
 type Attester interface {
-	// Attest returns svid.ErrUnauthenticated for an invalid token. Any other error means that the
-	// token could not be checked. Errors must not contain the token.
+	// Attest returns svid.ErrUnauthenticated for an invalid token, as a *svid.TokenError if it knows
+	// the cause. Any other error means that the token could not be checked. Errors must not contain
+	// the token.
 	Attest(ctx context.Context, token svid.Token) (svid.Workload, error)
 }
 
@@ -62,6 +64,7 @@ type Config struct {
 	Allow       Allower               // required
 	CA          Authority             // required
 	TrustDomain svid.TrustDomain      // required
+	Denials     func() deny.List      // returns the current denial list; default: an empty list
 	Limits      Limits                // zero fields take their defaults
 	Events      Events                // optional
 	Calls       stats.Handler         // optional gRPC instrumentation
@@ -84,6 +87,9 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Attester == nil || cfg.Allow == nil || cfg.CA == nil || cfg.TrustDomain.IsZero() {
 		return nil, errors.New("bootstrap server: Attester, Allow, CA and TrustDomain are required")
 	}
+	if cfg.Denials == nil {
+		cfg.Denials = func() deny.List { return deny.List{} }
+	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -98,7 +104,8 @@ func New(cfg Config) (*Server, error) {
 	return &Server{cfg: cfg, limit: newLimiter(cfg.Limits), audit: a}, nil
 }
 
-// Audit returns the last 512 issuances and the last 512 rejections or failures, oldest first.
+// Audit returns the last 512 issuances, the last 512 rejections or failures of authenticated callers and
+// the last 512 of other callers, oldest first.
 func (s *Server) Audit() []Entry { return s.audit.entries() }
 
 // Bootstrap implements the RPC.
@@ -123,7 +130,7 @@ func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.B
 	}
 	w, err := s.cfg.Attester.Attest(ctx, token)
 	if errors.Is(err, svid.ErrUnauthenticated) {
-		return nil, rejected(ReasonUnauthenticated, err), status.Error(codes.Unauthenticated, "not authenticated")
+		return nil, s.rejectedToken(err), status.Error(codes.Unauthenticated, "not authenticated")
 	} else if err != nil {
 		return nil, failed(ReasonNoAttestation, err), status.Error(codes.Unavailable, "token review is temporarily unavailable")
 	}
@@ -151,6 +158,9 @@ func (s *Server) issue(ctx context.Context, w svid.Workload, csr []byte) (*disco
 		return nil, failed(ReasonInternal, err), status.Error(codes.Internal, "internal error")
 	}
 	as := func(e Entry) Entry { e.Identity = id.String(); return e }
+	if target, denied := s.cfg.Denials().Match(deny.Client{Identity: id.String(), PodUID: w.Pod.UID}); denied {
+		return nil, as(rejected(ReasonDenied, fmt.Errorf("%s is on the denial list", target))), discovery.Denied().Err()
+	}
 	if err := s.cfg.Allow.Allow(ctx, w); errors.Is(err, svid.ErrNotAllowed) {
 		return nil, as(rejected(ReasonNotAllowed, err)), status.Errorf(codes.PermissionDenied, "%s may not have an SVID", id)
 	} else if err != nil {
@@ -174,6 +184,26 @@ func (s *Server) issue(ctx context.Context, w svid.Workload, csr []byte) (*disco
 		NotAfter: timestamppb.New(out.NotAfter), WireVersion: discovery.WireVersion,
 	}
 	return resp, as(Entry{Result: Issued, Serial: out.Serial, NotAfter: out.NotAfter, KeyID: out.KeyID}), nil
+}
+
+// rejectedToken returns the audit entry for an invalid token. Only an identity that the API server has
+// authenticated becomes the entry's Identity.
+func (s *Server) rejectedToken(err error) Entry {
+	e := rejected(tokenReason(err), err)
+	detail, ok := errors.AsType[*svid.TokenError](err)
+	if !ok {
+		return e
+	}
+	e.Error = detail.Detail
+	w := detail.Workload
+	switch id, err := w.ID(s.cfg.TrustDomain); {
+	case err != nil: // the token names no ServiceAccount
+	case detail.Verified:
+		e.Identity, e.Pod, e.PodUID, e.Node = id.String(), w.Pod.Name, w.Pod.UID, w.Pod.Node
+	default:
+		e.ClaimedIdentity, e.ClaimedPod = id.String(), w.Pod.Name
+	}
+	return e
 }
 
 func rejected(r Reason, err error) Entry {

@@ -537,8 +537,8 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 		t.Errorf("log lines (-want +got): %s", diff)
 	}
 	wantEvents := []string{
-		id + " MalformedCSR 1", // the second rejection within a minute is suppressed
-		"spiffe://cluster.local/ns/shop/sa/default NotAllowed 1",
+		id + " (pod proxy-1) MalformedCSR 1", // the second rejection within a minute is suppressed
+		"spiffe://cluster.local/ns/shop/sa/default (pod p) NotAllowed 1",
 		"unknown (127.0.0.1) Unauthenticated 1",
 		"unknown (127.0.0.1) TooLarge 1",
 	}

@@ -5,6 +5,8 @@ package logkey
 // The keys, in alphabetical order.
 const (
 	Addr              = "addr"
+	ClaimedIdentity   = "claimed_identity"
+	ClaimedPod        = "claimed_pod"
 	Code              = "code"
 	Component         = "component"
 	Count             = "count"

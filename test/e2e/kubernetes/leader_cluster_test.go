@@ -232,7 +232,7 @@ func (r *rig) checkBootstrapRejected(c *replica) {
 		events, _ = r.server.Kubectl(r.Context(), "", "get", "events.events.k8s.io", "-n", namespace, "-o", "yaml")
 		return strings.Contains(events, "reason: BootstrapRejected")
 	})
-	for _, want := range []string{"unknown (127.0.0.1): Unauthenticated", "name: coxswain-controller-discovery", "type: Warning", "action: BootstrapRejected", "reportingController: "} {
+	for _, want := range []string{"unknown (127.0.0.1): MalformedToken", "name: coxswain-controller-discovery", "type: Warning", "action: BootstrapRejected", "reportingController: "} {
 		if !strings.Contains(events, want) {
 			r.Errorf("the Event does not contain %q:\n%s", want, events)
 		}

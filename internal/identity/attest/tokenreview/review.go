@@ -25,7 +25,7 @@ import (
 )
 
 // Audience is the audience that tokens must be issued for.
-const Audience = "coxswain-discovery"
+const Audience = svid.Audience
 
 const (
 	callTimeout = 5 * time.Second
@@ -61,7 +61,7 @@ type Reviewer struct {
 // result is a cached acceptance or rejection of a token. Transient errors are not cached.
 type result struct {
 	workload svid.Workload
-	err      error // svid.ErrUnauthenticated, or nil
+	err      error // a *svid.TokenError, or nil
 	until    time.Time
 }
 
@@ -88,11 +88,11 @@ func New(c Config) (*Reviewer, error) {
 }
 
 // Attest returns the token's workload. The token must be bound to a pod that exists, uses the token's
-// ServiceAccount and has not terminated; otherwise Attest returns svid.ErrUnauthenticated. Any other
+// ServiceAccount and has not terminated; otherwise Attest returns a [*svid.TokenError]. Any other
 // error means that the token could not be checked. Results are cached for up to 30 seconds.
 func (r *Reviewer) Attest(ctx context.Context, token svid.Token) (svid.Workload, error) {
 	if token.IsZero() { // the API server would treat this as a bad request, not as an invalid token
-		return svid.Workload{}, rejected("the token is empty")
+		return svid.Workload{}, &svid.TokenError{Cause: svid.ErrMalformedToken, Detail: "the token is empty"}
 	}
 	hash := token.Hash()
 	if a, known := r.cached(hash); known {
@@ -125,14 +125,18 @@ func (r *Reviewer) review(ctx context.Context, token svid.Token) (svid.Workload,
 	if err != nil {
 		return svid.Workload{}, fmt.Errorf("review token: %w", err)
 	}
-	workload, err := boundWorkload(out.Status)
+	// The audience is also absent if the authenticator ignores audiences.
+	if !out.Status.Authenticated || !slices.Contains(out.Status.Audiences, Audience) {
+		return svid.Workload{}, diagnose(token, out.Status.Error, r.now())
+	}
+	workload, err := boundWorkload(out.Status.User)
 	if err != nil {
 		return svid.Workload{}, err
 	}
 	pod, err := r.pods.Pods(workload.Namespace).Get(ctx, workload.Pod.Name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return svid.Workload{}, rejected("bound pod %s/%s does not exist", workload.Namespace, workload.Pod.Name)
+		return svid.Workload{}, rejected(workload, svid.ErrPodGone, "the token's pod does not exist")
 	case err != nil:
 		return svid.Workload{}, fmt.Errorf("get pod %s/%s: %w", workload.Namespace, workload.Pod.Name, err)
 	}
@@ -140,31 +144,33 @@ func (r *Reviewer) review(ctx context.Context, token svid.Token) (svid.Workload,
 	return workload, checkPod(pod, workload)
 }
 
-// boundWorkload extracts the workload from a TokenReview status. It rejects anything other than an
-// authenticated, pod-bound ServiceAccount token.
-func boundWorkload(s authenticationv1.TokenReviewStatus) (svid.Workload, error) {
-	switch {
-	case !s.Authenticated:
-		return svid.Workload{}, rejected("the API server rejected the token: %s", s.Error)
-	case !slices.Contains(s.Audiences, Audience): // also absent if the authenticator ignores audiences
-		return svid.Workload{}, rejected("the token was not issued for audience %s", Audience)
+// parseUsername returns the ServiceAccount of a Kubernetes user name, or false if the user is not a valid
+// ServiceAccount.
+func parseUsername(username string) (svid.Workload, bool) {
+	account, is := strings.CutPrefix(username, usernamePrefix)
+	namespace, name, _ := strings.Cut(account, ":")
+	if !is || svid.CheckAccount(namespace, name) != nil {
+		return svid.Workload{}, false
 	}
-	account, is := strings.CutPrefix(s.User.Username, usernamePrefix)
-	namespace, name, whole := strings.Cut(account, ":")
-	if !is || !whole {
-		return svid.Workload{}, rejected("user %q is not a ServiceAccount", s.User.Username)
+	return svid.Workload{Namespace: namespace, ServiceAccount: name}, true
+}
+
+// boundWorkload returns the workload of an authenticated user. It rejects anything other than a
+// pod-bound ServiceAccount token.
+func boundWorkload(user authenticationv1.UserInfo) (svid.Workload, error) {
+	workload, ok := parseUsername(user.Username)
+	if !ok {
+		return svid.Workload{}, rejected(workload, svid.ErrUnboundToken, fmt.Sprintf("user %+.*q is not a ServiceAccount", maxNameChars, user.Username))
 	}
-	if err := svid.CheckAccount(namespace, name); err != nil {
-		return svid.Workload{}, rejected("invalid ServiceAccount %q: %v", s.User.Username, err)
+	name, uid := user.Extra[extraPodName], user.Extra[extraPodUID]
+	if len(name) != 1 || len(uid) != 1 {
+		return svid.Workload{}, rejected(workload, svid.ErrUnboundToken, "the token is not bound to a pod")
 	}
-	workload := svid.Workload{Namespace: namespace, ServiceAccount: name}
-	for key, into := range map[string]*string{extraPodName: &workload.Pod.Name, extraPodUID: &workload.Pod.UID} {
-		values := s.User.Extra[key]
-		if len(values) != 1 || values[0] == "" {
-			return svid.Workload{}, rejected("the token is not bound to a pod")
-		}
-		*into = values[0]
+	pod := svid.Pod{Name: name[0], UID: uid[0]}
+	if err := pod.Validate(); err != nil {
+		return svid.Workload{}, rejected(workload, svid.ErrUnboundToken, "the token names an invalid pod: "+err.Error())
 	}
+	workload.Pod = pod
 	return workload, nil
 }
 
@@ -172,20 +178,21 @@ func boundWorkload(s authenticationv1.TokenReviewStatus) (svid.Workload, error) 
 func checkPod(pod *corev1.Pod, workload svid.Workload) error {
 	switch {
 	case string(pod.UID) != workload.Pod.UID:
-		return rejected("bound pod %s/%s was replaced by a pod with a different UID", workload.Namespace, workload.Pod.Name)
+		return rejected(workload, svid.ErrPodGone, "the token's pod was replaced by a pod with a different UID")
 	case pod.Spec.ServiceAccountName != workload.ServiceAccount:
-		return rejected("the bound pod uses ServiceAccount %s, not %s", pod.Spec.ServiceAccountName, workload.ServiceAccount)
+		return rejected(workload, nil, "the token's pod uses ServiceAccount "+pod.Spec.ServiceAccountName)
 	case pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed:
-		return rejected("the bound pod has terminated with phase %s", pod.Status.Phase)
+		return rejected(workload, svid.ErrPodGone, "the token's pod has terminated with phase "+string(pod.Status.Phase))
 	}
 	if err := workload.Pod.Validate(); err != nil {
-		return rejected("invalid bound pod: %v", err)
+		return rejected(workload, nil, "invalid bound pod: "+err.Error())
 	}
 	return nil
 }
 
-func rejected(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", svid.ErrUnauthenticated, fmt.Sprintf(format, args...))
+// rejected returns the error for a token that the API server has authenticated.
+func rejected(w svid.Workload, cause error, detail string) error {
+	return &svid.TokenError{Cause: cause, Detail: detail, Workload: w, Verified: true}
 }
 
 func (r *Reviewer) cached(hash [sha256.Size]byte) (result, bool) {

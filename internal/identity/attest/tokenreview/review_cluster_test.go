@@ -3,7 +3,14 @@
 package tokenreview_test
 
 import (
+	"crypto/ecdsa"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/util/keyutil"
 
 	"aether.io/aether/internal/identity/attest/tokenreview"
 	"aether.io/aether/internal/identity/svid"
@@ -70,6 +78,60 @@ func (c cluster) remove(pod string) {
 	}
 }
 
+// backdate returns the token that the test's API server would have issued earlier. The TokenRequest API
+// issues no token that expires in less than ten minutes.
+func backdate(t *testing.T, server *apiserver.Server, token svid.Token, by time.Duration) svid.Token {
+	t.Helper()
+	parts := strings.Split(token.Reveal(), ".")
+	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	payload = regexp.MustCompile(`"(exp|iat|nbf)":\d+`).ReplaceAllFunc(payload, func(claim []byte) []byte {
+		name, value, _ := strings.Cut(string(claim), ":")
+		seconds, _ := strconv.Atoi(value)
+		return fmt.Appendf(nil, "%s:%d", name, seconds-int(by.Seconds()))
+	})
+	key, err := keyutil.PrivateKeyFromFile(server.Dir + "/pki/service-accounts.key")
+	if err != nil {
+		t.Fatal(err)
+	}
+	signed := parts[0] + "." + base64.RawURLEncoding.EncodeToString(payload)
+	digest := sha256.Sum256([]byte(signed))
+	r, s, err := ecdsa.Sign(rand.Reader, key.(*ecdsa.PrivateKey), digest[:])
+	if err != nil {
+		t.Fatal(err)
+	}
+	signature := append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...) // ES256
+	return svid.TokenFromString(signed + "." + base64.RawURLEncoding.EncodeToString(signature))
+}
+
+// rejection is a token and the expected explanation of its rejection.
+type rejection struct {
+	token             svid.Token
+	cause             error
+	principal, detail string // substrings
+}
+
+func checkRejections(t *testing.T, attest func(svid.Token) (svid.Workload, error), cases map[string]rejection) {
+	t.Helper()
+	for name, want := range cases {
+		_, err := attest(want.token)
+		got, ok := errors.AsType[*svid.TokenError](err)
+		if !ok {
+			t.Errorf("%s: %v, want a rejection", name, err)
+			continue
+		}
+		principal := map[bool]string{false: "claimed ", true: "verified "}[got.Verified] + got.Workload.ServiceAccount + " " + got.Workload.Pod.Name
+		if !errors.Is(got.Cause, want.cause) || !strings.Contains(principal, want.principal) || !strings.Contains(got.Detail, want.detail) {
+			t.Errorf("%s: %v for %s: %s; want %v for %s: %s", name, got.Cause, principal, got.Detail, want.cause, want.principal, want.detail)
+		}
+		if len(want.token.Reveal()) > 8 && strings.Contains(err.Error(), want.token.Reveal()) {
+			t.Errorf("%s: the error contains the token", name)
+		}
+	}
+}
+
 func TestOnlyTokensOfRunningPodsAreAccepted(t *testing.T) {
 	server := apiserver.Start(t)
 	core, err := coreclient.NewForConfig(server.Config)
@@ -111,24 +173,20 @@ func TestOnlyTokensOfRunningPodsAreAccepted(t *testing.T) {
 	c.remove("replaced")
 	c.pod("replaced", "web")
 	text := good.Reveal()
-	for name, token := range map[string]svid.Token{
-		"nothing":                             svid.TokenFromString(""),
-		"a malformed token":                   svid.TokenFromString("x"),
-		"a token whose signature was changed": svid.TokenFromString(text[:len(text)-8] + "AAAAAAAA"),
-		"a token for the API server":          c.token("web", pod, "https://kubernetes.default.svc"),
-		"a token for another audience":        c.token("web", pod, "somebody-else"),
-		"a token that is bound to no pod":     c.token("web", nil, tokenreview.Audience),
-		"a token of a pod that is gone":       goneToken,
-		"a token of a pod that was replaced":  replacedToken,
-		"a token of a pod that has finished":  finishedToken,
-	} {
-		_, err := attest(token)
-		if !errors.Is(err, svid.ErrUnauthenticated) {
-			t.Errorf("%s: %v", name, err)
-		}
-		if err != nil && token.Reveal() != "" && len(token.Reveal()) > 8 && strings.Contains(err.Error(), token.Reveal()) {
-			t.Errorf("%s: the error contains the token", name)
-		}
+	checkRejections(t, attest, map[string]rejection{
+		"nothing":                             {svid.TokenFromString(""), svid.ErrMalformedToken, "", "empty"},
+		"a malformed token":                   {svid.TokenFromString("x"), svid.ErrMalformedToken, "", "not a JSON Web Token"},
+		"a token whose signature was changed": {svid.TokenFromString(text[:len(text)-8] + "AAAAAAAA"), nil, "claimed web web-1", "the API server rejected"},
+		"a token for the API server":          {c.token("web", pod, "https://kubernetes.default.svc"), svid.ErrWrongAudience, "claimed web web-1", "kubernetes.default"},
+		"a token for another audience":        {c.token("web", pod, "other"), svid.ErrWrongAudience, "claimed web web-1", `"coxswain-discovery", but the token has "other"`},
+		"an expired token":                    {backdate(t, server, good, 2*time.Hour), svid.ErrTokenExpired, "claimed web web-1", "expired at"},
+		"a token that is bound to no pod":     {c.token("web", nil, tokenreview.Audience), svid.ErrUnboundToken, "verified web", "not bound"},
+		"a token of a pod that is gone":       {goneToken, svid.ErrPodGone, "web gone", "pod"},
+		"a token of a pod that was replaced":  {replacedToken, svid.ErrPodGone, "web replaced", "replaced"},
+		"a token of a pod that has finished":  {finishedToken, svid.ErrPodGone, "verified web finished", "Succeeded"},
+	})
+	if _, err := attest(backdate(t, server, good, time.Minute)); err != nil {
+		t.Errorf("a backdated token that has not expired: %v", err)
 	}
 
 	// An API server outage must not be reported as an invalid token.
