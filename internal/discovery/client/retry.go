@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/dial"
 	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/process/backoff"
@@ -31,7 +32,8 @@ func decideRetry(err error, failures *backoff.Backoff) retryDecision {
 	case codes.FailedPrecondition:
 		return retryDecision{skew: true}
 	case codes.PermissionDenied:
-		return retryDecision{wait: failures.AtCeiling()}
+		// If only the SVID's serial number is denied, a new SVID is accepted.
+		return retryDecision{wait: failures.AtCeiling(), renew: discovery.IsDenied(err)}
 	case codes.InvalidArgument:
 		return retryDecision{wait: failures.AtCeiling(), bug: true}
 	case codes.Unauthenticated:

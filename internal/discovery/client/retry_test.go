@@ -32,6 +32,7 @@ func TestDecideRetry(t *testing.T) {
 	}{
 		"a wire version mismatch is not retried":                 {status.Error(codes.FailedPrecondition, ""), [2]time.Duration{}, retryDecision{skew: true}},
 		"permission denied uses the maximum backoff":             {status.Error(codes.PermissionDenied, ""), late, retryDecision{}},
+		"a denial also renews the SVID":                          {fmt.Errorf("x: %w", discovery.Denied().Err()), late, retryDecision{renew: true}},
 		"an invalid scope is a bug and uses the maximum backoff": {status.Error(codes.InvalidArgument, ""), late, retryDecision{bug: true}},
 		"a message over the limit is a bug":                      {status.Error(codes.ResourceExhausted, ""), soon, retryDecision{bug: true}},
 		"a rate limit uses the server's retry delay":             {limited.Err(), [2]time.Duration{9 * time.Second, 9 * time.Second}, retryDecision{}},

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/model/fleet"
 )
 
@@ -23,6 +24,7 @@ const (
 const (
 	EnvoyUnresponsive   = "EnvoyUnresponsive"
 	WireVersionMismatch = "WireVersionMismatch"
+	Denied              = "Denied"
 	SVIDExpired         = "SVIDExpired"
 	NoIdentity          = "NoIdentity"
 	Disconnected        = "Disconnected"
@@ -71,6 +73,14 @@ type Facts struct {
 	ExtraChecks []fleet.Check // checks from other components; passed through without affecting the state
 }
 
+// denied reports whether there is no stream because the client is on the denial list.
+func (f Facts) denied() bool {
+	if !f.HasSVID || f.Expired { // no stream is attempted, so StreamErr is outdated
+		return discovery.IsDenied(f.SVIDErr)
+	}
+	return !f.Streaming && discovery.IsDenied(f.StreamErr)
+}
+
 // reason returns the most severe problem, or "" if there is none.
 func (f Facts) reason() string {
 	switch {
@@ -78,6 +88,8 @@ func (f Facts) reason() string {
 		return EnvoyUnresponsive
 	case f.Skewed && !f.Streaming:
 		return WireVersionMismatch
+	case f.denied():
+		return Denied
 	case f.Expired:
 		return SVIDExpired
 	case !f.HasSVID && !f.Configured:
@@ -135,6 +147,8 @@ func (f Facts) checks() []fleet.Check {
 	case f.Streaming:
 	case f.Skewed:
 		stream = because(WireVersionMismatch, f.StreamErr)
+	case discovery.IsDenied(f.StreamErr):
+		stream = because(Denied, f.StreamErr)
 	default:
 		stream = because(Disconnected, f.StreamErr)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/fleet"
 )
@@ -35,8 +36,11 @@ func TestStateAndReason(t *testing.T) {
 		"another wire version":                             {func(f *health.Facts) { f.Streaming, f.Skewed = false, true }, health.Degraded, health.WireVersionMismatch},
 		"another wire version from the start":              {func(f *health.Facts) { f.Streaming, f.Skewed, f.Configured = false, true, false }, health.NotReady, health.WireVersionMismatch},
 		"wire version mismatch while the old stream is up": {func(f *health.Facts) { f.Skewed = true }, health.Ready, ""},
-		"Envoy frozen":                                     {func(f *health.Facts) { f.Unresponsive = true }, health.NotReady, health.EnvoyUnresponsive},
-		"Envoy gone":                                       {func(f *health.Facts) { f.Envoy = false }, health.NotReady, health.EnvoyDisconnected},
+		"denied":                        {func(f *health.Facts) { f.Streaming, f.StreamErr = false, discovery.Denied().Err() }, health.Degraded, health.Denied},
+		"denied until the SVID expired": {func(f *health.Facts) { f.Expired, f.SVIDErr = true, discovery.Denied().Err() }, health.Degraded, health.Denied},
+		"denied from the start":         {func(f *health.Facts) { *f = health.Facts{SVIDErr: discovery.Denied().Err()} }, health.NotReady, health.Denied},
+		"Envoy frozen":                  {func(f *health.Facts) { f.Unresponsive = true }, health.NotReady, health.EnvoyUnresponsive},
+		"Envoy gone":                    {func(f *health.Facts) { f.Envoy = false }, health.NotReady, health.EnvoyDisconnected},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
