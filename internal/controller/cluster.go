@@ -63,7 +63,7 @@ func (c *controller) setupCluster() error {
 	c.addHTTPListeners(cfg)
 	return inOrder(
 		k.setupLastGood, k.setupQuarantineStore, k.setupProjection, k.setupSource, k.setupCAStorage,
-		k.setupPods, k.setupEvents, k.setupProvisioning, k.setupSeeding, k.setupElection,
+		k.setupPods, k.setupEvents, k.setupDenials, k.setupProvisioning, k.setupSeeding, k.setupElection,
 	)
 }
 

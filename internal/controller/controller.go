@@ -67,6 +67,7 @@ type controller struct {
 	ca        *ca.Authority
 	accounts  podowner.Accounts
 	bundles   *trustbundle.Tracker
+	denials   denials
 	issuer    *bootstrap.Server
 	streams   *server.Server
 	revisions *server.RevisionMonitor

@@ -31,7 +31,7 @@ func (c *controller) setupDiscovery() (err error) {
 		allow.Owners = c.accounts
 	}
 	c.issuer, err = bootstrap.New(bootstrap.Config{
-		Attester: c.platform.attester, Allow: allow, CA: c.ca, TrustDomain: domain, Events: c.events,
+		Attester: c.platform.attester, Allow: allow, CA: c.ca, TrustDomain: domain, Denials: c.denials.list, Events: c.events,
 		Calls: c.cfg.Telemetry.CallSpans(trace.SpanKindServer), Log: c.cfg.Log, Registerer: c.cfg.Metrics,
 	})
 	if err != nil {
@@ -47,7 +47,7 @@ func (c *controller) setupDiscovery() (err error) {
 	if c.cfg.mesh() {
 		workloads, err = enrollment.New(enrollment.Config{
 			TrustDomain: domain, Policy: mesh.Policy{ReleaseNamespace: namespace, Watched: c.cfg.namespaces()},
-			Objects: c.pipeline, Gateways: c.accounts, CA: c.ca, Conditions: c.platform.conditions,
+			Objects: c.pipeline, Gateways: c.accounts, CA: c.ca, Conditions: c.platform.conditions, Denials: c.denials.list,
 			Warn: c.events.Warn, Log: c.cfg.Log, Registerer: c.cfg.Metrics,
 		})
 		if err != nil {
@@ -68,8 +68,16 @@ func (c *controller) setupDiscovery() (err error) {
 	return err
 }
 
-func (c *controller) serveBootstrap(ctx context.Context) error {
+// awaitServable blocks until the CA can sign and the denial list is in effect, or until ctx is done.
+func (c *controller) awaitServable(ctx context.Context) error {
 	if err := c.awaitCA(ctx); err != nil {
+		return err
+	}
+	return c.denials.await(ctx)
+}
+
+func (c *controller) serveBootstrap(ctx context.Context) error {
+	if err := c.awaitServable(ctx); err != nil {
 		return err
 	}
 	l, err := c.platform.listenBootstrap(ctx)
@@ -81,7 +89,7 @@ func (c *controller) serveBootstrap(ctx context.Context) error {
 }
 
 func (c *controller) serveStreams(ctx context.Context) error {
-	if err := c.awaitCA(ctx); err != nil {
+	if err := c.awaitServable(ctx); err != nil {
 		return err
 	}
 	l, err := c.platform.listenStream(ctx)
@@ -92,7 +100,7 @@ func (c *controller) serveStreams(ctx context.Context) error {
 	return c.streams.Serve(ctx, l, c.ca.MutualTLS(c.id))
 }
 
-// listenFunc opens a discovery listener. It is called only once the CA can sign.
+// listenFunc opens a discovery listener. It is called only after awaitServable.
 type listenFunc func(context.Context) (net.Listener, error)
 
 func listenTCP(address string, port uint16) listenFunc {

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/controller/problem"
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/discovery/bootstrap"
+	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/meshconfig"
@@ -51,6 +52,7 @@ type Config struct {
 	Candidates func() []object.Key               // objects that have no effect unless they have a status
 	Roots      func() svid.Bundle                // root certificates of the discovery CA
 	Audit      func() []bootstrap.Entry          // recent certificate requests
+	Denials    func() (deny.Document, error)     // the denial list in effect
 	Problems   func() []problem.Entry
 
 	Journal *journal.Journal
@@ -67,6 +69,7 @@ func Handler(c Config) http.Handler {
 		inspect.ProxiesPath:   func(*http.Request) (any, error) { return c.Cache.Proxies(), nil },
 		inspect.ResourcesPath: a.resources,
 		inspect.IdentityPath:  func(*http.Request) (any, error) { return a.identity(), nil },
+		inspect.DenialsPath:   func(*http.Request) (any, error) { return c.Denials() },
 		inspect.StatusPath:    func(*http.Request) (any, error) { return a.documents() },
 		inspect.ConfigPath:    func(*http.Request) (any, error) { return a.config() },
 		inspect.ProblemsPath:  func(*http.Request) (any, error) { return c.Problems(), nil },

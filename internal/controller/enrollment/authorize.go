@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
+	"aether.io/aether/internal/identity/deny"
+	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
@@ -85,14 +87,23 @@ func (s *Service) checkBelongs(pod *corev1.Pod) error {
 	return nil
 }
 
-// checkIdentity returns an error unless a pod may have a mesh identity.
-func (s *Service) checkIdentity(pod *corev1.Pod) error {
+// identityOf returns a pod's mesh identity, or an error if the pod may not have one.
+func (s *Service) identityOf(pod *corev1.Pod) (svid.ID, error) {
 	if err := s.checkBelongs(pod); err != nil {
-		return err
+		return svid.ID{}, err
 	}
-	if account := mesh.ServiceAccount(pod); s.c.Gateways.HasAccount(pod.Namespace, account) {
-		return status.Errorf(codes.PermissionDenied,
+	account := mesh.ServiceAccount(pod)
+	if s.c.Gateways.HasAccount(pod.Namespace, account) {
+		return svid.ID{}, status.Errorf(codes.PermissionDenied,
 			"pod %s/%s uses ServiceAccount %s, which belongs to a dedicated Gateway; give the pod another ServiceAccount", pod.Namespace, pod.Name, account)
 	}
-	return nil
+	id, err := svid.ForServiceAccount(s.c.TrustDomain, pod.Namespace, account)
+	if err != nil { // not expected: the API server validates both names
+		return svid.ID{}, status.Error(codes.Internal, err.Error())
+	}
+	if target, denied := s.c.Denials().Match(deny.Client{Identity: id.String(), PodUID: string(pod.UID)}); denied {
+		return svid.ID{}, status.Errorf(codes.PermissionDenied,
+			`pod %s/%s may not have an SVID: %s is on the denial list; see "aetherctl identity list"`, pod.Namespace, pod.Name, target)
+	}
+	return id, nil
 }

@@ -19,6 +19,7 @@ import (
 	"k8s.io/utils/lru"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
+	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
@@ -61,6 +62,7 @@ type Config struct {
 	Gateways    Gateways
 	CA          Authority
 	Conditions  Conditions
+	Denials     func() deny.List                                        // returns the current denial list
 	Warn        func(about corev1.ObjectReference, reason, note string) // records a Warning Event; must not block
 	Log         *slog.Logger
 	Registerer  prometheus.Registerer
@@ -78,8 +80,8 @@ type Service struct {
 
 // New validates c, registers the metric and returns a Service.
 func New(c Config) (*Service, error) {
-	if c.Objects == nil || c.Gateways == nil || c.CA == nil || c.Conditions == nil || c.Warn == nil {
-		return nil, errors.New("enrollment: Objects, Gateways, CA, Conditions and Warn are required")
+	if c.Objects == nil || c.Gateways == nil || c.CA == nil || c.Conditions == nil || c.Denials == nil || c.Warn == nil {
+		return nil, errors.New("enrollment: Objects, Gateways, CA, Conditions, Denials and Warn are required")
 	}
 	agent, err := svid.ForServiceAccount(c.TrustDomain, c.Policy.ReleaseNamespace, svid.AgentAccount)
 	if err != nil {

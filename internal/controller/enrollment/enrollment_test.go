@@ -24,6 +24,7 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/controller/enrollment"
+	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
@@ -44,6 +45,7 @@ type rig struct {
 	pod                *corev1.Pod
 	labels             map[string]string // the labels that every namespace has
 	removing, unsynced bool
+	denied             deny.Target
 	failure            error // the error that the CA and the API server return
 
 	signed []svid.Request
@@ -72,6 +74,7 @@ func newRig(t *testing.T) *rig {
 	domain, _ := svid.ParseTrustDomain("td")
 	r.Service, err = enrollment.New(enrollment.Config{
 		TrustDomain: domain, Policy: mesh.Policy{ReleaseNamespace: "aether-system"}, Objects: r, Gateways: r, CA: r, Conditions: r,
+		Denials: func() deny.List { return deny.NewList(r.denied) },
 		Warn: func(about corev1.ObjectReference, reason, _ string) {
 			r.events = append(r.events, about.Name+" "+reason)
 		},
@@ -149,6 +152,11 @@ func TestAuthorization(t *testing.T) {
 		"a pod that opted out":    {func(r *rig) { r.pod.Labels = map[string]string{mesh.ManagedLabel: "false"} }, [3]codes.Code{excluded, excluded, ok}},
 		"during removal":          {func(r *rig) { r.removing = true }, [3]codes.Code{excluded, excluded, ok}},
 		"a Gateway's account":     {func(r *rig) { r.pod.Spec.ServiceAccountName = "web-coxswain" }, [3]codes.Code{denied, ok, ok}},
+		"a denied pod":            {func(r *rig) { r.denied = deny.Target{Kind: deny.PodUID, Value: "u"} }, [3]codes.Code{denied, ok, ok}},
+		"a denied account": {
+			func(r *rig) { r.denied = deny.Target{Kind: deny.SPIFFEID, Value: "spiffe://td/ns/shop/sa/cart"} },
+			[3]codes.Code{denied, ok, ok},
+		},
 		"a pod that is leaving": {
 			func(r *rig) { r.labels, r.pod.Status.Conditions = nil, []corev1.PodCondition{{Type: mesh.Condition}} },
 			[3]codes.Code{excluded, ok, ok},

@@ -11,19 +11,15 @@ import (
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
-	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/logkey"
 )
 
 // Issue handles the IssueWorkload RPC. The SVID has no pod extension, so no discovery server accepts it.
 func (s *Service) Issue(ctx context.Context, caller fleet.Peer, req *discoveryv1.IssueWorkloadRequest) (resp *discoveryv1.IssueWorkloadResponse, err error) {
 	err = s.handle(ctx, "IssueWorkload", caller, req.GetPod(), func(pod *corev1.Pod) error {
-		if err := s.checkIdentity(pod); err != nil {
+		id, err := s.identityOf(pod)
+		if err != nil {
 			return err
-		}
-		id, err := svid.ForServiceAccount(s.c.TrustDomain, pod.Namespace, mesh.ServiceAccount(pod))
-		if err != nil { // not expected: the API server validates both names
-			return status.Error(codes.Internal, err.Error())
 		}
 		key, err := svid.ParseCSR(req.GetCsrDer())
 		if err != nil {

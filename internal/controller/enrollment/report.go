@@ -62,7 +62,8 @@ func (s *Service) admit(pod *corev1.Pod, req *discoveryv1.ReportWorkloadRequest)
 	case !validReason.MatchString(want.Reason):
 		return want, status.Error(codes.InvalidArgument, "reason must be a CamelCase word of 1 to 64 letters and digits")
 	case want.Meshed:
-		return want, s.checkIdentity(pod)
+		_, err := s.identityOf(pod)
+		return want, err
 	case mesh.ConditionOf(pod) == nil:
 		return want, s.checkBelongs(pod)
 	}

@@ -28,6 +28,7 @@ const (
 	ownershipLeases
 	newerProxies
 	trustConflict
+	denials
 	collector
 	persistence
 	manifests

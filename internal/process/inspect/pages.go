@@ -18,6 +18,7 @@ const (
 	ResourcesPath = "/v1/resources" // both: []Resource; ?scope= at the controller
 	ProxiesPath   = "/v1/proxies"   // controller: []fleet.Proxy
 	IdentityPath  = "/v1/identity"  // controller: Identity
+	DenialsPath   = "/v1/denials"   // controller: deny.Document
 	StatusPath    = "/v1/status"    // controller: Statuses
 	ProblemsPath  = "/v1/problems"  // controller: []source.Problem
 	ConfigPath    = "/v1/config"    // controller: Config
