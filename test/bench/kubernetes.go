@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"aether.io/aether/test/bench/kube"
@@ -22,22 +23,24 @@ const (
 	storm     = time.Minute
 )
 
-func onKubernetes(ctx context.Context, what, cluster, programs, envoy string, edits, writers int) error {
-	r, stop, err := system(ctx, cluster, rig.Config{Programs: programs, Envoy: envoy})
+func onKubernetes(ctx context.Context, what string, o options) error {
+	r, stop, err := system(ctx, o.cluster, rig.Config{Programs: filepath.Dir(o.aetherctl), Envoy: o.envoy})
 	if err != nil {
 		return err
 	}
 	defer stop()
 	switch what {
 	case "routes":
-		if err := kube.NewRoute(ctx, r, os.Stdout, existing, edits); err != nil {
+		if err := kube.NewRoute(ctx, r, os.Stdout, existing, o.edits); err != nil {
 			return err
 		}
 		return kube.Flips(ctx, r, os.Stdout, 20, 200*time.Millisecond)
 	case "burst":
 		return kube.AtOnce(ctx, r, os.Stdout, atOnce)
 	case "meshconfig":
-		return kube.MeshConfigs(ctx, r, os.Stdout, simulated, edits, kube.Storm{PerSecond: perSecond, Writers: writers, Lasts: storm})
+		return kube.MeshConfigs(ctx, r, os.Stdout, simulated, o.edits, kube.Storm{PerSecond: perSecond, Writers: o.writers, Lasts: storm})
+	case "fleet":
+		return kube.Fleet(ctx, r, os.Stdout, o.proxies, o.outage)
 	case "rest":
 		return kube.AtRest(ctx, r, os.Stdout, atRest, resting)
 	}

@@ -32,7 +32,8 @@ const (
 // options holds the command's flags.
 type options struct {
 	aetherctl, envoy, cluster, only, baseline string
-	edits, writers, routes, rounds            int
+	edits, writers, routes, rounds, proxies   int
+	outage                                    time.Duration
 }
 
 func main() {
@@ -46,12 +47,15 @@ func main() {
   routes      propagation of a new route on Kubernetes
   burst       status writes when many routes are created at once
   rest        the controller's CPU and memory use with many routes
-  meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)`)
+  meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)
+  fleet       bootstraps per second, and reconnection after a controller restart (not with -cluster)`)
 	flag.StringVar(&o.cluster, "cluster", "", "directory of a test cluster with Aether installed (default: start an API server and local processes)")
 	flag.IntVar(&o.writers, "writers", 4, "number of concurrent MeshConfig edits in a storm")
 	flag.StringVar(&o.baseline, "baseline", "", "git revision to compare route propagation with, in alternating rounds")
 	flag.IntVar(&o.routes, "routes", existing, "with -baseline: number of existing routes")
 	flag.IntVar(&o.rounds, "rounds", 4, "with -baseline: number of rounds for each revision")
+	flag.IntVar(&o.proxies, "proxies", 2000, "fleet: number of simulated proxies")
+	flag.DurationVar(&o.outage, "outage", 5*time.Second, "fleet: time between killing and restarting the controller")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := runAll(ctx, o)
@@ -63,10 +67,10 @@ func main() {
 }
 
 func runAll(ctx context.Context, o options) error {
-	if min(o.edits, o.writers, o.routes, o.rounds) < 1 {
-		return errors.New("-edits, -writers, -routes and -rounds must be at least 1")
+	if min(o.edits, o.writers, o.routes, o.rounds, o.proxies) < 1 {
+		return errors.New("-edits, -writers, -routes, -rounds and -proxies must be at least 1")
 	}
-	all := "standalone,collector,routes,burst,rest,meshconfig"
+	all := "standalone,collector,routes,burst,rest,meshconfig,fleet"
 	if o.baseline != "" {
 		all = "standalone,routes"
 	}
@@ -80,7 +84,7 @@ func runAll(ctx context.Context, o options) error {
 		case name == "collector":
 			err = withCollectors(ctx, o.envoy)
 		default:
-			err = onKubernetes(ctx, name, o.cluster, filepath.Dir(o.aetherctl), o.envoy, o.edits, o.writers)
+			err = onKubernetes(ctx, name, o)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)

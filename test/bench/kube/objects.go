@@ -78,6 +78,14 @@ func routeTo(i int, service, parent string) *gatewayv1.HTTPRoute {
 	}}
 }
 
+// Serve creates a Gateway with one route to the backend, and returns its address and the route's host.
+func Serve(ctx context.Context, r *rig.Rig) (address, hostname string, err error) {
+	if address, err = prepare(ctx, r); err != nil {
+		return "", "", err
+	}
+	return address, host(0), populate(ctx, r, 1, 1)
+}
+
 // populate creates Services with one endpoint each, and routes. It waits until all statuses are
 // written.
 func populate(ctx context.Context, r *rig.Rig, services, routes int) error {

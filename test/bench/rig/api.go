@@ -25,8 +25,8 @@ import (
 // Namespace holds the objects that benchmarks create.
 const Namespace = "bench"
 
-// atOnce is how many objects are created at a time.
-const atOnce = 16
+// Concurrency is the number of calls that Each makes at a time.
+const Concurrency = 16
 
 // API writes and reads objects.
 type API struct {
@@ -101,14 +101,19 @@ func (a *API) Create(ctx context.Context, o Object) error {
 
 // CreateAll creates n objects concurrently.
 func (a *API) CreateAll(ctx context.Context, n int, object func(i int) Object) error {
+	return Each(ctx, n, func(ctx context.Context, i int) error { return a.Create(ctx, object(i)) })
+}
+
+// Each calls do for 0 to n-1, with [Concurrency] calls at a time. It stops at the first error.
+func Each(ctx context.Context, n int, do func(ctx context.Context, i int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	next := make(chan int)
 	var workers sync.WaitGroup
-	for range atOnce {
+	for range Concurrency {
 		workers.Go(func() {
 			for i := range next {
-				if err := a.Create(ctx, object(i)); err != nil {
+				if err := do(ctx, i); err != nil {
 					cancel(err)
 				}
 			}

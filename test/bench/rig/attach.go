@@ -57,7 +57,7 @@ func (r *Rig) join(ctx context.Context, config *rest.Config) error {
 		return err
 	}
 	if len(pods.Items) != 1 {
-		return fmt.Errorf("namespace %s has %d controller pods, want 1", release, len(pods.Items))
+		return fmt.Errorf("namespace %s has %d controller pods, want 1: install Aether with controller.replicas=1", release, len(pods.Items))
 	}
 	pod := pods.Items[0]
 	if len(pod.Status.ContainerStatuses) != 1 {

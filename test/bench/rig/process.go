@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -54,8 +55,14 @@ func (r *Rig) run(name string, args ...string) (*program, error) {
 	return p, nil
 }
 
-// logs returns the end of each program's log.
-func (r *Rig) logs() string {
+// Run starts another program, which runs until Close. Its output is included in Logs.
+func (r *Rig) Run(name string, args ...string) error {
+	_, err := r.run(name, args...)
+	return err
+}
+
+// Logs returns the end of each program's log.
+func (r *Rig) Logs() string {
 	var out strings.Builder
 	files, _ := filepath.Glob(filepath.Join(r.c.Dir, "*.log"))
 	for _, f := range files {
@@ -79,21 +86,12 @@ func (r *Rig) installCRDs(ctx context.Context) error {
 	return err
 }
 
-// identities creates the release namespace and the proxy's ServiceAccount and pod, as the chart would.
+// identities creates the release namespace and the proxy's ServiceAccount, as the chart would.
 func (r *Rig) identities(ctx context.Context) error {
 	if err := r.namespace(ctx, release); err != nil {
 		return err
 	}
-	if _, err := r.API.Core.ServiceAccounts(release).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: account}}, metav1.CreateOptions{}); err != nil {
-		return err
-	}
-	_, err := r.API.Core.Pods(release).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: pod},
-		Spec: corev1.PodSpec{
-			ServiceAccountName: account, AutomountServiceAccountToken: ptr.To(false),
-			Containers: []corev1.Container{{Name: "c", Image: "i"}},
-		},
-	}, metav1.CreateOptions{})
+	_, err := r.API.Core.ServiceAccounts(release).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: account}}, metav1.CreateOptions{})
 	return err
 }
 
@@ -107,24 +105,54 @@ func (r *Rig) processes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := r.StartController(kubeconfig); err != nil {
+		return err
+	}
+	return r.StartProxy(ctx)
+}
+
+// StartController starts the controller with additional flags. It does not wait for readiness.
+func (r *Rig) StartController(kubeconfig string, flags ...string) error {
 	port, err := freeport.Range(3)
 	if err != nil {
 		return err
 	}
-	stream, boot := strconv.Itoa(port), strconv.Itoa(port+1)
+	r.stream, r.boot = strconv.Itoa(port), strconv.Itoa(port+1)
 	inspect := strconv.Itoa(port + 2)
-	run, err := r.run(filepath.Join(r.c.Programs, "aether-controller"), "--kubeconfig="+kubeconfig, "--release-namespace="+release,
-		"--bind="+r.c.Bind, "--discovery-bind=127.0.0.1", "--discovery-port="+stream, "--discovery-bootstrap-port="+boot, "--inspect-port="+inspect)
+	run, err := r.run(filepath.Join(r.c.Programs, controller), append([]string{
+		"--kubeconfig=" + kubeconfig, "--release-namespace=" + release, "--bind=" + r.c.Bind,
+		"--discovery-bind=127.0.0.1", "--discovery-port=" + r.stream, "--discovery-bootstrap-port=" + r.boot, "--inspect-port=" + inspect,
+	}, flags...)...)
 	if err != nil {
 		return err
 	}
 	r.controller = process{pid: run.cmd.Process.Pid, metrics: net.JoinHostPort("127.0.0.1", inspect)}
-	r.stream, r.boot = stream, boot
-	bundle, err := r.bundle(ctx)
+	return nil
+}
+
+// KillController kills the controller and waits for it to exit.
+func (r *Rig) KillController() error {
+	if err := r.Signal(controller, syscall.SIGKILL); err != nil {
+		return err
+	}
+	_ = r.programs[controller].cmd.Wait() // reports the signal
+	return nil
+}
+
+// RestartController starts a killed controller again, with the same flags and ports.
+func (r *Rig) RestartController() error {
+	args := r.programs[controller].cmd.Args
+	run, err := r.run(args[0], args[1:]...)
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(r.c.Dir, "ca.crt"), []byte(bundle), 0o600); err != nil {
+	r.controller.pid = run.cmd.Process.Pid
+	return nil
+}
+
+// StartProxy mounts the trust bundle and starts the first proxy and its Envoy.
+func (r *Rig) StartProxy(ctx context.Context) error {
+	if err := r.MountBundle(ctx); err != nil {
 		return err
 	}
 	return r.proxy(ctx, pod, r.c.Dir)
@@ -142,7 +170,7 @@ func (r *Rig) AddProxy(ctx context.Context, name string) error {
 
 // proxy starts a proxy and an Envoy with their files in dir.
 func (r *Rig) proxy(ctx context.Context, name, dir string) error {
-	token, err := r.token(ctx, name, name != pod)
+	token, err := r.createPod(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -152,7 +180,7 @@ func (r *Rig) proxy(ctx context.Context, name, dir string) error {
 	}
 	if _, err := r.run(filepath.Join(r.c.Programs, "aether-proxy"),
 		"--discovery-endpoint=https://127.0.0.1:"+r.stream, "--discovery-bootstrap-endpoint=https://127.0.0.1:"+r.boot,
-		"--discovery-sa-token-path="+in("token"), "--discovery-ca-bundle-path="+filepath.Join(r.c.Dir, "ca.crt"),
+		"--discovery-sa-token-path="+in("token"), "--discovery-ca-bundle-path="+r.bundlePath(),
 		"--discovery-server-id=spiffe://cluster.local/ns/"+release+"/sa/aether-controller", "--proxy-id="+name, "--scope=shared",
 		"--xds-socket="+in("xds.sock"), "--envoy-admin-socket="+in("admin.sock"), "--envoy-bootstrap="+in("envoy.json"),
 		"--last-good-dir="+in("last-good"), "--inspect-socket="+in("proxy.sock")); err != nil {
@@ -165,14 +193,46 @@ func (r *Rig) proxy(ctx context.Context, name, dir string) error {
 	return err
 }
 
-func (r *Rig) bundle(ctx context.Context) (text string, err error) {
-	err = await(ctx, "the trust bundle", func(ctx context.Context) bool {
+// MountBundle waits for the trust bundle and copies it to the file that all proxies read, as a kubelet
+// does for a ConfigMap volume.
+func (r *Rig) MountBundle(ctx context.Context) error {
+	var text string
+	if err := await(ctx, "the trust bundle", func(ctx context.Context) bool {
 		m, err := r.API.Core.ConfigMaps(release).Get(ctx, "coxswain-discovery-trust", metav1.GetOptions{})
 		if err != nil {
 			return false
 		}
 		text = m.Data["ca.crt"]
 		return text != ""
-	})
-	return text, err
+	}); err != nil {
+		return err
+	}
+	if err := os.WriteFile(r.bundlePath()+".new", []byte(text), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(r.bundlePath()+".new", r.bundlePath())
+}
+
+func (r *Rig) bundlePath() string { return filepath.Join(r.c.Dir, "ca.crt") }
+
+// createPod creates a shared proxy's pod and returns a ServiceAccount token that is bound to it.
+func (r *Rig) createPod(ctx context.Context, name string) (token string, err error) {
+	p, err := r.API.Core.Pods(release).Create(ctx, &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"app.kubernetes.io/component": "shared-proxy"}},
+		Spec: corev1.PodSpec{
+			ServiceAccountName: account, AutomountServiceAccountToken: ptr.To(false),
+			Containers: []corev1.Container{{Name: "c", Image: "i"}},
+		},
+	}, metav1.CreateOptions{})
+	if err != nil {
+		return "", err
+	}
+	t, err := r.API.Core.ServiceAccounts(release).CreateToken(ctx, account, &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{
+		Audiences:      []string{"coxswain-discovery"},
+		BoundObjectRef: &authenticationv1.BoundObjectReference{Kind: "Pod", APIVersion: "v1", Name: name, UID: p.UID},
+	}}, metav1.CreateOptions{})
+	if err != nil {
+		return "", err
+	}
+	return t.Status.Token, nil
 }

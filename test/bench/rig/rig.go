@@ -65,17 +65,33 @@ type process struct {
 
 // Start starts the API server, controller, proxy and Envoy. On failure it stops them again.
 func Start(ctx context.Context, c Config) (*Rig, error) {
-	c.Bind = cmp.Or(c.Bind, "127.0.0.1")
-	r := &Rig{c: c, User: controller, programs: map[string]*program{}}
-	if err := r.start(ctx); err != nil {
-		err = fmt.Errorf("%w\n%s", err, r.logs())
-		r.Close()
+	r, err := Open(ctx, c)
+	if err != nil {
 		return nil, err
+	}
+	if err := r.processes(ctx); err != nil {
+		return nil, r.fail(err)
 	}
 	return r, nil
 }
 
-func (r *Rig) start(ctx context.Context) error {
+// Open is like Start, but leaves StartController and StartProxy to the caller.
+func Open(ctx context.Context, c Config) (*Rig, error) {
+	c.Bind = cmp.Or(c.Bind, "127.0.0.1")
+	r := &Rig{c: c, User: controller, programs: map[string]*program{}}
+	if err := r.open(ctx); err != nil {
+		return nil, r.fail(err)
+	}
+	return r, nil
+}
+
+// fail closes the rig and returns err with the programs' logs.
+func (r *Rig) fail(err error) error {
+	defer r.Close()
+	return fmt.Errorf("%w\n%s", err, r.Logs())
+}
+
+func (r *Rig) open(ctx context.Context) error {
 	var err error
 	if r.server, err = apiserver.Open(r.c.Dir); err != nil {
 		return err
@@ -97,12 +113,9 @@ func (r *Rig) start(ctx context.Context) error {
 	if err := r.namespace(ctx, Namespace); err != nil {
 		return err
 	}
-	if err := r.API.Create(ctx, &gatewayv1.GatewayClass{ObjectMeta: metav1.ObjectMeta{Name: class}, Spec: gatewayv1.GatewayClassSpec{
+	return r.API.Create(ctx, &gatewayv1.GatewayClass{ObjectMeta: metav1.ObjectMeta{Name: class}, Spec: gatewayv1.GatewayClassSpec{
 		ControllerName: "config.aether.io/gateway-controller",
-	}}); err != nil {
-		return err
-	}
-	return r.processes(ctx)
+	}})
 }
 
 func (r *Rig) attach(config *rest.Config) error {
@@ -116,6 +129,9 @@ func (r *Rig) attach(config *rest.Config) error {
 	r.stop = append(r.stop, r.Backend.close)
 	return nil
 }
+
+// Server returns the API server that the rig has started, or nil after Attach.
+func (r *Rig) Server() *apiserver.Server { return r.server }
 
 // Kubectl runs kubectl as the administrator of an API server that the rig has started.
 func (r *Rig) Kubectl(ctx context.Context, input string, args ...string) (string, error) {

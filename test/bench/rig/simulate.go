@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
-
-	authenticationv1 "k8s.io/api/authentication/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
+	"time"
 
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/identity"
@@ -24,11 +21,14 @@ import (
 
 // simulated replaces Envoy in a simulated proxy. It accepts every update.
 type simulated struct {
-	seen func(resource.Update) // called with each update
+	name, token string                // the pod's name and the path of its token
+	address     net.Addr              // source address of its connections
+	seen        func(resource.Update) // called with each update
 
 	mu    sync.Mutex // guards what follows
 	held  resource.Received
 	names map[resource.Name]*resource.Resource
+	first time.Time // time of the first update since Fleet.Reset; zero if there was none
 }
 
 // Apply implements client.Applier.
@@ -44,6 +44,9 @@ func (s *simulated) Apply(_ context.Context, u resource.Update) (resource.Outcom
 		delete(s.names, n)
 	}
 	s.held = resource.Received{Version: u.Version, Mark: u.Mark}
+	if s.first.IsZero() {
+		s.first = time.Now()
+	}
 	s.mu.Unlock()
 	s.seen(u)
 	return resource.Outcome{}, nil
@@ -68,64 +71,111 @@ func (s *simulated) Observed() resource.Observed {
 	return resource.Observed{Version: s.held.Version, EnvoyConnected: true, EnvoyVersion: "simulated", Configured: s.held.Version != ""}
 }
 
-// Simulate starts n proxies without Envoy, each with its own SVID, and waits until all have received
-// an update. They run until Close. Proxy i calls seen from its own goroutine for each update.
-func (r *Rig) Simulate(ctx context.Context, n int, seen func(i int, u resource.Update)) error {
+// Fleet is a set of shared proxies without Envoy. Each has its own pod, token, SVID and loopback
+// address, and runs the real discovery client.
+type Fleet struct {
+	r       *Rig
+	proxies []*simulated
+	stop    func() // stops the running clients
+}
+
+// NewFleet creates the pods and tokens of n proxies. Once started, proxy i calls seen from its own
+// goroutine for each update.
+func (r *Rig) NewFleet(ctx context.Context, n int, seen func(i int, u resource.Update)) (*Fleet, error) {
+	if r.server == nil {
+		return nil, errors.New("simulated proxies need local processes: omit -cluster")
+	}
 	dir := filepath.Join(r.c.Dir, "simulated")
 	if err := os.Mkdir(dir, 0o700); err != nil {
-		return err
+		return nil, err
 	}
-	var proxies sync.WaitGroup
-	live, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	r.stop = append(r.stop, func() { cancel(); proxies.Wait() })
-	var started sync.WaitGroup
-	var mu sync.Mutex // guards failed
-	var failed error
-	for i := range n {
+	f := &Fleet{r: r, proxies: make([]*simulated, n), stop: func() {}}
+	r.stop = append(r.stop, func() { f.stop() })
+	return f, Each(ctx, n, func(ctx context.Context, i int) error {
 		name := fmt.Sprintf("simulated-%d", i)
-		token, err := r.token(ctx, name, true)
+		token, err := r.createPod(ctx, name)
 		if err != nil {
 			return err
 		}
-		file := filepath.Join(dir, name)
-		if err := os.WriteFile(file, []byte(token), 0o600); err != nil {
-			return err
+		f.proxies[i] = &simulated{
+			name: name, token: filepath.Join(dir, name), address: &net.TCPAddr{IP: net.IPv4(127, 1+byte(i>>16), byte(i>>8), byte(i))},
+			seen: func(u resource.Update) { seen(i, u) }, names: map[resource.Name]*resource.Resource{},
 		}
-		started.Add(1)
-		first := sync.OnceFunc(started.Done)
-		runs, err := r.proxyOf(name, file, &simulated{names: map[resource.Name]*resource.Resource{}, seen: func(u resource.Update) {
-			seen(i, u)
-			first()
-		}})
-		if err != nil {
-			return err
-		}
-		for _, run := range runs {
-			proxies.Go(func() {
-				if err := run(live); err != nil && live.Err() == nil {
-					mu.Lock()
-					failed = errors.Join(failed, fmt.Errorf("%s: %w", name, err))
-					mu.Unlock()
-				}
-			})
-		}
-	}
-	all := make(chan struct{})
-	go func() { started.Wait(); close(all) }() // leaks until exit if a proxy never connects
-	return await(ctx, "simulated proxies", func(context.Context) bool {
-		select {
-		case <-all:
-			return true
-		default:
-			mu.Lock()
-			defer mu.Unlock()
-			return failed != nil
-		}
+		return os.WriteFile(f.proxies[i].token, []byte(token), 0o600)
 	})
 }
 
-// proxyOf returns the functions that run one simulated shared proxy.
-func (r *Rig) proxyOf(name, token string, applier client.Applier) ([]func(context.Context) error, error) {
+// Start replaces all clients with new ones, which keep the received resources but have no SVID. They
+// run until the rig is closed.
+func (f *Fleet) Start(ctx context.Context) error {
+	f.stop()
+	var running sync.WaitGroup
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	f.stop = func() { cancel(); running.Wait() }
+	for _, p := range f.proxies {
+		id, err := f.identity(p, nil)
+		if err != nil {
+			return err
+		}
+		stream, err := client.New(client.Config{
+			Endpoint: "https://127.0.0.1:" + f.r.stream, LocalAddr: p.address, Identity: id, Applier: p, Scope: scope.SharedPool(), NodeID: p.name,
+		})
+		if err != nil {
+			return err
+		}
+		running.Go(func() { _ = id.Run(ctx) }) // both retry until ctx is done, and then return nil
+		running.Go(func() { _ = stream.Run(ctx) })
+	}
+	return nil
+}
+
+// Reset makes Await ignore the updates received so far.
+func (f *Fleet) Reset() {
+	for _, p := range f.proxies {
+		p.mu.Lock()
+		p.first = time.Time{}
+		p.mu.Unlock()
+	}
+}
+
+// Await waits until every proxy has received an update, and returns the sorted times of their first
+// ones. The controller starts each stream with an update, even if it is empty.
+func (f *Fleet) Await(ctx context.Context) ([]time.Time, error) {
+	var times []time.Time
+	err := await(ctx, "simulated proxies", func(context.Context) bool {
+		for _, p := range f.proxies[len(times):] {
+			p.mu.Lock()
+			first := p.first
+			p.mu.Unlock()
+			if first.IsZero() {
+				return false
+			}
+			times = append(times, first)
+		}
+		return true
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s has no stream: %w\n%s", f.proxies[len(times)].name, err, f.r.Logs())
+	}
+	slices.SortFunc(times, time.Time.Compare)
+	return times, nil
+}
+
+// Bootstrap obtains and discards an SVID for proxy i, with a new key and a new connection.
+func (f *Fleet) Bootstrap(ctx context.Context, i int) error {
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
+	defer cancel()
+	id, err := f.identity(f.proxies[i], func(*identity.SVID) { cancel() })
+	if err != nil {
+		return err
+	}
+	if err := id.Run(ctx); err != nil || id.Current() == nil {
+		return fmt.Errorf("bootstrap %s: %w", f.proxies[i].name, errors.Join(err, id.Failure(), ctx.Err()))
+	}
+	return nil
+}
+
+func (f *Fleet) identity(p *simulated, onSVID func(*identity.SVID)) (*identity.Source, error) {
 	domain, err := svid.ParseTrustDomain("cluster.local")
 	if err != nil {
 		return nil, err
@@ -134,44 +184,21 @@ func (r *Rig) proxyOf(name, token string, applier client.Applier) ([]func(contex
 	if err != nil {
 		return nil, err
 	}
-	id, err := identity.New(identity.Config{
-		Endpoint: "https://127.0.0.1:" + r.boot, TokenPath: token, BundlePath: filepath.Join(r.c.Dir, "ca.crt"), TrustDomain: domain, ServerID: server,
+	return identity.New(identity.Config{
+		Endpoint: "https://127.0.0.1:" + f.r.boot, LocalAddr: p.address, TokenPath: p.token, BundlePath: f.r.bundlePath(),
+		TrustDomain: domain, ServerID: server, OnSVID: onSVID,
 	})
-	if err != nil {
-		return nil, err
-	}
-	stream, err := client.New(client.Config{Endpoint: "https://127.0.0.1:" + r.stream, Identity: id, Applier: applier, Scope: scope.SharedPool(), NodeID: name})
-	if err != nil {
-		return nil, err
-	}
-	return []func(context.Context) error{id.Run, stream.Run}, nil
 }
 
-// token returns a ServiceAccount token bound to the named pod. If create is true, it creates the pod
-// first.
-func (r *Rig) token(ctx context.Context, name string, create bool) (string, error) {
-	pods := r.API.Core.Pods(release)
-	if create {
-		if _, err := pods.Create(ctx, &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: name},
-			Spec: corev1.PodSpec{
-				ServiceAccountName: account, AutomountServiceAccountToken: ptr.To(false),
-				Containers: []corev1.Container{{Name: "c", Image: "i"}},
-			},
-		}, metav1.CreateOptions{}); err != nil {
-			return "", err
-		}
-	}
-	p, err := pods.Get(ctx, name, metav1.GetOptions{})
+// Simulate starts a Fleet of n proxies and waits until all have received an update.
+func (r *Rig) Simulate(ctx context.Context, n int, seen func(i int, u resource.Update)) error {
+	f, err := r.NewFleet(ctx, n, seen)
 	if err != nil {
-		return "", err
+		return err
 	}
-	t, err := r.API.Core.ServiceAccounts(release).CreateToken(ctx, account, &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{
-		Audiences:      []string{"coxswain-discovery"},
-		BoundObjectRef: &authenticationv1.BoundObjectReference{Kind: "Pod", APIVersion: "v1", Name: name, UID: p.UID},
-	}}, metav1.CreateOptions{})
-	if err != nil {
-		return "", err
+	if err := f.Start(ctx); err != nil {
+		return err
 	}
-	return t.Status.Token, nil
+	_, err = f.Await(ctx)
+	return err
 }

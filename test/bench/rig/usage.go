@@ -1,9 +1,11 @@
 package rig
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"strconv"
@@ -21,29 +23,53 @@ type Usage struct {
 	Peak int64   // peak resident memory, in bytes
 	Sent float64 // snapshot bytes sent to all proxies
 
-	Snapshots float64 // snapshots sent to all proxies
+	Snapshots  float64 // snapshots sent to all proxies
+	Resources  float64 // resources in those snapshots
+	Bootstraps float64 // bootstrap requests, including rejected ones
 }
 
 // Usage reads the controller's current resource use.
 func (r *Rig) Usage(ctx context.Context) (Usage, error) {
 	proc := fmt.Sprintf("/proc/%d/", r.controller.pid)
-	stat, err := os.ReadFile(proc + "stat")
+	cpu, err1 := CPU(r.controller.pid)
+	rss, err2 := statusField(proc, "VmRSS:")
+	peak, err3 := statusField(proc, "VmHWM:")
+	m, err4 := r.metrics(ctx)
+	return Usage{
+		CPU: cpu, RSS: rss, Peak: peak, Sent: m["coxswain_discovery_sent_bytes_total"], Snapshots: m["coxswain_discovery_snapshots_sent_total"],
+		Resources: m["coxswain_discovery_resources_sent_total"], Bootstraps: m["coxswain_discovery_bootstrap_total"],
+	}, errors.Join(err1, err2, err3, err4)
+}
+
+// ServerCPU returns the CPU time that the API server and etcd have used. It needs a rig from Start.
+func (r *Rig) ServerCPU() (time.Duration, error) {
+	var sum time.Duration
+	for _, s := range r.server.Status() {
+		cpu, err := CPU(s.PID)
+		if err != nil {
+			return 0, err
+		}
+		sum += cpu
+	}
+	return sum, nil
+}
+
+// CPU returns the CPU time that a process has used, in steps of 10 ms.
+func CPU(pid int) (time.Duration, error) {
+	path := fmt.Sprintf("/proc/%d/stat", pid)
+	stat, err := os.ReadFile(path)
 	if err != nil {
-		return Usage{}, err
+		return 0, err
 	}
 	// The command name may contain any character. Field 3 follows its closing parenthesis.
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 	if len(fields) < 13 {
-		return Usage{}, fmt.Errorf("%sstat has %d fields", proc, len(fields))
+		return 0, fmt.Errorf("%s has %d fields", path, len(fields))
 	}
 	user, err1 := strconv.ParseInt(fields[11], 10, 64)
 	system, err2 := strconv.ParseInt(fields[12], 10, 64)
-	rss, err3 := statusField(proc, "VmRSS:")
-	peak, err4 := statusField(proc, "VmHWM:")
-	sent, err5 := r.metric(ctx, "coxswain_discovery_sent_bytes_total")
-	snapshots, err6 := r.metric(ctx, "coxswain_discovery_snapshots_sent_total")
 	const tick = 10 * time.Millisecond // USER_HZ is 100 on every Linux that Go runs on
-	return Usage{CPU: time.Duration(user+system) * tick, RSS: rss, Peak: peak, Sent: sent, Snapshots: snapshots}, errors.Join(err1, err2, err3, err4, err5, err6)
+	return time.Duration(user+system) * tick, errors.Join(err1, err2)
 }
 
 // StatusWrites is how many statuses the controller has tried to write.
@@ -67,25 +93,45 @@ func statusField(proc, name string) (bytes int64, err error) {
 
 // metric returns the sum of all series of a controller counter or gauge.
 func (r *Rig) metric(ctx context.Context, name string) (float64, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.controller.metrics+"/metrics", http.NoBody)
+	m, err := r.metrics(ctx)
+	return m[name], err
+}
+
+// metrics returns the sum of all series of each controller counter and gauge.
+func (r *Rig) metrics(ctx context.Context) (map[string]float64, error) {
+	text, err := r.Inspect(ctx, "/metrics")
 	if err != nil {
-		return 0, err
+		return nil, err
+	}
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	sums := map[string]float64{}
+	for name, family := range families {
+		for _, m := range family.GetMetric() {
+			sums[name] += m.GetCounter().GetValue() + m.GetGauge().GetValue()
+		}
+	}
+	return sums, nil
+}
+
+// Inspect fetches path from the controller's admin API. After Attach, only /metrics is available.
+func (r *Rig) Inspect(ctx context.Context, path string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.controller.metrics+path, http.NoBody)
+	if err != nil {
+		return nil, err
 	}
 	c := &http.Client{Timeout: 10 * time.Second}
 	defer c.CloseIdleConnections()
 	resp, err := c.Do(req)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	defer resp.Body.Close()
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(resp.Body)
-	if err != nil {
-		return 0, err
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("get %s from the controller: %s", path, resp.Status)
 	}
-	sum := 0.0
-	for _, m := range families[name].GetMetric() {
-		sum += m.GetCounter().GetValue() + m.GetGauge().GetValue()
-	}
-	return sum, nil
+	return io.ReadAll(resp.Body)
 }
