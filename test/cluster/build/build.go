@@ -62,6 +62,11 @@ func SPIRE(root string) Program {
 	return Program{Name: "spire", Dir: filepath.Join(root, "test/cluster/spire/program"), C: true}
 }
 
+// CertManager returns a binary that runs cert-manager's controllers. root is the repository root.
+func CertManager(root string) Program {
+	return Program{Name: "cert-manager", Dir: filepath.Join(root, "test/cluster/certmanager")}
+}
+
 // Collector returns the OpenTelemetry Collector that tests export to. root is the repository root.
 func Collector(root string) Program {
 	return Program{Name: "collector", Dir: filepath.Join(root, "tools/collector")}
