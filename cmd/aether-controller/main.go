@@ -49,6 +49,7 @@ func root() *cobra.Command {
 			if err := tuneCollector(os.Getenv); err != nil {
 				return err
 			}
+			tuneBuffers()
 			p := telemetry.Program{Component: "controller", Namespace: f.common.ReleaseNamespace, Debug: f.debug, Flags: f.common.OTLP}
 			return run.Failed(p.Run(cmd.Context(), cmd.ErrOrStderr(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
 				cfg, err := f.config()

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"runtime/debug"
 	"strconv"
+
+	"google.golang.org/grpc/experimental"
+	"google.golang.org/grpc/mem"
 )
 
 const (
@@ -33,4 +36,10 @@ func tuneCollector(getenv func(string) string) error {
 		debug.SetMemoryLimit(limit / 100 * runtimePercent)
 	}
 	return nil
+}
+
+// tuneBuffers adds sizes to gRPC's buffer pool, and must run before gRPC is used. The default pool has
+// no size between 32 KiB and 1 MiB, so a small snapshot would take 1 MiB for each proxy that receives it.
+func tuneBuffers() {
+	experimental.SetDefaultBufferPool(mem.NewTieredBufferPool(256, 4<<10, 16<<10, 32<<10, 64<<10, 128<<10, 256<<10, 512<<10, 1<<20))
 }

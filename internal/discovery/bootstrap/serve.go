@@ -41,6 +41,7 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener, conf *tls.Config) 
 	}
 	options := []grpc.ServerOption{
 		grpc.Creds(credentials.NewTLS(conf)),
+		grpc.ReadBufferSize(0), // TLS already buffers reads, so this saves 32 KiB for each connection
 		grpc.ConnectionTimeout(s.cfg.Limits.Handshake),
 		grpc.MaxRecvMsgSize(maxRequest),
 		grpc.MaxHeaderListSize(maxHeaders),
