@@ -2005,6 +2005,627 @@ func (x *DenialList) GetSerials() []string {
 	return nil
 }
 
+type RosterRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The pod name that the caller expects at this address. Another replica answers NOT_FOUND.
+	Replica       string `protobuf:"bytes,1,opt,name=replica,proto3" json:"replica,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RosterRequest) Reset() {
+	*x = RosterRequest{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RosterRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RosterRequest) ProtoMessage() {}
+
+func (x *RosterRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RosterRequest.ProtoReflect.Descriptor instead.
+func (*RosterRequest) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *RosterRequest) GetReplica() string {
+	if x != nil {
+		return x.Replica
+	}
+	return ""
+}
+
+type RosterUpdate struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Trust *RosterTrust           `protobuf:"bytes,1,opt,name=trust,proto3" json:"trust,omitempty"`
+	// The clients that have changed.
+	Clients []*RosterClient `protobuf:"bytes,2,rep,name=clients,proto3" json:"clients,omitempty"`
+	// The snapshots that those clients have acknowledged.
+	Snapshots []*RosterSnapshot `protobuf:"bytes,3,rep,name=snapshots,proto3" json:"snapshots,omitempty"`
+	// Absent if unchanged.
+	Quarantine    *RosterQuarantine `protobuf:"bytes,4,opt,name=quarantine,proto3" json:"quarantine,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RosterUpdate) Reset() {
+	*x = RosterUpdate{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RosterUpdate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RosterUpdate) ProtoMessage() {}
+
+func (x *RosterUpdate) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RosterUpdate.ProtoReflect.Descriptor instead.
+func (*RosterUpdate) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *RosterUpdate) GetTrust() *RosterTrust {
+	if x != nil {
+		return x.Trust
+	}
+	return nil
+}
+
+func (x *RosterUpdate) GetClients() []*RosterClient {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+func (x *RosterUpdate) GetSnapshots() []*RosterSnapshot {
+	if x != nil {
+		return x.Snapshots
+	}
+	return nil
+}
+
+func (x *RosterUpdate) GetQuarantine() *RosterQuarantine {
+	if x != nil {
+		return x.Quarantine
+	}
+	return nil
+}
+
+// RosterTrust describes the CA certificates that a replica uses.
+type RosterTrust struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// SHA-256 fingerprints of the trusted roots, lower-case hexadecimal.
+	Roots         []string `protobuf:"bytes,1,rep,name=roots,proto3" json:"roots,omitempty"`
+	SignerKeyId   string   `protobuf:"bytes,2,opt,name=signer_key_id,json=signerKeyId,proto3" json:"signer_key_id,omitempty"`
+	ServerKeyId   string   `protobuf:"bytes,3,opt,name=server_key_id,json=serverKeyId,proto3" json:"server_key_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RosterTrust) Reset() {
+	*x = RosterTrust{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RosterTrust) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RosterTrust) ProtoMessage() {}
+
+func (x *RosterTrust) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RosterTrust.ProtoReflect.Descriptor instead.
+func (*RosterTrust) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *RosterTrust) GetRoots() []string {
+	if x != nil {
+		return x.Roots
+	}
+	return nil
+}
+
+func (x *RosterTrust) GetSignerKeyId() string {
+	if x != nil {
+		return x.SignerKeyId
+	}
+	return ""
+}
+
+func (x *RosterTrust) GetServerKeyId() string {
+	if x != nil {
+		return x.ServerKeyId
+	}
+	return ""
+}
+
+type RosterSnapshot struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version string                 `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	// The replica's position when it sent the snapshot, including bookmarks.
+	Watermark     *Watermark `protobuf:"bytes,2,opt,name=watermark,proto3" json:"watermark,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RosterSnapshot) Reset() {
+	*x = RosterSnapshot{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RosterSnapshot) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RosterSnapshot) ProtoMessage() {}
+
+func (x *RosterSnapshot) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RosterSnapshot.ProtoReflect.Descriptor instead.
+func (*RosterSnapshot) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *RosterSnapshot) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *RosterSnapshot) GetWatermark() *Watermark {
+	if x != nil {
+		return x.Watermark
+	}
+	return nil
+}
+
+// RosterClient is the state of one pod's subscription to one scope.
+type RosterClient struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Scope  *Scope                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
+	NodeId string                 `protobuf:"bytes,2,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// The replica no longer lists the client. The fields below are absent.
+	Removed   bool `protobuf:"varint,3,opt,name=removed,proto3" json:"removed,omitempty"`
+	Connected bool `protobuf:"varint,4,opt,name=connected,proto3" json:"connected,omitempty"`
+	// When connected last changed.
+	Since *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
+	// The last acknowledged snapshot, as an index into RosterUpdate.snapshots that starts at 1. It is 0
+	// before the first Ack.
+	Snapshot uint32                 `protobuf:"varint,6,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Answered *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=answered,proto3" json:"answered,omitempty"`
+	// The number of resources that the stream's first snapshot changed or removed.
+	InitialDiff uint32            `protobuf:"varint,8,opt,name=initial_diff,json=initialDiff,proto3" json:"initial_diff,omitempty"`
+	Pending     []*RosterResource `protobuf:"bytes,9,rep,name=pending,proto3" json:"pending,omitempty"`
+	Rejected    []*RosterResource `protobuf:"bytes,10,rep,name=rejected,proto3" json:"rejected,omitempty"`
+	// Why the client is lagging, or empty.
+	Lag      string                 `protobuf:"bytes,11,opt,name=lag,proto3" json:"lag,omitempty"`
+	LagSince *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=lag_since,json=lagSince,proto3" json:"lag_since,omitempty"`
+	// Absent if unchanged.
+	Details       *RosterDetails `protobuf:"bytes,13,opt,name=details,proto3" json:"details,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RosterClient) Reset() {
+	*x = RosterClient{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RosterClient) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RosterClient) ProtoMessage() {}
+
+func (x *RosterClient) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RosterClient.ProtoReflect.Descriptor instead.
+func (*RosterClient) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *RosterClient) GetScope() *Scope {
+	if x != nil {
+		return x.Scope
+	}
+	return nil
+}
+
+func (x *RosterClient) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *RosterClient) GetRemoved() bool {
+	if x != nil {
+		return x.Removed
+	}
+	return false
+}
+
+func (x *RosterClient) GetConnected() bool {
+	if x != nil {
+		return x.Connected
+	}
+	return false
+}
+
+func (x *RosterClient) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *RosterClient) GetSnapshot() uint32 {
+	if x != nil {
+		return x.Snapshot
+	}
+	return 0
+}
+
+func (x *RosterClient) GetAnswered() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Answered
+	}
+	return nil
+}
+
+func (x *RosterClient) GetInitialDiff() uint32 {
+	if x != nil {
+		return x.InitialDiff
+	}
+	return 0
+}
+
+func (x *RosterClient) GetPending() []*RosterResource {
+	if x != nil {
+		return x.Pending
+	}
+	return nil
+}
+
+func (x *RosterClient) GetRejected() []*RosterResource {
+	if x != nil {
+		return x.Rejected
+	}
+	return nil
+}
+
+func (x *RosterClient) GetLag() string {
+	if x != nil {
+		return x.Lag
+	}
+	return ""
+}
+
+func (x *RosterClient) GetLagSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LagSince
+	}
+	return nil
+}
+
+func (x *RosterClient) GetDetails() *RosterDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
+// RosterResource is a resource that is warming or was rejected.
+type RosterResource struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	TypeUrl string                 `protobuf:"bytes,1,opt,name=type_url,json=typeUrl,proto3" json:"type_url,omitempty"`
+	Name    string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Since   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=since,proto3" json:"since,omitempty"`
+	// The hash of the rejected content, and Envoy's error message.
+	Hash          []byte `protobuf:"bytes,4,opt,name=hash,proto3" json:"hash,omitempty"`
+	Detail        string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RosterResource) Reset() {
+	*x = RosterResource{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RosterResource) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RosterResource) ProtoMessage() {}
+
+func (x *RosterResource) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RosterResource.ProtoReflect.Descriptor instead.
+func (*RosterResource) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *RosterResource) GetTypeUrl() string {
+	if x != nil {
+		return x.TypeUrl
+	}
+	return ""
+}
+
+func (x *RosterResource) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RosterResource) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *RosterResource) GetHash() []byte {
+	if x != nil {
+		return x.Hash
+	}
+	return nil
+}
+
+func (x *RosterResource) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+// RosterDetails is the part of a client's state that does not change with each Ack.
+type RosterDetails struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PodUid        string                 `protobuf:"bytes,1,opt,name=pod_uid,json=podUid,proto3" json:"pod_uid,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	SpiffeId      string                 `protobuf:"bytes,3,opt,name=spiffe_id,json=spiffeId,proto3" json:"spiffe_id,omitempty"`
+	Address       string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
+	SvidSerial    string                 `protobuf:"bytes,5,opt,name=svid_serial,json=svidSerial,proto3" json:"svid_serial,omitempty"`
+	SvidNotAfter  *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=svid_not_after,json=svidNotAfter,proto3" json:"svid_not_after,omitempty"`
+	EnvoyVersion  string                 `protobuf:"bytes,7,opt,name=envoy_version,json=envoyVersion,proto3" json:"envoy_version,omitempty"`
+	BuildVersion  string                 `protobuf:"bytes,8,opt,name=build_version,json=buildVersion,proto3" json:"build_version,omitempty"`
+	Status        *NodeStatus            `protobuf:"bytes,9,opt,name=status,proto3" json:"status,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RosterDetails) Reset() {
+	*x = RosterDetails{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RosterDetails) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RosterDetails) ProtoMessage() {}
+
+func (x *RosterDetails) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RosterDetails.ProtoReflect.Descriptor instead.
+func (*RosterDetails) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *RosterDetails) GetPodUid() string {
+	if x != nil {
+		return x.PodUid
+	}
+	return ""
+}
+
+func (x *RosterDetails) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *RosterDetails) GetSpiffeId() string {
+	if x != nil {
+		return x.SpiffeId
+	}
+	return ""
+}
+
+func (x *RosterDetails) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *RosterDetails) GetSvidSerial() string {
+	if x != nil {
+		return x.SvidSerial
+	}
+	return ""
+}
+
+func (x *RosterDetails) GetSvidNotAfter() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SvidNotAfter
+	}
+	return nil
+}
+
+func (x *RosterDetails) GetEnvoyVersion() string {
+	if x != nil {
+		return x.EnvoyVersion
+	}
+	return ""
+}
+
+func (x *RosterDetails) GetBuildVersion() string {
+	if x != nil {
+		return x.BuildVersion
+	}
+	return ""
+}
+
+func (x *RosterDetails) GetStatus() *NodeStatus {
+	if x != nil {
+		return x.Status
+	}
+	return nil
+}
+
+// RosterQuarantine holds the results of a replica's search for routes that Envoy rejects.
+type RosterQuarantine struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The quarantine entries, in the JSON format in which they are persisted.
+	Entries []byte `protobuf:"bytes,1,opt,name=entries,proto3" json:"entries,omitempty"`
+	// Resources that the replica's own clients reject, and that no quarantine entry will fix.
+	Rejected      []*ResourceRef `protobuf:"bytes,2,rep,name=rejected,proto3" json:"rejected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RosterQuarantine) Reset() {
+	*x = RosterQuarantine{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RosterQuarantine) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RosterQuarantine) ProtoMessage() {}
+
+func (x *RosterQuarantine) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RosterQuarantine.ProtoReflect.Descriptor instead.
+func (*RosterQuarantine) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *RosterQuarantine) GetEntries() []byte {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *RosterQuarantine) GetRejected() []*ResourceRef {
+	if x != nil {
+		return x.Rejected
+	}
+	return nil
+}
+
 type Scope_SharedPool struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2013,7 +2634,7 @@ type Scope_SharedPool struct {
 
 func (x *Scope_SharedPool) Reset() {
 	*x = Scope_SharedPool{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2025,7 +2646,7 @@ func (x *Scope_SharedPool) String() string {
 func (*Scope_SharedPool) ProtoMessage() {}
 
 func (x *Scope_SharedPool) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2051,7 +2672,7 @@ type Scope_Gateway struct {
 
 func (x *Scope_Gateway) Reset() {
 	*x = Scope_Gateway{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2684,7 @@ func (x *Scope_Gateway) String() string {
 func (*Scope_Gateway) ProtoMessage() {}
 
 func (x *Scope_Gateway) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2724,7 @@ type Scope_Node struct {
 
 func (x *Scope_Node) Reset() {
 	*x = Scope_Node{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2736,7 @@ func (x *Scope_Node) String() string {
 func (*Scope_Node) ProtoMessage() {}
 
 func (x *Scope_Node) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2147,7 +2768,7 @@ type Scope_Mesh struct {
 
 func (x *Scope_Mesh) Reset() {
 	*x = Scope_Mesh{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2159,7 +2780,7 @@ func (x *Scope_Mesh) String() string {
 func (*Scope_Mesh) ProtoMessage() {}
 
 func (x *Scope_Mesh) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2184,7 +2805,7 @@ type Scope_Registry struct {
 
 func (x *Scope_Registry) Reset() {
 	*x = Scope_Registry{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2196,7 +2817,7 @@ func (x *Scope_Registry) String() string {
 func (*Scope_Registry) ProtoMessage() {}
 
 func (x *Scope_Registry) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2221,7 +2842,7 @@ type Scope_Trust struct {
 
 func (x *Scope_Trust) Reset() {
 	*x = Scope_Trust{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2854,7 @@ func (x *Scope_Trust) String() string {
 func (*Scope_Trust) ProtoMessage() {}
 
 func (x *Scope_Trust) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2399,12 +3020,64 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\n" +
 	"spiffe_ids\x18\x01 \x03(\tR\tspiffeIds\x12\x19\n" +
 	"\bpod_uids\x18\x02 \x03(\tR\apodUids\x12\x18\n" +
-	"\aserials\x18\x03 \x03(\tR\aserials2\xa0\x03\n" +
+	"\aserials\x18\x03 \x03(\tR\aserials\")\n" +
+	"\rRosterRequest\x12\x18\n" +
+	"\areplica\x18\x01 \x01(\tR\areplica\"\x95\x02\n" +
+	"\fRosterUpdate\x128\n" +
+	"\x05trust\x18\x01 \x01(\v2\".coxswain.discovery.v1.RosterTrustR\x05trust\x12=\n" +
+	"\aclients\x18\x02 \x03(\v2#.coxswain.discovery.v1.RosterClientR\aclients\x12C\n" +
+	"\tsnapshots\x18\x03 \x03(\v2%.coxswain.discovery.v1.RosterSnapshotR\tsnapshots\x12G\n" +
+	"\n" +
+	"quarantine\x18\x04 \x01(\v2'.coxswain.discovery.v1.RosterQuarantineR\n" +
+	"quarantine\"k\n" +
+	"\vRosterTrust\x12\x14\n" +
+	"\x05roots\x18\x01 \x03(\tR\x05roots\x12\"\n" +
+	"\rsigner_key_id\x18\x02 \x01(\tR\vsignerKeyId\x12\"\n" +
+	"\rserver_key_id\x18\x03 \x01(\tR\vserverKeyId\"j\n" +
+	"\x0eRosterSnapshot\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\tR\aversion\x12>\n" +
+	"\twatermark\x18\x02 \x01(\v2 .coxswain.discovery.v1.WatermarkR\twatermark\"\xcb\x04\n" +
+	"\fRosterClient\x122\n" +
+	"\x05scope\x18\x01 \x01(\v2\x1c.coxswain.discovery.v1.ScopeR\x05scope\x12\x17\n" +
+	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x18\n" +
+	"\aremoved\x18\x03 \x01(\bR\aremoved\x12\x1c\n" +
+	"\tconnected\x18\x04 \x01(\bR\tconnected\x120\n" +
+	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x1a\n" +
+	"\bsnapshot\x18\x06 \x01(\rR\bsnapshot\x126\n" +
+	"\banswered\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\banswered\x12!\n" +
+	"\finitial_diff\x18\b \x01(\rR\vinitialDiff\x12?\n" +
+	"\apending\x18\t \x03(\v2%.coxswain.discovery.v1.RosterResourceR\apending\x12A\n" +
+	"\brejected\x18\n" +
+	" \x03(\v2%.coxswain.discovery.v1.RosterResourceR\brejected\x12\x10\n" +
+	"\x03lag\x18\v \x01(\tR\x03lag\x127\n" +
+	"\tlag_since\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\blagSince\x12>\n" +
+	"\adetails\x18\r \x01(\v2$.coxswain.discovery.v1.RosterDetailsR\adetails\"\x9d\x01\n" +
+	"\x0eRosterResource\x12\x19\n" +
+	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x120\n" +
+	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x12\n" +
+	"\x04hash\x18\x04 \x01(\fR\x04hash\x12\x16\n" +
+	"\x06detail\x18\x05 \x01(\tR\x06detail\"\xdb\x02\n" +
+	"\rRosterDetails\x12\x17\n" +
+	"\apod_uid\x18\x01 \x01(\tR\x06podUid\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1b\n" +
+	"\tspiffe_id\x18\x03 \x01(\tR\bspiffeId\x12\x18\n" +
+	"\aaddress\x18\x04 \x01(\tR\aaddress\x12\x1f\n" +
+	"\vsvid_serial\x18\x05 \x01(\tR\n" +
+	"svidSerial\x12@\n" +
+	"\x0esvid_not_after\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\fsvidNotAfter\x12#\n" +
+	"\renvoy_version\x18\a \x01(\tR\fenvoyVersion\x12#\n" +
+	"\rbuild_version\x18\b \x01(\tR\fbuildVersion\x129\n" +
+	"\x06status\x18\t \x01(\v2!.coxswain.discovery.v1.NodeStatusR\x06status\"l\n" +
+	"\x10RosterQuarantine\x12\x18\n" +
+	"\aentries\x18\x01 \x01(\fR\aentries\x12>\n" +
+	"\brejected\x18\x02 \x03(\v2\".coxswain.discovery.v1.ResourceRefR\brejected2\xf7\x03\n" +
 	"\tDiscovery\x12^\n" +
 	"\tBootstrap\x12'.coxswain.discovery.v1.BootstrapRequest\x1a(.coxswain.discovery.v1.BootstrapResponse\x12X\n" +
 	"\x06Stream\x12$.coxswain.discovery.v1.ClientMessage\x1a$.coxswain.discovery.v1.ServerMessage(\x010\x01\x12j\n" +
 	"\rIssueWorkload\x12+.coxswain.discovery.v1.IssueWorkloadRequest\x1a,.coxswain.discovery.v1.IssueWorkloadResponse\x12m\n" +
-	"\x0eReportWorkload\x12,.coxswain.discovery.v1.ReportWorkloadRequest\x1a-.coxswain.discovery.v1.ReportWorkloadResponseB/Z-aether.io/aether/api/discovery/v1;discoveryv1b\x06proto3"
+	"\x0eReportWorkload\x12,.coxswain.discovery.v1.ReportWorkloadRequest\x1a-.coxswain.discovery.v1.ReportWorkloadResponse\x12U\n" +
+	"\x06Roster\x12$.coxswain.discovery.v1.RosterRequest\x1a#.coxswain.discovery.v1.RosterUpdate0\x01B/Z-aether.io/aether/api/discovery/v1;discoveryv1b\x06proto3"
 
 var (
 	file_api_discovery_v1_discovery_proto_rawDescOnce sync.Once
@@ -2418,7 +3091,7 @@ func file_api_discovery_v1_discovery_proto_rawDescGZIP() []byte {
 	return file_api_discovery_v1_discovery_proto_rawDescData
 }
 
-var file_api_discovery_v1_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_api_discovery_v1_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_api_discovery_v1_discovery_proto_goTypes = []any{
 	(*BootstrapRequest)(nil),       // 0: coxswain.discovery.v1.BootstrapRequest
 	(*BootstrapResponse)(nil),      // 1: coxswain.discovery.v1.BootstrapResponse
@@ -2448,17 +3121,25 @@ var file_api_discovery_v1_discovery_proto_goTypes = []any{
 	(*Goodbye)(nil),                // 25: coxswain.discovery.v1.Goodbye
 	(*TrustBundle)(nil),            // 26: coxswain.discovery.v1.TrustBundle
 	(*DenialList)(nil),             // 27: coxswain.discovery.v1.DenialList
-	(*Scope_SharedPool)(nil),       // 28: coxswain.discovery.v1.Scope.SharedPool
-	(*Scope_Gateway)(nil),          // 29: coxswain.discovery.v1.Scope.Gateway
-	(*Scope_Node)(nil),             // 30: coxswain.discovery.v1.Scope.Node
-	(*Scope_Mesh)(nil),             // 31: coxswain.discovery.v1.Scope.Mesh
-	(*Scope_Registry)(nil),         // 32: coxswain.discovery.v1.Scope.Registry
-	(*Scope_Trust)(nil),            // 33: coxswain.discovery.v1.Scope.Trust
-	nil,                            // 34: coxswain.discovery.v1.Watermark.PositionsEntry
-	(*timestamppb.Timestamp)(nil),  // 35: google.protobuf.Timestamp
+	(*RosterRequest)(nil),          // 28: coxswain.discovery.v1.RosterRequest
+	(*RosterUpdate)(nil),           // 29: coxswain.discovery.v1.RosterUpdate
+	(*RosterTrust)(nil),            // 30: coxswain.discovery.v1.RosterTrust
+	(*RosterSnapshot)(nil),         // 31: coxswain.discovery.v1.RosterSnapshot
+	(*RosterClient)(nil),           // 32: coxswain.discovery.v1.RosterClient
+	(*RosterResource)(nil),         // 33: coxswain.discovery.v1.RosterResource
+	(*RosterDetails)(nil),          // 34: coxswain.discovery.v1.RosterDetails
+	(*RosterQuarantine)(nil),       // 35: coxswain.discovery.v1.RosterQuarantine
+	(*Scope_SharedPool)(nil),       // 36: coxswain.discovery.v1.Scope.SharedPool
+	(*Scope_Gateway)(nil),          // 37: coxswain.discovery.v1.Scope.Gateway
+	(*Scope_Node)(nil),             // 38: coxswain.discovery.v1.Scope.Node
+	(*Scope_Mesh)(nil),             // 39: coxswain.discovery.v1.Scope.Mesh
+	(*Scope_Registry)(nil),         // 40: coxswain.discovery.v1.Scope.Registry
+	(*Scope_Trust)(nil),            // 41: coxswain.discovery.v1.Scope.Trust
+	nil,                            // 42: coxswain.discovery.v1.Watermark.PositionsEntry
+	(*timestamppb.Timestamp)(nil),  // 43: google.protobuf.Timestamp
 }
 var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
-	35, // 0: coxswain.discovery.v1.BootstrapResponse.not_after:type_name -> google.protobuf.Timestamp
+	43, // 0: coxswain.discovery.v1.BootstrapResponse.not_after:type_name -> google.protobuf.Timestamp
 	2,  // 1: coxswain.discovery.v1.IssueWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
 	2,  // 2: coxswain.discovery.v1.ReportWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
 	9,  // 3: coxswain.discovery.v1.ClientMessage.subscribe:type_name -> coxswain.discovery.v1.Subscribe
@@ -2474,13 +3155,13 @@ var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
 	14, // 13: coxswain.discovery.v1.Subscribe.refused:type_name -> coxswain.discovery.v1.ResourceRef
 	12, // 14: coxswain.discovery.v1.Subscribe.watermark:type_name -> coxswain.discovery.v1.Watermark
 	11, // 15: coxswain.discovery.v1.Subscribe.build:type_name -> coxswain.discovery.v1.BuildInfo
-	28, // 16: coxswain.discovery.v1.Scope.shared_pool:type_name -> coxswain.discovery.v1.Scope.SharedPool
-	29, // 17: coxswain.discovery.v1.Scope.gateway:type_name -> coxswain.discovery.v1.Scope.Gateway
-	30, // 18: coxswain.discovery.v1.Scope.node:type_name -> coxswain.discovery.v1.Scope.Node
-	31, // 19: coxswain.discovery.v1.Scope.mesh:type_name -> coxswain.discovery.v1.Scope.Mesh
-	32, // 20: coxswain.discovery.v1.Scope.registry:type_name -> coxswain.discovery.v1.Scope.Registry
-	33, // 21: coxswain.discovery.v1.Scope.trust:type_name -> coxswain.discovery.v1.Scope.Trust
-	34, // 22: coxswain.discovery.v1.Watermark.positions:type_name -> coxswain.discovery.v1.Watermark.PositionsEntry
+	36, // 16: coxswain.discovery.v1.Scope.shared_pool:type_name -> coxswain.discovery.v1.Scope.SharedPool
+	37, // 17: coxswain.discovery.v1.Scope.gateway:type_name -> coxswain.discovery.v1.Scope.Gateway
+	38, // 18: coxswain.discovery.v1.Scope.node:type_name -> coxswain.discovery.v1.Scope.Node
+	39, // 19: coxswain.discovery.v1.Scope.mesh:type_name -> coxswain.discovery.v1.Scope.Mesh
+	40, // 20: coxswain.discovery.v1.Scope.registry:type_name -> coxswain.discovery.v1.Scope.Registry
+	41, // 21: coxswain.discovery.v1.Scope.trust:type_name -> coxswain.discovery.v1.Scope.Trust
+	42, // 22: coxswain.discovery.v1.Watermark.positions:type_name -> coxswain.discovery.v1.Watermark.PositionsEntry
 	12, // 23: coxswain.discovery.v1.Snapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
 	16, // 24: coxswain.discovery.v1.Snapshot.resources:type_name -> coxswain.discovery.v1.Resource
 	13, // 25: coxswain.discovery.v1.Snapshot.removed:type_name -> coxswain.discovery.v1.ResourceName
@@ -2488,22 +3169,40 @@ var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
 	13, // 27: coxswain.discovery.v1.Ack.pending:type_name -> coxswain.discovery.v1.ResourceName
 	21, // 28: coxswain.discovery.v1.Nack.errors:type_name -> coxswain.discovery.v1.ResourceError
 	13, // 29: coxswain.discovery.v1.Nack.pending:type_name -> coxswain.discovery.v1.ResourceName
-	35, // 30: coxswain.discovery.v1.NodeStatus.svid_not_after:type_name -> google.protobuf.Timestamp
+	43, // 30: coxswain.discovery.v1.NodeStatus.svid_not_after:type_name -> google.protobuf.Timestamp
 	23, // 31: coxswain.discovery.v1.NodeStatus.checks:type_name -> coxswain.discovery.v1.Check
-	35, // 32: coxswain.discovery.v1.Check.since:type_name -> google.protobuf.Timestamp
-	0,  // 33: coxswain.discovery.v1.Discovery.Bootstrap:input_type -> coxswain.discovery.v1.BootstrapRequest
-	7,  // 34: coxswain.discovery.v1.Discovery.Stream:input_type -> coxswain.discovery.v1.ClientMessage
-	3,  // 35: coxswain.discovery.v1.Discovery.IssueWorkload:input_type -> coxswain.discovery.v1.IssueWorkloadRequest
-	5,  // 36: coxswain.discovery.v1.Discovery.ReportWorkload:input_type -> coxswain.discovery.v1.ReportWorkloadRequest
-	1,  // 37: coxswain.discovery.v1.Discovery.Bootstrap:output_type -> coxswain.discovery.v1.BootstrapResponse
-	8,  // 38: coxswain.discovery.v1.Discovery.Stream:output_type -> coxswain.discovery.v1.ServerMessage
-	4,  // 39: coxswain.discovery.v1.Discovery.IssueWorkload:output_type -> coxswain.discovery.v1.IssueWorkloadResponse
-	6,  // 40: coxswain.discovery.v1.Discovery.ReportWorkload:output_type -> coxswain.discovery.v1.ReportWorkloadResponse
-	37, // [37:41] is the sub-list for method output_type
-	33, // [33:37] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	43, // 32: coxswain.discovery.v1.Check.since:type_name -> google.protobuf.Timestamp
+	30, // 33: coxswain.discovery.v1.RosterUpdate.trust:type_name -> coxswain.discovery.v1.RosterTrust
+	32, // 34: coxswain.discovery.v1.RosterUpdate.clients:type_name -> coxswain.discovery.v1.RosterClient
+	31, // 35: coxswain.discovery.v1.RosterUpdate.snapshots:type_name -> coxswain.discovery.v1.RosterSnapshot
+	35, // 36: coxswain.discovery.v1.RosterUpdate.quarantine:type_name -> coxswain.discovery.v1.RosterQuarantine
+	12, // 37: coxswain.discovery.v1.RosterSnapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
+	10, // 38: coxswain.discovery.v1.RosterClient.scope:type_name -> coxswain.discovery.v1.Scope
+	43, // 39: coxswain.discovery.v1.RosterClient.since:type_name -> google.protobuf.Timestamp
+	43, // 40: coxswain.discovery.v1.RosterClient.answered:type_name -> google.protobuf.Timestamp
+	33, // 41: coxswain.discovery.v1.RosterClient.pending:type_name -> coxswain.discovery.v1.RosterResource
+	33, // 42: coxswain.discovery.v1.RosterClient.rejected:type_name -> coxswain.discovery.v1.RosterResource
+	43, // 43: coxswain.discovery.v1.RosterClient.lag_since:type_name -> google.protobuf.Timestamp
+	34, // 44: coxswain.discovery.v1.RosterClient.details:type_name -> coxswain.discovery.v1.RosterDetails
+	43, // 45: coxswain.discovery.v1.RosterResource.since:type_name -> google.protobuf.Timestamp
+	43, // 46: coxswain.discovery.v1.RosterDetails.svid_not_after:type_name -> google.protobuf.Timestamp
+	22, // 47: coxswain.discovery.v1.RosterDetails.status:type_name -> coxswain.discovery.v1.NodeStatus
+	14, // 48: coxswain.discovery.v1.RosterQuarantine.rejected:type_name -> coxswain.discovery.v1.ResourceRef
+	0,  // 49: coxswain.discovery.v1.Discovery.Bootstrap:input_type -> coxswain.discovery.v1.BootstrapRequest
+	7,  // 50: coxswain.discovery.v1.Discovery.Stream:input_type -> coxswain.discovery.v1.ClientMessage
+	3,  // 51: coxswain.discovery.v1.Discovery.IssueWorkload:input_type -> coxswain.discovery.v1.IssueWorkloadRequest
+	5,  // 52: coxswain.discovery.v1.Discovery.ReportWorkload:input_type -> coxswain.discovery.v1.ReportWorkloadRequest
+	28, // 53: coxswain.discovery.v1.Discovery.Roster:input_type -> coxswain.discovery.v1.RosterRequest
+	1,  // 54: coxswain.discovery.v1.Discovery.Bootstrap:output_type -> coxswain.discovery.v1.BootstrapResponse
+	8,  // 55: coxswain.discovery.v1.Discovery.Stream:output_type -> coxswain.discovery.v1.ServerMessage
+	4,  // 56: coxswain.discovery.v1.Discovery.IssueWorkload:output_type -> coxswain.discovery.v1.IssueWorkloadResponse
+	6,  // 57: coxswain.discovery.v1.Discovery.ReportWorkload:output_type -> coxswain.discovery.v1.ReportWorkloadResponse
+	29, // 58: coxswain.discovery.v1.Discovery.Roster:output_type -> coxswain.discovery.v1.RosterUpdate
+	54, // [54:59] is the sub-list for method output_type
+	49, // [49:54] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_api_discovery_v1_discovery_proto_init() }
@@ -2538,7 +3237,7 @@ func file_api_discovery_v1_discovery_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_discovery_v1_discovery_proto_rawDesc), len(file_api_discovery_v1_discovery_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -26,6 +26,7 @@ const (
 	Discovery_Stream_FullMethodName         = "/coxswain.discovery.v1.Discovery/Stream"
 	Discovery_IssueWorkload_FullMethodName  = "/coxswain.discovery.v1.Discovery/IssueWorkload"
 	Discovery_ReportWorkload_FullMethodName = "/coxswain.discovery.v1.Discovery/ReportWorkload"
+	Discovery_Roster_FullMethodName         = "/coxswain.discovery.v1.Discovery/Roster"
 )
 
 // DiscoveryClient is the client API for Discovery service.
@@ -47,6 +48,9 @@ type DiscoveryClient interface {
 	// ReportWorkload sets or removes a pod's Meshed condition, and returns once it is stored. Only the
 	// agent on the pod's node may call it.
 	ReportWorkload(ctx context.Context, in *ReportWorkloadRequest, opts ...grpc.CallOption) (*ReportWorkloadResponse, error)
+	// Roster streams the state of a controller replica and of its own clients. Only another replica
+	// may call it. The first update is complete, and later ones carry only changes.
+	Roster(ctx context.Context, in *RosterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RosterUpdate], error)
 }
 
 type discoveryClient struct {
@@ -100,6 +104,25 @@ func (c *discoveryClient) ReportWorkload(ctx context.Context, in *ReportWorkload
 	return out, nil
 }
 
+func (c *discoveryClient) Roster(ctx context.Context, in *RosterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RosterUpdate], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Discovery_ServiceDesc.Streams[1], Discovery_Roster_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[RosterRequest, RosterUpdate]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Discovery_RosterClient = grpc.ServerStreamingClient[RosterUpdate]
+
 // DiscoveryServer is the server API for Discovery service.
 // All implementations must embed UnimplementedDiscoveryServer
 // for forward compatibility.
@@ -119,6 +142,9 @@ type DiscoveryServer interface {
 	// ReportWorkload sets or removes a pod's Meshed condition, and returns once it is stored. Only the
 	// agent on the pod's node may call it.
 	ReportWorkload(context.Context, *ReportWorkloadRequest) (*ReportWorkloadResponse, error)
+	// Roster streams the state of a controller replica and of its own clients. Only another replica
+	// may call it. The first update is complete, and later ones carry only changes.
+	Roster(*RosterRequest, grpc.ServerStreamingServer[RosterUpdate]) error
 	mustEmbedUnimplementedDiscoveryServer()
 }
 
@@ -140,6 +166,9 @@ func (UnimplementedDiscoveryServer) IssueWorkload(context.Context, *IssueWorkloa
 }
 func (UnimplementedDiscoveryServer) ReportWorkload(context.Context, *ReportWorkloadRequest) (*ReportWorkloadResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReportWorkload not implemented")
+}
+func (UnimplementedDiscoveryServer) Roster(*RosterRequest, grpc.ServerStreamingServer[RosterUpdate]) error {
+	return status.Error(codes.Unimplemented, "method Roster not implemented")
 }
 func (UnimplementedDiscoveryServer) mustEmbedUnimplementedDiscoveryServer() {}
 func (UnimplementedDiscoveryServer) testEmbeddedByValue()                   {}
@@ -223,6 +252,17 @@ func _Discovery_ReportWorkload_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Discovery_Roster_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(RosterRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(DiscoveryServer).Roster(m, &grpc.GenericServerStream[RosterRequest, RosterUpdate]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Discovery_RosterServer = grpc.ServerStreamingServer[RosterUpdate]
+
 // Discovery_ServiceDesc is the grpc.ServiceDesc for Discovery service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -249,6 +289,11 @@ var Discovery_ServiceDesc = grpc.ServiceDesc{
 			Handler:       _Discovery_Stream_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
+		},
+		{
+			StreamName:    "Roster",
+			Handler:       _Discovery_Roster_Handler,
+			ServerStreams: true,
 		},
 	},
 	Metadata: "api/discovery/v1/discovery.proto",

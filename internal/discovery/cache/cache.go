@@ -6,6 +6,9 @@
 // passes the proxy's responses back to it. Translation, transport and authorization happen in other
 // packages.
 //
+// Controller replicas exchange the state of their clients with Reports and Merge. Queries then cover the
+// clients of all replicas, and list each pod once.
+//
 // Each scope orders its resources by last change, so the cost of publishing and of computing a delta
 // depends on the number of changes and not on the size of the scope.
 package cache
@@ -28,6 +31,7 @@ import (
 
 // Config configures a [Cache]. Zero fields take their defaults.
 type Config struct {
+	Replica         string           // name of this controller replica; empty in standalone mode
 	AckDeadline     time.Duration    // time a proxy has to ACK or NACK before it counts as lagging; default 30s
 	Retention       time.Duration    // how long a disconnected proxy stays listed; default 10m
 	MaxDisconnected int              // disconnected proxies listed per scope, oldest dropped first; default 1000
@@ -59,10 +63,13 @@ type Cache struct {
 	synced    bool
 	seq       uint64 // incremented by each Publish call
 	mark      resource.Watermark
-	advanced  chan struct{} // closed and replaced when mark or synced changes
+	initial   resource.Watermark // mark when the source synced
+	advanced  chan struct{}      // closed and replaced when mark or synced changes
 	scopes    map[scope.Scope]*scopeState
 	shared    *resource.Resource // included in every scope; may be nil
 	observers map[chan struct{}]struct{}
+	feeds     map[*feed]struct{}
+	deleted   map[string]time.Time // UIDs passed to Forget, with the time of the call
 	throttle  throttle
 	bindings  uint64    // incremented whenever a proxy reports different bound ports
 	armed     time.Time // when Run wakes next; zero if no deadline is pending
@@ -106,6 +113,8 @@ func New(cfg Config) *Cache {
 		advanced:  make(chan struct{}),
 		scopes:    make(map[scope.Scope]*scopeState),
 		observers: make(map[chan struct{}]struct{}),
+		feeds:     make(map[*feed]struct{}),
+		deleted:   make(map[string]time.Time),
 		throttle:  newThrottle(cfg.Rate, cfg.Burst, cfg.MaxDelay),
 	}
 }
@@ -119,17 +128,17 @@ func (c *Cache) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Wat
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.seq++
+	c.mark = mark.Clone()
 	for s, d := range deltas {
 		if s.IsZero() {
 			continue
 		}
 		a := c.ensureScope(s)
-		if a.Apply(d, c.seq) {
+		if c.apply(a, d) {
 			c.release(a)
 		}
 		c.pruneNode(a)
 	}
-	c.mark = mark.Clone()
 	c.notifyAdvanced()
 }
 
@@ -139,7 +148,8 @@ func (c *Cache) SetSynced() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.synced {
-		c.synced = true
+		c.synced, c.initial = true, c.mark
+		c.seq++ // remote ACKs are resolved again
 		c.ensureScope(scope.SharedPool())
 		c.notifyAdvanced()
 	}
@@ -155,11 +165,18 @@ func (c *Cache) Synced() bool {
 // scopeState holds the resources and proxies of one scope. It is guarded by the cache's mutex.
 type scopeState struct {
 	*history.History
+	cache     *Cache
 	scope     scope.Scope
 	subs      map[*Subscription]struct{} // active subscriptions
-	proxies   map[string]*proxy          // by pod name
+	records   map[string][]*proxy        // by pod name; one per replica that has served the pod
+	proxies   map[string]*proxy          // by pod name; the record that queries see
+	ports     map[string][]uint32        // bound ports of each entry in proxies, to detect changes
 	ids       []string                   // sorted keys of proxies
-	rejecting int                        // number of proxies with rejections, including outdated ones
+	rejecting int                        // number of records with rejections, including outdated ones
+	remote    int                        // number of records from other replicas
+
+	checkpoints []checkpoint // recent changes, oldest first
+	unpublished bool         // only another replica has mentioned the scope, so its content is unknown
 
 	released  uint64 // highest sequence number released by the throttle
 	throttled bool   // a timer is pending to release newer changes
@@ -172,11 +189,13 @@ func (c *Cache) ensureScope(s scope.Scope) *scopeState {
 	if a == nil {
 		a = &scopeState{
 			History: history.New(c.cfg.Tombstones, c.cfg.Versions),
-			scope:   s, subs: make(map[*Subscription]struct{}), proxies: make(map[string]*proxy),
+			cache:   c, scope: s, subs: make(map[*Subscription]struct{}),
+			records: make(map[string][]*proxy), proxies: make(map[string]*proxy), ports: make(map[string][]uint32),
 		}
 		c.scopes[s] = a
 		c.seed(a)
 	}
+	a.unpublished = false
 	return a
 }
 
@@ -217,8 +236,8 @@ func (c *Cache) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.ClientSt
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	_, node := s.NodeName()
-	switch {
-	case !c.synced, c.scopes[s] == nil && !node && s != scope.Trust():
+	switch a := c.scopes[s]; {
+	case !c.synced, (a == nil || a.unpublished) && !node && s != scope.Trust():
 		return nil, c.advanced, snapshot.ErrNotSynced
 	case c.mark.Behind(have.Mark):
 		return nil, c.advanced, snapshot.ErrBehind
@@ -230,7 +249,7 @@ func (c *Cache) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.ClientSt
 
 // Observe returns a channel that is signaled when the state of any proxy changes, and a function that
 // stops the notifications. Signals are coalesced. The channel starts out signaled, so that the
-// receiver also sees the initial state. Publish itself does not signal.
+// receiver also sees the initial state. Publish signals only for scopes that have remote proxies.
 func (c *Cache) Observe() (events <-chan struct{}, stop func()) {
 	ch := make(chan struct{}, 1)
 	ch <- struct{}{}

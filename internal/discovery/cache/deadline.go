@@ -32,16 +32,9 @@ func (c *Cache) expire() (next time.Duration, ok bool) {
 	now := c.cfg.Now()
 	c.armed = time.Time{}
 	for _, a := range c.scopes {
-		for id, p := range a.proxies {
-			c.updateLag(p)
-			if p.sub == nil && !now.Before(p.since.Add(c.cfg.Retention)) {
-				a.drop(id)
-				c.notifyObservers()
-			}
-			for _, t := range p.deadlines(c.cfg) {
-				if t.After(now) && (c.armed.IsZero() || t.Before(c.armed)) {
-					c.armed = t
-				}
+		for _, records := range a.records {
+			for _, p := range records {
+				c.expireRecord(p, now)
 			}
 		}
 		c.pruneNode(a)
@@ -49,10 +42,28 @@ func (c *Cache) expire() (next time.Duration, ok bool) {
 	return c.armed.Sub(now), !c.armed.IsZero()
 }
 
+func (c *Cache) expireRecord(p *proxy, now time.Time) {
+	if !p.remote() {
+		c.updateLag(p)
+	}
+	if !p.connected() && !now.Before(p.since.Add(c.cfg.Retention)) {
+		c.drop(p)
+		c.notifyObservers()
+	}
+	for _, t := range p.deadlines(c.cfg) {
+		if t.After(now) && (c.armed.IsZero() || t.Before(c.armed)) {
+			c.armed = t
+		}
+	}
+}
+
 // deadlines returns the proxy's deadlines, including those that have passed.
 func (p *proxy) deadlines(cfg Config) []time.Time {
-	if p.sub == nil {
+	if !p.connected() {
 		return []time.Time{p.since.Add(cfg.Retention)}
+	}
+	if p.remote() {
+		return nil // its own replica enforces the ACK deadline
 	}
 	var out []time.Time
 	if t := p.sub.waiting; !t.IsZero() {

@@ -24,9 +24,9 @@ func (c *Cache) Members(s scope.Scope, names []resource.Name, position uint64) [
 }
 
 func (p *proxy) member(names []resource.Name, position uint64) fleet.Member {
-	m := fleet.Member{Name: p.peer.ID, UID: p.peer.PodUID, Connected: p.sub != nil}
+	m := fleet.Member{Name: p.peer.ID, UID: p.peer.PodUID, Connected: p.connected()}
 	if p.acked {
-		m.Reached = min(p.seq, position)
+		m.Reached = min(p.reached(), position)
 	}
 	for _, n := range names {
 		if len(p.rejected) > 0 && p.rejects(n) {
@@ -41,11 +41,13 @@ func (p *proxy) member(names []resource.Name, position uint64) fleet.Member {
 		}
 	}
 	switch {
-	case p.acked && p.seq >= position:
-	case p.sub == nil:
+	case p.acked && p.reached() >= position:
+	case !p.connected():
 		m.Lag, m.Since = fleet.LagNotConnected, p.since
 	case !p.acked:
 		m.Lag, m.Since = fleet.LagNoAck, p.since
+	case p.remote():
+		m.Lag, m.Since = fleet.LagNoAck, p.lagSince
 	default:
 		m.Lag, m.Since = fleet.LagNoAck, p.sub.waiting
 	}

@@ -25,14 +25,14 @@ func (c *Cache) pruneNode(a *scopeState) {
 }
 
 // withNodeStream adds the lag and rejections of an agent's Node stream to its entry in the Mesh scope.
-// A Node stream that is not connected here may be connected to another replica. The caller must hold mu.
+// The two streams may be connected to different replicas. The caller must hold mu.
 func (c *Cache) withNodeStream(agent fleet.Proxy) fleet.Proxy {
 	node, err := scope.Node(agent.Node)
 	if err != nil || agent.Scope != scope.Mesh() || c.scopes[node] == nil {
 		return agent
 	}
 	p := c.scopes[node].proxies[agent.ID]
-	if p == nil || p.sub == nil {
+	if p == nil || !p.connected() {
 		return agent
 	}
 	stream := p.observed()

@@ -36,7 +36,7 @@ func (c *Cache) Progress(s scope.Scope, position uint64, names []resource.Name) 
 		need = max(need, seq)
 	}
 	for _, p := range a.proxies {
-		if p.sub == nil {
+		if !p.connected() {
 			continue
 		}
 		out.Connected++
@@ -51,11 +51,11 @@ func (c *Cache) Progress(s scope.Scope, position uint64, names []resource.Name) 
 				out.Refused = append(out.Refused, n)
 			}
 		}
-		if !p.acked || p.seq < position || len(p.pending) > 0 {
+		if !p.acked || p.reached() < position || len(p.pending) > 0 {
 			continue
 		}
 		out.Reached++
-		if !rejects && p.seq >= need {
+		if !rejects && p.reached() >= need && !p.holdsRejected(names) {
 			out.Running++
 		}
 	}

@@ -1,7 +1,6 @@
 package cache
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -14,17 +13,18 @@ import (
 // maxDetail is the maximum number of bytes stored of Envoy's error for a rejected resource.
 const maxDetail = 4 << 10
 
-// proxy is the state of one connected or recently disconnected pod in one scope. It is guarded by the
-// cache's mutex.
+// proxy is one replica's record of a connected or recently disconnected pod in one scope. It is guarded
+// by the cache's mutex.
 type proxy struct {
 	state    *scopeState
 	peer     fleet.Peer
-	sub      *Subscription // nil while disconnected
-	since    time.Time     // when the proxy last connected or disconnected
-	acked    bool          // it sent an ACK or NACK on this stream or one that this stream took over
-	answered time.Time     // time of the last ACK or NACK
-	seq      uint64        // sequence number covered by the last ACK or NACK
-	version  string        // snapshot version at seq
+	sub      *Subscription      // nil while disconnected, and for a remote proxy
+	since    time.Time          // when the proxy last connected or disconnected
+	acked    bool               // it sent an ACK or NACK on this stream or one that this stream took over
+	answered time.Time          // time of the last ACK or NACK
+	seq      uint64             // sequence number covered by the last ACK or NACK; read it with reached
+	version  string             // snapshot version at seq
+	mark     resource.Watermark // watermark of that snapshot; local proxies only
 	// initialDiff is the number of resources changed or removed by the stream's first snapshot.
 	initialDiff int
 	pending     map[resource.Name]time.Time
@@ -34,16 +34,26 @@ type proxy struct {
 	status      fleet.Status
 	lagReason   string
 	lagSince    time.Time // when the lag started
+
+	replica    string     // the replica that reports the proxy; empty if it is this one
+	remoteOpen bool       // the proxy is connected to that replica
+	ack        *remoteAck // nil before a remote proxy's first ACK or NACK
 }
+
+func (p *proxy) remote() bool { return p.replica != "" }
+
+func (p *proxy) connected() bool { return p.sub != nil || p.remoteOpen }
 
 // connect creates a subscription for the peer, superseding any existing one for the same pod.
 func (c *Cache) connect(a *scopeState, peer fleet.Peer, have snapshot.ClientState) *Subscription {
-	p := a.proxies[peer.ID]
+	p := a.record(peer.ID, "")
 	if p == nil {
-		p = &proxy{state: a}
-		a.proxies[peer.ID] = p
-		i, _ := slices.BinarySearch(a.ids, peer.ID)
-		a.ids = slices.Insert(a.ids, i, peer.ID)
+		p = a.addRecord(peer.ID, "")
+	}
+	// A proxy that comes from another replica keeps its reported state until it reports again.
+	if last := a.proxies[peer.ID]; last != nil && last.remote() && last.peer.PodUID == peer.PodUID {
+		p.ports, p.status, p.rejectedAt = last.ports, last.status, last.rejectedAt
+		p.setRejected(last.rejected)
 	}
 	s := &Subscription{cache: c, state: a, proxy: p, wake: make(chan struct{}, 1)}
 	known := false
@@ -73,6 +83,8 @@ func (c *Cache) connect(a *scopeState, peer fleet.Peer, have snapshot.ClientStat
 	p.peer, p.sub, p.initialDiff = peer, s, 0
 	a.subs[s] = struct{}{}
 	c.updateLag(p)
+	c.settle(p)
+	c.report(p, true)
 	c.notifyObservers()
 	return s
 }
@@ -103,7 +115,7 @@ func (p *proxy) setRejected(now map[resource.Name]resource.Rejection) {
 
 // recordAnswer records the proxy's ACK or NACK of a sent snapshot.
 func (p *proxy) recordAnswer(of sent, a snapshot.Response, now time.Time) {
-	p.acked, p.answered, p.seq, p.version = true, now, of.seq, of.version
+	p.acked, p.answered, p.seq, p.version, p.mark = true, now, of.seq, of.version, of.mark
 	pending := make(map[resource.Name]time.Time, len(a.Pending))
 	for _, n := range a.Pending {
 		if r, _ := p.state.Current(n); r == nil {
@@ -139,11 +151,12 @@ func (p *proxy) recordAnswer(of sent, a snapshot.Response, now time.Time) {
 func (c *Cache) disconnect(p *proxy) {
 	p.sub, p.since = nil, c.cfg.Now()
 	c.updateLag(p)
-	c.arm(p.since.Add(c.cfg.Retention))
+	c.report(p, false)
+	c.settle(p)
 	gone := 0
 	var oldest *proxy
 	for _, q := range p.state.proxies {
-		if q.sub == nil {
+		if !q.connected() {
 			gone++
 			if oldest == nil || q.since.Before(oldest.since) {
 				oldest = q
@@ -151,19 +164,9 @@ func (c *Cache) disconnect(p *proxy) {
 		}
 	}
 	if gone > c.cfg.MaxDisconnected {
-		p.state.drop(oldest.peer.ID)
+		c.drop(oldest)
 	}
 	c.notifyObservers()
-}
-
-func (a *scopeState) drop(id string) {
-	if p := a.proxies[id]; p != nil {
-		p.setRejected(nil)
-	}
-	delete(a.proxies, id)
-	if i, ok := slices.BinarySearch(a.ids, id); ok {
-		a.ids = slices.Delete(a.ids, i, i+1)
-	}
 }
 
 // updateLag recomputes whether the proxy is lagging. On a change it logs and notifies observers.
@@ -174,6 +177,7 @@ func (c *Cache) updateLag(p *proxy) {
 	if was == reason {
 		return
 	}
+	c.report(p, false)
 	switch reason {
 	case fleet.LagNoAck, fleet.LagPending:
 		c.cfg.Log.Warn("proxy is lagging: it has not applied its configuration within the ACK deadline", logkey.Scope, p.state.scope, logkey.NodeID, p.peer.ID, logkey.Reason, reason)

@@ -18,14 +18,19 @@ const maxListed = 10
 // unbound is the reason reported for a proxy that has the configuration but has not bound the port.
 const unbound = "Unbound"
 
-// Proxies lists the connected and recently disconnected proxies, sorted by scope and pod name. An
-// agent is listed once, in the Mesh scope.
+// Proxies lists the connected and recently disconnected proxies of all replicas, sorted by scope and pod
+// name. An agent is listed once, in the Mesh scope.
 func (c *Cache) Proxies() []fleet.Proxy {
+	return slices.DeleteFunc(c.Clients(), func(p fleet.Proxy) bool { return p.Scope == scope.Trust() })
+}
+
+// Clients is like Proxies, but also lists the registrars, in the Trust scope.
+func (c *Cache) Clients() []fleet.Proxy {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var out []fleet.Proxy
 	for _, a := range c.scopes {
-		if a.isNode() || a.scope == scope.Trust() {
+		if a.isNode() {
 			continue
 		}
 		for _, id := range a.ids {
@@ -69,8 +74,9 @@ func (p *proxy) observed() fleet.Proxy {
 	a := p.state
 	out := fleet.Proxy{
 		Peer: p.peer, Scope: a.scope, ScopeName: a.scope.String(),
-		Connected: p.sub != nil, Since: p.since,
-		Version: p.version, Current: p.acked && p.version == a.Version() && len(p.pending) == 0,
+		Replica: cmp.Or(p.replica, a.cache.cfg.Replica), Remote: p.remote(),
+		Connected: p.connected(), Since: p.since,
+		Version: p.version, Current: p.acked && (p.version == a.Version() || p.remote() && p.reached() == a.Seq()) && len(p.pending) == 0,
 		Laggard: p.lagReason, LaggardFrom: p.lagSince,
 		Pending:    slices.SortedFunc(maps.Keys(p.pending), resource.Name.Compare),
 		BoundPorts: p.ports, Status: p.status,
@@ -97,6 +103,16 @@ func (p *proxy) rejects(n resource.Name) bool {
 	return cur != nil && cur.Hash == r.Hash
 }
 
+// holdsRejected reports whether a remote proxy rejects any content of the named resources. If that is not
+// the current content, the proxy does not have the current content, whatever its watermark says: the
+// replicas differ in a quarantine entry.
+func (p *proxy) holdsRejected(names []resource.Name) bool {
+	return p.remote() && len(p.rejected) > 0 && slices.ContainsFunc(names, func(n resource.Name) bool {
+		_, ok := p.rejected[n]
+		return ok
+	})
+}
+
 // Verdict reports how many proxies run all of the named resources and, if port is not 0, have bound
 // it. A resource that is not in the scope is not live on any proxy.
 //
@@ -104,6 +120,16 @@ func (p *proxy) rejects(n resource.Name) bool {
 // deadline, and has none of the named resources warming for longer than that deadline. A resource that
 // never finishes warming therefore does not affect the result for other resources.
 func (c *Cache) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
+	return c.verdict(s, names, port, false)
+}
+
+// LocalVerdict is like Verdict, but counts only the proxies that this replica serves. Use it for
+// resources that other replicas do not publish.
+func (c *Cache) LocalVerdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict {
+	return c.verdict(s, names, port, true)
+}
+
+func (c *Cache) verdict(s scope.Scope, names []resource.Name, port uint32, local bool) fleet.Verdict {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	v := fleet.Verdict{At: c.cfg.Now()}
@@ -119,12 +145,15 @@ func (c *Cache) Verdict(s scope.Scope, names []resource.Name, port uint32) fleet
 	}
 	for _, id := range a.ids {
 		p := a.proxies[id]
+		if local && p.remote() {
+			continue
+		}
 		if lag, ok := p.excluded(names, v.At.Add(-c.cfg.AckDeadline)); ok {
 			v.Laggards = appendBounded(v.Laggards, lag)
 			continue
 		}
 		v.Total++
-		runs, rejects := present && p.seq >= need && !p.warming(names), false
+		runs, rejects := present && p.reached() >= need && !p.warming(names) && !p.holdsRejected(names), false
 		for _, n := range names {
 			if len(p.rejected) > 0 && p.rejects(n) {
 				runs, rejects = false, true

@@ -26,7 +26,7 @@ func (c *Cache) Put(s scope.Scope, r *resource.Resource) {
 }
 
 func (c *Cache) put(a *scopeState, r *resource.Resource) {
-	if a.Apply(resource.Delta{Changed: []*resource.Resource{r}}, c.seq) {
+	if c.apply(a, resource.Delta{Changed: []*resource.Resource{r}}) {
 		c.release(a)
 	}
 }
@@ -34,7 +34,7 @@ func (c *Cache) put(a *scopeState, r *resource.Resource) {
 // seed adds the shared resource to a new scope. The caller must hold mu.
 func (c *Cache) seed(a *scopeState) {
 	if c.shared != nil {
-		a.Apply(resource.Delta{Changed: []*resource.Resource{c.shared}}, c.seq)
+		c.apply(a, resource.Delta{Changed: []*resource.Resource{c.shared}})
 		c.seq++ // the caller may apply a delta next, which needs a number of its own
 	}
 }

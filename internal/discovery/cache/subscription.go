@@ -52,6 +52,7 @@ type sent struct {
 	nonce   uint64
 	version string
 	seq     uint64
+	mark    resource.Watermark
 }
 
 // Next returns the next snapshot to send. If there is none, it returns a channel that signals when to
@@ -80,7 +81,7 @@ func (s *Subscription) Next() (snap snapshot.Snapshot, wait <-chan struct{}, err
 	}
 	s.nonce++
 	s.mode, s.refs = fromBase, nil
-	s.inFlight = &sent{nonce: s.nonce, version: s.state.Version(), seq: s.state.Seq()}
+	s.inFlight = &sent{nonce: s.nonce, version: s.state.Version(), seq: s.state.Seq(), mark: u.Mark}
 	s.state.MarkSent()
 	return snapshot.Snapshot{Nonce: s.nonce, Update: u}, nil, nil
 }
@@ -175,7 +176,14 @@ func (s *Subscription) Answer(a snapshot.Response) error {
 		s.waiting = time.Time{}
 		s.signal()
 	}
+	first, rejected := !s.proxy.acked, len(s.proxy.rejected) > 0
 	s.proxy.recordAnswer(of, a, s.cache.cfg.Now())
+	if first {
+		s.cache.settle(s.proxy)
+	}
+	if !s.state.isNode() || first || rejected || len(s.proxy.rejected) > 0 {
+		s.cache.report(s.proxy, false)
+	}
 	s.cache.updateLag(s.proxy)
 	s.cache.armPending(s.proxy)
 	if !s.state.isNode() { // no status depends on a Node scope, which changes with every pod
@@ -192,10 +200,9 @@ func (s *Subscription) Report(ports []uint32, status fleet.Status) {
 	if s.err() != nil || (slices.Equal(ports, s.proxy.ports) && sameStatus(status, s.proxy.status)) {
 		return
 	}
-	if !slices.Equal(ports, s.proxy.ports) {
-		s.cache.bindings++
-	}
 	s.proxy.ports, s.proxy.status = slices.Clone(ports), status
+	s.cache.settle(s.proxy)
+	s.cache.report(s.proxy, true)
 	s.cache.notifyObservers()
 }
 

@@ -44,7 +44,7 @@ func newMetrics(proxies func() []fleet.Proxy) *metrics {
 	}
 	if proxies != nil {
 		m.laggards = prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: name("laggards"), Help: "Connected proxies that have missed the ACK deadline.",
+			Name: name("laggards"), Help: "Proxies connected to this replica that have missed the ACK deadline.",
 		}, func() float64 { return float64(laggards(proxies())) })
 	}
 	return m
@@ -53,7 +53,7 @@ func newMetrics(proxies func() []fleet.Proxy) *metrics {
 func laggards(proxies []fleet.Proxy) int {
 	n := 0
 	for i := range proxies {
-		if proxies[i].Connected && proxies[i].Laggard != "" {
+		if proxies[i].Connected && !proxies[i].Remote && proxies[i].Laggard != "" {
 			n++
 		}
 	}

@@ -28,6 +28,7 @@ type Proxy struct {
 	Scope       scope.Scope          `json:"-"`
 	ScopeName   string               `json:"scope"`             // Scope as text
 	Replica     string               `json:"replica,omitempty"` // controller pod that serves, or last served, the proxy
+	Remote      bool                 `json:"-"`                 // Replica is another one; per-replica metrics leave the proxy out
 	Connected   bool                 `json:"connected"`
 	Since       time.Time            `json:"since"`             // when Connected last changed
 	Version     string               `json:"version,omitempty"` // last acknowledged version; empty before the first Ack

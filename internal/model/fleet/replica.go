@@ -9,7 +9,9 @@ type Trust struct {
 
 // Replica is one running controller pod, as seen from this replica.
 type Replica struct {
-	Name      string `json:"name"`      // pod name
-	Connected bool   `json:"connected"` // the replica reports its clients; always true for this replica
-	Trust     Trust  `json:"trust"`     // zero unless Connected
+	Name      string `json:"name"`            // pod name
+	Connected bool   `json:"connected"`       // the replica reports its clients; always true for this replica
+	Trust     Trust  `json:"trust"`           // zero unless Connected
+	Ready     bool   `json:"ready"`           // the discovery Service sends clients to the replica
+	Error     string `json:"error,omitempty"` // why the replica is not Connected; empty during the first attempt
 }

@@ -11,6 +11,18 @@ import "maps"
 type Watermark struct {
 	Epoch     uint64
 	Positions map[string]uint64
+	// Bookmarks holds later positions up to which a replica knows that no event occurred. Clients never
+	// receive them. Each replica gets its bookmarks at other times, so it would appear to be behind.
+	Bookmarks map[string]uint64
+}
+
+// Reached returns m with each position advanced to its bookmark.
+func (m Watermark) Reached() Watermark {
+	out := Watermark{Epoch: m.Epoch, Positions: maps.Clone(m.Positions)}
+	for t, own := range m.Positions {
+		out.Positions[t] = max(own, m.Bookmarks[t])
+	}
+	return out
 }
 
 // Behind reports whether m, a replica's watermark, is older than the client's. If the epochs differ,
@@ -20,7 +32,7 @@ func (m Watermark) Behind(client Watermark) bool {
 		return m.Epoch < client.Epoch
 	}
 	for t, own := range m.Positions {
-		if own < client.Positions[t] {
+		if max(own, m.Bookmarks[t]) < client.Positions[t] {
 			return true
 		}
 	}
@@ -29,5 +41,5 @@ func (m Watermark) Behind(client Watermark) bool {
 
 // Clone returns a deep copy of m.
 func (m Watermark) Clone() Watermark {
-	return Watermark{Epoch: m.Epoch, Positions: maps.Clone(m.Positions)}
+	return Watermark{Epoch: m.Epoch, Positions: maps.Clone(m.Positions), Bookmarks: maps.Clone(m.Bookmarks)}
 }

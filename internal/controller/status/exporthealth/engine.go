@@ -96,7 +96,7 @@ func New(c Config) (*Engine, error) {
 	}
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	e := &Engine{c: c, wake: make(chan struct{}, 1), meshes: map[object.Key]*mesh{}, gauge: prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "aether_telemetry_undelivered_proxies", Help: "Connected proxies whose telemetry does not reach the collector.",
+		Name: "aether_telemetry_undelivered_proxies", Help: "Proxies connected to this replica whose telemetry does not reach the collector.",
 	})}
 	if c.Registerer != nil {
 		if err := c.Registerer.Register(e.gauge); err != nil {
@@ -200,7 +200,8 @@ func (e *Engine) evaluate(now time.Time) time.Duration {
 	for _, p := range all {
 		byScope[p.Scope] = append(byScope[p.Scope], p)
 	}
-	overall, failing := diagnose(all, address)
+	overall, _ := diagnose(all, address)
+	_, failing := diagnose(slices.DeleteFunc(all, func(p fleet.Proxy) bool { return p.Remote }), address)
 	e.gauge.Set(float64(failing))
 	nothingSent := diagnosis{metav1.ConditionUnknown, configv1.MeshConfigReasonNothingSent, "no proxy has exported telemetry to " + address + " yet"}
 
