@@ -24,8 +24,9 @@ type batcher struct {
 
 	mu         sync.Mutex // guards the fields below
 	epochState epochState
-	last       resource.Watermark // watermark of the last batch
-	positions  map[string]uint64
+	last       resource.Watermark     // watermark of the last batch
+	positions  map[string]uint64      // position of the latest list, event or bookmark
+	applied    map[string]uint64      // the same without bookmarks
 	fresh      map[watchKey]time.Time // time of the last response on each watch
 	watched    map[watchKey]bool      // all active watches
 	awaited    map[watchKey]bool      // active watches that have not completed a list
@@ -43,10 +44,20 @@ type batcher struct {
 
 func newBatcher(epoch uint64, now func() time.Time) *batcher {
 	return &batcher{
-		now: now, wake: make(chan struct{}, 1), epochState: newEpochState(epoch), positions: map[string]uint64{}, fresh: map[watchKey]time.Time{},
+		now: now, wake: make(chan struct{}, 1), epochState: newEpochState(epoch), positions: map[string]uint64{}, applied: map[string]uint64{},
+		fresh:   map[watchKey]time.Time{},
 		watched: map[watchKey]bool{}, awaited: map[watchKey]bool{}, lists: map[object.Kind]uint64{}, failures: map[object.Kind]uint64{}, faults: map[string]bool{},
 		changes: map[object.Key]object.Change{}, problems: map[string]source.Problem{}, reported: true,
 		retention: newRetention(), referencesKnown: make(chan struct{}),
+	}
+}
+
+// bookmark is like add for a position at which no event occurred.
+func (in *batcher) bookmark(round uint64, resource, at string) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if to := position(at); to > in.positions[resource] && round == in.epochState.round {
+		in.positions[resource], in.moved = to, true
 	}
 }
 
@@ -55,8 +66,8 @@ func newBatcher(epoch uint64, now func() time.Time) *batcher {
 func (in *batcher) add(round uint64, resource, at string, changes []object.Change) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if to := position(at); to > in.positions[resource] && round == in.epochState.round {
-		in.positions[resource], in.moved = to, true
+	if to := position(at); to > in.applied[resource] && round == in.epochState.round {
+		in.positions[resource], in.applied[resource], in.moved = max(to, in.positions[resource]), to, true
 	}
 	for _, c := range changes {
 		in.changes[c.Key] = c
@@ -205,7 +216,7 @@ func (in *batcher) collect() *source.Batch {
 	b := &source.Batch{Synced: complete || in.synced, Noticed: in.noticed, Mark: in.last}
 	b.Problems = slices.SortedFunc(maps.Values(in.problems), func(a, b source.Problem) int { return strings.Compare(a.String(), b.String()) })
 	if complete {
-		b.Mark = resource.Watermark{Epoch: in.epochState.epoch, Positions: maps.Clone(in.positions)}
+		b.Mark = resource.Watermark{Epoch: in.epochState.epoch, Positions: maps.Clone(in.applied), Bookmarks: maps.Clone(in.positions)}
 		in.last = b.Mark
 		b.Changes = slices.SortedFunc(maps.Values(in.changes), func(a, b object.Change) int { return a.Key.Compare(b.Key) })
 		clear(in.changes)

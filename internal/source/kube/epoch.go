@@ -66,6 +66,7 @@ func (in *batcher) nextRound() {
 	in.epochState.roundEnded = make(chan struct{})
 	in.awaited = maps.Clone(in.watched)
 	clear(in.positions)
+	clear(in.applied)
 }
 
 // requestEpochSync wakes runEpochSync. The caller must hold mu.

@@ -109,7 +109,11 @@ func (m *mirror) Replace(list []any, at string) error {
 func (m *mirror) Bookmark(at string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.advance(at, nil)
+	if len(m.pending) > 0 {
+		m.advance(at, nil) // withholds the position
+	} else {
+		m.batcher.bookmark(m.round, m.kind.positionKey(), at)
+	}
 	return nil
 }
 

@@ -158,11 +158,11 @@ func TestRelistEmitsOnlyDifferences(t *testing.T) {
 	if touched.ResourceVersion != "11" {
 		t.Errorf("its version became %s", touched.ResourceVersion)
 	}
-	// Bookmarks advance the position but never lower it.
+	// Bookmarks advance the replica's own position but never lower it. Clients do not receive them.
 	if err := r.Bookmark("20"); err != nil {
 		t.Fatal(err)
 	}
-	if b := r.collect(); b == nil || len(b.Changes) != 0 || b.Mark.Positions["services"] != 20 {
+	if b := r.collect(); b == nil || len(b.Changes) != 0 || b.Mark.Bookmarks["services"] != 20 || b.Mark.Positions["services"] >= 20 {
 		t.Errorf("a bookmark gave %+v", b)
 	}
 	if err := r.Bookmark("19"); err != nil {
