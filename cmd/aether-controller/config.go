@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 
@@ -21,6 +22,7 @@ func (f *flags) config() (cfg controller.Config, err error) {
 		cfg.Standalone = &f.standalone
 		return cfg, nil
 	}
+	cfg.Hostname = cmp.Or(os.Getenv("POD_NAME"), cfg.Hostname) // other replicas know this one by its pod name
 	cfg.Cluster = &f.cluster
 	cfg.Cluster.Namespaces = f.watched()
 	cfg.Cluster.ExternalCA = f.caMode == caExternal

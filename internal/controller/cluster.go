@@ -159,6 +159,7 @@ func (k *cluster) setupPods() (err error) {
 		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.AllPods, Agents: agents, Registrars: registrars,
 		Owned:   func(ctx context.Context, w svid.Workload) error { return k.accounts.Owned(ctx, w) },
 		Changed: func() { k.statuses.ProxiesChanged() },
+		Deleted: func(uid string) { k.cache.Forget(uid) },
 		Log:     k.cfg.Log,
 	})
 	if err != nil {

@@ -24,6 +24,7 @@ import (
 	"aether.io/aether/internal/controller/podowner"
 	"aether.io/aether/internal/controller/problem"
 	"aether.io/aether/internal/controller/propagation"
+	"aether.io/aether/internal/controller/roster"
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/controller/status/exporthealth"
 	"aether.io/aether/internal/controller/trustbundle"
@@ -72,6 +73,7 @@ type controller struct {
 	streams   *server.Server
 	revisions *server.RevisionMonitor
 	replicas  *ha.Replicas
+	roster    *roster.Roster
 
 	// Validation and reporting.
 	release  *webhook.ReleaseConfig
@@ -94,7 +96,7 @@ func Run(ctx context.Context, cfg Config) error {
 		replicas: ha.NewReplicas(cfg.ReleaseNamespace, discoveryService, cfg.Hostname),
 		release:  webhook.NewReleaseConfig(cfg.ReleaseNamespace),
 	}
-	if err := inOrder(c.setupPlatform, c.setupCA, c.setupRouting, c.setupDiscovery, c.setupWebhook); err != nil {
+	if err := inOrder(c.setupPlatform, c.setupCA, c.setupRouting, c.setupRoster, c.setupDiscovery, c.setupWebhook); err != nil {
 		return err
 	}
 	cfg.Telemetry.SetCASource(c.collectorRoots)
@@ -110,6 +112,7 @@ func Run(ctx context.Context, cfg Config) error {
 		{Name: "telemetry export health", Run: c.exportHealth.Run},
 		{Name: "bootstrap listener", Run: c.serveBootstrap},
 		{Name: "stream listener", Run: c.serveStreams},
+		{Name: "roster", Run: c.runRoster},
 		{Name: "revision monitor", Run: c.revisions.Run},
 	}, c.platform.parts...)...)
 }
@@ -127,8 +130,8 @@ func (c *controller) runSource(ctx context.Context) error {
 func (c *controller) apply(_ context.Context, b source.Batch) error {
 	c.problems.SetManifests(b.Problems)
 	c.bundles.Observe(b.Changes)
-	if c.replicas.Observe(b.Changes) {
-		defer c.statuses.ProxiesChanged()
+	if c.cfg.Cluster != nil && c.replicas.Observe(b.Changes) {
+		c.roster.SetPeers(c.replicas.Peers())
 	}
 	c.pipeline.Apply(pipeline.Batch{Changes: b.Changes, Mark: b.Mark, Synced: b.Synced, Cause: b.Files, Noticed: b.Noticed})
 	c.release.Observe(b.Changes)

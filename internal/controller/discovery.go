@@ -55,7 +55,7 @@ func (c *controller) setupDiscovery() (err error) {
 		}
 	}
 	c.streams, err = server.New(server.Config{
-		TrustDomain: domain, Workloads: workloads,
+		TrustDomain: domain, Workloads: workloads, Roster: c.roster,
 		Authorizer: server.Rule{TrustDomain: domain, ReleaseNamespace: namespace, Gateways: c.pipeline, Mesh: c.cfg.mesh()},
 		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 			sub, err := c.cache.Subscribe(ctx, s, p, have, superseded)

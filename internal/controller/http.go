@@ -42,8 +42,8 @@ func (c *controller) adminHandler() http.Handler {
 		ReleaseNamespace: c.cfg.ReleaseNamespace, TrustDomain: c.id.TrustDomain().Name(), System: c.cfg.system(),
 		Cache: c.cache, Statuses: c.statuses, Objects: c.pipeline.Objects, Candidates: c.propagation.Candidates,
 		Roots: c.ca.Roots, Audit: c.issuer.Audit, Denials: c.reviewDenials,
-		Problems: c.listProblems,
-		Journal:  c.journal, Metrics: c.cfg.Metrics, Log: c.cfg.Log,
+		Problems: c.listProblems, Replicas: c.roster.Replicas,
+		Journal: c.journal, Metrics: c.cfg.Metrics, Log: c.cfg.Log,
 	})
 }
 

@@ -17,7 +17,10 @@ import (
 // setupRouting creates the path from objects to Envoy resources and statuses.
 func (c *controller) setupRouting() error {
 	standalone := c.cfg.Standalone != nil // one proxy serves all Gateways, without Services
-	workers := 0
+	workers, replica := 0, ""
+	if !standalone {
+		replica = c.cfg.Hostname
+	}
 	if !standalone && c.cfg.Cluster.ProxyTemplate != nil {
 		workers = c.cfg.Cluster.ProxyTemplate.Workers()
 	}
@@ -32,12 +35,13 @@ func (c *controller) setupRouting() error {
 	if err != nil {
 		return err
 	}
-	c.cache = cache.New(cache.Config{AckDeadline: c.cfg.AckDeadline, Log: c.cfg.Log})
+	c.cache = cache.New(cache.Config{Replica: replica, AckDeadline: c.cfg.AckDeadline, Log: c.cfg.Log})
 	c.propagation = propagation.New(c.cache, c.journal, time.Now)
 	c.statuses, err = status.New(status.Config{
 		Observer: c.cache, Sink: c.platform.statusSink, Pods: c.platform.pods, Sweep: c.platform.sweepStatuses,
-		Grace: c.cfg.AckDeadline, ReleaseNamespace: c.cfg.ReleaseNamespace, HasOtherReplicas: c.replicas.HasPeers,
-		Log: c.cfg.Log, Registerer: c.cfg.Metrics,
+		Grace: c.cfg.AckDeadline, ReleaseNamespace: c.cfg.ReleaseNamespace,
+		Partial: func() bool { return c.roster.Partial() },
+		Log:     c.cfg.Log, Registerer: c.cfg.Metrics,
 	})
 	if err != nil {
 		return err

@@ -53,6 +53,7 @@ type Config struct {
 	Roots      func() svid.Bundle                // root certificates of the discovery CA
 	Audit      func() []bootstrap.Entry          // recent certificate requests
 	Denials    func() (deny.Document, error)     // the denial list in effect
+	Replicas   func() []fleet.Replica
 	Problems   func() []problem.Entry
 
 	Journal *journal.Journal
@@ -67,6 +68,7 @@ func Handler(c Config) http.Handler {
 	a := &api{c}
 	return inspect.Handler(c.Log, c.Journal, map[string]inspect.Page{
 		inspect.ProxiesPath:   func(*http.Request) (any, error) { return c.Cache.Proxies(), nil },
+		inspect.ReplicasPath:  func(*http.Request) (any, error) { return c.Replicas(), nil },
 		inspect.ResourcesPath: a.resources,
 		inspect.IdentityPath:  func(*http.Request) (any, error) { return a.identity(), nil },
 		inspect.DenialsPath:   func(*http.Request) (any, error) { return c.Denials() },

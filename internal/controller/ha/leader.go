@@ -1,5 +1,5 @@
 // Package ha supports running several controller replicas. It elects the one that may write to the
-// API server, and tracks whether other replicas are serving proxies. Conflicts between releases
+// API server, and finds the other replicas. Conflicts between releases
 // are handled by package ownership.
 package ha
 

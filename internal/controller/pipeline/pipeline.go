@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -45,6 +46,8 @@ type Cache interface {
 	Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark)
 	SetSynced()
 	Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict
+	// LocalVerdict leaves out the proxies of other replicas.
+	LocalVerdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict
 	// Reported is cheap while no proxy rejects anything.
 	Reported() fleet.Reported
 	Observe() (events <-chan struct{}, stop func())
@@ -109,7 +112,8 @@ type Config struct {
 type Pipeline struct {
 	c Config
 
-	unsaved chan struct{} // capacity 1; tells persist to write the store
+	unsaved  chan struct{}                  // capacity 1; tells persist to write the store
+	findings atomic.Pointer[sharedFindings] // written only while mu is held
 
 	mu        sync.Mutex // serializes access to the graph and guards the fields below
 	bisector  *quarantine.Bisector
@@ -122,6 +126,7 @@ type Pipeline struct {
 	bound     uint64                                               // the cache's listener binding counter, as of the last observe
 	messages  map[object.Key]string                                // status message of each quarantined object
 	persisted map[object.Key]quarantine.Entry                      // entries that are saved or about to be
+	peers     map[string]quarantine.Findings                       // by replica
 	restored  bool                                                 // Restore has run
 	synced    bool
 }
@@ -144,6 +149,8 @@ func New(c Config) (*Pipeline, error) {
 		c: c, unsaved: make(chan struct{}, 1), objects: map[object.Key]object.Object{},
 		current: map[scope.Scope]map[resource.Name]*resource.Resource{}, rejected: map[resource.Name]bool{}, messages: map[object.Key]string{},
 	}
+	p.peers = map[string]quarantine.Findings{}
+	p.findings.Store(&sharedFindings{changed: make(chan struct{})})
 	p.bisector = quarantine.New(func(k object.Key) object.Object { return p.objects[k] })
 	return p, nil
 }
@@ -169,6 +176,9 @@ func (p *Pipeline) Apply(b Batch) {
 	before := p.bisector.Changed(edits)
 	if b.Synced && !p.synced {
 		p.bisector.Prune()
+	}
+	for _, f := range p.peers {
+		p.bisector.Adopt(f.Entries)
 	}
 	p.syncQuarantine()
 	delta := p.c.Graph.Update(b.Changes, p.held)
@@ -356,33 +366,47 @@ func (p *Pipeline) Run(ctx context.Context) error {
 	}
 }
 
-// observe forwards proxy reports and advances the bisection until it needs a new response.
 func (p *Pipeline) observe() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.advance()
+}
+
+// advance forwards proxy reports and advances the bisection until it needs a new response. The caller
+// holds mu.
+func (p *Pipeline) advance() {
+	if target, _, running := p.bisector.Probe(); running && !p.canProbe(target) {
+		p.bisector.Abandon()
+		p.republish()
+	}
 	p.noteRejected()
 	for p.bisector.Step(p.askOriginal, p.askProbe) {
-		held := p.held
-		p.syncQuarantine()
-		delta := routing.Delta{}
-		if !maps.Equal(held, p.held) {
-			delta = p.c.Graph.Update(nil, p.held)
-		}
-		p.publish(delta)
-		p.c.Statuses.Update(delta.Statuses)
-		if p.c.Provisioner != nil {
-			p.c.Provisioner.Update(nil, delta.Infrastructure, p.synced)
-		}
+		p.republish()
 		p.noteRejected()
 	}
 	p.noteProxies()
 	p.c.Statuses.ProxiesChanged()
 }
 
+// republish publishes the effect of changes to the bisector's entries and probe.
+func (p *Pipeline) republish() {
+	held := p.held
+	p.syncQuarantine()
+	delta := routing.Delta{}
+	if !maps.Equal(held, p.held) {
+		delta = p.c.Graph.Update(nil, p.held)
+	}
+	p.publish(delta)
+	p.c.Statuses.Update(delta.Statuses)
+	if p.c.Provisioner != nil {
+		p.c.Provisioner.Update(nil, delta.Infrastructure, p.synced)
+	}
+}
+
 // noteRejected passes currently rejected resources to the bisector.
 func (p *Pipeline) noteRejected() {
 	for _, r := range p.c.Cache.Reported().Refused {
-		if cur := p.current[r.Scope][r.Name]; cur != nil && cur.Hash == r.Hash {
+		if cur := p.current[r.Scope][r.Name]; cur != nil && cur.Hash == r.Hash && !p.servedElsewhere(r.Scope) {
 			p.bisector.NoteRejected(cur)
 		}
 	}
@@ -392,6 +416,7 @@ func (p *Pipeline) noteRejected() {
 // quarantine.
 func (p *Pipeline) syncQuarantine() {
 	entries := p.bisector.Entries()
+	p.setFindings(quarantine.Findings{Entries: entries, Rejected: p.findings.Load().Rejected})
 	p.held = make(map[object.Key]object.Object, len(entries))
 	messages := make(map[object.Key]string, len(entries))
 	for k, v := range entries {
@@ -428,12 +453,18 @@ func quarantineMessage(v quarantine.Entry) string {
 // bisected, because most of their routes are not at fault.
 func (p *Pipeline) noteProxies() {
 	reported, rejected := p.c.Cache.Reported(), map[resource.Name]bool{}
+	confirmed := map[resource.Name]resource.Hash{}
 	for _, r := range reported.Refused {
-		cur := p.current[r.Scope][r.Name]
-		if cur != nil && cur.Hash == r.Hash && !p.bisector.Bisecting(r.Name) { // ignore rejections of superseded content
+		switch cur := p.current[r.Scope][r.Name]; {
+		case cur == nil, cur.Hash != r.Hash: // the content has been superseded
+		case p.bisector.Bisecting(r.Name), p.undecided(r.Scope, cur):
+		case !p.servedElsewhere(r.Scope):
+			rejected[r.Name], confirmed[r.Name] = true, r.Hash
+		case p.confirmedElsewhere(r):
 			rejected[r.Name] = true
 		}
 	}
+	p.setFindings(quarantine.Findings{Entries: p.findings.Load().Entries, Rejected: confirmed})
 	var changed []resource.Name
 	for n := range rejected {
 		if !p.rejected[n] {
@@ -458,13 +489,17 @@ func (p *Pipeline) noteProxies() {
 
 // askOriginal returns the proxies' answer for a resource across all scopes that contain it.
 func (p *Pipeline) askOriginal(n resource.Name) (quarantine.Answer, string) {
-	return p.ask(func(s scope.Scope) (resource.Name, bool) { return n, p.current[s][n] != nil })
+	return p.ask(p.c.Cache.Verdict, func(s scope.Scope) (resource.Name, bool) { return n, p.current[s][n] != nil })
 }
 
-// askProbe returns the proxies' answer for a resource's probes. An empty probe counts as accepted.
+// askProbe returns the answer of this replica's proxies for a resource's probes. An empty probe counts as
+// accepted.
 func (p *Pipeline) askProbe(n resource.Name) (quarantine.Answer, string) {
-	answer, detail := p.ask(func(s scope.Scope) (resource.Name, bool) {
-		if r := p.probes[s]; r != nil {
+	if !p.canProbe(n) {
+		return quarantine.Pending, ""
+	}
+	answer, detail := p.ask(p.c.Cache.LocalVerdict, func(s scope.Scope) (resource.Name, bool) {
+		if r := p.probes[s]; r != nil && !p.servedElsewhere(s) {
 			return r.Name, true
 		}
 		return resource.Name{}, false
@@ -478,14 +513,14 @@ func (p *Pipeline) askProbe(n resource.Name) (quarantine.Answer, string) {
 // ask combines the answers for one resource per scope. A resource counts as rejected only if every
 // proxy of a scope rejects it, so that one broken, outdated or hostile proxy cannot take live routes
 // away.
-func (p *Pipeline) ask(in func(scope.Scope) (resource.Name, bool)) (quarantine.Answer, string) {
+func (p *Pipeline) ask(verdict func(scope.Scope, []resource.Name, uint32) fleet.Verdict, in func(scope.Scope) (resource.Name, bool)) (quarantine.Answer, string) {
 	answer, detail := quarantine.Accepted, ""
 	for s := range p.current {
 		n, has := in(s)
 		if !has {
 			continue
 		}
-		v := p.c.Cache.Verdict(s, []resource.Name{n}, 0)
+		v := verdict(s, []resource.Name{n}, 0)
 		switch {
 		case v.Total > 0 && v.Refusing == v.Total:
 			return quarantine.Rejected, v.Refused[0].Detail

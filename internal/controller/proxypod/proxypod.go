@@ -34,7 +34,7 @@ const (
 	maxRetry = 5 * time.Minute
 )
 
-// Config configures a Watch. All fields except Agents, Registrars, Namespaces and Log are required.
+// Config configures a Watch. All fields except Agents, Registrars, Deleted, Namespaces and Log are required.
 type Config struct {
 	Client    *rest.Config // needs list and watch on pods
 	Namespace string       // namespace of the shared proxies and the agents
@@ -49,7 +49,8 @@ type Config struct {
 	// Owned returns nil if a pod really is a dedicated Gateway's proxy. Labels prove nothing, because
 	// anyone can set them.
 	Owned   func(context.Context, svid.Workload) error
-	Changed func() // called when something has changed; must not block
+	Changed func()           // called when something has changed; must not block
+	Deleted func(uid string) // called for a pod that is terminating or gone, possibly more than once
 	Log     *slog.Logger
 }
 
@@ -71,6 +72,9 @@ func New(c Config) (*Watch, error) {
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Deleted == nil {
+		c.Deleted = func(string) {}
 	}
 	client, err := kubernetes.NewForConfig(c.Client)
 	if err != nil {
@@ -158,6 +162,9 @@ func (w *Watch) listen(ctx context.Context, i cache.SharedIndexInformer, identif
 		if p, ok := o.(*corev1.Pod); ok && identify {
 			w.queue.Add(p.Namespace + "/" + p.Name)
 		}
+		if p, ok := o.(*corev1.Pod); ok && p.DeletionTimestamp != nil {
+			w.c.Deleted(string(p.UID))
+		}
 		w.c.Changed()
 	}
 	_, err := i.AddEventHandler(cache.ResourceEventHandlerFuncs{
@@ -243,6 +250,7 @@ func (w *Watch) disown(o any) {
 		o = gone.Obj
 	}
 	if p, ok := o.(*corev1.Pod); ok {
+		w.c.Deleted(string(p.UID))
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		delete(w.owned, string(p.UID))

@@ -122,7 +122,7 @@ func (c *Bisector) Rebuilt(rebuilt []*resource.Resource, before map[object.Key]o
 // suspect records which routes of a rebuilt resource changed.
 func (c *Bisector) suspect(r *resource.Resource, before map[object.Key]object.Object) {
 	routes := routesOf(r)
-	if !isShared(r) {
+	if !IsShared(r) {
 		delete(c.unconfirmed, r.Name)
 		return
 	}
@@ -144,10 +144,10 @@ func (c *Bisector) suspect(r *resource.Resource, before map[object.Key]object.Ob
 	}
 }
 
-// isShared reports whether one route could block r for others. That needs a second route, unless r is the
+// IsShared reports whether one route could block r for others. That needs a second route, unless r is the
 // route scope of a Service and the route is in another namespace: r then also serves the callers that the
 // route does not apply to.
-func isShared(r *resource.Resource) bool {
+func IsShared(r *resource.Resource) bool {
 	routes := routesOf(r)
 	if len(routes) != 1 {
 		return len(routes) > 1
@@ -172,7 +172,7 @@ func (c *Bisector) NoteRejected(r *resource.Resource) {
 		return
 	}
 	switch i := c.queued(r.Name); {
-	case !isShared(r), c.running != nil && c.running.target == r.Name:
+	case !IsShared(r), c.running != nil && c.running.target == r.Name:
 	case i >= 0:
 		c.queue[i] = r
 	default:

@@ -28,6 +28,8 @@ func (e *Engine) Update(statuses []routing.Status) {
 		if s.Key.Kind == object.MeshConfig {
 			e.trackRollout(en, s, positions, now)
 		}
+		edited := en.desired.UID != s.UID || en.desired.Generation != s.Generation
+		en.inherited = !e.synced || en.inherited && !edited
 		en.desired, en.orphan = s, false
 		if en.waitUntil.IsZero() {
 			en.waitUntil = now.Add(e.c.RolloutWait)
@@ -76,6 +78,10 @@ func (e *Engine) SetLeader(leads bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if leads && e.follower {
+		e.electedAt = e.c.Now()
+		for _, en := range e.entries {
+			en.inherited = true
+		}
 		e.forceAll()
 	}
 	e.follower = !leads

@@ -56,6 +56,7 @@ type inputs struct {
 	rejection         string            // why the object is invalid or quarantined, if it is
 	infraProblem      condition.Problem // Gateways only
 	rollout           rolloutReport     // MeshConfigs only
+	partial           bool              // see Config.Partial
 	added             map[string]Addition
 	previous, written *Document // the last computed and the last written status; may be nil
 }
@@ -105,7 +106,7 @@ func (in *inputs) observeRoute(proxies Observer, parents []gatewayv1.RouteParent
 	}
 	for _, r := range in.desired.Requirements {
 		if r.Parent < len(parents) {
-			o := programmedOutcome(proxies.Verdict(r.Scope, r.Resources, r.Port), in.wasTrue(routePath(r.Parent), RouteProgrammed))
+			o := in.programmedOutcome(proxies.Verdict(r.Scope, r.Resources, r.Port), in.wasTrue(routePath(r.Parent), RouteProgrammed))
 			in.set(&parents[r.Parent].Conditions, RouteProgrammed, o)
 			p = max(p, o.phase)
 		}
@@ -123,7 +124,7 @@ func (in *inputs) observeListeners(proxies Observer, lists map[string]*[]metav1.
 		if lists[path] == nil { // a ListenerSet's listener affects only the Gateway's top-level condition
 			path = topLevel
 		}
-		o := programmedOutcome(proxies.Verdict(r.Scope, r.Resources, r.Port), in.wasTrue(path, programmed))
+		o := in.programmedOutcome(proxies.Verdict(r.Scope, r.Resources, r.Port), in.wasTrue(path, programmed))
 		p = max(p, o.phase)
 		if path != topLevel {
 			in.set(lists[path], programmed, o)
@@ -163,7 +164,7 @@ func applyInfraProblem(gw *gatewayv1.GatewayStatus, problem condition.Problem) {
 
 // programmedOutcome derives a Programmed condition from the state of proxies. Configuration that was
 // live stays so until a proxy reports otherwise, because disconnected proxies keep serving it.
-func programmedOutcome(v fleet.Verdict, wasLive bool) outcome {
+func (in *inputs) programmedOutcome(v fleet.Verdict, wasLive bool) outcome {
 	switch {
 	case len(v.Refused) > 0:
 		reason := ReasonRefused
@@ -177,6 +178,8 @@ func programmedOutcome(v fleet.Verdict, wasLive bool) outcome {
 	case v.IsLive(), wasLive:
 		// Do not name lagging proxies: a settled status is not updated when they catch up.
 		return outcome{settled, metav1.ConditionTrue, string(gatewayv1.GatewayReasonProgrammed), "live on all responsive proxies"}
+	case v.Total == 0 && in.partial:
+		return outcome{progressing, metav1.ConditionUnknown, string(gatewayv1.GatewayReasonPending), "no proxy is connected to this controller replica, and another replica does not report its connections"}
 	case v.Total == 0:
 		return outcome{progressing, metav1.ConditionFalse, string(gatewayv1.GatewayReasonPending), "no proxy is connected and up to date yet" + laggingSuffix(v)}
 	default:

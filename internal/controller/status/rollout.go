@@ -154,7 +154,7 @@ func (r rolloutReport) condition(rejection string) outcome {
 		if r.unseen == 1 {
 			subject = "1 proxy is"
 		}
-		o.message += "; " + subject + " not connected to this controller replica; other replicas do not report their connections"
+		o.message += "; " + subject + " not connected to this controller replica; another replica does not report its connections"
 	}
 	return o
 }

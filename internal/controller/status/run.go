@@ -43,8 +43,13 @@ func (e *Engine) Run(ctx context.Context) error {
 // planBatch queues the objects affected by proxy changes and selects the next batch. It returns
 // when the following batch is due if no event arrives.
 func (e *Engine) planBatch(ctx context.Context, writes *sync.WaitGroup) time.Time {
+	partial := e.c.Partial != nil && e.c.Partial()
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if partial || e.partial {
+		e.partialAt = e.c.Now()
+	}
+	e.partial = partial
 	if !e.synced {
 		return e.c.Now().Add(idleInterval) // orphans cannot be identified yet
 	}
@@ -122,7 +127,7 @@ func (e *Engine) evaluate(en *entry) (w write, ready bool) {
 	e.queue.remove(en) // the inputs below include every event so far
 	k, now := en.desired.Key, e.c.Now()
 	in := inputs{
-		desired: en.desired, rejection: e.rejection(en), infraProblem: e.infraProblems[k], added: maps.Clone(e.added[k]),
+		desired: en.desired, rejection: e.rejection(en), infraProblem: e.infraProblems[k], added: maps.Clone(e.added[k]), partial: e.partial,
 		previous: en.current.forUID(en.desired.UID), written: en.written.forUID(en.desired.UID),
 	}
 	isMesh := k.Kind == object.MeshConfig
@@ -150,8 +155,26 @@ func (e *Engine) evaluate(en *entry) (w write, ready bool) {
 		e.enqueueAt(en, waitUntil)
 		return write{}, false
 	}
+	if until := e.handoverEnd(now); p == progressing && en.inherited && now.Before(until) {
+		e.enqueueAt(en, until)
+		return write{}, false
+	}
 	en.current = w.doc
 	return w, true
+}
+
+// handoverEnd returns until when a new leader leaves its predecessor's statuses alone instead of reporting
+// that proxies have not responded. It waits while a replica does not report, and then for that replica's
+// proxies to reconnect, but no longer than Config.Grace. The caller holds mu.
+func (e *Engine) handoverEnd(now time.Time) time.Time {
+	if e.follower || e.partialAt.IsZero() {
+		return time.Time{}
+	}
+	from := e.partialAt
+	if e.partial {
+		from = now
+	}
+	return earlier(from.Add(reconnectWait), e.electedAt.Add(e.c.Grace))
 }
 
 // rejection explains why an object is invalid or quarantined, or is empty. The caller holds mu.

@@ -399,7 +399,7 @@ func TestProxiesOnOtherReplicasAreNotLaggards(t *testing.T) {
 		c := &fakeFleet{members: map[string]fleet.Member{}, pods: []fleet.Pod{{Name: "a", UID: "a"}, {Name: "b", UID: "b"}, {Name: "c", UID: "c"}}}
 		others := true
 		var err error
-		c.engine, err = status.New(status.Config{Observer: c, Sink: c, Pods: c, HasOtherReplicas: func() bool { return others }})
+		c.engine, err = status.New(status.Config{Observer: c, Sink: c, Pods: c, Partial: func() bool { return others }})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -410,7 +410,7 @@ func TestProxiesOnOtherReplicasAreNotLaggards(t *testing.T) {
 		c.edit(1)
 		advance(time.Minute)
 		c.want(t, "b and c are connected to another replica", "Unknown/PartlySeen g1 1/3")
-		const elsewhere = "2 proxies are not connected to this controller replica; other replicas do not report their connections"
+		const elsewhere = "2 proxies are not connected to this controller replica; another replica does not report its connections"
 		if got, want := c.message(t), "applied on at least 1 of 3 proxies; "+elsewhere; got != want {
 			t.Errorf("message %q, want %q", got, want)
 		}

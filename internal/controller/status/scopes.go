@@ -128,7 +128,7 @@ func (e *Engine) summariesCover(en *entry) bool {
 // MeshConfigs whose counts changed. Only Run's goroutine calls it. The caller holds mu, which is
 // released while proxies are listed.
 func (e *Engine) refreshScopes(all bool) {
-	options := summary.Options{Now: e.c.Now(), Grace: e.c.Grace, ReconnectBy: e.started.Add(reconnectWait)}
+	options := summary.Options{Now: e.c.Now(), Grace: e.c.Grace, ReconnectBy: e.started.Add(reconnectWait), OtherReplicas: e.partial}
 	affected := map[*entry]bool{}
 	for s, t := range maps.Clone(e.scopes) {
 		if !all && !t.stale() && !t.summary.Expired(options.Now) {
@@ -136,7 +136,6 @@ func (e *Engine) refreshScopes(all bool) {
 		}
 		next, resources, position := t.summary, t.resources, t.position
 		e.unlocked(func() {
-			options.OtherReplicas = e.c.HasOtherReplicas != nil && e.c.HasOtherReplicas()
 			next = summary.Update(next, e.listProxies(s, resources, position), position, options)
 		})
 		if next != t.summary {

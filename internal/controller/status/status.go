@@ -37,7 +37,8 @@ const (
 	DefaultInFlight    = 16
 )
 
-// reconnectWait is how long proxies have to reconnect after the controller starts.
+// reconnectWait is how long proxies have to reconnect after the controller starts, or after a replica
+// that did not report them has gone.
 const reconnectWait = 5 * time.Second
 
 // Observer reports the state of proxies.
@@ -91,11 +92,11 @@ type Config struct {
 	Grace time.Duration
 	// ReleaseNamespace is the namespace whose MeshConfig is written before the others.
 	ReleaseNamespace string
-	// Elsewhere, if set, reports whether proxies may be connected to other controller replicas.
-	// Call [Engine.ProxiesChanged] when its result changes.
-	HasOtherReplicas func() bool
-	Retry            time.Duration // first delay after a failed write; doubles up to ten times this value
-	InFlight         int           // maximum number of concurrent writes
+	// Partial, if set, reports whether proxies may be connected to a controller replica that does not
+	// report them. Call [Engine.ProxiesChanged] when its result changes.
+	Partial  func() bool
+	Retry    time.Duration // first delay after a failed write; doubles up to ten times this value
+	InFlight int           // maximum number of concurrent writes
 	// Sweep removes the stored statuses of all objects not in keys. It runs before the first write
 	// and is retried until it succeeds. If nil, report leftover statuses through [Engine.ObserveStored].
 	Sweep      func(ctx context.Context, keys []object.Key) error
@@ -126,6 +127,9 @@ type Engine struct {
 	proxiesChanged bool      // since the last batch
 	synced         bool      // Update has been called, so all objects are known
 	follower       bool      // another replica writes
+	electedAt      time.Time // when this replica last became the leader
+	partial        bool      // Config.Partial, as of the last batch
+	partialAt      time.Time // when partial was last true
 	sweepAt        time.Time // when to call Config.Sweep; zero if no sweep is needed
 	failureLog     *rate.Limiter
 	failures       int // failed writes since the last one was logged
@@ -135,6 +139,9 @@ type Engine struct {
 type entry struct {
 	desired routing.Status // from the routing graph; a nil Value removes the status
 	orphan  bool           // found in the sink, but unknown to the routing graph
+	// inherited means that this generation predates this replica's term, so another leader may have
+	// written its status.
+	inherited bool
 
 	current  *Document // latest computed status
 	written  *Document // last successful write

@@ -60,6 +60,7 @@ type Config struct {
 	// not block, when a newer stream from the same pod takes over.
 	Subscribe func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (Subscription, error)
 	Workloads Workloads            // optional; without it, the unary RPCs return Unimplemented
+	Roster    Roster               // optional; without it, the Roster RPC returns Unimplemented
 	Proxies   func() []fleet.Proxy // optional; enables the metric for lagging proxies
 	Calls     stats.Handler        // optional gRPC instrumentation
 	Tracer    trace.Tracer         // optional; traces each snapshot until its ACK or NACK
@@ -84,6 +85,7 @@ type Server struct {
 	cfg     Config
 	metrics *metrics
 	recheck chan struct{} // capacity 1; Recheck sends, Serve receives
+	stopped chan struct{} // closed when the server starts to stop
 
 	denials   atomic.Pointer[deny.List] // nil until SetDenials is called
 	deniedLog rate.Sometimes            // limits the log lines about workload RPCs of denied callers
@@ -120,7 +122,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Tracer == nil {
 		cfg.Tracer = noop.NewTracerProvider().Tracer("")
 	}
-	s := &Server{cfg: cfg, recheck: make(chan struct{}, 1), streams: make(map[*stream]struct{})}
+	s := &Server{cfg: cfg, recheck: make(chan struct{}, 1), stopped: make(chan struct{}), streams: make(map[*stream]struct{})}
 	s.deniedLog.Interval = time.Second
 	s.metrics = newMetrics(cfg.Proxies)
 	if cfg.Registerer != nil {
@@ -219,6 +221,7 @@ func (s *Server) stop() {
 	s.mu.Lock()
 	s.stopping = true
 	s.mu.Unlock()
+	close(s.stopped)
 	for _, st := range s.all() {
 		if !st.enqueue(notice{message: goodbye(errStopping.Error()), then: errStopping}) {
 			st.end(errStopping)

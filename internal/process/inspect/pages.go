@@ -20,6 +20,7 @@ const (
 	IdentityPath  = "/v1/identity"  // controller: Identity
 	DenialsPath   = "/v1/denials"   // controller: deny.Document
 	StatusPath    = "/v1/status"    // controller: Statuses
+	ReplicasPath  = "/v1/replicas"  // controller: []fleet.Replica
 	ProblemsPath  = "/v1/problems"  // controller: []source.Problem
 	ConfigPath    = "/v1/config"    // controller: Config
 	MetricsPath   = "/metrics"      // both: Prometheus text

@@ -30,6 +30,7 @@ const (
 	Process           = "process"
 	Reason            = "reason"
 	Removed           = "removed"
+	Replica           = "replica"
 	Resource          = "resource"
 	Scope             = "scope"
 	Serial            = "serial"

@@ -43,7 +43,7 @@ func (m ConfigMap) Load(ctx context.Context) (map[object.Key]quarantine.Entry, e
 	if text == "" {
 		return nil, nil //nolint:nilnil // a nil map is an empty one
 	}
-	return decode([]byte(text), m.Storage.String())
+	return Unmarshal([]byte(text), m.Storage.String())
 }
 
 // Save replaces the saved entries. If they do not fit, it first drops fallback versions, largest

@@ -43,20 +43,25 @@ func (f File) Load(context.Context) (map[object.Key]quarantine.Entry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read quarantine entries: %w", err)
 	}
-	return decode(text, f.Path)
+	return Unmarshal(text, f.Path)
 }
 
 // Save replaces the saved entries.
 func (f File) Save(_ context.Context, quarantined map[object.Key]quarantine.Entry) error {
-	entries, err := encode(quarantined)
-	if err != nil {
-		return err
-	}
-	text, err := format(entries)
+	text, err := Marshal(quarantined)
 	if err != nil {
 		return err
 	}
 	return atomicfile.Write(f.Path, text, 0o600)
+}
+
+// Marshal returns the entries in their stored format.
+func Marshal(quarantined map[object.Key]quarantine.Entry) ([]byte, error) {
+	entries, err := encode(quarantined)
+	if err != nil {
+		return nil, err
+	}
+	return format(entries)
 }
 
 // encode returns the entries in stored form, sorted by object key.
@@ -85,8 +90,9 @@ func format(entries []entry) ([]byte, error) {
 	return append(text, '\n'), nil
 }
 
-// decode parses stored entries. On error it still returns the readable ones.
-func decode(text []byte, location string) (map[object.Key]quarantine.Entry, error) {
+// Unmarshal parses stored entries. location is used in errors.
+// On error it still returns the readable ones.
+func Unmarshal(text []byte, location string) (map[object.Key]quarantine.Entry, error) {
 	var entries []entry
 	if err := json.Unmarshal(text, &entries); err != nil {
 		return nil, fmt.Errorf("read quarantine entries in %s: %w", location, err)

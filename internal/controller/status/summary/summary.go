@@ -24,7 +24,7 @@ type Options struct {
 	Grace time.Duration
 	// ReconnectBy ends the controller's startup period. Proxies that appear earlier are not new.
 	ReconnectBy time.Time
-	// OtherReplicas is set if a disconnected proxy may be connected to another controller replica.
+	// OtherReplicas is set if a disconnected proxy may be connected to a replica that does not report it.
 	OtherReplicas bool
 }
 
