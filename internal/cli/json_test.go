@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/discovery/health"
+	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/resource"
@@ -66,6 +67,12 @@ func outputs() map[string]any {
 		"get-identity": inspect.Identity{
 			TrustDomain: "cluster.local", CA: inspect.CA{KeyID: "0c", Subject: "CN=Aether", NotAfter: at}, Roots: []string{"0d"},
 			Issued: []inspect.Issuance{{At: at, Identity: "spiffe://x", Pod: "proxy", Node: "node", Serial: "0a", NotAfter: at, Result: "issued", Reason: "none"}},
+		},
+		"identity-list": deny.Document{
+			Entries: []deny.Entry{{
+				Name: "cart", Target: deny.Target{Kind: deny.SPIFFEID, Value: "spiffe://x"}, Reason: "r", Warnings: []string{"w"}, Matches: &deny.Matches{Count: 1, Pods: []string{"cart-1"}},
+			}},
+			Invalid: []deny.Invalid{{Name: "typo", Message: "m"}},
 		},
 		"standalone-change": propagation.Entry{
 			At: at, Cause: []string{"a.yaml"}, Objects: []string{"HTTPRoute/default/shop"}, Quarantined: []string{"HTTPRoute/default/shop"}, Refused: []string{"Cluster default/shop/80"},
