@@ -392,3 +392,35 @@ networkPolicy:
   webhookFrom: []
   # Peers that may send traffic to the shared proxies. Empty allows all.
   trafficFrom: []
+
+# Objects for the Prometheus Operator and Grafana. The alerts and the dashboard need the labels that the
+# PodMonitors add.
+monitoring:
+  # PodMonitors for the controller, all proxies, the agents and the registrar, including Envoy's statistics.
+  podMonitor:
+    # Create the PodMonitors. Installation fails if the cluster lacks their CRD.
+    enabled: false
+    # Additional labels, such as those in the podMonitorSelector of your Prometheus.
+    labels: {}
+    # Scrape interval, such as 30s. If empty, the default of your Prometheus applies.
+    interval: ""
+    # Prometheus Operator metricRelabelings, for example to drop series.
+    metricRelabelings: []
+  # A PrometheusRule with alerts.
+  prometheusRule:
+    # Create the PrometheusRule. Installation fails if the cluster lacks its CRD.
+    enabled: false
+    # Additional labels, such as those in the ruleSelector of your Prometheus.
+    labels: {}
+    # Additional labels for every alert, for routing in Alertmanager.
+    alertLabels: {}
+    # Names of alerts to omit.
+    disabledAlerts: []
+  # A ConfigMap with a Grafana dashboard.
+  dashboard:
+    # Create the ConfigMap. It has the label grafana_dashboard=1, which Grafana's sidecar looks for.
+    enabled: false
+    # Additional labels. They can override grafana_dashboard.
+    labels: {}
+    # Annotations, such as the folder annotation of Grafana's sidecar.
+    annotations: {}

@@ -54,11 +54,12 @@ spec:
       {{- with .Values.networkPolicy.trafficFrom }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
-    - ports: [{port: metrics, protocol: TCP}]
+    # The ports are numbers, because not every network plugin resolves the port names of a native sidecar.
+    - ports: [{port: 8080, protocol: TCP}]
       {{- with .Values.networkPolicy.metricsFrom }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
-    - ports: [{port: health, protocol: TCP}, {port: envoy-probe, protocol: TCP}]
+    - ports: [{port: 8082, protocol: TCP}, {port: 8084, protocol: TCP}]
 {{- if include "aether.mesh" . }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -21,6 +21,7 @@ type manifest struct {
 	Kind     string
 	Metadata metav1.ObjectMeta
 	Spec     struct{ Template corev1.PodTemplateSpec }
+	Data     map[string]string
 	Rules    []rbacv1.PolicyRule
 	RoleRef  rbacv1.RoleRef
 	Subjects []rbacv1.Subject

@@ -160,8 +160,12 @@ func TestInvalidValuesAreRejected(t *testing.T) {
 		"mesh.agent.hostNetwork=true":    "at '/mesh/agent': additional properties 'hostNetwork' not allowed",
 		"mesh.agent.envoy.logLevel=loud": "at '/mesh/agent/envoy/logLevel'",
 		"mesh.removal.hook=true":         "at '/mesh/removal/hook'",
-		"mesh.enabled=true,mesh.agent=null,mesh.registrar=null,mesh.cni=null,mesh.removal=null": "upgrade with --reset-then-reuse-values",
-		"proxy.hostNetwork=true": "at '/proxy': additional properties 'hostNetwork' not allowed",
+		"mesh.enabled=true,mesh.agent=null,mesh.registrar=null,mesh.cni=null,mesh.removal=null":  "upgrade with --reset-then-reuse-values",
+		"sharedProxy.listenersPerNamespace=-1":                                                   "at '/sharedProxy/listenersPerNamespace'",
+		"dedicatedGateways.enabled=no":                                                           "at '/dedicatedGateways/enabled'",
+		"monitoring.podMonitor.interval=30":                                                      "at '/monitoring/podMonitor/interval'",
+		"monitoring.prometheusRule.enabled=true,monitoring.prometheusRule.disabledAlerts={Typo}": "no alert is named Typo",
+		"proxy.hostNetwork=true":                                                                 "at '/proxy': additional properties 'hostNetwork' not allowed",
 	} {
 		if out, err := helm(t, "template", "aether", "../../../charts/aether", "--set", value); err == nil || !strings.Contains(out, message) {
 			t.Errorf("%s: %v, %s\nwant %s", value, err, out, message)

@@ -1,0 +1,132 @@
+# Prometheus alerts. templates/monitoring.yaml replaces the ${…} placeholders. The PodMonitors add the
+# labels job and release_namespace. docs/guides/monitoring.md describes the alerts.
+- alert: AetherControllerDown
+  expr: absent(up{${RELEASE}, job="aether-controller"} == 1)
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: No Aether controller is running or can be scraped. Proxies get no route or endpoint updates, and new proxies cannot start.
+    first_step: kubectl --namespace ${NAMESPACE} describe pods --selector app.kubernetes.io/component=controller
+- alert: AetherNoLeader
+  expr: max(aether_leader{${RELEASE}, job="aether-controller"}) == 0
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: No Aether controller is the leader. Statuses, Gateway Services and the trust bundle are not updated.
+    first_step: aetherctl status --release-namespace ${NAMESPACE}; kubectl --namespace ${NAMESPACE} get lease aether-controller
+- alert: AetherReplicaUnreachable
+  expr: max(coxswain_discovery_replicas{${RELEASE}, job="aether-controller", state="unreachable"}) > 0
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: An Aether controller replica does not report to the others. Statuses omit its proxies, and a CA rotation waits for it.
+    first_step: kubectl --namespace ${NAMESPACE} get pods,networkpolicies
+- alert: AetherWatchFailing
+  expr: |
+    max by (pod) (
+      aether_source_synced{${RELEASE}, job="aether-controller"} == 0
+      or aether_source_faults{${RELEASE}, job="aether-controller"} > 0
+      or aether_registrar_failing_watches{${RELEASE}, job="aether-registrar"} > 0
+    )
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: Pod {{ $labels.pod }} cannot watch some resources, so routes or endpoints may be out of date.
+    first_step: kubectl --namespace ${NAMESPACE} logs {{ $labels.pod }}
+- alert: AetherProxyDisconnected
+  expr: max by (namespace, pod) (coxswain_discovery_client_state{${RELEASE}, job=~"aether-(shared|dedicated)-proxy", state="Ready"}) == 0
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: Proxy {{ $labels.namespace }}/{{ $labels.pod }} is disconnected or not ready, so it does not serve the current configuration.
+    first_step: aetherctl check --release-namespace ${NAMESPACE}
+- alert: AetherProxiesLagging
+  expr: max by (job) (coxswain_discovery_laggards{${RELEASE}, job=~"aether-(controller|registrar)"}) > 0
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: Connected proxies or agents do not acknowledge the updates of {{ $labels.job }} in time.
+    first_step: aetherctl get proxies --release-namespace ${NAMESPACE}
+# The counter has no series before the first NACK, so increase() alone would miss that one.
+- alert: AetherConfigurationRejected
+  expr: |
+    count(
+      increase(coxswain_discovery_nacks_total{${RELEASE}, job="aether-controller"}[15m]) > 0
+      or (coxswain_discovery_nacks_total{${RELEASE}, job="aether-controller"}
+        unless last_over_time(coxswain_discovery_nacks_total{${RELEASE}, job="aether-controller"}[1h] offset 15m))
+      or aether_xds_refused_resources{${RELEASE}} > 0
+    )
+  for: 1m
+  labels: {severity: warning}
+  annotations:
+    summary: Envoy rejected configuration. The affected routes or listeners stay at their previous version.
+    first_step: aetherctl status --release-namespace ${NAMESPACE}
+- alert: AetherBootstrapRejected
+  expr: sum by (reason) (rate(coxswain_discovery_bootstrap_total{${RELEASE}, job="aether-controller", result!="issued"}[5m])) > 0
+  for: 15m
+  labels: {severity: warning}
+  annotations:
+    summary: The Aether controller keeps rejecting certificate requests with reason {{ $labels.reason }}.
+    first_step: kubectl --namespace ${NAMESPACE} get events --field-selector reason=BootstrapRejected
+- alert: AetherCAError
+  expr: max(coxswain_discovery_ca_error{${RELEASE}, job="aether-controller"}) == 1
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: The Aether CA Secret is missing or unusable. A controller that restarts now cannot issue certificates.
+    first_step: aetherctl check --release-namespace ${NAMESPACE}
+- alert: AetherCAExpiring
+  expr: min(coxswain_discovery_ca_expiry_seconds{${RELEASE}, job="aether-controller"}) < 14 * 86400
+  for: 10m
+  labels: {severity: critical}
+  annotations:
+    summary: The Aether CA expires within 14 days. After that, proxies cannot connect and mesh traffic fails.
+    first_step: aetherctl ca status --release-namespace ${NAMESPACE}
+- alert: AetherCARotationStuck
+  expr: |
+    max(
+      coxswain_discovery_ca_rotation_step_seconds{${RELEASE}, job="aether-controller"}
+      and on (pod) coxswain_discovery_ca_rotation_step{${RELEASE}, job="aether-controller", step!="idle"} == 1
+    ) > 3600
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A step of the Aether CA rotation has waited for over an hour. At its deadline, it continues without the remaining clients.
+    first_step: aetherctl ca status --release-namespace ${NAMESPACE}
+# SVIDs are renewed when about half of their lifetime remains.
+- alert: AetherSVIDExpiring
+  expr: |
+    min by (namespace, pod) (
+      coxswain_discovery_client_svid_remaining_seconds{${RELEASE}} < ${SVID_SECONDS} / 4
+      or aether_agent_svid_earliest_expiry_timestamp_seconds{${RELEASE}, job="aether-agent"} - time() < ${SVID_SECONDS} / 4
+    )
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: Pod {{ $labels.namespace }}/{{ $labels.pod }} has not renewed an SVID, and less than a quarter of its lifetime remains.
+    first_step: aetherctl check --release-namespace ${NAMESPACE}
+- alert: AetherWebhookCertificateExpiring
+  expr: min(aether_webhook_certificate_expiry_seconds{${RELEASE}, job="aether-controller"}) - time() < ${WEBHOOK_SECONDS}
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: The Aether webhook certificate is missing, expired or about to expire. Without it, invalid MeshConfigs are admitted.
+    first_step: aetherctl check --release-namespace ${NAMESPACE}
+- alert: AetherAgentDegraded
+  expr: |
+    count by (node, pod) (
+      coxswain_discovery_client_state{${RELEASE}, job="aether-agent", state="Ready"} == 0
+      or aether_agent_pods{${RELEASE}, job="aether-agent", state=~"Pending|Starting|Capturing"} > 0
+    )
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: The Aether agent on node {{ $labels.node }} receives no updates or cannot add pods to the mesh.
+    first_step: kubectl --namespace ${NAMESPACE} logs {{ $labels.pod }} --container aether-agent
+- alert: AetherEnvoyOverloaded
+  expr: max by (namespace, pod) (envoy_overload_envoy_resource_monitors_fixed_heap_pressure{${RELEASE}}) > 75
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: Envoy in pod {{ $labels.namespace }}/{{ $labels.pod }} uses over 75% of its heap budget. It rejects requests at 90%.
+    first_step: Add replicas, or raise the memory limit of the envoy container.

@@ -1,0 +1,70 @@
+//go:build cluster
+
+package chart_test
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/monitoring"
+)
+
+// operatorCRDs stands in for the CRDs of the Prometheus Operator, without their schemas.
+func operatorCRDs() (text string) {
+	for plural, kind := range map[string]string{"podmonitors": "PodMonitor", "prometheusrules": "PrometheusRule"} {
+		text += `
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: ` + plural + `.monitoring.coreos.com}
+spec:
+  group: monitoring.coreos.com
+  scope: Namespaced
+  names: {plural: ` + plural + `, kind: ` + kind + `}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]`
+	}
+	return text
+}
+
+// With --reuse-values, Helm renders this chart with the released chart's defaults, so every newer value is absent.
+func TestUpgradeReusesValuesOfReleasedChart(t *testing.T) {
+	s, old := newSeedRig(t), t.TempDir()
+	export := exec.CommandContext(t.Context(), "sh", "-ec", `git -C ../../.. archive "$1" charts/aether | tar -x -C "$2"`, "sh", build.Released, old)
+	if out, err := export.CombinedOutput(); err != nil {
+		t.Fatalf("export the released chart (a shallow clone needs git fetch --unshallow): %v\n%s", err, out)
+	}
+	s.helm("install", release.Name, filepath.Join(old, "charts/aether"))
+	upgrade := []string{"upgrade", release.Name, s.chart, "--reuse-values"}
+	mayCreateDeployments := func() bool {
+		t.Helper()
+		if wrong := regexp.MustCompile(`(?m)^.*(--[a-z-]+=$|<no value>|<nil>|%!|value: ""}).*$`).FindString(s.helm("get", "manifest", release.Name)); wrong != "" {
+			t.Errorf("an absent value is rendered as %q", wrong)
+		}
+		return strings.Contains(s.kubectl("", "get", "clusterrole", "aether-controller:"+release.Namespace, "-o", "yaml"), "deployments")
+	}
+	s.helm(upgrade...)
+	if !mayCreateDeployments() {
+		t.Error("the upgrade disabled dedicated Gateways")
+	}
+
+	upgrade = append(upgrade, "--set", monitoring.Values+",dedicatedGateways.enabled=false")
+	const missing = "the cluster has no PodMonitor CRD"
+	if out, err := helm(t, append(upgrade, "--namespace", release.Namespace)...); err == nil || !strings.Contains(out, missing) {
+		t.Errorf("%v, %s\nwant %s", err, out, missing)
+	}
+	s.kubectl(operatorCRDs(), "create", "-f", "-")
+	s.kubectl("", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")
+	s.helm(upgrade...)
+	if mayCreateDeployments() {
+		t.Error("dedicatedGateways.enabled=false has no effect")
+	}
+	s.kubectl("", "get", "--namespace", release.Namespace, "podmonitor/aether", "prometheusrule/aether")
+	if got := s.kubectl("", "get", "configmaps", "--namespace", release.Namespace, "--selector=grafana_dashboard=1", "-o", "name"); got != "configmap/aether-dashboard" {
+		t.Errorf("ConfigMaps with the label of Grafana's sidecar: %q", got)
+	}
+}

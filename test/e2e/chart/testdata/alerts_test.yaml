@@ -1,0 +1,226 @@
+# Input for "promtool test rules". TestAlertsFireAsSpecified renders rules.yaml from the chart.
+rule_files: [rules.yaml]
+evaluation_interval: 1m
+tests:
+  # One replica is enough. The controller of another release is not.
+  - interval: 1m
+    input_series:
+      - {series: 'up{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 1x9 0x20}
+      - {series: 'up{release_namespace="aether-system", job="aether-controller", pod="b"}', values: 0x30}
+      - {series: 'up{release_namespace="other", job="aether-controller", pod="c"}', values: 1x30}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherControllerDown", alertstate="firing"})'
+        eval_time: 13m
+        exp_samples: []
+      - expr: 'count by (release_namespace) (ALERTS{alertname="AetherControllerDown", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples: [{labels: '{release_namespace="aether-system"}', value: 1}]
+  # A failover does not alert.
+  - interval: 1m
+    input_series:
+      - {series: 'aether_leader{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 1x4 0x25}
+      - {series: 'aether_leader{release_namespace="aether-system", job="aether-controller", pod="b"}', values: 0x6 1x7 0x15}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherNoLeader", alertstate="firing"})'
+        eval_time: 12m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherNoLeader", alertstate="firing"})'
+        eval_time: 21m
+        exp_samples: [{labels: '{}', value: 1}]
+  # A restart does not alert.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_replicas{release_namespace="aether-system", job="aether-controller", pod="a", state="unreachable"}', values: 0 1x3 0x9 1x15}
+      - {series: 'coxswain_discovery_replicas{release_namespace="aether-system", job="aether-controller", pod="a", state="connected"}', values: 2x30}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherReplicaUnreachable", alertstate="firing"})'
+        eval_time: 14m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherReplicaUnreachable", alertstate="firing"})'
+        eval_time: 26m
+        exp_samples: [{labels: '{}', value: 1}]
+  # Each of the three causes alerts for its pod.
+  - interval: 1m
+    input_series:
+      - {series: 'aether_source_synced{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 0x30}
+      - {series: 'aether_source_synced{release_namespace="aether-system", job="aether-controller", pod="healthy"}', values: 0 1x29}
+      - {series: 'aether_source_faults{release_namespace="aether-system", job="aether-controller", pod="healthy"}', values: 0x30}
+      - {series: 'aether_source_faults{release_namespace="aether-system", job="aether-controller", pod="b"}', values: 1x30}
+      - {series: 'aether_registrar_failing_watches{release_namespace="aether-system", job="aether-registrar", pod="r"}', values: 2x30}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherWatchFailing", alertstate="firing"})'
+        eval_time: 9m
+        exp_samples: []
+      - expr: 'count by (pod) (ALERTS{alertname="AetherWatchFailing", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: [{labels: '{pod="a"}', value: 1}, {labels: '{pod="b"}', value: 1}, {labels: '{pod="r"}', value: 1}]
+  # Agents have their own alert.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_client_state{release_namespace="aether-system", job="aether-shared-proxy", pod="healthy", state="Ready"}', values: 0x3 1x20}
+      - {series: 'coxswain_discovery_client_state{release_namespace="aether-system", job="aether-shared-proxy", pod="healthy", state="Degraded"}', values: 0x20}
+      - {series: 'coxswain_discovery_client_state{release_namespace="aether-system", job="aether-dedicated-proxy", pod="p", state="Ready"}', values: 1 0x20}
+      - {series: 'coxswain_discovery_client_state{release_namespace="aether-system", job="aether-agent", pod="a", state="Ready"}', values: 0x20}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherProxyDisconnected", alertstate="firing"})'
+        eval_time: 9m
+        exp_samples: []
+      - expr: 'count by (pod) (ALERTS{alertname="AetherProxyDisconnected", alertstate="firing"})'
+        eval_time: 12m
+        exp_samples: [{labels: '{pod="p"}', value: 1}]
+  # A short lag does not alert.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_laggards{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 1x4 0x9 3x15}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherProxiesLagging", alertstate="firing"})'
+        eval_time: 14m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherProxiesLagging", alertstate="firing"})'
+        eval_time: 26m
+        exp_samples: [{labels: '{}', value: 1}]
+  # The first NACK and a later one each alert for 15 minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_nacks_total{release_namespace="aether-system", job="aether-controller", pod="a", type="Listener"}', values: _x10 1x30 2x30}
+      - {series: 'aether_xds_refused_resources{release_namespace="aether-system", job="aether-shared-proxy", pod="p"}', values: 0x70}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherConfigurationRejected", alertstate="firing"})'
+        eval_time: 9m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherConfigurationRejected", alertstate="firing"})'
+        eval_time: 12m
+        exp_samples: [{labels: '{}', value: 1}]
+      - expr: 'count(ALERTS{alertname="AetherConfigurationRejected", alertstate="firing"})'
+        eval_time: 30m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherConfigurationRejected", alertstate="firing"})'
+        eval_time: 44m
+        exp_samples: [{labels: '{}', value: 1}]
+      - expr: 'count(ALERTS{alertname="AetherConfigurationRejected", alertstate="firing"})'
+        eval_time: 60m
+        exp_samples: []
+  # A resource that stays rejected keeps alerting.
+  - interval: 1m
+    input_series:
+      - {series: 'aether_xds_refused_resources{release_namespace="aether-system", job="aether-shared-proxy", pod="p"}', values: 1x40}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherConfigurationRejected", alertstate="firing"})'
+        eval_time: 40m
+        exp_samples: [{labels: '{}', value: 1}]
+  # Issued SVIDs and a short burst do not alert.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_bootstrap_total{release_namespace="aether-system", job="aether-controller", pod="a", result="issued"}', values: 0+9x30}
+      - {series: 'coxswain_discovery_bootstrap_total{release_namespace="aether-system", job="aether-controller", pod="a", result="refused", reason="RateLimited"}', values: 0+9x3 27x27}
+      - {series: 'coxswain_discovery_bootstrap_total{release_namespace="aether-system", job="aether-controller", pod="a", result="refused", reason="NotAllowed"}', values: 0+2x30}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherBootstrapRejected", alertstate="firing"})'
+        eval_time: 14m
+        exp_samples: []
+      - expr: 'count by (reason) (ALERTS{alertname="AetherBootstrapRejected", alertstate="firing"})'
+        eval_time: 20m
+        exp_samples: [{labels: '{reason="NotAllowed"}', value: 1}]
+  # An error on one replica is enough.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_ca_error{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 0x9 1x10}
+      - {series: 'coxswain_discovery_ca_error{release_namespace="aether-system", job="aether-controller", pod="b"}', values: 0x20}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherCAError", alertstate="firing"})'
+        eval_time: 12m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherCAError", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+  # The alert starts below 14 days, which is 1,209,600 s.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_ca_expiry_seconds{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 1210800-60x40}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherCAExpiring", alertstate="firing"})'
+        eval_time: 20m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherCAExpiring", alertstate="firing"})'
+        eval_time: 32m
+        exp_samples: [{labels: '{}', value: 1}]
+  # Time spent idle does not count.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_ca_rotation_step{release_namespace="aether-system", job="aether-controller", pod="a", step="idle"}', values: 1x19 0x80}
+      - {series: 'coxswain_discovery_ca_rotation_step{release_namespace="aether-system", job="aether-controller", pod="a", step="sign"}', values: 0x19 1x80}
+      - {series: 'coxswain_discovery_ca_rotation_step_seconds{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 90000+60x19 0+60x80}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherCARotationStuck", alertstate="firing"})'
+        eval_time: 19m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherCARotationStuck", alertstate="firing"})'
+        eval_time: 79m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherCARotationStuck", alertstate="firing"})'
+        eval_time: 87m
+        exp_samples: [{labels: '{}', value: 1}]
+  # A quarter of the default lifetime is 21,600 s. A proxy without an SVID reports NaN, and an agent without pods +Inf.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_client_svid_remaining_seconds{release_namespace="aether-system", job="aether-shared-proxy", pod="healthy"}', values: 35000-60x30}
+      - {series: 'coxswain_discovery_client_svid_remaining_seconds{release_namespace="aether-system", job="aether-shared-proxy", pod="new"}', values: NaN+0x30}
+      - {series: 'coxswain_discovery_client_svid_remaining_seconds{release_namespace="aether-system", job="aether-shared-proxy", pod="p"}', values: 22200-60x30}
+      - {series: 'aether_agent_svid_earliest_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-agent", pod="a"}', values: 22200x30}
+      - {series: 'aether_agent_svid_earliest_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-agent", pod="idle"}', values: Inf+0x30}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherSVIDExpiring", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples: []
+      - expr: 'count by (pod) (ALERTS{alertname="AetherSVIDExpiring", alertstate="firing"})'
+        eval_time: 17m
+        exp_samples: [{labels: '{pod="a"}', value: 1}, {labels: '{pod="p"}', value: 1}]
+  # The metric is a Unix time, and 30 days are 2,592,000 s.
+  - interval: 1m
+    input_series:
+      - {series: 'aether_webhook_certificate_expiry_seconds{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 2593200x40}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherWebhookCertificateExpiring", alertstate="firing"})'
+        eval_time: 20m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherWebhookCertificateExpiring", alertstate="firing"})'
+        eval_time: 32m
+        exp_samples: [{labels: '{}', value: 1}]
+  # One disconnected stream, or a pod that stays pending, alerts for its node.
+  - interval: 1m
+    input_series:
+      - {series: 'coxswain_discovery_client_state{release_namespace="aether-system", job="aether-agent", pod="a", node="one", scope="Mesh", state="Ready"}', values: 1x20}
+      - {series: 'coxswain_discovery_client_state{release_namespace="aether-system", job="aether-agent", pod="a", node="one", scope="Registry", state="Ready"}', values: 0x20}
+      - {series: 'aether_agent_pods{release_namespace="aether-system", job="aether-agent", pod="b", node="two", state="Pending"}', values: 1x20}
+      - {series: 'aether_agent_pods{release_namespace="aether-system", job="aether-agent", pod="c", node="healthy", state="Enrolled"}', values: 9x20}
+      - {series: 'aether_agent_pods{release_namespace="aether-system", job="aether-agent", pod="c", node="healthy", state="Pending"}', values: 1x2 0x17}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherAgentDegraded", alertstate="firing"})'
+        eval_time: 9m
+        exp_samples: []
+      - expr: 'count by (node) (ALERTS{alertname="AetherAgentDegraded", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: [{labels: '{node="one"}', value: 1}, {labels: '{node="two"}', value: 1}]
+  # The alert starts above 75%.
+  - interval: 1m
+    input_series:
+      - {series: 'envoy_overload_envoy_resource_monitors_fixed_heap_pressure{release_namespace="aether-system", job="aether-shared-proxy", pod="p"}', values: 75x9 80x10}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherEnvoyOverloaded", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples: []
+      - expr: 'count by (pod) (ALERTS{alertname="AetherEnvoyOverloaded", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples: [{labels: '{pod="p"}', value: 1}]
+  # The labels and annotations of a notification.
+  - interval: 1m
+    input_series:
+      - {series: 'aether_source_faults{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 1x15}
+    alert_rule_test:
+      - alertname: AetherWatchFailing
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, release_namespace: aether-system, pod: a}
+            exp_annotations:
+              summary: Pod a cannot watch some resources, so routes or endpoints may be out of date.
+              first_step: kubectl --namespace aether-system logs a
