@@ -111,13 +111,19 @@ watchNamespaces: []
 discovery:
   # The CA that issues controller and proxy certificates.
   ca:
-    # auto: the controller creates the CA Secret. external: you provide the Secret, and the controller has no
-    # permission to write Secrets.
+    # auto: the controller creates and rotates the CA Secret. external: you provide the Secret, and the controller
+    # has no permission to write Secrets.
     mode: auto
     # Secret in the release namespace that holds the CA in tls.crt and tls.key.
     secretName: coxswain-discovery-ca
-    # Validity period of a CA that the controller creates. The CA is not rotated automatically.
+    # Validity period of a CA that the controller creates. In mode auto, a rotation starts after two thirds
+    # of the current CA's validity period.
     lifetime: 87600h
+    # How long each step of a CA rotation waits for a proxy, agent or registrar. Empty means svidTtl.
+    stepDeadline: ""
+    # Longest time that a kubelet takes to update a mounted ConfigMap. A CA rotation waits this long before it
+    # changes the controller's server certificates.
+    bundleRefresh: 3m
   # Validity period of proxy and server certificates. They are renewed about halfway through.
   svidTtl: 24h
   # SPIFFE trust domain. Changing it changes the identity of the controller and every proxy.

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/controller"
 	"aether.io/aether/internal/controller/provision"
 	"aether.io/aether/internal/controller/webhook"
+	"aether.io/aether/internal/identity/ca"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/healthz"
@@ -49,13 +50,15 @@ const (
 
 // environmentNames maps flags to the environment variables that supply their defaults.
 var environmentNames = map[string]string{ //nolint:gosec // variable names, not credentials
-	"discovery-ca-mode":        "COXSWAIN_DISCOVERY_CA_MODE",
-	"discovery-ca-secret":      "COXSWAIN_DISCOVERY_CA_SECRET",
-	"discovery-port":           "COXSWAIN_DISCOVERY_PORT",
-	"discovery-bootstrap-port": "COXSWAIN_DISCOVERY_BOOTSTRAP_PORT",
-	"discovery-ca-lifetime":    "COXSWAIN_DISCOVERY_CA_LIFETIME",
-	"discovery-svid-ttl":       "COXSWAIN_DISCOVERY_SVID_TTL",
-	"discovery-trust-domain":   "COXSWAIN_DISCOVERY_TRUST_DOMAIN",
+	"discovery-ca-mode":           "COXSWAIN_DISCOVERY_CA_MODE",
+	"discovery-ca-secret":         "COXSWAIN_DISCOVERY_CA_SECRET",
+	"discovery-port":              "COXSWAIN_DISCOVERY_PORT",
+	"discovery-bootstrap-port":    "COXSWAIN_DISCOVERY_BOOTSTRAP_PORT",
+	"discovery-ca-lifetime":       "COXSWAIN_DISCOVERY_CA_LIFETIME",
+	"discovery-ca-step-deadline":  "COXSWAIN_DISCOVERY_CA_STEP_DEADLINE",
+	"discovery-ca-bundle-refresh": "COXSWAIN_DISCOVERY_CA_BUNDLE_REFRESH",
+	"discovery-svid-ttl":          "COXSWAIN_DISCOVERY_SVID_TTL",
+	"discovery-trust-domain":      "COXSWAIN_DISCOVERY_TRUST_DOMAIN",
 }
 
 func (f *flags) register(cmd *cobra.Command) {
@@ -73,7 +76,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.IntVar(&f.common.SharedProxyCertificates, "shared-proxy-certificates", routing.DefaultSharedCertificates, "per-namespace quota for the certificateRefs of those listeners; 0 means unlimited")
 	s.BoolVar(&f.dedicated, "dedicated-gateways", true, "cluster: run dedicated proxies for Gateways that ask for them; if false, the controller needs no permission to manage workloads")
 	s.DurationVar(&f.cluster.ProxyOverlap, "proxy-overlap", provision.DefaultOverlap, "cluster: how long to publish both addresses after a Gateway moves between shared and dedicated proxies; the old address is then served for another fifth of this time")
-	s.StringVar(&f.caMode, "discovery-ca-mode", caAuto, "cluster: "+caAuto+" creates the CA Secret; "+caExternal+" waits for you to provide it")
+	s.StringVar(&f.caMode, "discovery-ca-mode", caAuto, "cluster: "+caAuto+" creates and rotates the CA Secret; "+caExternal+" waits for you to provide it")
 	s.StringVar(&f.cluster.CASecret, "discovery-ca-secret", cakube.DefaultSecret, "cluster: Secret in the release namespace that holds the CA")
 	s.StringVar(&f.cluster.DiscoveryAddress, "discovery-bind", "", "cluster: IP address for the discovery listeners; if empty, listen on all addresses")
 	s.Uint16Var(&f.cluster.StreamPort, "discovery-port", 50051, "cluster: port of the stream listener")
@@ -100,7 +103,9 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.common.SystemCAFile, "system-ca-file", "/etc/ssl/certs/ca-certificates.crt", "PEM file on the proxies with the CA certificates for BackendTLSPolicies that set wellKnownCACertificates: System; if empty, such policies are rejected")
 	s.IntVar(&f.standalone.StreamFD, "stream-fd", 0, "standalone: inherited file descriptor of the stream listener")
 	s.IntVar(&f.standalone.BootstrapFD, "bootstrap-fd", 0, "standalone: inherited file descriptor of the bootstrap listener")
-	s.DurationVar(&f.common.CALifetime, "discovery-ca-lifetime", 87600*time.Hour, "lifetime of a newly created CA")
+	s.DurationVar(&f.common.CALifetime, "discovery-ca-lifetime", 87600*time.Hour, "lifetime of a newly created CA, which is rotated after two thirds of it")
+	s.DurationVar(&f.common.CAStepDeadline, "discovery-ca-step-deadline", 0, "how long each step of a CA rotation waits for clients; if 0, as long as --discovery-svid-ttl")
+	s.DurationVar(&f.common.CABundleRefresh, "discovery-ca-bundle-refresh", ca.DefaultBundleRefresh, "longest time that a kubelet takes to update the mounted trust bundle; a CA rotation waits this long before it changes server certificates")
 	s.DurationVar(&f.common.SVIDTTL, "discovery-svid-ttl", 24*time.Hour, "lifetime of SVIDs and server certificates, which are renewed about halfway through")
 	s.StringVar(&f.common.TrustDomain, "discovery-trust-domain", "cluster.local", "SPIFFE trust domain; the proxies must use the same one")
 	s.DurationVar(&f.common.AckDeadline, "ack-deadline", 30*time.Second, "how long a proxy may take to acknowledge an update before it is reported as lagging")
@@ -190,6 +195,8 @@ func (f *flags) check() error {
 	rejectIf(net.ParseIP(f.common.ListenerAddress) == nil, "--bind %q is not an IP address", f.common.ListenerAddress)
 	rejectIf(f.common.PortOffset > 65534, "--port-offset %d is not in 0..65534", f.common.PortOffset)
 	rejectIf(f.common.CALifetime <= 0, "--discovery-ca-lifetime %s is not positive", f.common.CALifetime)
+	rejectIf(f.common.CAStepDeadline < 0, "--discovery-ca-step-deadline %s is negative", f.common.CAStepDeadline)
+	rejectIf(f.common.CABundleRefresh <= 0, "--discovery-ca-bundle-refresh %s is not positive", f.common.CABundleRefresh)
 	rejectIf(f.common.SVIDTTL < time.Minute, "--discovery-svid-ttl %s is shorter than a minute", f.common.SVIDTTL)
 	rejectIf(f.common.AckDeadline <= 0, "--ack-deadline %s is not positive", f.common.AckDeadline)
 	rejectIf(f.cluster.Webhook.Address != "" && f.cluster.Webhook.CertificateDir == "" && (f.cluster.Webhook.ServerName == "" || f.cluster.Webhook.Configuration == ""),

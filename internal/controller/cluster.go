@@ -133,9 +133,13 @@ func (k *cluster) setupCAStorage() error {
 		return err
 	}
 	k.platform.caLocation = "Secret " + namespace + "/" + cfg.CASecret
-	k.platform.caStore = secret
+	k.platform.caStore, k.platform.term = secret, k.term
+	if !cfg.ExternalCA {
+		k.platform.caUpdater = secret
+	}
 	k.platform.caPublisher = leaderPublisher{bundle, k.term}
-	return nil
+	k.platform.caRecords, err = cakube.NewRecords(k.client, namespace)
+	return err
 }
 
 // setupPods creates the components that authenticate and watch proxy pods, and that write the
@@ -165,7 +169,7 @@ func (k *cluster) setupPods() (err error) {
 	if err != nil {
 		return err
 	}
-	k.platform.pods = pods
+	k.platform.pods, k.platform.clientPods = pods, pods.All
 	k.platform.add("proxy pod watch", pods.Run)
 	return nil
 }

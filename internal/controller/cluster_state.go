@@ -30,7 +30,7 @@ func (k *cluster) setupLastGood() error {
 	}
 	k.lastGood, err = lastgood.New(lastgood.Config{
 		Backend: storage,
-		Key:     func() ([]byte, error) { return k.ca.Derive(lastgood.Purpose) },
+		Keys:    func() ([][]byte, error) { return k.ca.Derive(lastgood.Purpose) },
 		Await:   k.awaitCA,
 		Used:    k.inUse,
 		Synced:  func() bool { return k.pipeline.Synced() },
@@ -40,6 +40,7 @@ func (k *cluster) setupLastGood() error {
 	if err != nil {
 		return err
 	}
+	k.platform.reencrypted = k.lastGood.UsesCurrentKey
 	k.platform.addLeader("last known good store", k.lastGood.Run)
 	k.platform.add("CA key watch", k.watchCAKey)
 	return nil

@@ -30,10 +30,12 @@ type Config struct {
 	SharedProxyListeners    int // per-namespace listener quota on shared proxies; 0 is unlimited
 	SharedProxyCertificates int // per-namespace quota of certificateRefs on shared proxies; 0 is unlimited
 
-	TrustDomain string        // SPIFFE trust domain of the discovery channel
-	CALifetime  time.Duration // lifetime of a newly created CA
-	SVIDTTL     time.Duration // lifetime of SVIDs and server certificates
-	AckDeadline time.Duration // how long a proxy may take to acknowledge an update
+	TrustDomain     string        // SPIFFE trust domain of the discovery channel
+	CALifetime      time.Duration // lifetime of a newly created CA
+	CAStepDeadline  time.Duration // how long a step of a CA rotation waits for clients; 0 means SVIDTTL
+	CABundleRefresh time.Duration // longest time until pods mount a changed trust bundle
+	SVIDTTL         time.Duration // lifetime of SVIDs and server certificates
+	AckDeadline     time.Duration // how long a proxy may take to acknowledge an update
 
 	OTLP otlpflag.Flags // OpenTelemetry collector, and the defaults that MeshConfigs inherit
 

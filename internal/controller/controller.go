@@ -25,6 +25,7 @@ import (
 	"aether.io/aether/internal/controller/problem"
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/controller/roster"
+	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/controller/status/exporthealth"
 	"aether.io/aether/internal/controller/trustbundle"
@@ -66,6 +67,7 @@ type controller struct {
 	// Identity and discovery.
 	id        svid.ID
 	ca        *ca.Authority
+	rotator   *rotation.Rotator
 	accounts  podowner.Accounts
 	bundles   *trustbundle.Tracker
 	denials   denials
@@ -96,7 +98,7 @@ func Run(ctx context.Context, cfg Config) error {
 		replicas: ha.NewReplicas(cfg.ReleaseNamespace, discoveryService, cfg.Hostname),
 		release:  webhook.NewReleaseConfig(cfg.ReleaseNamespace),
 	}
-	if err := inOrder(c.setupPlatform, c.setupCA, c.setupRouting, c.setupRoster, c.setupDiscovery, c.setupWebhook); err != nil {
+	if err := inOrder(c.setupPlatform, c.setupCA, c.setupRouting, c.setupRoster, c.setupDiscovery, c.setupWebhook, c.setupRotation); err != nil {
 		return err
 	}
 	cfg.Telemetry.SetCASource(c.collectorRoots)
@@ -104,6 +106,7 @@ func Run(ctx context.Context, cfg Config) error {
 	return run.All(ctx, cfg.Log, shutdownGrace, append([]run.Part{
 		{Name: "snapshot cache", Run: c.cache.Run},
 		{Name: "certificate authority", Run: c.ca.Run},
+		{Name: "CA rotation", Run: c.rotator.Run},
 		{Name: "trust bundle", Run: c.shareRoots},
 		{Name: "source", Run: c.runSource},
 		{Name: "pipeline", Run: c.pipeline.Run},

@@ -41,7 +41,7 @@ func (c *controller) adminHandler() http.Handler {
 	return admin.Handler(admin.Config{
 		ReleaseNamespace: c.cfg.ReleaseNamespace, TrustDomain: c.id.TrustDomain().Name(), System: c.cfg.system(),
 		Cache: c.cache, Statuses: c.statuses, Objects: c.pipeline.Objects, Candidates: c.propagation.Candidates,
-		Roots: c.ca.Roots, Audit: c.issuer.Audit, Denials: c.reviewDenials,
+		CA: c.rotator.Status, Audit: c.issuer.Audit, Denials: c.reviewDenials,
 		Problems: c.listProblems, Replicas: c.roster.Replicas,
 		Journal: c.journal, Metrics: c.cfg.Metrics, Log: c.cfg.Log,
 	})

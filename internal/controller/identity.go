@@ -25,9 +25,10 @@ func (c *controller) setupCA() error {
 		return fmt.Errorf("build the controller's SPIFFE ID: %w", err)
 	}
 	c.ca, err = ca.New(ca.Config{
-		Store: c.platform.caStore, Publisher: c.platform.caPublisher, TrustDomain: domain,
+		Store: c.platform.caStore, Updater: c.platform.caUpdater, Records: c.platform.caRecords, Publisher: c.platform.caPublisher,
+		TrustDomain: domain, BundleRefresh: c.cfg.CABundleRefresh,
 		Lifetime: c.cfg.CALifetime, SVIDTTL: c.cfg.SVIDTTL, Log: c.cfg.Log, Registerer: c.cfg.Metrics,
-		OnFault: func(err error) { c.problems.SetCA(c.platform.caLocation, err, !c.ca.Roots().IsZero()) },
+		OnFault: c.reportCAFault,
 	})
 	return err
 }

@@ -13,7 +13,9 @@ import (
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/discovery/bootstrap"
 	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/kube/election"
 	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/run"
@@ -32,6 +34,8 @@ type platform struct {
 
 	caLocation  string // file or Secret name, for messages
 	caStore     ca.Store
+	caUpdater   ca.Updater // nil in external mode
+	caRecords   ca.RecordStore
 	caPublisher ca.Publisher
 	attester    bootstrap.Attester
 
@@ -47,6 +51,12 @@ type platform struct {
 	sourceError func() error   // why the source has not synced yet
 	readiness   []healthz.Part // additional readiness checks
 	leaderParts []run.Part     // components that only the leader runs
+
+	// Inputs of the CA rotation, set only in a cluster.
+	term           *election.Term
+	clientPods     func() ([]fleet.Pod, bool)
+	reencrypted    func() bool
+	webhookPending func() bool // set only if the CA issues the webhook's certificate
 
 	// Set only in standalone mode.
 	sweepStatuses func(context.Context, []object.Key) error // deletes stale status files

@@ -67,6 +67,8 @@ func (c *controller) setupStandalone() error {
 		linter:          linter,
 		caLocation:      state.CA(),
 		caStore:         ca.FileStore{Dir: state.CA()},
+		caUpdater:       ca.FileStore{Dir: state.CA()},
+		caRecords:       ca.RecordFile{Path: state.CARotation()},
 		caPublisher:     ca.BundleFile{Path: state.TrustBundle()},
 		attester:        attest.NewTokenFile(state.Tokens()),
 		listenBootstrap: listenInherited(cfg.BootstrapFD, "bootstrap"),

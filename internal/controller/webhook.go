@@ -31,7 +31,10 @@ func (c *controller) setupWebhook() error {
 		if err != nil {
 			return err
 		}
-		config.Trusts = bundle.Trusts
+		config.Trusts, config.TrustsSince = bundle.Trusts, bundle.Since
+		if cfg.SPIRESocket == "" {
+			c.platform.webhookPending = bundle.Pending
+		}
 		c.platform.add("webhook configuration", bundle.Run)
 		c.platform.addLeader("webhook caBundle", bundle.Lead)
 	}

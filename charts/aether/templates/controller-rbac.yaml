@@ -119,11 +119,11 @@ rules:
     verbs: [create, patch]
 {{- if not (include "aether.dedicated" .) }}
   # With dedicated Gateways, the rules for the watched namespaces include the next three.
-  # Publish the trust bundle.
+  # Publish the trust bundle. The end of a CA rotation recreates it.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [coxswain-discovery-trust]
-    verbs: [create, patch]
+    verbs: [create, patch, delete]
   # Manage the Services of shared Gateways.
   - apiGroups: [""]
     resources: [services]
@@ -146,7 +146,7 @@ rules:
 {{- end }}
 {{- if eq .Values.discovery.ca.mode "auto" }}
 ---
-# The controller creates the CA Secret only in mode auto.
+# The controller creates and rotates the CA Secret only in mode auto.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -157,6 +157,10 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ .Values.discovery.ca.secretName | quote }}]
+    verbs: [update]
 {{- end }}
 {{- range $role := eq .Values.discovery.ca.mode "auto" | ternary (list "aether-controller" "aether-controller-ca") (list "aether-controller") }}
 ---

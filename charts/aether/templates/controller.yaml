@@ -103,6 +103,8 @@ spec:
             - {name: COXSWAIN_DISCOVERY_CA_MODE, value: {{ .ca.mode | quote }}}
             - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: {{ .ca.secretName | quote }}}
             - {name: COXSWAIN_DISCOVERY_CA_LIFETIME, value: {{ .ca.lifetime | quote }}}
+            - {name: COXSWAIN_DISCOVERY_CA_STEP_DEADLINE, value: {{ .ca.stepDeadline | default .svidTtl | quote }}}
+            - {name: COXSWAIN_DISCOVERY_CA_BUNDLE_REFRESH, value: {{ .ca.bundleRefresh | default "3m" | quote }}}
             - {name: COXSWAIN_DISCOVERY_SVID_TTL, value: {{ .svidTtl | quote }}}
             - {name: COXSWAIN_DISCOVERY_TRUST_DOMAIN, value: {{ .trustDomain | quote }}}
             - {name: COXSWAIN_DISCOVERY_PORT, value: {{ .port | quote }}}

@@ -14,10 +14,10 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/controller/problem"
+	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/discovery/bootstrap"
 	"aether.io/aether/internal/identity/deny"
-	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
@@ -50,7 +50,7 @@ type Config struct {
 	Statuses   Statuses
 	Objects    func(object.Kind) []object.Object // current objects of a kind
 	Candidates func() []object.Key               // objects that have no effect unless they have a status
-	Roots      func() svid.Bundle                // root certificates of the discovery CA
+	CA         func() rotation.Status            // state of the discovery CA
 	Audit      func() []bootstrap.Entry          // recent certificate requests
 	Denials    func() (deny.Document, error)     // the denial list in effect
 	Replicas   func() []fleet.Replica
@@ -72,6 +72,7 @@ func Handler(c Config) http.Handler {
 		inspect.ResourcesPath: a.resources,
 		inspect.IdentityPath:  func(*http.Request) (any, error) { return a.identity(), nil },
 		inspect.DenialsPath:   func(*http.Request) (any, error) { return c.Denials() },
+		inspect.CAPath:        func(*http.Request) (any, error) { return c.CA(), nil },
 		inspect.StatusPath:    func(*http.Request) (any, error) { return a.documents() },
 		inspect.ConfigPath:    func(*http.Request) (any, error) { return a.config() },
 		inspect.ProblemsPath:  func(*http.Request) (any, error) { return c.Problems(), nil },
@@ -95,10 +96,12 @@ func (a *api) resources(r *http.Request) (any, error) {
 }
 
 func (a *api) identity() inspect.Identity {
-	roots := a.Roots()
-	v := inspect.Identity{TrustDomain: a.TrustDomain, Roots: roots.Fingerprints()}
-	if list := roots.Certificates(); len(list) > 0 {
-		v.CA = inspect.CA{KeyID: fmt.Sprintf("%x", list[0].SubjectKeyId), Subject: list[0].Subject.String(), NotAfter: list[0].NotAfter}
+	s := a.CA()
+	v := inspect.Identity{TrustDomain: a.TrustDomain, Roots: s.Roots}
+	for _, c := range append(s.Previous, s.CA) {
+		if c.KeyID == s.KeyID {
+			v.CA = inspect.CA{KeyID: c.KeyID, Subject: c.Subject, NotAfter: c.NotAfter}
+		}
 	}
 	for _, e := range a.Audit() {
 		v.Issued = append(v.Issued, inspect.Issuance{

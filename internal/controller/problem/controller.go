@@ -29,6 +29,18 @@ func (t *Tracker) SetCA(location string, err error, hasLastGood bool) {
 	t.report(k, source.Problem{Severity: source.Refused, File: location, Message: cause + "; " + effect})
 }
 
+// SetCARotation reports that the CA cannot be rotated, or clears the problem if err is nil.
+func (t *Tracker) SetCARotation(location string, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	k := topic{category: caRotation}
+	if err == nil {
+		t.resolve(k, journal.Resolved, "the CA rotation error is resolved")
+		return
+	}
+	t.report(k, source.Problem{Severity: source.Warning, File: location, Message: err.Error()})
+}
+
 // SetOverlap reports that another release owns this release's GatewayClass or namespaces, or
 // clears the problem if err is nil.
 func (t *Tracker) SetOverlap(deployment string, err error) {

@@ -23,6 +23,7 @@ type category int
 
 const (
 	caFault category = iota
+	caRotation
 	releaseOverlap
 	leaderLease
 	ownershipLeases

@@ -86,6 +86,7 @@ type observedConfig struct {
 	managed bool      // the controller may write the caBundle
 	bundle  []byte
 	pool    *x509.CertPool // parsed form of bundle
+	since   time.Time      // when this version was first seen
 }
 
 // NewBundle validates c. It does not call the API server.
@@ -135,6 +136,15 @@ func (b *Bundle) Trusts(cert *tls.Certificate) bool {
 	return err == nil
 }
 
+// Since returns when this replica first saw the published caBundle.
+func (b *Bundle) Since() time.Time { return b.observed().since }
+
+// Pending reports whether API servers may still use a caBundle that differs from the current roots.
+func (b *Bundle) Pending() bool {
+	now := b.observed()
+	return now.managed && (!bytes.Equal(now.bundle, b.c.Roots.Roots().PEM()) || time.Since(now.since) < bundlePropagation)
+}
+
 // Run watches the configuration until ctx is done. Every replica calls it.
 func (b *Bundle) Run(ctx context.Context) error {
 	selector := fields.OneTermEqualSelector(metav1.ObjectNameField, b.c.Configuration).String()
@@ -174,7 +184,7 @@ func (b *Bundle) Run(ctx context.Context) error {
 
 // observe records the current webhook configuration. Nil means that it does not exist.
 func (b *Bundle) observe(c *admissionregistrationv1.ValidatingWebhookConfiguration) {
-	now := observedConfig{}
+	now := observedConfig{since: time.Now()}
 	if c != nil {
 		now.uid = c.UID
 		for i := range c.Webhooks {

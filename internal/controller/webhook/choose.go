@@ -18,6 +18,7 @@ const bundlePropagation = 5 * time.Second
 type chooser struct {
 	from   Certificates
 	trusts func(*tls.Certificate) bool // nil trusts every certificate
+	since  func() time.Time            // optional; when the result of trusts last could have changed
 	now    func() time.Time
 	log    *slog.Logger
 
@@ -70,6 +71,8 @@ func (c *chooser) ready(next *tls.Certificate, stillValid bool, now time.Time) b
 		return false
 	case !was:
 		return true // API servers already reject the current certificate
+	case c.trusted.IsZero() && c.since != nil:
+		c.trusted = c.since()
 	case c.trusted.IsZero():
 		c.trusted = now
 	}

@@ -58,7 +58,10 @@ type Config struct {
 	Certificates Certificates // required
 	// Trusts reports whether API servers trust a certificate yet. Until they do, the previous
 	// certificate is served while it is valid. Nil trusts every certificate.
-	Trusts           func(*tls.Certificate) bool
+	Trusts func(*tls.Certificate) bool
+	// TrustsSince returns when the caBundle behind Trusts last changed. Optional. Without it, a new
+	// certificate is held back from its first handshake on, however long it has been trusted.
+	TrustsSince      func() time.Time
 	System           meshconfig.System
 	ReleaseNamespace string // required
 	// Release returns the release namespace's effective MeshConfig, or nil. Optional.
@@ -94,7 +97,7 @@ func New(c Config) (*Server, error) {
 	s := &Server{
 		c: c, log: c.Log, linger: linger,
 		validator: validator{system: c.System, namespace: c.ReleaseNamespace, release: c.Release},
-		chooser:   chooser{from: c.Certificates, trusts: c.Trusts, now: time.Now, log: c.Log},
+		chooser:   chooser{from: c.Certificates, trusts: c.Trusts, since: c.TrustsSince, now: time.Now, log: c.Log},
 	}
 	var err error
 	s.metrics, err = newMetrics(c.Registerer, s.notAfter)

@@ -204,7 +204,7 @@ func TestAgainstTheRealController(t *testing.T) {
 
 	t.Run("a renewal resends nothing", func(t *testing.T) {
 		before := source.Current().Serial()
-		if n := s.Renew("test"); n != 1 {
+		if n := s.Renew("test", func(fleet.Peer) bool { return true }); n != 1 {
 			t.Errorf("asked %d clients", n)
 		}
 		r.until("renewed", func(p fleet.Proxy) bool { return p.Connected && p.Current && p.Status.SVIDSerial != before })

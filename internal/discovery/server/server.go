@@ -178,12 +178,13 @@ func (s *Server) recheckLoop(ctx context.Context) {
 	}
 }
 
-// Renew asks every client to renew its SVID and returns the number of requests queued.
-func (s *Server) Renew(reason string) int {
+// Renew asks the client of each matching stream to renew its SVID, and returns the number of requests
+// queued.
+func (s *Server) Renew(reason string, match func(fleet.Peer) bool) int {
 	n := 0
 	m := &discoveryv1.ServerMessage{Message: &discoveryv1.ServerMessage_Renew{Renew: &discoveryv1.Renew{Reason: reason}}}
 	for _, st := range s.all() {
-		if st.enqueue(notice{message: m}) {
+		if match(st.peer) && st.enqueue(notice{message: m}) {
 			n++
 		}
 	}

@@ -360,7 +360,7 @@ func TestRenewAndGoodbye(t *testing.T) {
 	})
 	c := r.join("p1")
 	c.answer(c.snapshot(), resource.Outcome{})
-	if n := r.s.Renew("rotation"); n != 1 {
+	if n := r.s.Renew("rotation", func(fleet.Peer) bool { return true }); n != 1 {
 		t.Errorf("%d clients were asked to renew, want 1", n)
 	}
 	m, err := c.Recv()

@@ -2,10 +2,12 @@
 // certificates, and maintains the trust bundle. It loads the CA certificate and key from a Store and
 // exposes the key to nothing else. Callers must authenticate a workload before calling Sign.
 //
-// SVIDs and server certificates have the same issuer; see Authority.serverIssuer.
+// When the stored CA changes, the authority starts a rotation (ADR 0052) and follows its state in a
+// RecordStore. Package controller/rotation decides when the rotation advances.
 package ca
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,11 +23,12 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-// Initial and maximum retry delay until the first CA is loaded and published.
-const (
-	initialRetry = 250 * time.Millisecond
-	maxRetry     = 30 * time.Second
-)
+// initialRetry is the first retry delay until a CA is loaded and published. It grows to Config.Poll.
+const initialRetry = 250 * time.Millisecond
+
+// DefaultBundleRefresh bounds the time that a kubelet with default settings takes to update a mounted
+// ConfigMap.
+const DefaultBundleRefresh = 3 * time.Minute
 
 // Publisher distributes the trust bundle to clients.
 type Publisher interface {
@@ -36,34 +39,39 @@ type Publisher interface {
 
 // Config configures an Authority.
 type Config struct {
-	Store       Store                 // required
-	Publisher   Publisher             // if nil, the trust bundle is available only through Roots
-	TrustDomain svid.TrustDomain      // required
-	Lifetime    time.Duration         // lifetime of a generated CA; default 87600h
-	SVIDTTL     time.Duration         // lifetime of SVIDs and server certificates; default 24h
-	Poll        time.Duration         // interval between reads of the store; default 2s
-	OnFault     func(error)           // called by Run with each new value of Fault; must not block
-	Now         func() time.Time      // default time.Now
-	Log         *slog.Logger          // default: none
-	Registerer  prometheus.Registerer // default: no metrics
+	Store         Store                 // required
+	Updater       Updater               // writes to Store; nil if the CA is managed externally
+	Records       RecordStore           // if nil, the rotation state is kept only in memory
+	Publisher     Publisher             // if nil, the trust bundle is available only through Roots
+	TrustDomain   svid.TrustDomain      // required
+	Lifetime      time.Duration         // lifetime of a generated CA; default 87600h
+	SVIDTTL       time.Duration         // lifetime of SVIDs and server certificates; default 24h
+	BundleRefresh time.Duration         // longest time until pods see a published trust bundle; default 3m
+	Poll          time.Duration         // interval between reads of the store, halved during a rotation; default 2s
+	OnFault       func(error)           // called by Run with each new value of Fault; must not block
+	Now           func() time.Time      // default time.Now
+	Log           *slog.Logger          // default: none
+	Registerer    prometheus.Registerer // default: no metrics
 }
 
 // Authority is a certificate authority. Its methods are safe for concurrent use.
 type Authority struct {
-	cfg    Config
-	ready  chan struct{} // closed by Run when the first CA is in use and published
-	wake   chan struct{} // capacity 1; requests an immediate refresh
-	issues prometheus.Counter
+	cfg     Config
+	ready   chan struct{} // closed by Run when the first CA is in use and published
+	wake    chan struct{} // capacity 1; requests an immediate refresh
+	issues  prometheus.Counter
+	clients clientConnections
 
-	mu      sync.Mutex // guards the fields below
-	issuer  *issuer    // last known good issuer; nil until one is loaded
-	roots   svid.Bundle
-	fault   error                          // error from the last refresh, if any
-	servers map[svid.ID]*serverCertificate // one entry per listener ID; never removed
-	changed chan struct{}                  // closed and replaced when roots or issuer change
+	mu        sync.Mutex                     // guards the fields below
+	view      *view                          // never nil; has no signer until a CA is loaded
+	published svid.Bundle                    // roots of the last successful Publish
+	fault     error                          // error from the last refresh, if any
+	servers   map[svid.ID]*serverCertificate // one entry per listener ID; never removed
+	changed   chan struct{}                  // closed and replaced when the roots, issuers or step change
 
-	// Owned by Run.
-	seen Material // stored material that issuer was parsed from
+	storage sync.Mutex // held while using the stores; guards the fields below; acquired before mu
+	stored  *stored    // last known good content of the Store; nil until one is loaded
+	record  Record     // as last read
 }
 
 // New returns an authority that can sign once Run has loaded or created a CA.
@@ -71,8 +79,8 @@ func New(cfg Config) (*Authority, error) {
 	if cfg.Store == nil || cfg.TrustDomain.IsZero() {
 		return nil, errors.New("CA: a store and a trust domain are required")
 	}
-	if cfg.Lifetime < 0 || cfg.SVIDTTL < 0 || cfg.Poll < 0 {
-		return nil, errors.New("CA: the lifetime, SVID TTL and poll interval must not be negative")
+	if cfg.Lifetime < 0 || cfg.SVIDTTL < 0 || cfg.Poll < 0 || cfg.BundleRefresh < 0 {
+		return nil, errors.New("CA: the lifetime, SVID TTL, bundle refresh time and poll interval must not be negative")
 	}
 	if cfg.Lifetime == 0 {
 		cfg.Lifetime = 87600 * time.Hour
@@ -82,6 +90,12 @@ func New(cfg Config) (*Authority, error) {
 	}
 	if cfg.Poll == 0 {
 		cfg.Poll = 2 * time.Second
+	}
+	if cfg.BundleRefresh == 0 {
+		cfg.BundleRefresh = DefaultBundleRefresh
+	}
+	if cfg.Records == nil {
+		cfg.Records = noRecords{}
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -93,6 +107,7 @@ func New(cfg Config) (*Authority, error) {
 		cfg:     cfg,
 		ready:   make(chan struct{}),
 		wake:    make(chan struct{}, 1),
+		view:    &view{},
 		changed: make(chan struct{}),
 		servers: map[svid.ID]*serverCertificate{},
 		issues: prometheus.NewCounter(prometheus.CounterOpts{
@@ -109,14 +124,18 @@ func New(cfg Config) (*Authority, error) {
 // stored CA becomes invalid, Run reports the error and keeps using the last known good CA. It always
 // returns nil.
 func (a *Authority) Run(ctx context.Context) error {
-	retry := backoff.Jittered(initialRetry, maxRetry)
+	retry := backoff.Jittered(min(initialRetry, a.cfg.Poll), a.cfg.Poll)
 	_ = run.Loop(ctx, a.wake, func(ctx context.Context) (again time.Time) {
 		err := a.refresh(ctx)
 		if ctx.Err() != nil {
 			return time.Time{}
 		}
 		a.report(err)
+		a.clients.closeUntrusted(a.Roots(), a.cfg.Log)
 		wait := a.cfg.Poll
+		if a.current().state.rotating() {
+			wait /= 2
+		}
 		if err == nil {
 			a.setReady()
 		} else if !a.isReady() {
@@ -137,36 +156,79 @@ func (a *Authority) TriggerRefresh() {
 
 // refresh reloads the CA and publishes the trust bundle. It publishes even if the reload fails.
 func (a *Authority) refresh(ctx context.Context) error {
+	a.storage.Lock()
+	defer a.storage.Unlock()
 	err := a.reload(ctx)
-	roots := a.Roots()
-	if a.cfg.Publisher == nil || roots.IsZero() {
-		return err
+	if errors.Is(err, ErrConflict) { // another replica wrote first; the next refresh reads its record
+		err = nil
 	}
-	unpublished := a.cfg.Publisher.Publish(ctx, roots)
+	if err == nil {
+		err = a.stored.target().checkExpiry(a.cfg.Now())
+	}
+	roots := a.Roots()
+	var unpublished error
+	if a.cfg.Publisher != nil && !roots.IsZero() {
+		unpublished = a.cfg.Publisher.Publish(ctx, roots)
+	}
 	switch {
 	case unpublished != nil && err != nil:
 		return fmt.Errorf("%w; publish trust bundle: %w", err, unpublished)
 	case unpublished != nil:
 		return fmt.Errorf("publish trust bundle: %w", unpublished)
 	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.published = roots
 	return err
 }
 
-// reload reads the stored CA and starts using it if it has changed and is valid.
+// reload reads the rotation record and the CA, starts using them, and restores the record if it lacks
+// state that this replica has. The caller must hold storage.
 func (a *Authority) reload(ctx context.Context) error {
+	// The record is read first, so that it is never newer than the CA that verifies it.
+	record, recordErr := a.cfg.Records.Load(ctx)
+	if recordErr != nil && a.stored == nil {
+		return recordErr // starting without the record could drop a root that is still in use
+	}
+	materialErr := a.reloadMaterial(ctx)
+	if a.stored == nil {
+		return materialErr
+	}
+	a.record = record
+	recorded := openRecord(record, a.stored.target())
+	s := a.current().state.follow(a.stored, recorded, record.Bundle, a.cfg.Now())
+	a.use(s)
+	if err := cmp.Or(materialErr, recordErr); err != nil {
+		return err
+	}
+	if recorded == nil && s.rotating() || recorded != nil && recorded.Serial < s.Serial {
+		return a.save(ctx, s)
+	}
+	return nil
+}
+
+// reloadMaterial updates stored if the Store has a valid CA.
+func (a *Authority) reloadMaterial(ctx context.Context) error {
 	m, err := a.load(ctx)
 	if err != nil {
 		return err
 	}
-	if m.Equal(a.seen) && a.current() != nil {
+	if a.stored != nil && m.Equal(a.stored.material) {
+		a.stored.material = m // the version or the request may differ
 		return nil
 	}
-	is, err := parse(m, a.cfg.TrustDomain, a.cfg.Now())
+	now := a.cfg.Now()
+	s, err := parseMaterial(m, a.cfg.TrustDomain, now)
 	if err != nil {
 		return err
 	}
-	a.adopt(is)
-	a.seen = m
+	if err := s.target().checkExpiry(now); err != nil && a.stored != nil && !a.stored.target().expired(now) {
+		return err
+	}
+	a.stored = s
+	if is := s.target(); !is.expired(now) {
+		a.cfg.Log.Info("CA loaded", logkey.KeyID, fmt.Sprintf("%x", is.keyID), logkey.NotAfter, is.notAfter)
+	}
 	return nil
 }
 
@@ -174,7 +236,7 @@ func (a *Authority) reload(ctx context.Context) error {
 // If replicas race to create it, the first wins and the others load that CA.
 func (a *Authority) load(ctx context.Context) (Material, error) {
 	m, err := a.cfg.Store.Load(ctx)
-	if !errors.Is(err, ErrAbsent) || a.current() != nil {
+	if !errors.Is(err, ErrAbsent) || a.stored != nil {
 		return m, err
 	}
 	m, err = create(a.cfg.TrustDomain, a.cfg.Lifetime, a.cfg.Now())
@@ -189,26 +251,26 @@ func (a *Authority) load(ctx context.Context) (Material, error) {
 		return Material{}, err
 	}
 	a.cfg.Log.Info("CA created")
-	return m, nil
+	return a.cfg.Store.Load(ctx)
 }
 
-// adopt starts signing with a new issuer. Roots that this process used earlier stay trusted until they
-// expire, so that replacing the CA does not lock out existing clients.
-func (a *Authority) adopt(is *issuer) {
+// use puts a rotation state into effect. The caller must hold storage.
+func (a *Authority) use(s state) {
+	v := a.current().next(s, a.stored, a.cfg.BundleRefresh, a.cfg.Now())
 	a.mu.Lock()
-	a.issuer = is
-	a.roots = a.roots.Valid(a.cfg.Now()).With(is.root())
-	close(a.changed)
-	a.changed = make(chan struct{})
-	a.mu.Unlock()
-	a.cfg.Log.Info("CA loaded", logkey.KeyID, fmt.Sprintf("%x", is.keyID), logkey.NotAfter, is.notAfter)
+	defer a.mu.Unlock()
+	if v.differs(a.view) {
+		close(a.changed)
+		a.changed = make(chan struct{})
+	}
+	a.view = v
 }
 
 // report records the result of a refresh. It logs and calls OnFault only when the error changes or
 // clears.
 func (a *Authority) report(err error) {
 	a.mu.Lock()
-	old, has := a.fault, a.issuer != nil
+	old := a.fault
 	a.fault = err
 	a.mu.Unlock()
 	if err == nil && old == nil || err != nil && old != nil && old.Error() == err.Error() {
@@ -219,7 +281,7 @@ func (a *Authority) report(err error) {
 	}
 	switch {
 	case err != nil:
-		if has {
+		if a.CanServe() {
 			a.cfg.Log.Error("could not reload or publish the CA; continuing with the last known good CA", logkey.Error, err)
 		} else {
 			a.cfg.Log.Error("no usable CA; retrying", logkey.Error, err)
@@ -249,14 +311,10 @@ func (a *Authority) isReady() bool {
 func (a *Authority) Ready() <-chan struct{} { return a.ready }
 
 // Roots returns the trust bundle for verifying peers. It is empty until a CA is loaded.
-func (a *Authority) Roots() svid.Bundle {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.roots
-}
+func (a *Authority) Roots() svid.Bundle { return a.current().roots }
 
-// Changed returns a channel that is closed when the roots or the issuer next change. Call it before
-// reading them, so that no change is missed.
+// Changed returns a channel that is closed when the roots, an issuer or the rotation step next
+// change. Call it before reading them, so that no change is missed.
 func (a *Authority) Changed() <-chan struct{} {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -271,9 +329,16 @@ func (a *Authority) Fault() error {
 	return a.fault
 }
 
-// Usable returns an error if no CA has been loaded and published yet, or if the CA has expired.
+// CanServe reports whether an unexpired CA is loaded, regardless of Fault.
+func (a *Authority) CanServe() bool {
+	_, err := usable(a.serverIssuer(), a.cfg.Now())
+	return err == nil
+}
+
+// Usable returns an error if no CA has been loaded and published yet, if the CA has expired, or if
+// this replica must not sign yet because it lacks the key of the previous CA.
 func (a *Authority) Usable() error {
-	_, err := usable(a.current(), a.cfg.Now())
+	_, err := a.current().usableSigner(a.cfg.Now())
 	if fault := a.Fault(); fault != nil && (err != nil || !a.isReady()) {
 		return fault
 	}
@@ -297,7 +362,7 @@ func (a *Authority) Sign(ctx context.Context, req svid.Request) (svid.Issued, er
 		return svid.Issued{}, fmt.Errorf("sign %s: %w", req.ID, err)
 	}
 	now := a.cfg.Now()
-	is, err := usable(a.current(), now)
+	is, err := a.current().usableSigner(now)
 	if err != nil {
 		return svid.Issued{}, fmt.Errorf("sign %s: %w", req.ID, err)
 	}
@@ -309,17 +374,17 @@ func (a *Authority) Sign(ctx context.Context, req svid.Request) (svid.Issued, er
 	return is.issued(leaf), nil
 }
 
-func (a *Authority) current() *issuer {
+func (a *Authority) current() *view {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.issuer
+	return a.view
 }
 
 func usable(is *issuer, now time.Time) (*issuer, error) {
 	switch {
 	case is == nil:
 		return nil, fmt.Errorf("%w: no CA is loaded", svid.ErrUnusable)
-	case !now.Before(is.notAfter):
+	case is.expired(now):
 		return nil, fmt.Errorf("%w: %w", svid.ErrUnusable, ErrExpired)
 	}
 	return is, nil

@@ -234,6 +234,7 @@ func TestReplacedCAStaysTrusted(t *testing.T) {
 		if got, err := svid.ParseBundle(text); err != nil || !got.Equal(a.Roots()) {
 			t.Errorf("published %v, %v", got.Fingerprints(), err)
 		}
+		advanceTo(t, a, ca.StepSign)
 		leaf, _ := issue(t, a, svid.Request{ID: controller(t), PublicKey: newKey(t, elliptic.P256()).Public()})
 		if err := leaf.CheckSignatureFrom(next.cert); err != nil {
 			t.Errorf("the SVID is not signed by the new CA: %v", err)

@@ -23,11 +23,11 @@ func TestDerivedKeyDependsOnlyOnCAAndPurpose(t *testing.T) {
 		t.Helper()
 		a, _ := start(t, ca.Config{Store: fixed{m}, TrustDomain: domain(t)})
 		waitReady(t, a)
-		key, err := a.Derive(purpose)
-		if err != nil || len(key) != 32 {
-			t.Fatalf("%d bytes, %v", len(key), err)
+		keys, err := a.Derive(purpose)
+		if err != nil || len(keys) != 1 || len(keys[0]) != 32 {
+			t.Fatalf("%d keys, %v", len(keys), err)
 		}
-		return key
+		return keys[0]
 	}
 	want := derive(one, "p")
 	if !bytes.Equal(want, derive(one, "p")) {

@@ -40,7 +40,7 @@ func (n *DNSCertificate) Certificate() (*tls.Certificate, error) {
 	})
 }
 
-// Roots returns the CA certificates that clients should trust, including those of earlier issuers.
+// Roots returns the CA certificates that clients should trust, including both CAs of a rotation.
 func (n *DNSCertificate) Roots() svid.Bundle { return n.a.Roots() }
 
 // Changed returns a channel that is closed when the roots or the issuer next change.

@@ -54,6 +54,7 @@ func TestDNSCertificateIsIssuedAndRenewed(t *testing.T) {
 		changed := n.Changed()
 		put(t, dir, makeCA(t, nil, newKey(t, elliptic.P256()), nil).material(t))
 		<-changed
+		advanceTo(t, a, ca.StepSwitch)
 		third, err := n.Certificate()
 		if err != nil || third == second {
 			t.Fatalf("not renewed after the CA changed; error: %v", err)

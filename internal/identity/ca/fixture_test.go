@@ -207,3 +207,13 @@ func (f fixed) Create(context.Context, ca.Material) error { return ca.ErrExists 
 
 // advance advances the fake clock of a synctest bubble.
 func advance(d time.Duration) { <-time.After(d) }
+
+// advanceTo advances a rotation until it reaches step.
+func advanceTo(t testing.TB, a *ca.Authority, step ca.Step) {
+	t.Helper()
+	for r := a.Rotation(); r.Step != step; r = a.Rotation() {
+		if err := a.Advance(t.Context(), r, nil); err != nil {
+			t.Fatalf("advance from step %s: %v", r.Step, err)
+		}
+	}
+}

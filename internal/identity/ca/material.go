@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/big"
 	"net/url"
 	"time"
@@ -27,6 +28,8 @@ var (
 	ErrAbsent = errors.New("CA not found")
 	// ErrExists is returned by Create if a CA is already stored.
 	ErrExists = errors.New("CA already exists")
+	// ErrConflict is returned by a write if the stored value changed after it was read.
+	ErrConflict = errors.New("the stored CA or its rotation state has changed")
 )
 
 // Errors for an invalid stored CA.
@@ -48,16 +51,41 @@ type Store interface {
 	Create(ctx context.Context, m Material) error
 }
 
-// Material is the stored form of a CA: the tls.crt and tls.key values of its Secret. It is redacted
-// when printed, logged or encoded.
-type Material struct {
-	Cert []byte // PEM: the issuing certificate, then its chain; the last is the root
-	Key  []byte // PEM
+// Updater replaces the stored CA.
+type Updater interface {
+	// Update stores the certificates and keys of m atomically. It returns ErrConflict unless the
+	// stored version is still m.Version.
+	Update(ctx context.Context, m Material) error
 }
 
-// Equal reports whether m and o contain the same bytes.
+// Material is the stored form of a CA: the values of its Secret. It is redacted when printed, logged
+// or encoded.
+type Material struct {
+	Cert []byte // tls.crt, PEM: the issuing certificate, then its chain
+	Key  []byte // tls.key, PEM
+	Root []byte // ca.crt, PEM; optional: completes a chain that does not end in a self-signed root
+
+	// The CA that a rotation is introducing, if any.
+	NextCert, NextKey []byte
+	// NextReplaces is the ID of the CA that NextCert was generated to replace. If Cert is a different CA,
+	// an operator has replaced it since, and the next CA is ignored.
+	NextReplaces []byte
+
+	Request []byte // a JSON-encoded Request, if any; never written by the controller
+	Version string // identifies the stored version for Update
+}
+
+// Entries returns the certificates and keys of m by their names in the Secret or directory.
+func (m *Material) Entries() map[string]*[]byte {
+	return map[string]*[]byte{
+		certFile: &m.Cert, keyFile: &m.Key, "ca.crt": &m.Root,
+		"next.crt": &m.NextCert, nextKeyFile: &m.NextKey, "next.replaces": &m.NextReplaces,
+	}
+}
+
+// Equal reports whether m and o contain the same certificates and keys.
 func (m Material) Equal(o Material) bool {
-	return bytes.Equal(m.Cert, o.Cert) && bytes.Equal(m.Key, o.Key)
+	return maps.EqualFunc(m.Entries(), o.Entries(), func(a, b *[]byte) bool { return bytes.Equal(*a, *b) })
 }
 
 // Format writes "REDACTED" for every verb.
@@ -68,93 +96,6 @@ func (m Material) MarshalText() ([]byte, error) { return []byte("REDACTED"), nil
 
 // LogValue returns "REDACTED".
 func (m Material) LogValue() slog.Value { return slog.StringValue("REDACTED") }
-
-// issuer is a parsed and validated CA. It is immutable.
-type issuer struct {
-	chain    []*x509.Certificate // the issuing certificate first, the root last
-	key      crypto.Signer
-	keyID    []byte
-	notAfter time.Time // earliest expiry in the chain
-}
-
-func (i *issuer) root() *x509.Certificate { return i.chain[len(i.chain)-1] }
-
-// parse parses a CA and validates it as of now. Validation includes issuing and verifying a test
-// certificate.
-func parse(m Material, td svid.TrustDomain, now time.Time) (*issuer, error) {
-	chain, err := parseChain(m.Cert)
-	if err != nil {
-		return nil, err
-	}
-	key, err := parseKey(m.Key)
-	if err != nil {
-		return nil, err
-	}
-	if pub, ok := key.Public().(interface{ Equal(crypto.PublicKey) bool }); !ok || !pub.Equal(chain[0].PublicKey) {
-		return nil, ErrKeyMismatch
-	}
-	if err := svid.CheckKey(key.Public()); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
-	}
-	is := &issuer{chain: chain, key: key, notAfter: chain[0].NotAfter}
-	for _, c := range chain {
-		switch {
-		case !c.BasicConstraintsValid || !c.IsCA || (c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0):
-			return nil, fmt.Errorf("%w: %s", ErrNotCA, c.Subject)
-		case now.After(c.NotAfter):
-			return nil, fmt.Errorf("%w: %s at %s", ErrExpired, c.Subject, c.NotAfter)
-		case now.Before(c.NotBefore):
-			return nil, fmt.Errorf("%w: %s becomes valid at %s", ErrNotYetValid, c.Subject, c.NotBefore)
-		case c.NotAfter.Before(is.notAfter):
-			is.notAfter = c.NotAfter
-		}
-	}
-	if is.keyID = chain[0].SubjectKeyId; len(is.keyID) == 0 {
-		if is.keyID, err = keyID(key.Public()); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
-		}
-	}
-	if err := is.probe(td, now); err != nil {
-		return nil, err
-	}
-	return is, nil
-}
-
-// intermediates returns the certificates between a leaf and the root.
-func (i *issuer) intermediates() *x509.CertPool {
-	pool := x509.NewCertPool()
-	for _, c := range i.chain[:len(i.chain)-1] {
-		pool.AddCert(c)
-	}
-	return pool
-}
-
-// probe issues a throwaway certificate and verifies it for both server and client use. This detects
-// broken chains and incompatible path lengths, name constraints or extended key usages.
-func (i *issuer) probe(td svid.TrustDomain, now time.Time) error {
-	id, err := svid.ForServiceAccount(td, "probe", "probe")
-	if err != nil {
-		return err
-	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return fmt.Errorf("generate probe key: %w", err)
-	}
-	leaf, err := i.sign(svid.Request{ID: id, PublicKey: key.Public()}, time.Minute, now)
-	if err != nil {
-		return fmt.Errorf("%w: %w", ErrUnverified, err)
-	}
-	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		_, err := leaf.Verify(x509.VerifyOptions{
-			Roots: svid.NewBundle(i.root()).Pool(), Intermediates: i.intermediates(),
-			CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage},
-		})
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrUnverified, err)
-		}
-	}
-	return nil
-}
 
 func parseChain(text []byte) ([]*x509.Certificate, error) {
 	var chain []*x509.Certificate

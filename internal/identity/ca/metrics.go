@@ -53,7 +53,7 @@ func (e *expiry) Collect(ch chan<- prometheus.Metric) {
 	remaining := func(d *prometheus.Desc, t time.Time, label ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, t.Sub(now).Seconds(), label...)
 	}
-	if is := e.a.current(); is != nil {
+	if is := e.a.current().signer; is != nil {
 		remaining(e.ca, is.notAfter)
 	}
 	for _, c := range e.a.Roots().Certificates() {

@@ -40,7 +40,7 @@ func (a *Authority) ServerTLS(id svid.ID) *tls.Config {
 }
 
 // MutualTLS is like ServerTLS but also requires a client SVID from the authority's trust domain. Each
-// handshake uses the current trust bundle.
+// handshake uses the current trust bundle, and Run closes a connection once its root is retired.
 func (a *Authority) MutualTLS(id svid.ID) *tls.Config {
 	conf := a.ServerTLS(id)
 	conf.ClientAuth = tls.RequireAndVerifyClientCert
@@ -50,17 +50,24 @@ func (a *Authority) MutualTLS(id svid.ID) *tls.Config {
 		return err
 	}
 	perClient := conf.Clone()
-	conf.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+	conf.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		c := perClient.Clone()
+		c.VerifyConnection = func(cs tls.ConnectionState) error {
+			if err := perClient.VerifyConnection(cs); err != nil {
+				return err
+			}
+			a.clients.add(hello.Conn, cs.VerifiedChains)
+			return nil
+		}
 		c.ClientCAs = a.Roots().Pool()
 		return c, nil
 	}
 	return conf
 }
 
-// serverIssuer returns the issuer for server certificates, which is the same as for SVIDs. It is a
-// separate method because a staged CA rotation must switch server certificates last.
-func (a *Authority) serverIssuer() *issuer { return a.current() }
+// serverIssuer returns the issuer for server certificates, which a rotation changes after the issuer
+// of SVIDs.
+func (a *Authority) serverIssuer() *issuer { return a.current().server }
 
 // serverCertificate returns the current certificate for id. If renewal fails, it returns the old
 // certificate until that expires.
@@ -86,7 +93,7 @@ func (a *Authority) serverCertificate(id svid.ID) (*tls.Certificate, error) {
 
 // get returns the cached certificate, renewing it if necessary. The caller must hold mu.
 func (s *serverCertificate) get(by *issuer, now time.Time, issue func(*issuer, time.Time) (*tls.Certificate, error)) (*tls.Certificate, error) {
-	if s.cert != nil && s.by == by && now.Before(s.renewAt) {
+	if s.cert != nil && sameIssuer(s.by, by) && now.Before(s.renewAt) {
 		return s.cert, nil
 	}
 	cert, err := issue(by, now)

@@ -79,6 +79,7 @@ func TestServerCertificateIsRenewedWhenCAChanges(t *testing.T) {
 		changed := a.Changed()
 		put(t, dir, next.material(t))
 		<-changed
+		advanceTo(t, a, ca.StepSwitch)
 		if cert, err := conf.GetCertificate(nil); err != nil || cert.Leaf.CheckSignatureFrom(next.cert) != nil {
 			t.Errorf("still the old CA's certificate, %v", err)
 		}

@@ -113,3 +113,6 @@ func (c *trackedConn) Close() error {
 	defer c.release()
 	return c.Conn.Close()
 }
+
+// NetConn returns the wrapped connection.
+func (c *trackedConn) NetConn() net.Conn { return c.Conn }

@@ -19,6 +19,7 @@ const (
 	ProxiesPath   = "/v1/proxies"   // controller: []fleet.Proxy
 	IdentityPath  = "/v1/identity"  // controller: Identity
 	DenialsPath   = "/v1/denials"   // controller: deny.Document
+	CAPath        = "/v1/ca"        // controller: rotation.Status
 	StatusPath    = "/v1/status"    // controller: Statuses
 	ReplicasPath  = "/v1/replicas"  // controller: []fleet.Replica
 	ProblemsPath  = "/v1/problems"  // controller: []source.Problem

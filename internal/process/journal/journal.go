@@ -17,6 +17,7 @@ type Kind string
 // Event kinds. The values appear in JSON output and must not change.
 const (
 	CAReady        Kind = "ca-ready"
+	CARotation     Kind = "ca-rotation"
 	SVIDIssued     Kind = "svid-issued"
 	EnvoyConnected Kind = "envoy-connected"
 	SnapshotLive   Kind = "snapshot-live"

@@ -56,6 +56,7 @@ func (d Dir) Status() string             { return filepath.Join(d.root, "status"
 func (d Dir) PIDFile(name string) string { return filepath.Join(d.root, "pids", name) }
 func (d Dir) Log(name string) string     { return filepath.Join(d.root, "logs", name+".log") }
 func (d Dir) CA() string                 { return filepath.Join(d.root, "ca") } // tls.crt, tls.key
+func (d Dir) CARotation() string         { return filepath.Join(d.root, "ca-rotation.json") }
 func (d Dir) TrustBundle() string        { return filepath.Join(d.root, "trust-bundle", "ca.crt") }
 func (d Dir) Tokens() string             { return filepath.Join(d.root, "tokens.json") } // tokens that the controller accepts
 func (d Dir) Token() string              { return filepath.Join(d.root, "discovery-token", "token") }

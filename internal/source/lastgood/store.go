@@ -5,6 +5,7 @@
 package lastgood
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,6 +38,9 @@ const (
 const (
 	pause = time.Second      // minimum time between writes
 	retry = 10 * time.Second // delay after a failed write
+	// reloads is how often Load reads undecryptable data again, once per pause. If the CA was replaced just
+	// now, the leader is about to encrypt the data with the new key.
+	reloads = 10
 )
 
 // Backend is the ConfigMap that holds the stored objects.
@@ -48,9 +52,9 @@ type Backend interface {
 // Config configures a [Store].
 type Config struct {
 	Backend Backend // required
-	// Key returns the 32-byte encryption key that all replicas share, or an error if it is not
-	// available yet. Required.
-	Key func() ([]byte, error)
+	// Keys returns the 32-byte keys that all replicas share, or an error if there is none yet. The first
+	// key encrypts, and any of them may decrypt. Required.
+	Keys func() ([][]byte, error)
 	// Await blocks until the key is available or ctx is done. Required.
 	Await func(context.Context) error
 	// Used reports which of the given objects the current configuration depends on. Required.
@@ -70,12 +74,13 @@ type Store struct {
 	versions map[object.Key]object.Object
 	fault    run.LastError
 	written  map[object.Key]bool // objects in the ConfigMap when it was last read or written
+	savedKey []byte              // key of the last write by the running Run; nil before that write
 }
 
 // New validates c and returns a [Store].
 func New(c Config) (*Store, error) {
-	if c.Backend == nil || c.Key == nil || c.Await == nil || c.Used == nil || c.Synced == nil {
-		return nil, errors.New("last good store: the ConfigMap and the Key, Await, Used and Synced functions are required")
+	if c.Backend == nil || c.Keys == nil || c.Await == nil || c.Used == nil || c.Synced == nil {
+		return nil, errors.New("last good store: the ConfigMap and the Keys, Await, Used and Synced functions are required")
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -111,25 +116,12 @@ func (k *Store) Notify() {
 // Load returns the stored versions. It blocks until the ConfigMap has been read and, if there is
 // data, until the key is available. If some records are corrupt, it returns the others with an error.
 func (k *Store) Load(ctx context.Context) (map[object.Key]object.Object, error) {
-	content, err := k.c.Backend.Await(ctx)
-	if err != nil {
+	text, err := k.read(ctx)
+	for n := 0; n < reloads && errors.Is(err, ErrDecrypt) && run.Sleep(ctx, pause) == nil; n++ {
+		text, err = k.read(ctx)
+	}
+	if err != nil || text == nil {
 		return nil, err
-	}
-	k.recordWritten(content)
-	ciphertext := content.Binary[CiphertextKey]
-	if len(ciphertext) == 0 {
-		return nil, nil //nolint:nilnil // a nil map is a valid empty result
-	}
-	if err := k.c.Await(ctx); err != nil {
-		return nil, err
-	}
-	key, err := k.c.Key()
-	if err != nil {
-		return nil, fmt.Errorf("decrypt last good versions: %w", err)
-	}
-	text, err := decrypt(key, ciphertext)
-	if err != nil {
-		return nil, fmt.Errorf("decrypt last good versions: %w", err)
 	}
 	var records []record
 	if err := json.Unmarshal(text, &records); err != nil {
@@ -146,6 +138,45 @@ func (k *Store) Load(ctx context.Context) (map[object.Key]object.Object, error) 
 		out[at] = o
 	}
 	return out, errors.Join(bad...)
+}
+
+// read returns the decrypted content of the ConfigMap, or nil if it has none.
+func (k *Store) read(ctx context.Context) ([]byte, error) {
+	content, err := k.c.Backend.Await(ctx)
+	if err != nil {
+		return nil, err
+	}
+	k.recordWritten(content)
+	ciphertext := content.Binary[CiphertextKey]
+	if len(ciphertext) == 0 {
+		return nil, nil
+	}
+	if err := k.c.Await(ctx); err != nil {
+		return nil, err
+	}
+	keys, err := k.c.Keys()
+	for _, key := range keys {
+		var text []byte
+		if text, err = decrypt(key, ciphertext); err == nil {
+			return text, nil
+		}
+	}
+	return nil, fmt.Errorf("decrypt last good versions: %w", err)
+}
+
+// UsesCurrentKey reports whether Run has left the ConfigMap empty or encrypted with the first key, so that
+// the other keys can be discarded.
+func (k *Store) UsesCurrentKey() bool {
+	keys, err := k.c.Keys()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return err == nil && bytes.Equal(keys[0], k.savedKey)
+}
+
+func (k *Store) setSavedKey(key []byte) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.savedKey = key
 }
 
 // recordWritten records which objects the ConfigMap contains.
@@ -169,6 +200,7 @@ func (k *Store) Run(ctx context.Context) error {
 		return err
 	}
 	k.recordWritten(content)
+	defer k.setSavedKey(nil)
 	last := ""
 	var fault run.LastError
 	for {
@@ -214,11 +246,13 @@ func (k *Store) write(ctx context.Context, last *string) error {
 	}
 	content := configmap.Content{}
 	this := ""
+	var key []byte
+	if keys, err := k.c.Keys(); err == nil {
+		key = keys[0]
+	} else if len(names) > 0 {
+		return err
+	}
 	if len(names) > 0 {
-		key, err := k.c.Key()
-		if err != nil {
-			return err
-		}
 		if this = string(key) + string(text); this == *last {
 			k.reportFault(overflow)
 			return nil
@@ -239,6 +273,7 @@ func (k *Store) write(ctx context.Context, last *string) error {
 		k.recordWritten(content)
 	}
 	*last = this
+	k.setSavedKey(key)
 	k.reportFault(overflow)
 	return nil
 }

@@ -31,14 +31,15 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // cluster is the state shared by successive controllers. The test holds mu, except while it waits for,
 // starts or stops a controller.
 type cluster struct {
-	mu       sync.Mutex // guards the fields below and process.faults
-	content  configmap.Content
-	saves    int
-	refuse   error
-	key      []byte        // nil until the CA exists
-	ready    chan struct{} // closed once the CA exists; replaced only while no controller reads it
-	unused   bool
-	unsynced bool // the source's initial sync is incomplete
+	mu        sync.Mutex // guards the fields below and process.faults
+	content   configmap.Content
+	saves     int
+	refuse    error
+	key       []byte        // nil until the CA exists
+	otherKeys [][]byte      // may only decrypt
+	ready     chan struct{} // closed once the CA exists; replaced only while no controller reads it
+	unused    bool
+	unsynced  bool // the source's initial sync is incomplete
 }
 
 func newCluster() *cluster {
@@ -80,13 +81,13 @@ func (c *cluster) start(t *testing.T) *process {
 	var err error
 	p.Store, err = lastgood.New(lastgood.Config{
 		Backend: c,
-		Key: func() ([]byte, error) {
+		Keys: func() ([][]byte, error) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			if c.key == nil {
 				return nil, errors.New("no CA")
 			}
-			return c.key, nil
+			return append([][]byte{c.key}, c.otherKeys...), nil
 		},
 		Await: func(ctx context.Context) error {
 			select {
@@ -380,6 +381,38 @@ func TestWriteFailuresAndOverflowAreReported(t *testing.T) {
 		c.settle()
 		if p.faults[len(p.faults)-1] != nil {
 			t.Errorf("fault was not cleared: %v", p.faults[len(p.faults)-1])
+		}
+	})
+}
+
+func TestDataStaysReadableWhileTheKeyRotates(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster()
+		leader := c.start(t)
+		usesCurrentKey := func() bool {
+			c.mu.Unlock()
+			defer c.mu.Lock()
+			return leader.UsesCurrentKey()
+		}
+		stop := c.lead(t, leader)
+		defer stop()
+		keep(leader, objects())
+		c.settle()
+		c.key, c.otherKeys = bytes.Repeat([]byte{2}, 32), [][]byte{c.key}
+		if usesCurrentKey() {
+			t.Error("the previous key may be discarded before the data is encrypted again")
+		}
+		if _, got, err := c.recall(t); err != nil || len(got) != len(objects()) {
+			t.Errorf("with both keys: %d objects, error %v", len(got), err)
+		}
+		c.otherKeys = nil
+		time.AfterFunc(3*time.Second, leader.Notify)
+		if _, got, err := c.recall(t); err != nil || len(got) != len(objects()) {
+			t.Errorf("started with only the new key before the leader wrote: %d objects, error %v", len(got), err)
+		}
+		c.settle()
+		if !usesCurrentKey() {
+			t.Error("the previous key is still needed after the data was encrypted again")
 		}
 	})
 }

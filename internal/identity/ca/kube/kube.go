@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
@@ -27,6 +28,10 @@ const (
 	managedByLabel = "app.kubernetes.io/managed-by"
 )
 
+// RequestAnnotation holds a JSON-encoded ca.Request on the CA Secret. It is on the Secret so that only
+// those who can replace the CA can shorten a rotation.
+const RequestAnnotation = "config.aether.io/ca-rotation-request"
+
 // ErrExternal is returned instead of creating a CA when the Secret is managed externally.
 var ErrExternal = errors.New("CA Secret absent and mode=external")
 
@@ -39,7 +44,7 @@ type Secret struct {
 
 // SecretConfig configures a Secret.
 type SecretConfig struct {
-	Client    *rest.Config // required; needs RBAC permissions to get the Secret and, unless External, to create it
+	Client    *rest.Config // required; needs RBAC permissions to get the Secret and, unless External, to create and update it
 	Namespace string       // required; the controller's namespace
 	Name      string       // required
 	External  bool         // the Secret is managed externally and is never written
@@ -66,11 +71,50 @@ func (s *Secret) Load(ctx context.Context) (ca.Material, error) {
 	if err != nil {
 		return ca.Material{}, fmt.Errorf("read CA: %w", err)
 	}
-	cert, key := secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey]
-	if len(cert) == 0 || len(key) == 0 { // not ErrAbsent, because an incomplete CA must not be replaced
+	m := ca.Material{Request: []byte(secret.Annotations[RequestAnnotation]), Version: secret.ResourceVersion}
+	for name, value := range m.Entries() {
+		*value = secret.Data[name]
+	}
+	if len(m.Cert) == 0 || len(m.Key) == 0 { // not ErrAbsent, because an incomplete CA must not be replaced
 		return ca.Material{}, fmt.Errorf("%w: Secret %s must contain both %s and %s", ca.ErrMalformed, s.name, corev1.TLSCertKey, corev1.TLSPrivateKeyKey)
 	}
-	return ca.Material{Cert: cert, Key: key}, nil
+	return m, nil
+}
+
+// Update implements ca.Updater. It preserves the Secret's metadata and unrelated keys.
+func (s *Secret) Update(ctx context.Context, m ca.Material) error {
+	if s.external {
+		return ca.ErrReadOnly
+	}
+	secret, err := s.secrets.Get(ctx, s.name, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	if secret.ResourceVersion != m.Version {
+		return ca.ErrConflict
+	}
+	for name, value := range m.Entries() {
+		delete(secret.Data, name)
+		if len(*value) > 0 {
+			secret.Data[name] = *value
+		}
+	}
+	_, err = s.secrets.Update(ctx, secret, metav1.UpdateOptions{FieldManager: fieldManager})
+	if apierrors.IsConflict(err) {
+		return ca.ErrConflict
+	}
+	return err
+}
+
+// SetRequest stores an operator's request. It needs the RBAC permission to patch the Secret, which the
+// controller does not have.
+func (s *Secret) SetRequest(ctx context.Context, request []byte) error {
+	patch, err := annotationPatch(RequestAnnotation, request, "")
+	if err != nil {
+		return err
+	}
+	_, err = s.secrets.Patch(ctx, s.name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "aetherctl"})
+	return err
 }
 
 // Create implements ca.Store. The API server ensures that only one concurrent call succeeds. It

@@ -1,0 +1,126 @@
+package ca
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+
+	"aether.io/aether/internal/identity/svid"
+)
+
+// recordPurpose is the derivation label of the key that signs records.
+const recordPurpose = "aether.io/ca-rotation/v1"
+
+// Record is the stored rotation state. Nothing in it is trusted without a valid signature.
+type Record struct {
+	Text    []byte      // empty if there is no state
+	UID     string      // identifies the object that holds Text, and cannot be chosen by its writer; empty if the object does not exist
+	Version string      // precondition for writes
+	Bundle  svid.Bundle // trust bundle in the same object, if it has a valid one
+}
+
+// RecordStore shares the rotation state between replicas. Others may be able to write to it. Writes
+// return ErrConflict if the object has changed since old was loaded.
+type RecordStore interface {
+	Load(ctx context.Context) (Record, error)
+	// Save replaces the text in an existing object.
+	Save(ctx context.Context, old Record, text []byte) error
+	// Recreate replaces the object, if any, by one with a new UID.
+	Recreate(ctx context.Context, old Record, text []byte, roots svid.Bundle) error
+}
+
+// noRecords is a RecordStore that stores nothing.
+type noRecords struct{}
+
+func (noRecords) Load(context.Context) (Record, error)                        { return Record{}, nil }
+func (noRecords) Save(context.Context, Record, []byte) error                  { return nil }
+func (noRecords) Recreate(context.Context, Record, []byte, svid.Bundle) error { return nil }
+
+// signedState is the format of Record.Text.
+type signedState struct {
+	State     json.RawMessage `json:"state"`
+	Signature []byte          `json:"signature"`
+}
+
+// signature computes an HMAC with a key derived from the CA's key. Every verifier has that key.
+func signature(by *issuer, uid string, state []byte) ([]byte, error) {
+	key, err := derive(by.key, recordPurpose)
+	if err != nil {
+		return nil, err
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(uid + "\x00"))
+	mac.Write(state)
+	return mac.Sum(nil), nil
+}
+
+// signRecord encodes s. The signature is valid only in the object with the given UID, or in any object if
+// uid is empty.
+func signRecord(s state, by *issuer, uid string) ([]byte, error) {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return nil, err
+	}
+	sum, err := signature(by, uid, text)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(signedState{text, sum})
+}
+
+// openRecord returns the state in r, or nil unless target signed it for itself.
+func openRecord(r Record, target *issuer) *state {
+	var signed signedState
+	if json.Unmarshal(r.Text, &signed) != nil {
+		return nil
+	}
+	for _, uid := range []string{r.UID, ""} {
+		if sum, err := signature(target, uid, signed.State); err != nil || !hmac.Equal(sum, signed.Signature) {
+			continue
+		}
+		var s state
+		if json.Unmarshal(signed.State, &s) == nil && s.Target != nil && s.Target.id == target.id {
+			return &s
+		}
+	}
+	return nil
+}
+
+// save writes s over the record that was last read. The caller must hold storage.
+//
+// A state that trusts previous CAs is signed for the current object only, and the end of a rotation
+// recreates the object. A replayed record therefore cannot bring back a retired root, not even for a
+// replica that has just started.
+func (a *Authority) save(ctx context.Context, s state) (err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("save CA rotation state: %w", err)
+		}
+	}()
+	records, target := a.cfg.Records, a.stored.target()
+	if !s.rotating() {
+		text, err := signRecord(s, target, "")
+		if err != nil {
+			return err
+		}
+		return records.Recreate(ctx, a.record, text, svid.NewBundle(target.root()))
+	}
+	if a.record.UID == "" {
+		if err := records.Recreate(ctx, a.record, nil, a.Roots()); err != nil {
+			return err
+		}
+		if a.record, err = records.Load(ctx); err != nil {
+			return err
+		}
+		if len(a.record.Text) > 0 {
+			return ErrConflict
+		}
+	}
+	text, err := signRecord(s, target, a.record.UID)
+	if err != nil {
+		return err
+	}
+	return records.Save(ctx, a.record, text)
+}
