@@ -46,6 +46,18 @@ func TestRetryDelays(t *testing.T) {
 	}
 }
 
+func TestRetriesSpeedUpBeforeTheSVIDExpires(t *testing.T) {
+	var r retry
+	for range 20 {
+		r.failed(errNoToken, 0)
+	}
+	for remaining, most := range map[time.Duration]time.Duration{time.Hour: backoff.Ceiling, 20 * time.Second: 5 * time.Second, time.Millisecond: time.Second} {
+		if got := r.failed(errNoToken, remaining); got < most/2 || got > most {
+			t.Errorf("waits %s with %s remaining, want %s to %s", got, remaining, most/2, most)
+		}
+	}
+}
+
 func TestRepeatedRenewalRequestsBackOff(t *testing.T) {
 	now := time.Unix(1_000_000, 0)
 	var r retry

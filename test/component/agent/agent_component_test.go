@@ -59,6 +59,8 @@ func TestAgent(t *testing.T) {
 		{"a running pod joins", r.runningPod},
 		{"a pod that cannot join says why", r.failedPods},
 		{"a route that Envoy rejects is NACKed", r.rejectedRoute},
+		{"the CA rotates without losing a request", r.rotation},
+		{"the agent rejoins after missing a whole rotation", r.missedRotation},
 		{"the agent restarts while the servers are down", r.agentRestart},
 		{"Envoy restarts", r.envoyRestart},
 		{"the agent's pod is replaced", r.podReplacement},

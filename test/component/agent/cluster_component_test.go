@@ -5,6 +5,7 @@ package agent_test
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"maps"
 	"net"
 	"os"
@@ -31,6 +32,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/atomicfile"
 	"aether.io/aether/test/framework/netns"
 )
 
@@ -58,9 +60,10 @@ func identityOf(namespace, account string) spiffeid.ID {
 // derives records from its objects. The one namespace is strict, and its Service "web" selects the pod "web".
 type cluster struct {
 	t             *testing.T
-	ca            *ca.Authority
+	ca            *authority
 	cache         *cache.Cache
-	token, bundle string // paths
+	streams       *server.Server // the controller's
+	token, bundle string         // paths
 	tokens        string
 
 	mu        sync.Mutex // guards the fields below
@@ -78,25 +81,30 @@ func newCluster(t *testing.T) *cluster {
 		token: filepath.Join(dir, "token"), bundle: filepath.Join(dir, "ca.crt"), tokens: filepath.Join(dir, "tokens.json"),
 		pods: map[string]*meshv1.Workload{}, published: map[scope.Scope][]*resource.Resource{},
 	}
-	c.ca = must(ca.New(ca.Config{
-		Store: ca.FileStore{Dir: filepath.Join(dir, "ca")}, Publisher: ca.BundleFile{Path: c.bundle}, TrustDomain: identityOf(release, "x").TrustDomain(),
-	}))
-	start(t, c.ca.Run)
-	<-c.ca.Ready()
+	first := newCA(t)
+	c.ca = &authority{}
+	c.ca.set(first, first, first)
+	c.mount(first)
 	token := attest.NewToken()
 	check(t, os.WriteFile(c.token, []byte(token.Reveal()), 0o600))
 	check(t, attest.WriteTokenFile(c.tokens, []attest.Entry{{Token: token, Identity: svid.Workload{
 		Namespace: release, ServiceAccount: svid.AgentAccount, Pod: svid.Pod{Name: agentPod, UID: "agent-uid", Node: nodeName},
 	}}}))
 	start(t, c.cache.Run)
-	c.cache.Share(c.trust())
+	c.pushRoots()
 	c.edit(func() {})
 	c.cache.SetSynced()
 	return c
 }
 
-func (c *cluster) trust() *resource.Resource {
-	return must(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: c.ca.Roots().DER()}))
+// pushRoots sends the trusted roots to all scopes.
+func (c *cluster) pushRoots() {
+	c.cache.Share(must(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: c.ca.Roots().DER()})))
+}
+
+// mount writes the trust bundle file, as the kubelet does.
+func (c *cluster) mount(cas ...*ca.Authority) {
+	check(c.t, atomicfile.Write(c.bundle, rootsOf(cas...).PEM(), 0o600))
 }
 
 type allowAll struct{}
@@ -116,13 +124,20 @@ func (c *cluster) serve() (stop func()) {
 			return c.cache.Subscribe(ctx, s, p, have, superseded)
 		}
 		s, l := must(server.New(config)), listen(address)
-		return start(c.t, func(ctx context.Context) error { return s.Serve(ctx, l, c.ca.MutualTLS(id)) })
+		if id == controller {
+			c.streams = s
+		}
+		return start(c.t, func(ctx context.Context) error {
+			return s.Serve(ctx, l, c.ca.listenerTLS(id, tls.RequireAndVerifyClientCert))
+		})
 	}
 	issuer, l := must(bootstrap.New(bootstrap.Config{
 		Attester: attest.NewTokenFile(c.tokens), Allow: bootstrap.AllowList{ReleaseNamespace: release, Mesh: true}, CA: c.ca, TrustDomain: domain,
 	})), listen(bootstrapAddress)
 	stops := []func(){
-		start(c.t, func(ctx context.Context) error { return issuer.Serve(ctx, l, c.ca.ServerTLS(controller)) }),
+		start(c.t, func(ctx context.Context) error {
+			return issuer.Serve(ctx, l, c.ca.listenerTLS(controller, tls.NoClientCert))
+		}),
 		streams(controllerAddress, controller, server.Config{Workloads: c, Authorizer: server.Rule{TrustDomain: domain, ReleaseNamespace: release, Mesh: true}}),
 		streams(registrarAddress, identityOf(release, svid.RegistrarAccount), server.Config{Authorizer: allowAll{}}),
 	}
@@ -195,7 +210,7 @@ func (c *cluster) edit(change func()) {
 
 func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 	node := must(scope.Node(nodeName))
-	out := map[scope.Scope][]*resource.Resource{scope.Mesh(): append(slices.Clone(c.extra), c.trust()), node: nil}
+	out := map[scope.Scope][]*resource.Resource{scope.Mesh(): slices.Clone(c.extra), node: nil}
 	add := func(s scope.Scope, name string, m proto.Message) {
 		out[s] = append(out[s], must(resource.New(name, m)))
 	}

@@ -25,20 +25,22 @@ type pod struct {
 	name, ip string
 	port     int
 
-	retriable  atomic.Bool  // respond like a node's Envoy that cannot connect to the application
-	requests   atomic.Int64 // over TLS
-	handshakes atomic.Int64 // that the client rejected or sent plaintext to
+	tls atomic.Pointer[tls.Config]
+
+	retriable   atomic.Bool  // respond like a node's Envoy that cannot connect to the application
+	requests    atomic.Int64 // over TLS
+	connections atomic.Int64 // over TLS
+	handshakes  atomic.Int64 // that the client rejected or sent plaintext to
 }
 
 // startPod starts a pod whose certificate is that of the given ServiceAccount.
 func (r *rig) startPod(name, account string) *pod {
 	p := &pod{name: name, ip: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(256), 1+rand.N(250)), port: freeport.One(r.t)}
-	roots := x509.NewCertPool()
-	roots.AddCert(r.ca.CA.Root)
-	config := &tls.Config{
-		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2", "http/1.1"}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots,
-		Certificates: []tls.Certificate{*r.ca.CA.Server(r.t, "spiffe://"+controller.TrustDomain+"/ns/shop/sa/"+account)},
-	}
+	r.certify(p, account, r.ca.CA, r.ca.CA)
+	config := &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		p.connections.Add(1)
+		return p.tls.Load(), nil
+	}}
 	s := &http.Server{Handler: p, ErrorLog: slog.NewLogLogger(slog.NewTextHandler(p, nil), slog.LevelError), ReadHeaderTimeout: timeout}
 	r.t.Cleanup(func() { _ = s.Close() })
 	for _, port := range []int{p.port, mesh.InboundPort} {
@@ -50,6 +52,18 @@ func (r *rig) startPod(name, account string) *pod {
 		go func() { _ = s.Serve(l) }() // stopped by Close
 	}
 	return p
+}
+
+// certify sets the issuer of a pod's certificate and the CAs that it trusts, for new connections.
+func (r *rig) certify(p *pod, account string, issuer *controller.CA, trusted ...*controller.CA) {
+	roots := x509.NewCertPool()
+	for _, ca := range trusted {
+		roots.AddCert(ca.Root)
+	}
+	p.tls.Store(&tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2", "http/1.1"}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots,
+		Certificates: []tls.Certificate{*issuer.Server(r.t, "spiffe://"+controller.TrustDomain+"/ns/shop/sa/"+account)},
+	})
 }
 
 // Write receives the server's error log, and counts failed handshakes. A client that only disconnects

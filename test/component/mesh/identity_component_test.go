@@ -96,32 +96,6 @@ func TestInboundAdmitsOnlyTheTrustDomain(t *testing.T) {
 	r.must(request(valid, "8080", mesh.ALPNTCP))
 }
 
-func TestReplacingTheCAKeepsConnections(t *testing.T) {
-	r := newRig(t, plan.Config{})
-	from, to := r.pod("web", "front"), r.pod("shop", "db")
-	listener := to.Listen(t, ":3306")
-	db := r.service("db", isTCP, to.endpoint(3306))
-	r.sync()
-	c := from.dial(t, db.address)
-	app := accept(t, listener)
-
-	next := keypair.Authority(t, "next", nil)
-	r.must(r.planner.SetRoots(next.CertPEM()))
-	for _, p := range r.enrolled {
-		r.setSVID(p.identity, r.issue(next, p.identity))
-	}
-	r.sync()
-	c.send("old")
-	app.receive("old")
-	from.dial(t, db.address).send("new")
-	accept(t, listener).receive("new")
-	for _, stat := range []string{"listener_manager.listener_modified", "cluster_manager.cluster_modified"} {
-		if n := r.stat(stat); n != 0 {
-			t.Errorf("%s is %d", stat, n)
-		}
-	}
-}
-
 func TestAFirstCallSucceedsWithoutTheAgent(t *testing.T) {
 	r := newRig(t, plan.Config{})
 	to := r.pod("shop", "cart")

@@ -22,6 +22,9 @@ import (
 
 const web = "spiffe://cluster.local/ns/shop/sa/web"
 
+// byPod makes the issuer use the pod's UID as the identity.
+const byPod = "*"
+
 // issuer signs SVIDs that are valid for an hour.
 type issuer struct {
 	t  *testing.T
@@ -32,7 +35,7 @@ type issuer struct {
 	calls int
 }
 
-func (i *issuer) IssueWorkload(_ context.Context, _ *discoveryv1.PodRef, csr []byte) ([][]byte, error) {
+func (i *issuer) IssueWorkload(_ context.Context, pod *discoveryv1.PodRef, csr []byte) ([][]byte, error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.calls++
@@ -40,7 +43,7 @@ func (i *issuer) IssueWorkload(_ context.Context, _ *discoveryv1.PodRef, csr []b
 	if err != nil || i.id == "" {
 		return nil, errors.New("unavailable")
 	}
-	return [][]byte{i.ca.Leaf(i.t, i.id, key, time.Now().Add(time.Hour)).Raw}, nil
+	return [][]byte{i.ca.Leaf(i.t, strings.Replace(i.id, byPod, pod.GetUid(), 1), key, time.Now().Add(time.Hour)).Raw}, nil
 }
 
 // run lets time pass while the issuer signs for id, and returns the number of calls.
