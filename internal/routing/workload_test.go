@@ -166,8 +166,11 @@ func TestMeshConfigReachesAgentsOfManagedNamespaces(t *testing.T) {
 	}
 	for namespace, want := range map[string]bool{"aether-system": true, "shop": true, "plain": false} {
 		status := r.statuses[object.Key{Kind: object.MeshConfig, Namespace: namespace, Name: configv1.MeshConfigName}]
-		if got := slices.ContainsFunc(status.Requirements, func(n Requirement) bool { return n.Scope == scope.Mesh() }); got != want {
-			t.Errorf("the MeshConfig of %s counts agents: %t, want %t", namespace, got, want)
+		requiresRecord := func(n Requirement) bool {
+			return n.Scope == scope.Mesh() && slices.Contains(n.Resources, resource.Name{TypeURL: resource.OwnTypePrefix + "mesh.v1.Telemetry", Name: "shop"})
+		}
+		if got := slices.ContainsFunc(status.Requirements, requiresRecord); got != want {
+			t.Errorf("the MeshConfig of %s needs the agents to accept the Telemetry record: %t, want %t", namespace, got, want)
 		}
 	}
 }

@@ -32,6 +32,8 @@ type Config struct {
 
 type none = struct{}
 
+const telemetryType = resource.OwnTypePrefix + "mesh.v1.Telemetry"
+
 // Records publishes the records.
 type Records struct {
 	config   Config
@@ -54,7 +56,8 @@ func New(s *incremental.Graph, c Config) *Records {
 
 // AffectedBy returns resources of the Mesh scope if the MeshConfig of a namespace affects the agents,
 // and otherwise nil. The list is the same for every namespace, because the status engine summarizes a
-// scope once for all MeshConfigs. It tracks the Telemetry records by the scope's position.
+// scope once for all MeshConfigs. It therefore includes the Telemetry records of all namespaces, as the
+// runtime layer of the shared proxies does.
 func (r *Records) AffectedBy(c *incremental.Node, namespace string) []resource.Name {
 	n := r.config.Namespaces
 	if !n.enabled || namespace != n.policy.ReleaseNamespace && !n.Managed(c, namespace) {
@@ -63,11 +66,15 @@ func (r *Records) AffectedBy(c *incremental.Node, namespace string) []resource.N
 	return r.settings.Get(c, none{})
 }
 
-// publishSettings publishes the resources that the Mesh scope always has, and returns their names.
+// publishSettings publishes the resources that the Mesh scope always has. It returns their names and those
+// of the Telemetry records.
 func (r *Records) publishSettings(c *incremental.Node, _ none) []resource.Name {
 	settings := &meshv1.Settings{ManagedNamespaces: slices.Sorted(maps.Keys(r.managed.All(c, none{})))}
 	names := resource.NamesOf(r.put(c, scope.Mesh(), mesh.SettingsName, settings))
-	return append(names, r.config.Layers.PublishCollector(c, scope.Mesh())...)
+	for _, namespace := range settings.GetManagedNamespaces() {
+		names = append(names, resource.Name{TypeURL: telemetryType, Name: namespace})
+	}
+	return resource.SortNames(append(names, r.config.Layers.PublishCollector(c, scope.Mesh())...))
 }
 
 func (r *Records) publishTelemetry(c *incremental.Node, n key.Name) none {
