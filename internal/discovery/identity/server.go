@@ -21,7 +21,8 @@ func (s *SVID) Certificate() tls.Certificate {
 
 // ServerTLS returns a mutual TLS 1.3 configuration for a gRPC server. Each handshake presents the
 // current SVID and requires a client SVID of the trust domain that PeerRoots verifies.
-// Handshakes fail until the first SVID is issued. The caller must authorize the client.
+// Run closes a connection once its root is retired. Handshakes fail until the first SVID is issued.
+// The caller must authorize the client.
 func (s *Source) ServerTLS() *tls.Config {
 	base := &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -37,7 +38,7 @@ func (s *Source) ServerTLS() *tls.Config {
 		SessionTicketsDisabled: true,
 	}
 	conf := base.Clone()
-	conf.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+	conf.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		own := s.Current()
 		if own == nil {
 			return nil, errNoSVID
@@ -46,6 +47,7 @@ func (s *Source) ServerTLS() *tls.Config {
 		c := base.Clone()
 		c.Certificates = []tls.Certificate{own.Certificate()}
 		c.ClientCAs = s.PeerRoots().Pool()
+		s.clients.Track(hello.Conn, c)
 		return c, nil
 	}
 	return conf

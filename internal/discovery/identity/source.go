@@ -22,6 +22,7 @@ import (
 
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/dial"
+	"aether.io/aether/internal/identity/clientconn"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 )
@@ -51,7 +52,8 @@ type Source struct {
 	cfg      Config
 	endpoint dial.Endpoint
 	trust    *trust
-	renew    chan struct{} // capacity 1; Renew sends, Run receives
+	clients  clientconn.Tracker // of ServerTLS
+	renew    chan struct{}      // capacity 1; Renew sends, Run receives
 
 	mu      sync.Mutex // guards the fields below
 	current *SVID
@@ -119,6 +121,7 @@ func (s *Source) Run(ctx context.Context) error {
 			return nil
 		case <-poll.C:
 			s.trust.reload()
+			s.clients.CloseUntrusted(s.PeerRoots(), s.cfg.Log)
 			newRoots := s.Credentials() != tried && errors.Is(s.Failure(), dial.ErrHandshake)
 			if !newRoots && (!waiting || s.cfg.Now().Before(due)) {
 				continue

@@ -17,6 +17,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"aether.io/aether/internal/identity/clientconn"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
@@ -60,7 +61,7 @@ type Authority struct {
 	ready   chan struct{} // closed by Run when the first CA is in use and published
 	wake    chan struct{} // capacity 1; requests an immediate refresh
 	issues  prometheus.Counter
-	clients clientConnections
+	clients clientconn.Tracker
 
 	mu        sync.Mutex                     // guards the fields below
 	view      *view                          // never nil; has no signer until a CA is loaded
@@ -131,7 +132,7 @@ func (a *Authority) Run(ctx context.Context) error {
 			return time.Time{}
 		}
 		a.report(err)
-		a.clients.closeUntrusted(a.Roots(), a.cfg.Log)
+		a.clients.CloseUntrusted(a.Roots(), a.cfg.Log)
 		wait := a.cfg.Poll
 		if a.current().state.rotating() {
 			wait /= 2

@@ -81,12 +81,6 @@ func (c *certificates) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// equivalent reports whether two CA certificates verify the same certificates, as a certificate and its
-// renewal with the same key do.
-func equivalent(a, b *x509.Certificate) bool {
-	return bytes.Equal(a.RawSubject, b.RawSubject) && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo)
-}
-
 // issuer is a validated CA with its key. It is immutable.
 type issuer struct {
 	*certificates
@@ -144,7 +138,7 @@ func (i *issuer) withRoot(rootPEM []byte, td svid.TrustDomain, now time.Time) *i
 		n := slices.IndexFunc(candidates, func(c *x509.Certificate) bool {
 			return now.Before(c.NotAfter) && bytes.Equal(c.RawSubject, last.RawIssuer) && last.CheckSignatureFrom(c) == nil
 		})
-		if n < 0 || equivalent(candidates[n], last) {
+		if n < 0 || svid.SameCA(candidates[n], last) {
 			break
 		}
 		chain = append(chain, candidates[n])

@@ -86,7 +86,7 @@ func (a *Authority) Rotation() Rotation {
 		if c.id == s.Server {
 			r.Server = info
 		}
-		r.SameKeyID = r.SameKeyID || bytes.Equal(c.keyID, s.Target.keyID) && !equivalent(c.root(), s.Target.root())
+		r.SameKeyID = r.SameKeyID || bytes.Equal(c.keyID, s.Target.keyID) && !svid.SameCA(c.root(), s.Target.root())
 	}
 	created := s.Target.chain[0].NotBefore.Add(backdate)
 	r.RenewAt = s.Target.notAfter.Add(-s.Target.notAfter.Sub(created) / 3)

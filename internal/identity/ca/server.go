@@ -52,13 +52,7 @@ func (a *Authority) MutualTLS(id svid.ID) *tls.Config {
 	perClient := conf.Clone()
 	conf.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		c := perClient.Clone()
-		c.VerifyConnection = func(cs tls.ConnectionState) error {
-			if err := perClient.VerifyConnection(cs); err != nil {
-				return err
-			}
-			a.clients.add(hello.Conn, cs.VerifiedChains)
-			return nil
-		}
+		a.clients.Track(hello.Conn, c)
 		c.ClientCAs = a.Roots().Pool()
 		return c, nil
 	}

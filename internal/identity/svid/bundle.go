@@ -61,6 +61,12 @@ func ParseBundle(text []byte) (Bundle, error) {
 	return NewBundle(certs...), nil
 }
 
+// SameCA reports whether two CA certificates verify the same certificates, as a certificate and its
+// renewal with the same key do.
+func SameCA(a, b *x509.Certificate) bool {
+	return bytes.Equal(a.RawSubject, b.RawSubject) && bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo)
+}
+
 // With returns a copy of b that also contains certs.
 func (b Bundle) With(certs ...*x509.Certificate) Bundle {
 	return NewBundle(append(slices.Clone(b.roots), certs...)...)

@@ -62,12 +62,19 @@ func TestRegistrarTakesPartInARotation(t *testing.T) {
 	expect("with the new root only in the file", codes.OK, codes.Unavailable)
 	push(t, st, 2, nil, old.CA.Root, next.CA.Root)
 	expect("after prepare", codes.OK, codes.OK)
+	open := subscribe(t, r, oldAgent, scope.Registry())
+	if _, err := open(); err != nil {
+		t.Fatal(err)
+	}
 
 	old.Trust(old.CA, next.CA)
 	old.Answer(next.AnswerForPod(registrarID, "registrar", time.Hour))
 	st.Renew()
 	st = old.Next(t)
 	push(t, st, 1, nil, next.CA.Root)
+	if _, err := open(); status.Code(err) != codes.Unavailable {
+		t.Errorf("the open stream of the old CA's agent got %v, want a closed connection", err)
+	}
 	expect("after retire", codes.Unavailable, codes.OK)
 	controller.WriteBundle(t, old.BundlePath(), next.CA.Root)
 	id, roots := hex.EncodeToString(next.CA.Root.SubjectKeyId), svid.NewBundle(next.CA.Root).Fingerprints()

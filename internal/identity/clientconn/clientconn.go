@@ -1,6 +1,10 @@
-package ca
+// Package clientconn tracks the connections of a mutual TLS server, because TLS checks a client
+// certificate only once. Its inputs are handshakes and the current roots. It closes the connections whose
+// root is retired, which ends all of their streams and prevents new calls on them.
+package clientconn
 
 import (
+	"crypto/tls"
 	"crypto/x509"
 	"log/slog"
 	"net"
@@ -12,14 +16,26 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// clientConnections tracks mutual TLS connections, because TLS checks a client certificate only once.
-// Closing the connection ends all of its streams and prevents new calls on it.
-type clientConnections struct {
+// Tracker holds the open connections. The zero value is ready for concurrent use.
+type Tracker struct {
 	mu   sync.Mutex
 	open map[net.Conn][]*x509.Certificate // the CA certificates that verified each client
 }
 
-func (c *clientConnections) add(conn net.Conn, verified [][]*x509.Certificate) {
+// Track makes config record conn once its client is verified. config must belong to that connection
+// alone, as a result of GetConfigForClient does, and must have a VerifyConnection function.
+func (c *Tracker) Track(conn net.Conn, config *tls.Config) {
+	verify := config.VerifyConnection
+	config.VerifyConnection = func(cs tls.ConnectionState) error {
+		if err := verify(cs); err != nil {
+			return err
+		}
+		c.add(conn, cs.VerifiedChains)
+		return nil
+	}
+}
+
+func (c *Tracker) add(conn net.Conn, verified [][]*x509.Certificate) {
 	if conn == nil {
 		return
 	}
@@ -35,11 +51,11 @@ func (c *clientConnections) add(conn net.Conn, verified [][]*x509.Certificate) {
 	c.open[conn] = issuers
 }
 
-// closeUntrusted closes the connections that roots would not verify, and forgets closed connections.
-func (c *clientConnections) closeUntrusted(roots svid.Bundle, log *slog.Logger) {
+// CloseUntrusted closes the connections that roots would not verify, and forgets closed connections.
+func (c *Tracker) CloseUntrusted(roots svid.Bundle, log *slog.Logger) {
 	anchors := roots.Certificates()
 	trusted := func(cert *x509.Certificate) bool {
-		return slices.ContainsFunc(anchors, func(root *x509.Certificate) bool { return equivalent(root, cert) })
+		return slices.ContainsFunc(anchors, func(root *x509.Certificate) bool { return svid.SameCA(root, cert) })
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
