@@ -40,25 +40,25 @@ func (i *Installation) Settings(ctx context.Context) (Settings, error) {
 	if controller == nil {
 		return Settings{}, fmt.Errorf("%w: found no controller pods in %s; check --release-namespace and --context", ErrNoController, i.Location())
 	}
-	s := Settings{MeshEnabled: flagValue(controller, "--mesh-enabled") == "true", TrustDomain: "cluster.local"}
+	s := Settings{MeshEnabled: FlagValue(controller, "--mesh-enabled") == "true", TrustDomain: "cluster.local"}
 	for _, e := range controller.Env {
 		if e.Name == "COXSWAIN_DISCOVERY_TRUST_DOMAIN" {
 			s.TrustDomain = cmp.Or(e.Value, s.TrustDomain)
 		}
 	}
-	if watched := flagValue(controller, "--watch-namespaces"); watched != "" {
+	if watched := FlagValue(controller, "--watch-namespaces"); watched != "" {
 		s.Watched = strings.Split(watched, ",")
 	}
-	s.SharedOnly = flagValue(controller, "--dedicated-gateways") == "false"
-	s.SharedMemory = flagValue(controller, "--shared-proxy-memory")
-	s.SharedListeners = flagValue(controller, "--shared-proxy-listeners")
-	s.SharedCertificates = flagValue(controller, "--shared-proxy-certificates")
+	s.SharedOnly = FlagValue(controller, "--dedicated-gateways") == "false"
+	s.SharedMemory = FlagValue(controller, "--shared-proxy-memory")
+	s.SharedListeners = FlagValue(controller, "--shared-proxy-listeners")
+	s.SharedCertificates = FlagValue(controller, "--shared-proxy-certificates")
 	if !s.MeshEnabled {
 		return s, nil
 	}
 	registrar, err := i.newestContainer(ctx, registrars)
 	if registrar != nil {
-		s.MeshDomain = flagValue(registrar, "--mesh-domain")
+		s.MeshDomain = FlagValue(registrar, "--mesh-domain")
 	}
 	return s, err
 }
@@ -77,8 +77,8 @@ func (i *Installation) newestContainer(ctx context.Context, selector string) (*c
 	return &newest.Spec.Containers[0], nil
 }
 
-// flagValue returns the value of an argument in the chart's form, --name=value. A bare --name is "true".
-func flagValue(c *corev1.Container, name string) string {
+// FlagValue returns the value of an argument in the chart's form, --name=value. A bare --name is "true".
+func FlagValue(c *corev1.Container, name string) string {
 	for _, arg := range slices.Backward(c.Args) {
 		if arg == name {
 			return "true"

@@ -26,9 +26,9 @@ type Pod struct {
 	Container       string // the container to suggest for "kubectl logs"
 }
 
-// summarizePod converts a Kubernetes pod. Init containers count first, because aether-proxy runs as a
+// SummarizePod converts a Kubernetes pod. Init containers count first, because aether-proxy runs as a
 // native sidecar.
-func summarizePod(p *corev1.Pod) Pod {
+func SummarizePod(p *corev1.Pod) Pod {
 	out := Pod{Namespace: p.Namespace, Name: p.Name, Node: p.Spec.NodeName, State: string(p.Status.Phase)}
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue {

@@ -26,6 +26,8 @@ import (
 const (
 	// InspectPort is the loopback port of the inspection API in controller, proxy and agent pods.
 	InspectPort = 8083
+	// HealthPort is the port of the readiness probe in the same pods.
+	HealthPort = 8082
 	// DefaultNamespace is the default release namespace.
 	DefaultNamespace = "aether-system"
 
@@ -113,7 +115,7 @@ func (i *Installation) pods(ctx context.Context, namespace, selector string) ([]
 	}
 	out := make([]Pod, 0, len(list.Items))
 	for n := range list.Items {
-		out = append(out, summarizePod(&list.Items[n]))
+		out = append(out, SummarizePod(&list.Items[n]))
 	}
 	return out, nil
 }
@@ -140,17 +142,20 @@ func (i *Installation) LeaderClient() *inspect.Client {
 		if err != nil {
 			return nil, err
 		}
-		return i.dial(ctx, p)
+		return i.dial(ctx, p, InspectPort)
 	})
 }
 
 // PodClient returns a client for one pod. The caller must close it.
-func (i *Installation) PodClient(p Pod) *inspect.Client {
-	return inspect.NewRemoteClient(func(ctx context.Context) (net.Conn, error) { return i.dial(ctx, p) })
+func (i *Installation) PodClient(p Pod) *inspect.Client { return i.PortClient(p, InspectPort) }
+
+// PortClient returns a client for one port of a pod. The caller must close it.
+func (i *Installation) PortClient(p Pod, port uint16) *inspect.Client {
+	return inspect.NewRemoteClient(func(ctx context.Context) (net.Conn, error) { return i.dial(ctx, p, port) })
 }
 
-func (i *Installation) dial(ctx context.Context, p Pod) (net.Conn, error) {
-	conn, err := dial(ctx, i.c.Client, types.NamespacedName{Namespace: p.Namespace, Name: p.Name}, InspectPort)
+func (i *Installation) dial(ctx context.Context, p Pod, port uint16) (net.Conn, error) {
+	conn, err := dial(ctx, i.c.Client, types.NamespacedName{Namespace: p.Namespace, Name: p.Name}, port)
 	if err != nil {
 		return nil, i.Explain(err, "create", "pods/portforward", p.Namespace)
 	}

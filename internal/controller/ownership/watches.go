@@ -89,6 +89,9 @@ func common(a, b Watches) []item {
 	return out
 }
 
+// Overlap names the GatewayClass and the namespaces that both releases claim. It is empty if there are none.
+func (w Watches) Overlap(other Watches) string { return names(common(w, other)) }
+
 // maxNamed limits the number of items listed in a message.
 const maxNamed = 5
 

@@ -20,6 +20,9 @@ const (
 	remoteTimeout = 15 * time.Second
 )
 
+// ErrNoPage means that the process does not serve a path.
+var ErrNoPage = errors.New("the process has no such page, and may be an older version")
+
 // Client queries the inspection API of one process.
 type Client struct {
 	http    *http.Client
@@ -107,6 +110,9 @@ func (c *Client) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusServiceUnavailable { // /readyz returns a valid body with 503
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 4096))
 		_ = resp.Body.Close()
+		if resp.StatusCode == http.StatusNotFound {
+			return nil, fmt.Errorf("get %s: %s: %w", path, resp.Status, ErrNoPage)
+		}
 		return nil, fmt.Errorf("get %s: %s: %s", path, resp.Status, strings.TrimSpace(string(text)))
 	}
 	return resp.Body, nil
