@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/identity/deny"
@@ -35,6 +36,13 @@ func outputs() map[string]any {
 	return map[string]any{
 		"analyze": []analyze.Finding{{
 			Code: code.MeshUnknown, Severity: code.Error, Object: "MeshConfig/aether-system/default", Path: "spec.proxy.accessLogEnabled", File: "mesh.yaml", Line: 7, Message: "is not known",
+		}},
+		"check": check.Report{Namespace: "aether-system", Checks: []check.Check{
+			{
+				Name: "proxies", Result: check.Failed, Message: "m", Fix: "f", Omitted: 1, NotChecked: []string{"n"},
+				Findings: []check.Finding{{Result: check.Failed, Objects: []string{"Pod aether-system/proxy"}, Message: "m", Fix: "f"}},
+			},
+			{Name: "webhook", Result: check.Skipped, Reason: check.DependencyFailed, DependsOn: "rbac", Message: "m"},
 		}},
 		"explain":    explained([]code.Code{{ID: code.MeshUnknown, Severity: code.Error, Title: "t", Meaning: "m", Fix: "n", Scope: code.Cluster}}),
 		"config-get": []meshValue{{Namespace: "shop", Named: meshconfig.Named{Path: "proxy.traceSampleRate", Value: 0.5, From: "shop/default"}}},

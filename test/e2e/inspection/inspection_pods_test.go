@@ -19,6 +19,9 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
+	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/cluster/release"
@@ -133,6 +136,54 @@ func TestPodsInspectionWithDocumentedPermissions(t *testing.T) {
 			t.Errorf("get %s: %+v, want %q", what, got, want)
 		}
 	}
+}
+
+// checkResults runs "aetherctl check" and returns its exit code and its checks by name.
+func checkResults(ctx context.Context, r *pods.Rig, kubeconfig string) (result, check.Report, map[string]check.Check) {
+	r.Helper()
+	got := aetherctl(ctx, r, kubeconfig, "check", "-o", "json")
+	var report check.Report
+	if err := json.Unmarshal([]byte(got.out), &report); err != nil {
+		r.Fatalf("check: %+v: %v", got, err)
+	}
+	byName := map[string]check.Check{}
+	for _, c := range report.Checks {
+		byName[c.Name] = c
+	}
+	return got, report, byName
+}
+
+func TestPodsCheckFindsWrongTokenAudience(t *testing.T) {
+	r := pods.New(t)
+	r.Eventually(func(ctx context.Context) string {
+		if got, report, checks := checkResults(ctx, r, r.Cluster.Kubeconfig()); got.code != 0 || !report.Complete || checks["webhook"].Result != check.OK || checks["proxies"].Result != check.OK {
+			return fmt.Sprintf("the healthy installation does not pass: %+v", got)
+		}
+		return ""
+	})
+
+	// A copy of a proxy pod leaves the Deployment untouched. Without its template hash, no ReplicaSet adopts it.
+	var pod corev1.Pod
+	if err := json.Unmarshal([]byte(r.System("get", "deployment/coxswain-shared-proxy", "--output=jsonpath={.spec.template}")), &pod); err != nil {
+		t.Fatal(err)
+	}
+	pod.APIVersion, pod.Kind, pod.Name, pod.Namespace = "v1", "Pod", "wrong-audience", release.Namespace
+	manifest, err := json.Marshal(pod)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.Cluster.Kubectl(t.Context(), strings.Replace(string(manifest), `"audience":"coxswain-discovery"`, `"audience":"other"`, 1), "create", "-f", "-"); err != nil {
+		t.Fatal(err)
+	}
+	r.Cleanup(func() { r.System("delete", "pod", pod.Name, "--grace-period=1") })
+	r.Eventually(func(ctx context.Context) string {
+		got, _, checks := checkResults(ctx, r, r.Cluster.Kubeconfig())
+		if got.code != 1 || !strings.Contains(got.err, "start with token-audience") || !strings.Contains(checks["token-audience"].Fix, "coxswain-discovery") ||
+			!strings.Contains(checks["proxies"].Message, "wrong-audience: NotReady NoIdentity") || !strings.Contains(checks["proxies"].Message, "WrongAudience") {
+			return fmt.Sprintf("check does not explain the pod: %+v", got)
+		}
+		return ""
+	})
 }
 
 const ownProxies = `

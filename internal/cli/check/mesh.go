@@ -1,0 +1,120 @@
+package check
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/discovery/dial"
+)
+
+// The names of an agent's own checks.
+const (
+	pluginCheck   = "cniPlugin"
+	registryCheck = "registryStream"
+	workloadCheck = "workloadSVIDs"
+)
+
+func checkRegistrar(f *facts, v *verdict) {
+	f.clientsKnown(v)
+	pods := f.clientsOf(registrarRole)
+	for _, p := range filter(pods, func(p *pod) bool { return !p.ready }) {
+		why, fix := f.whyUnready(p)
+		causes := []string{trustBundle}
+		if p.running {
+			causes = slices.Concat([]string{rbac}, controllerFailures(), connectionFailures())
+		}
+		v.add(severity(pods), "%s", why).about(p.String()).fix("%s", fix).causedBy(causes...)
+	}
+	if d := f.deployment(registrarRole); d != nil {
+		checkCreation(d, len(pods), severity(pods), v)
+	}
+	if len(pods) == 0 && len(v.findings) == 0 {
+		v.fail("%s has no pods", f.qualified("Deployment", registrarService)).fix("set mesh.registrar.replicas to 1 or more, and %s", f.reapply())
+	}
+	if len(v.findings) == 0 {
+		checkService(f, v, registrarService, pods, nil, "stream")
+	}
+	if len(v.findings) == 0 {
+		for _, p := range f.clientsOf(agentRole) {
+			if why := p.failed(registryCheck); strings.Contains(why, dial.ErrUnreachable.Error()) {
+				v.fail("cannot reach the registrar: %s", why).about(p.String()).
+					fix("allow TCP from the agents to port 8443 of the registrar in NetworkPolicies and firewalls").causedBy(discoveryEndpoint)
+			}
+		}
+	}
+	v.ok("%s Ready", printer.Plural(len(pods), "registrar pod"))
+}
+
+func checkPlugin(f *facts, v *verdict) {
+	const fix = "set mesh.cni.binDir and mesh.cni.confDir to the directories of the node's CNI (docs/reference/mesh-node.md)"
+	f.clientsKnown(v)
+	installed := 0
+	for _, p := range f.clientsOf(agentRole) {
+		mount := f.event(p, "FailedMount")
+		switch why := p.failed(pluginCheck); {
+		case !p.running && (strings.Contains(mount, `"cni-bin"`) || strings.Contains(mount, `"cni-conf"`)):
+			v.fail("%s", mount).about("Node " + p.Spec.NodeName).fix(fix)
+		case why != "":
+			v.fail("the CNI plugin is not installed: %s", why).about("Node " + p.Spec.NodeName).fix(fix)
+		case p.ready: // an agent is not Ready without the plugin
+			installed++
+		}
+	}
+	if installed == 0 && len(v.findings) == 0 {
+		unverified(f, v, "no agent is Ready")
+	}
+	v.ok("installed on %s", printer.Plural(installed, "node"))
+}
+
+// checkAgents requires a ready agent on every node that has a managed pod.
+func checkAgents(f *facts, v *verdict) {
+	v.known(f.agentSets.err, f.managedPods.err)
+	byNode := map[string]*pod{}
+	for _, p := range f.clientsOf(agentRole) {
+		if old := byNode[p.Spec.NodeName]; old == nil || p.ready {
+			byNode[p.Spec.NodeName] = p
+		}
+	}
+	if checkAgentSet(f, v); len(v.findings) > 0 {
+		return
+	}
+	causes := slices.Concat(controllerFailures(), connectionFailures(), []string{registrar, cniPlugin})
+	nodes := map[string]bool{}
+	for _, m := range f.managedPods.value {
+		if nodes[m.node] = true; m.failure != "" && byNode[m.node] != nil && byNode[m.node].ready {
+			v.warn("is not in the mesh: %s", m.failure).about("Pod " + m.name).fix(`run "aetherctl get workloads -A" for the details`)
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(nodes)) {
+		if p := byNode[node]; p == nil {
+			v.fail("has pods of managed namespaces, but no agent").about("Node " + node).fix("make mesh.agent.nodeSelector, affinity and tolerations include the node")
+		} else if !p.ready {
+			why, fix := f.whyUnready(p)
+			v.fail("has pods of managed namespaces, but its agent is not Ready: %s", why).about("Node "+node).fix("%s", fix).causedBy(causes...)
+		}
+	}
+	v.ok("%s with managed pods, each with a Ready agent", printer.Plural(len(nodes), "node"))
+}
+
+// checkAgentSet reports a DaemonSet that is missing, selects no node or cannot create its pods.
+func checkAgentSet(f *facts, v *verdict) {
+	name := f.qualified("DaemonSet", "aether-agent")
+	if f.agentSets.err == nil && len(f.agentSets.value) == 0 {
+		v.fail("%s does not exist", name).fix("%s", f.reapply())
+	}
+	for _, set := range f.agentSets.value {
+		pods := len(f.clientsOf(agentRole))
+		switch event := f.event(&set, "FailedCreate"); {
+		case event != "" && pods < max(1, int(set.Status.DesiredNumberScheduled)):
+			fix := "change the quota or admission policy that the message names"
+			if strings.Contains(event, "PodSecurity") {
+				fix = allowPrivileged(f.namespace)
+			}
+			v.fail("%s cannot create pods: %s", name, event).fix("%s", fix)
+		case pods == 0:
+			v.fail("%s has no pods", name).fix("check mesh.agent.nodeSelector, and run: kubectl --namespace %s describe daemonset/%s", f.namespace, set.Name)
+		}
+	}
+}
