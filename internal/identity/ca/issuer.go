@@ -112,10 +112,12 @@ func newIssuer(chain []*x509.Certificate, key crypto.Signer, td svid.TrustDomain
 	if err := svid.CheckKey(key.Public()); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
-	for _, c := range chain {
+	for n, c := range chain {
 		switch {
 		case !c.BasicConstraintsValid || !c.IsCA || (c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0):
 			return nil, fmt.Errorf("%w: %s", ErrNotCA, c.Subject)
+		case c.KeyUsage == 0 && n < len(chain)-1: // clients reject such an SVID chain (X509-SVID section 4.3)
+			return nil, fmt.Errorf("%w: intermediate %s has no key usage; reissue it with keyCertSign", ErrNotCA, c.Subject)
 		case now.Before(c.NotBefore):
 			return nil, fmt.Errorf("%w: %s becomes valid at %s", ErrNotYetValid, c.Subject, c.NotBefore)
 		}
