@@ -1,0 +1,173 @@
+//go:build cluster
+
+package certmanager_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	benchrig "aether.io/aether/test/bench/rig"
+	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/freeport"
+)
+
+const (
+	root      = "../../.."
+	namespace = "aether-system"
+	timeout   = 3 * time.Minute
+)
+
+// rig is an API server with cert-manager and a controller in CA mode external.
+type rig struct {
+	*benchrig.Rig
+	t      *testing.T
+	dir    string
+	cache  string
+	health string // host:port of the controller's probes
+}
+
+func newRig(t *testing.T) *rig {
+	t.Helper()
+	envoy := os.Getenv("AETHER_ENVOY")
+	if envoy == "" {
+		t.Fatal("AETHER_ENVOY is not set: run make cert-manager-test")
+	}
+	r := &rig{t: t}
+	var err error
+	r.cache, err = build.Cache()
+	r.must(err)
+	r.dir, err = os.MkdirTemp("", "ac") //nolint:usetesting // Unix socket paths must be short
+	r.must(err)
+	t.Cleanup(func() { _ = os.RemoveAll(r.dir) })
+	r.Rig, err = benchrig.Open(t.Context(), benchrig.Config{Programs: filepath.Join(root, "bin"), Envoy: envoy, Dir: r.dir})
+	r.must(err)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(r.Logs())
+		}
+		r.Close()
+	})
+	r.startCertManager()
+	port, err := freeport.Range(1)
+	r.must(err)
+	r.health = fmt.Sprintf("127.0.0.1:%d", port)
+	r.must(r.StartController(r.chartAccount(), "--discovery-ca-mode=external", "--discovery-ca-bundle-refresh=1s", "--health-probe-bind-address="+r.health))
+	return r
+}
+
+// startCertManager installs the CRDs from cert-manager's Go module and starts its controllers.
+func (r *rig) startCertManager() {
+	program := build.CertManager(root)
+	path, err := program.Make(r.t.Context(), r.cache, r.t.Output())
+	r.must(err)
+	var module struct{ Dir string }
+	r.must(json.Unmarshal(r.output("go", "-C", program.Dir, "mod", "download", "-json", "github.com/cert-manager/cert-manager"), &module))
+	crds := filepath.Join(module.Dir, "deploy/crds")
+	r.kubectl("apply", "--server-side", "-f", crds)
+	r.kubectl("wait", "--for=condition=Established", "--timeout="+timeout.String(), "-f", crds)
+	r.must(r.Run(path, r.Server().Kubeconfig))
+}
+
+var rbacKind = regexp.MustCompile(`(?m)^kind: (ServiceAccount|(Cluster)?Role(Binding)?)$`)
+
+// chartAccount applies the chart's RBAC objects and returns a kubeconfig of the controller's
+// ServiceAccount.
+func (r *rig) chartAccount() string {
+	helm, err := build.Helm(root).Find(r.cache)
+	r.must(err)
+	rendered := r.output(helm, "template", "aether", filepath.Join(root, "charts/aether"), "--namespace", namespace, "--set", "discovery.ca.mode=external")
+	var rbac strings.Builder
+	for document := range strings.SplitSeq(string(rendered), "\n---\n") {
+		if rbacKind.MatchString(document) {
+			rbac.WriteString(document + "\n---\n")
+		}
+	}
+	_, err = r.Kubectl(r.t.Context(), rbac.String(), "apply", "--server-side", "-f", "-")
+	r.must(err)
+	config, err := clientcmd.LoadFromFile(r.Server().Kubeconfig)
+	r.must(err)
+	config.AuthInfos[config.Contexts[config.CurrentContext].AuthInfo] = &clientcmdapi.AuthInfo{Token: r.kubectl("create", "token", "aether-controller")}
+	path := filepath.Join(r.dir, "controller.kubeconfig")
+	r.must(clientcmd.WriteToFile(*config, path))
+	return path
+}
+
+// readiness returns nil if the controller is Ready, and otherwise the text of its probe.
+func (r *rig) readiness() error {
+	req, err := http.NewRequestWithContext(r.t.Context(), http.MethodGet, "http://"+r.health+"/readyz", http.NoBody)
+	r.must(err)
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode == http.StatusOK {
+		return err
+	}
+	return errors.New(string(text))
+}
+
+// inspect decodes a page of the controller's admin API.
+func inspect[T any](r *rig, path string) (page T, err error) {
+	text, err := r.Inspect(r.t.Context(), path)
+	if err == nil {
+		err = json.Unmarshal(text, &page)
+	}
+	return page, err
+}
+
+// eventually waits until check returns nil, and fails the test with its last error on timeout.
+func (r *rig) eventually(what string, check func() error) {
+	r.t.Helper()
+	var last error
+	if wait.PollUntilContextTimeout(r.t.Context(), 100*time.Millisecond, timeout, true, func(context.Context) (bool, error) {
+		last = check()
+		return last == nil, nil
+	}) != nil {
+		r.t.Fatalf("timed out waiting until %s: %v", what, last)
+	}
+	r.t.Log(time.Now().Format(time.TimeOnly), what)
+}
+
+func (r *rig) kubectl(args ...string) string {
+	r.t.Helper()
+	out, err := r.Kubectl(r.t.Context(), "", append([]string{"--namespace", namespace}, args...)...)
+	r.must(err)
+	return strings.TrimSpace(out)
+}
+
+func (r *rig) output(name string, args ...string) []byte {
+	r.t.Helper()
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(r.t.Context(), name, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		r.t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
+	}
+	return out
+}
+
+func (r *rig) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
