@@ -213,7 +213,7 @@ func (r *rig) startController(args ...string) *exec.Cmd {
 
 // startProxy runs a proxy and Envoy with the named pod's token and the trust bundle. It first deletes
 // any state from an earlier proxy.
-func (r *rig) startProxy(pod string) (stop func()) {
+func (r *rig) startProxy(pod string, args ...string) (stop func()) {
 	r.Helper()
 	var bundle string
 	r.eventually("the trust bundle", func(ctx context.Context) bool {
@@ -248,12 +248,12 @@ func (r *rig) startProxy(pod string) (stop func()) {
 			r.Fatal(err)
 		}
 	}
-	proxy := r.start(filepath.Join(r.dir, proxyProgram),
+	proxy := r.start(filepath.Join(r.dir, proxyProgram), append(args,
 		"--discovery-endpoint=https://"+r.at(r.stream), "--discovery-bootstrap-endpoint=https://"+r.at(r.boot),
 		"--discovery-sa-token-path="+file("token", token.Status.Token), "--discovery-ca-bundle-path="+file("ca.crt", bundle),
 		"--discovery-server-id=spiffe://cluster.local/ns/"+namespace+"/sa/aether-controller", "--proxy-id="+pod, "--scope=shared",
 		"--xds-socket="+filepath.Join(r.dir, "xds.sock"), "--envoy-admin-socket="+filepath.Join(r.dir, "admin.sock"),
-		"--envoy-bootstrap="+bootstrap, "--last-good-dir="+filepath.Join(r.dir, "last-good"), "--inspect-socket="+filepath.Join(r.dir, "inspect.sock"))
+		"--envoy-bootstrap="+bootstrap, "--last-good-dir="+filepath.Join(r.dir, "last-good"), "--inspect-socket="+filepath.Join(r.dir, "inspect.sock"))...)
 	r.eventually("Envoy's bootstrap", func(context.Context) bool { _, err := os.Stat(bootstrap); return err == nil })
 	program := os.Getenv("AETHER_ENVOY")
 	if program == "" {
