@@ -73,7 +73,7 @@
   for: 5m
   labels: {severity: critical}
   annotations:
-    summary: The Aether CA Secret is missing or unusable. A controller that restarts now cannot issue certificates.
+    summary: The Aether CA is unusable or expired, or cannot be published or rotated. New proxies may be unable to connect.
     first_step: aetherctl check --release-namespace ${NAMESPACE}
 - alert: AetherCAExpiring
   expr: min(coxswain_discovery_ca_expiry_seconds{${RELEASE}, job="aether-controller"}) < 14 * 86400
