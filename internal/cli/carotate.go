@@ -108,6 +108,9 @@ func (t *target) driveCA(cmd *cobra.Command, order caOrder) error {
 			return err
 		}
 	}
+	if order.now && slices.ContainsFunc(s.Previous, func(c ca.Info) bool { return c.Root == s.CA.Root }) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "Warning: both CAs have the same root, so the previous CA's key stays valid until its certificate expires. Supply a CA under another root to revoke it.")
+	}
 	if s, err = order.await(ctx, i.caStatus, s, request, cmd.ErrOrStderr()); err != nil {
 		return err
 	}

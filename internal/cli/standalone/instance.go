@@ -299,6 +299,7 @@ func (in *Instance) controller(c *controlPorts) *exec.Cmd {
 		"--directory=" + in.c.Dir, "--state-dir=" + s.Root(), "--bind=" + in.c.Bind,
 		"--port-offset=" + strconv.Itoa(in.c.PortOffset), "--release-namespace=" + ReleaseNamespace,
 		"--access-log=" + s.Log("access"), "--system-ca-file=" + systemCAFile(), "--stream-fd=3", "--bootstrap-fd=4",
+		"--discovery-ca-bundle-refresh=1s", // the proxy reads the controller's own file
 	}, in.c.Extra...)...)
 	cmd.ExtraFiles = c.files
 	cmd.Args = append(cmd.Args, in.debug()...)

@@ -21,20 +21,20 @@ type Record struct {
 	Bundle  svid.Bundle // trust bundle in the same object, if it has a valid one
 }
 
-// RecordStore shares the rotation state between replicas. Others may be able to write to it. Writes
-// return ErrConflict if the object has changed since old was loaded.
+// RecordStore shares the rotation state between replicas. The Publisher creates its object, and
+// others may be able to write to it. Writes return ErrConflict if the object has changed since old was loaded.
 type RecordStore interface {
 	Load(ctx context.Context) (Record, error)
 	// Save replaces the text in an existing object.
 	Save(ctx context.Context, old Record, text []byte) error
-	// Recreate replaces the object, if any, by one with a new UID.
+	// Recreate replaces the object by one with a new UID.
 	Recreate(ctx context.Context, old Record, text []byte, roots svid.Bundle) error
 }
 
 // noRecords is a RecordStore that stores nothing.
 type noRecords struct{}
 
-func (noRecords) Load(context.Context) (Record, error)                        { return Record{}, nil }
+func (noRecords) Load(context.Context) (Record, error)                        { return Record{UID: "none"}, nil }
 func (noRecords) Save(context.Context, Record, []byte) error                  { return nil }
 func (noRecords) Recreate(context.Context, Record, []byte, svid.Bundle) error { return nil }
 
@@ -93,34 +93,24 @@ func openRecord(r Record, target *issuer) *state {
 // A state that trusts previous CAs is signed for the current object only, and the end of a rotation
 // recreates the object. A replayed record therefore cannot bring back a retired root, not even for a
 // replica that has just started.
-func (a *Authority) save(ctx context.Context, s state) (err error) {
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("save CA rotation state: %w", err)
-		}
-	}()
-	records, target := a.cfg.Records, a.stored.target()
-	if !s.rotating() {
-		text, err := signRecord(s, target, "")
-		if err != nil {
-			return err
-		}
-		return records.Recreate(ctx, a.record, text, svid.NewBundle(target.root()))
+func (a *Authority) save(ctx context.Context, s state) error {
+	if a.record.UID == "" { // only the leader creates the object, so that Recreate has no competitor
+		return ErrConflict
 	}
-	if a.record.UID == "" {
-		if err := records.Recreate(ctx, a.record, nil, a.Roots()); err != nil {
-			return err
-		}
-		if a.record, err = records.Load(ctx); err != nil {
-			return err
-		}
-		if len(a.record.Text) > 0 {
-			return ErrConflict
-		}
+	uid, target := "", a.stored.target()
+	if s.rotating() {
+		uid = a.record.UID
 	}
-	text, err := signRecord(s, target, a.record.UID)
+	text, err := signRecord(s, target, uid)
+	switch {
+	case err != nil:
+	case s.rotating():
+		err = a.cfg.Records.Save(ctx, a.record, text)
+	default:
+		err = a.cfg.Records.Recreate(ctx, a.record, text, svid.NewBundle(target.root()))
+	}
 	if err != nil {
-		return err
+		return fmt.Errorf("save CA rotation state: %w", err)
 	}
-	return records.Save(ctx, a.record, text)
+	return nil
 }

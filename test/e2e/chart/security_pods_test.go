@@ -50,7 +50,8 @@ func TestPodsRBAC(t *testing.T) {
 		want                      bool
 	}{
 		{release.Namespace, "create", "secrets", true},
-		{release.Namespace, "update", "secrets/coxswain-discovery-ca", false},
+		{release.Namespace, "update", "secrets/coxswain-discovery-ca", true},
+		{release.Namespace, "update", "secrets/another", false},
 		{release.Namespace, "delete", "secrets/coxswain-discovery-ca", false},
 		{r.Namespace, "create", "secrets", false},
 		{r.Namespace, "patch", "configmaps/coxswain-discovery-trust", true},
@@ -113,8 +114,8 @@ func TestPodsExternalCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	settled(r)
-	if canI(r, controllerAccount, release.Namespace, "create", "secrets") {
-		t.Error("the controller may create Secrets in mode external")
+	if canI(r, controllerAccount, release.Namespace, "create", "secrets") || canI(r, controllerAccount, release.Namespace, "update", "secrets/"+secret) {
+		t.Error("the controller may write Secrets in mode external")
 	}
 	r.System("delete", "secret", secret)
 	restored := false

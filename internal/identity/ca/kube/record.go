@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -66,37 +65,25 @@ func (r *Records) Save(ctx context.Context, old ca.Record, text []byte) error {
 // Recreate implements ca.RecordStore. It preserves the labels and annotations, which include the
 // discovery epoch. Pods keep their mounted copy while the ConfigMap is missing.
 func (r *Records) Recreate(ctx context.Context, old ca.Record, text []byte, roots svid.Bundle) error {
-	apply := coreac.ConfigMap(BundleName, r.namespace)
-	if old.UID != "" {
-		m, err := r.maps.Get(ctx, BundleName, metav1.GetOptions{})
-		if err != nil {
-			return r.failure("recreate", err)
-		}
-		annotations := maps.Clone(m.Annotations)
-		delete(annotations, RecordAnnotation)
-		apply.WithLabels(m.Labels).WithAnnotations(annotations)
-		err = r.maps.Delete(ctx, BundleName, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{ResourceVersion: &old.Version}})
-		if err != nil {
-			return r.failure("recreate", err)
-		}
-		ctx = context.WithoutCancel(ctx) // a shutdown must not leave the ConfigMap deleted; callTimeout still applies
-	}
-	if len(text) > 0 {
-		apply.WithAnnotations(map[string]string{RecordAnnotation: string(text)})
-	}
-	apply.WithLabels(map[string]string{managedByLabel: fieldManager}).WithData(map[string]string{BundleKey: string(roots.PEM())})
-	// The chart grants creation by name, which only server-side apply can use. Without force, it fails if
-	// another replica has written a different record in the meantime.
-	m, err := r.maps.Apply(ctx, apply, metav1.ApplyOptions{FieldManager: recordManager})
-	if err == nil && string(m.UID) == old.UID || apierrors.IsConflict(err) && r.isTerminating(ctx) {
-		return fmt.Errorf("recreate ConfigMap %s/%s: its deletion is blocked; remove its finalizers", r.namespace, BundleName)
-	}
-	return r.failure("recreate", err)
-}
-
-func (r *Records) isTerminating(ctx context.Context) bool {
 	m, err := r.maps.Get(ctx, BundleName, metav1.GetOptions{})
-	return err == nil && m.DeletionTimestamp != nil
+	if err != nil {
+		return r.failure("recreate", err)
+	}
+	if len(m.Finalizers) > 0 {
+		return fmt.Errorf("recreate ConfigMap %s/%s: remove its finalizers", r.namespace, BundleName)
+	}
+	ctx = context.WithoutCancel(ctx) // a shutdown must not leave the ConfigMap deleted; callTimeout still applies
+	err = r.maps.Delete(ctx, BundleName, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{ResourceVersion: &old.Version}})
+	if err != nil {
+		return r.failure("recreate", err)
+	}
+	// The chart grants creation by name, which only server-side apply can use.
+	apply := coreac.ConfigMap(BundleName, r.namespace).
+		WithLabels(m.Labels).WithLabels(map[string]string{managedByLabel: fieldManager}).
+		WithAnnotations(m.Annotations).WithAnnotations(map[string]string{RecordAnnotation: string(text)}).
+		WithData(map[string]string{BundleKey: string(roots.PEM())})
+	_, err = r.maps.Apply(ctx, apply, metav1.ApplyOptions{FieldManager: recordManager, Force: true})
+	return r.failure("recreate", err)
 }
 
 // failure describes the error of an API call, or returns nil.
