@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/fleet"
 )
 
 // newCA returns a CA that issues two-minute SVIDs.
@@ -125,7 +126,7 @@ func (r *rig) rotation(t *testing.T) {
 	c.pushRoots()
 	r.awaitReport(t, old, old.Roots(), both)
 	c.ca.set(next, old, old, next) // sign
-	c.streams.Renew("test")
+	c.streams.Renew("test", func(fleet.Peer) bool { return true })
 	r.awaitReport(t, next, old.Roots(), both)
 	c.mount(old, next)
 	r.awaitReport(t, next, both, both)

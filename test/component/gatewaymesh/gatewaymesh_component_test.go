@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/fleet"
 )
 
 func (r *rig) expect(host, path, want string) string {
@@ -122,7 +123,7 @@ func TestProxySuppliesItsOwnSVID(t *testing.T) {
 	}
 	r.eventually("200 serial", serial)
 	first := serial()
-	r.streams.Renew("test")
+	r.streams.Renew("test", func(fleet.Peer) bool { return true })
 	r.eventually("true 200 serial", func() string { now := serial(); return fmt.Sprint(now != first, " ", now) })
 	renewed := serial()
 	r.apply(service("other", "http", a)) // the versions still agree

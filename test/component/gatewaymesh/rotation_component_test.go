@@ -13,6 +13,7 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/test/framework/controller"
 )
@@ -63,7 +64,7 @@ func TestCARotationLosesNoRequest(t *testing.T) {
 	r.push(old.Root, next.Root)
 	certify(next, old, next) // at once, because the report means that Envoy trusts the new root
 	r.ca.Answer(issuer.AnswerForPod(controller.ProxyID, r.config.PodName, 2*time.Minute))
-	r.streams.Renew("test")
+	r.streams.Renew("test", func(fleet.Peer) bool { return true })
 	r.eventually(fmt.Sprintf("%x [%[1]x]", next.Root.SubjectKeyId), func() string {
 		s := r.cache.Proxies()[0].Status
 		return fmt.Sprint(s.IssuerKeyID, " ", s.WorkloadIssuers)
