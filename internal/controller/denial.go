@@ -136,12 +136,8 @@ func (c *controller) reviewDenials() (deny.Document, error) {
 		return deny.Document{}, fmt.Errorf("ConfigMap %s is not loaded yet", deny.ConfigMapName)
 	}
 	var known []deny.Known
-	listed := map[string]bool{} // by pod UID, because a client can have several streams
-	for _, p := range c.cache.Proxies() {
-		if !listed[p.PodUID] {
-			listed[p.PodUID] = true
-			known = append(known, deny.Known{Name: p.ID, Client: deny.Client{Identity: p.Identity, PodUID: p.PodUID, Serial: p.Serial}})
-		}
+	for _, p := range c.cache.Clients() {
+		known = append(known, deny.Known{Name: p.ID, Client: deny.Client{Identity: p.Identity, PodUID: p.PodUID, Serial: p.Serial}})
 	}
 	for _, o := range c.pipeline.Objects(object.Pod) {
 		pod, ok := o.(*corev1.Pod)
