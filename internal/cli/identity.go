@@ -52,7 +52,8 @@ streams and reject further requests. A denied proxy keeps serving its last confi
   SPIFFE_ID           every pod that uses the ServiceAccount, including future pods
   pod/NAMESPACE/NAME  one pod, stored as its UID; a replacement pod is not denied
   POD_UID             the same, for a pod that may be gone
-  SERIAL              one discovery SVID; its pod obtains a new one
+  SERIAL              one discovery SVID, from "aetherctl get proxies -o json"; its pod
+                      obtains a new one
 
 An SVID that is already issued stays valid for mesh traffic until it expires.
 
