@@ -26,6 +26,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	authenticationv1 "k8s.io/api/authentication/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
@@ -86,19 +87,15 @@ func (c *replica) awaitMetric(sample string) {
 	})
 }
 
+func containsAll(text string, parts []string) bool {
+	return !slices.ContainsFunc(parts, func(p string) bool { return !strings.Contains(text, p) })
+}
+
 func (r *rig) awaitEvent(parts ...string) {
 	r.Helper()
 	r.eventually(fmt.Sprintf("an Event with %q", parts), func(ctx context.Context) bool {
 		list, err := r.core.Events(namespace).List(ctx, metav1.ListOptions{})
-		if err != nil {
-			return false
-		}
-		for _, e := range list.Items {
-			if !slices.ContainsFunc(parts, func(p string) bool { return !strings.Contains(e.Reason+": "+e.Message, p) }) {
-				return true
-			}
-		}
-		return false
+		return err == nil && slices.ContainsFunc(list.Items, func(e corev1.Event) bool { return containsAll(e.Reason+": "+e.Message, parts) })
 	})
 }
 
@@ -260,20 +257,32 @@ func checkAgentDenial(a, b *replica, agent *agentClient) {
 	})
 }
 
+// checkListenersClosed waits until the readiness report has the given checks, and then expects both
+// discovery ports to be closed.
+func (c *replica) checkListenersClosed(checks ...string) {
+	c.Helper()
+	c.eventually(fmt.Sprintf("%s reports %s", c.name, checks), func(ctx context.Context) bool {
+		return containsAll(c.anyPage(ctx, c.at(c.health), "/readyz"), checks)
+	})
+	for _, port := range []int{c.boot, c.stream} {
+		if conn, err := new(net.Dialer).DialContext(c.Context(), "tcp", c.at(port)); err == nil {
+			_ = conn.Close()
+			c.Errorf("port %d is open although %s reports %s", port, c.name, checks)
+		}
+	}
+}
+
+func TestListenersStayClosedWithoutCA(t *testing.T) {
+	r := newRig(t)
+	r.kubectl("", "create", "namespace", namespace)
+	r.startReplica("controller-a", "--discovery-ca-mode=external").checkListenersClosed(`"ca","state":"failed"`, `"denial list","state":"ok"`)
+}
+
 // checkRestartKeepsDenials starts a replica that has everything except the denial list.
 func checkRestartKeepsDenials(r *rig, agent *agentClient) {
 	kubeconfig, release := r.withheldDenials()
 	c := r.startReplica("controller-c", "--mesh-enabled", "--kubeconfig="+kubeconfig)
-	r.eventually("controller-c lacks only the denial list", func(ctx context.Context) bool {
-		page := r.anyPage(ctx, r.at(c.health), "/readyz")
-		return strings.Contains(page, "is not loaded yet") && strings.Contains(page, `"ca","state":"ok"`) && strings.Contains(page, `"source","state":"ok"`)
-	})
-	for _, port := range []int{c.boot, c.stream} {
-		if conn, err := new(net.Dialer).DialContext(r.Context(), "tcp", r.at(port)); err == nil {
-			_ = conn.Close()
-			r.Errorf("port %d is open before the denial list is loaded", port)
-		}
-	}
+	c.checkListenersClosed(`"ca","state":"ok"`, `"source","state":"ok"`, `"denial list","state":"failed"`)
 	release()
 	_, err := r.bootstrapPod(c.boot, "agent-1", svid.Audience, agent.csr)
 	r.wantDenied("Bootstrap after the restart", err)
