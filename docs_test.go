@@ -85,6 +85,40 @@ func TestReferenceCoversCustomNames(t *testing.T) {
 	}
 }
 
+// Guides and reference pages cite tests as evidence, so each cited test must exist.
+func TestDocumentedTestsExist(t *testing.T) {
+	defined := map[string]bool{}
+	definition := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
+	testFiles(t, func(_ string, data []byte) {
+		for _, m := range definition.FindAllSubmatch(data, -1) {
+			defined[string(m[1])] = true
+		}
+	})
+	span, name := regexp.MustCompile("`[^`\n]+`"), regexp.MustCompile(`\bTest[A-Z]\w*(?:…|\.\.\.|\*)?`)
+	found := 0
+	for _, pattern := range []string{"docs/guides/*.md", "docs/reference/*.md"} {
+		pages, err := filepath.Glob(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, page := range pages {
+			data, err := os.ReadFile(page)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, test := range name.FindAllString(strings.Join(span.FindAllString(string(data), -1), ""), -1) {
+				isPrefix := strings.TrimRight(test, "….*") != test // such as TestPods…
+				if found++; !isPrefix && !defined[test] {
+					t.Errorf("%s names %s, which no test file defines", page, test)
+				}
+			}
+		}
+	}
+	if found < 20 {
+		t.Fatalf("found only %d test names; check the patterns", found)
+	}
+}
+
 func TestDocumentLinksResolve(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#]*)(?:#([^)]*))?\)`)
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "examples/*.md", "test/*/README.md"} {
