@@ -88,17 +88,21 @@ func (c *controller) applyDenials(m *corev1.ConfigMap) error {
 	if previous == nil {
 		previous = &loadedDenials{}
 	}
-	c.logDenials("denial added", next.document, previous.list)
-	c.logDenials("denial removed", previous.document, next.list)
+	c.logDenials(previous, next)
 	c.reportDenials(m, next.document)
 	return nil
 }
 
-// logDenials logs the entries of a document that another list lacks.
-func (c *controller) logDenials(message string, d deny.Document, other deny.List) {
-	for _, e := range d.Entries {
-		if !other.Has(e.Target) {
-			c.cfg.Log.Info(message, logkey.Type, e.Kind, logkey.Identity, e.Value, logkey.Reason, e.Reason)
+// logDenials logs the differences between two versions of the list.
+func (c *controller) logDenials(previous, next *loadedDenials) {
+	for _, e := range next.document.Entries {
+		if !previous.list.Has(e.Target) {
+			c.cfg.Log.Info("denial added", logkey.Type, e.Kind, logkey.Identity, e.Value, logkey.Reason, e.Reason)
+		}
+	}
+	for _, e := range previous.document.Entries {
+		if !next.list.Has(e.Target) {
+			c.cfg.Log.Info("denial removed", logkey.Type, e.Kind, logkey.Identity, e.Value)
 		}
 	}
 }

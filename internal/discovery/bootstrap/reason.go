@@ -69,7 +69,7 @@ const (
 	fixToken  = "mount a projected serviceAccountToken volume with audience " + svid.Audience + " at the path in --discovery-sa-token-path"
 )
 
-var fixes = map[Reason]string{
+var fixes = map[Reason]string{ //nolint:gosec // advice about tokens, not credentials
 	ReasonRateLimited:     "the client retries by itself; if this continues, look for a restarting pod at that address",
 	ReasonTooLarge:        fixClient,
 	ReasonMalformed:       fixClient,
@@ -79,7 +79,7 @@ var fixes = map[Reason]string{
 	ReasonUnboundToken:    fixToken,
 	ReasonWrongAudience:   "set the audience of the pod's projected serviceAccountToken volume to " + svid.Audience,
 	ReasonTokenExpired:    "check the kubelet and the clock of the pod's node, and mount the token without subPath so that it is refreshed",
-	ReasonPodGone:         "no action is needed if the pod just stopped; otherwise find the process at that address that still uses its token",
+	ReasonPodGone:         "no action is needed if the pod just stopped; otherwise find the caller that still uses its token by the address in the controller's log",
 	ReasonUnauthenticated: "check that this installation's cluster issued the token, and restart the pod to get a new one",
 	ReasonDenied:          `see "aetherctl identity list", and undo the denial with "aetherctl identity allow"`,
 	ReasonNotAllowed:      "run the pod from Aether's chart or from a dedicated Gateway, and do not change its ServiceAccount",
