@@ -88,3 +88,20 @@ func TestCAStatusNamesWhatItWaitsFor(t *testing.T) {
 		}
 	}
 }
+
+func TestCACommandsNoticeAJustReplacedSecret(t *testing.T) {
+	for delay, want := range map[time.Duration]ca.Step{2 * time.Second: ca.StepPrepare, time.Hour: ca.StepIdle} {
+		synctest.Test(t, func(t *testing.T) {
+			loaded := time.Now().Add(delay)
+			s, err := settledCAStatus(t.Context(), func(context.Context) (rotation.Status, error) {
+				if time.Now().Before(loaded) {
+					return caAt(rotation.ModeExternal, ca.StepIdle), nil
+				}
+				return caAt(rotation.ModeExternal, ca.StepPrepare), nil
+			})
+			if err != nil || s.Step != want {
+				t.Errorf("loaded after %s: step %s, %v", delay, s.Step, err)
+			}
+		})
+	}
+}

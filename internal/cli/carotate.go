@@ -23,6 +23,8 @@ import (
 
 const (
 	caPoll = 500 * time.Millisecond
+	// caReload is the longest that a controller takes to load a changed Secret.
+	caReload = 5 * time.Second
 	// caStall is how long the controller may be unreachable, failing, or without a reaction to a request
 	// before a command gives up. It covers a leader election.
 	caStall = 2 * time.Minute
@@ -95,7 +97,7 @@ func (t *target) driveCA(cmd *cobra.Command, order caOrder) error {
 		return err
 	}
 	defer i.controller.Close()
-	s, err := i.caStatus(ctx)
+	s, err := settledCAStatus(ctx, i.caStatus)
 	if err != nil {
 		return err
 	}
@@ -115,6 +117,20 @@ func (t *target) driveCA(cmd *cobra.Command, order caOrder) error {
 		return err
 	}
 	return t.printCA(cmd.OutOrStdout(), s)
+}
+
+// settledCAStatus returns the status. If an external CA is idle, it first gives the controller time to
+// notice a Secret that was replaced just before the command.
+func settledCAStatus(ctx context.Context, status func(context.Context) (rotation.Status, error)) (rotation.Status, error) {
+	for start := time.Now(); ; {
+		s, err := status(ctx)
+		if err != nil || s.Mode != rotation.ModeExternal || s.Step != ca.StepIdle || time.Since(start) >= caReload {
+			return s, err
+		}
+		if err := run.Sleep(ctx, caPoll); err != nil {
+			return s, err
+		}
+	}
 }
 
 // request returns the request that carries out the order, or the zero value if none is needed.
