@@ -26,10 +26,9 @@ func TestCARotationLosesNoRequests(t *testing.T) {
 	stop := w.startTraffic("one.example.com")
 	for _, flag := range []string{"--wait", "--now"} {
 		before := status()
-		out := w.aetherctl("ca", "rotate", flag)
-		t.Log(out)
+		w.aetherctl("ca", "rotate", flag)
 		after := status()
-		if after.KeyID == before.KeyID || len(after.Roots) != 1 || strings.Contains(out, "without waiting for") != (flag == "--now") {
+		if after.KeyID == before.KeyID || len(after.Roots) != 1 || flag == "--wait" && len(after.Cuts) > 0 {
 			t.Errorf("ca rotate %s: status %+v", flag, after)
 		}
 		w.eventually("the proxy and its trust bundle use only the new CA", func() (bool, string) {
