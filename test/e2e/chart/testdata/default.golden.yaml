@@ -300,6 +300,9 @@ rules:
     resources: [tokenreviews]
     verbs: [create]
   # Find other releases and verify their Leases.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterrolebindings]
+    verbs: [list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
@@ -419,7 +422,7 @@ rules:
     verbs: [create, patch]
 ---
 # Source: aether/templates/controller-rbac.yaml
-# The controller creates the CA Secret only in mode auto.
+# The controller creates and rotates the CA Secret only in mode auto.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -436,6 +439,10 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: ["coxswain-discovery-ca"]
+    verbs: [update]
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -582,6 +589,8 @@ spec:
             - --access-log=/dev/stdout
             - --ack-deadline=30s
             - --shared-proxy-memory=384Mi
+            - --shared-proxy-listeners=2000
+            - --shared-proxy-certificates=4000
             - --proxy-overlap=5m
             - --inspect-port=8083
             - --metrics-bind-address=:8080
@@ -601,6 +610,8 @@ spec:
             - {name: COXSWAIN_DISCOVERY_CA_MODE, value: "auto"}
             - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: "coxswain-discovery-ca"}
             - {name: COXSWAIN_DISCOVERY_CA_LIFETIME, value: "87600h"}
+            - {name: COXSWAIN_DISCOVERY_CA_STEP_DEADLINE, value: "24h"}
+            - {name: COXSWAIN_DISCOVERY_CA_BUNDLE_REFRESH, value: "3m"}
             - {name: COXSWAIN_DISCOVERY_SVID_TTL, value: "24h"}
             - {name: COXSWAIN_DISCOVERY_TRUST_DOMAIN, value: "cluster.local"}
             - {name: COXSWAIN_DISCOVERY_PORT, value: "50051"}

@@ -62,12 +62,13 @@ spec:
       from:
         - ipBlock:
             cidr: 10.0.0.0/8
-    - ports: [{port: metrics, protocol: TCP}]
+    # The ports are numbers, because not every network plugin resolves the port names of a native sidecar.
+    - ports: [{port: 8080, protocol: TCP}]
       from:
         - namespaceSelector:
             matchLabels:
               kubernetes.io/metadata.name: monitoring
-    - ports: [{port: health, protocol: TCP}, {port: envoy-probe, protocol: TCP}]
+    - ports: [{port: 8082, protocol: TCP}, {port: 8084, protocol: TCP}]
 
 ---
 # Source: aether/templates/poddisruptionbudgets.yaml
@@ -364,6 +365,9 @@ rules:
     resources: [tokenreviews]
     verbs: [create]
   # Find other releases and verify their Leases.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterrolebindings]
+    verbs: [list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
@@ -496,7 +500,7 @@ rules:
     verbs: [create, patch]
 ---
 # Source: aether/templates/controller-rbac.yaml
-# The controller creates the CA Secret only in mode auto.
+# The controller creates and rotates the CA Secret only in mode auto.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -513,6 +517,10 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: ["coxswain-discovery-ca"]
+    verbs: [update]
 ---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -675,6 +683,8 @@ spec:
             - --access-log=/dev/stdout
             - --ack-deadline=10s
             - --shared-proxy-memory=384Mi
+            - --shared-proxy-listeners=2000
+            - --shared-proxy-certificates=4000
             - --proxy-overlap=10m
             - --inspect-port=8083
             - --metrics-bind-address=:8080
@@ -703,6 +713,8 @@ spec:
             - {name: COXSWAIN_DISCOVERY_CA_MODE, value: "auto"}
             - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: "coxswain-discovery-ca"}
             - {name: COXSWAIN_DISCOVERY_CA_LIFETIME, value: "8760h"}
+            - {name: COXSWAIN_DISCOVERY_CA_STEP_DEADLINE, value: "1h30m"}
+            - {name: COXSWAIN_DISCOVERY_CA_BUNDLE_REFRESH, value: "3m"}
             - {name: COXSWAIN_DISCOVERY_SVID_TTL, value: "1h30m"}
             - {name: COXSWAIN_DISCOVERY_TRUST_DOMAIN, value: "cluster.local"}
             - {name: COXSWAIN_DISCOVERY_PORT, value: "50051"}

@@ -234,6 +234,9 @@ rules:
     resources: [tokenreviews]
     verbs: [create]
   # Find other releases and verify their Leases.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterrolebindings]
+    verbs: [list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
@@ -459,6 +462,8 @@ spec:
             - --access-log=/dev/stdout
             - --ack-deadline=30s
             - --shared-proxy-memory=384Mi
+            - --shared-proxy-listeners=2000
+            - --shared-proxy-certificates=4000
             - --proxy-overlap=5m
             - --inspect-port=8083
             - --metrics-bind-address=:8080
@@ -476,6 +481,8 @@ spec:
             - {name: COXSWAIN_DISCOVERY_CA_MODE, value: "external"}
             - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: "our-ca"}
             - {name: COXSWAIN_DISCOVERY_CA_LIFETIME, value: "87600h"}
+            - {name: COXSWAIN_DISCOVERY_CA_STEP_DEADLINE, value: "24h"}
+            - {name: COXSWAIN_DISCOVERY_CA_BUNDLE_REFRESH, value: "3m"}
             - {name: COXSWAIN_DISCOVERY_SVID_TTL, value: "24h"}
             - {name: COXSWAIN_DISCOVERY_TRUST_DOMAIN, value: "example.org"}
             - {name: COXSWAIN_DISCOVERY_PORT, value: "15051"}
