@@ -25,7 +25,10 @@ type findings struct {
 	settled  bool                // the controller has finished computing statuses
 	problems []problem
 	lagging  []fleet.Proxy // proxies that are not running the current configuration
-	cluster  bool          // on a cluster, unknown fields are reported only in status
+	replicas []fleet.Replica
+	proxies  []fleet.Proxy
+	unseen   []string // replicas whose proxies or problems are missing
+	cluster  bool     // on a cluster, unknown fields are reported only in status
 }
 
 // settleTimeout is how long to wait for the controller to finish computing statuses.
@@ -53,15 +56,14 @@ func (i *instance) findings(ctx context.Context) (findings, error) {
 	if err := i.controller.Get(ctx, inspect.ProblemsPath, &f.problems); err != nil {
 		return f, err
 	}
-	var proxies []fleet.Proxy
-	if err := i.controller.Get(ctx, inspect.ProxiesPath, &proxies); err != nil {
+	if err := i.controller.Get(ctx, inspect.ProxiesPath, &f.proxies); err != nil {
 		return f, err
 	}
-	f.lagging = filter(proxies, func(p fleet.Proxy) bool { return p.Laggard != "" })
-	if i.cluster != nil {
-		f.lagging = i.cluster.WithoutDeleted(ctx, f.lagging)
-	}
-	return f, nil
+	f.lagging = filter(f.proxies, func(p fleet.Proxy) bool { return p.Laggard != "" })
+	var err error
+	f.replicas, err = i.replicas(ctx)
+	f.addReplicaProblems(ctx, i)
+	return f, err
 }
 
 // problemLines returns one line for each problem with an object, a file or a proxy.
@@ -95,7 +97,7 @@ func (f findings) problemLines() []string {
 		}
 		list = append(list, fmt.Sprintf("%s: out of date since %s: %s", name, p.LaggardFrom.UTC().Format(time.RFC3339), p.Laggard))
 	}
-	return list
+	return append(list, f.unseen...)
 }
 
 // ignoredLines returns one line for each document or optional CRD that Aether ignores.

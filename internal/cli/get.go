@@ -30,6 +30,7 @@ const getHelp = `Show one aspect of a running Aether:
               the mesh's agents are listed in scope Mesh
   resources   the Envoy resources sent to proxies and the objects they come from
   identity    the CA and the certificate requests it granted or denied
+  replicas    the controller replicas of a cluster, and whether they report to the queried one
   workloads   each pod's identity and mTLS mode in the mesh, or why it is not meshed
 
 Columns for proxies:
@@ -41,6 +42,7 @@ Columns for proxies:
   SVID REMAINING   time until the proxy's certificate expires
   LAGGARD          why the proxy is out of date
   NODE             the proxy's node; shown if there are agents
+  REPLICA          the controller pod that serves the proxy; shown on a cluster
 
 Columns for resources:
 
@@ -77,8 +79,8 @@ type getOptions struct {
 func getCommand(env Environment) *cobra.Command {
 	o := getOptions{target: target{env: env}}
 	cmd := &cobra.Command{
-		Use:   "get processes|proxies|resources|identity|workloads",
-		Short: "List the processes, proxies, Envoy resources, identities or workloads of a running Aether",
+		Use:   "get processes|proxies|resources|identity|replicas|workloads",
+		Short: "List the processes, proxies, Envoy resources, identities, replicas or workloads of a running Aether",
 		Long:  getHelp,
 		Example: `  aetherctl get proxies
   aetherctl get workloads -n shop
@@ -116,11 +118,11 @@ func (o *getOptions) run(cmd *cobra.Command, what string) error {
 	defer i.controller.Close()
 	get := i.get
 	if what == "workloads" {
-		get = func(ctx context.Context, _ string) (any, func(io.Writer), error) {
-			return o.workloads(ctx, i, cmd.ErrOrStderr())
+		get = func(ctx context.Context, _ string, stderr io.Writer) (any, func(io.Writer), error) {
+			return o.workloads(ctx, i, stderr)
 		}
 	}
-	value, table, err := get(cmd.Context(), what)
+	value, table, err := get(cmd.Context(), what, cmd.ErrOrStderr())
 	if err != nil {
 		return i.explain(err)
 	}
@@ -157,7 +159,9 @@ func unknownTopic(typed string) error {
 	return errors.New(text)
 }
 
-func topics() []string { return []string{"processes", "proxies", "resources", "identity", "workloads"} }
+func topics() []string {
+	return []string{"processes", "proxies", "resources", "identity", "replicas", "workloads"}
+}
 
 // parseTopic returns the topic with the given singular or plural name, or "" if there is none.
 func parseTopic(typed string) string {
@@ -171,7 +175,7 @@ func parseTopic(typed string) string {
 }
 
 // get returns a topic as a value for JSON output and as a function that prints a table.
-func (i *instance) get(ctx context.Context, what string) (value any, table func(io.Writer), err error) {
+func (i *instance) get(ctx context.Context, what string, stderr io.Writer) (value any, table func(io.Writer), err error) {
 	switch what {
 	case "processes":
 		if i.cluster != nil {
@@ -184,16 +188,17 @@ func (i *instance) get(ctx context.Context, what string) (value any, table func(
 		v := i.processes()
 		return v, func(w io.Writer) { processTable(w, v); fmt.Fprintf(w, "\nstate directory: %s\n", i.dir.Root()) }, nil
 	case "proxies":
-		var v []fleet.Proxy
-		err := i.controller.Get(ctx, inspect.ProxiesPath, &v)
+		v, err := i.proxies(ctx, stderr)
 		return v, func(w io.Writer) { proxyTable(w, v) }, err
 	case "resources":
 		var v []inspect.Resource
 		err := i.controller.Get(ctx, inspect.ResourcesPath, &v)
 		return v, func(w io.Writer) { resourceTable(w, v) }, err
+	case "replicas":
+		v, err := i.replicas(ctx)
+		return v, func(w io.Writer) { replicaTable(w, v) }, err
 	default:
-		var v inspect.Identity
-		err := i.controller.Get(ctx, inspect.IdentityPath, &v)
+		v, err := i.identity(ctx, stderr)
 		return v, func(w io.Writer) { identityTable(w, v) }, err
 	}
 }
@@ -245,16 +250,23 @@ func proxyTable(w io.Writer, list []fleet.Proxy) {
 		return
 	}
 	header := []string{"PROXY", "SCOPE", "CONNECTED", "VERSION", "CURRENT", "PENDING", "REFUSED", "PORTS", "ENVOY", "SVID REMAINING", "LAGGARD"}
-	if slices.ContainsFunc(list, isAgent) {
+	nodes := slices.ContainsFunc(list, isAgent)
+	if nodes {
 		header = append(header, "NODE")
+	}
+	if slices.ContainsFunc(list, func(p fleet.Proxy) bool { return p.Replica != "" }) {
+		header = append(header, "REPLICA")
 	}
 	row(w, header...)
 	for _, p := range list {
 		cells := []string{
 			p.ID, p.ScopeName, strconv.FormatBool(p.Connected), short(p.Version), strconv.FormatBool(p.Current),
-			strconv.Itoa(len(p.Pending)), strconv.Itoa(len(p.Refused)), ports(p.BoundPorts), p.EnvoyVersion, remaining(time.Until(p.NotAfter)), p.Laggard, p.Node,
+			strconv.Itoa(len(p.Pending)), strconv.Itoa(len(p.Refused)), ports(p.BoundPorts), p.EnvoyVersion, remaining(time.Until(p.NotAfter)), p.Laggard,
 		}
-		row(w, cells[:len(header)]...)
+		if nodes {
+			cells = append(cells, p.Node)
+		}
+		row(w, append(cells, p.Replica)[:len(header)]...)
 	}
 	for _, p := range list {
 		for _, r := range p.Refused {

@@ -29,6 +29,9 @@ A list of problems follows: unhealthy conditions, objects that have no effect, r
 and objects, out-of-date proxies and agents, and controller errors. For a single object, the list
 has the errors in its current manifest and any unreadable files that might contain it.
 
+On a cluster, the output covers all controller replicas and lists them. A ready replica that
+does not report its proxies, or whose problems cannot be read, is itself a problem.
+
 In standalone mode, a policy or route that Aether does not implement is a problem if it targets
 something Aether serves. JSON output lists it under "warnings" of the affected object. On a
 cluster, "aetherctl analyze -A" finds such objects.
@@ -91,6 +94,7 @@ func (f findings) print(w io.Writer, output string, q query) error {
 	}
 	if q.name == "" {
 		f.printStatuses(w, q)
+		printList(w, "", "Replicas", replicaLines(f.replicas, f.proxies))
 		printList(w, "", "Problems", f.problemLines())
 		printList(w, "", "Ignored", f.ignoredLines())
 		return nil

@@ -126,7 +126,7 @@ func (r *Roster) SetPeers(list []ha.Peer) {
 // Replicas lists the running replicas by name, including this one. It omits a terminating replica that no
 // longer reports.
 func (r *Roster) Replicas() []fleet.Replica {
-	out := []fleet.Replica{{Name: r.c.Name, Connected: true, Ready: true, Trust: r.c.CA.Trust()}}
+	out := []fleet.Replica{{Name: r.c.Name, Self: true, Connected: true, Ready: true, Trust: r.c.CA.Trust()}}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range r.peers {

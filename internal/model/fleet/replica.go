@@ -10,6 +10,7 @@ type Trust struct {
 // Replica is one running controller pod, as seen from this replica.
 type Replica struct {
 	Name      string `json:"name"`            // pod name
+	Self      bool   `json:"self"`            // the replica that made the list
 	Connected bool   `json:"connected"`       // the replica reports its clients; always true for this replica
 	Trust     Trust  `json:"trust"`           // zero unless Connected
 	Ready     bool   `json:"ready"`           // the discovery Service sends clients to the replica
