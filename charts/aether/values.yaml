@@ -165,8 +165,8 @@ gatewayClass:
 
 # The controller Deployment.
 controller:
-  # Number of replicas. Only 1 is supported.
-  replicas: 1
+  # Number of replicas. All of them serve proxies, and the leader also writes statuses.
+  replicas: 2
   # Time that a proxy has to acknowledge an update before it is reported as lagging.
   ackDeadline: 30s
   # How long a Gateway publishes both addresses after switching between shared and dedicated proxies. The old

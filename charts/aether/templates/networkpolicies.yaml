@@ -17,6 +17,9 @@ spec:
     - ports: [{port: stream, protocol: TCP}, {port: bootstrap, protocol: TCP}]
       {{- with .Values.networkPolicy.discoveryFrom }}
       from: {{- toYaml . | nindent 8 }}
+        # Replicas report their proxies to each other.
+        - podSelector:
+            matchLabels: {{- include "aether.selector" $controller | nindent 14 }}
         {{- if include "aether.mesh" $ }}
         {{- range list $agent $registrar }}
         - podSelector:
