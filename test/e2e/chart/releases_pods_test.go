@@ -67,10 +67,11 @@ func account(namespace string) string {
 	return "system:serviceaccount:" + namespace + ":aether-controller"
 }
 
-// readiness returns the status code and body of /readyz from a release's controller.
+// readiness returns the status code and body of /readyz from one of a release's controllers.
 func readiness(ctx context.Context, of *pods.Rig) string {
 	of.Helper()
 	address := of.Kubectl("get", "pods", "--selector=app.kubernetes.io/component=controller", "--output=jsonpath={.items[*].status.podIP}")
+	address, _, _ = strings.Cut(address, " ")
 	if address == "" {
 		return "the controller pod has no IP address"
 	}

@@ -74,8 +74,8 @@ func TestPodsRBAC(t *testing.T) {
 			t.Errorf("the controller may %s %s in %s: %v, want %v", c.verb, c.resource, c.namespace, got, c.want)
 		}
 	}
-	// A missing permission would appear in the controller's log.
-	if log := r.System("logs", "deployment/aether-controller"); strings.Contains(log, "forbidden") {
+	// A missing permission would appear in the log of a controller.
+	if log := r.System("logs", "--selector=app.kubernetes.io/component=controller", "--tail=-1", "--ignore-errors"); strings.Contains(log, "forbidden") {
 		t.Errorf("the controller was denied a request:\n%s", log)
 	}
 }

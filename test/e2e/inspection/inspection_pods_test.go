@@ -127,6 +127,14 @@ func TestPodsInspectionWithDocumentedPermissions(t *testing.T) {
 			t.Errorf("pod %s is not among the proxies that are connected: %s", name, got.out)
 		}
 	}
+	controllers := strings.Fields(r.System("get", "pods", "--selector=app.kubernetes.io/component=controller", "--output=jsonpath={.items[*].metadata.name}"))
+	r.Eventually(func(ctx context.Context) string {
+		got := aetherctl(ctx, r, viewer, "status")
+		if got.code != 0 || strings.Count(got.out, ": serves ") != 2 || strings.Contains(got.out, "cannot read its problems") {
+			return fmt.Sprintf("status does not cover both of the replicas %v: %+v", controllers, got)
+		}
+		return ""
+	})
 	for what, want := range map[string]string{
 		"processes": "kubectl logs --namespace aether-system " + names[0],
 		"resources": "Gateway/" + r.Namespace + "/web",
@@ -289,10 +297,8 @@ func TestPodsMissingCRDIsReported(t *testing.T) {
 
 func TestPodsStatusQueriesProxiesWithoutController(t *testing.T) {
 	r := pods.New(t)
-	r.Cleanup(func() {
-		r.System("scale", "deployment/aether-controller", "--replicas=1")
-		r.WaitForRollout("aether-controller", "controller")
-	})
+	r.Cleanup(func() { r.WaitForRollout("aether-controller", "controller") })
+	r.RestoreAfter() // unlike kubectl, this returns ownership of the replica count to Helm
 	r.System("scale", "deployment/aether-controller", "--replicas=0")
 	r.WaitForRollout("aether-controller", "controller")
 	degraded := regexp.MustCompile(`(?m)^coxswain-shared-proxy-\S+ +Ready +\d+ +Degraded +Disconnected`)

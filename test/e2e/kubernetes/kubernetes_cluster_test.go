@@ -52,6 +52,7 @@ type rig struct {
 	boot    int
 	backend *httptest.Server
 	client  *http.Client
+	env     []string                      // additional environment of the programs that the rig starts
 	change  func(bootstrap []byte) []byte // optional; modifies Envoy's bootstrap configuration
 }
 
@@ -178,7 +179,7 @@ func (r *rig) start(name string, args ...string) *exec.Cmd {
 		r.Fatal(err)
 	}
 	cmd := exec.Command(name, args...)
-	cmd.Stdout, cmd.Stderr = out, out
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), r.env...), out, out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		r.Fatal(err)

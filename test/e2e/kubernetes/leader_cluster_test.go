@@ -26,6 +26,7 @@ type replica struct {
 	cmd             *exec.Cmd
 	stream, boot    int
 	metrics, health int
+	inspect         int
 }
 
 // startReplica starts a controller replica with its own ports.
@@ -35,12 +36,14 @@ func (r *rig) startReplica(name string, args ...string) *replica {
 	if err := os.Link(filepath.Join(r.dir, controllerProgram), program); err != nil {
 		r.Fatal(err)
 	}
-	c := &replica{rig: r, name: name, stream: r.port(), boot: r.port(), metrics: r.port(), health: r.port()}
-	c.cmd = r.start(program, append([]string{
+	c := &replica{rig: r, name: name, stream: r.port(), boot: r.port(), metrics: r.port(), health: r.port(), inspect: r.port()}
+	pod := *r
+	pod.env = []string{"POD_NAME=" + name}
+	c.cmd = pod.start(program, append([]string{
 		"--kubeconfig=" + r.server.Kubeconfig, "--release-namespace=" + namespace, "--bind=" + r.address,
 		"--discovery-bind=" + r.address, "--discovery-port=" + strconv.Itoa(c.stream), "--discovery-bootstrap-port=" + strconv.Itoa(c.boot),
 		"--metrics-bind-address=" + r.at(c.metrics), "--health-probe-bind-address=" + r.at(c.health),
-		"--inspect-port=" + strconv.Itoa(r.port()),
+		"--inspect-port=" + strconv.Itoa(c.inspect),
 	}, args...)...)
 	return c
 }

@@ -4,11 +4,13 @@ package kubernetes_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -16,6 +18,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/test/compat/fixture"
 )
 
 // forwarder simulates the discovery Service. It forwards TCP connections to a controller replica that the
@@ -27,10 +33,10 @@ type forwarder struct {
 	open     sync.WaitGroup // tracks the forwarding goroutines
 }
 
-// newForwarder forwards connections until the test ends.
-func (r *rig) newForwarder(port int) *forwarder {
+// newForwarder forwards connections from a free port of ip to a port of the rig, until the test ends.
+func (r *rig) newForwarder(ip string, port int) *forwarder {
 	r.Helper()
-	l, err := net.Listen("tcp", r.at(0))
+	l, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -114,75 +120,148 @@ func (r *rig) sharedProxy(name string) {
 	}
 }
 
-// replicaSlice returns the discovery Service's EndpointSlice for the given controller pods.
-func replicaSlice(pods ...string) string {
-	var endpoints []string
-	for i, name := range pods {
-		endpoints = append(endpoints, fmt.Sprintf(`{addresses: [10.9.9.%d], conditions: {ready: true}, targetRef: {kind: Pod, namespace: %s, name: %q}}`, i+1, namespace, name))
-	}
-	return fmt.Sprintf(`
+// list adds a replica to the discovery Service with the given readiness. An EndpointSlice cannot hold a
+// loopback address, so it lists a forwarder on the backend's address.
+func (c *replica) list(link *forwarder, ready bool) {
+	c.Helper()
+	ip, port, _ := net.SplitHostPort(link.listener.Addr().String())
+	c.kubectl(fmt.Sprintf(`
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
-metadata: {name: discovery-1, namespace: %s, labels: {kubernetes.io/service-name: coxswain-controller-discovery}}
+metadata: {name: %[1]s, namespace: %[2]s, labels: {kubernetes.io/service-name: coxswain-controller-discovery}}
 addressType: IPv4
-ports: [{port: 50051}]
-endpoints: [%s]
-`, namespace, strings.Join(endpoints, ", "))
+ports: [{name: stream, port: %[3]s}]
+endpoints: [{addresses: [%[4]s], conditions: {ready: %[5]t}, targetRef: {kind: Pod, namespace: %[2]s, name: %[1]s}}]
+`, c.name, namespace, port, ip, ready), "apply", "-f", "-")
 }
 
-// The leader cannot see proxies connected to another replica. It must report their state as unknown,
-// not as lagging, until it is the only replica.
-func TestMeshConfigIsPartlySeenWithTwoReplicas(t *testing.T) {
+// newLink returns a forwarder to the replica's stream listener, for other replicas.
+func (c *replica) newLink() *forwarder {
+	ip, _, _ := net.SplitHostPort(c.backend.Listener.Addr().String())
+	return c.newForwarder(ip, c.stream)
+}
+
+// awaitProxies waits until the replica lists exactly the given proxies, each as name@replica.
+func (c *replica) awaitProxies(want ...string) {
+	c.Helper()
+	c.eventually(fmt.Sprintf("%s lists %v", c.name, want), func(ctx context.Context) bool {
+		local := *c.rig
+		local.address = "127.0.0.1"
+		var proxies []fleet.Proxy
+		if json.Unmarshal([]byte(local.page(ctx, c.inspect, inspect.ProxiesPath)), &proxies) != nil {
+			return false
+		}
+		return slices.EqualFunc(proxies, want, func(p fleet.Proxy, name string) bool { return p.Connected && p.ID+"@"+p.Replica == name })
+	})
+}
+
+// await waits until a field of an object in the namespace default has a value.
+func (r *rig) await(kind, name, path, want string) {
+	r.Helper()
+	r.eventually(fmt.Sprintf("%s %s has %s = %s", kind, name, path, want), func(context.Context) bool { return r.jsonpath(kind, "default", name, path) == want })
+}
+
+func (r *rig) awaitApplied(want string) {
+	r.Helper()
+	r.eventually("the MeshConfig has "+want, func(context.Context) bool { return r.jsonpath("meshconfig", namespace, "default", applied) == want })
+}
+
+// All proxies are connected to the follower at first. The leader must report them as if they were its own.
+func TestTwoReplicasReportAllProxies(t *testing.T) {
+	const (
+		gatewayProgrammed = `{.status.conditions[?(@.type=="Programmed")].status}`
+		routeProgrammed   = `{.status.parents[0].conditions[?(@.type=="config.aether.io/Programmed")].reason}`
+		transitions       = `{.status..lastTransitionTime}`
+	)
 	r := newRig(t)
-	host, err := os.Hostname()
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.kubectl(objects, "create", "-f", "-")
+	r.change = func(bootstrap []byte) []byte { return regexBound.ReplaceAll(bootstrap, []byte("${1}300")) }
+	inDefault := func(manifest string) { r.kubectl(manifest, "apply", "--namespace=default", "-f", "-") }
+	r.kubectl(objects+"---"+slice(r.backend.Listener.Addr().String()), "create", "-f", "-")
 	r.kubectl("", "delete", "pod", "proxy-1", "-n", namespace, "--grace-period=0", "--force")
-	r.kubectl(replicaSlice(host, "the-other"), "create", "-f", "-") // each replica uses the hostname as its pod name
 	leads, follower := r.leader(r.startReplica("controller-a"), r.startReplica("controller-b"))
 	for _, c := range []*replica{leads, follower} {
 		r.eventually(c.name+" is ready", c.ready)
 	}
-	waitForStatus := func(when, want string) {
-		t.Helper()
-		r.eventually(when+", want "+want, func(context.Context) bool { return r.jsonpath("meshconfig", namespace, "default", applied) == want })
-	}
-	connected := func(c *replica) {
-		t.Helper()
-		r.eventually("a proxy of "+c.name, func(ctx context.Context) bool {
-			return strings.Contains(c.page(ctx, c.metrics, "/metrics"), `coxswain_discovery_connected_clients{scope="SharedPool"} 1`)
-		})
-	}
-	stream, boot := r.newForwarder(follower.stream), r.newForwarder(follower.boot)
-	for _, name := range []string{"proxy-a", "proxy-b"} {
-		r.sharedProxy(name)
-	}
-	r.forProxy(leads.stream, leads.boot).startProxy("proxy-a")
-	connected(leads)
-	r.forProxy(stream.port(), boot.port()).startProxy("proxy-b")
-	connected(follower)
+	toLeader, toFollower := leads.newLink(), follower.newLink()
+	toFollower.setTarget(r.at(r.port())) // nothing listens there
+	leads.list(toLeader, true)
+	follower.list(toFollower, true)
+	r.sharedProxy("proxy-a")
+	r.forProxy(follower.stream, follower.boot).startProxy("proxy-a")
+	follower.awaitProxies("proxy-a@" + follower.name)
 
+	t.Log("a replica that cannot be reached makes the result unknown")
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 10), "apply", "-f", "-")
-	waitForStatus("one proxy is connected to the follower", "1 Unknown PartlySeen 1 10 "+namespace+"/default 1/2")
-	r.kubectl(fmt.Sprintf(meshConfig, namespace, 20), "apply", "-f", "-")
-	waitForStatus("after an edit", "2 Unknown PartlySeen 2 20 "+namespace+"/default 1/2")
-	message := r.jsonpath("meshconfig", namespace, "default", `{.status.conditions[?(@.type=="Applied")].message}`)
-	if want := "applied on at least 1 of 2 proxies; 1 proxy is not connected to this controller replica"; !strings.HasPrefix(message, want) {
-		t.Errorf("the Applied message is %q, want %q", message, want)
+	r.awaitApplied("1 Unknown PartlySeen 1 10 " + namespace + "/default 0/1")
+
+	t.Log("the leader counts the follower's proxy once it reaches the follower")
+	toFollower.setTarget(r.at(follower.stream))
+	leads.awaitProxies("proxy-a@" + follower.name)
+	r.await("gateway", "web", gatewayProgrammed, "True")
+	r.awaitApplied("1 True Applied 1 10 " + namespace + "/default 1/1")
+	if metrics := r.page(t.Context(), leads.metrics, "/metrics"); !strings.Contains(metrics, `coxswain_discovery_replicas{state="connected"} 2`) ||
+		strings.Contains(metrics, `coxswain_discovery_connected_clients{scope="SharedPool"} 1`) {
+		t.Errorf("the leader's metrics must count two replicas and none of the follower's streams:\n%s", metrics)
 	}
 
-	stream.setTarget(r.at(leads.stream))
-	boot.setTarget(r.at(leads.boot))
-	if err := follower.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	t.Log("the leader quarantines a route that the follower's proxy rejects")
+	inDefault(sharedHostRoute("healthy", fixture.ValidMatch) + sharedHostRoute("broken", fixture.ValidMatch))
+	r.await("httproute", "broken", routeProgrammed, "Programmed")
+	r.await("httproute", "healthy", routeProgrammed, "Programmed")
+	inDefault(sharedHostRoute("broken", fixture.RejectedMatch))
+	r.eventually("the leader persists the entry", func(context.Context) bool {
+		return strings.Contains(r.jsonpath("configmap", namespace, "aether-quarantine", "{.data}"), "HTTPRoute/default/broken")
+	})
+	r.await("httproute", "broken", routeProgrammed, "RefusedByProxy")
+	r.await("httproute", "healthy", routeProgrammed, "Programmed")
+
+	t.Log("a second proxy connects to the leader")
+	stream, boot := r.newForwarder(r.address, leads.stream), r.newForwarder(r.address, leads.boot)
+	r.sharedProxy("proxy-b")
+	stopB := r.forProxy(stream.port(), boot.port()).startProxy("proxy-b")
+	for _, c := range []*replica{leads, follower} {
+		c.awaitProxies("proxy-a@"+follower.name, "proxy-b@"+leads.name)
+	}
+	r.kubectl(fmt.Sprintf(meshConfig, namespace, 20), "apply", "-f", "-")
+	r.awaitApplied("2 True Applied 2 20 " + namespace + "/default 2/2")
+	r.await("gateway", "web", gatewayProgrammed, "True")
+	state := func() string {
+		return r.kubectl("", "get", "gateways,httproutes,meshconfigs", "--all-namespaces", "--output=jsonpath={range .items[*]}{.metadata.name} "+transitions+"{end}")
+	}
+	before := state()
+
+	t.Log("the leader is killed, its proxy moves, and no condition changes")
+	stream.setTarget(r.at(follower.stream))
+	boot.setTarget(r.at(follower.boot))
+	if err := leads.cmd.Process.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	if err := follower.cmd.Wait(); err != nil {
-		t.Errorf("%s exited with %v", follower.name, err)
+	leads.list(toLeader, false)
+	follower.awaitProxies("proxy-a@"+follower.name, "proxy-b@"+follower.name)
+	r.eventually("the follower becomes the leader", follower.leads)
+	inDefault(sharedHostRoute("new", fixture.ValidMatch))
+	r.await("httproute", "new", routeProgrammed, "Programmed")
+	r.kubectl("", "delete", "httproute", "new", "--namespace=default")
+	if after := state(); after != before {
+		t.Errorf("conditions changed from\n%s\nto\n%s", before, after)
 	}
-	r.kubectl(replicaSlice(host), "apply", "-f", "-")
-	waitForStatus("both proxies are connected to the leader", "2 True Applied 2 20 "+namespace+"/default 2/2")
-	r.kubectl(fmt.Sprintf(meshConfig, namespace, 30), "apply", "-f", "-")
-	waitForStatus("both proxies apply an edit", "3 True Applied 3 30 "+namespace+"/default 2/2")
+
+	t.Log("a deleted pod is forgotten")
+	stopB()
+	r.kubectl("", "delete", "pod", "proxy-b", "-n", namespace, "--grace-period=0", "--force")
+	follower.awaitProxies("proxy-a@" + follower.name)
+	r.awaitApplied("2 True Applied 2 20 " + namespace + "/default 1/1")
+}
+
+// sharedHostRoute returns a route whose host, and therefore Envoy resource, is shared with the others.
+func sharedHostRoute(name, match string) string {
+	return fmt.Sprintf(`---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: %[1]s}
+spec:
+  parentRefs: [{name: web}]
+  hostnames: [shop.example.com]
+  rules: [{matches: [{path: %[2]s, headers: [{name: route, value: %[1]s}]}], backendRefs: [{name: shop, port: 80}]}]
+`, name, match)
 }

@@ -92,19 +92,20 @@ func (r rig) use(ctx context.Context) {
 	r.WaitForRollout("aether-controller", "controller")
 }
 
-// waitForLog waits until the controller's log contains the text.
+// waitForLog waits until the log of a controller contains the text.
 func (r rig) waitForLog(words string) {
 	r.Helper()
 	r.Eventually(func(context.Context) string {
-		if log := r.System("logs", "deployment/aether-controller"); !strings.Contains(log, words) {
+		if log := r.System("logs", "--selector=app.kubernetes.io/component=controller", "--tail=-1"); !strings.Contains(log, words) {
 			return "the controller has not logged " + words + ":\n" + log
 		}
 		return ""
 	})
 }
 
-// certificate returns the webhook's certificate after verifying it against SPIRE's bundle.
-func (r rig) certificate(ctx context.Context) (*x509.Certificate, error) {
+// certificate returns the webhook certificate of the controller pod at ip, after verifying it against
+// SPIRE's bundle.
+func (r rig) certificate(ctx context.Context, ip string) (*x509.Certificate, error) {
 	bundle, err := r.Bundle(ctx)
 	if err != nil {
 		return nil, err
@@ -113,7 +114,7 @@ func (r rig) certificate(ctx context.Context) (*x509.Certificate, error) {
 	if !pool.AppendCertsFromPEM([]byte(bundle)) {
 		return nil, fmt.Errorf("bundle %q", bundle)
 	}
-	address := net.JoinHostPort(r.System("get", "service", webhook, "--output=jsonpath={.spec.clusterIP}"), "443")
+	address := net.JoinHostPort(ip, "9443")
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	conn, err := (&tls.Dialer{Config: &tls.Config{
@@ -126,20 +127,26 @@ func (r rig) certificate(ctx context.Context) (*x509.Certificate, error) {
 	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
-// rotated waits until the webhook presents a different certificate and returns it.
-func (r rig) rotated(from *x509.Certificate) (to *x509.Certificate) {
+// rotated waits until every controller pod presents a different certificate, and returns them by pod IP.
+func (r rig) rotated(from map[string]*x509.Certificate) map[string]*x509.Certificate {
 	r.Helper()
-	r.Eventually(func(ctx context.Context) string {
-		cert, err := r.certificate(ctx)
-		if err != nil {
-			return err.Error()
-		}
-		if from != nil && cert.Equal(from) {
-			return "the webhook still has certificate " + cert.SerialNumber.String()
-		}
-		to = cert
-		return ""
-	})
+	to := map[string]*x509.Certificate{}
+	for ip := range strings.FieldsSeq(r.System("get", "pods", "--selector=app.kubernetes.io/component=controller", "--output=jsonpath={.items[*].status.podIP}")) {
+		r.Eventually(func(ctx context.Context) string {
+			cert, err := r.certificate(ctx, ip)
+			if err != nil {
+				return err.Error()
+			}
+			if cert.Equal(from[ip]) {
+				return "the webhook at " + ip + " still has certificate " + cert.SerialNumber.String()
+			}
+			to[ip] = cert
+			return ""
+		})
+	}
+	if len(to) == 0 {
+		r.Fatal("no controller pod has an IP address")
+	}
 	return to
 }
 
@@ -200,8 +207,10 @@ func TestWebhookCertificateRotatesUnderWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := r.rotated(nil)
-	if id := first.URIs[0].String(); id != entry.ID() {
-		t.Errorf("unexpected webhook SPIFFE ID %s", id)
+	for _, cert := range first {
+		if id := cert.URIs[0].String(); id != entry.ID() {
+			t.Errorf("unexpected webhook SPIFFE ID %s", id)
+		}
 	}
 	if n := r.trusted(); n != 1 {
 		t.Errorf("SPIRE has %d CA certificates, want 1", n)
@@ -222,8 +231,10 @@ func TestWebhookCertificateRotatesUnderWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	third := second
-	for string(third.AuthorityKeyId) == string(first.AuthorityKeyId) {
-		third = r.rotated(third)
+	for ip, old := range first {
+		for string(third[ip].AuthorityKeyId) == string(old.AuthorityKeyId) {
+			third = r.rotated(third)
+		}
 	}
 	flow.end(t)
 }
