@@ -391,8 +391,8 @@ networkPolicy:
   enabled: false
   # NetworkPolicy peers that may scrape metrics (port 8080). Empty allows all.
   metricsFrom: []
-  # Peers that may reach the discovery ports. Must include shared and dedicated proxies. Agents and the
-  # registrar are always allowed. Empty allows all.
+  # Peers that may reach the discovery ports. Must include shared and dedicated proxies. Controllers, agents
+  # and the registrar are always allowed. Empty allows all.
   discoveryFrom: []
   # Peers that may reach the webhook. Must include the API servers. Empty allows all.
   webhookFrom: []

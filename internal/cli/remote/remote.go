@@ -120,7 +120,7 @@ func (i *Installation) pods(ctx context.Context, namespace, selector string) ([]
 	return out, nil
 }
 
-// Leader returns the controller replica to query. All replicas have the same data, but the leader is
+// Leader returns the controller replica to query. All replicas know all proxies, but the leader is
 // preferred because it writes the statuses. If the leader is down or the Lease is unreadable, Leader
 // returns another replica.
 func (i *Installation) Leader(ctx context.Context) (Pod, error) {
