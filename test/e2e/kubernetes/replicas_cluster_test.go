@@ -197,6 +197,10 @@ func TestTwoReplicasReportAllProxies(t *testing.T) {
 	t.Log("the leader counts the follower's proxy once it reaches the follower")
 	toFollower.setTarget(r.at(follower.stream))
 	leads.awaitProxies("proxy-a@" + follower.name)
+	r.eventually("the Service", func(context.Context) bool {
+		return r.jsonpath("service", namespace, "default-web-coxswain", "{.metadata.name}") != ""
+	})
+	r.kubectl("", "patch", "service", "default-web-coxswain", "-n", namespace, "--subresource=status", "--type=merge", "-p", `{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.10"}]}}}`)
 	r.await("gateway", "web", gatewayProgrammed, "True")
 	r.awaitApplied("1 True Applied 1 10 " + namespace + "/default 1/1")
 	if metrics := r.page(t.Context(), leads.metrics, "/metrics"); !strings.Contains(metrics, `coxswain_discovery_replicas{state="connected"} 2`) ||
