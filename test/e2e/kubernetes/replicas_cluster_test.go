@@ -171,7 +171,7 @@ func TestTwoReplicasReportAllProxies(t *testing.T) {
 	const (
 		gatewayProgrammed = `{.status.conditions[?(@.type=="Programmed")].status}`
 		routeProgrammed   = `{.status.parents[0].conditions[?(@.type=="config.aether.io/Programmed")].reason}`
-		transitions       = `{.status..lastTransitionTime}`
+		conditions        = `{.status..conditions[*].status} {.status..conditions[*].reason}`
 	)
 	r := newRig(t)
 	r.change = func(bootstrap []byte) []byte { return regexBound.ReplaceAll(bootstrap, []byte("${1}300")) }
@@ -187,7 +187,7 @@ func TestTwoReplicasReportAllProxies(t *testing.T) {
 	leads.list(toLeader, true)
 	follower.list(toFollower, true)
 	r.sharedProxy("proxy-a")
-	r.forProxy(follower.stream, follower.boot).startProxy("proxy-a")
+	stopA := r.forProxy(follower.stream, follower.boot).startProxy("proxy-a")
 	follower.awaitProxies("proxy-a@" + follower.name)
 
 	t.Log("a replica that cannot be reached makes the result unknown")
@@ -228,9 +228,23 @@ func TestTwoReplicasReportAllProxies(t *testing.T) {
 	}
 	r.kubectl(fmt.Sprintf(meshConfig, namespace, 20), "apply", "-f", "-")
 	r.awaitApplied("2 True Applied 2 20 " + namespace + "/default 2/2")
+
+	t.Log("a deleted pod is forgotten")
+	stopA()
+	r.kubectl("", "delete", "pod", "proxy-a", "-n", namespace, "--grace-period=0", "--force")
+	stopB() // both Envoys use one address, so the second could not bind its ports
+	r.forProxy(stream.port(), boot.port()).startProxy("proxy-b")
+	for _, c := range []*replica{leads, follower} {
+		c.awaitProxies("proxy-b@" + leads.name)
+	}
+	r.awaitApplied("2 True Applied 2 20 " + namespace + "/default 1/1")
+	for _, gateway := range []string{"web", "other"} {
+		r.await("gateway", gateway, `{.status.listeners[0].conditions[?(@.type=="Programmed")].status}`, "True")
+	}
 	r.await("gateway", "web", gatewayProgrammed, "True")
+	r.await("httproute", "healthy", routeProgrammed, "Programmed")
 	state := func() string {
-		return r.kubectl("", "get", "gateways,httproutes,meshconfigs", "--all-namespaces", "--output=jsonpath={range .items[*]}{.metadata.name} "+transitions+"{end}")
+		return r.kubectl("", "get", "gateways,httproutes,meshconfigs", "--all-namespaces", "--output=jsonpath={range .items[*]}{.metadata.name} "+conditions+"{end}")
 	}
 	before := state()
 
@@ -241,7 +255,7 @@ func TestTwoReplicasReportAllProxies(t *testing.T) {
 		t.Fatal(err)
 	}
 	leads.list(toLeader, false)
-	follower.awaitProxies("proxy-a@"+follower.name, "proxy-b@"+follower.name)
+	follower.awaitProxies("proxy-b@" + follower.name)
 	r.eventually("the follower becomes the leader", follower.leads)
 	inDefault(sharedHostRoute("new", fixture.ValidMatch))
 	r.await("httproute", "new", routeProgrammed, "Programmed")
@@ -249,12 +263,6 @@ func TestTwoReplicasReportAllProxies(t *testing.T) {
 	if after := state(); after != before {
 		t.Errorf("conditions changed from\n%s\nto\n%s", before, after)
 	}
-
-	t.Log("a deleted pod is forgotten")
-	stopB()
-	r.kubectl("", "delete", "pod", "proxy-b", "-n", namespace, "--grace-period=0", "--force")
-	follower.awaitProxies("proxy-a@" + follower.name)
-	r.awaitApplied("2 True Applied 2 20 " + namespace + "/default 1/1")
 }
 
 // sharedHostRoute returns a route whose host, and therefore Envoy resource, is shared with the others.
