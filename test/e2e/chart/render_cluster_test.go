@@ -207,9 +207,9 @@ func rules(t *testing.T, rendered string) (out []rbacv1.PolicyRule) {
 	return out
 }
 
-// Aether may only create Secrets in CA mode auto, and may not write them at all in mode external.
+// In CA mode auto, Aether may only create Secrets and update the CA. It may not write Secrets in mode external.
 func TestSecretWritePermissions(t *testing.T) {
-	for mode, allowed := range map[string][]string{"auto": {"create"}, "external": nil} {
+	for mode, allowed := range map[string][]string{"auto": {"create", "update"}, "external": nil} {
 		var may []string
 		for _, rule := range rules(t, render(t, "--set", "discovery.ca.mode="+mode)) {
 			for _, verb := range rule.Verbs {
