@@ -26,6 +26,7 @@ import (
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/keypair"
 )
 
@@ -40,24 +41,27 @@ const (
 	hookConfiguration = "validatingwebhookconfiguration/aether-controller-webhook.aether-system"
 )
 
-// TestChecks starts from an empty cluster, installs Aether, and then breaks one thing at a time.
+// TestChecks starts from an empty cluster, installs Aether, and then breaks one thing at a time. Each
+// subtest undoes its change, and requires that no other check fails.
 func TestChecks(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
-	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", r.dir, "./cmd/aether-controller", "./cmd/aether-proxy")
-	build.Dir, build.Stderr = root, t.Output()
-	must(0, build.Run())(r)
+	compile := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", r.dir, "./cmd/aether-controller", "./cmd/aether-proxy")
+	compile.Dir, compile.Stderr = root, t.Output()
+	must(0, compile.Run())(r)
 
 	if !r.run("before installation", testPre) {
 		return
 	}
-	stop := r.install()
+	stop := r.install("mesh.enabled=true")
+	r.stub(r.pod("aether-agent", "agent-1", nil), health.State{State: health.Ready})
+	r.stub(r.pod(registrarService, "registrar-1", nil), health.State{State: health.Ready})
 	r.run("healthy", func(r rig) {
 		want := outcome{}
 		for _, d := range installedChecks() {
 			want[d.name] = "ok"
 		}
 		want[loadBalancer] = "skipped NotApplicable"
-		r.expect(want)
 		before := r.writes()
 		if report := r.expect(want, as("reader")); !report.Passed || !report.Complete {
 			r.Errorf("passed %t, complete %t", report.Passed, report.Complete)
@@ -69,9 +73,9 @@ func TestChecks(t *testing.T) {
 	for _, group := range []map[string]func(rig){clusterFaults(), clientFaults(), trustFaults(), gatewayFaults(), meshFaults()} {
 		for name, test := range group {
 			r.run(name, test)
-			r.run("repaired", func(r rig) { r.expect(outcome{proxies: "ok"}) })
 		}
 	}
+	r.run("repaired", func(r rig) { r.expect(outcome{proxies: "ok"}) })
 	r.run("limited permissions", testLimitedUser)
 	r.run("stuck rotation", testStuckRotation)
 	stop()
@@ -79,9 +83,31 @@ func TestChecks(t *testing.T) {
 	r.run("other releases", testOtherReleases)
 }
 
-// install starts two controllers, each with one proxy. The agent and the registrar are stubs.
-func (r rig) install() (stopControllers func()) {
-	r.apply(r.render(namespace, "mesh.enabled=true", "discovery.port="+r.streamPort, "discovery.bootstrapPort="+r.bootstrapPort))
+// TestReleasedVersion checks an installation of the released version. Its replicas know only their own
+// proxies, and it has fewer permissions, fewer inspection pages and other error texts.
+func TestReleasedVersion(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	r.tree = must(build.Revision(t.Context(), root, build.Released, t.Output()))(r)
+	r.programs = r.tree + "/bin"
+	r.kubectl("", "apply", "--server-side", "-f", root+"/internal/source/crd/gateway-api", "-f", r.tree+"/charts/crds/templates")
+	r.expect(outcome{gatewayAPICRDs: "ok", aetherCRDs: "warning … is older than aetherctl"}, planning(Plan{}))
+	r.install("controller.replicas=2")
+	want := outcome{
+		aetherCRDs: "warning … is older than aetherctl", rbac: "ok", webhook: "ok", caRotation: "skipped NotApplicable",
+		agents: "skipped NotApplicable", expiry: "ok … 2 SVIDs", proxies: "ok … 2 pods",
+	}
+	if !r.expect(want).Complete {
+		t.Error("the report is incomplete")
+	}
+	r.proxy(r.pod(sharedProxy, "blocked", nil), closedIP, false)
+	want[discoveryEndpoint], want[proxies] = "failed … connection refused … NetworkPolicies", "failed … Pod aether-system/blocked: NotReady NoIdentity"
+	r.expect(want)
+}
+
+// install starts two controllers, each with one proxy.
+func (r rig) install(value string) (stopControllers func()) {
+	r.apply(r.render(namespace, value, "discovery.port="+r.streamPort, "discovery.bootstrapPort="+r.bootstrapPort))
 	// The API server calls the webhook by the chart's Service name, which resolves to the first replica.
 	r.kubectl("", "delete", "service", "-n", namespace, "aether-controller-webhook")
 	r.apply("{apiVersion: v1, kind: Service, metadata: {name: aether-controller-webhook, namespace: aether-system}, spec: {type: ExternalName, externalName: " + firstIP + "}}")
@@ -106,8 +132,6 @@ func (r rig) install() (stopControllers func()) {
 	})
 	r.proxy(r.pod(sharedProxy, "proxy-1", nil), firstIP, true)
 	r.proxy(r.pod(sharedProxy, "proxy-2", nil), secondIP, true)
-	r.stub(r.pod("aether-agent", "agent-1", nil), health.State{State: health.Ready})
-	r.stub(r.pod(registrarService, "registrar-1", nil), health.State{State: health.Ready})
 	return func() { stopFirst(); stopSecond() }
 }
 
@@ -196,6 +220,12 @@ func clusterFaults() map[string]func(rig) {
 		"one replica cannot start": func(r rig) {
 			r.setState(r.pod(controllerDeployment, "controller-3", nil), "", corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}})
 			r.expect(outcome{controllerPods: "warning … controller-3: container aether-controller was OOMKilled … memory limit", proxies: "ok"})
+		},
+		"replicas cannot reach each other": func(r rig) {
+			p := r.pod(controllerDeployment, "isolated", nil)
+			r.stub(p, health.State{State: health.Ready})
+			r.setState(p, closedIP, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})
+			r.expect(outcome{controllerReplicas: "warning … receives no reports from replica isolated … between the controller pods"})
 		},
 		"webhook blocked": func(r rig) {
 			r.replace(hookConfiguration, "/webhooks/0/clientConfig/service/port", r.port())
@@ -308,14 +338,20 @@ func trustFaults() map[string]func(rig) {
 				keypair.Authority(r, "other", nil).CertPEM()))
 			r.expect(outcome{
 				trustBundle:  "failed … ConfigMap shop/coxswain-discovery-trust: lacks the CA's root … not created by Aether … delete the ConfigMap",
-				loadBalancer: "warning", proxies: "failed … Deployment shop/own-coxswain: has no pods",
+				loadBalancer: "warning … of Gateway shop/own: has no load balancer address yet", proxies: "failed … Deployment shop/own-coxswain: has no pods",
 			})
 			r.kubectl("", "delete", "-n", "shop", "gateway/own")
 			r.kubectl("", "delete", "-n", "shop", "deployment,service", "--all") // there is no garbage collector
 		},
+		"outdated mounted bundle": func(r rig) {
+			r.proxy(r.pod(sharedProxy, "stale", func(p *corev1.Pod) {
+				p.Annotations = map[string]string{mountedBundle: string(keypair.Authority(r, "other", nil).CertPEM())}
+			}), firstIP, false)
+			r.expect(outcome{trustBundle: "failed … Pod aether-system/stale: its mounted trust bundle does not verify the controller … delete the pod", proxies: "failed"})
+		},
 		"certificates near expiry": func(r rig) {
-			r.expect(outcome{expiry: "warning … Pod aether-system/proxy-1 … its SVID was not renewed … aetherctl get identity"}, after(20*time.Hour))
-			r.expect(outcome{expiry: "warning … CA SERIALNUMBER … expires at … aetherctl ca rotate … the webhook certificate in Secret aether-system/aether-controller-webhook expires"}, after(3640*24*time.Hour))
+			r.expect(outcome{expiry: "warning … CA SERIALNUMBER … expires at … aetherctl ca rotate … the webhook certificate in Secret aether-system/aether-controller-webhook expires" +
+				" … Pod aether-system/proxy-1 … its SVID was not renewed … aetherctl get identity"}, after(3640*24*time.Hour))
 		},
 	}
 }
@@ -335,7 +371,6 @@ func gatewayFaults() map[string]func(rig) {
 ---
 {apiVersion: v1, kind: Secret, type: kubernetes.io/tls, metadata: {name: old, namespace: shop}, data: {tls.crt: %s, tls.key: %s}}`, encoded(old.CertPEM()), encoded(old.KeyPEM(r))))
 			expired := "failed … the Gateway certificate in Secret shop/old expired at … renew the certificate"
-			r.expect(outcome{expiry: expired, loadBalancer: "warning … of Gateway shop/web: has no load balancer address yet"})
 			r.expect(outcome{expiry: expired, loadBalancer: "failed … of Gateway shop/web: has no load balancer address … install a load balancer provider"}, after(provisioningTime))
 			service := strings.TrimSpace(r.kubectl("", "get", "service", "-n", namespace, "--field-selector=spec.type=LoadBalancer", "-o", "name"))
 			r.kubectl("", "patch", "-n", namespace, service, "--subresource=status", "-p", `{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.2"}]}}}`)
@@ -378,7 +413,7 @@ func meshFaults() map[string]func(rig) {
 			ports := r.ports[p.Name]
 			r.Cleanup(func() { r.ports[p.Name] = ports })
 			r.stub(p, health.State{State: health.NotReady, Checks: []fleet.Check{{Name: "backend", State: fleet.CheckFailed, Reason: "cannot list pods"}}})
-			r.expect(outcome{registrar: "failed … Pod aether-system/registrar-1 … cannot list pods … logs POD --container aether-registrar"})
+			r.expect(outcome{registrar: "failed … Pod aether-system/registrar-1 … cannot list pods … logs registrar-1 --container aether-registrar"})
 		},
 	}
 }
@@ -428,7 +463,7 @@ func testStuckRotation(r rig) {
 
 // testControllerDown starts with no controller pods.
 func testControllerDown(r rig) {
-	const disconnected = "failed … proxy-1: Degraded Disconnected … proxy-2: Degraded Disconnected"
+	const disconnected = "failed … proxy-1 … proxy-2 … Degraded Disconnected"
 	skipped := func(root string, want outcome) outcome {
 		for _, name := range []string{controllerReplicas, discoveryEndpoint, webhook, caRotation} {
 			if want[name] == "" {
@@ -445,7 +480,7 @@ func testControllerDown(r rig) {
 	r.run("external CA", func(r rig) {
 		external := []string{"--discovery-ca-mode=external", "--discovery-ca-secret=absent"}
 		r.controller("controller-4", thirdIP, external...)
-		r.expect(skipped(controllerReplicas, outcome{controllerReplicas: "failed … controller-4: not Ready: ca: … logs POD --container aether-controller"}))
+		r.expect(skipped(controllerReplicas, outcome{controllerReplicas: "failed … controller-4: not Ready: ca: … logs controller-4 --container aether-controller"}))
 		r.replace("deployment/aether-controller", "/spec/template/spec/containers/0/args", `["`+strings.Join(append(external, "--webhook-bind-address=:9443"), `","`)+`"]`)
 		r.expect(skipped(caSecret, outcome{caSecret: "failed … Secret aether-system/absent does not exist, and discovery.ca.mode is external … cert-manager"}))
 	})

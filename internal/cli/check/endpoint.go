@@ -9,9 +9,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
-
-	"aether.io/aether/internal/discovery/dial"
 )
+
+// dialFailure is in the error of a failed TCP connection. It comes from Go, so all versions of the proxy share it.
+const dialFailure = "dial tcp"
 
 // connectionFailures names the checks whose failure means that a client cannot connect to a ready controller.
 func connectionFailures() []string {
@@ -27,7 +28,7 @@ func checkEndpoint(f *facts, v *verdict) {
 			v.fail("%s", why).about(p.String()).fix("%s", f.restoreSpec())
 			continue
 		}
-		why := p.reports(dial.ErrUnreachable.Error(), "DeadlineExceeded")
+		why := p.reports(dialFailure, "DeadlineExceeded")
 		if broken || why == "" || why == p.failed(registryCheck) {
 			continue
 		}

@@ -43,7 +43,9 @@ func (g *gatherer) gatherWebhook(ctx context.Context) {
 	}
 	probe := `{"apiVersion":"` + configv1.GroupVersion().String() + `","kind":"MeshConfig","metadata":{"name":"default"},"spec":{"` + probeField + `":true}}`
 	warnings, err := g.cluster.DryRunCreate(ctx, remote.Collection{Resource: configv1.GroupVersion().WithResource("meshconfigs"), Namespace: g.namespace}, []byte(probe))
-	a.answered.value = slices.ContainsFunc(warnings, func(w string) bool { return strings.HasPrefix(w, "spec."+probeField+" ") })
+	a.answered.value = slices.ContainsFunc(warnings, func(w string) bool {
+		return strings.Contains(w, probeField) && !strings.HasPrefix(w, "unknown field") // the API server's own warning
+	})
 	if !a.answered.value {
 		a.answered.err = orTimeout(ctx, err)
 	}

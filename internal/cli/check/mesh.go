@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/discovery/dial"
 )
 
 // The names of an agent's own checks.
@@ -38,7 +37,7 @@ func checkRegistrar(f *facts, v *verdict) {
 	}
 	if len(v.findings) == 0 {
 		for _, p := range f.clientsOf(agentRole) {
-			if why := p.failed(registryCheck); strings.Contains(why, dial.ErrUnreachable.Error()) {
+			if why := p.failed(registryCheck); strings.Contains(why, dialFailure) {
 				v.fail("cannot reach the registrar: %s", why).about(p.String()).
 					fix("allow TCP from the agents to port 8443 of the registrar in NetworkPolicies and firewalls").causedBy(discoveryEndpoint)
 			}
@@ -92,7 +91,7 @@ func checkAgents(f *facts, v *verdict) {
 			v.fail("has pods of managed namespaces, but no agent").about("Node " + node).fix("make mesh.agent.nodeSelector, affinity and tolerations include the node")
 		} else if !p.ready {
 			why, fix := f.whyUnready(p)
-			v.fail("has pods of managed namespaces, but its agent is not Ready: %s", why).about("Node "+node).fix("%s", fix).causedBy(causes...)
+			v.fail("has pods of managed namespaces, but its agent is not Ready: %s", why).about("Node "+node).fix("%s", forPod(fix, p.Name)).causedBy(causes...)
 		}
 	}
 	v.ok("%s with managed pods, each with a Ready agent", printer.Plural(len(nodes), "node"))

@@ -73,7 +73,7 @@ func clusterPermissions(s settings) []permission {
 	r.allow("list watch patch", "gatewayclasses.gateway.networking.k8s.io"+class)
 	r.allow("update", "gatewayclasses.gateway.networking.k8s.io/status"+class)
 	r.allow("list", "leases.coordination.k8s.io")
-	if s.rotates {
+	if !s.legacy {
 		r.allow("list", "clusterrolebindings.rbac.authorization.k8s.io")
 	}
 	if s.patchesWebhook {
@@ -99,10 +99,10 @@ func ownNamespacePermissions(s settings) []permission {
 	if !s.externalCA {
 		r.allow("create", "secrets")
 	}
-	if s.rotates {
+	if !s.legacy {
 		r.allow("delete", "configmaps:"+cakube.BundleName)
 	}
-	if s.rotates && !s.externalCA {
+	if !s.legacy && !s.externalCA {
 		r.allow("update", "secrets:"+s.caSecretName)
 	}
 	return r.list
@@ -111,6 +111,9 @@ func ownNamespacePermissions(s settings) []permission {
 func watchedPermissions(s settings, namespace string) []permission {
 	r := rules{account: s.account, namespace: namespace}
 	for _, d := range routing.Kinds() {
+		if s.legacy && d.IsRoute() && d.Optional { // the released version reads only HTTPRoutes
+			continue
+		}
 		resource := d.Resource.GroupResource().String()
 		if d.Kind != object.Namespace && d.Kind != object.GatewayClass {
 			r.allow("list watch", resource)
@@ -121,7 +124,10 @@ func watchedPermissions(s settings, namespace string) []permission {
 	}
 	r.allow("get", "secrets configmaps")
 	r.allow("get list watch", "pods")
-	r.allow("create patch", "events events.events.k8s.io")
+	r.allow("create patch", "events.events.k8s.io")
+	if !s.legacy {
+		r.allow("create patch", "events")
+	}
 	if s.dedicated {
 		r.allow("create patch delete", "services configmaps:"+cakube.BundleName)
 		r.allow("list watch create patch delete", "deployments.apps serviceaccounts poddisruptionbudgets.policy horizontalpodautoscalers.autoscaling")

@@ -16,11 +16,14 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-// Fixes use placeholders for the pod, so that pods with the same problem share one finding.
+// Fixes have a placeholder for the pod, so that pods with the same problem share one finding.
 const (
 	describePod = "kubectl --namespace %s describe pod POD"
 	readLog     = "read the log: kubectl --namespace %s logs POD --container %s"
 )
+
+// forPod fills in the placeholder of a fix.
+func forPod(fix, name string) string { return strings.Replace(fix, " POD", " "+name, 1) }
 
 // whyUnready returns why a pod does not work, and the fix. The pod's own report comes before the
 // kubelet's, because it is more specific.
@@ -43,6 +46,9 @@ func (f *facts) whyUnready(p *pod) (why, fix string) {
 		return state, fix
 	}
 	why = fmt.Sprintf("%s: %s: %s", state, failed[0].Name, failed[0].Reason)
+	if h := p.health.value; h != nil && h.Reason != "" && strings.HasPrefix(failed[0].Reason, h.Reason) { // name the reason once
+		why = h.State + " " + failed[0].Reason
+	}
 	if r := f.rejection(p); r != nil && failed[0].Name == health.CheckIdentity {
 		why, fix = why+"; the controller rejected its request: "+r.Reason, cmp.Or(r.Fix, fix)
 	}

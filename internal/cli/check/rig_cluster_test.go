@@ -4,6 +4,7 @@ package check
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -41,6 +42,9 @@ const (
 	root        = "../../.."
 	namespace   = "aether-system"
 	waitTimeout = 2 * time.Minute
+
+	// mountedBundle is a pod annotation that replaces the trust bundle that the rig mounts.
+	mountedBundle = "test.aether.io/bundle"
 )
 
 // rig is an API server with the rendered chart. It stands in for the kubelet: it runs the pods' programs
@@ -54,6 +58,8 @@ type state struct {
 	server *apiserver.Server
 	client kubernetes.Interface
 	dir    string
+
+	tree, programs string // the directories of the charts' source tree and of the binaries
 
 	streamPort, bootstrapPort, webhookPort string
 
@@ -78,6 +84,7 @@ func newRig(t *testing.T) rig {
 	r.client = must(kubernetes.NewForConfig(r.server.Config))(r)
 	r.dir = must(os.MkdirTemp("", "ac"))(r) //nolint:usetesting // Unix socket paths must be short
 	t.Cleanup(func() { _ = os.RemoveAll(r.dir) })
+	r.tree, r.programs = root, r.dir
 	r.streamPort, r.bootstrapPort, r.webhookPort = r.port(), r.port(), r.port()
 	return r
 }
@@ -130,7 +137,7 @@ func (r rig) replace(object, path, value string) {
 func (r rig) render(namespace string, values ...string) string {
 	r.Helper()
 	helm := must(build.Helm(root).Find(must(build.Cache())(r)))(r)
-	cmd := exec.CommandContext(r.Context(), helm, "template", "aether", root+"/charts/aether", "--namespace", namespace, "--set", strings.Join(values, ","))
+	cmd := exec.CommandContext(r.Context(), helm, "template", "aether", r.tree+"/charts/aether", "--namespace", namespace, "--set", strings.Join(values, ","))
 	cmd.Stderr = r.Output()
 	return fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s}}\n---\n%s", namespace, must(cmd.Output())(r))
 }
@@ -246,7 +253,7 @@ func (r rig) controller(name, ip string, flags ...string) (stop func()) {
 		args[n] = strings.ReplaceAll(args[n], "$(POD_NAME)", name)
 	}
 	r.running(p, ip, "127.0.0.1:"+inspectPort, healthAddress)
-	kill := r.start(p, filepath.Join(r.dir, "aether-controller"), env, args)
+	kill := r.start(p, filepath.Join(r.programs, "aether-controller"), env, args)
 	return func() { kill(); r.deletePod(name) }
 }
 
@@ -258,12 +265,12 @@ func (r rig) proxy(p *corev1.Pod, controllerIP string, withEnvoy bool) {
 	bundle := must(r.client.CoreV1().ConfigMaps(namespace).Get(r.ctx(), "coxswain-discovery-trust", metav1.GetOptions{}))(r)
 	port := r.port()
 	r.running(p, "", "127.0.0.1:"+port, "127.0.0.1:"+port)
-	r.start(p, filepath.Join(r.dir, "aether-proxy"), nil, []string{
+	r.start(p, filepath.Join(r.programs, "aether-proxy"), nil, []string{
 		"--scope=shared", "--proxy-id=" + p.Name, "--inspect-port=" + port,
 		"--discovery-endpoint=https://" + controllerIP + ":" + r.streamPort, "--discovery-bootstrap-endpoint=https://" + controllerIP + ":" + r.bootstrapPort,
 		"--discovery-trust-domain=" + spec.flag("--discovery-trust-domain"), "--discovery-server-id=" + spec.flag("--discovery-server-id"),
 		"--discovery-sa-token-path=" + r.write(p.Name+"/token", []byte(r.token(p, spec.token().Audience))),
-		"--discovery-ca-bundle-path=" + r.write(p.Name+"/ca.crt", []byte(bundle.Data["ca.crt"])),
+		"--discovery-ca-bundle-path=" + r.write(p.Name+"/ca.crt", []byte(cmp.Or(p.Annotations[mountedBundle], bundle.Data["ca.crt"]))),
 		"--xds-socket=" + file("xds.sock"), "--envoy-admin-socket=" + file("admin.sock"), "--envoy-bootstrap=" + file("envoy.json"), "--last-good-dir=" + file("last-good"),
 	})
 	if !withEnvoy {

@@ -39,7 +39,7 @@ type settings struct {
 
 	mesh, dedicated bool
 	seeds           bool // the controller creates the default MeshConfig
-	rotates         bool // the controller's version rotates the CA
+	legacy          bool // the chart predates CA rotation, and needs fewer permissions
 
 	webhook        bool
 	patchesWebhook bool   // the controller maintains the webhook's caBundle
@@ -64,7 +64,7 @@ func settingsOf(namespace string, pod *corev1.PodSpec) settings {
 		caSecretName: cmp.Or(flag("--discovery-ca-secret"), env("CA_SECRET"), cakube.DefaultSecret),
 		externalCA:   cmp.Or(flag("--discovery-ca-mode"), env("CA_MODE")) == "external",
 		mesh:         flag("--mesh-enabled") == "true", dedicated: flag("--dedicated-gateways") != "false",
-		seeds: flag("--seed-mesh-config") == "true", rotates: env("CA_BUNDLE_REFRESH") != "",
+		seeds: flag("--seed-mesh-config") == "true", legacy: env("CA_BUNDLE_REFRESH") == "",
 		webhook: flag("--webhook-bind-address") != "", patchesWebhook: flag("--webhook-configuration") != "",
 	}
 	// The controller does not start with an invalid duration, which controller-pods reports.
@@ -82,7 +82,7 @@ func plannedSettings(namespace string, p Plan) settings {
 	return settings{
 		namespace: namespace, release: "aether", account: svid.ControllerAccount, class: cmp.Or(p.GatewayClass, DefaultGatewayClass),
 		watched: withRelease(namespace, p.WatchNamespaces), caSecretName: cakube.DefaultSecret,
-		mesh: p.Mesh, dedicated: true, rotates: true, webhook: true,
+		mesh: p.Mesh, dedicated: true, webhook: true,
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/discovery/dial"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/routing/infra"
@@ -78,7 +77,7 @@ func checkTrustBundle(f *facts, v *verdict) {
 	}
 	if len(v.findings) == 0 {
 		for _, p := range f.clients.value {
-			if p.reports(dial.ErrHandshake.Error()) != "" && p.reports(x509.UnknownAuthorityError{}.Error()) != "" {
+			if p.reports(x509.UnknownAuthorityError{}.Error()) != "" {
 				v.fail("its mounted trust bundle does not verify the controller").about(p.String()).
 					fix("wait up to 3 minutes for the kubelet to refresh the volume, or delete the pod").causedBy(causes...)
 			}

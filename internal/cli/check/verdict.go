@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 )
@@ -158,6 +159,7 @@ func (f *finding) export() Finding {
 	out := Finding{Result: f.result, Objects: slices.Compact(f.objects), Message: bounded(f.message), Fix: bounded(f.remedy)}
 	if len(out.Objects) > 0 {
 		out.Message = some(out.Objects) + ": " + out.Message
+		out.Fix = forPod(out.Fix, path.Base(out.Objects[0]))
 	}
 	return out
 }
