@@ -97,10 +97,12 @@ func beginReason(r ca.Rotation, now time.Time) string {
 	switch {
 	case !r.Writable || r.Step == "":
 		return ""
-	case !now.Before(r.Target.NotAfter):
-		return "the CA has expired"
 	case r.Request.Replace == r.Target.ID && (idle || r.Request.Now): // a stolen Secret includes the next key
 		return "an operator requested it"
+	case r.RenewAt.IsZero(): // rotating would discard the operator's key
+		return ""
+	case !now.Before(r.Target.NotAfter):
+		return "the CA has expired"
 	case idle && !now.Before(r.RenewAt):
 		return "two thirds of the CA's lifetime have passed"
 	}

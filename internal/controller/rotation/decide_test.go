@@ -82,6 +82,7 @@ func TestDecide(t *testing.T) {
 		"requested":                       {ca.StepIdle, []change{request(ca.Request{Replace: "new"})}, "begin"},
 		"fulfilled request":               {ca.StepIdle, []change{urgent}, "hold"},
 		"new CA expired":                  {ca.StepSign, []change{after(3000 * time.Hour)}, "begin"},
+		"a supplied CA has expired":       {ca.StepIdle, []change{after(3000 * time.Hour), func(s *scenario) { s.RenewAt = time.Time{} }}, "hold"},
 		"new CA stolen":                   {ca.StepSign, []change{request(ca.Request{Replace: "new", Now: true})}, "begin"},
 		"prepared":                        {ca.StepPrepare, nil, "advance"},
 		"unpublished":                     {ca.StepPrepare, []change{func(s *scenario) { s.Published = false }}, "hold trust-bundle"},

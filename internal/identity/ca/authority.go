@@ -197,7 +197,7 @@ func (a *Authority) reload(ctx context.Context) error {
 	}
 	a.record = record
 	recorded := openRecord(record, a.stored.target())
-	s := a.current().state.follow(a.stored, recorded, record.Bundle, a.cfg.Now())
+	s := a.current().state.follow(a.stored, recorded, a.cfg.Now())
 	a.use(s)
 	if err := cmp.Or(materialErr, recordErr); err != nil {
 		return err

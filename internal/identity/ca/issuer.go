@@ -1,7 +1,6 @@
 package ca
 
 import (
-	"bytes"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -11,7 +10,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
 	"aether.io/aether/internal/identity/svid"
@@ -46,6 +44,11 @@ func newCertificates(chain []*x509.Certificate) (*certificates, error) {
 }
 
 func (c *certificates) root() *x509.Certificate { return c.chain[len(c.chain)-1] }
+
+// isGenerated reports whether a controller created the CA.
+func (c *certificates) isGenerated() bool {
+	return len(c.chain) == 1 && c.root().Subject.CommonName == generatedName
+}
 
 func (c *certificates) expired(now time.Time) bool { return !now.Before(c.notAfter) }
 
@@ -129,30 +132,6 @@ func newIssuer(chain []*x509.Certificate, key crypto.Signer, td svid.TrustDomain
 	return is, is.probe(td, now)
 }
 
-// withRoot returns the CA with its chain extended by the issuers found in rootPEM. It returns i if
-// rootPEM does not lead to a valid chain: a ca.crt may describe an unrelated CA, and the last
-// certificate of the chain then remains the trust anchor.
-func (i *issuer) withRoot(rootPEM []byte, td svid.TrustDomain, now time.Time) *issuer {
-	candidates, _ := parseChain(rootPEM) // empty on error
-	chain := slices.Clone(i.chain)
-	for range candidates {
-		last := chain[len(chain)-1]
-		n := slices.IndexFunc(candidates, func(c *x509.Certificate) bool {
-			return now.Before(c.NotAfter) && bytes.Equal(c.RawSubject, last.RawIssuer) && last.CheckSignatureFrom(c) == nil
-		})
-		if n < 0 || svid.SameCA(candidates[n], last) {
-			break
-		}
-		chain = append(chain, candidates[n])
-	}
-	if len(chain) > len(i.chain) {
-		if extended, err := newIssuer(chain, i.key, td, now); err == nil {
-			return extended
-		}
-	}
-	return i
-}
-
 // checkExpiry returns ErrExpired, naming the certificate, if the chain has expired.
 func (c *certificates) checkExpiry(now time.Time) error {
 	for _, cert := range c.chain {
@@ -202,18 +181,17 @@ func (i *issuer) probe(td svid.TrustDomain, now time.Time) error {
 // stored is the parsed form of a Material.
 type stored struct {
 	material Material
-	current  *issuer // tls.crt, extended by ca.crt
-	short    *issuer // tls.crt alone
+	current  *issuer // tls.crt
 	next     *issuer // nil unless next.crt is to replace current
 }
 
 func parseMaterial(m Material, td svid.TrustDomain, now time.Time) (*stored, error) {
-	short, err := parse(m.Cert, m.Key, td, now)
+	current, err := parse(m.Cert, m.Key, td, now)
 	if err != nil {
 		return nil, err
 	}
-	s := &stored{material: m, short: short, current: short.withRoot(m.Root, td, now)}
-	if len(m.NextCert) == 0 || len(m.NextReplaces) > 0 && string(m.NextReplaces) != short.id {
+	s := &stored{material: m, current: current}
+	if len(m.NextCert) == 0 || len(m.NextReplaces) > 0 && string(m.NextReplaces) != current.id {
 		return s, nil
 	}
 	if s.next, err = parse(m.NextCert, m.NextKey, td, now); err != nil {
@@ -234,7 +212,7 @@ func (s *stored) target() *issuer {
 func (s *stored) settled() Material {
 	m := s.material
 	if s.next != nil {
-		m.Cert, m.Key, m.Root = m.NextCert, m.NextKey, nil
+		m.Cert, m.Key = m.NextCert, m.NextKey
 	}
 	m.NextCert, m.NextKey, m.NextReplaces = nil, nil, nil
 	return m

@@ -58,12 +58,11 @@ type Updater interface {
 	Update(ctx context.Context, m Material) error
 }
 
-// Material is the stored form of a CA: the values of its Secret. It is redacted when printed, logged
-// or encoded.
+// Material is the stored form of a CA: the values of its Secret. It omits ca.crt, because trusting that root
+// would trust everything else that it has issued. It is redacted when printed, logged or encoded.
 type Material struct {
 	Cert []byte // tls.crt, PEM: the issuing certificate, then its chain
 	Key  []byte // tls.key, PEM
-	Root []byte // ca.crt, PEM; optional: completes a chain that does not end in a self-signed root
 
 	// The CA that a rotation is introducing, if any.
 	NextCert, NextKey []byte
@@ -78,7 +77,7 @@ type Material struct {
 // Entries returns the certificates and keys of m by their names in the Secret or directory.
 func (m *Material) Entries() map[string]*[]byte {
 	return map[string]*[]byte{
-		certFile: &m.Cert, keyFile: &m.Key, "ca.crt": &m.Root,
+		certFile: &m.Cert, keyFile: &m.Key,
 		"next.crt": &m.NextCert, nextKeyFile: &m.NextKey, "next.replaces": &m.NextReplaces,
 	}
 }
@@ -140,6 +139,9 @@ func parseKey(text []byte) (crypto.Signer, error) {
 	return nil, fmt.Errorf("%w: no private key", ErrMalformed)
 }
 
+// generatedName is the common name of every CA that a controller creates.
+const generatedName = "Aether discovery CA"
+
 // create generates a self-signed CA with a P-256 key.
 func create(td svid.TrustDomain, lifetime time.Duration, now time.Time) (Material, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -154,7 +156,7 @@ func create(td svid.TrustDomain, lifetime time.Duration, now time.Time) (Materia
 	tmpl := &x509.Certificate{
 		SerialNumber: serial,
 		// All generated CAs share a common name, so the serial number makes the subject unique.
-		Subject:               pkix.Name{CommonName: "Aether discovery CA", SerialNumber: serial.Text(16)},
+		Subject:               pkix.Name{CommonName: generatedName, SerialNumber: serial.Text(16)},
 		NotBefore:             now.Add(-backdate),
 		NotAfter:              now.Add(lifetime),
 		BasicConstraintsValid: true,

@@ -15,10 +15,9 @@ const recordPurpose = "aether.io/ca-rotation/v1"
 
 // Record is the stored rotation state. Nothing in it is trusted without a valid signature.
 type Record struct {
-	Text    []byte      // empty if there is no state
-	UID     string      // identifies the object that holds Text, and cannot be chosen by its writer; empty if the object does not exist
-	Version string      // precondition for writes
-	Bundle  svid.Bundle // trust bundle in the same object, if it has a valid one
+	Text    []byte // empty if there is no state
+	UID     string // identifies the object that holds Text, and cannot be chosen by its writer; empty if the object does not exist
+	Version string // precondition for writes
 }
 
 // RecordStore shares the rotation state between replicas. The Publisher creates its object, and

@@ -51,7 +51,7 @@ type Rotation struct {
 	Signer   Info      // the CA that signs SVIDs in this step
 	Server   Info      // the CA that signs server certificates in this step
 	Cuts     []Cut     // of the current or last rotation
-	RenewAt  time.Time // two thirds through the target's lifetime
+	RenewAt  time.Time // two thirds through the target's lifetime; zero if an operator supplied the target
 
 	RootIsNew bool // clients need another root to verify the target
 	// SameKeyID means that certificates of a previous CA have the target's key ID but do not verify with its
@@ -88,8 +88,10 @@ func (a *Authority) Rotation() Rotation {
 		}
 		r.SameKeyID = r.SameKeyID || bytes.Equal(c.keyID, s.Target.keyID) && !svid.SameCA(c.root(), s.Target.root())
 	}
-	created := s.Target.chain[0].NotBefore.Add(backdate)
-	r.RenewAt = s.Target.notAfter.Add(-s.Target.notAfter.Sub(created) / 3)
+	if s.Target.isGenerated() {
+		created := s.Target.chain[0].NotBefore.Add(backdate)
+		r.RenewAt = s.Target.notAfter.Add(-s.Target.notAfter.Sub(created) / 3)
+	}
 	r.Request, r.RequestErr = parseRequest(v.request)
 	return r
 }
@@ -113,7 +115,7 @@ func (a *Authority) Begin(ctx context.Context, from Rotation) error {
 		if err != nil {
 			return err
 		}
-		m, replaced := a.stored.material, a.stored.short
+		m, replaced := a.stored.material, a.stored.current
 		if !s.rotating() && a.stored.next != nil { // an earlier version of the Secret was restored
 			m, replaced = a.stored.settled(), a.stored.next
 		}

@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -90,7 +89,7 @@ func (s recordStore) Save(_ context.Context, old ca.Record, text []byte) error {
 	return err
 }
 
-func (s recordStore) Recreate(_ context.Context, old ca.Record, text []byte, roots svid.Bundle) error {
+func (s recordStore) Recreate(_ context.Context, old ca.Record, text []byte, _ svid.Bundle) error {
 	if old.Version != s.configMap.Version {
 		return ca.ErrConflict
 	}
@@ -100,19 +99,19 @@ func (s recordStore) Recreate(_ context.Context, old ca.Record, text []byte, roo
 	s.configMap = ca.Record{}
 	version, err := s.write()
 	if err == nil {
-		s.configMap = ca.Record{Text: text, UID: "uid-" + version, Version: version, Bundle: roots}
+		s.configMap = ca.Record{Text: text, UID: "uid-" + version, Version: version}
 	}
 	return err
 }
 
 // Publish creates the ConfigMap if it is missing.
-func (s recordStore) Publish(_ context.Context, roots svid.Bundle) error {
+func (s recordStore) Publish(context.Context, svid.Bundle) error {
 	if s.configMap.UID != "" {
 		return nil
 	}
 	version, err := s.write()
 	if err == nil {
-		s.configMap = ca.Record{UID: "uid-" + version, Version: version, Bundle: roots}
+		s.configMap = ca.Record{UID: "uid-" + version, Version: version}
 	}
 	return err
 }
@@ -485,46 +484,11 @@ func TestRenewalsOfAnExternalCA(t *testing.T) {
 	}
 }
 
-func TestRootInCACrt(t *testing.T) {
-	encode := func(a *authority) []byte {
-		return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw})
-	}
-	root, unrelated := makeCA(t, nil, newKey(t, elliptic.P256()), nil), makeCA(t, nil, newKey(t, elliptic.P256()), nil)
-	intermediate := makeCA(t, root, newKey(t, elliptic.P256()), nil)
-	with := func(caCrt []byte) ca.Material {
-		return ca.Material{Cert: encode(intermediate), Key: intermediate.material(t).Key, Root: caCrt}
-	}
-	for name, tc := range map[string]struct {
-		material ca.Material
-		anchor   *authority
-	}{
-		"the root":      {with(encode(root)), root},
-		"several roots": {with(append(encode(unrelated), encode(root)...)), root},
-		"another root":  {with(encode(unrelated)), intermediate},
-		"garbage":       {with([]byte("garbage")), intermediate},
-		"the CA itself": {ca.Material{Cert: encode(root), Key: root.material(t).Key, Root: encode(root)}, root},
-	} {
-		c := newCluster(t)
-		c.set(tc.material)
-		if a := c.replica(external); !a.Roots().Equal(svid.NewBundle(tc.anchor.cert)) || !verifies(a, c.newSVID(a)) || a.Rotation().Step != ca.StepIdle {
-			t.Errorf("%s: roots %v in step %s", name, a.Roots().Fingerprints(), a.Rotation().Step)
-		}
-	}
-
-	// A version that ignored ca.crt has published the intermediate, and issued SVIDs without it.
+func TestSuppliedCAHasNoRotationTime(t *testing.T) {
 	c := newCluster(t)
-	c.set(with(nil))
-	oldSVID := c.newSVID(c.replica(external))
-	c.set(with(encode(root)))
-	c.configMap = ca.Record{UID: "uid", Version: "0", Bundle: svid.NewBundle(intermediate.cert)}
-	for _, a := range []*ca.Authority{c.replica(external), c.replica(external)} {
-		if r := a.Rotation(); !verifies(a, oldSVID) || len(c.newSVID(a)) != 1 || r.Step != ca.StepPrepare || !r.SameKeyID {
-			t.Fatalf("after the upgrade: %+v", r)
-		}
-	}
-	advanceTo(t, c.replica(external), ca.StepIdle)
-	if a := c.replica(external); !a.Roots().Equal(svid.NewBundle(root.cert)) {
-		t.Errorf("roots after the rotation: %v", a.Roots().Fingerprints())
+	c.set(makeCA(t, nil, newKey(t, elliptic.P256()), nil).material(t))
+	if r := c.replica(auto).Rotation(); r.Step != ca.StepIdle || !r.RenewAt.IsZero() {
+		t.Errorf("step %q, rotation at %s", r.Step, r.RenewAt)
 	}
 }
 

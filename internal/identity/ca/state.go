@@ -3,8 +3,6 @@ package ca
 import (
 	"slices"
 	"time"
-
-	"aether.io/aether/internal/identity/svid"
 )
 
 // Step is a step of a CA rotation. The values appear in JSON output and metrics.
@@ -75,14 +73,9 @@ func (s state) rootIsNew() bool {
 }
 
 // follow returns the state that results from the stored CA and the verified record, which may be nil.
-// published is the unverified trust bundle next to the record.
-func (s state) follow(stored *stored, recorded *state, published svid.Bundle, now time.Time) state {
+func (s state) follow(stored *stored, recorded *state, now time.Time) state {
 	if s.Target == nil {
 		first := stored.current
-		// Earlier versions ignored ca.crt, so their clients trust the end of tls.crt and send no intermediate.
-		if recorded == nil && slices.ContainsFunc(published.Certificates(), stored.short.root().Equal) {
-			first = stored.short
-		}
 		s = state{Step: StepIdle, Target: first.certificates, Signer: first.id, Server: first.id}
 	}
 	if target := stored.target(); s.Target.id != target.id {

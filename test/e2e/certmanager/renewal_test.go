@@ -60,14 +60,12 @@ func TestCertManagerIssuesAndRenewsTheCA(t *testing.T) {
 	current = r.rotateRoot(current, func() {
 		r.kubectl("patch", "certificate", certificate, "--type=merge", "--patch", `{"spec":{"issuerRef":{"name":"company"}}}`)
 	})
-	if company := r.secret("company-root"); current.root != company.root || current.keyID == company.keyID {
+	if company := r.secret("company-root"); current.issuer != company.keyID || current.keyID == company.keyID {
 		t.Fatalf("CA %+v is not an intermediate of %+v", current, company)
 	}
 
 	t.Log("renew the intermediate")
-	r.renew()
-	current = r.issued(current)
-	r.awaitRetired(current)
+	current = r.rotateRoot(current, r.renew)
 
 	t.Log("restart the controller and add a proxy")
 	r.must(r.KillController())
@@ -87,8 +85,8 @@ func TestCertManagerIssuesAndRenewsTheCA(t *testing.T) {
 
 // authority identifies the CA in a Secret.
 type authority struct {
-	keyID string // of tls.crt
-	root  string // fingerprint of ca.crt
+	keyID, issuer string // key IDs of the certificate in tls.crt and of its issuer
+	root          string // fingerprint of that certificate, which is the trust anchor even if ca.crt has its root
 }
 
 func (r *rig) secret(name string) authority {
@@ -101,9 +99,7 @@ func (r *rig) secret(name string) authority {
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
 	r.must(err)
-	roots, err := svid.ParseBundle(s.Data["ca.crt"])
-	r.must(err)
-	return authority{keyID: hex.EncodeToString(cert.SubjectKeyId), root: roots.Fingerprints()[0]}
+	return authority{keyID: hex.EncodeToString(cert.SubjectKeyId), issuer: hex.EncodeToString(cert.AuthorityKeyId), root: svid.NewBundle(cert).Fingerprints()[0]}
 }
 
 // renew sets the condition with which cert-manager starts every renewal, as cmctl renew does.

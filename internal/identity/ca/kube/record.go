@@ -48,8 +48,7 @@ func (r *Records) Load(ctx context.Context) (ca.Record, error) {
 	} else if err != nil {
 		return ca.Record{}, r.failure("read", err)
 	}
-	bundle, _ := svid.ParseBundle([]byte(m.Data[BundleKey])) // empty if malformed; Bundle.Publish restores it
-	return ca.Record{Text: []byte(m.Annotations[RecordAnnotation]), UID: string(m.UID), Version: m.ResourceVersion, Bundle: bundle}, nil
+	return ca.Record{Text: []byte(m.Annotations[RecordAnnotation]), UID: string(m.UID), Version: m.ResourceVersion}, nil
 }
 
 // Save implements ca.RecordStore.
