@@ -23,6 +23,12 @@ spec:
     - ports: [{port: stream, protocol: TCP}, {port: bootstrap, protocol: TCP}]
       from:
         - podSelector: {}
+        # Replicas report their proxies to each other.
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: aether
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/component: controller
     - ports: [{port: metrics, protocol: TCP}]
       from:
         - namespaceSelector:

@@ -25,6 +25,12 @@ spec:
         - podSelector:
             matchLabels:
               app.kubernetes.io/component: shared-proxy
+        # Replicas report their proxies to each other.
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: aether
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/component: controller
         - podSelector:
             matchLabels:
               app.kubernetes.io/name: aether
@@ -1128,7 +1134,7 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 spec:
-  replicas: 1
+  replicas: 2
   # Start the new pod before stopping the old one, so that proxies can always reach a controller.
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:

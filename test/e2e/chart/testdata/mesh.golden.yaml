@@ -866,7 +866,7 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 spec:
-  replicas: 1
+  replicas: 2
   # Start the new pod before stopping the old one, so that proxies can always reach a controller.
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
