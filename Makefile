@@ -269,8 +269,8 @@ long-test: component-programs cluster-programs cluster-down ## run the TestLong 
 PREVIOUS ?= HEAD~1
 
 .PHONY: chaos
-chaos: build envoy cluster-programs cluster-down ## inject faults under traffic (PREVIOUS=revision; removes a running test cluster)
-	$(CLUSTER_TEST) -v $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)'
+chaos: build envoy cluster-programs cluster-down ## inject faults under traffic and print the losses (TESTS=regexp, PREVIOUS=revision, KEEP=1; removes a running test cluster)
+	$(CLUSTER_TEST) -v -timeout 60m $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)' -scenarios='$(value TESTS)' $(if $(KEEP),-keep)
 
 RUNS   ?= 2
 REPORT ?= test/conformance/report.yaml

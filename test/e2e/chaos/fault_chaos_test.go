@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -23,47 +22,19 @@ func (r *rig) upgrade() {
 		return r.field(ctx, "deployments", release.Namespace, "{.items[*].spec.template.spec['initContainers','containers'][*].image}")
 	}
 	was := images(r.Context())
-	if err := r.current.Up(r.Context()); err != nil {
-		r.Fatal(err)
-	}
+	// Replacing an agent's pod cuts the mesh connections of its node, so the old agents stay for now.
+	rel := r.withValues(r.releaseWith(shortSVIDs), "mesh: {agent: {updateStrategy: OnDelete}}")
+	r.check(rel.Up(r.Context()))
 	if now := images(r.Context()); now == was || was == "" {
 		r.Errorf("the upgrade did not change the images: %s", now)
 	}
-	// Wait until the old proxies have terminated and closed their connections.
-	r.eventually("only new pods are left", func(ctx context.Context) error {
-		return want(r.field(ctx, "pods", release.Namespace, "{.items[*].metadata.deletionTimestamp}"), "")
-	})
+	r.waitForTerminatingPods()
 }
 
 // deletePod deletes a pod and returns when it is gone.
 func (r *rig) deletePod(name string) {
 	r.Helper()
 	r.kubectl("", "delete", "pod", "--namespace="+release.Namespace, name, "--timeout="+waitTimeout.String())
-}
-
-func (r *rig) deleteController() {
-	for name := range r.pods("controller") {
-		r.deletePod(name)
-	}
-	// Each proxy must count the reconnect.
-	for _, proxy := range r.pods("shared-proxy") {
-		r.waitForPositiveMetric(proxy, "coxswain_discovery_client_reconnects_total")
-	}
-}
-
-// scaleController scales the controller to zero and back. Meanwhile the proxies must report Degraded
-// and keep serving.
-func (r *rig) scaleController() {
-	scale := func(n string) {
-		r.kubectl("", "scale", "--namespace="+release.Namespace, "deployment/aether-controller", "--replicas="+n)
-	}
-	scale("0")
-	r.kubectl("", "wait", "--for=delete", "--namespace="+release.Namespace, "pod", "--selector=app.kubernetes.io/component=controller", "--timeout="+waitTimeout.String())
-	for _, proxy := range r.pods("shared-proxy") {
-		r.waitForBody(proxy+":8082", "/readyz", `"state":"Degraded"`)
-	}
-	r.waitForStatusOutput("Degraded")
-	scale("1")
 }
 
 func (r *rig) deleteProxy() {
@@ -74,22 +45,21 @@ func (r *rig) deleteProxy() {
 // corruptTrustBundle deletes and then corrupts the trust bundle. The controller must restore it both times,
 // and a proxy that starts meanwhile must recover.
 func (r *rig) corruptTrustBundle() {
-	const bundle = "coxswain-discovery-trust"
 	content := func(ctx context.Context) string {
-		return r.field(ctx, "configmap/"+bundle, release.Namespace, `{.data.ca\.crt}`)
+		return r.field(ctx, trustBundle, release.Namespace, `{.data.ca\.crt}`)
 	}
 	good := content(r.Context())
 	if !strings.HasPrefix(good, "-----BEGIN CERTIFICATE-----") {
-		r.fatal(fmt.Errorf("the trust bundle is %q", good))
+		r.Fatalf("the trust bundle is %q", good)
 	}
 	waitForRestore := func() {
 		r.eventually("the trust bundle is restored", func(ctx context.Context) error { return want(content(ctx), good) })
 	}
-	r.kubectl("", "delete", "configmap", "--namespace="+release.Namespace, bundle)
+	r.kubectl("", "delete", "--namespace="+release.Namespace, trustBundle)
 	waitForRestore()
 	name, _ := anyPod(r.pods("shared-proxy"))
 	r.kubectl("", "delete", "pod", "--namespace="+release.Namespace, name, "--wait=false")
-	r.kubectl("", "patch", "configmap", "--namespace="+release.Namespace, bundle, "--type=merge", "--patch", `{"data":{"ca.crt":"nonsense","more":"nonsense"}}`)
+	r.kubectl("", "patch", "--namespace="+release.Namespace, trustBundle, "--type=merge", "--patch", `{"data":{"ca.crt":"nonsense","more":"nonsense"}}`)
 	waitForRestore()
 	r.kubectl("", "wait", "--for=delete", "--namespace="+release.Namespace, "pod/"+name, "--timeout="+waitTimeout.String())
 }
@@ -125,7 +95,7 @@ func (r *rig) kill(name string) {
 func (r *rig) killEtcd() {
 	r.kill("etcd")
 	r.eventually("the API server accepts writes", func(ctx context.Context) error {
-		_, err := r.cluster.Kubectl(ctx, "", "annotate", "--overwrite", "--request-timeout=5s", "namespace", mainTenant, "example.com/written=again")
+		_, err := r.current.Cluster.Kubectl(ctx, "", "annotate", "--overwrite", "--request-timeout=5s", "namespace", mainTenant, "example.com/written=again")
 		return err
 	})
 }
@@ -159,18 +129,19 @@ const class = "gatewayclass/coxswain"
 func (r *rig) deleteClass() {
 	r.kubectl("", "delete", class, "--wait=false")
 	if got := r.kubectl("", "get", class, "--output=jsonpath={.metadata.deletionTimestamp} {.metadata.finalizers}"); !strings.HasSuffix(got, ` ["`+finalizer.Finalizer+`"]`) {
-		r.fatal(fmt.Errorf("the GatewayClass in use lacks the finalizer: %q", got))
+		r.Fatalf("the GatewayClass in use lacks the finalizer: %q", got)
 	}
 	// A new controller must keep serving the Gateways of a terminating class.
-	r.deleteController()
+	r.deleteControllers()
 }
 
-// recreateClass removes the GatewayClass's finalizer, restarts the controller while the class does not
-// exist, and recreates the class.
+// recreateClass deletes the GatewayClass and removes its finalizer, restarts the controllers while the class
+// does not exist, and recreates the class.
 func (r *rig) recreateClass() {
+	r.kubectl("", "delete", class, "--wait=false")
 	r.kubectl("", "patch", class, "--type=merge", "--patch", `{"metadata":{"finalizers":null}}`)
 	r.kubectl("", "wait", "--for=delete", class, "--timeout="+waitTimeout.String())
-	r.deleteController()
+	r.deleteControllers()
 	r.kubectl(`{"apiVersion":"gateway.networking.k8s.io/v1","kind":"GatewayClass","metadata":{"name":"coxswain"},"spec":{"controllerName":"config.aether.io/gateway-controller"}}`, "create", "-f", "-")
 	r.eventually("the new class has the finalizer", func(ctx context.Context) error {
 		return want(r.field(ctx, class, "", "{.metadata.finalizers[0]}"), finalizer.Finalizer)
@@ -181,12 +152,10 @@ func (r *rig) recreateClass() {
 // address must stop responding.
 func (r *rig) deleteTenant() {
 	address := r.address(deletedTenant)
-	r.waitForCode(address, shop, http.StatusOK)
-	service := "service/" + deletedTenant + "-web-coxswain"
-	port := r.kubectl("", "get", "--namespace="+release.Namespace, service, "--output=jsonpath={.spec.ports[0].targetPort}")
+	service, port := "service/"+deletedTenant+"-web-coxswain", r.proxyPort(deletedTenant)
 	r.kubectl("", "delete", "namespace", deletedTenant, "--timeout="+waitTimeout.String())
 	r.eventually("the tenant's Service is deleted", func(ctx context.Context) error {
-		_, err := r.cluster.Kubectl(ctx, "", "wait", "--for=delete", "--namespace="+release.Namespace, service, "--timeout=1s")
+		_, err := r.current.Cluster.Kubectl(ctx, "", "wait", "--for=delete", "--namespace="+release.Namespace, service, "--timeout=1s")
 		return err
 	})
 	for _, proxy := range r.pods("shared-proxy") {
@@ -213,27 +182,22 @@ func (r *rig) stopAPIServer() {
 	if err := r.node().StopProgram(r.Context(), "kube-apiserver"); err != nil {
 		r.Fatal(err)
 	}
-	over := time.NewTimer(outage)
-	defer over.Stop()
+	over := time.Now().Add(outage)
 	for _, address := range controller {
 		r.waitForBody(address+":8082", "/healthz", "ok")
 	}
-	select {
-	case <-over.C:
-	case <-r.Context().Done():
-		r.Fatal(r.Context().Err())
-	}
+	r.hold(time.Until(over))
 	// The controller stays ready with its cached objects and reports that they may be stale.
 	for _, address := range controller {
 		r.waitForBody(address+":8082", "/readyz", `"ready":true`)
-		r.waitForPositiveMetric(address, "aether_source_faults")
+		r.waitForMetricAbove(address, "aether_source_faults", 0)
 	}
 	r.waitForStatusOutput("the API server is unavailable")
 	if err := r.node().StartProgram(r.Context(), "kube-apiserver"); err != nil {
 		r.Fatal(err)
 	}
 	r.eventually("the API server is ready", func(ctx context.Context) error {
-		_, err := r.cluster.Kubectl(ctx, "", "get", "--raw=/readyz", "--request-timeout=5s")
+		_, err := r.current.Cluster.Kubectl(ctx, "", "get", "--raw=/readyz", "--request-timeout=5s")
 		return err
 	})
 }

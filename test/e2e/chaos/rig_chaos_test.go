@@ -10,8 +10,8 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -28,7 +28,8 @@ const waitTimeout = 90 * time.Second
 
 var (
 	previous = flag.String("previous", "HEAD~1", "revision to upgrade from")
-	keep     = flag.String("keep", "", "directory of a cluster to reuse or create, and to leave running")
+	only     = flag.String("scenarios", "", "regular expression that selects scenarios by name")
+	keep     = flag.Bool("keep", false, "leave the cluster running in .build/cluster")
 )
 
 func TestMain(m *testing.M) {
@@ -39,10 +40,17 @@ func TestMain(m *testing.M) {
 // rig gives a test or subtest access to the cluster and the Aether release.
 type rig struct {
 	*testing.T
-	root    string
-	cluster cluster.Cluster
+	*state
 	current release.Release // built from the working tree
-	routes  *int            // number of health check routes created so far
+	load    *load           // the scenario's traffic
+}
+
+// state is shared by all scenarios.
+type state struct {
+	installed *settings // nil unless all pods run the working tree
+	meshed    bool      // the meshed applications exist
+	routes    int       // number of health check routes created so far
+	joiners   int       // number of applications that have joined during rotations
 }
 
 // on returns a copy of the rig for a subtest.
@@ -52,76 +60,64 @@ func (r *rig) on(t *testing.T) *rig {
 	return &s
 }
 
-// newRig creates an empty cluster. No other test cluster may be running.
+func (r *rig) check(err error) {
+	r.Helper()
+	if err != nil {
+		r.Fatal(err)
+	}
+}
+
+// newRig starts a cluster with two nodes. It reuses a cluster that -keep has left running.
 func newRig(t *testing.T) *rig {
 	t.Helper()
+	r := &rig{T: t, state: &state{}}
 	root, err := build.Root(".")
-	if err != nil {
-		t.Fatal(err)
-	}
+	r.check(err)
 	cache, err := build.Cache()
-	if err != nil {
-		t.Fatal(err)
-	}
-	config := cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 1, Out: os.Stderr}
-	if *keep != "" {
-		config.Dir = *keep
-	}
+	r.check(err)
+	config := cluster.Config{Root: root, Dir: filepath.Join(root, ".build/cluster"), Nodes: 2, KubeletSync: kubeletSync, Out: os.Stderr}
 	c, err := cluster.In(config.Dir)
-	if err != nil {
-		t.Fatal(err)
+	r.check(err)
+	if !*keep {
+		t.Cleanup(func() { r.check(c.Down(context.Background())) })
 	}
-	if *keep == "" {
-		t.Cleanup(func() {
-			if err := c.Down(context.Background()); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	if err := cluster.Up(t.Context(), config); err != nil {
-		t.Fatal(err)
-	}
+	r.check(cluster.Up(t.Context(), config))
 	helm, err := build.Helm(root).Find(cache)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r.check(err)
 	probe, err := build.Tool(root, "probe")
-	if err != nil {
-		t.Fatal(err)
-	}
-	now, err := release.New(release.Config{
-		Cluster: c, Root: root, Programs: filepath.Join(root, "bin"), Probe: probe, Helm: helm,
+	r.check(err)
+	r.current, err = release.New(release.Config{
+		Cluster: c, Root: root, Programs: filepath.Join(root, "bin"), Probe: probe, Helm: helm, Mesh: true,
 		Envoy: os.Getenv("AETHER_ENVOY"), Values: []string{filepath.Join(root, "test/e2e/chaos/testdata/values.yaml")}, Out: os.Stderr,
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &rig{T: t, root: root, cluster: c, current: now, routes: new(int)}
+	r.check(err)
+	return r
 }
 
-// previousRelease returns a release with the charts and binaries of the -previous revision.
-func (r *rig) previousRelease() release.Release {
-	r.Helper()
-	dir, err := build.Revision(r.Context(), r.root, *previous, r.Output())
-	if err != nil {
-		r.Fatalf("%v (use -previous to choose another revision)", err)
-	}
-	old := r.current
-	old.Root, old.Programs = dir, filepath.Join(dir, "bin")
-	return old
-}
-
-// node returns the cluster's only node.
-func (r *rig) node() machine.Machine { return r.cluster.Node(network.Node(1)) }
+// node returns the node that runs the control plane.
+func (r *rig) node() machine.Machine { return r.current.Cluster.Node(network.Node(1)) }
 
 func (r *rig) kubectl(input string, args ...string) string {
 	r.Helper()
-	out, err := r.cluster.Kubectl(r.Context(), input, args...)
-	if err != nil {
-		r.fatal(err)
-	}
+	out, err := r.current.Cluster.Kubectl(r.Context(), input, args...)
+	r.check(err)
 	return strings.TrimSpace(out)
 }
+
+// undo runs kubectl if the scenario fails, so that the later scenarios can still pass.
+func (r *rig) undo(args ...string) {
+	r.Cleanup(func() {
+		if !r.Failed() {
+			return
+		}
+		if _, err := r.current.Cluster.Kubectl(context.Background(), "", append(args, "--request-timeout=10s")...); err != nil {
+			r.Log(err)
+		}
+	})
+}
+
+// timestamp returns the current time in the format of the traffic's failures.
+func timestamp() string { return time.Now().UTC().Format("15:04:05.000") }
 
 // field returns an object's field by JSONPath, or "" if the object cannot be read.
 func (r *rig) field(ctx context.Context, object, namespace, path string) string {
@@ -129,7 +125,7 @@ func (r *rig) field(ctx context.Context, object, namespace, path string) string 
 	if namespace != "" {
 		args = append(args, "--namespace="+namespace)
 	}
-	out, err := r.cluster.Kubectl(ctx, "", args...)
+	out, err := r.current.Cluster.Kubectl(ctx, "", args...)
 	if err != nil {
 		return ""
 	}
@@ -139,9 +135,15 @@ func (r *rig) field(ctx context.Context, object, namespace, path string) string 
 // eventually polls the function until it returns nil.
 func (r *rig) eventually(what string, check func(context.Context) error) {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
+	r.within(waitTimeout, 250*time.Millisecond, what, check)
+}
+
+// within is like eventually, with another limit and polling period.
+func (r *rig) within(limit, period time.Duration, what string, check func(context.Context) error) {
+	r.Helper()
+	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
-	tick := time.NewTicker(200 * time.Millisecond)
+	tick := time.NewTicker(period)
 	defer tick.Stop()
 	var last error // prefers a real error to one caused by the deadline
 	for {
@@ -154,7 +156,7 @@ func (r *rig) eventually(what string, check func(context.Context) error) {
 		}
 		select {
 		case <-ctx.Done():
-			r.fatal(fmt.Errorf("%s: timed out after %s: %w", what, waitTimeout, last))
+			r.Fatalf("%s %s: timed out after %s: %v", timestamp(), what, limit, last)
 		case <-tick.C:
 		}
 	}
@@ -168,18 +170,20 @@ func want(got, want string) error {
 	return nil
 }
 
-// fatal fails the test and logs the cluster's state.
-func (r *rig) fatal(err error) {
-	r.Helper()
+// logStateIfFailed logs the cluster's state if the test has failed.
+func (r *rig) logStateIfFailed() {
+	if !r.Failed() {
+		return
+	}
 	programs, programsErr := r.node().Programs(context.WithoutCancel(r.Context()))
 	var tenants strings.Builder
-	for _, tenant := range []string{mainTenant, deletedTenant} {
+	for _, tenant := range []string{mainTenant, meshTenant, deletedTenant} {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), 10*time.Second)
-		text, textErr := r.cluster.Kubectl(ctx, "", "get", "pods,endpointslices,httproutes,gateways", "--namespace="+tenant, "--output=wide", "--request-timeout=5s")
+		text, textErr := r.current.Cluster.Kubectl(ctx, "", "get", "pods,endpointslices,httproutes,gateways", "--namespace="+tenant, "--output=wide", "--request-timeout=5s")
 		cancel()
 		fmt.Fprintf(&tenants, "\n--- %s: %v\n%s", tenant, textErr, text)
 	}
-	r.Fatalf("%v\n--- programs: %+v, %v%s%s", err, programs, programsErr, tenants.String(), r.current.State(r.Context()))
+	r.Logf("\n--- programs: %+v, %v%s%s", programs, programsErr, tenants.String(), r.current.State(r.Context()))
 }
 
 // get sends a GET request and returns the status code and body.
@@ -224,20 +228,29 @@ func (r *rig) waitForBody(address, path, text string) {
 	})
 }
 
-// waitForPositiveMetric waits until an unlabeled metric of the pod is not zero.
-func (r *rig) waitForPositiveMetric(pod, metric string) {
+// metric returns the value of a pod's metric. The name includes any labels.
+func (r *rig) metric(ctx context.Context, pod, name string) (float64, error) {
+	_, page, err := r.get(ctx, "http://"+pod+":8080/metrics", "")
+	if err != nil {
+		return 0, err
+	}
+	_, rest, found := strings.Cut(page, "\n"+name+" ")
+	if !found {
+		return 0, fmt.Errorf("pod %s has no metric %s", pod, name)
+	}
+	value, _, _ := strings.Cut(rest, "\n")
+	return strconv.ParseFloat(value, 64)
+}
+
+// waitForMetricAbove waits until an unlabeled metric of a pod exceeds limit.
+func (r *rig) waitForMetricAbove(pod, name string, limit float64) {
 	r.Helper()
-	r.eventually(metric+" of "+pod, func(ctx context.Context) error {
-		_, page, err := r.get(ctx, "http://"+pod+":8080/metrics", "")
-		if err != nil {
-			return err
+	r.eventually(name+" of "+pod, func(ctx context.Context) error {
+		value, err := r.metric(ctx, pod, name)
+		if err == nil && value <= limit {
+			err = fmt.Errorf("got %v, want more than %v", value, limit)
 		}
-		_, rest, there := strings.Cut(page, "\n"+metric+" ")
-		value, _, _ := strings.Cut(rest, "\n")
-		if !there || value == "0" {
-			return fmt.Errorf("got %q, want a positive value", value)
-		}
-		return nil
+		return err
 	})
 }
 
@@ -247,8 +260,7 @@ func (r *rig) waitForStatusOutput(text string) {
 	r.eventually("aetherctl status prints "+text, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 		defer cancel()
-		cmd := exec.CommandContext(ctx, filepath.Join(r.root, "bin/aetherctl"), "status", "--kubeconfig="+r.cluster.Kubeconfig())
-		out, err := cmd.CombinedOutput()
+		out, err := r.mesh().AetherctlCommand(ctx, "status").CombinedOutput()
 		if !strings.Contains(string(out), text) {
 			return fmt.Errorf("%w: %s", err, out)
 		}

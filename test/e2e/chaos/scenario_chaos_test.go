@@ -1,153 +1,124 @@
 //go:build cluster
 
-// Package chaos_test disrupts Aether's components and dependencies one at a time under continuous
-// traffic. No request may fail, and a new route must go live after each fault.
+// Package chaos_test disrupts Aether's components and dependencies one at a time under continuous gateway
+// and mesh traffic. No request may fail, and a new route must go live after each fault. The test prints a
+// table of the results.
 package chaos_test
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"net/http"
 	"os"
-	"strconv"
-	"strings"
+	"regexp"
+	"slices"
 	"testing"
-
-	"aether.io/aether/test/cluster/release"
-)
-
-// Tenant namespaces for testdata/tenant.yaml. Their Gateways use the same name, port and host.
-const (
-	mainTenant    = "stays" // exists throughout the test
-	deletedTenant = "goes"  // deleted by one scenario
+	"time"
 )
 
 // scenario is one fault.
 type scenario struct {
-	name string
-	// disconnects is the maximum number of long-lived WebSocket disconnects. A terminating proxy closes its
-	// WebSockets when its drain period ends.
+	name     string
+	settings settings
+	// disconnects is the maximum number of disconnects of the long-lived WebSockets through the Gateways. A
+	// terminating proxy closes its WebSockets when its drain period ends.
 	disconnects int
-	fault       func(*rig)
+	prepare     func(*rig) // optional; runs before the traffic starts
+	fault       func(*rig) // returns when the fault has ended
 }
 
-// The order matters. The first scenario installs the version under test, and each must leave the
-// system healthy.
+// upgradeScenario starts from another revision, so it needs its own installation.
+const upgradeScenario = "the chart is upgraded from the previous revision"
+
+// The scenarios with short SVIDs come first, because a certificate with a long lifetime is not renewed when
+// the lifetime is reduced. Each scenario must leave the system healthy.
 var scenarios = []scenario{
-	{"the chart is upgraded from the previous revision", 4, (*rig).upgrade},
-	{"the controller's pod is deleted", 0, (*rig).deleteController},
-	{"there is no controller", 0, (*rig).scaleController},
-	{"a proxy's pod is deleted", 2, (*rig).deleteProxy},
-	{"the trust bundle is deleted and then corrupted", 2, (*rig).corruptTrustBundle},
-	{"etcd is killed", 0, (*rig).killEtcd},
-	{"the node's kubelet is killed", 0, (*rig).killKubelet},
-	{"a tenant's namespace is deleted", 0, (*rig).deleteTenant},
-	{"the API server is down for two minutes", 0, (*rig).stopAPIServer},
-	{"the GatewayClass is deleted", 0, (*rig).deleteClass},
-	{"the GatewayClass is force-deleted and recreated", 0, (*rig).recreateClass},
+	{name: upgradeScenario, settings: shortSVIDs, disconnects: 4, fault: (*rig).upgrade},
+	{name: "the CA is rotated", settings: shortSVIDs, fault: (*rig).rotate},
+	{name: "the CA is rotated and the leader is killed at each step", settings: shortSVIDs, fault: (*rig).rotateAndKill},
+	{name: "the leader is killed every 20 s", settings: shortSVIDs, fault: (*rig).killLeaders},
+	{name: "the wire version is skewed and rolled back", settings: shortSVIDs, prepare: (*rig).buildSkewed, fault: (*rig).skew},
+	{name: "the external CA is rotated by replacing its Secret", settings: externalCA, fault: (*rig).replaceCA},
+	{name: "both controllers are down", settings: longSVIDs, fault: (*rig).stopControllers},
+	{name: "the discovery link is cut", settings: longSVIDs, fault: (*rig).cutLink},
+	{name: "the discovery link is black-holed", settings: longSVIDs, fault: (*rig).blackHoleLink},
+	{name: "both controllers' pods are deleted", settings: longSVIDs, fault: (*rig).deleteControllers},
+	{name: "a proxy's pod is deleted", settings: longSVIDs, disconnects: 2, fault: (*rig).deleteProxy},
+	{name: "the trust bundle is deleted and then corrupted", settings: longSVIDs, disconnects: 2, fault: (*rig).corruptTrustBundle},
+	{name: "etcd is killed", settings: longSVIDs, fault: (*rig).killEtcd},
+	{name: "a node's kubelet is killed", settings: longSVIDs, fault: (*rig).killKubelet},
+	{name: "a tenant's namespace is deleted", settings: longSVIDs, prepare: (*rig).createDeletedTenant, fault: (*rig).deleteTenant},
+	{name: "the API server is down for two minutes", settings: longSVIDs, fault: (*rig).stopAPIServer},
+	{name: "the GatewayClass is deleted", settings: longSVIDs, fault: (*rig).deleteClass},
+	{name: "the GatewayClass is force-deleted and recreated", settings: longSVIDs, fault: (*rig).recreateClass},
 }
 
-func TestNoRequestIsLostWhen(t *testing.T) {
-	r := newRig(t)
-	old := r.previousRelease()
-	if err := old.Up(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	manifest, err := os.ReadFile("testdata/tenant.yaml")
+// selected returns the scenarios that -scenarios matches.
+func selected(t *testing.T) []scenario {
+	t.Helper()
+	pattern, err := regexp.Compile(*only)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("-scenarios: %v", err)
 	}
-	for _, tenant := range []string{mainTenant, deletedTenant} {
-		r.kubectl(strings.NewReplacer("NAMESPACE", tenant, "IMAGE", release.ProbeImage).Replace(string(manifest)), "apply", "-f", "-")
-	}
-	for _, tenant := range []string{mainTenant, deletedTenant} {
-		r.waitForCode(r.address(tenant), shop, http.StatusOK)
-	}
+	var names string
 	for _, s := range scenarios {
-		t.Run(s.name, func(t *testing.T) {
-			r := r.on(t)
-			r.checkHealthy()
-			load := send(t, r.address(mainTenant))
-			s.fault(r)
-			r.checkHealthy()
-			load.check(t, s.disconnects)
-		})
+		names += "\n" + s.name
 	}
-}
-
-// address waits for and returns the address of a tenant's Gateway.
-func (r *rig) address(tenant string) string {
-	r.Helper()
-	var address string
-	r.eventually("Gateway "+tenant+"/web has an address", func(ctx context.Context) error {
-		address = r.field(ctx, "gateway/web", tenant, "{.status.addresses[0].value}")
-		if address == "" {
-			return errors.New("no address yet")
-		}
-		return nil
-	})
-	return address + ":80"
-}
-
-// checkHealthy checks that a route can be added and removed, that all Aether pods are ready and that statuses
-// are current.
-func (r *rig) checkHealthy() {
-	r.Helper()
-	*r.routes++
-	name := "new-" + strconv.Itoa(*r.routes)
-	route := fmt.Sprintf(`
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: %s, namespace: %s}
-spec:
-  parentRefs: [{name: web}]
-  hostnames: [%s.example.com]
-  rules: [{backendRefs: [{name: backend, port: 80}]}]
-`, name, mainTenant, name)
-	address := r.address(mainTenant)
-	r.kubectl(route, "create", "-f", "-")
-	r.waitForCode(address, name+".example.com", http.StatusOK)
-	r.eventually("the new route is accepted", func(ctx context.Context) error {
-		return want(r.field(ctx, "httproute/"+name, mainTenant, `{.status.parents[0].conditions[?(@.type=="Accepted")].status}`), "True")
-	})
-	r.kubectl("", "delete", "httproute", "--namespace="+mainTenant, name)
-	r.waitForCode(address, name+".example.com", http.StatusNotFound)
-	for _, deployment := range []string{"aether-controller", "coxswain-shared-proxy"} {
-		r.kubectl("", "rollout", "status", "--namespace="+release.Namespace, "deployment/"+deployment, "--timeout="+waitTimeout.String())
-	}
-	r.eventually("Gateway stays/web is programmed", func(ctx context.Context) error {
-		return want(r.field(ctx, "gateway/web", mainTenant, `{.status.conditions[?(@.type=="Programmed")].status} {.status.listeners[0].attachedRoutes}`), "True 1")
-	})
-	for _, address := range r.pods("shared-proxy") {
-		r.waitForBody(address+":8082", "/readyz", `"state":"Ready"`)
-	}
-	for _, address := range r.pods("controller") {
-		r.waitForBody(address+":8082", "/readyz", `"ready":true`)
-	}
-}
-
-// pods returns the IP addresses of a component's pods by name, excluding terminating pods.
-func (r *rig) pods(component string) map[string]string {
-	r.Helper()
-	text := r.kubectl("", "get", "pods", "--namespace="+release.Namespace, "--selector=app.kubernetes.io/component="+component,
-		`--output=jsonpath={range .items[*]}{.metadata.name} {.status.podIP} {.metadata.deletionTimestamp}{"\n"}{end}`)
-	out := map[string]string{}
-	for line := range strings.Lines(text) {
-		if f := strings.Fields(line); len(f) == 2 {
-			out[f[0]] = f[1]
-		}
-	}
+	out := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario) bool { return !pattern.MatchString(s.name) })
 	if len(out) == 0 {
-		r.fatal(fmt.Errorf("there is no pod of component %s", component))
+		t.Fatalf("-scenarios %q matches none of:%s", *only, names)
 	}
 	return out
 }
 
-// anyPod returns an arbitrary pod from the map.
-func anyPod(pods map[string]string) (name, address string) {
-	for name, address = range pods {
-		break
+func TestNoRequestIsLostWhen(t *testing.T) {
+	list := selected(t)
+	var results []result
+	t.Cleanup(func() { printResults(os.Stdout, results) }) // after the cluster's removal, so that the table comes last
+	r := newRig(t)
+	if list[0].name == upgradeScenario {
+		r.installPrevious(list[0].settings)
+	} else {
+		r.install(list[0].settings)
 	}
-	return name, address
+	r.createTenant(mainTenant)
+	for _, s := range list {
+		row := result{fault: s.name}
+		row.passed = t.Run(s.name, func(t *testing.T) { r.on(t).run(s, &row) })
+		results = append(results, row)
+	}
+}
+
+// run runs a scenario. It records the traffic in row even if the scenario fails.
+func (r *rig) run(s scenario, row *result) {
+	defer r.logStateIfFailed()
+	if s.name != upgradeScenario {
+		r.configure(s.settings)
+	}
+	r.createMeshTenant()
+	if s.prepare != nil {
+		s.prepare(r)
+	}
+	r.checkHealthy()
+	// Aether must recover without restarting a client.
+	clients := "agent"
+	if s.disconnects == 0 {
+		clients += ",shared-proxy,registrar"
+	}
+	before := r.incarnations(clients)
+
+	load := r.send()
+	defer func() { row.gateway, row.mesh = load.finish(s.disconnects) }()
+	r.load = load
+	s.fault(r)
+	row.recovery = r.checkHealthy()
+	if now := r.incarnations(clients); before != "" && now != before {
+		r.Errorf("the clients and their restarts are\n%s\nwere\n%s", now, before)
+	}
+}
+
+// hold keeps a fault in place for a duration.
+func (r *rig) hold(d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-r.Context().Done():
+		r.Fatal(r.Context().Err())
+	}
 }

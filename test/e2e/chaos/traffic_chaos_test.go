@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -20,67 +21,136 @@ import (
 )
 
 const (
-	shop            = "shop.example.com"
-	messageInterval = 50 * time.Millisecond // interval between WebSocket messages
-	timeout         = 15 * time.Second      // a slower response counts as lost
+	shop = "shop.example.com"
+	// interval separates a client's requests, and the messages of a long-lived WebSocket.
+	interval = 50 * time.Millisecond
+	timeout  = 15 * time.Second // a slower response counts as lost
 	// minResponses is the number of responses that each kind of client must receive. It is low because a
 	// WebSocket session takes two seconds and some faults last only five.
 	minResponses = 2
 )
 
-// load is continuous requests and long-lived WebSockets to one Gateway.
+// httpKinds are the HTTP clients. None of them repeats a request that the server may have processed.
+var httpKinds = []traffic.Kind{traffic.Once, traffic.Fresh, traffic.HTTP2, traffic.WebSocket}
+
+// load is the traffic of one scenario.
 type load struct {
-	flow    *traffic.Flow
-	sockets []*longSocket
-	stop    context.CancelFunc
-	ended   sync.WaitGroup
+	t             *testing.T
+	gateway, mesh path
+	stop          context.CancelFunc
+	ended         sync.WaitGroup
 }
 
-// send sends traffic to the address until check is called or the test ends.
-func send(t *testing.T, address string) *load {
-	t.Helper()
-	ctx, cancel := context.WithCancel(t.Context())
-	l := &load{flow: traffic.Start(t, address, shop, append(slices.Clone(traffic.Kinds), traffic.Once)...), stop: cancel}
-	for range 2 {
-		h := &longSocket{address: address}
-		l.sockets = append(l.sockets, h)
-		l.ended.Go(func() { h.run(ctx) })
+// path is the traffic through the Gateways, or the traffic between pods.
+type path struct {
+	flows   map[string]*traffic.Flow
+	sockets []*longSocket
+
+	mu     sync.Mutex // guards single
+	single tally      // the requests of sendOnce
+}
+
+// send starts traffic through a Gateway to a plain and to a meshed backend, and between two meshed pods. It
+// continues until finish is called or the test ends.
+func (r *rig) send() *load {
+	r.Helper()
+	ctx, cancel := context.WithCancel(r.Context())
+	l := &load{t: r.T, stop: cancel}
+	l.gateway.flows, l.mesh.flows = map[string]*traffic.Flow{}, map[string]*traffic.Flow{}
+	r.Cleanup(func() { cancel(); l.ended.Wait() })
+	start := func(p *path, name string, dial traffic.Dial, address string) {
+		p.flows[name] = traffic.StartWith(r, traffic.Config{Dial: dial, Address: address, Host: shop, Kinds: httpKinds, Interval: interval})
+		socket := &longSocket{name: name, dial: dial, address: address}
+		p.sockets = append(p.sockets, socket)
+		l.ended.Go(func() { socket.run(ctx) })
 	}
-	t.Cleanup(func() { cancel(); l.ended.Wait() })
+	outside := (&net.Dialer{}).DialContext
+	start(&l.gateway, "Gateway to a plain backend", outside, r.address(mainTenant))
+	if r.meshed {
+		m := r.mesh()
+		client := r.from("client")
+		start(&l.gateway, "Gateway to a meshed backend", outside, r.address(meshTenant))
+		start(&l.mesh, "HTTP between pods", client, m.ServiceAddress("server", "80"))
+		l.mesh.flows["TCP between pods"] = traffic.StartWith(r, traffic.Config{
+			Dial: client, Address: m.ServiceAddress("server", "90"), Kinds: []traffic.Kind{traffic.TCP}, Interval: interval,
+		})
+	}
 	return l
 }
 
-// check stops the traffic. It fails the test if a request was lost or the long-lived WebSockets were
-// disconnected more than cuts times.
-func (l *load) check(t *testing.T, disconnects int) {
-	t.Helper()
+// from returns a dialer inside the pod of a meshed application.
+func (r *rig) from(app string) traffic.Dial {
+	r.Helper()
+	return r.mesh().DialFrom(r.mesh().PodField(app, ".metadata.name"))
+}
+
+// sendOnce sends and counts one request of each kind in c.
+func (r *rig) sendOnce(p *path, name string, c traffic.Config) {
+	r.Helper()
+	for _, kind := range c.Kinds {
+		err := c.Send(r.Context(), kind)
+		p.mu.Lock()
+		if p.single.sent++; err != nil {
+			p.single.lost++
+			r.Errorf("%s %s, %s: %v", timestamp(), name, kind, err)
+		}
+		p.mu.Unlock()
+	}
+}
+
+// finish stops the traffic and counts it. It fails the test if a request was lost, or if the long-lived
+// WebSockets through the Gateways were disconnected more often than allowed.
+func (l *load) finish(disconnects int) (gateway, mesh tally) {
+	l.t.Helper()
 	l.stop()
-	l.ended.Wait()
-	l.flow.Stop(t)
-	for kind, n := range l.flow.Counts() {
-		if n < minResponses {
-			t.Errorf("%s: too few responses: %d", kind, n)
+	for _, p := range []*path{&l.gateway, &l.mesh} {
+		for _, flow := range p.flows {
+			l.ended.Go(flow.Finish)
 		}
 	}
-	cut := 0
-	for _, h := range l.sockets {
-		t.Logf("long-lived WebSocket: %d responses, %d disconnects, last error: %v", h.answers, h.disconnects, h.last)
-		if cut += h.disconnects; h.lost != nil {
-			t.Errorf("long-lived WebSocket lost a response: %v", h.lost)
+	l.ended.Wait()
+	return l.gateway.count(l.t, disconnects), l.mesh.count(l.t, 0)
+}
+
+// count adds up the finished traffic. Each disconnect beyond the allowed number is a lost message.
+func (p *path) count(t *testing.T, allowed int) tally {
+	t.Helper()
+	total := p.single
+	for _, name := range slices.Sorted(maps.Keys(p.flows)) {
+		flow := p.flows[name]
+		t.Log(name)
+		flow.Stop(t)
+		total.lost += flow.Losses()
+		for kind, n := range flow.Counts() {
+			if total.sent += n; n < minResponses {
+				t.Errorf("%s, %s: too few responses: %d", name, kind, n)
+			}
+		}
+	}
+	disconnects := 0
+	for _, h := range p.sockets {
+		t.Logf("%s, long-lived WebSocket: %d responses, %d disconnects, last error: %v", h.name, h.answers, h.disconnects, h.last)
+		total.sent += h.answers + h.disconnects
+		if disconnects += h.disconnects; h.lost != nil {
+			total.sent, total.lost = total.sent+1, total.lost+1
+			t.Errorf("%s: the long-lived WebSocket lost a response: %v", h.name, h.lost)
 		}
 		if h.answers < minResponses {
-			t.Errorf("long-lived WebSocket: too few responses: %d", h.answers)
+			t.Errorf("%s, long-lived WebSocket: too few responses: %d", h.name, h.answers)
 		}
 	}
-	if cut > disconnects {
-		t.Errorf("long-lived WebSockets were disconnected %d times, want at most %d", cut, disconnects)
+	if disconnects > allowed {
+		total.lost += disconnects - allowed
+		t.Errorf("long-lived WebSockets were disconnected %d times, want at most %d", disconnects, allowed)
 	}
+	return total
 }
 
 // longSocket keeps a WebSocket open and reconnects when it closes. A message in flight at that moment counts
 // as a disconnect and not as a loss.
 type longSocket struct {
-	address string
+	name, address string
+	dial          traffic.Dial
 
 	// run owns the fields below until it returns.
 	answers, disconnects int
@@ -94,7 +164,7 @@ func (h *longSocket) run(ctx context.Context) {
 		conn, r, err := h.open(ctx)
 		if err != nil {
 			if ctx.Err() == nil {
-				h.lost = fmt.Errorf("%s: open: %w", time.Now().UTC().Format("15:04:05.000"), err)
+				h.lost = fmt.Errorf("%s: open: %w", timestamp(), err)
 			}
 			return
 		}
@@ -104,7 +174,9 @@ func (h *longSocket) run(ctx context.Context) {
 }
 
 func (h *longSocket) open(ctx context.Context) (net.Conn, *bufio.Reader, error) {
-	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", h.address)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := h.dial(ctx, "tcp", h.address)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -128,7 +200,7 @@ func (h *longSocket) open(ctx context.Context) (net.Conn, *bufio.Reader, error) 
 
 // talk sends messages until the connection closes or ctx is done.
 func (h *longSocket) talk(ctx context.Context, conn net.Conn, r *bufio.Reader) {
-	tick := time.NewTicker(messageInterval)
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
 		select {
@@ -148,7 +220,7 @@ func (h *longSocket) talk(ctx context.Context, conn net.Conn, r *bufio.Reader) {
 			h.lost = err
 			return
 		case err != nil:
-			h.disconnects, h.last = h.disconnects+1, err
+			h.disconnects, h.last = h.disconnects+1, fmt.Errorf("%s: %w", timestamp(), err)
 			return
 		case got != text:
 			h.lost = fmt.Errorf("%q came back as %q", text, got)

@@ -1,3 +1,3 @@
-# Shorten the drain period to keep the test fast.
+# Values for the previous revision too. A short drain period keeps the test fast.
 sharedProxy:
   drain: {delaySeconds: 5, timeoutSeconds: 20}
