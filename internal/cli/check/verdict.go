@@ -70,10 +70,7 @@ func (f *finding) fix(format string, args ...any) *finding {
 }
 
 // causedBy omits the finding if one of the earlier checks failed.
-func (f *finding) causedBy(checks ...string) *finding {
-	f.causes = checks
-	return f
-}
+func (f *finding) causedBy(checks ...string) { f.causes = checks }
 
 // evaluate runs the checks in order.
 func evaluate(f *facts, checks []definition) Report {
