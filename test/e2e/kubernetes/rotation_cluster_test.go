@@ -38,14 +38,8 @@ type rotationRig struct {
 	*rig
 	mode     string
 	flags    []string // of replicas that start from now on
-	replicas [2]*restartable
+	replicas [2]*replica
 	roots    *x509.CertPool // verifies the Gateway's last known good certificate
-}
-
-// restartable is a controller replica that keeps its name and ports across restarts.
-type restartable struct {
-	*replica
-	inspect int
 }
 
 func newRotationRig(t *testing.T, mode string) *rotationRig {
@@ -55,17 +49,9 @@ func newRotationRig(t *testing.T, mode string) *rotationRig {
 	r.kubectl(objects, "create", "-f", "-")
 	r.kubectl(secureGateway+"---\n"+secret(cert, key), "apply", "-f", "-")
 	for i := range r.replicas {
-		c := &restartable{&replica{rig: r.rig, name: fmt.Sprint("controller-", i), stream: r.port(), boot: r.port(), metrics: r.port(), health: r.port()}, r.port()}
+		c := &replica{rig: r.rig, name: fmt.Sprint("controller-", i), stream: r.port(), boot: r.port(), metrics: r.port(), health: r.port(), inspect: r.port()}
 		r.replicas[i] = c
-		// Only the address type FQDN admits a loopback address.
-		r.kubectl(fmt.Sprintf(`
-apiVersion: discovery.k8s.io/v1
-kind: EndpointSlice
-metadata: {name: %[1]s, namespace: %[2]s, labels: {kubernetes.io/service-name: coxswain-controller-discovery}}
-addressType: FQDN
-ports: [{name: stream, port: %[3]d}]
-endpoints: [{addresses: [%[4]q], targetRef: {kind: Pod, namespace: %[2]s, name: %[1]s}}]
-`, c.name, namespace, c.stream, r.address), "create", "-f", "-")
+		r.addToDiscoveryService(c)
 		r.run(c)
 	}
 	if mode == rotation.ModeExternal {
@@ -86,9 +72,25 @@ endpoints: [{addresses: [%[4]q], targetRef: {kind: Pod, namespace: %[2]s, name: 
 	return r
 }
 
-func (r *rotationRig) run(c *restartable) {
-	c.cmd = r.start("env", append([]string{
-		"POD_NAME=" + c.name, filepath.Join(r.dir, controllerProgram), "--discovery-ca-mode=" + r.mode,
+// addToDiscoveryService lets the other replicas find c.
+func (r *rig) addToDiscoveryService(c *replica) {
+	// Only the address type FQDN admits a loopback address.
+	r.kubectl(fmt.Sprintf(`
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: %[1]s, namespace: %[2]s, labels: {kubernetes.io/service-name: coxswain-controller-discovery}}
+addressType: FQDN
+ports: [{name: stream, port: %[3]d}]
+endpoints: [{addresses: [%[4]q], targetRef: {kind: Pod, namespace: %[2]s, name: %[1]s}}]
+`, c.name, namespace, c.stream, r.address), "create", "-f", "-")
+}
+
+// run starts a replica, which keeps its name and ports across restarts.
+func (r *rotationRig) run(c *replica) {
+	pod := *r.rig
+	pod.env = []string{"POD_NAME=" + c.name}
+	c.cmd = pod.start(filepath.Join(r.dir, controllerProgram), append([]string{
+		"--discovery-ca-mode=" + r.mode,
 		"--kubeconfig=" + r.server.Kubeconfig, "--release-namespace=" + namespace, "--bind=" + r.address,
 		"--discovery-bind=" + r.address, "--discovery-port=" + strconv.Itoa(c.stream), "--discovery-bootstrap-port=" + strconv.Itoa(c.boot),
 		"--metrics-bind-address=" + r.at(c.metrics), "--health-probe-bind-address=" + r.at(c.health), "--inspect-port=" + strconv.Itoa(c.inspect),
@@ -97,7 +99,7 @@ func (r *rotationRig) run(c *restartable) {
 
 // restart kills replicas that include the leader, and starts them again. It releases the Lease, so that
 // the test need not wait for its expiry.
-func (r *rotationRig) restart(replicas ...*restartable) {
+func (r *rotationRig) restart(replicas ...*replica) {
 	for _, c := range replicas {
 		kill(c.cmd)
 	}
@@ -167,14 +169,14 @@ func (r *rotationRig) begin(from rotation.Status) {
 	}
 }
 
-func (c *restartable) query(ctx context.Context, path string, into any) bool {
+func (c *replica) query(ctx context.Context, path string, into any) bool {
 	loopback := *c.rig
 	loopback.address = "127.0.0.1"
 	return json.Unmarshal([]byte(loopback.page(ctx, c.inspect, path)), into) == nil
 }
 
 // await waits until a leader reports the step, and that it waits for exactly the given names.
-func (r *rotationRig) await(step ca.Step, notCA string, waitingFor ...string) (leader *restartable, s rotation.Status) {
+func (r *rotationRig) await(step ca.Step, notCA string, waitingFor ...string) (leader *replica, s rotation.Status) {
 	r.Helper()
 	var last string
 	r.eventually(fmt.Sprintf("step %s waiting for %q", step, waitingFor), func(ctx context.Context) bool {

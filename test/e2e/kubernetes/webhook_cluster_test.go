@@ -135,7 +135,7 @@ func TestControllerMaintainsCABundle(t *testing.T) {
 	exports := collector.Start(t, collector.Config{})
 	for _, port := range []int{one, two} {
 		args := append(exporting(exports), "--webhook-bind-address="+a.at(port), "--webhook-server-name="+webhookHost, "--webhook-configuration="+hookConfig)
-		a.startReplica("controller-"+strconv.Itoa(port), append(args, "--discovery-ca-bundle-refresh=1s")...)
+		a.addToDiscoveryService(a.startReplica("controller-"+strconv.Itoa(port), append(args, "--discovery-ca-bundle-refresh=1s")...))
 	}
 	a.apply(config)
 	a.eventually("an invalid MeshConfig is rejected", func(ctx context.Context) bool { return a.checkRejects(ctx) == nil })
