@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -22,6 +23,7 @@ import (
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/discovery/server"
+	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
@@ -87,6 +89,9 @@ type registrar struct {
 	cache    *cache.Cache
 	streams  *server.Server
 	trust    *client.Client
+
+	denialsLoaded chan struct{} // closed once the first denial list is in effect
+	firstDenials  sync.Once
 }
 
 // Run serves agents until ctx is done or a component fails. It then asks them to reconnect, and returns
@@ -106,8 +111,24 @@ func Run(ctx context.Context, c Config) error {
 		{Name: "Trust stream", Run: r.trust.Run},
 		{Name: "backend", Run: func(ctx context.Context) error { return c.Backend.Run(ctx, r.publish) }},
 		{Name: "snapshot cache", Run: r.cache.Run},
-		{Name: "discovery server", Run: func(ctx context.Context) error { return r.streams.Serve(ctx, listener, r.identity.ServerTLS()) }},
+		{Name: "discovery server", Run: func(ctx context.Context) error { return r.serveAgents(ctx, listener) }},
 	}, r.servers()...)...)
+}
+
+// serveAgents accepts connections once the first denial list is in effect, so that a restart does not
+// admit denied agents.
+func (r *registrar) serveAgents(ctx context.Context, listener net.Listener) error {
+	select {
+	case <-ctx.Done():
+		return listener.Close()
+	case <-r.denialsLoaded:
+		return r.streams.Serve(ctx, listener, r.identity.ServerTLS())
+	}
+}
+
+func (r *registrar) setDenials(list deny.List) {
+	r.streams.SetDenials(list)
+	r.firstDenials.Do(func() { close(r.denialsLoaded) })
 }
 
 func newRegistrar(c Config) (*registrar, error) {
@@ -122,7 +143,7 @@ func newRegistrar(c Config) (*registrar, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &registrar{c: c, journal: &journal.Journal{}, cache: cache.New(cache.Config{MaxDelay: maxDelay, Log: c.Log})}
+	r := &registrar{c: c, journal: &journal.Journal{}, cache: cache.New(cache.Config{MaxDelay: maxDelay, Log: c.Log}), denialsLoaded: make(chan struct{})}
 	if r.identity, err = identity.New(identity.Config{
 		Endpoint: c.BootstrapEndpoint, TokenPath: c.TokenPath, BundlePath: c.BundlePath, TrustDomain: c.TrustDomain, ServerID: c.ServerID,
 		Calls: c.Telemetry.CallSpans(trace.SpanKindClient), Log: c.Log, Registerer: c.Metrics,
@@ -142,7 +163,7 @@ func newRegistrar(c Config) (*registrar, error) {
 	build := version.Get()
 	if r.trust, err = client.New(client.Config{
 		Endpoint: c.DiscoveryEndpoint, Identity: r.identity, Scope: scope.Trust(), NodeID: c.PodName, QuietState: true,
-		Applier:      &trustScope{identity: r.identity, setDenials: r.streams.SetDenials, log: c.Log},
+		Applier:      &trustScope{identity: r.identity, setDenials: r.setDenials, log: c.Log},
 		BuildVersion: build.Version, BuildRevision: build.Revision,
 		Calls: c.Telemetry.StreamSetupSpans(trace.SpanKindClient), Log: c.Log, Registerer: c.Metrics,
 	}); err != nil {

@@ -69,8 +69,9 @@ func background(t *testing.T, run func(context.Context) error) (stop func()) {
 // replica is a running registrar.
 type replica struct {
 	registrar.Config
-	t    *testing.T
-	stop func()
+	t     *testing.T
+	stop  func()
+	trust *controller.Stream // the first Trust stream
 }
 
 func loopback(t *testing.T) string {
@@ -78,8 +79,16 @@ func loopback(t *testing.T) string {
 	return fmt.Sprint("127.0.0.1:", freeport.One(t))
 }
 
-// startReplica starts a registrar that serves agents on address, and waits until it has its SVID.
+// startReplica starts a registrar that serves agents on address, and sends it an empty denial list.
 func startReplica(t *testing.T, ca *controller.Controller, address string, backend registrar.Backend) *replica {
+	t.Helper()
+	r := startWithoutDenials(t, ca, address, backend)
+	push(t, r.trust, 1, nil, ca.CA.Root)
+	return r
+}
+
+// startWithoutDenials starts a registrar, and waits until it has its SVID and has subscribed to Trust.
+func startWithoutDenials(t *testing.T, ca *controller.Controller, address string, backend registrar.Backend) *replica {
 	t.Helper()
 	exports, err := telemetry.New(telemetry.Config{Service: "aether-registrar"})
 	if err != nil {
@@ -95,6 +104,7 @@ func startReplica(t *testing.T, ca *controller.Controller, address string, backe
 	ca.Answer(ca.AnswerForPod(registrarID, "registrar", time.Hour))
 	r.stop = background(t, func(ctx context.Context) error { return registrar.Run(ctx, r.Config) })
 	eventually(t, `{"name":"identity","state":"ok"}`, r.readiness)
+	r.trust = ca.Next(t)
 	return r
 }
 

@@ -16,7 +16,11 @@ import (
 
 // servers returns the servers for inspection, probes and metrics.
 func (r *registrar) servers() []run.Part {
-	ready := healthz.Handler(healthz.Part{Name: "identity", Check: r.checkIdentity}, healthz.Part{Name: "backend", Check: r.checkBackend})
+	ready := healthz.Handler(
+		healthz.Part{Name: "identity", Check: r.checkIdentity},
+		healthz.Part{Name: "backend", Check: r.checkBackend},
+		healthz.Part{Name: "denial list", Check: r.checkDenials},
+	)
 	metrics := inspect.Metrics(r.c.Metrics)
 	pages := inspect.Handler(r.c.Log, r.journal, map[string]inspect.Page{
 		inspect.ResourcesPath: func(*http.Request) (any, error) {
@@ -57,6 +61,15 @@ func (r *registrar) checkIdentity() error {
 		return fmt.Errorf("no valid SVID: %w", err)
 	}
 	return errors.New("waiting for an SVID from the controller")
+}
+
+func (r *registrar) checkDenials() error {
+	select {
+	case <-r.denialsLoaded:
+		return nil
+	default:
+		return errors.New("waiting for the denial list from the controller")
+	}
 }
 
 func (r *registrar) checkBackend() error {

@@ -3,7 +3,9 @@ package registrar_test
 import (
 	"crypto/x509"
 	"encoding/hex"
+	"net"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,7 +42,7 @@ func push(t *testing.T, st *controller.Stream, nonce uint64, denied []string, ro
 
 func TestRegistrarTakesPartInARotation(t *testing.T) {
 	old, next, backend := controller.New(t), controller.New(t), make(script)
-	r := startReplica(t, old, loopback(t), backend)
+	r := startWithoutDenials(t, old, loopback(t), backend)
 	backend <- peers(t)
 	controller.WriteBundle(t, next.BundlePath(), old.CA.Root, next.CA.Root)
 	oldAgent, nextAgent := newIdentity(t, old, agentID, "client"), newIdentity(t, next, agentID, "client")
@@ -53,7 +55,7 @@ func TestRegistrarTakesPartInARotation(t *testing.T) {
 			t.Errorf("%s: agents of the old and new CA got %v and %v, want %s and %s", when, oldErr, nextErr, wantOld, wantNext)
 		}
 	}
-	st := old.Next(t)
+	st := r.trust
 	if st.Subscribe.GetScope().GetTrust() == nil || st.Subscribe.GetNodeId() != "registrar" {
 		t.Fatalf("subscribed with %v", st.Subscribe)
 	}
@@ -88,12 +90,12 @@ func TestDeniedAgentLosesItsStream(t *testing.T) {
 	ca, backend := controller.New(t), make(script)
 	r := startReplica(t, ca, loopback(t), backend)
 	backend <- peers(t)
-	agent, st := newIdentity(t, ca, agentID, "client"), ca.Next(t)
+	agent, st := newIdentity(t, ca, agentID, "client"), r.trust
 	recv := subscribe(t, r, agent, scope.Registry())
 	if _, err := recv(); err != nil {
 		t.Fatal(err)
 	}
-	push(t, st, 1, []string{agentID}, ca.CA.Root)
+	push(t, st, 2, []string{agentID}, ca.CA.Root)
 	if _, err := recv(); !discovery.IsDenied(err) {
 		t.Errorf("the open stream got %v, want a denial", err)
 	}
@@ -108,11 +110,34 @@ func TestDeniedAgentLosesItsStream(t *testing.T) {
 	}
 }
 
-func TestRegistrarServesIfTheControllerDoesNotKnowTheScope(t *testing.T) {
+func TestRegistrarWaitsForTheFirstDenialList(t *testing.T) {
 	ca, backend := controller.New(t), make(script)
-	r := startReplica(t, ca, loopback(t), backend)
+	r := startWithoutDenials(t, ca, loopback(t), backend)
 	backend <- peers(t, "10.0.0.1")
-	ca.Next(t).End(status.Error(codes.InvalidArgument, scope.ErrInvalid.Error()))
-	eventually(t, "[Peer 10.0.0.1]", new(agent).start(t, ca, r.GRPCAddress, "agent-1").names)
+	eventually(t, `{"name":"backend","state":"ok"}`, r.readiness)
+	early := new(agent).start(t, ca, r.GRPCAddress, "agent-1")
+
+	r.trust.End(status.Error(codes.Unavailable, "restarting")) // as during a rolling upgrade
+	st := ca.Next(t)
+	if got := r.readiness(); !strings.HasPrefix(got, "503") || !strings.Contains(got, "waiting for the denial list") {
+		t.Errorf("readiness without a denial list: %s", got)
+	}
+	push(t, st, 1, []string{agentID}, ca.CA.Root)
 	eventually(t, "200 OK", r.readiness)
+	if _, err := subscribe(t, r, newIdentity(t, ca, agentID, "client"), scope.Registry())(); !discovery.IsDenied(err) {
+		t.Errorf("a new stream got %v, want a denial", err)
+	}
+	if got := early.names(); got != "[]" {
+		t.Errorf("a denied agent that connected before the first list received %s", got)
+	}
+}
+
+func TestRegistrarStopsWithoutADenialList(t *testing.T) {
+	address, ca := loopback(t), controller.New(t)
+	startWithoutDenials(t, ca, address, make(script)).stop()
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)
+	if err != nil {
+		t.Fatalf("the stopped registrar still holds its port: %v", err)
+	}
+	_ = listener.Close()
 }
