@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/kube/election"
 	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/model/object"
 	routingworkload "aether.io/aether/internal/routing/workload"
 	"aether.io/aether/internal/source"
@@ -51,6 +52,7 @@ type cluster struct {
 
 	projection *projection.Engine
 	lastGood   *lastgood.Store
+	restored   relist.Trigger
 }
 
 func (c *controller) setupCluster() error {
@@ -100,6 +102,7 @@ func (k *cluster) setupSource() error {
 		return err
 	}
 	k.platform.statusSink = leaderSink{sink, k.term}
+	k.restored = objects.Restored
 	k.platform.sourceError = objects.CheckSynced
 	k.platform.watch = func(ctx context.Context, apply batchFunc) error {
 		return objects.Run(ctx, func(ctx context.Context, b source.Batch) error {
@@ -159,7 +162,7 @@ func (k *cluster) setupPods() (err error) {
 		}
 	}
 	pods, err := proxypod.New(proxypod.Config{
-		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces,
+		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces, Restored: k.restored,
 		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.AllPods, Agents: agents, Registrars: registrars,
 		Owned:   func(ctx context.Context, w svid.Workload) error { return k.accounts.Owned(ctx, w) },
 		Changed: func() { k.statuses.ProxiesChanged() },

@@ -41,7 +41,7 @@ func (c *controller) observeFleet() rotation.Fleet {
 	f.Known = f.Known && synced
 	f.ReencryptionPending = p.term.Active() && !p.reencrypted() // only the leader knows
 	f.WebhookPending = p.webhookPending != nil && p.webhookPending()
-	return f
+	return f.WithoutDenied(c.denials.list(), c.id.TrustDomain())
 }
 
 // reportCAFault reports that the CA cannot be loaded or published. Nil means that it has recovered.

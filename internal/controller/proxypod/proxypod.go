@@ -14,7 +14,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
@@ -22,6 +21,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/logkey"
@@ -34,7 +34,7 @@ const (
 	maxRetry = 5 * time.Minute
 )
 
-// Config configures a Watch. All fields except Agents, Registrars, Deleted, Namespaces and Log are required.
+// Config configures a Watch. All fields except Agents, Registrars, Deleted, Namespaces, Restored and Log are required.
 type Config struct {
 	Client    *rest.Config // needs list and watch on pods
 	Namespace string       // namespace of the shared proxies and the agents
@@ -46,6 +46,7 @@ type Config struct {
 	Registrars string
 	// Namespaces may contain dedicated Gateways. Empty means all.
 	Namespaces []string
+	Restored   relist.Trigger
 	// Owned returns nil if a pod really is a dedicated Gateway's proxy. Labels prove nothing, because
 	// anyone can set them.
 	Owned   func(context.Context, svid.Workload) error
@@ -82,9 +83,8 @@ func New(c Config) (*Watch, error) {
 	}
 	w := &Watch{c: c, owned: map[string]bool{}, dedicated: map[string]cache.SharedIndexInformer{}}
 	of := func(namespace, selector string) cache.SharedIndexInformer {
-		return informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithNamespace(namespace),
-			informers.WithTransform(trim), informers.WithTweakListOptions(func(o *metav1.ListOptions) { o.LabelSelector = selector }),
-		).Core().V1().Pods().Informer()
+		source := relist.ListWatch(client.CoreV1().Pods(namespace), selector, "", c.Restored)
+		return cache.NewSharedIndexInformer(source, &corev1.Pod{}, 0, cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc})
 	}
 	w.pools = map[scope.Scope]cache.SharedIndexInformer{scope.SharedPool(): of(c.Namespace, c.Shared)}
 	if c.Agents != "" {
@@ -181,7 +181,7 @@ func (w *Watch) listen(ctx context.Context, i cache.SharedIndexInformer, identif
 			w.c.Changed()
 		},
 	})
-	return errors.Join(err, i.SetWatchErrorHandlerWithContext(func(_ context.Context, _ *cache.Reflector, err error) {
+	return errors.Join(err, i.SetTransform(trim), i.SetWatchErrorHandlerWithContext(func(_ context.Context, _ *cache.Reflector, err error) {
 		if ctx.Err() == nil {
 			w.c.Log.Warn("cannot watch proxy pods; will retry", logkey.Error, err)
 		}
@@ -316,5 +316,8 @@ func podOf(p *corev1.Pod) fleet.Pod {
 	if p.Status.StartTime != nil {
 		since = p.Status.StartTime.Time
 	}
-	return fleet.Pod{Name: p.Name, UID: string(p.UID), Since: since, Terminating: p.DeletionTimestamp != nil}
+	return fleet.Pod{
+		Name: p.Name, UID: string(p.UID), Namespace: p.Namespace, ServiceAccount: p.Spec.ServiceAccountName,
+		Since: since, Terminating: p.DeletionTimestamp != nil,
+	}
 }

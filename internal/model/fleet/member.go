@@ -26,4 +26,6 @@ type Pod struct {
 	UID         string
 	Since       time.Time // when the pod started running
 	Terminating bool      // the pod is terminating
+
+	Namespace, ServiceAccount string
 }

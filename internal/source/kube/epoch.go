@@ -25,11 +25,25 @@ type epochState struct {
 	relisting  bool          // a restore was detected; changes are held until every kind is listed again
 	round      uint64        // incremented by each restore, to recognize reflectors from before it
 	roundEnded chan struct{} // closed when the round ends
+	restored   chan struct{} // closed and replaced when a restore is detected or another epoch is adopted
 	wake       chan struct{} // capacity 1; wakes runEpochSync
 }
 
 func newEpochState(epoch uint64) epochState {
-	return epochState{epoch: epoch, known: true, roundEnded: make(chan struct{}), wake: make(chan struct{}, 1)}
+	return epochState{epoch: epoch, known: true, roundEnded: make(chan struct{}), restored: make(chan struct{}), wake: make(chan struct{}, 1)}
+}
+
+func (e *epochState) announceRestore() {
+	close(e.restored)
+	e.restored = make(chan struct{})
+}
+
+// Restored returns a channel that is closed when the source next detects an etcd restore, or adopts an
+// epoch that another replica or an operator has raised. Watches outside the source must then list again.
+func (s *Source) Restored() <-chan struct{} {
+	s.batcher.mu.Lock()
+	defer s.batcher.mu.Unlock()
+	return s.batcher.epochState.restored
 }
 
 // EpochStore stores the epoch for all controller replicas. After an etcd restore, the stored value may be
@@ -55,6 +69,7 @@ func (in *batcher) beginRelist() (began bool) {
 	}
 	in.epochState.relisting, in.epochState.known = true, false
 	in.nextRound()
+	in.epochState.announceRestore()
 	in.requestEpochSync()
 	return true
 }
@@ -90,6 +105,9 @@ func (in *batcher) setEpoch(epoch uint64) {
 	defer in.mu.Unlock()
 	if in.epochState.known && epoch == in.epochState.epoch {
 		return
+	}
+	if in.epochState.known {
+		in.epochState.announceRestore()
 	}
 	in.epochState.epoch, in.epochState.known, in.moved = epoch, true, true
 	in.notify()

@@ -10,13 +10,13 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
 	"aether.io/aether/internal/identity/deny"
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 )
@@ -25,6 +25,7 @@ import (
 type WatchConfig struct {
 	Client    *rest.Config // needs list and watch on the ConfigMap
 	Namespace string
+	Restored  relist.Trigger
 	// Apply receives the ConfigMap, or nil if it does not exist, after the first read and after each
 	// change. Calls do not overlap. An error ends Run.
 	Apply func(*corev1.ConfigMap) error
@@ -41,19 +42,15 @@ type Watch struct {
 
 // NewWatch validates c. It does not call the API server.
 func NewWatch(c WatchConfig) (*Watch, error) {
-	if c.Client == nil || c.Namespace == "" || c.Apply == nil || c.Log == nil {
-		return nil, errors.New("denial list watch: Client, Namespace, Apply and Log are required")
+	if c.Client == nil || c.Namespace == "" || c.Restored == nil || c.Apply == nil || c.Log == nil {
+		return nil, errors.New("denial list watch: Client, Namespace, Restored, Apply and Log are required")
 	}
 	client, err := coreclient.NewForConfig(c.Client)
 	if err != nil {
 		return nil, fmt.Errorf("create ConfigMap client: %w", err)
 	}
-	source := cache.NewFilteredListWatchFromClient(client.RESTClient(), "configmaps", c.Namespace, func(o *metav1.ListOptions) {
-		o.FieldSelector = fields.OneTermEqualSelector("metadata.name", deny.ConfigMapName).String()
-		if o.ResourceVersion == "0" { // would accept a stale list, in which a denial could be missing
-			o.ResourceVersion = ""
-		}
-	})
+	byName := fields.OneTermEqualSelector("metadata.name", deny.ConfigMapName).String()
+	source := relist.ListWatch(client.ConfigMaps(c.Namespace), "", byName, c.Restored)
 	return &Watch{c: c, informer: cache.NewSharedIndexInformer(source, &corev1.ConfigMap{}, 0, nil), loaded: make(chan struct{})}, nil
 }
 

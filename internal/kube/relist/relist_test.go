@@ -1,0 +1,58 @@
+package relist_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+
+	"aether.io/aether/internal/kube/relist"
+)
+
+// client records the last request. Its watches send no events.
+type client struct{ last metav1.ListOptions }
+
+func (c *client) List(_ context.Context, o metav1.ListOptions) (*corev1.PodList, error) {
+	c.last = o
+	return &corev1.PodList{}, nil
+}
+
+func (c *client) Watch(_ context.Context, o metav1.ListOptions) (watch.Interface, error) {
+	c.last = o
+	return watch.NewFake(), nil
+}
+
+func TestWatchExpiresUntilTheNextList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, restored := &client{}, make(chan struct{})
+		lw := relist.ListWatch(c, "a=b", "c=d", func() <-chan struct{} { return restored })
+		resume := metav1.ListOptions{ResourceVersion: "7"}
+		for name, list := range map[string]func() error{
+			"list": func() error { _, err := lw.ListWithContext(t.Context(), resume); return err },
+			"streaming list": func() error {
+				_, err := lw.WatchWithContext(t.Context(), metav1.ListOptions{ResourceVersion: "7", SendInitialEvents: new(true)})
+				return err
+			},
+		} {
+			if err := list(); err != nil || c.last.ResourceVersion != "" || c.last.LabelSelector != "a=b" || c.last.FieldSelector != "c=d" {
+				t.Fatalf("%s: requested %+v and got %v, want a consistent read with both selectors", name, c.last, err)
+			}
+			w, err := lw.WatchWithContext(t.Context(), resume)
+			if err != nil || c.last.ResourceVersion != "7" {
+				t.Fatalf("%s: requested %+v and got %v, want the watch to resume", name, c.last, err)
+			}
+			close(restored)
+			restored = make(chan struct{})
+			if e, open := <-w.ResultChan(); open {
+				t.Errorf("%s: the open watch sent %v after a restore", name, e)
+			}
+			if _, err := lw.WatchWithContext(t.Context(), resume); !apierrors.IsResourceExpired(err) {
+				t.Errorf("%s: resuming after a restore returned %v, want an expired resourceVersion", name, err)
+			}
+		}
+	})
+}
