@@ -95,7 +95,9 @@ func New(c Config) (*Rotator, error) {
 	}
 	r := &Rotator{c: c}
 	if c.Registerer != nil {
-		return r, r.register(c.Registerer)
+		if err := r.register(c.Registerer); err != nil {
+			return nil, err
+		}
 	}
 	return r, nil
 }

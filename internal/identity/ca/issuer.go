@@ -129,7 +129,10 @@ func newIssuer(chain []*x509.Certificate, key crypto.Signer, td svid.TrustDomain
 	if is.expired(now) {
 		return is, nil
 	}
-	return is, is.probe(td, now)
+	if err := is.probe(td, now); err != nil {
+		return nil, err
+	}
+	return is, nil
 }
 
 // checkExpiry returns ErrExpired, naming the certificate, if the chain has expired.

@@ -110,7 +110,7 @@ func (s state) merge(recorded state) state {
 	if len(unknown) == 0 {
 		return recorded
 	}
-	s.Previous, s.Retired, s.Serial = append(unknown, recorded.Previous...), recorded.Retired, recorded.Serial+1
+	s.Previous, s.Retired, s.Serial = slices.Concat(unknown, recorded.Previous), recorded.Retired, recorded.Serial+1
 	return s
 }
 
