@@ -41,13 +41,18 @@ type Graph interface {
 	Try(s scope.Scope, of resource.Name, held map[object.Key]object.Object) *resource.Resource
 }
 
-// Cache is the snapshot cache. It distributes resources and tracks which ones proxies reject.
-type Cache interface {
-	Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark)
-	SetSynced()
+// Verdicts reports which proxies accept or reject resources.
+type Verdicts interface {
 	Verdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict
 	// LocalVerdict leaves out the proxies of other replicas.
 	LocalVerdict(s scope.Scope, names []resource.Name, port uint32) fleet.Verdict
+}
+
+// Cache is the snapshot cache. It distributes resources and tracks which ones proxies reject.
+type Cache interface {
+	Verdicts
+	Publish(deltas map[scope.Scope]resource.Delta, mark resource.Watermark)
+	SetSynced()
 	// Reported is cheap while no proxy rejects anything.
 	Reported() fleet.Reported
 	Observe() (events <-chan struct{}, stop func())

@@ -35,7 +35,7 @@ func encodeReport(r fleet.Report) *discoveryv1.RosterUpdate {
 		k := key{c.Scope, c.Version}
 		if c.Version != "" && snapshots[k] == 0 {
 			m.Snapshots = append(m.Snapshots, &discoveryv1.RosterSnapshot{Version: c.Version, Watermark: discovery.MarkToProto(c.Mark.Reached())})
-			snapshots[k] = uint32(len(m.Snapshots))
+			snapshots[k] = uint32(len(m.GetSnapshots()))
 		}
 		m.Clients = append(m.Clients, encodeClient(c, snapshots[k]))
 	}
