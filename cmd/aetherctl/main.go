@@ -19,7 +19,9 @@ func main() {
 	// A second signal kills the process. Ignore repeats within one second, because tools such as
 	// timeout(1) deliver each signal twice.
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
-	executed, err := cli.NewCommand(environment()).ExecuteContextC(ctx)
+	cmd := cli.NewCommand(environment())
+	cmd.SetArgs(cli.ResolveAlias(os.Args[1:]))
+	executed, err := cmd.ExecuteContextC(ctx)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "aetherctl:", err)

@@ -41,9 +41,8 @@ type analysis struct {
 func analyzeCommand() *cobra.Command {
 	var a analysis
 	cmd := &cobra.Command{
-		Use:     "analyze FILE|DIR|-...|-A",
-		Aliases: []string{"check"},
-		Short:   "Check manifests or a live cluster for configuration problems",
+		Use:   "analyze FILE|DIR|-...|-A",
+		Short: "Check manifests or a live cluster for configuration problems",
 		Long: `Check Gateway API objects, MeshConfigs and the objects they reference. Arguments can be files,
 directories (searched recursively for .yaml, .yml and .json files) or - for standard input.
 Files that hold no manifest, such as Helm values, are skipped.

@@ -15,7 +15,7 @@ func execute(t *testing.T, in string, args ...string) (out string, status int, e
 	t.Helper()
 	var text bytes.Buffer
 	cmd := NewCommand(isolatedEnvironment(t))
-	cmd.SetArgs(args)
+	cmd.SetArgs(ResolveAlias(args))
 	cmd.SetIn(strings.NewReader(in))
 	cmd.SetOut(&text)
 	ran, err := cmd.ExecuteContextC(t.Context())
@@ -23,6 +23,24 @@ func execute(t *testing.T, in string, args ...string) (out string, status int, e
 		status = ExitStatus(ran, err)
 	}
 	return text.String(), status, err
+}
+
+func TestCheckIsAnAliasOnlyWithFilesOrAll(t *testing.T) {
+	for args, want := range map[string]string{
+		"check deploy/ -o json":    "analyze deploy/ -o json",
+		"check --fail-on info -":   "analyze --fail-on info -",
+		"check -A --context check": "analyze -A --context check",
+		"check":                    "check",
+		"check -o json":            "check -o json",
+		"check --pre --mesh":       "check --pre --mesh",
+		"check --context prod":     "check --context prod",
+		"help check":               "help check",
+		"standalone check":         "standalone check",
+	} {
+		if got := strings.Join(ResolveAlias(strings.Fields(args)), " "); got != want {
+			t.Errorf("%s: got %q, want %q", args, got, want)
+		}
+	}
 }
 
 const (

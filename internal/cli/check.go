@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,7 +39,8 @@ With --pre, check a cluster before installation. Pass the Helm values that you p
 --gateway-class, --watch-namespaces and --mesh.
 
 The command changes nothing in the cluster and works while the controller is down. For problems
-with Gateways and routes, run "aetherctl status".
+with Gateways and routes, run "aetherctl status". With file arguments or -A, this command is an
+alias of "aetherctl analyze".
 
 Exit status: 0 if no check failed, 1 if a check failed, 2 if the command failed.`,
 		Example: `  aetherctl check
@@ -64,6 +66,22 @@ Exit status: 0 if no check failed, 1 if a check failed, 2 if the command failed.
 	s.StringSliceVar(&o.plan.WatchNamespaces, "watch-namespaces", nil, "with --pre: the planned Helm value watchNamespaces (default: all namespaces)")
 	s.DurationVar(&o.timeout, "timeout", check.DefaultTimeout, "time limit; checks that need longer are skipped")
 	return cmd
+}
+
+// ResolveAlias rewrites "check" to "analyze" if the arguments name files or -A. In those forms, "check" is a
+// released alias of that command.
+func ResolveAlias(args []string) []string {
+	at := slices.Index(args, "check")
+	if at < 0 {
+		return args
+	}
+	analyze := analyzeCommand()
+	analyze.InitDefaultHelpFlag()
+	flags := analyze.Flags()
+	if flags.Parse(args) != nil || flags.Arg(0) != "check" || flags.NArg() == 1 && !flags.Changed("all") {
+		return args
+	}
+	return slices.Replace(slices.Clone(args), at, at+1, analyze.Name())
 }
 
 func (o *checkOptions) validate() error {

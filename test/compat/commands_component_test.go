@@ -69,6 +69,10 @@ func commands(t *testing.T, tr tree) names {
 	for _, program := range programs {
 		visit(program)
 	}
+	// The help does not list this alias, because "check" without a file is another command.
+	if tr.run(t, dir, "aetherctl check file --help").stdout == tr.run(t, dir, "aetherctl analyze --help").stdout {
+		found["aetherctl analyze (alias analyze)"], found["aetherctl analyze (alias check)"] = true, true
+	}
 	return found
 }
 

@@ -41,7 +41,7 @@ func series(pages map[string]string, metric, matchers string) (lines []string) {
 			line = fmt.Sprintf(`job=%q,%s`, job, line)
 			if !slices.ContainsFunc(matcherPattern.FindAllStringSubmatch(matchers, -1), func(m []string) bool {
 				label := regexp.MustCompile(`\b` + m[1] + `="([^"]*)"`).FindStringSubmatch(line)
-				return label == nil || regexp.MustCompile("^("+m[3]+")$").MatchString(label[1]) == (m[2][0] == '!')
+				return len(label) < 2 || regexp.MustCompile("^("+m[3]+")$").MatchString(label[1]) == (m[2][0] == '!')
 			}) {
 				lines = append(lines, line)
 			}
