@@ -30,14 +30,19 @@ const (
 	maxSteps = 5
 )
 
-// Store reads and writes Leases.
-type Store interface {
+// Reader finds releases and reads their Leases.
+type Reader interface {
 	// Namespaces returns the namespaces of the installed releases, in any order.
 	Namespaces(ctx context.Context) ([]string, error)
 	// Get returns a Lease, whether or not it has the label, or a NotFound error.
 	Get(ctx context.Context, namespace, name string) (*coordinationv1.Lease, error)
 	// List returns a bounded number of a namespace's current ownership Leases.
 	List(ctx context.Context, namespace string) ([]coordinationv1.Lease, error)
+}
+
+// Store reads and writes Leases.
+type Store interface {
+	Reader
 	Create(ctx context.Context, l *coordinationv1.Lease) error
 	// Update and Delete return a conflict error if the Lease changed since it was listed.
 	Update(ctx context.Context, l *coordinationv1.Lease) error
