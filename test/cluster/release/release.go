@@ -36,6 +36,7 @@ type Config struct {
 	Envoy    string    // path of the Envoy binary
 	Helm     string    // path of the Helm binary
 	Values   []string  // values files for the aether chart; later files take precedence
+	Args     []string  // additional arguments of "helm upgrade" for the aether chart
 	Mesh     bool      // enable the mesh; Values take precedence
 	TakeOver bool      // adopt existing objects that Helm did not create
 	Out      io.Writer // receives progress messages
@@ -132,7 +133,7 @@ func (r Release) Install(ctx context.Context, name, chart string, args ...string
 		if err != nil {
 			return err
 		}
-		all = append(all, images...)
+		all = append(append(all, images...), r.Args...)
 		if r.Mesh {
 			all = append(all, "--values", filepath.Join(r.Root, "test/cluster/release/mesh.yaml"))
 		}

@@ -24,6 +24,7 @@ func (r *rig) upgrade() {
 	was := images(r.Context())
 	// Replacing an agent's pod cuts the mesh connections of its node, so the old agents stay for now.
 	rel := r.withValues(r.releaseWith(shortSVIDs), "mesh: {agent: {updateStrategy: OnDelete}}")
+	rel.Args = []string{"--wait=legacy"} // Helm's default strategy waits until the agents are replaced
 	r.check(rel.Up(r.Context()))
 	if now := images(r.Context()); now == was || was == "" {
 		r.Errorf("the upgrade did not change the images: %s", now)
