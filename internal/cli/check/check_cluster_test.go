@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
+	"net/http"
 	"os"
 	"os/exec"
 	"regexp"
@@ -222,10 +224,14 @@ func clusterFaults() map[string]func(rig) {
 			r.expect(outcome{controllerPods: "warning … controller-3: container aether-controller was OOMKilled … memory limit", proxies: "ok"})
 		},
 		"replicas cannot reach each other": func(r rig) {
-			p := r.pod(controllerDeployment, "isolated", nil)
-			r.stub(p, health.State{State: health.Ready})
-			r.setState(p, closedIP, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})
-			r.expect(outcome{controllerReplicas: "warning … receives no reports from replica isolated … between the controller pods"})
+			// Replicas find each other in EndpointSlices, which cannot hold loopback addresses, so this one is a stub.
+			r.serve(r.pod(controllerDeployment, "isolated", nil), inspect.Handler(slog.New(slog.DiscardHandler), nil, map[string]inspect.Page{
+				inspect.ReadyPath: func(*http.Request) (any, error) { return readiness{}, nil },
+				inspect.ReplicasPath: func(*http.Request) (any, error) {
+					return []fleet.Replica{{Name: "controller-1", Error: "no report"}}, nil
+				},
+			}, nil))
+			r.expect(outcome{controllerReplicas: "warning … isolated: receives no reports from replica controller-1: no report … between the controller pods"})
 		},
 		"webhook blocked": func(r rig) {
 			r.replace(hookConfiguration, "/webhooks/0/clientConfig/service/port", r.port())
@@ -370,11 +376,12 @@ func gatewayFaults() map[string]func(rig) {
   listeners: [{name: https, protocol: HTTPS, port: 443, tls: {certificateRefs: [{name: old}]}}]}}
 ---
 {apiVersion: v1, kind: Secret, type: kubernetes.io/tls, metadata: {name: old, namespace: shop}, data: {tls.crt: %s, tls.key: %s}}`, encoded(old.CertPEM()), encoded(old.KeyPEM(r))))
+			const either = "" // the two Envoys share an address, so one of them cannot bind the listener's port
 			expired := "failed … the Gateway certificate in Secret shop/old expired at … renew the certificate"
-			r.expect(outcome{expiry: expired, loadBalancer: "failed … of Gateway shop/web: has no load balancer address … install a load balancer provider"}, after(provisioningTime))
+			r.expect(outcome{expiry: expired, proxies: either, loadBalancer: "failed … of Gateway shop/web: has no load balancer address … install a load balancer provider"}, after(provisioningTime))
 			service := strings.TrimSpace(r.kubectl("", "get", "service", "-n", namespace, "--field-selector=spec.type=LoadBalancer", "-o", "name"))
 			r.kubectl("", "patch", "-n", namespace, service, "--subresource=status", "-p", `{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.2"}]}}}`)
-			r.expect(outcome{expiry: expired, loadBalancer: "ok"})
+			r.expect(outcome{expiry: expired, proxies: either, loadBalancer: "ok"})
 		},
 	}
 }

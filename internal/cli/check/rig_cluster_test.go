@@ -246,7 +246,7 @@ func (r rig) controller(name, ip string, flags ...string) (stop func()) {
 	inspectPort, healthAddress := r.port(), ip+":"+r.port()
 	args := slices.Concat(p.Spec.Containers[0].Args, []string{
 		"--kubeconfig=" + r.write(name+"/kubeconfig", must(clientcmd.Write(*config))(r)), "--proxy-template=" + r.write(name+"/pod.yaml", []byte(template.Data["pod.yaml"])),
-		"--bind=127.0.0.1", "--discovery-bind=" + ip, "--inspect-port=" + inspectPort, "--health-probe-bind-address=" + healthAddress, "--metrics-bind-address=",
+		"--bind=" + firstIP, "--discovery-bind=" + ip, "--inspect-port=" + inspectPort, "--health-probe-bind-address=" + healthAddress, "--metrics-bind-address=",
 		"--webhook-bind-address=" + ip + ":" + r.webhookPort, "--webhook-certificate-dir=" + filepath.Join(r.dir, name, "webhook"), "--access-log=",
 	}, flags)
 	for n := range args {
@@ -290,7 +290,12 @@ func (r rig) proxy(p *corev1.Pod, controllerIP string, withEnvoy bool) {
 
 // stub serves a pod's /readyz, for programs that need a node or another release.
 func (r rig) stub(p *corev1.Pod, s health.State) {
-	server := httptest.NewServer(health.Handler(func() health.State { return s }))
+	r.serve(p, health.Handler(func() health.State { return s }))
+}
+
+// serve answers a pod's health and inspection ports.
+func (r rig) serve(p *corev1.Pod, h http.Handler) {
+	server := httptest.NewServer(h)
 	r.Cleanup(server.Close)
 	r.running(p, "", server.Listener.Addr().String(), server.Listener.Addr().String())
 }
