@@ -109,7 +109,7 @@ func TestReleasedVersion(t *testing.T) {
 
 // install starts two controllers, each with one proxy.
 func (r rig) install(value string) (stopControllers func()) {
-	r.apply(r.render(namespace, value, "discovery.port="+r.streamPort, "discovery.bootstrapPort="+r.bootstrapPort))
+	r.apply(r.render(namespace, value, "meshConfig.createDefault=false", "discovery.port="+r.streamPort, "discovery.bootstrapPort="+r.bootstrapPort))
 	// The API server calls the webhook by the chart's Service name, which resolves to the first replica.
 	r.kubectl("", "delete", "service", "-n", namespace, "aether-controller-webhook")
 	r.apply("{apiVersion: v1, kind: Service, metadata: {name: aether-controller-webhook, namespace: aether-system}, spec: {type: ExternalName, externalName: " + firstIP + "}}")
@@ -506,12 +506,15 @@ func testOtherReleases(r rig) {
 	want(conflicts, "failed … release aether in namespace aether-system also manages GatewayClass coxswain, all namespaces … already runs the mesh", planning(Plan{Mesh: true}), in("second"))
 	for name, values := range map[string]string{
 		"watching":  "watchNamespaces={shop},mesh.enabled=true,meshConfig.seeder=controller,webhook.certificate=self",
-		"minimal":   "dedicatedGateways.enabled=false,discovery.ca.mode=external,webhook.enabled=false",
-		"combining": "watchNamespaces={shop},dedicatedGateways.enabled=false",
+		"minimal":   "dedicatedGateways.enabled=false,discovery.ca.mode=external,webhook.enabled=false,meshConfig.createDefault=false",
+		"combining": "watchNamespaces={shop},dedicatedGateways.enabled=false,webhook.enabled=false,meshConfig.createDefault=false",
 	} {
 		r.apply(r.render(name, values, "gatewayClass.name="+name))
+		// Nothing serves this release's webhook, so each dry run would wait for its timeout.
+		r.kubectl("", "delete", "--ignore-not-found", "validatingwebhookconfiguration", "aether-controller-webhook."+name)
 		want(rbac, "ok", in(name))
 	}
+	want(webhook, "failed … aether-controller-webhook.watching does not exist", in("watching"))
 	want(webhook, "skipped NotApplicable", in("minimal"))
 	want(agents, "skipped NotApplicable", in("minimal"))
 	r.kubectl("", "delete", "rolebinding", "-n", "shop", "aether-controller-namespaces:watching")
