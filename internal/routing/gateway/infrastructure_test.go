@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/infra"
 )
 
@@ -39,7 +40,7 @@ func TestServiceParameters(t *testing.T) {
 
 func TestRequestedIPv6AddressMatchesInAnySpelling(t *testing.T) {
 	for requested, usable := range map[string]bool{"2001:DB8:0::01": true, "2001:db8::2": false} {
-		g := Gateway{Addresses: []string{"2001:db8::1"}}
+		g := Gateway{Addresses: []string{"2001:db8::1"}, DesiredScope: scope.SharedPool()}
 		g.checkAddresses(&gatewayv1.Gateway{Spec: gatewayv1.GatewaySpec{Addresses: []gatewayv1.GatewaySpecAddress{{Value: requested}}}}, Exposure{Mapped: true})
 		if g.Unusable.IsZero() != usable {
 			t.Errorf("%s: problem %+v, want usable = %t", requested, g.Unusable, usable)
