@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	denialTimeout  = 10 * time.Second // for each API request, and for the controllers to confirm the list
+	denialTimeout  = 10 * time.Second // limits each API request and the controllers' confirmation
 	denialPoll     = 100 * time.Millisecond
 	releaseService = "coxswain-controller-discovery" // exists in every release, even without controller pods
 )

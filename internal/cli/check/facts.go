@@ -37,7 +37,7 @@ type facts struct {
 
 	version    string
 	crds       fact[map[string]*apiextensionsv1.CustomResourceDefinition] // by name
-	releases   fact[[]settings]                                           // in the whole cluster; gathered unless installed
+	releases   fact[[]settings]                                           // all releases in the cluster; gathered unless installed
 	namespaces fact[[]corev1.Namespace]
 	classes    fact[[]gatewayv1.GatewayClass]
 	missing    fact[[]permission] // permissions that the release, or before installation the user, lacks

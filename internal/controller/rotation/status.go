@@ -32,7 +32,7 @@ type Status struct {
 	RotatesAt   time.Time `json:"rotatesAt,omitzero"` // start of the next automatic rotation
 
 	WaitingFor []Wait   `json:"waitingFor"`
-	Cuts       []ca.Cut `json:"cuts,omitempty"` // of the current or last rotation
+	Cuts       []ca.Cut `json:"cuts,omitempty"` // steps cut short in the current or last rotation
 	Error      string   `json:"error,omitempty"`
 }
 

@@ -52,7 +52,7 @@ type Source struct {
 	cfg      Config
 	endpoint dial.Endpoint
 	trust    *trust
-	clients  clientconn.Tracker // of ServerTLS
+	clients  clientconn.Tracker // connections accepted with ServerTLS
 	renew    chan struct{}      // capacity 1; Renew sends, Run receives
 
 	mu      sync.Mutex // guards the fields below

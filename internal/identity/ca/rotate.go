@@ -50,7 +50,7 @@ type Rotation struct {
 	Previous []Info    // CAs to retire, oldest first
 	Signer   Info      // the CA that signs SVIDs in this step
 	Server   Info      // the CA that signs server certificates in this step
-	Cuts     []Cut     // of the current or last rotation
+	Cuts     []Cut     // steps cut short in the current or last rotation
 	RenewAt  time.Time // two thirds through the target's lifetime; zero if an operator supplied the target
 
 	RootIsNew bool // clients need another root to verify the target

@@ -50,7 +50,7 @@ type state struct {
 	// Retired lists the IDs of earlier CAs. It distinguishes a record that has retired a CA from one whose
 	// writer never knew that CA.
 	Retired []string `json:"retired,omitempty"`
-	Cuts    []Cut    `json:"cuts,omitempty"` // of the current or last rotation
+	Cuts    []Cut    `json:"cuts,omitempty"` // steps cut short in the current or last rotation
 }
 
 func (s state) rotating() bool { return len(s.Previous) > 0 }

@@ -15,7 +15,7 @@ import (
 // A listener counts in the namespace of the Gateway or ListenerSet that declares it.
 type countQuota struct {
 	limit       int
-	unit, value string // for messages: the counted items and the Helm value
+	unit, value string // the counted items and the Helm value, as messages name them
 	field       string // relative to the listener
 	count       func(gateway.Gateway, gateway.Section) int
 	tracker     *incremental.Quota[string, listenerKey, none]

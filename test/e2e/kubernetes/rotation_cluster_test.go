@@ -37,7 +37,7 @@ const offlineClient = "client " + namespace + "/offline"
 type rotationRig struct {
 	*rig
 	mode     string
-	flags    []string // of replicas that start from now on
+	flags    []string // extra flags for replicas that start from now on
 	replicas [2]*replica
 	roots    *x509.CertPool // verifies the Gateway's last known good certificate
 }

@@ -14,7 +14,7 @@ const (
 // rotation tracks the CAs whose SVIDs must be replaced early. An issuer that the agent's own SVID has
 // not reached yet is not superseded, so a new SVID is never replaced with an older one.
 type rotation struct {
-	issuer          string          // of the agent's own SVID
+	issuer          string          // the CA that signed the agent's own SVID
 	superseded      map[string]bool // by key ID
 	nextReplacement time.Time
 }
