@@ -34,7 +34,8 @@ var (
 )
 
 const (
-	// connectTimeout bounds the TCP and TLS handshakes of one attempt.
+	// connectTimeout bounds the TCP handshake, including the name lookup, and then the TLS handshake.
+	// A Service can send a connection to a pod that was just deleted, and such a pod never answers.
 	connectTimeout = 10 * time.Second
 	// KeepaliveTime is the idle time after which the client sends a keepalive ping. The server's
 	// enforcement policy must allow it.
@@ -85,6 +86,10 @@ type Conn struct {
 // New returns a Conn that connects on its first RPC. config must require TLS 1.3. calls is optional
 // gRPC instrumentation.
 func New(e Endpoint, config *tls.Config, calls stats.Handler) (*Conn, error) {
+	return newConn(e, config, calls, connectTimeout)
+}
+
+func newConn(e Endpoint, config *tls.Config, calls stats.Handler, timeout time.Duration) (*Conn, error) {
 	switch {
 	case config == nil:
 		return nil, errNoTLS
@@ -93,18 +98,18 @@ func New(e Endpoint, config *tls.Config, calls stats.Handler) (*Conn, error) {
 	}
 	why := &cause{}
 	options := []grpc.DialOption{
-		grpc.WithTransportCredentials(&watchedTLS{TransportCredentials: credentials.NewTLS(config), why: why}),
+		grpc.WithTransportCredentials(&watchedTLS{TransportCredentials: credentials.NewTLS(config), why: why, timeout: timeout}),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			conn, err := (&net.Dialer{LocalAddr: e.local}).DialContext(ctx, "tcp", addr)
+			conn, err := (&net.Dialer{LocalAddr: e.local, Timeout: timeout}).DialContext(ctx, "tcp", addr)
 			if err != nil {
 				why.set(fmt.Errorf("%w: %w", ErrUnreachable, err))
 			}
 			return conn, err
 		}),
-		// Effectively disable gRPC's reconnects, because callers apply their own backoff.
+		// Effectively disable gRPC's reconnects, because callers apply their own backoff. gRPC raises
+		// its connect timeout to this delay, so the dialer and the credentials apply the timeout instead.
 		grpc.WithConnectParams(grpc.ConnectParams{
-			Backoff:           grpcbackoff.Config{BaseDelay: time.Hour, Multiplier: 1, MaxDelay: time.Hour},
-			MinConnectTimeout: connectTimeout,
+			Backoff: grpcbackoff.Config{BaseDelay: time.Hour, Multiplier: 1, MaxDelay: time.Hour},
 		}),
 		grpc.WithDisableRetry(), grpc.WithDisableServiceConfig(), grpc.WithNoProxy(),
 		grpc.WithIdleTimeout(0),
@@ -164,10 +169,13 @@ func (c *cause) get() error {
 // watchedTLS wraps TLS credentials to record handshake errors.
 type watchedTLS struct {
 	credentials.TransportCredentials
-	why *cause
+	why     *cause
+	timeout time.Duration
 }
 
 func (t *watchedTLS) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	ctx, cancel := context.WithTimeout(ctx, t.timeout)
+	defer cancel()
 	conn, info, err := t.TransportCredentials.ClientHandshake(ctx, authority, raw)
 	if err != nil {
 		t.why.set(classify(err, ErrHandshake))
@@ -177,7 +185,7 @@ func (t *watchedTLS) ClientHandshake(ctx context.Context, authority string, raw 
 }
 
 func (t *watchedTLS) Clone() credentials.TransportCredentials {
-	return &watchedTLS{TransportCredentials: t.TransportCredentials.Clone(), why: t.why}
+	return &watchedTLS{TransportCredentials: t.TransportCredentials.Clone(), why: t.why, timeout: t.timeout}
 }
 
 // watchedConn records the alert that a TLS 1.3 server sends to reject a client certificate. The alert
