@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -43,8 +44,48 @@ func newRig(t testing.TB, labels ...string) rig {
 	t.Helper()
 	r := rig{pods.New(t)}
 	r.System("rollout", "status", "daemonset/aether-agent", waitFlag)
+	r.waitForAgentStreams()
 	r.label(labels...)
 	return r
+}
+
+// waitForAgentStreams waits until every agent has all its streams. An agent's pod is also Ready while the
+// agent is Degraded, as it can be after an earlier test has replaced the registrars.
+func (r rig) waitForAgentStreams() {
+	r.Helper()
+	r.Eventually(func(ctx context.Context) string {
+		for line := range strings.Lines(r.System("get", "pods", "--selector=app.kubernetes.io/component=agent",
+			`--output=jsonpath={range .items[*]}{.status.podIP} {.metadata.deletionTimestamp}{"\n"}{end}`)) {
+			ip, deleted, _ := strings.Cut(strings.TrimSpace(line), " ")
+			if deleted != "" {
+				continue
+			}
+			if state := readiness(ctx, ip); !strings.Contains(state, `"state":"Ready"`) {
+				return "the agent at " + ip + " is not Ready: " + state
+			}
+		}
+		return ""
+	})
+}
+
+// readiness returns the body of an agent's /readyz, or the error.
+func readiness(ctx context.Context, ip string) string {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+net.JoinHostPort(ip, "8082")+"/readyz", http.NoBody)
+	if err != nil {
+		return err.Error()
+	}
+	res, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(req)
+	if err != nil {
+		return err.Error()
+	}
+	defer func() { _ = res.Body.Close() }()
+	body, err := io.ReadAll(res.Body)
+	if err != nil {
+		return err.Error()
+	}
+	return string(body)
 }
 
 // sibling returns another namespace of the same test.
