@@ -178,10 +178,15 @@ func (r *rig) deleteTenant() {
 }
 
 // stopAPIServer stops the API server temporarily. Aether must keep serving and report the outage.
+//
+// It also stops kube-controller-manager, which on other clusters exits when it loses its Lease. Here it has
+// no Lease. It would resume with outdated node heartbeats and could mark every pod as not ready.
 func (r *rig) stopAPIServer() {
 	controller := r.pods("controller")
-	if err := r.node().StopProgram(r.Context(), "kube-apiserver"); err != nil {
-		r.Fatal(err)
+	for _, program := range []string{"kube-controller-manager", "kube-apiserver"} {
+		if err := r.node().StopProgram(r.Context(), program); err != nil {
+			r.Fatal(err)
+		}
 	}
 	over := time.Now().Add(outage)
 	for _, address := range controller {
@@ -201,4 +206,7 @@ func (r *rig) stopAPIServer() {
 		_, err := r.current.Cluster.Kubectl(ctx, "", "get", "--raw=/readyz", "--request-timeout=5s")
 		return err
 	})
+	if err := r.node().StartProgram(r.Context(), "kube-controller-manager"); err != nil {
+		r.Fatal(err)
+	}
 }
