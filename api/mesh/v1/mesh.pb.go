@@ -487,9 +487,14 @@ type Service struct {
 	// internalTrafficPolicy is Local.
 	NodeLocal bool `protobuf:"varint,7,opt,name=node_local,json=nodeLocal,proto3" json:"node_local,omitempty"`
 	// The TCP ports, sorted by number.
-	Ports         []*Port `protobuf:"bytes,8,rep,name=ports,proto3" json:"ports,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Ports []*Port `protobuf:"bytes,8,rep,name=ports,proto3" json:"ports,omitempty"`
+	// Whether the Service has a cluster IP and the label aether.io/export=true. Only such a Service is
+	// published to other clusters and has remote endpoints.
+	Exported bool `protobuf:"varint,16,opt,name=exported,proto3" json:"exported,omitempty"`
+	// The clusters with an endpoint that was omitted because its address is already in use, sorted.
+	OverlappingClusters []string `protobuf:"bytes,17,rep,name=overlapping_clusters,json=overlappingClusters,proto3" json:"overlapping_clusters,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Service) Reset() {
@@ -578,6 +583,20 @@ func (x *Service) GetPorts() []*Port {
 	return nil
 }
 
+func (x *Service) GetExported() bool {
+	if x != nil {
+		return x.Exported
+	}
+	return false
+}
+
+func (x *Service) GetOverlappingClusters() []string {
+	if x != nil {
+		return x.OverlappingClusters
+	}
+	return nil
+}
+
 // Port is one TCP port of a Service.
 type Port struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -585,9 +604,12 @@ type Port struct {
 	// Whether the port's appProtocol or name declares HTTP.
 	Http bool `protobuf:"varint,2,opt,name=http,proto3" json:"http,omitempty"`
 	// The endpoints of the Service's primary IP family in every state, sorted by address and port.
-	Endpoints     []*Endpoint `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Endpoints []*Endpoint `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	// The enrolled endpoints in other clusters, sorted by cluster, address and port. They receive calls
+	// only if no local endpoint can. They have no node and no zone.
+	RemoteEndpoints []*Endpoint `protobuf:"bytes,16,rep,name=remote_endpoints,json=remoteEndpoints,proto3" json:"remote_endpoints,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Port) Reset() {
@@ -637,6 +659,13 @@ func (x *Port) GetHttp() bool {
 func (x *Port) GetEndpoints() []*Endpoint {
 	if x != nil {
 		return x.Endpoints
+	}
+	return nil
+}
+
+func (x *Port) GetRemoteEndpoints() []*Endpoint {
+	if x != nil {
+		return x.RemoteEndpoints
 	}
 	return nil
 }
@@ -905,7 +934,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"Enrollment\x12\x16\n" +
 	"\x06meshed\x18\x01 \x01(\bR\x06meshed\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\x91\x02\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xe0\x02\n" +
 	"\aService\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -916,11 +945,14 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x0fclient_affinity\x18\x06 \x01(\bR\x0eclientAffinity\x12\x1d\n" +
 	"\n" +
 	"node_local\x18\a \x01(\bR\tnodeLocal\x12,\n" +
-	"\x05ports\x18\b \x03(\v2\x16.coxswain.mesh.v1.PortR\x05ports\"h\n" +
+	"\x05ports\x18\b \x03(\v2\x16.coxswain.mesh.v1.PortR\x05ports\x12\x1a\n" +
+	"\bexported\x18\x10 \x01(\bR\bexported\x121\n" +
+	"\x14overlapping_clusters\x18\x11 \x03(\tR\x13overlappingClusters\"\xaf\x01\n" +
 	"\x04Port\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\rR\x04port\x12\x12\n" +
 	"\x04http\x18\x02 \x01(\bR\x04http\x128\n" +
-	"\tendpoints\x18\x03 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\tendpoints\"\x9e\x02\n" +
+	"\tendpoints\x18\x03 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\tendpoints\x12E\n" +
+	"\x10remote_endpoints\x18\x10 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\x0fremoteEndpoints\"\x9e\x02\n" +
 	"\bEndpoint\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12#\n" +
@@ -974,11 +1006,12 @@ var file_api_mesh_v1_mesh_proto_depIdxs = []int32{
 	5, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
 	7, // 3: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
 	8, // 4: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	8, // 5: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_api_mesh_v1_mesh_proto_init() }

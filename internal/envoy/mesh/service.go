@@ -45,6 +45,9 @@ func CheckService(s *meshv1.Service) error {
 		for _, e := range port.GetEndpoints() {
 			portErr = cmp.Or(portErr, field("endpoint", e.GetIp(), checkEndpoint(e)))
 		}
+		for _, e := range port.GetRemoteEndpoints() {
+			portErr = cmp.Or(portErr, field("remote endpoint", e.GetIp(), checkRemoteEndpoint(e)))
+		}
 		if err == nil && portErr != nil {
 			err = fmt.Errorf("port %d: %w", port.GetPort(), portErr)
 		}
@@ -93,6 +96,7 @@ func (s ServicePort) HTTPCluster() ([]*resource.Resource, error) {
 	retriable := []*routev3.HeaderMatcher{{Name: mesh.RetriableHeader, HeaderMatchSpecifier: &routev3.HeaderMatcher_PresentMatch{PresentMatch: true}}}
 	options.RetryPolicy.RetryOn += ",retriable-headers"
 	options.RetryPolicy.RetriableHeaders = retriable
+	options.RetryPolicy.RetryPriority = s.retryPriority(&b)
 	if s.Service.GetClientAffinity() {
 		options.HashPolicy = []*routev3.RouteAction_HashPolicy{{PolicySpecifier: &routev3.RouteAction_HashPolicy_FilterState_{
 			FilterState: &routev3.RouteAction_HashPolicy_FilterState{Key: hcm.NetnsKey},
@@ -132,7 +136,7 @@ func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluste
 	for _, e := range s.endpoints() {
 		endpoints = append(endpoints, lbEndpoint(e))
 	}
-	b.add(name, assignment(name, endpoints...))
+	b.add(name, s.withRemote(assignment(name, endpoints...)))
 	return c
 }
 
@@ -140,7 +144,7 @@ func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluste
 // not replace the cluster.
 func (s ServicePort) identities() []string {
 	var list []string
-	for _, e := range s.Port.GetEndpoints() {
+	for _, e := range slices.Concat(s.Port.GetEndpoints(), s.remoteEndpoints()) {
 		if e.GetIdentity() != "" {
 			list = append(list, e.GetIdentity())
 		}
@@ -149,8 +153,8 @@ func (s ServicePort) identities() []string {
 	return slices.Compact(list)
 }
 
-// endpoints selects endpoints as kube-proxy does: the ready ones or, if there are none, those that
-// still serve while they terminate.
+// endpoints selects local endpoints as kube-proxy does: the ready ones or, if no cluster has any, those
+// that still serve while they terminate.
 func (s ServicePort) endpoints() []*meshv1.Endpoint {
 	var ready, terminating []*meshv1.Endpoint
 	for _, e := range s.Port.GetEndpoints() {
@@ -163,7 +167,7 @@ func (s ServicePort) endpoints() []*meshv1.Endpoint {
 			terminating = append(terminating, e)
 		}
 	}
-	if len(ready) > 0 {
+	if len(ready) > 0 || len(s.readyRemoteEndpoints()) > 0 {
 		return ready
 	}
 	return terminating

@@ -55,7 +55,8 @@ func (p *Planner) countHTTPPorts(s *meshv1.Service, n int) {
 // isCaptured reports whether pods capture all ports of a Service, and not only those with routes.
 func (p *Planner) isCaptured(s *meshv1.Service) bool {
 	return p.managed[s.GetNamespace()] && s.GetHasSelector() || slices.ContainsFunc(s.GetPorts(), func(port *meshv1.Port) bool {
-		return slices.ContainsFunc(port.GetEndpoints(), func(e *meshv1.Endpoint) bool { return e.GetIdentity() != "" })
+		return len(port.GetRemoteEndpoints()) > 0 ||
+			slices.ContainsFunc(port.GetEndpoints(), func(e *meshv1.Endpoint) bool { return e.GetIdentity() != "" })
 	})
 }
 

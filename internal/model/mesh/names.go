@@ -14,6 +14,8 @@ const (
 	ManagedLabel = "aether.io/managed"
 	// MTLSLabel makes the pods of a managed namespace refuse plaintext if it is MTLSStrict.
 	MTLSLabel = "aether.io/mtls"
+	// ExportLabel merges a Service with its namesakes in other clusters if it is "true".
+	ExportLabel = "aether.io/export"
 )
 
 // Values of MTLSLabel.
