@@ -93,7 +93,7 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 		ClusterDiscoveryType: &clusterv3.Cluster_Type{Type: clusterv3.Cluster_EDS},
 		EdsClusterConfig: &clusterv3.Cluster_EdsClusterConfig{
 			EdsConfig:   wire.ADS(endpointWait),
-			ServiceName: c.Peers.endpointsName(c.Name),
+			ServiceName: c.Peers.EndpointsName(c.Name),
 		},
 		ConnectTimeout:                c.Pool.connectTimeout(c.TLS != nil || c.Peers.exist()),
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),

@@ -52,7 +52,7 @@ func (e Endpoints) Resource() (*resource.Resource, error) {
 	if err := e.Validate(); err != nil {
 		return nil, err
 	}
-	m := &endpointv3.ClusterLoadAssignment{ClusterName: e.MeshPeers().endpointsName(e.Cluster)}
+	m := &endpointv3.ClusterLoadAssignment{ClusterName: e.MeshPeers().EndpointsName(e.Cluster)}
 	if len(e.Addresses) > 0 {
 		group := &endpointv3.LocalityLbEndpoints{Locality: &corev3.Locality{}}
 		// Sort the addresses so that the encoding does not depend on their input order.

@@ -51,13 +51,16 @@ func (e Endpoints) MeshPeers() MeshPeers {
 	return MeshPeers{identities: slices.Compact(p.identities), ports: slices.Compact(p.ports)}
 }
 
+// Identities returns the identities of the peers, sorted. The result is read-only.
+func (p MeshPeers) Identities() []string { return p.identities }
+
 func (p MeshPeers) exist() bool { return len(p.identities) > 0 }
 
-// endpointsName returns the name of a cluster's EDS resource. It changes with the peers, so that Envoy
+// EndpointsName returns the name of a cluster's EDS resource. It changes with the peers, so that Envoy
 // replaces a cluster and its endpoints in one step. With a constant name, the old cluster would get the
 // new endpoints while its replacement warms, and would reach them in plaintext or refuse their identity.
 // The ports count because a pooled connection keeps its SNI.
-func (p MeshPeers) endpointsName(cluster string) string {
+func (p MeshPeers) EndpointsName(cluster string) string {
 	if !p.exist() {
 		return cluster
 	}

@@ -89,7 +89,7 @@ func (s ServicePort) HTTPCluster() ([]*resource.Resource, error) {
 	// TCP clusters have no user timeout, because the receiver of a stream may stop reading for any time.
 	c.UpstreamBindConfig.SocketOptions = append(c.UpstreamBindConfig.SocketOptions, keepalive().UserTimeout())
 	options := httpOptions(&b)
-	if len(s.identities()) > 0 {
+	if len(s.peers().Identities()) > 0 {
 		options.CommonHttpProtocolOptions.IdleTimeout = durationpb.New(peerIdleTimeout)
 		options.CommonHttpProtocolOptions.MaxConnectionDuration = durationpb.New(maxConnectionAge)
 	}
@@ -121,9 +121,10 @@ func (s ServicePort) TCPCluster(address netip.AddrPort) ([]*resource.Resource, e
 // that are marked as not enrolled get plaintext.
 func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluster_LbPolicy, alpn ...string) *clusterv3.Cluster {
 	c := newCluster(b, name, clusterv3.Cluster_EDS)
-	c.EdsClusterConfig = &clusterv3.Cluster_EdsClusterConfig{EdsConfig: wire.ADS(endpointWait)}
+	name = s.peers().EndpointsName(name)
+	c.EdsClusterConfig = &clusterv3.Cluster_EdsClusterConfig{EdsConfig: wire.ADS(endpointWait), ServiceName: name}
 	c.Metadata = metadata(map[string]string{hcm.ClusterService: s.Service.GetHostname()})
-	c.TransportSocket = clientTLS{peers: s.identities(), alpn: alpn, hostSNI: true}.transportSocket(b)
+	c.TransportSocket = clientTLS{peers: s.peers().Identities(), alpn: alpn, hostSNI: true}.transportSocket(b)
 	c.TransportSocketMatches = []*clusterv3.Cluster_TransportSocketMatch{{
 		Name: "plaintext", Match: plaintext(), TransportSocket: b.TransportSocket("envoy.transport_sockets.raw_buffer", &rawv3.RawBuffer{}),
 	}}
@@ -140,17 +141,14 @@ func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluste
 	return c
 }
 
-// identities returns the identities of the endpoints in any state, so that a change of readiness does
-// not replace the cluster.
-func (s ServicePort) identities() []string {
-	var list []string
+// peers summarizes the enrolled endpoints in any state, so that a change of readiness does not replace
+// the cluster.
+func (s ServicePort) peers() envoy.MeshPeers {
+	var all envoy.Endpoints
 	for _, e := range slices.Concat(s.Port.GetEndpoints(), s.remoteEndpoints()) {
-		if e.GetIdentity() != "" {
-			list = append(list, e.GetIdentity())
-		}
+		all.Addresses = append(all.Addresses, envoy.Address{Port: e.GetPort(), Identity: e.GetIdentity()})
 	}
-	slices.Sort(list)
-	return slices.Compact(list)
+	return all.MeshPeers()
 }
 
 // endpoints selects local endpoints as kube-proxy does: the ready ones or, if no cluster has any, those

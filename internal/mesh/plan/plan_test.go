@@ -254,3 +254,21 @@ func TestInvalidInputChangesNothing(t *testing.T) {
 		t.Errorf("the plan changed: %+v", c)
 	}
 }
+
+func TestEndpointsAreRenamedWithTheirIdentities(t *testing.T) {
+	p := newPlanner(t)
+	first := &meshv1.Endpoint{Ip: "10.0.0.1", Port: 80, Identity: identity, Ready: true}
+	update(t, p, plan.Registry, record(t, "shop/cart", cart(first)))
+	flush(t, p)
+	update(t, p, plan.Registry, record(t, "shop/cart", cart(first, &meshv1.Endpoint{Ip: "10.0.0.2", Port: 80, Identity: identity, Ready: true})))
+	same := flush(t, p)
+	if len(same.Resources.Changed) != 1 || len(same.Resources.Removed) != 0 {
+		t.Fatalf("a pod with a known identity changed %v and removed %v", summary(same), same.Resources.Removed)
+	}
+	update(t, p, plan.Registry, record(t, "shop/cart", cart(first, &meshv1.Endpoint{Ip: "10.0.0.2", Port: 80, Identity: identity + "-v2", Ready: true})))
+	other := flush(t, p)
+	if want := resource.NamesOf(same.Resources.Changed...); !slices.Equal(other.Resources.Removed, want) || len(other.Resources.Changed) != 2 {
+		t.Errorf("a new identity changed %v and removed %v, want a new cluster and new endpoints in place of %v",
+			resource.NamesOf(other.Resources.Changed...), other.Resources.Removed, want)
+	}
+}

@@ -93,14 +93,7 @@ func (b *Tracker) nextBatch(k kind.Kind) *batch {
 	if late {
 		fresh = b.missingClusters()
 	}
-	var postponed []string
-	if k == kind.Endpoints {
-		postponed = b.postponeEndpoints()
-	}
 	t := &batch{items: s.take(fresh)}
-	for _, n := range postponed {
-		s.touch(n, false)
-	}
 	if len(t.items) == 0 && (s.answered || k.Named() || len(s.dirty) > 0) {
 		return nil
 	}
@@ -113,24 +106,6 @@ func (b *Tracker) nextBatch(k kind.Kind) *batch {
 		t.scopesSubscribed = b.kinds[kind.Scopes].subscribed
 	}
 	return t
-}
-
-// postponeEndpoints dequeues the changed endpoints whose cluster of the same name is queued behind
-// another response. The old cluster may be unable to reach them, for example because it does not accept
-// their identity. Endpoints that Envoy is waiting for are never postponed.
-func (b *Tracker) postponeEndpoints() []string {
-	clusters, s := &b.kinds[kind.Clusters], &b.kinds[kind.Endpoints]
-	if !clusters.awaitingReply() {
-		return nil
-	}
-	var names []string
-	for n, forced := range s.dirty {
-		if _, queued := clusters.dirty[n]; queued && !forced {
-			names = append(names, n)
-			delete(s.dirty, n)
-		}
-	}
-	return names
 }
 
 // take dequeues the items for one response. Bisection groups take priority over dirty resources.

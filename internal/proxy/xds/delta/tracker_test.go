@@ -554,34 +554,3 @@ func (h *history) check(seed uint64) {
 		}
 	}
 }
-
-func TestEndpointsDoNotOvertakeTheirCluster(t *testing.T) {
-	b, s := newFixture(t, 1), set{}
-	for _, name := range []string{"a", "b", "c"} {
-		s.put(clusterRes(t, name, "1"))
-		s.put(endpointsRes(t, name, "1"))
-	}
-	b.tracker.Update(b.diff(s, true))
-	b.connect()
-	b.settle()
-
-	s.put(clusterRes(t, "a", "2"))
-	b.tracker.Update(b.diff(s, false))
-	b.down = b.tracker.Next()
-	for _, r := range b.down { // Envoy acknowledges the endpoints, but not the cluster yet
-		b.envoy.receive(r)
-	}
-	b.down, b.sent = nil, nil
-	i := slices.IndexFunc(b.envoy.outbox, func(r *discoveryv3.DeltaDiscoveryRequest) bool { return r.GetTypeUrl() == kind.Endpoints.TypeURL() })
-	b.tracker.Request(b.envoy.outbox[i])
-	b.envoy.outbox = slices.Delete(b.envoy.outbox, i, i+1)
-
-	s.put(clusterRes(t, "b", "2"))
-	s.put(endpointsRes(t, "b", "2"))
-	s.put(endpointsRes(t, "c", "2"))
-	b.tracker.Update(b.diff(s, false))
-	b.settle()
-	if want := []string{"endpoints c", "cluster b", "endpoints b"}; !slices.Equal(b.sent, want) {
-		t.Errorf("sent %q, want %q", b.sent, want)
-	}
-}
