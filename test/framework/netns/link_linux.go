@@ -113,7 +113,11 @@ func addAddress(link string, ip netip.Addr) error {
 	if err != nil {
 		return err
 	}
-	header := binary.NativeEndian.AppendUint32([]byte{unix.AF_INET, prefixLength, 0, unix.RT_SCOPE_UNIVERSE}, i) // ifaddrmsg
+	header := []byte{unix.AF_INET, prefixLength, 0, unix.RT_SCOPE_UNIVERSE} // ifaddrmsg
+	if ip.Is6() {                                                           // without duplicate address detection, the address is usable at once
+		header = []byte{unix.AF_INET6, prefixLength6, unix.IFA_F_NODAD, unix.RT_SCOPE_UNIVERSE}
+	}
+	header = binary.NativeEndian.AppendUint32(header, i)
 	return request("add address "+ip.String(), unix.RTM_NEWADDR, create, header, func(e *netlink.AttributeEncoder) {
 		e.Bytes(unix.IFA_LOCAL, ip.AsSlice())
 	})
@@ -121,6 +125,9 @@ func addAddress(link string, ip netip.Addr) error {
 
 func addDefaultRoute(gateway netip.Addr) error {
 	header := []byte{unix.AF_INET, 0, 0, 0, unix.RT_TABLE_MAIN, unix.RTPROT_BOOT, unix.RT_SCOPE_UNIVERSE, unix.RTN_UNICAST, 0, 0, 0, 0} // rtmsg
+	if gateway.Is6() {
+		header[0] = unix.AF_INET6
+	}
 	return request("add the default route", unix.RTM_NEWROUTE, create, header, func(e *netlink.AttributeEncoder) {
 		e.Bytes(unix.RTA_GATEWAY, gateway.AsSlice())
 	})

@@ -53,12 +53,31 @@ func Main() {
 }
 
 const (
-	bridge       = "pods"
-	prefixLength = 16
+	bridge        = "pods"
+	prefixLength  = 16
+	prefixLength6 = 64
 )
 
 // NodeIP returns the address of the test process on the pods' network. It is their default gateway.
 func NodeIP() netip.Addr { return netip.AddrFrom4([4]byte{198, 18, 0, 1}) }
+
+// NodeIPv6 is the IPv6 counterpart of NodeIP.
+func NodeIPv6() netip.Addr { return ipv6(1) }
+
+// ipv6 returns the nth address of the pods' network. Its text has both a single zero group and a "::".
+func ipv6(n uint32) netip.Addr {
+	return netip.AddrFrom16([16]byte{0: 0xfd, 5: 0x18, 14: byte(n >> 8), 15: byte(n)})
+}
+
+// Families selects the IP families of a pod.
+type Families uint8
+
+// Values of Families.
+const (
+	IPv4Only Families = iota
+	IPv6Only
+	DualStack
+)
 
 func setUp() error {
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
@@ -67,21 +86,28 @@ func setUp() error {
 	if err := addBridge(bridge); err != nil {
 		return err
 	}
-	return errors.Join(setUpLink("lo", ""), setUpLink(bridge, ""), addAddress(bridge, NodeIP()))
+	return errors.Join(setUpLink("lo", ""), setUpLink(bridge, ""), addAddress(bridge, NodeIP()), addAddress(bridge, NodeIPv6()))
 }
 
-// Pod is a network namespace with loopback and one address on the pods' network.
+// Pod is a network namespace with loopback and one address per IP family on the pods' network.
 type Pod struct {
 	netns.Namespace
-	IP netip.Addr
+	IP   netip.Addr // the IPv4 address, unless the pod is IPv6Only
+	IPv6 netip.Addr // invalid if the pod is IPv4Only
 }
 
 // created counts the pods of the process, so that each has its own address.
 var created atomic.Uint32
 
-// New creates a pod that is deleted when the test ends. Its namespace is mounted in dir, which several
-// pods may share.
+// New creates an IPv4 pod that is deleted when the test ends. Its namespace is mounted in dir, which
+// several pods may share.
 func New(t testing.TB, dir string) *Pod {
+	t.Helper()
+	return NewWith(t, dir, IPv4Only)
+}
+
+// NewWith is like New for a pod with the given IP families.
+func NewWith(t testing.TB, dir string, families Families) *Pod {
 	t.Helper()
 	if os.Getenv(insideVariable) == "" {
 		t.Fatal("call netns.Main first in TestMain")
@@ -89,6 +115,12 @@ func New(t testing.TB, dir string) *Pod {
 	n := created.Add(1) + 1
 	name := fmt.Sprintf("pod%d", n)
 	p := &Pod{IP: netip.AddrFrom4([4]byte{198, 18, byte(n >> 8), byte(n)})}
+	if families != IPv4Only {
+		p.IPv6 = ipv6(n)
+	}
+	if families == IPv6Only {
+		p.IP = p.IPv6
+	}
 	p.Path = filepath.Join(dir, name)
 	t.Cleanup(p.Delete)
 	if err := p.create(name); err != nil {
@@ -108,7 +140,14 @@ func (p *Pod) create(link string) (err error) {
 		return err
 	}
 	return errors.Join(setUpLink(link, bridge), p.Do(func() error {
-		return errors.Join(setUpLink("lo", ""), setUpLink("eth0", ""), addAddress("eth0", p.IP), addDefaultRoute(NodeIP()))
+		err := errors.Join(setUpLink("lo", ""), setUpLink("eth0", ""))
+		if p.IP.Is4() {
+			err = errors.Join(err, addAddress("eth0", p.IP), addDefaultRoute(NodeIP()))
+		}
+		if p.IPv6.IsValid() {
+			err = errors.Join(err, addAddress("eth0", p.IPv6), addDefaultRoute(NodeIPv6()))
+		}
+		return err
 	}))
 }
 
