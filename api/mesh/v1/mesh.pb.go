@@ -11,11 +11,12 @@
 package meshv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -603,7 +604,8 @@ type Port struct {
 	Port  uint32                 `protobuf:"varint,1,opt,name=port,proto3" json:"port,omitempty"`
 	// Whether the port's appProtocol or name declares HTTP.
 	Http bool `protobuf:"varint,2,opt,name=http,proto3" json:"http,omitempty"`
-	// The endpoints of the Service's primary IP family in every state, sorted by address and port.
+	// The endpoints in every state, sorted by address and port. A pod has one for each IP family of the
+	// cluster IPs. A headless Service has only those of its primary family.
 	Endpoints []*Endpoint `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
 	// The enrolled endpoints in other clusters, sorted by cluster, address and port. They receive calls
 	// only if no local endpoint can. They have no node and no zone.
@@ -682,12 +684,15 @@ type Endpoint struct {
 	// The pod's SPIFFE ID if it is enrolled, so that it must be reached over mutual TLS. Otherwise empty.
 	Identity string `protobuf:"bytes,5,opt,name=identity,proto3" json:"identity,omitempty"`
 	// The EndpointSlice conditions.
-	Ready         bool   `protobuf:"varint,6,opt,name=ready,proto3" json:"ready,omitempty"`
-	Serving       bool   `protobuf:"varint,7,opt,name=serving,proto3" json:"serving,omitempty"`
-	Terminating   bool   `protobuf:"varint,8,opt,name=terminating,proto3" json:"terminating,omitempty"`
-	Node          string `protobuf:"bytes,9,opt,name=node,proto3" json:"node,omitempty"`
-	Zone          string `protobuf:"bytes,10,opt,name=zone,proto3" json:"zone,omitempty"`
-	Cluster       string `protobuf:"bytes,11,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Ready       bool   `protobuf:"varint,6,opt,name=ready,proto3" json:"ready,omitempty"`
+	Serving     bool   `protobuf:"varint,7,opt,name=serving,proto3" json:"serving,omitempty"`
+	Terminating bool   `protobuf:"varint,8,opt,name=terminating,proto3" json:"terminating,omitempty"`
+	Node        string `protobuf:"bytes,9,opt,name=node,proto3" json:"node,omitempty"`
+	Zone        string `protobuf:"bytes,10,opt,name=zone,proto3" json:"zone,omitempty"`
+	Cluster     string `protobuf:"bytes,11,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	// The EndpointSlice hints: the zones and nodes whose callers should use the endpoint.
+	ForZones      []string `protobuf:"bytes,12,rep,name=for_zones,json=forZones,proto3" json:"for_zones,omitempty"`
+	ForNodes      []string `protobuf:"bytes,13,rep,name=for_nodes,json=forNodes,proto3" json:"for_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -799,6 +804,65 @@ func (x *Endpoint) GetCluster() string {
 	return ""
 }
 
+func (x *Endpoint) GetForZones() []string {
+	if x != nil {
+		return x.ForZones
+	}
+	return nil
+}
+
+func (x *Endpoint) GetForNodes() []string {
+	if x != nil {
+		return x.ForNodes
+	}
+	return nil
+}
+
+// Topology is the location of a node that has a zone label. Scope: Registry. Resource name: the node.
+type Topology struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Zone          string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Topology) Reset() {
+	*x = Topology{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Topology) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Topology) ProtoMessage() {}
+
+func (x *Topology) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Topology.ProtoReflect.Descriptor instead.
+func (*Topology) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Topology) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
 // Peer is the enrolled pod that owns an address. Scope: Registry. Resource name: the address.
 type Peer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -815,7 +879,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +891,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +904,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Peer) GetIp() string {
@@ -952,7 +1016,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x04port\x18\x01 \x01(\rR\x04port\x12\x12\n" +
 	"\x04http\x18\x02 \x01(\bR\x04http\x128\n" +
 	"\tendpoints\x18\x03 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\tendpoints\x12E\n" +
-	"\x10remote_endpoints\x18\x10 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\x0fremoteEndpoints\"\x9e\x02\n" +
+	"\x10remote_endpoints\x18\x10 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\x0fremoteEndpoints\"\xd8\x02\n" +
 	"\bEndpoint\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12#\n" +
@@ -965,7 +1029,11 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x04node\x18\t \x01(\tR\x04node\x12\x12\n" +
 	"\x04zone\x18\n" +
 	" \x01(\tR\x04zone\x12\x18\n" +
-	"\acluster\x18\v \x01(\tR\acluster\"\xa4\x01\n" +
+	"\acluster\x18\v \x01(\tR\acluster\x12\x1b\n" +
+	"\tfor_zones\x18\f \x03(\tR\bforZones\x12\x1b\n" +
+	"\tfor_nodes\x18\r \x03(\tR\bforNodes\"\x1e\n" +
+	"\bTopology\x12\x12\n" +
+	"\x04zone\x18\x01 \x01(\tR\x04zone\"\xa4\x01\n" +
 	"\x04Peer\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x10\n" +
 	"\x03uid\x18\x02 \x01(\tR\x03uid\x12\x1c\n" +
@@ -987,19 +1055,23 @@ func file_api_mesh_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_api_mesh_v1_mesh_proto_rawDescData
 }
 
-var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-var file_api_mesh_v1_mesh_proto_goTypes = []any{
-	(*Settings)(nil),   // 0: coxswain.mesh.v1.Settings
-	(*Telemetry)(nil),  // 1: coxswain.mesh.v1.Telemetry
-	(*PortRef)(nil),    // 2: coxswain.mesh.v1.PortRef
-	(*RoutedPort)(nil), // 3: coxswain.mesh.v1.RoutedPort
-	(*Workload)(nil),   // 4: coxswain.mesh.v1.Workload
-	(*Enrollment)(nil), // 5: coxswain.mesh.v1.Enrollment
-	(*Service)(nil),    // 6: coxswain.mesh.v1.Service
-	(*Port)(nil),       // 7: coxswain.mesh.v1.Port
-	(*Endpoint)(nil),   // 8: coxswain.mesh.v1.Endpoint
-	(*Peer)(nil),       // 9: coxswain.mesh.v1.Peer
-}
+var (
+	file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+	file_api_mesh_v1_mesh_proto_goTypes  = []any{
+		(*Settings)(nil),   // 0: coxswain.mesh.v1.Settings
+		(*Telemetry)(nil),  // 1: coxswain.mesh.v1.Telemetry
+		(*PortRef)(nil),    // 2: coxswain.mesh.v1.PortRef
+		(*RoutedPort)(nil), // 3: coxswain.mesh.v1.RoutedPort
+		(*Workload)(nil),   // 4: coxswain.mesh.v1.Workload
+		(*Enrollment)(nil), // 5: coxswain.mesh.v1.Enrollment
+		(*Service)(nil),    // 6: coxswain.mesh.v1.Service
+		(*Port)(nil),       // 7: coxswain.mesh.v1.Port
+		(*Endpoint)(nil),   // 8: coxswain.mesh.v1.Endpoint
+		(*Topology)(nil),   // 9: coxswain.mesh.v1.Topology
+		(*Peer)(nil),       // 10: coxswain.mesh.v1.Peer
+	}
+)
+
 var file_api_mesh_v1_mesh_proto_depIdxs = []int32{
 	2, // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
 	2, // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
@@ -1025,7 +1097,7 @@ func file_api_mesh_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_mesh_v1_mesh_proto_rawDesc), len(file_api_mesh_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -20,6 +20,25 @@ metadata:
 automountServiceAccountToken: false
 ---
 {{ include "aether.watchedRole" (dict "root" . "account" "aether-registrar" "metadata" $labels "rules" (include "aether.registrarRules" .)) }}
+{{- $nodes := include "aether.clusterName" (dict "root" . "name" "aether-registrar-nodes") }}
+---
+# Agents need the zone label of their node to apply topology hints.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $nodes }}
+  {{- $labels | nindent 2 }}
+rules:
+  - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $nodes }}
+  {{- $labels | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $nodes | quote }}}
+subjects:
+  - {kind: ServiceAccount, name: aether-registrar, namespace: {{ .Release.Namespace }}}
 {{- with include "aether.watched" . | fromJsonArray }}
 {{- $name := include "aether.clusterName" (dict "root" $ "name" "aether-registrar-namespaces") }}
 ---

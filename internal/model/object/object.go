@@ -27,6 +27,7 @@ const (
 	Service           Kind = "Service"
 	EndpointSlice     Kind = "EndpointSlice"
 	Pod               Kind = "Pod"
+	Node              Kind = "Node"
 	Secret            Kind = "Secret"
 	ConfigMap         Kind = "ConfigMap"
 	MeshConfig        Kind = "MeshConfig"

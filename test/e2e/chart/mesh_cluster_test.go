@@ -65,16 +65,17 @@ func TestMeshPermissions(t *testing.T) {
 	namespaces := []rbacv1.PolicyRule{
 		{APIGroups: []string{""}, Resources: []string{"namespaces"}, ResourceNames: []string{"aether-system", "shop"}, Verbs: []string{"get"}},
 	}
+	nodes := []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"nodes"}, Verbs: []string{"list", "watch"}}}
 	hook := removal.RequiredPermissions()
 	for values, accounts := range map[string]map[string]granted{
 		"mesh": {
 			"aether-agent":        {},
-			"aether-registrar":    {"": registrar},
+			"aether-registrar":    {"": slices.Concat(registrar, nodes)},
 			"aether-mesh-removal": {"": slices.Concat(hook.Workloads, hook.Cluster), "aether-system": hook.Release},
 		},
 		"mesh-everything": { // with watchNamespaces
 			"aether-agent":        {},
-			"aether-registrar":    {"": namespaces, "aether-system": registrar, "shop": registrar},
+			"aether-registrar":    {"": slices.Concat(nodes, namespaces), "aether-system": registrar, "shop": registrar},
 			"aether-mesh-removal": {"": hook.Cluster, "aether-system": slices.Concat(hook.Release, hook.Workloads), "shop": hook.Workloads},
 		},
 	} {

@@ -1,6 +1,7 @@
-// Package join computes the records of the Registry scope from Services, EndpointSlices and Pods: one
-// Service record per Service, and one Peer record per address of an enrolled pod. It does no I/O. A change
-// recomputes only the records that it affects, and the same objects produce the same bytes in any order.
+// Package join computes the records of the Registry scope from Services, EndpointSlices, Pods and Nodes: one
+// Service record per Service, one Peer record per address of an enrolled pod, and one Topology record per
+// node that has a zone. It does no I/O. A change recomputes only the records that it affects, and the same
+// objects produce the same bytes in any order.
 package join
 
 import (
@@ -46,10 +47,11 @@ func New(c Config) *Join {
 	j.pods.RootAddresses(incremental.NewCollection(&j.graph, j.publishPeer))
 	j.entries.Root(object.EndpointSlice, incremental.NewCollection(&j.graph, j.indexSlice))
 	j.entries.Root(object.Service, incremental.NewCollection(&j.graph, j.publishService))
+	j.entries.Root(object.Node, incremental.NewCollection(&j.graph, j.publishTopology))
 	return j
 }
 
-// Apply applies changes of Services, EndpointSlices and Pods, and returns the records that changed. The
+// Apply applies changes of objects, and returns the records that changed. The
 // last change to a key wins.
 func (j *Join) Apply(changes []object.Change) resource.Delta {
 	for _, c := range changes {

@@ -56,16 +56,16 @@ type target struct {
 	port uint32
 }
 
-// endpoints returns the endpoints of the primary IP family behind the named Service port. An endpoint appears in
-// two slices while it moves between them. The ready copy is then used, else the serving one, else the
-// first.
+// endpoints returns the endpoints behind the named Service port. They have the primary IP family, unless
+// the Service has a cluster IP of each family. An endpoint appears in two slices while it moves between
+// them. The ready copy is then used, else the serving one, else the first.
 func (j *Join) endpoints(service *corev1.Service, from []slice, portName string) []*meshv1.Endpoint {
 	ipv6 := len(service.Spec.IPFamilies) > 0 && service.Spec.IPFamilies[0] == corev1.IPv6Protocol
 	var targets []target
 	for _, s := range from {
 		port, has := s.Ports[portName]
 		for i := range s.Endpoints {
-			if e := &s.Endpoints[i]; has && e.IP.Is6() == ipv6 {
+			if e := &s.Endpoints[i]; has && (e.IP.Is6() == ipv6 || len(service.Spec.ClusterIPs) > 1) {
 				targets = append(targets, target{e, port})
 			}
 		}
@@ -79,6 +79,7 @@ func (j *Join) endpoints(service *corev1.Service, from []slice, portName string)
 		out[i] = &meshv1.Endpoint{
 			Ip: t.IP.String(), Port: t.port, PodNamespace: t.Pod.Namespace, PodName: t.Pod.Name.Name, Identity: t.Pod.Identity,
 			Ready: t.Ready, Serving: t.Serving, Terminating: t.Terminating, Node: t.Node, Zone: t.Zone, Cluster: j.config.ClusterName,
+			ForZones: t.ForZones, ForNodes: t.ForNodes,
 		}
 		// The kubelet stops a pod as soon as it is deleted. Its EndpointSlice follows later, by seconds
 		// in a busy cluster.

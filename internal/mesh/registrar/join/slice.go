@@ -26,6 +26,7 @@ type endpoint struct {
 	Pod                         podindex.Pod // zero if the address belongs to no pod
 	Ready, Serving, Terminating bool
 	Node, Zone                  string
+	ForZones, ForNodes          []string // the topology hints
 }
 
 // indexSlice matches the endpoints of an EndpointSlice to their pods, and indexes it by its Service.
@@ -61,9 +62,18 @@ func (j *Join) readEndpoint(c *incremental.Node, namespace string, o *discoveryv
 		return endpoint{}, false
 	}
 	pod, ok := j.pods.Match(c, namespace, o.TargetRef, ip)
-	return endpoint{
+	e := endpoint{
 		IP: ip, Pod: pod,
 		Ready: ptr.Deref(o.Conditions.Ready, true), Serving: ptr.Deref(o.Conditions.Serving, true), Terminating: ptr.Deref(o.Conditions.Terminating, false),
 		Node: ptr.Deref(o.NodeName, pod.Node), Zone: strings.ToValidUTF8(ptr.Deref(o.Zone, ""), ""), // the API does not validate the zone
-	}, ok
+	}
+	if o.Hints != nil {
+		for _, zone := range o.Hints.ForZones {
+			e.ForZones = append(e.ForZones, zone.Name)
+		}
+		for _, node := range o.Hints.ForNodes {
+			e.ForNodes = append(e.ForNodes, node.Name)
+		}
+	}
+	return e, ok
 }

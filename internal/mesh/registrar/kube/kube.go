@@ -78,6 +78,7 @@ func New(cfg Config) (*Backend, error) {
 		b.addWatch(object.Service, namespace, client.CoreV1().RESTClient(), "services", &corev1.Service{})
 		b.addWatch(object.EndpointSlice, namespace, client.DiscoveryV1().RESTClient(), "endpointslices", &discoveryv1.EndpointSlice{})
 	}
+	b.addWatch(object.Node, metav1.NamespaceAll, client.CoreV1().RESTClient(), "nodes", &corev1.Node{})
 	if b.metrics, err = newMetrics(cfg.Registerer, b.watches); err != nil {
 		return nil, fmt.Errorf("kubernetes backend: %w", err)
 	}

@@ -46,6 +46,7 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	kind := map[string]metav1.TypeMeta{
 		"pods": {APIVersion: "v1", Kind: "PodList"}, "services": {APIVersion: "v1", Kind: "ServiceList"},
+		"nodes":          {APIVersion: "v1", Kind: "NodeList"},
 		"endpointslices": {APIVersion: "discovery.k8s.io/v1", Kind: "EndpointSliceList"},
 	}[path.Base(r.URL.Path)]
 	switch {

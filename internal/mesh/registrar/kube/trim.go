@@ -18,6 +18,10 @@ func trim(o any) {
 		service := o.Labels[discoveryv1.LabelServiceName]
 		o.ObjectMeta = trimMeta(&o.ObjectMeta)
 		o.Labels = map[string]string{discoveryv1.LabelServiceName: service}
+	case *corev1.Node:
+		zone := o.Labels[corev1.LabelTopologyZone]
+		*o = corev1.Node{ObjectMeta: trimMeta(&o.ObjectMeta)}
+		o.Labels = map[string]string{corev1.LabelTopologyZone: zone}
 	case *corev1.Pod:
 		status := corev1.PodStatus{Phase: o.Status.Phase, PodIPs: o.Status.PodIPs}
 		for _, c := range o.Status.Conditions {
