@@ -40,7 +40,7 @@ func (s ServiceScope) Resource() (*resource.Resource, error) {
 	if err != nil {
 		return nil, withOrigin(s.Origin, within("scope "+name, err))
 	}
-	config := hcm.MeshRoutes(name, routes...)
+	config := hcm.MeshRoutes(name, hcm.KeepFamily(s.Address.Addr(), routes...)...)
 	config.RequestHeadersToRemove = append(config.RequestHeadersToRemove, hcm.ForceTraceHeader)
 	config.VirtualHosts[0].Name = s.Cluster
 	config.VirtualHosts[0].RequestBodyBufferLimit = wrapperspb.UInt64(hcm.MeshRetryBuffer)

@@ -16,7 +16,6 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/hcm"
-	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -32,7 +31,7 @@ func (p Pod) inbound(b *builder) *listenerv3.Listener {
 	chain := func(name string, proxy *listenerv3.Filter, alpn ...string) *listenerv3.FilterChain {
 		return &listenerv3.FilterChain{
 			Name:                          name,
-			Filters:                       []*listenerv3.Filter{p.setState(b, wire.FilterState(destinationKey, "", p.IP.String()+":%REQUESTED_SERVER_NAME%")), proxy},
+			Filters:                       []*listenerv3.Filter{p.setState(b, p.application()...), proxy},
 			TransportSocket:               serverTLS(b, p.Identity, alpn),
 			TransportSocketConnectTimeout: durationpb.New(handshakeTimeout),
 		}
@@ -41,7 +40,7 @@ func (p Pod) inbound(b *builder) *listenerv3.Listener {
 	// By default Envoy would dial the application before the peer has authenticated.
 	tcp.UpstreamConnectMode, tcp.MaxEarlyDataBytes = tcpv3.UpstreamConnectMode_ON_DOWNSTREAM_TLS_HANDSHAKE, wrapperspb.UInt32(bufferLimit)
 
-	l := p.listener(inbound, "0.0.0.0", mesh.InboundPort)
+	l := p.listener(inbound, mesh.InboundPort)
 	l.TrafficDirection = corev3.TrafficDirection_INBOUND
 	l.TcpKeepalive = keepalive().Encode()
 	l.ListenerFilters = []*listenerv3.ListenerFilter{b.listenerFilter("envoy.filters.listener.tls_inspector", &inspectorv3.TlsInspector{})}

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"slices"
 	"time"
 
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
@@ -38,6 +39,9 @@ func (n Node) Resources() ([]*resource.Resource, error) {
 	application.LbPolicy = clusterv3.Cluster_CLUSTER_PROVIDED
 	application.CleanupInterval = durationpb.New(time.Minute)
 	application.ConnectTimeout = durationpb.New(10 * time.Second) // outlasts a burst that fills the listen queue
+	if slices.ContainsFunc(n.Pods, Pod.hasIPv6) {
+		allowIPv6(application)
+	}
 	options := httpOptions(&b)
 	options.RetryPolicy.NumRetries = wrapperspb.UInt32(applicationTries - 1)
 	options.RetryPolicy.RetryHostPredicate = nil // there is only one endpoint

@@ -24,6 +24,9 @@ func CheckPeer(p *meshv1.Peer) error {
 func PodCluster(p *meshv1.Peer) (*resource.Resource, error) {
 	var b builder
 	c := newCluster(&b, podPrefix+p.GetIp(), clusterv3.Cluster_STATIC)
+	if mesh.IsIPv6(p.GetIp()) {
+		allowIPv6(c)
+	}
 	c.AltStatName = "pods" // all share one set of metrics
 	c.TransportSocket = clientTLS{peers: []string{p.GetIdentity()}, alpn: []string{mesh.ALPNTCP}}.transportSocket(&b)
 	c.LoadAssignment = assignment(c.GetName(), lbEndpoint(&meshv1.Endpoint{

@@ -36,7 +36,8 @@ type Pod struct {
 	Netns           string // path of the network namespace
 	Namespace, Name string
 	Identity        string     // SPIFFE ID
-	IP              netip.Addr // where the application is dialed
+	IP              netip.Addr // where the application is dialed; the IPv4 address if DualStack is set
+	DualStack       bool       // the pod also has an IPv6 address
 	Leaving         bool       // omit the outbound HTTP listener
 	// HTTPPorts are parsed as HTTP even if the caller dialed the pod's IP, so that no caller can forge
 	// x-forwarded-client-cert there. They must be sorted. Changing them closes no connection.
@@ -83,7 +84,7 @@ func (p Pod) Validate() error {
 		netnsErr = errors.New("must be an absolute path without % or a line break")
 	}
 	if !IsReachable(p.IP) {
-		ipErr = errors.New("must be an IPv4 unicast address")
+		ipErr = errors.New("must be a unicast address")
 	}
 	return cmp.Or(
 		field("sandbox", p.Sandbox, check.Name(p.Sandbox)), field("network namespace", p.Netns, netnsErr),
@@ -148,11 +149,9 @@ func (p Pod) Resources() ([]*resource.Resource, error) {
 	return b.result()
 }
 
-func (p Pod) listener(role, ip string, port uint32) *listenerv3.Listener {
-	address := wire.SocketAddress(ip, port)
-	address.GetSocketAddress().NetworkNamespaceFilepath = p.Netns
-	return &listenerv3.Listener{
-		Name: p.listenerName(role), StatPrefix: role, Address: address,
+func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
+	l := &listenerv3.Listener{
+		Name: p.listenerName(role), StatPrefix: role,
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
 		// With SO_REUSEPORT, the application could bind the port and take part of the traffic.
 		EnableReusePort: wrapperspb.Bool(false),
@@ -161,12 +160,14 @@ func (p Pod) listener(role, ip string, port uint32) *listenerv3.Listener {
 			BalanceType: &listenerv3.Listener_ConnectionBalanceConfig_ExactBalance_{ExactBalance: &listenerv3.Listener_ConnectionBalanceConfig_ExactBalance{}},
 		},
 	}
+	p.bind(l, role, port)
+	return l
 }
 
 // outbound returns a listener for captured connections. Their upstream connections start in the pod's
 // network namespace and present its SVID.
 func (p Pod) outbound(b *builder, role string, port uint32, proxy *listenerv3.Filter, state ...*valuev3.FilterStateValue) *listenerv3.Listener {
-	l := p.listener(role, "127.0.0.1", port)
+	l := p.listener(role, port)
 	l.TrafficDirection = corev3.TrafficDirection_OUTBOUND
 	l.ListenerFilters = []*listenerv3.ListenerFilter{b.listenerFilter("envoy.filters.listener.original_dst", &originalv3.OriginalDst{})}
 	state = append(state, hcm.PoolKey(hcm.SecretKey, clientSecret(p.Identity)))

@@ -2,7 +2,6 @@ package mesh
 
 import (
 	"errors"
-	"net/netip"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
@@ -41,7 +40,7 @@ func (s ServicePort) remoteEndpoints() []*meshv1.Endpoint {
 
 func (s ServicePort) readyRemoteEndpoints() (ready []*meshv1.Endpoint) {
 	for _, e := range s.remoteEndpoints() {
-		if ip, err := netip.ParseAddr(e.GetIp()); err == nil && IsReachable(ip) && e.GetReady() {
+		if s.canDial(e) && e.GetReady() {
 			ready = append(ready, e)
 		}
 	}
@@ -59,7 +58,7 @@ func (s ServicePort) withRemote(m *endpointv3.ClusterLoadAssignment) *endpointv3
 		remote.Priority = max(remote.GetPriority(), local.GetPriority()+1)
 	}
 	for _, e := range ready {
-		remote.LbEndpoints = append(remote.LbEndpoints, lbEndpoint(e))
+		remote.LbEndpoints = append(remote.LbEndpoints, s.lbEndpoint(e))
 	}
 	m.Endpoints = append(m.Endpoints, remote)
 	m.Policy = &endpointv3.ClusterLoadAssignment_Policy{OverprovisioningFactor: wrapperspb.UInt32(overprovisioning)}

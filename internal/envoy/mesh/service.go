@@ -31,9 +31,6 @@ const (
 	endpointWait = 5 * time.Second // how long missing endpoints delay a cluster
 )
 
-// IsReachable reports whether the mesh can capture and dial an address.
-func IsReachable(ip netip.Addr) bool { return ip.Is4() && ip.IsGlobalUnicast() }
-
 // CheckService returns an error that names the first invalid field of a Service record.
 func CheckService(s *meshv1.Service) error {
 	err := cmp.Or(field("namespace", s.GetNamespace(), check.Table(s.GetNamespace())), field("name", s.GetName(), check.Table(s.GetName())))
@@ -69,6 +66,11 @@ type ServicePort struct {
 	Service *meshv1.Service
 	Port    *meshv1.Port
 	Node    string // the local node
+	Zone    string // the local node's zone; may be empty
+	// NoIPv6 omits IPv6 cluster IPs and endpoints, for a node whose kernel has no IPv6.
+	NoIPv6 bool
+
+	noIPv4 bool
 }
 
 func (s ServicePort) httpName() string {
@@ -78,13 +80,14 @@ func (s ServicePort) httpName() string {
 // DefaultScope returns the route scope that sends all requests for an address to the HTTP cluster.
 func (s ServicePort) DefaultScope(address netip.AddrPort) (*resource.Resource, error) {
 	var b builder
-	b.addScope(hcm.MeshRoutes(mesh.ScopeName(address), hcm.DefaultRoute(s.httpName())))
+	b.addScope(hcm.MeshRoutes(mesh.ScopeName(address), hcm.KeepFamily(address.Addr(), hcm.DefaultRoute(s.httpName()))...))
 	return b.only()
 }
 
 // HTTPCluster returns the cluster for HTTP requests, and its endpoints.
 func (s ServicePort) HTTPCluster() ([]*resource.Resource, error) {
 	var b builder
+	s = s.limitTo(s.ClusterIPs()...)
 	c := s.cluster(&b, s.httpName(), clusterv3.Cluster_LEAST_REQUEST)
 	// TCP clusters have no user timeout, because the receiver of a stream may stop reading for any time.
 	c.UpstreamBindConfig.SocketOptions = append(c.UpstreamBindConfig.SocketOptions, keepalive().UserTimeout())
@@ -110,6 +113,7 @@ func (s ServicePort) HTTPCluster() ([]*resource.Resource, error) {
 // TCPCluster returns the cluster for TCP connections to an address, and its endpoints.
 func (s ServicePort) TCPCluster(address netip.AddrPort) ([]*resource.Resource, error) {
 	var b builder
+	s = s.limitTo(address.Addr())
 	// A TCP proxy cannot exclude an endpoint that just failed, but round robin selects another.
 	c := s.cluster(&b, tcpPrefix+address.String(), clusterv3.Cluster_ROUND_ROBIN, mesh.ALPNTCP)
 	c.AltStatName = tcpPrefix + s.httpName() // Envoy ends the cluster label of a metric at the first dot
@@ -129,13 +133,19 @@ func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluste
 		Name: "plaintext", Match: plaintext(), TransportSocket: b.TransportSocket("envoy.transport_sockets.raw_buffer", &rawv3.RawBuffer{}),
 	}}
 	if c.LbPolicy = balancing; s.Service.GetClientAffinity() {
-		c.LbPolicy = clusterv3.Cluster_RING_HASH
+		useMaglev(c)
+	}
+	if s.dialsIPv6() {
+		allowIPv6(c)
+	}
+	if s.isDualStack() {
+		c.LbSubsetConfig = hcm.FamilySubsets()
 	}
 	c.OutlierDetection, c.CommonLbConfig = envoy.OutlierDetection(), envoy.EjectionBalancing()
 
 	var endpoints []*endpointv3.LbEndpoint
 	for _, e := range s.endpoints() {
-		endpoints = append(endpoints, lbEndpoint(e))
+		endpoints = append(endpoints, s.lbEndpoint(e))
 	}
 	b.add(name, s.withRemote(assignment(name, endpoints...)))
 	return c
@@ -149,26 +159,6 @@ func (s ServicePort) peers() envoy.MeshPeers {
 		all.Addresses = append(all.Addresses, envoy.Address{Port: e.GetPort(), Identity: e.GetIdentity()})
 	}
 	return all.MeshPeers()
-}
-
-// endpoints selects local endpoints as kube-proxy does: the ready ones or, if no cluster has any, those
-// that still serve while they terminate.
-func (s ServicePort) endpoints() []*meshv1.Endpoint {
-	var ready, terminating []*meshv1.Endpoint
-	for _, e := range s.Port.GetEndpoints() {
-		ip, err := netip.ParseAddr(e.GetIp())
-		switch {
-		case err != nil || !IsReachable(ip), s.Service.GetNodeLocal() && e.GetNode() != s.Node:
-		case e.GetReady():
-			ready = append(ready, e)
-		case e.GetServing() && e.GetTerminating():
-			terminating = append(terminating, e)
-		}
-	}
-	if len(ready) > 0 || len(s.readyRemoteEndpoints()) > 0 {
-		return ready
-	}
-	return terminating
 }
 
 func plaintext() *structpb.Struct {

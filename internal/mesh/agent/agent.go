@@ -28,6 +28,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/svidstore"
 	"aether.io/aether/internal/mesh/cni"
 	"aether.io/aether/internal/mesh/install"
+	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/meshconfig"
@@ -164,7 +165,7 @@ func (a *agent) setupReconciler() (err error) {
 	a.reconciler, err = reconcile.New(reconcile.Config{
 		Wake: a.wake, Mesh: a.mesh.feed, Node: a.node.feed, Registry: a.registry.feed,
 		SVIDs: a.svids, Conditions: a.conditions, MeshFile: a.meshFile, Envoy: a.XDS,
-		Plan:      plan.Config{Node: c.NodeName, AccessLog: c.AccessLog, Collector: otlp.Endpoint != ""},
+		Plan:      plan.Config{Node: c.NodeName, NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != ""},
 		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
 		NodeIPs: c.NodeIPs, Timing: c.Timing, Log: c.Log, Registerer: c.Metrics,
 	})

@@ -197,7 +197,7 @@ func (c *conn) write(have state, want content) error {
 		have = state{content: content{strict: want.strict}, hasRules: true}
 	}
 	var removed [setCount][]key
-	// The probe sets come first, so that they are in the transaction that creates a strict table.
+	// The sets of strict mode come first, so that they are in the transaction that creates a strict table.
 	for id := range setCount {
 		var added []key
 		added, removed[id] = difference(have.sets[id], want.sets[id])

@@ -2,6 +2,7 @@ package capture
 
 import (
 	"encoding/binary"
+	"net/netip"
 	"slices"
 
 	"github.com/google/nftables"
@@ -22,14 +23,23 @@ func table() *nftables.Table {
 func (id setID) set() *nftables.Set {
 	// An explicit ID avoids the library's unsynchronized counter.
 	s := &nftables.Set{Table: table(), ID: uint32(id) + 1}
-	service := nftables.MustConcatSetType(nftables.TypeIPAddr, nftables.TypeInetService)
+	service4 := nftables.MustConcatSetType(nftables.TypeIPAddr, nftables.TypeInetService)
+	service6 := nftables.MustConcatSetType(nftables.TypeIP6Addr, nftables.TypeInetService)
 	switch id {
-	case setHTTP:
-		s.Name, s.KeyType = "http_services", service
-	case setTCP:
-		s.Name, s.KeyType = "tcp_services", service
-	case setPods:
+	case setHTTP4:
+		s.Name, s.KeyType = "http_services", service4
+	case setHTTP6:
+		s.Name, s.KeyType = "http_services6", service6
+	case setTCP4:
+		s.Name, s.KeyType = "tcp_services", service4
+	case setTCP6:
+		s.Name, s.KeyType = "tcp_services6", service6
+	case setPods4:
 		s.Name, s.KeyType = "pods", nftables.TypeIPAddr
+	case setPods6:
+		s.Name, s.KeyType = "pods6", nftables.TypeIP6Addr
+	case setMTLSPorts6:
+		s.Name, s.KeyType = "mtls_ports6", nftables.TypeInetService
 	case setProbePorts:
 		s.Name, s.KeyType = "probe_ports", nftables.TypeInetService
 	case setProbeSources4:
@@ -66,14 +76,18 @@ func chains(strict bool) []chain {
 // outboundRules match only SYN packets. Connection tracking may first see a connection that is older
 // than the table in mid-stream, and a redirect would reset it.
 func outboundRules() []rule {
-	ipv4SYN := slices.Concat(family(unix.NFPROTO_IPV4), syn())
-	service := []expr.Any{ipv4Destination(), destinationPort(secondWord)}
+	ipv4SYN, ipv6SYN := slices.Concat(family(unix.NFPROTO_IPV4), syn()), slices.Concat(family(unix.NFPROTO_IPV6), syn())
+	service4 := []expr.Any{ipv4Destination(), destinationPort(secondWord)}
+	service6 := []expr.Any{ipv6Destination(), destinationPort(fifthWord)}
 	return []rule{
 		newRule("from Envoy", meta(expr.MetaKeyMARK, native32(mesh.SocketMark)), accept()),
 		newRule("to the pod itself", meta(expr.MetaKeyOIF, native32(loopbackIndex)), accept()),
-		newRule("to HTTP Services", ipv4SYN, in(setHTTP, service...), redirect(mesh.HTTPPort)),
-		newRule("to TCP Services", ipv4SYN, in(setTCP, service...), redirect(mesh.TCPPort)),
-		newRule("to enrolled pods", ipv4SYN, in(setPods, ipv4Destination()), redirect(mesh.PodPort)),
+		newRule("to HTTP Services", ipv4SYN, in(setHTTP4, service4...), redirect(mesh.HTTPPort)),
+		newRule("to TCP Services", ipv4SYN, in(setTCP4, service4...), redirect(mesh.TCPPort)),
+		newRule("to enrolled pods", ipv4SYN, in(setPods4, ipv4Destination()), redirect(mesh.PodPort)),
+		newRule("to HTTP Services over IPv6", ipv6SYN, in(setHTTP6, service6...), redirect(mesh.HTTPPort)),
+		newRule("to TCP Services over IPv6", ipv6SYN, in(setTCP6, service6...), redirect(mesh.TCPPort)),
+		newRule("to enrolled pods over IPv6", ipv6SYN, in(setPods6, ipv6Destination()), redirect(mesh.PodPort)),
 	}
 }
 
@@ -82,16 +96,19 @@ const strictComment = "strict mode"
 func inboundRules(strict bool) []rule {
 	ipv4, ipv6 := family(unix.NFPROTO_IPV4), family(unix.NFPROTO_IPV6)
 	// The original destination of a direct connection is the listener itself.
-	rules := []rule{newRule("direct to Envoy", ipv4, syn(), is(ipv4Destination(), []byte{127, 0, 0, 1}),
-		portRange(mesh.HTTPPort, mesh.PodPort), notRedirected(), reset())}
+	direct := slices.Concat(syn(), portRange(mesh.HTTPPort, mesh.PodPort), notRedirected(), reset())
+	rules := []rule{
+		newRule("direct to Envoy", ipv4, is(ipv4Destination(), []byte{127, 0, 0, 1}), direct),
+		newRule("direct to Envoy over IPv6", ipv6, is(ipv6Destination(), netip.IPv6Loopback().AsSlice()), direct),
+	}
 	if !strict {
 		return rules
 	}
 	probePort := slices.Concat(tcp(), in(setProbePorts, destinationPort(firstWord)))
 	return append(rules,
 		newRule("from the pod itself", meta(expr.MetaKeyIIF, native32(loopbackIndex)), accept()),
-		// Envoy listens only on IPv4. On IPv6 the port could belong to the application.
 		newRule("mutual TLS", ipv4, tcp(), is(destinationPort(firstWord), big16(mesh.InboundPort)), accept()),
+		newRule("mutual TLS over IPv6", ipv6, tcp(), in(setMTLSPorts6, destinationPort(firstWord)), accept()),
 		newRule("IPv4 probes", ipv4, probePort, in(setProbeSources4, networkHeader(12, 4)), accept()),
 		newRule("IPv6 probes", ipv6, probePort, in(setProbeSources6, networkHeader(8, 16)), accept()),
 		newRule(strictComment, syn(), reset()),
@@ -104,6 +121,7 @@ const (
 	// A concatenated key occupies consecutive 32-bit registers.
 	firstWord  = unix.NFT_REG_1 // starts at NFT_REG32_00
 	secondWord = unix.NFT_REG32_01
+	fifthWord  = unix.NFT_REG32_04
 
 	flagSYN, flagACK = 0x02, 0x10
 	statusDNAT       = 1 << 5 // IPS_DST_NAT
@@ -117,6 +135,7 @@ func networkHeader(offset, length uint32) expr.Any {
 }
 
 func ipv4Destination() expr.Any { return networkHeader(16, 4) }
+func ipv6Destination() expr.Any { return networkHeader(24, 16) }
 
 func destinationPort(register uint32) expr.Any {
 	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2}

@@ -2,7 +2,9 @@ package netns
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strconv"
@@ -16,10 +18,14 @@ const (
 	stateListen   = 0x0a
 )
 
-// CheckListeners returns an error unless an IPv4 TCP socket listens on each of the ports.
+// errNoTable means that /proc/net lacks a table, as it lacks tcp6 if the kernel has no IPv6.
+var errNoTable = errors.New("the kernel does not list the sockets of the IP family")
+
+// CheckListeners returns an error unless an IPv4 TCP socket listens on each of the ports. Envoy
+// listens on IPv4 in every pod, and binds either all addresses of a listener or none.
 func (n Namespace) CheckListeners(ports ...uint16) error {
 	missing := slices.Clone(ports)
-	err := n.sockets(func(port uint16, state uint64) bool {
+	err := n.sockets("tcp", func(port uint16, state uint64) bool {
 		if state == stateListen {
 			missing = slices.DeleteFunc(missing, func(p uint16) bool { return p == port })
 		}
@@ -31,23 +37,32 @@ func (n Namespace) CheckListeners(ports ...uint16) error {
 	return err
 }
 
-// OpenConnections counts the IPv4 TCP connections that were accepted on any of the ports, including
-// those that are still opening or closing.
+// OpenConnections counts the TCP connections of both IP families that were accepted on any of the ports,
+// including those that are still opening or closing.
 func (n Namespace) OpenConnections(ports ...uint16) (int, error) {
 	count := 0
-	err := n.sockets(func(port uint16, state uint64) bool {
+	visit := func(port uint16, state uint64) bool {
 		if state != stateListen && state != stateTimeWait && state != stateClose && slices.Contains(ports, port) {
 			count++
 		}
 		return true
-	})
-	return count, err
+	}
+	if err := n.sockets("tcp", visit); err != nil {
+		return 0, err
+	}
+	if err := n.sockets("tcp6", visit); err != nil && !errors.Is(err, errNoTable) {
+		return 0, err
+	}
+	return count, nil
 }
 
-// sockets calls visit with the local port of each IPv4 TCP socket until it returns false.
-func (n Namespace) sockets(visit func(port uint16, state uint64) bool) error {
+// sockets calls visit with the local port of each socket in a table of /proc/net until it returns false.
+func (n Namespace) sockets(table string, visit func(port uint16, state uint64) bool) error {
 	err := n.Do(func() error {
-		f, err := os.Open("/proc/thread-self/net/tcp")
+		f, err := os.Open("/proc/thread-self/net/" + table)
+		if errors.Is(err, fs.ErrNotExist) {
+			return errNoTable
+		}
 		if err != nil {
 			return err
 		}

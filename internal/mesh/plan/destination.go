@@ -15,7 +15,7 @@ const (
 	PodIP             // all ports of an enrolled pod
 )
 
-// Destination is one element of a capture set. Its address is IPv4.
+// Destination is one element of a capture set.
 type Destination struct {
 	Kind    Kind
 	Address netip.AddrPort // the port is 0 for PodIP

@@ -21,7 +21,8 @@ import (
 
 // Config holds the settings that are fixed while an agent runs.
 type Config struct {
-	Node      string // the node's name, for Services with internalTrafficPolicy Local
+	Node      string // the node's name, for internalTrafficPolicy and topology hints
+	NoIPv6    bool   // the node's kernel has no IPv6, so Envoy would reject resources with IPv6 addresses
 	AccessLog string // path of the JSON Lines access log; empty disables it
 	Collector bool   // export access logs and traces to the collector cluster of the Mesh scope
 
@@ -45,6 +46,7 @@ type Planner struct {
 
 	// Inputs.
 	received  [sourceCount]map[resource.Name]*resource.Resource // the valid records and Envoy resources
+	zone      string                                            // the node's zone; may be empty
 	managed   map[string]bool
 	telemetry map[string]*meshv1.Telemetry
 	routed    map[string]*meshv1.RoutedPort

@@ -17,7 +17,7 @@ type Source uint8
 // Values of Source.
 const (
 	Mesh     Source = iota // Settings, Telemetry, RoutedPort, and Envoy resources that are passed on unchanged
-	Registry               // Service and Peer
+	Registry               // Service, Peer and Topology
 
 	sourceCount = 2
 )
@@ -72,6 +72,8 @@ func (p *Planner) store(from Source, name resource.Name, r *resource.Resource) e
 		return decode(name, r, p.setRoutedPort)
 	case is(Registry, "Service"):
 		return decode(name, r, p.setService)
+	case is(Registry, "Topology"):
+		return decode(name, r, p.setTopology)
 	case is(Registry, "Peer"):
 		return decode(name, r, p.setPeer)
 	}

@@ -60,54 +60,62 @@ func (p *Planner) isCaptured(s *meshv1.Service) bool {
 	})
 }
 
-// clusterIP returns the address at which a Service is captured. A Service whose primary family is IPv6
-// has none, because its record lists only IPv6 endpoints.
-func clusterIP(s *meshv1.Service) (netip.Addr, bool) {
-	if len(s.GetClusterIps()) == 0 {
-		return netip.Addr{}, false
-	}
-	ip, err := netip.ParseAddr(s.GetClusterIps()[0])
-	return ip, err == nil && envoymesh.IsReachable(ip)
-}
-
 func (p *Planner) computeService(s *meshv1.Service) (output, error) {
 	out := output{destinations: map[Destination][]resource.Name{}}
-	ip, hasIP := clusterIP(s)
-	captured := hasIP && p.isCaptured(s)
+	captured := p.isCaptured(s)
 	for _, port := range s.GetPorts() {
-		key := portKey{serviceName(s), port.GetPort()}
-		m := envoymesh.ServicePort{Service: s, Port: port, Node: p.config.Node}
-		address := netip.AddrPortFrom(ip, uint16(port.GetPort()))
-		isHTTP := captured && port.GetHttp() || hasIP && p.parents[key] > 0
-
-		var http []*resource.Resource
-		if isHTTP || p.backends[key] > 0 || p.hadHTTPCluster(s, port) {
-			var err error
-			if http, err = m.HTTPCluster(); err != nil {
-				return output{}, err
-			}
+		m := envoymesh.ServicePort{Service: s, Port: port, Node: p.config.Node, Zone: p.zone, NoIPv6: p.config.NoIPv6}
+		if err := p.addPort(&out, m, captured); err != nil {
+			return output{}, err
 		}
-		if hasIP && http != nil {
-			scope, err := m.DefaultScope(address)
-			if err != nil {
-				return output{}, err
-			}
-			http = append(http, scope)
+	}
+	return out, nil
+}
+
+// addPort adds a Service port at each of its cluster IPs. They share one HTTP cluster.
+func (p *Planner) addPort(out *output, m envoymesh.ServicePort, captured bool) error {
+	key, ips := portKey{serviceName(m.Service), m.Port.GetPort()}, m.ClusterIPs()
+	isHTTP := len(ips) > 0 && (captured && m.Port.GetHttp() || p.parents[key] > 0)
+	var http []*resource.Resource
+	if isHTTP || p.backends[key] > 0 || p.hadHTTPCluster(m.Service, m.Port) {
+		var err error
+		if http, err = m.HTTPCluster(); err != nil {
+			return err
 		}
 		out.resources = append(out.resources, http...)
-		switch {
-		case isHTTP:
-			out.destinations[Destination{HTTP, address}] = resource.NamesOf(http...)
-		case captured:
+	}
+	for _, ip := range ips {
+		address := netip.AddrPortFrom(ip, uint16(m.Port.GetPort()))
+		if http != nil {
+			scope, err := m.DefaultScope(address)
+			if err != nil {
+				return err
+			}
+			if out.resources = append(out.resources, scope); isHTTP {
+				out.destinations[Destination{HTTP, address}] = resource.NamesOf(append(slices.Clip(http), scope)...)
+			}
+		}
+		if captured && !isHTTP {
 			tcp, err := m.TCPCluster(address)
 			if err != nil {
-				return output{}, err
+				return err
 			}
 			out.resources = append(out.resources, tcp...)
 			out.destinations[Destination{TCP, address}] = resource.NamesOf(tcp...)
 		}
 	}
-	return out, nil
+	return nil
+}
+
+// setTopology recomputes all Services if the local node's zone has changed.
+func (p *Planner) setTopology(node string, t *meshv1.Topology) error {
+	if node == p.config.Node && t.GetZone() != p.zone {
+		p.zone = t.GetZone()
+		for name := range p.services {
+			p.dirty[unitOf(serviceUnit, name)] = true
+		}
+	}
+	return nil
 }
 
 // hadHTTPCluster reports whether Envoy has the HTTP cluster of a port. Releasing a destination affects
@@ -122,6 +130,9 @@ func (p *Planner) setPeer(name string, peer *meshv1.Peer) error {
 		if err := envoymesh.CheckPeer(peer); err != nil {
 			return err
 		}
+	}
+	if p.config.NoIPv6 && mesh.IsIPv6(peer.GetIp()) {
+		peer = nil
 	}
 	put(p.peers, name, peer)
 	p.dirty[unitOf(peerUnit, name)] = true

@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"net/netip"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -34,25 +33,22 @@ func (t *Clusters) identify(c *incremental.Node, namespace string, port backend.
 	}
 }
 
-// bypassMesh clears the identities of the addresses that are reached without the mesh: all of a port with
-// a BackendTLSPolicy, and IPv6 addresses, on which the mesh does not listen. It returns a problem if such
-// an endpoint is strict.
+// bypassMesh clears the identities of the addresses of a port with a BackendTLSPolicy, which are reached
+// without the mesh. It returns a problem if such an endpoint is strict.
 func (t *Clusters) bypassMesh(c *incremental.Node, k key.Service, port backend.Port, addresses []envoy.Address) condition.Problem {
-	cause, fix := "the mesh does not support IPv6", "make IPv4 the Service's primary IP family"
-	hasPolicy := port.Policy != (key.Name{})
-	if hasPolicy {
-		cause, fix = "BackendTLSPolicy "+port.Policy.String()+" bypasses the mesh", "remove the policy"
+	if port.Policy == (key.Name{}) {
+		return condition.Problem{}
 	}
 	var problem condition.Problem
 	for i := range addresses {
 		a := &addresses[i]
-		if a.Identity == "" || !hasPolicy && !strings.Contains(a.IP, ":") {
+		if a.Identity == "" {
 			continue
 		}
 		a.Identity = ""
 		if problem.IsZero() && t.strict(c, k.Service.Namespace) {
-			problem = condition.Problemf(backend.ReasonStrictMTLS, "Service %s port %d: its pods accept only the mesh's mutual TLS, but %s, so requests to them fail; %s, or label namespace %s %s=%s",
-				k.Service, k.Port, cause, fix, k.Service.Namespace, mesh.MTLSLabel, mesh.MTLSPermissive)
+			problem = condition.Problemf(backend.ReasonStrictMTLS, "Service %s port %d: its pods accept only the mesh's mutual TLS, but BackendTLSPolicy %s bypasses the mesh, so requests to them fail; remove the policy, or label namespace %s %s=%s",
+				k.Service, k.Port, port.Policy, k.Service.Namespace, mesh.MTLSLabel, mesh.MTLSPermissive)
 		}
 	}
 	return problem

@@ -2,9 +2,9 @@
 // clock: [State.Next] advances on observed [Facts], and [State.Want] returns the effects to bring about.
 //
 //	Absent ─► Pending ─► Starting ─► Capturing ─► Enrolled
-//	             │           ▲                        │
-//	             ▼           └── rejoin ──┐           ▼
-//	        Unsupported   Removing ◄─ Draining ◄─ Releasing ◄─ Lingering ◄─ Unenrolling
+//	                         ▲                        │
+//	                         └── rejoin ──┐           ▼
+//	                      Removing ◄─ Draining ◄─ Releasing ◄─ Lingering ◄─ Unenrolling
 //
 // Each phase waits until its effects are observed, so that traffic is never sent to a listener that does
 // not exist, and a pod never refuses plaintext while its peers still send it.
@@ -25,7 +25,6 @@ const (
 	Starting    Phase = "Starting"    // waiting for Envoy to listen in the pod
 	Capturing   Phase = "Capturing"   // installing the rules
 	Enrolled    Phase = "Enrolled"    // in the mesh
-	Unsupported Phase = "Unsupported" // the pod has no IPv4 address
 	Unenrolling Phase = "Unenrolling" // lifting strict mode, then removing the condition
 	Lingering   Phase = "Lingering"   // still calling over mutual TLS, while other nodes catch up
 	Releasing   Phase = "Releasing"   // emptying the capture sets
@@ -36,7 +35,7 @@ const (
 
 // Phases lists the phases.
 func Phases() []Phase {
-	return []Phase{Absent, Pending, Starting, Capturing, Enrolled, Unsupported, Unenrolling, Lingering, Releasing, Draining, Removing, Left}
+	return []Phase{Absent, Pending, Starting, Capturing, Enrolled, Unenrolling, Lingering, Releasing, Draining, Removing, Left}
 }
 
 // Timing holds the durations of the timed steps. Zero values are defaults.
@@ -84,7 +83,6 @@ type Facts struct {
 	Condition  Condition
 
 	SearchError   string // why the pod's network namespace was not found
-	IPv4          bool   // the sandbox has an IPv4 address
 	SVID          bool   // a valid SVID is available
 	Listening     bool   // Envoy has accepted all listeners, and their sockets exist
 	ListenerError string // why Envoy rejected a listener
@@ -167,7 +165,7 @@ func (s State) transition(f Facts, t Timing, now time.Time) Phase {
 		return Starting // the pod keeps its listeners and SVID
 	case s.IsLeaving():
 		return s.leave(f, t, now)
-	case f.Membership == Excluded && (s.Phase == Pending || s.Phase == Unsupported):
+	case f.Membership == Excluded && s.Phase == Pending:
 		return Removing // Envoy has no listeners in the pod
 	case f.Membership == Excluded && s.Phase == Starting && !f.Listening:
 		return Releasing // nothing more may be sent to listeners that are missing
@@ -181,8 +179,6 @@ func (s State) transition(f Facts, t Timing, now time.Time) Phase {
 
 func (s State) join(f Facts) Phase {
 	switch {
-	case s.Phase == Pending && !f.IPv4:
-		return Unsupported
 	case s.Phase == Pending && f.SVID:
 		return Starting
 	case s.Phase == Starting && f.Listening:

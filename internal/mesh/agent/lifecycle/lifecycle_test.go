@@ -36,7 +36,7 @@ func include(f *Facts)              { f.Membership = Member }
 func listen(f *Facts)               { f.Listening = true }
 
 func TestLifecycle(t *testing.T) {
-	ready := Facts{Membership: Member, Strict: true, IPv4: true, SVID: true, Running: true}
+	ready := Facts{Membership: Member, Strict: true, SVID: true, Running: true}
 	inMesh := ready
 	inMesh.Rules, inMesh.Condition, inMesh.Peer = strict, enrolled, true
 	inherited := ready
@@ -47,7 +47,7 @@ func TestLifecycle(t *testing.T) {
 		facts Facts
 		steps []step
 	}{
-		"a new pod is strict before it starts": {Added(start), Facts{IPv4: true, Strict: true}, []step{
+		"a new pod is strict before it starts": {Added(start), Facts{Strict: true}, []step{
 			{phase: Pending, waiting: "record of the pod"},
 			{change: include, phase: Pending, waiting: "SVID"},
 			{change: func(f *Facts) { f.SVID = true }, phase: Starting, listeners: AllListeners, waiting: "Envoy"},
@@ -55,7 +55,7 @@ func TestLifecycle(t *testing.T) {
 			{change: applied(strict), phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled, waiting: "condition"},
 			{change: func(f *Facts) { f.Condition = enrolled }, phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled, waiting: "-"},
 		}},
-		"an excluded pod starts at once": {Added(start), Facts{Membership: Excluded, IPv4: true}, []step{
+		"an excluded pod starts at once": {Added(start), Facts{Membership: Excluded}, []step{
 			{phase: Removing, rules: none, condition: "-", waiting: "-"},
 			{change: applied(none), phase: Left, condition: "-"},
 		}},
@@ -89,7 +89,7 @@ func TestLifecycle(t *testing.T) {
 			{change: include, phase: Starting, listeners: AllListeners},
 			{change: listen, phase: Capturing, listeners: AllListeners, rules: permissive},
 		}},
-		"a pod that rejoins at the end needs its SVID again": {State{Phase: Removing}, Facts{Membership: Member, IPv4: true}, []step{
+		"a pod that rejoins at the end needs its SVID again": {State{Phase: Removing}, Facts{Membership: Member}, []step{
 			{phase: Pending},
 		}},
 		"a pod without listeners leaves without capturing": {State{Phase: Starting}, ready, []step{
@@ -97,11 +97,6 @@ func TestLifecycle(t *testing.T) {
 		}},
 		"a deleted pod stays as it is": {settled, inMesh, []step{
 			{change: func(f *Facts) { f.Membership = Unknown }, after: time.Hour, phase: Enrolled, listeners: AllListeners, rules: strict},
-		}},
-		"an IPv6-only pod starts unmeshed, and refuses plaintext if it is strict": {Added(start), Facts{Membership: Member, Strict: true}, []step{
-			{phase: Unsupported, rules: &Rules{Table: true, Strict: true}, condition: ReasonIPv6Only, waiting: "rules"},
-			{change: func(f *Facts) { f.Strict = false }, phase: Unsupported, rules: none, condition: ReasonIPv6Only},
-			{change: exclude, phase: Removing, rules: none, condition: "-"},
 		}},
 		"failures are reported": {Found(start), ready, []step{
 			{change: func(f *Facts) { f.ListenerError = "cannot bind" }, phase: Starting, listeners: AllListeners, condition: ReasonListenerRejected},

@@ -11,7 +11,6 @@ import (
 const (
 	ReasonEnrolled             = mesh.ReasonEnrolled
 	ReasonEnrolledWhileRunning = mesh.ReasonEnrolledWhileRunning
-	ReasonIPv6Only             = "IPv6Only"
 	ReasonNamespaceNotFound    = "NetworkNamespaceNotFound"
 	ReasonListenerRejected     = "ListenerRejected"
 	ReasonCaptureFailed        = "CaptureFailed"
@@ -45,7 +44,7 @@ func (s State) Want(f Facts, t Timing, now time.Time) Want {
 		w.SVID, w.Listeners = true, WithoutHTTP
 	case Pending:
 		w.SVID = f.Membership == Member
-	case Absent, Unsupported, Removing, Left:
+	case Absent, Removing, Left:
 	}
 	return w
 }
@@ -55,9 +54,6 @@ func (s State) rules(f Facts) *Rules {
 	switch s.Phase {
 	case Capturing, Enrolled:
 		return &Rules{Table: true, Capture: true, Strict: f.Strict && s.Settled}
-	case Unsupported:
-		// Such a pod cannot accept mutual TLS, so in a strict namespace it accepts only probes.
-		return &Rules{Table: f.Strict, Strict: f.Strict}
 	case Unenrolling, Lingering:
 		return &Rules{Table: true, Capture: true}
 	case Releasing, Draining:
@@ -86,10 +82,6 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 		return &Condition{Meshed: true, Reason: ReasonEnrolled}
 	case s.Phase == Enrolled:
 		return &Condition{Meshed: true, Reason: ReasonEnrolledWhileRunning, Message: "Connections that were open before enrollment stay outside the mesh."}
-	case s.Phase == Unsupported && f.Strict:
-		return &Condition{Reason: ReasonIPv6Only, Message: "The mesh needs an IPv4 pod address. The namespace is strict, so the pod refuses all TCP connections except probes. Label the pod " + mesh.ManagedLabel + "=false to accept plaintext."}
-	case s.Phase == Unsupported:
-		return &Condition{Reason: ReasonIPv6Only, Message: "The mesh needs an IPv4 pod address. The pod's traffic is not encrypted."}
 	case s.Phase == Absent && !s.Seen.IsZero() && now.Sub(s.Seen) >= t.missing():
 		return &Condition{Reason: ReasonNamespaceNotFound, Message: "The agent cannot find the pod's network namespace. Restart the pod, or check the agent's --netns-dir: " +
 			clip(cmp.Or(f.SearchError, "the pod's sandbox was deleted"))}
@@ -121,7 +113,7 @@ func (s State) Waiting(f Facts, t Timing, now time.Time) string {
 		return "the pod's sandbox"
 	case s.Phase == Pending:
 		return "the pod's SVID"
-	case s.Phase != Enrolled && s.Phase != Unsupported && s.Phase != Capturing:
+	case s.Phase != Enrolled && s.Phase != Capturing:
 		return "Envoy to listen in the pod"
 	case s.Phase == Capturing || !s.rulesApplied(f):
 		return "the pod's nftables rules"

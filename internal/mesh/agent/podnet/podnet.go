@@ -254,6 +254,7 @@ func (w *Worker) write(spec Spec, repair bool) error {
 		return w.table.Delete()
 	}
 	rules := capture.Rules{Strict: spec.Rules.Strict, ProbePorts: spec.ProbePorts, ProbeSources: slices.Concat(w.c.NodeIPs, w.gateways)}
+	rules.IPv6 = slices.ContainsFunc(w.c.Sandbox.IPs, netip.Addr.Is6)
 	if spec.Rules.Capture {
 		rules.Destinations = *spec.Destinations
 	}

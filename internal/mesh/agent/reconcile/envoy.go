@@ -54,11 +54,11 @@ func (r *Reconciler) planPods() {
 		if p.want.Listeners == lifecycle.NoListeners {
 			continue
 		}
-		ip, _ := p.ipv4()
+		ip, dualStack := p.address()
 		p.planError = ""
 		if err := r.planner.SetPod(plan.Pod{
 			Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, Namespace: p.Namespace, Name: p.Name,
-			Identity: p.Identity, IP: ip, Leaving: p.want.Listeners == lifecycle.WithoutHTTP,
+			Identity: p.Identity, IP: ip, DualStack: dualStack, Leaving: p.want.Listeners == lifecycle.WithoutHTTP,
 		}); err != nil {
 			p.planError = err.Error()
 		}

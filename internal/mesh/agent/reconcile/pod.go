@@ -79,12 +79,17 @@ func (p *pod) update(w *meshv1.Workload) {
 	}
 }
 
-// ipv4 returns the address at which Envoy dials the application.
-func (p *pod) ipv4() (netip.Addr, bool) {
-	if i := slices.IndexFunc(p.sandbox.IPs, netip.Addr.Is4); i >= 0 {
-		return p.sandbox.IPs[i], true
+// address returns the sandbox's IPv4 address or, if it has none, its IPv6 address. It also reports whether
+// the sandbox has both.
+func (p *pod) address() (ip netip.Addr, dualStack bool) {
+	ips := p.sandbox.IPs
+	if i := slices.IndexFunc(ips, netip.Addr.Is4); i >= 0 {
+		return ips[i], slices.ContainsFunc(ips, netip.Addr.Is6)
 	}
-	return netip.Addr{}, false
+	if len(ips) > 0 {
+		ip = ips[0]
+	}
+	return ip, false
 }
 
 // attach gives a pod a sandbox, in place of any other. It also takes the sandbox from any other pod,
@@ -140,7 +145,6 @@ func (r *Reconciler) observe(p *pod, enrolled map[string]bool, now time.Time) (f
 	}
 	svid, svidErr := r.c.SVIDs.Get(p.Identity)
 	status := p.worker.Status()
-	_, f.IPv4 = p.ipv4()
 	f.SVID, f.Listening, f.Idle, f.Rules, f.RulesError = svid.ValidAt(now), status.Listening, status.Idle, status.Rules, status.Error
 	switch {
 	case p.State.Phase == lifecycle.Pending && svidErr != nil:
@@ -188,7 +192,7 @@ func (r *Reconciler) advancePods(now time.Time) time.Time {
 
 func (r *Reconciler) logPhase(p *pod, phase lifecycle.Phase) {
 	log := r.c.Log.Debug
-	if phase == lifecycle.Enrolled || phase == lifecycle.Unsupported || phase == lifecycle.Unenrolling || phase == lifecycle.Left {
+	if phase == lifecycle.Enrolled || phase == lifecycle.Unenrolling || phase == lifecycle.Left {
 		log = r.c.Log.Info
 	}
 	log("pod state", logkey.Namespace, p.Namespace, logkey.Pod, p.Name, logkey.State, string(phase))
