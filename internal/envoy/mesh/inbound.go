@@ -1,8 +1,8 @@
 package mesh
 
 import (
-	"fmt"
 	"strconv"
+	"strings"
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
@@ -82,10 +82,9 @@ func (p Pod) selectChain(b *builder) *matchv3.Matcher {
 	notPort := &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{
 		NotMatcher: matches(serverName, regex(`[1-9][0-9]{0,4}`)),
 	}}
-	own := fmt.Sprintf("%d|%d|%d|%d", mesh.HTTPPort, mesh.TCPPort, mesh.PodPort, mesh.InboundPort)
 	rules := []*matchv3.Matcher_MatcherList_FieldMatcher{
 		{Predicate: notPort, OnMatch: use(noChain)},
-		{Predicate: matches(serverName, regex(own)), OnMatch: use(noChain)},
+		{Predicate: matches(serverName, regex(reservedPorts())), OnMatch: use(noChain)},
 	}
 	for _, port := range p.HTTPPorts {
 		rules = append(rules, &matchv3.Matcher_MatcherList_FieldMatcher{Predicate: matches(serverName, exact(strconv.Itoa(int(port)))), OnMatch: use(httpChain)})
@@ -95,4 +94,13 @@ func (p Pod) selectChain(b *builder) *matchv3.Matcher {
 		MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{Matchers: rules}},
 		OnNoMatch:   use(httpChain),
 	}
+}
+
+// reservedPorts returns a regular expression for the ports of all Envoys in a pod.
+func reservedPorts() string {
+	var ports []string
+	for _, port := range mesh.ReservedPorts() {
+		ports = append(ports, strconv.Itoa(int(port)))
+	}
+	return strings.Join(ports, "|")
 }

@@ -46,6 +46,7 @@ type Pod struct {
 	Collector bool   // export access logs and traces to the collector
 
 	ClientAge time.Duration // see [hcm.Pod]
+	Slot      mesh.Slot     // selects the listeners' ports
 }
 
 // The roles of a pod's listeners. Each is the end of a listener's name, and its label in metrics.
@@ -149,7 +150,9 @@ func (p Pod) Resources() ([]*resource.Resource, error) {
 	return b.result()
 }
 
+// listener returns a listener on the counterpart of port in the pod's slot.
 func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
+	port = uint32(p.Slot.Port(uint16(port)))
 	l := &listenerv3.Listener{
 		Name: p.listenerName(role), StatPrefix: role,
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),

@@ -170,10 +170,10 @@ func (c *conn) readChains(s *state) error {
 		for _, r := range rules {
 			comment, _ := userdata.GetString(r.UserData, userdata.TypeComment)
 			comments[have.Name] = append(comments[have.Name], comment)
-			s.strict = s.strict || comment == strictComment
+			s.note(comment)
 		}
 	}
-	wanted := chains(s.strict)
+	wanted := chains(s.mode)
 	s.intact, s.hasRules = s.intact && len(found) == len(wanted), true
 	for _, want := range wanted {
 		s.intact = s.intact && slices.ContainsFunc(found, want.isDefinedAs)
@@ -191,10 +191,10 @@ func (ch chain) isDefinedAs(have *nftables.Chain) bool {
 // nothing in both states is ever missing.
 func (c *conn) write(have state, want content) error {
 	if !have.intact {
-		if err := c.recreate(have.exists, want.strict); err != nil {
+		if err := c.recreate(have.exists, want.mode); err != nil {
 			return err
 		}
-		have = state{content: content{strict: want.strict}, hasRules: true}
+		have = state{content: content{mode: want.mode}, hasRules: true}
 	}
 	var removed [setCount][]key
 	// The sets of strict mode come first, so that they are in the transaction that creates a strict table.
@@ -205,9 +205,9 @@ func (c *conn) write(have state, want content) error {
 			return err
 		}
 	}
-	if !have.hasRules || have.strict != want.strict {
+	if !have.hasRules || have.mode != want.mode {
 		c.nft.FlushTable(table()) // deletes only the rules
-		c.addRules(want.strict)
+		c.addRules(want.mode)
 	}
 	// A packet can see one set before a commit and the next set after it. It would miss an element
 	// that moves between them in a single transaction.
@@ -224,7 +224,7 @@ func (c *conn) write(have state, want content) error {
 
 // recreate queues a table with empty sets. It replaces a damaged table in the same transaction, so
 // connection tracking stays active and redirected connections survive.
-func (c *conn) recreate(exists, strict bool) error {
+func (c *conn) recreate(exists bool, m mode) error {
 	if exists {
 		c.nft.DelTable(table())
 	}
@@ -234,16 +234,16 @@ func (c *conn) recreate(exists, strict bool) error {
 			return err
 		}
 	}
-	for _, ch := range chains(strict) {
+	for _, ch := range chains(m) {
 		c.nft.AddChain(ch.Chain)
 	}
-	c.addRules(strict)
+	c.addRules(m)
 	return nil
 }
 
-func (c *conn) addRules(strict bool) {
+func (c *conn) addRules(m mode) {
 	c.pending = true
-	for _, ch := range chains(strict) {
+	for _, ch := range chains(m) {
 		for _, r := range ch.rules {
 			comment := userdata.AppendString(nil, userdata.TypeComment, r.comment)
 			c.nft.AddRule(&nftables.Rule{Table: table(), Chain: ch.Chain, Exprs: r.exprs, UserData: comment})

@@ -66,44 +66,51 @@ func baseChain(name string, kind nftables.ChainType, hook *nftables.ChainHook, p
 	return &nftables.Chain{Table: table(), Name: name, Type: kind, Hooknum: hook, Priority: priority, Policy: new(nftables.ChainPolicyAccept)}
 }
 
-func chains(strict bool) []chain {
+func chains(m mode) []chain {
+	// A pod that calls its own Service may be its own peer.
+	outbound := append(slotRules(m.slot, meta(expr.MetaKeyOIF, native32(loopbackIndex))), outboundRules(m.slot)...)
 	return []chain{
-		{baseChain("outbound", nftables.ChainTypeNAT, nftables.ChainHookOutput, nftables.ChainPriorityNATDest), outboundRules()},
-		{baseChain("inbound", nftables.ChainTypeFilter, nftables.ChainHookInput, nftables.ChainPriorityFilter), inboundRules(strict)},
+		{baseChain("outbound", nftables.ChainTypeNAT, nftables.ChainHookOutput, nftables.ChainPriorityNATDest), outbound},
+		{baseChain("inbound", nftables.ChainTypeFilter, nftables.ChainHookInput, nftables.ChainPriorityFilter), inboundRules(m)},
+		{baseChain("peers", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, nftables.ChainPriorityNATDest), slotRules(m.slot, nil)},
 	}
 }
 
 // outboundRules match only SYN packets. Connection tracking may first see a connection that is older
 // than the table in mid-stream, and a redirect would reset it.
-func outboundRules() []rule {
+func outboundRules(slot mesh.Slot) []rule {
 	ipv4SYN, ipv6SYN := slices.Concat(family(unix.NFPROTO_IPV4), syn()), slices.Concat(family(unix.NFPROTO_IPV6), syn())
 	service4 := []expr.Any{ipv4Destination(), destinationPort(secondWord)}
 	service6 := []expr.Any{ipv6Destination(), destinationPort(fifthWord)}
 	return []rule{
 		newRule("from Envoy", meta(expr.MetaKeyMARK, native32(mesh.SocketMark)), accept()),
 		newRule("to the pod itself", meta(expr.MetaKeyOIF, native32(loopbackIndex)), accept()),
-		newRule("to HTTP Services", ipv4SYN, in(setHTTP4, service4...), redirect(mesh.HTTPPort)),
-		newRule("to TCP Services", ipv4SYN, in(setTCP4, service4...), redirect(mesh.TCPPort)),
-		newRule("to enrolled pods", ipv4SYN, in(setPods4, ipv4Destination()), redirect(mesh.PodPort)),
-		newRule("to HTTP Services over IPv6", ipv6SYN, in(setHTTP6, service6...), redirect(mesh.HTTPPort)),
-		newRule("to TCP Services over IPv6", ipv6SYN, in(setTCP6, service6...), redirect(mesh.TCPPort)),
-		newRule("to enrolled pods over IPv6", ipv6SYN, in(setPods6, ipv6Destination()), redirect(mesh.PodPort)),
+		newRule("to HTTP Services", ipv4SYN, in(setHTTP4, service4...), redirect(slot.Port(mesh.HTTPPort))),
+		newRule("to TCP Services", ipv4SYN, in(setTCP4, service4...), redirect(slot.Port(mesh.TCPPort))),
+		newRule("to enrolled pods", ipv4SYN, in(setPods4, ipv4Destination()), redirect(slot.Port(mesh.PodPort))),
+		newRule("to HTTP Services over IPv6", ipv6SYN, in(setHTTP6, service6...), redirect(slot.Port(mesh.HTTPPort))),
+		newRule("to TCP Services over IPv6", ipv6SYN, in(setTCP6, service6...), redirect(slot.Port(mesh.TCPPort))),
+		newRule("to enrolled pods over IPv6", ipv6SYN, in(setPods6, ipv6Destination()), redirect(slot.Port(mesh.PodPort))),
 	}
 }
 
 const strictComment = "strict mode"
 
-func inboundRules(strict bool) []rule {
+func inboundRules(m mode) []rule {
 	ipv4, ipv6 := family(unix.NFPROTO_IPV4), family(unix.NFPROTO_IPV6)
 	// The original destination of a direct connection is the listener itself.
-	direct := slices.Concat(syn(), portRange(mesh.HTTPPort, mesh.PodPort), notRedirected(), reset())
-	rules := []rule{
-		newRule("direct to Envoy", ipv4, is(ipv4Destination(), []byte{127, 0, 0, 1}), direct),
-		newRule("direct to Envoy over IPv6", ipv6, is(ipv6Destination(), netip.IPv6Loopback().AsSlice()), direct),
+	var rules []rule
+	for slot := range mesh.Slots {
+		direct := slices.Concat(syn(), portRange(slot.Port(mesh.HTTPPort), slot.Port(mesh.PodPort)), notRedirected(), reset())
+		rules = append(rules,
+			newRule("direct to Envoy", ipv4, is(ipv4Destination(), []byte{127, 0, 0, 1}), direct),
+			newRule("direct to Envoy over IPv6", ipv6, is(ipv6Destination(), netip.IPv6Loopback().AsSlice()), direct),
+		)
 	}
-	if !strict {
+	if !m.strict {
 		return rules
 	}
+	rules = append(rules, admitSlots()...)
 	probePort := slices.Concat(tcp(), in(setProbePorts, destinationPort(firstWord)))
 	return append(rules,
 		newRule("from the pod itself", meta(expr.MetaKeyIIF, native32(loopbackIndex)), accept()),

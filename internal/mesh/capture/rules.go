@@ -27,6 +27,8 @@ type Rules struct {
 	// ProbeSources are the node's addresses and the pod's default gateways.
 	ProbeSources []netip.Addr
 	ProbePorts   []uint16
+	// Slot selects the Envoy that receives new connections, both captured ones and those to mesh.InboundPort.
+	Slot mesh.Slot
 }
 
 // Destinations are the addresses to capture. The value is immutable, so build it once and share it
@@ -76,8 +78,14 @@ const (
 
 // content is Rules in the kernel's encoding. Each set is sorted.
 type content struct {
-	sets   [setCount][]key
+	sets [setCount][]key
+	mode
+}
+
+// mode determines the rules of the chains.
+type mode struct {
 	strict bool
+	slot   mesh.Slot
 }
 
 func (r Rules) content() content {
@@ -85,7 +93,7 @@ func (r Rules) content() content {
 	if r.IPv6 {
 		mtlsPorts6 = []uint16{mesh.InboundPort}
 	}
-	return content{strict: r.Strict, sets: [setCount][]key{
+	return content{mode: mode{strict: r.Strict, slot: r.Slot}, sets: [setCount][]key{
 		setHTTP4:         r.Destinations.http4,
 		setHTTP6:         r.Destinations.http6,
 		setTCP4:          r.Destinations.tcp4,
@@ -107,13 +115,14 @@ func (c content) rules() Rules {
 		},
 		IPv6:         len(c.sets[setMTLSPorts6]) > 0,
 		Strict:       c.strict,
+		Slot:         c.slot,
 		ProbeSources: append(values(c.sets[setProbeSources4], key.ipv4), values(c.sets[setProbeSources6], key.ipv6)...),
 		ProbePorts:   values(c.sets[setProbePorts], key.port),
 	}
 }
 
 func (c content) equal(other content) bool {
-	return c.strict == other.strict && slices.EqualFunc(c.sets[:], other.sets[:], slices.Equal)
+	return c.mode == other.mode && slices.EqualFunc(c.sets[:], other.sets[:], slices.Equal)
 }
 
 // key is a set element in network byte order, padded with zeros. The longest is an IPv6 address and a port,

@@ -29,7 +29,7 @@ type state struct {
 	// intact means that the table is active and has the right sets and chains, so that it can be
 	// changed in place.
 	intact bool
-	// hasRules means that the chains have exactly the rules for content.strict.
+	// hasRules means that the chains have exactly the rules for content.mode.
 	hasRules bool
 }
 

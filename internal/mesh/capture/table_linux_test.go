@@ -165,7 +165,7 @@ func TestReadReturnsTheAppliedRules(t *testing.T) {
 }
 
 func TestRepairUndoesForeignChanges(t *testing.T) {
-	outbound, inbound := chains(true)[0].Chain, chains(true)[1].Chain
+	outbound, inbound := chains(mode{})[0].Chain, chains(mode{})[1].Chain
 	for name, damage := range map[string]func(*nftables.Conn){
 		"ruleset flushed": (*nftables.Conn).FlushRuleset,
 		"rules flushed":   func(c *nftables.Conn) { c.FlushChain(inbound) },
@@ -238,7 +238,7 @@ func TestOtherTablesAreUntouched(t *testing.T) {
 	p := newPod(t)
 	other := &nftables.Table{Family: nftables.TableFamilyINet, Name: "other"}
 	p.edit(t, func(c *nftables.Conn) {
-		ch := *chains(false)[1].Chain
+		ch := *chains(mode{})[1].Chain
 		ch.Table = c.AddTable(other)
 		c.AddRule(&nftables.Rule{Table: other, Chain: c.AddChain(&ch), Exprs: slices.Concat(syn(), reset())})
 	})

@@ -93,8 +93,6 @@ func (p Plugin) enroll(ctx context.Context, in input, pod sandbox.Pod, args *ske
 	if err != nil {
 		return failed(types.ErrInvalidNetNS, err.Error())
 	}
-	_ = namespace.MigrateRequests() // optional; the agent's /proc/sys is usually read-only
-
 	req := request{Command: commandAdd, ID: args.ContainerID, NetNS: namespace, Pod: pod, IPs: ips}
 	timeout := cmp.Or(p.AddTimeout, AddTimeout)
 	for deadline := time.Now().Add(timeout); ; {

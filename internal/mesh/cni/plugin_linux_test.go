@@ -223,22 +223,6 @@ func TestAddEnrollsThePodInEveryVersion(t *testing.T) {
 	}
 }
 
-func TestAddSetsTheSysctlOnlyInThePod(t *testing.T) {
-	n := newNode(t, "1.0.0")
-	n.startAgent(t, nil)
-	must(t, n.add(t.Context()))
-	var inPod, onNode []byte
-	const path = "/proc/sys/net/ipv4/tcp_migrate_req"
-	onNode, err := os.ReadFile(path)
-	must(t, errors.Join(err, n.pod.Do(func() (err error) {
-		inPod, err = os.ReadFile(path)
-		return err
-	})))
-	if string(inPod) != "1\n" || string(onNode) != "0\n" {
-		t.Errorf("the value is %q in the pod and %q on the node", inPod, onNode)
-	}
-}
-
 func TestUnmanagedNamespacesNeedNoAgent(t *testing.T) {
 	for name, change := range map[string]func(*node) error{
 		"other namespace": func(n *node) error { n.call.Args[0][1] = "kube-system"; return nil },

@@ -87,12 +87,3 @@ func (n Namespace) open() (*os.File, error) {
 	}
 	return f, nil
 }
-
-// MigrateRequests sets net.ipv4.tcp_migrate_req, so that a closing listener hands its pending
-// connections to another listener on the same port. It fails before Linux 5.14 and where /proc/sys is
-// read-only. The mesh works without it.
-func (n Namespace) MigrateRequests() error {
-	return n.Do(func() error {
-		return os.WriteFile("/proc/sys/net/ipv4/tcp_migrate_req", []byte("1"), 0o600)
-	})
-}

@@ -16,6 +16,7 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	envoymesh "aether.io/aether/internal/envoy/mesh"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -27,6 +28,7 @@ type Config struct {
 	Collector bool   // export access logs and traces to the collector cluster of the Mesh scope
 
 	ClientAge time.Duration // after which HTTP clients are asked to reconnect; 0 selects the default
+	Slot      mesh.Slot     // selects the ports of the pods' listeners
 }
 
 // Change is the difference between the results of two calls to Flush.

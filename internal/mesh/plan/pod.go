@@ -80,7 +80,7 @@ func (p *Planner) model(pod Pod) envoymesh.Pod {
 		Sandbox: pod.Sandbox, Netns: pod.Netns, Namespace: pod.Namespace, Name: pod.Name,
 		Identity: pod.Identity, IP: pod.IP, DualStack: pod.DualStack, Leaving: pod.Leaving,
 		HTTPPorts: slices.Sorted(maps.Keys(p.httpPorts[podKey{pod.Namespace, pod.Name}])),
-		AccessLog: p.config.AccessLog, Collector: p.config.Collector, ClientAge: p.config.ClientAge,
+		AccessLog: p.config.AccessLog, Collector: p.config.Collector, ClientAge: p.config.ClientAge, Slot: p.config.Slot,
 	}
 }
 

@@ -38,7 +38,7 @@ const (
 	ReasonEnrolledWhileRunning = "EnrolledWhileRunning"
 )
 
-// Ports on which the node's Envoy listens inside the network namespace of each enrolled pod.
+// Ports on which the node's Envoy listens inside the network namespace of each enrolled pod, in Slot 0.
 const (
 	HTTPPort    = 18001 // loopback; receives connections to HTTP Service ports
 	TCPPort     = 18002 // loopback; receives connections to other Service ports
