@@ -10,11 +10,13 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"aether.io/aether/internal/mesh/registrar"
+	"aether.io/aether/internal/mesh/registrar/etcd"
 	"aether.io/aether/internal/mesh/registrar/kube"
 )
 
 // newBackend builds the backend from validated flags and the files they name.
-func (f *flags) newBackend(log *slog.Logger, metrics prometheus.Registerer) (*kube.Backend, error) {
+func (f *flags) newBackend(log *slog.Logger, metrics prometheus.Registerer) (registrar.Backend, error) {
 	c := f.kube
 	c.Namespaces, c.Join.TrustDomain, c.Log, c.Registerer = f.watched(), f.config.TrustDomain.Name(), log, metrics
 	var err error
@@ -25,7 +27,15 @@ func (f *flags) newBackend(log *slog.Logger, metrics prometheus.Registerer) (*ku
 	} else if c.Client, err = clientcmd.BuildConfigFromFlags("", f.kubeconfig); err != nil {
 		return nil, fmt.Errorf("--kubeconfig: %w", err)
 	}
-	return kube.New(c)
+	if f.backend == kubernetesBackend {
+		return kube.New(c)
+	}
+	shared := f.etcd
+	shared.Local, shared.Namespace, shared.PodName = c, f.releaseNamespace, f.config.PodName
+	if _, err := shared.TLS.Load(); err != nil {
+		return nil, err
+	}
+	return etcd.New(shared)
 }
 
 // collectorCAs reads --otlp-ca-file. It is called for each handshake, so the file can change.

@@ -11,18 +11,23 @@ import (
 
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/mesh/registrar"
+	"aether.io/aether/internal/mesh/registrar/etcd"
 	"aether.io/aether/internal/mesh/registrar/kube"
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/otlpflag"
 )
 
-// kubernetesBackend is the only value of --registry-backend.
-const kubernetesBackend = "kubernetes"
+// The values of --registry-backend.
+const (
+	kubernetesBackend = "kubernetes"
+	etcdBackend       = "etcd"
+)
 
 // flags holds the command line. Most flags are bound directly to config; complete parses the rest.
 type flags struct {
 	config registrar.Config
 	kube   kube.Config
+	etcd   etcd.Config
 	otlp   otlpflag.Flags
 
 	trustDomain, serverID string
@@ -45,9 +50,13 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.trustDomain, "discovery-trust-domain", "cluster.local", "trust domain; must match the controller's")
 	s.StringVar(&f.serverID, "discovery-server-id", "", "SPIFFE ID of the controller; only agents in its namespace may subscribe (required)")
 	s.StringVar(&f.config.GRPCAddress, "grpc-address", ":8443", "host:port on which to serve agents over mutual TLS")
-	s.StringVar(&f.backend, "registry-backend", kubernetesBackend, "source of Services and endpoints; only "+kubernetesBackend+" is supported")
+	s.StringVar(&f.backend, "registry-backend", kubernetesBackend, "source of Services and endpoints: kubernetes for this cluster alone, or etcd to add the exported Services of other clusters")
+	s.StringSliceVar(&f.etcd.Endpoints, "etcd-endpoints", nil, "URLs of the etcd members, https://host:port (required with --registry-backend=etcd)")
+	s.StringVar(&f.etcd.TLS.CA, "etcd-ca-file", "/etc/aether/etcd/ca.crt", "PEM file with the CA certificates that verify etcd; read for each new connection")
+	s.StringVar(&f.etcd.TLS.Cert, "etcd-cert-file", "/etc/aether/etcd/tls.crt", "PEM file with the client certificate for etcd; read for each new connection")
+	s.StringVar(&f.etcd.TLS.Key, "etcd-key-file", "/etc/aether/etcd/tls.key", "PEM file with the key of --etcd-cert-file")
 	s.DurationVar(&f.kube.SyncInterval, "sync-interval", kube.DefaultSyncInterval, "interval at which each watch is checked against the backend, and listed again if it is out of date; changes do not wait for it")
-	s.StringVar(&f.kube.Join.ClusterName, "cluster-name", "aether", "name of this cluster in endpoint records")
+	s.StringVar(&f.kube.Join.ClusterName, "cluster-name", "aether", "name of this cluster in endpoint records and etcd keys; must be unique among the clusters that share an etcd")
 	s.StringVar(&f.kube.Join.MeshDomain, "mesh-domain", "aether.internal", "DNS suffix of mesh hostnames, <service>.<namespace>.<mesh-domain>")
 	s.Bool("spire-enabled", false, "has no effect on the registrar, whose connections always use the built-in CA")
 	s.StringVar(&f.kubeconfig, "kubeconfig", "", "path to a kubeconfig file; if empty, use the in-cluster configuration")
@@ -86,7 +95,7 @@ func (f *flags) complete() error {
 	rejectIf(c.HealthAddress != "" && err != nil, "--health-probe-bind-address: %w", err)
 	rejectIf(c.PodName == "", "--pod-name must not be empty")
 	rejectIf(c.InspectPort == 0, "--inspect-port 0 is invalid: use a port from 1 to 65535")
-	rejectIf(f.backend != kubernetesBackend, "--registry-backend %q is not supported: use %s", f.backend, kubernetesBackend)
+	errs = append(errs, f.checkBackend())
 	rejectIf(f.kube.SyncInterval <= 0, "--sync-interval %s is not positive", f.kube.SyncInterval)
 	rejectIf(f.kube.Join.ClusterName == "", "--cluster-name must not be empty")
 	rejectIf(len(validation.IsDNS1123Subdomain(f.kube.Join.MeshDomain)) > 0, "--mesh-domain %q is not a lower-case DNS name", f.kube.Join.MeshDomain)
@@ -100,6 +109,25 @@ func (f *flags) complete() error {
 	}
 	rejectIf(err != nil, "--discovery-server-id: %w", err)
 	return errors.Join(append(errs, f.otlp.Check())...)
+}
+
+func (f *flags) checkBackend() error {
+	switch f.backend {
+	case kubernetesBackend:
+		if len(f.etcd.Endpoints) > 0 {
+			return errors.New("--etcd-endpoints has no effect without --registry-backend=etcd")
+		}
+	case etcdBackend:
+		if err := etcd.CheckEndpoints(f.etcd.Endpoints); err != nil {
+			return fmt.Errorf("--etcd-endpoints: %w", err)
+		}
+		if err := etcd.CheckClusterName(f.kube.Join.ClusterName); err != nil {
+			return fmt.Errorf("--cluster-name: %w", err)
+		}
+	default:
+		return fmt.Errorf("--registry-backend %q is not supported: use %s or %s", f.backend, kubernetesBackend, etcdBackend)
+	}
+	return nil
 }
 
 // watched returns the watched namespaces, sorted, or nil for all.

@@ -1,5 +1,5 @@
 // Command aether-registrar streams the Services, endpoints and enrolled pods of a cluster to the mesh's
-// agents over mutual TLS. It only reads from the Kubernetes API.
+// agents over mutual TLS. With the registry backend etcd, it adds the endpoints of other clusters.
 package main
 
 import (

@@ -59,6 +59,12 @@ type Backend interface {
 	Check() error
 }
 
+// MultiCluster is a Backend that also reads the records of other clusters.
+type MultiCluster interface {
+	// Status returns the state of each cluster. It must not block.
+	Status() fleet.Registry
+}
+
 // Config configures a registrar. Fields are required unless their comment says otherwise.
 type Config struct {
 	Backend Backend

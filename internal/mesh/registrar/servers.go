@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
 	"aether.io/aether/internal/process/healthz"
@@ -27,6 +28,12 @@ func (r *registrar) servers() []run.Part {
 			return inspect.Resources(scope.Registry().String(), r.cache.Resources(scope.Registry())), nil
 		},
 		inspect.ProxiesPath: func(*http.Request) (any, error) { return r.cache.Proxies(), nil },
+		inspect.ClustersPath: func(*http.Request) (any, error) {
+			if backend, ok := r.c.Backend.(MultiCluster); ok {
+				return backend.Status(), nil
+			}
+			return fleet.Registry{Clusters: []fleet.Cluster{}}, nil
+		},
 	}, map[string]http.Handler{inspect.ReadyPath: ready, inspect.MetricsPath: metrics})
 	parts := []run.Part{{Name: "inspection", Run: func(ctx context.Context) error { return inspect.ServeLoopback(ctx, r.c.InspectPort, pages) }}}
 

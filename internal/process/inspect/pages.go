@@ -24,6 +24,7 @@ const (
 	ReplicasPath  = "/v1/replicas"  // controller: []fleet.Replica
 	ProblemsPath  = "/v1/problems"  // controller: []source.Problem
 	ConfigPath    = "/v1/config"    // controller: Config
+	ClustersPath  = "/v1/clusters"  // registrar: fleet.Registry
 	MetricsPath   = "/metrics"      // both: Prometheus text
 )
 

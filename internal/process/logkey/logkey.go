@@ -7,6 +7,7 @@ const (
 	Addr              = "addr"
 	ClaimedIdentity   = "claimed_identity"
 	ClaimedPod        = "claimed_pod"
+	Cluster           = "cluster"
 	Code              = "code"
 	Component         = "component"
 	Count             = "count"

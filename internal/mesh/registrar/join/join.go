@@ -33,6 +33,7 @@ type Join struct {
 	entries *store.Entries
 	pods    *podindex.Index
 
+	remote  incremental.Input[string, []Export]        // by namespace/name
 	slices  incremental.Group[key.Name, string, slice] // by Service
 	records incremental.Output[resource.Name, *resource.Resource]
 }

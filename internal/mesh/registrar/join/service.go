@@ -44,6 +44,9 @@ func (j *Join) publishService(c *incremental.Node, n key.Name) none {
 		}
 	}
 	slices.SortFunc(record.GetPorts(), func(a, b *meshv1.Port) int { return cmp.Compare(a.GetPort(), b.GetPort()) })
+	if record.Exported = o.Labels[mesh.ExportLabel] == "true" && len(record.GetClusterIps()) > 0; record.GetExported() {
+		j.addRemote(c, o, record)
+	}
 	if useful {
 		j.publish(c, n.String(), record)
 	}

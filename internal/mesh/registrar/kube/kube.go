@@ -42,7 +42,7 @@ type Config struct {
 	Registerer prometheus.Registerer // optional
 }
 
-// Backend watches one cluster. Check is safe for concurrent use.
+// Backend watches one cluster. Check and SetRemote are safe for concurrent use.
 type Backend struct {
 	cfg     Config
 	client  kubernetes.Interface
@@ -99,7 +99,8 @@ func (b *Backend) Run(ctx context.Context, publish func(resource.Delta)) error {
 		if !synced && b.checkListed() != nil {
 			return time.Time{}
 		}
-		changes, oldest := b.queue.take()
+		changes, remote, oldest := b.queue.take()
+		records.SetRemote(remote)
 		if d := records.Apply(changes); !d.IsZero() || !synced {
 			publish(d)
 			if synced {
@@ -110,6 +111,10 @@ func (b *Backend) Run(ctx context.Context, publish func(resource.Delta)) error {
 		return time.Time{}
 	})
 }
+
+// SetRemote replaces the exports that other clusters have for the given Services. See [join.Join.SetRemote].
+// It does not block, and may be called before Run.
+func (b *Backend) SetRemote(exports map[string][]join.Export) { b.queue.putRemote(exports) }
 
 // Check returns an error before the initial lists are complete, and while every watch has been failing
 // for SyncInterval. The second case means that this replica is cut off from the API server, so agents

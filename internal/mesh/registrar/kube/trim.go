@@ -13,7 +13,11 @@ import (
 func trim(o any) {
 	switch o := o.(type) {
 	case *corev1.Service:
+		export := o.Labels[mesh.ExportLabel]
 		o.ObjectMeta, o.Status = trimMeta(&o.ObjectMeta), corev1.ServiceStatus{}
+		if export != "" {
+			o.Labels = map[string]string{mesh.ExportLabel: export}
+		}
 	case *discoveryv1.EndpointSlice:
 		service := o.Labels[discoveryv1.LabelServiceName]
 		o.ObjectMeta = trimMeta(&o.ObjectMeta)
