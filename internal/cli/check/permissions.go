@@ -79,6 +79,10 @@ func clusterPermissions(s settings) []permission {
 	if s.patchesWebhook {
 		r.allow("list watch patch", "validatingwebhookconfigurations.admissionregistration.k8s.io:"+s.webhookConfiguration())
 	}
+	if s.mesh {
+		r.account = svid.RegistrarAccount
+		r.allow("list watch", "nodes")
+	}
 	return r.list
 }
 
