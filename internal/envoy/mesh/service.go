@@ -125,7 +125,9 @@ func (s ServicePort) TCPCluster(address netip.AddrPort) ([]*resource.Resource, e
 // that are marked as not enrolled get plaintext.
 func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluster_LbPolicy, alpn ...string) *clusterv3.Cluster {
 	c := newCluster(b, name, clusterv3.Cluster_EDS)
-	name = s.peers().EndpointsName(name)
+	if name = s.peers().EndpointsName(name); s.isDualStack() {
+		name += "|dual-stack" // a cluster with subsets and its endpoints are replaced in one step
+	}
 	c.EdsClusterConfig = &clusterv3.Cluster_EdsClusterConfig{EdsConfig: wire.ADS(endpointWait), ServiceName: name}
 	c.Metadata = metadata(map[string]string{hcm.ClusterService: s.Service.GetHostname()})
 	c.TransportSocket = clientTLS{peers: s.peers().Identities(), alpn: alpn, hostSNI: true}.transportSocket(b)
