@@ -32,7 +32,7 @@ func must(t *testing.T, err error) {
 func build(t *testing.T, local bool, endpoints ...*meshv1.Endpoint) (*clusterv3.Cluster, *endpointv3.ClusterLoadAssignment) {
 	t.Helper()
 	list, err := mesh.ServicePort{
-		Service: &meshv1.Service{Namespace: "shop", Name: "cart", NodeLocal: local}, Port: &meshv1.Port{Port: 80, Endpoints: endpoints}, Node: "here",
+		Service: &meshv1.Service{Namespace: "shop", Name: "cart", NodeLocal: local}, Port: &meshv1.Port{Port: 80, Endpoints: endpoints}, Node: "here", Zone: "east",
 	}.HTTPCluster()
 	must(t, err)
 	cluster, assignment := &clusterv3.Cluster{}, &endpointv3.ClusterLoadAssignment{}
@@ -49,6 +49,14 @@ func TestEndpointSelection(t *testing.T) {
 		draining = &meshv1.Endpoint{Ip: "10.0.0.3", Serving: true, Terminating: true, Node: "here"}
 		stopped  = &meshv1.Endpoint{Ip: "10.0.0.4", Terminating: true, Node: "here"}
 		starting = &meshv1.Endpoint{Ip: "10.0.0.5", Node: "here"}
+		ipv6     = &meshv1.Endpoint{Ip: "fd00::1", Ready: true}
+
+		east    = &meshv1.Endpoint{Ip: "10.0.1.1", Ready: true, ForZones: []string{"north", "east"}}
+		west    = &meshv1.Endpoint{Ip: "10.0.1.2", Ready: true, ForZones: []string{"west"}, Node: "here"}
+		forHere = &meshv1.Endpoint{Ip: "10.0.1.3", Ready: true, ForZones: []string{"east"}, ForNodes: []string{"here"}, Node: "here"}
+		forNear = &meshv1.Endpoint{Ip: "10.0.1.4", Ready: true, ForZones: []string{"east"}, ForNodes: []string{"near"}}
+		forFar  = &meshv1.Endpoint{Ip: "10.0.1.5", Ready: true, ForZones: []string{"west"}, ForNodes: []string{"far"}}
+		leaving = &meshv1.Endpoint{Ip: "10.0.1.6", Serving: true, Terminating: true, ForZones: []string{"east"}}
 	)
 	for name, test := range map[string]struct {
 		local     bool
@@ -60,7 +68,17 @@ func TestEndpointSelection(t *testing.T) {
 		"local policy":                      {local: true, all: endpoints{remote, local}, want: endpoints{local}},
 		"local policy has its own fallback": {local: true, all: endpoints{remote, draining}, want: endpoints{draining}},
 		"local policy never leaves a node":  {local: true, all: endpoints{remote}},
-		"loopback and IPv6":                 {all: endpoints{{Ip: "127.0.0.1", Ready: true}, {Ip: "fd00::1", Ready: true}}},
+		"local addresses":                   {all: endpoints{{Ip: "127.0.0.1", Ready: true}, {Ip: "::1", Ready: true}, {Ip: "fe80::1", Ready: true}}},
+		"each family has its own fallback":  {all: endpoints{draining, ipv6}, want: endpoints{draining, ipv6}},
+
+		"zone hints":                         {all: endpoints{east, west, starting}, want: endpoints{east}},
+		"no hint for the zone":               {all: endpoints{west, forFar, leaving}, want: endpoints{west, forFar}},
+		"a ready endpoint without hints":     {all: endpoints{east, west, remote}, want: endpoints{east, west, remote}},
+		"node hints":                         {all: endpoints{forHere, forNear, forFar}, want: endpoints{forHere}},
+		"no hint for the node":               {all: endpoints{forNear, forFar}, want: endpoints{forNear}},
+		"incomplete node hints":              {all: endpoints{forHere, east, west}, want: endpoints{forHere, east}},
+		"terminating endpoints ignore hints": {all: endpoints{draining, leaving}, want: endpoints{draining, leaving}},
+		"local policy ignores hints":         {local: true, all: endpoints{east, west, forHere}, want: endpoints{west, forHere}},
 	} {
 		_, assignment := build(t, test.local, test.all...)
 		var got, want []string

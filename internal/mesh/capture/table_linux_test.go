@@ -31,10 +31,8 @@ func services(n int, port uint16) (all []netip.AddrPort) {
 
 func TestSetsChooseTheListener(t *testing.T) {
 	p, peer, outside := newPod(t), newPod(t), newPod(t)
-	p.addIPv6(t, "fd00::1")
-	peer6 := netip.AddrPortFrom(peer.addIPv6(t, "fd00::2"), 80)
 	must(t, p.table.Apply(Rules{Destinations: NewDestinations(
-		ports(peer.port(80), peer6), ports(peer.port(80), peer.port(5432)), []netip.Addr{peer.IP, p.IP, peer6.Addr()})}))
+		ports(peer.port(80)), ports(peer.port(80), peer.port(5432)), []netip.Addr{peer.IP, p.IP})}))
 
 	c := p.client()
 	c.expect(t, peer.port(80), "http")
@@ -42,7 +40,6 @@ func TestSetsChooseTheListener(t *testing.T) {
 	c.expect(t, peer.port(81), "pod")
 	c.expect(t, outside.port(80), "app")
 	c.expect(t, p.port(80), "app")
-	c.expect(t, peer6, "app")
 	c.withOption(unix.SO_MARK, mesh.SocketMark).expect(t, peer.port(80), "app")
 	c.withOption(unix.SO_MARK, 1).expect(t, peer.port(80), "http")
 	peer.client().expect(t, p.port(80), "app")
@@ -52,6 +49,37 @@ func TestSetsChooseTheListener(t *testing.T) {
 		c.expect(t, netip.AddrPortFrom(netip.IPv4Unspecified(), port), refused)
 	}
 	c.expect(t, loopback(80), "app")
+}
+
+func TestIPv6SetsChooseTheListener(t *testing.T) {
+	p, peer, outside := newPod(t), newPod(t), newPod(t)
+	at := netip.AddrPortFrom
+	own, other, loopback := p.addIPv6(t, "fd00::1"), peer.addIPv6(t, "fd00::2"), netip.IPv6Loopback()
+	for port, name := range map[uint16]string{mesh.HTTPPort: "http6", mesh.TCPPort: "tcp6", mesh.PodPort: "pod6"} {
+		go serve(p.Listen(t, at(loopback, port).String()), name)
+	}
+	http, tcp, pods := ports(peer.port(5432), at(other, 80)), ports(at(other, 5432)), []netip.Addr{own, other}
+	rules := Rules{Destinations: NewDestinations(http, tcp, pods), Strict: true, IPv6: true}
+	must(t, p.table.Apply(rules))
+
+	c := p.client()
+	c.expect(t, at(other, 80), "http6")
+	c.expect(t, at(other, 5432), "tcp6")
+	c.expect(t, at(other, 81), "pod6")
+	c.expect(t, peer.port(80), "app")
+	c.expect(t, at(outside.addIPv6(t, "fd00::3"), 80), "app")
+	c.expect(t, at(own, 80), "app")
+	c.expect(t, at(loopback, mesh.HTTPPort), refused)
+	c.withOption(unix.SO_MARK, mesh.SocketMark).expect(t, at(other, 80), "app")
+	// This client has yet to resolve the strict pod's address by neighbor discovery.
+	outside.client().expect(t, at(own, mesh.InboundPort), "inbound")
+	outside.client().expect(t, at(own, 80), refused)
+
+	got, err := p.restart(t).Read()
+	must(t, err)
+	if d := got.Destinations; !got.IPv6 || !slices.Equal(d.HTTP(), http) || !slices.Equal(d.TCP(), tcp) || !slices.Equal(d.Pods(), pods) {
+		t.Errorf("read back IPv6=%t, %v, %v and %v", got.IPv6, d.HTTP(), d.TCP(), d.Pods())
+	}
 }
 
 // Both connections have the same addresses after the redirect, unless the kernel changes a source port.
@@ -169,11 +197,11 @@ func TestRepairUndoesForeignChanges(t *testing.T) {
 	for name, damage := range map[string]func(*nftables.Conn){
 		"ruleset flushed": (*nftables.Conn).FlushRuleset,
 		"rules flushed":   func(c *nftables.Conn) { c.FlushChain(inbound) },
-		"set flushed":     func(c *nftables.Conn) { c.FlushSet(setHTTP.set()) },
+		"set flushed":     func(c *nftables.Conn) { c.FlushSet(setHTTP4.set()) },
 		"element added":   func(c *nftables.Conn) { c.SetAddElements(setProbePorts.set(), []nftables.SetElement{{Key: big16(80)}}) },
 		"rule inserted":   func(c *nftables.Conn) { c.InsertRule(&nftables.Rule{Table: table(), Chain: inbound, Exprs: accept()}) },
 		"chain deleted":   func(c *nftables.Conn) { c.FlushChain(outbound); c.DelChain(outbound) },
-		"set deleted":     func(c *nftables.Conn) { c.FlushChain(outbound); c.DelSet(setPods.set()) },
+		"set deleted":     func(c *nftables.Conn) { c.FlushChain(outbound); c.DelSet(setPods4.set()) },
 		"policy changed": func(c *nftables.Conn) {
 			c.AddChain(&nftables.Chain{Table: table(), Name: inbound.Name, Policy: new(nftables.ChainPolicyDrop)})
 		},

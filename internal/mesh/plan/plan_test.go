@@ -95,8 +95,14 @@ func TestWhichServicePortsAreCaptured(t *testing.T) {
 		"unmanaged namespace": {edit: unmanaged},
 		"no selector":         {edit: func(s *meshv1.Service) { s.HasSelector = false }},
 		"headless":            {edit: func(s *meshv1.Service) { s.ClusterIps = nil }},
-		"IPv6 first":          {edit: func(s *meshv1.Service) { s.ClusterIps = []string{"fd00::1", "10.96.0.1"} }},
-		"IPv4 first":          {edit: func(s *meshv1.Service) { s.ClusterIps = []string{"10.96.0.1", "fd00::1"} }, want: both("shop")},
+		"IPv6 only": {edit: func(s *meshv1.Service) { s.ClusterIps = []string{"fd00::1"} }, want: []string{
+			"HTTP [fd00::1]:80", "TCP [fd00::1]:90", "Cluster shop/cart/80", "Cluster tcp/[fd00::1]:90", "ScopedRouteConfiguration mesh/[fd00::1]:80",
+		}},
+		"dual stack": {edit: func(s *meshv1.Service) { s.ClusterIps = []string{"fd00::1", "10.96.0.1"} }, want: []string{
+			"HTTP 10.96.0.1:80", "HTTP [fd00::1]:80", "TCP 10.96.0.1:90", "TCP [fd00::1]:90",
+			"Cluster shop/cart/80", "Cluster tcp/10.96.0.1:90", "Cluster tcp/[fd00::1]:90",
+			"ScopedRouteConfiguration mesh/10.96.0.1:80", "ScopedRouteConfiguration mesh/[fd00::1]:80",
+		}},
 		"enrolled endpoint": {edit: func(s *meshv1.Service) {
 			unmanaged(s)
 			s.Ports[0].Endpoints = []*meshv1.Endpoint{{Ip: "10.0.0.1", Port: 80, Identity: identity}}
@@ -121,6 +127,32 @@ func TestWhichServicePortsAreCaptured(t *testing.T) {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+// Without IPv6 in the kernel, Envoy rejects every resource that has an IPv6 address.
+func TestIPv6AddressesArePlannedOnlyWhereNeededAndSupported(t *testing.T) {
+	for name, test := range map[string]struct{ dualStack, noIPv6, want bool }{
+		"IPv4 cluster":       {},
+		"dual-stack cluster": {dualStack: true, want: true},
+		"node without IPv6":  {dualStack: true, noIPv6: true},
+	} {
+		p := plan.New(plan.Config{Node: "here", NoIPv6: test.noIPv6})
+		s := cart(&meshv1.Endpoint{Ip: "10.0.0.1", Port: 80, Ready: true, Identity: identity})
+		if test.dualStack {
+			s.ClusterIps = []string{"fd00::1", "10.96.0.1"}
+			s.Ports[0].Endpoints = append(s.Ports[0].Endpoints, &meshv1.Endpoint{Ip: "fd01::1", Port: 80, Ready: true, Identity: identity})
+			update(t, p, plan.Registry, record(t, "fd01::1", &meshv1.Peer{Ip: "fd01::1", Identity: identity}))
+		}
+		update(t, p, plan.Registry, record(t, "shop/cart", s))
+		if err := p.SetPod(plan.Pod{Sandbox: "s", Netns: "/a", Namespace: "shop", Name: "a", Identity: identity, IP: netip.MustParseAddr("10.0.0.1")}); err != nil {
+			t.Fatal(err)
+		}
+		captured := flush(t, p).Captured
+		got := slices.ContainsFunc(p.Resources(), func(r *resource.Resource) bool { return strings.Contains(string(r.Payload), "::") })
+		if got != test.want || captured[0].Address.String() != "10.96.0.1:80" {
+			t.Errorf("%s: a resource has an IPv6 address: %t; captured %v", name, got, captured)
+		}
 	}
 }
 

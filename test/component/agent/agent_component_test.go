@@ -57,6 +57,7 @@ func TestAgent(t *testing.T) {
 		{"an endpoint changes", r.endpointChange},
 		{"ADD names the missing record and passes an excluded pod", r.waitingPods},
 		{"a running pod joins", r.runningPod},
+		{"IPv6-only and dual-stack pods join", r.ipv6Pods},
 		{"a pod that cannot join says why", r.failedPods},
 		{"a route that Envoy rejects is NACKed", r.rejectedRoute},
 		{"the CA rotates without losing a request", r.rotation},
@@ -74,8 +75,10 @@ func TestAgent(t *testing.T) {
 }
 
 // newPod returns a pod whose application answers with the identity of its caller, if there is one.
-func (r *rig) newPod() *netns.Pod {
-	pod := netns.New(r.t, r.config.NetnsDir)
+func (r *rig) newPod() *netns.Pod { return r.newPodWith(netns.IPv4Only) }
+
+func (r *rig) newPodWith(families netns.Families) *netns.Pod {
+	pod := netns.NewWith(r.t, r.config.NetnsDir, families)
 	for _, port := range []int{appPort, probePort} {
 		serve(r.t, pod.Listen(r.t, fmt.Sprint(":", port)), http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 			_, _ = io.WriteString(w, req.Header.Get("X-Forwarded-Client-Cert"))

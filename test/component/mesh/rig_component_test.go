@@ -127,7 +127,7 @@ func (r *rig) sync() {
 			r.t.Fatalf("pod %s lacks one of %v", p.name, r.planner.PodNeeds(p.plan.Sandbox))
 		}
 		eventually(r.t, func() error { return p.CheckListeners(18002, 18003, 18008) })
-		if p.plan.Leaving {
+		if rules.IPv6 = p.IPv6.IsValid(); p.plan.Leaving {
 			r.must(p.table.Apply(capture.Rules{}))
 		} else {
 			r.must(p.table.Apply(rules))
@@ -186,6 +186,9 @@ func (r *rig) enroll(p *pod, id string) {
 	p.identity, p.table = id, capture.New(p.Namespace)
 	r.t.Cleanup(func() { _ = p.table.Close() })
 	p.plan = plan.Pod{Sandbox: filepath.Base(p.Path), Netns: p.Path, Namespace: p.namespace, Name: p.name, Identity: id, IP: p.IP}
+	if p.plan.DualStack = p.IP.Is4() && p.IPv6.IsValid(); p.plan.DualStack {
+		r.put(plan.Registry, p.IPv6.String(), &meshv1.Peer{Ip: p.IPv6.String(), Namespace: p.namespace, Name: p.name, Identity: id, Node: node})
+	}
 	r.setSVID(id, r.issue(r.ca, id))
 	r.must(r.planner.SetPod(p.plan))
 	r.put(plan.Registry, p.IP.String(), &meshv1.Peer{Ip: p.IP.String(), Namespace: p.namespace, Name: p.name, Identity: id, Node: node})

@@ -159,6 +159,7 @@ func TestRecords(t *testing.T) {
 	leaving.Conditions = discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true), Terminating: new(true)}
 	located, stale := at("10.0.0.9", "a"), at("10.0.0.9", "a")
 	located.Zone, stale.Conditions.Ready = new("z1"), new(false)
+	located.Hints = &discoveryv1.EndpointHints{ForZones: []discoveryv1.ForZone{{Name: "z2"}}, ForNodes: []discoveryv1.ForNode{{Name: "n2"}}}
 	d := newJoin().Apply([]object.Change{
 		pod("a", "10.0.0.9", enrolled),
 		service("cart", func(s *corev1.Service) {
@@ -180,7 +181,10 @@ func TestRecords(t *testing.T) {
 			Namespace: "shop", Name: "cart", Hostname: "cart.shop.aether.internal", ClusterIps: []string{"10.96.0.1"},
 			HasSelector: true, ClientAffinity: true, NodeLocal: true,
 			Ports: []*meshv1.Port{{Port: 25}, {Port: 80, Http: true, Endpoints: []*meshv1.Endpoint{
-				{Ip: "10.0.0.9", Port: 8080, PodNamespace: "shop", PodName: "a", Identity: id, Ready: true, Serving: true, Node: "n1", Zone: "z1", Cluster: "east"},
+				{
+					Ip: "10.0.0.9", Port: 8080, PodNamespace: "shop", PodName: "a", Identity: id, Ready: true, Serving: true,
+					Node: "n1", Zone: "z1", Cluster: "east", ForZones: []string{"z2"}, ForNodes: []string{"n2"},
+				},
 				{Ip: "10.0.0.10", Port: 8080, Serving: true, Terminating: true, Cluster: "east"},
 			}}},
 		},
@@ -194,6 +198,40 @@ func TestRecords(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestEndpointsHaveTheFamiliesOfTheClusterIPs(t *testing.T) {
+	const ipv4, ipv6 = "endpoint 10.0.0.1 plaintext", "endpoint fd00::1 plaintext"
+	for name, tt := range map[string]struct{ clusterIPs, want []string }{
+		"IPv6 only":  {[]string{"fd96::1"}, []string{ipv6}},
+		"dual stack": {[]string{"fd96::1", "10.96.0.1"}, []string{ipv4, ipv6}},
+		"headless":   {[]string{corev1.ClusterIPNone}, []string{ipv6}},
+	} {
+		d := newJoin().Apply([]object.Change{
+			service("cart", func(s *corev1.Service) { s.Spec.ClusterIPs, s.Spec.IPFamilies[0] = tt.clusterIPs, corev1.IPv6Protocol }),
+			sliceOf("s4", "cart", at("10.0.0.1", "")), sliceOf("s6", "cart", at("fd00::1", "")),
+		})
+		if diff := cmp.Diff(tt.want, describe(t, d)); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestTopologyRecordFollowsTheZoneLabel(t *testing.T) {
+	j := newJoin()
+	label := func(zone string) resource.Delta {
+		o := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1", Labels: map[string]string{corev1.LabelTopologyZone: zone}}}
+		return j.Apply([]object.Change{change(object.Node, o, nil)})
+	}
+	if d := label("z1"); len(d.Changed) != 1 || d.Changed[0].String() != "Topology n1" || !proto.Equal(decode(t, d.Changed[0]), &meshv1.Topology{Zone: "z1"}) {
+		t.Errorf("the label published %v", d)
+	}
+	if d := label("z1"); !d.IsZero() {
+		t.Errorf("an unchanged label published %v", d)
+	}
+	if d := label(""); len(d.Removed) != 1 {
+		t.Errorf("removing the label published %v", d)
 	}
 }
 
