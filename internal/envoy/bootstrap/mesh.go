@@ -10,7 +10,7 @@ import (
 
 // configureMesh adds the settings of a node's Envoy.
 func configureMesh(m *bootstrapv3.Bootstrap) error {
-	// A node has a cluster for every pod in the mesh, and never uses most of them.
+	// A node has a cluster for every Service port in the mesh, and never uses most of them.
 	m.ClusterManager = &bootstrapv3.ClusterManager{EnableDeferredClusterCreation: true}
 	m.DeferredStatOptions = &bootstrapv3.Bootstrap_DeferredStatOptions{EnableDeferredCreationStats: true}
 

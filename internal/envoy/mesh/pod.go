@@ -210,5 +210,8 @@ func (p Pod) outboundProxy(b *builder, role string) *listenerv3.Filter {
 		m.MaxConnectAttempts = wrapperspb.UInt32(maxConnectAttempts)
 		m.HashPolicy = []*typev3.HashPolicy{{PolicySpecifier: &typev3.HashPolicy_FilterState_{FilterState: &typev3.HashPolicy_FilterState{Key: hcm.NetnsKey}}}}
 	}
+	if role == outboundPod {
+		m.OnDemand = onDemand()
+	}
 	return b.Filter(tcpProxyFilter, m)
 }

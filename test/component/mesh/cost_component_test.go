@@ -46,6 +46,9 @@ func TestMemoryPerPod(t *testing.T) {
 		r.sync()
 		t.Logf("KiB per local pod: %d, per remote pod: %d, per Service port: %d",
 			(local-before)/pods>>10, (peers-local)/remote>>10, (r.heap()-peers)/remote>>10)
+		if each := (peers - local) / remote; each > 4<<10 {
+			t.Errorf("a remote pod that nobody calls takes %d bytes, want at most 4 KiB", each)
+		}
 		if each := (local - before) / pods; each > limit {
 			t.Errorf("a pod takes %d bytes, want at most %d", each, limit)
 		}

@@ -112,7 +112,7 @@ func (s *state) touch(name string, force bool) {
 	have, known := s.have[name]
 	_, asked := s.names[name]
 	switch {
-	case !s.subscribed, s.kind.Named() && !asked && !force:
+	case !s.subscribed, s.kind.Named() && !asked && !force, !asked && !known && s.onDemand(name):
 	case force && (t != nil || s.kind.Named()):
 		s.dirty[name] = true
 	case t != nil && (!known || have != t.Hash):

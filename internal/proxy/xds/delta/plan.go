@@ -94,6 +94,9 @@ func (b *Tracker) nextBatch(k kind.Kind) *batch {
 		fresh = b.missingClusters()
 	}
 	t := &batch{items: s.take(fresh)}
+	if len(t.items) > 0 && len(s.dirty) == 0 {
+		s.dirty = map[string]bool{} // iteration costs as much as a map's largest size
+	}
 	if len(t.items) == 0 && (s.answered || k.Named() || len(s.dirty) > 0) {
 		return nil
 	}

@@ -71,6 +71,7 @@ func (b *Tracker) Request(req *discoveryv3.DeltaDiscoveryRequest) []resource.Rej
 		}
 	}
 	if !k.Named() {
+		s.demand(req.GetResourceNamesSubscribe(), req.GetResourceNamesUnsubscribe())
 		return refused
 	}
 	for _, n := range req.GetResourceNamesUnsubscribe() {

@@ -230,8 +230,8 @@ func (b *Tracker) Commit() lastgood.Record {
 			}
 		}
 	}
-	clear(b.touched)
-	clear(b.undo)
+	// Iterating over a cleared map would cost as much as its largest size, which is the whole configuration.
+	b.touched, b.undo = map[resource.Name]struct{}{}, map[resource.Name]*resource.Resource{}
 	return rec
 }
 
