@@ -37,10 +37,13 @@ type Change struct {
 	Version   string        // the version of all resources after the change
 	Captured  []Destination // sorted
 	Released  []Destination // sorted
+	Updated   []Destination // still captured, but with other Needs; sorted
 }
 
 // IsZero reports whether nothing has changed.
-func (c Change) IsZero() bool { return c.Resources.IsZero() && len(c.Captured)+len(c.Released) == 0 }
+func (c Change) IsZero() bool {
+	return c.Resources.IsZero() && len(c.Captured)+len(c.Released)+len(c.Updated) == 0
+}
 
 // Planner holds the inputs and the current plan. It is not safe for concurrent use.
 type Planner struct {
@@ -148,12 +151,15 @@ func (p *Planner) commit() Change {
 			c.Captured = append(c.Captured, d)
 		case !e.exists:
 			c.Released = append(c.Released, d)
+		case !slices.Equal(e.old, e.now):
+			c.Updated = append(c.Updated, d)
 		}
 	}
 	slices.SortFunc(c.Resources.Changed, byName)
 	slices.SortFunc(c.Resources.Removed, resource.Name.Compare)
 	slices.SortFunc(c.Captured, Destination.Compare)
 	slices.SortFunc(c.Released, Destination.Compare)
+	slices.SortFunc(c.Updated, Destination.Compare)
 	c.Version = p.version.Version()
 	return c
 }

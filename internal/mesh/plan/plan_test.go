@@ -303,4 +303,7 @@ func TestEndpointsAreRenamedWithTheirIdentities(t *testing.T) {
 		t.Errorf("a new identity changed %v and removed %v, want a new cluster and new endpoints in place of %v",
 			resource.NamesOf(other.Resources.Changed...), other.Resources.Removed, want)
 	}
+	if len(same.Updated) != 0 || len(other.Updated) != 1 {
+		t.Errorf("updated %v and then %v, want only the HTTP port after the new identity", same.Updated, other.Updated)
+	}
 }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"aether.io/aether/internal/model/resource"
@@ -42,10 +43,16 @@ type output struct {
 // replaces a default scope, and two Services briefly share a cluster IP when it is reused. The unit
 // that sorts first wins, so the result does not depend on the order of updates.
 type table[K comparable, V any] struct {
-	outputs map[unit]map[K]V
-	owners  map[K][]unit
+	keys    map[unit][]K
+	offers  map[K][]offer[V]
 	touched map[K]bool
 	current map[K]V // as of the last commit
+}
+
+// offer is one unit's value for a key.
+type offer[V any] struct {
+	unit  unit
+	value V
 }
 
 // edit is the value of a key before and after a commit. The two may be equal.
@@ -55,21 +62,22 @@ type edit[V any] struct {
 }
 
 func newTable[K comparable, V any]() table[K, V] {
-	return table[K, V]{outputs: map[unit]map[K]V{}, owners: map[K][]unit{}, touched: map[K]bool{}, current: map[K]V{}}
+	return table[K, V]{keys: map[unit][]K{}, offers: map[K][]offer[V]{}, touched: map[K]bool{}, current: map[K]V{}}
 }
 
-// set replaces the output of a unit.
+// set replaces the output of a unit. It does not keep values: most units have one key, and a map for each
+// would take more memory than the resources.
 func (t *table[K, V]) set(u unit, values map[K]V) {
-	for k := range t.outputs[u] {
-		t.owners[k] = slices.DeleteFunc(t.owners[k], func(o unit) bool { return o == u })
+	for _, k := range t.keys[u] {
+		t.offers[k] = slices.DeleteFunc(t.offers[k], func(o offer[V]) bool { return o.unit == u })
 		t.touched[k] = true
 	}
-	for k := range values {
-		t.owners[k] = append(t.owners[k], u)
+	for k, v := range values {
+		t.offers[k] = append(t.offers[k], offer[V]{u, v})
 		t.touched[k] = true
 	}
-	if t.outputs[u] = values; len(values) == 0 {
-		delete(t.outputs, u)
+	if t.keys[u] = slices.Collect(maps.Keys(values)); len(values) == 0 {
+		delete(t.keys, u)
 	}
 }
 
@@ -79,12 +87,12 @@ func (t *table[K, V]) commit() map[K]edit[V] {
 	for k := range t.touched {
 		var e edit[V]
 		e.old, e.existed = t.current[k]
-		if owners := t.owners[k]; len(owners) > 0 {
-			e.now, e.exists = t.outputs[slices.MinFunc(owners, unit.compare)][k], true
+		if offers := t.offers[k]; len(offers) > 0 {
+			e.now, e.exists = slices.MinFunc(offers, func(a, b offer[V]) int { return a.unit.compare(b.unit) }).value, true
 			t.current[k] = e.now
 		} else {
 			delete(t.current, k)
-			delete(t.owners, k)
+			delete(t.offers, k)
 		}
 		if e.existed || e.exists {
 			edits[k] = e

@@ -8,12 +8,19 @@ import (
 	"slices"
 	"time"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/resource"
 )
 
-// grace is how long resources outlive their destination, for connections that were already redirected.
-const grace = time.Second
+const (
+	// grace is how long resources outlive their destination, for connections that were already redirected.
+	grace = time.Second
+	// scopeGrace is how much longer a route scope stays. It exceeds the age at which HTTP clients are asked to
+	// reconnect. A scope names its clusters after Services, so open connections reach a Service that is
+	// recreated with another cluster IP.
+	scopeGrace = 10 * time.Minute
+)
 
 // Tracker holds the content of the capture sets. It is not safe for concurrent use.
 type Tracker struct {
@@ -23,6 +30,7 @@ type Tracker struct {
 	active     map[plan.Destination][]resource.Name // in the sets
 	retiring   map[plan.Destination]*retirement     // no longer planned
 	held       map[resource.Name]bool               // no longer planned, but still in Envoy
+	scopes     map[resource.Name]time.Time          // route scopes in their scopeGrace, with its end
 }
 
 type retirement struct {
@@ -36,7 +44,7 @@ func New() *Tracker {
 	return &Tracker{
 		changed: true,
 		waiting: map[plan.Destination][]resource.Name{}, active: map[plan.Destination][]resource.Name{},
-		retiring: map[plan.Destination]*retirement{}, held: map[resource.Name]bool{},
+		retiring: map[plan.Destination]*retirement{}, held: map[resource.Name]bool{}, scopes: map[resource.Name]time.Time{},
 	}
 }
 
@@ -51,22 +59,22 @@ func (t *Tracker) Plan(c plan.Change, needs func(plan.Destination) []resource.Na
 	}
 	for _, d := range c.Captured {
 		if _, ok := t.active[d]; ok {
+			t.active[d] = needs(d)
 			delete(t.retiring, d)
 		} else {
 			t.waiting[d] = needs(d)
 		}
 	}
-	if len(c.Resources.Removed) > 0 { // a destination that stays may need another resource instead
-		for _, known := range []map[plan.Destination][]resource.Name{t.waiting, t.active} {
-			for d := range known {
-				if current := needs(d); current != nil {
-					known[d] = current
-				}
-			}
+	for _, d := range c.Updated {
+		if _, ok := t.active[d]; ok {
+			t.active[d] = needs(d)
+		} else {
+			t.waiting[d] = needs(d)
 		}
 	}
 	for _, r := range c.Resources.Changed {
 		delete(t.held, r.Name)
+		delete(t.scopes, r.Name)
 	}
 	for _, name := range c.Resources.Removed {
 		t.held[name] = true
@@ -104,6 +112,7 @@ func (t *Tracker) Advance(applied uint64, now time.Time) (remove []resource.Name
 			r.until = now.Add(grace)
 		case !now.Before(r.until):
 			delete(t.retiring, d)
+			t.keepScopes(r.needs, now)
 			continue
 		}
 		if !r.until.IsZero() && (again.IsZero() || r.until.Before(again)) {
@@ -122,7 +131,25 @@ func (t *Tracker) Advance(applied uint64, now time.Time) (remove []resource.Name
 			delete(t.held, name)
 		}
 	}
+	for name, until := range t.scopes {
+		if !now.Before(until) {
+			remove = append(remove, name)
+			delete(t.scopes, name)
+		} else if again.IsZero() || until.Before(again) {
+			again = until
+		}
+	}
 	return resource.SortNames(remove), again
+}
+
+// keepScopes starts the scopeGrace of the route scopes in needs that are no longer planned.
+func (t *Tracker) keepScopes(needs []resource.Name, now time.Time) {
+	for _, name := range needs {
+		if name.TypeURL == envoy.ScopedRouteType && t.held[name] {
+			t.scopes[name] = now.Add(scopeGrace)
+			delete(t.held, name)
+		}
+	}
 }
 
 // awaitsReplacement reports whether a Service port is changing between HTTP and TCP. It stays in its old

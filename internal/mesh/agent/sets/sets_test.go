@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/resource"
 )
@@ -18,7 +19,7 @@ var (
 )
 
 func needs(d plan.Destination) []resource.Name {
-	return []resource.Name{{Name: map[plan.Kind]string{plan.TCP: "tcp", plan.HTTP: "http"}[d.Kind]}}
+	return []resource.Name{{TypeURL: map[plan.Kind]string{plan.TCP: envoy.ClusterType, plan.HTTP: envoy.ScopedRouteType}[d.Kind], Name: "a"}}
 }
 
 func change(captured, released []plan.Destination) plan.Change {
@@ -77,4 +78,36 @@ func TestReturningDestinationKeepsItsResources(t *testing.T) {
 	tr.Plan(change([]plan.Destination{asTCP}, nil), needs)
 	expect(t, tr, true, tr.Generation(), 0, 0, 1, 0)
 	expect(t, tr, true, tr.Generation(), time.Hour, 0, 1, 0)
+}
+
+func TestRouteScopeOutlivesOpenConnections(t *testing.T) {
+	for name, test := range map[string]struct {
+		reused         bool
+		http, removals int
+	}{
+		"the address stays unused":         {removals: 1},
+		"another Service gets the address": {reused: true, http: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tr := New()
+			tr.Plan(change([]plan.Destination{asHTTP}, nil), needs)
+			expect(t, tr, true, 0, 0, 1, 0, 0)
+			tr.Plan(change(nil, []plan.Destination{asHTTP}), needs)
+			for _, after := range []time.Duration{0, 0, grace, scopeGrace} {
+				expect(t, tr, true, tr.Generation(), after, 0, 0, 0)
+			}
+			if test.reused {
+				tr.Plan(change([]plan.Destination{asHTTP}, nil), needs)
+			}
+			expect(t, tr, true, tr.Generation(), grace+scopeGrace, test.http, 0, test.removals)
+		})
+	}
+}
+
+func TestWaitingDestinationFollowsItsNeeds(t *testing.T) {
+	tr, renamed := New(), []resource.Name{{Name: "renamed"}}
+	tr.Plan(change([]plan.Destination{asTCP}, nil), needs)
+	tr.Plan(plan.Change{Updated: []plan.Destination{asTCP}}, func(plan.Destination) []resource.Name { return renamed })
+	tr.Admit(func(names []resource.Name) bool { return slices.Equal(names, renamed) })
+	expect(t, tr, false, 0, 0, 0, 1, 0)
 }
