@@ -51,6 +51,8 @@ type agent struct {
 	c    Config
 	wake run.Signal // starts a step of the reconciler
 
+	registryWake run.Signal // see reconcile.Config
+
 	mesh, node, registry stream
 	controller           *rpc.Client
 	svids                *svidstore.Store
@@ -74,7 +76,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err != nil {
 		return err
 	}
-	a := &agent{Core: shared, c: c, wake: run.NewSignal()}
+	a := &agent{Core: shared, c: c, wake: run.NewSignal(), registryWake: run.NewSignal()}
 	a.monitor = newMonitor(a)
 	defer func() { err = errors.Join(err, a.close()) }()
 	for _, setup := range []func() error{a.WriteBootstrap, a.setupStreams, a.setupController, a.setupReconciler, a.setupPlugin} {
@@ -163,7 +165,7 @@ func (a *agent) setupReconciler() (err error) {
 		OTelEnabled: otlp.Enabled, OTelLogs: otlp.Logs, OTelEndpoint: otlp.Endpoint, TraceSampleRate: otlp.SampleRate, TraceExport: otlp.TraceExport,
 	}})
 	a.reconciler, err = reconcile.New(reconcile.Config{
-		Wake: a.wake, Mesh: a.mesh.feed, Node: a.node.feed, Registry: a.registry.feed,
+		Wake: a.wake, RegistryWake: a.registryWake, Mesh: a.mesh.feed, Node: a.node.feed, Registry: a.registry.feed,
 		SVIDs: a.svids, Conditions: a.conditions, MeshFile: a.meshFile, Envoy: a.XDS,
 		Plan:      plan.Config{Node: c.NodeName, NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != ""},
 		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),

@@ -58,7 +58,11 @@ func (a *agent) afterRestore(run func(context.Context) error) func(context.Conte
 func (a *agent) subscribe(s *stream, to scope.Scope, adjust func(*client.Config)) (err error) {
 	isMesh := to == scope.Mesh()
 	s.scope = to
-	if s.feed, err = feed.Open(feed.Config{Dir: a.statePath(strings.ToLower(to.Kind())), AwaitEnvoy: isMesh, Wake: a.wake.Send, Log: a.c.Log}); err != nil {
+	wake := a.wake
+	if to == scope.Registry() {
+		wake = a.registryWake
+	}
+	if s.feed, err = feed.Open(feed.Config{Dir: a.statePath(strings.ToLower(to.Kind())), AwaitEnvoy: isMesh, Wake: wake.Send, Log: a.c.Log}); err != nil {
 		return err
 	}
 	c := a.Stream(to, s.feed)

@@ -117,16 +117,15 @@ func (r *Reconciler) configureEnvoy(ctx context.Context, now time.Time) time.Tim
 	for _, name := range removed {
 		r.sender.Remove(name)
 	}
-	serial := r.sender.Send(ctx)
-	r.planned = true
+	r.serial, r.planned = r.sender.Send(ctx), true
 	if n := len(r.sent); n == 0 && r.answered < r.mesh.Revision || n > 0 && r.sent[n-1].revision < r.mesh.Revision {
-		r.sent = append(r.sent, sentRevision{r.mesh.Revision, serial})
+		r.sent = append(r.sent, sentRevision{r.mesh.Revision, r.serial})
 	}
 	if g := r.sets.Generation(); g != r.generation {
 		s := r.sets.Sets()
 		r.generation, r.destinations = g, new(capture.NewDestinations(s.HTTP, s.TCP, s.Pods))
 		r.metrics.setSizes(s)
-		r.c.Wake.Send() // without pods, nothing else would continue a removal
+		r.c.Wake.Send() // passes the sets to the pods, and continues a removal if there are none
 	}
 	return again
 }

@@ -37,8 +37,10 @@ type Envoy interface {
 
 // Config configures a Reconciler. All fields but NodeIPs and Timing are required.
 type Config struct {
-	// Wake starts a step. The feeds, SVIDs, Conditions and MeshFile must send it.
+	// Wake starts a step that visits all pods. Mesh, Node, SVIDs, Conditions and MeshFile must send it.
 	Wake run.Signal
+	// RegistryWake starts a step that visits the pods only if the change affects them. Registry must send it.
+	RegistryWake run.Signal
 
 	Mesh, Node, Registry *feed.Feed
 	SVIDs                *svidstore.Store
@@ -63,6 +65,8 @@ type Reconciler struct {
 	metrics  *metrics
 	tasks    sync.WaitGroup // the pods' workers and the search
 	restored chan struct{}
+	steps    run.Signal
+	schedule podSchedule
 
 	mu sync.Mutex // guards the fields below; held throughout a step
 	records
@@ -76,6 +80,7 @@ type Reconciler struct {
 	sender    *delivery.Sender
 	sets      *sets.Tracker
 	planned   bool                       // the plan is complete, and has been sent
+	serial    uint64                     // the update that includes the whole plan
 	listeners map[string]bool            // sandboxes in the plan
 	svids     map[string]*svidstore.SVID // SVIDs in the plan
 	sent      []sentRevision             // Mesh revisions that Envoy has not answered, oldest first
@@ -91,9 +96,10 @@ func New(c Config) (*Reconciler, error) {
 	if err != nil {
 		return nil, err
 	}
+	steps := run.NewSignal()
 	return &Reconciler{
-		c: c, metrics: m, restored: make(chan struct{}), records: newRecords(), pods: map[string]*pod{},
-		planner: plan.New(c.Plan), sender: delivery.New(c.Envoy, c.Wake.Send), sets: sets.New(),
+		c: c, steps: steps, metrics: m, restored: make(chan struct{}), records: newRecords(), pods: map[string]*pod{},
+		planner: plan.New(c.Plan), sender: delivery.New(c.Envoy, steps.Send), sets: sets.New(),
 		listeners: map[string]bool{}, svids: map[string]*svidstore.SVID{},
 	}, nil
 }
@@ -107,20 +113,11 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	if err := r.restore(ctx); err != nil {
 		return err
 	}
-	r.tasks.Go(func() {
-		for {
-			select {
-			case <-r.c.Envoy.Observe():
-				r.c.Wake.Send()
-			case <-ctx.Done():
-				return
-			}
-		}
-	})
+	r.tasks.Go(func() { r.forwardWakes(ctx) })
 	r.c.Envoy.Held() // waits until the xDS server has restored its state
 	r.step(ctx)
 	close(r.restored)
-	return run.Loop(ctx, r.c.Wake, r.step)
+	return run.Loop(ctx, r.steps, r.step)
 }
 
 // Restored returns a channel that is closed once the feeds describe the state that Run has restored.
@@ -130,8 +127,26 @@ func (r *Reconciler) step(ctx context.Context) time.Time {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
+	envoy, s := r.sender.Observe(), &r.schedule
+	r.consumeRegistry()
+	changed := s.isChanged(envoy, now) || !r.planned
+	if changed || !s.answered && r.sender.Answered() >= s.serial {
+		s.at = r.visitPods(ctx, envoy, now)
+		if changed {
+			s.serial = r.serial
+		}
+		s.answered = r.sender.Answered() >= s.serial
+		return s.at
+	}
+	next := deadline{s.at}
+	next.add(r.configureEnvoy(ctx, now))
+	r.answerFeeds(envoy)
+	return next.at
+}
+
+// visitPods is a step that also advances and configures each pod. It returns when the next timer is due.
+func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now time.Time) time.Time {
 	var next deadline
-	envoy := r.sender.Observe()
 	r.consume()
 	r.takeAdditions(ctx, now)
 	next.add(r.findSandboxes(ctx, now))

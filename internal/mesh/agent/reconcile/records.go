@@ -54,10 +54,13 @@ func (r *records) isManaged(namespace string) bool {
 	return found
 }
 
-// consume reads the feeds.
+func (r *Reconciler) consumeRegistry() {
+	r.registry = r.c.Registry.Consume(func(d resource.Delta) []resource.Rejection { return r.planAndStore(plan.Registry, d) })
+}
+
+// consume reads the feeds of the controller.
 func (r *Reconciler) consume() {
 	r.mesh = r.c.Mesh.Consume(func(d resource.Delta) []resource.Rejection { return r.planAndStore(plan.Mesh, d) })
-	r.registry = r.c.Registry.Consume(func(d resource.Delta) []resource.Rejection { return r.planAndStore(plan.Registry, d) })
 	r.node = r.c.Node.Consume(func(d resource.Delta) []resource.Rejection { return store(d, nil, r.setWorkload) })
 }
 
@@ -133,8 +136,12 @@ func (r *Reconciler) setPeer(name resource.Name, res *resource.Resource) error {
 			return err
 		}
 	}
+	old := r.peers[name.Name]
 	if delete(r.peers, name.Name); peer.GetNode() == r.c.Plan.Node {
 		r.peers[name.Name] = peer.GetUid()
+	}
+	if r.peers[name.Name] != old {
+		r.schedule.requested.Store(true)
 	}
 	return nil
 }
