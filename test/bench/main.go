@@ -48,7 +48,8 @@ func main() {
   burst       status writes when many routes are created at once
   rest        the controller's CPU and memory use with many routes
   meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)
-  fleet       bootstraps per second, and reconnection after a controller restart (not with -cluster)`)
+  fleet       bootstraps per second, and reconnection after a controller restart (not with -cluster)
+  scale       one node and one registrar in a mesh of 1,000 Services and 10,000 pods, and of one tenth`)
 	flag.StringVar(&o.cluster, "cluster", "", "directory of a test cluster with Aether installed (default: start an API server and local processes)")
 	flag.IntVar(&o.writers, "writers", 4, "number of concurrent MeshConfig edits in a storm")
 	flag.StringVar(&o.baseline, "baseline", "", "git revision to compare route propagation with, in alternating rounds")
@@ -70,7 +71,7 @@ func runAll(ctx context.Context, o options) error {
 	if min(o.edits, o.writers, o.routes, o.rounds, o.proxies) < 1 {
 		return errors.New("-edits, -writers, -routes, -rounds and -proxies must be at least 1")
 	}
-	all := "standalone,collector,routes,burst,rest,meshconfig,fleet"
+	all := "standalone,collector,routes,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {
 		all = "standalone,routes"
 	}
@@ -83,6 +84,8 @@ func runAll(ctx context.Context, o options) error {
 			err = run(ctx, o.aetherctl, o.envoy, o.edits)
 		case name == "collector":
 			err = withCollectors(ctx, o.envoy)
+		case name == "scale":
+			err = scale(ctx, o)
 		default:
 			err = onKubernetes(ctx, name, o)
 		}

@@ -1,0 +1,100 @@
+//go:build component && long
+
+package agent_test
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// agentProgram returns the binary in AETHER_AGENT, or else builds one.
+func agentProgram(t *testing.T) string {
+	if path := os.Getenv("AETHER_AGENT"); path != "" {
+		return path
+	}
+	path := filepath.Join(t.TempDir(), "aether-agent")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", path, "aether.io/aether/cmd/aether-agent").CombinedOutput(); err != nil {
+		t.Fatalf("build the agent: %v\n%s", err, out)
+	}
+	return path
+}
+
+// process is a child process that runs until the test ends.
+type process struct{ pid int }
+
+func startProcess(t *testing.T, program string, args ...string) *process {
+	log := must(os.Create(filepath.Join(t.TempDir(), "log")))
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	check(t, cmd.Start())
+	t.Cleanup(func() {
+		_, _ = cmd.Wait(), log.Close()
+		if text := must(os.ReadFile(log.Name())); t.Failed() {
+			t.Logf("the end of the log of %s:\n%s", program, text[max(0, len(text)-4000):])
+		}
+	})
+	return &process{cmd.Process.Pid}
+}
+
+// startProcesses starts the agent with the node's configuration, and an Envoy with two workers.
+func (n *node) startProcesses(t *testing.T, program string) (agent, envoy *process) {
+	if os.Getenv("AETHER_ENVOY") == "" {
+		t.Fatal("set AETHER_ENVOY to the path of Envoy")
+	}
+	c := n.config
+	var args []string
+	for name, value := range map[string]string{
+		"pod-name": c.PodName, "node-name": c.NodeName, "registrar-address": registrarAddress, "mesh-config": c.MeshConfigPath,
+		"cni-plugin": c.CNIPlugin, "mounted-registry-dir": c.RegistryDir, "cni-socket": c.CNISocket,
+		"cni-bin-dir": c.CNIBinDir, "cni-conf-dir": c.CNIConfDir, "netns-dir": c.NetnsDir,
+		"discovery-endpoint": c.DiscoveryEndpoint, "discovery-bootstrap-endpoint": c.BootstrapEndpoint, "discovery-server-id": c.ServerID.String(),
+		"discovery-sa-token-path": c.TokenPath, "discovery-ca-bundle-path": c.BundlePath,
+		"xds-socket": c.XDSSocket, "envoy-admin-socket": c.AdminSocket, "envoy-bootstrap": c.EnvoyBootstrapPath, "last-good-dir": c.LastGoodDir,
+		"inspect-socket": c.InspectSocket, "health-probe-bind-address": c.HealthAddress,
+	} {
+		args = append(args, "--"+name+"="+value)
+	}
+	agent = startProcess(t, program, args...)
+	n.await(t, "Envoy's bootstrap file", func() error { _, err := os.Stat(c.EnvoyBootstrapPath); return err })
+	return agent, startProcess(t, os.Getenv("AETHER_ENVOY"), "--config-path", c.EnvoyBootstrapPath, "--log-level", "error", "--concurrency", "2", "--disable-hot-restart")
+}
+
+// cpu returns the CPU time of all threads, with a resolution that /proc does not offer.
+func (p *process) cpu(t *testing.T) time.Duration {
+	const schedClock = 2 // CPUCLOCK_SCHED, as in clock_getcpuclockid(3)
+	var now unix.Timespec
+	check(t, unix.ClockGettime(int32(^p.pid<<3|schedClock), &now))
+	return time.Duration(now.Nano())
+}
+
+// memory returns a field of /proc/PID/status in bytes.
+func (p *process) memory(t *testing.T, field string) int64 {
+	_, rest, ok := strings.Cut(string(must(os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid)))), field+":")
+	if !ok {
+		t.Fatalf("process %d has exited", p.pid)
+	}
+	return must(strconv.ParseInt(strings.Fields(rest)[0], 10, 64)) << 10
+}
+
+func sizeOfFiles(t *testing.T, dir string) (size int64) {
+	check(t, filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if info, err := entry.Info(); err == nil { // a temporary file may be gone
+			size += info.Size()
+		}
+		return nil
+	}))
+	return size
+}

@@ -1,0 +1,190 @@
+//go:build component && long
+
+package agent_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/test/framework/largemesh"
+	"aether.io/aether/test/framework/netns"
+)
+
+const (
+	memoryTarget = 400 << 20
+
+	// A pass lasts 5 s, so that it includes exactly one of Envoy's periodic flushes of its metrics.
+	passLength   = 5 * time.Second
+	probeAddress = "10.95.0.1"
+)
+
+// TestLongScale prints the results of "make bench BENCHFLAGS='-only scale'", on lines that start with
+// "result: ". It asserts the memory target, but no time.
+func TestLongScale(t *testing.T) {
+	program := agentProgram(t)
+	var endpoint []cost
+	for _, size := range []struct{ local, services, pods int }{{10, 100, 1000}, {100, 1000, 10_000}} {
+		t.Run(fmt.Sprint(size.pods, " pods"), func(t *testing.T) {
+			// The fixture's Service and the probe Service are the other two.
+			n := newLargeNode(t, program, size.local, largemesh.Mesh{Services: size.services - 2, Pods: size.pods - size.local})
+			t.Logf("result: %d pods on the node, %d Services, %d pods in the mesh", size.local, size.services, size.pods)
+			changed := n.measure(t, 200, n.switchEndpoint, n.callProbe)
+			t.Logf("result:   endpoint change: %v", changed)
+			t.Logf("result:   new remote pod:  %v", n.measure(t, 20, n.addPeer, n.capturesPeer))
+			endpoint = append(endpoint, changed)
+
+			agent, envoy, files := n.agent.memory(t, "VmRSS"), n.envoy.memory(t, "VmRSS"), sizeOfFiles(t, n.memory)
+			total := agent + envoy + files
+			t.Logf("result:   memory: %d MiB (target: %d) = agent %d + Envoy %d + memory volume %d; peaks: agent %d, Envoy %d",
+				total>>20, memoryTarget>>20, agent>>20, envoy>>20, files>>20, n.agent.memory(t, "VmHWM")>>20, n.envoy.memory(t, "VmHWM")>>20)
+			if total > memoryTarget {
+				t.Errorf("the agent and Envoy use %d MiB, want at most %d MiB", total>>20, memoryTarget>>20)
+			}
+		})
+	}
+	if len(endpoint) == 2 {
+		small, large := endpoint[0], endpoint[1]
+		t.Logf("result: growth of an endpoint change (target: 2): latency %.2f, CPU time %.2f",
+			float64(large.median)/float64(small.median), float64(large.agent+large.envoy)/float64(small.agent+small.envoy))
+	}
+}
+
+// largeNode is a node whose agent and Envoy are separate processes, in a simulated mesh.
+type largeNode struct {
+	*node
+	cluster      *cluster
+	remote       largemesh.Mesh
+	agent, envoy *process
+	local        []*netns.Pod
+	client       *http.Client // calls from the last pod
+	ready        int          // the local pod that is the probe Service's ready endpoint
+	added        int          // remote pods that addPeer has added
+}
+
+func localName(i int) string { return fmt.Sprint("local-", i) }
+
+func newLargeNode(t *testing.T, program string, pods int, remote largemesh.Mesh) *largeNode {
+	c := newCluster(t)
+	c.serve()
+	n := &largeNode{node: newNode(t, c), cluster: c, remote: remote}
+	n.publish(remote.Records()...)
+	n.agent, n.envoy = n.startProcesses(t, program)
+	for i := range pods {
+		pod := netns.New(t, n.config.NetnsDir)
+		serve(t, pod.Listen(t, fmt.Sprint(":", appPort)), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, localName(i))
+		}))
+		n.local = append(n.local, pod)
+	}
+	n.switchEndpoint()
+	for i, pod := range n.local {
+		c.schedule(localName(i), func(w *meshv1.Workload) { w.Ips = []string{pod.IP.String()} })
+	}
+	for i := range pods {
+		n.await(t, "the enrollment of "+localName(i), func() error { return expect(c.reason(localName(i)) != "", true) })
+	}
+	// Each pod calls a Service and another pod, so that Envoy has the state that traffic creates.
+	for i, pod := range n.local {
+		n.client = &http.Client{Transport: &http.Transport{DialContext: pod.DialContext}}
+		t.Cleanup(n.client.CloseIdleConnections)
+		n.await(t, "a call to the probe Service", n.callProbe)
+		next := (i + 1) % pods
+		n.await(t, "a call to a pod", func() error { return n.call(addressOf(n.local[next], appPort), next) })
+	}
+	return n
+}
+
+func (n *largeNode) publish(records ...*resource.Resource) {
+	n.cluster.cache.Publish(map[scope.Scope]resource.Delta{scope.Registry(): {Changed: records}}, resource.Watermark{})
+}
+
+// switchEndpoint moves the readiness of a Service with ten endpoints between its two local pods.
+func (n *largeNode) switchEndpoint() {
+	n.ready = 1 - n.ready
+	s := n.remote.Service(0)
+	s.Namespace, s.Name, s.ClusterIps = namespace, "probe", []string{probeAddress}
+	for i, e := range s.GetPorts()[0].GetEndpoints() {
+		e.Ready, e.Serving = i == n.ready, i == n.ready
+		if i < 2 {
+			e.Ip, e.PodNamespace, e.PodName, e.Node = n.local[i].IP.String(), namespace, localName(i), nodeName
+			e.Identity = identityOf(namespace, localName(i)).String()
+		}
+	}
+	n.publish(largemesh.Record(namespace+"/probe", s))
+}
+
+func (n *largeNode) callProbe() error { return n.call(probeAddress+":80", n.ready) }
+
+func (n *largeNode) call(target string, pod int) error {
+	body, err := get(n.client, target)
+	if err != nil {
+		return err
+	}
+	return expect(body, localName(pod))
+}
+
+func (n *largeNode) addPeer() {
+	peer := n.remote.Peer(n.remote.Pods + n.added)
+	n.added++
+	n.publish(largemesh.Record(peer.GetIp(), peer))
+}
+
+// capturesPeer succeeds if the last pod captures the newest remote pod. The pod's own kernel accepts a
+// captured connection at once, and nothing answers any other.
+func (n *largeNode) capturesPeer() error {
+	ctx, cancel := context.WithTimeout(n.t.Context(), 2*time.Millisecond)
+	defer cancel()
+	conn, err := n.local[len(n.local)-1].DialContext(ctx, "tcp", n.remote.Peer(n.remote.Pods+n.added-1).GetIp()+":80")
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// cost is the cost of one change.
+type cost struct{ median, p90, agent, envoy time.Duration }
+
+func (c cost) String() string {
+	const step = 10 * time.Microsecond
+	return fmt.Sprintf("median %v, 90th percentile %v; CPU time: agent %v, Envoy %v", c.median.Round(step), c.p90.Round(step), c.agent.Round(step), c.envoy.Round(step))
+}
+
+// measure makes three passes of count steps. The first polls after each change, and gives the latency.
+// The second probes only just before the next change, and the third probes without changes. Their
+// difference is the CPU time.
+func (n *largeNode) measure(t *testing.T, count int, change func(), probe func() error) cost {
+	pass := func(step func()) (agent, envoy time.Duration) {
+		agent, envoy = n.agent.cpu(t), n.envoy.cpu(t)
+		tick := time.NewTicker(passLength / time.Duration(count))
+		defer tick.Stop()
+		for range count {
+			step()
+			<-tick.C
+			n.await(t, "the change", probe)
+		}
+		return (n.agent.cpu(t) - agent) / time.Duration(count), (n.envoy.cpu(t) - envoy) / time.Duration(count)
+	}
+	var took []time.Duration
+	pass(func() {
+		at := time.Now()
+		change()
+		for err := probe(); err != nil; err = probe() {
+			if time.Since(at) > timeout {
+				t.Fatalf("the change has not taken effect: %v", err)
+			}
+		}
+		took = append(took, time.Since(at))
+	})
+	slices.Sort(took)
+	agent, envoy := pass(change)
+	idleAgent, idleEnvoy := pass(func() {})
+	return cost{median: took[count/2], p90: took[count*9/10], agent: agent - idleAgent, envoy: envoy - idleEnvoy}
+}
