@@ -306,11 +306,17 @@ mesh:
   agent:
     # Enable debug logging.
     debug: false
-    # RollingUpdate or OnDelete. Replacing an agent pod cuts its node's mesh connections until the new pod is
-    # ready. With OnDelete, you choose the time: drain the node, then delete the pod.
+    # RollingUpdate or OnDelete. With OnDelete, deleting an agent pod cuts its node's mesh connections until the
+    # new pod is ready, so drain the node first.
     updateStrategy: RollingUpdate
-    # Maximum number or percentage of agent pods that a rolling update replaces at once.
+    # Maximum number or percentage of nodes on which a rolling update starts a new agent pod next to the old one.
+    # 0 stops the old pod first, which needs no spare capacity but cuts the node's mesh connections.
+    maxSurge: 1
+    # Maximum number or percentage of agent pods that a rolling update stops at once. Applies only if maxSurge is 0.
     maxUnavailable: 1
+    # Maximum time for which a replaced agent pod keeps its open connections. TCP connections and streams that
+    # last longer are cut.
+    drainSeconds: 600
     # Resources of the aether-agent container. The last known good configuration is stored in memory and counts
     # toward the limit.
     resources:

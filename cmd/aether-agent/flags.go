@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -32,7 +33,7 @@ type flags struct {
 
 func (f *flags) register(cmd *cobra.Command) {
 	c := &f.config
-	f.core.Register(cmd, &c.Config, core.Help{Component: "agent", Probes: "/startz, /healthz and /readyz", OTLP: otlpflag.Help{
+	f.core.Register(cmd, &c.Config, core.Help{Component: "agent", Probes: "/startz, /healthz, /readyz and /drained", OTLP: otlpflag.Help{
 		Logs:        "Pods inherit it for access logs",
 		TraceExport: "Pods inherit it for tracing",
 		SampleRate:  "Pods inherit it",
@@ -48,6 +49,9 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.BoolVar(&c.SPIRE, "spire-enabled", false, "the installation uses SPIRE; the SVIDs of pods still come from the built-in CA")
 	s.BoolVar(&f.metricsEnabled, "metrics-enabled", true, "serve /metrics on --metrics-bind-address")
 	s.StringVar(&c.CNIPlugin, "cni-plugin", "", "the aether-cni binary to install; defaults to the one next to this program")
+	s.StringVar(&c.DrainSocket, "drain-socket", "", "Unix socket that accepts requests from \"aether-agent drain\"; disabled if empty")
+	s.DurationVar(&c.Termination.Drain, "drain-timeout", 10*time.Minute, "maximum duration of a drain; must be shorter than the pod's termination grace period")
+	s.DurationVar(&c.Termination.Successor, "successor-timeout", 30*time.Second, "how long a drain continues while no other agent runs on this node")
 	registerHostFlags(s, &c.Host)
 	core.Require(cmd, "pod-name", "node-name", "registrar-address")
 }
@@ -67,6 +71,9 @@ func (f *flags) complete() error {
 	c := &f.config
 	errs := []error{f.core.Complete()}
 	c.NodeID = cmp.Or(c.NodeID, c.NodeName)
+	if t := c.Termination; t.Drain < 0 || t.Successor < 0 {
+		errs = append(errs, fmt.Errorf("--drain-timeout %s and --successor-timeout %s must not be negative", t.Drain, t.Successor))
+	}
 	if !f.metricsEnabled {
 		c.MetricsAddress = ""
 	}

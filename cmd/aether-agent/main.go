@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/process/version"
+	"aether.io/aether/internal/proxy/core"
 )
 
 func main() {
@@ -52,6 +53,6 @@ func root() *cobra.Command {
 	}
 	f.register(cmd)
 	cmd.CompletionOptions.DisableDefaultCmd = true
-	cmd.AddCommand(cleanupCommand())
+	cmd.AddCommand(cleanupCommand(), core.DrainCommand("agent"))
 	return cmd
 }

@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
@@ -20,7 +19,6 @@ import (
 	"aether.io/aether/internal/process/version"
 	"aether.io/aether/internal/proxy"
 	"aether.io/aether/internal/proxy/core"
-	"aether.io/aether/internal/proxy/drain"
 )
 
 func main() {
@@ -56,26 +54,6 @@ func root() *cobra.Command {
 	}
 	f.register(cmd)
 	cmd.CompletionOptions.DisableDefaultCmd = true
-	cmd.AddCommand(drainCommand())
-	return cmd
-}
-
-// drainCommand returns the command for the pod's preStop hook.
-func drainCommand() *cobra.Command {
-	var socket string
-	var timeout time.Duration
-	cmd := &cobra.Command{
-		Use:   "drain",
-		Short: "Drain the running proxy's Envoy and wait for the drain to complete",
-		Args:  cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
-			defer cancel()
-			return run.Failed(drain.Request(ctx, socket))
-		},
-	}
-	cmd.Flags().StringVar(&socket, "drain-socket", "", "the running proxy's --drain-socket (required)")
-	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait; the drain continues after this timeout")
-	core.Require(cmd, "drain-socket")
+	cmd.AddCommand(core.DrainCommand("proxy"))
 	return cmd
 }

@@ -20,13 +20,13 @@ func (p *proxy) servers() ([]run.Part, error) {
 		inspect.ResourcesPath: func(*http.Request) (any, error) { return inspect.Resources("", p.secrets.Held().Resources), nil },
 	}
 	parts, err := p.Servers(core.Endpoints{State: p.state, Pages: pages, Probes: map[string]http.Handler{
-		servingPath: health.Handler(p.serving), drain.DonePath: p.drain.DoneHandler(),
+		servingPath: health.Handler(p.serving), drain.DonePath: drain.DoneHandler(p.drain),
 	}})
 	if err != nil || p.c.DrainSocket == "" {
 		return parts, err
 	}
 	return append(parts, run.Part{Name: "drain socket", Run: func(ctx context.Context) error {
-		return inspect.Serve(ctx, p.c.Log, p.c.DrainSocket, p.drain.Handler())
+		return inspect.Serve(ctx, p.c.Log, p.c.DrainSocket, drain.Handler(p.drain))
 	}}), nil
 }
 

@@ -1,6 +1,6 @@
 {{- /*
 aether-agent is a native sidecar: it writes the bootstrap before Envoy starts, and restarts without
-restarting Envoy. Envoy's probes are the same as in a gateway proxy; see _proxy.tpl.
+restarting Envoy. Envoy's probes and both preStop hooks are the same as in a gateway proxy; see _proxy.tpl.
 */ -}}
 {{- if include "aether.mesh" . }}
 {{- include "aether.checkMesh" . }}
@@ -11,6 +11,10 @@ restarting Envoy. Envoy's probes are the same as in a gateway proxy; see _proxy.
 {{- end }}
 {{- $c := dict "root" . "component" "agent" }}
 {{- $agent := .Values.mesh.agent }}
+{{- $drain := dig "drainSeconds" 600 $agent | int }}
+{{- $grace := add $drain 15 }}
+{{- $maxSurge := dig "maxSurge" 1 $agent | toString }}
+{{- $surge := and (eq $agent.updateStrategy "RollingUpdate") (ne $maxSurge "0") }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -28,8 +32,9 @@ metadata:
 spec:
   updateStrategy:
     type: {{ $agent.updateStrategy }}
-    {{- if eq $agent.updateStrategy "RollingUpdate" }}
-    # Two agents on one node would compete for the CNI socket and the capture rules.
+    {{- if $surge }}
+    rollingUpdate: {maxSurge: {{ $maxSurge }}, maxUnavailable: 0}
+    {{- else if eq $agent.updateStrategy "RollingUpdate" }}
     rollingUpdate: {maxSurge: 0, maxUnavailable: {{ $agent.maxUnavailable }}}
     {{- end }}
   selector:
@@ -48,7 +53,7 @@ spec:
       serviceAccountName: aether-agent
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: {{ $grace }}
       securityContext:
         # Kubernetes gives added capabilities only to root.
         runAsUser: 0
@@ -92,6 +97,12 @@ spec:
             - --envoy-admin-socket=/var/run/aether-agent/admin.sock
             - --envoy-bootstrap=/var/run/aether-agent/envoy.json
             - --last-good-dir=/var/run/aether-agent/last-good
+            - --drain-socket=/var/run/aether-agent/drain.sock
+            - --drain-timeout={{ $drain }}s
+            {{- if not $surge }}
+            # The next pod starts only after this one has stopped.
+            - --successor-timeout=0s
+            {{- end }}
             - --envoy-probe-bind-address=[$(POD_IP)]:8084
             - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
             {{- with $agent.envoy.maxConnections }}
@@ -122,6 +133,7 @@ spec:
             httpGet: {path: /startz, port: health}
             periodSeconds: 1
             failureThreshold: 60
+            terminationGracePeriodSeconds: 1
           readinessProbe:
             httpGet: {path: /readyz, port: health}
             periodSeconds: 2
@@ -132,6 +144,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 1
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/local/bin/aether-agent, drain, --drain-socket=/var/run/aether-agent/drain.sock, --timeout={{ $grace }}s]}
           resources: {{- toYaml $agent.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -184,6 +200,9 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 3
             terminationGracePeriodSeconds: 1
+          lifecycle:
+            preStop:
+              httpGet: {path: /drained, port: 8082}
           resources: {{- toYaml $agent.envoy.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false

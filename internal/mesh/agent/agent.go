@@ -22,6 +22,7 @@ import (
 
 	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/mesh/agent/condition"
+	"aether.io/aether/internal/mesh/agent/handover"
 	"aether.io/aether/internal/mesh/agent/meshfile"
 	"aether.io/aether/internal/mesh/agent/reconcile"
 	"aether.io/aether/internal/mesh/agent/rpc"
@@ -36,6 +37,7 @@ import (
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/proxy/core"
+	"aether.io/aether/internal/proxy/drain"
 )
 
 // Paths of the inspection API that only the agent serves.
@@ -61,6 +63,7 @@ type agent struct {
 	reconciler           *reconcile.Reconciler
 	plugin               *cni.Server
 	installer            *install.Installer
+	handover             *handover.Coordinator
 	monitor              *monitor
 }
 
@@ -79,12 +82,15 @@ func Run(ctx context.Context, c Config) (err error) {
 	a := &agent{Core: shared, c: c, wake: run.NewSignal(), registryWake: run.NewSignal()}
 	a.monitor = newMonitor(a)
 	defer func() { err = errors.Join(err, a.close()) }()
+	if err := a.setupHandover(ctx); err != nil {
+		return err
+	}
 	for _, setup := range []func() error{a.WriteBootstrap, a.setupStreams, a.setupController, a.setupReconciler, a.setupPlugin} {
 		if err := setup(); err != nil {
 			return err
 		}
 	}
-	servers, err := a.Servers(core.Endpoints{State: a.monitor.state, Pages: a.pages()})
+	servers, err := a.Servers(core.Endpoints{State: a.monitor.state, Pages: a.pages(), Probes: map[string]http.Handler{drain.DonePath: drain.DoneHandler(a.handover)}})
 	if err != nil {
 		return err
 	}
@@ -92,7 +98,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if c.SPIRE {
 		c.Log.Warn("SPIRE is enabled, but the SVIDs of pods come from the built-in CA")
 	}
-	return run.All(ctx, c.Log, core.Grace, slices.Concat(a.Parts(), servers, []run.Part{
+	return run.All(ctx, c.Log, core.Grace, slices.Concat(a.Parts(), servers, a.handoverParts(), []run.Part{
 		{Name: "Mesh stream", Run: a.afterRestore(a.mesh.client.Run)},
 		{Name: "Node stream", Run: a.afterRestore(a.node.client.Run)},
 		{Name: "Registry stream", Run: a.afterRestore(a.registry.client.Run)},
@@ -101,8 +107,6 @@ func Run(ctx context.Context, c Config) (err error) {
 		{Name: "pod conditions", Run: a.conditions.Run},
 		{Name: "MeshConfig files", Run: a.meshFile.Run},
 		{Name: "reconciler", Run: a.reconciler.Run},
-		{Name: "CNI socket", Run: a.plugin.Run},
-		{Name: "CNI installer", Run: a.installer.Run},
 		{Name: "health", Run: a.monitor.Run},
 	})...)
 }
@@ -130,6 +134,9 @@ func (a *agent) close() error {
 		a.controller.Close()
 	}
 	var errs []error
+	if a.handover != nil {
+		errs = append(errs, a.handover.Close())
+	}
 	for _, s := range a.streams() {
 		if s.feed != nil {
 			errs = append(errs, s.feed.Close())
@@ -167,7 +174,7 @@ func (a *agent) setupReconciler() (err error) {
 	a.reconciler, err = reconcile.New(reconcile.Config{
 		Wake: a.wake, RegistryWake: a.registryWake, Mesh: a.mesh.feed, Node: a.node.feed, Registry: a.registry.feed,
 		SVIDs: a.svids, Conditions: a.conditions, MeshFile: a.meshFile, Envoy: a.XDS,
-		Plan:      plan.Config{Node: c.NodeName, NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != ""},
+		Plan:      plan.Config{Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != ""},
 		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
 		NodeIPs: c.NodeIPs, Timing: c.Timing, Log: c.Log, Registerer: c.Metrics,
 	})
@@ -176,7 +183,7 @@ func (a *agent) setupReconciler() (err error) {
 
 func (a *agent) setupPlugin() (err error) {
 	c := a.c
-	if a.plugin, err = cni.NewServer(cni.ServerConfig{Handler: a.reconciler, Socket: c.CNISocket, NetNSDir: c.NetnsDir, Log: c.Log}); err != nil {
+	if a.plugin, err = cni.NewServer(cni.ServerConfig{Handler: a.reconciler, Socket: c.CNISocket, Locked: true, NetNSDir: c.NetnsDir, Log: c.Log}); err != nil {
 		return err
 	}
 	a.installer, err = install.New(install.Config{

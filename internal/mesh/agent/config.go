@@ -3,6 +3,7 @@ package agent
 import (
 	"net/netip"
 
+	"aether.io/aether/internal/mesh/agent/handover"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/proxy/core"
 )
@@ -21,6 +22,9 @@ type Config struct {
 	SPIRE             bool         // the installation uses SPIRE; optional
 
 	Timing lifecycle.Timing // zero values are defaults
+
+	DrainSocket string          // Unix socket on which "aether-agent drain" announces the pod's termination; optional
+	Termination handover.Timing // optional
 }
 
 // Host locates the node's files that the agent shares with the CNI plugin and the container runtime.

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +17,8 @@ import (
 
 // Reasons for a state other than Ready, besides those of package health.
 const (
-	PluginNotInstalled    = "PluginNotInstalled" // NotReady; the others mean Degraded
+	PluginNotInstalled    = "PluginNotInstalled" // NotReady
+	AwaitingHandover      = "AwaitingHandover"   // NotReady; the others mean Degraded
 	RegistrarDisconnected = "RegistrarDisconnected"
 	WorkloadSVIDExpired   = "WorkloadSVIDExpired"
 	ResourcesRejected     = "ResourcesRejected"
@@ -78,6 +78,9 @@ func (m *monitor) state() health.State {
 		m.changed.Send()
 	}
 	s := combine(base, findings)
+	if since := m.a.handover.State().StoppingSince; !since.IsZero() {
+		s = s.WhileDraining(since)
+	}
 	s.Checks = append(slices.DeleteFunc(slices.Clone(base.Checks), func(c fleet.Check) bool { return indexOf(m.checks, c.Name) >= 0 }), m.checks...)
 	if s.Since = m.current.Since; s.State != m.current.State || s.Reason != m.current.Reason {
 		s.Since = now
@@ -91,11 +94,10 @@ func (m *monitor) state() health.State {
 // findings runs the agent's own checks, most severe first.
 func (a *agent) findings() []finding {
 	problems := a.reconciler.Problems()
-	plugin := cmp.Or(a.installer.Ready(), problems.Managed)
-	select {
-	case <-a.plugin.Listening():
-	default:
-		plugin = errors.New("the CNI socket is not listening yet")
+	role := a.handover.State()
+	var plugin error
+	if role.Owner {
+		plugin = a.pluginError()
 	}
 	var expired, rejected error
 	if problems.ExpiredSVID != "" {
@@ -107,6 +109,7 @@ func (a *agent) findings() []finding {
 		rejected = fmt.Errorf("%d resources were rejected; the agent's log names them", n)
 	}
 	return []finding{
+		{"handover", AwaitingHandover, role.Unready},
 		{"cniPlugin", PluginNotInstalled, plugin},
 		{"workloadSVIDs", WorkloadSVIDExpired, expired},
 		{"nodeStream", health.Disconnected, a.node.failure()},
@@ -134,7 +137,7 @@ func combine(s health.State, findings []finding) health.State {
 	for _, f := range findings {
 		switch {
 		case f.err == nil:
-		case f.reason == PluginNotInstalled && s.State != health.NotReady:
+		case (f.reason == PluginNotInstalled || f.reason == AwaitingHandover) && s.State != health.NotReady:
 			s.State, s.Reason = health.NotReady, f.reason
 		case f.reason == RegistrarDisconnected && s.Reason == health.AwaitingSnapshot:
 			s.Reason = f.reason

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"aether.io/aether/internal/mesh/agent/handover"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/cni"
 	"aether.io/aether/internal/mesh/install"
@@ -52,7 +53,11 @@ func Run(ctx context.Context, c Config) error {
 	} else if err != nil {
 		return err
 	}
-	if err := cni.RemoveSocket(cmp.Or(c.Socket, cni.DefaultSocket)); err != nil {
+	socket := cmp.Or(c.Socket, cni.DefaultSocket)
+	if err := handover.Remove(socket); err != nil {
+		return err
+	}
+	if err := cni.RemoveSocket(socket); err != nil {
 		return err
 	}
 	// An empty list releases the pods that are waiting for the agent.

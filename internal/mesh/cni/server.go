@@ -41,13 +41,16 @@ type ServerConfig struct {
 	Socket  string  // defaults to DefaultSocket
 	// NetNSDir is where this process sees the runtime's namespaces. It defaults to netns.DefaultDir.
 	NetNSDir string
-	Log      *slog.Logger
+	// Locked means that the caller holds the socket's Lock while Run runs.
+	Locked bool
+	Log    *slog.Logger
 }
 
 // Server answers the plugin on a Unix socket that only its own user can open.
 type Server struct {
 	c         ServerConfig
 	listening chan struct{}
+	listened  sync.Once
 }
 
 // ioTimeout bounds the reading of a request and the writing of a response.
@@ -64,23 +67,25 @@ func NewServer(c ServerConfig) (*Server, error) {
 	return &Server{c: c, listening: make(chan struct{})}, nil
 }
 
-// Listening is closed once the socket accepts connections.
+// Listening is closed once the socket first accepts connections.
 func (s *Server) Listening() <-chan struct{} { return s.listening }
 
 // Run serves until ctx is done and all calls have returned. It replaces a stale socket, and fails if
-// another agent is serving. Call it once.
+// another agent is serving. It may be called again after it has returned.
 func (s *Server) Run(ctx context.Context) error {
-	lock, err := lockSocket(s.c.Socket)
-	if err != nil {
-		return fmt.Errorf("listen on %s: %w", s.c.Socket, err)
+	if !s.c.Locked {
+		lock, err := Lock(s.c.Socket)
+		if err != nil {
+			return fmt.Errorf("listen on %s: %w", s.c.Socket, err)
+		}
+		defer lock.Close()
 	}
-	defer lock.Close()
 	l, err := listen(s.c.Socket)
 	if err != nil {
 		return fmt.Errorf("listen on %s: %w", s.c.Socket, err)
 	}
 	defer func() { _ = os.Remove(s.c.Socket) }()
-	close(s.listening)
+	s.listened.Do(func() { close(s.listening) })
 
 	var calls sync.WaitGroup
 	defer calls.Wait()
@@ -102,7 +107,9 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 }
 
-func lockSocket(socket string) (*os.File, error) {
+// Lock takes the lock that excludes other servers from a socket, until the file is closed. The error wraps
+// filelock.ErrLocked if another process holds it.
+func Lock(socket string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(socket), 0o700); err != nil {
 		return nil, err
 	}
@@ -140,7 +147,7 @@ func listen(socket string) (net.Listener, error) {
 
 // RemoveSocket removes the files that a killed Server left. It fails if a Server is running.
 func RemoveSocket(socket string) error {
-	lock, err := lockSocket(socket)
+	lock, err := Lock(socket)
 	if err != nil {
 		return fmt.Errorf("remove %s: %w", socket, err)
 	}

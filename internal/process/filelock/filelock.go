@@ -12,4 +12,7 @@ var ErrLocked = errors.New("locked by another process")
 
 // Try locks f exclusively, or returns ErrLocked without waiting. On Windows it returns
 // [errors.ErrUnsupported].
-func Try(f *os.File) error { return try(f) }
+func Try(f *os.File) error { return try(f, false) }
+
+// TryShared is like Try, but conflicts only with an exclusive lock.
+func TryShared(f *os.File) error { return try(f, true) }

@@ -92,6 +92,9 @@ func (d *Drain) State() State {
 	return d.state
 }
 
+// Begun returns when Begin was first called.
+func (d *Drain) Begun() time.Time { return d.State().Begun }
+
 // Done returns a channel that is closed when the drain completes.
 func (d *Drain) Done() <-chan struct{} { return d.done }
 

@@ -39,7 +39,7 @@ func startDrain(t *testing.T, e *envoy, timing drain.Timing) *running {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{}, 2)
 	go func() { _ = r.Run(ctx); ended <- struct{}{} }()
-	go func() { _ = inspect.Serve(ctx, log, r.socket, r.Handler()); ended <- struct{}{} }()
+	go func() { _ = inspect.Serve(ctx, log, r.socket, drain.Handler(r.Drain)); ended <- struct{}{} }()
 	t.Cleanup(func() { cancel(); <-ended; <-ended })
 	return r
 }

@@ -17,30 +17,34 @@ const (
 	DonePath  = "/drained" // GET responds when the drain completes, without starting it
 )
 
+// Drainer is a drain that a pod's preStop hooks start and wait for.
+type Drainer interface {
+	Begin()
+	Begun() time.Time
+	Done() <-chan struct{}
+}
+
 // Handler serves BeginPath. It does not authenticate callers, so serve it only on a Unix socket
 // protected by its file mode.
-func (d *Drain) Handler() http.Handler {
-	mux := http.NewServeMux()
+func Handler(d Drainer) http.Handler {
+	mux, await := http.NewServeMux(), DoneHandler(d)
 	mux.HandleFunc("POST "+BeginPath, func(w http.ResponseWriter, r *http.Request) {
 		d.Begin()
-		d.await(w, r)
+		await.ServeHTTP(w, r)
 	})
 	return mux
 }
 
 // DoneHandler responds when the drain completes. It never starts one.
-func (d *Drain) DoneHandler() http.Handler {
-	return http.HandlerFunc(d.await)
-}
-
-func (d *Drain) await(w http.ResponseWriter, r *http.Request) {
-	select {
-	case <-d.done:
-		s := d.State()
-		fmt.Fprintf(w, "drained after %s\n", time.Since(s.Begun).Round(time.Millisecond))
-	case <-r.Context().Done():
-		http.Error(w, "the proxy is stopping before the drain has completed", http.StatusServiceUnavailable)
-	}
+func DoneHandler(d Drainer) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case <-d.Done():
+			fmt.Fprintf(w, "drained after %s\n", time.Since(d.Begun()).Round(time.Millisecond))
+		case <-r.Context().Done():
+			http.Error(w, "the process is stopping before the drain has completed", http.StatusServiceUnavailable)
+		}
+	})
 }
 
 // Request requests a drain from the proxy that listens on socket and waits for it to complete.

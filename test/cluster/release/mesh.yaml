@@ -1,2 +1,2 @@
 # Helm values for Config.Mesh. They are a file, so that later values files can override them.
-mesh: {enabled: true, removal: {drainSeconds: 2}}
+mesh: {enabled: true, agent: {drainSeconds: 10}, removal: {drainSeconds: 2}}

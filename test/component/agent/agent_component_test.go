@@ -88,7 +88,8 @@ func (r *rig) newPodWith(families netns.Families) *netns.Pod {
 }
 
 func serve(t *testing.T, l net.Listener, h http.Handler) {
-	s := &http.Server{Handler: h, ReadHeaderTimeout: timeout}
+	s := &http.Server{Handler: h, ReadHeaderTimeout: timeout, Protocols: unencryptedHTTP2()}
+	s.Protocols.SetHTTP1(true)
 	go func() { _ = s.Serve(l) }() // stopped by Close
 	t.Cleanup(func() { _ = s.Close() })
 }
@@ -362,9 +363,11 @@ func (r *rig) leaveAndRejoin(t *testing.T) {
 }
 
 func (r *rig) deletion(t *testing.T) {
+	inbound := mesh.Slot(1).Port(mesh.InboundPort) // the agent's pod has been replaced
+	check(t, r.client.CheckListeners(inbound))
 	released := func(pod *netns.Pod) {
 		t.Helper()
-		r.await(t, "the listeners to close", func() error { return expect(pod.CheckListeners(mesh.InboundPort) != nil, true) })
+		r.await(t, "the listeners to close", func() error { return expect(pod.CheckListeners(inbound) != nil, true) })
 	}
 	pod := r.newPod()
 	check(t, r.add(t, "client", pod, timeout))

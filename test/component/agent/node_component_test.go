@@ -120,7 +120,7 @@ func (n *node) startAgent() {
 		})
 	})
 	n.await(n.t, "the startup probe", func() error {
-		_, err := get(&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}, healthAddress+"/startz")
+		_, err := get(&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}, c.HealthAddress+"/startz")
 		return err
 	})
 }
@@ -165,7 +165,7 @@ func expect[T comparable](got, want T) error {
 
 // health returns the zero State if the agent does not answer.
 func (n *node) health() (s health.State) {
-	req := must(http.NewRequestWithContext(context.Background(), http.MethodGet, "http://"+healthAddress+inspect.ReadyPath, http.NoBody))
+	req := must(http.NewRequestWithContext(context.Background(), http.MethodGet, "http://"+n.config.HealthAddress+inspect.ReadyPath, http.NoBody))
 	req.Close = true
 	if resp, err := new(http.Client).Do(req); err == nil {
 		defer resp.Body.Close()

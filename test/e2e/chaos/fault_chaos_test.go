@@ -19,13 +19,10 @@ const outage = 2 * time.Minute
 // upgrade upgrades the release to the charts and binaries of the working tree.
 func (r *rig) upgrade() {
 	images := func(ctx context.Context) string {
-		return r.field(ctx, "deployments", release.Namespace, "{.items[*].spec.template.spec['initContainers','containers'][*].image}")
+		return r.field(ctx, "deployments,daemonsets", release.Namespace, "{.items[*].spec.template.spec['initContainers','containers'][*].image}")
 	}
 	was := images(r.Context())
-	// Replacing an agent's pod cuts the mesh connections of its node, so the old agents stay for now.
-	rel := r.withValues(r.releaseWith(shortSVIDs), "mesh: {agent: {updateStrategy: OnDelete}}")
-	rel.Args = []string{"--wait=legacy"} // Helm's default strategy waits until the agents are replaced
-	r.check(rel.Up(r.Context()))
+	r.install(shortSVIDs)
 	if now := images(r.Context()); now == was || was == "" {
 		r.Errorf("the upgrade did not change the images: %s", now)
 	}

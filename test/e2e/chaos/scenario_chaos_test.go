@@ -20,8 +20,10 @@ type scenario struct {
 	// disconnects is the maximum number of disconnects of the long-lived WebSockets through the Gateways. A
 	// terminating proxy closes its WebSockets when its drain period ends.
 	disconnects int
-	prepare     func(*rig) // optional; runs before the traffic starts
-	fault       func(*rig) // returns when the fault has ended
+	// replacesAgents allows each of the two agents to close the WebSocket between the pods in the same way.
+	replacesAgents bool
+	prepare        func(*rig) // optional; runs before the traffic starts
+	fault          func(*rig) // returns when the fault has ended
 }
 
 // upgradeScenario starts from another revision, so it needs its own installation.
@@ -30,7 +32,7 @@ const upgradeScenario = "the chart is upgraded from the previous revision"
 // The scenarios with short SVIDs come first, because a certificate with a long lifetime is not renewed when
 // the lifetime is reduced. Each scenario must leave the system healthy.
 var scenarios = []scenario{
-	{name: upgradeScenario, settings: shortSVIDs, disconnects: 4, fault: (*rig).upgrade},
+	{name: upgradeScenario, settings: shortSVIDs, disconnects: 5, replacesAgents: true, fault: (*rig).upgrade},
 	{name: "the CA is rotated", settings: shortSVIDs, fault: (*rig).rotate},
 	{name: "the CA is rotated and the leader is killed at each step", settings: shortSVIDs, fault: (*rig).rotateAndKill},
 	{name: "the leader is killed every 20 s", settings: shortSVIDs, fault: (*rig).killLeaders},
@@ -105,11 +107,11 @@ func (r *rig) run(s scenario, row *result) {
 	before := r.incarnations(clients)
 
 	load := r.send()
-	defer func() { row.gateway, row.mesh = load.finish(s.disconnects) }()
+	defer func() { row.gateway, row.mesh = load.finish(s) }()
 	r.load = load
 	s.fault(r)
 	row.recovery = r.checkHealthy()
-	if now := r.incarnations(clients); before != "" && now != before {
+	if now := r.incarnations(clients); !s.replacesAgents && before != "" && now != before {
 		r.Errorf("the clients and their restarts are\n%s\nwere\n%s", now, before)
 	}
 }

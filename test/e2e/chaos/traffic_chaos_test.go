@@ -99,8 +99,8 @@ func (r *rig) sendOnce(p *path, name string, c traffic.Config) {
 }
 
 // finish stops the traffic and counts it. It fails the test if a request was lost, or if the long-lived
-// WebSockets through the Gateways were disconnected more often than allowed.
-func (l *load) finish(disconnects int) (gateway, mesh tally) {
+// WebSockets were disconnected more often than the scenario allows.
+func (l *load) finish(s scenario) (gateway, mesh tally) {
 	l.t.Helper()
 	l.stop()
 	for _, p := range []*path{&l.gateway, &l.mesh} {
@@ -109,7 +109,11 @@ func (l *load) finish(disconnects int) (gateway, mesh tally) {
 		}
 	}
 	l.ended.Wait()
-	return l.gateway.count(l.t, disconnects), l.mesh.count(l.t, 0)
+	meshDisconnects := 0
+	if s.replacesAgents {
+		meshDisconnects = 2
+	}
+	return l.gateway.count(l.t, s.disconnects), l.mesh.count(l.t, meshDisconnects)
 }
 
 // count adds up the finished traffic. Each disconnect beyond the allowed number is a lost message.

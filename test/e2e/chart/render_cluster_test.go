@@ -156,6 +156,7 @@ func TestInvalidValuesAreRejected(t *testing.T) {
 		"gatewayClass.parameters.name=x": "at '/gatewayClass/parameters'",
 		"mesh.enabled=yes":               "at '/mesh/enabled'",
 		"mesh.cni.binDir=opt/cni/bin":    "at '/mesh/cni/binDir'",
+		"mesh.agent.drainSeconds=0":      "at '/mesh/agent/drainSeconds'",
 		"mesh.agent.maxUnavailable=0":    "at '/mesh/agent/maxUnavailable'",
 		"mesh.agent.hostNetwork=true":    "at '/mesh/agent': additional properties 'hostNetwork' not allowed",
 		"mesh.agent.envoy.logLevel=loud": "at '/mesh/agent/envoy/logLevel'",

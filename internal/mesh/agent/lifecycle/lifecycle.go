@@ -98,6 +98,8 @@ type State struct {
 	Since time.Time `json:"since"` // when Phase began
 	// AtStart means that the pod joins before its first container starts.
 	AtStart bool `json:"atStart,omitempty"`
+	// Inherited means that the pod started to leave under another agent. This agent's Envoy does not serve it.
+	Inherited bool `json:"inherited,omitempty"`
 	// Settled means that peers use mutual TLS, so strict mode can apply.
 	Settled bool `json:"settled,omitempty"`
 	// Seen is when the wait of the current phase began: when an Enrolled pod became a Peer, or when an
@@ -113,6 +115,10 @@ func Added(now time.Time) State {
 // Found returns the state of a sandbox that was already running.
 func Found(now time.Time) State { return State{Phase: Pending, Since: now} }
 
+// Inherited returns the state of a sandbox that another agent has recorded as leaving. Its table stays for
+// the connections through that agent's Envoy.
+func Inherited(now time.Time) State { return State{Phase: Releasing, Since: now, Inherited: true} }
+
 // Deleted returns the state of a pod without a sandbox.
 func Deleted(now time.Time) State { return State{Phase: Absent, Since: now} }
 
@@ -127,6 +133,7 @@ func (s State) Next(f Facts, t Timing, now time.Time) (State, time.Time) {
 			s.Settled, s.AtStart = false, false
 		}
 		s.Phase, s.Since, s.Seen = next, now, time.Time{}
+		s.Inherited = s.Inherited && s.IsLeaving()
 	}
 	var due time.Time
 	switch {
@@ -159,7 +166,7 @@ func (s State) transition(f Facts, t Timing, now time.Time) Phase {
 	switch {
 	case s.Phase == Absent || s.Phase == Left:
 		return s.Phase
-	case s.Phase == Removing && f.Membership == Member:
+	case (s.Phase == Removing || s.Inherited) && f.Membership == Member:
 		return Pending
 	case s.IsLeaving() && f.Membership == Member:
 		return Starting // the pod keeps its listeners and SVID

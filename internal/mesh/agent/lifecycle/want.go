@@ -37,6 +37,9 @@ type Want struct {
 // Want returns the effects of a state.
 func (s State) Want(f Facts, t Timing, now time.Time) Want {
 	w := Want{Rules: s.rules(f), Condition: s.condition(f, t, now)}
+	if s.Inherited {
+		return w
+	}
 	switch s.Phase {
 	case Starting, Capturing, Enrolled, Unenrolling, Lingering, Releasing:
 		w.SVID, w.Listeners = true, AllListeners
@@ -88,7 +91,7 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 	case f.Condition.Meshed:
 		return nil // peers must not fall back to plaintext because of a failure
 	case s.Phase == Starting && f.ListenerError != "":
-		return &Condition{Reason: ReasonListenerRejected, Message: "Envoy cannot listen in the pod. Check that the pod does not use ports 18001 to 18003 or 18008: " + clip(f.ListenerError)}
+		return &Condition{Reason: ReasonListenerRejected, Message: "Envoy cannot listen in the pod. Check that the pod does not listen on a port from 18001 to 18028: " + clip(f.ListenerError)}
 	case s.Phase == Capturing && f.RulesError != "":
 		return &Condition{Reason: ReasonCaptureFailed, Message: "The agent cannot write the pod's nftables rules: " + clip(f.RulesError)}
 	}

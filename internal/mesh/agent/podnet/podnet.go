@@ -31,19 +31,23 @@ const (
 	maxPoll = time.Second
 )
 
-func ports() []uint16 { return []uint16{mesh.HTTPPort, mesh.TCPPort, mesh.PodPort, mesh.InboundPort} }
-
-// Config configures a Worker. All fields but NodeIPs are required.
+// Config configures a Worker. All fields but NodeIPs and Slot are required.
 type Config struct {
 	Sandbox sandbox.Sandbox
 	Store   sandbox.Store
 	NodeIPs []netip.Addr
+	Slot    mesh.Slot
+	Gate    *Gate
 	Wake    func() // called when the Status has changed; must not block
 	Log     *slog.Logger
 }
 
 // Spec is the desired state of a sandbox.
 type Spec struct {
+	// Term identifies the agent's period as the node's owner. Unless the Gate admits it, the Worker writes
+	// nothing, and reports Rules as applied.
+	Term uint64
+
 	Phase        sandbox.Phase // for the sandbox's file
 	WhileRunning bool          // likewise
 
@@ -62,6 +66,7 @@ type Status struct {
 	Gone       bool             // the network namespace was deleted
 	Rules      *lifecycle.Rules // nil before the first write and after a failed one
 	Generation uint64           // the generation of the Spec whose Rules were last written
+	Term       uint64           // the Term in which Rules were written; 0 if they were not
 	Listening  bool             // set only during Spec.AwaitListeners
 	Idle       bool             // set only during Spec.AwaitIdle
 	Error      string           // the error of the last attempt
@@ -78,6 +83,7 @@ type Worker struct {
 	released bool
 
 	io       sync.Mutex // guards the fields below; taken before mu
+	term     uint64     // the admitted Term of the current or last step, or 0
 	table    *capture.Table
 	written  *capture.Rules // the table's content; nil if it is absent or unknown
 	stored   bool           // the file has the content of c.Sandbox
@@ -121,7 +127,7 @@ func (w *Worker) Status() Status {
 	return w.status
 }
 
-// Release makes Run delete the sandbox's file and return. It leaves the table in place.
+// Release makes Run return, and delete the sandbox's file if the agent owns the node. It leaves the table in place.
 func (w *Worker) Release() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -136,7 +142,7 @@ func (w *Worker) Check() error {
 	if w.written == nil {
 		return errors.New("the agent has not written the pod's nftables rules")
 	}
-	return errors.Join(w.c.Sandbox.NetNS.CheckListeners(ports()...), w.table.Verify(*w.written))
+	return errors.Join(w.c.Sandbox.NetNS.CheckListeners(w.c.Slot.Ports()...), w.table.Verify(*w.written))
 }
 
 // Run maintains the sandbox until Release is called or ctx is done. The latter removes nothing.
@@ -159,7 +165,9 @@ func (w *Worker) Run(ctx context.Context) {
 	released := w.released
 	w.mu.Unlock()
 	err := w.table.Close()
-	if w.written = nil; released {
+	term, leave := w.c.Gate.enter()
+	defer leave()
+	if w.written = nil; released && term != 0 {
 		err = errors.Join(err, w.c.Store.Delete(w.c.Sandbox.ID))
 	}
 	if err != nil {
@@ -170,6 +178,15 @@ func (w *Worker) Run(ctx context.Context) {
 func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 	w.io.Lock()
 	defer w.io.Unlock()
+	term, leave := w.c.Gate.enter()
+	defer leave()
+	if term != spec.Term {
+		term = 0
+	}
+	if term != w.term { // another agent may write, or may have written, the table and the file
+		_ = w.table.Close() // the next write connects again
+		w.term, w.written, w.stored, w.resyncAt = term, nil, false, time.Time{}
+	}
 	now, status := time.Now(), old
 	full := !now.Before(w.resyncAt)
 	err := w.sync(spec, &status, full)
@@ -215,16 +232,16 @@ func (w *Worker) sync(spec Spec, status *Status, full bool) (err error) {
 		if err := w.write(spec, full); err != nil {
 			return err
 		}
-		status.Rules, status.Generation = spec.Rules, spec.Generation
+		status.Rules, status.Generation, status.Term = spec.Rules, spec.Generation, w.term
 	}
 	if spec.AwaitListeners && !status.Listening {
-		if err = namespace.CheckListeners(ports()...); errors.Is(err, netns.ErrGone) {
+		if err = namespace.CheckListeners(w.c.Slot.Ports()...); errors.Is(err, netns.ErrGone) {
 			return err
 		}
 		status.Listening = err == nil
 	}
 	if spec.AwaitIdle && !status.Idle {
-		open, err := namespace.OpenConnections(ports()...)
+		open, err := namespace.OpenConnections(mesh.ReservedPorts()...)
 		if err != nil {
 			return err
 		}
@@ -237,6 +254,9 @@ func (w *Worker) sync(spec Spec, status *Status, full bool) (err error) {
 }
 
 func (w *Worker) store(spec Spec) error {
+	if w.term == 0 {
+		return nil
+	}
 	b := &w.c.Sandbox
 	if b.Phase != spec.Phase || b.Since.IsZero() {
 		b.Since = time.Now()
@@ -248,12 +268,15 @@ func (w *Worker) store(spec Spec) error {
 }
 
 func (w *Worker) write(spec Spec, repair bool) error {
+	if w.term == 0 {
+		return nil
+	}
 	previous := w.written
 	w.written = nil
 	if !spec.Rules.Table {
 		return w.table.Delete()
 	}
-	rules := capture.Rules{Strict: spec.Rules.Strict, ProbePorts: spec.ProbePorts, ProbeSources: slices.Concat(w.c.NodeIPs, w.gateways)}
+	rules := capture.Rules{Slot: w.c.Slot, Strict: spec.Rules.Strict, ProbePorts: spec.ProbePorts, ProbeSources: slices.Concat(w.c.NodeIPs, w.gateways)}
 	rules.IPv6 = slices.ContainsFunc(w.c.Sandbox.IPs, netip.Addr.Is6)
 	if spec.Rules.Capture {
 		rules.Destinations = *spec.Destinations

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -118,6 +119,8 @@ func (r *Reconciler) configureEnvoy(ctx context.Context, now time.Time) time.Tim
 		r.sender.Remove(name)
 	}
 	r.serial, r.planned = r.sender.Send(ctx), true
+	r.first = cmp.Or(r.first, r.serial)
+	r.loaded = r.sender.Answered() >= r.first
 	if n := len(r.sent); n == 0 && r.answered < r.mesh.Revision || n > 0 && r.sent[n-1].revision < r.mesh.Revision {
 		r.sent = append(r.sent, sentRevision{r.mesh.Revision, r.serial})
 	}

@@ -104,7 +104,7 @@ func (r *Reconciler) attach(ctx context.Context, b sandbox.Sandbox, state lifecy
 	p.sandbox, p.SandboxID, p.State, p.StaleIPs, p.searchError = b, b.ID, state, nil, ""
 	p.Namespace, p.Name = b.Pod.Namespace, b.Pod.Name
 	worker := podnet.New(podnet.Config{
-		Sandbox: b, Store: r.c.Sandboxes, NodeIPs: r.c.NodeIPs, Wake: r.c.Wake.Send,
+		Sandbox: b, Store: r.c.Sandboxes, NodeIPs: r.c.NodeIPs, Slot: r.c.Plan.Slot, Gate: &r.role.gate, Wake: r.c.Wake.Send,
 		Log: r.c.Log.With(logkey.Namespace, p.Namespace, logkey.Pod, p.Name),
 	})
 	p.worker = worker
@@ -145,7 +145,7 @@ func (r *Reconciler) observe(p *pod, enrolled map[string]bool, now time.Time) (f
 	}
 	svid, svidErr := r.c.SVIDs.Get(p.Identity)
 	status := p.worker.Status()
-	f.SVID, f.Listening, f.Idle, f.Rules, f.RulesError = svid.ValidAt(now), status.Listening, status.Idle, status.Rules, status.Error
+	f.SVID, f.Listening, f.Idle, f.Rules, f.RulesError = svid.ValidAt(now), status.Listening, status.Idle, r.rulesOf(status), status.Error
 	switch {
 	case p.State.Phase == lifecycle.Pending && svidErr != nil:
 		cause = svidErr.Error()
@@ -201,7 +201,7 @@ func (r *Reconciler) logPhase(p *pod, phase lifecycle.Phase) {
 // configurePods passes the effects that the pods need to their workers and to the condition writer.
 func (r *Reconciler) configurePods() {
 	for uid, p := range r.pods {
-		if w := r.workloads[uid]; w != nil {
+		if w := r.workloads[uid]; w != nil && r.isOwner() {
 			r.c.Conditions.Set(w, p.want.Condition)
 		}
 		if p.worker == nil {
@@ -209,9 +209,9 @@ func (r *Reconciler) configurePods() {
 		}
 		phase := p.State.Phase
 		spec := podnet.Spec{
-			Phase: storedPhase(p.State), WhileRunning: !p.State.AtStart,
+			Term: r.role.term, Phase: storedPhase(p.State), WhileRunning: !p.State.AtStart,
 			Rules: p.want.Rules, ProbePorts: p.ProbePorts, Generation: r.generation, Destinations: r.destinations,
-			AwaitListeners: phase == lifecycle.Starting && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)),
+			AwaitListeners: phase == lifecycle.Starting && r.loaded && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)),
 			AwaitIdle:      phase == lifecycle.Draining,
 		}
 		if !r.planned && spec.Rules != nil && spec.Rules.Capture {

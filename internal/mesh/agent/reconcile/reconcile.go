@@ -70,6 +70,7 @@ type Reconciler struct {
 
 	mu sync.Mutex // guards the fields below; held throughout a step
 	records
+	role      ownership
 	pods      map[string]*pod // by UID
 	additions []*addition     // CNI ADD calls that the next step takes over
 	search    *search         // nil unless a search for namespaces is in progress
@@ -81,6 +82,8 @@ type Reconciler struct {
 	sets      *sets.Tracker
 	planned   bool                       // the plan is complete, and has been sent
 	serial    uint64                     // the update that includes the whole plan
+	first     uint64                     // the update that carries the first plan
+	loaded    bool                       // Envoy has answered that update, so the sets are complete
 	listeners map[string]bool            // sandboxes in the plan
 	svids     map[string]*svidstore.SVID // SVIDs in the plan
 	sent      []sentRevision             // Mesh revisions that Envoy has not answered, oldest first
@@ -104,7 +107,8 @@ func New(c Config) (*Reconciler, error) {
 	}, nil
 }
 
-// Run restores the node's sandboxes and reconciles until ctx is done. It removes nothing when it stops.
+// Run restores the node's sandboxes and reconciles until ctx is done. It writes nothing to the node until
+// SetOwner allows it, and removes nothing when it stops.
 func (r *Reconciler) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer r.tasks.Wait()
@@ -148,6 +152,7 @@ func (r *Reconciler) step(ctx context.Context) time.Time {
 func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now time.Time) time.Time {
 	var next deadline
 	r.consume()
+	next.add(r.follow(ctx, now))
 	r.takeAdditions(ctx, now)
 	next.add(r.findSandboxes(ctx, now))
 	next.add(r.advancePods(now))

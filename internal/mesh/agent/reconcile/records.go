@@ -184,6 +184,9 @@ func checkWorkload(uid string, w *meshv1.Workload) error {
 
 // writeManaged updates the plugin's list of managed namespaces. It returns when to retry.
 func (r *Reconciler) writeManaged(now time.Time) time.Time {
+	if !r.isOwner() {
+		return time.Time{}
+	}
 	if r.managedDue.IsZero() || now.Before(r.managedDue) {
 		return r.managedDue
 	}

@@ -30,6 +30,10 @@ type search struct {
 // findSandboxes takes the result of a finished search, and starts the next if one is due. It returns
 // when that will be.
 func (r *Reconciler) findSandboxes(ctx context.Context, now time.Time) time.Time {
+	if !r.isOwner() {
+		r.search = nil
+		return time.Time{}
+	}
 	if r.search != nil {
 		select {
 		case <-r.search.done:

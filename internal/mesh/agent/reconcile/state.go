@@ -19,13 +19,11 @@ import (
 
 // restore loads the node's sandboxes, and the progress of their pods. The progress has the lifetime of
 // Envoy's pod. Without it, each sandbox starts over and keeps its rules until Envoy listens in it.
+// Damaged and outdated files stay until the agent owns the node.
 func (r *Reconciler) restore(ctx context.Context) error {
-	sandboxes, corrupt, err := r.c.Sandboxes.List()
+	sandboxes, _, err := r.c.Sandboxes.List()
 	if err != nil {
 		return fmt.Errorf("restore sandboxes: %w", err)
-	}
-	for _, bad := range corrupt { // the pod is found again by its address
-		r.c.Log.Warn("discarded a damaged sandbox file", logkey.Path, bad.Path, logkey.Error, errors.Join(bad.Err, r.c.Sandboxes.Delete(bad.ID)))
 	}
 	saved := r.load()
 	boot, err := bootTime()
@@ -46,15 +44,10 @@ func (r *Reconciler) restore(ctx context.Context) error {
 		case !gone && s.SandboxID == b.ID && slices.Contains(lifecycle.Phases(), s.State.Phase):
 			r.attach(ctx, b, s.State, now)
 		case !gone && p.worker == nil:
-			r.attach(ctx, b, lifecycle.Found(now), now)
-		default:
-			if p.worker == nil {
-				p.Namespace, p.Name, p.StaleIPs = b.Pod.Namespace, b.Pod.Name, b.IPs
-				p.StaleSince = max(p.StaleSince, goneBy(b.Since, boot, now).Unix())
-			}
-			if err := r.c.Sandboxes.Delete(b.ID); err != nil {
-				r.c.Log.Warn("cannot delete the file of a deleted sandbox", logkey.Error, err)
-			}
+			r.attach(ctx, b, recordedState(b, now), now)
+		case p.worker == nil:
+			p.Namespace, p.Name, p.StaleIPs = b.Pod.Namespace, b.Pod.Name, b.IPs
+			p.StaleSince = max(p.StaleSince, goneBy(b.Since, boot, now).Unix())
 		}
 	}
 	return nil
