@@ -1,7 +1,7 @@
 package mesh
 
 import (
-	"net"
+	"fmt"
 	"net/netip"
 	"slices"
 
@@ -23,7 +23,7 @@ import (
 // IsReachable reports whether the mesh can capture and dial an address.
 func IsReachable(ip netip.Addr) bool { return ip.IsGlobalUnicast() && !ip.Is4In6() && ip.Zone() == "" }
 
-func (p Pod) hasIPv6() bool { return p.DualStack || p.IP.Is6() }
+func (p Pod) hasIPv6() bool { return p.SecondIP.IsValid() || p.IP.Is6() }
 
 // bind sets the addresses of a listener. Every pod can bind the IPv4 one.
 func (p Pod) bind(l *listenerv3.Listener, role string, port uint32) {
@@ -44,14 +44,16 @@ func (p Pod) bind(l *listenerv3.Listener, role string, port uint32) {
 }
 
 // application returns the filter state that selects the application's address for an inbound connection.
+// The connection's own address only gives the family, because a redirect may have changed it to loopback.
 func (p Pod) application() []*valuev3.FilterStateValue {
-	const port = "%REQUESTED_SERVER_NAME%"
-	state := []*valuev3.FilterStateValue{wire.FilterState(destinationKey, "", net.JoinHostPort(p.IP.String(), port))}
-	if p.DualStack {
-		// Envoy skips a value that it cannot parse, so this one replaces the first only on IPv6 connections.
-		state = append(state, wire.FilterState(destinationKey, "", "[%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%]:"+port))
+	host := p.IP.String()
+	switch {
+	case p.SecondIP.IsValid():
+		host = fmt.Sprintf("%%CEL(destination.address.startsWith('[') ? '[%s]' : '%s')%%", p.SecondIP, p.IP)
+	case p.IP.Is6():
+		host = "[" + host + "]"
 	}
-	return state
+	return []*valuev3.FilterStateValue{wire.FilterState(destinationKey, "", host+":%REQUESTED_SERVER_NAME%")}
 }
 
 // allowIPv6 lets a cluster dial IPv6 endpoints. Envoy binds the source address of the endpoint's family.

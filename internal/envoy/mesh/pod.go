@@ -36,8 +36,8 @@ type Pod struct {
 	Netns           string // path of the network namespace
 	Namespace, Name string
 	Identity        string     // SPIFFE ID
-	IP              netip.Addr // where the application is dialed; the IPv4 address if DualStack is set
-	DualStack       bool       // the pod also has an IPv6 address
+	IP              netip.Addr // where the application is dialed; IPv4 if the pod has both families
+	SecondIP        netip.Addr // the IPv6 address of a dual-stack pod; otherwise invalid
 	Leaving         bool       // omit the outbound HTTP listener
 	// HTTPPorts are parsed as HTTP even if the caller dialed the pod's IP, so that no caller can forge
 	// x-forwarded-client-cert there. They must be sorted. Changing them closes no connection.
@@ -86,6 +86,9 @@ func (p Pod) Validate() error {
 	}
 	if !IsReachable(p.IP) {
 		ipErr = errors.New("must be a unicast address")
+	}
+	if p.SecondIP.IsValid() && (!p.IP.Is4() || !p.SecondIP.Is6() || !IsReachable(p.SecondIP)) {
+		ipErr = fmt.Errorf("must be an IPv4 address, and the second address %s an IPv6 unicast address", p.SecondIP)
 	}
 	return cmp.Or(
 		field("sandbox", p.Sandbox, check.Name(p.Sandbox)), field("network namespace", p.Netns, netnsErr),

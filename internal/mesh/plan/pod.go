@@ -17,7 +17,7 @@ type Pod struct {
 	Name      string
 	Identity  string     // SPIFFE ID
 	IP        netip.Addr // the IPv4 address, or the IPv6 address of a pod that has no other
-	DualStack bool       // the pod has addresses of both families
+	SecondIP  netip.Addr // the IPv6 address of a dual-stack pod; otherwise invalid
 	// Leaving removes the outbound HTTP listener, so that Envoy closes its connections between requests.
 	// The other listeners stay.
 	Leaving bool
@@ -78,7 +78,7 @@ func (p *Planner) SetRoots(pem []byte) error {
 func (p *Planner) model(pod Pod) envoymesh.Pod {
 	return envoymesh.Pod{
 		Sandbox: pod.Sandbox, Netns: pod.Netns, Namespace: pod.Namespace, Name: pod.Name,
-		Identity: pod.Identity, IP: pod.IP, DualStack: pod.DualStack, Leaving: pod.Leaving,
+		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving,
 		HTTPPorts: slices.Sorted(maps.Keys(p.httpPorts[podKey{pod.Namespace, pod.Name}])),
 		AccessLog: p.config.AccessLog, Collector: p.config.Collector, ClientAge: p.config.ClientAge, Slot: p.config.Slot,
 	}

@@ -141,6 +141,20 @@ func TestDualStackCallsKeepTheirFamily(t *testing.T) {
 	}
 }
 
+// In a slot other than 0, the pod's rules redirect its call to itself to the loopback address.
+func TestDualStackPodIsDialedAtItsOwnAddresses(t *testing.T) {
+	r := newRig(t, plan.Config{Slot: 1})
+	self, peer := r.podWith(netns.DualStack, "cart"), r.podWith(netns.DualStack, "front")
+	self.serveAt(t, self.IP)
+	self.serveAt(t, self.IPv6)
+	at4, at6 := r.serviceWith(netns.DualStack, "cart", isHTTP, self.endpoint(echoPort), self.endpoint6())
+	r.sync()
+	for _, from := range []*pod{self, peer} {
+		from.client(t, false).reaches(at4.address, "cart/4")
+		from.client(t, false).reaches(at6.address, "cart/6")
+	}
+}
+
 func TestNoRequestIsLostWhenAServiceGainsOrLosesAFamily(t *testing.T) {
 	r := newRig(t, plan.Config{})
 	from, to := r.podWith(netns.DualStack, "front"), r.podWith(netns.DualStack, "cart")

@@ -23,6 +23,7 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/echo"
@@ -50,6 +51,7 @@ type rig struct {
 	ca       *keypair.Pair
 	enrolled []*pod
 	services int
+	slot     mesh.Slot
 
 	permissive bool // pods accept plaintext
 }
@@ -61,7 +63,7 @@ func newRig(t *testing.T, c plan.Config) *rig {
 		t.Fatal("set AETHER_ENVOY to the path of an Envoy binary")
 	}
 	c.Node = node
-	r := &rig{t: t, dir: t.TempDir(), planner: plan.New(c), ca: keypair.Authority(t, "mesh", nil)}
+	r := &rig{t: t, dir: t.TempDir(), planner: plan.New(c), slot: c.Slot, ca: keypair.Authority(t, "mesh", nil)}
 	log, err := os.Create(filepath.Join(t.TempDir(), "envoy.log"))
 	r.must(err)
 	r.plane, err = dataplane.Start(t.Context(), dataplane.Config{
@@ -121,12 +123,14 @@ func (r *rig) sync() {
 		return nil
 	})
 	sets := plan.SetsOf(r.planner.Destinations())
-	rules := capture.Rules{Destinations: capture.NewDestinations(sets.HTTP, sets.TCP, sets.Pods), Strict: !r.permissive}
+	rules := capture.Rules{Destinations: capture.NewDestinations(sets.HTTP, sets.TCP, sets.Pods), Strict: !r.permissive, Slot: r.slot}
 	for _, p := range r.enrolled {
 		if !r.planner.Accepted(r.planner.PodNeeds(p.plan.Sandbox), outcome) {
 			r.t.Fatalf("pod %s lacks one of %v", p.name, r.planner.PodNeeds(p.plan.Sandbox))
 		}
-		eventually(r.t, func() error { return p.CheckListeners(18002, 18003, 18008) })
+		eventually(r.t, func() error {
+			return p.CheckListeners(r.slot.Port(mesh.TCPPort), r.slot.Port(mesh.PodPort), r.slot.Port(mesh.InboundPort))
+		})
 		if rules.IPv6 = p.IPv6.IsValid(); p.plan.Leaving {
 			r.must(p.table.Apply(capture.Rules{}))
 		} else {
@@ -186,7 +190,8 @@ func (r *rig) enroll(p *pod, id string) {
 	p.identity, p.table = id, capture.New(p.Namespace)
 	r.t.Cleanup(func() { _ = p.table.Close() })
 	p.plan = plan.Pod{Sandbox: filepath.Base(p.Path), Netns: p.Path, Namespace: p.namespace, Name: p.name, Identity: id, IP: p.IP}
-	if p.plan.DualStack = p.IP.Is4() && p.IPv6.IsValid(); p.plan.DualStack {
+	if p.IP.Is4() && p.IPv6.IsValid() {
+		p.plan.SecondIP = p.IPv6
 		r.put(plan.Registry, p.IPv6.String(), &meshv1.Peer{Ip: p.IPv6.String(), Namespace: p.namespace, Name: p.name, Identity: id, Node: node})
 	}
 	r.setSVID(id, r.issue(r.ca, id))

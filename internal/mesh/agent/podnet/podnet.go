@@ -277,7 +277,7 @@ func (w *Worker) write(spec Spec, repair bool) error {
 		return w.table.Delete()
 	}
 	rules := capture.Rules{Slot: w.c.Slot, Strict: spec.Rules.Strict, ProbePorts: spec.ProbePorts, ProbeSources: slices.Concat(w.c.NodeIPs, w.gateways)}
-	rules.IPv6 = slices.ContainsFunc(w.c.Sandbox.IPs, netip.Addr.Is6)
+	rules.IPv6 = slices.ContainsFunc(w.c.Sandbox.IPs, func(a netip.Addr) bool { return a.Is6() && a.IsGlobalUnicast() })
 	if spec.Rules.Capture {
 		rules.Destinations = *spec.Destinations
 	}

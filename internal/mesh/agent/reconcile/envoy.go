@@ -55,11 +55,11 @@ func (r *Reconciler) planPods() {
 		if p.want.Listeners == lifecycle.NoListeners {
 			continue
 		}
-		ip, dualStack := p.address()
+		ip, second := p.addresses()
 		p.planError = ""
 		if err := r.planner.SetPod(plan.Pod{
 			Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, Namespace: p.Namespace, Name: p.Name,
-			Identity: p.Identity, IP: ip, DualStack: dualStack, Leaving: p.want.Listeners == lifecycle.WithoutHTTP,
+			Identity: p.Identity, IP: ip, SecondIP: second, Leaving: p.want.Listeners == lifecycle.WithoutHTTP,
 		}); err != nil {
 			p.planError = err.Error()
 		}

@@ -79,17 +79,21 @@ func (p *pod) update(w *meshv1.Workload) {
 	}
 }
 
-// address returns the sandbox's IPv4 address or, if it has none, its IPv6 address. It also reports whether
-// the sandbox has both.
-func (p *pod) address() (ip netip.Addr, dualStack bool) {
-	ips := p.sandbox.IPs
-	if i := slices.IndexFunc(ips, netip.Addr.Is4); i >= 0 {
-		return ips[i], slices.ContainsFunc(ips, netip.Addr.Is6)
+// addresses returns the sandbox's first address of each IP family, IPv4 first. second is invalid unless the
+// sandbox has both.
+func (p *pod) addresses() (ip, second netip.Addr) {
+	var ipv4, ipv6 netip.Addr
+	for _, a := range p.sandbox.IPs {
+		if a.Is4() {
+			ipv4 = cmp.Or(ipv4, a)
+		} else if a.IsGlobalUnicast() {
+			ipv6 = cmp.Or(ipv6, a)
+		}
 	}
-	if len(ips) > 0 {
-		ip = ips[0]
+	if !ipv4.IsValid() {
+		return ipv6, netip.Addr{}
 	}
-	return ip, false
+	return ipv4, ipv6
 }
 
 // attach gives a pod a sandbox, in place of any other. It also takes the sandbox from any other pod,
