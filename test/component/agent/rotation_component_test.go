@@ -24,11 +24,13 @@ import (
 )
 
 // newCA returns a CA that issues two-minute SVIDs.
-func newCA(t *testing.T) *ca.Authority {
+func newCA(t *testing.T) *ca.Authority { return newCAWithTTL(t, 2*time.Minute) }
+
+func newCAWithTTL(t *testing.T, ttl time.Duration) *ca.Authority {
 	dir := t.TempDir()
 	a := must(ca.New(ca.Config{
 		Store: ca.FileStore{Dir: dir + "/ca"}, Publisher: ca.BundleFile{Path: dir + "/ca.crt"},
-		TrustDomain: identityOf(release, "x").TrustDomain(), SVIDTTL: 2 * time.Minute,
+		TrustDomain: identityOf(release, "x").TrustDomain(), SVIDTTL: ttl,
 	}))
 	start(t, a.Run)
 	<-a.Ready()

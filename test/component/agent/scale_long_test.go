@@ -12,6 +12,7 @@ import (
 	"time"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/test/framework/largemesh"
@@ -31,27 +32,21 @@ const (
 func TestLongScale(t *testing.T) {
 	program := agentProgram(t)
 	var endpoint []cost
-	for _, size := range []struct{ local, services, pods int }{{10, 100, 1000}, {100, 1000, 10_000}} {
+	for _, size := range []struct{ local, services, pods int }{{100, 1000, 10_000}, {10, 100, 1000}} {
 		t.Run(fmt.Sprint(size.pods, " pods"), func(t *testing.T) {
 			// The fixture's Service and the probe Service are the other two.
 			n := newLargeNode(t, program, size.local, largemesh.Mesh{Services: size.services - 2, Pods: size.pods - size.local})
 			t.Logf("result: %d pods on the node, %d Services, %d pods in the mesh", size.local, size.services, size.pods)
-			changed := n.measure(t, 200, n.switchEndpoint, n.callProbe)
+			n.checkMemory(t, "at rest")
+			changed := n.measure(t, 50, n.switchEndpoint, n.callProbe, n.changeRemoteEndpoint)
 			t.Logf("result:   endpoint change: %v", changed)
-			t.Logf("result:   new remote pod:  %v", n.measure(t, 20, n.addPeer, n.capturesPeer))
+			t.Logf("result:   new remote pod:  %v", n.measure(t, 10, n.addPeer, n.capturesPeer, n.addPeer))
+			n.checkMemory(t, "after the changes")
 			endpoint = append(endpoint, changed)
-
-			agent, envoy, files := n.agent.memory(t, "VmRSS"), n.envoy.memory(t, "VmRSS"), sizeOfFiles(t, n.memory)
-			total := agent + envoy + files
-			t.Logf("result:   memory: %d MiB (target: %d) = agent %d + Envoy %d + memory volume %d; peaks: agent %d, Envoy %d",
-				total>>20, memoryTarget>>20, agent>>20, envoy>>20, files>>20, n.agent.memory(t, "VmHWM")>>20, n.envoy.memory(t, "VmHWM")>>20)
-			if total > memoryTarget {
-				t.Errorf("the agent and Envoy use %d MiB, want at most %d MiB", total>>20, memoryTarget>>20)
-			}
 		})
 	}
 	if len(endpoint) == 2 {
-		small, large := endpoint[0], endpoint[1]
+		large, small := endpoint[0], endpoint[1]
 		t.Logf("result: growth of an endpoint change (target: 2): latency %.2f, CPU time %.2f",
 			float64(large.median)/float64(small.median), float64(large.agent+large.envoy)/float64(small.agent+small.envoy))
 	}
@@ -67,12 +62,17 @@ type largeNode struct {
 	client       *http.Client // calls from the last pod
 	ready        int          // the local pod that is the probe Service's ready endpoint
 	added        int          // remote pods that addPeer has added
+	changed      int          // Services that changeRemoteEndpoint has changed
 }
 
 func localName(i int) string { return fmt.Sprint("local-", i) }
 
 func newLargeNode(t *testing.T, program string, pods int, remote largemesh.Mesh) *largeNode {
 	c := newCluster(t)
+	lasting := newCAWithTTL(t, 24*time.Hour) // no renewal disturbs the measurements
+	c.ca.set(lasting, lasting, lasting)
+	c.mount(lasting)
+	c.pushRoots()
 	c.serve()
 	n := &largeNode{node: newNode(t, c), cluster: c, remote: remote}
 	n.publish(remote.Records()...)
@@ -88,9 +88,7 @@ func newLargeNode(t *testing.T, program string, pods int, remote largemesh.Mesh)
 	for i, pod := range n.local {
 		c.schedule(localName(i), func(w *meshv1.Workload) { w.Ips = []string{pod.IP.String()} })
 	}
-	for i := range pods {
-		n.await(t, "the enrollment of "+localName(i), func() error { return expect(c.reason(localName(i)) != "", true) })
-	}
+	n.awaitEnrollment(t)
 	// Each pod calls a Service and another pod, so that Envoy has the state that traffic creates.
 	for i, pod := range n.local {
 		n.client = &http.Client{Transport: &http.Transport{DialContext: pod.DialContext}}
@@ -100,6 +98,20 @@ func newLargeNode(t *testing.T, program string, pods int, remote largemesh.Mesh)
 		n.await(t, "a call to a pod", func() error { return n.call(addressOf(n.local[next], appPort), next) })
 	}
 	return n
+}
+
+// awaitEnrollment waits longer than await, because all pods join at once.
+func (n *largeNode) awaitEnrollment(t *testing.T) {
+	tick := time.NewTicker(100 * time.Millisecond)
+	defer tick.Stop()
+	deadline := time.Now().Add(10 * timeout)
+	for i := range n.local {
+		for ; n.cluster.reason(localName(i)) == ""; <-tick.C {
+			if time.Now().After(deadline) {
+				t.Fatalf("pod %s is not enrolled: %+v\nhealth: %+v", localName(i), n.pods()[localName(i)], n.health())
+			}
+		}
+	}
 }
 
 func (n *largeNode) publish(records ...*resource.Resource) {
@@ -119,6 +131,14 @@ func (n *largeNode) switchEndpoint() {
 		}
 	}
 	n.publish(largemesh.Record(namespace+"/probe", s))
+}
+
+// changeRemoteEndpoint makes one endpoint of the next Service unready.
+func (n *largeNode) changeRemoteEndpoint() {
+	s := n.remote.Service(n.changed)
+	n.changed++
+	s.Ports[0].Endpoints[0].Ready = false
+	n.publish(largemesh.Record(s.GetNamespace()+"/"+s.GetName(), s))
 }
 
 func (n *largeNode) callProbe() error { return n.call(probeAddress+":80", n.ready) }
@@ -157,23 +177,11 @@ func (c cost) String() string {
 	return fmt.Sprintf("median %v, 90th percentile %v; CPU time: agent %v, Envoy %v", c.median.Round(step), c.p90.Round(step), c.agent.Round(step), c.envoy.Round(step))
 }
 
-// measure makes three passes of count steps. The first polls after each change, and gives the latency.
-// The second probes only just before the next change, and the third probes without changes. Their
-// difference is the CPU time.
-func (n *largeNode) measure(t *testing.T, count int, change func(), probe func() error) cost {
-	pass := func(step func()) (agent, envoy time.Duration) {
-		agent, envoy = n.agent.cpu(t), n.envoy.cpu(t)
-		tick := time.NewTicker(passLength / time.Duration(count))
-		defer tick.Stop()
-		for range count {
-			step()
-			<-tick.C
-			n.await(t, "the change", probe)
-		}
-		return (n.agent.cpu(t) - agent) / time.Duration(count), (n.envoy.cpu(t) - envoy) / time.Duration(count)
-	}
+// measure returns the latency from change until probe succeeds, and the CPU time of silent. The second
+// change has no probe, because a request would add a constant cost and so hide the growth.
+func (n *largeNode) measure(t *testing.T, count int, change func(), probe func() error, silent func()) cost {
 	var took []time.Duration
-	pass(func() {
+	n.pass(t, count, func() {
 		at := time.Now()
 		change()
 		for err := probe(); err != nil; err = probe() {
@@ -184,7 +192,37 @@ func (n *largeNode) measure(t *testing.T, count int, change func(), probe func()
 		took = append(took, time.Since(at))
 	})
 	slices.Sort(took)
-	agent, envoy := pass(change)
-	idleAgent, idleEnvoy := pass(func() {})
-	return cost{median: took[count/2], p90: took[count*9/10], agent: agent - idleAgent, envoy: envoy - idleEnvoy}
+	busy, idle := n.pass(t, count, silent), n.pass(t, 1, func() {})
+	each := func(inBusy, inIdle time.Duration) time.Duration {
+		return (inBusy - time.Duration(float64(inIdle)*busy.wall.Seconds()/idle.wall.Seconds())) / time.Duration(count)
+	}
+	return cost{median: took[count/2], p90: took[count*9/10], agent: each(busy.agent, idle.agent), envoy: each(busy.envoy, idle.envoy)}
+}
+
+// usage is the duration of a pass, and the CPU time of both processes in it.
+type usage struct{ wall, agent, envoy time.Duration }
+
+// pass spreads count steps over passLength. It waits for the agent after each, so that no two are merged.
+func (n *largeNode) pass(t *testing.T, count int, step func()) usage {
+	at, agent, envoy := time.Now(), n.agent.cpu(t), n.envoy.cpu(t)
+	tick := time.NewTicker(passLength / time.Duration(count))
+	defer tick.Stop()
+	for range count {
+		step()
+		<-tick.C
+		n.await(t, "the agent's acknowledgement", func() error {
+			return expect(slices.ContainsFunc(n.cluster.cache.Proxies(), func(p fleet.Proxy) bool { return p.Scope == scope.Registry() && p.Current }), true)
+		})
+	}
+	return usage{time.Since(at), n.agent.cpu(t) - agent, n.envoy.cpu(t) - envoy}
+}
+
+func (n *largeNode) checkMemory(t *testing.T, when string) {
+	agent, envoy, files := n.agent.memory(t, "VmRSS"), n.envoy.memory(t, "VmRSS"), sizeOfFiles(t, n.memory)
+	total := agent + envoy + files
+	t.Logf("result:   memory %s: %d MiB (target: %d) = agent %d + Envoy %d + memory volume %d; peaks: agent %d, Envoy %d",
+		when, total>>20, memoryTarget>>20, agent>>20, envoy>>20, files>>20, n.agent.memory(t, "VmHWM")>>20, n.envoy.memory(t, "VmHWM")>>20)
+	if total > memoryTarget {
+		t.Errorf("the agent and Envoy use %d MiB %s, want at most %d MiB", total>>20, when, memoryTarget>>20)
+	}
 }
