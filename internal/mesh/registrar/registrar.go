@@ -4,7 +4,7 @@
 //	backend ──records──► snapshot cache ──► discovery server ══ mutual TLS ══► agents
 //	controller ══ SVID, roots, denial list ───────┘
 //
-// Replicas share no state. The package does not read flags, environment variables or MeshConfig.
+// The package does not read flags, environment variables or MeshConfig.
 package registrar
 
 import (

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"syscall"
 	"testing"
 	"time"
@@ -13,9 +14,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/mesh/registrar"
+	"aether.io/aether/internal/mesh/registrar/etcd"
 	"aether.io/aether/internal/mesh/registrar/join"
 	"aether.io/aether/internal/mesh/registrar/kube"
 	"aether.io/aether/test/cluster/apiserver"
+	testetcd "aether.io/aether/test/cluster/etcd"
 	"aether.io/aether/test/framework/controller"
 )
 
@@ -69,19 +73,21 @@ func TestRegistrarFollowsTheAPIServer(t *testing.T) {
 		t.Helper()
 		kubectl("", "-n", "shop", "patch", "pod", "cart", "--subresource=status", "-p", `{"status":`+status+`}`)
 	}
-	start := func(namespaces ...string) *replica {
-		t.Helper()
-		backend, err := kube.New(kube.Config{
+	local := func(namespaces ...string) kube.Config {
+		return kube.Config{
 			Client: api.Config, Namespaces: namespaces, SyncInterval: 500 * time.Millisecond, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 			Join: join.Config{TrustDomain: "td", ClusterName: "east", MeshDomain: "aether.internal"},
-		})
+		}
+	}
+	start := func(backend registrar.Backend, err error) *replica {
+		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 		return startReplica(t, ca, loopback(t), backend)
 	}
 	kubectl(shop, "apply", "-f", "-")
-	r := start()
+	r := start(kube.New(local()))
 	a := new(agent).start(t, ca, r.GRPCAddress, "agent-1")
 	eventually(t, "Service shop/cart", a.names)
 
@@ -94,8 +100,15 @@ func TestRegistrarFollowsTheAPIServer(t *testing.T) {
 	eventually(t, enrolled, a.endpoints)
 	eventually(t, "Peer 10.0.0.1", a.names)
 
-	// A replica that lists the final state, namespace by namespace, has the same bytes.
-	second := new(agent).start(t, ca, start("default", "shop").GRPCAddress, "agent-2")
+	// A replica of the etcd backend that lists the final state, namespace by namespace, has the same bytes.
+	shared := testetcd.Start(t, netip.MustParseAddr("127.0.0.1"))
+	user := shared.User("east")
+	other := start(etcd.New(etcd.Config{
+		Local: local("default", "shop"), Endpoints: []string{shared.Endpoint()}, Namespace: "shop", PodName: "registrar",
+		TLS: etcd.TLSFiles{CA: shared.Authority.Pair().CertFile, Cert: user.CertFile, Key: user.KeyFile},
+	}))
+	eventually(t, `"publisher":true`, func() string { return other.inspect("/v1/clusters") })
+	second := new(agent).start(t, ca, other.GRPCAddress, "agent-2")
 	eventually(t, a.Held().Version, func() string { return second.Held().Version })
 
 	if err := errors.Join(api.Signal(apiserver.APIServer, syscall.SIGKILL), api.Stop(apiserver.APIServer)); err != nil {
