@@ -18,7 +18,7 @@ import (
 )
 
 func meshCommand() *cobra.Command {
-	return group("mesh", "Set up DNS for the service mesh, or remove the mesh from a cluster", meshDNSCommand(), meshRemoveCommand())
+	return group("mesh", "Show the clusters of the service mesh, set up its DNS, or remove it from a cluster", meshClustersCommand(), meshDNSCommand(), meshRemoveCommand())
 }
 
 // dnsTimeout limits each API request of "mesh dns".

@@ -39,6 +39,7 @@ const (
 	gatewayClass       = "gateway-class"
 	loadBalancer       = "load-balancer"
 	registrar          = "registrar"
+	multiCluster       = "multi-cluster"
 	cniPlugin          = "cni-plugin"
 	agents             = "agents"
 	proxies            = "proxies"
@@ -80,6 +81,7 @@ func installedChecks() []definition {
 		{gatewayClass, installed(checkGatewayClass)},
 		{loadBalancer, installed(checkLoadBalancers)},
 		{registrar, installed(withMesh(checkRegistrar))},
+		{multiCluster, installed(withMesh(checkClusters))},
 		{cniPlugin, installed(withMesh(checkPlugin))},
 		{agents, installed(withMesh(checkAgents))},
 		{proxies, installed(checkProxies)},

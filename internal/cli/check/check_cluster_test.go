@@ -63,7 +63,7 @@ func TestChecks(t *testing.T) {
 		for _, d := range installedChecks() {
 			want[d.name] = "ok"
 		}
-		want[loadBalancer] = "skipped NotApplicable"
+		want[loadBalancer], want[multiCluster] = "skipped NotApplicable", "skipped NotApplicable"
 		before := r.writes()
 		if report := r.expect(want, as("reader")); !report.Passed || !report.Complete {
 			r.Errorf("passed %t, complete %t", report.Passed, report.Complete)

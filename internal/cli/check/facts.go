@@ -57,6 +57,7 @@ type facts struct {
 	certificates fact[map[string]*x509.Certificate] // the Gateways' certificates, by Secret namespace/name
 	admission    admission
 	managedPods  fact[[]managedPod]
+	registries   []fact[registry] // the answers of the running registrars with the etcd backend
 
 	nodes     fact[[]corev1.Node]
 	leftovers fact[[]leftover]
