@@ -294,7 +294,7 @@ mesh:
   # Install the mesh. The release namespace must allow privileged pods. Only one release in a cluster can
   # enable it.
   enabled: false
-  # Name of this cluster in endpoint records and telemetry.
+  # Name of this cluster in endpoint records, etcd keys and telemetry. Each cluster of a mesh needs its own.
   clusterName: aether
   # The container runtime's CNI directories on each node. Both must exist.
   cni:
@@ -349,6 +349,18 @@ mesh:
     priorityClassName: system-node-critical
   # The registrar Deployment, which streams Services and endpoints to the agents.
   registrar:
+    # Registry backend: kubernetes for this cluster alone, or etcd to share exported Services with other clusters.
+    backend: kubernetes
+    # The etcd that the clusters share.
+    etcd:
+      # URLs of the etcd members, https://host:port.
+      endpoints: []
+      # Secret in the release namespace with the CA certificates of etcd (ca.crt), and this cluster's client
+      # certificate (tls.crt and tls.key). Changes need no restart.
+      secretName: ""
+    # Interval at which the registrar compares its records with the backend, such as 1m. Empty means 30s.
+    # Changes do not wait for it.
+    syncInterval: ""
     # Number of replicas.
     replicas: 2
     # Enable debug logging.
@@ -398,7 +410,7 @@ networkPolicy:
   # NetworkPolicy peers that may scrape metrics (port 8080). Empty allows all.
   metricsFrom: []
   # Peers that may reach the discovery ports. Must include shared and dedicated proxies. Controllers, agents
-  # and the registrar are always allowed. Empty allows all.
+  # and the registrar are always allowed. Empty allows all or, with the registry backend etcd, all pods of this cluster.
   discoveryFrom: []
   # Peers that may reach the webhook. Must include the API servers. Empty allows all.
   webhookFrom: []

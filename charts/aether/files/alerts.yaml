@@ -123,6 +123,20 @@
   annotations:
     summary: The Aether agent on node {{ $labels.node }} receives no updates or cannot add pods to the mesh.
     first_step: kubectl --namespace ${NAMESPACE} logs {{ $labels.pod }} --container aether-agent
+- alert: AetherMultiClusterDegraded
+  expr: |
+    count by (pod) (
+      aether_registrar_etcd_failing{${RELEASE}, job="aether-registrar"} > 0
+      or aether_registrar_cluster_stale{${RELEASE}, job="aether-registrar"} > 0
+      or aether_registrar_cluster_name_conflict{${RELEASE}, job="aether-registrar"} > 0
+      or aether_registrar_cluster_invalid_exports{${RELEASE}, job="aether-registrar"} > 0
+      or aether_registrar_cluster_overlapping_services{${RELEASE}, job="aether-registrar"} > 0
+    )
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: Registrar {{ $labels.pod }} reports that endpoints shared between clusters are stale or missing.
+    first_step: aetherctl mesh clusters --release-namespace ${NAMESPACE}
 - alert: AetherEnvoyOverloaded
   expr: max by (namespace, pod) (envoy_overload_envoy_resource_monitors_fixed_heap_pressure{${RELEASE}}) > 75
   for: 5m

@@ -3,6 +3,26 @@
 {{- if (.Values.mesh).enabled }}true{{ end }}
 {{- end }}
 
+{{/* "true" if the registrar uses the etcd backend, otherwise empty. It validates the backend's values. */}}
+{{- define "aether.etcd" -}}
+{{- $registrar := (.Values.mesh).registrar | default dict }}
+{{- $etcd := $registrar.etcd | default dict }}
+{{- if and (include "aether.mesh" .) (eq ($registrar.backend | default "") "etcd") }}
+{{- if not $etcd.endpoints }}
+{{- fail "mesh.registrar.backend is etcd: set mesh.registrar.etcd.endpoints to the URLs of the etcd members" }}
+{{- end }}
+{{- if not $etcd.secretName }}
+{{- fail "mesh.registrar.backend is etcd: set mesh.registrar.etcd.secretName to a Secret with ca.crt, tls.crt and tls.key" }}
+{{- end }}
+{{- if eq .Values.mesh.clusterName "aether" }}
+{{- fail "mesh.registrar.backend is etcd: change mesh.clusterName from its default to a name that no other cluster has" }}
+{{- end -}}
+true
+{{- else if and (include "aether.mesh" .) $etcd.endpoints }}
+{{- fail "mesh.registrar.etcd.endpoints has no effect: set mesh.registrar.backend to etcd, or remove the endpoints" }}
+{{- end }}
+{{- end }}
+
 {{/* The flags that the agent and the registrar share, one per line. */}}
 {{- define "aether.meshFlags" -}}
 - --cluster-name={{ .Values.mesh.clusterName }}

@@ -15,7 +15,9 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: stream, protocol: TCP}, {port: bootstrap, protocol: TCP}]
-      {{- with .Values.networkPolicy.discoveryFrom }}
+      {{- /* Clusters that share a root CA accept each other's SVIDs, so only local pods may connect. */}}
+      {{- $local := empty (include "aether.etcd" .) | ternary list (list (dict "namespaceSelector" dict)) }}
+      {{- with .Values.networkPolicy.discoveryFrom | default $local }}
       from: {{- toYaml . | nindent 8 }}
         # Replicas report their proxies to each other.
         - podSelector:

@@ -110,7 +110,13 @@ spec:
             - --pod-name=$(POD_NAME)
             - --discovery-endpoint=https://{{ include "aether.discoveryHost" . }}:{{ .Values.discovery.port }}
             - --grpc-address=:8443
-            - --registry-backend=kubernetes
+            - --registry-backend={{ $registrar.backend | default "kubernetes" }}
+            {{- if include "aether.etcd" . }}
+            - {{ printf "--etcd-endpoints=%s" (join "," $registrar.etcd.endpoints) | quote }}
+            {{- end }}
+            {{- with $registrar.syncInterval }}
+            - --sync-interval={{ . }}
+            {{- end }}
             {{- with .Values.watchNamespaces }}
             - --watch-namespaces={{ join "," . }}
             {{- end }}
@@ -141,11 +147,18 @@ spec:
           securityContext: {{- include "aether.containerSecurity" . | nindent 12 }}
           volumeMounts:
             {{- include "aether.discoveryMounts" . | nindent 12 }}
+            {{- if include "aether.etcd" . }}
+            - {name: etcd-client, mountPath: /etc/aether/etcd, readOnly: true}
+            {{- end }}
             {{- if .Values.otel.tls.caConfigMap }}
             - {name: collector-ca, mountPath: /etc/aether/collector-ca, readOnly: true}
             {{- end }}
       volumes:
         {{- include "aether.discoveryVolumes" . | nindent 8 }}
+        {{- if include "aether.etcd" . }}
+        - name: etcd-client
+          secret: {secretName: {{ $registrar.etcd.secretName | quote }}}
+        {{- end }}
         {{- with .Values.otel.tls.caConfigMap }}
         # Optional, because a telemetry problem must not stop the registrar.
         - name: collector-ca

@@ -212,6 +212,16 @@ tests:
       - expr: 'count by (pod) (ALERTS{alertname="AetherEnvoyOverloaded", alertstate="firing"})'
         eval_time: 16m
         exp_samples: [{labels: '{pod="p"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'aether_registrar_cluster_stale{release_namespace="aether-system", job="aether-registrar", pod="r", mesh_cluster="west"}', values: 0x4 1x15}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherMultiClusterDegraded", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples: []
+      - expr: 'count by (pod) (ALERTS{alertname="AetherMultiClusterDegraded", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples: [{labels: '{pod="r"}', value: 1}]
   # The labels and annotations of a notification.
   - interval: 1m
     input_series:
