@@ -96,9 +96,10 @@ test: lint check-generate cross-check demo generator-test unit-and-component ## 
 e2e: cluster-self-test apiserver-test upgrade-test installed-test ## run the Kubernetes tests, including conformance (needs root and Debian)
 
 .PHONY: e2e-full
-e2e-full: e2e ## run e2e and the long scenarios: databases in the mesh, the mesh demo, SPIRE, cert-manager, chaos and long-test
+e2e-full: e2e ## run e2e and the long scenarios: databases in the mesh, the mesh demo, SPIRE, cert-manager, two clusters, chaos and long-test
 	@$(call on-new-cluster,database-test demo-mesh spire-test)
 	@$(MAKE) cert-manager-test
+	@$(MAKE) multi-cluster-test
 	@$(MAKE) chaos
 	@$(MAKE) long-test
 
@@ -260,6 +261,10 @@ spire-test: ## install SPIRE, test Aether with it, and uninstall it (after clust
 .PHONY: cert-manager-test
 cert-manager-test: build cluster-programs envoy ## test a CA that cert-manager's controllers issue and renew
 	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/certmanager
+
+.PHONY: multi-cluster-test
+multi-cluster-test: build envoy cluster-programs cluster-down ## test failover between two clusters (removes a running test cluster)
+	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/multicluster
 
 .PHONY: long-test
 long-test: component-programs cluster-programs cluster-down ## run the TestLong tests, which are too slow for CI (removes a running test cluster)

@@ -19,6 +19,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -49,6 +50,24 @@ type Config struct {
 	// KubeletSync is the interval at which kubelets refresh mounted ConfigMaps and Secrets. The default is
 	// one minute.
 	KubeletSync time.Duration
+	// Beside is the directory of a running cluster whose network this one joins, so that the pods of
+	// both reach each other. This cluster then has the one node SecondNode, and must be removed first.
+	// Its cluster IPs and LoadBalancer addresses are not reachable from the host.
+	Beside string
+}
+
+// SecondNode is the only node of a cluster that runs beside another. Its number selects its pod CIDR.
+const SecondNode network.Node = network.MaxNodes
+
+// wanted returns the nodes to run. The first runs the control plane.
+func (c Config) wanted() (out []network.Node) {
+	if c.Beside != "" {
+		return []network.Node{SecondNode}
+	}
+	for n := range c.Nodes {
+		out = append(out, network.Node(n+1))
+	}
+	return out
 }
 
 // Cluster identifies a cluster by its directory.
@@ -92,6 +111,9 @@ func Up(ctx context.Context, config Config) error {
 	}
 	if config.Nodes < 1 || config.Nodes > network.MaxNodes {
 		return fmt.Errorf("%d nodes: want 1 to %d", config.Nodes, network.MaxNodes)
+	}
+	if config.Beside != "" && config.Nodes != 1 {
+		return fmt.Errorf("%d nodes: a cluster beside another has 1", config.Nodes)
 	}
 	if len(config.Families) == 0 {
 		config.Families = []network.Family{network.IPv4}
@@ -155,6 +177,13 @@ func (u *up) network(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if u.Beside != "" {
+		other, err := In(u.Beside)
+		if err == nil && (owner != other.dir || slices.Contains(other.nodes(), SecondNode)) {
+			err = fmt.Errorf("%s must hold a running cluster with fewer than %d nodes", u.Beside, SecondNode)
+		}
+		return err
+	}
 	if owner != "" && owner != u.dir && !(Cluster{owner}).running() {
 		if err := network.Remove(ctx, owner); err != nil {
 			return err
@@ -180,7 +209,7 @@ func (u *up) machines(ctx context.Context) error {
 	}
 	config := controlplane.Config{
 		Kubernetes: u.kubernetes, Dir: u.path("control"), Authority: authority,
-		Address: u.Families[0].NodeAddress(1), Port: apiPort, EtcdPort: etcdPort, Services: u.Families[0].Services, Nodes: true,
+		Address: u.Families[0].NodeAddress(u.wanted()[0]), Port: apiPort, EtcdPort: etcdPort, Services: u.Families[0].Services, Nodes: true,
 	}
 	if len(u.Families) > 1 {
 		config.SecondaryServices = u.Families[1].Services
@@ -194,15 +223,15 @@ func (u *up) machines(ctx context.Context) error {
 		return err
 	}
 	for _, n := range u.nodes() {
-		if int(n) > u.Nodes {
+		if !slices.Contains(u.wanted(), n) {
 			if err := u.Node(n).Remove(ctx); err != nil {
 				return err
 			}
 		}
 	}
-	for n := network.Node(1); int(n) <= u.Nodes; n++ {
+	for i, n := range u.wanted() {
 		spec := machine.Spec{Name: n.Name()}
-		if n == 1 {
+		if i == 0 {
 			lb := supervise.Command{Name: balancerName, Args: []string{self, balancerName, plane.Admin}}
 			spec.Commands = []supervise.Command{plane.Etcd, plane.APIServer, plane.ControllerManager, plane.Scheduler, lb}
 		}

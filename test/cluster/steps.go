@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -170,8 +171,10 @@ func (u *up) dns(ctx context.Context) error {
 
 func (u *up) ready(ctx context.Context) error {
 	gone := []string{"delete", "--ignore-not-found", "node"}
-	for n := network.Node(u.Nodes + 1); n <= network.MaxNodes; n++ {
-		gone = append(gone, n.Name())
+	for n := network.Node(1); n <= network.MaxNodes; n++ {
+		if !slices.Contains(u.wanted(), n) {
+			gone = append(gone, n.Name())
+		}
 	}
 	if u.Nodes < network.MaxNodes {
 		if _, err := u.Kubectl(ctx, "", gone...); err != nil {
@@ -179,7 +182,7 @@ func (u *up) ready(ctx context.Context) error {
 		}
 	}
 	timeout := "--timeout=" + waitTimeout.String()
-	for n := network.Node(1); int(n) <= u.Nodes; n++ {
+	for _, n := range u.wanted() {
 		for _, condition := range []string{"create", "condition=Ready"} {
 			if _, err := u.Kubectl(ctx, "", "wait", "--for="+condition, "node/"+n.Name(), timeout); err != nil {
 				return err
@@ -188,6 +191,9 @@ func (u *up) ready(ctx context.Context) error {
 	}
 	if _, err := u.Kubectl(ctx, "", "rollout", "status", "--namespace=kube-system", "deployment/coredns", timeout); err != nil {
 		return err
+	}
+	if u.Beside != "" { // the host routes cluster IPs to the other cluster
+		return nil
 	}
 	// Statuses can be stale after a restart. A DNS lookup through the Service address checks the API
 	// server, kube-proxy and pod networking together.
