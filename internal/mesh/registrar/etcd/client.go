@@ -167,8 +167,8 @@ func (c client) list(ctx context.Context, prefix string, visit func(key string, 
 			revision = page.Header.GetRevision()
 		}
 		for _, kv := range page.Kvs {
-			visit(string(kv.Key), kv.Value)
-			from = string(kv.Key) + "\x00"
+			visit(string(kv.GetKey()), kv.GetValue())
+			from = string(kv.GetKey()) + "\x00"
 		}
 		if !page.More {
 			return revision, nil

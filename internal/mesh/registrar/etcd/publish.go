@@ -101,15 +101,15 @@ func (p *publisher) step(ctx context.Context) (leading bool, err error) {
 	if err := p.renew(ctx, owner); err != nil {
 		return false, err
 	}
-	if string(owner.Value) != p.uid {
+	if string(owner.GetValue()) != p.uid {
 		return false, errors.Join(
-			fmt.Errorf("the name %s belongs to the cluster whose kube-system namespace has the UID %.64q", p.b.name, owner.Value),
+			fmt.Errorf("the name %s belongs to the cluster whose kube-system namespace has the UID %.64q", p.b.name, owner.GetValue()),
 			p.createWithReplicaLease(ctx, conflictKey, p.uid))
 	}
 	exports, current := p.b.currentExports()
-	switch leading = holder != nil && clientv3.LeaseID(holder.Lease) == p.lease; {
+	switch leading = holder != nil && clientv3.LeaseID(holder.GetLease()) == p.lease; {
 	case leading && current:
-		return true, p.write(ctx, exports, clientv3.LeaseID(owner.Lease), manifest)
+		return true, p.write(ctx, exports, clientv3.LeaseID(owner.GetLease()), manifest)
 	case leading:
 		return false, p.resign(ctx)
 	case holder == nil && current:
@@ -161,8 +161,8 @@ func (p *publisher) renew(ctx context.Context, owner *mvccpb.KeyValue) error {
 	if time.Now().Before(p.renewAt) {
 		return nil
 	}
-	if string(owner.Value) == p.uid {
-		if err := p.etcd.renew(ctx, clientv3.LeaseID(owner.Lease)); err != nil {
+	if string(owner.GetValue()) == p.uid {
+		if err := p.etcd.renew(ctx, clientv3.LeaseID(owner.GetLease())); err != nil {
 			return err
 		}
 	}
@@ -221,7 +221,7 @@ func (b *Backend) currentExports() (map[string][]byte, bool) {
 // is not the one that this replica wrote last, and once per sync interval.
 func (p *publisher) write(ctx context.Context, exports map[string][]byte, lease clientv3.LeaseID, stored *mvccpb.KeyValue) error {
 	var manifest meshv1.Manifest
-	own := stored != nil && proto.Unmarshal(stored.Value, &manifest) == nil && manifest.GetVersion() == p.version
+	own := stored != nil && proto.Unmarshal(stored.GetValue(), &manifest) == nil && manifest.GetVersion() == p.version
 	prefix, written := p.prefix+servicesPrefix, p.written
 	p.written = nil // unknown if a request fails
 	if !own || written == nil || time.Now().After(p.repairAt) {

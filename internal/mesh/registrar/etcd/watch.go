@@ -111,11 +111,11 @@ func (b *Backend) apply(events []*clientv3.Event) {
 	defer b.mu.Unlock()
 	touched := map[string]bool{}
 	for _, e := range events {
-		key := string(e.Kv.Key)
+		key := string(e.GetKv().GetKey())
 		cluster, rest := splitKey(key)
 		touched[cluster] = true
-		if e.Type == clientv3.EventTypePut {
-			b.mirror.put(key, e.Kv.Value)
+		if e.GetType() == clientv3.EventTypePut {
+			b.mirror.put(key, e.GetKv().GetValue())
 			continue
 		}
 		b.mirror.delete(key)
