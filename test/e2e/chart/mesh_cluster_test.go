@@ -73,6 +73,14 @@ func TestMeshPermissions(t *testing.T) {
 			"aether-registrar":    {"": slices.Concat(registrar, nodes)},
 			"aether-mesh-removal": {"": slices.Concat(hook.Workloads, hook.Cluster), "aether-system": hook.Release},
 		},
+		"multi-cluster": {
+			"aether-registrar": {
+				"": slices.Concat([]rbacv1.PolicyRule{
+					{APIGroups: []string{""}, Resources: []string{"namespaces"}, ResourceNames: []string{"kube-system"}, Verbs: []string{"get"}},
+				}, registrar, nodes),
+				"aether-system": {{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{"aether-registrar-imports"}, Verbs: []string{"get", "update"}}},
+			},
+		},
 		"mesh-everything": { // with watchNamespaces
 			"aether-agent":        {},
 			"aether-registrar":    {"": slices.Concat(nodes, namespaces), "aether-system": registrar, "shop": registrar},
