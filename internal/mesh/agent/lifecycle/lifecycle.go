@@ -82,6 +82,7 @@ type Facts struct {
 	Strict     bool // its namespace is strict
 	Condition  Condition
 
+	Sandbox       string // the sandbox's ID
 	SearchError   string // why the pod's network namespace was not found
 	SVID          bool   // a valid SVID is available
 	Listening     bool   // Envoy has accepted all listeners, and their sockets exist
@@ -100,6 +101,9 @@ type State struct {
 	AtStart bool `json:"atStart,omitempty"`
 	// Inherited means that the pod started to leave under another agent. This agent's Envoy does not serve it.
 	Inherited bool `json:"inherited,omitempty"`
+	// Unannounced means that the sandbox was found by its address. The pod's condition may then describe an
+	// earlier sandbox.
+	Unannounced bool `json:"unannounced,omitempty"`
 	// Settled means that peers use mutual TLS, so strict mode can apply.
 	Settled bool `json:"settled,omitempty"`
 	// Seen is when the wait of the current phase began: when an Enrolled pod became a Peer, or when an
@@ -112,12 +116,15 @@ func Added(now time.Time) State {
 	return State{Phase: Pending, Since: now, AtStart: true, Settled: true}
 }
 
-// Found returns the state of a sandbox that was already running.
+// Found returns the state of a running sandbox that an earlier agent has recorded.
 func Found(now time.Time) State { return State{Phase: Pending, Since: now} }
 
 // Inherited returns the state of a sandbox that another agent has recorded as leaving. Its table stays for
 // the connections through that agent's Envoy.
 func Inherited(now time.Time) State { return State{Phase: Releasing, Since: now, Inherited: true} }
+
+// Discovered returns the state of a sandbox that started without the CNI plugin.
+func Discovered(now time.Time) State { return State{Phase: Pending, Since: now, Unannounced: true} }
 
 // Deleted returns the state of a pod without a sandbox.
 func Deleted(now time.Time) State { return State{Phase: Absent, Since: now} }
@@ -127,7 +134,7 @@ func Deleted(now time.Time) State { return State{Phase: Absent, Since: now} }
 func (s State) Next(f Facts, t Timing, now time.Time) (State, time.Time) {
 	if next := s.transition(f, t, now); next != s.Phase {
 		if s.Phase == Pending && f.Condition.Meshed && !s.AtStart { // an earlier agent enrolled the pod
-			s.Settled, s.AtStart = true, f.Condition.Reason == ReasonEnrolled
+			s.Settled, s.AtStart = true, f.Condition.Reason == ReasonEnrolled && !s.Unannounced
 		}
 		if f.Membership == Excluded {
 			s.Settled, s.AtStart = false, false

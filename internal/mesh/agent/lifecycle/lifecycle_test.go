@@ -72,6 +72,11 @@ func TestLifecycle(t *testing.T) {
 			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict},
 			{change: applied(strict), phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled},
 		}},
+		"an enrolled pod whose new sandbox started without the plugin is reported, and strict at once": {Discovered(start), inherited, []step{
+			{phase: Starting, listeners: AllListeners},
+			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict},
+			{change: applied(strict), phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolledWhileRunning},
+		}},
 		"a pod leaves in order": {settled, inMesh, []step{
 			{change: exclude, phase: Unenrolling, listeners: AllListeners, rules: permissive},
 			{change: applied(permissive), phase: Unenrolling, listeners: AllListeners, rules: permissive, condition: "-"},

@@ -84,7 +84,8 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 	case s.Phase == Enrolled && s.AtStart:
 		return &Condition{Meshed: true, Reason: ReasonEnrolled}
 	case s.Phase == Enrolled:
-		return &Condition{Meshed: true, Reason: ReasonEnrolledWhileRunning, Message: "Connections that were open before enrollment stay outside the mesh."}
+		// The controller records an Event only if the condition changes, so the message differs for each sandbox.
+		return &Condition{Meshed: true, Reason: ReasonEnrolledWhileRunning, Message: "Connections that were open before the enrollment of sandbox " + f.Sandbox + " stay outside the mesh."}
 	case s.Phase == Absent && !s.Seen.IsZero() && now.Sub(s.Seen) >= t.missing():
 		return &Condition{Reason: ReasonNamespaceNotFound, Message: "The agent cannot find the pod's network namespace. Restart the pod, or check the agent's --netns-dir: " +
 			clip(cmp.Or(f.SearchError, "the pod's sandbox was deleted"))}

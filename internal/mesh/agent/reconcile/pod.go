@@ -138,7 +138,7 @@ func (r *Reconciler) membership(p *pod) lifecycle.Membership {
 
 // observe collects a pod's facts. cause explains why its current step has not finished, if that is known.
 func (r *Reconciler) observe(p *pod, enrolled map[string]bool, now time.Time) (f lifecycle.Facts, cause string) {
-	f = lifecycle.Facts{Membership: r.membership(p), Strict: p.Strict, Peer: enrolled[p.uid], SearchError: p.searchError}
+	f = lifecycle.Facts{Membership: r.membership(p), Strict: p.Strict, Peer: enrolled[p.uid], Sandbox: p.SandboxID, SearchError: p.searchError}
 	var conditionErr error
 	if w := r.workloads[p.uid]; w != nil {
 		f.Running = len(p.ips) > 0 && !w.GetTerminating()

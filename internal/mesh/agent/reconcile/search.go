@@ -106,7 +106,7 @@ func (r *Reconciler) adopt(ctx context.Context, s *search, now time.Time) {
 			r.attach(ctx, sandbox.Sandbox{
 				ID: sandbox.DiscoveredID(match.Namespace.Path), NetNS: match.Namespace, IPs: ips, Phase: sandbox.Joining,
 				Pod: sandbox.Pod{Namespace: p.Namespace, Name: p.Name, UID: uid}, EnrolledWhileRunning: true,
-			}, lifecycle.Found(now), now)
+			}, lifecycle.Discovered(now), now)
 			p.searches.Reset()
 			continue
 		}
