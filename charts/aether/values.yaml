@@ -302,6 +302,9 @@ mesh:
     binDir: /opt/cni/bin
     # Directory of CNI configuration files.
     confDir: /etc/cni/net.d
+    # Add the plugin to a copy of the primary CNI's configuration, 00-aether.conflist. Managed pods then wait for
+    # the agent after a reboot even if the primary CNI rewrites its file. Only a running agent updates the copy.
+    ownConfig: false
   # The agent DaemonSet.
   agent:
     # Enable debug logging.

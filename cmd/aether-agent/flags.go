@@ -48,6 +48,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&c.MeshDomain, "mesh-domain", "aether.internal", "domain of the names <service>.<namespace>.<domain>")
 	s.BoolVar(&c.SPIRE, "spire-enabled", false, "the installation uses SPIRE; the SVIDs of pods still come from the built-in CA")
 	s.BoolVar(&f.metricsEnabled, "metrics-enabled", true, "serve /metrics on --metrics-bind-address")
+	s.BoolVar(&c.OwnCNIConfig, "cni-own-config", false, "add the CNI plugin to a copy of the primary CNI's configuration, which takes precedence and survives a rewrite of the original")
 	s.StringVar(&c.CNIPlugin, "cni-plugin", "", "the aether-cni binary to install; defaults to the one next to this program")
 	s.StringVar(&c.DrainSocket, "drain-socket", "", "Unix socket that accepts requests from \"aether-agent drain\"; disabled if empty")
 	s.DurationVar(&c.Termination.Drain, "drain-timeout", 10*time.Minute, "maximum duration of a drain; must be shorter than the pod's termination grace period")

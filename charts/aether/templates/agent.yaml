@@ -92,6 +92,9 @@ spec:
             - --cni-socket=/var/run/aether/cni.sock
             - --cni-bin-dir=/host/opt/cni/bin
             - --cni-conf-dir=/host/etc/cni/net.d
+            {{- if .Values.mesh.cni.ownConfig }}
+            - --cni-own-config
+            {{- end }}
             - --netns-dir=/var/run/netns
             - --xds-socket=/var/run/aether-agent/xds.sock
             - --envoy-admin-socket=/var/run/aether-agent/admin.sock

@@ -187,7 +187,7 @@ func (a *agent) setupPlugin() (err error) {
 		return err
 	}
 	a.installer, err = install.New(install.Config{
-		Source: c.CNIPlugin, BinDir: c.CNIBinDir, ConfDir: c.CNIConfDir, Log: c.Log,
+		Source: c.CNIPlugin, BinDir: c.CNIBinDir, ConfDir: c.CNIConfDir, OwnConfig: c.OwnCNIConfig, Log: c.Log,
 		Entry: cni.Entry{Release: c.ReleaseNamespace(), Socket: c.CNISocket, RegistryDir: c.RegistryDir},
 	})
 	return err

@@ -19,6 +19,7 @@ type Config struct {
 	MeshConfigPath    string       // projected MeshConfig of the release namespace; the file need not exist
 	AccessLog         string       // file that Envoy writes access logs to; optional
 	MeshDomain        string       // only logged, because the registrar supplies each Service's name; optional
+	OwnCNIConfig      bool         // see install.Config.OwnConfig; optional
 	SPIRE             bool         // the installation uses SPIRE; optional
 
 	Timing lifecycle.Timing // zero values are defaults

@@ -2,12 +2,15 @@ package install
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"time"
 
 	"aether.io/aether/internal/process/atomicfile"
 )
@@ -20,6 +23,9 @@ const (
 	originalSuffix  = ".aether-original"
 	stagedSuffix    = ".aether-staged"
 )
+
+// ownFile is the copy of the primary CNI's configuration that Config.OwnConfig selects.
+const ownFile = "00-aether.conflist"
 
 // ErrOtherRelease means that another Aether release has installed its plugin on the node.
 var ErrOtherRelease = errors.New("only one Aether release can run the mesh on a node")
@@ -37,6 +43,56 @@ func configFiles(dir string) ([]string, error) {
 		}
 	}
 	return paths, nil
+}
+
+// primaryFile returns the primary CNI's current configuration. It deletes a converted list that the primary
+// CNI has replaced under a new name.
+func primaryFile(dir string) (string, error) {
+	paths, err := configFiles(dir)
+	if err != nil {
+		return "", err
+	}
+	paths = slices.DeleteFunc(paths, func(path string) bool { return filepath.Base(path) == ownFile })
+	if len(paths) == 0 {
+		// A file of our own would make the node ready without a pod network.
+		return "", fmt.Errorf("%s has no network configuration; waiting for the primary CNI", dir)
+	}
+	if single, converted := strings.CutSuffix(paths[0], convertedSuffix); converted {
+		if i := slices.IndexFunc(paths, func(path string) bool { return supersedes(path, paths[0]) }); i > 0 {
+			return paths[i], errors.Join(os.Remove(paths[0]), os.RemoveAll(single+originalSuffix))
+		}
+	}
+	return paths[0], nil
+}
+
+// supersedes reports whether path is a newer configuration of the same network as a converted list. The
+// primary CNI cannot delete the list, whose name it does not know.
+func supersedes(path, converted string) bool {
+	name, modified := describe(path)
+	oldName, oldModified := describe(converted)
+	return name != "" && name == oldName && modified.After(oldModified)
+}
+
+// describe returns the network name and modification time of a file, or zero values if it is unusable.
+func describe(path string) (network string, modified time.Time) {
+	var header struct{ Name string }
+	info, statErr := os.Stat(path)
+	if text, err := os.ReadFile(path); statErr == nil && err == nil && json.Unmarshal(text, &header) == nil {
+		return header.Name, info.ModTime()
+	}
+	return "", time.Time{}
+}
+
+// writeOwnFile writes the list next to the primary CNI's file, unless it is there already.
+func writeOwnFile(primary string, list []byte) (changed bool, err error) {
+	if filepath.Base(primary) < ownFile {
+		return false, fmt.Errorf("the file sorts before %s, so the runtime would ignore the copy; set mesh.cni.ownConfig=false", ownFile)
+	}
+	path := filepath.Join(filepath.Dir(primary), ownFile)
+	if current, err := read(path); err != nil || bytes.Equal(current, list) {
+		return false, err
+	}
+	return true, writeLike(primary, path, list)
 }
 
 func isList(path string) bool { return filepath.Ext(path) == ".conflist" }

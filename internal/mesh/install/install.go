@@ -33,7 +33,10 @@ type Config struct {
 	BinDir, ConfDir string
 	// Entry is the plugin's configuration. Its Type defaults to cni.Type.
 	Entry cni.Entry
-	Log   *slog.Logger
+	// OwnConfig puts the entry in a copy of the primary CNI's configuration, which the runtime uses instead.
+	// The copy keeps the entry while the primary CNI rewrites its file and the agent is not running.
+	OwnConfig bool
+	Log       *slog.Logger
 }
 
 // Installer keeps the plugin installed.
@@ -85,25 +88,24 @@ func (i *Installer) sync() error {
 	if err := CheckOwner(i.c.ConfDir, i.c.Entry.Release); err != nil {
 		return err
 	}
-	paths, err := configFiles(i.c.ConfDir)
+	path, err := primaryFile(i.c.ConfDir)
 	if err != nil {
 		return err
 	}
-	if len(paths) == 0 {
-		// A file of our own would make the node ready without a pod network.
-		return fmt.Errorf("%s has no network configuration; waiting for the primary CNI", i.c.ConfDir)
+	if err := i.addEntry(path); err != nil {
+		return fmt.Errorf("add the CNI plugin to %s: %w", path, err)
 	}
-	if err := i.addEntry(paths[0]); err != nil {
-		return fmt.Errorf("add the CNI plugin to %s: %w", paths[0], err)
+	if i.c.OwnConfig {
+		return nil
 	}
-	return nil
+	return os.RemoveAll(filepath.Join(i.c.ConfDir, ownFile)) // the option was turned off
 }
 
 // addEntry installs the binary first, because an entry without it stops all pods from starting.
 func (i *Installer) addEntry(path string) error {
-	parse, write := parseConflist, replace
+	parse := parseConflist
 	if !isList(path) {
-		parse, write = convert, replaceWithList
+		parse = convert
 	}
 	before, err := os.ReadFile(path)
 	if err != nil {
@@ -123,14 +125,22 @@ func (i *Installer) addEntry(path string) error {
 	if err := i.checkBinDir(list); err != nil {
 		return err
 	}
-	if err := i.copyBinary(); err != nil || bytes.Equal(before, after) {
+	if err := i.copyBinary(); err != nil {
 		return err
 	}
-	if err := write(path, before, after); err != nil {
-		return err
+	changed := !bytes.Equal(before, after)
+	switch {
+	case i.c.OwnConfig:
+		changed, err = writeOwnFile(path, after)
+	case !isList(path):
+		err = replaceWithList(path, before, after)
+	case changed:
+		err = replace(path, before, after)
 	}
-	i.c.Log.Info("added the CNI plugin to the network configuration", logkey.File, path)
-	return nil
+	if changed && err == nil {
+		i.c.Log.Info("added the CNI plugin to the network configuration", logkey.File, path)
+	}
+	return err
 }
 
 // checkBinDir returns an error unless BinDir has one of the list's other plugins. Otherwise it is

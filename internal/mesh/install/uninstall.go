@@ -32,6 +32,9 @@ func RemoveEntries(confDir, release string) error {
 }
 
 func removeEntry(path string) error {
+	if filepath.Base(path) == ownFile {
+		return os.Remove(path)
+	}
 	if single, converted := strings.CutSuffix(path, convertedSuffix); converted {
 		if restored, err := restore(single); err != nil {
 			return err
