@@ -305,6 +305,14 @@ mesh:
     # Add the plugin to a copy of the primary CNI's configuration, 00-aether.conflist. Managed pods then wait for
     # the agent after a reboot even if the primary CNI rewrites its file. Only a running agent updates the copy.
     ownConfig: false
+  # A taint that you put on new nodes, so that pods are not scheduled there before the agent is Ready.
+  startupTaint:
+    # Remove the taint from each node whose agent is Ready. This lets the controller list, watch and patch all
+    # nodes. The controller, the registrar and the agent tolerate the taint.
+    enabled: false
+    # Key of the taint. The Cluster Autoscaler recognizes keys that start with
+    # startup-taint.cluster-autoscaler.kubernetes.io/.
+    key: aether.io/agent-not-ready
   # The agent DaemonSet.
   agent:
     # Enable debug logging.

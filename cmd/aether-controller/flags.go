@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/api/validation"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -70,6 +71,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.BoolVar(&f.cluster.Mesh, "mesh-enabled", false, "cluster: run the service mesh: watch pods, serve the node agents and sign SVIDs for meshed pods")
 	s.StringVar(&f.cluster.AgentSelector, "agent-selector", "app.kubernetes.io/component=agent", "cluster: labels of the mesh agent pods")
 	s.StringVar(&f.cluster.RegistrarSelector, "registrar-selector", "app.kubernetes.io/component=registrar", "cluster: labels of the mesh registrar pods")
+	s.StringVar(&f.cluster.StartupTaint, "startup-taint", "", "cluster: key of a taint to remove from each node once its mesh agent is Ready; if empty, the controller needs no permission on nodes")
 	s.StringVar(&f.proxyTemplate, "proxy-template", "", "cluster: file with the shared proxies' pod template, used as the base for dedicated proxies; if empty, dedicated Gateways are disabled")
 	s.StringVar(&f.sharedMemory, "shared-proxy-memory", resource.NewQuantity(routing.DefaultSharedMemory, resource.BinarySI).String(), "per-namespace quota for the estimated memory that routes use in each shared Envoy, as a Kubernetes quantity; 0 means unlimited")
 	s.IntVar(&f.common.SharedProxyListeners, "shared-proxy-listeners", routing.DefaultSharedListeners, "per-namespace quota for the listeners of Gateways and ListenerSets on the shared proxies; 0 means unlimited")
@@ -119,7 +121,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	for _, name := range []string{
 		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "dedicated-gateways", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
 		"discovery-port", "discovery-bootstrap-port", "inspect-port", "metrics-bind-address", "health-probe-bind-address", "leader-elect",
-		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "agent-selector", "registrar-selector", "metrics-enabled",
+		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "agent-selector", "registrar-selector", "startup-taint", "metrics-enabled",
 		"webhook-bind-address", "webhook-certificate-dir", "webhook-configuration", "webhook-server-name", "spire-enabled", "spire-workload-socket",
 	} {
 		cmd.MarkFlagsMutuallyExclusive("directory", name)
@@ -192,6 +194,10 @@ func (f *flags) check() error {
 	_, err = labels.ConvertSelectorToLabelsMap(f.cluster.RegistrarSelector)
 	rejectIf(err != nil, "--registrar-selector: %w", err)
 	rejectIf(f.cluster.Mesh && f.cluster.RegistrarSelector == "", "--mesh-enabled needs --registrar-selector")
+	if key := f.cluster.StartupTaint; key != "" {
+		rejectIf(!f.cluster.Mesh, "--startup-taint needs --mesh-enabled")
+		rejectIf(len(content.IsLabelKey(key)) > 0, "--startup-taint %q is not a valid taint key, such as aether.io/agent-not-ready", key)
+	}
 	rejectIf(net.ParseIP(f.common.ListenerAddress) == nil, "--bind %q is not an IP address", f.common.ListenerAddress)
 	rejectIf(f.common.PortOffset > 65534, "--port-offset %d is not in 0..65534", f.common.PortOffset)
 	rejectIf(f.common.CALifetime <= 0, "--discovery-ca-lifetime %s is not positive", f.common.CALifetime)

@@ -81,6 +81,8 @@ func TestInvalidNamesAreRejected(t *testing.T) {
 	}
 	for arg, want := range map[string]string{
 		"--gateway-class=A b":                           `--gateway-class "A b" is not a valid object name`,
+		"--startup-taint=a:NoSchedule":                  `--startup-taint "a:NoSchedule" is not a valid taint key`,
+		"--startup-taint=a":                             "--startup-taint needs --mesh-enabled",
 		"--gateway-class=":                              `--gateway-class "" is not a valid object name`,
 		"--watch-namespaces=Shop":                       `--watch-namespaces: "Shop" is not a valid namespace name`,
 		"--watch-namespaces=" + strings.Join(many, ","): "--watch-namespaces: 67 namespaces, including the release namespace, exceed the limit of 65",

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"k8s.io/apimachinery/pkg/types"
+	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/controller/enrollment"
@@ -12,6 +13,7 @@ import (
 	"aether.io/aether/internal/controller/projection"
 	"aether.io/aether/internal/controller/provision/workload"
 	"aether.io/aether/internal/controller/proxypod"
+	"aether.io/aether/internal/controller/startuptaint"
 	"aether.io/aether/internal/controller/status"
 	statuskube "aether.io/aether/internal/controller/status/kube"
 	"aether.io/aether/internal/controller/trustbundle"
@@ -65,7 +67,7 @@ func (c *controller) setupCluster() error {
 	c.addHTTPListeners(cfg)
 	return inOrder(
 		k.setupLastGood, k.setupQuarantineStore, k.setupProjection, k.setupSource, k.setupCAStorage,
-		k.setupPods, k.setupEvents, k.setupDenials, k.setupProvisioning, k.setupSeeding, k.setupElection,
+		k.setupPods, k.setupEvents, k.setupDenials, k.setupProvisioning, k.setupSeeding, k.setupStartupTaint, k.setupElection,
 	)
 }
 
@@ -174,6 +176,26 @@ func (k *cluster) setupPods() (err error) {
 	}
 	k.platform.pods, k.platform.clientPods = pods, pods.All
 	k.platform.add("proxy pod watch", pods.Run)
+	return nil
+}
+
+// setupStartupTaint has the leader remove the mesh's startup taint, if one is configured.
+func (k *cluster) setupStartupTaint() error {
+	cfg := k.cfg.Cluster
+	if cfg.StartupTaint == "" {
+		return nil
+	}
+	client, err := coreclient.NewForConfig(k.client)
+	if err != nil {
+		return err
+	}
+	remover, err := startuptaint.New(startuptaint.Config{
+		Client: client, Key: cfg.StartupTaint, Namespace: k.cfg.ReleaseNamespace, Agents: cfg.AgentSelector, Restored: k.restored, Log: k.cfg.Log,
+	})
+	if err != nil {
+		return err
+	}
+	k.platform.addLeader("startup taint", remover.Run)
 	return nil
 }
 

@@ -61,6 +61,7 @@ type ClusterConfig struct {
 	Mesh              bool   // run the service mesh
 	AgentSelector     string // labels of the agent pods, as key=value pairs
 	RegistrarSelector string // labels of the registrar pods, as key=value pairs
+	StartupTaint      string // key of the taint to remove from nodes whose agent is Ready; empty for none
 
 	CASecret   string // Secret in the release namespace that holds the CA
 	ExternalCA bool   // wait for CASecret instead of creating it

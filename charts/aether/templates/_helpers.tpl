@@ -140,8 +140,8 @@ it would disable spreading on nodes that have no zone label.
 {{- with .at.nodeSelector }}
 nodeSelector: {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with .at.tolerations }}
-tolerations: {{- toYaml . | nindent 2 }}
+{{- with include "aether.tolerations" . }}
+tolerations: {{- . | nindent 2 }}
 {{- end }}
 {{- with .at.affinity }}
 affinity: {{- toYaml . | nindent 2 }}

@@ -55,6 +55,26 @@ true
 - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
 {{- end }}
 
+{{/* The key of the startup taint, or empty if it is disabled. */}}
+{{- define "aether.startupTaint" -}}
+{{- if and (include "aether.mesh" .) ((.Values.mesh).startupTaint).enabled }}
+{{- .Values.mesh.startupTaint.key | default "aether.io/agent-not-ready" }}
+{{- end }}
+{{- end }}
+
+{{/*
+The tolerations of a component as YAML, or empty. Takes (dict "root" $ "component" NAME "at" VALUES). Removing
+the startup taint depends on all components but the proxies, so they tolerate it.
+*/}}
+{{- define "aether.tolerations" -}}
+{{- $all := .at.tolerations | default list }}
+{{- $key := include "aether.startupTaint" .root }}
+{{- if and $key (ne .component "shared-proxy") }}
+{{- $all = append $all (dict "key" $key "operator" "Exists") }}
+{{- end }}
+{{- with $all }}{{ toYaml . }}{{ end }}
+{{- end }}
+
 {{/* The node selector of the agents, as JSON. */}}
 {{- define "aether.agentNodes" -}}
 {{- merge (dict "kubernetes.io/os" "linux") (.Values.mesh.agent.nodeSelector | default dict) | toJson }}

@@ -46,9 +46,8 @@ spec:
         {{- with $agent.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with $agent.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- /* The Cluster Autoscaler would otherwise evict the agent while the node's pods are still terminating. */}}
+      annotations: {{- merge (dict) ($agent.podAnnotations | default dict) (dict "cluster-autoscaler.kubernetes.io/enable-ds-eviction" "false") | toYaml | nindent 8 }}
     spec:
       serviceAccountName: aether-agent
       automountServiceAccountToken: false
@@ -67,8 +66,8 @@ spec:
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
       nodeSelector: {{- include "aether.agentNodes" . | fromJson | toYaml | nindent 8 }}
-      {{- with $agent.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
+      {{- with include "aether.tolerations" (dict "root" . "component" "agent" "at" $agent) }}
+      tolerations: {{- . | nindent 8 }}
       {{- end }}
       {{- with $agent.affinity }}
       affinity: {{- toYaml . | nindent 8 }}

@@ -67,6 +67,12 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+{{- if include "aether.startupTaint" . }}
+  # Remove the mesh's startup taint.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list, watch, patch]
+{{- end }}
 {{- if has (include "aether.webhookCertificate" .) (list "self" "spire") }}
   # Publish the webhook's CA bundle.
   - apiGroups: [admissionregistration.k8s.io]

@@ -54,6 +54,9 @@ spec:
             - --agent-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance={{ .Release.Name }},app.kubernetes.io/component=agent
             - --registrar-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance={{ .Release.Name }},app.kubernetes.io/component=registrar
             {{- end }}
+            {{- with include "aether.startupTaint" . }}
+            - --startup-taint={{ . }}
+            {{- end }}
             - --proxy-template=/etc/aether/proxy-template/pod.yaml
             - --bind=0.0.0.0
             - --access-log=/dev/stdout

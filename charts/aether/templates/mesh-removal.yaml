@@ -125,8 +125,8 @@ spec:
       {{- end }}
       # Run on the nodes that the controller can run on.
       nodeSelector: {{- merge (dict "kubernetes.io/os" "linux") (.Values.controller.nodeSelector | default dict) | toYaml | nindent 8 }}
-      {{- with .Values.controller.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
+      {{- with include "aether.tolerations" (dict "root" $ "component" "controller" "at" .Values.controller) }}
+      tolerations: {{- . | nindent 8 }}
       {{- end }}
       containers:
         - name: aetherctl

@@ -118,3 +118,27 @@ func TestMissingMeshValuesDisableTheMesh(t *testing.T) {
 		t.Errorf("-default +older values:\n%s", diff)
 	}
 }
+
+func TestStartupTaintIsOptInAndToleratedByTheMesh(t *testing.T) {
+	const key = "example.com/starting"
+	for values, enabled := range map[string]bool{
+		"mesh.startupTaint.enabled=true":  true,
+		"mesh.startupTaint.enabled=false": false,
+	} {
+		rendered := render(t, "--set", "mesh.enabled=true,mesh.agent.tolerations=null,mesh.startupTaint.key="+key+","+values)
+		all := manifests(t, rendered)
+		var tolerant, want []string
+		for _, m := range all {
+			if slices.ContainsFunc(m.Spec.Template.Spec.Tolerations, func(t corev1.Toleration) bool { return t.Key == key }) {
+				tolerant = append(tolerant, m.Metadata.Name)
+			}
+		}
+		if slices.Sort(tolerant); enabled {
+			want = []string{"aether-agent", "aether-controller", "aether-registrar"}
+		}
+		nodes := slices.ContainsFunc(grantedTo("aether-controller", all)[""], func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "nodes") })
+		if flag := strings.Contains(rendered, "--startup-taint="+key); nodes != enabled || flag != enabled || !slices.Equal(tolerant, want) {
+			t.Errorf("%s: permission on nodes: %t, flag: %t, tolerated by %v", values, nodes, flag, tolerant)
+		}
+	}
+}
