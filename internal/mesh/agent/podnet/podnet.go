@@ -15,6 +15,7 @@ import (
 
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/capture"
+	"aether.io/aether/internal/mesh/lostpeer"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/mesh"
@@ -90,6 +91,7 @@ type Worker struct {
 	gateways []netip.Addr
 	resyncAt time.Time
 	polls    backoff.Backoff
+	lostErr  run.LastError
 }
 
 // New returns a Worker. Call Run to start it.
@@ -193,6 +195,9 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 	status.Gone, status.Error = errors.Is(err, netns.ErrGone), ""
 	if err == nil && full {
 		w.resyncAt = now.Add(backoff.Jitter(resync, 0.1))
+		if old.Rules != nil { // skipped while the pod starts
+			w.closeLostConnections()
+		}
 	}
 	if err != nil && !status.Gone {
 		if status.Error = err.Error(); status.Error != old.Error {
@@ -210,6 +215,17 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 	}
 	w.polls.Reset()
 	return w.resyncAt
+}
+
+// closeLostConnections only logs a failure, because the pod works on a kernel without socket diagnostics.
+func (w *Worker) closeLostConnections() {
+	closed, err := lostpeer.Close(w.c.Sandbox.NetNS, w.c.Sandbox.IPs, lostpeer.Silence)
+	if closed > 0 {
+		w.c.Log.Info("closed connections whose peer stopped answering", logkey.Count, closed)
+	}
+	if w.lostErr.Changed(err) && err != nil && !errors.Is(err, netns.ErrGone) {
+		w.c.Log.Warn("cannot close connections to lost peers; the kernel closes them after about 15 minutes", logkey.Error, err)
+	}
 }
 
 // sync applies spec and updates status. If full is set, it trusts no earlier result.
