@@ -62,8 +62,9 @@ type cluster struct {
 	t             *testing.T
 	ca            *authority
 	cache         *cache.Cache
-	streams       *server.Server // the controller's
-	token, bundle string         // paths
+	streams       *server.Server    // the controller's
+	stopStreams   map[string]func() // stops one of the servers that serve has started, by address
+	token, bundle string            // paths
 	tokens        string
 
 	mu        sync.Mutex // guards the fields below
@@ -77,7 +78,7 @@ type cluster struct {
 func newCluster(t *testing.T) *cluster {
 	dir := t.TempDir()
 	c := &cluster{
-		t: t, cache: cache.New(cache.Config{}), managed: true,
+		t: t, cache: cache.New(cache.Config{}), managed: true, stopStreams: map[string]func(){},
 		token: filepath.Join(dir, "token"), bundle: filepath.Join(dir, "ca.crt"), tokens: filepath.Join(dir, "tokens.json"),
 		pods: map[string]*meshv1.Workload{}, published: map[scope.Scope][]*resource.Resource{},
 	}
@@ -127,9 +128,10 @@ func (c *cluster) serve() (stop func()) {
 		if id == controller {
 			c.streams = s
 		}
-		return start(c.t, func(ctx context.Context) error {
+		c.stopStreams[address] = start(c.t, func(ctx context.Context) error {
 			return s.Serve(ctx, l, c.ca.listenerTLS(id, tls.RequireAndVerifyClientCert))
 		})
+		return c.stopStreams[address]
 	}
 	issuer, l := must(bootstrap.New(bootstrap.Config{
 		Attester: attest.NewTokenFile(c.tokens), Allow: bootstrap.AllowList{ReleaseNamespace: release, Mesh: true}, CA: c.ca, TrustDomain: domain,

@@ -181,6 +181,9 @@ func (p *Pod) Delete() {
 	_ = os.Remove(p.Path)
 }
 
+// Disconnect drops all packets between the pod and other pods, as the loss of its node does.
+func (p *Pod) Disconnect() error { return setUpLink(filepath.Base(p.Path), "") }
+
 // DialContext connects from the pod. The address must contain an IP, not a hostname.
 func (p *Pod) DialContext(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	err = p.Do(func() (err error) {

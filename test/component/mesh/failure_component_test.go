@@ -1,0 +1,136 @@
+//go:build component && linux
+
+package mesh_test
+
+import (
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"syscall"
+	"testing"
+	"time"
+
+	"aether.io/aether/internal/mesh/capture"
+	"aether.io/aether/internal/mesh/lostpeer"
+	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/keypair"
+)
+
+func TestAnExpiredSVIDStopsTrafficUntilItIsRenewed(t *testing.T) {
+	r := newRig(t, plan.Config{})
+	from, to := r.pod("web", "front"), r.pod("shop", "cart")
+	to.serve(t, echoPort)
+	cart := r.service("cart", isHTTP, to.endpoint(echoPort))
+	uri, err := url.Parse(to.identity)
+	r.must(err)
+	r.setSVID(to.identity, keypair.New(t, &x509.Certificate{
+		URIs: []*url.URL{uri}, KeyUsage: x509.KeyUsageDigitalSignature, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(-time.Minute),
+	}, r.ca))
+	r.permissive = true // a fallback to plaintext would succeed
+	r.sync()
+	c := from.client(t, false)
+	c.expect(http.StatusServiceUnavailable, http.MethodGet, cart.address, "")
+
+	r.setSVID(to.identity, r.issue(r.ca, to.identity))
+	r.sync()
+	c.reaches(cart.address, to.name)
+}
+
+func TestADeadEndpointIsEjectedWithoutAnUpdate(t *testing.T) {
+	r := newRig(t, plan.Config{})
+	from, live, dead := r.pod("web", "front"), r.pod("shop", "cart"), r.plainPod("shop", "dead")
+	dead.identity = live.identity // listed as enrolled, but no Envoy listens
+	live.serve(t, echoPort)
+	cart := r.service("cart", isHTTP, live.endpoint(echoPort), dead.endpoint(echoPort))
+	r.sync()
+	c := from.client(t, false)
+	eventually(t, func() error {
+		if c.get(cart.address); r.stat("cluster.shop/cart/80.outlier_detection.ejections_enforced_total") == 0 {
+			return errors.New("the dead endpoint was not ejected")
+		}
+		return nil
+	})
+}
+
+func TestADestinationOutsideTheSetsGetsPlaintext(t *testing.T) {
+	r := newRig(t, plan.Config{})
+	from, to := r.pod("web", "front"), r.pod("shop", "cart")
+	to.serve(t, echoPort)
+	r.permissive = true
+	r.sync()
+	r.must(from.table.Apply(capture.Rules{})) // the caller's node has not learned of the destination yet
+	if from.client(t, false).get(to.address(echoPort)); r.stat("listener.inbound.downstream_cx_total") != 0 {
+		t.Error("the connection went through Envoy")
+	}
+	r.must(to.table.Apply(capture.Rules{Strict: true}))
+	if _, err := from.client(t, false).try(http.MethodGet, to.address(echoPort), ""); !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Errorf("a strict pod answered with %v, want a refused connection", err)
+	}
+	r.sync()
+	if from.client(t, false).get(to.address(echoPort)); r.stat("listener.inbound.downstream_cx_total") == 0 {
+		t.Error("the connection bypassed Envoy after the sets were filled")
+	}
+}
+
+// fill writes until the receiver's window is closed, and returns the number of bytes.
+func fill(t *testing.T, s stream) (total int64) {
+	t.Helper()
+	for chunk := make([]byte, 1<<20); ; {
+		_ = s.SetWriteDeadline(time.Now().Add(200 * time.Millisecond))
+		n, err := s.Write(chunk)
+		if total += int64(n); errors.Is(err, os.ErrDeadlineExceeded) && n == 0 {
+			return total
+		} else if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestOnlyStreamsToALostPeerAreClosed(t *testing.T) {
+	r := newRig(t, plan.Config{})
+	from, lost, slow, outside := r.pod("web", "front"), r.pod("shop", "lost"), r.pod("shop", "slow"), r.plainPod("shop", "outside")
+	r.sync()
+	connect := func(to *pod) (client, server stream) {
+		l := to.Listen(t, ":3306")
+		client = from.dial(t, to.address(3306))
+		return client, accept(t, l)
+	}
+	closeLost := func(p *pod, silence time.Duration) int {
+		n, err := lostpeer.Close(p.Namespace, []netip.Addr{p.IP}, silence)
+		r.must(err)
+		return n
+	}
+	uncaptured, _ := connect(outside)
+	client, server := connect(lost)
+	writer, reader := connect(slow)
+	written := fill(t, writer)
+
+	r.must(errors.Join(outside.Disconnect(), lost.Disconnect()))
+	uncaptured.send("question")
+	client.send("question")
+	server.send("notification")
+	for _, p := range []*pod{from, lost} {
+		eventually(t, func() error {
+			if n := closeLost(p, time.Hour); n > 0 {
+				t.Fatalf("%d connections of %s were closed early", n, p.name)
+			}
+			if closeLost(p, time.Millisecond) == 0 {
+				return fmt.Errorf("no connection of %s was closed", p.name)
+			}
+			return nil
+		})
+	}
+	client.ends()
+	server.ends()
+
+	closeLost(from, time.Millisecond)
+	uncaptured.send("still open")
+	if n, err := io.CopyN(io.Discard, reader.Conn, written); err != nil {
+		t.Errorf("the slow reader received %d of %d bytes: %v", n, written, err)
+	}
+}
