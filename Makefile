@@ -96,8 +96,8 @@ test: lint check-generate cross-check demo generator-test unit-and-component ## 
 e2e: cluster-self-test apiserver-test upgrade-test installed-test ## run the Kubernetes tests, including conformance (needs root and Debian)
 
 .PHONY: e2e-full
-e2e-full: e2e ## run e2e and the long scenarios: databases in the mesh, the mesh demo, SPIRE, cert-manager, two clusters, chaos and long-test
-	@$(call on-new-cluster,database-test demo-mesh spire-test)
+e2e-full: e2e ## run e2e and the long scenarios: databases in the mesh, node events, the mesh demo, SPIRE, cert-manager, two clusters, chaos and long-test
+	@$(call on-new-cluster,database-test node-test demo-mesh spire-test)
 	@$(MAKE) cert-manager-test
 	@$(MAKE) multi-cluster-test
 	@$(MAKE) chaos
@@ -252,6 +252,10 @@ pods-test: cluster-programs ## run the tests that need Aether's pods (after clus
 .PHONY: database-test
 database-test: ## run Debian's Redis and PostgreSQL through the mesh (after cluster-up)
 	$(CLUSTER_TEST) -run '^TestMeshCarriesDatabases$$' $(TESTFLAGS) ./test/e2e/mesh
+
+.PHONY: node-test
+node-test: ## add a node to the mesh, reboot it, rewrite its CNI configuration and drain it (after cluster-up)
+	$(CLUSTER_TEST) -run '^TestMeshSurvivesNodeEvents$$' $(TESTFLAGS) ./test/e2e/mesh
 
 .PHONY: spire-test
 spire-test: ## install SPIRE, test Aether with it, and uninstall it (after cluster-up)

@@ -183,10 +183,8 @@ func (u *up) ready(ctx context.Context) error {
 	}
 	timeout := "--timeout=" + waitTimeout.String()
 	for _, n := range u.wanted() {
-		for _, condition := range []string{"create", "condition=Ready"} {
-			if _, err := u.Kubectl(ctx, "", "wait", "--for="+condition, "node/"+n.Name(), timeout); err != nil {
-				return err
-			}
+		if err := u.awaitNode(ctx, n); err != nil {
+			return err
 		}
 	}
 	if _, err := u.Kubectl(ctx, "", "rollout", "status", "--namespace=kube-system", "deployment/coredns", timeout); err != nil {

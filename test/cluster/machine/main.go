@@ -62,8 +62,8 @@ func initialize(m Machine) error {
 	if err := m.mount(); err != nil {
 		return err
 	}
-	var spec Spec
-	if err := m.readSpec(&spec); err != nil {
+	spec, err := m.Spec()
+	if err != nil {
 		return err
 	}
 	if err := unix.Sethostname([]byte(spec.Name)); err != nil {
@@ -102,6 +102,9 @@ func enter(m Machine) error {
 	if err := unix.Unshare(unix.CLONE_NEWCGROUP); err != nil {
 		return fmt.Errorf("create cgroup namespace: %w", err)
 	}
+	if err := m.resetBootTime(); err != nil {
+		return err
+	}
 	return unix.Exec("/proc/self/exe", []string{supervisorName, m.dir}, os.Environ())
 }
 
@@ -110,8 +113,8 @@ func superviseAll(m Machine) error {
 	if err := mountGroups(); err != nil {
 		return err
 	}
-	var spec Spec
-	if err := m.readSpec(&spec); err != nil {
+	spec, err := m.Spec()
+	if err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
@@ -125,10 +128,11 @@ func superviseAll(m Machine) error {
 	return m.serveControl(ctx, group)
 }
 
-func (m Machine) readSpec(spec *Spec) error {
+// Spec returns the spec of the machine's last Start.
+func (m Machine) Spec() (spec Spec, err error) {
 	text, err := os.ReadFile(m.path("spec.json"))
-	if err != nil {
-		return err
+	if err == nil {
+		err = json.Unmarshal(text, &spec)
 	}
-	return json.Unmarshal(text, spec)
+	return spec, err
 }

@@ -44,6 +44,7 @@ type Config struct {
 	Families []network.Family // primary family first
 
 	KubeletSync time.Duration // the kubelet's syncFrequency; 0 selects its default
+	Taints      []string      // taints that the node registers with, as key=value:effect
 }
 
 // Address returns the node's primary address.
@@ -112,15 +113,19 @@ func (c Config) configure(spec *machine.Spec) error {
 	}
 	// The programs must find runc, mount and nft regardless of the caller's PATH.
 	env := []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
+	var taints []string
+	if len(c.Taints) > 0 {
+		taints = []string{"--register-with-taints=" + strings.Join(c.Taints, ",")}
+	}
 	spec.Commands = append(spec.Commands,
 		supervise.Command{Name: "containerd", Env: env, Args: []string{"containerd", "--config", filepath.Join(conf, "containerd.toml")}},
-		supervise.Command{Name: "kubelet", Env: env, Args: []string{
+		supervise.Command{Name: "kubelet", Env: env, Args: append([]string{
 			c.Kubernetes.Path("kubelet"),
 			"--config=" + filepath.Join(conf, "kubelet.yaml"),
 			"--kubeconfig=" + kubelet,
 			"--hostname-override=" + c.Name(),
 			"--node-ip=" + strings.Join(c.addresses(), ","),
-		}},
+		}, taints...)},
 		supervise.Command{Name: "kube-proxy", Env: env, Args: []string{c.Kubernetes.Path("kube-proxy"), "--config=" + filepath.Join(conf, "kube-proxy.yaml")}},
 	)
 	return nil

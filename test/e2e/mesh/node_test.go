@@ -1,0 +1,221 @@
+//go:build cluster
+
+package mesh_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/cluster"
+	"aether.io/aether/test/cluster/network"
+	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/traffic"
+)
+
+// A node that a test starts runs this binary as its init process.
+func TestMain(m *testing.M) {
+	cluster.Main()
+	m.Run()
+}
+
+const (
+	// extraNode exists only during the test. It has no part of the control plane, so it can reboot.
+	extraNode    network.Node = 3
+	startupTaint              = "aether.io/agent-not-ready"
+	conflist                  = "/etc/cni/net.d/10-pods.conflist"
+)
+
+// nodeRig has the application "server" on extraNode, and "client" on another node.
+type nodeRig struct{ rig }
+
+func TestMeshSurvivesNodeEvents(t *testing.T) {
+	r := &nodeRig{rig: newRig(t, managed, strict)}
+	r.RestoreAfter()
+	r.install("mesh.cni.ownConfig=false")
+	r.Deploy(app{Name: "client", Node: clientNode})
+	t.Cleanup(func() {
+		r.must(r.Cluster.RemoveNode(context.WithoutCancel(t.Context()), extraNode))
+		r.Kubectl("delete", "pods", "--all-namespaces", "--field-selector=spec.nodeName="+extraNode.Name(), "--force")
+	})
+	for _, step := range []struct {
+		name string
+		run  func(*nodeRig)
+	}{
+		{"a new node takes no pods until its agent is ready", (*nodeRig).newNode},
+		{"the primary CNI rewrites its configuration", (*nodeRig).rewrite},
+		{"pods wait for the agent after a reboot", func(r *nodeRig) { r.reboot(false); r.expectProtected() }},
+		{"pods wait after a reboot that rewrites the configuration", (*nodeRig).rebootWithOwnConfig},
+		{"a pod that starts before the plugin gets an Event", (*nodeRig).unprotectedStart},
+		{"a drain loses no request", (*nodeRig).drain},
+	} {
+		if !t.Run(step.name, func(t *testing.T) { step.run(&nodeRig{r.in(t)}) }) {
+			return
+		}
+	}
+}
+
+func (r *nodeRig) must(err error) {
+	r.Helper()
+	if err != nil {
+		r.Fatal(err)
+	}
+}
+
+func (r *nodeRig) install(value string) {
+	r.Helper()
+	r.must(r.Install(r.Context(), release.Name, filepath.Join(r.Root, "charts/aether"), "--set", "mesh.startupTaint.enabled=true,"+value))
+}
+
+// primary returns the node's conflist without the plugin.
+func (r *nodeRig) primary() string {
+	r.Helper()
+	machine := r.Cluster.Node(extraNode)
+	spec, err := machine.Spec()
+	r.must(err)
+	return spec.Files[machine.Overlay(conflist)]
+}
+
+// onNode runs a shell script on extraNode, with input on stdin.
+func (r *nodeRig) onNode(script, input string) string {
+	r.Helper()
+	cmd, err := r.Cluster.Node(extraNode).Exec(r.Context(), "sh", "-ec", script)
+	r.must(err)
+	cmd.Stdin, cmd.Stderr = strings.NewReader(input), r.Output()
+	out, err := cmd.Output()
+	r.must(err)
+	return string(out)
+}
+
+func (r *nodeRig) awaitText(what, want string, get func() string) {
+	r.Helper()
+	r.Eventually(func(context.Context) string {
+		if got := get(); !strings.Contains(got, want) {
+			return fmt.Sprintf("%s is %q, want it to contain %q", what, got, want)
+		}
+		return ""
+	})
+}
+
+func (r *nodeRig) reason() string {
+	return r.PodField("server", `.status.conditions[?(@.type=="`+mesh.Condition+`")].reason`)
+}
+
+// events returns the server's Events about an unprotected start.
+func (r *nodeRig) events() string {
+	return r.Kubectl("get", "events", "--field-selector=reason="+mesh.ReasonEnrolledWhileRunning+",involvedObject.name="+r.pod("server"), "--output=name")
+}
+
+func (r *nodeRig) awaitMeshCall() {
+	r.Helper()
+	r.awaitCaller(r.from("client"), r.ServiceAddress("server", "80"), r.identity("client"))
+}
+
+// expectProtected fails unless the server joined the mesh before its containers started.
+func (r *nodeRig) expectProtected() {
+	r.Helper()
+	r.awaitMeshCall()
+	if reason, events := r.reason(), r.events(); reason != mesh.ReasonEnrolled || events != "" {
+		r.Errorf("the server has the reason %s and the Events %q, want a protected start", reason, events)
+	}
+}
+
+func (r *nodeRig) replaceServer() {
+	r.Helper()
+	r.Kubectl("delete", "pod", r.pod("server"), waitFlag)
+	r.Kubectl("rollout", "status", "deployment/server", waitFlag)
+}
+
+// The agent cannot start until the test loads its image.
+func (r *nodeRig) newNode() {
+	r.must(r.Cluster.AddNode(r.Context(), r.Root, extraNode, startupTaint+":NoSchedule"))
+	r.Apply(app{Name: "server", Node: extraNode.Name()}.Manifest())
+	r.awaitText("the server's scheduling status", "untolerated taint", func() string {
+		return r.Kubectl("get", "pods", "--selector=app=server", `--output=jsonpath={.items[*].status.conditions[?(@.type=="PodScheduled")].message}`)
+	})
+	if taints := r.Kubectl("get", "node", extraNode.Name(), "--output=jsonpath={.spec.taints}"); !strings.Contains(taints, startupTaint) {
+		r.Fatalf("the node has the taints %s before its agent has started", taints)
+	}
+	r.must(r.Load(r.Context()))
+	_, err := r.Images(r.Context()) // adds the controller's digest
+	r.must(err)
+	r.System("delete", "pod", r.systemPod("agent", extraNode.Name()), waitFlag) // skips the backoff of the image pull
+	r.Kubectl("rollout", "status", "deployment/server", waitFlag)
+	r.expectProtected()
+}
+
+func (r *nodeRig) rewrite() {
+	const renamed = "/etc/cni/net.d/20-pods.conflist"
+	for _, script := range []string{
+		"cat >" + conflist,
+		"cat >" + conflist + ".tmp; mv " + conflist + ".tmp " + conflist,
+		"rm " + conflist + "; cat >" + conflist,
+		"rm " + conflist + "; cat >" + renamed,
+		"rm " + renamed + "; cat >" + conflist,
+	} {
+		r.onNode(script, r.primary())
+		r.awaitText("the configuration after "+script, "aether-cni", func() string { return r.onNode("cat /etc/cni/net.d/*.conflist", "") })
+		r.replaceServer()
+		r.expectProtected()
+	}
+}
+
+// reboot restarts the node, and waits until the server runs again. With rewrite, the conflist loses the
+// plugin's entry before the agent can start.
+func (r *nodeRig) reboot(rewrite bool) {
+	r.Helper()
+	container := func() string { return r.PodField("server", ".status.containerStatuses[0].containerID") }
+	old, machine := container(), r.Cluster.Node(extraNode)
+	r.must(machine.Stop(r.Context()))
+	if rewrite {
+		r.must(os.WriteFile(machine.Overlay(conflist), []byte(r.primary()), 0o600))
+	}
+	r.must(r.Cluster.Reboot(r.Context(), extraNode))
+	r.Eventually(func(context.Context) string {
+		if now := container(); now == old || now == "" {
+			return "the server has not started again"
+		}
+		return ""
+	})
+}
+
+func (r *nodeRig) rebootWithOwnConfig() {
+	r.install("mesh.cni.ownConfig=true")
+	r.reboot(true)
+	r.expectProtected()
+	r.install("mesh.cni.ownConfig=false")
+}
+
+func (r *nodeRig) unprotectedStart() {
+	const registry = "/var/lib/aether/registry"
+	// The kubelet cannot mount a file as the registry directory, so the agent starts after the server.
+	r.onNode(fmt.Sprintf("mv %[1]s %[1]s.saved; touch %[1]s", registry), "")
+	r.reboot(true)
+	r.onNode(fmt.Sprintf("rm %[1]s; mv %[1]s.saved %[1]s", registry), "")
+	r.awaitText("the server's Events", "event/", r.events)
+	r.awaitMeshCall()
+	if reason := r.reason(); reason != mesh.ReasonEnrolledWhileRunning {
+		r.Errorf("the server has the reason %s, want %s", reason, mesh.ReasonEnrolledWhileRunning)
+	}
+}
+
+func (r *nodeRig) drain() {
+	// The Service selects one pod on the drained node and one on another.
+	r.Deploy(app{Name: "stays", Node: serverNode, Labels: "tier: web"}, app{Name: "goes", Node: extraNode.Name(), Labels: "tier: web", StopDelay: 3})
+	r.Apply("{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {tier: web}, ports: [{name: http, port: 80, targetPort: 8080}]}}")
+	client, address := r.from("client"), r.ServiceAddress("web", "80")
+	r.awaitCaller(client, address, r.identity("client"))
+	flow := traffic.StartFrom(r.TB, client, address, "web", allKinds...)
+	r.Kubectl("drain", extraNode.Name(), "--ignore-daemonsets", "--delete-emptydir-data", waitFlag)
+	r.progress(flow)
+	flow.Stop(r.TB)
+	r.Eventually(func(context.Context) string { return r.onNode("ls /var/lib/aether/registry/sandboxes", "") })
+
+	r.Kubectl("uncordon", extraNode.Name())
+	r.Kubectl("rollout", "status", "deployment/server", waitFlag)
+	r.expectProtected()
+}
