@@ -109,7 +109,7 @@ func isLost(message []byte, silence time.Duration) bool {
 	if err != nil {
 		return false
 	}
-	envoy, silent := binary.BigEndian.Uint16(message[idOffset:]) == mesh.InboundPort, false
+	envoy, silent := slices.Contains(mesh.ReservedPorts(), binary.BigEndian.Uint16(message[idOffset:])), false
 	for _, a := range attributes {
 		switch {
 		case a.Type == attributeMark && len(a.Data) == 4:
