@@ -94,11 +94,19 @@ otel:
     caConfigMap: ""
     # Name to verify in the collector's certificate. Defaults to the endpoint's host.
     serverName: ""
-# SPIRE integration. It applies only to the webhook certificate. Pods in the mesh get SVIDs from the built-in CA.
+# SPIRE integration. Connections to the controller and the registrar always use the built-in CA.
 spire:
-  # Use the controller's SPIRE SVID as the webhook certificate. Requires the csi.spiffe.io driver and a
-  # registration entry with the DNS name of the webhook Service.
+  # Get the webhook certificate from SPIRE. With mesh.enabled, also get the SVIDs of meshed pods and gateway
+  # proxies from it. Requires the csi.spiffe.io driver and registration entries. Changing it interrupts a
+  # running mesh.
   enabled: false
+  # Trust domain of the SPIRE server, and so of all mesh identities. Required with mesh.enabled.
+  trustDomain: ""
+  # Host path of the SPIRE agent's admin socket, used with mesh.enabled. The default is that of SPIRE's Helm chart.
+  adminSocket: /run/spire/agent/sockets/csi.spiffe.io/admin/admin.sock
+  # Shortest lifetime of the SVIDs that SPIRE issues to meshed pods. It sets only the threshold of the alert
+  # AetherSVIDExpiring.
+  svidTtl: 1h
 # DNS suffix of mesh service names (SERVICE.NAMESPACE.meshDomain). "aetherctl mesh dns" configures CoreDNS for it.
 meshDomain: aether.internal
 
@@ -173,7 +181,7 @@ controller:
   # address keeps working for a further fifth of this time.
   proxyOverlap: 5m
   # SPIRE agent socket, used with spire.enabled. The CSI volume is mounted at its directory, so only the file
-  # name must match the agent's.
+  # name must match the agent's. With mesh.enabled, gateway proxies use the same name.
   spireWorkloadSocket: unix:///spiffe-workload-api/spire-agent.sock
   # Enable debug logging.
   debug: false

@@ -29,6 +29,7 @@ type flags struct {
 	nodeIPs          []net.IP
 	registrarAddress string
 	metricsEnabled   bool
+	spireEnabled     bool
 }
 
 func (f *flags) register(cmd *cobra.Command) {
@@ -46,7 +47,8 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.registrarAddress, "registrar-address", "", "host:port of the registrar (required)")
 	s.StringVar(&c.MeshConfigPath, "mesh-config", "/etc/aether/mesh-config.yaml", "projected MeshConfig, used until the controller supplies it; a missing file means inherit")
 	s.StringVar(&c.MeshDomain, "mesh-domain", "aether.internal", "domain of the names <service>.<namespace>.<domain>")
-	s.BoolVar(&c.SPIRE, "spire-enabled", false, "the installation uses SPIRE; the SVIDs of pods still come from the built-in CA")
+	s.BoolVar(&f.spireEnabled, "spire-enabled", false, "get the SVIDs of pods and the mesh's trust bundle from SPIRE")
+	s.StringVar(&c.SPIREAdminSocket, "spire-admin-socket", "", "the SPIRE agent's admin socket with the Delegated Identity API, as unix:///path")
 	s.BoolVar(&f.metricsEnabled, "metrics-enabled", true, "serve /metrics on --metrics-bind-address")
 	s.BoolVar(&c.OwnCNIConfig, "cni-own-config", false, "add the CNI plugin to a copy of the primary CNI's configuration, which takes precedence and survives a rewrite of the original")
 	s.StringVar(&c.CNIPlugin, "cni-plugin", "", "the aether-cni binary to install; defaults to the one next to this program")
@@ -70,7 +72,10 @@ func registerHostFlags(s *pflag.FlagSet, h *agent.Host) {
 // complete validates the flags and fills in the parsed fields of f.config.
 func (f *flags) complete() error {
 	c := &f.config
-	errs := []error{f.core.Complete()}
+	errs := []error{f.core.Complete(), f.core.CheckSPIRESocket("spire-admin-socket", c.SPIREAdminSocket)}
+	if f.spireEnabled != (c.SPIREAdminSocket != "") {
+		errs = append(errs, errors.New("--spire-enabled and --spire-admin-socket must be set together"))
+	}
 	c.NodeID = cmp.Or(c.NodeID, c.NodeName)
 	if t := c.Termination; t.Drain < 0 || t.Successor < 0 {
 		errs = append(errs, fmt.Errorf("--drain-timeout %s and --successor-timeout %s must not be negative", t.Drain, t.Successor))

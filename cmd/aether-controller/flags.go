@@ -91,7 +91,8 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.cluster.Webhook.CertificateDir, "webhook-certificate-dir", "", "cluster: directory with "+webhook.CertFile+" and "+webhook.KeyFile+" for the webhook, reloaded on change; if empty, the discovery CA issues a certificate for --webhook-server-name")
 	s.StringVar(&f.cluster.Webhook.Configuration, "webhook-configuration", "", "cluster: ValidatingWebhookConfiguration whose caBundle the leader maintains, provided it has the annotation "+webhook.Annotation+": "+webhook.AnnotationValue)
 	s.StringVar(&f.cluster.Webhook.ServerName, "webhook-server-name", "", "cluster: DNS name that API servers use to call the webhook; required unless --webhook-certificate-dir is set")
-	s.BoolVar(&f.spireEnabled, "spire-enabled", false, "cluster: use this workload's SVID from SPIRE as the webhook certificate")
+	s.BoolVar(&f.spireEnabled, "spire-enabled", false, "cluster: use this workload's SVID from SPIRE as the webhook certificate, and leave the SVIDs of the mesh to SPIRE")
+	s.StringVar(&f.cluster.SPIRETrustDomain, "spire-trust-domain", "", "cluster: trust domain of the mesh; required with both --spire-enabled and --mesh-enabled")
 	s.StringVar(&f.cluster.Webhook.SPIRESocket, "spire-workload-socket", "", "cluster: address of the SPIRE Workload API, as unix:///path")
 	s.BoolVar(&f.cluster.LeaderElect, "leader-elect", true, "cluster: elect one replica to write to the API server; disable only when running a single replica")
 	s.StringVar(&f.common.ListenerAddress, "bind", "127.0.0.1", "IP address that Gateway listeners bind")
@@ -122,7 +123,7 @@ func (f *flags) register(cmd *cobra.Command) {
 		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "dedicated-gateways", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
 		"discovery-port", "discovery-bootstrap-port", "inspect-port", "metrics-bind-address", "health-probe-bind-address", "leader-elect",
 		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "agent-selector", "registrar-selector", "startup-taint", "metrics-enabled",
-		"webhook-bind-address", "webhook-certificate-dir", "webhook-configuration", "webhook-server-name", "spire-enabled", "spire-workload-socket",
+		"webhook-bind-address", "webhook-certificate-dir", "webhook-configuration", "webhook-server-name", "spire-enabled", "spire-workload-socket", "spire-trust-domain",
 	} {
 		cmd.MarkFlagsMutuallyExclusive("directory", name)
 	}
@@ -208,6 +209,9 @@ func (f *flags) check() error {
 	rejectIf(f.cluster.Webhook.Address != "" && f.cluster.Webhook.CertificateDir == "" && (f.cluster.Webhook.ServerName == "" || f.cluster.Webhook.Configuration == ""),
 		"--webhook-bind-address needs --webhook-certificate-dir, or --webhook-server-name and --webhook-configuration")
 	rejectIf(f.spireEnabled != (f.cluster.Webhook.SPIRESocket != ""), "--spire-enabled and --spire-workload-socket must be set together")
+	rejectIf((f.spireEnabled && f.cluster.Mesh) != (f.cluster.SPIRETrustDomain != ""), "--spire-trust-domain must be set if, and only if, both --spire-enabled and --mesh-enabled are")
+	_, err = svid.ParseTrustDomain(f.cluster.SPIRETrustDomain)
+	rejectIf(f.cluster.SPIRETrustDomain != "" && err != nil, "--spire-trust-domain: %w", err)
 	rejectIf(f.spireEnabled && f.cluster.Webhook.CertificateDir != "", "--webhook-certificate-dir and --spire-enabled cannot be used together")
 	if err := f.common.OTLP.Check(); err != nil {
 		errs = append(errs, err)

@@ -33,12 +33,13 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.config.DrainSocket, "drain-socket", "", "Unix socket that accepts requests from \"aether-proxy drain\"; disabled if empty")
 	s.DurationVar(&f.config.Drain.Delay, "drain-delay", 5*time.Second, "time between reporting not ready and closing connections, so that load balancers can stop sending traffic")
 	s.DurationVar(&f.config.Drain.Timeout, "drain-timeout", 45*time.Second, "maximum duration of a drain, including --drain-delay; must be shorter than the pod's termination grace period")
+	s.StringVar(&f.config.SPIRESocket, "spire-workload-socket", "", "SPIRE's Workload API, as unix:///path; if set, it supplies the SVID for backends in the mesh")
 	core.Require(cmd, "proxy-id", "scope")
 }
 
 // complete validates the flags and fills in the parsed fields of f.config.
 func (f *flags) complete() error {
-	errs := []error{f.core.Complete()}
+	errs := []error{f.core.Complete(), f.core.CheckSPIRESocket("spire-workload-socket", f.config.SPIRESocket)}
 	if f.config.Drain.Delay < 0 || f.config.Drain.Timeout <= f.config.Drain.Delay {
 		errs = append(errs, fmt.Errorf("--drain-timeout %s must be longer than --drain-delay %s, and the delay must not be negative", f.config.Drain.Timeout, f.config.Drain.Delay))
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/x509"
 	"fmt"
 	"log/slog"
@@ -18,7 +19,7 @@ import (
 // newBackend builds the backend from validated flags and the files they name.
 func (f *flags) newBackend(log *slog.Logger, metrics prometheus.Registerer) (registrar.Backend, error) {
 	c := f.kube
-	c.Namespaces, c.Join.TrustDomain, c.Log, c.Registerer = f.watched(), f.config.TrustDomain.Name(), log, metrics
+	c.Namespaces, c.Join.TrustDomain, c.Log, c.Registerer = f.watched(), cmp.Or(f.spireTrustDomain, f.trustDomain), log, metrics
 	var err error
 	if f.kubeconfig == "" {
 		if c.Client, err = rest.InClusterConfig(); err != nil {

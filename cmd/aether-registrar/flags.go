@@ -31,6 +31,8 @@ type flags struct {
 	otlp   otlpflag.Flags
 
 	trustDomain, serverID string
+	spireTrustDomain      string
+	spireEnabled          bool
 	backend               string
 	kubeconfig            string
 	watchNamespaces       []string
@@ -58,7 +60,8 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.DurationVar(&f.kube.SyncInterval, "sync-interval", kube.DefaultSyncInterval, "interval at which each watch is checked against the backend, and listed again if it is out of date; changes do not wait for it")
 	s.StringVar(&f.kube.Join.ClusterName, "cluster-name", "aether", "name of this cluster in endpoint records and etcd keys; must be unique among the clusters that share an etcd")
 	s.StringVar(&f.kube.Join.MeshDomain, "mesh-domain", "aether.internal", "DNS suffix of mesh hostnames, <service>.<namespace>.<mesh-domain>")
-	s.Bool("spire-enabled", false, "has no effect on the registrar, whose connections always use the built-in CA")
+	s.BoolVar(&f.spireEnabled, "spire-enabled", false, "SPIRE issues the SVIDs of pods; the registrar's own connections always use the built-in CA")
+	s.StringVar(&f.spireTrustDomain, "spire-trust-domain", "", "trust domain of the mesh, if SPIRE issues its SVIDs; must match the controller's")
 	s.StringVar(&f.kubeconfig, "kubeconfig", "", "path to a kubeconfig file; if empty, use the in-cluster configuration")
 	s.StringSliceVar(&f.watchNamespaces, "watch-namespaces", nil, "namespaces to watch in addition to the release namespace; if empty, watch all")
 	s.BoolVar(&f.metricsEnabled, "metrics-enabled", true, "serve /metrics on --metrics-bind-address")
@@ -104,6 +107,9 @@ func (f *flags) complete() error {
 	}
 	c.TrustDomain, err = svid.ParseTrustDomain(f.trustDomain)
 	rejectIf(err != nil, "--discovery-trust-domain: %w", err)
+	rejectIf(f.spireEnabled != (f.spireTrustDomain != ""), "--spire-enabled and --spire-trust-domain must be set together")
+	_, err = svid.ParseTrustDomain(f.spireTrustDomain)
+	rejectIf(f.spireTrustDomain != "" && err != nil, "--spire-trust-domain: %w", err)
 	if c.ServerID, err = spiffeid.FromString(f.serverID); err == nil {
 		f.releaseNamespace, _, err = svid.ParseServiceAccount(c.ServerID)
 	}

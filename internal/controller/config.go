@@ -62,6 +62,7 @@ type ClusterConfig struct {
 	AgentSelector     string // labels of the agent pods, as key=value pairs
 	RegistrarSelector string // labels of the registrar pods, as key=value pairs
 	StartupTaint      string // key of the taint to remove from nodes whose agent is Ready; empty for none
+	SPIRETrustDomain  string // trust domain of the mesh if SPIRE issues its SVIDs; empty means the built-in CA
 
 	CASecret   string // Secret in the release namespace that holds the CA
 	ExternalCA bool   // wait for CASecret instead of creating it
@@ -96,6 +97,17 @@ type StandaloneConfig struct {
 
 // mesh reports whether the service mesh is enabled.
 func (c *Config) mesh() bool { return c.Cluster != nil && c.Cluster.Mesh }
+
+// spireMesh reports whether SPIRE issues the SVIDs of the mesh.
+func (c *Config) spireMesh() bool { return c.mesh() && c.Cluster.SPIRETrustDomain != "" }
+
+// meshTrustDomain returns the trust domain in the SPIFFE IDs of meshed pods.
+func (c *Config) meshTrustDomain() string {
+	if c.spireMesh() {
+		return c.Cluster.SPIRETrustDomain
+	}
+	return c.TrustDomain
+}
 
 // sharedOnly reports whether dedicated Gateways are disabled.
 func (c *Config) sharedOnly() bool { return c.Cluster != nil && c.Cluster.SharedOnly }

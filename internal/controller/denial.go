@@ -147,7 +147,7 @@ func (c *controller) reviewDenials() (deny.Document, error) {
 	}
 	for _, o := range c.pipeline.Objects(object.Pod) {
 		pod, ok := o.(*corev1.Pod)
-		if !ok || mesh.ConditionOf(pod) == nil {
+		if !ok || mesh.ConditionOf(pod) == nil || c.cfg.spireMesh() { // the list does not apply to SPIRE's SVIDs
 			continue
 		}
 		if id, err := svid.ForServiceAccount(c.id.TrustDomain(), pod.Namespace, mesh.ServiceAccount(pod)); err == nil {

@@ -48,7 +48,7 @@ func (c *controller) setupDiscovery() (err error) {
 		workloads, err = enrollment.New(enrollment.Config{
 			TrustDomain: domain, Policy: mesh.Policy{ReleaseNamespace: namespace, Watched: c.cfg.namespaces()},
 			Objects: c.pipeline, Gateways: c.accounts, CA: c.ca, Conditions: c.platform.conditions, Denials: c.denials.list,
-			Warn: c.events.Warn, Log: c.cfg.Log, Registerer: c.cfg.Metrics,
+			SPIRE: c.cfg.spireMesh(), Warn: c.events.Warn, Log: c.cfg.Log, Registerer: c.cfg.Metrics,
 		})
 		if err != nil {
 			return err

@@ -11,5 +11,6 @@ type Config struct {
 	core.Config
 	Scope       scope.Scope // the configuration to subscribe to
 	Drain       drain.Timing
+	SPIRESocket string // SPIRE's Workload API, as unix:///path; required with SPIRETrustDomain
 	DrainSocket string // Unix socket for drain requests; optional
 }

@@ -31,6 +31,7 @@ type proxy struct {
 	*core.Core
 	c       Config
 	secrets *localsecret.Applier
+	spire   *spireHealth // nil with the built-in CA
 	stream  *client.Client
 	drain   *drain.Drain
 }
@@ -43,7 +44,8 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	defer shared.Close()
-	p := &proxy{Core: shared, c: c, secrets: localsecret.New(shared.XDS, shared.Identity, c.Log)}
+	p := &proxy{Core: shared, c: c}
+	secrets := p.setupSecrets()
 	if err := p.WriteBootstrap(); err != nil {
 		return err
 	}
@@ -62,14 +64,30 @@ func Run(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
-	own := []run.Part{{Name: "discovery stream", Run: p.stream.Run}, {Name: "local secrets", Run: p.secrets.Run}, {Name: "drain", Run: p.drain.Run}}
-	return run.All(ctx, c.Log, core.Grace, slices.Concat(p.Parts(), own, servers)...)
+	own := []run.Part{{Name: "discovery stream", Run: p.stream.Run}, {Name: "drain", Run: p.drain.Run}}
+	return run.All(ctx, c.Log, core.Grace, slices.Concat(p.Parts(), secrets, own, servers)...)
+}
+
+// setupSecrets creates the components that give Envoy its certificates for the mesh, and returns them.
+func (p *proxy) setupSecrets() []run.Part {
+	c := p.c
+	if c.SPIRETrustDomain.IsZero() {
+		p.secrets = localsecret.New(p.XDS, localsecret.BuiltIn{Source: p.Identity}, c.Log)
+		return []run.Part{{Name: "local secrets", Run: p.secrets.Run}}
+	}
+	source := localsecret.NewSPIRE(localsecret.SPIREConfig{Socket: c.SPIRESocket, TrustDomain: c.SPIRETrustDomain, Identity: p.Identity, Log: c.Log})
+	p.secrets = localsecret.New(p.XDS, source, c.Log)
+	p.spire = &spireHealth{source: source, secrets: p.secrets, others: p.ExportHealth, changed: run.NewSignal()}
+	return []run.Part{{Name: "local secrets", Run: p.secrets.Run}, {Name: "SPIRE", Run: source.Run}, {Name: "SPIRE health", Run: p.spire.Run}}
 }
 
 func (p *proxy) setupStream() error {
 	started, live := time.Now(), false
 	c := p.Stream(p.c.Scope, p.secrets)
 	c.Liveness, c.ExtraChecks = p.Liveness, p.ExportHealth
+	if p.spire != nil {
+		c.ExtraChecks = p.spire
+	}
 	c.OnState = func(s health.State) {
 		p.Journal.Add(time.Now(), journal.State, fmt.Sprintf("proxy %s %s", s.State, s.Reason), s)
 	}

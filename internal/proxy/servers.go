@@ -30,9 +30,17 @@ func (p *proxy) servers() ([]run.Part, error) {
 	}}), nil
 }
 
+// streamState returns the readiness of a proxy that is not draining.
+func (p *proxy) streamState() health.State {
+	if p.spire != nil {
+		return p.spire.gate(p.stream.State())
+	}
+	return p.stream.State()
+}
+
 // state returns the readiness that /readyz reports.
 func (p *proxy) state() health.State {
-	s := p.stream.State()
+	s := p.streamState()
 	if d := p.drain.State(); d.Phase != drain.Serving {
 		s = s.WhileDraining(d.Begun)
 	}
@@ -44,7 +52,7 @@ func (p *proxy) state() health.State {
 // it, but only while the probe passes, so the probe must pass throughout the drain delay.
 func (p *proxy) serving() health.State {
 	if p.drain.State().Phase == drain.Leaving {
-		return p.stream.State()
+		return p.streamState()
 	}
 	return p.state()
 }

@@ -98,7 +98,7 @@
   expr: |
     min by (namespace, pod) (
       coxswain_discovery_client_svid_remaining_seconds{${RELEASE}} < ${SVID_SECONDS} / 4
-      or aether_agent_svid_earliest_expiry_timestamp_seconds{${RELEASE}, job="aether-agent"} - time() < ${SVID_SECONDS} / 4
+      or aether_agent_svid_earliest_expiry_timestamp_seconds{${RELEASE}, job="aether-agent"} - time() < ${WORKLOAD_SVID_SECONDS} / 4
     )
   for: 5m
   labels: {severity: critical}

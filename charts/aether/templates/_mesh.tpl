@@ -23,6 +23,18 @@ true
 {{- end }}
 {{- end }}
 
+{{/* SPIRE's trust domain if SPIRE issues the SVIDs of the mesh, otherwise empty. */}}
+{{- define "aether.spireMesh" -}}
+{{- if and (include "aether.mesh" .) .Values.spire.enabled }}
+{{- required "spire.trustDomain is required with spire.enabled and mesh.enabled: set it to the trust_domain of the SPIRE server" .Values.spire.trustDomain }}
+{{- end }}
+{{- end }}
+
+{{/* The host path of the SPIRE agent's admin socket. helm upgrade --reuse-values may omit the value. */}}
+{{- define "aether.spireAdminSocket" -}}
+{{- .Values.spire.adminSocket | default "/run/spire/agent/sockets/csi.spiffe.io/admin/admin.sock" }}
+{{- end }}
+
 {{/* The flags that the agent and the registrar share, one per line. */}}
 {{- define "aether.meshFlags" -}}
 - --cluster-name={{ .Values.mesh.clusterName }}
@@ -38,6 +50,7 @@ true
 {{ include "aether.otelFlags" . | trim }}
 {{- if .Values.spire.enabled }}
 - --spire-enabled
+- --spire-trust-domain={{ include "aether.spireMesh" . }}
 {{- end }}
 {{- end }}
 

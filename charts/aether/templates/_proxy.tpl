@@ -86,6 +86,10 @@ spec:
         - --otlp-ca-discovered
         {{- end }}
         {{- end }}
+        {{- if include "aether.spireMesh" . }}
+        - --spire-workload-socket=unix:///spiffe-workload-api/{{ base .Values.controller.spireWorkloadSocket }}
+        - --spire-trust-domain={{ include "aether.spireMesh" . }}
+        {{- end }}
         {{- if .Values.proxy.debug }}
         - --debug
         {{- end }}
@@ -124,6 +128,9 @@ spec:
         - {name: run, mountPath: /var/run/aether}
         - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
         - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+        {{- if include "aether.spireMesh" . }}
+        - {name: spire, mountPath: /spiffe-workload-api, readOnly: true}
+        {{- end }}
   containers:
     - name: envoy
       image: {{ include "aether.image" (dict "root" . "image" .Values.images.envoy) | quote }}
@@ -175,6 +182,10 @@ spec:
           - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
     - name: trust-bundle
       configMap: {name: coxswain-discovery-trust}
+    {{- if include "aether.spireMesh" . }}
+    - name: spire
+      csi: {driver: csi.spiffe.io, readOnly: true}
+    {{- end }}
 {{- end }}
 {{- end }}
 

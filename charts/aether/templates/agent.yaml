@@ -114,6 +114,9 @@ spec:
             {{- if .Values.otel.tls.caConfigMap }}
             - --otlp-ca-discovered
             {{- end }}
+            {{- if include "aether.spireMesh" . }}
+            - --spire-admin-socket=unix:///run/spire-admin/{{ include "aether.spireAdminSocket" . | base }}
+            {{- end }}
             {{- if $agent.debug }}
             - --debug
             {{- end }}
@@ -165,6 +168,9 @@ spec:
             - {name: cni-bin, mountPath: /host/opt/cni/bin}
             - {name: cni-conf, mountPath: /host/etc/cni/net.d}
             - {name: mesh-config, mountPath: /etc/aether, readOnly: true}
+            {{- if include "aether.spireMesh" . }}
+            - {name: spire-admin, mountPath: /run/spire-admin, readOnly: true}
+            {{- end }}
             {{- include "aether.discoveryMounts" . | nindent 12 }}
       containers:
         - name: envoy
@@ -231,5 +237,10 @@ spec:
           hostPath: {path: {{ .Values.mesh.cni.confDir | quote }}, type: Directory}
         - name: mesh-config
           configMap: {name: {{ .Release.Name }}-mesh-config, optional: true}
+        {{- if include "aether.spireMesh" . }}
+        # The directory, because SPIRE creates a new socket at each start.
+        - name: spire-admin
+          hostPath: {path: {{ include "aether.spireAdminSocket" . | dir | quote }}, type: Directory}
+        {{- end }}
         {{- include "aether.discoveryVolumes" . | nindent 8 }}
 {{- end }}

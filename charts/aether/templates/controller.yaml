@@ -95,6 +95,9 @@ spec:
             - --spire-enabled
             - --spire-workload-socket={{ .Values.controller.spireWorkloadSocket }}
             {{- end }}
+            {{- with include "aether.spireMesh" . }}
+            - --spire-trust-domain={{ . }}
+            {{- end }}
             {{- if .Values.controller.debug }}
             - --debug
             {{- end }}

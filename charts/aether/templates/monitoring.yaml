@@ -57,6 +57,7 @@ spec:
 {{- /* Only the certificate that Helm generates is long-lived. The others are renewed, perhaps hourly. */}}
 {{- $webhookSeconds := eq (include "aether.webhookCertificate" .) "helm" | ternary "30 * 86400" "0" }}
 {{- $alerts := .Files.Get "files/alerts.yaml" | replace "${RELEASE}" $release | replace "${NAMESPACE}" .Release.Namespace
+  | replace "${WORKLOAD_SVID_SECONDS}" (mustDateModify (ternary (.Values.spire.svidTtl | default "1h") .Values.discovery.svidTtl .Values.spire.enabled) $epoch | unixEpoch)
   | replace "${SVID_SECONDS}" (mustDateModify .Values.discovery.svidTtl $epoch | unixEpoch) | replace "${WEBHOOK_SECONDS}" $webhookSeconds | fromYamlArray }}
 {{- $disabled := $monitoring.prometheusRule.disabledAlerts | default list }}
 {{- $rules := list }}

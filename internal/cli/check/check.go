@@ -41,6 +41,7 @@ const (
 	registrar          = "registrar"
 	multiCluster       = "multi-cluster"
 	cniPlugin          = "cni-plugin"
+	spire              = "spire"
 	agents             = "agents"
 	proxies            = "proxies"
 
@@ -83,6 +84,7 @@ func installedChecks() []definition {
 		{registrar, installed(withMesh(checkRegistrar))},
 		{multiCluster, installed(withMesh(checkClusters))},
 		{cniPlugin, installed(withMesh(checkPlugin))},
+		{spire, installed(withMesh(checkSPIRE))},
 		{agents, installed(withMesh(checkAgents))},
 		{proxies, installed(checkProxies)},
 	}...)

@@ -79,10 +79,10 @@ func checkAgents(f *facts, v *verdict) {
 	if checkAgentSet(f, v); len(v.findings) > 0 {
 		return
 	}
-	causes := slices.Concat(controllerFailures(), connectionFailures(), []string{registrar, cniPlugin})
+	causes := slices.Concat(controllerFailures(), connectionFailures(), []string{registrar, cniPlugin, spire})
 	nodes := map[string]bool{}
 	for _, m := range f.managedPods.value {
-		if nodes[m.node] = true; m.failure != "" && byNode[m.node] != nil && byNode[m.node].ready {
+		if nodes[m.node] = true; m.failure != "" && !isSPIREReason(m.failure) && byNode[m.node] != nil && byNode[m.node].ready {
 			v.warn("is not in the mesh: %s", m.failure).about("Pod " + m.name).fix(`run "aetherctl get workloads -A" for the details`)
 		}
 	}

@@ -33,6 +33,7 @@ type settings struct {
 	class              string
 	watched            []string // sorted, with the release namespace; nil means all namespaces
 	trustDomain        string
+	spireTrustDomain   string // empty unless the mesh uses SPIRE
 	caSecretName       string
 	externalCA         bool
 	svidTTL            time.Duration
@@ -65,7 +66,8 @@ func settingsOf(namespace string, pod *corev1.PodSpec) settings {
 		externalCA:   cmp.Or(flag("--discovery-ca-mode"), env("CA_MODE")) == "external",
 		mesh:         flag("--mesh-enabled") == "true", dedicated: flag("--dedicated-gateways") != "false",
 		seeds: flag("--seed-mesh-config") == "true", legacy: env("CA_BUNDLE_REFRESH") == "",
-		webhook: flag("--webhook-bind-address") != "", patchesWebhook: flag("--webhook-configuration") != "",
+		spireTrustDomain: flag("--spire-trust-domain"),
+		webhook:          flag("--webhook-bind-address") != "", patchesWebhook: flag("--webhook-configuration") != "",
 	}
 	// The controller does not start with an invalid duration, which controller-pods reports.
 	s.svidTTL, _ = time.ParseDuration(cmp.Or(flag("--discovery-svid-ttl"), env("SVID_TTL"), "24h"))

@@ -18,8 +18,8 @@ import (
 // specs, so they need neither port forwarding nor a working controller.
 type Settings struct {
 	MeshEnabled bool
-	MeshDomain  string // empty if no registrar pod exists
-	TrustDomain string
+	MeshDomain  string   // empty if no registrar pod exists
+	TrustDomain string   // of the SPIFFE IDs of meshed pods
 	Watched     []string // empty means all namespaces
 
 	SharedOnly bool // dedicatedGateways.enabled is false
@@ -46,6 +46,7 @@ func (i *Installation) Settings(ctx context.Context) (Settings, error) {
 			s.TrustDomain = cmp.Or(e.Value, s.TrustDomain)
 		}
 	}
+	s.TrustDomain = cmp.Or(FlagValue(controller, "--spire-trust-domain"), s.TrustDomain)
 	if watched := FlagValue(controller, "--watch-namespaces"); watched != "" {
 		s.Watched = strings.Split(watched, ",")
 	}

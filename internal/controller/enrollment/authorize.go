@@ -101,7 +101,7 @@ func (s *Service) identityOf(pod *corev1.Pod) (svid.ID, error) {
 	if err != nil { // not expected: the API server validates both names
 		return svid.ID{}, status.Error(codes.Internal, err.Error())
 	}
-	if target, denied := s.c.Denials().Match(deny.Client{Identity: id.String(), PodUID: string(pod.UID)}); denied {
+	if target, denied := s.c.Denials().Match(deny.Client{Identity: id.String(), PodUID: string(pod.UID)}); denied && !s.c.SPIRE {
 		return svid.ID{}, status.Errorf(codes.PermissionDenied,
 			`pod %s/%s may not have an SVID: %s is on the denial list; see "aetherctl identity list"`, pod.Namespace, pod.Name, target)
 	}

@@ -54,10 +54,11 @@ type Conditions interface {
 	Set(ctx context.Context, pod *corev1.Pod, want Condition) (changed bool, err error)
 }
 
-// Config configures a Service. All fields except Log and Registerer are required.
+// Config configures a Service. All fields except SPIRE, Log and Registerer are required.
 type Config struct {
 	TrustDomain svid.TrustDomain
 	Policy      mesh.Policy // its Removing field is ignored and read from Objects
+	SPIRE       bool        // SPIRE issues the SVIDs of pods, so the CA must sign none
 	Objects     Objects
 	Gateways    Gateways
 	CA          Authority

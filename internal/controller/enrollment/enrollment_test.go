@@ -55,6 +55,11 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
+	return newRigWith(t, false)
+}
+
+func newRigWith(t *testing.T, spire bool) *rig {
+	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +79,7 @@ func newRig(t *testing.T) *rig {
 	domain, _ := svid.ParseTrustDomain("td")
 	r.Service, err = enrollment.New(enrollment.Config{
 		TrustDomain: domain, Policy: mesh.Policy{ReleaseNamespace: "aether-system"}, Objects: r, Gateways: r, CA: r, Conditions: r,
-		Denials: func() deny.List { return deny.NewList(r.denied) },
+		SPIRE: spire, Denials: func() deny.List { return deny.NewList(r.denied) },
 		Warn: func(about corev1.ObjectReference, reason, _ string) {
 			r.events = append(r.events, about.Name+" "+reason)
 		},
@@ -264,4 +269,17 @@ func TestRateLimitIsPerCaller(t *testing.T) {
 			t.Errorf("%d requests were accepted after a second, want 100", n)
 		}
 	})
+}
+
+func TestSPIRELeavesOnlyConditionsToTheController(t *testing.T) {
+	r := newRigWith(t, true)
+	if err := r.issue(t); status.Code(err) != codes.FailedPrecondition || len(r.signed) > 0 {
+		t.Errorf("Issue() = %v and signed %v, want FAILED_PRECONDITION", err, r.signed)
+	}
+	if err := r.report(t, false, mesh.ReasonNoRegistrationEntry, "create one"); err != nil || len(r.events) != 1 {
+		t.Errorf("Report() = %v with Events %v, want one Event", err, r.events)
+	}
+	if err := r.report(t, true, mesh.ReasonEnrolled, ""); err != nil || !r.stored.Meshed {
+		t.Errorf("Report() = %v and stored %+v", err, r.stored)
+	}
 }

@@ -17,6 +17,9 @@ import (
 // Issue handles the IssueWorkload RPC. The SVID has no pod extension, so no discovery server accepts it.
 func (s *Service) Issue(ctx context.Context, caller fleet.Peer, req *discoveryv1.IssueWorkloadRequest) (resp *discoveryv1.IssueWorkloadResponse, err error) {
 	err = s.handle(ctx, "IssueWorkload", caller, req.GetPod(), func(pod *corev1.Pod) error {
+		if s.c.SPIRE {
+			return status.Error(codes.FailedPrecondition, "SPIRE issues the SVIDs of this mesh; replace the agent with one that has --spire-enabled")
+		}
 		id, err := s.identityOf(pod)
 		if err != nil {
 			return err

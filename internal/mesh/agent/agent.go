@@ -12,15 +12,12 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
-	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/mesh/agent/condition"
 	"aether.io/aether/internal/mesh/agent/handover"
 	"aether.io/aether/internal/mesh/agent/meshfile"
@@ -57,7 +54,9 @@ type agent struct {
 
 	mesh, node, registry stream
 	controller           *rpc.Client
-	svids                *svidstore.Store
+	svids                svidstore.Source
+	svidParts            []run.Part       // the long-running components of svids
+	spire                *svidstore.SPIRE // nil with the built-in CA
 	conditions           *condition.Writer
 	meshFile             *meshfile.Source
 	reconciler           *reconcile.Reconciler
@@ -85,7 +84,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err := a.setupHandover(ctx); err != nil {
 		return err
 	}
-	for _, setup := range []func() error{a.WriteBootstrap, a.setupStreams, a.setupController, a.setupReconciler, a.setupPlugin} {
+	for _, setup := range []func() error{a.WriteBootstrap, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupPlugin} {
 		if err := setup(); err != nil {
 			return err
 		}
@@ -95,37 +94,15 @@ func Run(ctx context.Context, c Config) (err error) {
 		return err
 	}
 	c.Log.Info("starting", logkey.Node, c.NodeName, logkey.Domain, c.MeshDomain)
-	if c.SPIRE {
-		c.Log.Warn("SPIRE is enabled, but the SVIDs of pods come from the built-in CA")
-	}
-	return run.All(ctx, c.Log, core.Grace, slices.Concat(a.Parts(), servers, a.handoverParts(), []run.Part{
+	return run.All(ctx, c.Log, core.Grace, slices.Concat(a.Parts(), servers, a.svidParts, a.handoverParts(), []run.Part{
 		{Name: "Mesh stream", Run: a.afterRestore(a.mesh.client.Run)},
 		{Name: "Node stream", Run: a.afterRestore(a.node.client.Run)},
 		{Name: "Registry stream", Run: a.afterRestore(a.registry.client.Run)},
-		{Name: "pod SVIDs", Run: a.svids.Run},
-		{Name: "SVID issuer", Run: a.watchIssuer},
 		{Name: "pod conditions", Run: a.conditions.Run},
 		{Name: "MeshConfig files", Run: a.meshFile.Run},
 		{Name: "reconciler", Run: a.reconciler.Run},
 		{Name: "health", Run: a.monitor.Run},
 	})...)
-}
-
-// watchIssuer passes the issuer of each new SVID of the agent to the pods' SVID store, until ctx is done.
-func (a *agent) watchIssuer(ctx context.Context) error {
-	var seen *identity.SVID
-	for {
-		changed := a.Identity.Changed()
-		if own := a.Identity.Current(); own != seen {
-			seen = own
-			a.svids.SetIssuer(own.IssuerKeyID())
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-changed:
-		}
-	}
 }
 
 func (a *agent) close() error {
@@ -156,14 +133,7 @@ func (a *agent) setupController() (err error) {
 		return err
 	}
 	a.conditions = condition.New(condition.Config{Reporter: a.controller, Wake: a.wake.Send, Log: c.Log})
-	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "aether_agent_svid_requests_total", Help: "Requests for the SVIDs of pods, by result (issued, failed).",
-	}, []string{"result"})
-	if err := c.Metrics.Register(requests); err != nil {
-		return fmt.Errorf("register metrics: %w", err)
-	}
-	a.svids, err = svidstore.Open(svidstore.Config{Dir: a.statePath("svids"), Issuer: a.controller, Wake: a.wake.Send, Requests: requests, Log: c.Log})
-	return err
+	return nil
 }
 
 func (a *agent) setupReconciler() (err error) {
@@ -176,7 +146,7 @@ func (a *agent) setupReconciler() (err error) {
 		SVIDs: a.svids, Conditions: a.conditions, MeshFile: a.meshFile, Envoy: a.XDS,
 		Plan:      plan.Config{Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != ""},
 		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
-		NodeIPs: c.NodeIPs, Timing: c.Timing, Log: c.Log, Registerer: c.Metrics,
+		NodeIPs: c.NodeIPs, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,
 	})
 	return err
 }

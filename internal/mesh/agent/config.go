@@ -20,7 +20,7 @@ type Config struct {
 	AccessLog         string       // file that Envoy writes access logs to; optional
 	MeshDomain        string       // only logged, because the registrar supplies each Service's name; optional
 	OwnCNIConfig      bool         // see install.Config.OwnConfig; optional
-	SPIRE             bool         // the installation uses SPIRE; optional
+	SPIREAdminSocket  string       // the SPIRE agent's admin socket, as unix:///path; required with SPIRETrustDomain
 
 	Timing lifecycle.Timing // zero values are defaults
 

@@ -10,6 +10,7 @@ import (
 
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/journal"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
@@ -21,6 +22,7 @@ const (
 	AwaitingHandover      = "AwaitingHandover"   // NotReady; the others mean Degraded
 	RegistrarDisconnected = "RegistrarDisconnected"
 	WorkloadSVIDExpired   = "WorkloadSVIDExpired"
+	SPIREUnavailable      = mesh.ReasonSPIREUnavailable
 	ResourcesRejected     = "ResourcesRejected"
 	InvalidMeshConfig     = "InvalidMeshConfig"
 )
@@ -108,7 +110,7 @@ func (a *agent) findings() []finding {
 	if n := max(own, 0) + len(a.node.feed.Observed().Refused) + len(a.registry.feed.Observed().Refused); n > 0 {
 		rejected = fmt.Errorf("%d resources were rejected; the agent's log names them", n)
 	}
-	return []finding{
+	findings := []finding{
 		{"handover", AwaitingHandover, role.Unready},
 		{"cniPlugin", PluginNotInstalled, plugin},
 		{"workloadSVIDs", WorkloadSVIDExpired, expired},
@@ -117,6 +119,10 @@ func (a *agent) findings() []finding {
 		{"resources", ResourcesRejected, rejected},
 		{"meshConfig", InvalidMeshConfig, a.meshFile.Values().Err()},
 	}
+	if a.spire != nil { // first, because it causes other findings
+		findings = slices.Insert(findings, 0, finding{fleet.CheckSPIRE, SPIREUnavailable, a.spire.Err()})
+	}
+	return findings
 }
 
 // failure returns why the stream is down, or nil.
@@ -139,7 +145,7 @@ func combine(s health.State, findings []finding) health.State {
 		case f.err == nil:
 		case (f.reason == PluginNotInstalled || f.reason == AwaitingHandover) && s.State != health.NotReady:
 			s.State, s.Reason = health.NotReady, f.reason
-		case f.reason == RegistrarDisconnected && s.Reason == health.AwaitingSnapshot:
+		case (f.reason == RegistrarDisconnected || f.reason == SPIREUnavailable) && s.Reason == health.AwaitingSnapshot:
 			s.Reason = f.reason
 		case s.State == health.Ready:
 			s.State, s.Reason = health.Degraded, f.reason

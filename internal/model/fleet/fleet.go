@@ -72,6 +72,9 @@ const (
 // omits the check until it has a result.
 const CheckTelemetry = "telemetry"
 
+// CheckSPIRE names the Check that reports whether an agent or a proxy gets certificates from SPIRE.
+const CheckSPIRE = "spire"
+
 // Reasons why a proxy is lagging.
 const (
 	LagNotConnected = "Disconnected"

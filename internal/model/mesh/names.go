@@ -38,6 +38,13 @@ const (
 	ReasonEnrolledWhileRunning = "EnrolledWhileRunning"
 )
 
+// Reasons of Condition=False for a pod that gets no SVID from SPIRE.
+const (
+	ReasonNoRegistrationEntry = "NoRegistrationEntry"
+	ReasonUnexpectedSPIFFEID  = "UnexpectedSPIFFEID"
+	ReasonSPIREUnavailable    = "SPIREUnavailable"
+)
+
 // Ports on which the node's Envoy listens inside the network namespace of each enrolled pod, in Slot 0.
 const (
 	HTTPPort    = 18001 // loopback; receives connections to HTTP Service ports

@@ -23,6 +23,9 @@ type Config struct {
 	ServerID          gospiffeid.ID          // the controller's SPIFFE ID
 	PodName           string                 // must match the token
 
+	// SPIRETrustDomain is the trust domain of the mesh, if SPIRE issues its SVIDs; optional.
+	SPIRETrustDomain gospiffeid.TrustDomain
+
 	// The local Envoy.
 	NodeID             string         // ID in Envoy's node identity
 	ClusterName        string         // cluster name in Envoy's node identity

@@ -50,7 +50,10 @@ func New(c Config) (*Core, error) {
 	}
 	p := &Core{c: c, Journal: &journal.Journal{}, Admin: envoyadmin.New(c.AdminSocket), Liveness: liveness.New(liveness.Socket(c.AdminSocket))}
 	var err error
-	if p.XDS, err = xds.New(xds.Config{Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack, Log: c.Log, Registerer: c.Metrics}); err != nil {
+	if p.XDS, err = xds.New(xds.Config{
+		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack,
+		ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Log: c.Log, Registerer: c.Metrics,
+	}); err != nil {
 		return nil, err
 	}
 	if p.Identity, err = p.newIdentity(); err != nil {

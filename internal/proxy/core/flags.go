@@ -11,6 +11,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
+	"aether.io/aether/internal/identity/spireapi"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/otlpflag"
@@ -23,6 +24,7 @@ type Flags struct {
 	config *Config
 
 	trustDomain, serverID string
+	spireTrustDomain      string
 	probeAddress          string
 	otlpDiscovered        bool
 	debug                 bool
@@ -43,6 +45,7 @@ func (f *Flags) Register(cmd *cobra.Command, c *Config, help Help) {
 	s.StringVar(&c.BootstrapEndpoint, "discovery-bootstrap-endpoint", "", "URL of the controller's bootstrap service, https://host:port (required)")
 	s.StringVar(&c.TokenPath, "discovery-sa-token-path", "/var/run/secrets/coxswain/discovery-token/token", "file with the ServiceAccount token that authenticates this pod")
 	s.StringVar(&c.BundlePath, "discovery-ca-bundle-path", "/var/run/secrets/coxswain/trust-bundle/ca.crt", "file with the CA certificates that verify the controller")
+	s.StringVar(&f.spireTrustDomain, "spire-trust-domain", "", "trust domain of the mesh, if SPIRE issues its SVIDs; must match the controller's")
 	s.StringVar(&f.trustDomain, "discovery-trust-domain", "cluster.local", "trust domain; must match the controller's")
 	s.StringVar(&f.serverID, "discovery-server-id", "", "SPIFFE ID of the controller (required)")
 	s.StringVar(&c.ClusterName, "cluster-name", "aether", "cluster name in Envoy's node identity")
@@ -100,6 +103,11 @@ func (f *Flags) Complete() error {
 	if c.TrustDomain, err = svid.ParseTrustDomain(f.trustDomain); err != nil {
 		errs = append(errs, fmt.Errorf("--discovery-trust-domain: %w", err))
 	}
+	if f.spireTrustDomain != "" {
+		if c.SPIRETrustDomain, err = svid.ParseTrustDomain(f.spireTrustDomain); err != nil {
+			errs = append(errs, fmt.Errorf("--spire-trust-domain: %w", err))
+		}
+	}
 	if c.ServerID, err = gospiffeid.FromString(f.serverID); err != nil {
 		errs = append(errs, fmt.Errorf("--discovery-server-id: %w", err))
 	}
@@ -126,4 +134,15 @@ func parseProbeAddress(address string) (netip.AddrPort, error) {
 		return netip.AddrPort{}, err
 	}
 	return netip.ParseAddrPort(net.JoinHostPort(host, port))
+}
+
+// CheckSPIRESocket validates the flag for SPIRE's socket, which goes together with --spire-trust-domain.
+func (f *Flags) CheckSPIRESocket(flag, address string) error {
+	if (address == "") != (f.spireTrustDomain == "") {
+		return fmt.Errorf("--%s and --spire-trust-domain must be set together", flag)
+	}
+	if err := spireapi.CheckAddress(address); address != "" && err != nil {
+		return fmt.Errorf("--%s: %w", flag, err)
+	}
+	return nil
 }

@@ -10,6 +10,7 @@ package localsecret
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -17,10 +18,11 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"aether.io/aether/internal/discovery/client"
-	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/proxy/xds/kind"
@@ -28,26 +30,34 @@ import (
 
 // Applier is a client.Applier that adds the local secrets. Its methods are safe for concurrent use.
 type Applier struct {
-	next     client.Applier
-	identity *identity.Source
-	log      *slog.Logger
+	next   client.Applier
+	source Source
+	log    *slog.Logger
+
+	needed    atomic.Bool // a cluster has referred to the secrets; never reset
+	lacksSVID atomic.Bool // the secrets are placeholders
 
 	mu       sync.Mutex // guards the fields below, and is held during every call to next.Apply
 	restored bool
 	last     resource.Update      // version and watermark of the latest update, which a renewal repeats
-	needed   bool                 // a cluster has referred to the secrets; never reset
 	secrets  []*resource.Resource // as next has them, sorted
 }
 
 // New returns an Applier that passes updates on to next. The caller must run source.
-func New(next client.Applier, source *identity.Source, log *slog.Logger) *Applier {
-	return &Applier{next: next, identity: source, log: log}
+func New(next client.Applier, source Source, log *slog.Logger) *Applier {
+	return &Applier{next: next, source: source, log: log}
 }
+
+// Needed reports whether the proxy has had a backend in the mesh.
+func (a *Applier) Needed() bool { return a.needed.Load() }
+
+// LacksSVID reports whether Envoy needs an SVID and has none.
+func (a *Applier) LacksSVID() bool { return a.lacksSVID.Load() }
 
 // Run passes each new SVID and trust bundle to Envoy until ctx is done.
 func (a *Applier) Run(ctx context.Context) error {
 	for {
-		changed := a.identity.Changed() // before renew reads the identity, so that no change is missed
+		changed := a.source.Changed() // before renew reads the source, so that no change is missed
 		if err := a.renew(ctx); err != nil && ctx.Err() == nil {
 			return fmt.Errorf("pass the SVID to Envoy: %w", err)
 		}
@@ -76,7 +86,7 @@ func (a *Applier) Apply(ctx context.Context, u resource.Update) (resource.Outcom
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.restore()
-	a.needed = a.needed || slices.ContainsFunc(u.Changed, refersToSecrets)
+	a.needed.Store(a.Needed() || slices.ContainsFunc(u.Changed, refersToSecrets))
 	secrets := a.secrets
 	if len(secrets) == 0 { // Run handles renewals
 		secrets = a.wanted()
@@ -90,12 +100,14 @@ func (a *Applier) apply(ctx context.Context, u resource.Update, secrets []*resou
 		u.Changed = slices.Concat(u.Changed, secrets)
 		slices.SortFunc(u.Changed, func(a, b *resource.Resource) int { return a.Compare(b.Name) })
 	}
+	a.lacksSVID.Store(a.LacksSVID() || arePlaceholders(secrets)) // before the update makes the proxy ready
 	outcome, err := a.next.Apply(ctx, u)
 	if err != nil {
 		a.restored = false // the update may or may not have been stored
 		return outcome, err
 	}
 	a.last, a.secrets = resource.Update{Version: u.Version, Mark: u.Mark}, secrets
+	a.lacksSVID.Store(arePlaceholders(secrets))
 	return withoutSecrets(outcome), nil
 }
 
@@ -107,26 +119,50 @@ func (a *Applier) restore() {
 	held := a.next.Held()
 	a.restored, a.last = true, resource.Update{Version: held.Version, Mark: held.Mark}
 	a.secrets = slices.DeleteFunc(slices.Clone(held.Resources), func(r *resource.Resource) bool { return !isLocal(r.Name) })
-	a.needed = len(a.secrets) > 0 || slices.ContainsFunc(held.Resources, refersToSecrets)
+	a.needed.Store(len(a.secrets) > 0 || slices.ContainsFunc(held.Resources, refersToSecrets))
+	a.lacksSVID.Store(arePlaceholders(a.secrets))
 }
 
-// wanted returns the secrets that Envoy should have. Without a usable SVID, it keeps its current ones.
+// wanted returns the secrets that Envoy should have. Without a new SVID it keeps its current ones, unless
+// they are revoked.
 func (a *Applier) wanted() []*resource.Resource {
-	own := a.identity.Current()
-	if !a.needed || own == nil {
+	if !a.Needed() {
 		return a.secrets
 	}
-	roots, rootsErr := envoy.Trust{Name: envoy.ProxyRootsName, CACerts: a.identity.PeerRoots().PEM()}.Resource()
-	secret, err := encode(own)
-	if err := errors.Join(rootsErr, err); err != nil {
-		a.log.Error("cannot pass the SVID to Envoy; connections to meshed backends may fail", logkey.Serial, own.Serial(), logkey.Error, err)
+	secrets, err := a.resources(a.source.Current())
+	if err != nil {
+		a.log.Error("cannot pass the SVID to Envoy; connections to meshed backends may fail", logkey.Error, err)
 		return a.secrets
 	}
-	return []*resource.Resource{roots, secret}
+	return secrets
 }
 
-func encode(own *identity.SVID) (*resource.Resource, error) {
-	pair := own.Certificate()
+func (a *Applier) resources(c Credentials) (secrets []*resource.Resource, err error) {
+	if c.Certificate == nil {
+		if len(a.secrets) > 0 && (!c.Revoked || arePlaceholders(a.secrets)) {
+			return a.secrets, nil
+		}
+		if c, err = placeholder(); err != nil {
+			return nil, err
+		}
+	}
+	roots, rootsErr := envoy.Trust{Name: envoy.ProxyRootsName, CACerts: c.Roots.PEM()}.Resource()
+	secret, err := encode(c.Certificate)
+	return []*resource.Resource{roots, secret}, errors.Join(rootsErr, err)
+}
+
+// arePlaceholders reports whether the secrets have a certificate without a SPIFFE ID.
+func arePlaceholders(secrets []*resource.Resource) bool {
+	return slices.ContainsFunc(secrets, func(r *resource.Resource) bool {
+		if r.Name.Name != envoy.ProxySVIDName {
+			return false
+		}
+		_, leaf := mesh.Certificates(r)
+		return leaf != nil && len(leaf.URIs) == 0
+	})
+}
+
+func encode(pair *tls.Certificate) (*resource.Resource, error) {
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	if err != nil {
 		return nil, fmt.Errorf("encode key: %w", err)

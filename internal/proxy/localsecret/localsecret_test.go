@@ -66,7 +66,7 @@ func newIdentity(t *testing.T) *identity.Source {
 
 func TestSecretsReachOnlyEnvoyAndOnlyOnceNeeded(t *testing.T) {
 	next := &recorder{}
-	a := localsecret.New(next, newIdentity(t), slog.New(slog.DiscardHandler))
+	a := localsecret.New(next, localsecret.BuiltIn{Source: newIdentity(t)}, slog.New(slog.DiscardHandler))
 	const alone, withSecrets = "[Cluster cart]", "[Cluster cart Secret aether-proxy-roots Secret aether-proxy-svid]"
 	for i, step := range []struct{ identity, want string }{{"", alone}, {"spiffe://td/ns/shop/sa/cart", withSecrets}, {"", withSecrets}} {
 		peers := envoy.Endpoints{Addresses: []envoy.Address{{Identity: step.identity}}}.MeshPeers()

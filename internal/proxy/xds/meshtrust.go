@@ -14,10 +14,18 @@ import (
 // subscribed to counts as accepted, because Envoy can only get this version of it.
 type meshSecrets map[resource.Name]resource.MeshTrust
 
+// newMeshSecrets returns nil, which describes no secret, for an external CA.
+func newMeshSecrets(externalCA bool) meshSecrets {
+	if externalCA {
+		return nil
+	}
+	return meshSecrets{}
+}
+
 // update reads the named resources from the image, and reports whether any is a mesh secret.
 func (m meshSecrets) update(im *lastgood.Image, names []resource.Name) (changed bool) {
 	for _, name := range names {
-		if !mesh.IsSecret(name) {
+		if m == nil || !mesh.IsSecret(name) {
 			continue
 		}
 		changed = true

@@ -33,6 +33,10 @@ type Config struct {
 	StateDir    string // dedicated directory for the last known good configuration; empty disables persistence
 	DualStack   bool   // listeners on 0.0.0.0 also accept IPv6; must not change while Envoy runs
 
+	// ExternalMeshCA means that the mesh's certificates are not from the built-in CA. Observed then omits
+	// them, because a rotation of that CA would wait for them.
+	ExternalMeshCA bool
+
 	// WarmingTimeout is how long Apply waits without progress before it returns with resources still
 	// warming. Defaults to 250ms.
 	WarmingTimeout time.Duration
@@ -108,7 +112,7 @@ func New(cfg Config) (*Server, error) {
 		restored:  make(chan struct{}),
 		stopped:   make(chan struct{}),
 		image:     lastgood.NewImage(),
-		mesh:      meshSecrets{},
+		mesh:      newMeshSecrets(cfg.ExternalMeshCA),
 	}
 	s.applySlot <- struct{}{}
 	return s, nil

@@ -41,6 +41,7 @@ import (
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/spireagent"
 )
 
 const timeout = time.Minute
@@ -69,6 +70,16 @@ type rig struct {
 
 func start(t *testing.T) *rig {
 	t.Helper()
+	return startWith(t, nil)
+}
+
+// startWith uses SPIRE for the mesh, unless spire is nil.
+func startWith(t *testing.T, spire *spireagent.Agent) *rig {
+	t.Helper()
+	domain := controller.TrustDomain
+	if spire != nil {
+		domain = spireagent.TrustDomain
+	}
 	r := &rig{t: t, ca: controller.New(t), cache: cache.New(cache.Config{}), port: freeport.One(t)}
 	r.client = &http.Client{Timeout: timeout, Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
 	t.Cleanup(r.client.CloseIdleConnections)
@@ -76,7 +87,7 @@ func start(t *testing.T) *rig {
 	r.check(err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	r.graph, err = routing.New(routing.Config{
-		ControllerName: "aether", ReleaseNamespace: "aether-system", Address: "127.0.0.1", Mesh: true, TrustDomain: controller.TrustDomain,
+		ControllerName: "aether", ReleaseNamespace: "aether-system", Address: "127.0.0.1", Mesh: true, TrustDomain: domain,
 	})
 	r.check(err)
 	r.config = proxy.Config{Scope: scope.SharedPool(), Drain: drain.Timing{Timeout: time.Second}, Config: core.Config{
@@ -87,6 +98,9 @@ func start(t *testing.T) *rig {
 		EnvoyBootstrapPath: filepath.Join(dir, "boot.json"), LastGoodDir: filepath.Join(dir, "last-good"),
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
 	}}
+	if spire != nil {
+		r.config.SPIRETrustDomain, r.config.SPIRESocket = spiffeid.RequireTrustDomainFromString(domain), spire.Address
+	}
 	r.startStreams()
 	r.startProxy()
 	r.startEnvoy()

@@ -117,7 +117,8 @@ func portable(v *corev1.Volume) bool {
 			return s.Secret != nil || s.ConfigMap != nil && s.ConfigMap.Name != TrustConfigMap
 		})
 	}
-	return v.EmptyDir != nil || v.DownwardAPI != nil || v.ConfigMap != nil && v.ConfigMap.Name == TrustConfigMap
+	return v.EmptyDir != nil || v.DownwardAPI != nil || v.CSI != nil && v.CSI.NodePublishSecretRef == nil ||
+		v.ConfigMap != nil && v.ConfigMap.Name == TrustConfigMap
 }
 
 func named(list []corev1.Container, name string) *corev1.Container {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spiffe/go-spiffe/v2/workloadapi"
 
+	"aether.io/aether/internal/identity/spireapi"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/logkey"
 )
@@ -88,33 +89,8 @@ func (s *Source) Changed() <-chan struct{} { return s.changed }
 
 // Run watches SPIRE until ctx is done, retrying after any failure.
 func (s *Source) Run(ctx context.Context) error {
-	client, err := workloadapi.New(ctx, workloadapi.WithAddr(s.Socket), workloadapi.WithBackoffStrategy(constantBackoff{}))
-	if err != nil {
-		return fmt.Errorf("workload socket %q: %w", s.Socket, err)
-	}
-	defer client.Close()
-	// The client gives up on errors that it considers permanent. Retry anyway, because SPIRE may be
-	// reconfigured or replaced.
-	for ctx.Err() == nil {
-		_ = client.WatchX509Context(ctx, watcher{s}) // the watcher already received the error
-		select {
-		case <-ctx.Done():
-		case <-time.After(retry):
-		}
-	}
-	return ctx.Err()
+	return spireapi.Watch(ctx, s.Socket, watcher{s})
 }
-
-// retry is the delay after any failure. It is constant because the socket is node-local and an
-// administrator may be waiting for a fix to take effect.
-const retry = 2 * time.Second
-
-// constantBackoff implements workloadapi.BackoffStrategy and workloadapi.Backoff.
-type constantBackoff struct{}
-
-func (constantBackoff) NewBackoff() workloadapi.Backoff { return constantBackoff{} }
-func (constantBackoff) Next() time.Duration             { return retry }
-func (constantBackoff) Reset()                          {}
 
 // watcher implements workloadapi.X509ContextWatcher.
 type watcher struct{ *Source }

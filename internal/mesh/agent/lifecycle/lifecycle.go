@@ -6,6 +6,8 @@
 //	                         └── rejoin ──┐           ▼
 //	                      Removing ◄─ Draining ◄─ Releasing ◄─ Lingering ◄─ Unenrolling
 //
+// A member whose SVID the issuer rejects is Blocked, and continues at Starting once it has one.
+//
 // Each phase waits until its effects are observed, so that traffic is never sent to a listener that does
 // not exist, and a pod never refuses plaintext while its peers still send it.
 package lifecycle
@@ -25,6 +27,7 @@ const (
 	Starting    Phase = "Starting"    // waiting for Envoy to listen in the pod
 	Capturing   Phase = "Capturing"   // installing the rules
 	Enrolled    Phase = "Enrolled"    // in the mesh
+	Blocked     Phase = "Blocked"     // the issuer rejects the pod, so its mesh connections are refused
 	Unenrolling Phase = "Unenrolling" // lifting strict mode, then removing the condition
 	Lingering   Phase = "Lingering"   // still calling over mutual TLS, while other nodes catch up
 	Releasing   Phase = "Releasing"   // emptying the capture sets
@@ -35,7 +38,7 @@ const (
 
 // Phases lists the phases.
 func Phases() []Phase {
-	return []Phase{Absent, Pending, Starting, Capturing, Enrolled, Unenrolling, Lingering, Releasing, Draining, Removing, Left}
+	return []Phase{Absent, Pending, Starting, Capturing, Enrolled, Blocked, Unenrolling, Lingering, Releasing, Draining, Removing, Left}
 }
 
 // Timing holds the durations of the timed steps. Zero values are defaults.
@@ -43,7 +46,8 @@ type Timing struct {
 	// Settle is how long other nodes get to act on a change that this node has seen. Default 5s.
 	Settle time.Duration
 	// Missing is how long a running pod may lack a network namespace before that is reported. A pod
-	// that has just stopped looks the same until the kubelet updates its status. Default 10s.
+	// that has just stopped looks the same until the kubelet updates its status. It is also how long
+	// a Pending pod may lack an SVID from SPIRE, because a new entry takes seconds to arrive. Default 10s.
 	Missing time.Duration
 }
 
@@ -75,12 +79,19 @@ type Condition struct {
 	Message string `json:"message,omitempty"`
 }
 
+// SVIDFailure is the reason why SPIRE gives a pod no SVID. The zero value means that none is known.
+type SVIDFailure struct {
+	Reason, Message string
+	Rejected        bool // SPIRE has answered, and has no SVID for the pod
+}
+
 // Facts is the observed state of a pod.
 type Facts struct {
-	Membership Membership
-	Running    bool // the pod has an address and is not terminating
-	Strict     bool // its namespace is strict
-	Condition  Condition
+	Membership  Membership
+	Running     bool // the pod has an address and is not terminating
+	Strict      bool // its namespace is strict
+	Condition   Condition
+	SVIDFailure SVIDFailure
 
 	Sandbox       string // the sandbox's ID
 	SearchError   string // why the pod's network namespace was not found
@@ -106,8 +117,8 @@ type State struct {
 	Unannounced bool `json:"unannounced,omitempty"`
 	// Settled means that peers use mutual TLS, so strict mode can apply.
 	Settled bool `json:"settled,omitempty"`
-	// Seen is when the wait of the current phase began: when an Enrolled pod became a Peer, or when an
-	// Absent pod was first missed.
+	// Seen is when the wait of the current phase began: when an Enrolled pod became a Peer, when an
+	// Absent pod was first missed, or when a Pending pod first had an SVIDFailure.
 	Seen time.Time `json:"seen,omitzero"`
 }
 
@@ -136,6 +147,9 @@ func (s State) Next(f Facts, t Timing, now time.Time) (State, time.Time) {
 		if s.Phase == Pending && f.Condition.Meshed && !s.AtStart { // an earlier agent enrolled the pod
 			s.Settled, s.AtStart = true, f.Condition.Reason == ReasonEnrolled && !s.Unannounced
 		}
+		if next == Blocked { // the pod refuses plaintext already
+			s.Settled = true
+		}
 		if f.Membership == Excluded {
 			s.Settled, s.AtStart = false, false
 		}
@@ -148,6 +162,8 @@ func (s State) Next(f Facts, t Timing, now time.Time) (State, time.Time) {
 		due = s.Since.Add(t.settle())
 	case s.Phase == Absent:
 		s.Seen, due = timer(s.Seen, f.Membership == Member && f.Running, t.missing(), now)
+	case s.Phase == Pending:
+		s.Seen, due = timer(s.Seen, f.Membership == Member && f.SVIDFailure.Reason != "", t.missing(), now)
 	case s.Phase == Enrolled && !s.Settled:
 		s.Seen, due = timer(s.Seen, f.Peer, t.settle(), now)
 		s.Settled = !due.IsZero() && !now.Before(due)
@@ -179,21 +195,28 @@ func (s State) transition(f Facts, t Timing, now time.Time) Phase {
 		return Starting // the pod keeps its listeners and SVID
 	case s.IsLeaving():
 		return s.leave(f, t, now)
-	case f.Membership == Excluded && s.Phase == Pending:
+	case f.Membership == Excluded && (s.Phase == Pending || s.Phase == Blocked):
 		return Removing // Envoy has no listeners in the pod
 	case f.Membership == Excluded && s.Phase == Starting && !f.Listening:
 		return Releasing // nothing more may be sent to listeners that are missing
 	case f.Membership == Excluded:
 		return Unenrolling
+	case f.Membership == Member && f.SVIDFailure.Rejected && (s.Phase != Pending || s.overdue(t, now)):
+		return Blocked
 	case f.Membership == Member:
 		return s.join(f)
 	}
 	return s.Phase
 }
 
+// overdue reports whether an Absent or Pending pod has waited for longer than Timing.Missing.
+func (s State) overdue(t Timing, now time.Time) bool {
+	return !s.Seen.IsZero() && now.Sub(s.Seen) >= t.missing()
+}
+
 func (s State) join(f Facts) Phase {
 	switch {
-	case s.Phase == Pending && f.SVID:
+	case (s.Phase == Pending || s.Phase == Blocked) && f.SVID:
 		return Starting
 	case s.Phase == Starting && f.Listening:
 		return Capturing

@@ -35,6 +35,8 @@ func exclude(f *Facts)              { f.Membership = Excluded }
 func include(f *Facts)              { f.Membership = Member }
 func listen(f *Facts)               { f.Listening = true }
 
+func reject(f *Facts) { f.SVID, f.SVIDFailure = false, SVIDFailure{Reason: "NoEntry", Rejected: true} }
+
 func TestLifecycle(t *testing.T) {
 	ready := Facts{Membership: Member, Strict: true, SVID: true, Running: true}
 	inMesh := ready
@@ -54,6 +56,24 @@ func TestLifecycle(t *testing.T) {
 			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict, waiting: "rules"},
 			{change: applied(strict), phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled, waiting: "condition"},
 			{change: func(f *Facts) { f.Condition = enrolled }, phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled, waiting: "-"},
+		}},
+		"a running pod without an entry is blocked after a grace period": {Found(start), ready, []step{
+			{change: reject, phase: Pending, timer: true},
+			{after: 10 * time.Second, phase: Blocked, rules: strict, waiting: "SVID"},
+			{change: applied(strict), phase: Blocked, rules: strict, condition: "NoEntry", waiting: "SVID"},
+			{change: func(f *Facts) { f.SVIDFailure = SVIDFailure{Reason: "Down"} }, phase: Blocked, rules: strict},
+			{change: func(f *Facts) { f.SVID = true }, phase: Starting, listeners: AllListeners},
+			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict},
+		}},
+		"a pod whose entry is deleted refuses plaintext before its peers send it": {settled, inMesh, []step{
+			{change: func(f *Facts) { f.Strict, f.Rules = false, permissive; reject(f) }, phase: Blocked, rules: strict},
+			{change: applied(strict), phase: Blocked, rules: strict, condition: "NoEntry"},
+			{change: exclude, phase: Removing, rules: none, condition: "-"},
+		}},
+		"an outage of SPIRE is reported and blocks no pod": {Found(start), ready, []step{
+			{change: func(f *Facts) { f.SVID, f.SVIDFailure = false, SVIDFailure{Reason: "Down"} }, phase: Pending, timer: true},
+			{after: 10 * time.Second, phase: Pending, condition: "Down"},
+			{change: func(f *Facts) { f.Condition = enrolled }, phase: Pending},
 		}},
 		"an excluded pod starts at once": {Added(start), Facts{Membership: Excluded}, []step{
 			{phase: Removing, rules: none, condition: "-", waiting: "-"},

@@ -45,7 +45,7 @@ func (s State) Want(f Facts, t Timing, now time.Time) Want {
 		w.SVID, w.Listeners = true, AllListeners
 	case Draining:
 		w.SVID, w.Listeners = true, WithoutHTTP
-	case Pending:
+	case Pending, Blocked:
 		w.SVID = f.Membership == Member
 	case Absent, Removing, Left:
 	}
@@ -57,6 +57,9 @@ func (s State) rules(f Facts) *Rules {
 	switch s.Phase {
 	case Capturing, Enrolled:
 		return &Rules{Table: true, Capture: true, Strict: f.Strict && s.Settled}
+	case Blocked:
+		// Captured connections find no listener. Peers fall back to plaintext, which must fail in any namespace.
+		return &Rules{Table: true, Capture: true, Strict: true}
 	case Unenrolling, Lingering:
 		return &Rules{Table: true, Capture: true}
 	case Releasing, Draining:
@@ -86,11 +89,15 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 	case s.Phase == Enrolled:
 		// The controller records an Event only if the condition changes, so the message differs for each sandbox.
 		return &Condition{Meshed: true, Reason: ReasonEnrolledWhileRunning, Message: "Connections that were open before the enrollment of sandbox " + f.Sandbox + " stay outside the mesh."}
-	case s.Phase == Absent && !s.Seen.IsZero() && now.Sub(s.Seen) >= t.missing():
+	case s.Phase == Absent && s.overdue(t, now):
 		return &Condition{Reason: ReasonNamespaceNotFound, Message: "The agent cannot find the pod's network namespace. Restart the pod, or check the agent's --netns-dir: " +
 			clip(cmp.Or(f.SearchError, "the pod's sandbox was deleted"))}
+	case s.Phase == Blocked && s.rulesApplied(f) && f.SVIDFailure.Rejected:
+		return &Condition{Reason: f.SVIDFailure.Reason, Message: "The pod cannot start, call meshed pods or be called: " + clip(f.SVIDFailure.Message)}
 	case f.Condition.Meshed:
 		return nil // peers must not fall back to plaintext because of a failure
+	case s.Phase == Pending && s.overdue(t, now) && f.SVIDFailure.Reason != "" && !f.SVIDFailure.Rejected:
+		return &Condition{Reason: f.SVIDFailure.Reason, Message: "The pod waits for its SVID: " + clip(f.SVIDFailure.Message)}
 	case s.Phase == Starting && f.ListenerError != "":
 		return &Condition{Reason: ReasonListenerRejected, Message: "Envoy cannot listen in the pod. Check that the pod does not listen on a port from 18001 to 18028: " + clip(f.ListenerError)}
 	case s.Phase == Capturing && f.RulesError != "":
@@ -115,7 +122,7 @@ func (s State) Waiting(f Facts, t Timing, now time.Time) string {
 		return "the controller's record of the pod"
 	case s.Phase == Absent:
 		return "the pod's sandbox"
-	case s.Phase == Pending:
+	case s.Phase == Pending || s.Phase == Blocked:
 		return "the pod's SVID"
 	case s.Phase != Enrolled && s.Phase != Capturing:
 		return "Envoy to listen in the pod"

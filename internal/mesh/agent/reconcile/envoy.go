@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/mesh/agent/feed"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
+	"aether.io/aether/internal/mesh/agent/svidstore"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/resource"
@@ -24,8 +24,8 @@ func (r *Reconciler) missing() string {
 	switch {
 	case r.mesh.Revision == 0 || r.node.Revision == 0:
 		return "the controller has not sent its configuration"
-	case !r.hasRoots:
-		return "the controller has not sent the trust bundle"
+	case r.roots.IsZero():
+		return r.rootsError.Error()
 	case r.registry.Revision == 0:
 		return "the registrar has not sent its Services"
 	}
@@ -42,15 +42,11 @@ func (r *Reconciler) stalled() string {
 
 // planPods passes the pods' listeners, SVIDs and telemetry settings to the planner.
 func (r *Reconciler) planPods() {
-	identities, namespaces, listeners := map[string]*discoveryv1.PodRef{}, map[string]bool{}, map[string]bool{}
-	for uid, p := range r.pods {
+	var wanted []svidstore.Pod
+	namespaces, listeners := map[string]bool{}, map[string]bool{}
+	for _, p := range r.pods {
 		if p.want.SVID {
-			// The controller signs only for members. A stable choice keeps the store's backoff.
-			ref := identities[p.Identity]
-			if p.facts.Membership == lifecycle.Member && (ref == nil || uid < ref.GetUid()) {
-				ref = &discoveryv1.PodRef{Namespace: p.Namespace, Name: p.Name, Uid: uid}
-			}
-			identities[p.Identity] = ref
+			wanted = append(wanted, p.svidRequest(p.facts.Membership))
 		}
 		if p.want.Listeners == lifecycle.NoListeners {
 			continue
@@ -71,21 +67,32 @@ func (r *Reconciler) planPods() {
 		}
 	}
 	r.listeners = listeners
-	r.planSVIDs(identities)
+	r.planSVIDs(wanted)
 	r.planTelemetry(namespaces)
 }
 
-func (r *Reconciler) planSVIDs(identities map[string]*discoveryv1.PodRef) {
-	r.c.SVIDs.Want(identities)
+// planSVIDs gives Envoy one SVID for each identity. Pods can have different SVIDs of the same identity.
+// Then it selects the one that expires last, and prefers those that are still renewed.
+func (r *Reconciler) planSVIDs(pods []svidstore.Pod) {
+	r.c.SVIDs.Want(pods)
+	best, renewed := map[string]*svidstore.SVID{}, map[string]bool{}
+	for _, pod := range pods {
+		id := pod.Identity
+		svid, _ := r.c.SVIDs.Get(pod)
+		switch other := best[id]; {
+		case svid == nil, renewed[id] && !pod.Member:
+		case other == nil, pod.Member && !renewed[id], svid.NotAfter.After(other.NotAfter), svid == r.svids[id] && svid.NotAfter.Equal(other.NotAfter):
+			best[id], renewed[id] = svid, pod.Member
+		}
+	}
 	for id := range r.svids {
-		if _, wanted := identities[id]; !wanted {
+		if best[id] == nil {
 			r.planner.RemoveSVID(id)
 			delete(r.svids, id)
 		}
 	}
-	for id := range identities {
-		svid, _ := r.c.SVIDs.Get(id)
-		if svid == nil || svid == r.svids[id] {
+	for id, svid := range best {
+		if svid == r.svids[id] {
 			continue
 		}
 		r.svids[id] = svid
@@ -168,7 +175,9 @@ func (r *Reconciler) answerFeeds(envoy resource.Observed) {
 		r.answered, r.sent = r.sent[0].revision, r.sent[1:]
 	}
 	envoy.Version = "" // each feed has its own
-	envoy.Mesh.Issuers = r.withPlannedIssuers(envoy.Mesh.Issuers)
+	if !r.c.ExternalCA {
+		envoy.Mesh.Issuers = r.withPlannedIssuers(envoy.Mesh.Issuers)
+	}
 	status := feed.Status{Envoy: envoy, Answered: r.answered, Stalled: !r.planned || !envoy.EnvoyConnected}
 	r.c.Mesh.Report(status)
 	r.c.Node.Report(feed.Status{Envoy: envoy})

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/agent/podnet"
+	"aether.io/aether/internal/mesh/agent/svidstore"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
@@ -96,6 +98,10 @@ func (p *pod) addresses() (ip, second netip.Addr) {
 	return ipv4, ipv6
 }
 
+func (p *pod) svidRequest(m lifecycle.Membership) svidstore.Pod {
+	return svidstore.Pod{UID: p.uid, Namespace: p.Namespace, Name: p.Name, Identity: p.Identity, Member: m == lifecycle.Member}
+}
+
 // attach gives a pod a sandbox, in place of any other. It also takes the sandbox from any other pod,
 // which can have it only through a stale address.
 func (r *Reconciler) attach(ctx context.Context, b sandbox.Sandbox, state lifecycle.State, now time.Time) *pod {
@@ -147,11 +153,14 @@ func (r *Reconciler) observe(p *pod, enrolled map[string]bool, now time.Time) (f
 	if p.worker == nil {
 		return f, p.searchError
 	}
-	svid, svidErr := r.c.SVIDs.Get(p.Identity)
+	svid, svidErr := r.c.SVIDs.Get(p.svidRequest(f.Membership))
+	if failure, ok := errors.AsType[*svidstore.Failure](svidErr); ok {
+		f.SVIDFailure = lifecycle.SVIDFailure(*failure)
+	}
 	status := p.worker.Status()
 	f.SVID, f.Listening, f.Idle, f.Rules, f.RulesError = svid.ValidAt(now), status.Listening, status.Idle, r.rulesOf(status), status.Error
 	switch {
-	case p.State.Phase == lifecycle.Pending && svidErr != nil:
+	case (p.State.Phase == lifecycle.Pending || p.State.Phase == lifecycle.Blocked) && svidErr != nil:
 		cause = svidErr.Error()
 	case p.State.Phase == lifecycle.Starting:
 		f.ListenerError = cmp.Or(p.planError, r.sender.Rejection(r.planner.PodNeeds(p.SandboxID)))
@@ -196,7 +205,7 @@ func (r *Reconciler) advancePods(now time.Time) time.Time {
 
 func (r *Reconciler) logPhase(p *pod, phase lifecycle.Phase) {
 	log := r.c.Log.Debug
-	if phase == lifecycle.Enrolled || phase == lifecycle.Unenrolling || phase == lifecycle.Left {
+	if phase == lifecycle.Enrolled || phase == lifecycle.Blocked || phase == lifecycle.Unenrolling || phase == lifecycle.Left {
 		log = r.c.Log.Info
 	}
 	log("pod state", logkey.Namespace, p.Namespace, logkey.Pod, p.Name, logkey.State, string(phase))

@@ -35,7 +35,7 @@ type Envoy interface {
 	Observe() <-chan struct{}
 }
 
-// Config configures a Reconciler. All fields but NodeIPs and Timing are required.
+// Config configures a Reconciler. All fields but NodeIPs, Timing and ExternalCA are required.
 type Config struct {
 	// Wake starts a step that visits all pods. Mesh, Node, SVIDs, Conditions and MeshFile must send it.
 	Wake run.Signal
@@ -43,7 +43,7 @@ type Config struct {
 	RegistryWake run.Signal
 
 	Mesh, Node, Registry *feed.Feed
-	SVIDs                *svidstore.Store
+	SVIDs                svidstore.Source
 	Conditions           *condition.Writer
 	MeshFile             *meshfile.Source
 	Envoy                Envoy
@@ -54,6 +54,8 @@ type Config struct {
 	StateFile string // holds the progress of pods across restarts of the process
 	NodeIPs   []netip.Addr
 	Timing    lifecycle.Timing
+	// ExternalCA means that the SVIDs are not from the built-in CA, whose rotation must not wait for them.
+	ExternalCA bool
 
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
@@ -152,6 +154,7 @@ func (r *Reconciler) step(ctx context.Context) time.Time {
 func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now time.Time) time.Time {
 	var next deadline
 	r.consume()
+	r.planRoots()
 	next.add(r.follow(ctx, now))
 	r.takeAdditions(ctx, now)
 	next.add(r.findSandboxes(ctx, now))

@@ -12,6 +12,7 @@ import (
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	meshv1 "aether.io/aether/api/mesh/v1"
+	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/mesh/agent/feed"
 	"aether.io/aether/internal/mesh/plan"
@@ -38,7 +39,9 @@ type records struct {
 	managed      []string  // sorted
 	managedDue   time.Time // when to write the list for the plugin; zero if it is up to date
 	managedError error
-	hasRoots     bool
+	builtInRoots svid.Bundle
+	roots        svid.Bundle                   // in the plan
+	rootsError   error                         // why the plan has no roots
 	telemetry    map[string]*resource.Resource // from the controller, by namespace
 	overridden   map[string]bool               // namespaces whose planned Telemetry comes from the file
 	workloads    map[string]*meshv1.Workload   // by UID
@@ -121,9 +124,22 @@ func (r *Reconciler) setRoots(res *resource.Resource) error {
 		}
 		roots = roots.With(root)
 	}
-	err := r.planner.SetRoots(roots.PEM())
-	r.hasRoots = r.hasRoots || err == nil
-	return err
+	if _, err := envoymesh.Roots(roots.PEM()); err != nil {
+		return err
+	}
+	r.builtInRoots = roots
+	return nil
+}
+
+// planRoots passes the trust bundle of the SVID source to the planner.
+func (r *Reconciler) planRoots() {
+	roots, err := r.c.SVIDs.Roots(r.builtInRoots)
+	if err == nil && !roots.Equal(r.roots) {
+		if err = r.planner.SetRoots(roots.PEM()); err == nil {
+			r.roots = roots
+		}
+	}
+	r.rootsError = err
 }
 
 func (r *Reconciler) setPeer(name resource.Name, res *resource.Resource) error {

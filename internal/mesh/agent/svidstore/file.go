@@ -16,25 +16,26 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// fileOf returns the file of an identity. It holds the chain and the key, and its modification time is
-// the time of issuance. The name is a hash, because a SPIFFE ID can exceed the limit on file names.
+// fileOf returns the file of an identity, a pod UID or a trust domain. The name is a hash, because a
+// SPIFFE ID can exceed the limit on file names.
 func fileOf(dir, id string) string {
 	return filepath.Join(dir, fmt.Sprintf("%x.pem", sha256.Sum256([]byte(id))))
 }
 
-func save(dir string, s *SVID) error {
-	return atomicfile.Write(fileOf(dir, s.ID), slices.Concat(s.ChainPEM, s.KeyPEM), 0o600)
+// save writes the chain and the key. The modification time of the file is the time of issuance.
+func save(file string, s *SVID) error {
+	return atomicfile.Write(file, slices.Concat(s.ChainPEM, s.KeyPEM), 0o600)
 }
 
-func remove(dir, id string) error {
-	if err := os.Remove(fileOf(dir, id)); !errors.Is(err, fs.ErrNotExist) {
+func remove(file string) error {
+	if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-// load creates dir and returns the SVIDs in it. It deletes files that hold none.
-func load(dir string, log *slog.Logger) ([]*SVID, error) {
+// load creates dir and returns the SVIDs in it, by file. It deletes files that hold none.
+func load(dir string, log *slog.Logger) (map[string]*SVID, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("restore SVIDs: %w", err)
 	}
@@ -42,11 +43,11 @@ func load(dir string, log *slog.Logger) ([]*SVID, error) {
 	if err != nil {
 		return nil, fmt.Errorf("restore SVIDs: %w", err)
 	}
-	var out []*SVID
+	out := map[string]*SVID{}
 	for _, f := range files {
 		path := filepath.Join(dir, f.Name())
 		if svid, err := read(path); err == nil {
-			out = append(out, svid)
+			out[path] = svid
 		} else {
 			log.Warn("discarded a damaged SVID file", logkey.Path, path, logkey.Error, errors.Join(err, os.Remove(path)))
 		}
@@ -63,7 +64,7 @@ func read(path string) (*SVID, error) {
 	if err != nil {
 		return nil, err
 	}
-	if path != fileOf(filepath.Dir(path), parsed.ID.String()) {
+	if filepath.Ext(path) != ".pem" {
 		return nil, errors.New("the file is left over from an interrupted write")
 	}
 	return newSVID(parsed, info.ModTime())

@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/test/framework/controller"
 )
 
@@ -41,7 +40,7 @@ func TestSupersededSVIDIsReplacedDespiteALaggingReplica(t *testing.T) {
 		ca := &issuer{t: t, ca: old, id: web}
 		s := startStore(t, ca)
 		s.SetIssuer(keyID(next))
-		s.Want(map[string]*discoveryv1.PodRef{web: {Uid: "1"}})
+		s.Want([]Pod{webPod})
 		if calls := ca.run(web, time.Minute); calls < 5 || calls > 20 {
 			t.Errorf("%d requests in a minute while the old CA signs, want retries with backoff", calls)
 		}
@@ -49,7 +48,7 @@ func TestSupersededSVIDIsReplacedDespiteALaggingReplica(t *testing.T) {
 		if calls := ca.run(web, 10*time.Minute); calls != 1 {
 			t.Errorf("%d requests once the new CA signs, want 1", calls)
 		}
-		if got, err := s.Get(web); err != nil || got.Issuer != keyID(next) {
+		if got, err := s.Get(webPod); err != nil || got.Issuer != keyID(next) {
 			t.Errorf("Get() = issuer %s, %v, want the new CA", got.Issuer, err)
 		}
 
@@ -66,10 +65,10 @@ func TestReplacementsArePaced(t *testing.T) {
 		old, next := controller.NewCA(t), controller.NewCA(t)
 		ca := &issuer{t: t, ca: old, id: byPod}
 		s := startStore(t, ca)
-		pods := map[string]*discoveryv1.PodRef{}
+		var pods []Pod
 		for _, name := range "abcdefghij" {
 			id := web + string(name)
-			pods[id] = &discoveryv1.PodRef{Uid: id}
+			pods = append(pods, Pod{UID: id, Identity: id, Member: true})
 		}
 		s.Want(pods)
 		synctest.Wait()
@@ -81,9 +80,9 @@ func TestReplacementsArePaced(t *testing.T) {
 			t.Errorf("%d requests in 4 intervals", calls)
 		}
 		ca.run(byPod, time.Second)
-		for id := range pods {
-			if got, _ := s.Get(id); got.Issuer != keyID(next) {
-				t.Errorf("%s still has an SVID of the old CA", id)
+		for _, pod := range pods {
+			if got, _ := s.Get(pod); got.Issuer != keyID(next) {
+				t.Errorf("%s still has an SVID of the old CA", pod.Identity)
 			}
 		}
 	})

@@ -1,6 +1,3 @@
-// Package svidstore obtains and renews the SVIDs of the node's pods, one for each identity. It persists
-// them, so that a restarted agent needs no controller. The directory must be in memory, because it holds
-// private keys.
 package svidstore
 
 import (
@@ -14,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
+	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
@@ -43,7 +41,7 @@ type Config struct {
 	Log      *slog.Logger
 }
 
-// Store holds the SVIDs. It is safe for concurrent use.
+// Store is the Source for the built-in CA. The pods of one identity share an SVID. It is safe for concurrent use.
 type Store struct {
 	c    Config
 	wake run.Signal
@@ -73,24 +71,32 @@ func newEntry() *entry {
 func Open(c Config) (*Store, error) {
 	s := &Store{c: c, wake: run.NewSignal(), entries: map[string]*entry{}, rotation: rotation{superseded: map[string]bool{}}}
 	restored, err := load(c.Dir, c.Log)
-	for _, svid := range restored {
+	for _, held := range restored {
 		e := newEntry()
-		e.svid, e.due = svid, svid.renewAt()
-		s.entries[svid.ID] = e
+		e.svid, e.due = held, held.renewAt()
+		s.entries[held.ID] = e
 	}
 	return s, err
 }
 
-// Want sets the identities in use, each with a pod to request its SVID for. A nil pod keeps the current
-// SVID without renewing it. The keys of all other identities are deleted.
-func (s *Store) Want(identities map[string]*discoveryv1.PodRef) {
+// Want implements Source.
+func (s *Store) Want(pods []Pod) {
+	identities := map[string]*discoveryv1.PodRef{}
+	for _, p := range pods {
+		// The controller signs only for members. A stable choice keeps the backoff.
+		ref := identities[p.Identity]
+		if p.Member && (ref == nil || p.UID < ref.GetUid()) {
+			ref = &discoveryv1.PodRef{Namespace: p.Namespace, Name: p.Name, Uid: p.UID}
+		}
+		identities[p.Identity] = ref
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.entries, func(id string, _ *entry) bool {
 		if _, wanted := identities[id]; wanted {
 			return false
 		}
-		if err := remove(s.c.Dir, id); err != nil {
+		if err := remove(fileOf(s.c.Dir, id)); err != nil {
 			s.c.Log.Warn("cannot delete an unused SVID", logkey.Identity, id, logkey.Error, err)
 		}
 		return true
@@ -111,12 +117,19 @@ func (s *Store) Want(identities map[string]*discoveryv1.PodRef) {
 	}
 }
 
-// Get returns the newest SVID of an identity, which may be nil or expired, and the error of the last
-// request for it.
-func (s *Store) Get(identity string) (*SVID, error) {
+// Roots implements Source.
+func (*Store) Roots(builtIn svid.Bundle) (svid.Bundle, error) {
+	if builtIn.IsZero() {
+		return builtIn, errors.New("the controller has not sent the trust bundle")
+	}
+	return builtIn, nil
+}
+
+// Get implements Source.
+func (s *Store) Get(pod Pod) (*SVID, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e := s.entries[identity]; e != nil {
+	if e := s.entries[pod.Identity]; e != nil {
 		return e.svid, e.failure
 	}
 	return nil, nil //nolint:nilnil // nothing was requested yet
@@ -148,7 +161,7 @@ func (s *Store) Run(ctx context.Context) error {
 }
 
 func (s *Store) request(ctx context.Context, id string, pod *discoveryv1.PodRef, e *entry) {
-	svid, err := issue(ctx, s.c.Issuer, id, pod)
+	issued, err := issue(ctx, s.c.Issuer, id, pod)
 	defer s.c.Wake()
 	defer s.wake.Send()
 	s.mu.Lock()
@@ -167,14 +180,14 @@ func (s *Store) request(ctx context.Context, id string, pod *discoveryv1.PodRef,
 		return
 	}
 	s.c.Requests.WithLabelValues("issued").Inc()
-	s.c.Log.Info("pod SVID issued", logkey.Identity, id, logkey.KeyID, svid.Issuer, logkey.NotAfter, svid.NotAfter)
+	s.c.Log.Info("pod SVID issued", logkey.Identity, id, logkey.KeyID, issued.Issuer, logkey.NotAfter, issued.NotAfter)
 	e.failures.Reset()
-	e.svid, e.due = svid, svid.renewAt()
-	if !s.superseded[svid.Issuer] {
+	e.svid, e.due = issued, issued.renewAt()
+	if !s.superseded[issued.Issuer] {
 		e.replaceAt = time.Time{}
 		e.replacements.Reset()
 	}
-	if err := save(s.c.Dir, svid); err != nil {
+	if err := save(fileOf(s.c.Dir, id), issued); err != nil {
 		s.c.Log.Error("cannot persist a pod's SVID", logkey.Identity, id, logkey.Error, err)
 	}
 }

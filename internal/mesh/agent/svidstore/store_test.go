@@ -22,6 +22,8 @@ import (
 
 const web = "spiffe://cluster.local/ns/shop/sa/web"
 
+var webPod = Pod{UID: "1", Namespace: "shop", Name: "web-1", Identity: web, Member: true}
+
 // byPod makes the issuer use the pod's UID as the identity.
 const byPod = "*"
 
@@ -70,9 +72,9 @@ func TestSVIDIsRenewedRestoredAndDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 		go s.Run(t.Context())
-		s.Want(map[string]*discoveryv1.PodRef{web: {Uid: "1"}})
+		s.Want([]Pod{webPod})
 		synctest.Wait()
-		first, err := s.Get(web)
+		first, err := s.Get(webPod)
 		if !first.ValidAt(time.Now()) || err != nil {
 			t.Fatalf("Get() = %v, %v", first, err)
 		}
@@ -81,12 +83,12 @@ func TestSVIDIsRenewedRestoredAndDeleted(t *testing.T) {
 		}
 		for id, problem := range map[string]string{"": "unavailable", web + "-other": "instead of"} {
 			calls := ca.run(id, 8*time.Minute)
-			if got, err := s.Get(web); got != first || err == nil || !strings.Contains(err.Error(), problem) || calls > 250 {
+			if got, err := s.Get(webPod); got != first || err == nil || !strings.Contains(err.Error(), problem) || calls > 250 {
 				t.Errorf("Get() = %v, %v after %d requests, want the first SVID, %q and a backoff", got, err, calls, problem)
 			}
 		}
 		ca.run(web, maxRetry)
-		renewed, err := s.Get(web)
+		renewed, err := s.Get(webPod)
 		if err != nil || bytes.Equal(renewed.KeyPEM, first.KeyPEM) {
 			t.Fatalf("the SVID was not renewed with a new key: %v", err)
 		}
@@ -95,13 +97,13 @@ func TestSVIDIsRenewedRestoredAndDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 		restarted, err := Open(c)
-		if got, _ := restarted.Get(web); err != nil || got == nil || !bytes.Equal(got.KeyPEM, renewed.KeyPEM) {
+		if got, _ := restarted.Get(webPod); err != nil || got == nil || !bytes.Equal(got.KeyPEM, renewed.KeyPEM) {
 			t.Errorf("restored %v, %v, want the renewed SVID", got, err)
 		}
 
-		s.Want(map[string]*discoveryv1.PodRef{web: nil})
+		s.Want([]Pod{{UID: "1", Identity: web}})
 		calls := ca.run(web, 2*time.Hour)
-		if got, _ := s.Get(web); got != renewed || calls != 0 {
+		if got, _ := s.Get(webPod); got != renewed || calls != 0 {
 			t.Errorf("the SVID of a leaving pod changed after %d requests", calls)
 		}
 		s.Want(nil)
@@ -126,7 +128,7 @@ func TestRenewalFollowsTheWallClock(t *testing.T) {
 			t.Fatal(err)
 		}
 		go s.Run(t.Context())
-		s.Want(map[string]*discoveryv1.PodRef{web: {Uid: "1"}})
+		s.Want([]Pod{webPod})
 		synctest.Wait()
 
 		// After the machine has slept, the renewal is overdue although no timer has fired.

@@ -33,6 +33,10 @@ func (s *SVID) String() string { return s.ID }
 // ValidAt reports whether s is not nil and has not expired.
 func (s *SVID) ValidAt(now time.Time) bool { return s != nil && now.Before(s.NotAfter) }
 
+func (s *SVID) equal(other *SVID) bool {
+	return other != nil && bytes.Equal(s.ChainPEM, other.ChainPEM)
+}
+
 // renewAt returns the middle of the lifetime, with 10% jitter. It is at least a second after issuance,
 // because a CA that is about to expire issues very short-lived SVIDs. The result is a wall-clock time,
 // because the monotonic clock stops while the machine sleeps.

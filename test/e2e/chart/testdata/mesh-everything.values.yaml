@@ -5,7 +5,7 @@ images:
   aetherctl: {repository: registry.example.com/aetherctl, tag: v1.2.3}
 imagePullSecrets: [{name: registry}]
 otel: {enabled: true, endpoint: "collector.example.com:4317", logs: true, traceSampleRate: 1, traceExport: true, tls: {enabled: true, caConfigMap: collector-ca, serverName: otel.example.com}}
-spire: {enabled: true}
+spire: {enabled: true, trustDomain: example.org}
 meshDomain: mesh.example.com
 watchNamespaces: [shop]
 controller:
