@@ -178,7 +178,7 @@ func install(ctx context.Context, config release.Config) error {
 	return nil
 }
 
-// upSPIRE installs SPIRE and registers Aether's controller with it.
+// upSPIRE installs SPIRE and registers Aether and the pods of examples/mesh with it.
 func upSPIRE(ctx context.Context, c cluster.Cluster) error {
 	cache, err := build.Cache()
 	if err != nil {
@@ -195,5 +195,7 @@ func upSPIRE(ctx context.Context, c cluster.Cluster) error {
 	if err := s.Up(ctx); err != nil {
 		return err
 	}
-	return s.Register(ctx, spire.Controller(release.Namespace, release.Name))
+	return errors.Join(s.RegisterAether(ctx),
+		s.Register(ctx, spire.Entry{Namespace: "mesh-example", ServiceAccount: "shop"}),
+		s.Register(ctx, spire.Entry{Namespace: "mesh-example", ServiceAccount: "client"}))
 }

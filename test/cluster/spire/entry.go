@@ -1,15 +1,24 @@
 package spire
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"time"
+
+	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/test/cluster/release"
 )
 
-// Entry is a SPIRE registration entry that selects pods by namespace and ServiceAccount.
+// Entry is a SPIRE registration entry that selects pods by namespace and ServiceAccount, or one pod by UID.
 type Entry struct {
 	Namespace, ServiceAccount string
-	DNSNames                  []string // added to the SVID as DNS SANs
+	DNSNames                  []string      // added to the SVID as DNS SANs
+	PodUID                    string        // if set, the only selector, as in the entries of spire-controller-manager
+	Path                      string        // replaces the path of the SPIFFE ID
+	TTL                       time.Duration // defaults to Config.SVIDTTL
 }
 
 // Controller returns the entry for a release's controller, which serves its webhook with the SVID.
@@ -20,17 +29,35 @@ func Controller(namespace, release string) Entry {
 	}
 }
 
+// delegate returns the entry for the mesh's agents, which may use the admin socket.
+func delegate() Entry { return Entry{Namespace: release.Namespace, ServiceAccount: svid.AgentAccount} }
+
+// RegisterAether creates the entries for the controller, the agents and the shared proxies of the
+// test cluster's release.
+func (s *SPIRE) RegisterAether(ctx context.Context) error {
+	return errors.Join(
+		s.Register(ctx, Controller(release.Namespace, release.Name)), s.Register(ctx, delegate()),
+		s.Register(ctx, Entry{Namespace: release.Namespace, ServiceAccount: svid.SharedProxyAccount}),
+	)
+}
+
 // nodes is a node alias for all agents, so that one entry applies on every node.
 const nodes = "spiffe://" + TrustDomain + "/nodes"
 
 // ID is the SPIFFE ID that workloads of the entry get.
 func (e Entry) ID() string {
-	return fmt.Sprintf("spiffe://%s/ns/%s/sa/%s", TrustDomain, e.Namespace, e.ServiceAccount)
+	return "spiffe://" + TrustDomain + cmp.Or(e.Path, "/ns/"+e.Namespace+"/sa/"+e.ServiceAccount)
 }
 
 // Register creates or updates the entry. Agents receive it within about five seconds.
 func (s *SPIRE) Register(ctx context.Context, e Entry) error {
 	args := []string{"-parentID", nodes, "-selector", "k8s:ns:" + e.Namespace, "-selector", "k8s:sa:" + e.ServiceAccount}
+	if e.PodUID != "" {
+		args = []string{"-parentID", nodes, "-selector", "k8s:pod-uid:" + e.PodUID}
+	}
+	if e.TTL > 0 {
+		args = append(args, "-x509SVIDTTL", fmt.Sprint(int(e.TTL.Seconds())))
+	}
 	for _, name := range e.DNSNames {
 		args = append(args, "-dns", name)
 	}

@@ -131,7 +131,9 @@ func (s *SPIRE) load(ctx context.Context) error {
 // restart, because SPIRE reads its configuration only at startup.
 func (s *SPIRE) fill(manifest string) string {
 	settings := TrustDomain + " " + s.SVIDTTL.String()
-	return strings.NewReplacer("IMAGE", s.image, "TRUST_DOMAIN", TrustDomain, "SVID_TTL", s.SVIDTTL.String(), "SETTINGS", settings).Replace(manifest)
+	return strings.NewReplacer(
+		"IMAGE", s.image, "TRUST_DOMAIN", TrustDomain, "SVID_TTL", s.SVIDTTL.String(), "SETTINGS", settings, "DELEGATE", delegate().ID(),
+	).Replace(manifest)
 }
 
 func (s *SPIRE) apply(manifest string) func(context.Context) error {

@@ -1,6 +1,6 @@
 //go:build cluster
 
-// Package spire_test tests webhook certificates issued by a real SPIRE. It installs SPIRE in the
+// Package spire_test tests the webhook and the mesh with a real SPIRE. It installs SPIRE in the
 // cluster from "make cluster-up", upgrades Aether to use it and reverts both afterwards.
 package spire_test
 
@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +30,7 @@ const (
 	configuration = webhook + "." + release.Namespace
 )
 
-// ttl is the webhook certificate's lifetime. SPIRE rotates it at half that time.
+// ttl is the lifetime of SVIDs. SPIRE rotates them at half that time.
 const ttl = time.Minute
 
 // rig is a cluster with SPIRE.
@@ -72,12 +73,16 @@ func newRig(t *testing.T) rig {
 	return rig{r, s}
 }
 
-// use configures Aether to use SPIRE until the test ends, and waits until the controller is ready.
-func (r rig) use(ctx context.Context) {
+// use configures Aether to use SPIRE until the test ends, and waits until the controller is ready. It
+// passes args to Helm.
+func (r rig) use(ctx context.Context, args ...string) {
 	r.Helper()
 	chart := filepath.Join(r.Root, "charts/aether")
 	r.Cleanup(func() {
-		with := strings.Fields(r.System("get", "pods", "--selector=app.kubernetes.io/component=controller", "--output=name"))
+		with := strings.Fields(r.System("get", "pods", "--selector=app.kubernetes.io/component in (controller, shared-proxy)", "--output=name"))
+		with = slices.DeleteFunc(with, func(pod string) bool {
+			return r.System("get", pod, "--ignore-not-found", "--output=jsonpath={.spec.volumes[*].csi}") == ""
+		})
 		if err := r.Install(context.WithoutCancel(ctx), release.Name, chart, "--take-ownership", "--force-conflicts"); err != nil {
 			r.Error(err)
 			return
@@ -86,7 +91,8 @@ func (r rig) use(ctx context.Context) {
 			r.System("wait", "--for=delete", pod, "--timeout="+pods.Timeout.String())
 		}
 	})
-	if err := r.Install(ctx, release.Name, chart, "--take-ownership", "--force-conflicts", "--values", filepath.Join(r.Root, spire.Values)); err != nil {
+	args = append([]string{"--take-ownership", "--force-conflicts", "--values", filepath.Join(r.Root, spire.Values)}, args...)
+	if err := r.Install(ctx, release.Name, chart, args...); err != nil {
 		r.Fatal(err)
 	}
 	r.WaitForRollout("aether-controller", "controller")
@@ -192,7 +198,7 @@ func TestWebhookCertificateRotatesUnderWrites(t *testing.T) {
 	if err := errors.Join(r.Register(ctx, nameless), r.Agents(ctx, false)); err != nil {
 		t.Fatal(err)
 	}
-	r.use(ctx)
+	r.use(ctx, "--set=mesh.enabled=false", "--set=spire.trustDomain=") // the webhook needs no trust domain
 	r.waitForLog("no new webhook certificate from SPIRE")
 	w := newWriter(r.Rig)
 	if err := w.patch(ctx, `{"spec": {"proxy": {"accessLogSuccessSampleRate": 1}}}`); err != nil {

@@ -28,6 +28,8 @@ data:
       server_address = "spire-server.spire.svc"
       server_port = "8081"
       socket_path = "/run/spire/sockets/spire-agent.sock"
+      admin_socket_path = "/run/spire/admin/admin.sock"
+      authorized_delegates = ["DELEGATE"]
       data_dir = "/run/spire/data"
       log_level = "INFO"
     }
@@ -75,6 +77,7 @@ spec:
             - {name: bundle, mountPath: /run/spire/bundle, readOnly: true}
             - {name: data, mountPath: /run/spire/data}
             - {name: sockets, mountPath: /run/spire/sockets}
+            - {name: admin, mountPath: /run/spire/admin}
             - {name: token, mountPath: /var/run/secrets/tokens, readOnly: true}
       volumes:
         - {name: config, configMap: {name: spire-agent}}
@@ -82,6 +85,7 @@ spec:
         - {name: data, emptyDir: {}}
         # A hostPath, so that workloads can still reach the socket after the agent's pod is replaced.
         - {name: sockets, hostPath: {path: /run/spire/sockets, type: DirectoryOrCreate}}
+        - {name: admin, hostPath: {path: /run/spire/admin, type: DirectoryOrCreate}}
         - name: token
           projected:
             sources: [{serviceAccountToken: {audience: spire-server, path: spire-agent, expirationSeconds: 7200}}]
