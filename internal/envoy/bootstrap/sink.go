@@ -1,11 +1,14 @@
 package bootstrap
 
 import (
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	metricsv3 "github.com/envoyproxy/go-control-plane/envoy/config/metrics/v3"
+	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/stats/v3"
 	sinkv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/stat_sinks/open_telemetry/v3"
 	detectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/tracers/opentelemetry/resource_detectors/v3"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
 )
 
@@ -23,6 +26,10 @@ func statsSinks(service string) ([]*metricsv3.StatsSink, error) {
 	if err != nil {
 		return nil, err
 	}
+	conversions, err := dropLiveStats()
+	if err != nil {
+		return nil, err
+	}
 	config, err := wire.Pack(&sinkv3.SinkConfig{
 		ProtocolSpecifier: &sinkv3.SinkConfig_GrpcService{GrpcService: &corev3.GrpcService{
 			TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{
@@ -35,9 +42,24 @@ func statsSinks(service string) ([]*metricsv3.StatsSink, error) {
 		},
 		Prefix:                  "envoy",
 		MaxDataPointsPerRequest: maxPoints,
+		CustomMetricConversions: conversions,
 	})
 	return []*metricsv3.StatsSink{{
 		Name:       "envoy.stat_sinks.open_telemetry",
 		ConfigType: &metricsv3.StatsSink_TypedConfig{TypedConfig: config},
 	}}, err
+}
+
+// dropLiveStats keeps the metrics of "aetherctl top" out of the export, so that running the command adds
+// no series to a monitoring system.
+func dropLiveStats() (*matchv3.Matcher, error) {
+	var p wire.Packer
+	drop := &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: p.MatcherExtension("drop", &sinkv3.SinkConfig_DropAction{})}}
+	m := &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherTree_{MatcherTree: &matchv3.Matcher_MatcherTree{
+		Input: p.MatcherExtension("name", &inputv3.StatFullNameMatchInput{}),
+		TreeType: &matchv3.Matcher_MatcherTree_PrefixMatchMap{PrefixMatchMap: &matchv3.Matcher_MatcherTree_MatchMap{
+			Map: map[string]*matchv3.Matcher_OnMatch{hcm.LivePrefix + ".": drop},
+		}},
+	}}}
+	return m, p.Err()
 }

@@ -15,6 +15,7 @@ func includedPrefixes() []string {
 		"cluster." + wire.XDSCluster + ".",
 		// Telemetry export health and per-pod metrics.
 		"cluster." + wire.CollectorCluster + ".", "cluster." + wire.MetricsCluster + ".", "access_logs.", "tracing.opentelemetry.", hcm.PodStatsPrefix + ".",
+		hcm.LivePrefix + ".",
 	}
 }
 
@@ -59,7 +60,24 @@ func statsConfig(mesh bool) *metricsv3.StatsConfig {
 	for _, s := range suffixes {
 		keep = append(keep, &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Suffix{Suffix: s}})
 	}
-	return &metricsv3.StatsConfig{StatsMatcher: &metricsv3.StatsMatcher{
-		StatsMatcher: &metricsv3.StatsMatcher_InclusionList{InclusionList: &matcherv3.ListStringMatcher{Patterns: keep}},
-	}}
+	return &metricsv3.StatsConfig{
+		StatsMatcher: &metricsv3.StatsMatcher{
+			StatsMatcher: &metricsv3.StatsMatcher_InclusionList{InclusionList: &matcherv3.ListStringMatcher{Patterns: keep}},
+		},
+		HistogramBucketSettings: []*metricsv3.HistogramBucketSettings{{
+			Match: &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: hcm.LivePrefix + "."}}, Buckets: latencyBuckets(),
+		}},
+	}
+}
+
+// latencyBuckets returns bounds from 10 µs to 80 s, in microseconds. Each is at most a third above the
+// previous one, and has two significant digits like the bins in which Envoy records values.
+func latencyBuckets() []float64 {
+	var bounds []float64
+	for scale := 1.0; scale <= 1e6; scale *= 10 {
+		for _, digits := range []float64{10, 12, 15, 20, 25, 30, 40, 50, 60, 80} {
+			bounds = append(bounds, digits*scale)
+		}
+	}
+	return bounds
 }

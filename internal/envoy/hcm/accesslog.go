@@ -31,6 +31,7 @@ func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 	if len(t.podTags) > 0 {
 		logs = append(logs, logger(&p, "envoy.access_loggers.stats", percent(PodStats+t.key, 0), t.podStats()))
 	}
+	logs = t.live.appendLoggers(&p, logs, t.tcp)
 	return logs, p.Err()
 }
 
@@ -71,6 +72,18 @@ const grpcResponse = `"content-type" in response.headers && ` +
 	`response.headers["content-type"].startsWith("application/grpc") && ` +
 	`!response.headers["content-type"].startsWith("application/grpc-web")`
 
+// GRPCServerErrors returns the gRPC statuses that count as failures.
+func GRPCServerErrors() []accesslogv3.GrpcStatusFilter_Status {
+	return []accesslogv3.GrpcStatusFilter_Status{
+		accesslogv3.GrpcStatusFilter_UNKNOWN,
+		accesslogv3.GrpcStatusFilter_DEADLINE_EXCEEDED,
+		accesslogv3.GrpcStatusFilter_UNIMPLEMENTED,
+		accesslogv3.GrpcStatusFilter_INTERNAL,
+		accesslogv3.GrpcStatusFilter_UNAVAILABLE,
+		accesslogv3.GrpcStatusFilter_DATA_LOSS,
+	}
+}
+
 // grpcFailure matches gRPC server errors. Both the request and the response must have a gRPC content
 // type. For other traffic, Envoy derives a gRPC status from the HTTP status and would treat 200 as a
 // failure.
@@ -79,14 +92,7 @@ func grpcFailure(p *wire.Packer) *accesslogv3.AccessLogFilter {
 	return all(
 		headerMatches("content-type", `application/grpc([+;].*)?`),
 		&accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_GrpcStatusFilter{
-			GrpcStatusFilter: &accesslogv3.GrpcStatusFilter{Statuses: []accesslogv3.GrpcStatusFilter_Status{
-				accesslogv3.GrpcStatusFilter_UNKNOWN,
-				accesslogv3.GrpcStatusFilter_DEADLINE_EXCEEDED,
-				accesslogv3.GrpcStatusFilter_UNIMPLEMENTED,
-				accesslogv3.GrpcStatusFilter_INTERNAL,
-				accesslogv3.GrpcStatusFilter_UNAVAILABLE,
-				accesslogv3.GrpcStatusFilter_DATA_LOSS,
-			}},
+			GrpcStatusFilter: &accesslogv3.GrpcStatusFilter{Statuses: GRPCServerErrors()},
 		}},
 		&accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_ExtensionFilter{
 			ExtensionFilter: &accesslogv3.ExtensionFilter{

@@ -49,7 +49,8 @@ func (p Pod) Direction() string {
 	return "outbound"
 }
 
-// ConnectionLogs returns the access loggers for a TCP proxy.
+// ConnectionLogs returns the access loggers for a TCP proxy. An outbound one must also log when it has
+// connected.
 func (p Pod) ConnectionLogs() ([]*accesslogv3.AccessLog, error) {
 	return p.telemetry(true).accessLogs()
 }
@@ -80,6 +81,7 @@ func (p Pod) telemetry(tcp bool) telemetry {
 	side("destination", "pod", endpointPod)
 	side("destination", "address", "%DOWNSTREAM_LOCAL_ADDRESS%")
 	side("destination", "service", "%CLUSTER_METADATA("+EndpointMetadata+":"+ClusterService+")%")
+	t.live = clientTags(p.Namespace, t.service)
 	t.podTags = append([]*statsv3.Config_Tag{
 		{Name: "source_pod", ValueFormat: p.Name}, {Name: "source_namespace", ValueFormat: p.Namespace},
 	}, destinationTags()...)

@@ -9,3 +9,7 @@ const (
 	TraceEnabled     = "aether.trace.enabled."              // percent, 0 or 100; mesh only
 	PodStats         = "aether.pod_stats."                  // percent, 0 or 100
 )
+
+// LiveStats is the runtime key that enables the metrics of "aetherctl top" in all listeners: percent, 0 or
+// 100. The process next to Envoy sets it in the admin layer.
+const LiveStats = "aether.top.enabled"

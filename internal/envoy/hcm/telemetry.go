@@ -22,6 +22,7 @@ type telemetry struct {
 	fields     map[string]string     // format strings of the file log
 	attributes map[string]string     // format strings of log records and spans
 	podTags    []*statsv3.Config_Tag // none disables per-pod metrics
+	live       liveTags
 }
 
 // telemetry reports the table's Gateway as the OpenTelemetry service.
@@ -31,6 +32,7 @@ func (c Config) telemetry() telemetry {
 	t := telemetry{
 		key: c.Table, file: c.AccessLog, collector: c.Collector,
 		service: name, namespace: namespace, logName: c.Table, spanName: "%REQ(:METHOD)% %ROUTE_NAME%",
+		live: gatewayTags(namespace, name),
 		podTags: slices.Concat(
 			[]*statsv3.Config_Tag{{Name: "source_pod", ValueFormat: "%CEL(xds.node.id)%"}},
 			destinationTags(),

@@ -209,6 +209,7 @@ func (p Pod) tcpProxy(b *builder, role, cluster string) *tcpv3.TcpProxy {
 
 func (p Pod) outboundProxy(b *builder, role string) *listenerv3.Filter {
 	m := p.tcpProxy(b, role, noCluster)
+	m.AccessLogOptions = &tcpv3.TcpProxy_TcpAccessLogOptions{FlushAccessLogOnConnected: true}
 	if role == outboundTCP {
 		m.MaxConnectAttempts = wrapperspb.UInt32(maxConnectAttempts)
 		m.HashPolicy = []*typev3.HashPolicy{{PolicySpecifier: &typev3.HashPolicy_FilterState_{FilterState: &typev3.HashPolicy_FilterState{Key: hcm.NetnsKey}}}}

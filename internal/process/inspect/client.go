@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/http"
 	"net/url"
@@ -55,6 +56,11 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // Get fetches path and decodes the JSON response into v.
 func (c *Client) Get(ctx context.Context, path string, v any) error {
+	return c.GetAtMost(ctx, path, math.MaxInt64, v)
+}
+
+// GetAtMost is like Get, but fails for a response of more than limit bytes.
+func (c *Client) GetAtMost(ctx context.Context, path string, limit int64, v any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	body, err := c.open(ctx, path)
@@ -62,7 +68,7 @@ func (c *Client) Get(ctx context.Context, path string, v any) error {
 		return err
 	}
 	defer body.Close()
-	if err := json.NewDecoder(body).Decode(v); err != nil {
+	if err := json.NewDecoder(http.MaxBytesReader(nil, body, limit)).Decode(v); err != nil {
 		return fmt.Errorf("read %s: %w", path, err)
 	}
 	return nil

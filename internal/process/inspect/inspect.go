@@ -1,4 +1,5 @@
-// Package inspect implements the server and client of a process's read-only JSON API.
+// Package inspect implements the server and client of a process's JSON API. It is read-only, except that
+// TrafficPath starts a recording that expires.
 //
 // The API is served on a Unix socket, protected by its file mode, or on a loopback port. Pages must
 // not expose secrets.

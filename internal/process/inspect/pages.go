@@ -25,6 +25,7 @@ const (
 	ProblemsPath  = "/v1/problems"  // controller: []source.Problem
 	ConfigPath    = "/v1/config"    // controller: Config
 	ClustersPath  = "/v1/clusters"  // registrar: fleet.Registry
+	TrafficPath   = "/v1/traffic"   // proxy: Traffic; a request also starts or prolongs the recording
 	MetricsPath   = "/metrics"      // both: Prometheus text
 )
 

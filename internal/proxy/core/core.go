@@ -25,6 +25,7 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/internal/proxy/exporthealth"
 	"aether.io/aether/internal/proxy/liveness"
+	"aether.io/aether/internal/proxy/livestats"
 	"aether.io/aether/internal/proxy/xds"
 )
 
@@ -39,6 +40,7 @@ type Core struct {
 	Admin        *envoyadmin.Client
 	Liveness     *liveness.Monitor
 	ExportHealth *exporthealth.Watch
+	LiveStats    *livestats.Recorder
 	XDS          *xds.Server
 	Identity     *identity.Source
 }
@@ -49,6 +51,7 @@ func New(c Config) (*Core, error) {
 		return nil, errors.New("proxy: Log, Metrics and Telemetry are required")
 	}
 	p := &Core{c: c, Journal: &journal.Journal{}, Admin: envoyadmin.New(c.AdminSocket), Liveness: liveness.New(liveness.Socket(c.AdminSocket))}
+	p.LiveStats = livestats.New(p.Admin, c.Log)
 	var err error
 	if p.XDS, err = xds.New(xds.Config{
 		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack,
@@ -75,6 +78,7 @@ func (p *Core) Parts() []run.Part {
 		{Name: "local xDS server", Run: p.XDS.Run},
 		{Name: "identity", Run: p.Identity.Run},
 		{Name: "telemetry export health", Run: p.ExportHealth.Run},
+		{Name: "live statistics", Run: p.LiveStats.Run},
 		{Name: "Envoy liveness", Run: p.Liveness.Run},
 	}
 }

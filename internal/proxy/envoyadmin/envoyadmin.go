@@ -17,6 +17,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"aether.io/aether/internal/envoy/hcm"
 )
 
 const (
@@ -128,11 +130,12 @@ func isListenerTotal(name string) bool {
 }
 
 // Prometheus appends Envoy's statistics to w in Prometheus text format. It truncates them at a line
-// boundary to at most limit bytes, and reports whether they are complete.
+// boundary to at most limit bytes, and reports whether they are complete. It omits the metrics of
+// "aetherctl top".
 func (c *Client) Prometheus(ctx context.Context, w *bytes.Buffer, limit int64) (whole bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, statsTimeout)
 	defer cancel()
-	body, err := c.open(ctx, http.MethodGet, "/stats/prometheus")
+	body, err := c.open(ctx, http.MethodGet, "/stats/prometheus?invert_filter&filter="+url.QueryEscape(`^`+hcm.LivePrefix+`\.`))
 	if err != nil {
 		return false, err
 	}
@@ -189,6 +192,16 @@ func (c *Client) open(ctx context.Context, method, path string) (io.ReadCloser, 
 	if err != nil {
 		return nil, fmt.Errorf("build Envoy admin request: %w", err)
 	}
+	resp, err := c.send(req)
+	if err != nil {
+		return nil, err
+	}
+	return resp.Body, nil
+}
+
+// send returns a response with status 200, whose body the caller must close.
+func (c *Client) send(req *http.Request) (*http.Response, error) {
+	path := req.URL.RequestURI()
 	resp, err := c.http.Do(req)
 	switch {
 	case errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ECONNREFUSED):
@@ -199,5 +212,5 @@ func (c *Client) open(ctx context.Context, method, path string) (io.ReadCloser, 
 		_ = resp.Body.Close()
 		return nil, fmt.Errorf("call Envoy admin %s: %s", path, resp.Status)
 	}
-	return resp.Body, nil
+	return resp, nil
 }

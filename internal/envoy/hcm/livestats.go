@@ -1,0 +1,143 @@
+package hcm
+
+import (
+	"slices"
+
+	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
+	logv3 "github.com/envoyproxy/go-control-plane/envoy/data/accesslog/v3"
+	statsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/stats/v3"
+	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"aether.io/aether/internal/envoy/wire"
+)
+
+// The metrics behind "aetherctl top" (ADR 0057). Only the caller's Envoy records them, so each request
+// counts once.
+const (
+	LivePrefix = "aether_top"
+
+	LiveRequests = "requests"         // counter
+	LiveLatency  = "latency_us"       // histogram of the time until the response headers are sent
+	LiveConnects = "connects"         // counter of established and failed TCP connections
+	LiveOpen     = "open_connections" // gauge; recorded even while LiveStats is off
+)
+
+// The tags of those metrics. A missing value is empty.
+const (
+	TagGateway = "gateway" // namespace/name of the calling Gateway
+	TagClient  = "client"  // namespace/name of the calling pod's ServiceAccount
+	TagRoute   = "route"
+	TagCluster = "cluster"
+	TagPeer    = "peer" // TCP only: the SPIFFE ID of the destination
+
+	TagCode  = "code"
+	TagGRPC  = "grpc" // set only for gRPC requests
+	TagFlags = "flags"
+	TagEvent = "event" // TCP only: the access log type
+
+	TagTLS   = "tls"   // set if the upstream handshake completed
+	TagMesh  = "mesh"  // set if TLS to the endpoint is the mesh's mutual TLS
+	TagPlain = "plain" // if set while TagTLS is not, the endpoint is reached in plaintext
+)
+
+// The limits on series in one Envoy. Further series are not recorded.
+const (
+	MaxLiveCounters   = 8000
+	MaxLiveGauges     = 2000
+	MaxLiveHistograms = 2000
+)
+
+// liveTags describes the caller's side of a listener. The zero value disables the metrics.
+type liveTags struct {
+	caller, mesh, plain *statsv3.Config_Tag
+}
+
+func tag(name, format string) *statsv3.Config_Tag {
+	return &statsv3.Config_Tag{Name: name, ValueFormat: format}
+}
+
+// socketMatch formats the endpoint metadata that selects a transport socket.
+func socketMatch(key string) string {
+	return "%UPSTREAM_METADATA(envoy.transport_socket_match:" + key + ")%"
+}
+
+// gatewayTags returns the tags of a Gateway. The upstream protocol is known only after Envoy has
+// connected, so a failed TLS handshake does not count as plaintext.
+func gatewayTags(namespace, name string) liveTags {
+	return liveTags{tag(TagGateway, namespace+"/"+name), tag(TagMesh, socketMatch("mesh")), tag(TagPlain, "%UPSTREAM_PROTOCOL%")}
+}
+
+func clientTags(namespace, serviceAccount string) liveTags {
+	return liveTags{tag(TagClient, namespace+"/"+serviceAccount), tag(TagMesh, "true"), tag(TagPlain, socketMatch("plaintext"))}
+}
+
+func (l liveTags) security() []*statsv3.Config_Tag {
+	return []*statsv3.Config_Tag{tag(TagTLS, "%UPSTREAM_TLS_VERSION%"), l.mesh, l.plain}
+}
+
+// liveLogger returns a logger in the scope that all listeners share, so that the limits apply per process.
+func liveLogger(p *wire.Packer, filter *accesslogv3.AccessLogFilter, m *statsv3.Config) *accesslogv3.AccessLog {
+	m.StatsScope = &typev3.Scope{
+		Prefix: LivePrefix, SharingName: LivePrefix, EnableEviction: true, MaxCounters: wrapperspb.UInt32(MaxLiveCounters),
+		MaxGauges: wrapperspb.UInt32(MaxLiveGauges), MaxHistograms: wrapperspb.UInt32(MaxLiveHistograms),
+	}
+	return logger(p, "envoy.access_loggers.stats", filter, m)
+}
+
+// requestLoggers returns the loggers of a connection manager. Latency has its own, because a request
+// without a response has none, and Envoy logs an error for a missing value.
+func (l liveTags) requestLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
+	flow := []*statsv3.Config_Tag{l.caller, tag(TagRoute, "%ROUTE_NAME%"), tag(TagCluster, "%UPSTREAM_CLUSTER%")}
+	result := []*statsv3.Config_Tag{tag(TagCode, "%RESPONSE_CODE%"), tag(TagGRPC, "%GRPC_STATUS_NUMBER%"), tag(TagFlags, "%RESPONSE_FLAGS%")}
+	answered := status(accesslogv3.ComparisonFilter_GE, 100, "aether.top.min_status")
+	return []*accesslogv3.AccessLog{
+		liveLogger(p, percent(LiveStats, 0), &statsv3.Config{Counters: []*statsv3.Config_Counter{{
+			Stat: &statsv3.Config_Stat{Name: LiveRequests, Tags: slices.Concat(flow, result, l.security())}, ValueFixed: wrapperspb.UInt64(1),
+		}}}),
+		liveLogger(p, all(percent(LiveStats, 0), answered), &statsv3.Config{Histograms: []*statsv3.Config_Histogram{{
+			Stat: &statsv3.Config_Stat{Name: LiveLatency, Tags: flow},
+			Unit: statsv3.Config_Histogram_Microseconds, ValueFormat: "%COMMON_DURATION(DS_RX_BEG:DS_TX_BEG:us)%",
+		}}}),
+	}
+}
+
+// connectionLoggers returns the loggers of a TCP proxy, which must also log when it has connected. The
+// gauge is always on, because it would otherwise miss the pooled connections that are already open.
+func (l liveTags) connectionLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
+	const connected, closed = logv3.AccessLogType_TcpUpstreamConnected, logv3.AccessLogType_TcpConnectionEnd
+	flow := append(l.security(), l.caller, tag(TagCluster, "%UPSTREAM_CLUSTER%"), tag(TagPeer, "%UPSTREAM_PEER_URI_SAN%"))
+	// UF is omitted, because it remains set after a successful retry.
+	neverConnected := responseFlag("URX", "UH", "UO", "NC", "NR")
+	return []*accesslogv3.AccessLog{
+		liveLogger(p, all(percent(LiveStats, 0), anyOf(logType(connected, false), neverConnected)), &statsv3.Config{Counters: []*statsv3.Config_Counter{{
+			Stat:       &statsv3.Config_Stat{Name: LiveConnects, Tags: slices.Concat(flow, []*statsv3.Config_Tag{tag(TagEvent, "%ACCESS_LOG_TYPE%")})},
+			ValueFixed: wrapperspb.UInt64(1),
+		}}}),
+		liveLogger(p, nil, &statsv3.Config{Gauges: []*statsv3.Config_Gauge{{
+			Stat: &statsv3.Config_Stat{Name: LiveOpen, Tags: flow}, ValueFixed: wrapperspb.UInt64(1),
+			AddSubtract: &statsv3.Config_Gauge_PairedAddSubtract{AddLogType: connected, SubLogType: closed},
+		}}}),
+	}
+}
+
+// appendLoggers adds the loggers for the metrics to those of a listener.
+func (l liveTags) appendLoggers(p *wire.Packer, logs []*accesslogv3.AccessLog, tcp bool) []*accesslogv3.AccessLog {
+	switch {
+	case l.caller == nil:
+		return logs
+	case !tcp:
+		return append(logs, l.requestLoggers(p)...)
+	}
+	for _, other := range logs { // these record a connection once, when it closes
+		other.Filter = all(logType(logv3.AccessLogType_TcpUpstreamConnected, true), other.GetFilter())
+	}
+	return append(logs, l.connectionLoggers(p)...)
+}
+
+// logType selects the log entries of one type, or with exclude those of all other types.
+func logType(t logv3.AccessLogType, exclude bool) *accesslogv3.AccessLogFilter {
+	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_LogTypeFilter{
+		LogTypeFilter: &accesslogv3.LogTypeFilter{Types: []logv3.AccessLogType{t}, Exclude: exclude},
+	}}
+}

@@ -1,0 +1,49 @@
+package envoyadmin
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+
+	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
+)
+
+// Families returns the metrics whose names in Envoy match the regular expression filter. It asks for the
+// protobuf format, because the text format repeats all labels for each bucket of a histogram.
+func (c *Client) Families(ctx context.Context, filter string) ([]*dto.MetricFamily, error) {
+	ctx, cancel := context.WithTimeout(ctx, statsTimeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://envoy/stats/prometheus?filter="+url.QueryEscape(filter), http.NoBody)
+	if err != nil {
+		return nil, fmt.Errorf("build Envoy admin request: %w", err)
+	}
+	req.Header.Set("Accept", string(expfmt.NewFormat(expfmt.TypeProtoDelim)))
+	resp, err := c.send(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	decoder := expfmt.NewDecoder(bufio.NewReader(http.MaxBytesReader(nil, resp.Body, maxJSONBytes)), expfmt.ResponseFormat(resp.Header))
+	var out []*dto.MetricFamily
+	for {
+		family := new(dto.MetricFamily)
+		switch err := decoder.Decode(family); {
+		case errors.Is(err, io.EOF):
+			return out, nil
+		case err != nil:
+			return nil, fmt.Errorf("read Envoy statistics: %w", err)
+		}
+		out = append(out, family)
+	}
+}
+
+// SetRuntime sets a key in the admin layer of Envoy's runtime. An empty value removes the key.
+func (c *Client) SetRuntime(ctx context.Context, key, value string) error {
+	_, err := c.call(ctx, http.MethodPost, "/runtime_modify?"+url.Values{key: {value}}.Encode())
+	return err
+}

@@ -1,0 +1,152 @@
+package livestats
+
+import (
+	"hash/fnv"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
+	logv3 "github.com/envoyproxy/go-control-plane/envoy/data/accesslog/v3"
+	dto "github.com/prometheus/client_model/go"
+
+	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/process/inspect"
+)
+
+// convert returns the series of the families that have hcm.LivePrefix.
+func convert(families []*dto.MetricFamily) inspect.Traffic {
+	var out inspect.Traffic
+	sizes := map[dto.MetricType]int{}
+	for _, f := range families {
+		name, ours := strings.CutPrefix(f.GetName(), "envoy_"+hcm.LivePrefix+"_")
+		if !ours {
+			continue
+		}
+		sizes[f.GetType()] += len(f.GetMetric())
+		for _, m := range f.GetMetric() {
+			if s := series(name, m); s.Count > 0 || s.Open > 0 || len(s.Latency) > 0 {
+				out.Series = append(out.Series, s)
+			}
+		}
+	}
+	out.Full = sizes[dto.MetricType_COUNTER] >= hcm.MaxLiveCounters || sizes[dto.MetricType_GAUGE] >= hcm.MaxLiveGauges ||
+		sizes[dto.MetricType_HISTOGRAM] >= hcm.MaxLiveHistograms
+	return out
+}
+
+// tags holds the labels of a series.
+type tags map[string]string
+
+func series(name string, m *dto.Metric) inspect.Series {
+	t, id := tags{}, fnv.New64a()
+	_, _ = id.Write([]byte(name)) // a hash never fails
+	for _, l := range m.GetLabel() {
+		_, _ = id.Write([]byte("\x00" + l.GetName() + "=" + l.GetValue()))
+		if l.GetValue() != "-" { // Envoy's placeholder for a missing value
+			t[l.GetName()] = l.GetValue()
+		}
+	}
+	s := inspect.Series{ID: id.Sum64(), Flow: t.flow(), Security: t.security()}
+	switch name {
+	case hcm.LiveRequests:
+		s.Count, s.Failed = uint64(m.GetCounter().GetValue()), t.requestFailed()
+	case hcm.LiveLatency:
+		s.Latency = buckets(m.GetHistogram())
+	case hcm.LiveConnects:
+		s.TCP, s.Count = true, uint64(m.GetCounter().GetValue())
+		s.Failed = t[hcm.TagEvent] != logv3.AccessLogType_TcpUpstreamConnected.String()
+	case hcm.LiveOpen:
+		s.TCP, s.Open = true, uint64(m.GetGauge().GetValue())
+	}
+	return s
+}
+
+func (t tags) flow() inspect.Flow {
+	f := inspect.Flow{Gateway: t[hcm.TagGateway], Client: t[hcm.TagClient]}
+	f.RouteKind, f.Route = parseRoute(t[hcm.TagRoute])
+	if f.Service, f.Port = parseCluster(t[hcm.TagCluster]); f.Service == "" {
+		f.Peer = parseIdentity(t[hcm.TagPeer])
+	}
+	return f
+}
+
+// parseRoute parses [grpc:]namespace/name/rule/match. The names of Aether's own routes have fewer parts,
+// or contain "|".
+func parseRoute(text string) (kind, name string) {
+	text, grpc := strings.CutPrefix(text, "grpc:")
+	parts := strings.Split(text, "/")
+	switch {
+	case len(parts) < 4 || strings.Contains(text, "|"):
+		return "", ""
+	case grpc:
+		return "GRPCRoute", parts[0] + "/" + parts[1]
+	}
+	return "HTTPRoute", parts[0] + "/" + parts[1]
+}
+
+// parseCluster parses [tcp/]namespace/name/port[/h2][@gateway]. It reads from the end, because a
+// namespace can be named "tcp".
+func parseCluster(text string) (service string, port uint16) {
+	text, _, _ = strings.Cut(text, "@")
+	parts := strings.Split(strings.TrimSuffix(text, "/h2"), "/")
+	if len(parts) < 3 {
+		return "", 0
+	}
+	parts = parts[len(parts)-3:]
+	number, err := strconv.ParseUint(parts[2], 10, 16)
+	if err != nil {
+		return "", 0
+	}
+	return parts[0] + "/" + parts[1], uint16(number)
+}
+
+// parseIdentity returns the namespace/name of the ServiceAccount in a SPIFFE ID.
+func parseIdentity(id string) string {
+	_, path, _ := strings.Cut(id, "/ns/")
+	return strings.Replace(path, "/sa/", "/", 1)
+}
+
+func (t tags) security() inspect.Security {
+	switch {
+	case t[hcm.TagTLS] != "" && t[hcm.TagMesh] != "":
+		return inspect.MutualTLS
+	case t[hcm.TagTLS] != "":
+		return inspect.TLS
+	case t[hcm.TagPlain] != "":
+		return inspect.Plaintext
+	}
+	return ""
+}
+
+// requestFailed applies the access log's definition of a failure, and includes requests without a response.
+func (t tags) requestFailed() bool {
+	code, _ := strconv.Atoi(t[hcm.TagCode]) // 0 if there was no response
+	if code == 0 || code >= 500 || t[hcm.TagFlags] != "" {
+		return true
+	}
+	status, err := strconv.ParseInt(t[hcm.TagGRPC], 10, 32)
+	return err == nil && slices.Contains(hcm.GRPCServerErrors(), accesslogv3.GrpcStatusFilter_Status(status))
+}
+
+// buckets converts cumulative buckets to disjoint ones.
+func buckets(h *dto.Histogram) []inspect.Bucket {
+	var out []inspect.Bucket
+	var from uint32
+	var below uint64
+	add := func(to uint32, cumulative uint64) {
+		if cumulative > below {
+			out = append(out, inspect.Bucket{Range: inspect.Range{From: from, To: to}, Count: cumulative - below})
+			below = cumulative
+		}
+		from = to
+	}
+	for _, b := range h.GetBucket() {
+		if b.GetUpperBound() <= math.MaxUint32 {
+			add(uint32(b.GetUpperBound()), b.GetCumulativeCount())
+		}
+	}
+	add(from, h.GetSampleCount())
+	return out
+}
