@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/identity/deny"
@@ -87,8 +88,19 @@ func outputs() map[string]any {
 			Start: true, Changed: 1, Removed: 2, Statuses: 3, Compile: time.Millisecond, LiveAfter: time.Second, State: propagation.Quarantined, Proxies: 1,
 		},
 		"standalone-problem": source.Problem{Severity: source.Refused, File: "a.yaml", Document: 2, Object: "Secret/default/s", Path: "data", Message: "is required", Since: at},
-		"standalone-state":   health.State{State: health.Degraded, Reason: health.Disconnected, Since: at, Version: "0b", Checks: []fleet.Check{}},
-		"status":             []inspect.StatusDocument{{Kind: "Gateway", Namespace: "default", Name: "web", Generation: 2, Status: json.RawMessage(`{"conditions":[]}`)}},
+		"top": top.Report{
+			Time: at, WindowSeconds: 10, Sources: 2, Incomplete: []top.Gap{{Source: "aether-system/agent", Message: "m"}},
+			Routes: []top.RequestRow{{
+				Flow:     inspect.Flow{Gateway: "edge/web", RouteKind: "HTTPRoute", Route: "shop/cart"},
+				Requests: 40, Failures: 10, RequestsPerSecond: 4, SuccessRate: 0.75, P50: new(0.45), P99: new(12.0), Security: []inspect.Security{inspect.MutualTLS},
+			}},
+			Services: []top.RequestRow{{Flow: inspect.Flow{Client: "web/front", Service: "shop/cart", Port: 80}, Security: []inspect.Security{}}},
+			TCP: []top.ConnectionRow{{
+				Flow: inspect.Flow{Client: "shop/cart", Peer: "data/db", TCP: true}, Open: 3, OpenedPerSecond: 0.5, Security: []inspect.Security{inspect.MutualTLS},
+			}},
+		},
+		"standalone-state": health.State{State: health.Degraded, Reason: health.Disconnected, Since: at, Version: "0b", Checks: []fleet.Check{}},
+		"status":           []inspect.StatusDocument{{Kind: "Gateway", Namespace: "default", Name: "web", Generation: 2, Status: json.RawMessage(`{"conditions":[]}`)}},
 	}
 }
 

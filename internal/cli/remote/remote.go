@@ -97,15 +97,21 @@ func (i *Installation) Controllers(ctx context.Context) ([]Pod, error) {
 // Proxies lists the shared proxy pods. It includes dedicated proxy pods if the user may list pods in
 // all namespaces.
 func (i *Installation) Proxies(ctx context.Context) ([]Pod, error) {
+	out, _, err := i.VisibleProxies(ctx)
+	return out, err
+}
+
+// VisibleProxies is like Proxies, and also reports whether the list includes dedicated proxy pods.
+func (i *Installation) VisibleProxies(ctx context.Context) (pods []Pod, complete bool, err error) {
 	out, err := i.pods(ctx, i.c.Namespace, shared)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	more, err := i.pods(ctx, metav1.NamespaceAll, dedicated)
 	if err != nil && !apierrors.IsForbidden(err) {
-		return nil, err
+		return nil, false, err
 	}
-	return append(out, more...), nil
+	return append(out, more...), err == nil, nil
 }
 
 func (i *Installation) pods(ctx context.Context, namespace, selector string) ([]Pod, error) {

@@ -1,0 +1,163 @@
+package top
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"aether.io/aether/internal/process/inspect"
+)
+
+// Report is one refresh of "aetherctl top". Rows are sorted by their rate, highest first.
+type Report struct {
+	Time          time.Time `json:"time"`
+	WindowSeconds float64   `json:"windowSeconds"` // the longest period that a source's figures cover
+	Sources       int       `json:"sources"`       // proxies and agents that the figures include
+	Incomplete    []Gap     `json:"incomplete"`
+
+	Routes   []RequestRow    `json:"routes,omitzero"`
+	Services []RequestRow    `json:"services,omitzero"`
+	TCP      []ConnectionRow `json:"tcp,omitzero"`
+}
+
+// Gap names a source whose traffic the figures omit, wholly or in part.
+type Gap struct {
+	Source  string `json:"source"`
+	Message string `json:"message"`
+}
+
+// RequestRow holds the HTTP and gRPC figures of a route, or of a caller and a Service.
+type RequestRow struct {
+	inspect.Flow
+	Requests          uint64             `json:"requests"`
+	Failures          uint64             `json:"failures"`
+	RequestsPerSecond float64            `json:"requestsPerSecond"`
+	SuccessRate       float64            `json:"successRate"` // from 0 to 1
+	P50               *float64           `json:"p50Ms,omitempty"`
+	P99               *float64           `json:"p99Ms,omitempty"`
+	Security          []inspect.Security `json:"security"`
+}
+
+// ConnectionRow holds the TCP figures of a caller and a destination.
+type ConnectionRow struct {
+	inspect.Flow
+	Open            uint64             `json:"open"`
+	OpenedPerSecond float64            `json:"openedPerSecond"`
+	FailedPerSecond float64            `json:"failedPerSecond"`
+	Security        []inspect.Security `json:"security"`
+}
+
+// Filter selects the rows of a Report. The zero value selects all.
+type Filter struct {
+	NoRoutes, NoServices bool
+	Namespaces           []string // keep the rows that name an object in one of these
+}
+
+func (f Filter) matches(row inspect.Flow) bool {
+	return len(f.Namespaces) == 0 || slices.ContainsFunc([]string{row.Gateway, row.Client, row.Route, row.Service, row.Peer}, func(name string) bool {
+		namespace, _, found := strings.Cut(name, "/")
+		return found && slices.Contains(f.Namespaces, namespace)
+	})
+}
+
+// total is the sum of a row's series over all sources.
+type total struct {
+	succeeded, failed, open uint64
+	successes, failures     float64 // per second
+	latency                 histogram
+	security                map[inspect.Security]bool
+}
+
+func (t *total) securities() []inspect.Security {
+	return append([]inspect.Security{}, slices.Sorted(maps.Keys(t.security))...)
+}
+
+// table holds totals by the fields of a Flow that its rows show.
+type table map[inspect.Flow]*total
+
+// add adds the increase of a series. Each source has its own period, so rates are summed, not counts.
+func (rows table) add(row inspect.Flow, s inspect.Series, period time.Duration) {
+	t := rows[row]
+	if t == nil {
+		t = &total{latency: histogram{}, security: map[inspect.Security]bool{}}
+		rows[row] = t
+	}
+	if rate := float64(s.Count) / period.Seconds(); s.Failed {
+		t.failed, t.failures = t.failed+s.Count, t.failures+rate
+	} else {
+		t.succeeded, t.successes = t.succeeded+s.Count, t.successes+rate
+	}
+	t.open += s.Open
+	t.latency.add(s.Latency)
+	if s.Security != "" {
+		t.security[s.Security] = true
+	}
+}
+
+// tables sums the windows of all sources.
+type tables struct{ routes, services, tcp table }
+
+func (t tables) addWindow(w *window) {
+	period := w.length()
+	for _, step := range w.steps {
+		for _, s := range step.series {
+			t.add(s, period)
+		}
+	}
+	for _, s := range w.last.Series {
+		if s.Open > 0 {
+			t.add(s, period)
+		}
+	}
+}
+
+func (t tables) add(s inspect.Series, period time.Duration) {
+	if s.TCP {
+		t.tcp.add(s.Flow, s, period)
+		return
+	}
+	if s.Service != "" {
+		t.services.add(inspect.Flow{Gateway: s.Gateway, Client: s.Client, Service: s.Service, Port: s.Port}, s, period)
+	}
+	// A Service without routes has no row among the routes. A request that matches no route has one.
+	if s.Route != "" || s.Service == "" {
+		t.routes.add(inspect.Flow{Gateway: s.Gateway, RouteKind: s.RouteKind, Route: s.Route}, s, period)
+	}
+}
+
+func (rows table) requestRows(f Filter) []RequestRow {
+	out := []RequestRow{}
+	for flow, t := range rows {
+		if requests := t.succeeded + t.failed; requests > 0 && f.matches(flow) {
+			out = append(out, RequestRow{
+				Flow: flow, Requests: requests, Failures: t.failed, RequestsPerSecond: t.successes + t.failures,
+				SuccessRate: float64(t.succeeded) / float64(requests),
+				P50:         t.latency.quantile(0.5), P99: t.latency.quantile(0.99), Security: t.securities(),
+			})
+		}
+	}
+	slices.SortFunc(out, func(a, b RequestRow) int {
+		return cmp.Or(cmp.Compare(b.RequestsPerSecond, a.RequestsPerSecond), compareFlows(a.Flow, b.Flow))
+	})
+	return out
+}
+
+func (rows table) connectionRows(f Filter) []ConnectionRow {
+	out := []ConnectionRow{}
+	for flow, t := range rows {
+		if f.matches(flow) {
+			out = append(out, ConnectionRow{Flow: flow, Open: t.open, OpenedPerSecond: t.successes, FailedPerSecond: t.failures, Security: t.securities()})
+		}
+	}
+	slices.SortFunc(out, func(a, b ConnectionRow) int {
+		return cmp.Or(cmp.Compare(b.OpenedPerSecond+b.FailedPerSecond, a.OpenedPerSecond+a.FailedPerSecond), cmp.Compare(b.Open, a.Open), compareFlows(a.Flow, b.Flow))
+	})
+	return out
+}
+
+func compareFlows(a, b inspect.Flow) int {
+	return cmp.Or(cmp.Compare(a.Route, b.Route), cmp.Compare(a.RouteKind, b.RouteKind), cmp.Compare(a.Gateway, b.Gateway),
+		cmp.Compare(a.Client, b.Client), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Peer, b.Peer))
+}
