@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -50,6 +51,7 @@ func TestPodsMeshTraffic(t *testing.T) {
 		"plaintext clients are refused":                    strictMesh.checkPlaintextRefused,
 		"a Gateway reaches a strict pod":                   strictMesh.checkGateway,
 		"aetherctl lists identities, modes and exclusions": strictMesh.checkWorkloads,
+		"aetherctl shows live traffic":                     strictMesh.checkTop,
 	} {
 		t.Run(name, func(t *testing.T) { check(strictMesh{r.in(t), outside.in(t)}) })
 	}
@@ -174,6 +176,15 @@ func (m strictMesh) checkGateway() {
 	seen, _, err := request{address: m.Address("edge"), host: "shop.example.com"}.send(m.Context())
 	if want := "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy"; err != nil || caller(seen) != want {
 		m.Errorf("the server saw caller %q, want %q: %v", caller(seen), want, err)
+	}
+}
+
+func (m strictMesh) checkTop() {
+	traffic.StartFrom(m, m.from("alice"), m.ServiceAddress("server", "80"), "server", traffic.KeepAlive)
+	out := m.Aetherctl("top", "services", "--once", "--namespace="+m.Namespace)
+	want := `(?m)^` + m.Namespace + `/alice +` + m.Namespace + `/server:80 +[0-9.]+ +100.00% +[0-9.]+m?s +[0-9.]+m?s +mTLS$`
+	if !regexp.MustCompile(want).MatchString(out) || strings.Contains(out, "unreachable") {
+		m.Errorf("want every pod to be reachable, and a row that matches %s:\n%s", want, out)
 	}
 }
 

@@ -62,11 +62,11 @@ func Start(ctx context.Context, c Config) (*Plane, error) {
 
 func (p *Plane) start(ctx context.Context, c Config) error {
 	socket, file := filepath.Join(p.dir, "xds.sock"), filepath.Join(p.dir, "boot.json")
-	server, err := xds.New(xds.Config{Socket: socket, AdminSocket: p.admin(), DualStack: c.DualStack})
+	server, err := xds.New(xds.Config{Socket: socket, AdminSocket: p.AdminSocket(), DualStack: c.DualStack})
 	if err != nil {
 		return fmt.Errorf("create the xDS server: %w", err)
 	}
-	text, err := bootstrap.New(bootstrap.Config{NodeID: "test", Cluster: "test", XDSSocket: socket, AdminSocket: p.admin(), Mesh: c.Mesh})
+	text, err := bootstrap.New(bootstrap.Config{NodeID: "test", Cluster: "test", XDSSocket: socket, AdminSocket: p.AdminSocket(), Mesh: c.Mesh})
 	if err != nil {
 		return fmt.Errorf("generate the bootstrap: %w", err)
 	}
@@ -90,7 +90,8 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	return nil
 }
 
-func (p *Plane) admin() string { return filepath.Join(p.dir, "admin.sock") }
+// AdminSocket returns the path of the socket of Envoy's admin interface.
+func (p *Plane) AdminSocket() string { return filepath.Join(p.dir, "admin.sock") }
 
 // Apply sends a delta to Envoy. The outcome covers the whole resulting configuration, not only the
 // delta.
@@ -172,7 +173,7 @@ func (p *Plane) Admin(ctx context.Context, page string) (string, error) {
 	client := &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", p.admin())
+			return new(net.Dialer).DialContext(ctx, "unix", p.AdminSocket())
 		},
 	}}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://admin"+page, http.NoBody)
