@@ -114,7 +114,9 @@ func (l liveTags) connectionLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
 			Stat:       &statsv3.Config_Stat{Name: LiveConnects, Tags: slices.Concat(flow, []*statsv3.Config_Tag{tag(TagEvent, "%ACCESS_LOG_TYPE%")})},
 			ValueFixed: wrapperspb.UInt64(1),
 		}}}),
-		liveLogger(p, nil, &statsv3.Config{Gauges: []*statsv3.Config_Gauge{{
+		// Envoy subtracts when it destroys the connection. Passing it the closing entry as well would make it
+		// log an error for each connection that was never established.
+		liveLogger(p, logType(connected, false), &statsv3.Config{Gauges: []*statsv3.Config_Gauge{{
 			Stat: &statsv3.Config_Stat{Name: LiveOpen, Tags: flow}, ValueFixed: wrapperspb.UInt64(1),
 			AddSubtract: &statsv3.Config_Gauge_PairedAddSubtract{AddLogType: connected, SubLogType: closed},
 		}}}),

@@ -51,7 +51,8 @@ func series(name string, m *dto.Metric) inspect.Series {
 	s := inspect.Series{ID: id.Sum64(), Flow: t.flow(), Security: t.security()}
 	switch name {
 	case hcm.LiveRequests:
-		s.Count, s.Failed = uint64(m.GetCounter().GetValue()), t.requestFailed()
+		unrouted := s.Route == "" && s.Service == "" // Aether's own 404 has no response flag
+		s.Count, s.Failed = uint64(m.GetCounter().GetValue()), unrouted || t.requestFailed()
 	case hcm.LiveLatency:
 		s.Latency = buckets(m.GetHistogram())
 	case hcm.LiveConnects:

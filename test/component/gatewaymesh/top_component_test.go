@@ -35,7 +35,7 @@ func TestProxyRecordsTrafficForTop(t *testing.T) {
 	c := inspect.NewClient(r.config.InspectSocket)
 	defer c.Close()
 
-	const want = `shop/web "" :0 failed=false ""
+	const want = `shop/web "" :0 failed=true ""
 shop/web "shop/mixed" shop/mixed:80 failed=false "mTLS"
 shop/web "shop/mixed" shop/mixed:80 failed=false "plaintext"
 shop/web "shop/wrong" shop/wrong:80 failed=true ""`
