@@ -24,7 +24,7 @@ import (
 // The API server rejects a CRD whose CEL rules are invalid or exceed the cost budget.
 func TestCRDsAreValid(t *testing.T) {
 	names, err := fs.Glob(crds.FS, crds.Dir+"/*.yaml")
-	if err != nil || len(names) != 2 {
+	if err != nil || len(names) != 3 {
 		t.Fatalf("CRD files: %q, %v", names, err)
 	}
 	for _, name := range names {
@@ -174,4 +174,28 @@ func TestMeshConfigIsNamedDefault(t *testing.T) {
 
 func meshConfig(spec string) string {
 	return "{apiVersion: config.aether.io/v1, kind: MeshConfig, metadata: {name: default, namespace: x}, spec: " + spec + "}"
+}
+
+func TestAccessPolicyAdmission(t *testing.T) {
+	rule := func(text string) string { return "{podSelector: {}, allow: [" + text + "]}" }
+	for name, tc := range map[string]struct{ spec, rejection string }{
+		"everything set": {`{podSelector: {matchLabels: {example.com/app: db}, matchExpressions: [{key: tier, operator: Exists}]},
+  allow: [{from: [{namespace: shop, serviceAccount: api}, {namespace: "*"}], ports: [5432]}]}`, ""},
+		"no rules":                    {"{podSelector: {}}", ""},
+		"no selector":                 {"{}", "spec.podSelector: Required"},
+		"an invalid label key":        {`{podSelector: {matchLabels: {"a b": c}}}`, "valid label key"},
+		"In without values":           {"{podSelector: {matchExpressions: [{key: app, operator: In}]}}", "require values"},
+		"no callers":                  {rule("{ports: [80]}"), "from: Required"},
+		"an empty account":            {rule(`{from: [{namespace: web, serviceAccount: ""}]}`), "serviceAccount"},
+		"an account of any namespace": {rule(`{from: [{namespace: "*", serviceAccount: api}]}`), "requires a namespace"},
+		"an empty list of ports":      {rule("{from: [{namespace: web}], ports: []}"), "at least 1"},
+		"the mesh's port":             {rule("{from: [{namespace: web}], ports: [18008]}"), "belongs to the mesh"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			unknown, rejection := admit(t, "{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: db, namespace: shop}, spec: "+tc.spec+"}")
+			if len(unknown) > 0 || !strings.Contains(rejection, tc.rejection) || (rejection == "") != (tc.rejection == "") {
+				t.Errorf("unknown fields %q and rejection %q, want %q", unknown, rejection, tc.rejection)
+			}
+		})
+	}
 }

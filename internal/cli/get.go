@@ -57,6 +57,7 @@ Columns for workloads:
   MTLS       strict: the pod accepts only mutual TLS; permissive: it also accepts plaintext;
              none: it is not meshed
   REASON     why the pod is not meshed, or a problem of a meshed pod; the fix follows the table
+  POLICIES   the AccessPolicies that select the pod; shown if any pod has one
 
 Reasons for workloads, besides those of the pod condition aether.io/Meshed:
 
@@ -67,7 +68,8 @@ Reasons for workloads, besides those of the pod condition aether.io/Meshed:
   no permission  Unknown
 
 Workloads are read from the Kubernetes API, and need permission to list pods. Without permission
-to read the namespace or the pods of the release namespace, some values are unknown.`
+to read the namespace, its AccessPolicies or the pods of the release namespace, some values are
+unknown.`
 
 // getOptions holds the options of the get command.
 type getOptions struct {

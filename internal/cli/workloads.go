@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,6 +15,7 @@ import (
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/routing/accesspolicy"
 )
 
 // workload is a pod's membership in the mesh.
@@ -25,8 +27,10 @@ type workload struct {
 	Meshed         bool   `json:"meshed"`
 	Identity       string `json:"identity,omitempty"` // set if the pod is meshed and the trust domain is known
 	MTLS           string `json:"mtls"`               // strict, permissive, none or unknown
-	Reason         string `json:"reason,omitempty"`   // why the pod is not meshed, or a problem of a meshed pod
-	Message        string `json:"message,omitempty"`
+	// Policies names the AccessPolicies that select the pod. They protect it only if it is meshed.
+	Policies []string `json:"policies,omitempty"`
+	Reason   string   `json:"reason,omitempty"` // why the pod is not meshed, or a problem of a meshed pod
+	Message  string   `json:"message,omitempty"`
 }
 
 // meshView holds the facts that explain a pod's membership. The user may lack permission to read them.
@@ -36,6 +40,7 @@ type meshView struct {
 	readyAgents map[string]bool              // by node; nil if unknown
 	labels      map[string]map[string]string // by namespace; a namespace is absent if unknown
 	removing    bool
+	policies    map[string][]accesspolicy.Policy // by namespace, sorted by name
 }
 
 // listWorkloads lists the pods of a namespace, or of all namespaces if it is "". It writes warnings about
@@ -44,6 +49,16 @@ func listWorkloads(ctx context.Context, cluster *remote.Installation, namespace 
 	v, warnings, err := readMeshView(ctx, cluster, namespace)
 	if err != nil {
 		return nil, err
+	}
+	policies, err := cluster.AccessPolicies(ctx, namespace)
+	if why, is := errors.AsType[*remote.NotListedError](err); is && !why.NotInstalled {
+		warnings = append(warnings, "AccessPolicies are unknown, so a permissive pod may be strict: you need permission to list accesspolicies.config.aether.io")
+	} else if err != nil && !is {
+		return nil, err
+	}
+	v.policies = map[string][]accesspolicy.Policy{}
+	for _, p := range policies {
+		v.policies[p.Namespace] = append(v.policies[p.Namespace], accesspolicy.Compile(p, "")) // only the selector is used
 	}
 	out := []workload{}
 	if err := cluster.VisitPods(ctx, namespace, func(p *corev1.Pod) { out = append(out, v.describe(p)) }); err != nil {
@@ -97,6 +112,11 @@ func (v meshView) describe(p *corev1.Pod) workload {
 		Namespace: p.Namespace, Name: p.Name, Node: p.Spec.NodeName, ServiceAccount: cmp.Or(p.Spec.ServiceAccountName, "default"),
 		Meshed: mesh.IsEnrolled(p), MTLS: "none",
 	}
+	for _, policy := range v.policies[p.Namespace] {
+		if policy.Selects(p.Labels) && !mesh.IsFinished(p) {
+			w.Policies = append(w.Policies, policy.Name)
+		}
+	}
 	if !w.Meshed {
 		w.Reason, w.Message = v.whyNotMeshed(p)
 		return w
@@ -106,6 +126,8 @@ func (v meshView) describe(p *corev1.Pod) workload {
 	}
 	why, _ := v.exclusion(p)
 	switch labels, known := v.labels[p.Namespace]; {
+	case len(w.Policies) > 0 && why == "":
+		w.MTLS = mesh.MTLSStrict
 	case !known:
 		w.MTLS = "unknown"
 	case mesh.IsStrict(labels) && why == "": // a pod that leaves accepts plaintext first
@@ -197,13 +219,21 @@ func workloadTable(w io.Writer, list []workload, namespace string) {
 	if namespace == "" {
 		first = 0
 	}
-	row(w, []string{"NAMESPACE", "POD", "NODE", "IDENTITY", "MTLS", "REASON"}[first:]...)
+	columns := []string{"NAMESPACE", "POD", "NODE", "IDENTITY", "MTLS", "REASON", "POLICIES"}
+	if !slices.ContainsFunc(list, func(p workload) bool { return len(p.Policies) > 0 }) {
+		columns = columns[:len(columns)-1]
+	}
+	row(w, columns[first:]...)
 	var reasons []string
 	for _, p := range list {
 		if p.Meshed && p.Identity == "" {
 			p.Identity = "spiffe://?/ns/" + p.Namespace + "/sa/" + p.ServiceAccount
 		}
-		row(w, []string{p.Namespace, p.Name, p.Node, p.Identity, p.MTLS, printer.OneLine(p.Reason)}[first:]...)
+		policies := strings.Join(p.Policies, ",")
+		if policies != "" && !p.Meshed {
+			policies += " (not enforced)"
+		}
+		row(w, []string{p.Namespace, p.Name, p.Node, p.Identity, p.MTLS, printer.OneLine(p.Reason), policies}[first:len(columns)]...)
 		if p.Reason != "" {
 			reasons = append(reasons, p.Reason+": "+p.Message)
 		}

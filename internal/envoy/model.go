@@ -133,6 +133,7 @@ type Runtime struct {
 	JoinTraces  map[string]bool      // by mesh namespace: whether a sampled trace context is continued
 	PodStats    map[string]bool      // by route table: whether per-pod metrics are enabled
 	Connections map[string]uint32    // by listener: maximum concurrent connections; unlimited if absent
+	Gates       map[string]bool      // by runtime key: whether the connections of a mesh filter chain continue
 	Origin      []object.Key
 }
 

@@ -84,6 +84,9 @@ func (r Runtime) Resource() (*resource.Resource, error) {
 	for table, on := range r.PodStats {
 		layer.Fields[hcm.PodStats+table] = onOff(on)
 	}
+	for key, open := range r.Gates {
+		layer.Fields[key] = onOff(open)
+	}
 	for listener, limit := range r.Connections {
 		layer.Fields[connectionLimit(listener)] = structpb.NewNumberValue(float64(limit))
 	}

@@ -73,12 +73,15 @@ func describeKinds() []object.Descriptor {
 	listenerSet := describe[gatewayv1.ListenerSet](object.ListenerSet, object.GatewayResource("listenersets"))
 	listenerSet.Credentials = credential.OfListenerSet
 	listenerSet.Optional = true // added in Gateway API v1.5
+	access := describe[configv1.AccessPolicy](object.AccessPolicy, own("accesspolicies"))
+	access.Optional = true // the CRD chart may be older than the controller
 
 	list := []object.Descriptor{
 		describe[corev1.Namespace](object.Namespace, core("namespaces")),
 		describe[gatewayv1.GatewayClass](object.GatewayClass, object.GatewayResource("gatewayclasses")),
 		describe[configv1.GatewayParameters](object.GatewayParameters, own("gatewayparameters")),
 		describe[configv1.MeshConfig](object.MeshConfig, own("meshconfigs")),
+		access,
 		grant,
 		describe[corev1.Secret](object.Secret, core("secrets")),
 		describe[corev1.ConfigMap](object.ConfigMap, core("configmaps")),

@@ -128,6 +128,10 @@ func (g *generator) object(k object.Key) object.Object {
 			RouteScopes: maybe(g, pick(g, configv1.RouteScopesAuto, configv1.RouteScopesSingle, configv1.RouteScopesPerHost)),
 			Clients:     maybe(g, g.clients()),
 		}}
+	case object.AccessPolicy:
+		return &configv1.AccessPolicy{ObjectMeta: m, Spec: configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{
+			From: []configv1.AccessSource{{Namespace: pick(g, g.namespace(), "not valid")}},
+		}}}}
 	case object.BackendTLSPolicy:
 		return g.policy(m)
 	case object.ConfigMap:

@@ -13,6 +13,7 @@ const GroupName = "config.aether.io"
 const (
 	KindMeshConfig        = "MeshConfig"
 	KindGatewayParameters = "GatewayParameters"
+	KindAccessPolicy      = "AccessPolicy"
 )
 
 // MeshConfigName is the required name of a MeshConfig, which limits each namespace to one.
@@ -29,6 +30,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		GroupVersion(),
 		&MeshConfig{}, &MeshConfigList{},
 		&GatewayParameters{}, &GatewayParametersList{},
+		&AccessPolicy{}, &AccessPolicyList{},
 	)
 	metav1.AddToGroupVersion(s, GroupVersion())
 	return nil

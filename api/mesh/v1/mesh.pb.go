@@ -11,12 +11,11 @@
 package meshv1
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -299,9 +298,13 @@ type Workload struct {
 	// The pod's current Meshed condition. Absent if it has none.
 	Enrollment *Enrollment `protobuf:"bytes,10,opt,name=enrollment,proto3" json:"enrollment,omitempty"`
 	// When the newest running container started, in Unix seconds on the node's clock. 0 if none runs.
-	Started       int64 `protobuf:"varint,11,opt,name=started,proto3" json:"started,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Started int64 `protobuf:"varint,11,opt,name=started,proto3" json:"started,omitempty"`
+	// The calls that the pod accepts. Absent if no AccessPolicy selects the pod. It implies strict.
+	Access *Access `protobuf:"bytes,12,opt,name=access,proto3" json:"access,omitempty"`
+	// The AccessPolicy CRD is not available, so an absent access does not lift an earlier one.
+	PoliciesUnavailable bool `protobuf:"varint,13,opt,name=policies_unavailable,json=policiesUnavailable,proto3" json:"policies_unavailable,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Workload) Reset() {
@@ -411,6 +414,122 @@ func (x *Workload) GetStarted() int64 {
 	return 0
 }
 
+func (x *Workload) GetAccess() *Access {
+	if x != nil {
+		return x.Access
+	}
+	return nil
+}
+
+func (x *Workload) GetPoliciesUnavailable() bool {
+	if x != nil {
+		return x.PoliciesUnavailable
+	}
+	return false
+}
+
+// Access is the sum of the AccessPolicies that select a pod. Calls that match no grant are denied.
+type Access struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by principal and port.
+	Grants        []*Grant `protobuf:"bytes,1,rep,name=grants,proto3" json:"grants,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Access) Reset() {
+	*x = Access{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Access) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Access) ProtoMessage() {}
+
+func (x *Access) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Access.ProtoReflect.Descriptor instead.
+func (*Access) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Access) GetGrants() []*Grant {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
+// Grant allows callers to reach a port of a pod.
+type Grant struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A SPIFFE ID, or a prefix of SPIFFE IDs that ends with "/": that of a trust domain, or that of a
+	// namespace's ServiceAccounts.
+	Principal string `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	// 0 means all ports.
+	Port          uint32 `protobuf:"varint,2,opt,name=port,proto3" json:"port,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Grant) Reset() {
+	*x = Grant{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Grant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Grant) ProtoMessage() {}
+
+func (x *Grant) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Grant.ProtoReflect.Descriptor instead.
+func (*Grant) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Grant) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *Grant) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
 // Enrollment is the content of a pod's Meshed condition.
 type Enrollment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -423,7 +542,7 @@ type Enrollment struct {
 
 func (x *Enrollment) Reset() {
 	*x = Enrollment{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -435,7 +554,7 @@ func (x *Enrollment) String() string {
 func (*Enrollment) ProtoMessage() {}
 
 func (x *Enrollment) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -448,7 +567,7 @@ func (x *Enrollment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrollment.ProtoReflect.Descriptor instead.
 func (*Enrollment) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{5}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Enrollment) GetMeshed() bool {
@@ -500,7 +619,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +631,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +644,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{6}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Service) GetNamespace() string {
@@ -616,7 +735,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +747,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +760,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{7}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Port) GetPort() uint32 {
@@ -699,7 +818,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +830,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +843,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{8}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Endpoint) GetIp() string {
@@ -828,7 +947,7 @@ type Topology struct {
 
 func (x *Topology) Reset() {
 	*x = Topology{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +959,7 @@ func (x *Topology) String() string {
 func (*Topology) ProtoMessage() {}
 
 func (x *Topology) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +972,7 @@ func (x *Topology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topology.ProtoReflect.Descriptor instead.
 func (*Topology) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Topology) GetZone() string {
@@ -879,7 +998,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -891,7 +1010,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -904,7 +1023,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Peer) GetIp() string {
@@ -977,7 +1096,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\n" +
 	"RoutedPort\x12-\n" +
 	"\x04port\x18\x01 \x01(\v2\x19.coxswain.mesh.v1.PortRefR\x04port\x125\n" +
-	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xcd\x02\n" +
+	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xb2\x03\n" +
 	"\bWorkload\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
@@ -993,7 +1112,14 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"enrollment\x18\n" +
 	" \x01(\v2\x1c.coxswain.mesh.v1.EnrollmentR\n" +
 	"enrollment\x12\x18\n" +
-	"\astarted\x18\v \x01(\x03R\astarted\"V\n" +
+	"\astarted\x18\v \x01(\x03R\astarted\x120\n" +
+	"\x06access\x18\f \x01(\v2\x18.coxswain.mesh.v1.AccessR\x06access\x121\n" +
+	"\x14policies_unavailable\x18\r \x01(\bR\x13policiesUnavailable\"9\n" +
+	"\x06Access\x12/\n" +
+	"\x06grants\x18\x01 \x03(\v2\x17.coxswain.mesh.v1.GrantR\x06grants\"9\n" +
+	"\x05Grant\x12\x1c\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x12\n" +
+	"\x04port\x18\x02 \x01(\rR\x04port\"V\n" +
 	"\n" +
 	"Enrollment\x12\x16\n" +
 	"\x06meshed\x18\x01 \x01(\bR\x06meshed\x12\x16\n" +
@@ -1055,35 +1181,36 @@ func file_api_mesh_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_api_mesh_v1_mesh_proto_rawDescData
 }
 
-var (
-	file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
-	file_api_mesh_v1_mesh_proto_goTypes  = []any{
-		(*Settings)(nil),   // 0: coxswain.mesh.v1.Settings
-		(*Telemetry)(nil),  // 1: coxswain.mesh.v1.Telemetry
-		(*PortRef)(nil),    // 2: coxswain.mesh.v1.PortRef
-		(*RoutedPort)(nil), // 3: coxswain.mesh.v1.RoutedPort
-		(*Workload)(nil),   // 4: coxswain.mesh.v1.Workload
-		(*Enrollment)(nil), // 5: coxswain.mesh.v1.Enrollment
-		(*Service)(nil),    // 6: coxswain.mesh.v1.Service
-		(*Port)(nil),       // 7: coxswain.mesh.v1.Port
-		(*Endpoint)(nil),   // 8: coxswain.mesh.v1.Endpoint
-		(*Topology)(nil),   // 9: coxswain.mesh.v1.Topology
-		(*Peer)(nil),       // 10: coxswain.mesh.v1.Peer
-	}
-)
-
+var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_api_mesh_v1_mesh_proto_goTypes = []any{
+	(*Settings)(nil),   // 0: coxswain.mesh.v1.Settings
+	(*Telemetry)(nil),  // 1: coxswain.mesh.v1.Telemetry
+	(*PortRef)(nil),    // 2: coxswain.mesh.v1.PortRef
+	(*RoutedPort)(nil), // 3: coxswain.mesh.v1.RoutedPort
+	(*Workload)(nil),   // 4: coxswain.mesh.v1.Workload
+	(*Access)(nil),     // 5: coxswain.mesh.v1.Access
+	(*Grant)(nil),      // 6: coxswain.mesh.v1.Grant
+	(*Enrollment)(nil), // 7: coxswain.mesh.v1.Enrollment
+	(*Service)(nil),    // 8: coxswain.mesh.v1.Service
+	(*Port)(nil),       // 9: coxswain.mesh.v1.Port
+	(*Endpoint)(nil),   // 10: coxswain.mesh.v1.Endpoint
+	(*Topology)(nil),   // 11: coxswain.mesh.v1.Topology
+	(*Peer)(nil),       // 12: coxswain.mesh.v1.Peer
+}
 var file_api_mesh_v1_mesh_proto_depIdxs = []int32{
-	2, // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
-	2, // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
-	5, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
-	7, // 3: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
-	8, // 4: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	8, // 5: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	2,  // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
+	2,  // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
+	7,  // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
+	5,  // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
+	6,  // 4: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
+	9,  // 5: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
+	10, // 6: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	10, // 7: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_api_mesh_v1_mesh_proto_init() }
@@ -1097,7 +1224,7 @@ func file_api_mesh_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_mesh_v1_mesh_proto_rawDesc), len(file_api_mesh_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

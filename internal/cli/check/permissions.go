@@ -115,14 +115,14 @@ func ownNamespacePermissions(s settings) []permission {
 func watchedPermissions(s settings, namespace string) []permission {
 	r := rules{account: s.account, namespace: namespace}
 	for _, d := range routing.Kinds() {
-		if s.legacy && d.IsRoute() && d.Optional { // the released version reads only HTTPRoutes
+		if s.legacy && (d.IsRoute() && d.Optional || d.Kind == object.AccessPolicy) { // the released version does not read them
 			continue
 		}
 		resource := d.Resource.GroupResource().String()
 		if d.Kind != object.Namespace && d.Kind != object.GatewayClass {
 			r.allow("list watch", resource)
 		}
-		if d.IsRoute() || d.IsPolicy() || d.Kind == object.Gateway || d.Kind == object.ListenerSet || d.Kind == object.MeshConfig {
+		if d.IsRoute() || d.IsPolicy() || d.Kind == object.Gateway || d.Kind == object.ListenerSet || d.Kind == object.MeshConfig || d.Kind == object.AccessPolicy {
 			r.allow("update", resource+"/status")
 		}
 	}

@@ -93,7 +93,7 @@ func checkAetherCRDs(f *facts, v *verdict) {
 		crd, name := f.crds.value[crdName(d)], "CRD "+crdName(d)
 		if why := unusable(d, crd); why != "" {
 			result := Failed
-			if f.pre && crd == nil { // installing them is the next step
+			if crd == nil && (f.pre || d.Optional) { // before an installation, installing them is the next step
 				result = Warning
 			}
 			v.add(result, "%s", why).about(name).fix(fix, f.namespace)

@@ -64,6 +64,8 @@ func conditionLists(status any) map[string]*[]metav1.Condition {
 		for i := range v.Ancestors {
 			out[ancestorPath(v.Ancestors[i].AncestorRef)] = &v.Ancestors[i].Conditions
 		}
+	case *configv1.AccessPolicyStatus:
+		out[topLevel] = &v.Conditions
 	case *configv1.MeshConfigStatus:
 		out[topLevel] = &v.Conditions
 	}

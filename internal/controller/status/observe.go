@@ -85,6 +85,9 @@ func (in *inputs) compute(proxies Observer, now time.Time) (*Document, phase) {
 		o := r.condition(in.rejection)
 		in.set(&next.Conditions, MeshApplied, o)
 		d.Status, p = next, o.phase
+	case *configv1.AccessPolicyStatus:
+		next := v.DeepCopy()
+		d.Status, p = next, in.observeAccessPolicy(proxies, &next.Conditions)
 	case *gatewayv1.GatewayClassStatus:
 		d.Status = v.DeepCopy()
 	case *gatewayv1.PolicyStatus:

@@ -16,6 +16,8 @@ func includedPrefixes() []string {
 		// Telemetry export health and per-pod metrics.
 		"cluster." + wire.CollectorCluster + ".", "cluster." + wire.MetricsCluster + ".", "access_logs.", "tracing.opentelemetry.", hcm.PodStatsPrefix + ".",
 		hcm.LivePrefix + ".",
+		// Denials by AccessPolicies, and the TCP connections that a change of policy ended.
+		hcm.AccessStatsPrefix + ".", "inbound.rbac.denied",
 	}
 }
 

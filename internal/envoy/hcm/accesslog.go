@@ -31,6 +31,9 @@ func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 	if len(t.podTags) > 0 {
 		logs = append(logs, logger(&p, "envoy.access_loggers.stats", percent(PodStats+t.key, 0), t.podStats()))
 	}
+	if t.denied != nil {
+		logs = append(logs, logger(&p, "envoy.access_loggers.stats", t.denied, t.denialStats()))
+	}
 	logs = t.live.appendLoggers(&p, logs, t.tcp)
 	return logs, p.Err()
 }
@@ -53,8 +56,8 @@ func (t telemetry) fileLog() *filev3.FileAccessLog {
 }
 
 // logFilter selects all failures and a sample of the other requests or connections, while logging is
-// enabled. Any response flag is a failure. So is a status of 500 or above, or a gRPC status that the
-// OpenTelemetry conventions classify as a server error.
+// enabled. Any response flag is a failure. So is a denial, a status of 500 or above, or a gRPC status that
+// the OpenTelemetry conventions classify as a server error.
 func (t telemetry) logFilter(p *wire.Packer) *accesslogv3.AccessLogFilter {
 	flagged := responseFlag()
 	failures := []*accesslogv3.AccessLogFilter{flagged}
@@ -62,6 +65,9 @@ func (t telemetry) logFilter(p *wire.Packer) *accesslogv3.AccessLogFilter {
 		failures = []*accesslogv3.AccessLogFilter{
 			status(accesslogv3.ComparisonFilter_GE, 500, "aether.access_log.failure_status"), flagged, grpcFailure(p),
 		}
+	}
+	if t.denied != nil {
+		failures = append(failures, t.denied)
 	}
 	return all(percent(AccessLogEnabled+t.key, 0), anyOf(append(failures, percent(AccessLogSuccess+t.key, 100))...))
 }

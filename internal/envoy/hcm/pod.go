@@ -35,6 +35,8 @@ type Pod struct {
 	Namespace, Name string
 	Identity        string // SPIFFE ID
 	Inbound         bool
+	Scope           string // inbound HTTP only: the name of the scope with [Pod.InboundRoutes]
+	Decision        string // inbound TCP only: Allowed, Denied, or empty if no AccessPolicy selects the pod
 	AccessLog       string // path of the JSON Lines access log; empty disables the file logger
 	Collector       bool   // export access logs and traces to wire.CollectorCluster
 
@@ -71,6 +73,7 @@ func (p Pod) telemetry(tcp bool) telemetry {
 		side("destination", "identity", p.Identity)
 		side("destination", "namespace", p.Namespace)
 		side("destination", "pod", p.Name)
+		p.addAccess(&t)
 		return t
 	}
 	side("source", "identity", p.Identity)

@@ -9,10 +9,12 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	corsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/cors/v3"
 	headersv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/header_mutation/v3"
+	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/rbac/v3"
 	routerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/router/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	earlyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/early_header_mutation/header_mutation/v3"
 	casev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/header_formatters/preserve_case/v3"
+	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -85,13 +87,13 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 	m.EarlyHeaderMutationExtensions = []*corev3.TypedExtensionConfig{
 		pack.Extension("envoy.http.early_header_mutation.header_mutation", &earlyv3.HeaderMutation{Mutations: p.earlyMutations()}),
 	}
+	m.RouteSpecifier = &hcmv3.HttpConnectionManager_ScopedRoutes{ScopedRoutes: scopedRoutes("")}
 	if p.Inbound {
-		m.RouteSpecifier = &hcmv3.HttpConnectionManager_RouteConfig{RouteConfig: p.inboundRoutes(&pack)}
 		m.ForwardClientCertDetails = hcmv3.HttpConnectionManager_SANITIZE_SET
 		m.SetCurrentClientCertDetails = &hcmv3.HttpConnectionManager_SetCurrentClientCertDetails{Uri: true}
 		markRetriable(m.GetLocalReplyConfig())
+		m.LocalReplyConfig.Mappers = append(m.LocalReplyConfig.Mappers, p.denialReply()) // a denial is not retriable
 	} else {
-		m.RouteSpecifier = &hcmv3.HttpConnectionManager_ScopedRoutes{ScopedRoutes: scopedRoutes("")}
 		m.Http2ProtocolOptions.InitialStreamWindowSize = wrapperspb.UInt32(MeshRetryBuffer)
 		p.limitClientAge(m)
 	}
@@ -129,7 +131,7 @@ func (p Pod) earlyMutations() []*mutationv3.HeaderMutation {
 	list = append(list, set("upgrade", anyUpgrade, corev3.HeaderValueOption_OVERWRITE_IF_EXISTS))
 	switch {
 	case p.Inbound:
-		return append(list, removeClientCert())
+		return append(list, removeClientCert(), set(ScopeHeader, p.Scope, overwrite))
 	case p.Collector:
 		return append(list, set(ScopeHeader, SamplingScope(p.Namespace), overwrite))
 	}
@@ -151,6 +153,7 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 		remove(savedPrefix + forwardedProto), remove(savedPrefix + "upgrade"),
 	}}
 	if p.Inbound {
+		use(accessFilter, &rbacv3.RBAC{})
 		restore.RequestTrailersMutations = []*mutationv3.HeaderMutation{removeClientCert()}
 	} else {
 		if p.Collector {
@@ -181,21 +184,22 @@ func requestMutations(list ...*mutationv3.HeaderMutation) *headersv3.HeaderMutat
 
 // markRetriable marks Envoy's own responses to a failed connection to the application, and to an
 // idempotent request that the application dropped. That includes the response of [localReplies], which
-// means that a retry was due but the body was too large for it.
+// means that a retry was due but the body was too large for it, and the response to a request that finds no
+// route, because the pod was removed.
 func markRetriable(replies *hcmv3.LocalReplyConfig) {
-	const connectFailure, connectionClosed, streamReset = "UF", "UC", "UR"
+	const connectFailure, noRoute, connectionClosed, streamReset = "UF", "NR", "UC", "UR"
 	idempotent := headerMatches(":method", strings.Join(idempotentMethods(), "|"))
 	replies.Mappers = append(replies.Mappers, &hcmv3.ResponseMapper{
-		Filter: anyOf(responseFlag(connectFailure), all(responseFlag(connectionClosed, streamReset), idempotent)),
+		Filter: anyOf(responseFlag(connectFailure, noRoute), all(responseFlag(connectionClosed, streamReset), idempotent)),
 	})
 	for _, m := range replies.GetMappers() {
 		m.HeadersToAdd = []*corev3.HeaderValueOption{set(mesh.RetriableHeader, "true", overwrite).GetAppend()}
 	}
 }
 
-// inboundRoutes sends every request to the application. The application's responses lose RetriableHeader,
-// because a caller would otherwise repeat a request that was processed.
-func (p Pod) inboundRoutes(pack *wire.Packer) *routev3.RouteConfiguration {
+// InboundRoutes sends every request that access allows to the application. The application's responses lose
+// RetriableHeader, because a caller would otherwise repeat a request that was processed.
+func (p Pod) InboundRoutes(pack *wire.Packer, access *mesh.Access) *routev3.RouteConfiguration {
 	routes := []*routev3.Route{{Name: untracedRoute, Match: matchAll()}}
 	if p.Collector {
 		routes = samplingRoutes(pack, p.Namespace, true)
@@ -203,8 +207,11 @@ func (p Pod) inboundRoutes(pack *wire.Packer) *routev3.RouteConfiguration {
 	for _, r := range routes {
 		r.Action = forward(ApplicationCluster)
 	}
-	config := MeshRoutes(p.Direction(), routes...)
-	config.RequestHeadersToRemove = []string{unsampledHeader}
+	config := MeshRoutes(p.Scope, routes...)
+	if access.IsRestricted() {
+		config.TypedPerFilterConfig = map[string]*anypb.Any{accessFilter: pack.Pack(accessRules(access.Grants))}
+	}
+	config.RequestHeadersToRemove = append(config.RequestHeadersToRemove, unsampledHeader)
 	config.ResponseHeadersToRemove = []string{mesh.RetriableHeader}
 	return config
 }

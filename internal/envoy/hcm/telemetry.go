@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
 	statsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/stats/v3"
 )
 
@@ -23,6 +24,9 @@ type telemetry struct {
 	attributes map[string]string     // format strings of log records and spans
 	podTags    []*statsv3.Config_Tag // none disables per-pod metrics
 	live       liveTags
+
+	denied     *accesslogv3.AccessLogFilter // selects the denials of AccessPolicies; nil if there can be none
+	denialTags []*statsv3.Config_Tag
 }
 
 // telemetry reports the table's Gateway as the OpenTelemetry service.

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/mesh"
 )
 
@@ -127,10 +128,13 @@ func TestListenersHaveNoIdleTimeouts(t *testing.T) {
 	must(t, err)
 	var timeouts []*durationpb.Duration
 	for _, r := range list {
+		if r.TypeURL != envoy.ListenerType {
+			continue
+		}
 		var l listenerv3.Listener
 		must(t, proto.Unmarshal(r.Payload, &l))
 		for _, chain := range l.GetFilterChains() {
-			proxy, err := chain.GetFilters()[1].GetTypedConfig().UnmarshalNew()
+			proxy, err := chain.GetFilters()[len(chain.GetFilters())-1].GetTypedConfig().UnmarshalNew()
 			must(t, err)
 			switch m := proxy.(type) {
 			case *tcpv3.TcpProxy:

@@ -67,16 +67,17 @@ func (n Node) Resources() ([]*resource.Resource, error) {
 	return b.result()
 }
 
-// runtime returns the telemetry settings of the pods' namespaces, and the listeners' connection limits.
+// runtime returns the telemetry settings of the pods' namespaces, and the listeners' connection limits and gates.
 func (n Node) runtime() envoy.Runtime {
 	r := envoy.Runtime{
 		AccessLogs: map[string]envoy.AccessLog{}, Traces: map[string]float64{}, JoinTraces: map[string]bool{},
-		PodStats: map[string]bool{}, Connections: map[string]uint32{},
+		PodStats: map[string]bool{}, Connections: map[string]uint32{}, Gates: map[string]bool{},
 	}
 	for _, p := range n.Pods {
 		for _, role := range p.roles() {
 			r.Connections[p.listenerName(role)] = maxConnections
 		}
+		p.setGates(r.Gates)
 		t := n.Telemetry[p.Namespace]
 		r.AccessLogs[p.Namespace] = envoy.AccessLog{Enabled: t.GetAccessLogsEnabled(), SuccessSample: t.GetAccessLogSuccessSampleRate()}
 		r.PodStats[p.Namespace] = t.GetEmitStatsPod()

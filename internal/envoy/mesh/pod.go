@@ -42,8 +42,9 @@ type Pod struct {
 	// HTTPPorts are parsed as HTTP even if the caller dialed the pod's IP, so that no caller can forge
 	// x-forwarded-client-cert there. They must be sorted. Changing them closes no connection.
 	HTTPPorts []uint32
-	AccessLog string // path of the JSON Lines access log; empty disables it
-	Collector bool   // export access logs and traces to the collector
+	Access    *mesh.Access // the calls that the pod accepts
+	AccessLog string       // path of the JSON Lines access log; empty disables it
+	Collector bool         // export access logs and traces to the collector
 
 	ClientAge time.Duration // see [hcm.Pod]
 	Slot      mesh.Slot     // selects the listeners' ports
@@ -117,6 +118,7 @@ func (p Pod) listenerName(role string) string { return p.Sandbox + "/" + role }
 func (p Pod) Needs() []resource.Name {
 	names := []resource.Name{
 		{TypeURL: envoy.ClusterType, Name: hcm.ApplicationCluster},
+		{TypeURL: envoy.ScopedRouteType, Name: p.inboundScope()},
 		{TypeURL: envoy.SecretType, Name: rootsSecret},
 		{TypeURL: envoy.SecretType, Name: clientSecret(p.Identity)},
 		{TypeURL: envoy.SecretType, Name: serverSecret(p.Identity)},
@@ -127,12 +129,13 @@ func (p Pod) Needs() []resource.Name {
 	return resource.SortNames(names)
 }
 
-// Resources returns the pod's listeners.
+// Resources returns the pod's listeners and its inbound route scope.
 func (p Pod) Resources() ([]*resource.Resource, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
 	var b builder
+	b.addScope(p.side(true).InboundRoutes(&b.Packer, p.Access))
 	for _, role := range p.roles() {
 		var l *listenerv3.Listener
 		switch role {
@@ -142,9 +145,9 @@ func (p Pod) Resources() ([]*resource.Resource, error) {
 			l = p.outbound(&b, role, mesh.HTTPPort, p.http(&b, false), wire.FilterState(mesh.SourceNamespaceKey, "envoy.string", p.Namespace))
 			l.PerConnectionBufferLimitBytes = wrapperspb.UInt32(hcm.MeshRetryBuffer)
 		case outboundTCP:
-			l = p.outbound(&b, role, mesh.TCPPort, p.outboundProxy(&b, role), wire.FilterState(clusterKey, "", tcpPrefix+"%DOWNSTREAM_LOCAL_ADDRESS%"))
+			l = p.outbound(&b, role, mesh.TCPPort, p.outboundProxy(&b, role), p.offerHints(), wire.FilterState(clusterKey, "", tcpPrefix+"%DOWNSTREAM_LOCAL_ADDRESS%"))
 		case outboundPod:
-			l = p.outbound(&b, role, mesh.PodPort, p.outboundProxy(&b, role),
+			l = p.outbound(&b, role, mesh.PodPort, p.outboundProxy(&b, role), p.offerHints(),
 				wire.FilterState(clusterKey, "", podPrefix+"%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%"),
 				wire.FilterState(serverNameKey, "", "%DOWNSTREAM_LOCAL_PORT%"))
 		}
@@ -188,7 +191,7 @@ func (p Pod) setState(b *builder, state ...*valuev3.FilterStateValue) *listenerv
 
 func (p Pod) side(inbound bool) hcm.Pod {
 	return hcm.Pod{
-		Namespace: p.Namespace, Name: p.Name, Identity: p.Identity, Inbound: inbound,
+		Namespace: p.Namespace, Name: p.Name, Identity: p.Identity, Inbound: inbound, Scope: p.inboundScope(),
 		AccessLog: p.AccessLog, Collector: p.Collector, ClientAge: p.ClientAge,
 	}
 }
@@ -199,8 +202,8 @@ func (p Pod) http(b *builder, inbound bool) *listenerv3.Filter {
 	return filter
 }
 
-func (p Pod) tcpProxy(b *builder, role, cluster string) *tcpv3.TcpProxy {
-	logs, err := p.side(role == inbound).ConnectionLogs()
+func tcpProxy(b *builder, side hcm.Pod, role, cluster string) *tcpv3.TcpProxy {
+	logs, err := side.ConnectionLogs()
 	b.Check(err)
 	return &tcpv3.TcpProxy{
 		StatPrefix: role, ClusterSpecifier: &tcpv3.TcpProxy_Cluster{Cluster: cluster}, IdleTimeout: durationpb.New(0), AccessLog: logs,
@@ -208,7 +211,7 @@ func (p Pod) tcpProxy(b *builder, role, cluster string) *tcpv3.TcpProxy {
 }
 
 func (p Pod) outboundProxy(b *builder, role string) *listenerv3.Filter {
-	m := p.tcpProxy(b, role, noCluster)
+	m := tcpProxy(b, p.side(false), role, noCluster)
 	m.AccessLogOptions = &tcpv3.TcpProxy_TcpAccessLogOptions{FlushAccessLogOnConnected: true}
 	if role == outboundTCP {
 		m.MaxConnectAttempts = wrapperspb.UInt32(maxConnectAttempts)

@@ -94,12 +94,10 @@ func commonTLS(alpn []string, peers ...*matcherv3.StringMatcher) *tlsv3.CommonTl
 	}
 }
 
-// serverTLS accepts every identity of the server's own trust domain. Sessions are never resumed, so
-// every connection verifies its peer against the current roots.
-func serverTLS(b *builder, identity string, alpn []string) *corev3.TransportSocket {
-	domain, err := trustDomain(identity)
-	b.Check(err)
-	common := commonTLS(alpn, &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: domain + "/"}})
+// serverTLS accepts the identities that callers matches. Sessions are never resumed, so every connection
+// verifies its peer against the current roots.
+func serverTLS(b *builder, identity string, callers *matcherv3.StringMatcher, alpn []string) *corev3.TransportSocket {
+	common := commonTLS(alpn, callers)
 	common.TlsCertificateSdsSecretConfigs = []*tlsv3.SdsSecretConfig{{Name: serverSecret(identity), SdsConfig: wire.ADS(secretWait)}}
 	return b.TransportSocket(tlsSocket, &tlsv3.DownstreamTlsContext{
 		CommonTlsContext:                 common,

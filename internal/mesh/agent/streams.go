@@ -62,7 +62,8 @@ func (a *agent) subscribe(s *stream, to scope.Scope, adjust func(*client.Config)
 	if to == scope.Registry() {
 		wake = a.registryWake
 	}
-	if s.feed, err = feed.Open(feed.Config{Dir: a.statePath(strings.ToLower(to.Kind())), AwaitEnvoy: isMesh, Wake: wake.Send, Log: a.c.Log}); err != nil {
+	_, isNode := to.NodeName() // its ACK lists the pods whose AccessPolicies are pending
+	if s.feed, err = feed.Open(feed.Config{Dir: a.statePath(strings.ToLower(to.Kind())), AwaitEnvoy: isMesh || isNode, Wake: wake.Send, Log: a.c.Log}); err != nil {
 		return err
 	}
 	c := a.Stream(to, s.feed)

@@ -232,7 +232,7 @@ func TestAcceptedRequiresEveryResource(t *testing.T) {
 			t.Errorf("Accepted does not follow the outcome of %v", needs)
 		}
 	}
-	if want := []int{8, 3, 2, 1}; !slices.Equal(counts, want) {
+	if want := []int{9, 3, 2, 1}; !slices.Equal(counts, want) {
 		t.Errorf("the pod and the destinations need %v, want lists of %v", all, want)
 	}
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	envoymesh "aether.io/aether/internal/envoy/mesh"
+	"aether.io/aether/internal/model/mesh"
 )
 
 // Pod is a pod sandbox on this node that Envoy serves.
@@ -21,6 +22,7 @@ type Pod struct {
 	// Leaving removes the outbound HTTP listener, so that Envoy closes its connections between requests.
 	// The other listeners stay.
 	Leaving bool
+	Access  *mesh.Access // the calls that the pod accepts; nil accepts all
 }
 
 // podKey identifies a local pod in the endpoints of a Service.
@@ -78,7 +80,7 @@ func (p *Planner) SetRoots(pem []byte) error {
 func (p *Planner) model(pod Pod) envoymesh.Pod {
 	return envoymesh.Pod{
 		Sandbox: pod.Sandbox, Netns: pod.Netns, Namespace: pod.Namespace, Name: pod.Name,
-		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving,
+		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving, Access: pod.Access,
 		HTTPPorts: slices.Sorted(maps.Keys(p.httpPorts[podKey{pod.Namespace, pod.Name}])),
 		AccessLog: p.config.AccessLog, Collector: p.config.Collector, ClientAge: p.config.ClientAge, Slot: p.config.Slot,
 	}

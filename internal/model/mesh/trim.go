@@ -18,15 +18,10 @@ func Trim(pod *corev1.Pod) {
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID, ResourceVersion: pod.ResourceVersion,
 			CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
+			Labels: pod.Labels, // an AccessPolicy can select by any of them
 		},
 		Spec:   corev1.PodSpec{NodeName: pod.Spec.NodeName, ServiceAccountName: pod.Spec.ServiceAccountName, HostNetwork: pod.Spec.HostNetwork},
 		Status: corev1.PodStatus{PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs},
-	}
-	// Most pods have a component label, and a map takes 300 bytes, so labels stay only if they matter.
-	if why := ExcludeInManagedNamespace(pod); why == GatewayProxy {
-		out.Labels = map[string]string{componentLabel: pod.Labels[componentLabel], managedByLabel: pod.Labels[managedByLabel]}
-	} else if why == OptedOut {
-		out.Labels = map[string]string{ManagedLabel: pod.Labels[ManagedLabel]}
 	}
 	for _, port := range ProbePorts(pod) {
 		probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(int32(port))}}}

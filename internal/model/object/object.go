@@ -33,6 +33,7 @@ const (
 	MeshConfig        Kind = "MeshConfig"
 	GatewayParameters Kind = "GatewayParameters"
 	BackendTLSPolicy  Kind = "BackendTLSPolicy"
+	AccessPolicy      Kind = "AccessPolicy"
 )
 
 // Namespaced reports whether objects of the kind live in a namespace.

@@ -75,6 +75,14 @@ var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
 	"AET1110":                aDedicatedGatewayWhileDisabled,
 	"AET1215":                aListenerOverQuota,
 	"AET2008":                routeOverQuota,
+	"AET3201":                anInvalidAccessPolicy,
+}
+
+// anInvalidAccessPolicy has a label key whose prefix is too long, which the CRD cannot check.
+func anInvalidAccessPolicy(t *testing.T) []analyze.Finding {
+	t.Helper()
+	return run(t, config(code.Anywhere), `{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: cart, namespace: shop},
+  spec: {podSelector: {matchLabels: {`+strings.Repeat("a.", 130)+`io/app: cart}}}}`)
 }
 
 func TestEveryCodeIsTriggeredByItsExampleAndNotByTheFix(t *testing.T) {

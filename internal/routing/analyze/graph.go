@@ -22,6 +22,9 @@ import (
 // systemTrust is the default path of the system CA bundle on proxies.
 const systemTrust = "/etc/ssl/certs/ca-certificates.crt"
 
+// standInDomain is the trust domain of the analysis. No finding shows it.
+const standInDomain = "stand-in.invalid"
+
 // runGraph runs the routing graph and converts its statuses to findings.
 func (a *analysis) runGraph() error {
 	var asked []string
@@ -39,7 +42,7 @@ func (a *analysis) runGraph() error {
 		PublishAddresses: append([]string{stubAddress}, asked...), PortOffset: a.c.PortOffset,
 		GatewayServices: !a.c.Standalone, Standalone: a.c.Standalone, TrustFile: systemTrust, System: a.c.System,
 		SharedOnly: limits.SharedOnly, SharedMemory: limits.SharedMemory, SharedListeners: limits.SharedListeners, SharedCertificates: limits.SharedCertificates,
-		Mesh: a.c.Mesh != MeshDisabled, TrustDomain: "stand-in.invalid",
+		Mesh: a.c.Mesh != MeshDisabled, TrustDomain: standInDomain,
 	})
 	if err != nil {
 		return fmt.Errorf("create routing graph: %w", err)

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/key"
@@ -27,6 +28,8 @@ func (a *analysis) lint() {
 			a.lintGrant(k, o)
 		case *corev1.Namespace:
 			a.lintNamespace(k, o)
+		case *configv1.AccessPolicy:
+			a.lintAccessPolicy(k, o)
 		}
 		switch {
 		case a.objects[k] == nil:

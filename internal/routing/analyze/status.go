@@ -44,7 +44,7 @@ func (a *analysis) translate(s routing.Status) {
 		if len(v.Ancestors) > 0 { // all ancestors have the same conditions
 			a.policy(k, v.Ancestors[0].Conditions)
 		}
-	} // MeshConfig problems are reported while loading
+	} // MeshConfig problems are reported while loading, and AccessPolicy problems by lintAccessPolicy
 }
 
 // gateway reports a Gateway's conditions, except those that only summarize listener problems.

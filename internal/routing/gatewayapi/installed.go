@@ -26,11 +26,13 @@ type Installed struct {
 	Releases map[string]string
 	// Fields holds the fields of each kind that can be read, in the notation of [Feature.Field].
 	Fields map[object.Kind][]string
+	// NoAccessPolicies means that the AccessPolicy CRD is missing or unusable.
+	NoAccessPolicies bool
 }
 
 // DeepCopyObject implements runtime.Object.
 func (i *Installed) DeepCopyObject() runtime.Object {
-	out := &Installed{TypeMeta: i.TypeMeta, ObjectMeta: *i.DeepCopy(), Releases: maps.Clone(i.Releases), Fields: maps.Clone(i.Fields)}
+	out := &Installed{TypeMeta: i.TypeMeta, ObjectMeta: *i.DeepCopy(), Releases: maps.Clone(i.Releases), Fields: maps.Clone(i.Fields), NoAccessPolicies: i.NoAccessPolicies}
 	for kind, fields := range out.Fields {
 		out.Fields[kind] = slices.Clone(fields)
 	}

@@ -19,9 +19,9 @@ type Status struct {
 	// deleted or the source has no UIDs.
 	UID types.UID
 	// Value points to a GatewayClassStatus, GatewayStatus, ListenerSetStatus, RouteStatus,
-	// PolicyStatus or MeshConfigStatus. It lists only this controller's parents and ancestors, has no
-	// lastTransitionTime, and must not be modified. It is nil if the object was deleted or is no
-	// longer managed.
+	// PolicyStatus, MeshConfigStatus or AccessPolicyStatus. It lists only this controller's parents and
+	// ancestors, has no lastTransitionTime, and must not be modified. It is nil if the object was deleted
+	// or is no longer managed.
 	Value any
 	// Rejection explains why the newest version of a MeshConfig is not in effect. The requirements then
 	// refer to the fallback settings. It is empty for other kinds.

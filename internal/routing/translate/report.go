@@ -168,6 +168,13 @@ func (tr *Translator) reportMeshConfig(c *incremental.Node, n key.Name) none {
 	return none{}
 }
 
+func (tr *Translator) reportAccessPolicy(c *incremental.Node, n key.Name) none {
+	if s, exists := tr.workloads.PolicyStatus(c, n); exists {
+		tr.putStatus(c, s)
+	}
+	return none{}
+}
+
 func (tr *Translator) reportRoute(c *incremental.Node, k object.Key) none {
 	if s, managed := tr.routes.Status(c, k); managed {
 		tr.putStatus(c, s)

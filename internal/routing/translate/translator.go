@@ -170,6 +170,7 @@ func (tr *Translator) addCollections() {
 		tr.entries.RootByKey(k.Kind, reportRoute)
 	}
 	tr.entries.Root(object.MeshConfig, incremental.NewCollection(s, tr.reportMeshConfig))
+	tr.entries.Root(object.AccessPolicy, incremental.NewCollection(s, tr.reportAccessPolicy))
 }
 
 // Recompute recomputes the nodes affected by Set and Delete since the previous call.

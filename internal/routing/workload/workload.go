@@ -1,6 +1,6 @@
 // Package workload computes the records that tell agents which pods belong in the mesh: Settings and
-// Telemetry in the Mesh scope, and one Workload per pod in the scope of its node. A change to a pod
-// recomputes only that pod's record.
+// Telemetry in the Mesh scope, and one Workload per pod in the scope of its node. A Workload includes
+// the sum of the AccessPolicies that select the pod. A change to a pod recomputes only that pod's record.
 package workload
 
 import (
@@ -16,8 +16,10 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/accesspolicy"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/rtds"
 	"aether.io/aether/internal/routing/store"
 )
@@ -32,21 +34,32 @@ type Config struct {
 
 type none = struct{}
 
-const telemetryType = resource.OwnTypePrefix + "mesh.v1.Telemetry"
+const (
+	telemetryType = resource.OwnTypePrefix + "mesh.v1.Telemetry"
+	workloadType  = resource.OwnTypePrefix + "mesh.v1.Workload"
+)
 
 // Records publishes the records.
 type Records struct {
 	config   Config
 	managed  incremental.Group[none, string, none] // the managed namespaces
 	settings *incremental.Collection[none, []resource.Name]
+
+	policy      *incremental.Collection[key.Name, accesspolicy.Policy]
+	policies    incremental.Group[string, string, accesspolicy.Policy]  // by namespace and name
+	selected    incremental.Group[key.Name, string, report.SelectedPod] // by policy and pod name
+	unavailable *incremental.Collection[none, bool]
 }
 
 // New adds the collections to a graph. They publish nothing if the mesh is disabled.
 func New(s *incremental.Graph, c Config) *Records {
 	r := &Records{config: c}
+	r.policy = incremental.NewCollection(s, r.indexPolicy)
+	c.Namespaces.entries.Root(object.AccessPolicy, r.policy)
 	if !c.Namespaces.enabled {
 		return r
 	}
+	r.unavailable = incremental.NewCollection(s, r.policiesUnavailable)
 	c.Namespaces.entries.Root(object.Namespace, incremental.NewCollection(s, r.publishTelemetry))
 	c.Namespaces.entries.Root(object.Pod, incremental.NewCollection(s, r.publishWorkload))
 	r.settings = incremental.NewCollection(s, r.publishSettings)
@@ -108,8 +121,12 @@ func (r *Records) publishWorkload(c *incremental.Node, n key.Name) none {
 		return none{} // not scheduled yet
 	}
 	namespace := r.config.Namespaces.state.Get(c, n.Namespace)
-	if namespace.Exclusion == "" || mesh.ConditionOf(pod) != nil {
-		r.put(c, node, string(pod.UID), workloadOf(pod, namespace, r.config.TrustDomain), k)
+	if namespace.Exclusion == "" || mesh.ConditionOf(pod) != nil || r.policies.Len(c, n.Namespace) > 0 {
+		w := workloadOf(pod, namespace, r.config.TrustDomain)
+		r.restrict(c, pod, node, w)
+		if namespace.Exclusion == "" || w.GetEnrollment() != nil {
+			r.put(c, node, string(pod.UID), w, k)
+		}
 	}
 	return none{}
 }

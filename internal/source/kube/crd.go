@@ -143,6 +143,11 @@ func (d *crdWatcher) observe(def *apiextensionsv1.CustomResourceDefinition) {
 	case version == nil:
 		k.Optional = k.Optional && !k.Policy // traffic would flow without the unreadable policies
 		d.markUnavailable(k, reason)
+		if k.Name == object.AccessPolicy && !d.listed { // policies may exist, so do not start without them
+			for _, one := range d.kinds[def.Name] {
+				d.batcher.expect(one.watchKey())
+			}
+		}
 	default:
 		d.batcher.fault(crdSubject(def.Name), source.Warning, unsupportedRelease(def))
 		d.watch(def, version)

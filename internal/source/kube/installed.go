@@ -20,15 +20,18 @@ func isGatewayAPI(crdName string) bool {
 	return group == gatewayv1.GroupName || group == experimentalGroup
 }
 
-// publish emits the description of the Gateway API CRDs if it has changed.
+// publish emits the description of the CRDs if it has changed.
 func (d *crdWatcher) publish() {
-	now := &gatewayapi.Installed{Releases: maps.Clone(d.releases), Fields: map[object.Kind][]string{}}
+	now := &gatewayapi.Installed{Releases: maps.Clone(d.releases), Fields: map[object.Kind][]string{}, NoAccessPolicies: true}
 	for name, served := range d.served {
 		if isGatewayAPI(name) {
 			now.Fields[d.kinds[name][0].Name] = served.fields
+		} else if d.kinds[name][0].Name == object.AccessPolicy {
+			now.NoAccessPolicies = false
 		}
 	}
-	if old := d.published; old != nil && maps.Equal(old.Releases, now.Releases) && maps.EqualFunc(old.Fields, now.Fields, slices.Equal) {
+	if old := d.published; old != nil && old.NoAccessPolicies == now.NoAccessPolicies &&
+		maps.Equal(old.Releases, now.Releases) && maps.EqualFunc(old.Fields, now.Fields, slices.Equal) {
 		return
 	}
 	d.published = now

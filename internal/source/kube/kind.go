@@ -127,7 +127,7 @@ func kinds(withheld types.NamespacedName, crds *crd.Validator) []kind {
 func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Validator) kind {
 	k := kind{
 		Name: d.Kind, Resource: d.Resource, New: d.New, Cluster: !d.Kind.Namespaced(),
-		Versions: d.Versions(), Served: d.Resource.Version, Optional: d.Optional, Policy: d.IsPolicy(),
+		Versions: d.Versions(), Served: d.Resource.Version, Optional: d.Optional, Policy: d.IsPolicy() || d.Kind == object.AccessPolicy,
 		Selector: source.FieldSelector(d.Kind), Trim: trimmer(d, withheld),
 	}
 	switch d.Kind {
@@ -137,6 +137,8 @@ func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Valid
 		k.New, k.Decoder = newUnstructured, parametersDecoder{crds}
 	case object.MeshConfig:
 		k.New, k.Decoder = newUnstructured, meshConfigDecoder{}
+	case object.AccessPolicy:
+		k.New, k.Decoder = newUnstructured, accessPolicyDecoder{}
 	default:
 	}
 	return k
@@ -170,6 +172,7 @@ func trimmer(d object.Descriptor, withheld types.NamespacedName) func(object.Obj
 		object.Namespace:     trimNamespace,
 		object.GatewayClass:  trimGatewayClass,
 		object.MeshConfig:    trimMeshConfig,
+		object.AccessPolicy:  trimAccessPolicy,
 		object.Secret:        trimSecret(withheld),
 		object.ConfigMap:     trimConfigMap,
 		object.Service:       trimService,

@@ -59,7 +59,11 @@ A Gateway's proxies use the MeshConfig in the Gateway's namespace.
 `
 
 // crdFiles lists the CRD files in page order.
-var crdFiles = []string{"charts/crds/templates/config.aether.io_meshconfigs.yaml", "charts/crds/templates/config.aether.io_gatewayparameters.yaml"}
+var crdFiles = []string{
+	"charts/crds/templates/config.aether.io_meshconfigs.yaml",
+	"charts/crds/templates/config.aether.io_gatewayparameters.yaml",
+	"charts/crds/templates/config.aether.io_accesspolicies.yaml",
+}
 
 // configuration renders the page of CRD fields.
 func configuration() (string, error) {

@@ -6,6 +6,7 @@ package kube
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -51,7 +52,7 @@ type Sink struct {
 
 // hasStatus reports whether Aether writes the status of a kind.
 func hasStatus(d object.Descriptor) bool {
-	return d.IsRoute() || d.IsPolicy() || slices.Contains([]object.Kind{object.GatewayClass, object.Gateway, object.ListenerSet, object.MeshConfig}, d.Kind)
+	return d.IsRoute() || d.IsPolicy() || slices.Contains([]object.Kind{object.GatewayClass, object.Gateway, object.ListenerSet, object.MeshConfig, object.AccessPolicy}, d.Kind)
 }
 
 // describe finds a descriptor by Go type, because decoded objects have an empty TypeMeta.
@@ -182,9 +183,27 @@ func (s *Sink) changeWith(ctx context.Context, client rest.Interface, k object.K
 	}
 }
 
-// read decodes a response. It drops the spec of a MeshConfig, which may be undecodable and which a
-// status update ignores.
+// readAccessPolicy decodes all but the spec.
+func readAccessPolicy(from rest.Result, into *configv1.AccessPolicy) error {
+	if err := from.Error(); err != nil {
+		return err
+	}
+	text, err := from.Raw()
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, &struct {
+		*configv1.AccessPolicy
+		Spec json.RawMessage `json:"spec"`
+	}{AccessPolicy: into})
+}
+
+// read decodes a response. It drops the spec of a MeshConfig or AccessPolicy, which may be undecodable and
+// which a status update ignores.
 func read(from rest.Result, into object.Object) error {
+	if policy, is := into.(*configv1.AccessPolicy); is {
+		return readAccessPolicy(from, policy)
+	}
 	c, is := into.(*configv1.MeshConfig)
 	if !is {
 		return from.Into(into)

@@ -90,6 +90,11 @@ func (s *Sink) merge(o object.Object, d status.Document) error {
 	case *gatewayv1.PolicyStatus:
 		stored := s.describe(o).PolicyStatus(o)
 		stored.Ancestors = mergeEntries(s, stored.Ancestors, v.Ancestors, maxAncestors, ancestor)
+	case *configv1.AccessPolicyStatus:
+		o := o.(*configv1.AccessPolicy)
+		next := v.DeepCopy()
+		next.Conditions = mergeConditions(o.Status.Conditions, v.Conditions)
+		o.Status = *next
 	case *configv1.MeshConfigStatus:
 		o := o.(*configv1.MeshConfig)
 		next := v.DeepCopy()

@@ -55,7 +55,7 @@ func (r *Reconciler) planPods() {
 		p.planError = ""
 		if err := r.planner.SetPod(plan.Pod{
 			Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, Namespace: p.Namespace, Name: p.Name,
-			Identity: p.Identity, IP: ip, SecondIP: second, Leaving: p.want.Listeners == lifecycle.WithoutHTTP,
+			Identity: p.Identity, IP: ip, SecondIP: second, Leaving: p.want.Listeners == lifecycle.WithoutHTTP, Access: p.Access,
 		}); err != nil {
 			p.planError = err.Error()
 		}
@@ -128,6 +128,7 @@ func (r *Reconciler) configureEnvoy(ctx context.Context, now time.Time) time.Tim
 	r.serial, r.planned = r.sender.Send(ctx), true
 	r.first = cmp.Or(r.first, r.serial)
 	r.loaded = r.sender.Answered() >= r.first
+	r.markAccessSent(r.serial)
 	if n := len(r.sent); n == 0 && r.answered < r.mesh.Revision || n > 0 && r.sent[n-1].revision < r.mesh.Revision {
 		r.sent = append(r.sent, sentRevision{r.mesh.Revision, r.serial})
 	}
@@ -180,8 +181,9 @@ func (r *Reconciler) answerFeeds(envoy resource.Observed) {
 	}
 	status := feed.Status{Envoy: envoy, Answered: r.answered, Stalled: !r.planned || !envoy.EnvoyConnected}
 	r.c.Mesh.Report(status)
-	r.c.Node.Report(feed.Status{Envoy: envoy})
 	r.c.Registry.Report(feed.Status{Envoy: envoy})
+	envoy.Pending = r.unenforced() // the Node scope has no Envoy resources
+	r.c.Node.Report(feed.Status{Envoy: envoy, Answered: r.node.Revision})
 }
 
 // withPlannedIssuers adds the issuers of the SVIDs that Envoy has yet to get.

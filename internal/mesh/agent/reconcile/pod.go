@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/podnet"
 	"aether.io/aether/internal/mesh/agent/svidstore"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 )
@@ -31,6 +32,7 @@ type pod struct {
 	searches    backoff.Backoff
 	searchError string
 	planError   string // why the listeners cannot be planned
+	sent        sentAccess
 
 	// The results of the last step.
 	facts   lifecycle.Facts
@@ -48,6 +50,7 @@ type progress struct {
 	Identity   string          `json:"identity,omitempty"`
 	Strict     bool            `json:"strict,omitempty"`
 	ProbePorts []uint16        `json:"probePorts,omitempty"`
+	Access     *mesh.Access    `json:"access,omitempty"`
 	// StaleIPs are the addresses of a deleted sandbox. The pod's status may still list them when they
 	// already belong to another pod, which must not get this pod's identity.
 	StaleIPs []netip.Addr `json:"staleIPs,omitempty"`

@@ -179,7 +179,9 @@ func (r *Reconciler) setWorkload(name resource.Name, res *resource.Resource) err
 		return err
 	}
 	r.workloads[name.Name] = w
-	r.pod(w.GetUid(), time.Now()).update(w)
+	p := r.pod(w.GetUid(), time.Now())
+	p.update(w)
+	r.setAccess(p, w)
 	return nil
 }
 
@@ -195,7 +197,7 @@ func checkWorkload(uid string, w *meshv1.Workload) error {
 	if _, err := spiffeid.FromString(w.GetIdentity()); err != nil && w.GetExclusion() == "" {
 		return fmt.Errorf("identity: %w", err)
 	}
-	return nil
+	return checkAccess(w.GetAccess())
 }
 
 // writeManaged updates the plugin's list of managed namespaces. It returns when to retry.

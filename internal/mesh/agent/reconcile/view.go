@@ -8,6 +8,7 @@ import (
 
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/internal/model/mesh"
 )
 
 // Pod describes a pod for the inspection API.
@@ -21,6 +22,7 @@ type Pod struct {
 	Exclusion    string              `json:"exclusion,omitempty"`
 	Waiting      string              `json:"waiting,omitempty"` // the unfinished step of joining
 	Strict       bool                `json:"strict"`            // the pod refuses plaintext now
+	Access       *mesh.Access        `json:"access,omitempty"`  // the sum of the pod's AccessPolicies
 	Condition    lifecycle.Condition `json:"condition,omitzero"`
 	Sandbox      string              `json:"sandbox,omitempty"`
 	Netns        string              `json:"netns,omitempty"`
@@ -37,7 +39,7 @@ func (r *Reconciler) Pods() []Pod {
 		v := Pod{
 			Namespace: p.Namespace, Name: p.Name, UID: uid, Identity: p.Identity, State: p.State.Phase, Since: p.State.Since,
 			Exclusion: r.workloads[uid].GetExclusion(), Waiting: p.waiting, Strict: p.facts.Rules != nil && p.facts.Rules.Strict,
-			Condition: p.facts.Condition, Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, IPs: p.sandbox.IPs,
+			Condition: p.facts.Condition, Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, IPs: p.sandbox.IPs, Access: p.Access,
 		}
 		if svid := r.svids[p.Identity]; svid != nil && p.want.SVID {
 			v.SVIDNotAfter = svid.NotAfter

@@ -1,0 +1,115 @@
+package mesh
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
+	rbacconfigv3 "github.com/envoyproxy/go-control-plane/envoy/config/rbac/v3"
+	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
+	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/rbac/v3"
+	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
+	fractionv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/input_matchers/runtime_fraction/v3"
+	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
+
+	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/mesh"
+)
+
+// Each grant has its own TCP filter chain, whose TLS settings accept only the grant's principal. Envoy
+// drains only the chains that change, so the connections of other grants continue (ADR 0053).
+//
+// Envoy selects a chain before the handshake reveals the caller. The caller therefore offers a hint for
+// each of its principals in ALPN. A false hint selects a chain that refuses the caller's certificate.
+
+const applicationProtocolsKey = "envoy.network.application_protocols"
+
+// hint returns the ALPN entry for a principal. It is a hash, because an entry is limited to 255 bytes.
+func hint(principal string) string {
+	sum := sha256.Sum256([]byte(principal))
+	return fmt.Sprintf("from-%x", sum[:8])
+}
+
+// offerHints returns the filter state that sets the ALPN list of the pod's outbound TCP connections.
+func (p Pod) offerHints() *valuev3.FilterStateValue {
+	list := []string{mesh.ALPNTCP}
+	for _, principal := range mesh.Principals(p.Identity) {
+		list = append(list, hint(principal))
+	}
+	return wire.FilterState(applicationProtocolsKey, "", strings.Join(list, ","))
+}
+
+func grantChain(g mesh.Grant) string { return fmt.Sprintf("%s/%d", hint(g.Principal), g.Port) }
+
+// chainGrants returns the grants that have a filter chain.
+func (p Pod) chainGrants() []mesh.Grant {
+	if p.Access == nil {
+		return nil
+	}
+	return slices.Concat(p.Access.Grants, p.Access.Former)
+}
+
+// tcpChains returns a chain for each grant, and one for all other callers.
+func (p Pod) tcpChains(b *builder) []*listenerv3.FilterChain {
+	var chains []*listenerv3.FilterChain
+	for _, g := range p.chainGrants() {
+		chains = append(chains, p.chain(b, grantChain(g), g, []string{mesh.ALPNTCP},
+			p.gate(b, grantChain(g)), p.inboundProxy(b, hcm.ApplicationCluster, hcm.Allowed)))
+	}
+	if p.Access.IsRestricted() { // this chain completes the handshake, so that the denial names the caller
+		return append(chains, p.chain(b, deniedChain, p.anyCaller(b), []string{mesh.ALPNTCP}, p.inboundProxy(b, noCluster, hcm.Denied)))
+	}
+	return append(chains, p.chain(b, tcpChain, p.anyCaller(b), []string{mesh.ALPNTCP},
+		p.gate(b, tcpChain), p.inboundProxy(b, hcm.ApplicationCluster, "")))
+}
+
+// narrowestFirst orders grants so that a connection belongs to the narrowest one that allows it. Removing
+// a wider grant then does not end the connection.
+func narrowestFirst(grants []mesh.Grant) []mesh.Grant {
+	return slices.SortedFunc(slices.Values(grants), func(a, b mesh.Grant) int {
+		// A principal is longer than its prefixes, and port 0 means all ports.
+		return cmp.Or(cmp.Compare(len(b.Principal), len(a.Principal)), cmp.Compare(b.Port, a.Port), a.Compare(b))
+	})
+}
+
+func (p Pod) gateKey(chain string) string { return "aether.access." + p.Sandbox + "." + chain }
+
+// setGates adds the runtime keys of the pod's gates. The gate of tcpChain is open by default, and that of
+// a grant is closed by default, so a grant that is gone needs no key.
+func (p Pod) setGates(gates map[string]bool) {
+	if p.Access.IsRestricted() {
+		gates[p.gateKey(tcpChain)] = false
+	}
+	for _, g := range p.chainGrants() {
+		gates[p.gateKey(grantChain(g))] = true
+	}
+}
+
+// gate returns a filter that checks a runtime key whenever the caller sends data, and closes the connection
+// if the key is off. Envoy would otherwise serve the connections of a removed chain for the drain time.
+func (p Pod) gate(b *builder, chain string) *listenerv3.Filter {
+	byDefault := &typev3.FractionalPercent{}
+	if chain == tcpChain {
+		byDefault.Numerator = 100
+	}
+	open := &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
+		Input: b.MatcherExtension("sni", &inputv3.ServerNameInput{}), // any input will do, because the fraction is 0 or 1
+		Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_CustomMatch{CustomMatch: b.MatcherExtension("open", &fractionv3.RuntimeFraction{
+			RuntimeFraction: &corev3.RuntimeFractionalPercent{RuntimeKey: p.gateKey(chain), DefaultValue: byDefault},
+		})},
+	}
+	allow := b.MatcherExtension("allow", &rbacconfigv3.Action{Name: chain, Action: rbacconfigv3.RBAC_ALLOW})
+	return b.Filter("envoy.filters.network.rbac", &rbacv3.RBAC{
+		StatPrefix: inbound, EnforcementType: rbacv3.RBAC_CONTINUOUS,
+		Matcher: matcherList(&matchv3.Matcher_MatcherList_FieldMatcher{
+			Predicate: &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{SinglePredicate: open}},
+			OnMatch:   &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: allow}},
+		}),
+	})
+}

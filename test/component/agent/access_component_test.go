@@ -1,0 +1,80 @@
+//go:build component
+
+package agent_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/discovery/health"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+)
+
+func forbidden(err error) error {
+	if err == nil || !strings.HasPrefix(err.Error(), "403") {
+		return fmt.Errorf("the request returned %w, want status 403", err)
+	}
+	return nil
+}
+
+func TestAccessPolicy(t *testing.T) {
+	c := newCluster(t)
+	r := &rig{node: newNode(t, c), cluster: c, stopServers: c.serve()}
+	r.client, r.web = r.newPod(), r.newPod()
+	r.startAgent()
+	r.startEnvoy()
+	r.awaitHealth(t, health.Ready, "")
+	allow := func(name string) func(*meshv1.Workload) {
+		return func(w *meshv1.Workload) {
+			w.Access = &meshv1.Access{Grants: []*meshv1.Grant{{Principal: identityOf(namespace, name).String(), Port: appPort}}}
+		}
+	}
+	applied := func() bool {
+		record := resource.Name{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: "web"}
+		return c.cache.Verdict(must(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive()
+	}
+	awaitApplied := func() {
+		t.Helper()
+		r.await(t, "the agent to apply the policy", func() error { return expect(applied(), true) })
+	}
+
+	// A new pod has its policy when ADD returns.
+	c.schedule("client", func(*meshv1.Workload) {})
+	c.schedule("web", allow("other"))
+	check(t, r.add(t, "client", r.client, timeout))
+	check(t, r.add(t, "web", r.web, timeout))
+	check(t, strict(r.web))
+	c.schedule("client", running(r.client))
+	c.schedule("web", running(r.web))
+	r.await(t, "a denial", func() error { return forbidden(r.meshed()) })
+	awaitApplied()
+
+	// The agent acknowledges the record only as pending until Envoy has the policy.
+	r.stopEnvoy()
+	r.awaitHealth(t, health.NotReady, health.EnvoyDisconnected)
+	c.schedule("web", allow("client"))
+	r.await(t, "the agent to receive the policy", func() error {
+		return expect(r.pods()["web"].Access.Grants[0].Principal, identityOf(namespace, "client").String())
+	})
+	check(t, expect(applied(), false))
+	r.startEnvoy()
+	awaitApplied()
+	r.await(t, "an allowed request", r.meshed)
+
+	// Without the CRD, the pod keeps its policy, also across a restart of the agent.
+	c.schedule("web", allow("other"))
+	r.await(t, "a denial", func() error { return forbidden(r.meshed()) })
+	c.schedule("web", func(w *meshv1.Workload) { w.Access, w.Strict, w.PoliciesUnavailable = nil, false, true })
+	awaitApplied()
+	stop := r.sustain(t, func() error { return forbidden(r.meshed()) }, func() error { return strict(r.web) })
+	r.stopAgent()
+	r.startAgent()
+	r.awaitHealth(t, health.Ready, "")
+	stop()
+	c.schedule("web", func(w *meshv1.Workload) { w.PoliciesUnavailable = false })
+	r.await(t, "the policy to be lifted", func() error { return plaintext(addressOf(r.web, appPort)) })
+	r.await(t, "an allowed request", r.meshed)
+}
