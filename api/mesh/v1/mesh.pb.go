@@ -608,6 +608,9 @@ type Service struct {
 	NodeLocal bool `protobuf:"varint,7,opt,name=node_local,json=nodeLocal,proto3" json:"node_local,omitempty"`
 	// The TCP ports, sorted by number.
 	Ports []*Port `protobuf:"bytes,8,rep,name=ports,proto3" json:"ports,omitempty"`
+	// The addresses of the enrolled pods behind a headless Service, sorted. They include both IP families,
+	// and do not depend on the Service's ports. Empty if the Service has a cluster IP.
+	HeadlessIps []string `protobuf:"bytes,9,rep,name=headless_ips,json=headlessIps,proto3" json:"headless_ips,omitempty"`
 	// Whether the Service has a cluster IP and the label aether.io/export=true. Only such a Service is
 	// published to other clusters and has remote endpoints.
 	Exported bool `protobuf:"varint,16,opt,name=exported,proto3" json:"exported,omitempty"`
@@ -699,6 +702,13 @@ func (x *Service) GetNodeLocal() bool {
 func (x *Service) GetPorts() []*Port {
 	if x != nil {
 		return x.Ports
+	}
+	return nil
+}
+
+func (x *Service) GetHeadlessIps() []string {
+	if x != nil {
+		return x.HeadlessIps
 	}
 	return nil
 }
@@ -1124,7 +1134,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"Enrollment\x12\x16\n" +
 	"\x06meshed\x18\x01 \x01(\bR\x06meshed\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\xe0\x02\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\x83\x03\n" +
 	"\aService\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -1135,7 +1145,8 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x0fclient_affinity\x18\x06 \x01(\bR\x0eclientAffinity\x12\x1d\n" +
 	"\n" +
 	"node_local\x18\a \x01(\bR\tnodeLocal\x12,\n" +
-	"\x05ports\x18\b \x03(\v2\x16.coxswain.mesh.v1.PortR\x05ports\x12\x1a\n" +
+	"\x05ports\x18\b \x03(\v2\x16.coxswain.mesh.v1.PortR\x05ports\x12!\n" +
+	"\fheadless_ips\x18\t \x03(\tR\vheadlessIps\x12\x1a\n" +
 	"\bexported\x18\x10 \x01(\bR\bexported\x121\n" +
 	"\x14overlapping_clusters\x18\x11 \x03(\tR\x13overlappingClusters\"\xaf\x01\n" +
 	"\x04Port\x12\x12\n" +

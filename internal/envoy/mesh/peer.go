@@ -20,12 +20,15 @@ func CheckPeer(p *meshv1.Peer) error {
 }
 
 // PodCluster returns the cluster for connections to the IP of an enrolled pod. It accepts only that
-// pod's identity. The record must have passed CheckPeer.
-func PodCluster(p *meshv1.Peer) (*resource.Resource, error) {
+// pod's identity. Without preload, Envoy gets it on demand. The record must have passed CheckPeer.
+func PodCluster(p *meshv1.Peer, preload bool) (*resource.Resource, error) {
 	var b builder
 	c := newCluster(&b, podPrefix+p.GetIp(), clusterv3.Cluster_STATIC)
 	if mesh.IsIPv6(p.GetIp()) {
 		allowIPv6(c)
+	}
+	if preload {
+		markPreloaded(c)
 	}
 	c.AltStatName = "pods" // all share one set of metrics
 	c.TransportSocket = clientTLS{peers: []string{p.GetIdentity()}, alpn: []string{mesh.ALPNTCP}}.transportSocket(&b)

@@ -67,6 +67,7 @@ type Planner struct {
 	backends  map[portKey]int            // number of RoutedPorts that send requests to a Service port
 	httpPorts map[podKey]map[uint32]int  // number of HTTP Service ports that target a port of a local pod
 	inSpace   map[string]map[string]bool // Services by namespace
+	headless  map[string]int             // number of headless Services that list a pod IP
 
 	// Outputs.
 	dirty        map[unit]bool
@@ -90,6 +91,7 @@ func New(c Config) *Planner {
 		backends:  map[portKey]int{},
 		httpPorts: map[podKey]map[uint32]int{},
 		inSpace:   map[string]map[string]bool{},
+		headless:  map[string]int{},
 		dirty:     map[unit]bool{{kind: nodeUnit}: true},
 
 		resources:    newTable[resource.Name, *resource.Resource](),
@@ -212,7 +214,7 @@ func (p *Planner) compute(u unit) (output, error) {
 		}
 	case peerUnit:
 		if peer := p.peers[u.name.Name]; peer != nil {
-			return computePeer(peer)
+			return p.computePeer(peer)
 		}
 	case podUnit:
 		if pod, ok := p.pods[u.name.Name]; ok {

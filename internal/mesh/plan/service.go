@@ -32,6 +32,8 @@ func (p *Planner) setService(name string, s *meshv1.Service) error {
 	}
 	p.countHTTPPorts(s, 1)
 	p.countHTTPPorts(old, -1)
+	p.countHeadless(s, 1)
+	p.countHeadless(old, -1)
 	put(p.services, name, s)
 	p.dirty[unitOf(serviceUnit, name)] = true
 	return nil
@@ -48,6 +50,16 @@ func (p *Planner) countHTTPPorts(s *meshv1.Service, n int) {
 			if e.GetNode() == p.config.Node && e.GetPodNamespace() == s.GetNamespace() {
 				p.countHTTPPort(podKey{e.GetPodNamespace(), e.GetPodName()}, e.GetPort(), n)
 			}
+		}
+	}
+}
+
+// countHeadless counts the pod IPs that callers resolve through a headless Service. Envoy gets their clusters
+// in advance, so that such calls do not depend on the agent.
+func (p *Planner) countHeadless(s *meshv1.Service, n int) {
+	for _, ip := range s.GetHeadlessIps() {
+		if count(p.headless, ip, n) {
+			p.dirty[unitOf(peerUnit, ip)] = true
 		}
 	}
 }
@@ -139,12 +151,12 @@ func (p *Planner) setPeer(name string, peer *meshv1.Peer) error {
 	return nil
 }
 
-func computePeer(peer *meshv1.Peer) (output, error) {
+func (p *Planner) computePeer(peer *meshv1.Peer) (output, error) {
 	ip, err := netip.ParseAddr(peer.GetIp())
 	if err != nil || !envoymesh.IsReachable(ip) {
 		return output{}, err
 	}
-	cluster, err := envoymesh.PodCluster(peer)
+	cluster, err := envoymesh.PodCluster(peer, p.headless[peer.GetIp()] > 0)
 	return output{
 		resources:    []*resource.Resource{cluster},
 		destinations: map[Destination][]resource.Name{{PodIP, netip.AddrPortFrom(ip, 0)}: resource.NamesOf(cluster)},

@@ -46,10 +46,29 @@ func TestAPodsClusterLoadsOnFirstUseAndStaysCurrent(t *testing.T) {
 	register(to.identity)
 	call(to.address(3306))
 
+	client, server := from.dial(t, to.address(3306)), accept(t, listener)
+	r.put(plan.Registry, "shop/peers", &meshv1.Service{Namespace: "shop", Name: "peers", HeadlessIps: []string{to.IP.String()}})
+	r.sync()
+	client.send("the cluster was replaced")
+	server.receive("the cluster was replaced")
+
 	db := r.service("db", isTCP, to.endpoint(3306)) // the wildcard subscription continues
 	r.sync()
 	call(db.address)
 
 	r.plane.StopServer()
 	call(to.address(3306))
+}
+
+func TestAFirstCallToAHeadlessServiceNeedsNoAgent(t *testing.T) {
+	r := newRig(t, plan.Config{})
+	from, to := r.pod("web", "front"), r.pod("shop", "db")
+	listener := to.Listen(t, ":3306")
+	r.sync() // the pod is enrolled before it appears in an EndpointSlice
+	r.put(plan.Registry, "shop/db", &meshv1.Service{Namespace: "shop", Name: "db", HeadlessIps: []string{to.IP.String()}})
+	r.sync()
+
+	r.plane.StopServer()
+	from.dial(t, to.address(3306)).send("hello")
+	accept(t, listener).receive("hello")
 }

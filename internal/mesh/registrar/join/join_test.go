@@ -218,6 +218,23 @@ func TestEndpointsHaveTheFamiliesOfTheClusterIPs(t *testing.T) {
 	}
 }
 
+func TestAHeadlessServiceListsItsEnrolledAddressesWithoutPorts(t *testing.T) {
+	d := newJoin().Apply([]object.Change{
+		pod("a", "10.0.0.1 fd00::1", enrolled), pod("b", "10.0.0.2"),
+		service("db", headless, func(s *corev1.Service) { s.Spec.Ports = nil }),
+		sliceOf("s4", "db", at("10.0.0.1", "a"), at("10.0.0.2", "b")), sliceOf("moved", "db", at("10.0.0.1", "a")), sliceOf("s6", "db", at("fd00::1", "a")),
+	})
+	var got []string
+	for _, r := range d.Changed {
+		if s, is := decode(t, r).(*meshv1.Service); is {
+			got = s.GetHeadlessIps()
+		}
+	}
+	if diff := cmp.Diff([]string{"10.0.0.1", "fd00::1"}, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
 func TestTopologyRecordFollowsTheZoneLabel(t *testing.T) {
 	j := newJoin()
 	label := func(zone string) resource.Delta {

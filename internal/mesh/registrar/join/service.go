@@ -35,7 +35,10 @@ func (j *Join) publishService(c *incremental.Node, n key.Name) none {
 	for _, name := range key.Sorted(byName, strings.Compare) {
 		sorted = append(sorted, byName[name])
 	}
-	useful := len(record.GetClusterIps()) > 0
+	if len(record.GetClusterIps()) == 0 {
+		record.HeadlessIps = enrolledAddresses(sorted)
+	}
+	useful := len(record.GetClusterIps())+len(record.GetHeadlessIps()) > 0
 	for i := range o.Spec.Ports {
 		if p := &o.Spec.Ports[i]; mesh.IsTCP(p) {
 			endpoints := j.endpoints(o, sorted, p.Name)
@@ -51,6 +54,19 @@ func (j *Join) publishService(c *incremental.Node, n key.Name) none {
 		j.publish(c, n.String(), record)
 	}
 	return none{}
+}
+
+// enrolledAddresses returns the addresses of the endpoints that have an identity, sorted.
+func enrolledAddresses(from []slice) (ips []string) {
+	for _, s := range from {
+		for i := range s.Endpoints {
+			if e := &s.Endpoints[i]; e.Pod.Identity != "" {
+				ips = append(ips, e.IP.String())
+			}
+		}
+	}
+	slices.Sort(ips)
+	return slices.Compact(ips)
 }
 
 // target is an endpoint with the target port of one Service port.

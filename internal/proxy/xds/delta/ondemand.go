@@ -7,7 +7,17 @@ import (
 
 // onDemand reports whether a resource is left out of its kind's wildcard subscription. Envoy gets it after
 // subscribing to its name, and from then on gets its changes and its removal.
-func (s *state) onDemand(name string) bool { return s.kind == kind.Clusters && mesh.IsOnDemand(name) }
+func (s *state) onDemand(name string) bool {
+	if !s.isPodCluster(name) {
+		return false
+	}
+	t := s.entries[name].target()
+	return t == nil || !mesh.IsPreloaded(t)
+}
+
+func (s *state) isPodCluster(name string) bool {
+	return s.kind == kind.Clusters && mesh.IsPodCluster(name)
+}
 
 // demand handles the names in a request for a wildcard kind.
 func (s *state) demand(subscribe, unsubscribe []string) {
@@ -15,7 +25,7 @@ func (s *state) demand(subscribe, unsubscribe []string) {
 		delete(s.names, n) // Envoy keeps the resource, so it still needs the changes
 	}
 	for _, n := range subscribe {
-		if !s.onDemand(n) {
+		if !s.isPodCluster(n) {
 			continue
 		}
 		s.names[n] = struct{}{}

@@ -7,6 +7,8 @@ import (
 
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 
+	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/proxy/xds/kind"
 )
 
@@ -46,4 +48,23 @@ func TestPodClustersAreSentOnDemand(t *testing.T) {
 	clear(s)
 	apply("")
 	expect("a removal", "cluster -"+used+",-"+missing+",-pod/service/80")
+}
+
+func TestAPreloadedPodClusterIsSentAndStaysCurrent(t *testing.T) {
+	b, s := newFixture(t, 1), set{}
+	b.tracker.Update(b.diff(s, false))
+	b.connect()
+	for i, step := range []struct{ preload, sent bool }{{false, false}, {true, true}, {false, true}} {
+		cluster, err := mesh.PodCluster(&meshv1.Peer{Ip: "10.0.0.1", Identity: "spiffe://td/ns/shop/sa/db"}, step.preload)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.put(cluster)
+		b.tracker.Update(b.diff(s, false))
+		b.sent = nil
+		b.settle()
+		if got := slices.Contains(b.sent, "cluster pod/10.0.0.1"); got != step.sent {
+			t.Fatalf("step %d: sent %q, want the cluster to be sent = %t", i, b.sent, step.sent)
+		}
+	}
 }
