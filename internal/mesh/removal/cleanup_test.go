@@ -36,12 +36,13 @@ spec:
         restartPolicy: Always
         args: [--node-name=n, --cni-bin-dir=/host/opt/cni/bin, --debug]
         securityContext: {capabilities: {add: [SYS_ADMIN]}}
-        volumeMounts: [{name: bin, mountPath: /host/opt/cni/bin}, {name: trust, mountPath: /etc/trust}]
+        volumeMounts: [{name: bin, mountPath: /host/opt/cni/bin}, {name: trust, mountPath: /etc/trust}, {name: spire-admin, mountPath: /run/spire-admin}]
       containers:
       - {name: envoy, image: envoy, volumeMounts: [{name: other, mountPath: /other}]}
       volumes:
       - {name: bin, hostPath: {path: /home/kubernetes/bin}}
       - {name: other, hostPath: {path: /other}}
+      - {name: spire-admin, hostPath: {path: /run/spire/admin, type: Directory}}
       - {name: trust, configMap: {name: trust}}
 `
 

@@ -18,6 +18,8 @@ import (
 const (
 	agentContainer = "aether-agent"
 	healthPort     = 8082
+	// spireVolume gives access to the SVIDs of all pods, and is missing on a node without SPIRE.
+	spireVolume = "spire-admin"
 	// The paths at which aether-agent expects the node's CNI directories.
 	cniBinMount  = "/host/opt/cni/bin"
 	cniConfMount = "/host/etc/cni/net.d"
@@ -97,7 +99,7 @@ func podLike(agent *appsv1.DaemonSet) (corev1.PodSpec, error) {
 	}
 	for _, v := range from.Volumes {
 		mounts := slices.DeleteFunc(slices.Clone(source.VolumeMounts), func(m corev1.VolumeMount) bool { return m.Name != v.Name })
-		if v.HostPath != nil && len(mounts) > 0 {
+		if v.HostPath != nil && len(mounts) > 0 && v.Name != spireVolume {
 			pod.Volumes, c.VolumeMounts = append(pod.Volumes, v), append(c.VolumeMounts, mounts...)
 		}
 	}
