@@ -49,9 +49,9 @@ func TestMeshSurvivesNodeEvents(t *testing.T) {
 		{"a new node takes no pods until its agent is ready", (*nodeRig).newNode},
 		{"the primary CNI rewrites its configuration", (*nodeRig).rewrite},
 		{"pods wait for the agent after a reboot", func(r *nodeRig) { r.reboot(false); r.expectProtected() }},
-		{"pods wait after a reboot that rewrites the configuration", (*nodeRig).rebootWithOwnConfig},
 		{"a pod that starts before the plugin gets an Event", (*nodeRig).unprotectedStart},
 		{"a drain loses no request", (*nodeRig).drain},
+		{"pods wait after a reboot that rewrites the configuration", (*nodeRig).rebootWithOwnConfig},
 	} {
 		if !t.Run(step.name, func(t *testing.T) { step.run(&nodeRig{r.in(t)}) }) {
 			return
@@ -183,11 +183,11 @@ func (r *nodeRig) reboot(rewrite bool) {
 	})
 }
 
+// rebootWithOwnConfig must be the last step, because it leaves the option set.
 func (r *nodeRig) rebootWithOwnConfig() {
 	r.install("mesh.cni.ownConfig=true")
 	r.reboot(true)
 	r.expectProtected()
-	r.install("mesh.cni.ownConfig=false")
 }
 
 func (r *nodeRig) unprotectedStart() {
