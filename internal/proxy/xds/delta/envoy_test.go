@@ -12,6 +12,7 @@ import (
 	statuspb "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/xds/kind"
 )
 
@@ -172,7 +173,9 @@ func (m *model) onClusters(r *discoveryv3.DeltaDiscoveryResponse) {
 		default:
 			m.claims[kind.Clusters][n] = x.GetVersion()
 			m.clusters[n] = &clusterIn{content: v, was: old != nil && (old.warm || old.was)}
-			if _, ok := m.endpoints[n]; !ok {
+			if kind.EndpointsOf(&resource.Resource{Payload: []byte(v)}) == "" {
+				m.clusters[n].warm = true // it has no endpoints to wait for
+			} else if _, ok := m.endpoints[n]; !ok {
 				m.endpoints[n] = ""
 				m.subscribe(kind.Endpoints, n)
 			}
