@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -132,6 +133,8 @@ func TestWhichServicePortsAreCaptured(t *testing.T) {
 
 // Without IPv6 in the kernel, Envoy rejects every resource that has an IPv6 address.
 func TestIPv6AddressesArePlannedOnlyWhereNeededAndSupported(t *testing.T) {
+	// The short addresses include their length prefix, because "::" is also a protobuf tag and a length.
+	ipv6 := regexp.MustCompile(`\x02::|\x03::1|fd0[01]::1`)
 	for name, test := range map[string]struct{ dualStack, noIPv6, want bool }{
 		"IPv4 cluster":       {},
 		"dual-stack cluster": {dualStack: true, want: true},
@@ -149,7 +152,7 @@ func TestIPv6AddressesArePlannedOnlyWhereNeededAndSupported(t *testing.T) {
 			t.Fatal(err)
 		}
 		captured := flush(t, p).Captured
-		got := slices.ContainsFunc(p.Resources(), func(r *resource.Resource) bool { return strings.Contains(string(r.Payload), "::") })
+		got := slices.ContainsFunc(p.Resources(), func(r *resource.Resource) bool { return ipv6.Match(r.Payload) })
 		if got != test.want || captured[0].Address.String() != "10.96.0.1:80" {
 			t.Errorf("%s: a resource has an IPv6 address: %t; captured %v", name, got, captured)
 		}
