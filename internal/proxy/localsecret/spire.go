@@ -37,6 +37,7 @@ type SPIRE struct {
 
 	mu          sync.Mutex               // guards the fields below
 	answer      *workloadapi.X509Context // nil unless the stream works
+	denied      bool                     // SPIRE denied a working stream, and has not answered since
 	credentials Credentials
 	failure     error
 	logged      run.LastError
@@ -99,12 +100,13 @@ type watcher struct{ *SPIRE }
 func (w watcher) OnX509ContextUpdate(answer *workloadapi.X509Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.answer = answer
+	w.answer, w.denied = answer, false
 	w.set(w.choose())
 }
 
-// OnX509ContextWatchError implements workloadapi.X509ContextWatcher. SPIRE also denies a new stream if it
-// cannot reach the kubelet, so only the denial of a working stream proves that the entry was deleted.
+// OnX509ContextWatchError implements workloadapi.X509ContextWatcher. SPIRE also denies a working stream
+// while it replaces the SVIDs of a tainted CA, and a new stream while it cannot reach the kubelet. The entry
+// therefore counts as deleted only after both denials.
 func (w watcher) OnX509ContextWatchError(err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -112,8 +114,10 @@ func (w watcher) OnX509ContextWatchError(err error) {
 	w.answer = nil
 	switch s := status.Convert(err); {
 	case s.Code() == codes.Canceled || errors.Is(err, context.Canceled):
+	case s.Code() == codes.PermissionDenied && streaming:
+		w.denied = true
 	case s.Code() == codes.PermissionDenied:
-		if streaming {
+		if w.denied {
 			credentials = Credentials{Revoked: true}
 		}
 		w.set(credentials, fmt.Errorf("SPIRE has no registration entry for the proxy; create one for %s", w.describeID()))

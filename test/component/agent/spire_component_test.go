@@ -29,13 +29,17 @@ import (
 // spireRig is a node with SPIRE. Its namespace is permissive, so that only a missing SVID closes a pod.
 type spireRig struct {
 	*rig
-	spire *spireagent.Agent
+	spire     *spireagent.Agent
+	successor *node
 }
 
 func TestAgentWithSPIRE(t *testing.T) {
 	c := newCluster(t)
-	r := spireRig{&rig{node: newNode(t, c), cluster: c, stopServers: c.serve()}, spireagent.New(t)}
-	r.config.SPIRETrustDomain, r.config.SPIREAdminSocket = spiffeid.RequireTrustDomainFromString(spireagent.TrustDomain), r.spire.Address
+	spire, first, u := spireagent.New(t), newNode(t, c), &upgrade{rig: &rig{cluster: c}}
+	first.config.SPIRETrustDomain, first.config.SPIREAdminSocket = spiffeid.RequireTrustDomainFromString(spireagent.TrustDomain), spire.Address
+	u.createAgents(first)
+	c.serve()
+	r := spireRig{u.rig, spire, u.agents[1]}
 	r.client, r.web = r.newPod(), r.newPod()
 	r.serveClusterIP()
 	r.startAgent()
@@ -49,6 +53,7 @@ func TestAgentWithSPIRE(t *testing.T) {
 		{"the CA of SPIRE rotates without losing a request", r.bundleRotation},
 		{"the agent restarts while SPIRE is down", r.outage},
 		{"a deleted entry closes the pod until it returns", r.deletedEntry},
+		{"a successor waits for SPIRE, and both agents follow AccessPolicies", r.handover},
 	} {
 		if !t.Run(step.name, step.run) {
 			return
@@ -114,6 +119,8 @@ func (r spireRig) bundleRotation(t *testing.T) {
 	stop := r.sustain(t, r.request, r.handshake, func() error { return r.call(kept) })
 	r.spire.Prepare()
 	r.awaitCAs(t, 2)
+	r.spire.Taint()
+	r.sustain(t, r.handshake)()
 	r.spire.Activate()
 	r.awaitCAs(t, 2)
 	r.sustain(t, r.handshake)() // handshakes that began with the old SVIDs have finished
@@ -157,6 +164,36 @@ func (r spireRig) deletedEntry(t *testing.T) {
 		r.await(t, "a request to the pod", r.handshake)
 		check(t, plaintext(addressOf(c.pod, appPort)))
 	}
+}
+
+func (r spireRig) handover(t *testing.T) {
+	allow := func(name string) {
+		r.cluster.schedule("web", func(w *meshv1.Workload) {
+			w.Access = &meshv1.Access{Grants: []*meshv1.Grant{{Principal: spireagent.ID(namespace, name)}}}
+		})
+	}
+	denied := func() error { return forbidden(r.call(clientIn(r.web, false))) }
+	closed := func() error { return strict(r.web) }
+	allow("client")
+	r.await(t, "the policy", func() error { return errors.Join(denied(), closed()) })
+	kept := clientIn(r.client, true) // its connection stays with the first Envoy
+	defer kept.CloseIdleConnections()
+	check(t, r.call(kept))
+	kept.Transport.(*http.Transport).DialContext = refuseToDial
+
+	stop := r.sustain(t, r.request, r.handshake, denied, closed)
+	r.spire.Stop()
+	r.successor.startAgent()
+	r.successor.startEnvoy()
+	r.successor.awaitHealth(t, health.NotReady, agent.SPIREUnavailable)
+	check(t, usesSlot(0, r.client, r.web))
+	r.spire.Start()
+	r.successor.awaitHealth(t, health.Ready, "")
+	check(t, usesSlot(1, r.client, r.web))
+	stop()
+
+	allow("other")
+	r.await(t, "both Envoys to deny the client", func() error { return errors.Join(forbidden(r.request()), forbidden(r.call(kept))) })
 }
 
 // secrets returns the number of roots and the issuers of the SVIDs in Envoy's configuration.

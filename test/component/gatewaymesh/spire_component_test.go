@@ -47,9 +47,12 @@ func TestProxyGetsItsSVIDFromSPIRE(t *testing.T) {
 	r.eventually(`"Ready"`, health)
 
 	spire.Prepare()
+	spire.Taint()
+	r.expect("cart", "/serial", "200 serial") // closes the pooled connection
+	r.expect("cart", "/serial", "200 serial")
 	spire.Activate()
 	certify()
-	r.eventually("200 serial", handshake) // closes the pooled connection
+	r.eventually("200 serial", handshake)
 	r.eventually("200 serial", handshake)
 	for _, p := range r.cache.Proxies() { // a rotation of the built-in CA must not wait for SPIRE's certificates
 		if s := p.Status; len(s.WorkloadIssuers) > 0 {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/spiffe/go-spiffe/v2/proto/spiffe/workload"
 	delegatedv1 "github.com/spiffe/spire-api-sdk/proto/spire/api/agent/delegatedidentity/v1"
@@ -52,6 +53,8 @@ type Agent struct {
 	entries      []entry
 	unauthorized bool
 	changed      chan struct{} // closed and replaced at each change
+	tainted      bool          // the entries have no SVIDs
+	waiting      chan struct{} // capacity 1; a new stream sends when it waits for SVIDs
 }
 
 // entry applies to a workload that has all of its selectors.
@@ -68,7 +71,7 @@ func New(t testing.TB) *Agent {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &Agent{Address: "unix://" + filepath.Join(dir, "agent.sock"), t: t, changed: make(chan struct{})}
+	a := &Agent{Address: "unix://" + filepath.Join(dir, "agent.sock"), t: t, changed: make(chan struct{}), waiting: make(chan struct{}, 1)}
 	t.Cleanup(func() {
 		a.Stop()
 		_ = os.RemoveAll(dir)
@@ -133,10 +136,22 @@ func (a *Agent) Prepare() {
 	})
 }
 
+// Taint drops all SVIDs until Activate is called. As in SPIRE, open streams then find no entry, and new
+// streams wait. Taint returns once a new stream is waiting.
+func (a *Agent) Taint() {
+	a.t.Helper()
+	a.edit(func() { a.tainted = true })
+	select {
+	case <-a.waiting:
+	case <-time.After(time.Minute):
+		a.t.Fatal("the client did not open a new stream after losing its SVID")
+	}
+}
+
 // Activate replaces all SVIDs with ones of the newest CA.
 func (a *Agent) Activate() {
 	a.edit(func() {
-		a.signer = a.roots[len(a.roots)-1]
+		a.signer, a.tainted = a.roots[len(a.roots)-1], false
 		for i, e := range a.entries {
 			a.entries[i].svid = a.issue(e.id)
 		}
@@ -172,7 +187,7 @@ func (a *Agent) issue(id string) *keypair.Pair {
 
 func (a *Agent) matching(selectors []string) []entry {
 	return slices.DeleteFunc(slices.Clone(a.entries), func(e entry) bool {
-		return slices.ContainsFunc(e.selectors, func(s string) bool { return !slices.Contains(selectors, s) })
+		return a.tainted || slices.ContainsFunc(e.selectors, func(s string) bool { return !slices.Contains(selectors, s) })
 	})
 }
 
@@ -181,6 +196,26 @@ func (a *Agent) bundle() (der []byte) {
 		der = append(der, root.Cert.Raw...)
 	}
 	return der
+}
+
+// awaitSVIDs delays a new stream while the entries have no SVIDs.
+func (a *Agent) awaitSVIDs(ctx context.Context) {
+	for ctx.Err() == nil {
+		a.mu.Lock()
+		tainted, changed := a.tainted, a.changed
+		a.mu.Unlock()
+		if !tainted {
+			return
+		}
+		select {
+		case a.waiting <- struct{}{}:
+		default: // another stream has already reported it
+		}
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		}
+	}
 }
 
 // serve sends an answer at once and after each change. It calls answer with a.mu held.
@@ -217,6 +252,7 @@ func (a *Agent) SubscribeToX509SVIDs(req *delegatedv1.SubscribeToX509SVIDsReques
 	for _, s := range req.GetSelectors() {
 		selectors = append(selectors, s.GetType()+":"+s.GetValue())
 	}
+	a.awaitSVIDs(stream.Context())
 	return serve(stream.Context(), a, stream.Send, func() (*delegatedv1.SubscribeToX509SVIDsResponse, error) {
 		m := &delegatedv1.SubscribeToX509SVIDsResponse{}
 		for _, e := range a.matching(selectors) {
@@ -237,6 +273,7 @@ func (a *Agent) SubscribeToX509Bundles(_ *delegatedv1.SubscribeToX509BundlesRequ
 
 // FetchX509SVID ends with PERMISSION_DENIED if no entry matches, as SPIRE does.
 func (a *Agent) FetchX509SVID(_ *workload.X509SVIDRequest, stream grpc.ServerStreamingServer[workload.X509SVIDResponse]) error {
+	a.awaitSVIDs(stream.Context())
 	return serve(stream.Context(), a, stream.Send, func() (*workload.X509SVIDResponse, error) {
 		m := &workload.X509SVIDResponse{}
 		for _, e := range a.matching([]string{Caller}) {

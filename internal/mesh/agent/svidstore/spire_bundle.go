@@ -47,10 +47,11 @@ func (s *SPIRE) restoreRoots() {
 }
 
 func (s *SPIRE) watchRoots(ctx context.Context, client delegatedv1.DelegatedIdentityClient) {
-	subscribe(ctx, func() (receiver[*delegatedv1.SubscribeToX509BundlesResponse], error) {
+	subscribe(ctx, func(ctx context.Context) (receiver[*delegatedv1.SubscribeToX509BundlesResponse], error) {
 		return client.SubscribeToX509Bundles(ctx, &delegatedv1.SubscribeToX509BundlesRequest{})
-	}, func(m *delegatedv1.SubscribeToX509BundlesResponse) {
+	}, func(m *delegatedv1.SubscribeToX509BundlesResponse) bool {
 		s.setRoots(bundleOf(m.GetCaCertificates(), s.c.TrustDomain))
+		return true
 	}, func(err error) { s.setRoots(svid.Bundle{}, err) })
 }
 

@@ -23,26 +23,24 @@ import (
 // receiver is the client side of a subscription.
 type receiver[T any] interface{ Recv() (T, error) }
 
-// subscribe passes a stream's messages to receive and its errors to fail. It opens the stream again after
-// each error, until ctx is done.
-func subscribe[T any](ctx context.Context, open func() (receiver[T], error), receive func(T), fail func(error)) {
-	for delays := backoff.Jittered(minRetry, maxRetry); ; {
-		stream, err := open()
-		for err == nil {
+// opener opens a stream that ends with its context.
+type opener[T any] func(context.Context) (receiver[T], error)
+
+// subscribe passes a stream's messages to receive and its errors to fail, until ctx is done. It opens a new
+// stream after each error, and when receive returns false.
+func subscribe[T any](ctx context.Context, open opener[T], receive func(T) bool, fail func(error)) {
+	for delays := backoff.Jittered(minRetry, maxRetry); ctx.Err() == nil; _ = delays.Wait(ctx) {
+		streamCtx, cancel := context.WithCancel(ctx)
+		stream, err := open(streamCtx)
+		for more := true; more && err == nil; {
 			var m T
 			if m, err = stream.Recv(); err == nil {
 				delays.Reset()
-				receive(m)
+				more = receive(m)
 			}
 		}
-		if ctx.Err() != nil {
-			return
-		}
-		fail(explain(err))
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(delays.Next()):
+		if cancel(); err != nil && ctx.Err() == nil {
+			fail(explain(err))
 		}
 	}
 }
@@ -57,17 +55,27 @@ func explain(err error) error {
 	return fmt.Errorf("the SPIRE agent does not answer; check that it runs on the node, and that spire.adminSocket is its admin_socket_path: %s", s.Message())
 }
 
+// watchPod confirms the loss of an SVID on a new stream. An open stream omits the SVIDs that SPIRE has yet to
+// sign, as after it taints a CA or replaces an entry. The first answer of a new stream waits for them.
 func (s *SPIRE) watchPod(ctx context.Context, client delegatedv1.DelegatedIdentityClient, sub *subscription) {
 	request, err := requestFor(sub.pod, s.c.Node)
 	if err != nil {
 		s.update(sub, nil, &Failure{Reason: mesh.ReasonUnexpectedSPIFFEID, Message: err.Error(), Rejected: true})
 		return
 	}
-	subscribe(ctx, func() (receiver[*delegatedv1.SubscribeToX509SVIDsResponse], error) {
+	var accepted bool // the last answer of the current stream was no rejection
+	subscribe(ctx, func(ctx context.Context) (receiver[*delegatedv1.SubscribeToX509SVIDsResponse], error) {
+		accepted = false
 		return client.SubscribeToX509SVIDs(ctx, request)
-	}, func(m *delegatedv1.SubscribeToX509SVIDsResponse) {
+	}, func(m *delegatedv1.SubscribeToX509SVIDsResponse) bool {
 		next, failure := choose(m.GetX509Svids(), sub.pod.Identity, time.Now())
+		rejected := failure != nil && failure.Rejected
+		if rejected && accepted {
+			return false
+		}
+		accepted = !rejected
 		s.update(sub, next, failure)
+		return true
 	}, func(err error) { s.update(sub, nil, unavailable(err)) })
 }
 

@@ -144,6 +144,20 @@ func TestSPIRERotationOutageAndDeletion(t *testing.T) {
 	}
 }
 
+func TestSPIREPodKeepsItsSVIDWhileSPIRESignsTheNext(t *testing.T) {
+	agent, pod := spireagent.New(t), spirePod("a")
+	agent.Register(pod.Identity, "k8s:sa:web")
+	r := startSPIRE(t, agent, spireagent.TrustDomain, t.TempDir())
+	r.Want([]Pod{pod})
+	before := issuedBy(agent)
+	r.await(pod, before)
+	agent.Prepare()
+	agent.Taint()
+	r.await(pod, before)
+	agent.Activate()
+	r.await(pod, issuedBy(agent))
+}
+
 func TestSPIRELeavingPodKeepsItsSVID(t *testing.T) {
 	agent, leaving, staying := spireagent.New(t), spirePod("a"), spirePod("b")
 	agent.Register(leaving.Identity, "k8s:sa:web")
