@@ -15,6 +15,8 @@ package lifecycle
 import (
 	"cmp"
 	"time"
+
+	"aether.io/aether/internal/model/mesh"
 )
 
 // Phase is a step of a pod's lifecycle. The values are persisted, and appear in metrics.
@@ -77,6 +79,11 @@ type Condition struct {
 	Meshed  bool   `json:"meshed"`
 	Reason  string `json:"reason"`
 	Message string `json:"message,omitempty"`
+}
+
+// isBlocked reports whether the condition was written for a Blocked pod.
+func (c Condition) isBlocked() bool {
+	return c.Reason == mesh.ReasonNoRegistrationEntry || c.Reason == mesh.ReasonUnexpectedSPIFFEID
 }
 
 // SVIDFailure is the reason why SPIRE gives a pod no SVID. The zero value means that none is known.
@@ -143,6 +150,9 @@ func Deleted(now time.Time) State { return State{Phase: Absent, Since: now} }
 // Next returns the state after at most one transition, and the time at which it changes without new
 // facts, if any. The caller must apply the new state's Want and observe again before it advances further.
 func (s State) Next(f Facts, t Timing, now time.Time) (State, time.Time) {
+	if s.Phase == Pending && f.Condition.isBlocked() { // an earlier agent made the pod refuse plaintext
+		s.Settled = true
+	}
 	if next := s.transition(f, t, now); next != s.Phase {
 		if s.Phase == Pending && f.Condition.Meshed && !s.AtStart { // an earlier agent enrolled the pod
 			s.Settled, s.AtStart = true, f.Condition.Reason == ReasonEnrolled && !s.Unannounced

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"aether.io/aether/internal/model/mesh"
 )
 
 var (
@@ -69,6 +71,10 @@ func TestLifecycle(t *testing.T) {
 			{change: func(f *Facts) { f.Strict, f.Rules = false, permissive; reject(f) }, phase: Blocked, rules: strict},
 			{change: applied(strict), phase: Blocked, rules: strict, condition: "NoEntry"},
 			{change: exclude, phase: Removing, rules: none, condition: "-"},
+		}},
+		"a new agent keeps a blocked pod strict when its entry returns": {Found(start), ready, []step{
+			{change: func(f *Facts) { f.Condition = Condition{Reason: mesh.ReasonNoRegistrationEntry} }, phase: Starting, listeners: AllListeners},
+			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict},
 		}},
 		"an outage of SPIRE is reported and blocks no pod": {Found(start), ready, []step{
 			{change: func(f *Facts) { f.SVID, f.SVIDFailure = false, SVIDFailure{Reason: "Down"} }, phase: Pending, timer: true},
