@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/netns"
 )
 
 // Each pod has its own identity, so every change also replaces the Envoy cluster.
@@ -91,4 +93,48 @@ func TestRetriesReachAnotherCluster(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// The slot is not 0, so the rules redirect each connection to port 18008.
+func TestFailoverKeepsTheFamilyAndFollowsAccessPolicies(t *testing.T) {
+	r := newRig(t, plan.Config{Slot: 1})
+	from, other := r.podWith(netns.DualStack, "front"), r.podWith(netns.DualStack, "other")
+	local, remote := r.podWith(netns.DualStack, "local"), r.podWith(netns.DualStack, "remote")
+	for _, p := range []*pod{local, remote} {
+		p.serveAt(t, p.IP)
+		p.serveAt(t, p.IPv6)
+	}
+	r.put(plan.Registry, node, &meshv1.Topology{Zone: "east"})
+	web4, web6 := r.serviceWith(netns.DualStack, "web", isHTTP)
+	tcp4, tcp6 := r.serviceWith(netns.DualStack, "tcp", isTCP)
+	expect := func(want string, endpoints ...*meshv1.Endpoint) {
+		t.Helper()
+		for _, s := range []service{web4, tcp4} {
+			s.Ports[0].RemoteEndpoints = []*meshv1.Endpoint{remote.endpoint(echoPort), remote.endpoint6()}
+			r.setEndpoints(s, endpoints...)
+		}
+		r.sync()
+		for address, want := range map[string]string{web4.address: want + "/4", tcp4.address: want + "/4", web6.address: want + "/6", tcp6.address: want + "/6"} {
+			eventually(t, func() error {
+				if got := from.spread(t, address, 5); got[want] != 5 {
+					return fmt.Errorf("%s: requests by backend: %v, want only %s", address, got, want)
+				}
+				return nil
+			})
+		}
+	}
+	r.allow(remote, from.may(echoPort), from.may(dbPort))
+	farAway := []*meshv1.Endpoint{local.endpoint(echoPort), local.endpoint6()}
+	for _, e := range farAway {
+		e.ForZones = []string{"west"}
+	}
+	expect("local", farAway...) // another zone comes before another cluster
+	expect("remote")
+
+	db := netip.AddrPortFrom(remote.IPv6, dbPort).String()
+	listener := remote.Listen(t, db)
+	other.client(t, false).expect(http.StatusForbidden, http.MethodGet, web6.address, "")
+	other.dial(t, db).ends()
+	r.awaitMetric("aether_access", denials(other, remote, "http", 1), denials(other, remote, "tcp", 1))
+	from.connect(t, db, listener).works()
 }
