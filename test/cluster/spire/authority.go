@@ -32,6 +32,22 @@ func (s *SPIRE) Activate(ctx context.Context, id string) error {
 	return err
 }
 
+// Taint makes the agents replace the SVIDs of the previous signer at once.
+func (s *SPIRE) Taint(ctx context.Context) error {
+	text, err := s.Server(ctx, "localauthority", "x509", "show", "-output", "json")
+	if err != nil {
+		return err
+	}
+	var answer struct {
+		Old authority `json:"old"`
+	}
+	if err := json.Unmarshal([]byte(text), &answer); err != nil {
+		return fmt.Errorf("show the authorities: %w", err)
+	}
+	_, err = s.Server(ctx, "localauthority", "x509", "taint", "-authorityID", answer.Old.AuthorityID)
+	return err
+}
+
 // Bundle returns the trust domain's CA certificates as PEM.
 func (s *SPIRE) Bundle(ctx context.Context) (string, error) {
 	return s.Server(ctx, "bundle", "show")

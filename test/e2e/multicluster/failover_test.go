@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/test/cluster"
@@ -77,7 +78,7 @@ func startCluster(t *testing.T, name, beside string) member {
 	return member{Rig: pods.In(t, r, "shop"), name: name, dir: config.Dir, node: node.Name()}
 }
 
-// install follows docs/guides/multi-cluster.md, and exports the Service server.
+// install follows docs/guides/multi-cluster.md, and exports the Service server. Only the client may call it.
 func (m member) install(root *keypair.Pair, shared *etcd.Server) {
 	m.Helper()
 	ca, user := keypair.Authority(m, m.name, root), shared.User(m.name)
@@ -87,15 +88,18 @@ func (m member) install(root *keypair.Pair, shared *etcd.Server) {
 	m.System("create", "secret", "generic", "aether-etcd",
 		"--from-file=ca.crt="+shared.Authority.Pair().CertFile, "--from-file=tls.crt="+user.CertFile, "--from-file=tls.key="+user.KeyFile)
 	m.Release.Args = []string{
-		"--set=discovery.ca.mode=external,controller.replicas=1,mesh.clusterName=" + m.name,
+		"--set=discovery.ca.mode=external,controller.replicas=1,sharedProxy.replicas=1,mesh.clusterName=" + m.name,
 		"--set=mesh.registrar.backend=etcd,mesh.registrar.etcd.secretName=aether-etcd,mesh.registrar.etcd.endpoints={" + shared.Endpoint() + "}",
 	}
 	check(m, m.Up(m.Context()))
 	m.Kubectl("create", "namespace", m.Namespace)
 	m.Kubectl("label", "namespace", m.Namespace, mesh.ManagedLabel+"=true", mesh.MTLSLabel+"="+mesh.MTLSStrict)
+	m.Apply(`{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: server}, spec: {
+  podSelector: {matchLabels: {role: server}}, allow: [{from: [{namespace: shop, serviceAccount: client}]}]}}`)
+	m.Kubectl("wait", "--for=condition=Applied", "accesspolicy/server", "--timeout="+pods.Timeout.String())
 
 	// Each cluster's pods have their own ServiceAccount, so a failover changes the Service's identities.
-	m.Deploy(pods.App{Name: m.name, Node: m.node, Labels: "role: server", StopDelay: 3})
+	m.Deploy(pods.App{Name: m.name, Node: m.node, Labels: "role: server", StopDelay: 5})
 	m.Apply(`{apiVersion: v1, kind: Service, metadata: {name: server, labels: {` + mesh.ExportLabel + `: "true"}}, spec: {
   selector: {role: server}, ports: [{name: http, port: 80, targetPort: 8080}, {name: greeting, port: 90, targetPort: 9090}]}}`)
 }
@@ -178,10 +182,11 @@ func TestFailoverBetweenClusters(t *testing.T) {
 	east.awaitOutput("mesh clusters", "west Current 1 2")
 	await(east)
 
-	flows := []*traffic.Flow{
-		traffic.StartFrom(t, c.dial, c.http, "server", traffic.Once, traffic.Fresh, traffic.HTTP2),
-		traffic.StartFrom(t, c.dial, c.tcp, "server", traffic.TCP),
+	start := func(address string, kinds ...traffic.Kind) *traffic.Flow {
+		const interval = 50 * time.Millisecond // leaves CPU for two control planes
+		return traffic.StartWith(t, traffic.Config{Dial: c.dial, Address: address, Host: "server", Kinds: kinds, Interval: interval})
 	}
+	flows := []*traffic.Flow{start(c.http, traffic.Once, traffic.Fresh, traffic.HTTP2), start(c.tcp, traffic.TCP)}
 	t.Log("the local pods go, the other cluster's registrars restart, and the local pods return")
 	east.scale(0)
 	await(west)

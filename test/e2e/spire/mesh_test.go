@@ -25,6 +25,9 @@ import (
 
 const host = "shop.example.com"
 
+// interval paces each client. The default would take the CPU that SPIRE needs to renew SVIDs in time.
+const interval = 100 * time.Millisecond
+
 const dedicatedGateway = `
 apiVersion: config.aether.io/v1
 kind: GatewayParameters
@@ -69,6 +72,7 @@ func TestMesh(t *testing.T) {
 	}{
 		{"a new pod waits for its entry", r.entries},
 		{"Gateways use their SVIDs", r.gateways},
+		{"an AccessPolicy matches SPIRE's identities", r.policy},
 		{"SVIDs and the CA rotate without losing a request", r.rotation},
 		{"a deleted entry closes the pod until it returns", r.deletedEntry},
 		{"the agents restart while SPIRE is down", r.outage},
@@ -163,7 +167,7 @@ func (r *meshRig) entries(t *testing.T) {
 	r.must(r.Register(ctx, r.server))
 	r.Deploy(server)
 
-	r.callers[r.client.ID()] = traffic.Config{Dial: r.DialFrom(r.PodField("client", ".metadata.name")), Address: r.ServiceAddress("server", "80"), Host: "server"}
+	r.callers[r.client.ID()] = traffic.Config{Dial: r.DialFrom(r.PodField("client", ".metadata.name")), Address: r.ServiceAddress("server", "80"), Host: "server", Interval: interval}
 	r.awaitCallers()
 	r.awaitOutput(r.server.ID(), r.Aetherctl, "get", "workloads", "--namespace", r.Namespace)
 }
@@ -181,10 +185,36 @@ func (r *meshRig) gateways(t *testing.T) {
 	})
 	r.must(r.Register(t.Context(), own))
 	shared := spire.Entry{Namespace: release.Namespace, ServiceAccount: svid.SharedProxyAccount}
-	r.callers[shared.ID()] = traffic.Config{Address: r.Address("edge"), Host: host}
-	r.callers[own.ID()] = traffic.Config{Address: r.Address("own"), Host: host}
+	r.callers[shared.ID()] = traffic.Config{Address: r.Address("edge"), Host: host, Interval: interval}
+	r.callers[own.ID()] = traffic.Config{Address: r.Address("own"), Host: host, Interval: interval}
 	r.awaitCallers()
-	r.awaitOutput("trust domain "+spire.TrustDomain, r.Aetherctl, "check")
+	r.Eventually(func(ctx context.Context) string {
+		if out, err := r.AetherctlCommand(ctx, "check").CombinedOutput(); err != nil || !strings.Contains(string(out), "trust domain "+spire.TrustDomain) {
+			return fmt.Sprintf("aetherctl check does not pass with SPIRE (error: %v):\n%s", err, out)
+		}
+		return ""
+	})
+}
+
+func (r *meshRig) policy(*testing.T) {
+	allow := func(callers string) {
+		r.Apply(`{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: server},
+  spec: {podSelector: {matchLabels: {app: server}}, allow: [{from: [` + callers + `]}]}}`)
+		r.Kubectl("wait", "--for=condition=Applied", "accesspolicy/server", "--timeout="+pods.Timeout.String())
+	}
+	allow("{namespace: " + r.Namespace + ", serviceAccount: client}")
+	for id, c := range r.callers {
+		r.Eventually(func(ctx context.Context) string {
+			err := c.Send(ctx, traffic.Once)
+			if id == r.client.ID() && err == nil || id != r.client.ID() && strings.Contains(fmt.Sprint(err), "allows "+id) {
+				return ""
+			}
+			return fmt.Sprintf("only the client is allowed, but the request of %s returned %v", id, err)
+		})
+	}
+	allow("{namespace: " + r.Namespace + "}, {namespace: " + release.Namespace + ", serviceAccount: " + svid.SharedProxyAccount + "}")
+	r.awaitCallers()
+	r.Kubectl("delete", "accesspolicy", "server")
 }
 
 // toPod returns the way from the client to the server's pod IP. Each of its connections needs a handshake.
@@ -226,12 +256,14 @@ func (r *meshRig) rotation(t *testing.T) {
 	r.must(err)
 	r.awaitLogs("agent", "aether-agent", `"trust bundle from SPIRE"`, 2)
 	r.must(r.Activate(t.Context(), id))
-	// At the third SVID of the new CA, all SVIDs of the old CA have expired.
+	r.must(r.Taint(t.Context()))
+	// The first SVID of the new CA arrives at once. At the third, all SVIDs of the old CA have expired.
 	for times := 1; times <= 3; times++ {
 		r.awaitLogs("agent", "aether-agent", id, times)
 		r.awaitLogs("shared-proxy", "aether-proxy", id, times)
 	}
 	for _, flow := range flows {
+		flow.Finish()
 		flow.Stop(t)
 	}
 	r.awaitCallers()
@@ -283,6 +315,7 @@ func (r *meshRig) outage(t *testing.T) {
 	r.must(r.Agents(ctx, true))
 	r.awaitCallers()
 	for _, flow := range flows {
+		flow.Finish()
 		flow.Stop(t)
 	}
 }
