@@ -334,7 +334,7 @@ mesh:
     # Maximum number or percentage of agent pods that a rolling update stops at once. Applies only if maxSurge is 0.
     maxUnavailable: 1
     # Maximum time for which a replaced agent pod keeps its open connections. TCP connections and streams that
-    # last longer are cut.
+    # last longer are cut. With --wait, Helm's --timeout must exceed it.
     drainSeconds: 600
     # Resources of the aether-agent container. The last known good configuration is stored in memory and counts
     # toward the limit.
