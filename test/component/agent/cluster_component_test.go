@@ -222,7 +222,8 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 		add(scope.Mesh(), namespace, &meshv1.Telemetry{Namespace: namespace, AccessLogSuccessSampleRate: 100})
 	}
 	add(scope.Mesh(), mesh.SettingsName, settings)
-	port := &meshv1.Port{Port: servicePort, Http: true}
+	port, ipv6Port := &meshv1.Port{Port: servicePort, Http: true}, &meshv1.Port{Port: servicePort, Http: true}
+	selectedBy := map[string]*meshv1.Port{"web": port, "single": ipv6Port, "dual": ipv6Port}
 	for _, name := range slices.Sorted(maps.Keys(c.pods)) {
 		w := proto.CloneOf(c.pods[name])
 		if !c.managed {
@@ -237,8 +238,8 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 				identity = w.GetIdentity()
 				add(scope.Registry(), ip, &meshv1.Peer{Ip: ip, Uid: name, Namespace: namespace, Name: name, Identity: identity, Node: nodeName})
 			}
-			if name == "web" {
-				port.Endpoints = append(port.Endpoints, &meshv1.Endpoint{
+			if p := selectedBy[name]; p != nil {
+				p.Endpoints = append(p.Endpoints, &meshv1.Endpoint{
 					Ip: ip, Port: appPort, PodNamespace: namespace, PodName: name, Identity: identity, Ready: !c.unready, Serving: !c.unready, Node: nodeName,
 				})
 			}
@@ -248,6 +249,13 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 		Namespace: namespace, Name: "web", Hostname: "web.shop.aether.internal", ClusterIps: []string{netns.NodeIP().String()},
 		HasSelector: true, Ports: []*meshv1.Port{port},
 	})
+	// A pod learns its caller's identity only on a port that a Service declares as HTTP.
+	if len(ipv6Port.GetEndpoints()) > 0 {
+		add(scope.Registry(), namespace+"/ipv6", &meshv1.Service{
+			Namespace: namespace, Name: "ipv6", Hostname: "ipv6.shop.aether.internal", ClusterIps: []string{netns.NodeIPv6().String()},
+			HasSelector: true, Ports: []*meshv1.Port{ipv6Port},
+		})
+	}
 	return out
 }
 

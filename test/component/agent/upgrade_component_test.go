@@ -50,6 +50,7 @@ func TestUpgrade(t *testing.T) {
 	u.client, u.web = u.newPod(), u.newPod()
 	u.startAgent()
 	u.startEnvoy()
+	u.awaitHealth(t, health.Ready, "")
 	u.newPods(t)
 	u.idle, u.tunnel = clientIn(u.client, true), clientIn(u.client, true)
 	check(t, errors.Join(post(u.idle, serviceAddress())(), post(u.tunnel, addressOf(u.web, probePort))()))
