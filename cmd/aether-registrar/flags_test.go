@@ -23,7 +23,8 @@ func parse(args ...string) (*flags, error) {
 }
 
 func TestValidFlags(t *testing.T) {
-	f, err := parse("--spire-enabled", "--watch-namespaces=shop,bank,shop", "--metrics-bind-address=:9090", "--metrics-enabled=false")
+	f, err := parse("--spire-enabled", "--spire-trust-domain=example.org", "--watch-namespaces=shop,bank,shop",
+		"--metrics-bind-address=:9090", "--metrics-enabled=false")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +40,7 @@ func TestErrorNamesTheInvalidFlag(t *testing.T) {
 	for _, arg := range []string{
 		"--registry-backend=consul", "--etcd-endpoints=https://etcd:2379", "--grpc-address=8443", "--sync-interval=0", "--cluster-name=", "--mesh-domain=Aether_", "--inspect-port=0",
 		"--watch-namespaces=a.b", "--metrics-bind-address=x", "--health-probe-bind-address=x", "--otlp-endpoint=collector",
-		"--discovery-trust-domain=spiffe://x", "--discovery-server-id=spiffe://cluster.local/controller",
+		"--discovery-trust-domain=spiffe://x", "--discovery-server-id=spiffe://cluster.local/controller", "--spire-enabled",
 	} {
 		name, _, _ := strings.Cut(arg, "=")
 		if _, err := parse(arg); err == nil || !strings.HasPrefix(err.Error(), name) {
