@@ -335,7 +335,7 @@ mesh:
     maxUnavailable: 1
     # Maximum time for which a replaced agent pod keeps its open connections. TCP connections and streams that
     # last longer are cut. With --wait, Helm's --timeout must exceed it.
-    drainSeconds: 600
+    drainSeconds: 120
     # Resources of the aether-agent container. The last known good configuration is stored in memory and counts
     # toward the limit.
     resources:

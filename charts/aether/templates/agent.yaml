@@ -11,7 +11,7 @@ restarting Envoy. Envoy's probes and both preStop hooks are the same as in a gat
 {{- end }}
 {{- $c := dict "root" . "component" "agent" }}
 {{- $agent := .Values.mesh.agent }}
-{{- $drain := dig "drainSeconds" 600 $agent | int }}
+{{- $drain := dig "drainSeconds" 120 $agent | int }}
 {{- $grace := add $drain 15 }}
 {{- $maxSurge := dig "maxSurge" 1 $agent | toString }}
 {{- $surge := and (eq $agent.updateStrategy "RollingUpdate") (ne $maxSurge "0") }}
