@@ -58,6 +58,79 @@ filter_chains:
             max_counters: 2000
             max_histograms: 2000
             prefix: aether_pod
+      - filter:
+          runtime_filter:
+            percent_sampled: {}
+            runtime_key: aether.top.enabled
+            use_independent_randomness: true
+        name: envoy.access_loggers.stats
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.access_loggers.stats.v3.Config
+          counters:
+          - stat:
+              name: requests
+              tags:
+              - name: gateway
+                value_format: shop/web
+              - name: route
+                value_format: '%ROUTE_NAME%'
+              - name: cluster
+                value_format: '%UPSTREAM_CLUSTER%'
+              - name: code
+                value_format: '%RESPONSE_CODE%'
+              - name: grpc
+                value_format: '%GRPC_STATUS_NUMBER%'
+              - name: flags
+                value_format: '%RESPONSE_FLAGS%'
+              - name: tls
+                value_format: '%UPSTREAM_TLS_VERSION%'
+              - name: mesh
+                value_format: '%UPSTREAM_METADATA(envoy.transport_socket_match:mesh)%'
+              - name: plain
+                value_format: '%UPSTREAM_PROTOCOL%'
+            value_fixed: "1"
+          stats_scope:
+            enable_eviction: true
+            max_counters: 8000
+            max_gauges: 2000
+            max_histograms: 2000
+            prefix: aether_top
+            sharing_name: aether_top
+      - filter:
+          and_filter:
+            filters:
+            - runtime_filter:
+                percent_sampled: {}
+                runtime_key: aether.top.enabled
+                use_independent_randomness: true
+            - status_code_filter:
+                comparison:
+                  op: GE
+                  value:
+                    default_value: 100
+                    runtime_key: aether.top.min_status
+        name: envoy.access_loggers.stats
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.access_loggers.stats.v3.Config
+          histograms:
+          - stat:
+              name: latency_us
+              tags:
+              - name: gateway
+                value_format: shop/web
+              - name: route
+                value_format: '%ROUTE_NAME%'
+              - name: cluster
+                value_format: '%UPSTREAM_CLUSTER%'
+            unit: Microseconds
+            value_format: '%COMMON_DURATION(DS_RX_BEG:DS_TX_BEG:us)%'
+          stats_scope:
+            enable_eviction: true
+            max_counters: 8000
+            max_gauges: 2000
+            max_histograms: 2000
+            prefix: aether_top
+            sharing_name: aether_top
       common_http_protocol_options:
         headers_with_underscores_action: DROP_HEADER
         max_headers_count: 100
