@@ -10,8 +10,8 @@ import (
 func TestTheSlotSelectsTheEnvoyForNewConnections(t *testing.T) {
 	p, peer, service := newPod(t), newPod(t), services(1, 80)
 	const next mesh.Slot = 2
-	go serve(p.Listen(t, loopback(next.Port(mesh.HTTPPort)).String()), "next http")
-	go serve(p.Listen(t, fmt.Sprint(":", next.Port(mesh.InboundPort))), "next inbound")
+	go serve(p.Listen(t, loopback(next.Port(mesh.HTTPPort)).String()), "next-http")
+	go serve(p.Listen(t, fmt.Sprint(":", next.Port(mesh.InboundPort))), "next-inbound")
 	rules := Rules{Destinations: NewDestinations(service, nil, nil), Strict: true}
 	must(t, p.table.Apply(rules))
 	outbound, inbound := p.client().expect(t, service[0], "http"), peer.client().expect(t, p.port(mesh.InboundPort), "inbound")
@@ -20,9 +20,9 @@ func TestTheSlotSelectsTheEnvoyForNewConnections(t *testing.T) {
 	successor := p.restart(t)
 	must(t, successor.Apply(rules))
 	must(t, successor.Verify(rules))
-	nextOutbound := p.client().expect(t, service[0], "next http")
-	nextInbound := peer.client().expect(t, p.port(mesh.InboundPort), "next inbound")
-	p.client().expect(t, p.port(mesh.InboundPort), "next inbound")
+	nextOutbound := p.client().expect(t, service[0], "next-http")
+	nextInbound := peer.client().expect(t, p.port(mesh.InboundPort), "next-inbound")
+	p.client().expect(t, p.port(mesh.InboundPort), "next-inbound")
 	p.client().expect(t, loopback(next.Port(mesh.HTTPPort)), refused)
 	peer.client().expect(t, p.port(next.Port(mesh.InboundPort)), refused)
 	expectAlive(t, outbound, inbound)
