@@ -51,7 +51,7 @@ func TestOnlyPodUpdatesThatAffectTheMeshAreChanges(t *testing.T) {
 		"a container restarts":  {func(p *corev1.Pod) { p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 1}} }, 0},
 		"it is still not ready": {func(p *corev1.Pod) { p.Status.Conditions[0].Message = "containers with unready status" }, 0},
 		"a new image":           {func(p *corev1.Pod) { p.Generation, p.Spec.Containers[0].Image = 2, "v2" }, 0},
-		"an unrelated label":    {func(p *corev1.Pod) { p.Labels = map[string]string{"app.kubernetes.io/component": "web"} }, 0},
+		"a selectable label":    {func(p *corev1.Pod) { p.Labels = map[string]string{"app.kubernetes.io/component": "web"} }, 1},
 		"an annotation":         {func(p *corev1.Pod) { p.Annotations = map[string]string{"a": "b"} }, 0},
 		"it opts out":           {func(p *corev1.Pod) { p.Labels = map[string]string{mesh.ManagedLabel: "false"} }, 1},
 		"it gets an address":    {func(p *corev1.Pod) { p.Status.PodIPs = []corev1.PodIP{{IP: "10.0.0.1"}} }, 1},
