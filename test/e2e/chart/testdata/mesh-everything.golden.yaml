@@ -349,6 +349,8 @@ data:
             - --trace-sample-rate=1
             - --trace-export
             - --otlp-ca-discovered
+            - --spire-workload-socket=unix:///spiffe-workload-api/spire-agent.sock
+            - --spire-trust-domain=example.org
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -397,6 +399,7 @@ data:
             - {name: run, mountPath: /var/run/aether}
             - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
             - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+            - {name: spire, mountPath: /spiffe-workload-api, readOnly: true}
       containers:
         - name: envoy
           image: "docker.io/envoyproxy/envoy:v1.40.0"
@@ -459,6 +462,8 @@ data:
               - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
         - name: trust-bundle
           configMap: {name: coxswain-discovery-trust}
+        - name: spire
+          csi: {driver: csi.spiffe.io, readOnly: true}
 
 ---
 # Source: aether/templates/controller-rbac.yaml
@@ -491,14 +496,14 @@ rules:
     resources: [gateways, listenersets, referencegrants]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [gatewayparameters, meshconfigs]
+    resources: [accesspolicies, gatewayparameters, meshconfigs]
     verbs: [get, list, watch]
   # Write status and Events.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gateways/status, listenersets/status]
     verbs: [update]
   - apiGroups: [config.aether.io]
-    resources: [meshconfigs/status]
+    resources: [accesspolicies/status, meshconfigs/status]
     verbs: [update]
   - apiGroups: ["", events.k8s.io]
     resources: [events]
@@ -607,6 +612,22 @@ rules:
     verbs: [list, watch]
 ---
 # Source: aether/templates/registrar.yaml
+# Agents need the zone label of their node to apply topology hints.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: aether-registrar-nodes:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+rules:
+  - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
+---
+# Source: aether/templates/registrar.yaml
 # A deleted namespace has no RoleBinding. The registrar must distinguish it from a missing permission.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -637,6 +658,22 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
+---
+# Source: aether/templates/registrar.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: aether-registrar-nodes:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-registrar-nodes:aether-system"}
+subjects:
+  - {kind: ServiceAccount, name: aether-registrar, namespace: aether-system}
 ---
 # Source: aether/templates/registrar.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -912,12 +949,13 @@ spec:
         app.kubernetes.io/component: agent
         team: mesh
       annotations:
+        cluster-autoscaler.kubernetes.io/enable-ds-eviction: "false"
         example.com/scrape: "true"
     spec:
       serviceAccountName: aether-agent
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 135
       securityContext:
         # Kubernetes gives added capabilities only to root.
         runAsUser: 0
@@ -964,6 +1002,10 @@ spec:
             - --envoy-admin-socket=/var/run/aether-agent/admin.sock
             - --envoy-bootstrap=/var/run/aether-agent/envoy.json
             - --last-good-dir=/var/run/aether-agent/last-good
+            - --drain-socket=/var/run/aether-agent/drain.sock
+            - --drain-timeout=120s
+            # The next pod starts only after this one has stopped.
+            - --successor-timeout=0s
             - --envoy-probe-bind-address=[$(POD_IP)]:8084
             - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
             - --envoy-max-connections=2000000
@@ -985,7 +1027,9 @@ spec:
             - --trace-sample-rate=1
             - --trace-export
             - --spire-enabled
+            - --spire-trust-domain=example.org
             - --otlp-ca-discovered
+            - --spire-admin-socket=unix:///run/spire-admin/admin.sock
             - --debug
           env:
             - name: POD_NAME
@@ -1010,6 +1054,7 @@ spec:
             httpGet: {path: /startz, port: health}
             periodSeconds: 1
             failureThreshold: 60
+            terminationGracePeriodSeconds: 1
           readinessProbe:
             httpGet: {path: /readyz, port: health}
             periodSeconds: 2
@@ -1020,6 +1065,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 1
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/local/bin/aether-agent, drain, --drain-socket=/var/run/aether-agent/drain.sock, --timeout=135s]}
           resources:
             limits:
               memory: 1Gi
@@ -1040,6 +1089,7 @@ spec:
             - {name: cni-bin, mountPath: /host/opt/cni/bin}
             - {name: cni-conf, mountPath: /host/etc/cni/net.d}
             - {name: mesh-config, mountPath: /etc/aether, readOnly: true}
+            - {name: spire-admin, mountPath: /run/spire-admin, readOnly: true}
             - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
             - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
       containers:
@@ -1081,6 +1131,9 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 3
             terminationGracePeriodSeconds: 1
+          lifecycle:
+            preStop:
+              httpGet: {path: /drained, port: 8082}
           resources:
             limits:
               memory: 4Gi
@@ -1112,6 +1165,9 @@ spec:
           hostPath: {path: "/var/lib/cni/net.d", type: Directory}
         - name: mesh-config
           configMap: {name: aether-mesh-config, optional: true}
+        # The directory, because SPIRE creates a new socket at each start.
+        - name: spire-admin
+          hostPath: {path: "/run/spire/agent/sockets/csi.spiffe.io/admin", type: Directory}
         - name: discovery-token
           projected:
             sources:
@@ -1150,7 +1206,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 869e15c61f6d7165b86624ab61581356da55172fdeaeb39545c5f93dbbad7bd4
+        checksum/proxy-template: 246b2c503fd11794f1b32335c3b295c7ef1b25c6efa3ad0ed4b198b2d7bf5913
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1217,6 +1273,7 @@ spec:
             - --otlp-ca-config-map=collector-ca
             - --spire-enabled
             - --spire-workload-socket=unix:///spiffe-workload-api/spire-agent.sock
+            - --spire-trust-domain=example.org
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -1357,6 +1414,7 @@ spec:
             - --trace-sample-rate=1
             - --trace-export
             - --spire-enabled
+            - --spire-trust-domain=example.org
             - --otlp-ca-file=/etc/aether/collector-ca/ca.crt
             - --debug
           env:
@@ -1492,6 +1550,8 @@ spec:
             - --trace-sample-rate=1
             - --trace-export
             - --otlp-ca-discovered
+            - --spire-workload-socket=unix:///spiffe-workload-api/spire-agent.sock
+            - --spire-trust-domain=example.org
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -1540,6 +1600,7 @@ spec:
             - {name: run, mountPath: /var/run/aether}
             - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
             - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+            - {name: spire, mountPath: /spiffe-workload-api, readOnly: true}
       containers:
         - name: envoy
           image: "docker.io/envoyproxy/envoy:v1.40.0"
@@ -1602,6 +1663,8 @@ spec:
               - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
         - name: trust-bundle
           configMap: {name: coxswain-discovery-trust}
+        - name: spire
+          csi: {driver: csi.spiffe.io, readOnly: true}
 
 ---
 # Source: aether/templates/webhook.yaml

@@ -378,14 +378,14 @@ rules:
     resources: [gateways, listenersets, referencegrants]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [gatewayparameters, meshconfigs]
+    resources: [accesspolicies, gatewayparameters, meshconfigs]
     verbs: [get, list, watch]
   # Write status and Events.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gateways/status, listenersets/status]
     verbs: [update]
   - apiGroups: [config.aether.io]
-    resources: [meshconfigs/status]
+    resources: [accesspolicies/status, meshconfigs/status]
     verbs: [update]
   - apiGroups: ["", events.k8s.io]
     resources: [events]
@@ -444,6 +444,22 @@ rules:
     resources: [endpointslices]
     verbs: [list, watch]
 ---
+# Source: aether/templates/registrar.yaml
+# Agents need the zone label of their node to apply topology hints.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: aether-registrar-nodes:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+rules:
+  - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
+---
 # Source: aether/templates/controller-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -473,6 +489,22 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: registrar
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-registrar:aether-system"}
+subjects:
+  - {kind: ServiceAccount, name: aether-registrar, namespace: aether-system}
+---
+# Source: aether/templates/registrar.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: aether-registrar-nodes:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-registrar-nodes:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-registrar, namespace: aether-system}
 ---
@@ -653,8 +685,7 @@ metadata:
 spec:
   updateStrategy:
     type: RollingUpdate
-    # Two agents on one node would compete for the CNI socket and the capture rules.
-    rollingUpdate: {maxSurge: 0, maxUnavailable: 1}
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
   selector:
     matchLabels:
       app.kubernetes.io/name: aether
@@ -666,11 +697,13 @@ spec:
         app.kubernetes.io/name: aether
         app.kubernetes.io/instance: aether
         app.kubernetes.io/component: agent
+      annotations:
+        cluster-autoscaler.kubernetes.io/enable-ds-eviction: "false"
     spec:
       serviceAccountName: aether-agent
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 135
       securityContext:
         # Kubernetes gives added capabilities only to root.
         runAsUser: 0
@@ -706,6 +739,8 @@ spec:
             - --envoy-admin-socket=/var/run/aether-agent/admin.sock
             - --envoy-bootstrap=/var/run/aether-agent/envoy.json
             - --last-good-dir=/var/run/aether-agent/last-good
+            - --drain-socket=/var/run/aether-agent/drain.sock
+            - --drain-timeout=120s
             - --envoy-probe-bind-address=[$(POD_IP)]:8084
             - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
             - --cluster-name=aether
@@ -742,6 +777,7 @@ spec:
             httpGet: {path: /startz, port: health}
             periodSeconds: 1
             failureThreshold: 60
+            terminationGracePeriodSeconds: 1
           readinessProbe:
             httpGet: {path: /readyz, port: health}
             periodSeconds: 2
@@ -752,6 +788,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 1
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/local/bin/aether-agent, drain, --drain-socket=/var/run/aether-agent/drain.sock, --timeout=135s]}
           resources:
             limits:
               memory: 512Mi
@@ -813,6 +853,9 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 3
             terminationGracePeriodSeconds: 1
+          lifecycle:
+            preStop:
+              httpGet: {path: /drained, port: 8082}
           resources:
             limits:
               memory: 1Gi

@@ -1,0 +1,1569 @@
+---
+# Source: aether/templates/networkpolicies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: controller
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: stream, protocol: TCP}, {port: bootstrap, protocol: TCP}]
+      from:
+        - namespaceSelector: {}
+        # Replicas report their proxies to each other.
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: aether
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/component: controller
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: aether
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/component: agent
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: aether
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/component: registrar
+    - ports: [{port: metrics, protocol: TCP}]
+    # Webhook calls come from API servers, which pod selectors cannot match.
+    - ports: [{port: webhook, protocol: TCP}]
+    # Allow probes on networks that apply policies to the kubelet.
+    - ports: [{port: health, protocol: TCP}]
+---
+# Source: aether/templates/networkpolicies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: coxswain-shared-proxy
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: shared-proxy
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: shared-proxy
+  policyTypes: [Ingress]
+  ingress:
+    # The internal ports to which Gateways' ports are mapped.
+    - ports: [{port: 10000, endPort: 32767, protocol: TCP}]
+    # The ports are numbers, because not every network plugin resolves the port names of a native sidecar.
+    - ports: [{port: 8080, protocol: TCP}]
+    - ports: [{port: 8082, protocol: TCP}, {port: 8084, protocol: TCP}]
+---
+# Source: aether/templates/networkpolicies.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: aether-registrar
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: registrar
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: stream, protocol: TCP}]
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: aether
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/component: agent
+    - ports: [{port: metrics, protocol: TCP}]
+    - ports: [{port: health, protocol: TCP}]
+---
+# Source: aether/templates/networkpolicies.yaml
+# Mesh traffic uses the addresses of the application pods, so this policy does not affect it.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: aether-agent
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: agent
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: agent
+  policyTypes: [Ingress]
+  # The ports are numbers, because not every network plugin resolves the port names of a native sidecar.
+  ingress:
+    - ports: [{port: 8080, protocol: TCP}]
+    - ports: [{port: 8082, protocol: TCP}, {port: 8084, protocol: TCP}]
+
+---
+# Source: aether/templates/poddisruptionbudgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+spec:
+  maxUnavailable: 1
+  # An unready pod must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: controller
+---
+# Source: aether/templates/poddisruptionbudgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: aether-registrar
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+spec:
+  maxUnavailable: 1
+  # An unready pod must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: registrar
+---
+# Source: aether/templates/poddisruptionbudgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: coxswain-shared-proxy
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: shared-proxy
+spec:
+  maxUnavailable: 1
+  # An unready pod must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: shared-proxy
+
+---
+# Source: aether/templates/agent.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: aether-agent
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: agent
+automountServiceAccountToken: false
+---
+# Source: aether/templates/registrar.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: aether-registrar
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+automountServiceAccountToken: false
+---
+# Source: aether/templates/serviceaccounts.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+automountServiceAccountToken: false
+---
+# Source: aether/templates/serviceaccounts.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: coxswain-shared-proxy
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: shared-proxy
+automountServiceAccountToken: false
+
+---
+# Source: aether/templates/webhook.yaml
+apiVersion: v1
+kind: Secret
+metadata:
+  name: aether-controller-webhook
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+type: kubernetes.io/tls
+data:
+  ca.crt: MADE
+  tls.crt: MADE
+  tls.key: MADE
+---
+# Source: aether/templates/proxy-template.yaml
+# The pod template for dedicated proxies. The controller adds each Gateway's settings.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: aether-proxy-template
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+data:
+  pod.yaml: |
+    metadata:
+      labels:
+        app.kubernetes.io/name: aether
+      annotations:
+        config.aether.io/min-ready-seconds: "0"
+        config.aether.io/workers-from-cpu: "true"
+    spec:
+      serviceAccountName: coxswain-shared-proxy
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        - name: aether-proxy
+          image: "aether.io/aether-proxy:0.1.0"
+          imagePullPolicy: IfNotPresent
+          restartPolicy: Always
+          args:
+            - --scope=shared
+            - --proxy-id=$(POD_NAME)
+            - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
+            - --discovery-bootstrap-endpoint=https://coxswain-controller-discovery.aether-system.svc:50052
+            - --discovery-trust-domain=cluster.local
+            - --discovery-server-id=spiffe://cluster.local/ns/aether-system/sa/aether-controller
+            - --discovery-sa-token-path=/var/run/secrets/coxswain/discovery-token/token
+            - --discovery-ca-bundle-path=/var/run/secrets/coxswain/trust-bundle/ca.crt
+            - --xds-socket=/var/run/aether/xds.sock
+            - --envoy-admin-socket=/var/run/aether/admin.sock
+            - --envoy-bootstrap=/var/run/aether/envoy.json
+            - --envoy-probe-bind-address=[$(POD_IP)]:8084
+            - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
+            - --pod-ips=$(POD_IPS)
+            - --last-good-dir=/var/run/aether/last-good
+            - --inspect-port=8083
+            - --metrics-bind-address=:8080
+            - --health-probe-bind-address=:8082
+            - --drain-socket=/var/run/aether/drain.sock
+            - --drain-delay=5s
+            - --drain-timeout=45s
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+            - name: POD_IP
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+            - name: POD_IPS
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIPs}}
+            # Without a limit, this is the node's allocatable memory.
+            - name: ENVOY_MEMORY_LIMIT
+              valueFrom: {resourceFieldRef: {containerName: envoy, resource: limits.memory, divisor: "1"}}
+          ports:
+            - {name: metrics, containerPort: 8080}
+            - {name: health, containerPort: 8082}
+          startupProbe:
+            httpGet: {path: /startz, port: health}
+            periodSeconds: 1
+            failureThreshold: 60
+          readinessProbe:
+            httpGet: {path: /servingz, port: health}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: health}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/local/bin/aether-proxy, drain, --drain-socket=/var/run/aether/drain.sock, --timeout=60s]}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether}
+            - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
+            - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+      containers:
+        - name: envoy
+          image: "docker.io/envoyproxy/envoy:v1.40.0"
+          imagePullPolicy: IfNotPresent
+          command:
+            - envoy
+            - --config-path
+            - /var/run/aether/envoy.json
+            - --log-level
+            - "warning"
+            - --concurrency
+            - "2"
+            - --disable-hot-restart
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+          ports:
+            - {name: envoy-probe, containerPort: 8084}
+          startupProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 1
+            timeoutSeconds: 10
+            failureThreshold: 2147483647
+          livenessProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 5
+            timeoutSeconds: 10
+            failureThreshold: 3
+            terminationGracePeriodSeconds: 1
+          readinessProbe:
+            httpGet: {path: /servingz, port: 8082}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          lifecycle:
+            preStop:
+              httpGet: {path: /drained, port: 8082}
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether}
+      volumes:
+        - name: run
+          emptyDir: {medium: Memory}
+        - name: discovery-token
+          projected:
+            sources:
+              - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
+        - name: trust-bundle
+          configMap: {name: coxswain-discovery-trust}
+
+---
+# Source: aether/templates/registrar-etcd.yaml
+# The registrars store the last known good endpoints of other clusters here. Helm leaves their data alone.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: aether-registrar-imports
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+---
+# Source: aether/templates/controller-rbac.yaml
+# The controller's cluster-wide permissions: a Gateway can reference objects in any namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: aether-controller:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+rules:
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get, list, watch]
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    verbs: [get, list, watch]
+  # Set a finalizer on a GatewayClass that is in use.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gatewayclasses]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gatewayclasses/status]
+    verbs: [update]
+  # Authenticate proxies.
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
+  # Find other releases and verify their Leases.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterrolebindings]
+    verbs: [list]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [list]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies, httproutes, grpcroutes]
+    verbs: [get, list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status]
+    verbs: [update]
+  - apiGroups: [""]
+    resources: [services, secrets, configmaps]
+    verbs: [get, list, watch]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [get, list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gateways, listenersets, referencegrants]
+    verbs: [get, list, watch]
+  - apiGroups: [config.aether.io]
+    resources: [accesspolicies, gatewayparameters, meshconfigs]
+    verbs: [get, list, watch]
+  # Write status and Events.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gateways/status, listenersets/status]
+    verbs: [update]
+  - apiGroups: [config.aether.io]
+    resources: [accesspolicies/status, meshconfigs/status]
+    verbs: [update]
+  - apiGroups: ["", events.k8s.io]
+    resources: [events]
+    verbs: [create, patch]
+  # Find proxy pods.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, list, watch]
+  # Write the condition aether.io/Meshed.
+  - apiGroups: [""]
+    resources: [pods/status]
+    verbs: [patch]
+  # The trust bundle, in every namespace that has a dedicated Gateway.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [coxswain-discovery-trust]
+    verbs: [create, patch, delete]
+  # The proxies of dedicated Gateways, in the Gateways' namespaces.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [services, serviceaccounts]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [get, list, watch, create, patch, delete]
+  # Some API servers require this for owner references that block deletion.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gateways/finalizers]
+    verbs: [update]
+---
+# Source: aether/templates/registrar-etcd.yaml
+# The UID of kube-system distinguishes two clusters that have the same mesh.clusterName.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: aether-registrar-etcd:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+rules:
+  - {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
+---
+# Source: aether/templates/registrar.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: aether-registrar:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+rules:
+  - apiGroups: [""]
+    resources: [services, pods]
+    verbs: [list, watch]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list, watch]
+---
+# Source: aether/templates/registrar.yaml
+# Agents need the zone label of their node to apply topology hints.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: aether-registrar-nodes:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+rules:
+  - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
+---
+# Source: aether/templates/controller-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: aether-controller:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller:aether-system"}
+subjects:
+  - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
+---
+# Source: aether/templates/registrar-etcd.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: aether-registrar-etcd:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-registrar-etcd:aether-system"}
+subjects:
+  - {kind: ServiceAccount, name: aether-registrar, namespace: aether-system}
+
+---
+# Source: aether/templates/registrar.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: aether-registrar:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-registrar:aether-system"}
+subjects:
+  - {kind: ServiceAccount, name: aether-registrar, namespace: aether-system}
+---
+# Source: aether/templates/registrar.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: aether-registrar-nodes:aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-registrar-nodes:aether-system"}
+subjects:
+  - {kind: ServiceAccount, name: aether-registrar, namespace: aether-system}
+---
+# Source: aether/templates/controller-rbac.yaml
+# The controller's permissions in the release namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+rules:
+  # Elect a leader.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [aether-controller]
+    verbs: [get]
+  # Manage the ownership Lease, whose name derives from the release's class and namespaces.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [update, delete]
+  # Persist encrypted last known good objects and quarantine entries.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [aether-last-good, aether-quarantine]
+    verbs: [create, patch, delete]
+  # Write the MeshConfig projection.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [aether-mesh-config]
+    verbs: [create, patch]
+---
+# Source: aether/templates/registrar-etcd.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: aether-registrar-etcd
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+rules:
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [aether-registrar-imports], verbs: [get, update]}
+---
+# Source: aether/templates/controller-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-controller}
+subjects:
+  - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
+
+---
+# Source: aether/templates/registrar-etcd.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: aether-registrar-etcd
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-registrar-etcd}
+subjects:
+  - {kind: ServiceAccount, name: aether-registrar, namespace: aether-system}
+---
+# Source: aether/templates/discovery-service.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: coxswain-controller-discovery
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+spec:
+  selector:
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+  ports:
+    - {name: stream, port: 50051, targetPort: stream}
+    - {name: bootstrap, port: 50052, targetPort: bootstrap}
+
+---
+# Source: aether/templates/registrar.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: aether-registrar
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+spec:
+  selector:
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+  ports:
+    - {name: stream, port: 8443, targetPort: stream}
+---
+# Source: aether/templates/webhook.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: aether-controller-webhook
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+spec:
+  selector:
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+  ports:
+    - {name: webhook, port: 443, targetPort: webhook}
+---
+# Source: aether/templates/agent.yaml
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: aether-agent
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: agent
+spec:
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: agent
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: aether
+        app.kubernetes.io/instance: aether
+        app.kubernetes.io/component: agent
+      annotations:
+        cluster-autoscaler.kubernetes.io/enable-ds-eviction: "false"
+    spec:
+      serviceAccountName: aether-agent
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 135
+      securityContext:
+        # Kubernetes gives added capabilities only to root.
+        runAsUser: 0
+        runAsGroup: 0
+        # The default profile allows setns with SYS_ADMIN.
+        seccompProfile: {type: RuntimeDefault}
+        # The default AppArmor and SELinux policies restrict access to host files and to other pods' namespaces.
+        appArmorProfile: {type: Unconfined}
+        seLinuxOptions: {type: spc_t}
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+        - operator: Exists
+      priorityClassName: system-node-critical
+      initContainers:
+        - name: aether-agent
+          image: "aether.io/aether-agent:0.1.0"
+          imagePullPolicy: IfNotPresent
+          restartPolicy: Always
+          args:
+            - --pod-name=$(POD_NAME)
+            - --node-name=$(NODE_NAME)
+            - --node-ips=$(NODE_IPS)
+            - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
+            - --registrar-address=aether-registrar.aether-system.svc:8443
+            - --mesh-config=/etc/aether/mesh-config.yaml
+            - --mounted-registry-dir=/var/lib/aether/registry
+            - --cni-socket=/var/run/aether/cni.sock
+            - --cni-bin-dir=/host/opt/cni/bin
+            - --cni-conf-dir=/host/etc/cni/net.d
+            - --netns-dir=/var/run/netns
+            - --xds-socket=/var/run/aether-agent/xds.sock
+            - --envoy-admin-socket=/var/run/aether-agent/admin.sock
+            - --envoy-bootstrap=/var/run/aether-agent/envoy.json
+            - --last-good-dir=/var/run/aether-agent/last-good
+            - --drain-socket=/var/run/aether-agent/drain.sock
+            - --drain-timeout=120s
+            - --envoy-probe-bind-address=[$(POD_IP)]:8084
+            - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
+            - --cluster-name=east
+            - --mesh-domain=aether.internal
+            - --discovery-bootstrap-endpoint=https://coxswain-controller-discovery.aether-system.svc:50052
+            - --discovery-trust-domain=cluster.local
+            - --discovery-server-id=spiffe://cluster.local/ns/aether-system/sa/aether-controller
+            - --discovery-sa-token-path=/var/run/secrets/coxswain/discovery-token/token
+            - --discovery-ca-bundle-path=/var/run/secrets/coxswain/trust-bundle/ca.crt
+            - --inspect-port=8083
+            - --metrics-bind-address=:8080
+            - --health-probe-bind-address=:8082
+            - --trace-sample-rate=0.1
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+            - name: POD_IP
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+            - name: NODE_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: spec.nodeName}}
+            - name: NODE_IPS
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.hostIPs}}
+            # Without a limit, this is the node's allocatable memory.
+            - name: ENVOY_MEMORY_LIMIT
+              valueFrom: {resourceFieldRef: {containerName: envoy, resource: limits.memory, divisor: "1"}}
+          ports:
+            - {name: metrics, containerPort: 8080}
+            - {name: health, containerPort: 8082}
+          startupProbe:
+            httpGet: {path: /startz, port: health}
+            periodSeconds: 1
+            failureThreshold: 60
+            terminationGracePeriodSeconds: 1
+          readinessProbe:
+            httpGet: {path: /readyz, port: health}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: health}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+            terminationGracePeriodSeconds: 1
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/local/bin/aether-agent, drain, --drain-socket=/var/run/aether-agent/drain.sock, --timeout=135s]}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            # SYS_ADMIN enters network namespaces and NET_ADMIN writes nftables rules. DAC_OVERRIDE is for
+            # nodes on which root does not own the CNI directories.
+            capabilities: {drop: [ALL], add: [SYS_ADMIN, NET_ADMIN, DAC_OVERRIDE]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether-agent}
+            - {name: netns, mountPath: /var/run/netns, mountPropagation: HostToContainer, readOnly: true}
+            - {name: cni-socket, mountPath: /var/run/aether}
+            - {name: registry, mountPath: /var/lib/aether/registry}
+            - {name: cni-bin, mountPath: /host/opt/cni/bin}
+            - {name: cni-conf, mountPath: /host/etc/cni/net.d}
+            - {name: mesh-config, mountPath: /etc/aether, readOnly: true}
+            - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
+            - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+      containers:
+        - name: envoy
+          image: "docker.io/envoyproxy/envoy:v1.40.0"
+          imagePullPolicy: IfNotPresent
+          command:
+            - envoy
+            - --config-path
+            - /var/run/aether-agent/envoy.json
+            - --log-level
+            - "warning"
+            - --concurrency
+            - "2"
+            # A removed listener keeps its TCP connections for the drain time. It closes each HTTP connection
+            # after the next response.
+            - --drain-time-s
+            - "600"
+            - --drain-strategy
+            - immediate
+            - --disable-hot-restart
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+          ports:
+            - {name: envoy-probe, containerPort: 8084}
+          startupProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 1
+            timeoutSeconds: 10
+            failureThreshold: 2147483647
+          livenessProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 5
+            timeoutSeconds: 10
+            failureThreshold: 3
+            terminationGracePeriodSeconds: 1
+          lifecycle:
+            preStop:
+              httpGet: {path: /drained, port: 8082}
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            # SYS_ADMIN opens sockets in the pods' network namespaces, and NET_ADMIN marks them.
+            capabilities: {drop: [ALL], add: [SYS_ADMIN, NET_ADMIN]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether-agent}
+            - {name: netns, mountPath: /var/run/netns, mountPropagation: HostToContainer, readOnly: true}
+      volumes:
+        # Sockets, private keys and the last known good configuration.
+        - name: run
+          emptyDir: {medium: Memory}
+        - name: netns
+          hostPath: {path: /var/run/netns, type: DirectoryOrCreate}
+        - name: cni-socket
+          hostPath: {path: /var/run/aether, type: DirectoryOrCreate}
+        - name: registry
+          hostPath: {path: /var/lib/aether/registry, type: DirectoryOrCreate}
+        # These must exist, so that a wrong path stops the pod and is reported in an Event.
+        - name: cni-bin
+          hostPath: {path: "/opt/cni/bin", type: Directory}
+        - name: cni-conf
+          hostPath: {path: "/etc/cni/net.d", type: Directory}
+        - name: mesh-config
+          configMap: {name: aether-mesh-config, optional: true}
+        - name: discovery-token
+          projected:
+            sources:
+              - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
+        - name: trust-bundle
+          configMap: {name: coxswain-discovery-trust}
+
+---
+# Source: aether/templates/controller.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+spec:
+  replicas: 2
+  # Start the new pod before stopping the old one, so that proxies can always reach a controller.
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: controller
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: aether
+        app.kubernetes.io/instance: aether
+        app.kubernetes.io/component: controller
+      annotations:
+        # Restart the controller when the template changes, because it is read only at startup.
+        checksum/proxy-template: 1ecbe2ff34a0e2a6e2752ccd54576bc1baabfc2dbc62b5f0afba682899cad370
+    spec:
+      serviceAccountName: aether-controller
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: controller
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/name: aether
+          matchLabelKeys:
+          - pod-template-hash
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: aether-controller
+          image: "aether.io/aether-controller:0.1.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - --release-namespace=aether-system
+            - --release-name=aether
+            - --gateway-class=coxswain
+            - --shared-proxy-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=shared-proxy
+            - --mesh-enabled
+            - --agent-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=agent
+            - --registrar-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=registrar
+            - --proxy-template=/etc/aether/proxy-template/pod.yaml
+            - --bind=0.0.0.0
+            - --access-log=/dev/stdout
+            - --ack-deadline=30s
+            - --shared-proxy-memory=384Mi
+            - --shared-proxy-listeners=2000
+            - --shared-proxy-certificates=4000
+            - --proxy-overlap=5m
+            - --inspect-port=8083
+            - --metrics-bind-address=:8080
+            - --health-probe-bind-address=:8082
+            - --webhook-bind-address=:9443
+            - --webhook-certificate-dir=/etc/aether/webhook-certificate
+            - --trace-sample-rate=0.1
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+            - name: AETHER_MEMORY_LIMIT
+              valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: "1"}}
+            - {name: COXSWAIN_DISCOVERY_CA_MODE, value: "external"}
+            - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: "coxswain-discovery-ca"}
+            - {name: COXSWAIN_DISCOVERY_CA_LIFETIME, value: "87600h"}
+            - {name: COXSWAIN_DISCOVERY_CA_STEP_DEADLINE, value: "24h"}
+            - {name: COXSWAIN_DISCOVERY_CA_BUNDLE_REFRESH, value: "3m"}
+            - {name: COXSWAIN_DISCOVERY_SVID_TTL, value: "24h"}
+            - {name: COXSWAIN_DISCOVERY_TRUST_DOMAIN, value: "cluster.local"}
+            - {name: COXSWAIN_DISCOVERY_PORT, value: "50051"}
+            - {name: COXSWAIN_DISCOVERY_BOOTSTRAP_PORT, value: "50052"}
+          ports:
+            - {name: stream, containerPort: 50051}
+            - {name: bootstrap, containerPort: 50052}
+            - {name: metrics, containerPort: 8080}
+            - {name: health, containerPort: 8082}
+            - {name: webhook, containerPort: 9443}
+          readinessProbe:
+            httpGet: {path: /readyz, port: health}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: health}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: proxy-template, mountPath: /etc/aether/proxy-template, readOnly: true}
+            - {name: webhook-certificate, mountPath: /etc/aether/webhook-certificate, readOnly: true}
+      volumes:
+        - name: proxy-template
+          configMap: {name: aether-proxy-template}
+        - name: webhook-certificate
+          secret: {secretName: aether-controller-webhook, defaultMode: 0440}
+
+---
+# Source: aether/templates/registrar.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: aether-registrar
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: registrar
+spec:
+  replicas: 2
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: registrar
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: aether
+        app.kubernetes.io/instance: aether
+        app.kubernetes.io/component: registrar
+    spec:
+      serviceAccountName: aether-registrar
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: registrar
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/name: aether
+          matchLabelKeys:
+          - pod-template-hash
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: aether-registrar
+          image: "aether.io/aether-registrar:0.1.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - --pod-name=$(POD_NAME)
+            - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
+            - --grpc-address=:8443
+            - --registry-backend=etcd
+            - "--etcd-endpoints=https://etcd-0.example.com:2379,https://[2001:db8::1]:2379"
+            - --sync-interval=1m
+            - --cluster-name=east
+            - --mesh-domain=aether.internal
+            - --discovery-bootstrap-endpoint=https://coxswain-controller-discovery.aether-system.svc:50052
+            - --discovery-trust-domain=cluster.local
+            - --discovery-server-id=spiffe://cluster.local/ns/aether-system/sa/aether-controller
+            - --discovery-sa-token-path=/var/run/secrets/coxswain/discovery-token/token
+            - --discovery-ca-bundle-path=/var/run/secrets/coxswain/trust-bundle/ca.crt
+            - --inspect-port=8083
+            - --metrics-bind-address=:8080
+            - --health-probe-bind-address=:8082
+            - --trace-sample-rate=0.1
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+          ports:
+            - {name: stream, containerPort: 8443}
+            - {name: metrics, containerPort: 8080}
+            - {name: health, containerPort: 8082}
+          readinessProbe:
+            httpGet: {path: /readyz, port: health}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: health}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
+            - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+            - {name: etcd-client, mountPath: /etc/aether/etcd, readOnly: true}
+      volumes:
+        - name: discovery-token
+          projected:
+            sources:
+              - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
+        - name: trust-bundle
+          configMap: {name: coxswain-discovery-trust}
+        - name: etcd-client
+          secret: {secretName: "aether-etcd"}
+
+---
+# Source: aether/templates/shared-proxy.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: coxswain-shared-proxy
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: shared-proxy
+spec:
+  replicas: 2
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: shared-proxy
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: aether
+        app.kubernetes.io/instance: aether
+        app.kubernetes.io/component: shared-proxy
+    spec:
+      serviceAccountName: coxswain-shared-proxy
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: shared-proxy
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/name: aether
+          matchLabelKeys:
+          - pod-template-hash
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      initContainers:
+        - name: aether-proxy
+          image: "aether.io/aether-proxy:0.1.0"
+          imagePullPolicy: IfNotPresent
+          restartPolicy: Always
+          args:
+            - --scope=shared
+            - --proxy-id=$(POD_NAME)
+            - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
+            - --discovery-bootstrap-endpoint=https://coxswain-controller-discovery.aether-system.svc:50052
+            - --discovery-trust-domain=cluster.local
+            - --discovery-server-id=spiffe://cluster.local/ns/aether-system/sa/aether-controller
+            - --discovery-sa-token-path=/var/run/secrets/coxswain/discovery-token/token
+            - --discovery-ca-bundle-path=/var/run/secrets/coxswain/trust-bundle/ca.crt
+            - --xds-socket=/var/run/aether/xds.sock
+            - --envoy-admin-socket=/var/run/aether/admin.sock
+            - --envoy-bootstrap=/var/run/aether/envoy.json
+            - --envoy-probe-bind-address=[$(POD_IP)]:8084
+            - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
+            - --pod-ips=$(POD_IPS)
+            - --last-good-dir=/var/run/aether/last-good
+            - --inspect-port=8083
+            - --metrics-bind-address=:8080
+            - --health-probe-bind-address=:8082
+            - --drain-socket=/var/run/aether/drain.sock
+            - --drain-delay=5s
+            - --drain-timeout=45s
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+            - name: POD_IP
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+            - name: POD_IPS
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIPs}}
+            # Without a limit, this is the node's allocatable memory.
+            - name: ENVOY_MEMORY_LIMIT
+              valueFrom: {resourceFieldRef: {containerName: envoy, resource: limits.memory, divisor: "1"}}
+          ports:
+            - {name: metrics, containerPort: 8080}
+            - {name: health, containerPort: 8082}
+          startupProbe:
+            httpGet: {path: /startz, port: health}
+            periodSeconds: 1
+            failureThreshold: 60
+          readinessProbe:
+            httpGet: {path: /servingz, port: health}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: health}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/local/bin/aether-proxy, drain, --drain-socket=/var/run/aether/drain.sock, --timeout=60s]}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether}
+            - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
+            - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+      containers:
+        - name: envoy
+          image: "docker.io/envoyproxy/envoy:v1.40.0"
+          imagePullPolicy: IfNotPresent
+          command:
+            - envoy
+            - --config-path
+            - /var/run/aether/envoy.json
+            - --log-level
+            - "warning"
+            - --concurrency
+            - "2"
+            - --disable-hot-restart
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+          ports:
+            - {name: envoy-probe, containerPort: 8084}
+          startupProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 1
+            timeoutSeconds: 10
+            failureThreshold: 2147483647
+          livenessProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 5
+            timeoutSeconds: 10
+            failureThreshold: 3
+            terminationGracePeriodSeconds: 1
+          readinessProbe:
+            httpGet: {path: /servingz, port: 8082}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          lifecycle:
+            preStop:
+              httpGet: {path: /drained, port: 8082}
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether}
+      volumes:
+        - name: run
+          emptyDir: {medium: Memory}
+        - name: discovery-token
+          projected:
+            sources:
+              - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
+        - name: trust-bundle
+          configMap: {name: coxswain-discovery-trust}
+
+---
+# Source: aether/templates/webhook.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  name: aether-controller-webhook.aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+webhooks:
+  - name: meshconfig.config.aether.io
+    clientConfig:
+      service: {namespace: aether-system, name: aether-controller-webhook, path: /validate, port: 443}
+      caBundle: MADE
+    rules:
+      - apiGroups: [config.aether.io]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [meshconfigs]
+        scope: Namespaced
+    matchPolicy: Equivalent
+    # Keep MeshConfigs writable while the controller is down. The CRD still validates ranges.
+    failurePolicy: Ignore
+    sideEffects: None
+    timeoutSeconds: 5
+    admissionReviewVersions: [v1]
+
+---
+# Source: aether/templates/serviceaccounts.yaml
+# Each ServiceAccount is an identity on the discovery channel. The proxies have no RBAC permissions.
+---
+# Source: aether/templates/gatewayclass.yaml
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata:
+  name: coxswain
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  controllerName: config.aether.io/gateway-controller
+
+---
+# Source: aether/templates/meshconfig.yaml
+apiVersion: config.aether.io/v1
+kind: MeshConfig
+metadata:
+  name: default
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+  annotations: {helm.sh/resource-policy: keep}
+spec: {}
