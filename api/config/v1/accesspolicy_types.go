@@ -57,8 +57,8 @@ type AccessPolicySpec struct {
 
 // PodSelector is a Kubernetes label selector. It has its own type so that the CRD can validate it.
 //
-// +kubebuilder:object:generate=true
 // +structType=atomic
+// +kubebuilder:object:generate=true
 type PodSelector struct {
 	// Labels that a pod must have.
 	// +optional
