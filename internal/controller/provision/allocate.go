@@ -99,9 +99,9 @@ func (a *pool) restore(list []slot) {
 	})
 	for _, s := range list {
 		a.existing[s.at] = map[uint32]uint32{}
-		ports := infra.Ports(s.existing)
+		ports, wanted := infra.Ports(s.existing), s.PortNumbers()
 		for _, p := range slices.Sorted(maps.Keys(ports)) {
-			if slices.Contains(s.Spec.Ports, p) && !a.taken[ports[p]] {
+			if slices.Contains(wanted, p) && !a.taken[ports[p]] {
 				a.taken[ports[p]] = true
 				a.existing[s.at][p] = ports[p]
 			}
@@ -112,7 +112,7 @@ func (a *pool) restore(list []slot) {
 // assign adds a Service's port mapping to out, allocating internal ports as needed.
 func (a *pool) assign(s slot, out allocations) {
 	mapped := map[uint32]uint32{}
-	for _, p := range slices.Compact(slices.Sorted(slices.Values(s.Spec.Ports))) {
+	for _, p := range s.PortNumbers() {
 		if kept, has := a.existing[s.at][p]; has {
 			mapped[p] = kept
 			continue

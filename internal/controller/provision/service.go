@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -43,7 +42,7 @@ func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps 
 	if s.dedicated {
 		selector = workload.Selector(s.Gateway, s.Class)
 	}
-	spec := serviceSpec(s.Spec, slices.Sorted(maps.Keys(mapped))).WithSelector(selector)
+	spec := serviceSpec(s.Spec).WithSelector(selector)
 	out := coreac.Service(s.at.Name, s.at.Namespace).WithLabels(labels).WithAnnotations(annotations).WithSpec(spec)
 	if s.dedicated {
 		out.WithOwnerReferences(metaac.OwnerReference().WithAPIVersion(gatewayv1.GroupVersion.String()).WithKind("Gateway").
@@ -57,14 +56,14 @@ func service(s slot, shared map[string]string, mapped map[uint32]uint32, stamps 
 }
 
 // serviceSpec builds a spec with only the fields that the Service type allows.
-func serviceSpec(s infra.Spec, ports []uint32) *coreac.ServiceSpecApplyConfiguration {
+func serviceSpec(s infra.Spec) *coreac.ServiceSpecApplyConfiguration {
 	external := s.Type != corev1.ServiceTypeClusterIP
 	spec := coreac.ServiceSpec().WithType(s.Type).WithIPFamilies(s.IPFamilies...)
 	spec.IPFamilyPolicy = optional(s.IPFamilyPolicy)
-	for _, p := range ports {
-		port := coreac.ServicePort().WithName(fmt.Sprintf("p%d", p)).WithProtocol(corev1.ProtocolTCP).WithPort(int32(p))
+	for _, p := range s.ServicePorts() {
+		port := coreac.ServicePort().WithName(p.Name).WithProtocol(p.Protocol).WithPort(p.Port)
 		if external {
-			port.NodePort = optional(s.NodePorts[p])
+			port.NodePort = optional(s.NodePorts[uint32(p.Port)])
 		}
 		spec.WithPorts(port)
 	}

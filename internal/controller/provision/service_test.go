@@ -299,3 +299,21 @@ func TestOlderServiceKeepsContestedInternalPort(t *testing.T) {
 		t.Errorf("both have %d", got)
 	}
 }
+
+func TestTCPAndUDPPortsWithOneNumberShareAnInternalPort(t *testing.T) {
+	c, gw := newCluster(), gateway("shop", "dns", 53)
+	c.reconcile(gw)
+	gw.UDPPorts, gw.NodePorts = []uint32{53, 123}, map[uint32]int32{53: 30053}
+	c.reconcile(gw)
+	var got []string
+	for _, p := range c.services[at(gw)].Spec.Ports {
+		got = append(got, fmt.Sprintf("%s %d/%s to %d, node port %d", p.Name, p.Port, p.Protocol, p.TargetPort.IntVal, p.NodePort))
+	}
+	want := []string{"p53 53/TCP to 10000, node port 30053", "p53-udp 53/UDP to 10000, node port 30053", "p123-udp 123/UDP to 10001, node port 0"}
+	if !slices.Equal(got, want) {
+		t.Errorf("the Service has the ports %q, want %q", got, want)
+	}
+	if p := c.reconcile(gw); len(p.Apply) > 0 {
+		t.Error("an up-to-date Service was applied again")
+	}
+}

@@ -113,10 +113,9 @@ func (a *analysis) gatewayServices(wanted map[key.Name]*infra.Spec) []object.Cha
 		if f.Address != "" {
 			s.Spec.ClusterIPs = []string{f.Address}
 		}
-		for _, port := range f.Ports {
-			s.Spec.Ports = append(s.Spec.Ports, corev1.ServicePort{
-				Name: fmt.Sprintf("p%d", port), Port: int32(port), Protocol: corev1.ProtocolTCP, TargetPort: intstr.FromInt32(next),
-			})
+		for _, port := range f.ServicePorts() {
+			port.TargetPort = intstr.FromInt32(next)
+			s.Spec.Ports = append(s.Spec.Ports, port)
 			next++
 		}
 		out = append(out, object.Change{Key: at, Object: s})

@@ -127,11 +127,11 @@ func (g *Gateway) place(gw *gatewayv1.Gateway, p Parameters, exposure Exposure) 
 // Ports returns the ports that accepted listeners bind in a scope, each with the Unix time of its
 // oldest claim. A ListenerSet's claim is never older than the ListenerSet. Otherwise, attaching one to
 // an old Gateway could steal another Gateway's port.
-func (g Gateway) Ports(at Placement) map[uint32]int64 {
-	ports := map[uint32]int64{}
+func (g Gateway) Ports(at Placement) map[BoundPort]int64 {
+	ports := map[BoundPort]int64{}
 	for _, s := range g.Sections {
-		bound, age := at.Bound[s.Table.Port.Port], max(g.Created, s.Created)
-		if first, exists := ports[bound]; s.Accepted() && bound > 0 && (!exists || age < first) {
+		bound, age := BoundPort{at.Bound[s.Table.Port], s.Table.UDP}, max(g.Created, s.Created)
+		if first, exists := ports[bound]; s.Accepted() && bound.Number > 0 && (!exists || age < first) {
 			ports[bound] = age
 		}
 	}

@@ -36,22 +36,27 @@ func (p Parameters) infrastructure(gw *gatewayv1.Gateway, g Gateway) infra.Spec 
 			out.Address = canonicalIP(a.Value)
 		}
 	}
-	out.Ports = acceptedPorts(g.Sections)
+	out.Ports, out.UDPPorts = g.exposed()
 	if out.Dedicated {
 		out.Proxies = proxies(e)
 	}
 	return out
 }
 
-// acceptedPorts returns the distinct ports of the accepted listeners, sorted.
-func acceptedPorts(list []Section) (ports []uint32) {
-	for _, s := range list {
-		if s.Accepted() {
-			ports = append(ports, s.Table.Port.Port)
+// exposed returns the distinct ports of the accepted listeners, sorted.
+func (g Gateway) exposed() (tcp, udp []uint32) {
+	for _, s := range g.Sections {
+		switch {
+		case !s.Accepted():
+		case s.Table.UDP:
+			udp = append(udp, s.Table.Port.Port)
+		default:
+			tcp = append(tcp, s.Table.Port.Port)
 		}
 	}
-	slices.Sort(ports)
-	return slices.Compact(ports)
+	slices.Sort(tcp)
+	slices.Sort(udp)
+	return slices.Compact(tcp), slices.Compact(udp)
 }
 
 // setService copies the effective Service parameters to out.

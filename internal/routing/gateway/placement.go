@@ -8,6 +8,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/infra"
+	"aether.io/aether/internal/routing/key"
 )
 
 // Exposure describes how the installation exposes a Gateway.
@@ -27,10 +28,16 @@ type Exposure struct {
 // offsetPort returns the bound port for a listener port when there is no Service.
 func (s Exposure) offsetPort(port uint32) uint32 { return port + s.PortOffset }
 
+// BoundPort is a port that proxies bind.
+type BoundPort struct {
+	Number uint32
+	UDP    bool
+}
+
 // Placement is a scope that serves a Gateway, with the ports bound there.
 type Placement struct {
 	Scope scope.Scope
-	Bound map[uint32]uint32 // bound port by listener port; unmapped ports are absent
+	Bound map[key.Port]uint32 // bound port by listener port; unmapped ports are absent
 }
 
 // assignScopes sets the Gateway's placements and addresses. to is the desired scope and own is the dedicated
@@ -39,7 +46,7 @@ type Placement struct {
 // the list, until the new one is ready.
 func (g *Gateway) assignScopes(to, own scope.Scope, exposure Exposure) {
 	if !exposure.Mapped {
-		g.addPlacement(to, exposure.offsetPort)
+		g.addPlacement(to, func(p key.Port) uint32 { return exposure.offsetPort(p.Port) })
 		if to.IsSharedPool() {
 			g.Addresses = exposure.PublishAddresses
 		}
@@ -49,8 +56,8 @@ func (g *Gateway) assignScopes(to, own scope.Scope, exposure Exposure) {
 	if !to.IsSharedPool() {
 		now, before, other = exposure.Dedicated, exposure.Shared, scope.SharedPool()
 	}
-	placeNow := func() { g.addPlacement(to, func(port uint32) uint32 { return now.Ports[port] }) }
-	placeBefore := func() { g.addPlacement(other, func(port uint32) uint32 { return before.Ports[port] }) }
+	placeNow := func() { g.addPlacement(to, func(port key.Port) uint32 { return now.Ports[port] }) }
+	placeBefore := func() { g.addPlacement(other, func(port key.Port) uint32 { return before.Ports[port] }) }
 	switch {
 	case !before.Exists:
 		placeNow()
@@ -91,14 +98,14 @@ func (g Gateway) OnSharedProxies() bool { return slices.ContainsFunc(g.Placement
 func (p Placement) isShared() bool { return p.Scope.IsSharedPool() }
 
 // addPlacement adds a scope with the ports mapped so far.
-func (g *Gateway) addPlacement(in scope.Scope, bound func(uint32) uint32) {
+func (g *Gateway) addPlacement(in scope.Scope, bound func(key.Port) uint32) {
 	if in.IsZero() {
 		return
 	}
-	p := Placement{Scope: in, Bound: map[uint32]uint32{}}
+	p := Placement{Scope: in, Bound: map[key.Port]uint32{}}
 	for _, s := range g.Sections {
-		if b := bound(s.Table.Port.Port); b > 0 {
-			p.Bound[s.Table.Port.Port] = b
+		if b := bound(s.Table.Port); b > 0 {
+			p.Bound[s.Table.Port] = b
 		}
 	}
 	g.Placements = append(g.Placements, p)

@@ -26,6 +26,7 @@ func (g Gateway) WithoutListeners(denied map[int]condition.Problem) Gateway {
 	}
 	markOverlaps(list)
 	markOverLimit(list)
-	g.Sections, g.Infrastructure.Ports = list, acceptedPorts(list)
+	g.Sections = list
+	g.Infrastructure.Ports, g.Infrastructure.UDPPorts = g.exposed()
 	return g
 }

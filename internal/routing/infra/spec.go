@@ -6,6 +6,9 @@
 package infra
 
 import (
+	"fmt"
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -48,7 +51,9 @@ type Spec struct {
 	// or quarantined.
 	Keep      bool
 	Dedicated bool
-	Ports     []uint32 // ports of the accepted listeners, sorted
+	// Ports and UDPPorts hold the TCP and the UDP ports of the accepted listeners, sorted. A number in both
+	// lists has one internal port, because some load balancers require that.
+	Ports, UDPPorts []uint32
 
 	Type                  corev1.ServiceType
 	ExternalTrafficPolicy corev1.ServiceExternalTrafficPolicy // empty for the Kubernetes default
@@ -65,6 +70,25 @@ type Spec struct {
 
 	Parameters string  // value of ParametersAnnotation
 	Proxies    Proxies // set only if Dedicated
+}
+
+// PortNumbers returns the distinct numbers of the TCP and UDP ports, sorted.
+func (s Spec) PortNumbers() []uint32 {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Ports, s.UDPPorts))))
+}
+
+// ServicePorts returns the name, protocol and number of each port of the Gateway's Service, sorted by number.
+func (s Spec) ServicePorts() []corev1.ServicePort {
+	var list []corev1.ServicePort
+	for _, n := range s.PortNumbers() {
+		if slices.Contains(s.Ports, n) {
+			list = append(list, corev1.ServicePort{Name: fmt.Sprintf("p%d", n), Protocol: corev1.ProtocolTCP, Port: int32(n)})
+		}
+		if slices.Contains(s.UDPPorts, n) {
+			list = append(list, corev1.ServicePort{Name: fmt.Sprintf("p%d-udp", n), Protocol: corev1.ProtocolUDP, Port: int32(n)})
+		}
+	}
+	return list
 }
 
 // Proxies holds the workload settings for dedicated proxies.

@@ -13,11 +13,11 @@ import (
 // something else.
 type State struct {
 	Exists     bool
-	Ports      map[uint32]uint32 // internal port by listener port
-	Addresses  []string          // empty until assigned
-	Superseded bool              // the Gateway's other Service is active
-	Retired    bool              // no longer listed in status.addresses
-	Parameters string            // last known good parameters, as JSON
+	Ports      map[key.Port]uint32 // internal port by listener port
+	Addresses  []string            // empty until assigned
+	Superseded bool                // the Gateway's other Service is active
+	Retired    bool                // no longer listed in status.addresses
+	Parameters string              // last known good parameters, as JSON
 }
 
 // Read returns the state in a Gateway's Service; s is nil if the Service does not exist.
@@ -25,8 +25,14 @@ func Read(s *corev1.Service, gw key.Name) State {
 	if s == nil || !ManagedFor(s, gw) {
 		return State{}
 	}
+	ports := map[key.Port]uint32{}
+	for _, p := range s.Spec.Ports {
+		if in, valid := internalPort(p); valid {
+			ports[key.Port{Gateway: gw, Port: uint32(p.Port), UDP: p.Protocol == corev1.ProtocolUDP}] = in
+		}
+	}
 	return State{
-		Exists: true, Ports: Ports(s), Addresses: Addresses(s),
+		Exists: true, Ports: ports, Addresses: Addresses(s),
 		Superseded: s.Annotations[SupersededAnnotation] != "", Retired: s.Annotations[RetiredAnnotation] != "",
 		Parameters: s.Annotations[ParametersAnnotation],
 	}
@@ -43,15 +49,20 @@ func ManagedFor(o metav1.Object, gw key.Name) bool {
 	return of == gw.String()
 }
 
-// Ports returns a Service's mapping from listener ports to internal ports.
+// Ports returns a Service's mapping from listener port numbers to internal ports.
 func Ports(s *corev1.Service) map[uint32]uint32 {
 	out := map[uint32]uint32{}
 	for _, p := range s.Spec.Ports {
-		if in := p.TargetPort.IntValue(); p.Port > 0 && in >= FirstPort && in <= LastPort {
-			out[uint32(p.Port)] = uint32(in)
+		if in, valid := internalPort(p); valid {
+			out[uint32(p.Port)] = in
 		}
 	}
 	return out
+}
+
+func internalPort(p corev1.ServicePort) (port uint32, valid bool) {
+	in := p.TargetPort.IntValue()
+	return uint32(in), p.Port > 0 && in >= FirstPort && in <= LastPort
 }
 
 // Addresses returns the IPs or hostnames of a LoadBalancer Service, or the cluster IPs of any other

@@ -47,10 +47,16 @@ func (n Name) Compare(o Name) int {
 type Port struct {
 	Gateway Name
 	Port    uint32 // as written in the Gateway spec
+	UDP     bool   // TCP and UDP ports with the same number are independent
 }
 
-// String returns the Envoy listener name, <namespace>/<gateway>/<port>.
-func (p Port) String() string { return fmt.Sprintf("%s/%d", p.Gateway, p.Port) }
+// String returns the Envoy listener name: <namespace>/<gateway>/<port>, then /udp for a UDP port.
+func (p Port) String() string {
+	if p.UDP {
+		return fmt.Sprintf("%s/%d/udp", p.Gateway, p.Port)
+	}
+	return fmt.Sprintf("%s/%d", p.Gateway, p.Port)
+}
 
 // Parent identifies a Gateway, ListenerSet or Service that routes attach to.
 type Parent struct {

@@ -207,7 +207,7 @@ func (tr *Translator) publishInfrastructure(c *incremental.Node, n key.Name) non
 // claim is a resource that only one Gateway can own: a port on the shared proxies, a ServiceAccount
 // name or a Service name.
 type claim struct {
-	port    uint32
+	port    gateway.BoundPort
 	account key.Name
 	service key.Name
 }

@@ -127,12 +127,12 @@ func (t portConflict) problem(s gateway.Section) condition.Problem {
 // sockets returns the sockets of a Gateway port in the given scopes, and any port conflict.
 func (tr *Translator) sockets(c *incremental.Node, k key.Port, gw resolvedGateway, in []scope.Scope) (list []socket, taken portConflict) {
 	for _, at := range gw.Placements {
-		port := at.Bound[k.Port]
+		port := at.Bound[k]
 		if port == 0 || !slices.Contains(in, at.Scope) {
 			continue
 		}
 		if at.Scope.IsSharedPool() {
-			if owner := tr.owner.Get(c, claim{port: port}); owner != k.Gateway {
+			if owner := tr.owner.Get(c, claim{port: gateway.BoundPort{Number: port, UDP: k.UDP}}); owner != k.Gateway {
 				taken = portConflict{port, owner}
 				continue
 			}

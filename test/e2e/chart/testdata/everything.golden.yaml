@@ -64,7 +64,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
     # The internal ports to which Gateways' ports are mapped.
-    - ports: [{port: 10000, endPort: 32767, protocol: TCP}]
+    - ports: [{port: 10000, endPort: 32767, protocol: TCP}, {port: 10000, endPort: 32767, protocol: UDP}]
       from:
         - ipBlock:
             cidr: 10.0.0.0/8

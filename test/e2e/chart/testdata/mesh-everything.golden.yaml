@@ -73,7 +73,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
     # The internal ports to which Gateways' ports are mapped.
-    - ports: [{port: 10000, endPort: 32767, protocol: TCP}]
+    - ports: [{port: 10000, endPort: 32767, protocol: TCP}, {port: 10000, endPort: 32767, protocol: UDP}]
     # The ports are numbers, because not every network plugin resolves the port names of a native sidecar.
     - ports: [{port: 8080, protocol: TCP}]
       from:
