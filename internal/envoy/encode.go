@@ -10,6 +10,7 @@ import (
 const (
 	ClusterType     = "type.googleapis.com/envoy.config.cluster.v3.Cluster"
 	EndpointType    = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
+	FilterType      = "type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig"
 	ListenerType    = "type.googleapis.com/envoy.config.listener.v3.Listener"
 	RuntimeType     = "type.googleapis.com/envoy.service.runtime.v3.Runtime"
 	ScopedRouteType = "type.googleapis.com/envoy.config.route.v3.ScopedRouteConfiguration"

@@ -92,7 +92,7 @@ func typeLabel(n resource.Name) string {
 	short := n.TypeURL[strings.LastIndexByte(n.TypeURL, '.')+1:]
 	switch short {
 	case "Listener", "ScopedRouteConfiguration", "RouteConfiguration", "VirtualHost", "Cluster",
-		"ClusterLoadAssignment", "Secret", "Runtime", "TrustBundle", "DenialList",
+		"ClusterLoadAssignment", "Secret", "Runtime", "TypedExtensionConfig", "TrustBundle", "DenialList",
 		"Settings", "Telemetry", "RoutedPort", "Workload", "Service", "Peer":
 		return short
 	}

@@ -17,9 +17,9 @@ const (
 
 // Next returns the responses that are ready. They must be sent in order.
 //
-// Additions and changes come first: clusters, their endpoints, scopes, then listeners. A scope or
-// listener waits until Envoy has every cluster it refers to. Each kind waits for the ACK or NACK of
-// its previous response.
+// Additions and changes come first: clusters, their endpoints, scopes, filters, then listeners. A scope,
+// filter or listener waits until Envoy has every cluster it refers to. Each kind waits for the ACK or
+// NACK of its previous response.
 //
 // Removals follow in reverse order, one kind at a time. Scopes that draining connections may use are
 // retained; see retainScopes.
@@ -35,7 +35,7 @@ func (b *Tracker) Next() []*discoveryv3.DeltaDiscoveryResponse {
 	}
 	if b.readyForRemovals() {
 		b.retainScopes()
-		for _, k := range []kind.Kind{kind.Listeners, kind.Scopes, kind.Clusters, kind.Endpoints, kind.Secrets, kind.Runtime} {
+		for _, k := range []kind.Kind{kind.Listeners, kind.Filters, kind.Scopes, kind.Clusters, kind.Endpoints, kind.Secrets, kind.Runtime} {
 			if t := b.kinds[k].takeRemovals(); t != nil {
 				return append(out, b.send(k, t))
 			}
@@ -84,7 +84,7 @@ func (b *Tracker) nextBatch(k kind.Kind) *batch {
 	if !s.subscribed || s.busy() {
 		return nil
 	}
-	late := k == kind.Scopes || k == kind.Listeners
+	late := k == kind.Scopes || k == kind.Filters || k == kind.Listeners
 	if scopes := &b.kinds[kind.Scopes]; k == kind.Listeners &&
 		(scopes.busy() || len(scopes.dirty) > 0 && b.kinds[kind.Clusters].busy()) || late && !b.kinds[kind.Clusters].answered {
 		return nil // send dependencies first: clusters before scopes, and scopes before listeners

@@ -259,7 +259,7 @@ func (b *Tracker) Rejected() []resource.Rejection {
 	return slices.SortedFunc(maps.Values(b.rejected), func(x, y resource.Rejection) int { return x.Compare(y.Name) })
 }
 
-// Pending returns the warming clusters and the scopes and listeners that wait for them, sorted.
+// Pending returns the warming clusters and the scopes, filters and listeners that wait for them, sorted.
 func (b *Tracker) Pending() []resource.Name {
 	var out []resource.Name
 	add := func(k kind.Kind, n string) { out = append(out, resource.Name{TypeURL: k.TypeURL(), Name: n}) }
@@ -268,7 +268,7 @@ func (b *Tracker) Pending() []resource.Name {
 			add(kind.Clusters, n)
 		}
 	}
-	for _, k := range []kind.Kind{kind.Scopes, kind.Listeners} {
+	for _, k := range []kind.Kind{kind.Scopes, kind.Filters, kind.Listeners} {
 		for n := range b.kinds[k].dirty {
 			add(k, n)
 		}

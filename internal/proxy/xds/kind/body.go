@@ -39,7 +39,7 @@ func Empty(k Kind, name string) *anypb.Any {
 		m = &endpointv3.ClusterLoadAssignment{ClusterName: name}
 	case Runtime:
 		m = &runtimev3.Runtime{Name: name}
-	case Clusters, Secrets, Scopes, Listeners:
+	case Clusters, Secrets, Scopes, Filters, Listeners:
 		return nil
 	}
 	value, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)

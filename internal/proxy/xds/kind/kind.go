@@ -28,27 +28,28 @@ const (
 	Secrets
 	Runtime
 	Scopes
+	Filters // the configurations of network filters (ECDS)
 	Listeners
 )
 
 // Count is the number of kinds.
-const Count = 6
+const Count = 7
 
 // String returns the name used in metrics and logs.
 func (k Kind) String() string {
-	return [...]string{"cluster", "endpoints", "secret", "runtime", "scope", "listener"}[k]
+	return [...]string{"cluster", "endpoints", "secret", "runtime", "scope", "filter", "listener"}[k]
 }
 
 // TypeURL returns the kind's xDS type URL.
 func (k Kind) TypeURL() string {
 	return [...]string{
 		envoy.ClusterType, envoy.EndpointType, envoy.SecretType,
-		envoy.RuntimeType, envoy.ScopedRouteType, envoy.ListenerType,
+		envoy.RuntimeType, envoy.ScopedRouteType, envoy.FilterType, envoy.ListenerType,
 	}[k]
 }
 
 // Named reports whether Envoy subscribes to the kind by name instead of by wildcard.
-func (k Kind) Named() bool { return k == Endpoints || k == Secrets || k == Runtime }
+func (k Kind) Named() bool { return k == Endpoints || k == Secrets || k == Runtime || k == Filters }
 
 // Of returns the kind of a type URL, or false if that type is not served to Envoy.
 func Of(typeURL string) (Kind, bool) {
