@@ -19,11 +19,12 @@ import (
 
 // Cluster is one port of one Service.
 type Cluster struct {
-	Name     string // <ns>/<service>/<port>, plus @<ns>/<gateway> if only that Gateway uses it
+	Name     string // <ns>/<service>/<port>, plus a suffix for each setting that differs
 	Pool     Pool
 	Protocol Protocol
 	TLS      *UpstreamTLS // nil means plaintext
 	Peers    MeshPeers    // from the cluster's Endpoints; cannot be combined with TLS
+	Tuning   Tuning
 	Origin   []object.Key
 }
 
@@ -58,6 +59,9 @@ func (c Cluster) check() error {
 		return within("name", err)
 	}
 	if err := c.Pool.check(); err != nil {
+		return err
+	}
+	if err := c.Tuning.check(); err != nil {
 		return err
 	}
 	if c.Protocol > HTTP2 {
@@ -111,6 +115,7 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 	if !c.Pool.NoEjection {
 		m.OutlierDetection, m.CommonLbConfig = OutlierDetection(), EjectionBalancing()
 	}
+	c.Tuning.configure(m, c.Protocol)
 	// A Gateway's name may contain dots, but Envoy ends the cluster label of a metric at the first one.
 	if strings.Contains(c.Name, ".") {
 		m.AltStatName = strings.ReplaceAll(c.Name, ".", "_")
@@ -149,6 +154,7 @@ func (c Cluster) protocolOptions() (*anypb.Any, error) {
 		UpstreamProtocolOptions:   &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig_{ExplicitHttpConfig: explicit},
 		CommonHttpProtocolOptions: c.Pool.httpOptions(),
 		RetryPolicy:               retry,
+		HashPolicy:                c.Tuning.Balancer.hashPolicy(),
 	}
 	if c.Peers.exist() {
 		if err := c.Peers.configureHTTP(options); err != nil {

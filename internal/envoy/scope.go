@@ -11,6 +11,7 @@ import (
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -93,7 +94,7 @@ func (s Scope) Resource() (*resource.Resource, error) {
 	if err := s.Validate(); err != nil {
 		return nil, err
 	}
-	off, err := wire.Pack(&routev3.FilterConfig{Disabled: true})
+	filters, err := s.filterConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -103,9 +104,8 @@ func (s Scope) Resource() (*resource.Resource, error) {
 		RequestHeadersToRemove:   []string{hcm.ScopeHeader, hcm.ClientAddressHeader, hcm.ForceTraceHeader},
 		// A cluster may arrive after its route or be omitted as invalid. That should cause 503s on the
 		// one route, not a rejection of the whole scope.
-		ValidateClusters: wrapperspb.Bool(false),
-		// The fallback filter must run only for requests that matched no route.
-		TypedPerFilterConfig: map[string]*anypb.Any{hcm.FallbackFilter: off},
+		ValidateClusters:     wrapperspb.Bool(false),
+		TypedPerFilterConfig: filters,
 	}
 	if config.VirtualHosts, err = s.virtualHosts(); err != nil {
 		return nil, withOrigin(s.Origin, within("scope "+s.name(), err))
@@ -120,6 +120,23 @@ func (s Scope) Resource() (*resource.Resource, error) {
 			Type: &routev3.ScopedRouteConfiguration_Key_Fragment_StringKey{StringKey: s.name()},
 		}}},
 	}, s.Origin)
+}
+
+// filterConfig returns the per-filter configuration of the whole scope.
+func (s Scope) filterConfig() (map[string]*anypb.Any, error) {
+	var chains stage.Set
+	for _, v := range s.VirtualHosts {
+		for i := range v.Routes {
+			chains.Add(v.Routes[i].Chains, v.Host)
+		}
+	}
+	config, err := chains.Encode()
+	if err != nil {
+		return nil, err
+	}
+	// The fallback filter must run only for requests that matched no route.
+	config[hcm.FallbackFilter], err = wire.Pack(&routev3.FilterConfig{Disabled: true})
+	return config, err
 }
 
 // misdirectedHost is the host part in the name of the virtual host that returns 421. It cannot collide with

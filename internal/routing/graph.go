@@ -142,6 +142,7 @@ func New(c Config) (*Graph, error) {
 		quarantined: map[object.Key]object.Object{},
 		translator: translate.New(translate.Config{
 			RouteKinds:         RouteKinds(),
+			RoutePolicyKinds:   RoutePolicyKinds(),
 			Features:           implementedFeatures(),
 			ControllerName:     c.ControllerName,
 			ReleaseNamespace:   c.ReleaseNamespace,
@@ -238,7 +239,8 @@ func (g *Graph) updateEntry(k object.Key) {
 		e.Generation, e.RejectedGeneration, e.UID = rejected.generation, rejected.generation, rejected.uid
 	}
 	if older, quarantined := g.quarantined[k]; quarantined {
-		if e.Quarantined = older == nil; older != nil {
+		kind, _ := Describe(k.Kind)
+		if e.Quarantined = older == nil || kind.FailClosed; !e.Quarantined {
 			e.Object = older
 		}
 	}

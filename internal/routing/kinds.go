@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/routing/route"
 	"aether.io/aether/internal/routing/route/grpcroute"
 	"aether.io/aether/internal/routing/route/httproute"
+	"aether.io/aether/internal/routing/routepolicy"
 )
 
 // RouteKinds returns the route kinds that Aether serves. Register a new kind here.
@@ -33,11 +34,24 @@ func optional(k route.Kind) route.Kind {
 	return k
 }
 
-// PolicyKinds returns the policy kinds that Aether implements.
+// RoutePolicyKinds returns the kinds of policies that attach to Gateways and routes. Register a new kind here.
+func RoutePolicyKinds() routepolicy.Kinds {
+	return routepolicy.Kinds{}
+}
+
+// IsRoutePolicy reports whether a kind is one of [RoutePolicyKinds].
+func IsRoutePolicy(kind object.Kind) bool {
+	d, _ := Describe(kind)
+	return d.IsPolicy() && kind != object.BackendTLSPolicy
+}
+
+// PolicyKinds returns all kinds that have the Gateway API's policy status.
 func PolicyKinds() []policy.Kind {
-	return []policy.Kind{
-		backendtls.Kind(),
+	list := []policy.Kind{backendtls.Kind()}
+	for _, k := range RoutePolicyKinds() {
+		list = append(list, k.Policy())
 	}
+	return list
 }
 
 // descriptors is never modified after initialization.
@@ -86,7 +100,7 @@ func describeKinds() []object.Descriptor {
 		describe[corev1.Secret](object.Secret, core("secrets")),
 		describe[corev1.ConfigMap](object.ConfigMap, core("configmaps")),
 	}
-	// Policies precede Services, so that a backend is never used without its TLS settings.
+	// Policies precede their targets, so that a backend or route is never used without them.
 	for _, k := range PolicyKinds() {
 		list = append(list, k.Descriptor)
 	}

@@ -14,9 +14,20 @@ import (
 func (g *Graph) Try(s scope.Scope, of resource.Name, quarantined map[object.Key]object.Object) *resource.Resource {
 	before := g.quarantined
 	g.quarantine(quarantined)
+	// A policy that fails closed would remove the backends and filters of its routes, and hide their faults.
+	var omitted []object.Key
+	for k := range g.quarantined {
+		if kind, _ := Describe(k.Kind); kind.FailClosed {
+			omitted = append(omitted, k)
+			g.translator.Delete(k)
+		}
+	}
 	g.translator.Recompute()
 	r := g.translator.Resource(translate.Resource{Scope: s, Of: of})
 	g.quarantine(before)
+	for _, k := range omitted {
+		g.updateEntry(k)
+	}
 	g.translator.Recompute()
 	if r == nil {
 		return nil

@@ -115,7 +115,7 @@ func ownNamespacePermissions(s settings) []permission {
 func watchedPermissions(s settings, namespace string) []permission {
 	r := rules{account: s.account, namespace: namespace}
 	for _, d := range routing.Kinds() {
-		if s.legacy && (d.IsRoute() && d.Optional || d.Kind == object.AccessPolicy) { // the released version does not read them
+		if s.legacy && (d.IsRoute() && d.Optional || routing.IsRoutePolicy(d.Kind) || d.Kind == object.AccessPolicy) { // the released version does not read them
 			continue
 		}
 		resource := d.Resource.GroupResource().String()

@@ -426,7 +426,7 @@ func (p *Pipeline) syncQuarantine() {
 	messages := make(map[object.Key]string, len(entries))
 	for k, v := range entries {
 		p.held[k] = v.Fallback
-		messages[k] = quarantineMessage(v)
+		messages[k] = quarantineMessage(k, v)
 		if _, known := p.messages[k]; !known {
 			p.c.Log.Warn("object quarantined: Envoy rejected its configuration", logkey.Object, k.String(), logkey.Resource, v.Resource.String(), logkey.Reason, v.Detail)
 		}
@@ -446,9 +446,14 @@ func (p *Pipeline) syncQuarantine() {
 }
 
 // quarantineMessage returns the status message for a quarantined object.
-func quarantineMessage(v quarantine.Entry) string {
+func quarantineMessage(k object.Key, v quarantine.Entry) string {
 	effect := "an earlier version, which Envoy accepts, stays in effect"
-	if v.Fallback == nil {
+	switch kind, _ := routing.Describe(k.Kind); {
+	case kind.FailClosed:
+		effect = "requests to the policy's targets fail"
+	case v.Fallback == nil && kind.IsPolicy():
+		effect = "the policy is ignored, because it has no last known good version"
+	case v.Fallback == nil:
 		effect = "the route is not served, because it has no last known good version"
 	}
 	return effect + "; Envoy rejected this version: " + v.Detail

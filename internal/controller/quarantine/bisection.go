@@ -6,6 +6,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing"
 )
 
 // bisection is the search for bad routes in one resource. The first probe omits all suspects. Once it
@@ -59,8 +60,17 @@ func (t *bisection) widen() bool {
 	return true
 }
 
+// regroup puts routes before policies, because a policy has no effect on a probe without its routes.
 func (t *bisection) regroup() {
-	t.groups = halves(slices.SortedFunc(maps.Keys(t.suspects), object.Key.Compare))
+	var routes, policies []object.Key
+	for _, k := range slices.SortedFunc(maps.Keys(t.suspects), object.Key.Compare) {
+		if routing.IsRoutePolicy(k.Kind) {
+			policies = append(policies, k)
+		} else {
+			routes = append(routes, k)
+		}
+	}
+	t.groups = halves(append(routes, policies...))
 }
 
 // held returns the version of each suspect to substitute in the probe. Nil omits the route.

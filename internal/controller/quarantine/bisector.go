@@ -6,14 +6,16 @@
 // traffic. The caller builds and publishes both. A route that is not quarantined is only ever removed
 // from a probe. The package uses no I/O and no clock.
 //
-// Policies are not quarantined. A cluster depends on at most one BackendTLSPolicy, so there is nothing
-// to bisect, and omitting that policy would send traffic in plaintext.
+// The policies in a route scope are treated like its routes, except that one that fails closed is never
+// pinned to an earlier version. BackendTLSPolicies are not quarantined. A cluster depends on at most one,
+// so there is nothing to bisect, and omitting that policy would send traffic in plaintext.
 package quarantine
 
 import (
 	"maps"
 	"slices"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing"
@@ -155,11 +157,11 @@ func IsShared(r *resource.Resource) bool {
 	return slices.ContainsFunc(r.Origin, func(k object.Key) bool { return k.Kind == object.Service && k.Namespace != routes[0].Namespace })
 }
 
-// routesOf returns the routes of any kind that contribute to r.
+// routesOf returns the routes of any kind that contribute to r and, if r is a route scope, their policies.
 func routesOf(r *resource.Resource) []object.Key {
 	var routes []object.Key
 	for _, k := range r.Origin {
-		if kind, _ := routing.Describe(k.Kind); kind.IsRoute() {
+		if kind, _ := routing.Describe(k.Kind); kind.IsRoute() || r.TypeURL == envoy.ScopedRouteType && routing.IsRoutePolicy(k.Kind) {
 			routes = append(routes, k)
 		}
 	}
@@ -233,7 +235,10 @@ func (c *Bisector) try(probe Ask) bool {
 		t.groups = append(halves(t.probing), t.groups...)
 	case a == Rejected:
 		t.detail = detail
-		if t.earlier = t.suspects[t.probing[0]].versions(); len(t.earlier) > 0 {
+		if kind, _ := routing.Describe(t.probing[0].Kind); !kind.FailClosed {
+			t.earlier = t.suspects[t.probing[0]].versions()
+		}
+		if len(t.earlier) > 0 {
 			return true
 		}
 		c.quarantine(t, nil)

@@ -33,9 +33,9 @@ const topLevel = ""
 
 func listenerPath(section string) string { return "listeners/" + section }
 
-// ancestorPath identifies a policy's ancestor entry by its Gateway, since its index can change.
+// ancestorPath identifies a policy's ancestor entry by its reference, since its index can change.
 func ancestorPath(a gatewayv1.ParentReference) string {
-	return fmt.Sprintf("ancestors/%s/%s", ptr.Deref(a.Namespace, ""), a.Name)
+	return fmt.Sprintf("ancestors/%s/%s/%s/%s", ptr.Deref(a.Kind, ""), ptr.Deref(a.Namespace, ""), a.Name, ptr.Deref(a.SectionName, ""))
 }
 
 func routePath(parent int) string { return fmt.Sprintf("parents/%d", parent) }

@@ -91,7 +91,8 @@ func (in *inputs) compute(proxies Observer, now time.Time) (*Document, phase) {
 	case *gatewayv1.GatewayClassStatus:
 		d.Status = v.DeepCopy()
 	case *gatewayv1.PolicyStatus:
-		d.Status = v.DeepCopy()
+		next := v.DeepCopy()
+		d.Status, p = next, in.observePolicy(next.Ancestors)
 	}
 	lists := conditionLists(d.Status)
 	d.Absent = applyAdditions(lists[topLevel], d.UID, in.added)
@@ -115,6 +116,17 @@ func (in *inputs) observeRoute(proxies Observer, parents []gatewayv1.RouteParent
 		}
 	}
 	return p
+}
+
+// observePolicy adds a false Programmed condition to each ancestor of a quarantined policy.
+func (in *inputs) observePolicy(ancestors []gatewayv1.PolicyAncestorStatus) phase {
+	if in.rejection == "" {
+		return settled
+	}
+	for i := range ancestors {
+		in.set(&ancestors[i].Conditions, RouteProgrammed, outcome{rejected, metav1.ConditionFalse, ReasonRefused, in.rejection})
+	}
+	return rejected
 }
 
 // observeListeners sets Programmed on each valid listener and on their Gateway or ListenerSet,

@@ -19,6 +19,8 @@ const (
 	Cluster = 36_000
 	// TLS is the additional cost of upstream TLS on a cluster, excluding certificates.
 	TLS = 12_000
+	// HashTable is the additional cost of consistent hashing: 65,537 entries of up to 8 bits.
+	HashTable = 66_000
 
 	character = 3 // per string byte; Envoy stores both the proto and the objects built from it
 	text      = 70

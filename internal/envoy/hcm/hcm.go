@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/wire"
 )
 
@@ -151,6 +152,13 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 		}
 	}
 	if err := add(CORSFilter, &corsv3.Cors{}); err != nil {
+		return nil, err
+	}
+	policies, err := stage.Filter()
+	if err != nil {
+		return nil, err
+	}
+	if err := add(stage.FilterName, policies); err != nil {
 		return nil, err
 	}
 	retry, err := retryIdempotent()

@@ -3,7 +3,11 @@
 // routes into scopes.
 package route
 
-import "time"
+import (
+	"time"
+
+	"aether.io/aether/internal/envoy/stage"
+)
 
 // Host holds the properties of a virtual host that affect how its routes are encoded.
 type Host struct {
@@ -26,6 +30,9 @@ type Route struct {
 	// GRPC marks a gRPC route. It responds with 503 wherever other routes respond with 500.
 	// Envoy converts a local 503 to the gRPC status UNAVAILABLE, which the Gateway API requires.
 	GRPC bool
+
+	Policies []AppliedPolicy
+	Chains   []stage.Chain // the filters of Policies, at most one chain per stage; CORS preflights skip them
 }
 
 // PathMatch is a condition on the request path. The zero value matches every path.

@@ -19,6 +19,9 @@ func (r Route) Encode(vhost Host) ([]*routev3.Route, error) {
 	for _, s := range r.shares() {
 		list = append(list, s.preflights()...)
 		routes, err := s.requestRoutes(vhost)
+		if err == nil {
+			err = s.applyPolicies(routes, vhost)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("route %s: %w", s.Name, err)
 		}

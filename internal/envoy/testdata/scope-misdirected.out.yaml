@@ -14,6 +14,9 @@ route_configuration:
     aether.miss:
       '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
       disabled: true
+    aether.policy:
+      '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
+      disabled: true
   validate_clusters: false
   virtual_hosts:
   - domains:

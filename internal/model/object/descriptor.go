@@ -15,6 +15,9 @@ type Descriptor struct {
 	OlderVersions []string
 	// Optional is true if a cluster without the kind's CRD is healthy.
 	Optional bool
+	// FailClosed marks a policy kind that restricts access. If such a policy cannot be applied, requests to its
+	// targets fail, and no earlier version takes its place.
+	FailClosed bool
 	// Credentials returns the Secrets and ConfigMaps that an object references, permitted or not. It is
 	// nil for kinds without such references. Sources may discard the content of all others.
 	Credentials func(Object) []Key

@@ -76,7 +76,7 @@ func (w *walk) to(path string, group, kind, namespace, name string) *reference {
 
 // groupOf returns the API group of a kind that references can name.
 func groupOf(k object.Kind) (group string, known bool) {
-	switch k { //nolint:exhaustive // other kinds are never referenced by group and kind
+	switch k { //nolint:exhaustive // of the other kinds, only routes are referenced
 	case object.Service, object.Secret, object.ConfigMap:
 		return "", true
 	case object.Gateway, object.ListenerSet:
@@ -84,7 +84,7 @@ func groupOf(k object.Kind) (group string, known bool) {
 	case object.GatewayParameters:
 		return configv1.GroupName, true
 	}
-	return "", false
+	return gatewayv1.GroupName, isRoute(k)
 }
 
 func (w *walk) class(o *gatewayv1.GatewayClass) {

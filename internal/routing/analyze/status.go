@@ -3,6 +3,7 @@ package analyze
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -41,7 +42,9 @@ func (a *analysis) translate(s routing.Status) {
 	case *gatewayv1.RouteStatus:
 		a.routeStatus(k, v)
 	case *gatewayv1.PolicyStatus:
-		if len(v.Ancestors) > 0 { // all ancestors have the same conditions
+		if routing.IsRoutePolicy(k.Kind) {
+			a.routePolicy(k, s.Causes)
+		} else if len(v.Ancestors) > 0 { // all ancestors have the same conditions
 			a.policy(k, v.Ancestors[0].Conditions)
 		}
 	} // MeshConfig problems are reported while loading, and AccessPolicy problems by lintAccessPolicy
@@ -118,6 +121,22 @@ func (a *analysis) policy(k object.Key, list []metav1.Condition) {
 			continue // ResolvedRefs names the invalid reference
 		}
 		a.condition(k, cmp.Or(a.fieldOf(k, "", c), "spec"), c)
+	}
+}
+
+// routePolicy reports the problems of a policy on Gateways or routes, whose ancestors can differ.
+func (a *analysis) routePolicy(k object.Key, causes []report.Cause) {
+	for i, cause := range causes {
+		unresolved := func(c report.Cause) bool { return c.Type != cause.Type && c.Path == cause.Path }
+		assumed := func(r reference) bool { // the target is invalid, or may exist outside the input
+			return r.From == k && r.Path == cause.Path && a.objects[r.To] == nil && (a.rejected[r.To] || !a.hasAll(r.To.Kind))
+		}
+		switch {
+		case slices.Contains(causes[:i], cause), slices.ContainsFunc(a.refs, assumed):
+		case cause.Type == string(gatewayv1.PolicyConditionAccepted) && slices.ContainsFunc(causes, unresolved): // ResolvedRefs explains it
+		default:
+			a.condition(k, cmp.Or(cause.Path, "spec"), metav1.Condition{Type: cause.Type, Status: metav1.ConditionFalse, Reason: cause.Reason, Message: cause.Message})
+		}
 	}
 }
 

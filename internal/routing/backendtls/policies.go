@@ -75,26 +75,26 @@ func (p *Policies) compile(c *incremental.Node, n key.Name) Policy {
 func (p *Policies) Evaluate(c *incremental.Node, o object.Object, gateways func(*incremental.Node, Target) []key.Name) policy.Result {
 	n := key.Name{Namespace: o.GetNamespace(), Name: o.GetName()}
 	compiled := p.Get(c, n)
-	out := policy.Result{
-		Generation: o.GetGeneration(), Message: "connections to the target use TLS as specified",
-		Rejected: cmp.Or(compiled.Invalid, compiled.NoValidCA), Refs: compiled.Refs, Gateways: map[key.Name]struct{}{},
-	}
+	out := policy.Result{Generation: o.GetGeneration(), Message: "connections to the target use TLS as specified", Gateways: map[key.Name]policy.Verdict{}}
+	verdict := policy.Verdict{Rejected: cmp.Or(compiled.Invalid, compiled.NoValidCA), Refs: compiled.Refs}
+	var affected []key.Name
 	for _, t := range compiled.Targets {
 		found, used := p.target.Get(c, t), t
 		if found.Missing { // report the missing port to every Gateway that uses the Service
 			used.Port = ""
 		}
-		for _, gw := range gateways(c, used) {
-			out.Gateways[gw] = struct{}{}
-		}
+		affected = append(affected, gateways(c, used)...)
 		out.Message += found.Warning
 		if len(compiled.Targets) > 1 { // already rejected for having several targets
 			continue
 		}
 		if winner := p.index.Winner(c, t.indexKey()); winner != n {
-			out.Rejected = condition.Problemf(gatewayv1.PolicyReasonConflicted, "BackendTLSPolicy %s has the same target and takes precedence", winner).At("spec.targetRefs[0]")
+			verdict.Rejected = condition.Problemf(gatewayv1.PolicyReasonConflicted, "BackendTLSPolicy %s has the same target and takes precedence", winner).At("spec.targetRefs[0]")
 		}
-		out.Rejected = cmp.Or(out.Rejected, found.Invalid.At("spec.targetRefs[0]"))
+		verdict.Rejected = cmp.Or(verdict.Rejected, found.Invalid.At("spec.targetRefs[0]"))
+	}
+	for _, gw := range affected {
+		out.Gateways[gw] = verdict
 	}
 	return out
 }

@@ -3,6 +3,8 @@
 package cluster
 
 import (
+	"cmp"
+
 	discoveryv1 "k8s.io/api/discovery/v1"
 
 	"aether.io/aether/internal/envoy"
@@ -26,6 +28,8 @@ type Config struct {
 	Policies    *backendtls.Policies
 	// Settings returns the backend settings of a Gateway.
 	Settings func(*incremental.Node, key.Name) gateway.Backends
+	// Tuning returns the cluster settings of a policy.
+	Tuning func(*incremental.Node, object.Key) envoy.Tuning
 	// SharedWorkers is the number of workers in each shared Envoy, or 0 if it is unknown.
 	SharedWorkers int
 	// Mesh is nil if the mesh is disabled. Otherwise Entries must hold the Pods.
@@ -38,6 +42,7 @@ type Clusters struct {
 	credentials *credential.Credentials
 	policies    *backendtls.Policies
 	defaults    gateway.Backends // the settings of shared clusters
+	tuning      func(*incremental.Node, object.Key) envoy.Tuning
 	workers     int
 	mesh        *Mesh
 	pods        *podindex.Index // nil without the mesh
@@ -54,7 +59,7 @@ type Clusters struct {
 
 // New adds the cluster collections to a graph.
 func New(s *incremental.Graph, c Config) *Clusters {
-	t := &Clusters{entries: c.Entries, credentials: c.Credentials, policies: c.Policies, defaults: gateway.DefaultBackends(), workers: c.SharedWorkers}
+	t := &Clusters{entries: c.Entries, credentials: c.Credentials, policies: c.Policies, defaults: gateway.DefaultBackends(), tuning: c.Tuning, workers: c.SharedWorkers}
 	if t.mesh = c.Mesh; t.mesh != nil {
 		t.pods = podindex.New(s, c.Entries, t.mesh.TrustDomain)
 	}
@@ -125,6 +130,10 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 			out.Certificate = id.Secret
 			m.TLS.Certificate = id.Secret.String()
 		}
+	}
+	if k.Policy != (object.Key{}) {
+		m.Tuning, m.Origin = t.tuning(c, k.Policy), append(m.Origin, k.Policy)
+		m.Tuning.HealthCheck.Host = cmp.Or(m.Tuning.HealthCheck.Host, k.Service.Name+"."+k.Service.Namespace+".svc")
 	}
 	found := backend.Endpoints{Family: port.Family, Identify: t.identify(c, k.Service.Namespace, port)}
 	ends := envoy.Endpoints{Cluster: k.Cluster(), Origin: []object.Key{service}}

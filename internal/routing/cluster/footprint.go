@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"aether.io/aether/internal/envoy/footprint"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 )
@@ -9,6 +10,9 @@ import (
 // Footprint estimates the Envoy memory of a cluster in bytes, excluding endpoints.
 func (t *Clusters) Footprint(c *incremental.Node, k key.Service) int64 {
 	size := footprint.ClusterWith(t.workers)
+	if k.Policy != (object.Key{}) && t.tuning(c, k.Policy).Balancer.Hashes() {
+		size += footprint.HashTable
+	}
 	by := t.backend.Get(c, k.Base()).Policy
 	if by == (key.Name{}) {
 		return size

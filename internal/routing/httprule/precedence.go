@@ -21,6 +21,7 @@ type Match struct {
 	From        key.Name // the route
 	Hostnames   []string // the route's hostnames in lower case; empty if it inherits them from its listeners
 	Rule, Index int
+	OwnTimeouts bool  // the rule sets a timeout, even if it is zero
 	Footprint   int64 // estimated Envoy memory per virtual host, in bytes
 }
 

@@ -49,7 +49,7 @@ type Resolver func(*gatewayv1.BackendRef, envoy.Protocol) (key.Service, conditio
 // match is omitted, because the requests that it would select are unknown.
 func Compile(r Route, resolve Resolver) Set {
 	from := key.Name{Namespace: r.Object.GetNamespace(), Name: r.Object.GetName()}
-	set := Set{Protocol: r.Protocol, rules: len(r.Rules)}
+	set := Set{Protocol: r.Protocol, Sections: sections(r.Rules), rules: len(r.Rules)}
 	var hostnames []string
 	for _, h := range r.Hostnames {
 		hostnames = append(hostnames, strings.ToLower(string(h)))
@@ -72,6 +72,7 @@ func Compile(r Route, resolve Resolver) Set {
 		}
 		for _, m := range matches {
 			m.Created, m.From, m.Hostnames, m.Rule = r.Object.GetCreationTimestamp().Unix(), from, hostnames, i
+			m.OwnTimeouts = m.IdleTimeout != 0
 			if r.Protocol == GRPC {
 				// gRPC clients set their own deadlines, and a watch may be quiet for hours.
 				m.GRPC, m.IdleTimeout = true, wire.Never
@@ -86,6 +87,18 @@ func Compile(r Route, resolve Resolver) Set {
 
 func allWeightsZero(list []gatewayv1.HTTPBackendRef) bool {
 	return len(list) > 0 && !slices.ContainsFunc(list, func(b gatewayv1.HTTPBackendRef) bool { return ptr.Deref(b.Weight, 1) > 0 })
+}
+
+// sections returns the name field of each rule, or nil if no rule has one.
+func sections(rules []Rule) []string {
+	if !slices.ContainsFunc(rules, func(r Rule) bool { return r.Name != nil }) {
+		return nil
+	}
+	list := make([]string, len(rules))
+	for i, r := range rules {
+		list[i] = string(ptr.Deref(r.Name, ""))
+	}
+	return list
 }
 
 // names returns the name of each rule for logs and status. It uses the rule's index if the name

@@ -19,7 +19,16 @@ type Set struct {
 	ZeroWeight []RuleID          // the valid rules whose backends all have weight zero
 	Invalid    []InvalidRule
 	Warnings   []condition.Problem // the parts that have no effect, each with its full field path
+	Sections   []string            // the name field of each rule; nil if no rule has one
 	rules      int
+}
+
+// Section returns the name by which a policy selects the rule with the given index, or "".
+func (s Set) Section(rule int) string {
+	if rule < len(s.Sections) {
+		return s.Sections[rule]
+	}
+	return ""
 }
 
 // Reasons of [Set.Warnings].

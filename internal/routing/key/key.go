@@ -111,10 +111,12 @@ type Service struct {
 	Port    uint32
 	Gateway Name // the Gateway whose client certificate or settings apply; zero if the cluster is shared
 	HTTP2   bool // use HTTP/2 although the port's appProtocol does not select it
+	// Policy is the policy whose cluster settings apply, or zero.
+	Policy object.Key
 }
 
 // Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set,
-// then @<namespace>/<gateway> if Gateway is set.
+// then @<namespace>/<gateway> if Gateway is set, then ~<namespace>/<policy> if Policy is set.
 func (s Service) Cluster() string {
 	name := fmt.Sprintf("%s/%d", s.Service, s.Port)
 	if s.HTTP2 {
@@ -122,6 +124,9 @@ func (s Service) Cluster() string {
 	}
 	if s.Gateway != (Name{}) {
 		name += "@" + s.Gateway.String()
+	}
+	if s.Policy != (object.Key{}) {
+		name += "~" + s.Policy.Namespace + "/" + s.Policy.Name
 	}
 	return name
 }

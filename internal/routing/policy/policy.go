@@ -4,6 +4,8 @@
 package policy
 
 import (
+	"fmt"
+
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/gateway-api/pkg/features"
 
@@ -31,6 +33,15 @@ type Reference struct {
 type Target struct {
 	Object  object.Key
 	Section string // empty for the whole object
+}
+
+// String describes the target for messages.
+func (t Target) String() string {
+	whole := fmt.Sprintf("%s %s/%s", t.Object.Kind, t.Object.Namespace, t.Object.Name)
+	if t.Section == "" {
+		return whole
+	}
+	return "section " + t.Section + " of " + whole
 }
 
 // Index finds the policy of one kind that applies to a target.

@@ -3,7 +3,9 @@ package policy
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -17,13 +19,38 @@ import (
 // MaxAncestors is the Gateway API's limit on the entries of a PolicyStatus.
 const MaxAncestors = 16
 
-// Result is the outcome of evaluating a policy. It is the same for every ancestor.
+// Result is the outcome of evaluating a policy.
 type Result struct {
 	Generation int64
-	Message    string                // for Accepted=True
-	Rejected   condition.Problem     // for Accepted=False
-	Refs       condition.Problem     // for ResolvedRefs=False
-	Gateways   map[key.Name]struct{} // the Gateways whose traffic the policy affects
+	Message    string               // for Accepted=True
+	Gateways   map[key.Name]Verdict // the Gateways whose traffic the policy affects
+	Unattached []Unattached
+}
+
+// Verdict holds the problems of a policy on one Gateway.
+type Verdict struct {
+	Rejected condition.Problem // for Accepted=False
+	Refs     condition.Problem // for ResolvedRefs=False
+}
+
+// Unattached is a Gateway API object that a policy names in vain, and that has no Gateway to report this under.
+type Unattached struct {
+	Target  Target
+	Problem condition.Problem
+}
+
+// Verdicts returns the distinct verdicts, in a stable order.
+func (r Result) Verdicts() []Verdict {
+	var list []Verdict
+	for _, gw := range key.Sorted(r.Gateways, key.Name.Compare) {
+		if !slices.Contains(list, r.Gateways[gw]) {
+			list = append(list, r.Gateways[gw])
+		}
+	}
+	for _, u := range r.Unattached {
+		list = append(list, Verdict{Rejected: u.Problem})
+	}
+	return list
 }
 
 // Ancestors builds the status of policies.
@@ -64,19 +91,29 @@ func (a *Ancestors) Status(c *incremental.Node, k object.Key, r Result) *gateway
 			a.unlisted.Put(c, gw, k, struct{}{})
 			continue
 		}
-		value.Ancestors = append(value.Ancestors, gatewayv1.PolicyAncestorStatus{
-			AncestorRef: gatewayv1.ParentReference{
-				Group:     ptr.To[gatewayv1.Group](gatewayv1.GroupName),
-				Kind:      ptr.To[gatewayv1.Kind]("Gateway"),
-				Namespace: ptr.To(gatewayv1.Namespace(gw.Namespace)),
-				Name:      gatewayv1.ObjectName(gw.Name),
-			},
-			ControllerName: gatewayv1.GatewayController(a.controller),
-			Conditions: condition.WithGeneration(r.Generation,
-				condition.TrueUnless(r.Rejected, gatewayv1.PolicyConditionAccepted, gatewayv1.PolicyReasonAccepted, r.Message),
-				condition.TrueUnless(r.Refs, gatewayv1.BackendTLSPolicyConditionResolvedRefs, gatewayv1.BackendTLSPolicyReasonResolvedRefs, "every reference is resolved"),
-			),
-		})
+		v := r.Gateways[gw]
+		value.Ancestors = append(value.Ancestors, a.entry(Target{Object: gw.Object(object.Gateway)}, r.Generation,
+			condition.TrueUnless(v.Rejected, gatewayv1.PolicyConditionAccepted, gatewayv1.PolicyReasonAccepted, r.Message),
+			condition.TrueUnless(v.Refs, gatewayv1.BackendTLSPolicyConditionResolvedRefs, gatewayv1.BackendTLSPolicyReasonResolvedRefs, "every reference is resolved"),
+		))
+	}
+	for _, u := range r.Unattached[:min(len(r.Unattached), MaxAncestors-len(value.Ancestors))] {
+		value.Ancestors = append(value.Ancestors, a.entry(u.Target, r.Generation, condition.False(gatewayv1.PolicyConditionAccepted, u.Problem.Reason, u.Problem.Message)))
 	}
 	return value
+}
+
+func (a *Ancestors) entry(ancestor Target, generation int64, conditions ...metav1.Condition) gatewayv1.PolicyAncestorStatus {
+	ref := gatewayv1.ParentReference{
+		Group:     ptr.To[gatewayv1.Group](gatewayv1.GroupName),
+		Kind:      ptr.To(gatewayv1.Kind(ancestor.Object.Kind)),
+		Namespace: ptr.To(gatewayv1.Namespace(ancestor.Object.Namespace)),
+		Name:      gatewayv1.ObjectName(ancestor.Object.Name),
+	}
+	if ancestor.Section != "" {
+		ref.SectionName = ptr.To(gatewayv1.SectionName(ancestor.Section))
+	}
+	return gatewayv1.PolicyAncestorStatus{
+		AncestorRef: ref, ControllerName: gatewayv1.GatewayController(a.controller), Conditions: condition.WithGeneration(generation, conditions...),
+	}
 }

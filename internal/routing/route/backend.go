@@ -1,11 +1,11 @@
 package route
 
 import (
-	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
@@ -56,15 +56,5 @@ func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, va
 // servicePort validates a backendRef and checks ReferenceGrants, which the route's own namespace and the
 // namespace open do not need. It does not read the Service.
 func (r *Routes) servicePort(c *incremental.Node, from object.Key, ref *gatewayv1.BackendRef, open string) (key.Service, condition.Problem) {
-	n := key.Resolve(from.Namespace, ref.Namespace, ref.Name)
-	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Service")
-	switch {
-	case group != "" || kind != "Service":
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "backendRef %s: %s of group %q is not supported; use a Service", n, kind, group)
-	case n.Namespace != open && !r.config.Entries.Granted(c, from.Kind, from.Namespace, object.Service, n):
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows references from %ss in namespace %s", n, n.Namespace, from.Kind, from.Namespace)
-	case ref.Port == nil:
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "backendRef %s: port is required for a Service", n)
-	}
-	return key.Service{Service: n, Port: uint32(*ref.Port)}, condition.Problem{}
+	return r.config.Clusters.Reference(c, cluster.Referrer{Group: gatewayv1.GroupName, Key: from}, &ref.BackendObjectReference, open)
 }

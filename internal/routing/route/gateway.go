@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/quota"
+	"aether.io/aether/internal/routing/routepolicy"
 )
 
 // gatewayParents attaches routes to the listeners of Gateways and ListenerSets.
@@ -49,6 +50,7 @@ func (p *gatewayParents) bind(c *incremental.Node, from *source, b *binding) boo
 	if !parent.Served {
 		b.withdraw()
 	}
+	p.applyPolicies(c, from.key, b, parent)
 	return true
 }
 
@@ -81,26 +83,35 @@ func (b *binding) usesSharedProxies() bool {
 func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compiled route) {
 	request := quota.Request[sharedCluster]{Age: compiled.Created}
 	hosts, clusters := map[key.Host]none{}, map[key.Service]none{}
+	extras := map[resource.Name]int64{}
 	for _, b := range compiled.Parents {
 		if !b.usesSharedProxies() {
 			continue
 		}
-		size := footprint.Host + b.Rules.footprint()
-		for _, h := range b.Hosts {
-			if _, counted := hosts[h]; !counted {
-				hosts[h] = none{}
-				request.Own += size
+		for _, served := range b.byListener() {
+			size := footprint.Host + served.size()
+			for _, h := range served.Hosts {
+				if _, counted := hosts[h]; !counted {
+					hosts[h] = none{}
+					request.Own += size
+				}
 			}
-		}
-		for _, service := range b.Rules.Backends {
-			clusters[service] = none{}
+			for _, service := range served.Backends {
+				clusters[service] = none{}
+			}
+			for _, r := range served.Resources {
+				extras[r.Name] = routepolicy.ResourceFootprint(r)
+			}
 		}
 	}
 	if len(hosts) == 0 {
 		return
 	}
 	for _, s := range key.Sorted(clusters, key.Service.Compare) {
-		request.Items = append(request.Items, sharedCluster{s, p.config.Clusters.Footprint(c, s)})
+		request.Items = append(request.Items, sharedCluster{service: s, size: p.config.Clusters.Footprint(c, s)})
+	}
+	for _, n := range key.Sorted(extras, resource.Name.Compare) {
+		request.Items = append(request.Items, sharedCluster{extra: n, size: extras[n]})
 	}
 	p.quota.tracker.Put(c, k.Namespace, k, request)
 }
@@ -123,15 +134,17 @@ func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) 
 			p.Uses.Put(c, Use{Gateway: b.Gateway, Service: s}, k, none{})
 		}
 	}
-	if len(b.Hosts) == 0 {
-		return
-	}
-	for _, h := range b.Hosts {
-		p.config.Serve(c, h, k, b.Rules.Set)
-	}
-	for _, service := range b.Rules.Backends {
+	for _, served := range b.byListener() {
+		for _, h := range served.Hosts {
+			p.config.Serve(c, h, k, served.Set)
+		}
 		for _, s := range b.Scopes {
-			p.Backends.Put(c, key.Scoped[key.Service]{Scope: s, Of: service}, k, none{})
+			for _, service := range served.Backends {
+				p.Backends.Put(c, key.Scoped[key.Service]{Scope: s, Of: service}, k, none{})
+			}
+			for _, r := range served.Resources {
+				p.PolicyResources.Put(c, key.Scoped[resource.Name]{Scope: s, Of: r.Name}, k, r)
+			}
 		}
 	}
 }
@@ -144,8 +157,11 @@ func (p *gatewayParents) requiredResources(c *incremental.Node, b *binding) []re
 	if len(names) == 0 {
 		return nil
 	}
-	for _, service := range b.Rules.Backends {
-		names = append(names, resource.NamesOf(p.config.Clusters.Resources(c, service)...)...)
+	for _, served := range b.byListener() {
+		for _, service := range served.Backends {
+			names = append(names, resource.NamesOf(p.config.Clusters.Resources(c, service)...)...)
+		}
+		names = append(names, resource.NamesOf(served.Resources...)...)
 	}
 	return names
 }

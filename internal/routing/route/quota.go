@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -31,6 +32,7 @@ func (q namespaceQuota) enabled() bool { return q.limit > 0 }
 // sharedCluster is charged once per namespace, however many routes use it.
 type sharedCluster struct {
 	service key.Service
+	extra   resource.Name // instead of service, for a cluster or secret of a policy
 	size    int64
 }
 

@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/meshroute"
+	"aether.io/aether/internal/routing/routepolicy"
 	"aether.io/aether/internal/routing/store"
 )
 
@@ -31,6 +32,7 @@ type Config struct {
 
 	Entries  *store.Entries
 	Clusters *cluster.Clusters
+	Policies *routepolicy.Policies
 
 	// Parent looks up the Gateway or ListenerSet that a parentRef names.
 	Parent func(*incremental.Node, key.Parent) Parent
@@ -80,6 +82,8 @@ type Routes struct {
 	Backends incremental.Group[key.Scoped[key.Service], object.Key, none]
 	// Uses holds the accepted routes that reference each Service port, even if the port is invalid.
 	Uses incremental.Group[Use, object.Key, none]
+	// PolicyResources holds the other resources that the policies of routes need in each scope.
+	PolicyResources incremental.Group[key.Scoped[resource.Name], object.Key, *resource.Resource]
 
 	config   Config
 	gateways parentKind
@@ -107,6 +111,8 @@ type binding struct {
 	// The listeners of a Gateway or ListenerSet. Rejected applies to every kind of parent.
 	gateway.Attachment
 	Gateway key.Name
+	// WithPolicies is nil if no policy can apply. Read it through byListener.
+	WithPolicies []listenerRules
 
 	// The ports of a Service that serve the route, and the number of its cluster IPs.
 	Ports     []key.Service

@@ -91,7 +91,7 @@ func (p *serviceParents) claim(c *incremental.Node, from *source, compiled route
 		return
 	}
 	for _, s := range key.Sorted(clusters, key.Service.Compare) {
-		request.Items = append(request.Items, sharedCluster{s, meshClusterSize})
+		request.Items = append(request.Items, sharedCluster{service: s, size: meshClusterSize})
 	}
 	p.quota.tracker.Put(c, from.key.Namespace, from.key, request)
 }

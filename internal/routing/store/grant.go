@@ -25,11 +25,16 @@ func (e *Entries) computeGrant(c *incremental.Node, n key.Name) struct{} {
 // Granted reports whether a Gateway API object of the given kind in namespace from may reference the
 // core object to. References within a namespace need no grant.
 func (e *Entries) Granted(c *incremental.Node, kind object.Kind, from string, toKind object.Kind, to key.Name) bool {
+	return e.GrantedToGroup(c, gatewayv1.GroupName, kind, from, toKind, to)
+}
+
+// GrantedToGroup is like [Entries.Granted] for a kind of any API group.
+func (e *Entries) GrantedToGroup(c *incremental.Node, group string, kind object.Kind, from string, toKind object.Kind, to key.Name) bool {
 	if from == to.Namespace {
 		return true
 	}
 	for _, g := range e.grants.All(c, to.Namespace) {
-		if GrantAllows(g, kind, from, toKind, to) {
+		if allowsFrom(g, group, kind, from) && allowsTo(g, toKind, to.Name) {
 			return true
 		}
 	}
@@ -39,12 +44,12 @@ func (e *Entries) Granted(c *incremental.Node, kind object.Kind, from string, to
 // GrantAllows reports whether g lets Gateway API objects of kind from, in namespace own, reference the
 // core object to. The grant must be in the target's namespace.
 func GrantAllows(g *gatewayv1.ReferenceGrant, from object.Kind, own string, kind object.Kind, to key.Name) bool {
-	return allowsFrom(g, from, own) && allowsTo(g, kind, to.Name)
+	return allowsFrom(g, gatewayv1.GroupName, from, own) && allowsTo(g, kind, to.Name)
 }
 
-func allowsFrom(g *gatewayv1.ReferenceGrant, kind object.Kind, namespace string) bool {
+func allowsFrom(g *gatewayv1.ReferenceGrant, group string, kind object.Kind, namespace string) bool {
 	for _, f := range g.Spec.From {
-		if f.Group == gatewayv1.GroupName && string(f.Kind) == string(kind) && string(f.Namespace) == namespace {
+		if string(f.Group) == group && string(f.Kind) == string(kind) && string(f.Namespace) == namespace {
 			return true
 		}
 	}

@@ -116,6 +116,9 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 		out.Final = out.Final || from.Final
 		for _, m := range from.Matches {
 			matches = append(matches, hostMatch{Match: m, own: hostname.BestMatch(m.Hostnames, k.Host)})
+			for _, p := range m.Policies {
+				out.Origin = append(out.Origin, p.Policy)
+			}
 		}
 	}
 	slices.SortFunc(out.Origin, object.Key.Compare)

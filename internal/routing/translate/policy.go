@@ -28,19 +28,22 @@ func (tr *Translator) gatewaysUsing(c *incremental.Node, t backendtls.Target) []
 	return out
 }
 
-// reportPolicies publishes the status of every policy of a kind that affects a managed Gateway.
+// reportPolicies publishes the status of every policy of a kind that has an ancestor.
 func (tr *Translator) reportPolicies(kind object.Kind, evaluate func(*incremental.Node, object.Object) policy.Result) {
 	tr.entries.RootByKey(kind, incremental.NewCollection(&tr.graph, func(c *incremental.Node, k object.Key) none {
 		o, entry, exists := store.Lookup[object.Object](tr.entries, c, k)
 		if !exists {
 			return none{}
 		}
-		if result := evaluate(c, o); len(result.Gateways) > 0 {
-			tr.putStatus(c, report.Status{
-				Key: k, Generation: entry.Generation, UID: entry.UID,
-				Value: tr.ancestors.Status(c, k, result), Causes: report.PolicyCauses(result.Rejected, result.Refs),
-			})
+		result := evaluate(c, o)
+		if len(result.Gateways)+len(result.Unattached) == 0 {
+			return none{}
 		}
+		s := report.Status{Key: k, Generation: entry.Generation, UID: entry.UID, Value: tr.ancestors.Status(c, k, result)}
+		for _, v := range result.Verdicts() {
+			s.Causes = append(s.Causes, report.PolicyCauses(v.Rejected, v.Refs)...)
+		}
+		tr.putStatus(c, s)
 		return none{}
 	}))
 }

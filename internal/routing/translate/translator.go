@@ -10,6 +10,7 @@ package translate
 import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
@@ -26,6 +27,7 @@ import (
 	"aether.io/aether/internal/routing/policy"
 	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/route"
+	"aether.io/aether/internal/routing/routepolicy"
 	"aether.io/aether/internal/routing/rtds"
 	"aether.io/aether/internal/routing/store"
 	"aether.io/aether/internal/routing/table"
@@ -35,6 +37,7 @@ import (
 // Config holds the installation settings. See routing.Config for details.
 type Config struct {
 	RouteKinds       route.Kinds
+	RoutePolicyKinds routepolicy.Kinds
 	Features         []gatewayapi.Feature
 	ControllerName   string
 	ReleaseNamespace string
@@ -66,16 +69,17 @@ type Translator struct {
 	graph  incremental.Graph
 	quotas []countQuota
 
-	entries     *store.Entries
-	namespaces  *workload.Namespaces
-	credentials *credential.Credentials
-	ancestors   *policy.Ancestors
-	backendTLS  *backendtls.Policies
-	clusters    *cluster.Clusters
-	routes      *route.Routes
-	tables      *table.Tables
-	layers      *rtds.Layers
-	workloads   *workload.Records
+	entries       *store.Entries
+	namespaces    *workload.Namespaces
+	credentials   *credential.Credentials
+	ancestors     *policy.Ancestors
+	backendTLS    *backendtls.Policies
+	clusters      *cluster.Clusters
+	routePolicies *routepolicy.Policies
+	routes        *route.Routes
+	tables        *table.Tables
+	layers        *rtds.Layers
+	workloads     *workload.Records
 
 	// Indexes that many nodes contribute to.
 	claims       incremental.Group[claim, key.Name, int64]                     // competing Gateways and their creation times
@@ -134,10 +138,14 @@ func (tr *Translator) addCollections() {
 	tr.clusters = cluster.New(s, cluster.Config{
 		Entries: tr.entries, Credentials: tr.credentials, Policies: tr.backendTLS, SharedWorkers: tr.config.SharedWorkers, Mesh: peers,
 		Settings: func(c *incremental.Node, n key.Name) gateway.Backends { return tr.gateway.Get(c, n).Backends },
+		Tuning: func(c *incremental.Node, k object.Key) envoy.Tuning {
+			return tr.config.RoutePolicyKinds.Tuning(tr.entries, c, k)
+		},
 	})
+	tr.routePolicies = routepolicy.New(s, routepolicy.Config{Kinds: tr.config.RoutePolicyKinds, Entries: tr.entries, Clusters: tr.clusters})
 	tr.addRoutes(route.Config{
 		Kinds: tr.config.RouteKinds, ControllerName: tr.config.ControllerName, SharedMemory: tr.config.SharedMemory,
-		Entries: tr.entries, Clusters: tr.clusters, Parent: tr.routeParent.Get, Listener: tr.listenerFor,
+		Entries: tr.entries, Clusters: tr.clusters, Policies: tr.routePolicies, Parent: tr.routeParent.Get, Listener: tr.listenerFor,
 		RouteScope: func(c *incremental.Node, h key.Host) []resource.Name { return tr.tables.Scope(c, h) },
 		Serve: func(c *incremental.Node, h key.Host, k object.Key, rules httprule.Set) {
 			// An invalid match could have selected any request, so no request for the host may fall through.
@@ -154,6 +162,7 @@ func (tr *Translator) addCollections() {
 	tr.ports.PinKeys(tr.envoyListener)
 	tr.routes.Uses.PinKeys(incremental.NewCollection(s, tr.indexUse))
 	tr.routes.Backends.PinKeys(incremental.NewCollection(s, tr.publishCluster))
+	tr.routes.PolicyResources.PinKeys(incremental.NewCollection(s, tr.publishPolicyResource))
 	tr.secrets.PinKeys(incremental.NewCollection(s, tr.publishSecret))
 	tr.caBundles.PinKeys(incremental.NewCollection(s, tr.publishCABundle))
 
@@ -161,6 +170,7 @@ func (tr *Translator) addCollections() {
 	tr.reportPolicies(object.BackendTLSPolicy, func(c *incremental.Node, o object.Object) policy.Result {
 		return tr.backendTLS.Evaluate(c, o, tr.gatewaysUsing)
 	})
+	tr.reportRoutePolicies()
 	reportSet := incremental.NewCollection(s, tr.reportSet) // before Gateways, which count them
 	tr.entries.Root(object.GatewayClass, incremental.NewCollection(s, tr.reportClass))
 	tr.entries.Root(object.Gateway, tr.candidate, tr.parent, incremental.NewCollection(s, tr.publishInfrastructure), incremental.NewCollection(s, tr.reportGateway))

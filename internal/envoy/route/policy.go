@@ -1,0 +1,69 @@
+package route
+
+import (
+	"maps"
+
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
+	"google.golang.org/protobuf/types/known/anypb"
+	"google.golang.org/protobuf/types/known/structpb"
+
+	"aether.io/aether/internal/envoy/stage"
+	"aether.io/aether/internal/model/object"
+)
+
+// PolicyMetadata is the namespace of the route metadata that maps each policy kind to the
+// <namespace>/<name> of the policy that applies. It exists for people and tools that read a config dump.
+const PolicyMetadata = "aether.policy"
+
+// AppliedPolicy records that a policy applies to a route.
+type AppliedPolicy struct {
+	Policy  object.Key
+	Target  object.Key // the Gateway, ListenerSet or route that the policy names
+	Section string     // the listener or rule of Target; empty for the whole object
+	Denies  bool       // the policy is unusable and fails closed, so the route returns an error status
+}
+
+// applyPolicies makes the given Envoy routes run the filters of r's policies.
+func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
+	if len(r.Policies) == 0 && len(r.Chains) == 0 {
+		return nil
+	}
+	names := &structpb.Struct{Fields: map[string]*structpb.Value{}}
+	for _, p := range r.Policies {
+		names.Fields[string(p.Policy.Kind)] = structpb.NewStringValue(p.Policy.Namespace + "/" + p.Policy.Name)
+	}
+	var selection map[string]*anypb.Any
+	if len(r.Chains) > 0 {
+		var err error
+		if selection, err = stage.Select(r.Chains, vhost.Name); err != nil {
+			return err
+		}
+	}
+	for _, m := range list {
+		m.Metadata = &corev3.Metadata{FilterMetadata: map[string]*structpb.Struct{PolicyMetadata: names}}
+		if m.GetTypedPerFilterConfig() == nil {
+			m.TypedPerFilterConfig = map[string]*anypb.Any{}
+		}
+		maps.Copy(m.GetTypedPerFilterConfig(), selection)
+	}
+	return nil
+}
+
+// Clusters returns the clusters of the route's valid backends and of all its mirrors.
+func (r Route) Clusters() []string {
+	var list []string
+	mirrors := func(f Filters) {
+		for _, m := range f.Mirrors {
+			list = append(list, m.Cluster)
+		}
+	}
+	mirrors(r.Filters)
+	for _, b := range r.Backends {
+		if b.Cluster != "" {
+			list = append(list, b.Cluster)
+		}
+		mirrors(b.Filters)
+	}
+	return list
+}

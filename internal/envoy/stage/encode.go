@@ -1,0 +1,120 @@
+package stage
+
+import (
+	"strings"
+
+	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
+	compositev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/composite/v3"
+	chainv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/filter_chain/v3"
+	statev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/set_filter_state/v3"
+	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
+	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"aether.io/aether/internal/envoy/wire"
+)
+
+const (
+	// FilterName is the name of the HTTP filter that contains all stages.
+	FilterName = "aether.policy"
+
+	// selectFilter precedes the stages. It copies the names of a route's chains to the filter state, because
+	// Envoy's matchers cannot read the route.
+	selectFilter = FilterName + ".select"
+)
+
+// Filter returns the configuration of the filter [FilterName], which is the same in every connection manager.
+//
+// The filter must be enabled there. A request whose route is found only by a second lookup then passes
+// all stages, which read their configuration from that route. Scopes disable the filter for other
+// requests, unless their route has a chain.
+func Filter() (*chainv3.FilterChainConfig, error) {
+	var packer wire.Packer
+	filters := []*corev3.TypedExtensionConfig{packer.Extension(selectFilter, &statev3.Config{})}
+	for s := range count {
+		filters = append(filters, packer.Extension(s.filter(), &compositev3.Composite{}))
+	}
+	return &chainv3.FilterChainConfig{DefaultFilterChain: &chainv3.FilterChain{Filters: filters}}, packer.Err()
+}
+
+// Select returns the per-filter configuration with which a route in a virtual host runs the chains. The
+// route's scope must have them in its [Set].
+func Select(chains []Chain, host string) (map[string]*anypb.Any, error) {
+	names := &statev3.Config{}
+	for _, c := range chains {
+		name := strings.ReplaceAll(c.instance(host), "%", "%%")
+		names.OnRequestHeaders = append(names.OnRequestHeaders, wire.FilterState(c.Stage.filter(), "envoy.string", name))
+	}
+	var packer wire.Packer
+	return map[string]*anypb.Any{
+		FilterName:   packer.Pack(&routev3.FilterConfig{Config: &anypb.Any{}}), // enables the filter
+		selectFilter: packer.Pack(names),
+	}, packer.Err()
+}
+
+// Set collects the chains of one route scope. The zero value is empty.
+type Set struct {
+	instances [count]map[string]*matchv3.Matcher_OnMatch
+	used      bool
+}
+
+// Add adds the chains of a route in a virtual host.
+func (s *Set) Add(chains []Chain, host string) {
+	for _, c := range chains {
+		if s.instances[c.Stage] == nil {
+			s.instances[c.Stage], s.used = map[string]*matchv3.Matcher_OnMatch{}, true
+		}
+		s.instances[c.Stage][c.instance(host)] = &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{
+			Action: &xdscorev3.TypedExtensionConfig{Name: c.Name, TypedConfig: &anypb.Any{TypeUrl: c.typeURL, Value: c.action}},
+		}}
+	}
+}
+
+// Encode returns the per-filter configuration of the scope's RouteConfiguration.
+func (s *Set) Encode() (map[string]*anypb.Any, error) {
+	var packer wire.Packer
+	off := packer.Pack(&routev3.FilterConfig{Disabled: true})
+	config := map[string]*anypb.Any{FilterName: off}
+	if !s.used {
+		return config, packer.Err()
+	}
+	for at := range count {
+		if config[at.filter()] = off; len(s.instances[at]) == 0 {
+			continue
+		}
+		byName := &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherTree_{MatcherTree: &matchv3.Matcher_MatcherTree{
+			Input:    packer.MatcherExtension("chain", &inputv3.FilterStateInput{Key: at.filter()}),
+			TreeType: &matchv3.Matcher_MatcherTree_ExactMatchMap{ExactMatchMap: &matchv3.Matcher_MatcherTree_MatchMap{Map: s.instances[at]}},
+		}}}
+		if at == Content {
+			byName = unlessUpgrade(&packer, byName)
+		}
+		config[at.filter()] = packer.Pack(&compositev3.CompositePerRoute{Matcher: byName})
+	}
+	return config, packer.Err()
+}
+
+// unlessUpgrade returns a matcher that consults next only for requests that are not upgrades. A filter sees
+// the data of an upgraded connection as one endless body. The connection manager has already removed the
+// Upgrade header from all other requests.
+func unlessUpgrade(packer *wire.Packer, next *matchv3.Matcher) *matchv3.Matcher {
+	upgrade := &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
+		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
+			Input: packer.MatcherExtension("upgrade", &matcherv3.HttpRequestHeaderMatchInput{HeaderName: "upgrade"}),
+			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: &matchv3.StringMatcher{
+				MatchPattern: &matchv3.StringMatcher_SafeRegex{SafeRegex: &matchv3.RegexMatcher{
+					EngineType: &matchv3.RegexMatcher_GoogleRe2{GoogleRe2: &matchv3.RegexMatcher_GoogleRE2{}}, Regex: ".+",
+				}},
+			}},
+		},
+	}}
+	return &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{
+		Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{
+			Predicate: &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: upgrade}},
+			OnMatch:   &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: next}},
+		}},
+	}}}
+}

@@ -1,0 +1,94 @@
+// Package stage runs the HTTP filters of route policies without changing any listener, because a
+// listener update would drain the connections of unrelated routes (ADR 0060).
+//
+// Every connection manager has the same empty composite filter for each [Stage]. A route scope holds the
+// complete filter configurations, once each, and a route selects them by name. The filters therefore
+// change in the same update as the routes that need them.
+package stage
+
+import (
+	"errors"
+	"fmt"
+
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	compositev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/composite/v3"
+
+	"aether.io/aether/internal/envoy/wire"
+)
+
+// Stage is a position in the HTTP filter chain. Each stage belongs to one policy kind.
+type Stage uint8
+
+// The stages, in the order in which a request passes them.
+const (
+	Address      Stage = iota // allows or denies the client's address
+	ClientLimit               // limits requests per client address, including those that fail to authenticate
+	Login                     // sends browsers to an identity provider
+	Authenticate              // verifies credentials
+	Authorize                 // decides whether the authenticated client may send the request
+	Limit                     // limits the requests that were authorized
+	Content                   // limits request bodies and compresses responses; upgrades, such as WebSockets, skip it
+	count
+)
+
+// filter returns the name of the stage's composite filter. It is also the key of the filter state that
+// names the chain to run.
+func (s Stage) filter() string {
+	return FilterName + "." + [count]string{"address", "client_limit", "login", "authenticate", "authorize", "limit", "content"}[s]
+}
+
+// Chain holds the filters that a policy runs in one stage. It is immutable and can be compared with
+// reflect.DeepEqual.
+type Chain struct {
+	Stage Stage
+	// Name identifies the chain among those of its stage in a route scope. Routes whose chains have the same
+	// name share one instance of the filters. Package routepolicy sets it.
+	Name string
+	// Stateful gives each route and virtual host its own instance, for filters that count requests.
+	Stateful bool
+	// Footprint estimates the Envoy memory of one instance, in bytes.
+	Footprint int64
+
+	typeURL string
+	action  []byte
+}
+
+// Estimated Envoy memory use, in bytes.
+const (
+	filterFootprint = 2_000
+	byteFootprint   = 4 // per byte of configuration; Envoy stores both the protos and the objects built from them
+)
+
+// New validates and encodes the filter-level configurations of one or more HTTP filters.
+//
+// Only the last filter may pause a request, for example to call another service. When a paused request
+// continues, Envoy skips the remaining filters of the chain. No filter may clear the route cache.
+func New(s Stage, filters ...wire.Message) (Chain, error) {
+	if s >= count || len(filters) == 0 {
+		return Chain{}, errors.New("a filter chain needs a known stage and at least one filter")
+	}
+	var packer wire.Packer
+	var list []*corev3.TypedExtensionConfig
+	for _, f := range filters {
+		list = append(list, packer.Extension(string(f.ProtoReflect().Descriptor().Name()), f))
+	}
+	execute := &compositev3.ExecuteFilterAction{TypedConfig: list[0]}
+	if len(list) > 1 {
+		execute = &compositev3.ExecuteFilterAction{FilterChain: &compositev3.FilterChainConfiguration{TypedConfig: list}}
+	}
+	action := packer.Pack(execute)
+	if err := packer.Err(); err != nil {
+		return Chain{}, fmt.Errorf("filters of %s: %w", s.filter(), err)
+	}
+	size := filterFootprint*len(list) + byteFootprint*len(action.GetValue())
+	return Chain{Stage: s, Footprint: int64(size), typeURL: action.GetTypeUrl(), action: action.GetValue()}, nil
+}
+
+// instance returns the name of the chain's instance in a virtual host. A stateful chain counts per host,
+// because it could not share its state between the scopes of a table with one scope per host.
+func (c Chain) instance(host string) string {
+	if c.Stateful {
+		return c.Name + "|" + host
+	}
+	return c.Name
+}

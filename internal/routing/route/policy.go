@@ -1,0 +1,80 @@
+package route
+
+import (
+	"slices"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/routepolicy"
+	"aether.io/aether/internal/routing/store"
+)
+
+// listenerRules holds the rules that some of a binding's virtual hosts serve.
+type listenerRules struct {
+	Hosts []key.Host
+	routepolicy.Rules
+}
+
+// size estimates the bytes of Envoy memory that the rules use in one virtual host.
+func (r listenerRules) size() int64 { return r.Footprint + rules{Set: r.Set}.footprint() }
+
+// byListener returns the rules of the virtual hosts that serve the binding, with their policies applied.
+func (b *binding) byListener() []listenerRules {
+	switch {
+	case len(b.Hosts) == 0:
+		return nil
+	case b.WithPolicies == nil:
+		return []listenerRules{{Hosts: b.Hosts, Rules: routepolicy.Rules{Set: b.Rules.Set}}}
+	}
+	return b.WithPolicies
+}
+
+// applyPolicies applies the policies of a route and its parents. Each virtual host belongs to one listener,
+// even where listeners share a route table.
+func (p *gatewayParents) applyPolicies(c *incremental.Node, k object.Key, b *binding, parent Parent) {
+	if len(b.Hosts) == 0 || !p.config.Policies.Exist(c, k.Namespace, b.Parent.Namespace, b.Gateway.Namespace) {
+		return
+	}
+	hosts := map[string][]key.Host{}
+	for _, h := range b.Hosts {
+		id := p.config.Listener(c, h.Table.Port, h.Host)
+		hosts[id] = append(hosts[id], h)
+	}
+	for _, s := range parent.Sections {
+		if list := hosts[s.ID()]; len(list) > 0 {
+			at := routepolicy.Site{
+				Route: k, Listener: key.Section{Parent: b.Parent, Section: s.Name}, Gateway: b.Gateway, StreamIdleTimeout: parent.HTTP.StreamIdleTimeout,
+			}
+			b.WithPolicies = append(b.WithPolicies, listenerRules{list, p.config.Policies.Apply(c, at, b.Rules.Set)})
+		}
+	}
+}
+
+// PolicyTarget describes a route as the target of a policy.
+type PolicyTarget struct {
+	Gateways []key.Name // the managed Gateways that the route names as parents
+	Rules    []string   // the names of the rules
+	MeshOnly bool       // every parent is a Service
+}
+
+// PolicyTarget describes a route for the status of its policies, or returns false if it does not exist.
+func (r *Routes) PolicyTarget(c *incremental.Node, k object.Key) (PolicyTarget, bool) {
+	o, _, exists := store.Lookup[object.Object](r.config.Entries, c, k)
+	kind, known := r.config.Kinds.Find(k.Kind)
+	if !exists || !known {
+		return PolicyTarget{}, false
+	}
+	parents := kind.Spec(o).Parents
+	out := PolicyTarget{MeshOnly: len(parents) > 0}
+	for i := range parents {
+		to, _ := ParentOf(k.Namespace, &parents[i])
+		out.MeshOnly = out.MeshOnly && to.Kind == object.Service
+	}
+	for _, b := range r.admitted.Get(c, k).Parents {
+		if b.Parent.Kind != object.Service && !slices.Contains(out.Gateways, b.Gateway) {
+			out.Gateways, out.Rules = append(out.Gateways, b.Gateway), b.Rules.Sections
+		}
+	}
+	return out, true
+}

@@ -1,0 +1,68 @@
+package routepolicy
+
+import (
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/cluster"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/store"
+)
+
+// Env gives [Kind.Compile] access to the objects that a policy references. The policy is compiled
+// again when one of them changes. An Env is valid only during the call.
+type Env struct {
+	config   Config
+	node     *incremental.Node
+	group    string
+	at       usage
+	backends *[]key.Service
+}
+
+// Gateway returns the Gateway for which the policy is compiled.
+func (e Env) Gateway() key.Name { return e.at.Gateway }
+
+// Name returns a resource name that no other object generates: <kind>/<namespace>/<name>/<suffix>.
+func (e Env) Name(suffix string) string {
+	k := e.at.Policy
+	return strings.Join([]string{strings.ToLower(string(k.Kind)), k.Namespace, k.Name, suffix}, "/")
+}
+
+// Rejection returns the reason why the newest version of the policy failed validation, or "". If it is
+// set, an earlier version is being compiled.
+func (e Env) Rejection() string { return e.config.Entries.Rejection(e.node, e.at.Policy) }
+
+// Secret returns a Secret in the policy's namespace. The kind's Descriptor.Credentials must list it.
+func (e Env) Secret(name string) (*corev1.Secret, bool) {
+	return store.Get[*corev1.Secret](e.config.Entries, e.node, e.local(object.Secret, name))
+}
+
+// ConfigMap returns a ConfigMap in the policy's namespace. The kind's Descriptor.Credentials must list it.
+func (e Env) ConfigMap(name string) (*corev1.ConfigMap, bool) {
+	return store.Get[*corev1.ConfigMap](e.config.Entries, e.node, e.local(object.ConfigMap, name))
+}
+
+func (e Env) local(kind object.Kind, name string) object.Key {
+	return object.Key{Kind: kind, Namespace: e.at.Policy.Namespace, Name: name}
+}
+
+// Backend resolves a reference to a Service port like the backendRef of a route, and returns the name of
+// a cluster that uses at least the given HTTP version. The proxies that run the policy receive the cluster.
+func (e Env) Backend(ref gatewayv1.BackendObjectReference, least envoy.Protocol) (string, condition.Problem) {
+	from := cluster.Referrer{Group: e.group, Key: e.at.Policy}
+	service, problem := e.config.Clusters.Reference(e.node, from, &ref, from.Namespace)
+	if problem.IsZero() {
+		service, problem = e.config.Clusters.Select(e.node, service, e.at.Gateway, least)
+	}
+	if !problem.IsZero() {
+		return "", problem
+	}
+	*e.backends = append(*e.backends, service)
+	return service.Cluster(), problem
+}

@@ -1,0 +1,75 @@
+// Package routepolicy implements the behavior that all policies for HTTP traffic on Gateways share:
+// finding the policy of each rule, applying it, failing closed and status. Each subpackage supplies
+// one [Kind], which only translates that kind's API fields (ADR 0060).
+package routepolicy
+
+import (
+	"fmt"
+
+	"k8s.io/utils/ptr"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/stage"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/policy"
+)
+
+// Kind is the implementation of one policy kind. Its functions are pure, and receive only objects of
+// the type that Descriptor.New returns.
+type Kind struct {
+	object.Descriptor
+	// Targets returns spec.targetRefs.
+	Targets func(object.Object) []gatewayv1.LocalPolicyTargetReferenceWithSectionName
+	// Compile translates a policy for one Gateway.
+	Compile func(object.Object, Env) Effect
+	// Tuning returns the cluster settings of a policy. Only a kind that sets [Effect.Tuned] needs it. It is
+	// separate from Compile, because the graph computes clusters before the policies that reference them.
+	Tuning func(object.Object) envoy.Tuning
+}
+
+// Effect is a compiled policy. The graph compares it with reflect.DeepEqual, so it holds no protobuf
+// messages.
+type Effect struct {
+	// Invalid and Refs fail the conditions Accepted and ResolvedRefs. Their Field is the full path. Either
+	// makes the policy unusable, and the other fields are then ignored.
+	Invalid, Refs condition.Problem
+
+	Chains []stage.Chain // at most one per stage
+	// Resources holds the clusters and secrets that the chains need, other than those of [Env.Backend].
+	// Name them with [Env.Name]. A name must have the same content for every Gateway.
+	Resources []*resource.Resource
+	Defaults  httprule.Defaults
+	// Tuned gives the backends of the targets their own clusters, with the settings of [Kind.Tuning].
+	Tuned bool
+}
+
+func (e Effect) usable() bool { return e.Invalid.IsZero() && e.Refs.IsZero() }
+
+// Policy describes the kind to code that handles all policies alike.
+func (k Kind) Policy() policy.Kind {
+	return policy.Kind{Descriptor: k.Descriptor, References: func(o object.Object) []policy.Reference {
+		var list []policy.Reference
+		for i, t := range k.Targets(o) {
+			list = append(list, policy.Reference{Path: targetPath(i), To: gatewayv1.LocalObjectReference(t.LocalPolicyTargetReference)})
+		}
+		return list
+	}}
+}
+
+func targetPath(i int) string { return fmt.Sprintf("spec.targetRefs[%d]", i) }
+
+// targets returns the targets of a policy. The CRD restricts their group and kind.
+func (k Kind) targets(o object.Object) []policy.Target {
+	var list []policy.Target
+	for _, t := range k.Targets(o) {
+		list = append(list, policy.Target{
+			Object:  object.Key{Kind: object.Kind(t.Kind), Namespace: o.GetNamespace(), Name: string(t.Name)},
+			Section: string(ptr.Deref(t.SectionName, "")),
+		})
+	}
+	return list
+}

@@ -1,0 +1,106 @@
+package routepolicy
+
+import (
+	"slices"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/cluster"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/policy"
+	"aether.io/aether/internal/routing/store"
+)
+
+// Kinds is a list of policy kinds.
+type Kinds []Kind
+
+func (ks Kinds) find(name object.Kind) Kind {
+	return ks[slices.IndexFunc(ks, func(k Kind) bool { return k.Kind == name })]
+}
+
+// Tuning returns the cluster settings of a policy, or the zero value if the policy does not exist.
+func (ks Kinds) Tuning(entries *store.Entries, c *incremental.Node, k object.Key) envoy.Tuning {
+	o, exists := store.Get[object.Object](entries, c, k)
+	if !exists {
+		return envoy.Tuning{}
+	}
+	return ks.find(k.Kind).Tuning(o)
+}
+
+// Config connects policies to collections that were added to the graph before [New].
+type Config struct {
+	Kinds    Kinds
+	Entries  *store.Entries
+	Clusters *cluster.Clusters
+}
+
+// Policies computes the policies of all kinds.
+type Policies struct {
+	config  Config
+	indexes map[object.Kind]*policy.Index
+
+	byNamespace incremental.Group[string, object.Key, none]
+	// present lets the routes of a namespace without policies depend on one value instead of all their targets.
+	present  *incremental.Collection[string, bool]
+	compiled *incremental.Collection[usage, compiled]
+}
+
+type none = struct{}
+
+// usage is a policy on one Gateway.
+type usage struct {
+	Policy  object.Key
+	Gateway key.Name
+}
+
+type compiled struct {
+	Effect
+	Backends []key.Service // the clusters that the filters call
+}
+
+// New adds the policy collections to a graph.
+func New(s *incremental.Graph, c Config) *Policies {
+	p := &Policies{config: c, indexes: map[object.Kind]*policy.Index{}}
+	attached := incremental.NewCollection(s, p.attach)
+	for _, k := range c.Kinds {
+		c.Entries.RootByKey(k.Kind, attached)
+		p.indexes[k.Kind] = policy.NewIndex(s)
+	}
+	p.present = incremental.NewCollection(s, func(c *incremental.Node, namespace string) bool { return p.byNamespace.Len(c, namespace) > 0 })
+	p.compiled = incremental.NewCollection(s, p.compile)
+	return p
+}
+
+// attach indexes a policy by its targets, even if it is invalid or quarantined.
+func (p *Policies) attach(c *incremental.Node, k object.Key) none {
+	o, _, exists := store.Lookup[object.Object](p.config.Entries, c, k)
+	if !exists {
+		return none{}
+	}
+	p.byNamespace.Put(c, k.Namespace, k, none{})
+	for _, t := range p.config.Kinds.find(k.Kind).targets(o) {
+		p.indexes[k.Kind].Attach(c, t, key.Name{Namespace: k.Namespace, Name: k.Name}, o.GetCreationTimestamp().Unix())
+	}
+	return none{}
+}
+
+func (p *Policies) compile(c *incremental.Node, at usage) compiled {
+	o, entry, exists := store.Lookup[object.Object](p.config.Entries, c, at.Policy)
+	switch {
+	case !exists:
+		return compiled{}
+	case entry.Quarantined:
+		return compiled{Effect: Effect{Invalid: condition.Problemf(gatewayv1.PolicyReasonInvalid, "Envoy rejected the configuration of the policy").At("spec")}}
+	}
+	var out compiled
+	kind := p.config.Kinds.find(at.Policy.Kind)
+	out.Effect = kind.Compile(o, Env{config: p.config, node: c, group: kind.Resource.Group, at: at, backends: &out.Backends})
+	if !out.usable() {
+		return compiled{Effect: Effect{Invalid: out.Invalid, Refs: out.Refs}}
+	}
+	return out
+}

@@ -1,0 +1,68 @@
+package routepolicy
+
+import (
+	"cmp"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/policy"
+)
+
+// Location is the result of looking up a target. The zero value belongs to another controller.
+type Location struct {
+	Gateways []key.Name        // the managed Gateways that the target belongs to
+	Problem  condition.Problem // why no policy can apply to the target
+}
+
+// Evaluate returns the input for a policy's status. A target that has a problem and no Gateway is its own
+// ancestor, so that a misspelled name does not go unnoticed.
+func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, locate func(*incremental.Node, policy.Target) Location) policy.Result {
+	kind := p.config.Kinds.find(k.Kind)
+	out := policy.Result{Generation: o.GetGeneration(), Message: "the policy is attached", Gateways: map[key.Name]policy.Verdict{}}
+	for i, t := range kind.targets(o) {
+		found := locate(c, t)
+		if len(found.Gateways) == 0 && !found.Problem.IsZero() {
+			out.Unattached = append(out.Unattached, policy.Unattached{Target: t, Problem: found.Problem.At("%s", targetPath(i))})
+		}
+		problem := cmp.Or(found.Problem, p.conflict(c, k, t)).At("%s", targetPath(i))
+		for _, gw := range found.Gateways {
+			v, known := out.Gateways[gw]
+			if !known {
+				v = verdict(kind, p.compiled.Get(c, usage{k, gw}).Effect)
+			}
+			v.Rejected = v.Rejected.And(problem)
+			out.Gateways[gw] = v
+		}
+	}
+	return out
+}
+
+func (p *Policies) conflict(c *incremental.Node, k object.Key, t policy.Target) condition.Problem {
+	winner := p.indexes[k.Kind].Winner(c, t)
+	if winner.Object(k.Kind) == k {
+		return condition.Problem{}
+	}
+	return condition.Problemf(gatewayv1.PolicyReasonConflicted, "%s %s also targets %s and takes precedence there, because it is older or sorts first by name", k.Kind, winner, t)
+}
+
+// verdict returns the problems of a compiled policy, and their consequence.
+func verdict(kind Kind, e Effect) policy.Verdict {
+	if e.usable() {
+		return policy.Verdict{}
+	}
+	v := policy.Verdict{Rejected: e.Invalid, Refs: e.Refs}
+	if v.Rejected.IsZero() {
+		v.Rejected = e.Refs
+		v.Rejected.Reason = string(gatewayv1.PolicyReasonInvalid)
+	}
+	if kind.FailClosed {
+		v.Rejected.Message += "; requests to the policy's targets fail"
+	} else {
+		v.Rejected.Message += "; the policy is ignored"
+	}
+	return v
+}

@@ -1,0 +1,72 @@
+package translate
+
+import (
+	"slices"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/policy"
+	"aether.io/aether/internal/routing/routepolicy"
+	"aether.io/aether/internal/routing/store"
+)
+
+// publishPolicyResource publishes a cluster or secret of a policy in a scope where a route uses it.
+func (tr *Translator) publishPolicyResource(c *incremental.Node, k key.Scoped[resource.Name]) none {
+	users := tr.routes.PolicyResources.All(c, k)
+	if len(users) > 0 {
+		tr.put(c, k.Scope, users[key.Sorted(users, object.Key.Compare)[0]])
+	}
+	return none{}
+}
+
+// reportRoutePolicies publishes the status of the policies for routes and Gateways.
+func (tr *Translator) reportRoutePolicies() {
+	location := incremental.NewCollection(&tr.graph, tr.locate) // shields the status from other changes to a target
+	for _, kind := range tr.config.RoutePolicyKinds {
+		tr.reportPolicies(kind.Kind, func(c *incremental.Node, o object.Object) policy.Result {
+			k := object.Key{Kind: kind.Kind, Namespace: o.GetNamespace(), Name: o.GetName()}
+			return tr.routePolicies.Evaluate(c, k, o, location.Get)
+		})
+	}
+}
+
+// locate finds the Gateways of a policy's target.
+func (tr *Translator) locate(c *incremental.Node, t policy.Target) routepolicy.Location {
+	if _, _, exists := store.Lookup[object.Object](tr.entries, c, t.Object); !exists {
+		return routepolicy.Location{Problem: condition.Problemf(gatewayv1.PolicyReasonTargetNotFound, "%s does not exist", policy.Target{Object: t.Object})}
+	}
+	if t.Object.Kind == object.Gateway || t.Object.Kind == object.ListenerSet {
+		return tr.locateListener(c, t)
+	}
+	found, _ := tr.routes.PolicyTarget(c, t.Object)
+	out := routepolicy.Location{Gateways: found.Gateways}
+	switch {
+	case found.MeshOnly:
+		out.Problem = condition.Problemf(gatewayv1.PolicyReasonInvalid, "%s is attached only to Services, and the policy applies only on Gateways", policy.Target{Object: t.Object})
+	case len(found.Gateways) > 0 && t.Section != "" && !slices.Contains(found.Rules, t.Section):
+		out.Problem = missingSection(t, "rule")
+	}
+	return out
+}
+
+func (tr *Translator) locateListener(c *incremental.Node, t policy.Target) routepolicy.Location {
+	parent := tr.routeParent.Get(c, key.Parent{Kind: t.Object.Kind, Name: key.Name{Namespace: t.Object.Namespace, Name: t.Object.Name}})
+	if !parent.Managed {
+		return routepolicy.Location{}
+	}
+	out := routepolicy.Location{Gateways: []key.Name{parent.Gateway}}
+	if t.Section != "" && !slices.ContainsFunc(parent.Sections, func(s gateway.Section) bool { return s.Name == t.Section }) {
+		out.Problem = missingSection(t, "listener")
+	}
+	return out
+}
+
+func missingSection(t policy.Target, section string) condition.Problem {
+	return condition.Problemf(gatewayv1.PolicyReasonTargetNotFound, "%s has no %s named %s", policy.Target{Object: t.Object}, section, t.Section)
+}
