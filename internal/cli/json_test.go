@@ -24,6 +24,7 @@ import (
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/analyze/code"
+	"aether.io/aether/internal/routing/trace"
 	"aether.io/aether/internal/source"
 )
 
@@ -98,6 +99,21 @@ func outputs() map[string]any {
 			TCP: []top.ConnectionRow{{
 				Flow: inspect.Flow{Client: "shop/cart", Peer: "data/db", TCP: true}, Open: 3, OpenedPerSecond: 0.5, Security: []inspect.Security{inspect.MutualTLS},
 			}},
+		},
+		"trace": trace.Result{
+			Request:  trace.Summary{URL: "https://a.example/./x", Protocol: "HTTPS", Port: 443, ServerName: "a.example", Method: "GET", Host: "a.example", Path: "/x"},
+			Gateway:  "Gateway/edge/web",
+			Listener: &trace.Listener{Object: "Gateway/edge/web", Name: "https", Hostname: "*.example"},
+			Rule:     &trace.Rule{Route: "HTTPRoute/shop/cart", Path: "spec.rules[0].matches[0]", Name: "all", Hostname: "a.example", Match: "PathPrefix /", File: "a.yaml", Line: 7},
+			Filters:  []trace.Filter{{Type: "RequestHeaderModifier", Backend: "shop/cart:80", Detail: "set x-a"}},
+			Policies: []trace.Policy{{Object: "BackendTLSPolicy/shop/cart", Target: "Service/shop/cart", Section: "s", Detail: "d"}},
+			Outcomes: []trace.Outcome{
+				{Percent: 50, Backend: "shop/cart:80", Endpoints: 2, Host: "a.example", Path: "/x"},
+				{Percent: 25, Status: 302, GRPCStatus: "UNKNOWN", Location: "https://b.example/"},
+				{Percent: 25, Closed: true, Message: "m"},
+			},
+			Candidates: []trace.Candidate{{Object: "HTTPRoute/shop/old", Listener: "l", Path: "spec.rules[1].matches[0]", Reason: trace.NoMatch, Field: "path", Message: "m"}},
+			Notes:      []string{"n"},
 		},
 		"standalone-state": health.State{State: health.Degraded, Reason: health.Disconnected, Since: at, Version: "0b", Checks: []fleet.Check{}},
 		"status":           []inspect.StatusDocument{{Kind: "Gateway", Namespace: "default", Name: "web", Generation: 2, Status: json.RawMessage(`{"conditions":[]}`)}},

@@ -18,8 +18,20 @@ func NormalPath(path string) string {
 	if !strings.HasPrefix(path, "/") {
 		return path
 	}
+	return resolveDots(unescape(path, strings.ToUpper))
+}
+
+// RequestPath returns the path that Envoy routes and forwards for a request's path, which starts with a
+// slash and has no query. The path must consist of visible ASCII characters and well-formed escapes.
+func RequestPath(path string) string {
+	unsafe := strings.NewReplacer(`\`, "/", `"`, "%22", "<", "%3C", ">", "%3E", "^", "%5E", "`", "%60", "{", "%7B", "|", "%7C", "}", "%7D")
+	return resolveDots(unescape(unsafe.Replace(path), func(escape string) string { return escape }))
+}
+
+// resolveDots removes the dot segments of an absolute path.
+func resolveDots(path string) string {
 	var out []string
-	list := strings.Split(unescape(path), "/")[1:]
+	list := strings.Split(path, "/")[1:]
 	for i, segment := range list {
 		name, _, _ := strings.Cut(segment, ";")
 		switch name {
@@ -37,9 +49,9 @@ func NormalPath(path string) string {
 	return "/" + strings.Join(out, "/")
 }
 
-// unescape decodes escaped unreserved characters (RFC 3986, 2.3) and converts all other escapes to
-// upper case.
-func unescape(path string) string {
+// unescape decodes escaped unreserved characters (RFC 3986, 2.3) and passes all other escapes through
+// convert.
+func unescape(path string, convert func(string) string) string {
 	var b strings.Builder
 	for i := 0; i < len(path); i++ {
 		c, escaped := escapeAt(path[i:])
@@ -50,7 +62,7 @@ func unescape(path string) string {
 		case strings.IndexByte("-._~", c) >= 0 || '0' <= c && c <= '9' || 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z':
 			b.WriteByte(c)
 		default:
-			b.WriteString(strings.ToUpper(path[i : i+3]))
+			b.WriteString(convert(path[i : i+3]))
 		}
 		i += 2
 	}

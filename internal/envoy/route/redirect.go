@@ -19,6 +19,16 @@ func redirectCodes() map[uint32]routev3.RedirectAction_RedirectResponseCode {
 	}
 }
 
+// RedirectStatus returns the HTTP status of an Envoy redirect code, or 0 if the code is unknown.
+func RedirectStatus(code routev3.RedirectAction_RedirectResponseCode) uint32 {
+	for status, known := range redirectCodes() {
+		if known == code {
+			return status
+		}
+	}
+	return 0
+}
+
 // redirects returns the routes that implement the share's redirect.
 //
 // Envoy copies the port in the request's Host header to Location. It can replace that port but cannot

@@ -107,6 +107,24 @@ type Finding struct {
 // Run analyzes documents and returns findings sorted by file, line, object, path and code. It returns
 // an error only if c is invalid.
 func Run(c Config, documents []Document) ([]Finding, error) {
+	result, err := Translate(c, documents)
+	if err != nil {
+		return nil, err
+	}
+	return result.Findings, nil
+}
+
+// Translation holds the findings of an analysis, and the routing graph that they come from.
+type Translation struct {
+	Findings  []Finding
+	Graph     *routing.Graph
+	Objects   map[object.Key]object.Object // the valid input objects and the stubs
+	Stubs     map[object.Key]bool
+	Documents map[object.Key]*Document // the first document for each key, even if it is invalid
+}
+
+// Translate is like [Run], but also returns the routing graph and its input.
+func Translate(c Config, documents []Document) (*Translation, error) {
 	c.Complete = c.Complete || c.Live
 	a := newAnalysis(c, documents)
 	for _, k := range slices.Sorted(maps.Keys(c.Unlisted)) {
@@ -119,7 +137,7 @@ func Run(c Config, documents []Document) ([]Finding, error) {
 	}
 	a.lint()
 	a.lintTargets()
-	return a.sorted(), nil
+	return &Translation{Findings: a.sorted(), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents}, nil
 }
 
 // analysis holds the state of one call to Run.

@@ -13,6 +13,10 @@ import (
 // element, and the higher rank takes precedence.
 type Rank [5]int
 
+// RankNames describes each element of a kind's [Rank] as the advantage of the higher value, such as
+// "a longer path".
+type RankNames [len(Rank{})]string
+
 // Match is one compiled match of a rule, with the values that determine its precedence.
 type Match struct {
 	envoy.Route
@@ -35,4 +39,20 @@ func (m Match) Compare(o Match) int {
 		cmp.Compare(m.Rule, o.Rule),
 		cmp.Compare(m.Index, o.Index),
 	)
+}
+
+// Advantage explains why [Match.Compare] puts m before o. It refers to m as "the selected match".
+func (m Match) Advantage(o Match, names RankNames) string {
+	for i, name := range names {
+		if m.Rank[i] != o.Rank[i] {
+			return "the selected match has " + name
+		}
+	}
+	switch {
+	case m.Created != o.Created:
+		return "the selected match is equally specific, and its route is older"
+	case m.From != o.From:
+		return "the selected match is equally specific, and its route sorts first by namespace and name"
+	}
+	return "the selected match is equally specific, and comes first in the route"
 }

@@ -81,7 +81,7 @@ func Compile(r Route, resolve Resolver) Set {
 			set.Matches = append(set.Matches, m)
 		}
 	}
-	set.Refs = condition.Combine(unresolved)
+	set.Refs, set.Unresolved = condition.Combine(unresolved), unresolved
 	return set
 }
 

@@ -12,11 +12,12 @@ import (
 // Set holds the compiled rules of one route.
 type Set struct {
 	Protocol   Protocol
-	Matches    []Match           // in the order of the spec
-	Backends   []key.Service     // the clusters that the valid rules use
-	Weighted   []key.Service     // the Backends with a weight above zero
-	Refs       condition.Problem // the invalid references, with the reason of the first
-	ZeroWeight []RuleID          // the valid rules whose backends all have weight zero
+	Matches    []Match             // in the order of the spec
+	Backends   []key.Service       // the clusters that the valid rules use
+	Weighted   []key.Service       // the Backends with a weight above zero
+	Refs       condition.Problem   // the invalid references, with the reason of the first
+	Unresolved []condition.Problem // the problems that Refs combines
+	ZeroWeight []RuleID            // the valid rules whose backends all have weight zero
 	Invalid    []InvalidRule
 	Warnings   []condition.Problem // the parts that have no effect, each with its full field path
 	Sections   []string            // the name field of each rule; nil if no rule has one

@@ -37,6 +37,17 @@ func (s *Graph) Recompute() {
 	}
 }
 
+// Read calls read with a temporary node that may read every collection, but must not put values. The
+// nodes that were computed only for it are removed afterwards.
+func (s *Graph) Read(read func(*Node)) {
+	c := &Node{graph: s, level: len(s.queue), reads: map[dependency]struct{}{}}
+	read(c)
+	for n := range c.reads {
+		n.removeReader(c)
+	}
+	s.Recompute()
+}
+
 func (s *Graph) next() *Node {
 	for ; s.low < len(s.queue); s.low++ {
 		for n := len(s.queue[s.low]); n > 0; n = len(s.queue[s.low]) {

@@ -137,3 +137,24 @@ func TestReadingUpwardPanics(t *testing.T) {
 	}()
 	s.Recompute()
 }
+
+func TestReadLeavesNothingBehind(t *testing.T) {
+	l := newSumGraph()
+	l.rows.Set("a1", 20)
+	l.row.Pin("a1")
+	l.Recompute()
+	l.totals.Drain()
+	l.Read(func(c *incremental.Node) {
+		if a, b := l.sum.Get(c, 'a'), l.sum.Get(c, 'b'); a != 2 || b != 0 {
+			t.Errorf("sums %d and %d, want 2 and 0", a, b)
+		}
+	})
+	if changes := l.totals.Drain(); len(changes) > 0 {
+		t.Errorf("reading changed the output: %v", changes)
+	}
+	l.rows.Set("a1", 30)
+	l.Recompute()
+	if got := l.totals.Get('a'); got != 3 {
+		t.Errorf("sum %d after a later change, want 3", got)
+	}
+}

@@ -31,6 +31,8 @@ type Kind struct {
 	Backends func(object.Object) []backend.Ref
 	// Compile translates the rules of a route. It resolves backends with the given function.
 	Compile func(object.Object, httprule.Resolver) httprule.Set
+	// Ranks names the criteria by which Compile ranks matches.
+	Ranks httprule.RankNames
 }
 
 // Spec holds the fields that determine where a route attaches.

@@ -25,9 +25,9 @@ type Site struct {
 	StreamIdleTimeout time.Duration
 }
 
-// targets returns the targets whose policies can apply to a rule, most specific first. rule is the rule's
+// Targets returns the targets whose policies can apply to a rule, most specific first. rule is the rule's
 // name, or "".
-func (s Site) targets(rule string) []policy.Target {
+func (s Site) Targets(rule string) []policy.Target {
 	parent := s.Listener.Object(s.Listener.Kind)
 	return slices.Compact([]policy.Target{
 		{Object: s.Route, Section: rule}, {Object: s.Route},
@@ -60,7 +60,7 @@ type effective struct {
 func (p *Policies) effective(c *incremental.Node, at Site, rule string) []effective {
 	var list []effective
 	for _, kind := range p.config.Kinds {
-		for _, t := range at.targets(rule) {
+		for _, t := range at.Targets(rule) {
 			winner := p.indexes[kind.Kind].Winner(c, t)
 			if winner == (key.Name{}) {
 				continue

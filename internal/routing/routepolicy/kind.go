@@ -62,8 +62,8 @@ func (k Kind) Policy() policy.Kind {
 
 func targetPath(i int) string { return fmt.Sprintf("spec.targetRefs[%d]", i) }
 
-// targets returns the targets of a policy. The CRD restricts their group and kind.
-func (k Kind) targets(o object.Object) []policy.Target {
+// ResolveTargets returns the targets of a policy. The CRD restricts their group and kind.
+func (k Kind) ResolveTargets(o object.Object) []policy.Target {
 	var list []policy.Target
 	for _, t := range k.Targets(o) {
 		list = append(list, policy.Target{

@@ -82,7 +82,7 @@ func (p *Policies) attach(c *incremental.Node, k object.Key) none {
 		return none{}
 	}
 	p.byNamespace.Put(c, k.Namespace, k, none{})
-	for _, t := range p.config.Kinds.find(k.Kind).targets(o) {
+	for _, t := range p.config.Kinds.find(k.Kind).ResolveTargets(o) {
 		p.indexes[k.Kind].Attach(c, t, key.Name{Namespace: k.Namespace, Name: k.Name}, o.GetCreationTimestamp().Unix())
 	}
 	return none{}

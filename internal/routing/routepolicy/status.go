@@ -23,7 +23,7 @@ type Location struct {
 func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, locate func(*incremental.Node, policy.Target) Location) policy.Result {
 	kind := p.config.Kinds.find(k.Kind)
 	out := policy.Result{Generation: o.GetGeneration(), Message: "the policy is attached", Gateways: map[key.Name]policy.Verdict{}}
-	for i, t := range kind.targets(o) {
+	for i, t := range kind.ResolveTargets(o) {
 		found := locate(c, t)
 		if len(found.Gateways) == 0 && !found.Problem.IsZero() {
 			out.Unattached = append(out.Unattached, policy.Unattached{Target: t, Problem: found.Problem.At("%s", targetPath(i))})

@@ -34,8 +34,12 @@ func startBackends(t *testing.T, n int) (addresses []string, port int32) {
 			var number int
 			_, _ = fmt.Sscanf(host, "127.0.1.%d", &number)
 			w.Header().Set("X-Backend", fmt.Sprintf("%s/b%d:80", pool, number-1))
+			w.Header().Set("X-Seen", r.Host+r.RequestURI)
 		}),
 	}
+	server.Protocols = new(http.Protocols)
+	server.Protocols.SetHTTP1(true)
+	server.Protocols.SetUnencryptedHTTP2(true) // for GRPCRoutes
 	done := make(chan error, n)
 	for i := range n {
 		address := fmt.Sprintf("127.0.1.%d", i+1)
@@ -57,11 +61,15 @@ func startBackends(t *testing.T, n int) (addresses []string, port int32) {
 }
 
 // client sends requests without normalizing them and reuses its connections.
-type client struct{ open map[string]*connection }
+type client struct {
+	open   map[string]*connection
+	header http.Header // of the last response, or nil if there was none
+}
 
 type connection struct {
 	net.Conn
-	in *bufio.Reader
+	in     *bufio.Reader
+	header http.Header // of the last response
 }
 
 func (c *client) close() {
@@ -75,6 +83,7 @@ func (c *client) close() {
 func (c *client) send(r reference.Request) string {
 	key := fmt.Sprint(r.Port, r.TLS, r.SNI)
 	conn := c.open[key]
+	c.header = nil
 	if conn == nil {
 		var err error
 		if conn, err = dial(r); err != nil {
@@ -82,7 +91,9 @@ func (c *client) send(r reference.Request) string {
 		}
 	}
 	_ = conn.SetDeadline(time.Now().Add(waitTimeout))
+	conn.header = nil
 	outcome, keep := conn.roundTrip(r)
+	c.header = conn.header
 	if keep {
 		c.open[key] = conn
 	} else {
@@ -127,6 +138,7 @@ func (c *connection) roundTrip(r reference.Request) (outcome string, keep bool) 
 		return reference.Closed, false
 	}
 	defer resp.Body.Close()
+	c.header = resp.Header
 	if _, err := io.Copy(io.Discard, resp.Body); err != nil {
 		return reference.Closed, false
 	}

@@ -32,6 +32,7 @@ func Kind() route.Kind {
 		Compile: func(o object.Object, resolve httprule.Resolver) httprule.Set {
 			return httprule.Compile(convert(o), resolve)
 		},
+		Ranks: rankNames(),
 	}
 }
 

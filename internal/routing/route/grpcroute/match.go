@@ -58,6 +58,10 @@ func matcher(in gatewayv1.GRPCRouteMatch) httprule.Matcher {
 	return m
 }
 
+func rankNames() httprule.RankNames {
+	return httprule.RankNames{"an exact service", "a longer service", "an exact method", "a longer method", "more header matches"}
+}
+
 func exactPath(service, method string) envoy.PathMatch {
 	switch {
 	case method == "":

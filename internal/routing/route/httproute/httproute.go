@@ -55,6 +55,7 @@ func Kind() route.Kind {
 		Compile: func(o object.Object, resolve httprule.Resolver) httprule.Set {
 			return httprule.Compile(convert(o), resolve)
 		},
+		Ranks: rankNames(),
 	}
 }
 

@@ -74,3 +74,10 @@ func rank(m *httprule.Matcher) httprule.Rank {
 	}
 	return httprule.Rank{class, length, min(len(m.Method), 1), len(m.Headers), len(m.Query)}
 }
+
+func rankNames() httprule.RankNames {
+	return httprule.RankNames{
+		"a higher path type (Exact, then RegularExpression, then PathPrefix)",
+		"a longer path", "a method", "more header matches", "more query parameter matches",
+	}
+}

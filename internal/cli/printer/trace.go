@@ -1,0 +1,121 @@
+package printer
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"aether.io/aether/internal/routing/trace"
+)
+
+// maxCandidates is the number of candidates that [Trace] lists by default.
+const maxCandidates = 6
+
+// Trace writes the path of a request. Unless all is set, it lists only the closest candidates.
+func Trace(w io.Writer, r *trace.Result, all bool) error {
+	var b strings.Builder
+	row := func(label string, lines ...string) {
+		for _, line := range lines {
+			fmt.Fprintf(&b, "%-10s%s\n", label, OneLine(line))
+			label = ""
+		}
+	}
+	row("Request", strings.TrimSpace(r.Request.Method+" "+r.Request.URL))
+	row("Gateway", strings.TrimPrefix(r.Gateway, "Gateway/"))
+	if l := r.Listener; l != nil {
+		row("Listener", l.Name+details(fmt.Sprint(r.Request.Protocol, " ", r.Request.Port), l.Hostname, unless(l.Object, r.Gateway)))
+	}
+	if rule := r.Rule; rule != nil {
+		at := ""
+		if rule.Line > 0 {
+			at = fmt.Sprintf("%s:%d", rule.File, rule.Line)
+		}
+		row("Route", rule.Route+details(rule.Hostname, at))
+		row("Rule", join(": ", strings.TrimPrefix(rule.Path, "spec.")+details(rule.Name), rule.Match))
+	}
+	row("Filters", each(r.Filters, func(f trace.Filter) string { return f.Type + details(f.Backend) + ": " + f.Detail })...)
+	row("Policies", each(r.Policies, func(p trace.Policy) string {
+		return join(": ", join(" on ", p.Object, p.Target)+details(p.Section), p.Detail)
+	})...)
+	row("Result", each(r.Outcomes, outcome)...)
+	row("Notes", r.Notes...)
+	candidates(&b, r, all)
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func outcome(o trace.Outcome) string {
+	var share, text string
+	if o.Percent != 100 {
+		share = fmt.Sprintf("%.4g%%", o.Percent)
+	}
+	switch {
+	case o.Closed:
+		text = "connection closed"
+	case o.Backend != "":
+		text = "forward to " + o.Backend
+		if o.Endpoints > 0 {
+			text += details(Plural(o.Endpoints, "endpoint"))
+		}
+		text = join(" as ", text, o.Host+o.Path)
+	case o.GRPCStatus != "":
+		text = "gRPC status " + o.GRPCStatus
+	case o.Location != "":
+		text = fmt.Sprintf("%d redirect to %s", o.Status, o.Location)
+	default:
+		text = fmt.Sprintf("%d from the proxy", o.Status)
+	}
+	return join(": ", join(" ", share, text), o.Message)
+}
+
+func candidates(b *strings.Builder, r *trace.Result, all bool) {
+	shown := r.Candidates
+	if !all {
+		if r.Rule != nil {
+			shown = slices.DeleteFunc(slices.Clone(shown), trace.Candidate.Distant)
+		}
+		shown = shown[:min(len(shown), maxCandidates)]
+	}
+	if len(r.Candidates) > 0 {
+		b.WriteString("\nNot selected:\n")
+	}
+	reasons := map[trace.Reason]string{
+		trace.LowerPrecedence: "lower precedence", trace.Rejected: "rejected", trace.NotAttached: "not attached", trace.NoMatch: "no match",
+	}
+	for _, c := range shown {
+		name := join(" ", join(" listener ", c.Object, c.Listener), strings.TrimPrefix(c.Path, "spec."))
+		fmt.Fprintf(b, "  %s\n    %s: %s\n", OneLine(name), join(" on ", reasons[c.Reason], c.Field), OneLine(c.Message))
+	}
+	if hidden := len(r.Candidates) - len(shown); hidden > 0 {
+		fmt.Fprintf(b, "  %s not shown; add --verbose\n", Plural(hidden, "candidate"))
+	}
+}
+
+// join joins the parts that are not empty.
+func join(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
+}
+
+// details returns the parts that are not empty in parentheses, after a space.
+func details(parts ...string) string {
+	if text := join(", ", parts...); text != "" {
+		return " (" + text + ")"
+	}
+	return ""
+}
+
+func unless(s, same string) string {
+	if s == same {
+		return ""
+	}
+	return s
+}
+
+func each[T any](list []T, format func(T) string) []string {
+	lines := make([]string, len(list))
+	for i, v := range list {
+		lines[i] = format(v)
+	}
+	return lines
+}

@@ -1,0 +1,65 @@
+package table
+
+import (
+	"slices"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/hostname"
+	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+)
+
+// Lookup holds the matches that Envoy tries for a host.
+type Lookup struct {
+	Entries     []Entry // in the order in which Envoy tries them
+	Misdirected bool    // the host belongs to another table on the port, so requests get 421
+}
+
+// Entry is a match in a virtual host.
+type Entry struct {
+	httprule.Match
+	Origin object.Key
+	Host   route.Host
+}
+
+// Lookup returns the matches of the virtual host that receives an exact host, followed by those of its
+// fallbacks. The result is the same for every layout of the route scopes.
+func (t *Tables) Lookup(c *incremental.Node, k key.Table, name string) Lookup {
+	patterns, set := hostname.Patterns(name), hostSet{}
+	for _, p := range patterns {
+		set[p] = t.host.Get(c, key.Host{Table: k, Host: p})
+	}
+	misdirected := t.MisdirectedHosts.All(c, k)[struct{}{}]
+	for _, p := range patterns {
+		if set[p].Model.Host != "" {
+			var out Lookup
+			for ; p != ""; p = set.fallback(p) {
+				out.Entries = append(out.Entries, t.entries(c, k, set[p].Model)...)
+			}
+			return out
+		}
+		if slices.Contains(misdirected, p) {
+			return Lookup{Misdirected: true}
+		}
+	}
+	return Lookup{}
+}
+
+// entries pairs each route of a virtual host with the match that it comes from.
+func (t *Tables) entries(c *incremental.Node, k key.Table, v envoy.VirtualHost) []Entry {
+	byName := map[string]Entry{}
+	for _, from := range t.Routes.All(c, key.Host{Table: k, Host: v.Host}) {
+		for _, m := range from.Matches {
+			byName[m.Name] = Entry{Match: m, Origin: from.Origin}
+		}
+	}
+	list := make([]Entry, len(v.Routes))
+	for i, r := range v.Routes {
+		list[i] = byName[r.Name]
+		list[i].Route, list[i].Host = r, route.Host{Name: v.Host, Port: v.Port, Secure: v.Secure}
+	}
+	return list
+}

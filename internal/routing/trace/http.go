@@ -1,0 +1,132 @@
+package trace
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aether.io/aether/internal/envoy/simulate"
+	"aether.io/aether/internal/routing/hostname"
+	"aether.io/aether/internal/routing/table"
+)
+
+// traceHTTP follows an HTTP or HTTPS request.
+func (a *attempt) traceHTTP() error {
+	r, settings := a.request, a.gateway.HTTP
+	settings.Port = r.port
+	received := simulate.Receive(settings, r.http)
+	a.Request.Method, a.Request.Host, a.Request.Path = received.Method, r.host, received.Path
+	what, name := "host", r.host
+	if r.http.Secure {
+		what, name, a.Request.ServerName = "TLS server name", r.serverName, r.serverName
+	}
+	l := a.selectListener(what, name)
+	if l == nil && (r.http.Secure || !a.portServed()) {
+		a.closeConnection()
+		return nil
+	}
+	a.addNormalizationNotes(received)
+	if received.Rejected != "" {
+		a.respond(400, received.Rejected)
+		return nil
+	}
+	if l == nil {
+		a.respond(404, fmt.Sprintf("no listener on port %d serves the host %s", r.port, r.host))
+		return nil
+	}
+	found := a.view.Lookup(l.Table, r.host)
+	if found.Misdirected {
+		a.respond(421, fmt.Sprintf("the TLS server name selects listener %s, but the host %s belongs to another listener", l.Name, r.host))
+		return nil
+	}
+	a.tried = map[matchID]bool{}
+	if len(found.Entries) == 0 {
+		a.respond(404, fmt.Sprintf("listener %s has no route for the host %s", l.Name, r.host))
+		return nil
+	}
+	a.respond(404, "no rule matches the request")
+	return a.selectRule(found.Entries, received)
+}
+
+// respond sets the only outcome to a response from the proxy.
+func (a *attempt) respond(status uint32, message string) {
+	a.Outcomes = []Outcome{{Percent: 100, Status: status, GRPCStatus: a.request.http.GRPCStatus(status), Message: message}}
+}
+
+func (a *attempt) addNormalizationNotes(received simulate.Received) {
+	if received.Path != a.request.http.Path {
+		a.note("the path is normalized to %s", received.Path)
+	}
+	for _, name := range slices.Sorted(maps.Keys(received.Removed)) {
+		a.note("header %s is ignored: %s", name, received.Removed[name])
+	}
+}
+
+// selectRule applies the first entry that matches, and records the others as candidates.
+func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) error {
+	var best *table.Entry
+	for i := range entries {
+		e := &entries[i]
+		if a.tried[matchID{e.Origin, e.Rule, e.Index}] { // a route with several hostnames is in several virtual hosts
+			continue
+		}
+		a.tried[matchID{e.Origin, e.Rule, e.Index}] = true
+		routes, err := e.Encode(e.Host)
+		if err != nil {
+			return err
+		}
+		actions, failed, err := received.Route(routes)
+		if err != nil {
+			return err
+		}
+		c := Candidate{Object: e.Origin.String(), Path: matchPath(e.Rule, e.Index)}
+		switch {
+		case len(actions) == 0:
+			c.Reason = NoMatch
+			c.Field, c.Message = describeMismatch(e.Route, failed, received.Request)
+			a.add(c)
+		case best == nil:
+			best = e
+			a.useRule(e, actions)
+		default:
+			c.Reason, c.Message = LowerPrecedence, a.advantage(best, e)
+			a.add(c)
+		}
+	}
+	return nil
+}
+
+func matchPath(rule, match int) string { return fmt.Sprintf("spec.rules[%d].matches[%d]", rule, match) }
+
+// advantage explains why best precedes other in the route table.
+func (a *attempt) advantage(best, other *table.Entry) string {
+	own, theirs := hostname.BestMatch(best.Hostnames, best.Host.Name), hostname.BestMatch(other.Hostnames, other.Host.Name)
+	if best.Host.Name != other.Host.Name || hostname.ComparePrecedence(own, theirs) != 0 {
+		return "the selected route has the more specific hostname " + own
+	}
+	kind, _ := a.kinds.Find(best.Origin.Kind)
+	if best.Rank == other.Rank && best.From != other.From && a.fromFile(best.Origin) {
+		a.note("manifests have no creation time, so equal matches are ordered by name; on a cluster, the older route wins")
+	}
+	return best.Advantage(other.Match, kind.Ranks)
+}
+
+func (a *attempt) useRule(e *table.Entry, actions []simulate.Action) {
+	a.stage, a.used = routed, append(a.used, e.Origin)
+	a.Rule = &Rule{
+		Route: e.Origin.String(), Path: matchPath(e.Rule, e.Index),
+		Hostname: hostname.BestMatch(e.Hostnames, a.request.host), Match: describeMatch(e.Route),
+	}
+	if name := strings.Split(e.Name, "/")[2]; strings.Trim(name, "0123456789") != "" {
+		a.Rule.Name = name
+	}
+	a.locateRule(e.Origin, fmt.Sprintf("spec.rules[%d]", e.Rule))
+	rules := a.rulesOf(e)
+	a.Filters = describeFilters(e.Route, rules.backendName)
+	a.addPolicies(rules)
+	a.Outcomes = nil
+	for _, action := range actions {
+		a.addOutcome(a.outcome(rules, action), action.Share)
+	}
+}

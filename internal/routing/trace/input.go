@@ -1,0 +1,60 @@
+package trace
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/analyze/code"
+	"aether.io/aether/internal/routing/report"
+)
+
+func (t *tracer) fromFile(k object.Key) bool {
+	d := t.in.Documents[k]
+	return d != nil && d.File != ""
+}
+
+// locateRule adds the file and line of the selected rule, if it comes from a file.
+func (a *attempt) locateRule(k object.Key, path string) {
+	if d := a.in.Documents[k]; a.fromFile(k) && d.Line != nil {
+		a.Rule.File, a.Rule.Line = d.File, d.Line(path)
+	}
+}
+
+// addInputNotes reports the gaps in the input that could change the result, and the policies of other
+// implementations that a reader might expect to apply.
+func (a *attempt) addInputNotes() {
+	var invalid, unlisted []string
+	for _, f := range a.in.Findings {
+		k, _ := object.ParseKey(f.Object)
+		d := a.in.Documents[k]
+		switch {
+		case f.Code == code.Unlisted:
+			unlisted = append(unlisted, f.Object)
+		case f.Code == code.NoEffect && slices.ContainsFunc(a.used, func(k object.Key) bool { return slices.Contains(f.Affects, k.String()) }):
+			a.note("%s %s", f.Object, f.Message)
+		case f.Code == code.Unreadable, f.Code == code.Duplicate, f.Severity == code.Error && d != nil && d.Object == nil:
+			invalid = append(invalid, describeDocument(f))
+		}
+	}
+	for _, k := range a.used {
+		if a.in.Stubs[k] {
+			a.note("%s is not in the input and is assumed to exist", k)
+		}
+	}
+	if len(invalid) > 0 {
+		a.note(`invalid documents are left out: %s; run "aetherctl analyze" for details`, report.Abbreviate(slices.Compact(invalid)))
+	}
+	if len(unlisted) > 0 {
+		a.note("the result may be wrong, because these kinds cannot be listed: %s", report.Abbreviate(unlisted))
+	}
+}
+
+func describeDocument(f analyze.Finding) string {
+	if f.Object != "" && f.File != "" {
+		return fmt.Sprintf("%s in %s", f.Object, f.File)
+	}
+	return cmp.Or(f.Object, f.File)
+}

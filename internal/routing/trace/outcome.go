@@ -1,0 +1,153 @@
+package trace
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
+	"google.golang.org/protobuf/proto"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy/simulate"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/table"
+)
+
+// selectedRule is the match that handles a request, with the compiled rules of its route.
+type selectedRule struct {
+	*table.Entry
+	set      httprule.Set // without policies
+	backends []key.Service
+}
+
+func (a *attempt) rulesOf(e *table.Entry) selectedRule {
+	out := selectedRule{Entry: e}
+	for _, b := range a.view.Bindings(e.Origin, a.gateway.Name) {
+		// The bindings differ only in their policies.
+		out.set, out.backends = b.Rules, append(out.backends, b.Backends...)
+	}
+	return out
+}
+
+// service returns the Service port behind a cluster of the rule.
+func (r selectedRule) service(cluster string) key.Service {
+	for _, s := range r.backends {
+		if s.Cluster() == cluster {
+			return s
+		}
+	}
+	return key.Service{}
+}
+
+func (r selectedRule) backendName(cluster string) string { return backendName(r.service(cluster)) }
+
+func backendName(s key.Service) string { return fmt.Sprintf("%s:%d", s.Service, s.Port) }
+
+// addOutcome adds a share to an equal outcome, or appends a new one.
+func (a *attempt) addOutcome(o Outcome, share float64) {
+	i := slices.IndexFunc(a.Outcomes, func(known Outcome) bool { known.Percent = 0; return known == o })
+	if i < 0 {
+		i, a.Outcomes = len(a.Outcomes), append(a.Outcomes, o)
+	}
+	a.Outcomes[i].Percent = math.Round((a.Outcomes[i].Percent+100*share)*1e4) / 1e4
+}
+
+func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
+	o := Outcome{Status: action.Status, Location: action.Location}
+	switch {
+	case action.Cluster != "":
+		var empty string
+		if o, empty = a.backend(rule.service(action.Cluster)); empty != "" {
+			o = Outcome{Status: 503, Message: empty}
+			break
+		}
+		o.Host, o.Path = action.Authority, action.Target
+		return o
+	case strings.HasSuffix(action.Route, "/preflight"):
+		o.Message = "the proxy answers the CORS preflight request"
+	case strings.HasSuffix(action.Route, "/preflight-refused"):
+		o.Message = "the CORS filter does not allow the origin"
+	case action.Location == "":
+		o.Message = a.failure(rule)
+	}
+	o.GRPCStatus = a.request.http.GRPCStatus(o.Status)
+	return o
+}
+
+// backend returns the outcome of forwarding to a Service port, or the reason why that fails.
+func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
+	cluster, service := a.view.Cluster(s), s.Service.Object(object.Service)
+	a.used = append(a.used, service)
+	if cluster.Cluster != nil {
+		for _, k := range cluster.Cluster.Origin {
+			if p := (Policy{Object: k.String(), Target: service.String(), Detail: "TLS to the backend"}); k.Kind == object.BackendTLSPolicy && !slices.Contains(a.Policies, p) {
+				a.Policies = append(a.Policies, p)
+			}
+		}
+	}
+	if cluster.EmptyReason != "" {
+		return Outcome{}, fmt.Sprintf("backend %s has no endpoints: %s", backendName(s), cluster.EmptyReason)
+	}
+	return Outcome{Backend: backendName(s), Endpoints: a.countEndpoints(cluster.Endpoints)}, ""
+}
+
+// countEndpoints returns the number of endpoints of a cluster, or 0 if the input does not show them.
+func (a *attempt) countEndpoints(r *resource.Resource) (n int) {
+	var m endpointv3.ClusterLoadAssignment
+	if r == nil || slices.ContainsFunc(r.Origin, func(k object.Key) bool { return a.in.Stubs[k] }) || proto.Unmarshal(r.Payload, &m) != nil {
+		return 0
+	}
+	for _, group := range m.GetEndpoints() {
+		n += len(group.GetLbEndpoints())
+	}
+	return n
+}
+
+// failure explains why a rule responds with an error instead of forwarding.
+func (a *attempt) failure(rule selectedRule) string {
+	for _, p := range rule.Policies {
+		if p.Denies {
+			return fmt.Sprintf("%s cannot be enforced: %s", p.Policy, a.policyProblem(p.Policy))
+		}
+	}
+	for _, invalid := range rule.set.Invalid {
+		if invalid.Index == rule.Rule {
+			return "the rule is invalid: " + invalid.Message
+		}
+	}
+	if slices.ContainsFunc(rule.set.ZeroWeight, func(id httprule.RuleID) bool { return id.Index == rule.Rule }) {
+		return "every backend has weight 0"
+	}
+	var problems []condition.Problem
+	for i, b := range rule.Backends {
+		if b.Cluster == "" && b.Weight > 0 {
+			problems = append(problems, a.unresolved(rule.Origin, fmt.Sprintf("spec.rules[%d].backendRefs[%d]", rule.Rule, i))...)
+		}
+	}
+	for _, p := range rule.set.Unresolved {
+		if strings.HasPrefix(p.Field, fmt.Sprintf("spec.rules[%d].", rule.Rule)) {
+			problems = append(problems, p)
+		}
+	}
+	if len(problems) == 0 {
+		return "the rule has no backendRefs"
+	}
+	return condition.Combine(problems).Message
+}
+
+// unresolved returns the problems that a route's status reports for the backendRef at a field path.
+func (a *attempt) unresolved(route object.Key, path string) []condition.Problem {
+	var list []condition.Problem
+	for _, cause := range a.view.Status(route).Causes {
+		if cause.Path == path && cause.Type == string(gatewayv1.RouteConditionResolvedRefs) {
+			list = append(list, cause.Problem)
+		}
+	}
+	return list
+}

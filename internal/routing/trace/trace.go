@@ -1,0 +1,171 @@
+// Package trace explains where a request goes: its Gateway, listener, rule, policies and backends, and why
+// the other candidates do not receive it.
+//
+// The package decides neither attachment nor precedence. It reads the route tables that the routing graph
+// computed, encodes their matches as the controller does, and lets package simulate evaluate them. It
+// performs no I/O.
+package trace
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/route"
+	"aether.io/aether/internal/routing/translate"
+)
+
+// ErrAmbiguous means that the caller must name a Gateway.
+var ErrAmbiguous = errors.New("several Gateways could receive the request")
+
+// Run traces a request through the Gateway named "namespace/name" or "name". If gateway is empty, it selects
+// the Gateway with the URL's address, or else the only one that comes closest to serving the request.
+func Run(in *analyze.Translation, gateway string, r Request) (result *Result, err error) {
+	t := &tracer{in: in, request: r, kinds: routing.RouteKinds(), keys: slices.SortedFunc(maps.Keys(in.Objects), object.Key.Compare)}
+	in.Graph.Inspect(func(v routing.View) {
+		t.view = v
+		result, err = t.run(gateway)
+	})
+	return result, err
+}
+
+// tracer holds the input of one call to Run.
+type tracer struct {
+	in      *analyze.Translation
+	view    routing.View
+	kinds   route.Kinds
+	keys    []object.Key // sorted
+	request Request
+}
+
+// stage is how far a request gets in a Gateway.
+type stage uint8
+
+const (
+	noPort     stage = iota // no listener has the port and protocol
+	noListener              // no listener that is served has the hostname
+	noRule
+	routed
+)
+
+// attempt is the trace of a request through one Gateway.
+type attempt struct {
+	*tracer
+	Result
+	gateway  translate.GatewayView
+	listener *translate.ListenerView // nil if none receives the request
+	stage    stage
+	tried    map[matchID]bool // nil unless the request reached a route table
+	used     []object.Key     // the objects that the result depends on
+}
+
+// matchID identifies a match of a route.
+type matchID struct {
+	route       object.Key
+	rule, match int
+}
+
+func (t *tracer) run(name string) (*Result, error) {
+	gateways, err := t.gateways(name)
+	if err != nil {
+		return nil, err
+	}
+	attempts := make([]*attempt, len(gateways))
+	for i, gw := range gateways {
+		if attempts[i], err = t.try(gw); err != nil {
+			return nil, fmt.Errorf("trace the request through Gateway %s: %w", gw.Name, err)
+		}
+	}
+	slices.SortStableFunc(attempts, func(a, b *attempt) int { return cmp.Compare(b.stage, a.stage) })
+	best, others := attempts[0], attempts[1:]
+	if len(others) > 0 && others[0].stage == best.stage {
+		return nil, t.tie(attempts)
+	}
+	best.addUnattached()
+	for _, a := range others {
+		field := map[stage]string{noPort: fieldPort, noListener: fieldHostname}[a.stage]
+		best.add(Candidate{Object: a.Gateway, Reason: NoMatch, Field: field, Message: a.Outcomes[0].Message})
+	}
+	slices.SortStableFunc(best.Candidates, func(a, b Candidate) int { return cmp.Compare(a.distance(), b.distance()) })
+	best.addInputNotes()
+	return &best.Result, nil
+}
+
+// gateways returns at least one Gateway to try.
+func (t *tracer) gateways(name string) ([]translate.GatewayView, error) {
+	var all, selected []translate.GatewayView
+	var names []string
+	for _, k := range t.keys {
+		if k.Kind != object.Gateway {
+			continue
+		}
+		gw, managed := t.view.Gateway(key.Name{Namespace: k.Namespace, Name: k.Name})
+		if !managed {
+			continue
+		}
+		all, names = append(all, gw), append(names, gw.Name.String())
+		if name == gw.Name.String() || name == k.Name || name == "" && slices.Contains(gw.Addresses, t.request.address) {
+			selected = append(selected, gw)
+		}
+	}
+	switch {
+	case len(all) == 0:
+		return nil, errors.New(`found no valid Gateway that Aether manages; include the Gateway, and check it with "aetherctl analyze"`)
+	case len(selected) > 0:
+		return selected, nil
+	case name != "":
+		return nil, fmt.Errorf("found no Gateway %q that Aether manages; choose from %s", name, report.Abbreviate(names))
+	}
+	return all, nil
+}
+
+// tie returns the error for sorted attempts whose first two got equally far.
+func (t *tracer) tie(attempts []*attempt) error {
+	var names []string
+	for _, a := range attempts {
+		if a.stage != attempts[0].stage {
+			break
+		}
+		if names = append(names, a.gateway.Name.String()); a.stage == noPort {
+			names[len(names)-1] += " (" + a.ports() + ")"
+		}
+	}
+	if attempts[0].stage == noPort {
+		return fmt.Errorf("no Gateway listens for %s on port %d; found %s", t.request.protocol, t.request.port, report.Abbreviate(names))
+	}
+	return fmt.Errorf("%w: %s", ErrAmbiguous, report.Abbreviate(names))
+}
+
+func (t *tracer) try(gw translate.GatewayView) (*attempt, error) {
+	k, r := gw.Name.Object(object.Gateway), t.request
+	a := &attempt{tracer: t, gateway: gw, used: []object.Key{k}}
+	a.Gateway, a.Request = k.String(), Summary{URL: r.url, Protocol: string(r.protocol), Port: r.port}
+	return a, a.traceHTTP()
+}
+
+func (a *attempt) add(c Candidate) { a.Candidates = append(a.Candidates, c) }
+
+func (a *attempt) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(a.Notes, text) {
+		a.Notes = append(a.Notes, text)
+	}
+}
+
+// ports lists the protocols and ports of the Gateway's listeners.
+func (a *attempt) ports() string {
+	var list []string
+	for _, l := range a.gateway.Listeners {
+		if text := fmt.Sprintf("%s %d", l.Protocol, l.Table.Port.Port); !slices.Contains(list, text) {
+			list = append(list, text)
+		}
+	}
+	return strings.Join(list, ", ")
+}

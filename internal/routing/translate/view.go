@@ -1,0 +1,88 @@
+package translate
+
+import (
+	"cmp"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/cluster"
+	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/route"
+	"aether.io/aether/internal/routing/table"
+)
+
+// View gives read access to the intermediate results of a Translator.
+type View struct {
+	tr *Translator
+	c  *incremental.Node
+}
+
+// Inspect calls read with a view that is valid until read returns. Call it after Recompute.
+func (tr *Translator) Inspect(read func(View)) {
+	tr.graph.Read(func(c *incremental.Node) { read(View{tr, c}) })
+}
+
+// GatewayView describes a Gateway as its proxies serve it.
+type GatewayView struct {
+	Name          key.Name
+	Addresses     []string
+	Listeners     []ListenerView // the Gateway's listeners, then those of its ListenerSets
+	HTTP          hcm.Config     // the settings that all of its route tables share
+	ProxyProtocol envoy.ProxyMode
+}
+
+// ListenerView is a listener of a Gateway or ListenerSet.
+type ListenerView struct {
+	gateway.Section
+	Protocol           gatewayv1.ProtocolType
+	NotServed          string // why proxies do not receive the listener; empty if they do
+	ClientCertificates bool   // clients must present a certificate
+}
+
+// Gateway returns a Gateway, or false if this controller does not manage it.
+func (v View) Gateway(n key.Name) (GatewayView, bool) {
+	gw, parent := v.tr.gateway.Get(v.c, n), v.tr.parent.Get(v.c, n)
+	out := GatewayView{
+		Name: n, Addresses: gw.Addresses, ProxyProtocol: gw.Clients.ProxyProtocol.Mode,
+		HTTP: v.tr.routeParent.Get(v.c, key.Parent{Kind: object.Gateway, Name: n}).HTTP,
+	}
+	for _, s := range parent.Sections {
+		l := ListenerView{Section: s, Protocol: gatewayv1.HTTPProtocolType}
+		if s.Secure {
+			l.Protocol = gatewayv1.HTTPSProtocolType
+		}
+		switch state, _ := v.tr.reportSection(v.c, parent, s); {
+		case state.Served:
+			clients := v.tr.credentials.Clients(v.c, s.Table.Port)
+			l.ClientCertificates = s.Secure && clients.Enabled && !clients.Optional
+		case state.Unmapped:
+			l.NotServed = "the Gateway's Service does not expose the port yet"
+		case !parent.Served:
+			l.NotServed = cmp.Or(state.Rejected.Message, gw.Rejected.Message, parent.Unusable.Message, "the Gateway is not programmed")
+		default:
+			l.NotServed = cmp.Or(state.Rejected.Message, state.Refs.Message, "the listener is not programmed")
+		}
+		out.Listeners = append(out.Listeners, l)
+	}
+	return out, gw.Managed
+}
+
+// Lookup returns the matches that Envoy tries for an exact host.
+func (v View) Lookup(t key.Table, host string) table.Lookup { return v.tr.tables.Lookup(v.c, t, host) }
+
+// Bindings returns the results of a route's parentRefs for one Gateway.
+func (v View) Bindings(k object.Key, gw key.Name) []route.Binding {
+	return v.tr.routes.Bindings(v.c, k, gw)
+}
+
+// Cluster returns a cluster that a route uses.
+func (v View) Cluster(k key.Service) cluster.Cluster { return v.tr.clusters.Get(v.c, k) }
+
+// Status returns the status of an object. It is zero if this controller reports none.
+func (v View) Status(k object.Key) report.Status { return v.tr.statuses.Get(k) }
