@@ -38,7 +38,7 @@ Columns for proxies:
   CURRENT          whether the proxy runs the latest configuration
   PENDING          resources that were sent but are not yet active in Envoy
   REFUSED          resources that Envoy rejected, listed below the table
-  PORTS            ports that Envoy listens on
+  PORTS            TCP ports that Envoy listens on
   SVID REMAINING   time until the proxy's certificate expires
   LAGGARD          why the proxy is out of date
   NODE             the proxy's node; shown if there are agents

@@ -47,7 +47,7 @@ func (s *adsServer) rejections() []string {
 func order() []string {
 	return []string{
 		envoy.RuntimeType, envoy.ClusterType, envoy.EndpointType,
-		envoy.ScopedRouteType, envoy.ListenerType, envoy.SecretType,
+		envoy.ScopedRouteType, envoy.ListenerType, envoy.SecretType, envoy.FilterType,
 	}
 }
 

@@ -25,16 +25,18 @@ type Cluster struct {
 	TLS      *UpstreamTLS // nil means plaintext
 	Peers    MeshPeers    // from the cluster's Endpoints; cannot be combined with TLS
 	Tuning   Tuning
+	Caller   string // the SPIFFE ID of the proxy; required for Peers with protocol TCP
 	Origin   []object.Key
 }
 
-// Protocol is the HTTP version used to connect to a backend.
+// Protocol is the protocol used to connect to a backend.
 type Protocol uint8
 
 // Supported backend protocols.
 const (
 	HTTP1 Protocol = iota
 	HTTP2
+	TCP // an opaque stream
 )
 
 const (
@@ -64,11 +66,14 @@ func (c Cluster) check() error {
 	if err := c.Tuning.check(); err != nil {
 		return err
 	}
-	if c.Protocol > HTTP2 {
+	if c.Protocol > TCP {
 		return invalid("protocol", "%d is unknown", c.Protocol)
 	}
 	if c.TLS != nil && c.Peers.exist() {
 		return invalid("TLS", "cannot be combined with endpoints in the mesh")
+	}
+	if c.Protocol == TCP && c.Peers.exist() && c.Caller == "" {
+		return invalid("caller", "is required for TCP endpoints in the mesh")
 	}
 	if c.TLS != nil {
 		return within("TLS", c.TLS.check())
@@ -88,10 +93,6 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	protocol, err := c.protocolOptions()
-	if err != nil {
-		return nil, err
-	}
 	m := &clusterv3.Cluster{
 		Name:                 c.Name,
 		ClusterDiscoveryType: &clusterv3.Cluster_Type{Type: clusterv3.Cluster_EDS},
@@ -108,9 +109,11 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 			MaxRequests:        wrapperspb.UInt32(maxUpstreamRequests),
 			MaxRetries:         wrapperspb.UInt32(maxUpstreamRequests),
 		}}},
-		UpstreamConnectionOptions:     &clusterv3.UpstreamConnectionOptions{TcpKeepalive: c.Pool.Keepalive.Encode()},
-		UpstreamBindConfig:            c.Pool.socketOptions(),
-		TypedExtensionProtocolOptions: map[string]*anypb.Any{wire.HTTPProtocolOptions: protocol},
+		UpstreamConnectionOptions: &clusterv3.UpstreamConnectionOptions{TcpKeepalive: c.Pool.Keepalive.Encode()},
+	}
+	err := c.configureProtocol(m)
+	if err != nil {
+		return nil, err
 	}
 	if !c.Pool.NoEjection {
 		m.OutlierDetection, m.CommonLbConfig = OutlierDetection(), EjectionBalancing()
@@ -126,11 +129,24 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 		}
 	}
 	if c.Peers.exist() {
-		if err := c.Peers.configureTransport(m, c.Protocol); err != nil {
+		if err := c.Peers.configureTransport(m, c.Protocol, c.Caller); err != nil {
 			return nil, withOrigin(c.Origin, within("cluster "+c.Name+": mesh", err))
 		}
 	}
 	return encode(c.Name, m, c.Origin)
+}
+
+// configureProtocol adds the settings that differ between HTTP and opaque streams.
+func (c Cluster) configureProtocol(m *clusterv3.Cluster) error {
+	if c.Protocol == TCP {
+		// A TCP proxy cannot avoid the endpoint that has just failed, and least request would favor it.
+		// The user timeout is omitted, because a busy database may stop reading for a long time.
+		m.LbPolicy = clusterv3.Cluster_ROUND_ROBIN
+		return nil
+	}
+	options, err := c.protocolOptions()
+	m.UpstreamBindConfig, m.TypedExtensionProtocolOptions = c.Pool.socketOptions(), map[string]*anypb.Any{wire.HTTPProtocolOptions: options}
+	return err
 }
 
 // protocolOptions returns the cluster's HTTP settings.
@@ -141,6 +157,7 @@ func (c Cluster) protocolOptions() (*anypb.Any, error) {
 	}
 	explicit := &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig{}
 	switch c.Protocol {
+	case TCP: // has no HTTP settings
 	case HTTP1:
 		explicit.ProtocolConfig = &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig_HttpProtocolOptions{
 			HttpProtocolOptions: &corev3.Http1ProtocolOptions{EnableTrailers: true},

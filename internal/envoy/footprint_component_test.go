@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/footprint"
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
 )
 
@@ -102,6 +103,31 @@ func TestFootprintMatchesEnvoyMemory(t *testing.T) {
 		r := newRig(t)
 		requireClusters(t, r, routes, footprint.Cluster, func(i int) []model { return cluster(fmt.Sprintf("ns/b%d/80", i), envoy.HTTP1) })
 	})
+}
+
+func TestStreamFootprint(t *testing.T) {
+	const table, hosts = "ns/gw/tls", 200
+	r, secret := newRig(t), newAuthority(t, "authority", nil).secret(t, "ns/cert", ecKey(), "*.example")
+	r.serve(t, envoy.Runtime{}, secret)
+	// measure adds a listener and returns the memory that each of its hosts uses.
+	measure := func(name string, secrets ...string) int64 {
+		before := r.allocated(t)
+		l := envoy.Listener{Name: name, Address: "127.0.0.1", Port: freePort(t)}
+		for i := range hosts {
+			route := fmt.Sprintf("TLSRoute/ns/%s-%d", name, i)
+			r.serve(t, envoy.TCPProxy{Name: route, Telemetry: hcm.Stream{Table: table, Route: route, Port: 443, AccessLog: os.DevNull}, Terminates: len(secrets) > 0})
+			l.Streams = append(l.Streams, envoy.StreamChain{Table: table, TLS: true, Host: fmt.Sprintf("h%d.example", i), Proxy: route, Secrets: secrets})
+		}
+		r.serve(t, l)
+		r.awaitListener(t, l.Port)
+		return (r.allocated(t) - before) / hosts
+	}
+	measure("first") // includes one-time allocations
+	for estimate, took := range map[int64]int64{footprint.Stream: measure("passthrough"), footprint.Stream + footprint.Termination: measure("terminate", secret.Name)} {
+		if t.Logf("a host takes %d bytes, the estimate is %d", took, estimate); estimate < took*8/10 || estimate > took*3 {
+			t.Fail()
+		}
+	}
 }
 
 // Envoy stores a separate copy of a certificate bundle for each cluster that uses it.

@@ -1,8 +1,10 @@
 package envoy
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,12 +21,13 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Listener is one bound port of one Gateway.
+// Listener is one bound TCP port of one Gateway.
 type Listener struct {
 	Name          string // <ns>/<gateway>/<port>
 	Address       string // IP to bind
 	Port          uint32 // port to bind, including any port offset
 	Chains        []Chain
+	Streams       []StreamChain
 	ProxyProtocol ProxyProtocol
 	Keepalive     wire.Keepalive // a change requires a new socket
 	Origin        []object.Key
@@ -103,7 +106,7 @@ func (l Listener) check() error {
 	if err := l.ProxyProtocol.check(); err != nil {
 		return within("PROXY protocol", err)
 	}
-	if len(l.Chains) == 0 {
+	if len(l.Chains)+len(l.Streams) == 0 {
 		return invalid("chains", "at least one is required")
 	}
 	var names, matches []string
@@ -113,6 +116,12 @@ func (l Listener) check() error {
 		}
 		names = append(names, c.Name+c.suffix)
 		matches = append(matches, c.matches()...)
+	}
+	for _, s := range l.Streams {
+		if err := s.check(); err != nil {
+			return within("chain "+s.name(), err)
+		}
+		names, matches = append(names, s.name()), append(matches, s.matches())
 	}
 	if name, ok := check.Duplicate(names); ok {
 		return invalid("chain "+name, "is listed more than once")
@@ -162,13 +171,19 @@ func (c Chain) check() error {
 	return within("HTTP settings", c.HTTP.Validate())
 }
 
+// The results of matches for chains without server names.
+const (
+	plainConnections = "plain connections"
+	everyServerName  = "every server name"
+)
+
 // matches describes the connections that the chain matches. Each entry must be unique within a listener.
 func (c Chain) matches() []string {
 	switch {
 	case len(c.Secrets) == 0:
-		return []string{"plain connections"}
+		return []string{plainConnections}
 	case len(c.SNI) == 0:
-		return []string{"every server name"}
+		return []string{everyServerName}
 	}
 	return c.SNI
 }
@@ -190,7 +205,7 @@ func (l Listener) Resource() (*resource.Resource, error) {
 			BalanceType: &listenerv3.Listener_ConnectionBalanceConfig_ExactBalance_{ExactBalance: &listenerv3.Listener_ConnectionBalanceConfig_ExactBalance{}},
 		},
 	}
-	var tls bool
+	tls := slices.ContainsFunc(l.Streams, func(s StreamChain) bool { return s.TLS })
 	for _, c := range l.Chains {
 		tls = tls || len(c.Secrets) > 0
 	}
@@ -203,7 +218,7 @@ func (l Listener) Resource() (*resource.Resource, error) {
 			m.FilterChains = append(m.FilterChains, chain)
 		}
 	}
-	if err := l.addListenerFilters(m, tls); err != nil {
+	if err := cmp.Or(l.addListenerFilters(m, tls), l.addStreams(m)); err != nil {
 		return nil, withOrigin(l.Origin, within("listener "+l.Name, err))
 	}
 	return encode(l.Name, m, l.Origin)
@@ -256,7 +271,7 @@ func (c chainVariant) encode(inspected bool, peers peerGroup) (*listenerv3.Filte
 	case len(c.Secrets) > 0:
 		match.TransportProtocol, match.ServerNames = "tls", c.SNI
 		m.TransportSocketConnectTimeout = durationpb.New(handshakeTimeout)
-		m.TransportSocket, err = c.transportSocket()
+		m.TransportSocket, err = c.transportSocket("h2", "http/1.1")
 	case inspected:
 		match.TransportProtocol = "raw_buffer"
 	}

@@ -75,13 +75,16 @@ func meshSocket() *structpb.Struct {
 
 // configureTransport adds mutual TLS for the endpoints that have the meshSocket metadata. Their hostname,
 // which is the target port, becomes the SNI.
-func (p MeshPeers) configureTransport(m *clusterv3.Cluster, protocol Protocol) error {
+func (p MeshPeers) configureTransport(m *clusterv3.Cluster, protocol Protocol, caller string) error {
 	settings := UpstreamTLS{Trust: ProxyRootsName, Certificate: ProxySVIDName}
 	for _, identity := range p.identities {
 		settings.Names = append(settings.Names, SubjectName{URI: true, Value: identity})
 	}
 	common := settings.commonContext(protocol)
 	common.TlsParams.TlsMinimumProtocolVersion = tlsv3.TlsParameters_TLSv1_3
+	if protocol == TCP {
+		common.AlpnProtocols = mesh.StreamALPN(caller)
+	}
 	var packer wire.Packer
 	m.TransportSocketMatches = []*clusterv3.Cluster_TransportSocketMatch{{
 		Name: "mesh", Match: meshSocket(),

@@ -11,13 +11,13 @@ import (
 // transportSocket configures TLS termination. Given several certificates, Envoy selects by SNI,
 // prefers ECDSA if the client supports it, and falls back to the first. Envoy's default cipher suites
 // apply, which all provide forward secrecy and authenticated encryption.
-func (c Chain) transportSocket() (*corev3.TransportSocket, error) {
+func (c Chain) transportSocket(alpn ...string) (*corev3.TransportSocket, error) {
 	common := &tlsv3.CommonTlsContext{
 		TlsParams: &tlsv3.TlsParameters{
 			TlsMinimumProtocolVersion: tlsv3.TlsParameters_TLSv1_2,
 			TlsMaximumProtocolVersion: tlsv3.TlsParameters_TLSv1_3,
 		},
-		AlpnProtocols: []string{"h2", "http/1.1"},
+		AlpnProtocols: alpn,
 	}
 	if c.MinTLS13 {
 		common.TlsParams.TlsMinimumProtocolVersion = tlsv3.TlsParameters_TLSv1_3

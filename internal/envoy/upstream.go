@@ -82,10 +82,13 @@ func (t UpstreamTLS) commonContext(p Protocol) *tlsv3.CommonTlsContext {
 			TlsMinimumProtocolVersion: tlsv3.TlsParameters_TLSv1_2,
 			TlsMaximumProtocolVersion: tlsv3.TlsParameters_TLSv1_3, // Envoy's default maximum for upstream connections is 1.2
 		},
-		AlpnProtocols: []string{"http/1.1"},
 	}
-	if p == HTTP2 {
+	switch p {
+	case HTTP1:
+		common.AlpnProtocols = []string{"http/1.1"}
+	case HTTP2:
 		common.AlpnProtocols = []string{"h2"}
+	case TCP: // the application protocol is unknown
 	}
 	validation := &tlsv3.CertificateValidationContext{}
 	for _, n := range t.Names {

@@ -13,6 +13,7 @@ import (
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
+	tcpv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/tcp_proxy/v3"
 	tlsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/transport_sockets/tls/v3"
 	runtimev3 "github.com/envoyproxy/go-control-plane/envoy/service/runtime/v3"
 	"google.golang.org/protobuf/proto"
@@ -204,9 +205,13 @@ func describeResource(r *resource.Resource) any {
 			for _, r := range c.GetFilterChainMatch().GetDirectSourcePrefixRanges() {
 				by += fmt.Sprintf(" of %s/%d", r.GetAddressPrefix(), r.GetPrefixLen().GetValue())
 			}
-			out = append(out, fmt.Sprintf("table %s by %s%s", c.GetName(), by, describeClients(c)))
+			out = append(out, fmt.Sprintf("table %s by %s%s%s", c.GetName(), by, describeClients(c), describeStream(c)))
 		}
 		return out
+	case envoy.FilterType:
+		var m corev3.TypedExtensionConfig
+		decode(&m)
+		return describeTCPProxy(&m)
 	case envoy.ClusterType:
 		var m clusterv3.Cluster
 		decode(&m)
@@ -220,7 +225,7 @@ func describeResource(r *resource.Resource) any {
 		for _, l := range m.GetEndpoints() {
 			for _, e := range l.GetLbEndpoints() {
 				a := e.GetEndpoint().GetAddress().GetSocketAddress()
-				out = append(out, fmt.Sprintf("%s port %d", a.GetAddress(), a.GetPortValue()))
+				out = append(out, strings.TrimSuffix(fmt.Sprintf("%s port %d, weight %d", a.GetAddress(), a.GetPortValue(), e.GetLoadBalancingWeight().GetValue()), ", weight 0"))
 			}
 		}
 		return out
@@ -295,6 +300,32 @@ func describeTLS(r *resource.Resource, m *clusterv3.Cluster) string {
 	}
 	return fmt.Sprintf("%s; TLS asks for %s by %s, wants %s, believes %s%s",
 		originOf(r), t.GetSni(), strings.Join(common.GetAlpnProtocols(), " "), strings.Join(names, " or "), trust, shows)
+}
+
+// describeStream renders the destination of a filter chain that does not serve HTTP.
+func describeStream(c *listenerv3.FilterChain) string {
+	if len(c.GetFilters()) == 0 {
+		return ", closes"
+	}
+	last := c.GetFilters()[len(c.GetFilters())-1]
+	switch {
+	case last.GetConfigDiscovery() == nil:
+		return ""
+	case c.GetTransportSocket() != nil:
+		return ", decrypts for " + last.GetName()
+	}
+	return ", forwards to " + last.GetName()
+}
+
+func describeTCPProxy(m *corev3.TypedExtensionConfig) (out []any) {
+	var proxy tcpv3.TcpProxy
+	if err := m.GetTypedConfig().UnmarshalTo(&proxy); err != nil {
+		panic(err)
+	}
+	for _, c := range proxy.GetWeightedClusters().GetClusters() {
+		out = append(out, fmt.Sprintf("%s*%d", c.GetName(), c.GetWeight()))
+	}
+	return out
 }
 
 // describeClients renders the non-default TLS settings of a filter chain.

@@ -16,6 +16,9 @@ import (
 	"aether.io/aether/internal/routing/route"
 	"aether.io/aether/internal/routing/route/grpcroute"
 	"aether.io/aether/internal/routing/route/httproute"
+	"aether.io/aether/internal/routing/route/tcproute"
+	"aether.io/aether/internal/routing/route/tlsroute"
+	"aether.io/aether/internal/routing/route/udproute"
 	"aether.io/aether/internal/routing/routepolicy"
 )
 
@@ -24,6 +27,9 @@ func RouteKinds() route.Kinds {
 	return route.Kinds{
 		httproute.Kind(),
 		optional(grpcroute.Kind()),
+		optional(tlsroute.Kind()),
+		optional(tcproute.Kind()),
+		optional(udproute.Kind()),
 	}
 }
 

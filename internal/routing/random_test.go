@@ -98,6 +98,8 @@ func (g *generator) object(k object.Key) object.Object {
 		return g.route(m)
 	case "GRPCRoute":
 		return g.grpcRoute(m)
+	case "TLSRoute", "TCPRoute", "UDPRoute":
+		return g.layer4Route(k.Kind, m)
 	case object.ReferenceGrant:
 		return g.grant(m)
 	case object.Namespace:
@@ -246,14 +248,19 @@ func (g *generator) listeners() []gatewayv1.Listener {
 	for i := range 1 + g.IntN(4) {
 		l := gatewayv1.Listener{
 			Name: gatewayv1.SectionName(pick(g, "web", "tls", "80", "extra") + fmt.Sprint(i)), Port: pick[int32](g, 80, 443, 8080),
-			Protocol: pick(g, gatewayv1.HTTPProtocolType, gatewayv1.HTTPProtocolType, gatewayv1.HTTPSProtocolType, gatewayv1.TCPProtocolType),
-			Hostname: maybe(g, g.host()),
+			Protocol: pick[gatewayv1.ProtocolType](g, "HTTP", "HTTP", "HTTP", "HTTP", "HTTPS", "HTTPS", "TLS", "TLS", "TCP", "UDP", "example.com/sctp"),
+		}
+		if l.Protocol != gatewayv1.TCPProtocolType && l.Protocol != gatewayv1.UDPProtocolType || g.IntN(8) == 0 {
+			l.Hostname = maybe(g, g.host())
 		}
 		if i == 0 {
 			l.Name = "web"
 		}
-		if l.Protocol == gatewayv1.HTTPSProtocolType {
+		if l.Protocol == gatewayv1.HTTPSProtocolType || l.Protocol == gatewayv1.TLSProtocolType {
 			l.TLS = &gatewayv1.ListenerTLSConfig{}
+			if l.Protocol == gatewayv1.TLSProtocolType {
+				l.TLS.Mode = maybe(g, gatewayv1.TLSModePassthrough)
+			}
 			for range 1 + g.IntN(2) {
 				l.TLS.CertificateRefs = append(l.TLS.CertificateRefs, gatewayv1.SecretObjectReference{Name: pick[gatewayv1.ObjectName](g, "one", "two"), Namespace: maybe(g, gatewayv1.Namespace(g.namespace()))})
 			}
@@ -393,7 +400,7 @@ func (g *generator) match() gatewayv1.HTTPRouteMatch {
 
 func (g *generator) grant(m metav1.ObjectMeta) object.Object {
 	spec := gatewayv1.ReferenceGrantSpec{
-		From: []gatewayv1.ReferenceGrantFrom{{Group: gatewayv1.GroupName, Kind: pick[gatewayv1.Kind](g, "HTTPRoute", "GRPCRoute", "Gateway", "ListenerSet"), Namespace: gatewayv1.Namespace(g.namespace())}},
+		From: []gatewayv1.ReferenceGrantFrom{{Group: gatewayv1.GroupName, Kind: pick[gatewayv1.Kind](g, "HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute", "Gateway", "ListenerSet"), Namespace: gatewayv1.Namespace(g.namespace())}},
 		To:   []gatewayv1.ReferenceGrantTo{{Kind: pick[gatewayv1.Kind](g, "Service", "Secret", "ConfigMap"), Name: maybe(g, pick[gatewayv1.ObjectName](g, "one", "two"))}},
 	}
 	if g.IntN(2) == 0 {
@@ -429,7 +436,7 @@ func (g *generator) slice(m metav1.ObjectMeta) *discoveryv1.EndpointSlice {
 	o := &discoveryv1.EndpointSlice{ObjectMeta: m}
 	for _, n := range []string{"http", "web", ""} {
 		if g.IntN(2) == 0 {
-			o.Ports = append(o.Ports, discoveryv1.EndpointPort{Name: maybe(g, n), Port: maybe(g, int32(9000+g.IntN(2)))})
+			o.Ports = append(o.Ports, discoveryv1.EndpointPort{Name: maybe(g, n), Port: maybe(g, int32(9000+g.IntN(2))), Protocol: maybe(g, pick(g, corev1.ProtocolTCP, corev1.ProtocolUDP))})
 		}
 	}
 	for range g.IntN(3) {
@@ -475,4 +482,22 @@ func (g *generator) grpcRoute(m metav1.ObjectMeta) *gatewayv1.GRPCRoute {
 		o.Spec.Rules = append(o.Spec.Rules, rule)
 	}
 	return o
+}
+
+// layer4Route takes its parents, hostnames and backends from a random HTTPRoute.
+func (g *generator) layer4Route(kind object.Kind, m metav1.ObjectMeta) object.Object {
+	spec := g.route(m).Spec
+	tls := &gatewayv1.TLSRoute{ObjectMeta: m, Spec: gatewayv1.TLSRouteSpec{CommonRouteSpec: spec.CommonRouteSpec, Hostnames: spec.Hostnames}}
+	tcp := &gatewayv1.TCPRoute{ObjectMeta: m, Spec: gatewayv1.TCPRouteSpec{CommonRouteSpec: spec.CommonRouteSpec}}
+	udp := &gatewayv1.UDPRoute{ObjectMeta: m, Spec: gatewayv1.UDPRouteSpec{CommonRouteSpec: spec.CommonRouteSpec}}
+	for _, rule := range spec.Rules {
+		var refs []gatewayv1.BackendRef
+		for _, b := range rule.BackendRefs {
+			refs = append(refs, b.BackendRef)
+		}
+		tls.Spec.Rules = append(tls.Spec.Rules, gatewayv1.TLSRouteRule{BackendRefs: refs})
+		tcp.Spec.Rules = append(tcp.Spec.Rules, gatewayv1.TCPRouteRule{BackendRefs: refs})
+		udp.Spec.Rules = append(udp.Spec.Rules, gatewayv1.UDPRouteRule{BackendRefs: refs})
+	}
+	return map[object.Kind]object.Object{"TLSRoute": tls, "TCPRoute": tcp, "UDPRoute": udp}[kind]
 }

@@ -15,4 +15,4 @@ spec:
   allowedListeners:
     namespaces: {from: Same}
   listeners:
-  - {name: placeholder, protocol: TCP, port: 9000}
+  - {name: placeholder, protocol: example.com/none, port: 9000}

@@ -31,6 +31,8 @@ func includedSuffixes() []string {
 		".downstream_rq_active", ".downstream_rq_total", ".downstream_rq_time", ".downstream_rq_too_large",
 		".downstream_rq_1xx", ".downstream_rq_2xx", ".downstream_rq_3xx", ".downstream_rq_4xx", ".downstream_rq_5xx",
 		".no_filter_chain_match", ".ssl.connection_error", ".ssl.handshake", ".lua.errors",
+		// UDP listeners and their session limit
+		".downstream_sess_active", ".downstream_sess_total", "/udp.upstream_cx_overflow",
 		// load shedding
 		".downstream_cx_overload_reject", ".downstream_global_cx_overflow", ".downstream_rq_overload_close",
 		".reset_high_memory_stream.count",

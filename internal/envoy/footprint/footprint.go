@@ -15,6 +15,10 @@ import (
 const (
 	// Host is the cost of a virtual host in its own scope, excluding its routes.
 	Host = 6_500
+	// Stream is the cost of a filter chain with its TCP proxy.
+	Stream = 40_000
+	// Termination is the additional cost of terminating TLS on such a chain, with one certificate.
+	Termination = 20_000
 	// Cluster is the cost of a cluster and its stats with up to two workers, excluding endpoints.
 	Cluster = 36_000
 	// TLS is the additional cost of upstream TLS on a cluster, excluding certificates.

@@ -24,10 +24,6 @@ const (
 // otlpLog returns a logger that exports to the collector. Records that cannot be sent are dropped and
 // counted.
 func (t telemetry) otlpLog(p *wire.Packer) *otelv3.OpenTelemetryAccessLogConfig {
-	body := "%REQ(:METHOD)% %PATH(NQ:ORIG_OR_PATH)% %RESPONSE_CODE%"
-	if t.tcp {
-		body = "TCP %DOWNSTREAM_LOCAL_ADDRESS% %RESPONSE_FLAGS%"
-	}
 	return &otelv3.OpenTelemetryAccessLogConfig{
 		GrpcService:          collector(),
 		LogName:              t.logName,
@@ -37,7 +33,7 @@ func (t telemetry) otlpLog(p *wire.Packer) *otelv3.OpenTelemetryAccessLogConfig 
 		DisableBuiltinLabels: true,
 		ResourceAttributes:   keyValues(map[string]string{"service.name": t.service}),
 		ResourceDetectors:    t.detectors(p),
-		Body:                 text(body),
+		Body:                 text(t.logBody),
 		Attributes:           keyValues(t.attributes),
 	}
 }

@@ -19,6 +19,7 @@ type telemetry struct {
 
 	service, namespace string // the OpenTelemetry service
 	logName, spanName  string
+	logBody            string // format string of a log record's body
 
 	fields     map[string]string     // format strings of the file log
 	attributes map[string]string     // format strings of log records and spans
@@ -29,12 +30,14 @@ type telemetry struct {
 	denialTags []*statsv3.Config_Tag
 }
 
-// telemetry reports the table's Gateway as the OpenTelemetry service.
-func (c Config) telemetry() telemetry {
+func (c Config) telemetry() telemetry { return c.gatewayTelemetry(false) }
+
+// gatewayTelemetry reports the table's Gateway as the OpenTelemetry service.
+func (c Config) gatewayTelemetry(tcp bool) telemetry {
 	namespace, name, _ := strings.Cut(c.Table, "/")
 	name, _, _ = strings.Cut(name, "/")
 	t := telemetry{
-		key: c.Table, file: c.AccessLog, collector: c.Collector,
+		key: c.Table, tcp: tcp, file: c.AccessLog, collector: c.Collector,
 		service: name, namespace: namespace, logName: c.Table, spanName: "%REQ(:METHOD)% %ROUTE_NAME%",
 		live: gatewayTags(namespace, name),
 		podTags: slices.Concat(
@@ -70,11 +73,13 @@ func (t *telemetry) addCommon() {
 	t.add("upstream_host", "envoy.upstream_host", "%UPSTREAM_HOST%")
 	t.add("upstream_failure", "envoy.upstream_failure", "%UPSTREAM_TRANSPORT_FAILURE_REASON%")
 	if t.tcp {
+		t.logBody = "TCP %DOWNSTREAM_LOCAL_ADDRESS% %RESPONSE_FLAGS%"
 		t.add("protocol", "network.transport", "tcp")
 		t.add("bytes_received", "aether.bytes_received", "%BYTES_RECEIVED%")
 		t.add("bytes_sent", "aether.bytes_sent", "%BYTES_SENT%")
 		return
 	}
+	t.logBody = "%REQ(:METHOD)% %PATH(NQ:ORIG_OR_PATH)% %RESPONSE_CODE%"
 	t.add("route", "aether.route", "%ROUTE_NAME%")
 	t.add("method", "http.request.method", "%REQ(:METHOD)%")
 	t.add("host", "server.address", "%REQ(:AUTHORITY)%")

@@ -2,7 +2,6 @@ package mesh
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,22 +29,12 @@ import (
 
 const applicationProtocolsKey = "envoy.network.application_protocols"
 
-// hint returns the ALPN entry for a principal. It is a hash, because an entry is limited to 255 bytes.
-func hint(principal string) string {
-	sum := sha256.Sum256([]byte(principal))
-	return fmt.Sprintf("from-%x", sum[:8])
-}
-
 // offerHints returns the filter state that sets the ALPN list of the pod's outbound TCP connections.
 func (p Pod) offerHints() *valuev3.FilterStateValue {
-	list := []string{mesh.ALPNTCP}
-	for _, principal := range mesh.Principals(p.Identity) {
-		list = append(list, hint(principal))
-	}
-	return wire.FilterState(applicationProtocolsKey, "", strings.Join(list, ","))
+	return wire.FilterState(applicationProtocolsKey, "", strings.Join(mesh.StreamALPN(p.Identity), ","))
 }
 
-func grantChain(g mesh.Grant) string { return fmt.Sprintf("%s/%d", hint(g.Principal), g.Port) }
+func grantChain(g mesh.Grant) string { return fmt.Sprintf("%s/%d", mesh.Hint(g.Principal), g.Port) }
 
 // chainGrants returns the grants that have a filter chain.
 func (p Pod) chainGrants() []mesh.Grant {

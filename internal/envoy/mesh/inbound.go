@@ -93,7 +93,7 @@ func (p Pod) selectChain(b *builder) *matchv3.Matcher {
 	if p.Access.IsRestricted() {
 		others = deniedChain
 		for _, g := range narrowestFirst(p.Access.Grants) {
-			when := offers(hint(g.Principal))
+			when := offers(mesh.Hint(g.Principal))
 			if g.Port != 0 {
 				when = both(toPort(g.Port), when)
 			}

@@ -2,6 +2,8 @@ package mesh
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -35,6 +37,22 @@ func Principals(identity string) []string {
 	const scheme = "spiffe://"
 	domain, _, _ := strings.Cut(strings.TrimPrefix(identity, scheme), "/")
 	return []string{identity, identity[:strings.LastIndex(identity, "/")+1], scheme + domain + "/"}
+}
+
+// Hint returns the ALPN entry with which a caller announces a principal (ADR 0053). It is a hash, because an
+// entry is limited to 255 bytes.
+func Hint(principal string) string {
+	sum := sha256.Sum256([]byte(principal))
+	return fmt.Sprintf("from-%x", sum[:8])
+}
+
+// StreamALPN returns the ALPN list with which an identity opens a TCP stream to a pod.
+func StreamALPN(identity string) []string {
+	list := []string{ALPNTCP}
+	for _, principal := range Principals(identity) {
+		list = append(list, Hint(principal))
+	}
+	return list
 }
 
 // Access holds the calls that a pod accepts. It is immutable. Nil accepts every identity of the trust domain.

@@ -109,5 +109,10 @@ func ServiceAccount(pod *corev1.Pod) string { return cmp.Or(pod.Spec.ServiceAcco
 
 // Identity returns the SPIFFE ID of a pod.
 func Identity(trustDomain string, pod *corev1.Pod) string {
-	return "spiffe://" + trustDomain + "/ns/" + pod.Namespace + "/sa/" + ServiceAccount(pod)
+	return AccountIdentity(trustDomain, pod.Namespace, ServiceAccount(pod))
+}
+
+// AccountIdentity returns the SPIFFE ID of the pods of a ServiceAccount.
+func AccountIdentity(trustDomain, namespace, account string) string {
+	return "spiffe://" + trustDomain + "/ns/" + namespace + "/sa/" + account
 }

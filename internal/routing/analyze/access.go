@@ -118,11 +118,8 @@ func (a *analysis) proxyAccount(s scope.Scope) (key.Name, bool) {
 	if gw, is := a.objects[object.Key{Kind: object.Gateway, Namespace: namespace, Name: name}].(*gatewayv1.Gateway); is {
 		return key.Name{Namespace: namespace, Name: infra.ServiceAccountName(key.Name{Namespace: namespace, Name: name}, string(gw.Spec.GatewayClassName))}, true
 	}
-	return key.Name{Namespace: a.c.ReleaseNamespace, Name: sharedProxyAccount}, s.IsSharedPool()
+	return key.Name{Namespace: a.c.ReleaseNamespace, Name: infra.SharedProxyAccount}, s.IsSharedPool()
 }
-
-// sharedProxyAccount is the ServiceAccount of the shared proxies in the chart.
-const sharedProxyAccount = "coxswain-shared-proxy"
 
 // anyPolicyAllows ignores selectors and ports, because pods have labels that their Service does not name.
 func (a *analysis) anyPolicyAllows(namespace string, account key.Name) bool {

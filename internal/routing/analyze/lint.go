@@ -91,9 +91,17 @@ func (a *analysis) lintGateway(k object.Key, o *gatewayv1.Gateway) {
 	}
 	for i, l := range v.Listeners {
 		if l.AttachedRoutes == 0 && a.hasAllRoutes(l.SupportedKinds) && isTrue(l.Conditions, string(gatewayv1.ListenerConditionAccepted)) && !conflicts(l.Conditions) {
-			a.report(k, code.NoRoutes, fmt.Sprintf("spec.listeners[%d]", i), "no route is attached to listener %s: requests get 404", l.Name)
+			a.report(k, code.NoRoutes, fmt.Sprintf("spec.listeners[%d]", i), "no route is attached to listener %s: %s", l.Name, withoutRoutes(o.Spec.Listeners[i].Protocol))
 		}
 	}
+}
+
+// withoutRoutes describes what happens to the traffic of a listener without routes.
+func withoutRoutes(p gatewayv1.ProtocolType) string {
+	if p == gatewayv1.HTTPProtocolType || p == gatewayv1.HTTPSProtocolType {
+		return "requests get 404"
+	}
+	return "its traffic is rejected"
 }
 
 func conflicts(list []metav1.Condition) bool {

@@ -21,6 +21,7 @@ type reference struct {
 	Path   string // field path within From
 	To     object.Key
 	Port   int32 // Service port, or zero
+	UDP    bool  // Port is a UDP port
 	Parent bool  // From attaches to To
 	Open   bool  // all parents of the route From are Services in To's namespace, which the mesh then allows
 }
@@ -119,7 +120,7 @@ func (w *walk) gateway(o *gatewayv1.Gateway) {
 }
 
 func (w *walk) certificates(path string, tls *gatewayv1.ListenerTLSConfig) {
-	if tls == nil {
+	if tls == nil || ptr.Deref(tls.Mode, "") == gatewayv1.TLSModePassthrough {
 		return
 	}
 	for i, ref := range tls.CertificateRefs {
@@ -158,7 +159,7 @@ func (w *walk) route(r routeInfo, mesh bool) {
 	}
 	for _, b := range r.Backends {
 		ref := w.to(b.Path, string(ptr.Deref(b.To.Group, "")), string(ptr.Deref(b.To.Kind, "Service")), string(ptr.Deref(b.To.Namespace, "")), string(b.To.Name))
-		ref.Port = ptr.Deref(b.To.Port, 0)
+		ref.Port, ref.UDP = ptr.Deref(b.To.Port, 0), b.UDP
 		ref.Open = mesh && len(r.Parents) > 0 && !slices.ContainsFunc(r.Parents, func(p gatewayv1.ParentReference) bool {
 			service, is := serviceParent(w.from, &p)
 			return !is || service.Namespace != ref.To.Namespace

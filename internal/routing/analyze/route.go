@@ -26,7 +26,8 @@ import (
 type routeInfo struct {
 	route.Spec
 	Backends []backend.Ref
-	Rules    httprule.Set // compiled as if every backend were valid
+	Layer4   bool
+	Rules    httprule.Set // compiled as if every backend were valid; empty for a layer 4 route
 }
 
 // readRoutes returns the routes among the analyzed objects, without their rules.
@@ -34,7 +35,7 @@ func (a *analysis) readRoutes() map[object.Key]routeInfo {
 	kinds, out := routing.RouteKinds(), map[object.Key]routeInfo{}
 	for k, o := range a.objects {
 		if kind, ok := kinds.Find(k.Kind); ok {
-			out[k] = routeInfo{Spec: kind.Spec(o), Backends: kind.Backends(o)}
+			out[k] = routeInfo{Spec: kind.Spec(o), Backends: kind.Backends(o), Layer4: kind.Layer4()}
 		}
 	}
 	return out
@@ -47,9 +48,10 @@ func (a *analysis) compileRoutes() {
 	}
 	kinds := routing.RouteKinds()
 	for k, r := range a.routes {
-		kind, _ := kinds.Find(k.Kind)
-		r.Rules = kind.Compile(a.objects[k], valid)
-		a.routes[k] = r
+		if kind, _ := kinds.Find(k.Kind); !r.Layer4 {
+			r.Rules = kind.Compile(a.objects[k], valid)
+			a.routes[k] = r
+		}
 	}
 }
 
@@ -95,7 +97,7 @@ func (a *analysis) parentStatus(k object.Key, p *gatewayv1.RouteParentStatus, re
 		switch {
 		case c.Type == string(gatewayv1.RouteConditionAccepted) && !aboutRules:
 			a.attachment(k, p, c)
-		case good(c), reported[c.Type], c.Reason == string(route.ReasonNoWeight): // lintRoute reports zero weights
+		case good(c), reported[c.Type], c.Reason == string(route.ReasonNoWeight) && !a.routes[k].Layer4: // lintRoute reports zero weights
 		default:
 			reported[c.Type] = true
 			a.reportCauses(k, c, aboutRules)

@@ -126,6 +126,9 @@ func (a *analysis) lintServiceParent(k object.Key, index int, to object.Key) {
 		a.report(k, code.Unattached, path, "the route has no effect on %s in Aether, because the mesh is not enabled; %s", to, fix)
 		return
 	}
+	if r.Layer4 { // its status reports that the mesh does not support it
+		return
+	}
 	onGateway := func(ref gatewayv1.ParentReference) bool { _, is := serviceParent(k, &ref); return !is }
 	if len(r.Hostnames) > 0 && !slices.ContainsFunc(r.Parents, onGateway) {
 		a.report(k, code.HostnamesIgnored, "spec.hostnames", "has no effect on a Service parent: the route applies to every request for the Service's cluster IP")

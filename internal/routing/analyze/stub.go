@@ -112,13 +112,18 @@ func (a *analysis) addStub(r reference) {
 // addPort adds the referenced port to a stub Service.
 func (a *analysis) addPort(s *corev1.Service, r reference) {
 	port := corev1.ServicePort{Port: r.Port, Name: stubPortName(r.Port), Protocol: corev1.ProtocolTCP}
+	if r.UDP {
+		port.Name, port.Protocol = port.Name+"-udp", corev1.ProtocolUDP
+	}
 	if p, is := a.objects[r.From].(*gatewayv1.BackendTLSPolicy); is {
 		port.Port = 1 // a policy gives only the port's name
 		for _, t := range p.Spec.TargetRefs {
 			port.Name = string(ptr.Deref(t.SectionName, "p1"))
 		}
 	}
-	same := func(p corev1.ServicePort) bool { return p.Name == port.Name || p.Port == port.Port && port.Port != 1 }
+	same := func(p corev1.ServicePort) bool {
+		return p.Name == port.Name || p.Port == port.Port && p.Protocol == port.Protocol && port.Port != 1
+	}
 	if port.Port > 0 && !slices.ContainsFunc(s.Spec.Ports, same) {
 		s.Spec.Ports = append(s.Spec.Ports, port)
 	}

@@ -45,7 +45,7 @@ func TestObjectsWithoutEffectAreWarnings(t *testing.T) {
 		"ListenerSet":            {policy("targetRef: {kind: ListenerSet, name: ours}"), "spec.targetRef ListenerSet/default/ours"},
 		"Service":                {policy("targetRef: {kind: Service, name: ours}"), "spec.targetRef" + route},
 		"selector":               {policy("targetSelectors: [{kind: HTTPRoute, matchExpressions: [{key: owner, operator: Exists}]}]"), "spec.targetSelectors[0]" + route},
-		"TCPRoute":               {document(gatewayAPI, "TCPRoute", "p", "parentRefs: [{name: ours}]"), "spec.parentRefs[0]" + gateway},
+		"other route kind":       {document("example.com/v1", "SCTPRoute", "p", "parentRefs: [{name: ours}]"), "spec.parentRefs[0]" + gateway},
 		"XListenerSet":           {document("gateway.networking.x-k8s.io/v1alpha1", "XListenerSet", "p", "parentRef: {name: ours}"), "spec.parentRef" + gateway},
 		"route in wrong group":   {document("v1", "HTTPRoute", "ours", "parentRefs: [{name: ours}]"), "spec.parentRefs[0]" + gateway},
 		"Gateway in wrong group": {document("networking.k8s.io/v1", "Gateway", "p", "gatewayClassName: ours"), "spec.gatewayClassName GatewayClass/ours"},

@@ -3,6 +3,8 @@
 package backend
 
 import (
+	"cmp"
+
 	corev1 "k8s.io/api/core/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -24,6 +26,7 @@ type Port struct {
 	Invalid  condition.Problem // why the port cannot be a backend; if set, the other fields are zero
 	Name     string
 	Protocol envoy.Protocol
+	UDP      bool
 	Family   corev1.IPFamily // the Service's primary IP family, if it has one
 	Selector bool            // the Service has a selector
 	Secure   bool            // appProtocol requires TLS, and therefore a Policy
@@ -40,18 +43,29 @@ func ReadPort(k key.Service, s *corev1.Service) Port {
 		// (CVE-2021-25740). The Gateway API advises against supporting it.
 		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which is not supported", k.Service)}
 	}
+	udp := k.Traffic == key.Datagrams
 	for i := range s.Spec.Ports {
 		p := &s.Spec.Ports[i]
-		if p.Port != int32(k.Port) || p.Protocol != "" && p.Protocol != corev1.ProtocolTCP {
+		if p.Port != int32(k.Port) || cmp.Or(p.Protocol, corev1.ProtocolTCP) != transport(udp) {
 			continue
 		}
 		app, known := readProtocol(p)
+		if k.Traffic != key.Requests { // any application protocol can be forwarded
+			app, known = appProtocol{protocol: envoy.TCP, secure: app.secure && k.Traffic.UsesBackendTLS()}, true
+		}
 		if !known {
 			return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol, "Service %s port %d: appProtocol %s is not supported; use http, https or kubernetes.io/h2c", k.Service, k.Port, *p.AppProtocol)}
 		}
-		return Port{Name: p.Name, Family: PrimaryFamily(s), Selector: len(s.Spec.Selector) > 0, Protocol: app.protocol, Secure: app.secure}
+		return Port{Name: p.Name, UDP: udp, Family: PrimaryFamily(s), Selector: len(s.Spec.Selector) > 0, Protocol: app.protocol, Secure: app.secure}
 	}
-	return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port %d", k.Service, k.Port)}
+	return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no %s port %d", k.Service, transport(udp), k.Port)}
+}
+
+func transport(udp bool) corev1.Protocol {
+	if udp {
+		return corev1.ProtocolUDP
+	}
+	return corev1.ProtocolTCP
 }
 
 // WithPolicy applies a BackendTLSPolicy to the port. policy is zero if there is none, and invalid is the
@@ -73,4 +87,5 @@ func (p Port) WithPolicy(k key.Service, policy key.Name, invalid condition.Probl
 type Ref struct {
 	Path string // field path within the route
 	To   gatewayv1.BackendObjectReference
+	UDP  bool // the reference is to a UDP port
 }

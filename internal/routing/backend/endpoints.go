@@ -25,6 +25,8 @@ type Identify func(ref *corev1.ObjectReference, ip netip.Addr) (identity string,
 type Endpoints struct {
 	// Family is the Service's primary IP family. If empty, addresses of both families are used.
 	Family corev1.IPFamily
+	// UDP selects the UDP ports of the slices instead of their TCP ports.
+	UDP bool
 	// Identify is nil without the mesh.
 	Identify Identify
 
@@ -39,7 +41,7 @@ type Endpoints struct {
 // are matched by name, because the target port number can differ between slices.
 func (e *Endpoints) Add(s *discoveryv1.EndpointSlice, port string) bool {
 	e.slices++
-	number := portNumber(s, port)
+	number := portNumber(s, port, transport(e.UDP))
 	if number < 1 || number > 65535 {
 		return false
 	}
@@ -141,16 +143,16 @@ func (e *Endpoints) EmptyReason(service key.Name, port Port) string {
 	case e.slices == 0:
 		return fmt.Sprintf("no EndpointSlice in its namespace has the label %s=%s", discoveryv1.LabelServiceName, service.Name)
 	case e.withPort == 0 && port.Name == "":
-		return "the Service port is unnamed, but none of its EndpointSlices has an unnamed TCP port"
+		return fmt.Sprintf("the Service port is unnamed, but none of its EndpointSlices has an unnamed %s port", transport(e.UDP))
 	case e.withPort == 0:
-		return fmt.Sprintf("none of its EndpointSlices has a TCP port named %s to match the Service port", port.Name)
+		return fmt.Sprintf("none of its EndpointSlices has a %s port named %s to match the Service port", transport(e.UDP), port.Name)
 	}
 	return "none of the addresses in its EndpointSlices is ready"
 }
 
-func portNumber(s *discoveryv1.EndpointSlice, port string) int32 {
+func portNumber(s *discoveryv1.EndpointSlice, port string, protocol corev1.Protocol) int32 {
 	for _, p := range s.Ports {
-		if ptr.Deref(p.Name, "") == port && p.Port != nil && ptr.Deref(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP {
+		if ptr.Deref(p.Name, "") == port && p.Port != nil && ptr.Deref(p.Protocol, corev1.ProtocolTCP) == protocol {
 			return *p.Port
 		}
 	}

@@ -62,3 +62,15 @@ func appendNew(list []string, values ...string) []string {
 	}
 	return list
 }
+
+// Covering returns the certificates that have a name in common with host, or else the first one. Envoy
+// loads a certificate once for each filter chain, so a chain for one host should not offer the others.
+func Covering(list []Candidate, host string) []string {
+	overlaps := func(name string) bool { _, common := hostname.Intersect(name, host); return common }
+	useful := slices.DeleteFunc(slices.Clone(list), func(c Candidate) bool { return !slices.ContainsFunc(c.DNSNames, overlaps) })
+	if len(useful) == 0 {
+		useful = list[:min(1, len(list))]
+	}
+	secrets, _ := Select(useful, host, func(string) bool { return false })
+	return secrets
+}

@@ -22,6 +22,9 @@ func (t *Clusters) computePort(c *incremental.Node, k key.Service) backend.Port 
 // which affect only the cluster and not its routes.
 func (t *Clusters) computeBackend(c *incremental.Node, k key.Service) backend.Port {
 	port := t.port.Get(c, k)
+	if !k.Traffic.UsesBackendTLS() {
+		return port
+	}
 	by := t.policies.For(c, backendtls.Target{Service: k.Service, Port: port.Name})
 	var invalid condition.Problem
 	if by != (key.Name{}) {

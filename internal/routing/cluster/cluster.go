@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"cmp"
+	"slices"
 
 	discoveryv1 "k8s.io/api/discovery/v1"
 
@@ -101,6 +102,12 @@ type Cluster struct {
 	Certificate        key.Name          // the client certificate Secret, if any
 	EmptyReason        string            // why there are no endpoints; empty if there are some
 	Refused            condition.Problem // why the endpoints refuse the connections of this cluster, if they do
+
+	// UDP holds the endpoints for datagrams. They have no resources, because each UDP listener combines the
+	// endpoints of its backends in its own cluster.
+	UDP envoy.Endpoints
+
+	meshStream *envoy.Cluster // set if the cluster depends on the proxy's identity; see ForProxy
 }
 
 func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
@@ -108,8 +115,11 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 	if !port.Invalid.IsZero() {
 		return Cluster{}
 	}
-	service := k.Service.Object(object.Service)
-	m := envoy.Cluster{Name: k.Cluster(), Protocol: protocol(k, port), Origin: []object.Key{service}}
+	if port.UDP {
+		ends, why := t.endpoints(c, k, port, nil)
+		return Cluster{UDP: ends, EmptyReason: why}
+	}
+	m := envoy.Cluster{Name: k.Cluster(), Protocol: protocol(k, port), Origin: []object.Key{k.Service.Object(object.Service)}}
 	m.Pool = t.defaults.Pool(m.Protocol)
 	var out Cluster
 	if port.Policy != (key.Name{}) {
@@ -135,17 +145,13 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		m.Tuning, m.Origin = t.tuning(c, k.Policy), append(m.Origin, k.Policy)
 		m.Tuning.HealthCheck.Host = cmp.Or(m.Tuning.HealthCheck.Host, k.Service.Name+"."+k.Service.Namespace+".svc")
 	}
-	found := backend.Endpoints{Family: port.Family, Identify: t.identify(c, k.Service.Namespace, port)}
-	ends := envoy.Endpoints{Cluster: k.Cluster(), Origin: []object.Key{service}}
-	for n, s := range t.slices.All(c, k.Service) {
-		if found.Add(s, port.Name) {
-			ends.Origin = append(ends.Origin, key.Name{Namespace: k.Service.Namespace, Name: n}.Object(object.EndpointSlice))
-		}
-	}
-	ends.Addresses = found.Addresses()
-	out.EmptyReason = found.EmptyReason(k.Service, port)
+	ends, why := t.endpoints(c, k, port, t.identify(c, k.Service.Namespace, port))
+	out.EmptyReason = why
 	out.Refused = t.bypassMesh(c, k, port, ends.Addresses)
 	m.Peers = ends.MeshPeers()
+	if m.Protocol == envoy.TCP && len(m.Peers.Identities()) > 0 {
+		m.Caller, out.meshStream = t.mesh.SharedProxy, &m
+	}
 	var err error
 	if out.Cluster, err = m.Resource(); err != nil {
 		return Cluster{}
@@ -154,6 +160,20 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		return Cluster{}
 	}
 	return out
+}
+
+// endpoints returns the endpoints of a Service port and, if there are none, the reason.
+func (t *Clusters) endpoints(c *incremental.Node, k key.Service, port backend.Port, identify backend.Identify) (ends envoy.Endpoints, emptyReason string) {
+	found := backend.Endpoints{Family: port.Family, UDP: port.UDP, Identify: identify}
+	ends = envoy.Endpoints{Cluster: k.Cluster(), Origin: []object.Key{k.Service.Object(object.Service)}}
+	for n, s := range t.slices.All(c, k.Service) {
+		if found.Add(s, port.Name) {
+			ends.Origin = append(ends.Origin, key.Name{Namespace: k.Service.Namespace, Name: n}.Object(object.EndpointSlice))
+		}
+	}
+	slices.SortFunc(ends.Origin, object.Key.Compare)
+	ends.Addresses = found.Addresses()
+	return ends, found.EmptyReason(k.Service, port)
 }
 
 // computeSlice indexes an EndpointSlice by its Service.

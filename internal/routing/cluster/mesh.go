@@ -8,6 +8,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
@@ -17,8 +18,25 @@ import (
 // Mesh holds what clusters need to reach enrolled pods.
 type Mesh struct {
 	TrustDomain string // the trust domain in the SPIFFE IDs of pods
+	SharedProxy string // the SPIFFE ID of the shared proxies
 	// Managed reports whether the pods of a namespace belong in the mesh.
 	Managed func(c *incremental.Node, namespace string) bool
+}
+
+// ForProxy returns the cluster for dedicated proxies. It differs from c.Cluster if it opens TCP streams to
+// enrolled pods, because the proxy then announces its identity for their AccessPolicies (ADR 0053). The
+// function identity is called only in that case.
+func (c Cluster) ForProxy(identity func() string) *resource.Resource {
+	if c.meshStream == nil {
+		return c.Cluster
+	}
+	m := *c.meshStream
+	m.Caller = identity()
+	r, err := m.Resource()
+	if err != nil { // not expected: only the caller differs from the valid c.Cluster
+		return c.Cluster
+	}
+	return r
 }
 
 // identify returns the function that finds the identities of a Service's endpoints, or nil without the

@@ -20,6 +20,12 @@ func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, least
 	if !port.Invalid.IsZero() {
 		return k, port.Invalid
 	}
+	switch {
+	case k.Traffic == key.Datagrams: // no settings apply
+		return k, condition.Problem{}
+	case k.Traffic == key.Decrypted && port.Policy == key.Name{}:
+		k.Traffic = key.Stream
+	}
 	k.HTTP2 = least == envoy.HTTP2 && port.Protocol != envoy.HTTP2
 	if p := protocol(k, port); t.settings.Get(c, gw).Pool(p) != t.defaults.Pool(p) {
 		k.Gateway = gw
@@ -33,7 +39,7 @@ func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, least
 	return k, condition.Problem{}
 }
 
-// protocol returns the HTTP version of a cluster.
+// protocol returns the protocol of a cluster.
 func protocol(k key.Service, port backend.Port) envoy.Protocol {
 	if k.HTTP2 {
 		return envoy.HTTP2

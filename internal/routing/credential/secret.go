@@ -27,7 +27,7 @@ func (m *Credentials) computeSecret(c *incremental.Node, n key.Name) certs.Certi
 func (m *Credentials) Certificates(c *incremental.Node, of key.Parent, refs []gatewayv1.SecretObjectReference) ([]key.Name, condition.Problem) {
 	invalid := gatewayv1.ListenerReasonInvalidCertificateRef
 	if len(refs) == 0 {
-		return nil, condition.Problemf(invalid, "an HTTPS listener requires tls.certificateRefs").At("tls.certificateRefs")
+		return nil, condition.Problemf(invalid, "a listener that terminates TLS requires tls.certificateRefs").At("tls.certificateRefs")
 	}
 	var list []key.Name
 	var bad []condition.Problem

@@ -1,5 +1,5 @@
 // Package foreign describes objects that Aether does not implement but that attach to objects it may
-// serve, such as another implementation's policy or a TCPRoute. It reads their references by the
+// serve, such as another implementation's policy or route kind. It reads their references by the
 // Gateway API's naming conventions, without a schema.
 package foreign
 

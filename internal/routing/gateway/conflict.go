@@ -16,7 +16,7 @@ import (
 // Messages do not name the winner, which the loser's author may lack permission to see. A listener
 // that is already rejected displaces no other.
 func markConflicts(list []Section) {
-	taken := claims{ports: map[uint32]bool{}, hosts: map[claimed]bool{}}
+	taken := claims{ports: map[key.Port]gatewayv1.ProtocolType{}, hosts: map[claimed]bool{}}
 	for from := 0; from < len(list); {
 		to := from + 1
 		for to < len(list) && list[to].Set == list[from].Set {
@@ -35,82 +35,89 @@ func markConflicts(list []Section) {
 	markOverLimit(list)
 }
 
+// family returns the same value for the protocols that can share a port.
+func (s Section) family() gatewayv1.ProtocolType {
+	if s.UsesSNI() {
+		return gatewayv1.TLSProtocolType
+	}
+	return s.Protocol
+}
+
 // markOwnConflicts marks conflicts among the listeners of one object.
 func markOwnConflicts(list []Section) {
-	protocols, hosts := map[uint32][2][]string{}, map[claimed][]string{}
+	ports := map[key.Port][]Section{}
 	for _, s := range list {
-		if !s.Accepted() {
-			continue
+		if s.Accepted() {
+			ports[s.Table.Port] = append(ports[s.Table.Port], s)
 		}
-		of := protocols[s.Table.Port.Port]
-		of[index(s.Secure)] = append(of[index(s.Secure)], s.Name)
-		protocols[s.Table.Port.Port] = of
-		hosts[claimed{s.Table.Port.Port, s.Host}] = append(hosts[claimed{s.Table.Port.Port, s.Host}], s.Name)
 	}
 	for i := range list {
 		s := &list[i]
 		if !s.Accepted() {
 			continue
 		}
-		if others := protocols[s.Table.Port.Port][index(!s.Secure)]; len(others) > 0 {
+		var others, alike []string
+		for _, o := range ports[s.Table.Port] {
+			switch {
+			case o.family() != s.family():
+				others = append(others, o.Name)
+			case o.Host == s.Host && o.Name != s.Name:
+				alike = append(alike, o.Name)
+			}
+		}
+		if len(others) > 0 {
 			s.conflict(gatewayv1.ListenerReasonProtocolConflict, "the port is also used with a different protocol by listener "+strings.Join(others, ", "))
-		} else if alike := hosts[claimed{s.Table.Port.Port, s.Host}]; len(alike) > 1 {
-			s.conflict(gatewayv1.ListenerReasonHostnameConflict, "the same port, protocol and hostname are also used by listener "+strings.Join(without(alike, s.Name), ", "))
+		} else if len(alike) > 0 {
+			reason, fields := s.duplicate()
+			s.conflict(reason, "the same "+fields+" are also used by listener "+strings.Join(alike, ", "))
 		}
 	}
+}
+
+// duplicate returns the reason for a listener that is not distinct from another of its family, and names
+// the fields that they have in common.
+func (s Section) duplicate() (reason gatewayv1.ListenerConditionReason, fields string) {
+	if s.Layer4() && !s.UsesSNI() { // GEP-2644 and GEP-2645 prescribe the reason
+		return gatewayv1.ListenerReasonProtocolConflict, "port and protocol"
+	}
+	return gatewayv1.ListenerReasonHostnameConflict, "port and hostname"
 }
 
 func (s *Section) conflict(reason gatewayv1.ListenerConditionReason, message string) {
 	s.Rejected, s.Conflict = condition.Problemf(reason, "%s", message), true
 }
 
-func index(secure bool) int {
-	if secure {
-		return 1
-	}
-	return 0
-}
-
-func without(list []string, name string) []string {
-	var out []string
-	for _, n := range list {
-		if n != name {
-			out = append(out, n)
-		}
-	}
-	return out
-}
-
 // claimed is a hostname on a bound port.
 type claimed struct {
-	port uint32
+	port key.Port
 	host string
 }
 
 // claims holds the ports and hostnames taken by objects of higher precedence.
 type claims struct {
-	ports map[uint32]bool // true for HTTPS
+	ports map[key.Port]gatewayv1.ProtocolType // the family of the port's listeners
 	hosts map[claimed]bool
 }
 
 // check rejects a ListenerSet's listener if it conflicts with an earlier claim. An unsupported
 // protocol on a claimed port counts as a protocol conflict.
 func (c claims) check(s *Section) {
-	secure, exists := c.ports[s.Table.Port.Port]
+	family, exists := c.ports[s.Table.Port]
 	unsupported := s.Rejected.Reason == string(gatewayv1.ListenerReasonUnsupportedProtocol)
 	switch {
 	case !exists || !s.Accepted() && !unsupported || s.Set == key.Name{}:
-	case unsupported || secure != s.Secure:
+	case unsupported || family != s.family():
 		s.conflict(gatewayv1.ListenerReasonProtocolConflict, "the port is already used with a different protocol by the Gateway or another ListenerSet")
-	case c.hosts[claimed{s.Table.Port.Port, s.Host}]:
-		s.conflict(gatewayv1.ListenerReasonHostnameConflict, "the same port, protocol and hostname are already used by the Gateway or another ListenerSet")
+	case c.hosts[claimed{s.Table.Port, s.Host}]:
+		reason, fields := s.duplicate()
+		s.conflict(reason, "the same "+fields+" are already used by the Gateway or another ListenerSet")
 	}
 }
 
 func (c claims) add(s Section) {
 	if s.Accepted() {
-		c.ports[s.Table.Port.Port] = s.Secure
-		c.hosts[claimed{s.Table.Port.Port, s.Host}] = true
+		c.ports[s.Table.Port] = s.family()
+		c.hosts[claimed{s.Table.Port, s.Host}] = true
 	}
 }
 

@@ -139,7 +139,7 @@ func (g Gateway) Ports(at Placement) map[BoundPort]int64 {
 }
 
 func (g *Gateway) addCertificates(s Section, config *gatewayv1.ListenerTLSConfig) {
-	if config != nil {
+	if config != nil && !passesThrough(config) {
 		g.Certificates[s.ID()] = config.CertificateRefs
 	}
 }

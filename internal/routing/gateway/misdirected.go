@@ -7,7 +7,7 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// MisdirectionLimit is the most HTTPS listeners per port for which all misdirected requests are detected.
+// MisdirectionLimit is the most HTTPS and TLS listeners per port for which all misdirected requests are detected.
 // Detection has quadratic cost, because each route table lists the hostnames of all the others. The
 // value is twice the number of listeners that a Gateway can declare.
 const MisdirectionLimit = 128
@@ -16,7 +16,7 @@ const MisdirectionLimit = 128
 func markOverLimit(list []Section) {
 	on := map[key.Port]int{}
 	for _, s := range list {
-		if s.Secure && s.Accepted() {
+		if s.UsesSNI() && s.Accepted() {
 			on[s.Table.Port]++
 		}
 	}
@@ -26,7 +26,7 @@ func markOverLimit(list []Section) {
 	}
 }
 
-// MisdirectedHosts returns the sorted hostnames of the other HTTPS listeners on s's port. Requests for them
+// MisdirectedHosts returns the sorted hostnames of the other HTTPS and TLS listeners on s's port. Requests for them
 // on a connection to s get 421 (Listener.hostname). Above [MisdirectionLimit], it returns only the hostnames
 // that s would otherwise serve; the rest get 404.
 func MisdirectedHosts(sections []Section, s Section) []string {
@@ -35,7 +35,7 @@ func MisdirectedHosts(sections []Section, s Section) []string {
 	}
 	var list []string
 	for _, o := range sections {
-		if o.Table == s.Table || !o.Secure || !o.Accepted() || o.Table.Port != s.Table.Port {
+		if o.Table == s.Table || !o.UsesSNI() || !o.Accepted() || o.Table.Port != s.Table.Port {
 			continue
 		}
 		if !s.OverMisdirectionLimit || hostname.Covers(s.Host, o.Host) {

@@ -21,7 +21,9 @@ type Section struct {
 	Set                   key.Name  // the owning ListenerSet; zero for the Gateway's own listeners
 	Created               int64     // creation time of the owner, in Unix seconds
 	Table                 key.Table // also identifies the Gateway and port
-	Secure                bool
+	Protocol              gatewayv1.ProtocolType
+	Secure                bool              // the protocol is HTTPS
+	Passthrough           bool              // the protocol is TLS, and the backends terminate it
 	Host                  string            // lower case; hostname.Any if unset
 	Rejected              condition.Problem // why the listener is not accepted
 	Conflict              bool              // rejected because of another listener
@@ -52,6 +54,17 @@ func (s Section) Parent() key.Parent {
 // Accepted reports whether the listener is valid and has no conflict within its Gateway.
 func (s Section) Accepted() bool { return s.Rejected.IsZero() }
 
+// Layer4 reports whether the listener forwards connections or datagrams instead of requests.
+func (s Section) Layer4() bool {
+	return s.Protocol == gatewayv1.TLSProtocolType || s.Protocol == gatewayv1.TCPProtocolType || s.Protocol == gatewayv1.UDPProtocolType
+}
+
+// UsesSNI reports whether the server name of a TLS connection selects the listener.
+func (s Section) UsesSNI() bool { return s.Secure || s.Protocol == gatewayv1.TLSProtocolType }
+
+// Terminates reports whether the listener terminates TLS.
+func (s Section) Terminates() bool { return s.UsesSNI() && !s.Passthrough }
+
 // sections returns the listeners of a Gateway and its ListenerSets in order of precedence, with
 // conflicts marked.
 func sections(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, exposure Exposure) []Section {
@@ -75,15 +88,17 @@ func sections(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, exposure Exp
 }
 
 func readSection(gw, set key.Name, l *gatewayv1.Listener, exposure Exposure) Section {
-	port := key.Port{Gateway: gw, Port: uint32(l.Port)}
+	port := key.Port{Gateway: gw, Port: uint32(l.Port), UDP: l.Protocol == gatewayv1.UDPProtocolType}
 	s := Section{
-		Name:   string(l.Name),
-		Set:    set,
-		Secure: l.Protocol == gatewayv1.HTTPSProtocolType,
-		Host:   strings.ToLower(string(ptr.Deref(l.Hostname, ""))),
-		From:   gatewayv1.NamespacesFromSame,
+		Name:        string(l.Name),
+		Set:         set,
+		Protocol:    l.Protocol,
+		Passthrough: l.Protocol == gatewayv1.TLSProtocolType && passesThrough(l.TLS),
+		Secure:      l.Protocol == gatewayv1.HTTPSProtocolType,
+		Host:        strings.ToLower(string(ptr.Deref(l.Hostname, ""))),
+		From:        gatewayv1.NamespacesFromSame,
 	}
-	s.Table = key.NewTable(port, set, s.Name, s.Secure)
+	s.Table = key.NewTable(port, set, s.Name, s.UsesSNI())
 	if s.Host == "" {
 		s.Host = hostname.Any
 	}
@@ -95,6 +110,10 @@ func readSection(gw, set key.Name, l *gatewayv1.Listener, exposure Exposure) Sec
 	return s
 }
 
+func passesThrough(config *gatewayv1.ListenerTLSConfig) bool {
+	return config != nil && ptr.Deref(config.Mode, "") == gatewayv1.TLSModePassthrough
+}
+
 // FrontendValidationOption is the TLS option with which a source marks a listener that sets
 // tls.frontendValidation. Gateway API v1.4 removed that field, so the Go type cannot hold it.
 const FrontendValidationOption gatewayv1.AnnotationKey = "internal.aether.io/frontend-validation"
@@ -103,7 +122,7 @@ const FrontendValidationOption gatewayv1.AnnotationKey = "internal.aether.io/fro
 // would weaken security if they were ignored.
 func (s Section) reject(l *gatewayv1.Listener, exposure Exposure) condition.Problem {
 	switch {
-	case l.Protocol != gatewayv1.HTTPProtocolType && !s.Secure:
+	case l.Protocol != gatewayv1.HTTPProtocolType && !s.Secure && !s.Layer4():
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedProtocol, "protocol %s is not supported", l.Protocol).At("protocol")
 	case !exposure.Mapped && (exposure.offsetPort(s.Table.Port.Port) == 0 || exposure.offsetPort(s.Table.Port.Port) > math.MaxUint16):
 		return condition.Problemf(gatewayv1.ListenerReasonPortUnavailable, "port %d plus the port offset is %d, which is outside the range 1-65535", l.Port, exposure.offsetPort(s.Table.Port.Port)).At("port")
@@ -111,10 +130,12 @@ func (s Section) reject(l *gatewayv1.Listener, exposure Exposure) condition.Prob
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "%q is not a valid hostname", s.Host).At("hostname")
 	case badSelector(l) != nil:
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "allowedRoutes.namespaces.selector: %v", badSelector(l)).At("allowedRoutes.namespaces.selector")
-	case !s.Secure:
+	case s.Layer4() && !s.UsesSNI() && s.Host != hostname.Any:
+		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "a listener of protocol %s cannot have a hostname", l.Protocol).At("hostname")
+	case !s.UsesSNI():
 		return condition.Problem{}
-	case l.TLS != nil && ptr.Deref(l.TLS.Mode, gatewayv1.TLSModeTerminate) != gatewayv1.TLSModeTerminate:
-		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "TLS mode %s is not supported for HTTPS", *l.TLS.Mode).At("tls.mode")
+	case l.TLS != nil && !s.Passthrough && ptr.Deref(l.TLS.Mode, gatewayv1.TLSModeTerminate) != gatewayv1.TLSModeTerminate:
+		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "TLS mode %s is not supported for %s", *l.TLS.Mode, l.Protocol).At("tls.mode")
 	case l.TLS != nil && l.TLS.Options[FrontendValidationOption] != "":
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "tls.frontendValidation is not supported; use spec.tls.frontend of Gateway API v1.5 or newer")
 	case l.TLS != nil && len(l.TLS.Options) > 0:

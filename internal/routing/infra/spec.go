@@ -41,6 +41,9 @@ const (
 	RetiredAnnotation = "config.aether.io/retired-at"
 )
 
+// SharedProxyAccount is the ServiceAccount of the shared proxies, in the release namespace.
+const SharedProxyAccount = "coxswain-shared-proxy"
+
 // Spec is the desired infrastructure of a Gateway. It never depends on the infrastructure that
 // exists.
 type Spec struct {

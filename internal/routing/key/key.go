@@ -70,8 +70,8 @@ type Section struct {
 	Section string
 }
 
-// Table identifies a route table. The HTTP listeners of a port share one; each HTTPS listener has its
-// own.
+// Table identifies a route table. The HTTP listeners of a port share one; each HTTPS or TLS listener
+// has its own. The table of a TLS, TCP or UDP listener assigns each host to one route.
 type Table struct {
 	Port
 	Name string // <namespace>/<gateway>/<port>, or for HTTPS …/<section>, or …/<namespace>/<listenerset>/<section>
@@ -91,7 +91,7 @@ func NewTable(p Port, set Name, section string, secure bool) Table {
 	return Table{p, p.Gateway.String() + "/" + section}
 }
 
-// Secure reports whether the table belongs to an HTTPS listener.
+// Secure reports whether the table belongs to an HTTPS or TLS listener.
 func (t Table) Secure() bool { return t.Name != t.Port.String() }
 
 // Host is one host of one table: exact, "*.x" or "*", in lower case.
@@ -113,12 +113,29 @@ type Service struct {
 	HTTP2   bool // use HTTP/2 although the port's appProtocol does not select it
 	// Policy is the policy whose cluster settings apply, or zero.
 	Policy object.Key
+
+	Traffic Traffic
 }
 
-// Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set,
-// then @<namespace>/<gateway> if Gateway is set, then ~<namespace>/<policy> if Policy is set.
+// Traffic is the kind of traffic that a route sends to a Service port.
+type Traffic uint8
+
+// The kinds of traffic.
+const (
+	Requests  Traffic = iota // HTTP requests
+	Stream                   // the bytes of a TCP connection, as the client sent them
+	Decrypted                // the bytes within a terminated TLS connection, which a BackendTLSPolicy encrypts again
+	Datagrams                // UDP datagrams
+)
+
+// UsesBackendTLS reports whether a BackendTLSPolicy applies to the traffic.
+func (t Traffic) UsesBackendTLS() bool { return t == Requests || t == Decrypted }
+
+// Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set, or
+// /tcp, /tls or /udp for other traffic than requests, then @<namespace>/<gateway> if Gateway is set,
+// then ~<namespace>/<policy> if Policy is set.
 func (s Service) Cluster() string {
-	name := fmt.Sprintf("%s/%d", s.Service, s.Port)
+	name := fmt.Sprintf("%s/%d%s", s.Service, s.Port, [...]string{"", "/tcp", "/tls", "/udp"}[s.Traffic])
 	if s.HTTP2 {
 		name += "/h2"
 	}
@@ -131,8 +148,8 @@ func (s Service) Cluster() string {
 	return name
 }
 
-// Base returns the Service port without connection options.
-func (s Service) Base() Service { return Service{Service: s.Service, Port: s.Port} }
+// Base returns the Service port and its traffic, without connection options.
+func (s Service) Base() Service { return Service{Service: s.Service, Port: s.Port, Traffic: s.Traffic} }
 
 // Compare orders by the cluster's name.
 func (s Service) Compare(o Service) int { return cmp.Compare(s.Cluster(), o.Cluster()) }

@@ -44,14 +44,19 @@ func (p *gatewayParents) bind(c *incremental.Node, from *source, b *binding) boo
 	}
 	b.Rules = from.compile(c, p, b, variant)
 	b.Rules.Set = b.Rules.OnGateway(parent.HTTP)
+	p.attachToListeners(c, parent, from, b)
+	p.applyPolicies(c, from.key, b, parent)
+	return true
+}
+
+// attachToListeners finds the listeners and hosts that serve a binding.
+func (p *gatewayParents) attachToListeners(c *incremental.Node, parent Parent, from *source, b *binding) {
 	b.Attachment = gateway.Attach(parent.Sections, b.Parent, gateway.Route{Key: from.key, Hostnames: from.spec.Hostnames}, &b.Ref,
 		func(namespace string) labels.Set { return p.config.Entries.NamespaceLabels(c, namespace) },
 		func(port key.Port, host string) string { return p.config.Listener(c, port, host) })
 	if !parent.Served {
 		b.withdraw()
 	}
-	p.applyPolicies(c, from.key, b, parent)
-	return true
 }
 
 func (p *gatewayParents) resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, least envoy.Protocol) (key.Service, condition.Problem) {
@@ -90,6 +95,9 @@ func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compile
 		}
 		for _, served := range b.byListener() {
 			size := footprint.Host + served.size()
+			if b.Layer4 != nil {
+				size = b.Layer4.footprint()
+			}
 			for _, h := range served.Hosts {
 				if _, counted := hosts[h]; !counted {
 					hosts[h] = none{}
@@ -124,8 +132,17 @@ func (p *gatewayParents) displaced(c *incremental.Node, k object.Key, index int,
 	return problem
 }
 
-// publish also adds the binding to its listeners and requests its clusters.
 func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) {
+	p.register(c, k, b)
+	for _, served := range b.byListener() {
+		for _, h := range served.Hosts {
+			p.config.Serve(c, h, k, served.Set)
+		}
+	}
+}
+
+// register adds the binding to its listeners and requests its clusters.
+func (p *gatewayParents) register(c *incremental.Node, k object.Key, b *binding) {
 	if b.Rejected.IsZero() {
 		for _, s := range b.Sections {
 			p.Attached.Put(c, key.Section{Parent: b.Parent, Section: s}, k, none{})
@@ -135,9 +152,6 @@ func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) 
 		}
 	}
 	for _, served := range b.byListener() {
-		for _, h := range served.Hosts {
-			p.config.Serve(c, h, k, served.Set)
-		}
 		for _, s := range b.Scopes {
 			for _, service := range served.Backends {
 				p.Backends.Put(c, key.Scoped[key.Service]{Scope: s, Of: service}, k, none{})
@@ -154,6 +168,11 @@ func (p *gatewayParents) requiredResources(c *incremental.Node, b *binding) []re
 	for _, h := range b.Hosts {
 		names = append(names, p.config.RouteScope(c, h)...)
 	}
+	return p.withClusters(c, b, names)
+}
+
+// withClusters adds the resources of a binding's clusters to those that hold its routes, if there are any.
+func (p *gatewayParents) withClusters(c *incremental.Node, b *binding, names []resource.Name) []resource.Name {
 	if len(names) == 0 {
 		return nil
 	}

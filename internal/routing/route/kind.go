@@ -4,6 +4,7 @@
 package route
 
 import (
+	"fmt"
 	"slices"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -29,10 +30,42 @@ type Kind struct {
 	Spec func(object.Object) Spec
 	// Backends returns every backend reference of a route, including mirrors.
 	Backends func(object.Object) []backend.Ref
-	// Compile translates the rules of a route. It resolves backends with the given function.
+	// Compile translates the rules of a route. It resolves backends with the given function. It is nil
+	// for a layer 4 kind.
 	Compile func(object.Object, httprule.Resolver) httprule.Set
 	// Ranks names the criteria by which Compile ranks matches.
 	Ranks httprule.RankNames
+
+	forward func(object.Object) [][]gatewayv1.BackendRef // see Forwarding
+}
+
+// Forwarding completes a layer 4 kind, whose routes forward connections or datagrams. rules returns the
+// backendRefs of each rule. Such rules have no matches, so only the first receives traffic.
+func (k Kind) Forwarding(rules func(object.Object) [][]gatewayv1.BackendRef) Kind {
+	k.forward = rules
+	k.Backends = func(o object.Object) (refs []backend.Ref) {
+		for i, ref := range firstRule(rules(o)) {
+			refs = append(refs, backend.Ref{
+				Path: fmt.Sprintf("spec.rules[0].backendRefs[%d]", i), To: ref.BackendObjectReference, UDP: k.forwardsDatagrams(),
+			})
+		}
+		return refs
+	}
+	return k
+}
+
+// Layer4 reports whether the kind forwards connections or datagrams instead of requests.
+func (k Kind) Layer4() bool { return k.forward != nil }
+
+func (k Kind) forwardsDatagrams() bool {
+	return slices.Contains(k.Protocols, gatewayv1.UDPProtocolType)
+}
+
+func firstRule(rules [][]gatewayv1.BackendRef) []gatewayv1.BackendRef {
+	if len(rules) == 0 {
+		return nil
+	}
+	return rules[0]
 }
 
 // Spec holds the fields that determine where a route attaches.

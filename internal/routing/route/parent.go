@@ -12,8 +12,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// parentKind holds every step that differs between the kinds of parent: Gateways with their ListenerSets,
-// and Services. It knows no route kind.
+// parentKind holds every step that differs between the kinds of parent: the HTTP listeners of Gateways
+// and ListenerSets, their layer 4 listeners, and Services. It knows no route kind.
 type parentKind interface {
 	binder
 	admitter
@@ -59,10 +59,14 @@ func ParentOf(namespace string, ref *gatewayv1.ParentReference) (key.Parent, boo
 	return p, group == gatewayv1.GroupName && (p.Kind == object.Gateway || p.Kind == object.ListenerSet)
 }
 
-// parentKind returns the implementation for a supported parent, or nil for a Service without the mesh.
-func (r *Routes) parentKind(p key.Parent) parentKind {
-	if p.Kind == object.Service {
+// parentKind returns the implementation for a binding to a supported parent, or nil for a Service without
+// the mesh.
+func (r *Routes) parentKind(b *binding) parentKind {
+	switch onService := b.Parent.Kind == object.Service; {
+	case onService && (r.services == nil || b.Layer4 == nil):
 		return r.services
+	case b.Layer4 != nil:
+		return r.layer4
 	}
 	return r.gateways
 }

@@ -42,6 +42,10 @@ type Config struct {
 	Serve func(*incremental.Node, key.Host, object.Key, httprule.Set)
 	// RouteScope returns the name of the route scope that holds a virtual host, for status.
 	RouteScope func(*incremental.Node, key.Host) []resource.Name
+	// Forward makes a layer 4 route the only one of a host, with the given backends.
+	Forward func(*incremental.Node, key.Host, object.Key, []Target)
+	// ForwardResources returns the names of the resources that serve a layer 4 route in a table, for status.
+	ForwardResources func(*incremental.Node, key.Table, object.Key) []resource.Name
 
 	// Mesh is nil if the mesh is disabled. Service parents are then ignored: another mesh may own them.
 	Mesh *Mesh
@@ -86,7 +90,8 @@ type Routes struct {
 	PolicyResources incremental.Group[key.Scoped[resource.Name], object.Key, *resource.Resource]
 
 	config   Config
-	gateways parentKind
+	gateways *gatewayParents
+	layer4   *layer4Parents
 	services parentKind // nil if the mesh is disabled
 	compiled *incremental.Collection[object.Key, route]
 	admitted *incremental.Collection[object.Key, route]
@@ -111,6 +116,7 @@ type binding struct {
 	// The listeners of a Gateway or ListenerSet. Rejected applies to every kind of parent.
 	gateway.Attachment
 	Gateway key.Name
+	Layer4  *forwarding // nil for an HTTP-based kind
 	// WithPolicies is nil if no policy can apply. Read it through byListener.
 	WithPolicies []listenerRules
 
@@ -130,6 +136,7 @@ func New(s *incremental.Graph, c Config) *Routes {
 	r := &Routes{config: c}
 	r.compiled = incremental.NewCollection(s, r.attach)
 	r.gateways = newGatewayParents(s, r)
+	r.layer4 = newLayer4Parents(s, r.gateways)
 	if c.Mesh != nil {
 		r.services = newServiceParents(s, r)
 	}
@@ -152,7 +159,11 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 	var used []parentKind
 	for _, ref := range from.spec.Parents {
 		to, supported := ParentOf(k.Namespace, &ref)
-		b, parents := binding{Ref: ref, Parent: to}, r.parentKind(to)
+		b := binding{Ref: ref, Parent: to}
+		if kind.Layer4() {
+			b.Layer4 = &forwarding{}
+		}
+		parents := r.parentKind(&b)
 		if !supported || parents == nil || !parents.bind(c, from, &b) {
 			continue
 		}
@@ -179,13 +190,18 @@ func (r *Routes) admit(c *incremental.Node, k object.Key) route {
 	out := r.compiled.Get(c, k)
 	for i := range out.Parents {
 		b := &out.Parents[i]
-		parents := r.parentKind(b.Parent)
+		parents := r.parentKind(b)
 		// A route without a valid rule needs admission too: its matches return errors.
 		if problem := parents.displaced(c, k, i, b); !problem.IsZero() {
 			out.Parents = slices.Clone(out.Parents) // the compiled route is immutable
 			b = &out.Parents[i]
 			b.Rejected = cmp.Or(b.Rejected, problem)
 			b.withdraw()
+		}
+		if b.Layer4 != nil {
+			out.Parents = slices.Clone(out.Parents)
+			b = &out.Parents[i]
+			r.layer4.yield(c, k, b)
 		}
 		parents.publish(c, k, b)
 	}

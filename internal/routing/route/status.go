@@ -52,7 +52,7 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 			ControllerName: gatewayv1.GatewayController(r.config.ControllerName),
 			Conditions:     condition.WithGeneration(admitted.Generation, b.conditions(unreachable)...),
 		})
-		if required := r.parentKind(b.Parent).requiredResources(c, b); len(required) > 0 {
+		if required := r.parentKind(b).requiredResources(c, b); len(required) > 0 {
 			s.Requirements = append(s.Requirements, report.Requirement{Scope: b.Scopes[0], Parent: i, Resources: resource.SortNames(required)})
 		}
 		if !b.Rules.Refs.IsZero() || !unreachable.IsZero() {
@@ -107,6 +107,9 @@ func (r *Routes) unreachable(c *incremental.Node, b *binding) condition.Problem 
 			list = append(list, p)
 		}
 	}
+	if b.Layer4 != nil && b.Layer4.NoWeight {
+		list = append(list, condition.Problemf(ReasonNoWeight, "no backend has a weight above 0, so all traffic is rejected"))
+	}
 	for _, rule := range b.Rules.ZeroWeight {
 		list = append(list, condition.Problemf(ReasonNoWeight, "every backend of rule %s has weight 0, so matching requests get %s", rule.Name, b.Rules.Protocol.InvalidStatus()))
 	}
@@ -114,12 +117,15 @@ func (r *Routes) unreachable(c *incremental.Node, b *binding) condition.Problem 
 }
 
 func (r *Routes) noEndpoints(c *incremental.Node, b *binding, k key.Service) condition.Problem {
-	why := r.parentKind(b.Parent).emptyReason(c, k)
+	why := r.parentKind(b).emptyReason(c, k)
 	if why == "" && b.Parent.Kind != object.Service {
 		return r.config.Clusters.Get(c, k).Refused
 	}
 	if why == "" {
 		return condition.Problem{}
+	}
+	if b.Layer4 != nil {
+		return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so its share of the traffic is rejected: %s", k.Service, k.Port, why)
 	}
 	return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so requests to it get %s: %s", k.Service, k.Port, b.Rules.Protocol.UnavailableStatus(), why)
 }
@@ -129,7 +135,7 @@ func (r *Routes) noEndpoints(c *incremental.Node, b *binding, k key.Service) con
 func (r *Routes) appendBackendCauses(c *incremental.Node, causes []report.Cause, k object.Key, o object.Object, b *binding) []report.Cause {
 	kind, _ := r.config.Kinds.Find(k.Kind)
 	for _, ref := range kind.Backends(o) {
-		service, problem := r.parentKind(b.Parent).resolve(c, k, b, &gatewayv1.BackendRef{BackendObjectReference: ref.To}, b.Rules.Protocol.Upstream())
+		service, problem := r.parentKind(b).resolve(c, k, b, &gatewayv1.BackendRef{BackendObjectReference: ref.To}, b.Rules.Protocol.Upstream())
 		cause := report.Cause{Path: ref.Path, Type: string(gatewayv1.RouteConditionResolvedRefs), Problem: problem}
 		if problem.IsZero() {
 			cause.Type, cause.Problem = string(ConditionEndpoints), r.noEndpoints(c, b, service)

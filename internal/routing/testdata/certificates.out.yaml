@@ -58,7 +58,7 @@ statuses:
         conditions:
           - "Accepted=True"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
-          - "ResolvedRefs=False InvalidCertificateRef: an HTTPS listener requires tls.certificateRefs"
+          - "ResolvedRefs=False InvalidCertificateRef: a listener that terminates TLS requires tls.certificateRefs"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

@@ -11,20 +11,20 @@ statuses:
       twin-a:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
+          - "Accepted=False HostnameConflict: the same port and hostname are also used by listener twin-b"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
+          - "Conflicted=True HostnameConflict: the same port and hostname are also used by listener twin-b"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       twin-b:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
+          - "Accepted=False HostnameConflict: the same port and hostname are also used by listener twin-a"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
+          - "Conflicted=True HostnameConflict: the same port and hostname are also used by listener twin-a"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
@@ -77,20 +77,20 @@ statuses:
       twin-a:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
+          - "Accepted=False HostnameConflict: the same port and hostname are also used by listener twin-b"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
+          - "Conflicted=True HostnameConflict: the same port and hostname are also used by listener twin-b"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       twin-b:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
+          - "Accepted=False HostnameConflict: the same port and hostname are also used by listener twin-a"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
+          - "Conflicted=True HostnameConflict: the same port and hostname are also used by listener twin-a"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

@@ -18,7 +18,7 @@ metadata: {namespace: infra, name: unsupported, creationTimestamp: "2026-01-02T0
 spec:
   gatewayClassName: coxswain
   allowedListeners: {namespaces: {from: All}}
-  listeners: [{name: tcp, port: 9000, protocol: TCP}]
+  listeners: [{name: sctp, port: 9000, protocol: example.com/sctp}]
 ---
 # An older Gateway owns this port.
 apiVersion: gateway.networking.k8s.io/v1
@@ -44,7 +44,7 @@ metadata: {namespace: infra, name: bad-as-its-set, creationTimestamp: "2026-01-0
 spec:
   gatewayClassName: coxswain
   allowedListeners: {namespaces: {from: All}}
-  listeners: [{name: tcp, port: 9001, protocol: TCP}]
+  listeners: [{name: sctp, port: 9001, protocol: example.com/sctp}]
 ---
 # A ListenerSet cannot fix a problem that affects the whole Gateway.
 apiVersion: gateway.networking.k8s.io/v1
@@ -54,7 +54,7 @@ spec:
   gatewayClassName: coxswain
   addresses: [{value: 192.0.2.1}]
   allowedListeners: {namespaces: {from: All}}
-  listeners: [{name: tcp, port: 9002, protocol: TCP}]
+  listeners: [{name: sctp, port: 9002, protocol: example.com/sctp}]
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: ListenerSet

@@ -5,14 +5,14 @@ statuses:
       - "IPAddress 127.0.0.1"
     attachedListenerSets: 1
     conditions:
-      - "Accepted=True ListenersNotValid: invalid listeners: tcp; accepted: none; accepted ListenerSets: 1"
+      - "Accepted=True ListenersNotValid: invalid listeners: sctp; accepted: none; accepted ListenerSets: 1"
       - "Programmed=False AddressNotUsable: address 192.0.2.1 is not published by this installation; correct or remove spec.addresses"
       - "ResolvedRefs=True"
     listeners:
-      tcp:
+      sctp:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False UnsupportedProtocol: protocol TCP is not supported"
+          - "Accepted=False UnsupportedProtocol: protocol example.com/sctp is not supported"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
         supportedKinds: []
@@ -20,14 +20,14 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=False ListenersNotValid: invalid listeners: tcp; accepted: none"
+      - "Accepted=False ListenersNotValid: invalid listeners: sctp; accepted: none"
       - "Programmed=False Invalid: no listener can be programmed"
       - "ResolvedRefs=True"
     listeners:
-      tcp:
+      sctp:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False UnsupportedProtocol: protocol TCP is not supported"
+          - "Accepted=False UnsupportedProtocol: protocol example.com/sctp is not supported"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
         supportedKinds: []
@@ -75,14 +75,14 @@ statuses:
       - "IPAddress 127.0.0.1"
     attachedListenerSets: 1
     conditions:
-      - "Accepted=True ListenersNotValid: invalid listeners: tcp; accepted: none; accepted ListenerSets: 1"
+      - "Accepted=True ListenersNotValid: invalid listeners: sctp; accepted: none; accepted ListenerSets: 1"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
     listeners:
-      tcp:
+      sctp:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False UnsupportedProtocol: protocol TCP is not supported"
+          - "Accepted=False UnsupportedProtocol: protocol example.com/sctp is not supported"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
         supportedKinds: []

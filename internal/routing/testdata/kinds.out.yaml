@@ -5,9 +5,9 @@ statuses:
       - "IPAddress 127.0.0.1"
     attachedListenerSets: 1
     conditions:
-      - "Accepted=True ListenersNotValid: invalid listeners: tcp; accepted: both, none, core, empty, both-bad"
+      - "Accepted=True"
       - "Programmed=Unknown"
-      - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: both, none, core, both-bad"
+      - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: both, none, core, tcp, both-bad"
     listeners:
       both:
         attachedRoutes: 1
@@ -50,14 +50,15 @@ statuses:
       tcp:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False UnsupportedProtocol: protocol TCP is not supported"
-          - "Programmed=False Invalid: the listener or its Gateway is not valid"
-          - "ResolvedRefs=True"
+          - "Accepted=True"
+          - "Programmed=Unknown"
+          - "ResolvedRefs=False InvalidRouteKinds: routes of kind HTTPRoute of group \"gateway.networking.k8s.io\" are not supported on a listener of protocol TCP"
         supportedKinds: []
     live:
       - "both, port 10080 in SharedPool: Listener infra/web/80; ScopedRouteConfiguration infra/web/80|*"
       - "none, port 10081 in SharedPool: Listener infra/web/81; ScopedRouteConfiguration infra/web/81|*"
       - "core, port 10082 in SharedPool: Listener infra/web/82; ScopedRouteConfiguration infra/web/82|*"
+      - "tcp, port 10083 in SharedPool: Listener infra/web/83"
       - "empty, port 10084 in SharedPool: Listener infra/web/84; ScopedRouteConfiguration infra/web/84|*"
   GatewayClass/coxswain:
     conditions:
@@ -97,10 +98,10 @@ statuses:
       conflicted:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Accepted=False HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
+          - "Programmed=False HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Conflicted=True HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
@@ -125,6 +126,9 @@ worlds:
       infra/web/82:
         - "binds 127.0.0.1:10082"
         - "table infra/web/82 by plain"
+      infra/web/83:
+        - "binds 127.0.0.1:10083"
+        - "table infra/web/83|* by  [], closes"
       infra/web/84:
         - "binds 127.0.0.1:10084"
         - "table infra/web/84 by plain"
@@ -136,11 +140,13 @@ worlds:
         aether.access_log.enabled.infra/web/80: 0
         aether.access_log.enabled.infra/web/81: 0
         aether.access_log.enabled.infra/web/82: 0
+        aether.access_log.enabled.infra/web/83: 0
         aether.access_log.enabled.infra/web/84: 0
         aether.access_log.enabled.infra/web/85: 0
         aether.access_log.success_percent.infra/web/80: 100
         aether.access_log.success_percent.infra/web/81: 100
         aether.access_log.success_percent.infra/web/82: 100
+        aether.access_log.success_percent.infra/web/83: 100
         aether.access_log.success_percent.infra/web/84: 100
         aether.access_log.success_percent.infra/web/85: 100
     ScopedRouteConfiguration:

@@ -93,10 +93,10 @@ statuses:
       http:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Accepted=False HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
+          - "Programmed=False HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Conflicted=True HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
@@ -179,10 +179,10 @@ statuses:
       like-the-gateways:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Accepted=False HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
+          - "Programmed=False HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are already used by the Gateway or another ListenerSet"
+          - "Conflicted=True HostnameConflict: the same port and hostname are already used by the Gateway or another ListenerSet"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
@@ -203,24 +203,25 @@ statuses:
           - "Programmed=False ProtocolConflict: the port is already used with a different protocol by the Gateway or another ListenerSet"
           - "ResolvedRefs=True"
           - "Conflicted=True ProtocolConflict: the port is already used with a different protocol by the Gateway or another ListenerSet"
-        supportedKinds: []
+        supportedKinds:
+          - "TCPRoute"
       twin-a:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
+          - "Accepted=False HostnameConflict: the same port and hostname are also used by listener twin-b"
+          - "Programmed=False HostnameConflict: the same port and hostname are also used by listener twin-b"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-b"
+          - "Conflicted=True HostnameConflict: the same port and hostname are also used by listener twin-b"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
       twin-b:
         attachedRoutes: 1
         conditions:
-          - "Accepted=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
-          - "Programmed=False HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
+          - "Accepted=False HostnameConflict: the same port and hostname are also used by listener twin-a"
+          - "Programmed=False HostnameConflict: the same port and hostname are also used by listener twin-a"
           - "ResolvedRefs=True"
-          - "Conflicted=True HostnameConflict: the same port, protocol and hostname are also used by listener twin-a"
+          - "Conflicted=True HostnameConflict: the same port and hostname are also used by listener twin-a"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

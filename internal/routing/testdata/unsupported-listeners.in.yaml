@@ -11,8 +11,8 @@ metadata: {namespace: infra, name: web, creationTimestamp: "2026-01-01T00:00:00Z
 spec:
   gatewayClassName: coxswain
   listeners:
-  - {name: tcp, port: 1000, protocol: TCP}
-  - {name: passthrough, port: 1001, protocol: TLS, tls: {mode: Passthrough}}
+  - {name: sctp, port: 1000, protocol: example.com/sctp}
+  - {name: passthrough, port: 1001, protocol: HTTPS, tls: {mode: Passthrough}}
   - {name: kinds, port: 80, protocol: HTTP, allowedRoutes: {kinds: [{kind: TCPRoute}, {kind: HTTPRoute}]}}
   - {name: no-kinds, port: 81, protocol: HTTP, allowedRoutes: {kinds: [{kind: HTTPRoute, group: example.com}]}}
   - {name: options, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert}], options: {example.com/ciphers: weak}}}

@@ -21,7 +21,7 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: invalid listeners: tcp, passthrough, options, no-host; accepted: kinds, no-kinds"
+      - "Accepted=True ListenersNotValid: invalid listeners: sctp, passthrough, options, no-host; accepted: kinds, no-kinds"
       - "Programmed=Unknown"
       - "ResolvedRefs=False ListenersNotResolved: listeners with unresolved references: kinds, no-kinds"
     listeners:
@@ -61,14 +61,16 @@ statuses:
       passthrough:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False UnsupportedProtocol: protocol TLS is not supported"
+          - "Accepted=False UnsupportedValue: TLS mode Passthrough is not supported for HTTPS"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
-        supportedKinds: []
-      tcp:
+        supportedKinds:
+          - "HTTPRoute"
+          - "GRPCRoute"
+      sctp:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False UnsupportedProtocol: protocol TCP is not supported"
+          - "Accepted=False UnsupportedProtocol: protocol example.com/sctp is not supported"
           - "Programmed=False Invalid: the listener or its Gateway is not valid"
           - "ResolvedRefs=True"
         supportedKinds: []

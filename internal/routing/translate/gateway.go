@@ -277,6 +277,9 @@ func (tr *Translator) computeParent(c *incremental.Node, n key.Name) parent {
 		}
 		tr.ports.Put(c, s.Table.Port, s.ID(), none{})
 		tr.patterns.Put(c, pattern{s.Table.Port, s.Host}, s.ID(), none{})
+		if s.Layer4() {
+			continue
+		}
 		tr.tables.Sections.Put(c, s.Table, s.ID(), none{})
 		if hosts := gateway.MisdirectedHosts(out.Sections, s); len(hosts) > 0 {
 			tr.tables.MisdirectedHosts.Put(c, s.Table, none{}, hosts)

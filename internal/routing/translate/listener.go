@@ -6,6 +6,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
@@ -24,6 +25,7 @@ type listener struct {
 	Rejected map[string]condition.Problem // Accepted problems, by section ID
 	Refs     map[string]condition.Problem // ResolvedRefs problems, by section ID
 	Chains   []chain                      // in the order of their sections
+	Unserved []key.Host                   // the hostnames of the HTTPS and TLS sections that have no chain
 	Origin   []object.Key                 // the Gateway and the ListenerSets that use the port
 }
 
@@ -44,9 +46,12 @@ func (l listener) scopes() []scope.Scope {
 	return list
 }
 
-// chain describes an Envoy filter chain and its route table.
+// chain describes an Envoy filter chain and its route table. For a layer 4 section, it holds the settings
+// that the chains of all hosts share.
 type chain struct {
 	Table   key.Table
+	Layer4  bool
+	Host    string // layer 4 only: the section's hostname
 	SNI     []string
 	Secrets []key.Name
 	Offered []string // SDS names of the Secrets, in the order for Envoy
@@ -77,25 +82,18 @@ func (tr *Translator) computeListener(c *incremental.Node, k key.Port) listener 
 			continue
 		}
 		l.Origin = append(l.Origin, s.Parent().Object(s.Parent().Kind))
-		next := chain{Table: s.Table}
-		if s.Secure {
-			tr.resolveTLS(c, s, &next, l, gw)
-			if _, bad := l.Rejected[s.ID()]; bad {
-				continue
-			}
-		}
-		if !l.bound() {
-			l.Rejected[s.ID()] = taken.problem(s)
-		} else if why := tr.validateChain(s, l, next, gw); !why.IsZero() {
-			l.Rejected[s.ID()] = why
-		} else if (!s.Secure || len(next.Secrets) > 0) && !l.usesTable(s.Table) { // HTTP sections share a table
+		next, usable := tr.sectionChain(c, s, l, gw, taken)
+		switch {
+		case usable && !l.usesTable(s.Table): // HTTP sections share a table
 			l.Chains = append(l.Chains, next)
+		case !usable && s.UsesSNI() && check.Table(s.Table.Name) == nil:
+			l.Unserved = append(l.Unserved, key.Host{Table: s.Table, Host: s.Host})
 		}
 	}
 	slices.SortFunc(l.Origin, object.Key.Compare)
 	l.Origin = slices.Compact(l.Origin)
 	for _, in := range l.scopes() {
-		if n := gw.Clients.Connections; n > 0 && len(l.Chains) > 0 {
+		if n := gw.Clients.Connections; n > 0 && len(l.Chains) > 0 && !k.UDP {
 			tr.layers.Limits.Put(c, in, k, n)
 		}
 		for _, ch := range l.Chains {
@@ -106,6 +104,29 @@ func (tr *Translator) computeListener(c *incremental.Node, k key.Port) listener 
 		}
 	}
 	return l
+}
+
+// sectionChain returns the chain of a section and whether it can be served. It records problems in l.
+func (tr *Translator) sectionChain(c *incremental.Node, s gateway.Section, l listener, gw resolvedGateway, taken portConflict) (chain, bool) {
+	next := chain{Table: s.Table}
+	if s.Layer4() {
+		next.Layer4, next.Host = true, s.Host
+	}
+	if s.Terminates() {
+		tr.resolveTLS(c, s, &next, l, gw)
+	}
+	why := l.Rejected[s.ID()]
+	switch {
+	case !why.IsZero():
+	case !l.bound():
+		why = taken.problem(s)
+	default:
+		why = tr.validateChain(s, l, next, gw)
+	}
+	if !why.IsZero() {
+		l.Rejected[s.ID()] = why
+	}
+	return next, why.IsZero() && (!s.Terminates() || len(next.Secrets) > 0)
 }
 
 // portConflict is a port on the shared proxies that another Gateway owns.
@@ -142,7 +163,7 @@ func (tr *Translator) sockets(c *incremental.Node, k key.Port, gw resolvedGatewa
 	return list, taken
 }
 
-// resolveTLS resolves the TLS settings of an HTTPS listener into next, and records problems in l.
+// resolveTLS resolves the TLS settings of a terminating listener into next, and records problems in l.
 func (tr *Translator) resolveTLS(c *incremental.Node, s gateway.Section, next *chain, l listener, gw resolvedGateway) {
 	var bad condition.Problem
 	next.Secrets, bad = tr.credentials.Certificates(c, s.Parent(), gw.Certificates[s.ID()])
@@ -167,7 +188,13 @@ func (tr *Translator) validateChain(s gateway.Section, l listener, ch chain, gw 
 	if len(ch.Secrets) == 0 {
 		ch.SNI, ch.Clients = nil, envoy.ClientCertificates{} // TLS settings cannot be validated without certificates
 	}
-	if err := tr.model(s.Table.Port, l, l.Sockets[0].Port, []envoy.Chain{tr.chain(ch, gw)}, gw).Validate(); err != nil {
+	var err error
+	if s.Layer4() {
+		err = tr.validateLayer4(s, l, gw)
+	} else {
+		err = tr.model(s.Table.Port, l, l.Sockets[0].Port, []envoy.Chain{tr.chain(ch, gw)}, gw).Validate()
+	}
+	if err != nil {
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "%v", err)
 	}
 	return condition.Problem{}
@@ -209,19 +236,29 @@ func (tr *Translator) computeEnvoyListener(c *incremental.Node, k key.Port) []re
 	if len(l.Chains) == 0 {
 		return nil
 	}
+	if k.UDP {
+		return tr.publishUDP(c, l.Chains[0].Table, l, gw)
+	}
 	var chains []envoy.Chain
 	var trust *resource.Resource
+	streams := unservedStreams(l)
 	for _, ch := range l.Chains {
-		m := tr.chain(ch, gw)
 		if ch.Clients.Trust != "" {
 			trust = tr.credentials.Clients(c, k).Trust
 		}
+		if ch.Layer4 {
+			streams = append(streams, tr.streams(c, ch, gw)...)
+			continue
+		}
+		m := tr.chain(ch, gw)
 		m.PerHost = tr.tables.PerHost(c, ch.Table)
 		chains = append(chains, m)
 	}
 	var put []resource.Name
 	for _, at := range l.Sockets {
-		r, err := tr.model(k, l, at.Port, chains, gw).Resource()
+		m := tr.model(k, l, at.Port, chains, gw)
+		m.Streams = streams
+		r, err := m.Resource()
 		if err != nil { // not expected: the chains are valid and conflicts are already rejected
 			return nil
 		}

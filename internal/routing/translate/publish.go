@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 )
@@ -14,6 +15,12 @@ func (tr *Translator) publishSecret(c *incremental.Node, k key.Scoped[key.Name])
 // publishCluster publishes a cluster in a scope where a route uses it, and requests its TLS secrets.
 func (tr *Translator) publishCluster(c *incremental.Node, k key.Scoped[key.Service]) none {
 	of := tr.clusters.Get(c, k.Of)
+	if namespace, name, dedicated := k.Scope.GatewayName(); dedicated {
+		of.Cluster = of.ForProxy(func() string {
+			account := tr.gateway.Get(c, key.Name{Namespace: namespace, Name: name}).ServiceAccount
+			return mesh.AccountIdentity(tr.config.TrustDomain, account.Namespace, account.Name)
+		})
+	}
 	tr.put(c, k.Scope, of.Cluster, of.Endpoints)
 	if of.Policy != (key.Name{}) {
 		tr.caBundles.Put(c, key.Scoped[key.Name]{Scope: k.Scope, Of: of.Policy}, k.Of.Cluster(), none{})

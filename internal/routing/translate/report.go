@@ -128,12 +128,19 @@ func (tr *Translator) reportSection(c *incremental.Node, parent parent, s gatewa
 	if l.bound() {
 		need.Scope, need.Port = l.Sockets[0].Scope, l.Sockets[0].Port
 	}
-	bound, defaultScope := tr.envoyListener.Get(c, s.Table.Port), tr.tables.DefaultScope(c, s.Table)
+	if s.Table.UDP { // proxies report only TCP ports, and Envoy rejects a UDP listener that it cannot bind
+		need.Port = 0
+	}
+	var defaultScope []resource.Name
+	if !s.Layer4() {
+		defaultScope = tr.tables.DefaultScope(c, s.Table)
+	}
+	bound := tr.envoyListener.Get(c, s.Table.Port)
 	for _, ch := range l.Chains {
 		if ch.Table != s.Table {
 			continue
 		}
-		state.Served = len(bound) > 0 && len(defaultScope) > 0
+		state.Served = len(bound) > 0 && (s.Layer4() || len(defaultScope) > 0)
 		for _, n := range ch.Secrets {
 			need.Resources = append(need.Resources, resource.NamesOf(tr.credentials.Secret(c, n).Resource)...)
 		}

@@ -61,8 +61,12 @@ func (tr *Translator) locateListener(c *incremental.Node, t policy.Target) route
 		return routepolicy.Location{}
 	}
 	out := routepolicy.Location{Gateways: []key.Name{parent.Gateway}}
-	if t.Section != "" && !slices.ContainsFunc(parent.Sections, func(s gateway.Section) bool { return s.Name == t.Section }) {
+	switch i := slices.IndexFunc(parent.Sections, func(s gateway.Section) bool { return s.Name == t.Section }); {
+	case t.Section == "":
+	case i < 0:
 		out.Problem = missingSection(t, "listener")
+	case parent.Sections[i].Layer4():
+		out.Problem = condition.Problemf(gatewayv1.PolicyReasonInvalid, "%s has protocol %s, and the policy applies only to HTTP and HTTPS", t, parent.Sections[i].Protocol)
 	}
 	return out
 }

@@ -91,6 +91,11 @@ type Translator struct {
 	users        incremental.Group[key.Name, route.Use, none]                  // by Service
 	caBundles    incremental.Group[key.Scoped[key.Name], string, none]         // clusters by BackendTLSPolicy
 
+	// The routes of layer 4 listeners.
+	forwardedHosts incremental.Group[key.Table, forwardedHost, none]
+	forwards       incremental.Group[forward, none, []route.Target]
+	tcpProxy       *incremental.Collection[forward, []resource.Name]
+
 	class         *incremental.Collection[key.Name, class]
 	candidate     *incremental.Collection[key.Name, resolvedGateway]
 	gateway       *incremental.Collection[key.Name, resolvedGateway]
@@ -134,6 +139,7 @@ func (tr *Translator) addCollections() {
 	var peers *cluster.Mesh
 	if tr.config.Mesh {
 		peers = &cluster.Mesh{TrustDomain: tr.config.TrustDomain, Managed: tr.namespaces.Managed}
+		peers.SharedProxy = mesh.AccountIdentity(tr.config.TrustDomain, tr.config.ReleaseNamespace, infra.SharedProxyAccount)
 	}
 	tr.clusters = cluster.New(s, cluster.Config{
 		Entries: tr.entries, Credentials: tr.credentials, Policies: tr.backendTLS, SharedWorkers: tr.config.SharedWorkers, Mesh: peers,
@@ -146,6 +152,7 @@ func (tr *Translator) addCollections() {
 	tr.addRoutes(route.Config{
 		Kinds: tr.config.RouteKinds, ControllerName: tr.config.ControllerName, SharedMemory: tr.config.SharedMemory,
 		Entries: tr.entries, Clusters: tr.clusters, Policies: tr.routePolicies, Parent: tr.routeParent.Get, Listener: tr.listenerFor,
+		Forward: tr.addForward, ForwardResources: tr.forwardResources,
 		RouteScope: func(c *incremental.Node, h key.Host) []resource.Name { return tr.tables.Scope(c, h) },
 		Serve: func(c *incremental.Node, h key.Host, k object.Key, rules httprule.Set) {
 			// An invalid match could have selected any request, so no request for the host may fall through.
@@ -154,12 +161,14 @@ func (tr *Translator) addCollections() {
 	})
 	tr.tables = table.New(s, tr.tableUsage, tr.putOne)
 	tr.envoyListener = incremental.NewCollection(s, tr.computeEnvoyListener)
+	tr.tcpProxy = incremental.NewCollection(s, tr.computeTCPProxy)
 	tr.layers = rtds.New(s, rtds.Config{
 		ReleaseNamespace: tr.config.ReleaseNamespace, System: tr.config.System, Collector: tr.config.Collector,
 	}, tr.entries, tr.putOne)
 	tr.workloads = workload.New(s, workload.Config{Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, Put: tr.putOne})
 
 	tr.ports.PinKeys(tr.envoyListener)
+	tr.forwards.PinKeys(tr.tcpProxy)
 	tr.routes.Uses.PinKeys(incremental.NewCollection(s, tr.indexUse))
 	tr.routes.Backends.PinKeys(incremental.NewCollection(s, tr.publishCluster))
 	tr.routes.PolicyResources.PinKeys(incremental.NewCollection(s, tr.publishPolicyResource))

@@ -3,8 +3,6 @@ package translate
 import (
 	"cmp"
 
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
-
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/object"
@@ -40,7 +38,6 @@ type GatewayView struct {
 // ListenerView is a listener of a Gateway or ListenerSet.
 type ListenerView struct {
 	gateway.Section
-	Protocol           gatewayv1.ProtocolType
 	NotServed          string // why proxies do not receive the listener; empty if they do
 	ClientCertificates bool   // clients must present a certificate
 }
@@ -53,14 +50,11 @@ func (v View) Gateway(n key.Name) (GatewayView, bool) {
 		HTTP: v.tr.routeParent.Get(v.c, key.Parent{Kind: object.Gateway, Name: n}).HTTP,
 	}
 	for _, s := range parent.Sections {
-		l := ListenerView{Section: s, Protocol: gatewayv1.HTTPProtocolType}
-		if s.Secure {
-			l.Protocol = gatewayv1.HTTPSProtocolType
-		}
+		l := ListenerView{Section: s}
 		switch state, _ := v.tr.reportSection(v.c, parent, s); {
 		case state.Served:
 			clients := v.tr.credentials.Clients(v.c, s.Table.Port)
-			l.ClientCertificates = s.Secure && clients.Enabled && !clients.Optional
+			l.ClientCertificates = s.Terminates() && clients.Enabled && !clients.Optional
 		case state.Unmapped:
 			l.NotServed = "the Gateway's Service does not expose the port yet"
 		case !parent.Served:

@@ -127,8 +127,7 @@ const maxGroupDistance = 4
 
 // misnamed detects a misspelled kind or group, and returns the field and a suggestion. It returns
 // empty strings for unrelated kinds. Without this check, a typo would make the document ignored and so
-// delete its object. A kind may differ by one typo only, so that TCPRoute is not
-// mistaken for HTTPRoute.
+// delete its object. A kind may differ by one typo only, because the names of route kinds are similar.
 func misnamed(group, name string) (path, message string) {
 	for _, k := range routing.Kinds() {
 		// Many other projects reuse built-in names such as Service.

@@ -58,7 +58,7 @@ func startMode(t *testing.T, scopes string) *mode {
 		t.Fatal(err)
 	}
 	var err error
-	if m.offset, err = freeport.Offset(80, 443, 8080, 8081, 8443, 8444); err != nil {
+	if m.offset, err = freeport.Offset(80, 443, 6379, 8053, 8080, 8081, 8443, 8444); err != nil {
 		t.Fatal(err)
 	}
 	m.in, err = instance.Start(t.Context(), instance.Config{
@@ -201,9 +201,12 @@ func statusDifferences(x *fixture, without []string, docs []inspect.StatusDocume
 // healthDifferences returns the differences between an object's status and a healthy status for its kind.
 func healthDifferences(key, kind string, byKey map[string]document) []string {
 	doc, ok := byKey[key]
+	if strings.HasSuffix(kind, "Route") {
+		kind = "Route"
+	}
 	want := map[string][]string{
-		"GatewayClass": {"Accepted"}, "Gateway": {"Accepted", "Programmed"}, "HTTPRoute": {"Accepted", "ResolvedRefs"},
-		"GRPCRoute": {"Accepted", "ResolvedRefs"}, "BackendTLSPolicy": {"Accepted", "ResolvedRefs"}, "ListenerSet": {"Accepted", "Programmed"},
+		"GatewayClass": {"Accepted"}, "Gateway": {"Accepted", "Programmed"}, "Route": {"Accepted", "ResolvedRefs"},
+		"BackendTLSPolicy": {"Accepted", "ResolvedRefs"}, "ListenerSet": {"Accepted", "Programmed"},
 	}[kind]
 	switch {
 	case want == nil:
@@ -220,7 +223,7 @@ func healthDifferences(key, kind string, byKey map[string]document) []string {
 		}
 	}
 	switch kind {
-	case "HTTPRoute", "GRPCRoute":
+	case "Route":
 		if len(doc.Parents) == 0 {
 			diffs = append(diffs, key+" has no parents")
 		}

@@ -162,17 +162,12 @@ func checkStatuses(objects []object.Object, statuses map[object.Key]routing.Stat
 		}
 	}
 	for _, r := range objects {
-		var parents []gatewayv1.ParentReference
-		switch r := r.(type) {
-		case *gatewayv1.HTTPRoute:
-			parents = r.Spec.ParentRefs
-		case *gatewayv1.GRPCRoute:
-			parents = r.Spec.ParentRefs
-		default:
+		kind, isRoute := routing.RouteKinds().Find(admit.Key(r).Kind)
+		if !isRoute {
 			continue
 		}
 		want := 0
-		for _, p := range parents {
+		for _, p := range kind.Spec(r).Parents {
 			namespace := r.GetNamespace()
 			if p.Namespace != nil {
 				namespace = string(*p.Namespace)

@@ -119,7 +119,7 @@ func (g *generator) kinds() []string {
 	for range g.n(6) {
 		list = append(list, pick(g, "HTTPRoute", "HTTPRoute", "HTTPRoute", "Gateway", "ListenerSet", "BackendTLSPolicy", "ReferenceGrant", "GatewayParameters", "GatewayClass", "MeshConfig"))
 	}
-	return append(list, "GRPCRoute")
+	return append(list, "GRPCRoute", "TLSRoute", pick(g, "TLSRoute", "TCPRoute", "UDPRoute"))
 }
 
 func (g *generator) metadata(d crdSchema) map[string]any {
@@ -152,7 +152,7 @@ func (g *generator) hint(path []string) (any, bool) {
 	case last == "port":
 		return often(int64(pick(g, 80, 80, 80, 81, 443)))
 	case last == "protocol":
-		return often(pick(g, "HTTP", "HTTP", "HTTP", "HTTP", "HTTPS", "HTTPS", "HTTPS", "HTTPS", "TLS", "TCP"))
+		return often(pick(g, "HTTP", "HTTP", "HTTP", "HTTP", "HTTPS", "HTTPS", "HTTPS", "HTTPS", "TLS", "TLS", "TCP", "UDP"))
 	case last == "group" || last == "kind":
 		return g.hintKind(at, last)
 	case last == "namespace":
@@ -212,7 +212,7 @@ func (g *generator) hintKind(at, last string) (any, bool) {
 	case strings.Contains(at, "allowedRoutes"):
 		group, kind = "gateway.networking.k8s.io", pick(g, "HTTPRoute", "HTTPRoute", "GRPCRoute")
 	case strings.Contains(at, ".from."):
-		group, kind = "gateway.networking.k8s.io", pick(g, "HTTPRoute", "GRPCRoute", "Gateway", "ListenerSet", "BackendTLSPolicy")
+		group, kind = "gateway.networking.k8s.io", pick(g, "HTTPRoute", "GRPCRoute", "TLSRoute", "Gateway", "ListenerSet", "BackendTLSPolicy")
 	case strings.Contains(at, ".to."):
 		kind = pick(g, "Service", "Secret", "ConfigMap")
 	case strings.Contains(at, "extensionRef"):

@@ -34,7 +34,7 @@ import (
 )
 
 // grantedObjects is a Gateway and a route in namespace edge, with their certificate and backend in
-// namespace default. The TCP listener has no supported kinds, which old schemas require as a field.
+// namespace default. The SCTP listener has no supported kinds, which old schemas require as a field.
 const grantedObjects = `
 apiVersion: v1
 kind: Pod
@@ -60,7 +60,7 @@ spec:
   gatewayClassName: coxswain
   listeners:
     - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: pair, namespace: default}]}}
-    - {name: tcp, port: 5432, protocol: TCP}
+    - {name: sctp, port: 3868, protocol: example.com/sctp}
 ---
 apiVersion: gateway.networking.k8s.io/v1beta1
 kind: HTTPRoute
@@ -91,6 +91,17 @@ spec:
       port: 443
       protocol: HTTPS
       tls: {certificateRefs: [{name: pair}], frontendValidation: {caCertificateRefs: [{group: "", kind: ConfigMap, name: roots}]}}
+    - {name: tls, port: 8443, protocol: TLS, tls: {mode: Passthrough}}
+    - {name: tcp, port: 5432, protocol: TCP}
+    - {name: udp, port: 5432, protocol: UDP}
+`
+
+// alphaRoute has a verb for the kind. In those releases, a TLSRoute needs no hostname.
+const alphaRoute = `
+apiVersion: gateway.networking.k8s.io/v1alpha2
+kind: %s
+metadata: {name: shop, namespace: default}
+spec: {parentRefs: [{name: mutual}], rules: [{backendRefs: [{name: shop, port: 80}]}]}
 `
 
 // The oldest Kubernetes starts with the oldest Gateway API, whose CRDs are then upgraded under traffic.
@@ -122,10 +133,15 @@ func TestOldestKubernetesAndGatewayAPI(t *testing.T) {
 	r.waitForField(policy, policyStatus, "True 1")
 	r.waitForField("gateway/default/mutual", `{.status.listeners[1].conditions[?(@.type=="Accepted")]['status','message']}`, "False tls.frontendValidation is not supported")
 	r.waitForField("gateway/default/mutual", "{.status.conditions[*].message}", "Secret default/absent")
+	for _, kind := range []string{"TLSRoute", "TCPRoute", "UDPRoute"} {
+		r.kubectl(fmt.Sprintf(alphaRoute, kind), "create", "-f", "-")
+		r.waitForField(strings.ToLower(kind)+"/default/shop", `{.status.parents[0].conditions[?(@.type=="Accepted")].status}`, "True")
+		r.kubectl("", "delete", strings.ToLower(kind), "shop")
+	}
 	r.kubectl("", "delete", "gateway", "mutual")
 	findings := string(must(analyzeCluster(t, r.server).Output())(t))
-	if !strings.Contains(findings, "protocol TCP") || regexp.MustCompile(`ReferenceGrant|BackendTLSPolicy|cannot be listed`).MatchString(findings) {
-		t.Errorf("want a finding about the TCP listener, and none about older API versions:\n%s", findings)
+	if !strings.Contains(findings, "protocol example.com/sctp") || regexp.MustCompile(`ReferenceGrant|BackendTLSPolicy|cannot be listed`).MatchString(findings) {
+		t.Errorf("want a finding about the SCTP listener, and none about older API versions:\n%s", findings)
 	}
 
 	stop := r.requireSuccess(request)

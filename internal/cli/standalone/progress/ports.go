@@ -48,8 +48,8 @@ func (n *Printer) reportPorts(at time.Time, ports []uint32) {
 	}
 }
 
-// noListener is printed when no port is bound.
-const noListener = "! no listener is bound: no traffic is served"
+// noListener is printed when no port is bound. Proxies do not report their UDP ports.
+const noListener = "! no listener is bound to a TCP port: only UDP listeners, if any, serve traffic"
 
 // addresses formats ports as a list of host:port addresses.
 func (n *Printer) addresses(ports []uint32) string {

@@ -113,7 +113,7 @@ func (m *model) receive(r *discoveryv3.DeltaDiscoveryResponse) {
 		err = m.onScopes(r)
 	case kind.Listeners:
 		err = m.onListeners(r)
-	case kind.Secrets, kind.Runtime:
+	case kind.Secrets, kind.Runtime, kind.Filters:
 	}
 	m.reply(k, r, err)
 }

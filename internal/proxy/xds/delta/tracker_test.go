@@ -18,6 +18,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/xds/kind"
 	"aether.io/aether/internal/proxy/xds/lastgood"
@@ -132,14 +134,14 @@ func scopeRes(t *testing.T, name, cluster, content string) *resource.Resource {
 }
 
 func listenerRes(t *testing.T, name, content string) *resource.Resource {
-	hcm, err := anypb.New(&hcmv3.HttpConnectionManager{StatPrefix: content, RouteSpecifier: &hcmv3.HttpConnectionManager_ScopedRoutes{
+	manager, err := anypb.New(&hcmv3.HttpConnectionManager{StatPrefix: content, RouteSpecifier: &hcmv3.HttpConnectionManager_ScopedRoutes{
 		ScopedRoutes: &hcmv3.ScopedRoutes{Name: "scopes"},
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return mustNew(t, name, &listenerv3.Listener{Name: name, FilterChains: []*listenerv3.FilterChain{{
-		Filters: []*listenerv3.Filter{{ConfigType: &listenerv3.Filter_TypedConfig{TypedConfig: hcm}}},
+		Filters: []*listenerv3.Filter{{ConfigType: &listenerv3.Filter_TypedConfig{TypedConfig: manager}}},
 	}}})
 }
 
@@ -298,6 +300,35 @@ func TestMissingNamedResourcesGetImmediateResponse(t *testing.T) {
 		if len(out) != 1 || len(out[0].GetResources()) != want.resources || !slices.Equal(out[0].GetRemovedResources(), want.removed) {
 			t.Errorf("%s: answered %v", k, out)
 		}
+	}
+}
+
+// A TCP proxy that reached Envoy before its cluster would close connections.
+func TestFilterWaitsForItsCluster(t *testing.T) {
+	b, s := newFixture(t, 1), set{}
+	route := func(cluster string) {
+		proxy, err := envoy.TCPProxy{Name: "f", Telemetry: hcm.Stream{Table: "ns/gw/1"}, Backends: []envoy.WeightedCluster{{Cluster: cluster, Weight: 1}}}.Resource()
+		if err != nil {
+			t.Fatal(err)
+		}
+		clear(s)
+		for _, r := range []*resource.Resource{proxy, clusterRes(t, cluster, ""), endpointsRes(t, cluster, "")} {
+			s.put(r)
+		}
+	}
+	route("old")
+	b.tracker.Update(b.diff(s, true))
+	b.connect()
+	b.envoy.subscribe(kind.Filters, "f")
+	b.settle()
+
+	route("new")
+	b.sent = nil
+	b.tracker.Update(b.diff(s, false))
+	b.settle()
+	got := slices.DeleteFunc(b.sent, func(s string) bool { return strings.HasPrefix(s, "endpoints") })
+	if want := []string{"cluster new", "filter f", "cluster -old"}; !slices.Equal(got, want) {
+		t.Errorf("sent %q, want %q", got, want)
 	}
 }
 

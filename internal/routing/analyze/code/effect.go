@@ -18,5 +18,11 @@ func effects() []Code {
 			Fix:     "Remove the header from the filter. Event streams and WebSockets work without it.",
 			From:    []Condition{{object.HTTPRoute, effective, "HeaderChangeIgnored"}},
 		},
+		{
+			ID: "AET2130", Severity: Warning, Title: "a TLSRoute, TCPRoute or UDPRoute is shadowed by another",
+			Meaning: "One route receives all traffic of a TCP or UDP listener, or of a hostname on a TLS listener. The route with the most specific hostname wins, then the oldest, then the first by namespace and name. The other routes stay accepted. Manifest files have no creation time, so the winner in a running installation can differ.",
+			Fix:     "Attach the routes to separate listeners with sectionName, or give them separate hostnames. To split traffic, use one route with weighted backendRefs.",
+			From:    []Condition{{object.HTTPRoute, effective, "Shadowed"}},
+		},
 	}
 }

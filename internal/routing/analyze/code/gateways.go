@@ -107,8 +107,8 @@ func gateways() []Code {
 		},
 		{
 			ID: "AET1201", Severity: Error, Title: "a listener's protocol is not supported",
-			Meaning: "Only HTTP and HTTPS are supported. This listener is not served. The Gateway's other listeners are not affected.",
-			Fix:     "Use protocol HTTP or HTTPS, or remove the listener.",
+			Meaning: "The supported protocols are HTTP, HTTPS, TLS, TCP and UDP. This listener is not served. The Gateway's other listeners are not affected.",
+			Fix:     "Use a supported protocol, or remove the listener.",
 			From:    []Condition{{"", accepted, string(gatewayv1.ListenerReasonUnsupportedProtocol)}},
 		},
 		{
@@ -128,15 +128,15 @@ func gateways() []Code {
 			},
 		},
 		{
-			ID: "AET1204", Severity: Error, Title: "listeners have the same port, protocol and hostname",
+			ID: "AET1204", Severity: Error, Title: "listeners have the same port and hostname",
 			Meaning: "If both listeners are defined in one Gateway, neither is served. In a conflict between a Gateway and its ListenerSets, only the listener that comes first is served.",
 			Fix:     "Change the port or hostname of one listener, or remove it.",
 			From:    []Condition{{"", conflicted, string(gatewayv1.ListenerReasonHostnameConflict)}},
 		},
 		{
-			ID: "AET1205", Severity: Error, Title: "listeners of different protocols share a port",
-			Meaning: "A Gateway cannot serve HTTP and HTTPS on the same port. No listener on that port is served.",
-			Fix:     "Use separate ports for the HTTP and HTTPS listeners.",
+			ID: "AET1205", Severity: Error, Title: "listeners cannot share a port because of their protocols",
+			Meaning: "A port can have HTTP listeners, or HTTPS and TLS listeners, or one TCP listener. The same port number can also have one UDP listener. None of the conflicting listeners is served.",
+			Fix:     "Use separate ports for the listeners.",
 			From:    []Condition{{"", conflicted, string(gatewayv1.ListenerReasonProtocolConflict)}},
 		},
 		{
@@ -162,8 +162,8 @@ func gateways() []Code {
 		},
 		{
 			ID: "AET1209", Severity: Error, Title: "a listener allows unsupported route kinds",
-			Meaning: "Only HTTPRoute and GRPCRoute are supported. If the listener allows neither, no route can attach to it.",
-			Fix:     "List only HTTPRoute or GRPCRoute in allowedRoutes.kinds, or omit the field.",
+			Meaning: "HTTP and HTTPS listeners support HTTPRoute and GRPCRoute. TLS, TCP and UDP listeners support TLSRoute, TCPRoute and UDPRoute respectively. If the listener allows no supported kind, no route can attach to it.",
+			Fix:     "List only the kinds of the listener's protocol in allowedRoutes.kinds, or omit the field.",
 			From:    []Condition{{"", resolved, string(gatewayv1.ListenerReasonInvalidRouteKinds)}},
 		},
 		{
@@ -181,8 +181,8 @@ func gateways() []Code {
 		},
 		{
 			ID: NoRoutes, Severity: Warning, Title: "no route is attached to a listener",
-			Meaning: "The listener responds to every request with 404.",
-			Fix:     "Attach an HTTPRoute or GRPCRoute whose hostnames match the listener, or remove the listener. Routes that fail to attach are reported separately.",
+			Meaning: "An HTTP or HTTPS listener responds to every request with 404. Other listeners close connections or drop datagrams.",
+			Fix:     "Attach a route whose kind and hostnames match the listener, or remove the listener. Routes that fail to attach are reported separately.",
 			Scope:   Complete,
 		},
 		{

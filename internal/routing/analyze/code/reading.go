@@ -60,7 +60,7 @@ func reading() []Code {
 		},
 		{
 			ID: NoEffect, Severity: Warning, Title: "an object targets something Aether serves, but has no effect",
-			Meaning: "The object attaches to an Aether GatewayClass, Gateway, ListenerSet or route, or to a Service that such a route uses, but Aether does not implement it. Examples are another implementation's policy and a TCPRoute. Requests are served as if the object did not exist, without any authentication or limit that it configures. Without --complete, a Gateway or route that is not in the input is assumed to be Aether's.",
+			Meaning: "The object attaches to an Aether GatewayClass, Gateway, ListenerSet or route, or to a Service that such a route uses, but Aether does not implement it. Examples are another implementation's policies and route kinds. Requests are served as if the object did not exist, without any authentication or limit that it configures. Without --complete, a Gateway or route that is not in the input is assumed to be Aether's.",
 			Fix:     "Provide the function elsewhere, for example in the application, and remove the object. Otherwise keep its target on an implementation that supports it.",
 		},
 		{

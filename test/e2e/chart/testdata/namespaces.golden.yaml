@@ -264,10 +264,10 @@ metadata:
     app.kubernetes.io/component: controller
 rules:
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [backendtlspolicies, httproutes, grpcroutes]
+    resources: [backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status]
+    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status, tlsroutes/status, tcproutes/status, udproutes/status]
     verbs: [update]
   - apiGroups: [""]
     resources: [services, secrets, configmaps]

@@ -1,5 +1,5 @@
-apiVersion: gateway.networking.k8s.io/v1
-kind: TCPRoute
+apiVersion: networking.k8s.io/v1
+kind: Ingress
 metadata: {name: shop}
 #### fixed
 apiVersion: gateway.networking.k8s.io/v1

@@ -4,7 +4,7 @@ metadata: {name: web}
 spec:
   gatewayClassName: coxswain
   listeners:
-  - {name: tcp, protocol: TCP, port: 5432}
+  - {name: sctp, protocol: example.com/sctp, port: 3868}
 #### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway

@@ -1,0 +1,16 @@
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata:
+  name: coxswain
+spec:
+  controllerName: config.aether.io/gateway-controller
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata:
+  name: edge
+spec:
+  gatewayClassName: coxswain
+  listeners:
+  - {name: split, protocol: TCP, port: 8080}
+  - {name: unused, protocol: TCP, port: 8081}

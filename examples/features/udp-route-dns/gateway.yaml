@@ -1,0 +1,17 @@
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata:
+  name: coxswain
+spec:
+  controllerName: config.aether.io/gateway-controller
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata:
+  name: edge
+spec:
+  gatewayClassName: coxswain
+  listeners:
+  # DNS uses TCP for large responses. The two protocols can have the same port number.
+  - {name: dns, protocol: UDP, port: 8053}
+  - {name: dns-tcp, protocol: TCP, port: 8053}
