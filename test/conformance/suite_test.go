@@ -27,6 +27,7 @@ func TestConformance(t *testing.T) {
 	options.GatewayClassName = "coxswain"
 	options.ConformanceProfiles = []suite.ConformanceProfileName{
 		suite.GatewayHTTPConformanceProfileName, suite.GatewayGRPCConformanceProfileName,
+		suite.GatewayTLSConformanceProfileName, suite.GatewayTCPConformanceProfileName, suite.GatewayUDPConformanceProfileName,
 		suite.MeshHTTPConformanceProfileName, suite.MeshGRPCConformanceProfileName,
 	}
 	options.SupportedFeatures = slices.Concat(classFeatures(t, options), suite.ParseSupportedFeaturesSlice(*meshFeatures))

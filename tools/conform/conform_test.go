@@ -84,6 +84,9 @@ func reported(change func(core, extended map[string]any)) []byte {
 	text, err := yaml.Marshal(map[string]any{"profiles": []map[string]any{
 		{"name": "GATEWAY-HTTP", "core": core, "extended": extended},
 		{"name": "GATEWAY-GRPC", "core": core, "extended": extended},
+		{"name": "GATEWAY-TLS", "core": core, "extended": extended},
+		{"name": "GATEWAY-TCP", "core": core, "extended": extended},
+		{"name": "GATEWAY-UDP", "core": core, "extended": extended},
 		{"name": "MESH-HTTP", "core": good(), "extended": mesh},
 		{"name": "MESH-GRPC", "core": good()},
 	}})

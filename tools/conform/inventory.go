@@ -16,7 +16,8 @@ const cleanupTimeout = 3 * time.Minute
 // kinds lists the resources that a run could leak. Pods are listed separately with their restart
 // counts, so that a crash during the run is detected.
 const kinds = "namespaces,services,deployments,replicasets,daemonsets,serviceaccounts,configmaps,secrets," +
-	"poddisruptionbudgets,horizontalpodautoscalers,gatewayclasses,gateways,listenersets,httproutes,grpcroutes,backendtlspolicies,referencegrants"
+	"poddisruptionbudgets,horizontalpodautoscalers,gatewayclasses,gateways,listenersets," +
+	"httproutes,grpcroutes,tlsroutes,tcproutes,udproutes,backendtlspolicies,referencegrants"
 
 const (
 	eachObject = `jsonpath={range .items[*]}{.kind} {.metadata.namespace}/{.metadata.name} {.metadata.finalizers}{"\n"}{end}`

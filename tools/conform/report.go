@@ -27,7 +27,7 @@ type result struct {
 const meshGRPC = "MESH-GRPC"
 
 // profiles must all be in the report.
-var profiles = []string{"GATEWAY-GRPC", "GATEWAY-HTTP", meshGRPC, "MESH-HTTP"}
+var profiles = []string{"GATEWAY-GRPC", "GATEWAY-HTTP", "GATEWAY-TCP", "GATEWAY-TLS", "GATEWAY-UDP", meshGRPC, "MESH-HTTP"}
 
 // check verifies that a report has every profile and no failed or skipped test, and that each profile
 // tested exactly the features that Aether claims.
