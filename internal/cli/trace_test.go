@@ -57,6 +57,18 @@ func TestTraceText(t *testing.T) {
 	}
 }
 
+func TestTraceFollowsTLSRoutes(t *testing.T) {
+	for url, want := range map[string]string{
+		"https://eu.vault.example.com:8443/": "forward to default/vault:443",
+		"https://us.vault.example.com:8443/": "listener passthrough has no route",
+	} {
+		out, _, err := execute(t, "", "trace", url, "../../examples/features/tls-route")
+		if err != nil || !strings.Contains(out, want) {
+			t.Errorf("%s: got %v, want %q in:\n%s", url, err, want, out)
+		}
+	}
+}
+
 func TestTraceRejectsBadInput(t *testing.T) {
 	for args, want := range map[string]string{
 		"":                                    "specify a URL",

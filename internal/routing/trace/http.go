@@ -26,6 +26,10 @@ func (a *attempt) traceHTTP() error {
 		a.closeConnection()
 		return nil
 	}
+	if l != nil && l.Layer4() {
+		a.traceStream(l)
+		return nil
+	}
 	a.addNormalizationNotes(received)
 	if received.Rejected != "" {
 		a.respond(400, received.Rejected)

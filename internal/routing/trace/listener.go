@@ -35,7 +35,7 @@ func (a *attempt) selectListener(what, name string) *translate.ListenerView {
 }
 
 func (a *attempt) onPort(l *translate.ListenerView) bool {
-	return l.Table.Port.Port == a.request.port && l.Protocol == a.request.protocol
+	return l.Table.Port.Port == a.request.port && (l.Protocol == a.request.protocol || a.request.http.Secure && l.UsesSNI())
 }
 
 func (a *attempt) losingListener(l, best *translate.ListenerView, what, name string) Candidate {

@@ -8,6 +8,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
@@ -69,6 +70,18 @@ func (v View) Gateway(n key.Name) (GatewayView, bool) {
 
 // Lookup returns the matches that Envoy tries for an exact host.
 func (v View) Lookup(t key.Table, host string) table.Lookup { return v.tr.tables.Lookup(v.c, t, host) }
+
+// Forward returns the route of a TLS listener that serves a server name, and its backends. The key is zero if
+// there is none.
+func (v View) Forward(t key.Table, name string) (object.Key, []route.Target) {
+	var best forwardedHost
+	for h := range v.tr.forwardedHosts.All(v.c, t) {
+		if hostname.Covers(h.host, name) && (best.host == "" || hostname.CompareSpecificity(h.host, best.host) < 0) {
+			best = h
+		}
+	}
+	return best.route, v.tr.forwards.All(v.c, forward{t, best.route})[none{}]
+}
 
 // Bindings returns the results of a route's parentRefs for one Gateway.
 func (v View) Bindings(k object.Key, gw key.Name) []route.Binding {
