@@ -103,7 +103,7 @@ func outputs() map[string]any {
 		"trace": trace.Result{
 			Request:  trace.Summary{URL: "https://a.example/./x", Protocol: "HTTPS", Port: 443, ServerName: "a.example", Method: "GET", Host: "a.example", Path: "/x"},
 			Gateway:  "Gateway/edge/web",
-			Listener: &trace.Listener{Object: "Gateway/edge/web", Name: "https", Hostname: "*.example"},
+			Listener: &trace.Listener{Object: "Gateway/edge/web", Name: "https", Protocol: "HTTPS", Hostname: "*.example"},
 			Rule:     &trace.Rule{Route: "HTTPRoute/shop/cart", Path: "spec.rules[0].matches[0]", Name: "all", Hostname: "a.example", Match: "PathPrefix /", File: "a.yaml", Line: 7},
 			Filters:  []trace.Filter{{Type: "RequestHeaderModifier", Backend: "shop/cart:80", Detail: "set x-a"}},
 			Policies: []trace.Policy{{Object: "BackendTLSPolicy/shop/cart", Target: "Service/shop/cart", Section: "s", Detail: "d"}},

@@ -38,13 +38,15 @@ why the other listeners and routes would not get it. The command sends no reques
 controller's routing logic on the objects in the given files, or in a cluster if there are no
 files. Objects are loaded as in "aetherctl analyze".
 
-The URL's scheme and port select the listeners. As with curl, a Host header replaces the URL's
-host, but not the TLS server name. For a gRPC call, use the path /SERVICE/METHOD.
+The URL's scheme (http, https, tls, tcp or udp) and port select the listeners. As with curl, a
+Host header replaces the URL's host, but not the TLS server name. For a gRPC call, use the path
+/SERVICE/METHOD.
 
 Exit status: 0 if the request was traced, whatever its outcome, otherwise 2.`,
 		Example: `  aetherctl trace https://shop.example.com/cart
   aetherctl trace http://shop.example.com/api deploy/ -X POST -H 'X-Canary: true'
-  aetherctl trace https://api.example.com/shop.Cart/Add --gateway edge/web -o json`,
+  aetherctl trace https://api.example.com/shop.Cart/Add --gateway edge/web -o json
+  aetherctl trace tcp://db.example.com:5432`,
 		Annotations: map[string]string{errorStatusAnnotation: "2"},
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {

@@ -16,9 +16,8 @@ import (
 
 const shop = "testdata/trace/shop.yaml"
 
-func TestTraceText(t *testing.T) {
-	var got strings.Builder
-	for _, args := range []string{
+func TestTraceHTTP(t *testing.T) {
+	checkTraces(t, "shop",
 		"https://Shop.Example.com./x/../api/cart/7?q=1",
 		"https://shop.example.com/api/cart -X post -H X-Canary:true -H x_user:ann --verbose",
 		"https://shop.example.com/about",
@@ -35,14 +34,33 @@ func TestTraceText(t *testing.T) {
 		"http://shop.example.com/a?b",
 		"http://localhost:8080/ --port 80 -H Host:shop.example.com --gateway internal",
 		"http://shop.example.com:8080/ --gateway default/web",
-	} {
-		out, _, err := execute(t, "", append(strings.Fields("trace "+args), shop)...)
+	)
+}
+
+func TestTraceLayer4(t *testing.T) {
+	checkTraces(t, "layer4",
+		"tls://a.eu.vault.example.com",
+		"https://b.eu.vault.example.com/v1",
+		"tls://us.vault.example.com",
+		"tls://shop.example.com",
+		"tcp://localhost:53",
+		"udp://localhost:53",
+		"udp://localhost:443",
+	)
+}
+
+// checkTraces runs traces on testdata/trace/<name>.yaml, and compares the output with <name>.txt.
+func checkTraces(t *testing.T, name string, commands ...string) {
+	t.Helper()
+	var got strings.Builder
+	for _, args := range commands {
+		out, _, err := execute(t, "", append(strings.Fields("trace "+args), "testdata/trace/"+name+".yaml")...)
 		if err != nil {
 			t.Errorf("%s: %v", args, err)
 		}
 		fmt.Fprintf(&got, "$ aetherctl trace %s\n%s\n", args, out)
 	}
-	const golden = "testdata/trace/shop.txt"
+	golden := "testdata/trace/" + name + ".txt"
 	if *update {
 		if err := os.WriteFile(golden, []byte(got.String()), 0o600); err != nil {
 			t.Fatal(err)
@@ -83,6 +101,7 @@ func TestTraceRejectsBadInput(t *testing.T) {
 		"http://a/ --standalone":              "apply only to files",
 		"http://a/ " + shop:                   "several Gateways could receive the request: default/internal, default/web; choose one with --gateway",
 		"http://a:81/ " + shop:                "no Gateway listens for HTTP on port 81; found default/internal (HTTP 80), default/web (HTTP 80, HTTPS 443)",
+		"tcp://a:443 --gateway web " + shop:   "port 443 of Gateway default/web has no TCP listener; use the scheme of its listeners: HTTP 80, HTTPS 443",
 		"http://a/ --gateway a/web " + shop:   `found no Gateway "a/web" that Aether manages; choose from default/internal, default/web`,
 		"http://a/ --header X-Canary " + shop: `write it as "Name: value"`,
 	} {

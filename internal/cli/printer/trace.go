@@ -24,7 +24,7 @@ func Trace(w io.Writer, r *trace.Result, all bool) error {
 	row("Request", strings.TrimSpace(r.Request.Method+" "+r.Request.URL))
 	row("Gateway", strings.TrimPrefix(r.Gateway, "Gateway/"))
 	if l := r.Listener; l != nil {
-		row("Listener", l.Name+details(fmt.Sprint(r.Request.Protocol, " ", r.Request.Port), l.Hostname, unless(l.Object, r.Gateway)))
+		row("Listener", l.Name+details(fmt.Sprint(l.Protocol, " ", r.Request.Port), l.Hostname, unless(l.Object, r.Gateway)))
 	}
 	if rule := r.Rule; rule != nil {
 		at := ""
@@ -38,19 +38,21 @@ func Trace(w io.Writer, r *trace.Result, all bool) error {
 	row("Policies", each(r.Policies, func(p trace.Policy) string {
 		return join(": ", join(" on ", p.Object, p.Target)+details(p.Section), p.Detail)
 	})...)
-	row("Result", each(r.Outcomes, outcome)...)
+	row("Result", each(r.Outcomes, func(o trace.Outcome) string { return outcome(o, r.Request.Protocol == "UDP") })...)
 	row("Notes", r.Notes...)
 	candidates(&b, r, all)
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-func outcome(o trace.Outcome) string {
+func outcome(o trace.Outcome, udp bool) string {
 	var share, text string
 	if o.Percent != 100 {
 		share = fmt.Sprintf("%.4g%%", o.Percent)
 	}
 	switch {
+	case o.Closed && udp:
+		text = "datagrams dropped"
 	case o.Closed:
 		text = "connection closed"
 	case o.Backend != "":

@@ -11,24 +11,15 @@ import (
 	"aether.io/aether/internal/routing/table"
 )
 
-// traceHTTP follows an HTTP or HTTPS request.
+// traceHTTP follows a request on a connection that an HTTP or HTTPS port has accepted.
 func (a *attempt) traceHTTP() error {
 	r, settings := a.request, a.gateway.HTTP
 	settings.Port = r.port
 	received := simulate.Receive(settings, r.http)
 	a.Request.Method, a.Request.Host, a.Request.Path = received.Method, r.host, received.Path
-	what, name := "host", r.host
-	if r.http.Secure {
-		what, name, a.Request.ServerName = "TLS server name", r.serverName, r.serverName
-	}
-	l := a.selectListener(what, name)
-	if l == nil && (r.http.Secure || !a.portServed()) {
-		a.closeConnection()
-		return nil
-	}
-	if l != nil && l.Layer4() {
-		a.traceStream(l)
-		return nil
+	l := a.listener
+	if !r.isHTTP() {
+		a.note("the listener serves HTTPS, so the trace shows the request GET /")
 	}
 	a.addNormalizationNotes(received)
 	if received.Rejected != "" {
@@ -110,8 +101,8 @@ func (a *attempt) advantage(best, other *table.Entry) string {
 		return "the selected route has the more specific hostname " + own
 	}
 	kind, _ := a.kinds.Find(best.Origin.Kind)
-	if best.Rank == other.Rank && best.From != other.From && a.fromFile(best.Origin) {
-		a.note("manifests have no creation time, so equal matches are ordered by name; on a cluster, the older route wins")
+	if best.Rank == other.Rank && best.From != other.From {
+		a.noteOrderByName(best.Origin)
 	}
 	return best.Advantage(other.Match, kind.Ranks)
 }

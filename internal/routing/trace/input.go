@@ -16,6 +16,13 @@ func (t *tracer) fromFile(k object.Key) bool {
 	return d != nil && d.File != ""
 }
 
+// noteOrderByName warns that a cluster may break the tie that a route won in another way.
+func (a *attempt) noteOrderByName(winner object.Key) {
+	if a.fromFile(winner) {
+		a.note("manifests have no creation time, so equal routes are ordered by name; on a cluster, the older route wins")
+	}
+}
+
 // locateRule adds the file and line of the selected rule, if it comes from a file.
 func (a *attempt) locateRule(k object.Key, path string) {
 	if d := a.in.Documents[k]; a.fromFile(k) && d.Line != nil {

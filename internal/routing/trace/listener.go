@@ -3,15 +3,22 @@ package trace
 import (
 	"cmp"
 	"fmt"
+	"slices"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/translate"
 )
 
-// selectListener returns the served listener with the most specific hostname that covers name, or nil. It
-// records the other listeners as candidates. what says where name comes from.
-func (a *attempt) selectListener(what, name string) *translate.ListenerView {
+// selectListener selects the served listener with the most specific hostname that covers the host or the TLS
+// server name, and records the other listeners as candidates.
+func (a *attempt) selectListener() {
+	what, name := "host", a.request.host
+	if a.request.http.Secure {
+		what, name, a.Request.ServerName = "TLS server name", a.request.serverName, a.request.serverName
+	}
 	var best *translate.ListenerView
 	for i := range a.gateway.Listeners {
 		l := &a.gateway.Listeners[i]
@@ -19,23 +26,30 @@ func (a *attempt) selectListener(what, name string) *translate.ListenerView {
 			continue
 		}
 		a.stage = noListener
-		if l.NotServed == "" && hostname.Covers(l.Host, name) && (best == nil || hostname.CompareSpecificity(l.Host, best.Host) < 0) {
+		if (l.NotServed == "" || l.Closes) && hostname.Covers(l.Host, name) && (best == nil || hostname.CompareSpecificity(l.Host, best.Host) < 0) {
 			best = l
 		}
 	}
 	for i := range a.gateway.Listeners {
-		if l := &a.gateway.Listeners[i]; l != best {
+		if l := &a.gateway.Listeners[i]; l != best || l.Closes {
 			a.add(a.losingListener(l, best, what, name))
 		}
 	}
-	if best != nil {
+	if best != nil && !best.Closes {
 		a.useListener(best)
 	}
-	return best
 }
 
+// onPort reports whether a listener has the request's port, and a protocol that can carry the request.
 func (a *attempt) onPort(l *translate.ListenerView) bool {
-	return l.Table.Port.Port == a.request.port && (l.Protocol == a.request.protocol || a.request.http.Secure && l.UsesSNI())
+	r := a.request
+	carries := l.Protocol == r.protocol || l.UsesSNI() && r.http.Secure || l.Protocol == gatewayv1.TCPProtocolType && r.protocol != gatewayv1.UDPProtocolType
+	return l.Table.Port.Port == r.port && carries
+}
+
+// hasTCPPort reports whether a listener of any protocol but UDP has the request's port.
+func (a *attempt) hasTCPPort() bool {
+	return slices.ContainsFunc(a.gateway.Listeners, func(l translate.ListenerView) bool { return l.Table.Port.Port == a.request.port && !l.Table.UDP })
 }
 
 func (a *attempt) losingListener(l, best *translate.ListenerView, what, name string) Candidate {
@@ -58,14 +72,17 @@ func (a *attempt) losingListener(l, best *translate.ListenerView, what, name str
 func (a *attempt) useListener(l *translate.ListenerView) {
 	parent := l.Parent().Object(l.Parent().Kind)
 	a.stage, a.listener, a.used = noRule, l, append(a.used, parent)
-	a.Listener = &Listener{Object: parent.String(), Name: l.Name}
+	a.Listener = &Listener{Object: parent.String(), Name: l.Name, Protocol: string(l.Protocol)}
 	if l.Host != hostname.Any {
 		a.Listener.Hostname = l.Host
+	}
+	if l.Passthrough {
+		a.note("the listener passes TLS through to the backend")
 	}
 	if l.ClientCertificates {
 		a.note("the listener requires a client certificate")
 	}
-	if a.gateway.ProxyProtocol == envoy.ProxyRequire {
+	if a.gateway.ProxyProtocol == envoy.ProxyRequire && !l.Table.UDP {
 		a.note("the listener requires a PROXY protocol header")
 	}
 }

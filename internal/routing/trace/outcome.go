@@ -12,7 +12,7 @@ import (
 
 	"aether.io/aether/internal/envoy/simulate"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/key"
@@ -82,31 +82,35 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 
 // backend returns the outcome of forwarding to a Service port, or the reason why that fails.
 func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
-	cluster, service := a.view.Cluster(s), s.Service.Object(object.Service)
+	of, service := a.view.Cluster(s), s.Service.Object(object.Service)
 	a.used = append(a.used, service)
-	if cluster.Cluster != nil {
-		for _, k := range cluster.Cluster.Origin {
+	if of.Cluster != nil {
+		for _, k := range of.Cluster.Origin {
 			if p := (Policy{Object: k.String(), Target: service.String(), Detail: "TLS to the backend"}); k.Kind == object.BackendTLSPolicy && !slices.Contains(a.Policies, p) {
 				a.Policies = append(a.Policies, p)
 			}
 		}
 	}
-	if cluster.EmptyReason != "" {
-		return Outcome{}, fmt.Sprintf("backend %s has no endpoints: %s", backendName(s), cluster.EmptyReason)
+	if of.EmptyReason != "" {
+		return Outcome{}, fmt.Sprintf("backend %s has no endpoints: %s", backendName(s), of.EmptyReason)
 	}
-	return Outcome{Backend: backendName(s), Endpoints: a.countEndpoints(cluster.Endpoints)}, ""
+	o.Backend = backendName(s)
+	if n, origin := countEndpoints(of); !slices.ContainsFunc(origin, func(k object.Key) bool { return a.in.Stubs[k] }) {
+		o.Endpoints = n
+	}
+	return o, ""
 }
 
-// countEndpoints returns the number of endpoints of a cluster, or 0 if the input does not show them.
-func (a *attempt) countEndpoints(r *resource.Resource) (n int) {
+// countEndpoints returns the number of endpoints of a cluster, and the objects that they come from.
+func countEndpoints(of cluster.Cluster) (n int, origin []object.Key) {
 	var m endpointv3.ClusterLoadAssignment
-	if r == nil || slices.ContainsFunc(r.Origin, func(k object.Key) bool { return a.in.Stubs[k] }) || proto.Unmarshal(r.Payload, &m) != nil {
-		return 0
+	if of.Endpoints == nil || proto.Unmarshal(of.Endpoints.Payload, &m) != nil {
+		return len(of.UDP.Addresses), of.UDP.Origin
 	}
 	for _, group := range m.GetEndpoints() {
 		n += len(group.GetLbEndpoints())
 	}
-	return n
+	return n, of.Endpoints.Origin
 }
 
 // failure explains why a rule responds with an error instead of forwarding.

@@ -62,12 +62,21 @@ func NewRequest(in Input) (Request, error) {
 	if err := r.setURL(in.URL); err != nil {
 		return Request{}, fmt.Errorf("invalid URL: %w", err) // the URL may hold a password
 	}
-	r.port = cmp.Or(uint32(in.Port), r.port)
+	if r.port = cmp.Or(uint32(in.Port), r.port); r.port == 0 {
+		return Request{}, fmt.Errorf("invalid URL: %s has no default port; add one after the host", r.protocol)
+	}
+	if !r.isHTTP() && (in.Method != "" || len(in.Headers) > 0 || r.http.Path+r.http.Query != "/") {
+		return Request{}, fmt.Errorf("%s has no method, headers, path or query; remove them, or use an http or https URL", r.protocol)
+	}
 	r.http.Client = cmp.Or(in.Client, netip.MustParseAddr(DefaultClient))
 	if r.http.Method = strings.ToUpper(cmp.Or(in.Method, "GET")); !slices.Contains(methods(), r.http.Method) {
 		return Request{}, fmt.Errorf("method %q: proxies do not route it; use a registered HTTP method other than CONNECT", in.Method)
 	}
 	return r, r.setHeaders(in.Headers)
+}
+
+func (r Request) isHTTP() bool {
+	return r.protocol == gatewayv1.HTTPProtocolType || r.protocol == gatewayv1.HTTPSProtocolType
 }
 
 func (r *Request) setURL(text string) error {
@@ -80,8 +89,14 @@ func (r *Request) setURL(text string) error {
 		r.protocol, r.port = gatewayv1.HTTPProtocolType, 80
 	case "https":
 		r.protocol, r.port, r.http.Secure = gatewayv1.HTTPSProtocolType, 443, true
+	case "tls":
+		r.protocol, r.port, r.http.Secure = gatewayv1.TLSProtocolType, 443, true
+	case "tcp":
+		r.protocol = gatewayv1.TCPProtocolType
+	case "udp":
+		r.protocol = gatewayv1.UDPProtocolType
 	default:
-		return fmt.Errorf("scheme %q is not supported; use http or https", scheme)
+		return fmt.Errorf("scheme %q is not supported; use http, https, tls, tcp or udp", scheme)
 	}
 	if i := strings.IndexFunc(rest, func(c rune) bool { return c <= ' ' || c > '~' }); i >= 0 {
 		return fmt.Errorf("it contains the character %+q; use percent-encoding in a path, and Punycode in a host", []rune(rest[i:])[0])

@@ -28,6 +28,7 @@ type Summary struct {
 type Listener struct {
 	Object   string `json:"object"`
 	Name     string `json:"name"`
+	Protocol string `json:"protocol"`
 	Hostname string `json:"hostname,omitempty"`
 }
 
@@ -70,7 +71,7 @@ type Outcome struct {
 	GRPCStatus string `json:"grpcStatus,omitempty"` // replaces Status in the response to a gRPC call
 	Location   string `json:"location,omitempty"`
 
-	Closed  bool   `json:"closed,omitempty"` // the connection is refused or closed
+	Closed  bool   `json:"closed,omitempty"` // the connection is refused or closed, or the datagrams are dropped
 	Message string `json:"message,omitempty"`
 }
 

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
@@ -60,11 +62,12 @@ const (
 type attempt struct {
 	*tracer
 	Result
-	gateway  translate.GatewayView
-	listener *translate.ListenerView // nil if none receives the request
-	stage    stage
-	tried    map[matchID]bool // nil unless the request reached a route table
-	used     []object.Key     // the objects that the result depends on
+	gateway   translate.GatewayView
+	listener  *translate.ListenerView // nil if none receives the request
+	stage     stage
+	forwarder object.Key       // the layer 4 route that receives the connection, if any
+	tried     map[matchID]bool // nil unless the request reached the routes of a listener
+	used      []object.Key     // the objects that the result depends on
 }
 
 // matchID identifies a match of a route.
@@ -88,6 +91,9 @@ func (t *tracer) run(name string) (*Result, error) {
 	best, others := attempts[0], attempts[1:]
 	if len(others) > 0 && others[0].stage == best.stage {
 		return nil, t.tie(attempts)
+	}
+	if best.stage == noPort && t.request.protocol == gatewayv1.TCPProtocolType && best.hasTCPPort() { // the connection would not be closed
+		return nil, fmt.Errorf("port %d of Gateway %s has no TCP listener; use the scheme of its listeners: %s", t.request.port, best.gateway.Name, best.ports())
 	}
 	best.addUnattached()
 	for _, a := range others {
@@ -148,7 +154,16 @@ func (t *tracer) try(gw translate.GatewayView) (*attempt, error) {
 	k, r := gw.Name.Object(object.Gateway), t.request
 	a := &attempt{tracer: t, gateway: gw, used: []object.Key{k}}
 	a.Gateway, a.Request = k.String(), Summary{URL: r.url, Protocol: string(r.protocol), Port: r.port}
-	return a, a.traceHTTP()
+	a.selectListener()
+	switch l := a.listener; {
+	case l == nil && (r.protocol != gatewayv1.HTTPProtocolType || !a.portServed()):
+		a.closeConnection()
+	case l != nil && l.Layer4():
+		a.traceLayer4()
+	default:
+		return a, a.traceHTTP()
+	}
+	return a, nil
 }
 
 func (a *attempt) add(c Candidate) { a.Candidates = append(a.Candidates, c) }

@@ -19,29 +19,39 @@ func (a *attempt) addUnattached() {
 	if a.tried == nil {
 		return
 	}
+	what, host := "host", a.request.host
+	if a.listener.Layer4() {
+		what, host = "TLS server name", a.Request.ServerName
+	}
 	for _, k := range a.keys {
 		kind, isRoute := a.kinds.Find(k.Kind)
-		if !isRoute || !slices.Contains(kind.Protocols, a.request.protocol) {
+		if !isRoute || !slices.Contains(kind.Protocols, a.listener.Protocol) {
 			continue
 		}
-		spec, bindings := kind.Spec(a.in.Objects[k]), a.view.Bindings(k, a.gateway.Name)
-		var names []string
-		for _, h := range spec.Hostnames {
-			names = append(names, strings.ToLower(string(h)))
-		}
-		listed := hostname.BestMatch(names, a.request.host) != ""
+		names, bindings := a.hostnames(k), a.view.Bindings(k, a.gateway.Name)
+		listed := hostname.BestMatch(names, host) != ""
 		switch c := (Candidate{Object: k.String()}); {
 		case len(bindings) == 0 && listed:
-			c.Reason, c.Message = NotAttached, describeParents(k, spec.Parents)
+			c.Reason, c.Message = NotAttached, describeParents(k, kind.Spec(a.in.Objects[k]).Parents)
 			a.add(c)
 		case len(bindings) == 0:
 		case len(names) > 0 && !listed:
-			c.Reason, c.Field, c.Message = NoMatch, fieldHostname, "it needs the host "+report.Abbreviate(names)
+			c.Reason, c.Field, c.Message = NoMatch, fieldHostname, "it needs the "+what+" "+report.Abbreviate(names)
 			a.add(c)
 		default:
 			a.addBound(k, bindings)
 		}
 	}
+}
+
+// hostnames returns the hostnames of a route in lower case.
+func (t *tracer) hostnames(k object.Key) []string {
+	kind, _ := t.kinds.Find(k.Kind)
+	var names []string
+	for _, h := range kind.Spec(t.in.Objects[k]).Hostnames {
+		names = append(names, strings.ToLower(string(h)))
+	}
+	return names
 }
 
 func describeParents(k object.Key, refs []gatewayv1.ParentReference) string {
@@ -66,6 +76,10 @@ func (a *attempt) addBound(k object.Key, bindings []route.Binding) {
 		return
 	}
 	b := bindings[i]
+	if l.Layer4() {
+		a.addShadowed(k, b)
+		return
+	}
 	inTable := slices.ContainsFunc(b.Hosts, func(h key.Host) bool { return h.Table == l.Table && hostname.Covers(h.Host, a.request.host) })
 	switch {
 	case inTable:

@@ -2,6 +2,7 @@ package translate
 
 import (
 	"cmp"
+	"slices"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
@@ -40,6 +41,7 @@ type GatewayView struct {
 type ListenerView struct {
 	gateway.Section
 	NotServed          string // why proxies do not receive the listener; empty if they do
+	Closes             bool   // although it is not served, it keeps its connections from less specific listeners
 	ClientCertificates bool   // clients must present a certificate
 }
 
@@ -52,6 +54,7 @@ func (v View) Gateway(n key.Name) (GatewayView, bool) {
 	}
 	for _, s := range parent.Sections {
 		l := ListenerView{Section: s}
+		l.Closes = s.Accepted() && slices.ContainsFunc(unservedStreams(v.tr.listener.Get(v.c, s.Table.Port)), func(c envoy.StreamChain) bool { return c.Table == s.Table.Name })
 		switch state, _ := v.tr.reportSection(v.c, parent, s); {
 		case state.Served:
 			clients := v.tr.credentials.Clients(v.c, s.Table.Port)
@@ -71,16 +74,24 @@ func (v View) Gateway(n key.Name) (GatewayView, bool) {
 // Lookup returns the matches that Envoy tries for an exact host.
 func (v View) Lookup(t key.Table, host string) table.Lookup { return v.tr.tables.Lookup(v.c, t, host) }
 
-// Forward returns the route of a TLS listener that serves a server name, and its backends. The key is zero if
-// there is none.
-func (v View) Forward(t key.Table, name string) (object.Key, []route.Target) {
-	var best forwardedHost
+// Forward is the route that serves a host of a layer 4 listener.
+type Forward struct {
+	Route   object.Key
+	Targets []route.Target // one for each backendRef
+}
+
+// Forward returns the route for a TLS server name, which is empty for TCP and UDP.
+func (v View) Forward(t key.Table, serverName string) (Forward, bool) {
+	routes := map[string]object.Key{}
 	for h := range v.tr.forwardedHosts.All(v.c, t) {
-		if hostname.Covers(h.host, name) && (best.host == "" || hostname.CompareSpecificity(h.host, best.host) < 0) {
-			best = h
+		routes[h.host] = h.route
+	}
+	for _, pattern := range hostname.Patterns(serverName) {
+		if k, found := routes[pattern]; found {
+			return Forward{k, v.tr.forwards.All(v.c, forward{t, k})[none{}]}, true
 		}
 	}
-	return best.route, v.tr.forwards.All(v.c, forward{t, best.route})[none{}]
+	return Forward{}, false
 }
 
 // Bindings returns the results of a route's parentRefs for one Gateway.

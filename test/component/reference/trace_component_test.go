@@ -39,7 +39,9 @@ func TestTraceAgreesWithEnvoy(t *testing.T) {
 		for i := range min(slots, *traceSets-done) {
 			for _, class := range []string{"single", "perhost"} {
 				one := testCase{seed: *firstSeed + uint64(done+i), at: r.at(i, class)}
-				one.objects, one.requests = generateForTrace(one.seed, one.at)
+				if one.objects, one.requests = generateForTrace(one.seed, one.at); one.seed%5 == 0 {
+					one.objects, one.requests = generateLayer4(one.seed, one.at)
+				}
 				one.objects = r.admit(one.objects)
 				trials, groups = append(trials, one), append(groups, one.objects)
 			}
@@ -53,7 +55,7 @@ func TestTraceAgreesWithEnvoy(t *testing.T) {
 		}
 	}
 	t.Logf("requests in %d sets in both modes: %v", *traceSets, covered)
-	for _, want := range []string{"HTTPRoute", "GRPCRoute", "rewrite", "redirect", "gRPC status", pool, "200", "403", "404", "421", "500", "503", reference.Closed} {
+	for _, want := range []string{"HTTPRoute", "GRPCRoute", "TLS", "TCP", "rewrite", "redirect", "gRPC status", pool, "200", "403", "404", "421", "500", "503", reference.Closed} {
 		if covered[want] == 0 && *traceSets >= 40 && wrong == 0 {
 			t.Errorf("the generator does not cover %s", want)
 		}
@@ -68,6 +70,10 @@ func (r *rig) compareTraces(one testCase, covered map[string]int) bool {
 		result, err := traceRequest(in, one.at, q)
 		if err != nil {
 			r.t.Fatalf("seed %d: %s: %v", one.seed, describe(q), err)
+		}
+		if l := result.Listener; l != nil && !strings.HasPrefix(l.Protocol, "HTTP") && got.Seen != "" {
+			covered[l.Protocol]++
+			got.Seen = "" // the proxy does not interpret the request
 		}
 		if want := predictions(result); !slices.Contains(want, got) {
 			text, _ := json.MarshalIndent(result, "", " ")
