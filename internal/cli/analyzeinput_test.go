@@ -100,7 +100,7 @@ func TestAnalyzeTemplatesDirectory(t *testing.T) {
 func TestAnalyzePassesDeliberateRules(t *testing.T) {
 	const route = "apiVersion: gateway.networking.k8s.io/v1\nkind: HTTPRoute\nmetadata: {name: a}\nspec:\n  parentRefs: [{name: web}]\n  rules:\n  - "
 	for rule, c := range map[string]struct{ flag, want string }{
-		"retry: {attempts: 2}":               {"--ignore=AET0003", "experimental channel"},
+		"{}\n  useDefaultGateways: All":      {"--ignore=AET0003", "experimental channel"},
 		"filters: [{type: ExternalAuth}]":    {"--ignore=AET0002", "experimental channel"},
 		"matches: [{path: {value: /admin}}]": {"--fail-on=warning", "info AET2109"},
 	} {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -26,7 +27,9 @@ type Cluster struct {
 	Peers    MeshPeers    // from the cluster's Endpoints; cannot be combined with TLS
 	Tuning   Tuning
 	Caller   string // the SPIFFE ID of the proxy; required for Peers with protocol TCP
-	Origin   []object.Key
+	// RouteRetry omits the default retry policy, which would override that of a route.
+	RouteRetry bool
+	Origin     []object.Key
 }
 
 // Protocol is the protocol used to connect to a backend.
@@ -151,7 +154,7 @@ func (c Cluster) configureProtocol(m *clusterv3.Cluster) error {
 
 // protocolOptions returns the cluster's HTTP settings.
 func (c Cluster) protocolOptions() (*anypb.Any, error) {
-	retry, err := RetryPolicy()
+	retry, err := route.DefaultRetryPolicy()
 	if err != nil {
 		return nil, err
 	}
@@ -177,6 +180,9 @@ func (c Cluster) protocolOptions() (*anypb.Any, error) {
 		if err := c.Peers.configureHTTP(options); err != nil {
 			return nil, err
 		}
+	}
+	if c.RouteRetry {
+		options.RetryPolicy = nil
 	}
 	return wire.Pack(options)
 }

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 )
@@ -96,11 +97,6 @@ func (p MeshPeers) configureTransport(m *clusterv3.Cluster, protocol Protocol, c
 	return packer.Err()
 }
 
-// retriableCarrier carries mesh.RetriableHeader from the cluster's filter to the router. It is a hop-by-hop
-// header, so the connection manager removes it if the response reaches the client after the last attempt.
-// Removing the original there instead would change every route table or listener.
-const retriableCarrier = "proxy-connection"
-
 // configureHTTP retries a request of any method after a response with mesh.RetriableHeader. Such responses
 // do not count toward ejection, because Envoy would then count the errors of gRPC requests too (ADR 0044).
 func (p MeshPeers) configureHTTP(options *upstreamv3.HttpProtocolOptions) error {
@@ -109,9 +105,9 @@ func (p MeshPeers) configureHTTP(options *upstreamv3.HttpProtocolOptions) error 
 		return &hcmv3.HttpFilter{Name: name, ConfigType: &hcmv3.HttpFilter_TypedConfig{TypedConfig: packer.Pack(config)}}
 	}
 	rename := []*mutationv3.HeaderMutation{
-		{Action: &mutationv3.HeaderMutation_Remove{Remove: retriableCarrier}},
+		{Action: &mutationv3.HeaderMutation_Remove{Remove: route.RetriableCarrier}},
 		{Action: &mutationv3.HeaderMutation_Append{Append: &corev3.HeaderValueOption{ // adds nothing if the value is empty
-			Header: &corev3.HeaderValue{Key: retriableCarrier, Value: "%RESP(" + mesh.RetriableHeader + ")%"},
+			Header: &corev3.HeaderValue{Key: route.RetriableCarrier, Value: "%RESP(" + mesh.RetriableHeader + ")%"},
 		}}},
 		{Action: &mutationv3.HeaderMutation_Remove{Remove: mesh.RetriableHeader}},
 	}
@@ -119,7 +115,7 @@ func (p MeshPeers) configureHTTP(options *upstreamv3.HttpProtocolOptions) error 
 		filter("aether.retriable", &headersv3.HeaderMutation{Mutations: &headersv3.Mutations{ResponseMutations: rename}}),
 		filter("envoy.filters.http.upstream_codec", &codecv3.UpstreamCodec{}),
 	}
-	retriable := []*routev3.HeaderMatcher{{Name: retriableCarrier, HeaderMatchSpecifier: &routev3.HeaderMatcher_PresentMatch{PresentMatch: true}}}
+	retriable := []*routev3.HeaderMatcher{{Name: route.RetriableCarrier, HeaderMatchSpecifier: &routev3.HeaderMatcher_PresentMatch{PresentMatch: true}}}
 	options.RetryPolicy.RetryOn += ",retriable-headers"
 	options.RetryPolicy.RetriableHeaders = retriable
 	return packer.Err()

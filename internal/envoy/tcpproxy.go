@@ -9,6 +9,7 @@ import (
 
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -59,7 +60,7 @@ func (t TCPProxy) Resource() (*resource.Resource, error) {
 		StatPrefix:         t.Telemetry.StatPrefix(),
 		ClusterSpecifier:   &tcpv3.TcpProxy_WeightedClusters{WeightedClusters: t.clusters()},
 		IdleTimeout:        wire.Timeout(t.IdleTimeout),
-		MaxConnectAttempts: wrapperspb.UInt32(maxTries),
+		MaxConnectAttempts: wrapperspb.UInt32(route.DefaultTries),
 		AccessLog:          logs,
 		AccessLogOptions:   &tcpv3.TcpProxy_TcpAccessLogOptions{FlushAccessLogOnConnected: true},
 	}

@@ -89,5 +89,8 @@ func featureFields() map[features.FeatureName]string {
 		features.SupportHTTPRouteCORS:                    "spec.rules.filters.cors",
 		features.SupportHTTPRouteNamedRouteRule:          "spec.rules.name",
 		features.SupportHTTPRouteRequestPercentageMirror: "spec.rules.filters.requestMirror.percent",
+		features.SupportHTTPRouteRetry:                   "spec.rules.retry",
+		features.SupportHTTPRouteRetryBackendTimeout:     "spec.rules.retry",
+		features.SupportHTTPRouteRetryConnectionError:    "spec.rules.retry",
 	}
 }

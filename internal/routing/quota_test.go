@@ -192,7 +192,9 @@ func TestQuotaLimitsLargeRoutes(t *testing.T) {
 func TestInvalidRulesCountTowardQuota(t *testing.T) {
 	r := newReplica(t)
 	r.apply(fixture(0)...)
-	routes := largeRoutes(func(rule *gatewayv1.HTTPRouteRule) { rule.Retry = &gatewayv1.HTTPRouteRetry{} })
+	routes := largeRoutes(func(rule *gatewayv1.HTTPRouteRule) {
+		rule.Filters = []gatewayv1.HTTPRouteFilter{{Type: gatewayv1.HTTPRouteFilterExternalAuth}}
+	})
 	r.apply(routes...)
 	served := 0
 	for i, c := range routes {

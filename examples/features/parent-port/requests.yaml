@@ -1,7 +1,7 @@
 # A route can select listeners by port or by name.
 apiVersion: features.aether.io/v1
 kind: Requests
-features: [HTTPRouteParentRefPort]
+features: [HTTPRouteParentRefPort, HTTPRouteDestinationPortMatching]
 requests:
 - name: a route attached by port
   send: GET http://shop.example.com/

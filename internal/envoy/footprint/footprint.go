@@ -72,6 +72,8 @@ func messageCosts() map[protoreflect.Name]int64 {
 		"HeaderMatcher":         200,
 		"QueryParameterMatcher": 200,
 		"CorsPolicy":            500,
+		"RetryPolicy":           500,
+		"StatefulSession":       500,
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	corsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/cors/v3"
 	luav3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/lua/v3"
 	routerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/router/v3"
+	sessionv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/stateful_session/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -27,6 +28,10 @@ const (
 	// CORSFilter is the name of the filter that adds CORS response headers. Routes configure it
 	// individually.
 	CORSFilter = "envoy.filters.http.cors"
+
+	// SessionFilter is the name of the filter for session persistence. It exists only for the requests
+	// of routes that configure it, and for those that pass the FallbackFilter.
+	SessionFilter = "aether.session"
 
 	managerFilter = "envoy.filters.network.http_connection_manager"
 )
@@ -118,9 +123,9 @@ func noInternalAddresses() *hcmv3.HttpConnectionManager_InternalAddressConfig {
 	}}
 }
 
-// httpFilters returns the HTTP filter chain. Every filter must be enabled by default and harmless for
-// routes that do not configure it. A filter that only routes enable could be bypassed, because the
-// fallback script selects the route after Envoy has built the request's filter chain.
+// httpFilters returns the HTTP filter chain. In per-host mode, every filter must be enabled by default and
+// harmless for routes that do not configure it. A filter that only routes enable could be bypassed, because
+// the fallback script selects the route after Envoy has built the request's filter chain.
 func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	var filters []*hcmv3.HttpFilter
 	add := func(name string, m wire.Message) error {
@@ -161,6 +166,10 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	if err := add(stage.FilterName, policies); err != nil {
 		return nil, err
 	}
+	if err := add(SessionFilter, &sessionv3.StatefulSession{}); err != nil {
+		return nil, err
+	}
+	filters[len(filters)-1].Disabled = !c.PerHost // in per-host mode, the scopes disable it
 	retry, err := retryIdempotent()
 	if err != nil {
 		return nil, err

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 )
@@ -66,7 +66,7 @@ func newCluster(b *builder, name string, discovery clusterv3.Cluster_DiscoveryTy
 
 // httpOptions returns HTTP settings that keep the client's HTTP version, with the retry policy of gateways.
 func httpOptions(b *builder) *upstreamv3.HttpProtocolOptions {
-	retry, err := envoy.RetryPolicy()
+	retry, err := route.DefaultRetryPolicy()
 	b.Check(err)
 	return &upstreamv3.HttpProtocolOptions{
 		UpstreamProtocolOptions: &upstreamv3.HttpProtocolOptions_UseDownstreamProtocolConfig{

@@ -36,13 +36,11 @@ func (r Route) check() error {
 	if err := r.Filters.check(r.Path); err != nil {
 		return err
 	}
-	switch {
-	case r.Redirect != nil && len(r.Backends) > 0:
+	if r.Redirect != nil && len(r.Backends) > 0 {
 		return check.Invalid("redirect", "cannot be combined with backends")
-	case r.Timeout < 0 || r.Timeout > maxTimeout || r.Timeout%time.Millisecond != 0:
-		return check.Invalid("timeout", "must be a whole number of milliseconds between 0 and %s", maxTimeout)
-	case r.IdleTimeout < 0:
-		return check.Invalid("idle timeout", "must not be negative")
+	}
+	if err := r.checkForwarding(); err != nil {
+		return err
 	}
 	var total uint64
 	for _, b := range r.Backends {
@@ -59,6 +57,31 @@ func (r Route) check() error {
 	}
 	if total > math.MaxUint32 {
 		return check.Invalid("backends", "weights add up to %d, more than %d", total, uint32(math.MaxUint32))
+	}
+	return nil
+}
+
+func (r Route) checkForwarding() error {
+	if err := checkTimeout(r.Timeout); err != nil {
+		return check.Within("timeout", err)
+	}
+	if r.IdleTimeout < 0 {
+		return check.Invalid("idle timeout", "must not be negative")
+	}
+	if r.Retry != nil {
+		if err := r.Retry.check(); err != nil {
+			return check.Within("retry", err)
+		}
+	}
+	if r.Session != nil {
+		return check.Within("session", r.Session.check())
+	}
+	return nil
+}
+
+func checkTimeout(d time.Duration) error {
+	if d < 0 || d > maxTimeout || d%time.Millisecond != 0 {
+		return fmt.Errorf("must be a whole number of milliseconds between 0 and %s", maxTimeout)
 	}
 	return nil
 }

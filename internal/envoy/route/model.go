@@ -27,6 +27,8 @@ type Route struct {
 	Timeout     time.Duration // from the end of the request to the end of the response; 0 disables it
 	IdleTimeout time.Duration // replaces the listener's stream idle timeout unless 0; may be wire.Never
 	Backends    []Backend     // if empty and there is no redirect, requests get 500
+	Retry       *Retry        // nil leaves retries to the backend's cluster
+	Session     *Session      // nil disables session persistence
 	// GRPC marks a gRPC route. It responds with 503 wherever other routes respond with 500.
 	// Envoy converts a local 503 to the gRPC status UNAVAILABLE, which the Gateway API requires.
 	GRPC bool
@@ -69,6 +71,7 @@ type QueryMatch struct {
 type Backend struct {
 	Cluster string // empty marks an invalid backend, whose share of requests gets 500
 	Weight  uint32 // if all weights of a route are 0, its requests get 500
+	Pin     string // a token that identifies the backend in a Session; if empty, sessions do not return to it
 	Filters        // applied after the route's filters, so they take precedence
 }
 

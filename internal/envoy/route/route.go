@@ -12,11 +12,15 @@ import (
 )
 
 // Encode returns the Envoy routes that implement r in a virtual host. Usually there is one. Extra
-// routes handle CORS preflights, disallowed origins, and backends that differ in more than their
-// header changes.
+// routes handle CORS preflights, disallowed origins, existing sessions, and backends that differ in more
+// than their header changes.
 func (r Route) Encode(vhost Host) ([]*routev3.Route, error) {
 	var list []*routev3.Route
-	for _, s := range r.shares() {
+	shares := r.shares()
+	if r.Session != nil {
+		shares = r.sessionShares(vhost)
+	}
+	for _, s := range shares {
 		list = append(list, s.preflights()...)
 		routes, err := s.requestRoutes(vhost)
 		if err == nil {
@@ -35,6 +39,7 @@ func (r Route) Encode(vhost Host) ([]*routev3.Route, error) {
 type share struct {
 	Route
 	from, below uint32 // the range [from, below) out of a million; earlier shares take the lower values
+	pin         string // if set, the share takes only the sessions with this [Backend.Pin]
 }
 
 // shares splits a route into one share per backend if weighted clusters cannot express it. That is the
@@ -44,7 +49,7 @@ type share struct {
 // millionth.
 func (r Route) shares() []share {
 	if !r.needsRoutePerBackend() {
-		return []share{{r, 0, Million}}
+		return []share{{Route: r, below: Million}}
 	}
 	var total, sum uint64
 	for _, b := range r.Backends {
@@ -55,7 +60,7 @@ func (r Route) shares() []share {
 		if b.Weight > 0 {
 			from := uint32(sum * Million / total)
 			sum += uint64(b.Weight)
-			list = append(list, share{r.forBackend(i), from, uint32(sum * Million / total)})
+			list = append(list, share{Route: r.forBackend(i), from: from, below: uint32(sum * Million / total)})
 		}
 	}
 	return list
@@ -116,6 +121,9 @@ func (s share) match(extra ...*routev3.HeaderMatcher) *routev3.RouteMatch {
 			},
 		})
 	}
+	if s.pin != "" {
+		s.Session.matchPin(m, s.pin)
+	}
 	if s.below < Million {
 		m.RuntimeFraction = &corev3.RuntimeFractionalPercent{DefaultValue: perMillion(s.below)}
 	}
@@ -137,7 +145,11 @@ func (s share) requestRoutes(vhost Host) ([]*routev3.Route, error) {
 		if !s.hasBackendHeaderChanges() {
 			s.applyHeaderChanges(m)
 		}
-		return []*routev3.Route{m}, s.applyCORS(m)
+		var packer wire.Packer
+		s.Retry.apply(&packer, m)
+		packer.Check(s.applyCORS(m))
+		s.applySession(&packer, m, vhost)
+		return []*routev3.Route{m}, packer.Err()
 	}
 	var list []*routev3.Route
 	local := []*routev3.Route{{Name: s.Name, Match: s.match(method...), Action: Respond(s.noBackendStatus())}}

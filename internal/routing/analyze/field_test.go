@@ -81,7 +81,7 @@ func TestFindingsNameTheFieldAtFault(t *testing.T) {
 		"spec.rules[0].filters[0].extensionRef": {"AET2103", route("rules: [{filters: [{type: ExtensionRef, extensionRef: " + unknown + "}]}]")},
 		"spec.defaultScope":                     {code.Unknown, gateway(http + ", defaultScope: All")},
 		"spec.useDefaultGateways":               {code.Unknown, route("useDefaultGateways: All")},
-		"spec.rules[0].sessionPersistence":      {code.Unknown, route("rules: [{sessionPersistence: {}}]")},
+		"spec.rules[0].sessionPersistence":      {"AET2004", route("rules: [{sessionPersistence: {sessionName: 'a;b'}}]")},
 		"spec.rules[0].filters[0].type":         {code.SchemaViolation, route("rules: [{filters: [{type: ExternalAuth}]}]")},
 		"spec.rules[0].matches[0].path.type":    {code.SchemaViolation, route("rules: [{matches: [{path: {type: Value}}]}]")},
 		"spec.rules[0].timeout":                 {code.Unknown, route("rules: [{timeout: {}}]")},

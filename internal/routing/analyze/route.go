@@ -11,7 +11,6 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze/code"
@@ -43,7 +42,7 @@ func (a *analysis) readRoutes() map[object.Key]routeInfo {
 
 // compileRoutes adds the rules to the routes.
 func (a *analysis) compileRoutes() {
-	valid := func(*gatewayv1.BackendRef, envoy.Protocol) (key.Service, condition.Problem) {
+	valid := func(*gatewayv1.BackendRef, backend.Use) (key.Service, condition.Problem) {
 		return key.Service{}, condition.Problem{}
 	}
 	kinds := routing.RouteKinds()

@@ -83,9 +83,19 @@ func (p Port) WithPolicy(k key.Service, policy key.Name, invalid condition.Probl
 	return p
 }
 
+// Use describes how a route or a policy uses a backend.
+type Use struct {
+	Protocol   envoy.Protocol // the minimum HTTP version
+	RouteRetry bool           // the route has its own retry policy, which only a backoff requires
+	// Forward means that the backend gets the HTTP requests of clients, and not copies of them, connections,
+	// or requests that the proxy originates.
+	Forward bool
+}
+
 // Ref is a reference from a route to a backend.
 type Ref struct {
 	Path string // field path within the route
 	To   gatewayv1.BackendObjectReference
 	UDP  bool // the reference is to a UDP port
+	Use  Use
 }

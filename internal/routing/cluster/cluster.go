@@ -56,6 +56,7 @@ type Clusters struct {
 	port      *incremental.Collection[key.Service, backend.Port]
 	backend   *incremental.Collection[key.Service, backend.Port]
 	cluster   *incremental.Collection[key.Service, Cluster]
+	populated *incremental.Collection[key.Service, bool] // shields routes from other changes to endpoints
 }
 
 // New adds the cluster collections to a graph.
@@ -71,6 +72,7 @@ func New(s *incremental.Graph, c Config) *Clusters {
 	t.port = incremental.NewCollection(s, t.computePort)
 	t.backend = incremental.NewCollection(s, t.computeBackend)
 	t.cluster = incremental.NewCollection(s, t.computeCluster)
+	t.populated = incremental.NewCollection(s, func(c *incremental.Node, k key.Service) bool { return t.Get(c, k).EmptyReason == "" })
 	t.entries.Root(object.EndpointSlice, slice)
 	return t
 }
@@ -80,6 +82,11 @@ func (t *Clusters) Port(c *incremental.Node, k key.Service) backend.Port { retur
 
 // Get returns the cluster of a Service port.
 func (t *Clusters) Get(c *incremental.Node, k key.Service) Cluster { return t.cluster.Get(c, k) }
+
+// HasEndpoints reports whether a valid cluster has endpoints.
+func (t *Clusters) HasEndpoints(c *incremental.Node, k key.Service) bool {
+	return t.populated.Get(c, k)
+}
 
 // Resources returns the resources that a proxy needs to use a cluster. Elements may be nil.
 func (t *Clusters) Resources(c *incremental.Node, k key.Service) []*resource.Resource {
@@ -119,7 +126,7 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		ends, why := t.endpoints(c, k, port, nil)
 		return Cluster{UDP: ends, EmptyReason: why}
 	}
-	m := envoy.Cluster{Name: k.Cluster(), Protocol: protocol(k, port), Origin: []object.Key{k.Service.Object(object.Service)}}
+	m := envoy.Cluster{Name: k.Cluster(), Protocol: protocol(k, port), RouteRetry: k.RouteRetry, Origin: []object.Key{k.Service.Object(object.Service)}}
 	m.Pool = t.defaults.Pool(m.Protocol)
 	var out Cluster
 	if port.Policy != (key.Name{}) {

@@ -13,9 +13,9 @@ func (t *Clusters) SharesAll(c *incremental.Node, gw key.Name) bool {
 	return t.settings.Get(c, gw) == t.defaults && !t.credentials.Identity(c, gw).Configured()
 }
 
-// Select returns the cluster through which a Gateway reaches a Service port, using at least the given
-// HTTP version. The Gateway gets its own cluster only if the shared one would connect differently.
-func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, least envoy.Protocol) (key.Service, condition.Problem) {
+// Select returns the cluster through which a Gateway reaches a Service port. The Gateway gets its
+// own cluster only if the shared one would connect differently.
+func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, use backend.Use) (key.Service, condition.Problem) {
 	port := t.backend.Get(c, k)
 	if !port.Invalid.IsZero() {
 		return k, port.Invalid
@@ -26,7 +26,7 @@ func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, least
 	case k.Traffic == key.Decrypted && port.Policy == key.Name{}:
 		k.Traffic = key.Stream
 	}
-	k.HTTP2 = least == envoy.HTTP2 && port.Protocol != envoy.HTTP2
+	k.HTTP2, k.RouteRetry = use.Protocol == envoy.HTTP2 && port.Protocol != envoy.HTTP2, use.RouteRetry
 	if p := protocol(k, port); t.settings.Get(c, gw).Pool(p) != t.defaults.Pool(p) {
 		k.Gateway = gw
 	}

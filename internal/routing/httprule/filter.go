@@ -83,7 +83,7 @@ func (o *filters) add(f *gatewayv1.HTTPRouteFilter, path string, refs *reference
 		refs.addProblem(condition.Problemf(gatewayv1.RouteReasonInvalidKind, "extensionRef %s: %s of group %q is not a supported filter",
 			f.ExtensionRef.Name, f.ExtensionRef.Kind, f.ExtensionRef.Group).At("spec.rules[%d].%s.extensionRef", refs.rule, path))
 	case f.Type == gatewayv1.HTTPRouteFilterExternalAuth:
-		return "the type " + experimental
+		return "the type is in the Gateway API's experimental channel, and Aether does not support it"
 	default:
 		return "the type is unknown or its settings are missing"
 	}
@@ -142,9 +142,9 @@ func compilePath(p *gatewayv1.HTTPPathModifier) (route.PathChange, string) {
 // mirror adds a mirror. A mirror with an invalid backend is omitted and reported in ResolvedRefs
 // (HTTPRequestMirrorFilter.backendRef).
 func (o *filters) mirror(f *gatewayv1.HTTPRequestMirrorFilter, refs *references) {
-	cluster := refs.cluster(&gatewayv1.BackendRef{BackendObjectReference: f.BackendRef})
-	if share := perMillion(f); cluster != "" && share > 0 {
-		o.Mirrors = append(o.Mirrors, route.Mirror{Cluster: cluster, PerMillion: share})
+	k, valid := refs.cluster(&gatewayv1.BackendRef{BackendObjectReference: f.BackendRef}, refs.protocol.mirrorUse())
+	if share := perMillion(f); valid && share > 0 {
+		o.Mirrors = append(o.Mirrors, route.Mirror{Cluster: k.Cluster(), PerMillion: share})
 	}
 }
 

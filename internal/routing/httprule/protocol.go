@@ -2,6 +2,7 @@ package httprule
 
 import (
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/routing/backend"
 )
 
 // Protocol is the application protocol of a route's clients.
@@ -19,6 +20,12 @@ func (p Protocol) Upstream() envoy.Protocol {
 		return envoy.HTTP2
 	}
 	return envoy.HTTP1
+}
+
+func (p Protocol) mirrorUse() backend.Use { return backend.Use{Protocol: p.Upstream()} }
+
+func (p Protocol) backendUse(r *Rule) backend.Use {
+	return backend.Use{Protocol: p.Upstream(), RouteRetry: hasBackoff(r.Retry), Forward: true}
 }
 
 // InvalidStatus names the status that a client receives from an invalid rule or backend.

@@ -37,12 +37,12 @@ type Rule struct {
 	Filters     []gatewayv1.HTTPRouteFilter
 	BackendRefs []gatewayv1.HTTPBackendRef
 	Timeouts    *gatewayv1.HTTPRouteTimeouts
-	Unsupported string // the name of an experimental field that the rule sets, or ""
+	Retry       *gatewayv1.HTTPRouteRetry
+	Session     *gatewayv1.SessionPersistence
 }
 
-// Resolver returns the cluster for a backendRef, or the reason why the reference is invalid. The
-// protocol is the minimum HTTP version that the cluster must use.
-type Resolver func(*gatewayv1.BackendRef, envoy.Protocol) (key.Service, condition.Problem)
+// Resolver returns the cluster for a backendRef, or the reason why the reference is invalid.
+type Resolver func(*gatewayv1.BackendRef, backend.Use) (key.Service, condition.Problem)
 
 // Compile compiles the rules of a route. An invalid rule keeps its precedence and returns an
 // error status, so that its requests do not reach a rule that was not meant for them. An invalid
@@ -57,13 +57,14 @@ func Compile(r Route, resolve Resolver) Set {
 	var unresolved []condition.Problem
 	for i, name := range names(r.Rules) {
 		rule, id := &r.Rules[i], RuleID{Index: i, Name: name}
-		refs := &references{rule: i, resolve: resolve, protocol: r.Protocol.Upstream()}
+		refs := &references{rule: i, resolve: resolve, protocol: r.Protocol}
 		matches, problem := compileRule(rule, r.Protocol.namePrefix()+from.String()+"/"+name, refs)
 		unresolved = append(unresolved, refs.bad...)
 		if problem.IsZero() {
 			set.Backends = append(set.Backends, refs.good...)
 			set.Weighted = append(set.Weighted, refs.weighted...)
 			set.Warnings = append(set.Warnings, refs.warnings...)
+			set.pinned = append(set.pinned, refs.pinned...)
 			if allWeightsZero(rule.BackendRefs) {
 				set.ZeroWeight = append(set.ZeroWeight, id)
 			}
@@ -117,11 +118,12 @@ func names(rules []Rule) []string {
 // compileRule returns the valid matches of a rule. If the rule is invalid, they have no backends.
 func compileRule(r *Rule, name string, refs *references) ([]Match, condition.Problem) {
 	matches, invalid := compileMatches(r.Matchers, name)
-	target, problem := compileTarget(r, refs)
+	target, problem := compileTarget(r, name, refs)
 	invalid = cmp.Or(invalid, problem)
 	var served []Match
 	for _, m := range matches {
 		m.Filters, m.Backends, m.Timeout, m.IdleTimeout = target.Filters, target.Backends, target.Timeout, target.IdleTimeout
+		m.Retry, m.Session = target.Retry, target.Session
 		if err := m.Validate(); err != nil && invalid.IsZero() {
 			invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s", strings.TrimPrefix(err.Error(), "route "+m.Name+": ")).At("%s", invalidField(m.Route))
 		}
@@ -138,6 +140,12 @@ func invalidField(r envoy.Route) string {
 	if r.Backends = nil; r.Validate() == nil {
 		return "backendRefs"
 	}
+	if r.Session = nil; r.Validate() == nil {
+		return "sessionPersistence"
+	}
+	if r.Retry = nil; r.Validate() == nil {
+		return "retry"
+	}
 	if r.Timeout, r.IdleTimeout = 0, 0; r.Validate() == nil {
 		return "timeouts"
 	}
@@ -150,7 +158,8 @@ func (r Route) Backends() []backend.Ref {
 	mirrors := func(path string, list []gatewayv1.HTTPRouteFilter) {
 		for i, f := range list {
 			if f.RequestMirror != nil {
-				out = append(out, backend.Ref{Path: fmt.Sprintf("%s.filters[%d].requestMirror.backendRef", path, i), To: f.RequestMirror.BackendRef})
+				at := fmt.Sprintf("%s.filters[%d].requestMirror.backendRef", path, i)
+				out = append(out, backend.Ref{Path: at, To: f.RequestMirror.BackendRef, Use: r.Protocol.mirrorUse()})
 			}
 		}
 	}
@@ -158,7 +167,7 @@ func (r Route) Backends() []backend.Ref {
 		mirrors(fmt.Sprintf("spec.rules[%d]", i), rule.Filters)
 		for j, b := range rule.BackendRefs {
 			path := fmt.Sprintf("spec.rules[%d].backendRefs[%d]", i, j)
-			out = append(out, backend.Ref{Path: path, To: b.BackendObjectReference})
+			out = append(out, backend.Ref{Path: path, To: b.BackendObjectReference, Use: r.Protocol.backendUse(&rule)})
 			mirrors(path, b.Filters)
 		}
 	}

@@ -22,6 +22,7 @@ type Set struct {
 	Warnings   []condition.Problem // the parts that have no effect, each with its full field path
 	Sections   []string            // the name field of each rule; nil if no rule has one
 	rules      int
+	pinned     []key.Service // the Backends of rules with session persistence
 }
 
 // Section returns the name by which a policy selects the rule with the given index, or "".
@@ -36,6 +37,7 @@ func (s Set) Section(rule int) string {
 const (
 	ReasonUnreachableMatch    = "UnreachableMatch"
 	ReasonHeaderChangeIgnored = "HeaderChangeIgnored"
+	ReasonFieldIgnored        = "FieldIgnored"
 )
 
 // RuleID identifies a rule within its route.

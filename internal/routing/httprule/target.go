@@ -1,6 +1,7 @@
 package httprule
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,19 +10,19 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/key"
 )
-
-const experimental = "is in the Gateway API's experimental channel, which Aether does not support"
 
 // references collects the valid and invalid references of a rule, and its warnings.
 type references struct {
 	rule     int // index in spec.rules
 	resolve  Resolver
-	protocol envoy.Protocol
+	protocol Protocol
 	good     []key.Service
 	weighted []key.Service // the valid backends with a weight above zero
+	pinned   []key.Service // the valid backends to which sessions return
 	bad      []condition.Problem
 	warnings []condition.Problem
 }
@@ -29,48 +30,42 @@ type references struct {
 // warnIgnored records that the filter at path does not change the named headers.
 func (r *references) warnIgnored(path string, headers []string) {
 	for _, name := range headers {
-		p := condition.Problemf(ReasonHeaderChangeIgnored, "the change to header %q is ignored, because the proxy manages that header; remove it from the filter", name)
-		r.warnings = append(r.warnings, p.At("spec.rules[%d].%s", r.rule, path))
+		r.warn(path, condition.Problemf(ReasonHeaderChangeIgnored, "the change to header %q is ignored, because the proxy manages that header; remove it from the filter", name))
 	}
+}
+
+// warn records a warning for a field of the rule.
+func (r *references) warn(path string, p condition.Problem) {
+	r.warnings = append(r.warnings, p.At("spec.rules[%d].%s", r.rule, path))
 }
 
 func (r *references) addProblem(why condition.Problem) { r.bad = append(r.bad, why) }
 
-// cluster resolves a backendRef to a cluster name, or to "" if the reference is invalid.
-func (r *references) cluster(ref *gatewayv1.BackendRef) string {
-	k, why := r.resolve(ref, r.protocol)
+// cluster resolves a backendRef, and reports whether it is valid.
+func (r *references) cluster(ref *gatewayv1.BackendRef, use backend.Use) (key.Service, bool) {
+	k, why := r.resolve(ref, use)
 	if !why.IsZero() {
 		r.addProblem(why)
-		return ""
+		return key.Service{}, false
 	}
 	r.good = append(r.good, k)
 	if ptr.Deref(ref.Weight, 1) > 0 {
 		r.weighted = append(r.weighted, k)
 	}
-	return k.Cluster()
+	return k, true
 }
 
-// compileTarget compiles the action of a rule: its filters, backends and timeout.
-func compileTarget(r *Rule, refs *references) (t envoy.Route, invalid condition.Problem) {
-	if r.Unsupported != "" {
-		invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s %s", r.Unsupported, experimental).At("%s", r.Unsupported)
-	}
-	own, why := compileFilters(r.Filters, "filters", refs)
-	if invalid.IsZero() {
-		invalid = why
-	}
-	backends, why := compileBackends(r, own, refs)
-	if invalid.IsZero() {
-		invalid = why
-	}
-	timeout, idle, why := compileTimeouts(r.Timeouts)
-	if invalid.IsZero() {
-		invalid = why
-	}
+// compileTarget compiles the action of the named rule: its filters, backends, timeouts, retries and sessions.
+func compileTarget(r *Rule, name string, refs *references) (t envoy.Route, invalid condition.Problem) {
+	own, badFilter := compileFilters(r.Filters, "filters", refs)
+	backends, badBackend := compileBackends(r, own, refs)
+	retry, badRetry := compileRetry(r.Retry, refs)
+	session, badSession := compileSession(r.Session, name, refs)
+	t = envoy.Route{Filters: own.Filters, Backends: backends, Retry: retry, Session: session}
+	invalid = cmp.Or(badFilter, badBackend, badRetry, badSession, setTimeouts(&t, r.Timeouts))
 	if own.unresolved {
 		return envoy.Route{}, invalid
 	}
-	t = envoy.Route{Filters: own.Filters, Timeout: timeout, IdleTimeout: idle, Backends: backends}
 	if t.Redirect != nil {
 		t.Rewrite = route.Rewrite{} // a redirect is not forwarded, so drop any Host rewrite
 	}
@@ -83,7 +78,12 @@ func compileTarget(r *Rule, refs *references) (t envoy.Route, invalid condition.
 func compileBackends(r *Rule, own filters, refs *references) (list []envoy.WeightedBackend, invalid condition.Problem) {
 	for i := range r.BackendRefs {
 		ref := &r.BackendRefs[i]
-		b := envoy.WeightedBackend{Weight: 1, Cluster: refs.cluster(&ref.BackendRef)}
+		b := envoy.WeightedBackend{Weight: 1}
+		if k, valid := refs.cluster(&ref.BackendRef, refs.protocol.backendUse(r)); valid {
+			if b.Cluster = k.Cluster(); r.Session != nil {
+				b.Pin = refs.pin(k)
+			}
+		}
 		if ref.Weight != nil {
 			b.Weight = uint32(max(*ref.Weight, 0))
 		}

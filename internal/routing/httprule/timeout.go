@@ -1,10 +1,12 @@
 package httprule
 
 import (
+	"cmp"
 	"time"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/routing/condition"
 )
@@ -12,28 +14,42 @@ import (
 // idleMargin makes a rule's timeout expire before its idle timeout, so that logs name the right one.
 const idleMargin = time.Second
 
-// compileTimeouts returns the shorter of a rule's two timeouts, or zero for none. One limit suffices,
-// because an attempt that times out is never retried.
+// setTimeouts sets the timeouts of r, whose Retry must already be set. Without it, an attempt that times out
+// is never retried, so the shorter of the two timeouts is the only limit. With it, backendRequest limits each
+// attempt until its response starts, and the sum of the attempts limits the response.
 //
-// idle is the shortest idle timeout that does not cut the limit short, or zero if the rule sets no
-// timeout. It stays finite along with the limit, which starts only at the end of the request and so
-// cannot end a stalled upload.
-func compileTimeouts(t *gatewayv1.HTTPRouteTimeouts) (limit, idle time.Duration, invalid condition.Problem) {
+// The idle timeout is the shortest one that does not cut the limit short. It stays finite along with the
+// limit, which starts only at the end of the request and so cannot end a stalled upload.
+func setTimeouts(r *envoy.Route, t *gatewayv1.HTTPRouteTimeouts) condition.Problem {
 	if t == nil || t.Request == nil && t.BackendRequest == nil {
-		return 0, 0, condition.Problem{}
+		return condition.Problem{}
 	}
-	idle = wire.Never
-	for _, s := range []*gatewayv1.Duration{t.Request, t.BackendRequest} {
-		if s == nil {
-			continue
-		}
-		d, err := time.ParseDuration(string(*s))
-		if err != nil {
-			return 0, 0, condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "timeout %q is not a valid duration", *s).At("timeouts")
-		}
-		if d != 0 && (limit == 0 || d < limit) {
-			limit, idle = d, d+idleMargin
+	request, badRequest := parseDuration(t.Request, "timeout")
+	attempts, badAttempt := parseDuration(t.BackendRequest, "timeout")
+	if invalid := cmp.Or(badRequest, badAttempt); !invalid.IsZero() {
+		return invalid.At("timeouts")
+	}
+	if r.Retry != nil {
+		r.Retry.PerTry = attempts
+		attempts = r.Retry.Total()
+	}
+	r.IdleTimeout = wire.Never
+	for _, d := range []time.Duration{request, attempts} {
+		if d != 0 && (r.Timeout == 0 || d < r.Timeout) {
+			r.Timeout, r.IdleTimeout = d, d+idleMargin
 		}
 	}
-	return limit, idle, condition.Problem{}
+	return condition.Problem{}
+}
+
+// parseDuration returns 0 if s is nil. what names the value in the problem.
+func parseDuration(s *gatewayv1.Duration, what string) (time.Duration, condition.Problem) {
+	if s == nil {
+		return 0, condition.Problem{}
+	}
+	d, err := time.ParseDuration(string(*s))
+	if err != nil {
+		return 0, condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s %q is not a valid duration", what, *s)
+	}
+	return d, condition.Problem{}
 }

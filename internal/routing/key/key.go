@@ -111,6 +111,8 @@ type Service struct {
 	Port    uint32
 	Gateway Name // the Gateway whose client certificate or settings apply; zero if the cluster is shared
 	HTTP2   bool // use HTTP/2 although the port's appProtocol does not select it
+	// RouteRetry selects a cluster without the default retry policy, for routes with a retry backoff.
+	RouteRetry bool
 	// Policy is the policy whose cluster settings apply, or zero.
 	Policy object.Key
 
@@ -132,12 +134,15 @@ const (
 func (t Traffic) UsesBackendTLS() bool { return t == Requests || t == Decrypted }
 
 // Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set, or
-// /tcp, /tls or /udp for other traffic than requests, then @<namespace>/<gateway> if Gateway is set,
-// then ~<namespace>/<policy> if Policy is set.
+// /tcp, /tls or /udp for other traffic than requests, then /retry if RouteRetry is set, then
+// @<namespace>/<gateway> if Gateway is set, then ~<namespace>/<policy> if Policy is set.
 func (s Service) Cluster() string {
 	name := fmt.Sprintf("%s/%d%s", s.Service, s.Port, [...]string{"", "/tcp", "/tls", "/udp"}[s.Traffic])
 	if s.HTTP2 {
 		name += "/h2"
+	}
+	if s.RouteRetry {
+		name += "/retry"
 	}
 	if s.Gateway != (Name{}) {
 		name += "@" + s.Gateway.String()

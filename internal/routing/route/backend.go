@@ -3,8 +3,8 @@ package route
 import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
@@ -42,8 +42,8 @@ func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, va
 	if cached {
 		return out
 	}
-	out.Set = s.kind.Compile(s.object, func(ref *gatewayv1.BackendRef, protocol envoy.Protocol) (key.Service, condition.Problem) {
-		service, problem := parents.resolve(c, s.key, b, ref, protocol)
+	out.Set = s.kind.Compile(s.object, func(ref *gatewayv1.BackendRef, use backend.Use) (key.Service, condition.Problem) {
+		service, problem := parents.resolve(c, s.key, b, ref, use)
 		if service != (key.Service{}) {
 			out.Referenced = append(out.Referenced, service.Base())
 		}

@@ -7,11 +7,11 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/footprint"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/incremental"
@@ -43,7 +43,7 @@ func (p *gatewayParents) bind(c *incremental.Node, from *source, b *binding) boo
 		variant.Name = b.Gateway
 	}
 	b.Rules = from.compile(c, p, b, variant)
-	b.Rules.Set = b.Rules.OnGateway(parent.HTTP)
+	b.Rules.Set = b.Rules.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
 	p.attachToListeners(c, parent, from, b)
 	p.applyPolicies(c, from.key, b, parent)
 	return true
@@ -59,12 +59,12 @@ func (p *gatewayParents) attachToListeners(c *incremental.Node, parent Parent, f
 	}
 }
 
-func (p *gatewayParents) resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, least envoy.Protocol) (key.Service, condition.Problem) {
+func (p *gatewayParents) resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, use backend.Use) (key.Service, condition.Problem) {
 	service, problem := p.servicePort(c, k, ref, k.Namespace)
 	if !problem.IsZero() {
 		return service, problem
 	}
-	return p.config.Clusters.Select(c, service, b.Gateway, least)
+	return p.config.Clusters.Select(c, service, b.Gateway, use)
 }
 
 func (p *gatewayParents) claim(c *incremental.Node, from *source, compiled route) {

@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/envoy/footprint"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/hostname"
@@ -141,7 +142,7 @@ func (p *layer4Parents) targets(c *incremental.Node, k object.Key, b *binding, r
 	return list, invalid
 }
 
-func (p *layer4Parents) resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, _ envoy.Protocol) (key.Service, condition.Problem) {
+func (p *layer4Parents) resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, _ backend.Use) (key.Service, condition.Problem) {
 	return p.cluster(c, k, b, ref, b.Layer4.Traffic)
 }
 
@@ -151,7 +152,7 @@ func (p *layer4Parents) cluster(c *incremental.Node, k object.Key, b *binding, r
 		return service, problem
 	}
 	service.Traffic = traffic
-	return p.config.Clusters.Select(c, service, b.Gateway, envoy.TCP)
+	return p.config.Clusters.Select(c, service, b.Gateway, backend.Use{Protocol: envoy.TCP})
 }
 
 // claim enters a route even if it then exceeds its quota, so that its hosts do not pass to a route that it

@@ -4,9 +4,9 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -25,9 +25,9 @@ type binder interface {
 	// bind completes a binding that has Ref and Parent. It returns false if this controller does not
 	// manage the parent.
 	bind(c *incremental.Node, from *source, b *binding) bool
-	// resolve returns the cluster for a backendRef, which uses at least the given HTTP version. The
-	// cluster is zero if the reference is malformed or not permitted.
-	resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, least envoy.Protocol) (key.Service, condition.Problem)
+	// resolve returns the cluster for a backendRef. The cluster is zero if the reference is malformed or
+	// not permitted.
+	resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, use backend.Use) (key.Service, condition.Problem)
 }
 
 // admitter decides between competing routes, and serves the rest.

@@ -5,11 +5,11 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/footprint"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -57,7 +57,7 @@ func (p *serviceParents) bind(c *incremental.Node, from *source, b *binding) boo
 
 // resolve needs no ReferenceGrant for the parent's namespace, because the route's callers reach the Services
 // there without it. It ignores the HTTP version, which the mesh preserves.
-func (p *serviceParents) resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, _ envoy.Protocol) (key.Service, condition.Problem) {
+func (p *serviceParents) resolve(c *incremental.Node, k object.Key, b *binding, ref *gatewayv1.BackendRef, _ backend.Use) (key.Service, condition.Problem) {
 	service, problem := p.servicePort(c, k, ref, b.Parent.Namespace)
 	if !problem.IsZero() {
 		return service, problem

@@ -135,7 +135,7 @@ func (r *Routes) noEndpoints(c *incremental.Node, b *binding, k key.Service) con
 func (r *Routes) appendBackendCauses(c *incremental.Node, causes []report.Cause, k object.Key, o object.Object, b *binding) []report.Cause {
 	kind, _ := r.config.Kinds.Find(k.Kind)
 	for _, ref := range kind.Backends(o) {
-		service, problem := r.parentKind(b).resolve(c, k, b, &gatewayv1.BackendRef{BackendObjectReference: ref.To}, b.Rules.Protocol.Upstream())
+		service, problem := r.parentKind(b).resolve(c, k, b, &gatewayv1.BackendRef{BackendObjectReference: ref.To}, ref.Use)
 		cause := report.Cause{Path: ref.Path, Type: string(gatewayv1.RouteConditionResolvedRefs), Problem: problem}
 		if problem.IsZero() {
 			cause.Type, cause.Problem = string(ConditionEndpoints), r.noEndpoints(c, b, service)

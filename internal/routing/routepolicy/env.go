@@ -8,6 +8,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
@@ -58,7 +59,7 @@ func (e Env) Backend(ref gatewayv1.BackendObjectReference, least envoy.Protocol)
 	from := cluster.Referrer{Group: e.group, Key: e.at.Policy}
 	service, problem := e.config.Clusters.Reference(e.node, from, &ref, from.Namespace)
 	if problem.IsZero() {
-		service, problem = e.config.Clusters.Select(e.node, service, e.at.Gateway, least)
+		service, problem = e.config.Clusters.Select(e.node, service, e.at.Gateway, backend.Use{Protocol: least})
 	}
 	if !problem.IsZero() {
 		return "", problem

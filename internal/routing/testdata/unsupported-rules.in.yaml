@@ -29,8 +29,8 @@ spec:
   - {matches: [{path: {value: /filter}}], filters: [{type: RequestHeaderModifier, requestHeaderModifier: {remove: [Content-Length]}}], backendRefs: [{name: a, port: 80}]}
   - {matches: [{path: {type: RegularExpression, value: "/("}}, {path: {value: /beside}}], backendRefs: [{name: a, port: 80}]}
   - {matches: [{method: CONNECT}, {path: {value: /tunnel}}], backendRefs: [{name: a, port: 80}]}
-  - {matches: [{path: {value: /again}}], retry: {attempts: 2}, backendRefs: [{name: a, port: 80}]}
-  - {matches: [{path: {value: /sticky}}], sessionPersistence: {}, backendRefs: [{name: a, port: 80}]}
+  - {matches: [{path: {value: /again}}], retry: {backoff: soon}, backendRefs: [{name: a, port: 80}]}
+  - {matches: [{path: {value: /sticky}}], sessionPersistence: {sessionName: "a; Domain=example.com"}, backendRefs: [{name: a, port: 80}]}
   - {matches: [{path: {value: /auth}}], filters: [{type: ExternalAuth, externalAuth: {protocol: HTTP, backendRef: {name: a, port: 80}}}], backendRefs: [{name: a, port: 80}]}
 ---
 apiVersion: gateway.networking.k8s.io/v1

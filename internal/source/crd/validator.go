@@ -103,6 +103,7 @@ func (v *Validator) add(data []byte) error {
 		if props == nil || props.OpenAPIV3Schema == nil {
 			return fmt.Errorf("version %s has no schema", ver.Name)
 		}
+		addExperimentalFields(gk, props.OpenAPIV3Schema)
 		hasStatus := sub != nil && sub.Status != nil
 		v.versions[gk.WithVersion(ver.Name)] = sync.OnceValues(func() (*version, error) {
 			return compile(props.OpenAPIV3Schema, hasStatus)

@@ -8,10 +8,11 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-// The Gateway API's Go types cover both release channels, and the embedded CRDs only the standard one.
-// So a field that the Go type has and the CRD prunes is experimental.
+// The Gateway API's Go types cover both release channels, and the embedded CRDs only the standard one and
+// the experimental fields that Aether implements. So a field that the Go type has and the CRD prunes is
+// experimental and unsupported.
 
-const experimentalMessage = "is in the Gateway API's experimental channel, which Aether does not support"
+const experimentalMessage = "is in the Gateway API's experimental channel, and Aether does not support it"
 
 // gatewayType returns the Go type at a path, or nil if there is none or the kind is from another API.
 func (k kind) gatewayType(path []string) reflect.Type {

@@ -194,8 +194,8 @@ func TestDecodeFindings(t *testing.T) {
 			[]string{"Warning spec.banana: is not a known field and has no effect"},
 		},
 		"a field of another channel": {
-			route + "spec: {rules: [{retry: {attempts: 1}}]}",
-			[]string{"Warning spec.rules[0].retry: is in the Gateway API's experimental channel, which Aether does not support"},
+			route + "spec: {useDefaultGateways: All, rules: [{retry: {attempts: 1}, sessionPersistence: {}}]}",
+			[]string{"Warning spec.useDefaultGateways: is in the Gateway API's experimental channel, and Aether does not support it"},
 		},
 		"values of the wrong type, each": {
 			route + "spec: {hostnames: [7], rules: [{name: y, backendRefs: [{name: true, port: 80, weight: ten}, {name: a, port: [80]}]}]}",

@@ -37,6 +37,9 @@ spec:
     backendRefs: [{name: v2, port: 80}]
   - matches: [{path: {value: /split}}]
     backendRefs: [{name: v1, port: 80}, {name: v2, port: 80}, {name: missing, port: 80, weight: 0}]
+  - matches: [{path: {value: /again}}]
+    retry: {codes: [503], attempts: 1}
+    backendRefs: [{name: v2, port: 80}]
   - matches: [{path: {value: /old}}]
     filters: [{type: RequestRedirect, requestRedirect: {statusCode: 301, port: 8083}}]
 ---
@@ -93,6 +96,8 @@ func TestHTTPRoutesSteerTrafficBetweenPods(t *testing.T) {
 		if counts := other.backends(cart.address+"/split", 64); counts["v1"] == 0 || counts["v2"] == 0 {
 			t.Errorf("%s: requests by backend: %v, want both", version, counts)
 		}
+		other.expect(http.StatusOK, http.MethodPost, cart.address+"/again", "x", "echo-id", version+" once", "echo-fail", "1")
+		other.expect(http.StatusServiceUnavailable, http.MethodPost, cart.address+"/again", "x", "echo-id", version+" twice", "echo-fail", "2")
 		want := "http://" + cart.GetClusterIps()[0] + ":8083/old"
 		if got := other.expect(http.StatusMovedPermanently, http.MethodGet, cart.address+"/old", "").header.Get("location"); got != want {
 			t.Errorf("%s: redirected to %s, want %s", version, got, want)

@@ -42,7 +42,7 @@ func TestUnsupportedConfigurationFailsTheStatusCheck(t *testing.T) {
 	printed("warning resolved")
 	check(true, "HTTPRoute/default/one")
 
-	w.write("two.yaml", strings.Replace(route("two", "a"), "{backendRefs", "{retry: {attempts: 3}, backendRefs", 1))
-	check(false, "spec.rules[0].retry: is in the Gateway API's experimental channel")
+	w.write("two.yaml", strings.Replace(route("two", "a"), "  rules:", "  useDefaultGateways: All\n  rules:", 1))
+	check(false, "spec.useDefaultGateways: is in the Gateway API's experimental channel")
 	w.waitForResponse("two.example.com", http.StatusOK, "a")
 }

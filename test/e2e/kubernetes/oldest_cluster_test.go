@@ -149,7 +149,9 @@ func TestOldestKubernetesAndGatewayAPI(t *testing.T) {
 	r.waitForField("gatewayclass//coxswain", release, "True Gateway API v1.3.0, "+consts.BundleVersion) // unused kinds stay old
 	var features []string
 	for _, f := range routing.SupportedFeatures() {
-		features = append(features, string(f.Name))
+		if !strings.HasPrefix(string(f.Name), "HTTPRouteRetry") { // the guide installs the standard channel
+			features = append(features, string(f.Name))
+		}
 	}
 	r.waitForField("gatewayclass//coxswain", "{.status.supportedFeatures[*].name}", strings.Join(features, " "))
 	r.kubectl("", "api-resources") // refreshes kubectl's cache of API versions

@@ -6,6 +6,7 @@
 //
 //	echo-status: 503           respond with this status instead of 200
 //	echo-fail: 2               respond 503 to the first two requests with the same echo-id
+//	echo-drop: 2               abort the first two requests with the same echo-id without a response
 //	echo-delay: 2s             delay the response
 //	echo-header: name: value   add a response header; may be repeated
 //	echo-trailer: name: value  add a response trailer; may be repeated
@@ -157,6 +158,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return // the client disconnected or sent a malformed body
 	}
 	before := s.record(r.Header.Get(IDHeader), seen)
+	if drop, err := strconv.Atoi(r.Header.Get("echo-drop")); err == nil && before < drop {
+		panic(http.ErrAbortHandler) // the server closes the connection or resets the stream
+	}
 	if !pause(r) {
 		return
 	}

@@ -19,6 +19,12 @@ func effects() []Code {
 			From:    []Condition{{object.HTTPRoute, effective, "HeaderChangeIgnored"}},
 		},
 		{
+			ID: "AET2122", Severity: Warning, Title: "a retry or session setting has no effect",
+			Meaning: "The proxy cannot apply the setting as written, for example because it exceeds a limit or because the route's parent is a Service. The rest of the rule is served.",
+			Fix:     "Change or remove the field that the message names.",
+			From:    []Condition{{object.HTTPRoute, effective, "FieldIgnored"}},
+		},
+		{
 			ID: "AET2130", Severity: Warning, Title: "a TLSRoute, TCPRoute or UDPRoute is shadowed by another",
 			Meaning: "One route receives all traffic of a TCP or UDP listener, or of a hostname on a TLS listener. The route with the most specific hostname wins, then the oldest, then the first by namespace and name. The other routes stay accepted. Manifest files have no creation time, so the winner in a running installation can differ.",
 			Fix:     "Attach the routes to separate listeners with sectionName, or give them separate hostnames. To split traffic, use one route with weighted backendRefs.",

@@ -29,7 +29,7 @@ func reading() []Code {
 		},
 		{
 			ID: Unknown, Severity: Error, Title: "an object has an unknown field",
-			Meaning: "The field is dropped and has no effect. Usually it is misspelled or nested at the wrong level. Fields of the Gateway API's experimental channel also count as unknown; on a cluster with the experimental CRDs, a rule that uses one returns 500. Core objects and GatewayParameters with unknown fields are rejected entirely.",
+			Meaning: "The field is dropped and has no effect. Usually it is misspelled or nested at the wrong level. Fields of the Gateway API's experimental channel also count as unknown, except for retry and sessionPersistence. Core objects and GatewayParameters with unknown fields are rejected entirely.",
 			Fix:     "Correct the spelling as the message suggests, move the field, or remove it.",
 		},
 		{

@@ -40,12 +40,9 @@ func convert(o object.Object) httprule.Route {
 	spec := &o.(*gatewayv1.GRPCRoute).Spec
 	out := httprule.Route{Object: o, Protocol: httprule.GRPC, Hostnames: spec.Hostnames}
 	for _, in := range spec.Rules {
-		rule := httprule.Rule{Name: in.Name, Matchers: matchers(in.Matches), Filters: filters(in.Filters)}
+		rule := httprule.Rule{Name: in.Name, Matchers: matchers(in.Matches), Filters: filters(in.Filters), Session: in.SessionPersistence}
 		for _, b := range in.BackendRefs {
 			rule.BackendRefs = append(rule.BackendRefs, gatewayv1.HTTPBackendRef{BackendRef: b.BackendRef, Filters: filters(b.Filters)})
-		}
-		if in.SessionPersistence != nil {
-			rule.Unsupported = "sessionPersistence"
 		}
 		out.Rules = append(out.Rules, rule)
 	}

@@ -9,7 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/key"
@@ -20,7 +20,7 @@ import (
 func compile(rules ...gatewayv1.HTTPRouteRule) httprule.Set {
 	r := &gatewayv1.HTTPRoute{}
 	r.Namespace, r.Name, r.Spec.Rules = "ns", "r", rules
-	return httproute.Kind().Compile(r, func(ref *gatewayv1.BackendRef, _ envoy.Protocol) (key.Service, condition.Problem) {
+	return httproute.Kind().Compile(r, func(ref *gatewayv1.BackendRef, _ backend.Use) (key.Service, condition.Problem) {
 		return key.Service{Service: key.Name{Namespace: "ns", Name: string(ref.Name)}, Port: 80}, condition.Problem{}
 	})
 }

@@ -32,6 +32,7 @@ func Kind() route.Kind {
 			features.SupportHTTPRouteBackendRequestHeaderModification,
 			features.SupportHTTPRouteBackendTimeout,
 			features.SupportHTTPRouteCORS,
+			features.SupportHTTPRouteDestinationPortMatching,
 			features.SupportHTTPRouteHostRewrite,
 			features.SupportHTTPRouteMethodMatching,
 			features.SupportHTTPRouteNamedRouteRule,
@@ -45,6 +46,9 @@ func Kind() route.Kind {
 			features.SupportHTTPRouteRequestPercentageMirror,
 			features.SupportHTTPRouteRequestTimeout,
 			features.SupportHTTPRouteResponseHeaderModification,
+			features.SupportHTTPRouteRetry,
+			features.SupportHTTPRouteRetryBackendTimeout,
+			features.SupportHTTPRouteRetryConnectionError,
 			features.SupportHTTPRouteSchemeRedirect,
 		},
 		Spec: func(o object.Object) route.Spec {
@@ -63,14 +67,10 @@ func convert(o object.Object) httprule.Route {
 	spec := &o.(*gatewayv1.HTTPRoute).Spec
 	out := httprule.Route{Object: o, Protocol: httprule.HTTP, Hostnames: spec.Hostnames}
 	for _, in := range spec.Rules {
-		rule := httprule.Rule{Name: in.Name, Matchers: matchers(in.Matches), Filters: in.Filters, BackendRefs: in.BackendRefs, Timeouts: in.Timeouts}
-		switch { // only the experimental CRDs have these fields
-		case in.Retry != nil:
-			rule.Unsupported = "retry"
-		case in.SessionPersistence != nil:
-			rule.Unsupported = "sessionPersistence"
-		}
-		out.Rules = append(out.Rules, rule)
+		out.Rules = append(out.Rules, httprule.Rule{
+			Name: in.Name, Matchers: matchers(in.Matches), Filters: in.Filters, BackendRefs: in.BackendRefs,
+			Timeouts: in.Timeouts, Retry: in.Retry, Session: in.SessionPersistence,
+		})
 	}
 	return out
 }

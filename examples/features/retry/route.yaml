@@ -1,0 +1,19 @@
+# On a cluster, retry needs the experimental CRDs of the Gateway API.
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: shop
+spec:
+  parentRefs:
+  - name: web
+  hostnames:
+  - shop.example.com
+  rules:
+  - backendRefs: [{name: shop, port: 80}]
+  - matches: [{path: {value: /orders}}]
+    retry: {codes: [502, 503], attempts: 2}
+    backendRefs: [{name: shop, port: 80}]
+  - matches: [{path: {value: /search}}]
+    retry: {codes: [503], attempts: 1, backoff: 10ms}
+    timeouts: {request: 10s, backendRequest: 300ms}
+    backendRefs: [{name: shop, port: 80}]

@@ -1,0 +1,25 @@
+# On a cluster, sessionPersistence needs the experimental CRDs of the Gateway API.
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: shop
+spec:
+  parentRefs:
+  - name: web
+  hostnames:
+  - shop.example.com
+  - "*.shop.example.com"
+  rules:
+  - backendRefs: [{name: new, port: 80}]
+  - matches: [{path: {value: /cart}}]
+    sessionPersistence:
+      sessionName: cart
+      absoluteTimeout: 1h
+      cookieConfig: {lifetimeType: Permanent}
+    # New sessions go to one Service, and existing sessions stay on the other.
+    backendRefs:
+    - {name: old, port: 80, weight: 0}
+    - {name: new, port: 80}
+  - matches: [{path: {value: /api}}]
+    sessionPersistence: {type: Header, sessionName: X-Session}
+    backendRefs: [{name: new, port: 80}]
