@@ -11,12 +11,19 @@ import (
 	"aether.io/aether/internal/routing/gatewayapi"
 )
 
-// SupportedFeatures returns the Gateway API features that Aether implements, sorted by name. The
+// SupportedFeatures returns the Gateway API features that Aether implements for every class, sorted by name. The
 // documentation and the conformance report use this list. GatewayClass status omits the features
 // that the installed CRDs lack.
 func SupportedFeatures() []gatewayv1.SupportedFeature {
 	var builtIn *gatewayapi.Installed
-	return builtIn.Available(implementedFeatures())
+	return builtIn.Available(implementedFeatures(), false)
+}
+
+// DedicatedFeatures returns the further features of a GatewayClass whose parameters select dedicated proxies.
+// The conformance test of GatewayInfrastructure looks for generated objects in the Gateway's namespace,
+// where a shared Gateway has none.
+func DedicatedFeatures() []features.FeatureName {
+	return []features.FeatureName{features.SupportGatewayInfrastructure}
 }
 
 // MeshFeatures returns the Gateway API features that the mesh conformance tests need, sorted by name.
@@ -48,7 +55,7 @@ func implementedFeatures() []gatewayapi.Feature {
 	fields := featureFields()
 	add := func(kind object.Kind, names ...features.FeatureName) {
 		for _, name := range names {
-			list = append(list, gatewayapi.Feature{Name: name, Kind: kind, Field: fields[name]})
+			list = append(list, gatewayapi.Feature{Name: name, Kind: kind, Field: fields[name], Dedicated: slices.Contains(DedicatedFeatures(), name)})
 		}
 	}
 	add(object.Gateway,
@@ -62,6 +69,7 @@ func implementedFeatures() []gatewayapi.Feature {
 		features.SupportGatewayPort8080,
 		features.SupportGatewayStaticAddresses,
 	)
+	add(object.Gateway, DedicatedFeatures()...)
 	add(object.ListenerSet, features.SupportListenerSet)
 	add(object.ReferenceGrant, features.SupportReferenceGrant)
 	for _, k := range RouteKinds() {

@@ -17,6 +17,9 @@ import (
 	"sigs.k8s.io/gateway-api/pkg/features"
 )
 
+// sharedClass is the GatewayClass that the chart creates.
+const sharedClass = "coxswain"
+
 // The suite can infer mesh features only from the experimental kind XMesh, which Aether does not serve.
 var meshFeatures = flag.String("mesh-features", "", "mesh features to test, separated by commas")
 
@@ -24,7 +27,7 @@ var meshFeatures = flag.String("mesh-features", "", "mesh features to test, sepa
 // -mesh-features, with the suite's default timeouts. Settings that vary between runs come from flags.
 func TestConformance(t *testing.T) {
 	options := conformance.DefaultOptions(t)
-	options.GatewayClassName = "coxswain"
+	options.GatewayClassName = sharedClass
 	options.ConformanceProfiles = []suite.ConformanceProfileName{
 		suite.GatewayHTTPConformanceProfileName, suite.GatewayGRPCConformanceProfileName,
 		suite.GatewayTLSConformanceProfileName, suite.GatewayTCPConformanceProfileName, suite.GatewayUDPConformanceProfileName,
@@ -39,21 +42,26 @@ func TestConformance(t *testing.T) {
 		Version:      options.Implementation.Version,
 		Contact:      []string{"https://aether.io/aether"},
 	}
-	// Print each result immediately. The testing package prints subtest results only at the end.
 	options.Hook = func(t *testing.T, test suite.ConformanceTest, s *suite.ConformanceTestSuite) {
 		if slices.Contains(test.Features, features.SupportMesh) && !t.Skipped() {
 			checkEnrollment(t, s.Client)
 		}
-		ended := "PASS"
-		switch {
-		case t.Failed():
-			ended = "FAIL"
-		case t.Skipped():
-			ended = "SKIP"
-		}
-		fmt.Printf("\nconformance: %s %s\n", ended, test.ShortName)
+		printResult(t, test, s)
 	}
 	conformance.RunConformanceWithOptions(t, options)
+}
+
+// printResult prints a result immediately. The testing package prints subtest results only at the end.
+func printResult(t *testing.T, test suite.ConformanceTest, _ *suite.ConformanceTestSuite) {
+	t.Helper()
+	ended := "PASS"
+	switch {
+	case t.Failed():
+		ended = "FAIL"
+	case t.Skipped():
+		ended = "SKIP"
+	}
+	fmt.Printf("\nconformance: %s %s\n", ended, test.ShortName)
 }
 
 // classFeatures returns the features in the status of the GatewayClass, once it is accepted.

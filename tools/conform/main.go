@@ -75,22 +75,8 @@ func conform(ctx context.Context, s settings) error {
 	if err := goTool(ctx, nil, "test", "-c", "-o", program, "."); err != nil {
 		return err
 	}
-	before, err := inventory(ctx, c)
-	if err != nil {
+	if err := withExperimentalCRDs(ctx, c, func() error { return runAll(ctx, c, s.plan(program, c.Kubeconfig())) }); err != nil {
 		return err
-	}
-	for n := 1; n <= s.runs; n++ {
-		began := time.Now()
-		r := run{program: program, kubeconfig: c.Kubeconfig(), only: s.only, version: s.version, log: filepath.Join(s.out, fmt.Sprintf("run-%d.log", n))}
-		if s.only == "" {
-			r.report = filepath.Join(s.out, "report.yaml")
-		}
-		fmt.Printf("run %d of %d, log in %s\n", n, s.runs, r.log)
-		failed := r.do(ctx)
-		if err := errors.Join(failed, awaitInventory(ctx, c, before)); err != nil {
-			return fmt.Errorf("run %d: %w", n, err)
-		}
-		fmt.Printf("run %d passed in %s and leaked no objects\n", n, time.Since(began).Round(time.Second))
 	}
 	if s.only != "" {
 		return nil
@@ -103,4 +89,43 @@ func conform(ctx context.Context, s settings) error {
 		return fmt.Errorf("check the report: %w", err)
 	}
 	return atomicfile.Write(s.report, text, 0o644)
+}
+
+// plan returns the runs with shared proxies, followed by the short run with dedicated proxies.
+func (s settings) plan(program, kubeconfig string) []run {
+	var list []run
+	base := run{program: program, kubeconfig: kubeconfig, version: s.version}
+	for n := 1; n <= s.runs; n++ {
+		r := base
+		r.tests, r.log = "^TestConformance$", filepath.Join(s.out, fmt.Sprintf("run-%d.log", n))
+		if s.only == "" {
+			r.report, r.check = filepath.Join(s.out, "report.yaml"), checkMeshTests
+		} else {
+			r.tests += "/" + s.only
+		}
+		list = append(list, r)
+	}
+	if s.only != "" {
+		return list
+	}
+	base.tests, base.log = "^TestDedicated$", filepath.Join(s.out, "dedicated.log")
+	return append(list, base)
+}
+
+// runAll stops at the first run that fails or leaks objects.
+func runAll(ctx context.Context, c cluster.Cluster, runs []run) error {
+	before, err := inventory(ctx, c)
+	if err != nil {
+		return err
+	}
+	for i, r := range runs {
+		began := time.Now()
+		fmt.Printf("run %d of %d, log in %s\n", i+1, len(runs), r.log)
+		failed := r.do(ctx)
+		if err := errors.Join(failed, awaitInventory(ctx, c, before)); err != nil {
+			return fmt.Errorf("run %d: %w", i+1, err)
+		}
+		fmt.Printf("run %d passed in %s and leaked no objects\n", i+1, time.Since(began).Round(time.Second))
+	}
+	return nil
 }

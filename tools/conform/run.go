@@ -37,8 +37,10 @@ func last(p netip.Prefix) netip.Addr {
 // run is one run of the suite.
 type run struct {
 	program, kubeconfig string
-	only, version       string
-	log, report         string // file paths; an empty report disables it
+	version             string
+	tests               string                      // value of -test.run
+	check               func(passed []string) error // optional
+	log, report         string                      // file paths; an empty report disables it
 }
 
 // resultLine matches the line that the suite's hook prints after each test.
@@ -52,12 +54,9 @@ func (r run) do(ctx context.Context) error {
 	}
 	defer log.Close()
 	args := []string{
-		"-test.v", "-test.timeout=" + limit.String(),
+		"-test.v", "-test.run=" + r.tests, "-test.timeout=" + limit.String(),
 		"-usable-address=" + usable.String(), "-unusable-address=" + unusable.String(),
 		"-version=" + r.version, "-mesh-features=" + strings.Join(meshFeatures(), ","),
-	}
-	if r.only != "" {
-		args = append(args, "-test.run=^TestConformance$/"+r.only)
 	}
 	if r.report != "" {
 		if err := os.Remove(r.report); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -84,10 +83,10 @@ func (r run) do(ctx context.Context) error {
 	if len(passed) == 0 {
 		return fmt.Errorf("no test ran; log in %s", r.log)
 	}
-	if r.only != "" {
+	if r.check == nil {
 		return nil
 	}
-	return checkMeshTests(passed)
+	return r.check(passed)
 }
 
 // readResults prints and collects the test results in the suite's output.

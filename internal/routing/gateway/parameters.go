@@ -24,6 +24,11 @@ func (p Parameters) Or(class Parameters) Parameters {
 	return Parameters{*configv1.EffectiveGatewayParameters(&class.spec, &p.spec), p.drains || class.drains}
 }
 
+// Dedicated reports whether the parameters select dedicated proxies.
+func (p Parameters) Dedicated() bool {
+	return p.spec.Mode != nil && *p.spec.Mode == configv1.GatewayModeDedicated
+}
+
 // encode returns, as JSON, the parameters needed to keep serving a Gateway on its existing
 // infrastructure.
 func (p Parameters) encode() string {

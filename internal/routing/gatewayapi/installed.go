@@ -56,13 +56,16 @@ type Feature struct {
 	// of an enum, and the suffix ? requires the field to be optional. Field is empty if every supported
 	// release of the kind has the feature.
 	Field string
+	// Dedicated means that only a GatewayClass with dedicated proxies has the feature.
+	Dedicated bool
 }
 
-// Available returns the features that the installed CRDs can express, in the given order.
-func (i *Installed) Available(all []Feature) []gatewayv1.SupportedFeature {
+// Available returns the features that the installed CRDs can express, in the given order. dedicated
+// reports whether the GatewayClass has dedicated proxies.
+func (i *Installed) Available(all []Feature, dedicated bool) []gatewayv1.SupportedFeature {
 	var out []gatewayv1.SupportedFeature
 	for _, f := range all {
-		if i.Has(f.Kind, f.Field) {
+		if i.Has(f.Kind, f.Field) && (dedicated || !f.Dedicated) {
 			out = append(out, gatewayv1.SupportedFeature{Name: gatewayv1.FeatureName(f.Name)})
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 // GatewayClass returns the status of a managed class. A non-empty invalid explains why its parameters
 // are unusable. A class with unsupported CRDs stays accepted, so that a CRD upgrade never stops traffic.
-func GatewayClass(generation int64, invalid string, features []gatewayapi.Feature, api *gatewayapi.Installed) *gatewayv1.GatewayClassStatus {
+func GatewayClass(generation int64, invalid string, features []gatewayv1.SupportedFeature, api *gatewayapi.Installed) *gatewayv1.GatewayClassStatus {
 	kind, reason := gatewayv1.GatewayClassConditionStatusAccepted, gatewayv1.GatewayClassReasonAccepted
 	accepted := condition.True(kind, reason, "Gateways of this class are served")
 	if invalid != "" {
@@ -25,7 +25,7 @@ func GatewayClass(generation int64, invalid string, features []gatewayapi.Featur
 	}
 	status := &gatewayv1.GatewayClassStatus{Conditions: condition.WithGeneration(generation, accepted, supportedVersion(api))}
 	if api.Has(object.GatewayClass, "status.supportedFeatures") {
-		status.SupportedFeatures = api.Available(features)
+		status.SupportedFeatures = features
 	}
 	return status
 }

@@ -41,6 +41,12 @@ func (tr *Translator) computeClass(c *incremental.Node, n key.Name) class {
 	return out
 }
 
+// features returns the conformance features of a class.
+func (tr *Translator) features(c *incremental.Node, of class) []gatewayv1.SupportedFeature {
+	dedicated := of.Parameters.Dedicated() && tr.config.GatewayServices && !tr.config.Exposure.SharedOnly
+	return tr.installed(c).Available(tr.config.Features, dedicated)
+}
+
 // parameters resolves a parametersRef. It returns an error message if the reference is invalid.
 func (tr *Translator) parameters(c *incremental.Node, group gatewayv1.Group, kind gatewayv1.Kind, n key.Name) (gateway.Parameters, string) {
 	switch {

@@ -29,7 +29,7 @@ func (tr *Translator) reportClass(c *incremental.Node, n key.Name) none {
 	if exists && of.Managed {
 		tr.putStatus(c, report.Status{
 			Key: n.Object(object.GatewayClass), Generation: e.Generation, UID: e.UID,
-			Value: report.GatewayClass(o.Generation, of.Invalid, tr.config.Features, tr.installed(c)),
+			Value: report.GatewayClass(o.Generation, of.Invalid, tr.features(c, of), tr.installed(c)),
 		})
 	}
 	return none{}
