@@ -26,7 +26,8 @@ type Cluster struct {
 	TLS      *UpstreamTLS // nil means plaintext
 	Peers    MeshPeers    // from the cluster's Endpoints; cannot be combined with TLS
 	Tuning   Tuning
-	Caller   string // the SPIFFE ID of the proxy; required for Peers with protocol TCP
+	Caller   string   // the SPIFFE ID of the proxy; required for Peers with protocol TCP
+	External External // unless zero, it replaces the Endpoints
 	// RouteRetry omits the default retry policy, which would override that of a route.
 	RouteRetry bool
 	Origin     []object.Key
@@ -71,6 +72,14 @@ func (c Cluster) check() error {
 	}
 	if c.Protocol > TCP {
 		return invalid("protocol", "%d is unknown", c.Protocol)
+	}
+	if !c.External.IsZero() {
+		if c.Protocol == TCP {
+			return invalid("external name", "requires HTTP, because TCP has no address guard")
+		}
+		if err := c.External.Validate(); err != nil {
+			return err
+		}
 	}
 	if c.TLS != nil && c.Peers.exist() {
 		return invalid("TLS", "cannot be combined with endpoints in the mesh")
@@ -117,6 +126,12 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 	err := c.configureProtocol(m)
 	if err != nil {
 		return nil, err
+	}
+	if !c.External.IsZero() {
+		c.Tuning.HealthCheck = HealthCheck{} // it would bypass the address guard
+		if err := c.External.configureDiscovery(m); err != nil {
+			return nil, withOrigin(c.Origin, within("cluster "+c.Name+": external name", err))
+		}
 	}
 	if !c.Pool.NoEjection {
 		m.OutlierDetection, m.CommonLbConfig = OutlierDetection(), EjectionBalancing()
@@ -178,6 +193,11 @@ func (c Cluster) protocolOptions() (*anypb.Any, error) {
 	}
 	if c.Peers.exist() {
 		if err := c.Peers.configureHTTP(options); err != nil {
+			return nil, err
+		}
+	}
+	if !c.External.IsZero() {
+		if options.HttpFilters, err = addressGuard(); err != nil {
 			return nil, err
 		}
 	}

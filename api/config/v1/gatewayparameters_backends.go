@@ -39,6 +39,12 @@ type BackendPolicy struct {
 	// Temporary ejection of endpoints whose connections fail or whose requests time out.
 	// +optional
 	OutlierDetection *OutlierDetection `json:"outlierDetection,omitempty"`
+
+	// Whether HTTPRoutes and GRPCRoutes may use Services of type ExternalName. The author of such a Service
+	// can reach most addresses that the proxy can reach, without a ReferenceGrant. If the GatewayClass's
+	// parameters set false, a Gateway cannot override it. Default false.
+	// +optional
+	AllowExternalNames *bool `json:"allowExternalNames,omitempty"`
 }
 
 // OutlierDetection configures the ejection of failing endpoints.
@@ -54,7 +60,12 @@ type OutlierDetection struct {
 // effectiveBackends leaves IdleTimeoutSeconds nil if it is unset, because its default depends on the
 // backend's protocol.
 func effectiveBackends(c, g *BackendPolicy) *BackendPolicy {
+	external := pick(false, g.AllowExternalNames, c.AllowExternalNames)
+	if c.AllowExternalNames != nil && !*c.AllowExternalNames {
+		external = c.AllowExternalNames
+	}
 	return &BackendPolicy{
+		AllowExternalNames:         external,
 		ConnectTimeoutMilliseconds: pick(1500, g.ConnectTimeoutMilliseconds, c.ConnectTimeoutMilliseconds),
 		IdleTimeoutSeconds:         cmp.Or(g.IdleTimeoutSeconds, c.IdleTimeoutSeconds),
 		TCPKeepalive:               effectiveKeepalive(orZero(c.TCPKeepalive), orZero(g.TCPKeepalive)),

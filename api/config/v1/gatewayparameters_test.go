@@ -41,6 +41,7 @@ backends:
   connectTimeoutMilliseconds: 1500
   tcpKeepalive: {idleSeconds: 60, intervalSeconds: 10, probes: 3}
   retryBufferKiB: 1024
+  allowExternalNames: false
   outlierDetection: {enabled: true}
   http2: {streamWindowKiB: 128, connectionWindowKiB: 16384}
 drainSeconds: 600
@@ -62,6 +63,8 @@ routeScopes: Auto
 			"{backends: {idleTimeoutSeconds: 30, tcpKeepalive: {probes: 5}}}", "{backends: {idleTimeoutSeconds: 0, tcpKeepalive: {idleSeconds: 20}}}",
 			"{backends: {idleTimeoutSeconds: 0, tcpKeepalive: {idleSeconds: 20, intervalSeconds: 10, probes: 5}}}",
 		},
+		"a Gateway can allow external names": {"", "{backends: {allowExternalNames: true}}", "{backends: {allowExternalNames: true}}"},
+		"a GatewayClass can forbid them":     {"{backends: {allowExternalNames: false}}", "{backends: {allowExternalNames: true}}", "{}"},
 		"maps are replaced, even by an empty map": {
 			"{service: {annotations: {a: b}}, dedicated: {podTemplate: {labels: {a: b}}}}",
 			"{service: {annotations: {c: d}}, dedicated: {podTemplate: {labels: {}}}}",

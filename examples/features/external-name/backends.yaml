@@ -4,6 +4,6 @@ metadata:
   name: elsewhere
 spec:
   type: ExternalName
-  externalName: localhost
+  externalName: api.example.net
   ports:
   - port: 80

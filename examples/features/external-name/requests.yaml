@@ -1,4 +1,4 @@
-# ExternalName Services are rejected as backends, because they could expose any address that the proxy can reach.
+# ExternalName Services are rejected as backends unless the Gateway allows them.
 apiVersion: features.aether.io/v1
 kind: Requests
 requests:

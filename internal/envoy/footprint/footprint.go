@@ -25,6 +25,8 @@ const (
 	TLS = 12_000
 	// HashTable is the additional cost of consistent hashing: 65,537 entries of up to 8 bits.
 	HashTable = 66_000
+	// External is the additional cost of a cluster that resolves a DNS name and guards its addresses.
+	External = 20_000
 
 	character = 3 // per string byte; Envoy stores both the proto and the objects built from it
 	text      = 70

@@ -4,6 +4,7 @@ package backend
 
 import (
 	"cmp"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -31,17 +32,23 @@ type Port struct {
 	Selector bool            // the Service has a selector
 	Secure   bool            // appProtocol requires TLS, and therefore a Policy
 	Policy   key.Name        // the BackendTLSPolicy that applies; zero means plaintext
+	External envoy.External  // set for a Service of type ExternalName
 }
 
 // ReadPort looks up a port in s, which is nil if the Service does not exist. It leaves Policy unset.
 func ReadPort(k key.Service, s *corev1.Service) Port {
-	switch {
-	case s == nil:
+	if s == nil {
 		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", k.Service)}
-	case s.Spec.Type == corev1.ServiceTypeExternalName:
-		// ExternalName would let a Service's author reach any address that the proxy can reach
-		// (CVE-2021-25740). The Gateway API advises against supporting it.
-		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which is not supported", k.Service)}
+	}
+	var external envoy.External
+	if s.Spec.Type == corev1.ServiceTypeExternalName {
+		external = envoy.External{Host: strings.TrimSuffix(s.Spec.ExternalName, "."), Port: k.Port}
+		if err := external.Validate(); err != nil {
+			return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s port %d: %v", k.Service, k.Port, err)}
+		}
+		if len(s.Spec.Ports) == 0 { // Kubernetes does not require ports for this type
+			return Port{External: external}
+		}
 	}
 	udp := k.Traffic == key.Datagrams
 	for i := range s.Spec.Ports {
@@ -56,7 +63,7 @@ func ReadPort(k key.Service, s *corev1.Service) Port {
 		if !known {
 			return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol, "Service %s port %d: appProtocol %s is not supported; use http, https or kubernetes.io/h2c", k.Service, k.Port, *p.AppProtocol)}
 		}
-		return Port{Name: p.Name, UDP: udp, Family: PrimaryFamily(s), Selector: len(s.Spec.Selector) > 0, Protocol: app.protocol, Secure: app.secure}
+		return Port{Name: p.Name, UDP: udp, Family: PrimaryFamily(s), Selector: len(s.Spec.Selector) > 0, Protocol: app.protocol, Secure: app.secure, External: external}
 	}
 	return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no %s port %d", k.Service, transport(udp), k.Port)}
 }
@@ -66,6 +73,21 @@ func transport(udp bool) corev1.Protocol {
 		return corev1.ProtocolUDP
 	}
 	return corev1.ProtocolTCP
+}
+
+// CheckExternal returns a problem if the port belongs to an ExternalName Service that must not be used. Its
+// author can reach any address that the proxy can reach (CVE-2021-25740), so the Gateway must allow it. Envoy
+// guards local addresses only when it forwards a request.
+func (p Port) CheckExternal(k key.Service, gw key.Name, allowed bool, use Use) condition.Problem {
+	switch {
+	case p.External.IsZero():
+	case !use.Forward:
+		return condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which only the backendRefs of an HTTPRoute or GRPCRoute can use", k.Service)
+	case !allowed:
+		return condition.Problemf(gatewayv1.RouteReasonInvalidKind,
+			"Service %s is of type ExternalName; to allow it, set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway %s, and not to false in those of its class", k.Service, gw)
+	}
+	return condition.Problem{}
 }
 
 // WithPolicy applies a BackendTLSPolicy to the port. policy is zero if there is none, and invalid is the

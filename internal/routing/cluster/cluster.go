@@ -102,7 +102,7 @@ func (t *Clusters) Resources(c *incremental.Node, k key.Service) []*resource.Res
 }
 
 // Cluster is an Envoy cluster and its endpoints. Both are set or both are nil, because Envoy waits for
-// the endpoints of every cluster it receives.
+// the endpoints of every cluster it receives. Only the cluster of an ExternalName Service has no Endpoints.
 type Cluster struct {
 	Cluster, Endpoints *resource.Resource
 	Policy             key.Name          // the policy that supplies the CA bundle, if any
@@ -152,18 +152,20 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		m.Tuning, m.Origin = t.tuning(c, k.Policy), append(m.Origin, k.Policy)
 		m.Tuning.HealthCheck.Host = cmp.Or(m.Tuning.HealthCheck.Host, k.Service.Name+"."+k.Service.Namespace+".svc")
 	}
-	ends, why := t.endpoints(c, k, port, t.identify(c, k.Service.Namespace, port))
-	out.EmptyReason = why
-	out.Refused = t.bypassMesh(c, k, port, ends.Addresses)
-	m.Peers = ends.MeshPeers()
+	var err error
+	if m.External = port.External; m.External.IsZero() {
+		ends, why := t.endpoints(c, k, port, t.identify(c, k.Service.Namespace, port))
+		out.EmptyReason = why
+		out.Refused = t.bypassMesh(c, k, port, ends.Addresses)
+		m.Peers = ends.MeshPeers()
+		if out.Endpoints, err = ends.Resource(); err != nil {
+			return Cluster{}
+		}
+	}
 	if m.Protocol == envoy.TCP && len(m.Peers.Identities()) > 0 {
 		m.Caller, out.meshStream = t.mesh.SharedProxy, &m
 	}
-	var err error
 	if out.Cluster, err = m.Resource(); err != nil {
-		return Cluster{}
-	}
-	if out.Endpoints, err = ends.Resource(); err != nil {
 		return Cluster{}
 	}
 	return out

@@ -13,7 +13,11 @@ func (t *Clusters) Footprint(c *incremental.Node, k key.Service) int64 {
 	if k.Policy != (object.Key{}) && t.tuning(c, k.Policy).Balancer.Hashes() {
 		size += footprint.HashTable
 	}
-	by := t.backend.Get(c, k.Base()).Policy
+	port := t.backend.Get(c, k.Base())
+	if !port.External.IsZero() {
+		size += footprint.External
+	}
+	by := port.Policy
 	if by == (key.Name{}) {
 		return size
 	}

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"cmp"
+
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
@@ -17,8 +19,8 @@ func (t *Clusters) SharesAll(c *incremental.Node, gw key.Name) bool {
 // own cluster only if the shared one would connect differently.
 func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, use backend.Use) (key.Service, condition.Problem) {
 	port := t.backend.Get(c, k)
-	if !port.Invalid.IsZero() {
-		return k, port.Invalid
+	if why := cmp.Or(port.Invalid, port.CheckExternal(k, gw, t.settings.Get(c, gw).ExternalNames, use)); !why.IsZero() {
+		return k, why
 	}
 	switch {
 	case k.Traffic == key.Datagrams: // no settings apply

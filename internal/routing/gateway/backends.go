@@ -14,7 +14,10 @@ import (
 const minResponseHeadersKiB = 80
 
 // Backends holds a Gateway's settings for upstream connections.
-type Backends struct{ HTTP1, HTTP2 envoy.Pool }
+type Backends struct {
+	HTTP1, HTTP2  envoy.Pool
+	ExternalNames bool // routes may use ExternalName Services
+}
 
 // DefaultBackends returns the settings of a Gateway without parameters.
 func DefaultBackends() Backends { return readBackends(configv1.EffectiveGatewayParameters(nil, nil)) }
@@ -37,7 +40,7 @@ func readBackends(e *configv1.GatewayParametersSpec) Backends {
 		ResponseHeaders: wire.HeaderLimit(max(*e.Clients.MaxHeadersKiB, minResponseHeadersKiB)),
 		NoEjection:      !*p.OutlierDetection.Enabled,
 	}
-	out := Backends{HTTP1: pool, HTTP2: pool}
+	out := Backends{HTTP1: pool, HTTP2: pool, ExternalNames: *p.AllowExternalNames}
 	out.HTTP1.IdleTimeout = time.Duration(ptr.Deref(p.IdleTimeoutSeconds, 1)) * time.Second
 	out.HTTP2.IdleTimeout = time.Duration(ptr.Deref(p.IdleTimeoutSeconds, 60)) * time.Second
 	out.HTTP2.Windows = readWindows(p.HTTP2)

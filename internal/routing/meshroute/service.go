@@ -93,7 +93,7 @@ func (x *Services) CheckBackend(c *incremental.Node, k key.Service) condition.Pr
 	case !s.Exists:
 		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", k.Service)
 	case s.ExternalName:
-		return condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which is not supported", k.Service)
+		return condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which the mesh does not support", k.Service)
 	case !found:
 		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port %d", k.Service, k.Port)
 	}

@@ -109,9 +109,7 @@ func New(t testing.TB, dir string) *Pod {
 // NewWith is like New for a pod with the given IP families.
 func NewWith(t testing.TB, dir string, families Families) *Pod {
 	t.Helper()
-	if os.Getenv(insideVariable) == "" {
-		t.Fatal("call netns.Main first in TestMain")
-	}
+	requireInside(t)
 	n := created.Add(1) + 1
 	name := fmt.Sprintf("pod%d", n)
 	p := &Pod{IP: netip.AddrFrom4([4]byte{198, 18, byte(n >> 8), byte(n)})}
@@ -206,4 +204,32 @@ func (p *Pod) Listen(t testing.TB, address string) net.Listener {
 	}
 	t.Cleanup(func() { _ = l.Close() })
 	return l
+}
+
+// AddLocalAddress gives the test process another address, which only its own network namespace can reach.
+func AddLocalAddress(t testing.TB, ip netip.Addr) {
+	t.Helper()
+	requireInside(t)
+	if err := addAddress("lo", ip); err != nil && !errors.Is(err, unix.EEXIST) {
+		t.Fatal(err)
+	}
+}
+
+// ReplaceFile replaces the content of a file until the test ends. Only the test process and its children
+// see the change.
+func ReplaceFile(t testing.TB, path, content string) {
+	t.Helper()
+	requireInside(t)
+	source := filepath.Join(t.TempDir(), filepath.Base(path))
+	if err := errors.Join(os.WriteFile(source, []byte(content), 0o600), unix.Mount(source, path, "", unix.MS_BIND, "")); err != nil {
+		t.Fatalf("replace %s: %v", path, err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(path, unix.MNT_DETACH) })
+}
+
+func requireInside(t testing.TB) {
+	t.Helper()
+	if os.Getenv(insideVariable) == "" {
+		t.Fatal("call netns.Main first in TestMain")
+	}
 }
