@@ -45,6 +45,7 @@ type Chain struct {
 	TrustedHops uint32 // number of proxies in front whose X-Forwarded-* headers are trusted
 	Port        uint32 // port that clients connect to, used for X-Forwarded-Port
 	HTTP        hcm.Settings
+	AltSvc      bool // advertise HTTP/3; requires a [QUICListener] with the same chain
 
 	MinTLS13 bool // require TLS 1.3; otherwise the minimum is TLS 1.2
 	Clients  ClientCertificates
@@ -249,19 +250,25 @@ func (l Listener) addListenerFilters(m *listenerv3.Listener, tls bool) error {
 	return nil
 }
 
-// encode builds the filter chain for one group of peers. inspected means that the listener has a TLS
-// inspector, so a plaintext chain can match on the transport protocol.
-func (c chainVariant) encode(inspected bool, peers peerGroup) (*listenerv3.FilterChain, error) {
-	http, err := hcm.Config{
+func (c Chain) connectionManager() hcm.Config {
+	return hcm.Config{
 		Table:       c.Name,
 		PerHost:     c.PerHost,
 		AccessLog:   c.AccessLog,
 		Collector:   c.Collector,
 		TrustedHops: c.TrustedHops,
 		Port:        c.Port,
-		Direct:      peers.direct,
+		AltSvc:      c.AltSvc,
 		Settings:    c.HTTP,
-	}.Filter()
+	}
+}
+
+// encode builds the filter chain for one group of peers. inspected means that the listener has a TLS
+// inspector, so a plaintext chain can match on the transport protocol.
+func (c chainVariant) encode(inspected bool, peers peerGroup) (*listenerv3.FilterChain, error) {
+	config := c.connectionManager()
+	config.Direct = peers.direct
+	http, err := config.Filter()
 	if err != nil {
 		return nil, err
 	}

@@ -8,10 +8,10 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// transportSocket configures TLS termination. Given several certificates, Envoy selects by SNI,
+// tlsContext configures TLS termination. Given several certificates, Envoy selects by SNI,
 // prefers ECDSA if the client supports it, and falls back to the first. Envoy's default cipher suites
 // apply, which all provide forward secrecy and authenticated encryption.
-func (c Chain) transportSocket(alpn ...string) (*corev3.TransportSocket, error) {
+func (c Chain) tlsContext(alpn ...string) *tlsv3.DownstreamTlsContext {
 	common := &tlsv3.CommonTlsContext{
 		TlsParams: &tlsv3.TlsParameters{
 			TlsMinimumProtocolVersion: tlsv3.TlsParameters_TLSv1_2,
@@ -27,7 +27,11 @@ func (c Chain) transportSocket(alpn ...string) (*corev3.TransportSocket, error) 
 	}
 	m := &tlsv3.DownstreamTlsContext{CommonTlsContext: common}
 	c.Clients.configure(m)
-	config, err := wire.Pack(m)
+	return m
+}
+
+func (c Chain) transportSocket(alpn ...string) (*corev3.TransportSocket, error) {
+	config, err := wire.Pack(c.tlsContext(alpn...))
 	if err != nil {
 		return nil, err
 	}

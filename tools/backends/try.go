@@ -93,6 +93,8 @@ func curl(r *example.Request, clients string) string {
 		words = append(words, "--http1.0")
 	case r.Protocol == example.HTTP2 && scheme == "http":
 		words = append(words, "--http2-prior-knowledge")
+	case r.Protocol == example.HTTP3:
+		words = append(words, "--http3-only")
 	case r.Protocol == example.HTTP11 && scheme == "https":
 		words = append(words, "--http1.1")
 	}

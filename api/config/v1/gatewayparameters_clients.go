@@ -98,6 +98,20 @@ type ClientPolicy struct {
 	// HTTP/2 flow control for data that clients send.
 	// +optional
 	HTTP2 *HTTP2Windows `json:"http2,omitempty"`
+
+	// HTTP/3 for HTTPS listeners.
+	// +optional
+	HTTP3 *HTTP3 `json:"http3,omitempty"`
+}
+
+// HTTP3 configures HTTP/3 for clients.
+//
+// +kubebuilder:object:generate=true
+type HTTP3 struct {
+	// Whether each HTTPS listener also serves HTTP/3 on the UDP port with its number, and advertises that in
+	// the Alt-Svc header. The Gateway's load balancer must support TCP and UDP together. Default false.
+	// +optional
+	Enabled *bool `json:"enabled,omitempty"`
 }
 
 // UnderscoreAction selects how request headers with an underscore in the name are handled.
@@ -160,5 +174,6 @@ func effectiveClients(c, g *ClientPolicy) *ClientPolicy {
 		StreamIdleTimeoutSeconds: pick(300, g.StreamIdleTimeoutSeconds, c.StreamIdleTimeoutSeconds),
 		TCPKeepalive:             keepalive,
 		HTTP2:                    effectiveWindows(orZero(c.HTTP2), orZero(g.HTTP2), 1024),
+		HTTP3:                    &HTTP3{Enabled: pick(false, orZero(g.HTTP3).Enabled, orZero(c.HTTP3).Enabled)},
 	}
 }

@@ -37,6 +37,7 @@ clients:
   streamIdleTimeoutSeconds: 300
   tcpKeepalive: {idleSeconds: 0, intervalSeconds: 10, probes: 3}
   http2: {streamWindowKiB: 1024, connectionWindowKiB: 16384}
+  http3: {enabled: false}
 backends:
   connectTimeoutMilliseconds: 1500
   tcpKeepalive: {idleSeconds: 60, intervalSeconds: 10, probes: 3}

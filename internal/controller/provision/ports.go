@@ -23,6 +23,33 @@ func splitNodePorts(fixed map[uint32]int32, old *corev1.Service) (free, held map
 	return free, held
 }
 
+// pairNodePorts gives a new UDP port the node port of the TCP port with the same number, because HTTP/3 clients
+// expect that. Kubernetes pairs the two only when it creates a Service. It then requests both node ports in
+// every update, because Kubernetes would reallocate one that is omitted.
+func pairNodePorts(want *coreac.ServiceSpecApplyConfiguration, live *corev1.Service) {
+	if *want.Type == corev1.ServiceTypeClusterIP || !ptr.Deref(want.AllocateLoadBalancerNodePorts, true) {
+		return
+	}
+	allocated := func(p *coreac.ServicePortApplyConfiguration) int32 {
+		for _, is := range live.Spec.Ports {
+			if is.Port == *p.Port && is.Protocol == *p.Protocol {
+				return is.NodePort
+			}
+		}
+		return 0
+	}
+	for i := 1; i < len(want.Ports); i++ { // ports are sorted by number, with TCP first
+		tcp, udp := &want.Ports[i-1], &want.Ports[i]
+		if *tcp.Port != *udp.Port || tcp.NodePort != nil {
+			continue
+		}
+		if nodePort := allocated(tcp); nodePort != 0 && (allocated(udp) == 0 || allocated(udp) == nodePort) {
+			tcp.WithNodePort(nodePort)
+			udp.WithNodePort(nodePort)
+		}
+	}
+}
+
 // surplusNodePort reports whether a port still has an allocated node port although allocation is off.
 // Kubernetes does not release it.
 func surplusNodePort(is corev1.ServicePort, want coreac.ServicePortApplyConfiguration, spec *coreac.ServiceSpecApplyConfiguration) bool {

@@ -19,6 +19,7 @@ import (
 // its managed fields. Changes to immutable fields are left out and returned as a problem, because
 // recreating the Service would destroy its load balancer.
 func prepareUpdate(want *coreac.ServiceApplyConfiguration, live *corev1.Service) condition.Problem {
+	pairNodePorts(want.Spec, live)
 	var refused []string
 	for _, change := range []string{updateClass(want.Spec, live), updateFamilies(want.Spec, live)} {
 		if change != "" {

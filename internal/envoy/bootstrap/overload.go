@@ -115,6 +115,7 @@ func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
 			// Requests that were admitted earlier keep filling their retry buffers, which no action stops.
 			{Name: shedPointPrefix + "http1_server_abort_dispatch", Triggers: above(abortAt)},
 			{Name: shedPointPrefix + "http2_server_go_away_and_close_on_dispatch", Triggers: above(abortAt)},
+			{Name: shedPointPrefix + "http3_server_go_away_and_close_on_dispatch", Triggers: above(abortAt)},
 		},
 	}, errors.Join(heapErr, shrinkErr, timersErr)
 }

@@ -45,12 +45,17 @@ type Config struct {
 	TrustedHops uint32 // number of proxies in front whose X-Forwarded-* headers are trusted
 	Port        uint32 // port that clients connect to; 0 if unknown
 	Direct      bool   // use the peer's address as the client address, ignoring any PROXY header
+	QUIC        bool   // serve HTTP/3 instead of HTTP/1 and HTTP/2
+	AltSvc      bool   // advertise HTTP/3
 	Settings
 }
 
 // Filter returns the connection manager as a network filter.
 func (c Config) Filter() (*listenerv3.Filter, error) {
 	manager, err := c.connectionManager()
+	if err == nil {
+		err = c.configureHTTP3(manager)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("connection manager of %s: %w", c.Table, err)
 	}

@@ -15,6 +15,7 @@ type Clients struct {
 	ProxyProtocol envoy.ProxyProtocol
 	Connections   uint32 // maximum concurrent connections per listener; zero means no limit
 	MinTLS13      bool
+	HTTP3         bool // requested; see [Gateway.HTTP3Ports]
 	Keepalive     wire.Keepalive
 	HTTP          hcm.Settings
 }
@@ -25,6 +26,7 @@ func readClients(p *configv1.ClientPolicy) Clients {
 		TrustedHops: uint32(max(*p.TrustedHops, 0)),
 		Connections: uint32(max(*p.ConnectionLimit, 0)),
 		MinTLS13:    *p.TLS.MinVersion == configv1.TLS13,
+		HTTP3:       *p.HTTP3.Enabled,
 		Keepalive:   readKeepalive(p.TCPKeepalive),
 		HTTP:        readHTTP(p),
 	}

@@ -135,6 +135,11 @@ func (g Gateway) Ports(at Placement) map[BoundPort]int64 {
 			ports[bound] = age
 		}
 	}
+	for udp, port := range g.HTTP3Ports() {
+		if bound := at.Bound[udp]; bound > 0 && port.Blocked == "" {
+			ports[BoundPort{bound, true}] = port.Age
+		}
+	}
 	return ports
 }
 

@@ -43,7 +43,7 @@ func (p Parameters) infrastructure(gw *gatewayv1.Gateway, g Gateway) infra.Spec 
 	return out
 }
 
-// exposed returns the distinct ports of the accepted listeners, sorted.
+// exposed returns the distinct ports of the accepted listeners, including those for HTTP/3, sorted.
 func (g Gateway) exposed() (tcp, udp []uint32) {
 	for _, s := range g.Sections {
 		switch {
@@ -52,6 +52,11 @@ func (g Gateway) exposed() (tcp, udp []uint32) {
 			udp = append(udp, s.Table.Port.Port)
 		default:
 			tcp = append(tcp, s.Table.Port.Port)
+		}
+	}
+	for k, port := range g.HTTP3Ports() {
+		if port.Blocked == "" {
+			udp = append(udp, k.Port)
 		}
 	}
 	slices.Sort(tcp)

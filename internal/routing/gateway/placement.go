@@ -108,5 +108,10 @@ func (g *Gateway) addPlacement(in scope.Scope, bound func(key.Port) uint32) {
 			p.Bound[s.Table.Port] = b
 		}
 	}
+	for udp := range g.HTTP3Ports() {
+		if b := bound(udp); b > 0 {
+			p.Bound[udp] = b
+		}
+	}
 	g.Placements = append(g.Placements, p)
 }

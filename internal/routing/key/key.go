@@ -58,6 +58,9 @@ func (p Port) String() string {
 	return fmt.Sprintf("%s/%d", p.Gateway, p.Port)
 }
 
+// WithUDP returns the UDP port with the same number.
+func (p Port) WithUDP() Port { return Port{Gateway: p.Gateway, Port: p.Port, UDP: true} }
+
 // Parent identifies a Gateway, ListenerSet or Service that routes attach to.
 type Parent struct {
 	Kind object.Kind

@@ -26,7 +26,8 @@ type listener struct {
 	Refs     map[string]condition.Problem // ResolvedRefs problems, by section ID
 	Chains   []chain                      // in the order of their sections
 	Unserved []key.Host                   // the hostnames of the HTTPS and TLS sections that have no chain
-	Origin   []object.Key                 // the Gateway and the ListenerSets that use the port
+	HTTP3    http3
+	Origin   []object.Key // the Gateway and the ListenerSets that use the port
 }
 
 // socket is a port that the proxies of one scope bind.
@@ -90,6 +91,7 @@ func (tr *Translator) computeListener(c *incremental.Node, k key.Port) listener 
 			l.Unserved = append(l.Unserved, key.Host{Table: s.Table, Host: s.Host})
 		}
 	}
+	l.HTTP3 = tr.resolveHTTP3(c, k, gw, l.scopes())
 	slices.SortFunc(l.Origin, object.Key.Compare)
 	l.Origin = slices.Compact(l.Origin)
 	for _, in := range l.scopes() {
@@ -255,14 +257,15 @@ func (tr *Translator) computeEnvoyListener(c *incremental.Node, k key.Port) []re
 		chains = append(chains, m)
 	}
 	var put []resource.Name
-	for _, at := range l.Sockets {
+	for _, at := range slices.Backward(l.Sockets) { // the result holds the names in the active scope
 		m := tr.model(k, l, at.Port, chains, gw)
 		m.Streams = streams
+		quic, quicErr := withHTTP3(&m, l, at.Scope, gw)
 		r, err := m.Resource()
-		if err != nil { // not expected: the chains are valid and conflicts are already rejected
+		if err != nil || quicErr != nil { // not expected: the chains are valid and conflicts are already rejected
 			return nil
 		}
-		put = tr.put(c, at.Scope, r, trust) // the names are the same in every scope
+		put = tr.put(c, at.Scope, r, quic, trust)
 	}
 	return put
 }

@@ -62,6 +62,9 @@ func (q countQuota) eachCounted(gw resolvedGateway, visit func(i int, k listener
 			k = listenerKey{of: s.Parent()}
 		}
 		if n := q.count(gw.Gateway, s); n > 0 && s.Accepted() {
+			if s.Secure && gw.Clients.HTTP3 {
+				n *= 2 // the QUIC listener has its own filter chains and TLS contexts
+			}
 			visit(i, k, n)
 		}
 	}

@@ -59,6 +59,7 @@ func (tr *Translator) reportGateway(c *incremental.Node, n key.Name) none {
 		s.Requirements = tr.setRequirements(c, parent)
 	}
 	state.Served = len(s.Requirements) > 0
+	tr.reportHTTP3(c, &state, parent)
 	value := state.Status()
 	if !tr.installed(c).Has(object.Gateway, "status.attachedListenerSets") {
 		value.AttachedListenerSets = nil // the API server would drop it, and the status would never match

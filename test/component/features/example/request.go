@@ -14,7 +14,7 @@ type Request struct {
 	Name     string            `json:"name"`
 	Send     string            `json:"send"`               // "METHOD URL"; the host is the Host header and the SNI
 	Port     int               `json:"port,omitempty"`     // listener port; defaults to 8080, or 8443 for https
-	Protocol string            `json:"protocol,omitempty"` // HTTP/1.0, HTTP/1.1 (default) or HTTP/2 (h2c without TLS)
+	Protocol string            `json:"protocol,omitempty"` // HTTP/1.0, HTTP/1.1 (default), HTTP/2 (h2c without TLS) or HTTP/3
 	Headers  map[string]Values `json:"headers,omitempty"`
 	Body     string            `json:"body,omitempty"`
 	Trailers map[string]string `json:"trailers,omitempty"` // HTTP/2 only
@@ -165,6 +165,7 @@ const (
 	HTTP10 = "HTTP/1.0"
 	HTTP11 = "HTTP/1.1"
 	HTTP2  = "HTTP/2"
+	HTTP3  = "HTTP/3"
 )
 
 // check applies defaults and validates the request.
@@ -191,7 +192,7 @@ func (r *Request) check(d *Document) error {
 		}
 	}
 	switch {
-	case !slices.Contains([]string{HTTP10, HTTP11, HTTP2}, r.Protocol):
+	case !slices.Contains([]string{HTTP10, HTTP11, HTTP2, HTTP3}, r.Protocol):
 		return fmt.Errorf("protocol %q is unknown", r.Protocol)
 	case r.Socket != nil && r.Protocol != HTTP11:
 		return fmt.Errorf("socket requires protocol HTTP/1.1")

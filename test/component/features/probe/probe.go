@@ -51,6 +51,9 @@ func (a Response) Backend() string { return a.Headers.Get(echo.BackendHeader) }
 func (p *Prober) Send(ctx context.Context, r *example.Request, id string) Response {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	if r.Protocol == example.HTTP3 {
+		return p.sendHTTP3(ctx, r, id)
+	}
 	var a Response
 	c, err := new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", r.Port+p.Offset))
 	if err != nil {
@@ -174,7 +177,7 @@ func (a *Response) socket(c net.Conn, reader *bufio.Reader, r *example.Request, 
 
 // http2 sends an HTTP/2 request over the open connection c.
 func (a *Response) http2(ctx context.Context, c net.Conn, r *example.Request, id string) error {
-	method, scheme, authority, path := r.Target()
+	_, scheme, _, _ := r.Target()
 	t := &http.Transport{Protocols: &http.Protocols{}, DisableCompression: true}
 	dial := func(context.Context, string, string) (net.Conn, error) { return c, nil }
 	if scheme == "https" {
@@ -185,6 +188,12 @@ func (a *Response) http2(ctx context.Context, c net.Conn, r *example.Request, id
 		t.DialContext = dial
 	}
 	defer t.CloseIdleConnections()
+	return a.roundTrip(ctx, t, r, id)
+}
+
+// roundTrip sends a request through an HTTP/2 or HTTP/3 client.
+func (a *Response) roundTrip(ctx context.Context, t http.RoundTripper, r *example.Request, id string) error {
+	method, scheme, authority, path := r.Target()
 	req, err := http.NewRequestWithContext(ctx, method, scheme+"://"+authority+path, strings.NewReader(r.Body))
 	if err != nil {
 		return err
