@@ -14,6 +14,7 @@ import (
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	tcpv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/tcp_proxy/v3"
+	quicv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/transport_sockets/quic/v3"
 	tlsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/transport_sockets/tls/v3"
 	runtimev3 "github.com/envoyproxy/go-control-plane/envoy/service/runtime/v3"
 	"google.golang.org/protobuf/proto"
@@ -330,14 +331,16 @@ func describeTCPProxy(m *corev3.TypedExtensionConfig) (out []any) {
 
 // describeClients renders the non-default TLS settings of a filter chain.
 func describeClients(c *listenerv3.FilterChain) string {
-	var m tlsv3.DownstreamTlsContext
+	m := new(tlsv3.DownstreamTlsContext)
 	if c.GetTransportSocket() == nil {
 		return ""
 	}
-	if err := c.GetTransportSocket().GetTypedConfig().UnmarshalTo(&m); err != nil {
+	out := ""
+	if quic := new(quicv3.QuicDownstreamTransport); c.GetTransportSocket().GetTypedConfig().UnmarshalTo(quic) == nil {
+		m, out = quic.GetDownstreamTlsContext(), ", QUIC"
+	} else if err := c.GetTransportSocket().GetTypedConfig().UnmarshalTo(m); err != nil {
 		panic(err)
 	}
-	out := ""
 	if v := m.GetCommonTlsContext().GetTlsParams().GetTlsMinimumProtocolVersion(); v != tlsv3.TlsParameters_TLSv1_2 {
 		out += ", from " + v.String()
 	}

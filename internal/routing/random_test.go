@@ -129,6 +129,7 @@ func (g *generator) object(k object.Key) object.Object {
 			Mode:        maybe(g, pick(g, configv1.GatewayModeShared, configv1.GatewayModeDedicated)),
 			RouteScopes: maybe(g, pick(g, configv1.RouteScopesAuto, configv1.RouteScopesSingle, configv1.RouteScopesPerHost)),
 			Clients:     maybe(g, g.clients()),
+			Backends:    maybe(g, configv1.BackendPolicy{AllowExternalNames: maybe(g, g.IntN(4) > 0)}),
 		}}
 	case object.AccessPolicy:
 		return &configv1.AccessPolicy{ObjectMeta: m, Spec: configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{
@@ -145,7 +146,8 @@ func (g *generator) object(k object.Key) object.Object {
 func (g *generator) clients() configv1.ClientPolicy {
 	return configv1.ClientPolicy{
 		TrustedHops: maybe(g, int32(g.IntN(2))), ConnectionLimit: maybe(g, int32(g.IntN(3))),
-		TLS: maybe(g, configv1.ClientTLS{MinVersion: maybe(g, pick(g, configv1.TLS12, configv1.TLS13))}),
+		TLS:   maybe(g, configv1.ClientTLS{MinVersion: maybe(g, pick(g, configv1.TLS12, configv1.TLS13))}),
+		HTTP3: maybe(g, configv1.HTTP3{Enabled: maybe(g, true)}),
 		ProxyProtocol: maybe(g, configv1.ProxyProtocol{
 			Mode:         maybe(g, pick(g, configv1.ProxyProtocolOff, configv1.ProxyProtocolAccept, configv1.ProxyProtocolRequire)),
 			TrustedCIDRs: pick(g, nil, []configv1.CIDR{"10.0.0.0/8"}, []configv1.CIDR{"10.0.0.0/8", "fd00::/8"}),
@@ -315,6 +317,10 @@ func (g *generator) route(m metav1.ObjectMeta) *gatewayv1.HTTPRoute {
 		if g.IntN(4) == 0 {
 			rule.Timeouts = &gatewayv1.HTTPRouteTimeouts{Request: maybe(g, pick[gatewayv1.Duration](g, "1s", "0s", "1h30m")), BackendRequest: maybe(g, pick[gatewayv1.Duration](g, "500ms", "0s", "soon"))}
 		}
+		if g.IntN(4) == 0 {
+			rule.Retry = maybe(g, gatewayv1.HTTPRouteRetry{Backoff: maybe(g, pick[gatewayv1.Duration](g, "10ms", "0s"))})
+			rule.SessionPersistence = maybe(g, gatewayv1.SessionPersistence{})
+		}
 		o.Spec.Rules = append(o.Spec.Rules, rule)
 	}
 	return o
@@ -423,7 +429,7 @@ func (g *generator) service(m metav1.ObjectMeta) *corev1.Service {
 		o.Spec.ClusterIP, o.Spec.Selector = fmt.Sprintf("10.96.0.%d", g.IntN(8)), map[string]string{"app": m.Name}
 	}
 	if g.IntN(10) == 0 {
-		o.Spec.Type = corev1.ServiceTypeExternalName
+		o.Spec.Type, o.Spec.ExternalName = corev1.ServiceTypeExternalName, pick(g, "a.example", "b.example.", "")
 	}
 	if g.IntN(5) == 0 {
 		o.Spec.ClusterIP = corev1.ClusterIPNone

@@ -56,6 +56,12 @@ spec:
               backends:
                 description: Settings for connections to backends.
                 properties:
+                  allowExternalNames:
+                    description: |-
+                      Whether HTTPRoutes and GRPCRoutes may use Services of type ExternalName. The author of such a Service
+                      can reach most addresses that the proxy can reach, without a ReferenceGrant. If the GatewayClass's
+                      parameters set false, a Gateway cannot override it. Default false.
+                    type: boolean
                   connectTimeoutMilliseconds:
                     description: |-
                       Milliseconds to wait for a connection before trying another endpoint. TLS connections get 1000
@@ -170,6 +176,15 @@ spec:
                         maximum: 65536
                         minimum: 64
                         type: integer
+                    type: object
+                  http3:
+                    description: HTTP/3 for HTTPS listeners.
+                    properties:
+                      enabled:
+                        description: |-
+                          Whether each HTTPS listener also serves HTTP/3 on the UDP port with its number, and advertises that in
+                          the Alt-Svc header. The Gateway's load balancer must support TCP and UDP together. Default false.
+                        type: boolean
                     type: object
                   idleTimeoutSeconds:
                     description: |-

@@ -7,7 +7,7 @@ requests:
   expect:
     backend: new
     headers:
-      set-cookie: /^cart-backend=5e4669bad9f8; Max-Age=3600; Path=/cart; SameSite=Lax; HttpOnly, cart="[^"]+"; Max-Age=3600; Path=/cart; SameSite=Lax; HttpOnly$/
+      set-cookie: /^cart-backend=5e4669bad9f8; Path=/cart; SameSite=Lax; HttpOnly, cart="[^"]+"; Path=/cart; SameSite=Lax; HttpOnly$/
 - name: an existing session stays on a Service with weight 0
   send: GET http://shop.example.com/cart
   headers: {cookie: cart-backend=371986c64ba5}

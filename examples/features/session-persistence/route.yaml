@@ -12,10 +12,7 @@ spec:
   rules:
   - backendRefs: [{name: new, port: 80}]
   - matches: [{path: {value: /cart}}]
-    sessionPersistence:
-      sessionName: cart
-      absoluteTimeout: 1h
-      cookieConfig: {lifetimeType: Permanent}
+    sessionPersistence: {sessionName: cart}
     # New sessions go to one Service, and existing sessions stay on the other.
     backendRefs:
     - {name: old, port: 80, weight: 0}

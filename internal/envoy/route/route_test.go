@@ -35,6 +35,16 @@ func goldens() map[string]Route {
 			Headers: []HeaderMatch{{Name: "x-tier", Value: "gold"}}, Query: []QueryMatch{{Name: "beta", Value: "1"}},
 			Timeout: 1500 * time.Millisecond, Backends: to("shop/cart/80"),
 		},
+		"retry": {
+			Name: "shop/cart/0/0", Retry: &Retry{Attempts: 3, Codes: []uint32{502, 503}, PerTry: time.Second}, Backends: to("shop/cart/80"),
+		},
+		"retry-backoff": {
+			Name: "shop/cart/0/0", Retry: &Retry{Attempts: 1, Backoff: 50 * time.Millisecond}, Backends: to("shop/cart/80/retry"),
+		},
+		"session": {
+			Name: "shop/cart/0/0", Path: PathMatch{Value: "/a;Domain=example"}, Session: &Session{Name: "100%", MaxAge: 1500 * time.Millisecond},
+			Backends: []Backend{{Cluster: "shop/cart/80", Pin: "old"}, {Cluster: "shop/next/80", Weight: 1, Pin: "new"}},
+		},
 		"headers": {
 			Name: "shop/cart/0/0", Filters: Filters{Request: change, Response: change}, Backends: to("shop/cart/80", "shop/next/80"),
 		},
@@ -97,7 +107,7 @@ func TestRoutesMatchGoldens(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if r.Redirect != nil {
+				if r.Redirect != nil || r.Session != nil {
 					got.WriteString("# of " + vhost.Name + "\n")
 				} else if vhost.Secure {
 					break

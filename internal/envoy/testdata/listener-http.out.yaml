@@ -303,6 +303,10 @@ filter_chains:
             - name: aether.policy.content
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+      - disabled: true
+        name: aether.session
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher

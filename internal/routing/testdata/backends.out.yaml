@@ -37,7 +37,7 @@ statuses:
     parents:
       "0 to web":
         - "Accepted=True"
-        - "ResolvedRefs=False InvalidKind: Service shop/external is of type ExternalName, which is not supported"
+        - "ResolvedRefs=False InvalidKind: Service shop/external is of type ExternalName; to allow it, set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway infra/web, and not to false in those of its class"
   HTTPRoute/shop/granted:
     live:
       - "parent 0 in SharedPool: Cluster vault/granted/80; ClusterLoadAssignment vault/granted/80; ScopedRouteConfiguration infra/web/80|*"

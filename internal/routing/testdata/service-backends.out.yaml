@@ -40,7 +40,7 @@ statuses:
     parents:
       "0 to Service cart":
         - "Accepted=True"
-        - "ResolvedRefs=False BackendNotFound: Service shop/v3 does not exist; Service shop/external is of type ExternalName, which is not supported; Service shop/v1 has no TCP port 81"
+        - "ResolvedRefs=False BackendNotFound: Service shop/v3 does not exist; Service shop/external is of type ExternalName, which the mesh does not support; Service shop/v1 has no TCP port 81"
         - "config.aether.io/Endpoints=False NoEndpoints: Service shop/idle port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=idle, and none has been generated from its selector"
 worlds:
   Mesh:

@@ -39,7 +39,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
-        - "PartiallyInvalid=True UnsupportedValue: Dropped Rule 1 (request header: content-length: cannot be modified), 2 (match 0: route shop/partly/2/0: path: regex \"/(\": error parsing regexp: missing closing ): `/(`), 3 (match 0: route shop/partly/3/0: method: CONNECT tunnels are not supported), 4 (retry is in the Gateway API's experimental channel, which Aether does not support), 5 (sessionPersistence is in the Gateway API's experimental channel, which Aether does not support), 6 (filter ExternalAuth: the type is in the Gateway API's experimental channel, which Aether does not support): requests for valid matches get 500; invalid matches are ignored, so their requests go to the next matching rule or get 404"
+        - "PartiallyInvalid=True UnsupportedValue: Dropped Rule 1 (request header: content-length: cannot be modified), 2 (match 0: route shop/partly/2/0: path: regex \"/(\": error parsing regexp: missing closing ): `/(`), 3 (match 0: route shop/partly/3/0: method: CONNECT tunnels are not supported), 4 (backoff \"soon\" is not a valid duration), 5 (session: cookie \"a; Domain=example.com\": character ';' is not allowed in an HTTP token), 6 (filter ExternalAuth: the type is in the Gateway API's experimental channel, and Aether does not support it): requests for valid matches get 500; invalid matches are ignored, so their requests go to the next matching rule or get 404"
         - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a"
   HTTPRoute/shop/wholly:
     live:

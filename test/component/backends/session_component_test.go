@@ -24,7 +24,7 @@ spec:
   - sessionPersistence: {%s}
     backendRefs: [{name: stable, port: 80, weight: %d}, {name: canary, port: 80, weight: %d}]
 `
-	return fmt.Sprintf(text, "HTTPRoute", "cookie", "", stable, canary) +
+	return fmt.Sprintf(text, "HTTPRoute", "cookie", "absoluteTimeout: 1h, cookieConfig: {lifetimeType: Permanent}", stable, canary) +
 		fmt.Sprintf(text, "HTTPRoute", "header", "type: Header, sessionName: X-Session", stable, canary) +
 		fmt.Sprintf(text, "GRPCRoute", "grpc", "type: Header, sessionName: X-Session", stable, canary)
 }
@@ -75,6 +75,11 @@ func (s *session) visit() (pod string, changed bool) {
 	var got seen
 	if err := json.NewDecoder(resp.Body).Decode(&got); err != nil {
 		s.t.Fatalf("%s: status %d: %v", s.host, resp.StatusCode, err)
+	}
+	for _, cookie := range resp.Cookies() {
+		if cookie.MaxAge != 3600 {
+			s.t.Errorf("%s: the cookie does not last an hour: %s", s.host, cookie)
+		}
 	}
 	for name, values := range resp.Header {
 		if strings.HasPrefix(name, "X-Session") {

@@ -214,7 +214,7 @@ func (g gateway) await(t *testing.T, port int, host string, status int) (seen ec
 func (g gateway) awaitStatus(t *testing.T, route, text string) {
 	t.Helper()
 	eventually(t, func() (bool, string) {
-		data, err := os.ReadFile(filepath.Join(g.State.Status(), "HTTPRoute", "default", route+".yaml"))
+		data, err := os.ReadFile(filepath.Join(g.State.Status(), "httproute", "default", route+".yaml"))
 		return strings.Contains(string(data), text), fmt.Sprintf("the status of %s lacks %q: %s %v", route, text, data, err)
 	})
 }

@@ -3,6 +3,7 @@
 package listeners_test
 
 import (
+	"bufio"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -13,12 +14,16 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
+	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
 )
 
@@ -190,4 +195,59 @@ func TestHTTP3VerifiesClients(t *testing.T) {
 	}
 	w.apply(theirs.configMap("infra", "ca"))
 	w.eventually("CA replaced", "refused a refused", func() (string, error) { return ask(443) })
+}
+
+func TestHTTP3StreamsSurviveChangesAndDraining(t *testing.T) {
+	w, root := start(t, 443), issue(t, nil)
+	backend, err := echo.Start(t.Context(), echo.Config{Name: "a"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer backend.Close()
+	w.apply(class, parameters("Auto", fmt.Sprintf(http3On, "")), issue(t, root, "a.example").secret("infra", "cert"),
+		"{apiVersion: v1, kind: Service, metadata: {name: a, namespace: infra}, spec: {ports: [{port: 80}]}}",
+		fmt.Sprintf(`{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: a, namespace: infra, labels: {kubernetes.io/service-name: a}},
+  addressType: IPv4, ports: [{port: %d}], endpoints: [{addresses: [127.0.0.1]}]}`, backend.Port),
+		gateway("", "  - {name: a, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert}]}}\n"), route("infra", "a", "name: web", "", "a"))
+	c := w.dialQUIC(443, &tls.Config{RootCAs: root.Pool(), ServerName: "a.example"})
+	if c.conn == nil {
+		t.Fatal("the handshake failed")
+	}
+	stream, err := c.http.OpenRequestStream(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = stream.SetDeadline(time.Now().Add(waitTimeout))
+	if err := stream.SendRequestHeader(&http.Request{
+		Method: http.MethodConnect, Proto: "websocket", Host: "a.example", URL: &url.URL{Scheme: "https", Host: "a.example", Path: "/"},
+		Header: http.Header{"Sec-Websocket-Version": {"13"}, "Sec-Websocket-Key": {"AAAAAAAAAAAAAAAAAAAAAA=="}},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if resp, err := stream.ReadResponse(); err != nil || resp.StatusCode != http.StatusOK { //nolint:bodyclose // the body is the stream
+		t.Fatalf("the WebSocket did not open: %v, %v", resp, err)
+	}
+	messages := bufio.NewReader(stream)
+	if _, err := echo.ReadText(messages); err != nil { // describes the request
+		t.Fatal(err)
+	}
+	exchange := func(after string) {
+		t.Helper()
+		err := echo.WriteText(stream, after, true)
+		if got, readErr := echo.ReadText(messages); got != after {
+			t.Fatalf("after %s: got %q, %v, %v", after, got, err, readErr)
+		}
+	}
+
+	w.apply(parameters("Auto", fmt.Sprintf(http3On, ", trustedHops: 1")))
+	exchange("a change of the filter chain")
+	admin := envoyadmin.New(w.plane.AdminSocket())
+	defer admin.Close()
+	if err := admin.DrainListeners(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	exchange("the start of draining")
+	if n, err := admin.Connections(t.Context()); n != 1 || err != nil {
+		t.Errorf("draining waits for %d connections (%v), want 1", n, err)
+	}
 }
