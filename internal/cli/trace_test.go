@@ -123,6 +123,16 @@ func TestTraceNamesInvalidDocumentsAndEscapesText(t *testing.T) {
 	}
 }
 
+func TestTraceFollowsSessions(t *testing.T) {
+	for cookie, want := range map[string]string{"a=b": "default/new:80", "a=b; cart-backend=371986c64ba5": "default/old:80"} {
+		out, _, err := execute(t, "", "trace", "http://shop.example.com:8080/cart", "-H", "Cookie: "+cookie, "-o", "json", "../../examples/features/session-persistence")
+		var got trace.Result
+		if err != nil || json.Unmarshal([]byte(out), &got) != nil || len(got.Outcomes) != 1 || got.Outcomes[0].Backend != want {
+			t.Errorf("cookie %q: want %s, got %v: %s", cookie, want, err, out)
+		}
+	}
+}
+
 func TestTraceOnACluster(t *testing.T) {
 	const (
 		api   = "/apis/gateway.networking.k8s.io/v1/"

@@ -47,7 +47,23 @@ func (r Request) mismatch(m *routev3.RouteMatch) (Mismatch, error) {
 			return Mismatch{PartQuery, q.GetName()}, err
 		}
 	}
+	for _, c := range m.GetCookies() {
+		matches, err := compile(c.GetStringMatch())
+		if value, present := r.cookie(c.GetName()); err != nil || !present || !matches(value) {
+			return Mismatch{PartHeader, "cookie"}, err
+		}
+	}
 	return Mismatch{}, nil
+}
+
+// cookie returns the first value of a cookie, without quotes.
+func (r Request) cookie(name string) (value string, present bool) {
+	for pair := range strings.SplitSeq(strings.Join(r.Values("cookie"), ";"), ";") {
+		if value, present = strings.CutPrefix(strings.TrimLeft(pair, " "), name+"="); present {
+			return strings.Trim(value, `"`), true
+		}
+	}
+	return "", false
 }
 
 func (r Request) matchesPath(m *routev3.RouteMatch) (bool, error) {

@@ -67,6 +67,12 @@ func describeFilters(r route.Route, backend func(string) string) []Filter {
 	if r.Timeout > 0 {
 		list = append(list, Filter{Type: "Timeout", Detail: r.Timeout.String()})
 	}
+	if r.Retry != nil {
+		list = append(list, Filter{Type: "Retry", Detail: fmt.Sprintf("attempts %d, codes %v", r.Retry.Attempts, r.Retry.Codes)})
+	}
+	if r.Session != nil {
+		list = append(list, Filter{Type: "SessionPersistence", Detail: r.Session.Name})
+	}
 	for _, b := range r.Backends {
 		if b.Cluster != "" && b.Weight > 0 {
 			list = append(list, filters(b.Filters, backend(b.Cluster), backend)...)
