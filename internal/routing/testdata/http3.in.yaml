@@ -1,4 +1,4 @@
-# HTTP/3 adds a QUIC listener to each HTTPS port, unless it would bypass the PROXY protocol.
+# HTTP/3 adds a QUIC listener to each HTTPS port, unless the PROXY protocol is required or the UDP port is taken.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
@@ -47,3 +47,11 @@ kind: Secret
 metadata: {namespace: infra, name: cert}
 type: kubernetes.io/tls
 stringData: {tls.crt: "@one", tls.key: "@one"}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {namespace: infra, name: younger, creationTimestamp: "2026-01-03T00:00:00Z"}
+spec:
+  gatewayClassName: coxswain
+  listeners:
+  - {name: udp, port: 443, protocol: UDP}

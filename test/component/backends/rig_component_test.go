@@ -18,6 +18,7 @@ import (
 
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/netns"
 )
 
 const (
@@ -32,6 +33,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	netns.Main()
 	envoy = os.Getenv("AETHER_ENVOY")
 	os.Exit(instance.WithPrograms(envoy, func(programs string) int {
 		binaries = programs

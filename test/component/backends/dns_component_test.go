@@ -1,6 +1,6 @@
-//go:build component && linux
+//go:build component
 
-package externalname_test
+package backends_test
 
 import (
 	"net"
