@@ -1,0 +1,71 @@
+package auth
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	extauthzv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/ext_authz/v3"
+	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/envoy/wire"
+)
+
+// External asks an authorization service about each request.
+type External struct {
+	Cluster         string
+	Authority       string // host and port of the service, for gRPC
+	GRPC            bool
+	Path            string   // HTTP only: replaces the request's path
+	PathPrefix      string   // HTTP only: precedes the request's path
+	RequestHeaders  []string // HTTP only: further headers to send
+	IdentityHeaders []string // the only headers that the service may change
+	Timeout         time.Duration
+}
+
+// filter treats the service as untrusted, because a tenant of shared proxies runs it. The service cannot
+// change the route, Envoy's own headers or the metadata that other filters read.
+func (e External) filter() *extauthzv3.ExtAuthz {
+	config := &extauthzv3.ExtAuthz{
+		TransportApiVersion:            corev3.ApiVersion_V3,
+		StatusOnError:                  &typev3.HttpStatus{Code: typev3.StatusCode_ServiceUnavailable},
+		ValidateMutations:              true,
+		EnforceResponseHeaderLimits:    true,
+		EnableDynamicMetadataIngestion: wrapperspb.Bool(false),
+		DecoderHeaderMutationRules:     &mutationv3.HeaderMutationRules{DisallowAll: wrapperspb.Bool(true)},
+		DisallowedHeaders:              headerList(hcm.ScopeHeader),
+	}
+	if len(e.IdentityHeaders) > 0 {
+		config.DecoderHeaderMutationRules.AllowExpression = wire.Regex("(?i)" + alternatives(e.IdentityHeaders))
+	}
+	if e.GRPC {
+		config.MetadataContextNamespaces = []string{claimsNamespace}
+		config.Services = &extauthzv3.ExtAuthz_GrpcService{GrpcService: &corev3.GrpcService{
+			TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: e.Cluster, Authority: e.Authority}},
+			Timeout:         durationpb.New(e.Timeout),
+		}}
+		return config
+	}
+	config.AllowedHeaders = headerList(slices.Concat(e.RequestHeaders, []string{
+		"accept", "cookie", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-request-id",
+	})...)
+	config.Services = &extauthzv3.ExtAuthz_HttpService{HttpService: &extauthzv3.HttpService{
+		ServerUri:    Endpoint{URL: "http://" + e.Authority, Cluster: e.Cluster}.encode(e.Timeout),
+		PathOverride: e.Path,
+		PathPrefix:   strings.TrimRight(e.PathPrefix, "/"),
+		// Forward authentication servers read the original request from these headers.
+		AuthorizationRequest: &extauthzv3.AuthorizationRequest{HeadersToAdd: []*corev3.HeaderValue{
+			{Key: "x-forwarded-method", Value: "%REQ(:METHOD)%"}, {Key: "x-forwarded-uri", Value: "%REQ(:PATH)%"},
+		}},
+		AuthorizationResponse: &extauthzv3.AuthorizationResponse{
+			AllowedUpstreamHeaders:        headerList(e.IdentityHeaders...),
+			AllowedClientHeadersOnSuccess: headerList("set-cookie"), // lets the service renew a session
+		},
+	}}
+	return config
+}

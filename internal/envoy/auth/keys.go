@@ -1,0 +1,78 @@
+package auth
+
+import (
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/rsa"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/go-jose/go-jose/v4"
+)
+
+const (
+	// maxKeysSize limits a key set, in bytes. Each route scope that uses the set holds a copy.
+	maxKeysSize = 64 << 10
+	// minRSABits is the size that RFC 7518, 3.3 requires.
+	minRSABits = 2048
+)
+
+// ParseKeys validates a JSON Web Key Set, and returns its signature keys with only the members that Envoy
+// reads. It rejects private and symmetric keys, because Envoy shows key sets in its configuration dump.
+func ParseKeys(jwks []byte) (string, error) {
+	if len(jwks) > maxKeysSize {
+		return "", fmt.Errorf("has %d bytes, but the limit is %d", len(jwks), maxKeysSize)
+	}
+	var in struct {
+		Keys []json.RawMessage `json:"keys"`
+	}
+	if json.Unmarshal(jwks, &in) != nil { // the parser's errors quote the input
+		return "", errors.New(`must be a JSON Web Key Set of the form {"keys": [...]}`)
+	}
+	var out jose.JSONWebKeySet
+	for i, text := range in.Keys {
+		var key jose.JSONWebKey
+		switch {
+		case key.UnmarshalJSON(text) != nil:
+			return "", fmt.Errorf("key %d is not a valid RSA, EC or Ed25519 key", i)
+		case !key.IsPublic():
+			return "", fmt.Errorf("key %d is a private or symmetric key; list only public keys", i)
+		case key.Use != "" && key.Use != "sig":
+			continue
+		}
+		if err := checkKey(key); err != nil {
+			return "", fmt.Errorf("key %d: %w", i, err)
+		}
+		out.Keys = append(out.Keys, jose.JSONWebKey{Key: key.Key, KeyID: key.KeyID, Algorithm: key.Algorithm})
+	}
+	if len(out.Keys) == 0 {
+		return "", errors.New(`has no signature key in its list "keys"`)
+	}
+	text, err := json.Marshal(out)
+	if err != nil {
+		return "", fmt.Errorf("encode the keys: %w", err)
+	}
+	return string(text), nil
+}
+
+// checkKey rejects the keys that Envoy would reject or silently ignore.
+func checkKey(key jose.JSONWebKey) error {
+	var algorithms []string
+	switch k := key.Key.(type) {
+	case *rsa.PublicKey:
+		if k.N.BitLen() < minRSABits || k.N.Bit(0) == 0 || k.E != 3 && k.E != 65537 {
+			return fmt.Errorf("an RSA key needs an odd modulus of at least %d bits, and the exponent 3 or 65537", minRSABits)
+		}
+		algorithms = []string{"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"}
+	case *ecdsa.PublicKey:
+		algorithms = []string{map[int]string{256: "ES256", 384: "ES384", 521: "ES512"}[k.Params().BitSize]}
+	case ed25519.PublicKey:
+		algorithms = []string{"EdDSA"}
+	}
+	if key.Algorithm != "" && !slices.Contains(algorithms, key.Algorithm) {
+		return fmt.Errorf("alg must be absent or one of %v for this type of key", algorithms)
+	}
+	return nil
+}
