@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/routing/route/tlsroute"
 	"aether.io/aether/internal/routing/route/udproute"
 	"aether.io/aether/internal/routing/routepolicy"
+	"aether.io/aether/internal/routing/routepolicy/authpolicy"
 )
 
 // RouteKinds returns the route kinds that Aether serves. Register a new kind here.
@@ -42,7 +43,9 @@ func optional(k route.Kind) route.Kind {
 
 // RoutePolicyKinds returns the kinds of policies that attach to Gateways and routes. Register a new kind here.
 func RoutePolicyKinds() routepolicy.Kinds {
-	return routepolicy.Kinds{}
+	return routepolicy.Kinds{
+		authpolicy.Kind(),
+	}
 }
 
 // IsRoutePolicy reports whether a kind is one of [RoutePolicyKinds].

@@ -131,6 +131,8 @@ func (g *generator) object(k object.Key) object.Object {
 			Clients:     maybe(g, g.clients()),
 			Backends:    maybe(g, configv1.BackendPolicy{AllowExternalNames: maybe(g, g.IntN(4) > 0)}),
 		}}
+	case object.AuthPolicy:
+		return g.authPolicy(m)
 	case object.AccessPolicy:
 		return &configv1.AccessPolicy{ObjectMeta: m, Spec: configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{
 			From: []configv1.AccessSource{{Namespace: pick(g, g.namespace(), "not valid")}},

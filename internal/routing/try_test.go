@@ -2,6 +2,7 @@ package routing
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"testing"
 
@@ -49,7 +50,16 @@ func tryAll(t *testing.T, g *generator, r *replica, all map[object.Key]object.Ob
 	t.Helper()
 	other := g.quarantine(all)
 	would := newReplica(t)
-	would.take(would.graph.Update(changesTo(all), other))
+	remaining := maps.Clone(all) // a probe omits the quarantined policies that fail closed
+	maps.DeleteFunc(remaining, func(k object.Key, _ object.Object) bool {
+		_, quarantined := other[k]
+		return quarantined && k.Kind == object.AuthPolicy
+	})
+	changes := changesTo(remaining)
+	for i := range changes {
+		changes[i].Rejection = r.graph.rejected[changes[i].Key].why
+	}
+	would.take(would.graph.Update(changes, other))
 	for s, w := range r.resources {
 		for n := range w {
 			if n.TypeURL != envoy.ScopedRouteType {

@@ -14,6 +14,7 @@ const (
 	KindMeshConfig        = "MeshConfig"
 	KindGatewayParameters = "GatewayParameters"
 	KindAccessPolicy      = "AccessPolicy"
+	KindAuthPolicy        = "AuthPolicy"
 )
 
 // MeshConfigName is the required name of a MeshConfig, which limits each namespace to one.
@@ -31,6 +32,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&MeshConfig{}, &MeshConfigList{},
 		&GatewayParameters{}, &GatewayParametersList{},
 		&AccessPolicy{}, &AccessPolicyList{},
+		&AuthPolicy{}, &AuthPolicyList{},
 	)
 	metav1.AddToGroupVersion(s, GroupVersion())
 	return nil

@@ -10,6 +10,9 @@ func (r Route) Footprint() int64 {
 		return 0
 	}
 	var n int64
+	if guard, needed := r.guard(); needed {
+		n = guard.Footprint()
+	}
 	for _, m := range list {
 		n += footprint.Route(m)
 	}

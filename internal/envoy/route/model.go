@@ -32,6 +32,8 @@ type Route struct {
 	// GRPC marks a gRPC route. It responds with 503 wherever other routes respond with 500.
 	// Envoy converts a local 503 to the gRPC status UNAVAILABLE, which the Gateway API requires.
 	GRPC bool
+	// NotFound makes a route without backends respond with 404.
+	NotFound bool
 
 	Policies []AppliedPolicy
 	Chains   []stage.Chain // the filters of Policies, at most one chain per stage; CORS preflights skip them

@@ -59,7 +59,7 @@ func unescape(path string, convert func(string) string) string {
 		case !escaped:
 			b.WriteByte(path[i])
 			continue
-		case strings.IndexByte("-._~", c) >= 0 || '0' <= c && c <= '9' || 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z':
+		case unreserved(c):
 			b.WriteByte(c)
 		default:
 			b.WriteString(convert(path[i : i+3]))
@@ -67,6 +67,10 @@ func unescape(path string, convert func(string) string) string {
 		i += 2
 	}
 	return b.String()
+}
+
+func unreserved(c byte) bool {
+	return strings.IndexByte("-._~", c) >= 0 || '0' <= c && c <= '9' || 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z'
 }
 
 // escapeAt decodes the percent-escape at the start of s, if there is one.

@@ -22,6 +22,8 @@ type AppliedPolicy struct {
 	Target  object.Key // the Gateway, ListenerSet or route that the policy names
 	Section string     // the listener or rule of Target; empty for the whole object
 	Denies  bool       // the policy is unusable and fails closed, so the route returns an error status
+	// Restricts means that the policy limits who may use the route. See [WithGuards].
+	Restricts bool
 }
 
 // applyPolicies makes the given Envoy routes run the filters of r's policies.

@@ -170,7 +170,10 @@ func Respond(status uint32) *routev3.Route_DirectResponse {
 
 // noBackendStatus returns the HTTP status for requests that have no valid backend.
 func (r Route) noBackendStatus() uint32 {
-	if r.GRPC {
+	switch {
+	case r.NotFound:
+		return 404
+	case r.GRPC:
 		return 503
 	}
 	return 500

@@ -34,6 +34,7 @@ const (
 	GatewayParameters Kind = "GatewayParameters"
 	BackendTLSPolicy  Kind = "BackendTLSPolicy"
 	AccessPolicy      Kind = "AccessPolicy"
+	AuthPolicy        Kind = "AuthPolicy"
 )
 
 // Namespaced reports whether objects of the kind live in a namespace.

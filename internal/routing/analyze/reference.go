@@ -173,7 +173,7 @@ func (w *walk) policy(o object.Object) {
 			continue
 		}
 		for _, ref := range kind.References(o) {
-			w.to(ref.Path, string(ref.To.Group), string(ref.To.Kind), "", string(ref.To.Name))
+			w.to(ref.Path, string(ref.To.Group), string(ref.To.Kind), ref.Namespace, string(ref.To.Name)).Port = ref.Port
 		}
 	}
 }

@@ -129,7 +129,7 @@ func (a *analysis) routePolicy(k object.Key, causes []report.Cause) {
 	for i, cause := range causes {
 		unresolved := func(c report.Cause) bool { return c.Type != cause.Type && c.Path == cause.Path }
 		assumed := func(r reference) bool { // the target is invalid, or may exist outside the input
-			return r.From == k && r.Path == cause.Path && a.objects[r.To] == nil && (a.rejected[r.To] || !a.hasAll(r.To.Kind))
+			return r.From == k && r.Path == cause.Path && (a.stubs[r.To] || a.objects[r.To] == nil && (a.rejected[r.To] || !a.hasAll(r.To.Kind)))
 		}
 		switch {
 		case slices.Contains(causes[:i], cause), slices.ContainsFunc(a.refs, assumed):
@@ -155,7 +155,7 @@ func (a *analysis) condition(k object.Key, path string, c metav1.Condition) bool
 		return true
 	}
 	field := path[strings.LastIndex(path, ".")+1:] // the path already names it
-	a.report(k, as.ID, path, "%s", strings.TrimPrefix(c.Message, field+": "))
+	a.report(k, as.ID, path, "%s", strings.TrimPrefix(strings.TrimPrefix(c.Message, path+": "), field+": "))
 	return true
 }
 

@@ -23,6 +23,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/certs"
 )
@@ -133,11 +134,12 @@ func stubPortName(port int32) string { return "p" + strconv.Itoa(int(port)) }
 
 // allow creates a stub ReferenceGrant for a reference.
 func (a *analysis) allow(r reference) {
+	from, _ := routing.Describe(r.From.Kind)
 	k := object.Key{Kind: object.ReferenceGrant, Namespace: r.To.Namespace, Name: fmt.Sprintf("stand-in-%d", len(a.objects))}
 	a.objects[k], a.stubs[k] = &gatewayv1.ReferenceGrant{
 		ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name},
 		Spec: gatewayv1.ReferenceGrantSpec{
-			From: []gatewayv1.ReferenceGrantFrom{{Group: gatewayv1.GroupName, Kind: gatewayv1.Kind(r.From.Kind), Namespace: gatewayv1.Namespace(r.From.Namespace)}},
+			From: []gatewayv1.ReferenceGrantFrom{{Group: gatewayv1.Group(from.Resource.Group), Kind: gatewayv1.Kind(r.From.Kind), Namespace: gatewayv1.Namespace(r.From.Namespace)}},
 			To:   []gatewayv1.ReferenceGrantTo{{Kind: gatewayv1.Kind(r.To.Kind), Name: ptr.To(gatewayv1.ObjectName(r.To.Name))}},
 		},
 	}, true

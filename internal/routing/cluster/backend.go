@@ -32,3 +32,8 @@ func (t *Clusters) computeBackend(c *incremental.Node, k key.Service) backend.Po
 	}
 	return port.WithPolicy(k, by, invalid)
 }
+
+// UsesTLS reports whether a valid BackendTLSPolicy applies to a Service port.
+func (t *Clusters) UsesTLS(c *incremental.Node, k key.Service) bool {
+	return t.backend.Get(c, k).Policy != key.Name{}
+}

@@ -23,10 +23,13 @@ type Kind struct {
 	References func(object.Object) []Reference
 }
 
-// Reference is a reference to an object in the policy's namespace.
+// Reference is a reference from a policy to another object.
 type Reference struct {
 	Path string // field path within the policy
 	To   gatewayv1.LocalObjectReference
+	// Namespace and Port are set only for a backend. An empty Namespace means that of the policy.
+	Namespace string
+	Port      int32
 }
 
 // Target is an object, or one section of it, to which a policy attaches.

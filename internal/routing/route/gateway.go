@@ -152,6 +152,9 @@ func (p *gatewayParents) register(c *incremental.Node, k object.Key, b *binding)
 		}
 	}
 	for _, served := range b.byListener() {
+		for _, s := range served.Referenced {
+			p.Uses.Put(c, Use{Gateway: b.Gateway, Service: s}, k, none{})
+		}
 		for _, s := range b.Scopes {
 			for _, service := range served.Backends {
 				p.Backends.Put(c, key.Scoped[key.Service]{Scope: s, Of: service}, k, none{})

@@ -30,8 +30,10 @@ type Site struct {
 func (s Site) Targets(rule string) []policy.Target {
 	parent := s.Listener.Object(s.Listener.Kind)
 	return slices.Compact([]policy.Target{
-		{Object: s.Route, Section: rule}, {Object: s.Route},
-		{Object: parent, Section: s.Listener.Section}, {Object: parent},
+		{Object: s.Route, Section: rule},
+		{Object: s.Route},
+		{Object: parent, Section: s.Listener.Section},
+		{Object: parent},
 		{Object: s.Gateway.Object(object.Gateway)},
 	})
 }
@@ -40,6 +42,7 @@ func (s Site) Targets(rule string) []policy.Target {
 type Rules struct {
 	httprule.Set                      // its Backends include the clusters that the policies need
 	Resources    []*resource.Resource // the other resources that the policies need
+	Referenced   []key.Service        // the Service ports that the policies reference
 	// Footprint estimates the bytes of Envoy memory that the policies' filters use for each virtual host.
 	Footprint int64
 }
@@ -67,7 +70,9 @@ func (p *Policies) effective(c *incremental.Node, at Site, rule string) []effect
 			}
 			k := winner.Object(kind.Kind)
 			if of := p.compiled.Get(c, usage{k, at.Gateway}); of.usable() || kind.FailClosed {
-				list = append(list, effective{route.AppliedPolicy{Policy: k, Target: t.Object, Section: t.Section, Denies: !of.usable()}, of})
+				applied := route.AppliedPolicy{Policy: k, Target: t.Object, Section: t.Section, Denies: !of.usable()}
+				applied.Restricts = applied.Denies || kind.FailClosed && len(of.Chains) > 0
+				list = append(list, effective{applied, of})
 				break
 			}
 		}
@@ -88,6 +93,9 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 		rule := set.Section(m.Rule)
 		if _, known := byRule[rule]; !known {
 			byRule[rule] = p.effective(c, at, rule)
+			for _, e := range byRule[rule] {
+				a.Referenced = append(a.Referenced, e.Referenced...)
+			}
 		}
 		a.apply(m, byRule[rule])
 		a.useClusters(m.Route)

@@ -19,11 +19,11 @@ import (
 // Env gives [Kind.Compile] access to the objects that a policy references. The policy is compiled
 // again when one of them changes. An Env is valid only during the call.
 type Env struct {
-	config   Config
-	node     *incremental.Node
-	group    string
-	at       usage
-	backends *[]key.Service
+	config Config
+	node   *incremental.Node
+	group  string
+	at     usage
+	out    *compiled
 }
 
 // Gateway returns the Gateway for which the policy is compiled.
@@ -49,6 +49,12 @@ func (e Env) ConfigMap(name string) (*corev1.ConfigMap, bool) {
 	return store.Get[*corev1.ConfigMap](e.config.Entries, e.node, e.local(object.ConfigMap, name))
 }
 
+// Invalid reports whether the newest version of a Secret or ConfigMap failed validation. Secret and
+// ConfigMap then return its last good version, if there is one.
+func (e Env) Invalid(kind object.Kind, name string) bool {
+	return e.config.Entries.Rejection(e.node, e.local(kind, name)) != ""
+}
+
 func (e Env) local(kind object.Kind, name string) object.Key {
 	return object.Key{Kind: kind, Namespace: e.at.Policy.Namespace, Name: name}
 }
@@ -59,11 +65,18 @@ func (e Env) Backend(ref gatewayv1.BackendObjectReference, least envoy.Protocol)
 	from := cluster.Referrer{Group: e.group, Key: e.at.Policy}
 	service, problem := e.config.Clusters.Reference(e.node, from, &ref, from.Namespace)
 	if problem.IsZero() {
+		e.out.Referenced = append(e.out.Referenced, service)
 		service, problem = e.config.Clusters.Select(e.node, service, e.at.Gateway, backend.Use{Protocol: least})
 	}
 	if !problem.IsZero() {
 		return "", problem
 	}
-	*e.backends = append(*e.backends, service)
+	e.out.Backends = append(e.out.Backends, service)
 	return service.Cluster(), problem
+}
+
+// UsesTLS reports whether a BackendTLSPolicy applies to a reference that [Env.Backend] has accepted.
+func (e Env) UsesTLS(ref gatewayv1.BackendObjectReference) bool {
+	service := key.Resolve(e.at.Policy.Namespace, ref.Namespace, ref.Name)
+	return e.config.Clusters.UsesTLS(e.node, key.Service{Service: service, Port: uint32(*ref.Port)})
 }

@@ -24,6 +24,8 @@ type Kind struct {
 	object.Descriptor
 	// Targets returns spec.targetRefs.
 	Targets func(object.Object) []gatewayv1.LocalPolicyTargetReferenceWithSectionName
+	// References returns the other objects that a policy references, for analysis. It may be nil.
+	References func(object.Object) []policy.Reference
 	// Compile translates a policy for one Gateway.
 	Compile func(object.Object, Env) Effect
 	// Tuning returns the cluster settings of a policy. Only a kind that sets [Effect.Tuned] needs it. It is
@@ -55,6 +57,9 @@ func (k Kind) Policy() policy.Kind {
 		var list []policy.Reference
 		for i, t := range k.Targets(o) {
 			list = append(list, policy.Reference{Path: targetPath(i), To: gatewayv1.LocalObjectReference(t.LocalPolicyTargetReference)})
+		}
+		if k.References != nil {
+			list = append(list, k.References(o)...)
 		}
 		return list
 	}}

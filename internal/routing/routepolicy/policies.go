@@ -59,7 +59,8 @@ type usage struct {
 
 type compiled struct {
 	Effect
-	Backends []key.Service // the clusters that the filters call
+	Backends   []key.Service // the clusters that the filters call
+	Referenced []key.Service // the Service ports that the policy may reference, even if it is unusable
 }
 
 // New adds the policy collections to a graph.
@@ -98,9 +99,9 @@ func (p *Policies) compile(c *incremental.Node, at usage) compiled {
 	}
 	var out compiled
 	kind := p.config.Kinds.find(at.Policy.Kind)
-	out.Effect = kind.Compile(o, Env{config: p.config, node: c, group: kind.Resource.Group, at: at, backends: &out.Backends})
+	out.Effect = kind.Compile(o, Env{config: p.config, node: c, group: kind.Resource.Group, at: at, out: &out})
 	if !out.usable() {
-		return compiled{Effect: Effect{Invalid: out.Invalid, Refs: out.Refs}}
+		return compiled{Effect: Effect{Invalid: out.Invalid, Refs: out.Refs}, Referenced: out.Referenced}
 	}
 	return out
 }

@@ -1,9 +1,6 @@
 package table
 
 import (
-	"strings"
-
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/footprint"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/incremental"
@@ -49,10 +46,4 @@ func (s hostSet) tooManyCopies() bool {
 		}
 	}
 	return copies > own+copyAllowance
-}
-
-// matchesEverything reports whether a route has no conditions.
-func matchesEverything(r envoy.Route) bool {
-	return r.Path.Kind == envoy.PathPrefix && strings.TrimSuffix(r.Path.Value, "/") == "" &&
-		r.Method == "" && len(r.Headers) == 0 && len(r.Query) == 0
 }

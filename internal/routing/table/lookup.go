@@ -18,7 +18,7 @@ type Lookup struct {
 	Misdirected bool    // the host belongs to another table on the port, so requests get 421
 }
 
-// Entry is a match in a virtual host.
+// Entry is a match in a virtual host. For a guard (see [route.WithGuards]), only Route and Host are set.
 type Entry struct {
 	httprule.Match
 	Origin object.Key
@@ -56,8 +56,9 @@ func (t *Tables) entries(c *incremental.Node, k key.Table, v envoy.VirtualHost) 
 			byName[m.Name] = Entry{Match: m, Origin: from.Origin}
 		}
 	}
-	list := make([]Entry, len(v.Routes))
-	for i, r := range v.Routes {
+	routes := route.WithGuards(v.Host, v.Routes)
+	list := make([]Entry, len(routes))
+	for i, r := range routes {
 		list[i] = byName[r.Name]
 		list[i].Route, list[i].Host = r, route.Host{Name: v.Host, Port: v.Port, Secure: v.Secure}
 	}

@@ -127,7 +127,7 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 	for _, m := range matches {
 		out.Model.Routes = append(out.Model.Routes, m.Route)
 		out.Footprint += m.Footprint
-		out.Final = out.Final || matchesEverything(m.Route)
+		out.Final = out.Final || m.MatchesEverything()
 	}
 	// A named host without routes must exist to return 404. An empty catch-all host can be omitted.
 	if k.Host != hostname.Any || len(matches) > 0 {

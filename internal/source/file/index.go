@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/manifest"
+	"aether.io/aether/internal/source/standin"
 )
 
 // index tracks which files declare which objects, and decides which declaration is in effect. It does
@@ -52,7 +53,7 @@ type declaration struct {
 	number     int    // document number; 0 if retained from earlier content
 	raw        []byte // the document as JSON
 	findings   []manifest.Finding
-	good       *version // the latest valid version, or nil
+	good       *version // the latest valid version, a stand-in (see fallback), or nil
 	edited     bool     // edited since its problems were last reported
 	positional bool     // the findings may cite lines
 }
@@ -130,7 +131,7 @@ func (x *index) apply(l loaded, t *touched) bool {
 	}
 	f.sum, f.template = l.sum, l.template
 	f.setForeign(l.documents, t)
-	declarations, documentProblems, incomplete := f.read(l)
+	declarations, documentProblems, incomplete := f.read(l, x.live)
 	if incomplete {
 		declarations = f.retain(declarations)
 	}
@@ -190,7 +191,7 @@ func (x *index) setVanished(f *file, vanished bool, t *touched) {
 
 // read builds the declarations of a parsed file. The result is incomplete if a document cannot be
 // identified. In that case, a missing object must not be treated as deleted.
-func (f *file) read(l loaded) (declarations []*declaration, documentProblems []source.Problem, incomplete bool) {
+func (f *file) read(l loaded, live map[object.Key]*version) (declarations []*declaration, documentProblems []source.Problem, incomplete bool) {
 	before := f.byKey()
 	seen := map[object.Key]int{}
 	for i := range l.documents {
@@ -218,8 +219,8 @@ func (f *file) read(l loaded) (declarations []*declaration, documentProblems []s
 			c.findings = a.Findings
 			if a.Object != nil {
 				c.good = newVersion(doc.Raw, a)
-			} else if old := before[doc.Key]; old != nil {
-				c.good = old.good
+			} else {
+				c.good = fallback(doc.Key, doc.Raw, cmp.Or(before[doc.Key], c).good, live[doc.Key])
 			}
 		}
 		declarations = append(declarations, c)
@@ -523,10 +524,12 @@ func (x *index) findingsOf(c *declaration) []manifest.Finding {
 	if more > 0 {
 		*last = addClause(*last, fmt.Sprintf("and %d more", more))
 	}
-	switch owner {
-	case nil:
+	switch {
+	case owner == c && standin.Needed(c.key.Kind):
+		*last = addClause(*last, "requests to the policy's targets fail")
+	case owner == nil:
 		*last = addClause(*last, "there is no good version to fall back to, so the object is not in effect")
-	case c:
+	case owner == c:
 		*last = addClause(*last, "its last good version stays in effect")
 	default:
 		*last = addClause(*last, fmt.Sprintf("the version in %s is in effect", owner.file.path))

@@ -179,7 +179,8 @@ func (f *session) decode(ctx context.Context, doc, old *manifest.Document) manif
 	return a
 }
 
-// admitCopy builds declarations from a saved copy. It skips objects that the current CRDs reject.
+// admitCopy builds declarations from a saved copy. It skips objects that the current CRDs reject,
+// unless they need a stand-in.
 func (f *session) admitCopy(ctx context.Context, objects []byte) []*declaration {
 	documents, err := manifest.ParseJSON(objects)
 	if err != nil {
@@ -193,6 +194,8 @@ func (f *session) admitCopy(ctx context.Context, objects []byte) []*declaration 
 		}
 		if a := f.decode(ctx, doc, nil); a.Object != nil {
 			out = append(out, &declaration{key: doc.Key, raw: doc.Raw, good: newVersion(doc.Raw, a)})
+		} else if v := fallback(doc.Key, doc.Raw, nil, nil); v != nil {
+			out = append(out, &declaration{key: doc.Key, raw: doc.Raw, good: v})
 		}
 	}
 	return out

@@ -20,7 +20,7 @@ import (
 // of the wrong type. With a typed list, that one object would make the whole list fail to decode.
 
 // decoder converts an unstructured object to its Go type. If the object is invalid, reason lists the
-// errors with their field paths, and only the metadata of the result is set.
+// errors with their field paths, and the result has only metadata or is a stand-in.
 type decoder interface {
 	decode(u *unstructured.Unstructured) (o object.Object, reason string)
 }

@@ -37,6 +37,8 @@ type kind struct {
 	Optional bool
 	// Policy is true for policy kinds.
 	Policy bool
+	// FailClosed is true for policy kinds that restrict access.
+	FailClosed bool
 	// Namespace restricts the watch to one namespace. Empty means all namespaces.
 	Namespace string
 	// Trim removes unused kind-specific fields in place, to save memory. It may be nil.
@@ -128,7 +130,10 @@ func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Valid
 	k := kind{
 		Name: d.Kind, Resource: d.Resource, New: d.New, Cluster: !d.Kind.Namespaced(),
 		Versions: d.Versions(), Served: d.Resource.Version, Optional: d.Optional, Policy: d.IsPolicy() || d.Kind == object.AccessPolicy,
-		Selector: source.FieldSelector(d.Kind), Trim: trimmer(d, withheld),
+		FailClosed: d.FailClosed, Selector: source.FieldSelector(d.Kind), Trim: trimmer(d, withheld),
+	}
+	if d.FailClosed {
+		k.New, k.Decoder = newUnstructured, failClosedDecoder{d, crds}
 	}
 	switch d.Kind {
 	case object.Gateway:
@@ -227,13 +232,13 @@ func trimEndpointSlice(o object.Object) {
 // caBundleKey is the entry that holds CA certificates in Secrets and ConfigMaps.
 const caBundleKey = certs.BundleKey
 
-// trimSecret keeps only the TLS key pair and CA certificates, so that unrelated secrets are not held
-// in memory. It removes all data from the withheld Secret.
+// trimSecret keeps only the entries that Aether reads, so that unrelated secrets are not held in
+// memory. It removes all data from the withheld Secret.
 func trimSecret(withheld types.NamespacedName) func(object.Object) {
 	return func(o object.Object) {
 		s := o.(*corev1.Secret)
 		stored := map[string][]byte{}
-		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey, caBundleKey} {
+		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey, caBundleKey, configv1.BasicAuthKey, configv1.OIDCClientSecretKey} {
 			if value, has := s.Data[key]; has {
 				stored[key] = value
 			}
@@ -245,16 +250,21 @@ func trimSecret(withheld types.NamespacedName) func(object.Object) {
 	}
 }
 
-// trimConfigMap keeps only the CA certificates.
+// trimConfigMap keeps only CA certificates and JSON Web Key Sets.
 func trimConfigMap(o object.Object) {
 	m := o.(*corev1.ConfigMap)
-	text, isText := m.Data[caBundleKey]
-	binary, isBinary := m.BinaryData[caBundleKey]
-	m.Data, m.BinaryData, m.Annotations = nil, nil, nil
-	if isText {
-		m.Data = map[string]string{caBundleKey: text}
+	m.Data, m.BinaryData, m.Annotations = configMapEntries(m.Data), configMapEntries(m.BinaryData), nil
+}
+
+// configMapEntries returns the entries that Aether reads, or nil if there are none.
+func configMapEntries[V string | []byte](all map[string]V) (kept map[string]V) {
+	for _, key := range []string{caBundleKey, configv1.JWKSKey} {
+		if value, has := all[key]; has {
+			if kept == nil {
+				kept = map[string]V{}
+			}
+			kept[key] = value
+		}
 	}
-	if isBinary {
-		m.BinaryData = map[string][]byte{caBundleKey: binary}
-	}
+	return kept
 }

@@ -172,7 +172,9 @@ func (m *mirror) set(changes []object.Change, v *received) []object.Change {
 		m.clearFallback(k)
 		return append(changes, object.Change{Key: k, Object: o})
 	}
-	if _, already := m.fallback[k]; !already {
+	if m.kind.FailClosed { // o is a stand-in
+		m.fallback[k] = o
+	} else if _, already := m.fallback[k]; !already {
 		if !known {
 			old = m.lastGood.get(k, o.GetUID())
 		}

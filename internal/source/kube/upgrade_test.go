@@ -6,6 +6,8 @@ import (
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -106,10 +108,20 @@ func TestRouteAndPolicyStatusUpdatesEmitNoChange(t *testing.T) {
 			continue
 		}
 		r := read(t, d.Kind)
-		if err := r.Add(d.New()); err != nil || len(r.changes(t)) != 1 {
+		wire := func(o object.Object) object.Object { // as the client decodes it
+			if r.kind.Decoder == nil {
+				return o
+			}
+			fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return &unstructured.Unstructured{Object: fields}
+		}
+		if err := r.Add(wire(d.New())); err != nil || len(r.changes(t)) != 1 {
 			t.Fatalf("%s was not added: %v", d.Kind, err)
 		}
-		if err := r.Update(updated); err != nil {
+		if err := r.Update(wire(updated)); err != nil {
 			t.Fatal(err)
 		}
 		if got := r.changes(t); len(got) != 0 {

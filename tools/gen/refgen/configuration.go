@@ -43,7 +43,9 @@ type crd struct {
 // foreign describes fields of Kubernetes types. Their subfields are left to the Kubernetes
 // documentation.
 var foreign = map[string]string{
-	"affinity": "Affinity of a Pod", "tolerations": "list of a Pod's tolerations", "topologySpreadConstraints": "list of a Pod's constraints",
+	"backendRef": "`name`, `port` and an optional `namespace`",
+	"targetRefs": "list of `group`, `kind`, `name` and an optional `sectionName`",
+	"affinity":   "Affinity of a Pod", "tolerations": "list of a Pod's tolerations", "topologySpreadConstraints": "list of a Pod's constraints",
 }
 
 const head = `# Configuration
@@ -63,6 +65,7 @@ var crdFiles = []string{
 	"charts/crds/templates/config.aether.io_meshconfigs.yaml",
 	"charts/crds/templates/config.aether.io_gatewayparameters.yaml",
 	"charts/crds/templates/config.aether.io_accesspolicies.yaml",
+	"charts/crds/templates/config.aether.io_authpolicies.yaml",
 }
 
 // configuration renders the page of CRD fields.

@@ -156,7 +156,7 @@ func (s *Sink) changeWith(ctx context.Context, client rest.Interface, k object.K
 	version := "0"
 	for try := 1; ; try++ {
 		now := kind.New()
-		err := read(request(client.Get()).VersionedParams(&metav1.GetOptions{ResourceVersion: version}, metav1.ParameterCodec).Do(ctx), now)
+		err := read(request(client.Get()).VersionedParams(&metav1.GetOptions{ResourceVersion: version}, metav1.ParameterCodec).Do(ctx), kind, now)
 		missing := apierrors.IsNotFound(err)
 		if version == "0" && (missing || err == nil && uid != "" && now.GetUID() != uid) {
 			version = "" // the cache may be stale
@@ -183,8 +183,8 @@ func (s *Sink) changeWith(ctx context.Context, client rest.Interface, k object.K
 	}
 }
 
-// readAccessPolicy decodes all but the spec.
-func readAccessPolicy(from rest.Result, into *configv1.AccessPolicy) error {
+// readWithoutSpec decodes all but the spec.
+func readWithoutSpec(from rest.Result, into object.Object) error {
 	if err := from.Error(); err != nil {
 		return err
 	}
@@ -192,17 +192,22 @@ func readAccessPolicy(from rest.Result, into *configv1.AccessPolicy) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, &struct {
-		*configv1.AccessPolicy
-		Spec json.RawMessage `json:"spec"`
-	}{AccessPolicy: into})
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(text, &fields); err != nil {
+		return err
+	}
+	delete(fields, "spec")
+	if text, err = json.Marshal(fields); err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
 }
 
-// read decodes a response. It drops the spec of a MeshConfig or AccessPolicy, which may be undecodable and
-// which a status update ignores.
-func read(from rest.Result, into object.Object) error {
-	if policy, is := into.(*configv1.AccessPolicy); is {
-		return readAccessPolicy(from, policy)
+// read decodes a response. It drops the spec of a MeshConfig and of a policy that restricts access, which
+// may be undecodable and which a status update ignores.
+func read(from rest.Result, kind object.Descriptor, into object.Object) error {
+	if kind.FailClosed || kind.Kind == object.AccessPolicy {
+		return readWithoutSpec(from, into)
 	}
 	c, is := into.(*configv1.MeshConfig)
 	if !is {

@@ -1,0 +1,222 @@
+package configv1
+
+import gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+// JWTAuth configures the verification of JSON Web Tokens (RFC 7519).
+//
+// +kubebuilder:object:generate=true
+// +kubebuilder:validation:XValidation:rule="!(has(self.fromHeader) && has(self.fromCookie))",message="set at most one of fromHeader and fromCookie"
+type JWTAuth struct {
+	// Issuers to trust. A token of any one of them is enough.
+	// +required
+	// +listType=map
+	// +listMapKey=issuer
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=4
+	Providers []JWTProvider `json:"providers"`
+
+	// Header whose whole value is the token. By default, the token follows "Authorization: Bearer".
+	// +optional
+	FromHeader AuthHeaderName `json:"fromHeader,omitempty"`
+
+	// Cookie that holds the token.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^[-A-Za-z0-9._]+$`
+	FromCookie string `json:"fromCookie,omitempty"`
+
+	JWTClaims `json:",inline"`
+}
+
+// JWTProvider is an issuer of tokens.
+//
+// +kubebuilder:object:generate=true
+type JWTProvider struct {
+	// Value of the iss claim.
+	// +required
+	Issuer JWTValue `json:"issuer"`
+
+	// Values of which the aud claim must contain one. If absent, tokens for every audience are accepted.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	Audiences []JWTValue `json:"audiences,omitempty"`
+
+	// Public keys of the issuer.
+	// +required
+	Keys JWTKeys `json:"keys"`
+}
+
+// JWTValue is the value of a claim.
+//
+// +kubebuilder:validation:MinLength=1
+// +kubebuilder:validation:MaxLength=256
+type JWTValue string
+
+// JWTKeys is the source of a JSON Web Key Set (RFC 7517).
+//
+// +kubebuilder:object:generate=true
+// +kubebuilder:validation:XValidation:rule="[has(self.inline), has(self.configMapRef), has(self.remote)].exists_one(set, set)",message="set exactly one of inline, configMapRef and remote"
+type JWTKeys struct {
+	// The key set as JSON.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=65536
+	Inline string `json:"inline,omitempty"`
+
+	// ConfigMap whose entry jwks holds the key set.
+	// +optional
+	ConfigMapRef *AuthObjectReference `json:"configMapRef,omitempty"`
+
+	// Endpoint from which each proxy fetches the key set.
+	// +optional
+	Remote *AuthEndpoint `json:"remote,omitempty"`
+}
+
+// AuthURL is an absolute HTTP or HTTPS URL without user information and fragment.
+//
+// +kubebuilder:validation:MaxLength=1024
+// +kubebuilder:validation:Pattern=`^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$`
+type AuthURL string
+
+// AuthEndpoint is a URL that proxies request from a Service.
+//
+// +kubebuilder:object:generate=true
+type AuthEndpoint struct {
+	// Supplies the Host header and the path. With https, the Service needs a BackendTLSPolicy.
+	// +required
+	URL AuthURL `json:"url"`
+
+	// Service to connect to. A Service in another namespace needs a ReferenceGrant.
+	// +required
+	BackendRef gatewayv1.BackendObjectReference `json:"backendRef"`
+}
+
+// JWTClaims checks and forwards the claims of a verified token.
+//
+// +kubebuilder:object:generate=true
+type JWTClaims struct {
+	// Claims that a token must all have. Other tokens get 403.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	RequiredClaims []JWTRequiredClaim `json:"requiredClaims,omitempty"`
+
+	// Claims to pass to the backend in headers. The client's values are removed.
+	// +optional
+	// +listType=map
+	// +listMapKey=header
+	// +kubebuilder:validation:MaxItems=16
+	ClaimHeaders []JWTClaimHeader `json:"claimHeaders,omitempty"`
+}
+
+// JWTClaimName is the name of a top-level claim or, if it starts with a slash, a JSON Pointer (RFC 6901)
+// to a member of nested objects.
+//
+// +kubebuilder:validation:MaxLength=256
+// +kubebuilder:validation:Pattern=`^([^/].*|(/([^/~]|~[01])+)+)$`
+type JWTClaimName string
+
+// JWTRequiredClaim is a condition on one claim.
+//
+// +kubebuilder:object:generate=true
+type JWTRequiredClaim struct {
+	// Name of the claim, or a JSON Pointer such as /realm_access/roles.
+	// +required
+	Claim JWTClaimName `json:"claim"`
+
+	// The claim must equal one of these values or, if it is a list, contain one.
+	// +required
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=64
+	Values []JWTValue `json:"values"`
+}
+
+// JWTClaimHeader copies a claim to a request header.
+type JWTClaimHeader struct {
+	// Name of the claim, or a JSON Pointer such as /address/country.
+	// +required
+	Claim JWTClaimName `json:"claim"`
+
+	// Header to set.
+	// +required
+	Header AuthIdentityHeader `json:"header"`
+}
+
+// OIDCClientAuthentication is how the proxy sends the client secret to the token endpoint.
+//
+// +kubebuilder:validation:Enum=Basic;Post
+type OIDCClientAuthentication string
+
+// Values of OIDCClientAuthentication: the methods client_secret_basic and client_secret_post.
+const (
+	OIDCClientBasic OIDCClientAuthentication = "Basic"
+	OIDCClientPost  OIDCClientAuthentication = "Post"
+)
+
+// OIDCScope is an OAuth scope (RFC 6749, 3.3).
+//
+// +kubebuilder:validation:MaxLength=256
+// +kubebuilder:validation:Pattern=`^[!#-\[\]-~]+$`
+type OIDCScope string
+
+// OIDCAuth configures login with the authorization code flow of OpenID Connect. The issuer and the
+// endpoints are listed in the provider's document /.well-known/openid-configuration.
+//
+// +kubebuilder:object:generate=true
+type OIDCAuth struct {
+	// Value of the iss claim in ID tokens.
+	// +required
+	Issuer JWTValue `json:"issuer"`
+
+	// URL to which browsers are redirected to log in.
+	// +required
+	AuthorizationEndpoint AuthURL `json:"authorizationEndpoint"`
+
+	// Endpoint at which proxies obtain tokens.
+	// +required
+	TokenEndpoint AuthEndpoint `json:"tokenEndpoint"`
+
+	// URL to which browsers are redirected to log out of the provider.
+	// +optional
+	EndSessionEndpoint AuthURL `json:"endSessionEndpoint,omitempty"`
+
+	// Public keys that verify ID tokens.
+	// +required
+	Keys JWTKeys `json:"keys"`
+
+	// ID of the client at the provider.
+	// +required
+	ClientID JWTValue `json:"clientID"`
+
+	// Secret whose entry client-secret holds the client secret.
+	// +required
+	SecretRef AuthObjectReference `json:"secretRef"`
+
+	// Whether the client secret is sent in the Authorization header or in the body. Default Basic.
+	// +optional
+	ClientAuthentication OIDCClientAuthentication `json:"clientAuthentication,omitempty"`
+
+	// Scopes to request in addition to openid.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=16
+	Scopes []OIDCScope `json:"scopes,omitempty"`
+
+	// Path to which the provider returns the browser. It must match a rule that this policy protects.
+	// Default /oauth2/callback.
+	// +optional
+	RedirectPath AuthPath `json:"redirectPath,omitempty"`
+
+	// Path that ends the session. It must match a rule that this policy protects. Default /oauth2/logout.
+	// +optional
+	LogoutPath AuthPath `json:"logoutPath,omitempty"`
+
+	// Passes the access token to the backend as "Authorization: Bearer".
+	// +optional
+	ForwardAccessToken bool `json:"forwardAccessToken,omitempty"`
+
+	JWTClaims `json:",inline"`
+}

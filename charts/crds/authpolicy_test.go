@@ -1,0 +1,45 @@
+package crds_test
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAuthPolicyAdmission(t *testing.T) {
+	const (
+		service  = "backendRef: {name: a, port: 80}"
+		provider = "{issuer: a, keys: {inline: x}}"
+	)
+	remote := func(url string) string {
+		return `jwt: {providers: [{issuer: a, keys: {remote: {url: "` + url + `", ` + service + `}}}]}`
+	}
+	for name, tc := range map[string]struct{ fields, rejection string }{
+		"public":                    {"public: true", ""},
+		"three checks":              {"clientIP: {deny: ['::/0']}, basic: {secretRef: {name: a}}, external: {protocol: GRPC, " + service + "}", ""},
+		"no check":                  {"public: false", "set either public"},
+		"public with a check":       {"public: true, basic: {secretRef: {name: a}}", "set either public"},
+		"two methods":               {"basic: {secretRef: {name: a}}, jwt: {providers: [" + provider + "]}", "at most one of basic"},
+		"no ranges":                 {"clientIP: {}", "allow, deny or both"},
+		"an empty allow list":       {"clientIP: {allow: []}", "at least 1"},
+		"an address for a range":    {"clientIP: {allow: [192.0.2.1]}", "clientIP.allow[0]"},
+		"a quote in the realm":      {`basic: {secretRef: {name: a}, realm: 'a"b'}`, "basic.realm"},
+		"a header of Envoy":         {"basic: {secretRef: {name: a}, userHeader: X-Envoy-Retry-On}", "reserved"},
+		"a framing header":          {"external: {protocol: HTTP, identityHeaders: [Content-Length], " + service + "}", "reserved"},
+		"a path for gRPC":           {"external: {protocol: GRPC, path: /a, " + service + "}", "require protocol HTTP"},
+		"no keys":                   {"jwt: {providers: [{issuer: a, keys: {}}]}", "exactly one"},
+		"a repeated issuer":         {"jwt: {providers: [" + provider + ", " + provider + "]}", "Duplicate"},
+		"a claim without values":    {"jwt: {providers: [" + provider + "], requiredClaims: [{claim: a, values: []}]}", "at least 1"},
+		"an invalid pointer":        {"jwt: {providers: [" + provider + "], requiredClaims: [{claim: /a//b, values: [a]}]}", "claim"},
+		"a URL with port and query": {remote("https://a.example:8443/keys?p=a%20b"), ""},
+		"a URL with a password":     {remote("https://ann:secret@a.example/"), "remote.url"},
+		"a URL of a file":           {remote("file:///keys"), "remote.url"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			unknown, rejection := admit(t, `{apiVersion: config.aether.io/v1, kind: AuthPolicy, metadata: {name: x, namespace: x},
+  spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: web}], `+tc.fields+`}}`)
+			if len(unknown) > 0 || (tc.rejection == "") != (rejection == "") || !strings.Contains(rejection, tc.rejection) {
+				t.Errorf("got %q and unknown fields %q, want %q", rejection, unknown, tc.rejection)
+			}
+		})
+	}
+}

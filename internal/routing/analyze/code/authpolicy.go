@@ -1,0 +1,21 @@
+package code
+
+import "aether.io/aether/internal/model/object"
+
+// authPolicies returns the codes that only AuthPolicies have.
+func authPolicies() []Code {
+	return []Code{
+		{
+			ID: "AET3311", Severity: Error, Title: "an AuthPolicy is invalid or cannot apply to its target",
+			Meaning: "If a field is invalid, requests to the policy's targets get 500 (UNAVAILABLE for a GRPCRoute). If the target carries no HTTP requests of a Gateway, the policy does not protect it.",
+			Fix:     "Correct the field named in the message.",
+			From:    []Condition{{object.AuthPolicy, "Accepted", ""}},
+		},
+		{
+			ID: "AET3312", Severity: Error, Title: "a Secret, ConfigMap or Service of an AuthPolicy is missing or unusable",
+			Meaning: "The policy cannot be enforced, so requests to its targets get 500 (UNAVAILABLE for a GRPCRoute).",
+			Fix:     "Create or correct the object named in the message. A Service in another namespace needs a ReferenceGrant from AuthPolicy, and an https URL needs a BackendTLSPolicy.",
+			From:    []Condition{{object.AuthPolicy, "ResolvedRefs", ""}},
+		},
+	}
+}

@@ -1,0 +1,52 @@
+package routing
+
+import (
+	"bytes"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/scope"
+)
+
+func (g *generator) authPolicy(m metav1.ObjectMeta) *configv1.AuthPolicy {
+	name := func() gatewayv1.ObjectName { return pick[gatewayv1.ObjectName](g, "one", "two", "three") }
+	return &configv1.AuthPolicy{ObjectMeta: m, Spec: configv1.AuthPolicySpec{
+		TargetRefs: []gatewayv1.LocalPolicyTargetReferenceWithSectionName{{LocalPolicyTargetReference: gatewayv1.LocalPolicyTargetReference{
+			Group: gatewayv1.GroupName, Kind: pick[gatewayv1.Kind](g, "Gateway", "ListenerSet", "HTTPRoute", "GRPCRoute"), Name: name(),
+		}}},
+		ClientIP: maybe(g, configv1.ClientIPFilter{Deny: []configv1.CIDR{pick[configv1.CIDR](g, "192.0.2.0/24", "::/0", "garbage")}}),
+		External: maybe(g, configv1.ExternalAuth{
+			Protocol:   pick(g, configv1.ExternalAuthHTTP, configv1.ExternalAuthGRPC),
+			BackendRef: gatewayv1.BackendObjectReference{Name: name(), Namespace: maybe(g, gatewayv1.Namespace(g.namespace())), Port: new(int32(80))},
+		}),
+	}}
+}
+
+func TestClientSecretReachesOnlyTheProxiesThatUseIt(t *testing.T) {
+	r := newReplica(t)
+	holders := 0
+	for s, d := range r.apply(readManifests(t, "testdata/auth-policy.in.yaml")...).Resources {
+		for _, c := range d.Changed {
+			if !bytes.Contains(c.Payload, []byte("hunter2")) {
+				continue
+			}
+			if holders++; s != scope.SharedPool() || c.TypeURL != envoy.SecretType {
+				t.Errorf("%s of scope %s has the client secret", c.Name, s)
+			}
+		}
+	}
+	removed := 0
+	for _, n := range r.apply(object.Change{Key: object.Key{Kind: object.AuthPolicy, Namespace: "shop", Name: "login"}}).Resources[scope.SharedPool()].Removed {
+		if n.TypeURL == envoy.SecretType {
+			removed++
+		}
+	}
+	if holders != 1 || removed != 2 {
+		t.Errorf("%d resources have the client secret, and %d secrets are removed with the policy; want 1 and 2", holders, removed)
+	}
+}

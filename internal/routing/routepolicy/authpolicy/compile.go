@@ -1,0 +1,156 @@
+package authpolicy
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/utils/ptr"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/auth"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/routepolicy"
+)
+
+// Defaults of optional fields.
+const (
+	defaultRealm               = "Restricted"
+	defaultRedirectPath        = "/oauth2/callback"
+	defaultLogoutPath          = "/oauth2/logout"
+	defaultTimeoutMilliseconds = 2000
+)
+
+// compiler is the state of compiling one policy. It continues after a problem, so that the status lists all.
+type compiler struct {
+	env       routepolicy.Env
+	policy    *configv1.AuthPolicy
+	invalid   []condition.Problem
+	refs      []condition.Problem
+	resources []*resource.Resource
+}
+
+func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
+	if why := env.Rejection(); why != "" {
+		return routepolicy.Effect{Invalid: condition.Problemf(gatewayv1.PolicyReasonInvalid, "%s", why).At("spec")}
+	}
+	c := &compiler{env: env, policy: o.(*configv1.AuthPolicy)}
+	spec := &c.policy.Spec
+	model := auth.Policy{Basic: c.basic(spec.Basic), Token: c.token(spec.JWT), Login: c.login(spec.OIDC), External: c.external(spec.External)}
+	if spec.ClientIP != nil {
+		model.Allow, model.Deny = c.ranges("spec.clientIP.allow", spec.ClientIP.Allow), c.ranges("spec.clientIP.deny", spec.ClientIP.Deny)
+	}
+	effect := routepolicy.Effect{Resources: c.resources}
+	if len(c.invalid)+len(c.refs) == 0 {
+		var err error
+		if effect.Chains, err = model.Chains(); err != nil {
+			c.reject("spec", "%v", err)
+		} else if spec.Public != (len(effect.Chains) == 0) {
+			c.reject("spec", "set either public: true, or at least one check")
+		}
+	}
+	effect.Invalid, effect.Refs = condition.Combine(c.invalid), condition.Combine(c.refs)
+	return effect
+}
+
+// reject records that a field of the policy is invalid.
+func (c *compiler) reject(path, format string, args ...any) {
+	c.invalid = append(c.invalid, at(path, condition.Problemf(gatewayv1.PolicyReasonInvalid, format, args...)))
+}
+
+// unresolved records that the object which a field references is missing or unusable.
+func (c *compiler) unresolved(path string, p condition.Problem) { c.refs = append(c.refs, at(path, p)) }
+
+func at(path string, p condition.Problem) condition.Problem {
+	return condition.Problem{Reason: p.Reason, Message: path + ": " + p.Message, Field: path}
+}
+
+func (c *compiler) ranges(path string, list []configv1.CIDR) []netip.Prefix {
+	out := make([]netip.Prefix, len(list))
+	for i, cidr := range list {
+		var err error
+		if out[i], err = auth.ParseRange(string(cidr)); err != nil {
+			c.reject(fmt.Sprintf("%s[%d]", path, i), "%q is not a CIDR such as 192.0.2.0/24", cidr)
+		}
+	}
+	return out
+}
+
+func (c *compiler) basic(spec *configv1.BasicAuth) *auth.Basic {
+	if spec == nil {
+		return nil
+	}
+	out := &auth.Basic{Realm: cmp.Or(spec.Realm, defaultRealm)}
+	if spec.UserHeader != "" {
+		out.UserHeader = c.identityHeader("spec.basic.userHeader", spec.UserHeader)
+	}
+	c.secret("spec.basic.secretRef", spec.SecretRef, configv1.BasicAuthKey, func(value []byte) (err error) {
+		out.Users, err = auth.ParseUsers(value)
+		return err
+	})
+	return out
+}
+
+// identityHeader returns the name of a header that an authentication method sets. The client's value is
+// removed first, so the header cannot also carry a credential.
+func (c *compiler) identityHeader(path string, header configv1.AuthIdentityHeader) string {
+	name := strings.ToLower(string(header))
+	if name == auth.Authorization || name == c.tokenHeader() {
+		c.reject(path, "%s carries the client's credentials; choose another header", header)
+	}
+	return name
+}
+
+// tokenHeader returns the header other than Authorization that carries a token, or "".
+func (c *compiler) tokenHeader() string {
+	if jwt := c.policy.Spec.JWT; jwt != nil {
+		return strings.ToLower(string(jwt.FromHeader))
+	}
+	return ""
+}
+
+func (c *compiler) external(spec *configv1.ExternalAuth) *auth.External {
+	if spec == nil {
+		return nil
+	}
+	service := key.Resolve(c.policy.Namespace, spec.BackendRef.Namespace, spec.BackendRef.Name)
+	out := &auth.External{
+		Authority: fmt.Sprintf("%s.%s:%d", service.Name, service.Namespace, ptr.Deref(spec.BackendRef.Port, 0)),
+		GRPC:      spec.Protocol == configv1.ExternalAuthGRPC, Path: string(spec.Path), PathPrefix: string(spec.PathPrefix),
+		RequestHeaders: lower(spec.RequestHeaders), IdentityHeaders: lower(spec.IdentityHeaders),
+		Timeout: time.Duration(ptr.Deref(spec.TimeoutMilliseconds, defaultTimeoutMilliseconds)) * time.Millisecond,
+	}
+	if i := slices.Index(out.IdentityHeaders, c.tokenHeader()); i >= 0 && c.tokenHeader() != auth.Authorization {
+		c.identityHeader(fmt.Sprintf("spec.external.identityHeaders[%d]", i), spec.IdentityHeaders[i])
+	}
+	protocol := envoy.HTTP1
+	if out.GRPC {
+		protocol = envoy.HTTP2
+	}
+	out.Cluster = c.backend("spec.external.backendRef", spec.BackendRef, protocol)
+	return out
+}
+
+func lower[T ~string](list []T) []string {
+	out := texts(list)
+	for i := range out {
+		out[i] = strings.ToLower(out[i])
+	}
+	return out
+}
+
+func texts[T ~string](list []T) []string {
+	out := make([]string, len(list))
+	for i, v := range list {
+		out[i] = string(v)
+	}
+	return out
+}

@@ -1,0 +1,98 @@
+package authpolicy
+
+import (
+	"fmt"
+	"net/url"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/auth"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/key"
+)
+
+// secret passes an entry of a Secret to parse, or records why it cannot.
+func (c *compiler) secret(path string, ref configv1.AuthObjectReference, entry string, parse func([]byte) error) {
+	from := source{path: path, kind: object.Secret, name: string(ref.Name), entry: entry, reason: configv1.AuthPolicyReasonInvalidSecretRef}
+	if s, exists := c.env.Secret(from.name); exists {
+		from.exists, from.value = true, s.Data[entry]
+	}
+	c.read(from, parse)
+}
+
+// configMap is like secret for a ConfigMap.
+func (c *compiler) configMap(path string, ref configv1.AuthObjectReference, entry string, parse func([]byte) error) {
+	from := source{path: path, kind: object.ConfigMap, name: string(ref.Name), entry: entry, reason: configv1.AuthPolicyReasonInvalidConfigMapRef}
+	if m, exists := c.env.ConfigMap(from.name); exists {
+		from.exists, from.value = true, m.BinaryData[entry]
+		if text, isText := m.Data[entry]; isText {
+			from.value = []byte(text)
+		}
+	}
+	c.read(from, parse)
+}
+
+// source is an entry of a Secret or ConfigMap.
+type source struct {
+	path        string // of the reference
+	kind        object.Kind
+	name, entry string
+	reason      string // for ResolvedRefs
+	exists      bool
+	value       []byte
+}
+
+// read never uses the last good version of an invalid object, which may have a user or key that the
+// invalid version removes.
+func (c *compiler) read(from source, parse func([]byte) error) {
+	var why string
+	switch {
+	case c.env.Invalid(from.kind, from.name):
+		why = "is invalid; aetherctl analyze shows why"
+	case !from.exists:
+		why = "does not exist"
+	case len(from.value) == 0:
+		why = "has no entry " + from.entry
+	default:
+		err := parse(from.value)
+		if err == nil {
+			return
+		}
+		why = fmt.Sprintf("has an invalid entry %s: %v", from.entry, err)
+	}
+	c.unresolved(from.path, condition.Problemf(from.reason, "%s %s/%s %s", from.kind, c.policy.Namespace, from.name, why))
+}
+
+// backend returns the cluster of a Service port, or "" if the reference is invalid.
+func (c *compiler) backend(path string, ref gatewayv1.BackendObjectReference, least envoy.Protocol) string {
+	cluster, problem := c.env.Backend(ref, least)
+	if !problem.IsZero() {
+		c.unresolved(path, problem)
+	}
+	return cluster
+}
+
+// endpoint resolves an endpoint. The cluster alone decides whether Envoy uses TLS, so an https URL on a
+// plaintext cluster is an error.
+func (c *compiler) endpoint(path string, spec configv1.AuthEndpoint) auth.Endpoint {
+	secure := c.url(path+".url", spec.URL)
+	cluster := c.backend(path+".backendRef", spec.BackendRef, envoy.HTTP1)
+	if cluster != "" && secure && !c.env.UsesTLS(spec.BackendRef) {
+		c.unresolved(path+".backendRef", condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol,
+			"the URL uses https, so Service %s needs a BackendTLSPolicy", key.Resolve(c.policy.Namespace, spec.BackendRef.Namespace, spec.BackendRef.Name)))
+	}
+	return auth.Endpoint{URL: string(spec.URL), Cluster: cluster}
+}
+
+// url validates a URL, and reports whether it uses https.
+func (c *compiler) url(path string, text configv1.AuthURL) bool {
+	u, err := url.Parse(string(text))
+	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
+		c.reject(path, "%q is not a valid http or https URL", text)
+		return false
+	}
+	return u.Scheme == "https"
+}
