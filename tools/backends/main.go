@@ -125,7 +125,11 @@ func start(ctx context.Context, e *example.Example, certificates *stage.Certific
 		if err != nil {
 			return servers, err
 		}
-		s, err := echo.Start(ctx, echo.Config{Name: p.Slice, Address: p.Address, Port: p.Port, TLS: config})
+		handler, err := stage.Handler(e, p)
+		if err != nil {
+			return servers, err
+		}
+		s, err := echo.Start(ctx, echo.Config{Name: p.Slice, Address: p.Address, Port: p.Port, TLS: config, Handler: handler})
 		if errors.Is(err, syscall.EADDRINUSE) {
 			return servers, fmt.Errorf("%w: stop the backends of any other example", err)
 		}

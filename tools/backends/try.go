@@ -82,6 +82,9 @@ func curl(r *example.Request, clients string) string {
 	case method != "GET" || r.Body != "":
 		words = append(words, "-X", method)
 	}
+	if r.Follow {
+		words = append(words, "-L", "-b", "''") // an empty file name turns on cookies
+	}
 	words = append(words, "--connect-to", fmt.Sprintf("%s::127.0.0.1:%d", host, r.Port))
 	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
 		for _, v := range r.Headers[name] {

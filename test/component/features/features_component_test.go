@@ -101,7 +101,11 @@ func prepare(t *testing.T, e *example.Example) *fixture {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := echo.Start(t.Context(), echo.Config{Name: p.Slice, Address: p.Address, TLS: config})
+		handler, err := stage.Handler(e, p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := echo.Start(t.Context(), echo.Config{Name: p.Slice, Address: p.Address, TLS: config, Handler: handler})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -163,7 +167,7 @@ func (x *fixture) phases() [][]string {
 // send sends a request r.Times times and reports unmet expectations.
 func (x *fixture) send(t *testing.T, m *mode, r *example.Request) []record {
 	t.Helper()
-	p := &probe.Prober{Offset: m.offset, Trust: x.certs.Trust, Clients: x.certs.Clients}
+	p := &probe.Prober{Offset: m.offset, Trust: x.certs.Trust, Clients: x.certs.Clients, Backends: x.ports}
 	log := m.accessLogSize()
 	shares := map[string]int{}
 	var ids []string
@@ -204,8 +208,8 @@ func (x *fixture) send(t *testing.T, m *mode, r *example.Request) []record {
 	if len(diffs) > 0 {
 		x.fail(t, r, diffs, probe.Response{}, nil)
 	}
-	if r.Times > 1 {
-		return nil // backend selection is random, so the modes cannot be compared
+	if r.Times > 1 || r.Follow {
+		return nil // backend selection and cookies are random, so the modes cannot be compared
 	}
 	return out
 }

@@ -84,6 +84,9 @@ func validateResource(r *resource.Resource) error {
 }
 
 func validateAny(a *anypb.Any) error {
+	if a.GetTypeUrl() == "" && len(a.GetValue()) == 0 { // enables a filter without configuring it
+		return nil
+	}
 	m, err := a.UnmarshalNew()
 	if errors.Is(err, protoregistry.NotFound) {
 		return fmt.Errorf("unknown type %s", a.GetTypeUrl())

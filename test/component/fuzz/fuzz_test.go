@@ -55,7 +55,7 @@ func TestAdmittedObjectsCompile(t *testing.T) {
 		}
 	}
 	// Guard against a generator that produces too few valid objects to find anything.
-	for _, k := range []object.Kind{object.Gateway, object.HTTPRoute, "GRPCRoute"} {
+	for _, k := range []object.Kind{object.Gateway, object.HTTPRoute, "GRPCRoute", object.AuthPolicy} {
 		if kinds[k] < *sets/2 {
 			t.Errorf("%d sets contain only %d objects of kind %s: %v", *sets, kinds[k], k, kinds)
 		}

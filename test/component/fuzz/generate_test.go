@@ -99,6 +99,9 @@ func (g *generator) set(data []byte) []object.Object {
 		}
 		add(raw)
 	}
+	for _, raw := range g.authPolicies(targetsIn(out)) {
+		add(raw)
+	}
 	keys := make([]object.Key, 0, len(out))
 	for k := range out {
 		keys = append(keys, k)

@@ -79,7 +79,7 @@ func (w *Model) route(l listener, r Request) Answer {
 			routes = append(routes, candidate{route: route, host: host})
 		}
 	}
-	var matches []candidate
+	var all, matches []candidate
 	for _, c := range routes {
 		for i, rule := range c.route.Spec.Rules {
 			list := rule.Matches
@@ -88,8 +88,9 @@ func (w *Model) route(l listener, r Request) Answer {
 				list = []gatewayv1.HTTPRouteMatch{{}}
 			}
 			for j, m := range list {
-				if satisfies(r, m) {
-					matches = append(matches, candidate{route: c.route, host: c.host, rule: i, match: j, HTTPRouteMatch: m})
+				next := candidate{route: c.route, host: c.host, rule: i, match: j, HTTPRouteMatch: m}
+				if all = append(all, next); satisfies(r, m) {
+					matches = append(matches, next)
 				}
 			}
 		}
@@ -102,7 +103,7 @@ func (w *Model) route(l listener, r Request) Answer {
 	best := slices.MinFunc(matches, precedence)
 	answer := w.outcomes(best.route, best.route.Spec.Rules[best.rule])
 	answer.Why = best.route.Namespace + "/" + best.route.Name + " rule " + itoa(int32(best.rule)) + " match " + itoa(int32(best.match)) + " on listener " + string(l.Name)
-	return answer
+	return w.authorize(l, r, best, all, answer)
 }
 
 // matching returns the route's most specific hostname that matches host. "A Listener with

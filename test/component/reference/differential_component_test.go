@@ -235,7 +235,7 @@ func TestDifferentialAgainstEnvoy(t *testing.T) {
 		for i := range min(slots, *sets-done) {
 			for _, class := range []string{"single", "perhost"} {
 				one := testCase{seed: *firstSeed + uint64(done+i), at: r.at(i, class)}
-				one.objects, one.requests = generate(one.seed, one.at)
+				one.objects, one.requests = generateProtected(one.seed, one.at)
 				one.objects = r.admit(one.objects)
 				trials, groups = append(trials, one), append(groups, one.objects)
 			}
@@ -260,7 +260,7 @@ func TestDifferentialAgainstEnvoy(t *testing.T) {
 		}
 	}
 	t.Logf("outcomes for %d sets in both modes: %v", *sets, answers)
-	for _, answer := range []string{pool, "404", "421", "500", "503", reference.Closed} { // the generator must cover every outcome
+	for _, answer := range []string{pool, "401", "403", "404", "421", "500", "503", reference.Closed} { // the generator must cover every outcome
 		if answers[answer] == 0 && *sets >= 100 {
 			t.Errorf("no request had outcome %s", answer)
 		}

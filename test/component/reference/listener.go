@@ -17,6 +17,7 @@ type listener struct {
 	gatewayv1.Listener
 	kind, namespace, object string // the declaring object
 	created                 int64
+	gateway                 *gatewayv1.Gateway
 }
 
 func (l listener) host() string { return string(value(l.Hostname, "")) }
@@ -64,7 +65,7 @@ func ages(list []listener) (out []int64) {
 func (w *Model) merged(g *gatewayv1.Gateway, port int32) (served []listener) {
 	var own []listener
 	for _, l := range g.Spec.Listeners {
-		own = append(own, listener{Listener: l, kind: "Gateway", namespace: g.Namespace, object: g.Name, created: g.CreationTimestamp.Unix()})
+		own = append(own, listener{Listener: l, kind: "Gateway", namespace: g.Namespace, object: g.Name, created: g.CreationTimestamp.Unix(), gateway: g})
 	}
 	served = distinct(nil, own, port)
 	sets := slices.SortedFunc(slices.Values(w.sets), func(a, b *gatewayv1.ListenerSet) int {
@@ -77,7 +78,7 @@ func (w *Model) merged(g *gatewayv1.Gateway, port int32) (served []listener) {
 		}
 		var own []listener
 		for _, l := range s.Spec.Listeners {
-			own = append(own, listener{Listener: gatewayv1.Listener(l), kind: "ListenerSet", namespace: s.Namespace, object: s.Name, created: s.CreationTimestamp.Unix()})
+			own = append(own, listener{Listener: gatewayv1.Listener(l), kind: "ListenerSet", namespace: s.Namespace, object: s.Name, created: s.CreationTimestamp.Unix(), gateway: g})
 		}
 		served = distinct(served, own, port)
 	}

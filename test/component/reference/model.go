@@ -15,6 +15,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -30,6 +31,7 @@ type Model struct {
 	services   []*corev1.Service
 	slices     []*discoveryv1.EndpointSlice
 	secrets    []*corev1.Secret
+	policies   []*configv1.AuthPolicy
 }
 
 // New returns a model of the objects. It ignores kinds that do not affect routing.
@@ -55,6 +57,8 @@ func New(controller string, objects ...object.Object) *Model {
 			w.slices = append(w.slices, o)
 		case *corev1.Secret:
 			w.secrets = append(w.secrets, o)
+		case *configv1.AuthPolicy:
+			w.policies = append(w.policies, o)
 		}
 	}
 	return w

@@ -10,6 +10,7 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/component/reference"
 )
@@ -25,6 +26,11 @@ func generateForTrace(seed uint64, at placement) ([]object.Object, []reference.R
 	for _, o := range objects {
 		switch o := o.(type) {
 		case *gatewayv1.HTTPRoute:
+			if o.Name == "r0" { // the policy allows the client, but guards the other spellings of the route's paths
+				p := &configv1.AuthPolicy{TypeMeta: kind("config.aether.io/v1", "AuthPolicy"), ObjectMeta: meta(o.Namespace, "local")}
+				p.Spec = configv1.AuthPolicySpec{TargetRefs: targetRefs(o, nil), ClientIP: &configv1.ClientIPFilter{Allow: []configv1.CIDR{"127.0.0.0/8"}}}
+				objects = append(objects, p)
+			}
 			for i := range o.Spec.Rules {
 				g.addFilters(&o.Spec.Rules[i])
 				o.Spec.Rules[i].Filters = append(o.Spec.Rules[i].Filters, gatewayv1.HTTPRouteFilter{

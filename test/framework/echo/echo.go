@@ -45,6 +45,8 @@ type Config struct {
 	Address string      // IP address; defaults to 127.0.0.1
 	Port    int         // 0 picks a free port
 	TLS     *tls.Config // nil disables TLS; NextProtos is overridden
+	// Handler replaces the echo behavior, for a backend that plays another role. It may be nil.
+	Handler http.Handler
 }
 
 // Server is a running backend.
@@ -78,6 +80,9 @@ func Start(ctx context.Context, c Config) (*Server, error) {
 	s.srv = &http.Server{
 		Handler: s, ReadHeaderTimeout: time.Minute, Protocols: &http.Protocols{}, TLSConfig: config,
 		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo), // aborted client connections are expected
+	}
+	if c.Handler != nil {
+		s.srv.Handler = c.Handler
 	}
 	s.srv.Protocols.SetHTTP1(true)
 	s.srv.Protocols.SetHTTP2(true)

@@ -100,7 +100,15 @@ type Backend struct {
 	Hosts     []string `json:"hosts,omitempty"`  // serve TLS with a certificate for these hosts
 	Authority string   `json:"authority,omitempty"`
 	Clients   string   `json:"clients,omitempty"` // require client certificates from this CA
+	Role      string   `json:"role,omitempty"`    // run Authorizer or OIDCProvider instead of an echo server
+	Body      string   `json:"body,omitempty"`    // respond to every request with this text
 }
+
+// The roles of a Backend. Package authserver describes them.
+const (
+	Authorizer   = "authorizer"
+	OIDCProvider = "oidc"
+)
 
 // Status is the expected status of an object. Conditions maps a condition type to its status and
 // reason, such as "True Accepted", or to "absent". At least one of Conditions, AttachedRoutes and
@@ -223,6 +231,9 @@ func (d *Document) checkNames() error {
 		}
 	}
 	for name, b := range d.Backends {
+		if !slices.Contains([]string{"", Authorizer, OIDCProvider}, b.Role) {
+			return fmt.Errorf("backend %s: role %q is unknown", name, b.Role)
+		}
 		if len(b.Hosts) == 0 && b.Authority == "" && b.Clients == "" {
 			continue
 		}

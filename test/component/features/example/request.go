@@ -21,6 +21,7 @@ type Request struct {
 	Socket   []string          `json:"socket,omitempty"`   // WebSocket messages to send; each must be echoed
 	SNI      string            `json:"sni,omitempty"`      // defaults to the URL's host; "none" omits SNI
 	Client   string            `json:"client,omitempty"`   // name of the client certificate to present
+	Follow   bool              `json:"follow,omitempty"`   // store cookies and follow redirects, like a browser
 	// Without lists objects (Kind/namespace/name) to remove before the request is sent.
 	Without []string `json:"without,omitempty"`
 	Times   int      `json:"times,omitempty"` // default 1

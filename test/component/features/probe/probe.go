@@ -30,6 +30,8 @@ type Prober struct {
 	Offset  int // added to listener ports
 	Trust   *x509.CertPool
 	Clients map[string]*tls.Certificate
+	// Backends maps the ports in the manifests to those of the running backends, for redirects.
+	Backends map[int]int
 }
 
 // Response is the response to a request, or its failure.
@@ -53,6 +55,13 @@ func (p *Prober) Send(ctx context.Context, r *example.Request, id string) Respon
 	defer cancel()
 	if r.Protocol == example.HTTP3 {
 		return p.sendHTTP3(ctx, r, id)
+	}
+	if r.Follow {
+		a, err := p.browse(ctx, r, id)
+		if err != nil {
+			a.Fails, a.Why = example.FailsRequest, err.Error()
+		}
+		return a
 	}
 	var a Response
 	c, err := new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", r.Port+p.Offset))

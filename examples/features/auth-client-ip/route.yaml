@@ -1,0 +1,14 @@
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: shop
+spec:
+  parentRefs:
+  - name: web
+  hostnames:
+  - shop.example.com
+  rules:
+  - name: admin
+    matches: [{path: {value: /admin}}]
+    backendRefs: [{name: shop, port: 80}]
+  - backendRefs: [{name: shop, port: 80}]

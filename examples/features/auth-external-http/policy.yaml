@@ -1,0 +1,12 @@
+apiVersion: config.aether.io/v1
+kind: AuthPolicy
+metadata:
+  name: ask
+spec:
+  targetRefs:
+  - {group: gateway.networking.k8s.io, kind: HTTPRoute, name: shop}
+  external:
+    protocol: HTTP
+    backendRef: {name: authz, port: 80}
+    path: /check
+    identityHeaders: [X-User]

@@ -1,0 +1,33 @@
+# The example's provider runs on this machine. A real provider has https URLs and a BackendTLSPolicy.
+apiVersion: config.aether.io/v1
+kind: AuthPolicy
+metadata:
+  name: login
+spec:
+  targetRefs:
+  - {group: gateway.networking.k8s.io, kind: HTTPRoute, name: shop}
+  oidc:
+    issuer: http://127.0.0.1:18082/oidc
+    authorizationEndpoint: http://127.0.0.1:18082/oidc/authorize
+    tokenEndpoint:
+      url: http://127.0.0.1:18082/oidc/token
+      backendRef: {name: login, port: 80}
+    keys:
+      remote:
+        url: http://127.0.0.1:18082/oidc/.well-known/jwks.json
+        backendRef: {name: login, port: 80}
+    clientID: shop
+    secretRef: {name: oidc-client}
+    clientAuthentication: Post
+    scopes: [email, groups]
+    requiredClaims:
+    - {claim: groups, values: [engineering]}
+    claimHeaders:
+    - {claim: email, header: X-Email}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: oidc-client
+stringData:
+  client-secret: example-client-secret
