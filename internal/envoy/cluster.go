@@ -196,7 +196,7 @@ func (c Cluster) protocolOptions() (*anypb.Any, error) {
 			return nil, err
 		}
 	}
-	if !c.External.IsZero() {
+	if !c.External.IsZero() && !c.External.OnDemand {
 		if options.HttpFilters, err = addressGuard(); err != nil {
 			return nil, err
 		}

@@ -7,15 +7,19 @@ import (
 	"strings"
 	"time"
 
+	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
 	rbacconfigv3 "github.com/envoyproxy/go-control-plane/envoy/config/rbac/v3"
 	familyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/clusters/common/dns/v3"
 	dnsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/clusters/dns/v3"
+	forwardv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/clusters/dynamic_forward_proxy/v3"
+	dnscachev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/common/dynamic_forward_proxy/v3"
 	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/rbac/v3"
 	codecv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/upstream_codec/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	upstreamipv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/rbac/matchers/upstream_ip_port/v3"
+	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -25,10 +29,13 @@ import (
 
 // External is a backend that Envoy finds through DNS. Requests for a [guardedRanges] address get 403. That
 // guard applies only to the requests of clients, so the cluster must not be used for mirrors, health checks,
-// TCP proxying or any request that Envoy originates.
+// TCP proxying or any request that Envoy originates, unless OnDemand is set.
 type External struct {
 	Host string // fully qualified name without the final dot, or an IPv4 address
 	Port uint32
+	// OnDemand makes the cluster resolve the authority of each request instead, and drop guarded addresses from
+	// the answer. It is for requests that Envoy originates, whose authority must be Host and Port.
+	OnDemand bool
 }
 
 // minDNSRefresh limits how often a name with a short TTL, or without an address, is resolved.
@@ -57,6 +64,9 @@ func (e External) Validate() error {
 
 // configureDiscovery makes each address of the name an endpoint of m.
 func (e External) configureDiscovery(m *clusterv3.Cluster) error {
+	if e.OnDemand {
+		return configureOnDemand(m)
+	}
 	host := e.Host
 	if _, err := netip.ParseAddr(host); err != nil {
 		host += "." // the proxy's search domains must not apply
@@ -73,6 +83,27 @@ func (e External) configureDiscovery(m *clusterv3.Cluster) error {
 		Endpoints:   []*endpointv3.LocalityLbEndpoints{{LbEndpoints: []*endpointv3.LbEndpoint{Address{IP: host, Port: e.Port}.encode()}}},
 	}
 	return err
+}
+
+// configureOnDemand makes m a dynamic forward proxy, which is the only type of cluster that filters DNS answers.
+func configureOnDemand(m *clusterv3.Cluster) error {
+	config, err := wire.Pack(&forwardv3.ClusterConfig{
+		ClusterImplementationSpecifier: &forwardv3.ClusterConfig_DnsCacheConfig{DnsCacheConfig: &dnscachev3.DnsCacheConfig{
+			Name: m.GetName(), DnsLookupFamily: clusterv3.Cluster_V4_PREFERRED,
+			ResolvedAddressFilter: &matcherv3.AddressMatcher{Ranges: matcherRanges(guardedRanges())},
+		}},
+		AllowInsecureClusterOptions: true, // take the TLS server name from the BackendTLSPolicy, not from the request
+	})
+	m.ClusterDiscoveryType = &clusterv3.Cluster_ClusterType{ClusterType: &clusterv3.Cluster_CustomClusterType{Name: "envoy.clusters.dynamic_forward_proxy", TypedConfig: config}}
+	m.EdsClusterConfig, m.LbPolicy = nil, clusterv3.Cluster_CLUSTER_PROVIDED
+	return err
+}
+
+func matcherRanges(cidrs []string) (list []*xdscorev3.CidrRange) {
+	for _, r := range ranges(cidrs) {
+		list = append(list, &xdscorev3.CidrRange{AddressPrefix: r.GetAddressPrefix(), PrefixLen: r.GetPrefixLen()})
+	}
+	return list
 }
 
 // addressGuard returns upstream filters that check the selected address before each attempt connects, so a

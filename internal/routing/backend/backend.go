@@ -81,8 +81,8 @@ func transport(udp bool) corev1.Protocol {
 func (p Port) CheckExternal(k key.Service, gw key.Name, allowed bool, use Use) condition.Problem {
 	switch {
 	case p.External.IsZero():
-	case !use.Forward:
-		return condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which only the backendRefs of an HTTPRoute or GRPCRoute can use", k.Service)
+	case !use.Forward && !use.Fetch:
+		return condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which only the backendRefs of an HTTPRoute or GRPCRoute, and the URLs of a policy, can use", k.Service)
 	case !allowed:
 		return condition.Problemf(gatewayv1.RouteReasonInvalidKind,
 			"Service %s is of type ExternalName; to allow it, set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway %s, and not to false in those of its class", k.Service, gw)
@@ -112,6 +112,8 @@ type Use struct {
 	// Forward means that the backend gets the HTTP requests of clients, and not copies of them, connections,
 	// or requests that the proxy originates.
 	Forward bool
+	// Fetch means that the proxy originates requests for one URL, which no client can influence.
+	Fetch bool
 }
 
 // Ref is a reference from a route to a backend.

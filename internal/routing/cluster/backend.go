@@ -1,7 +1,13 @@
 package cluster
 
 import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"strings"
+
 	corev1 "k8s.io/api/core/v1"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/backend"
@@ -33,7 +39,20 @@ func (t *Clusters) computeBackend(c *incremental.Node, k key.Service) backend.Po
 	return port.WithPolicy(k, by, invalid)
 }
 
-// UsesTLS reports whether a valid BackendTLSPolicy applies to a Service port.
-func (t *Clusters) UsesTLS(c *incremental.Node, k key.Service) bool {
-	return t.backend.Get(c, k).Policy != key.Name{}
+// CheckURL returns a problem if requests for a URL must not be sent to a valid Service port. The cluster
+// alone decides whether Envoy uses TLS, and that of an ExternalName Service resolves the URL's host.
+func (t *Clusters) CheckURL(c *incremental.Node, k key.Service, u *url.URL) condition.Problem {
+	port := t.backend.Get(c, k.Base())
+	secure, implied := port.Policy != key.Name{}, "80"
+	if secure {
+		implied = "443"
+	}
+	authority := fmt.Sprintf("%s:%d", port.External.Host, k.Port)
+	switch {
+	case u.Scheme == "https" && !secure:
+		return condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol, "the URL uses https, so Service %s needs a BackendTLSPolicy", k.Service)
+	case !port.External.IsZero() && !strings.EqualFold(u.Hostname()+":"+cmp.Or(u.Port(), implied), authority):
+		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s is of type ExternalName, so the URL must have its host and port, %s", k.Service, authority)
+	}
+	return condition.Problem{}
 }

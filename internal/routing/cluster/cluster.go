@@ -153,7 +153,9 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		m.Tuning.HealthCheck.Host = cmp.Or(m.Tuning.HealthCheck.Host, k.Service.Name+"."+k.Service.Namespace+".svc")
 	}
 	var err error
-	if m.External = port.External; m.External.IsZero() {
+	if m.External = port.External; !m.External.IsZero() {
+		m.External.OnDemand = k.Lookup
+	} else {
 		ends, why := t.endpoints(c, k, port, t.identify(c, k.Service.Namespace, port))
 		out.EmptyReason = why
 		out.Refused = t.bypassMesh(c, k, port, ends.Addresses)

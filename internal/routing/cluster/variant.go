@@ -29,6 +29,7 @@ func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, use b
 		k.Traffic = key.Stream
 	}
 	k.HTTP2, k.RouteRetry = use.Protocol == envoy.HTTP2 && port.Protocol != envoy.HTTP2, use.RouteRetry
+	k.Lookup = use.Fetch && !port.External.IsZero()
 	if p := protocol(k, port); t.settings.Get(c, gw).Pool(p) != t.defaults.Pool(p) {
 		k.Gateway = gw
 	}

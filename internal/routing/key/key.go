@@ -116,6 +116,8 @@ type Service struct {
 	HTTP2   bool // use HTTP/2 although the port's appProtocol does not select it
 	// RouteRetry selects a cluster without the default retry policy, for routes with a retry backoff.
 	RouteRetry bool
+	// Lookup selects the cluster of an ExternalName Service for requests that the proxy originates.
+	Lookup bool
 	// Policy is the policy whose cluster settings apply, or zero.
 	Policy object.Key
 
@@ -137,12 +139,15 @@ const (
 func (t Traffic) UsesBackendTLS() bool { return t == Requests || t == Decrypted }
 
 // Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set, or
-// /tcp, /tls or /udp for other traffic than requests, then /retry if RouteRetry is set, then
+// /tcp, /tls or /udp for other traffic than requests, then /lookup and /retry if those are set, then
 // @<namespace>/<gateway> if Gateway is set, then ~<namespace>/<policy> if Policy is set.
 func (s Service) Cluster() string {
 	name := fmt.Sprintf("%s/%d%s", s.Service, s.Port, [...]string{"", "/tcp", "/tls", "/udp"}[s.Traffic])
 	if s.HTTP2 {
 		name += "/h2"
+	}
+	if s.Lookup {
+		name += "/lookup"
 	}
 	if s.RouteRetry {
 		name += "/retry"

@@ -1,6 +1,7 @@
 package routepolicy
 
 import (
+	"net/url"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -62,21 +63,29 @@ func (e Env) local(kind object.Kind, name string) object.Key {
 // Backend resolves a reference to a Service port like the backendRef of a route, and returns the name of
 // a cluster that uses at least the given HTTP version. The proxies that run the policy receive the cluster.
 func (e Env) Backend(ref gatewayv1.BackendObjectReference, least envoy.Protocol) (string, condition.Problem) {
+	service, problem := e.resolve(ref, backend.Use{Protocol: least})
+	return service.Cluster(), problem
+}
+
+// Endpoint is like [Env.Backend] for a Service from which proxies request only the given URL. That Service
+// may be of type ExternalName.
+func (e Env) Endpoint(ref gatewayv1.BackendObjectReference, u *url.URL) (string, condition.Problem) {
+	service, problem := e.resolve(ref, backend.Use{Fetch: true})
+	if problem.IsZero() {
+		problem = e.config.Clusters.CheckURL(e.node, service, u)
+	}
+	return service.Cluster(), problem
+}
+
+func (e Env) resolve(ref gatewayv1.BackendObjectReference, use backend.Use) (key.Service, condition.Problem) {
 	from := cluster.Referrer{Group: e.group, Key: e.at.Policy}
 	service, problem := e.config.Clusters.Reference(e.node, from, &ref, from.Namespace)
 	if problem.IsZero() {
 		e.out.Referenced = append(e.out.Referenced, service)
-		service, problem = e.config.Clusters.Select(e.node, service, e.at.Gateway, backend.Use{Protocol: least})
+		service, problem = e.config.Clusters.Select(e.node, service, e.at.Gateway, use)
 	}
-	if !problem.IsZero() {
-		return "", problem
+	if problem.IsZero() {
+		e.out.Backends = append(e.out.Backends, service)
 	}
-	e.out.Backends = append(e.out.Backends, service)
-	return service.Cluster(), problem
-}
-
-// UsesTLS reports whether a BackendTLSPolicy applies to a reference that [Env.Backend] has accepted.
-func (e Env) UsesTLS(ref gatewayv1.BackendObjectReference) bool {
-	service := key.Resolve(e.at.Policy.Namespace, ref.Namespace, ref.Name)
-	return e.config.Clusters.UsesTLS(e.node, key.Service{Service: service, Port: uint32(*ref.Port)})
+	return service, problem
 }

@@ -2,6 +2,8 @@ package routepolicy
 
 import (
 	"cmp"
+	"fmt"
+	"strings"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -32,13 +34,25 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 		for _, gw := range found.Gateways {
 			v, known := out.Gateways[gw]
 			if !known {
-				v = verdict(kind, p.compiled.Get(c, usage{k, gw}).Effect)
+				of := p.compiled.Get(c, usage{k, gw})
+				v, out.Message = verdict(kind, of.Effect), p.noteEmptyServices(c, out.Message, of.Backends)
 			}
 			v.Rejected = v.Rejected.And(problem)
 			out.Gateways[gw] = v
 		}
 	}
 	return out
+}
+
+// noteEmptyServices extends a message with the Services that a policy calls and that have no endpoints.
+func (p *Policies) noteEmptyServices(c *incremental.Node, message string, services []key.Service) string {
+	for _, s := range services {
+		note := fmt.Sprintf("; Service %s port %d has no endpoints, so requests that need it fail", s.Service, s.Port)
+		if p.config.Clusters.Get(c, s).EmptyReason != "" && !strings.Contains(message, note) {
+			message += note
+		}
+	}
+	return message
 }
 
 func (p *Policies) conflict(c *incremental.Node, k object.Key, t policy.Target) condition.Problem {

@@ -3,7 +3,7 @@ statuses:
   AuthPolicy/shop/login:
     ancestors:
       "Gateway shop/web":
-        - "Accepted=True"
+        - "Accepted=True Accepted: the policy is attached; Service auth/login port 80 has no endpoints, so requests that need it fail"
         - "ResolvedRefs=True"
   AuthPolicy/shop/no-grant:
     ancestors:
@@ -13,8 +13,8 @@ statuses:
   AuthPolicy/shop/outside:
     ancestors:
       "Gateway shop/web":
-        - "Accepted=False Invalid: spec.jwt.providers[0].keys.remote.backendRef: Service shop/outside is of type ExternalName, which is not supported; requests to the policy's targets fail"
-        - "ResolvedRefs=False InvalidKind: spec.jwt.providers[0].keys.remote.backendRef: Service shop/outside is of type ExternalName, which is not supported"
+        - "Accepted=False Invalid: spec.jwt.providers[0].keys.remote.backendRef: Service shop/outside is of type ExternalName; to allow it, set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway shop/web, and not to false in those of its class; requests to the policy's targets fail"
+        - "ResolvedRefs=False InvalidKind: spec.jwt.providers[0].keys.remote.backendRef: Service shop/outside is of type ExternalName; to allow it, set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway shop/web, and not to false in those of its class"
   AuthPolicy/shop/plaintext:
     ancestors:
       "Gateway shop/web":

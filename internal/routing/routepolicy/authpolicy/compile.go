@@ -66,8 +66,12 @@ func (c *compiler) reject(path, format string, args ...any) {
 	c.invalid = append(c.invalid, at(path, condition.Problemf(gatewayv1.PolicyReasonInvalid, format, args...)))
 }
 
-// unresolved records that the object which a field references is missing or unusable.
-func (c *compiler) unresolved(path string, p condition.Problem) { c.refs = append(c.refs, at(path, p)) }
+// unresolved records that the object which a field references is missing or unusable, unless p is zero.
+func (c *compiler) unresolved(path string, p condition.Problem) {
+	if !p.IsZero() {
+		c.refs = append(c.refs, at(path, p))
+	}
+}
 
 func at(path string, p condition.Problem) condition.Problem {
 	return condition.Problem{Reason: p.Reason, Message: path + ": " + p.Message, Field: path}
@@ -135,7 +139,9 @@ func (c *compiler) external(spec *configv1.ExternalAuth) *auth.External {
 	if out.GRPC {
 		protocol = envoy.HTTP2
 	}
-	out.Cluster = c.backend("spec.external.backendRef", spec.BackendRef, protocol)
+	var problem condition.Problem
+	out.Cluster, problem = c.env.Backend(spec.BackendRef, protocol)
+	c.unresolved("spec.external.backendRef", problem)
 	return out
 }
 

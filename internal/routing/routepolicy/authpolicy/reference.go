@@ -4,14 +4,10 @@ import (
 	"fmt"
 	"net/url"
 
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
-
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/auth"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/key"
 )
 
 // secret passes an entry of a Secret to parse, or records why it cannot.
@@ -66,33 +62,22 @@ func (c *compiler) read(from source, parse func([]byte) error) {
 	c.unresolved(from.path, condition.Problemf(from.reason, "%s %s/%s %s", from.kind, c.policy.Namespace, from.name, why))
 }
 
-// backend returns the cluster of a Service port, or "" if the reference is invalid.
-func (c *compiler) backend(path string, ref gatewayv1.BackendObjectReference, least envoy.Protocol) string {
-	cluster, problem := c.env.Backend(ref, least)
-	if !problem.IsZero() {
-		c.unresolved(path, problem)
-	}
-	return cluster
-}
-
-// endpoint resolves an endpoint. The cluster alone decides whether Envoy uses TLS, so an https URL on a
-// plaintext cluster is an error.
 func (c *compiler) endpoint(path string, spec configv1.AuthEndpoint) auth.Endpoint {
-	secure := c.url(path+".url", spec.URL)
-	cluster := c.backend(path+".backendRef", spec.BackendRef, envoy.HTTP1)
-	if cluster != "" && secure && !c.env.UsesTLS(spec.BackendRef) {
-		c.unresolved(path+".backendRef", condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol,
-			"the URL uses https, so Service %s needs a BackendTLSPolicy", key.Resolve(c.policy.Namespace, spec.BackendRef.Namespace, spec.BackendRef.Name)))
+	u := c.url(path+".url", spec.URL)
+	if u == nil {
+		return auth.Endpoint{}
 	}
+	cluster, problem := c.env.Endpoint(spec.BackendRef, u)
+	c.unresolved(path+".backendRef", problem)
 	return auth.Endpoint{URL: string(spec.URL), Cluster: cluster}
 }
 
-// url validates a URL, and reports whether it uses https.
-func (c *compiler) url(path string, text configv1.AuthURL) bool {
+// url parses a URL, or records why it is invalid and returns nil.
+func (c *compiler) url(path string, text configv1.AuthURL) *url.URL {
 	u, err := url.Parse(string(text))
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
 		c.reject(path, "%q is not a valid http or https URL", text)
-		return false
+		return nil
 	}
-	return u.Scheme == "https"
+	return u
 }
