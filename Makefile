@@ -35,7 +35,7 @@ COMMANDS  := $(if $(filter linux,$(or $(GOOS),$(shell $(GO) env GOHOSTOS))),$(no
 # The Gateway API CRDs, copied from its module. They are embedded, so every compile needs them.
 EMBEDDED  := internal/source/crd/gateway-api/.from-go-mod
 PROTOS    := $(wildcard api/*/v1/*.proto)
-GENERATED := $(wildcard api/*/v1/*.pb.go api/*/v1/zz_generated.*.go charts/crds/templates/*.yaml examples/README.md docs/reference/features.md \
+GENERATED := $(wildcard api/*/v1/*.pb.go api/*/v1/zz_generated.*.go api/*/v1/*/zz_generated.*.go charts/crds/templates/*.yaml examples/README.md docs/reference/features.md \
              docs/reference/configuration.md docs/reference/commands.md docs/reference/codes.md docs/reference/values.md \
              charts/aether/templates/_kinds.tpl)
 # Files with tests that are too slow for CI. Only long-test runs them.
@@ -147,8 +147,9 @@ format: $(TOOLS) ## format the Go code
 .PHONY: generate
 generate: $(TOOLS) $(OWN) ## generate code, CRDs and reference pages
 	$(OWN)/protogen -plugins $(TOOLS) $(PROTOS)
-	$(TOOLS)/controller-gen object paths=./api/config/v1
+	$(TOOLS)/controller-gen object paths=./api/config/v1/...
 	$(TOOLS)/controller-gen crd:allowDangerousTypes=true paths=./api/config/v1 output:crd:dir=charts/crds/templates
+	$(TOOLS)/controller-gen crd paths=./api/config/v1/traffic output:crd:dir=charts/crds/templates
 	$(OWN)/crdgen -proto api/config/v1/meshconfig.proto -message aether.config.v1.MeshConfigSpec \
 	  charts/crds/templates/config.aether.io_meshconfigs.yaml
 	@rm -f $(EMBEDDED)

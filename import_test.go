@@ -69,6 +69,8 @@ func checkImport(pkg, importPath string) string {
 		return "components meet only in wiring code"
 	case path.Dir(other) == "internal/routing/route" && pkg != "internal/routing":
 		return "only the kind list imports a route kind"
+	case path.Dir(other) == "internal/routing/routepolicy" && pkg != "internal/routing":
+		return "only the kind list imports a policy kind"
 	}
 	return ""
 }

@@ -24,7 +24,7 @@ import (
 // The API server rejects a CRD whose CEL rules are invalid or exceed the cost budget.
 func TestCRDsAreValid(t *testing.T) {
 	names, err := fs.Glob(crds.FS, crds.Dir+"/*.yaml")
-	if err != nil || len(names) != 4 {
+	if err != nil || len(names) != 5 {
 		t.Fatalf("CRD files: %q, %v", names, err)
 	}
 	for _, name := range names {
@@ -193,6 +193,38 @@ func TestAccessPolicyAdmission(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			unknown, rejection := admit(t, "{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: db, namespace: shop}, spec: "+tc.spec+"}")
+			if len(unknown) > 0 || !strings.Contains(rejection, tc.rejection) || (rejection == "") != (tc.rejection == "") {
+				t.Errorf("unknown fields %q and rejection %q, want %q", unknown, rejection, tc.rejection)
+			}
+		})
+	}
+}
+
+func TestTrafficPolicyAdmission(t *testing.T) {
+	const target = "targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: shop, sectionName: api}], "
+	for name, tc := range map[string]struct{ spec, rejection string }{
+		"everything set": {target + `compression: {algorithms: [Zstd, Gzip], minBytes: 0, contentTypes: [image/svg+xml]}, maxRequestBodyKiB: 1,
+  rateLimits: [{requests: 1, unit: Second}, {requests: 1, unit: Hour, burst: 5, per: Header, header: X-Key}],
+  timeouts: {request: 1m30s, backendRequest: 500ms}, retry: {attempts: 0, codes: [503], backoff: 10ms},
+  loadBalancer: {type: ConsistentHash, hash: {source: Cookie, name: s}}, circuitBreaker: {maxRequests: 1}, healthCheck: {http: {path: "/up?a=b"}}`, ""},
+		"no settings":                  {target, ""},
+		"no targets":                   {"targetRefs: []", "at least 1"},
+		"a Service as target":          {`targetRefs: [{group: "", kind: Service, name: shop}]`, "a target must be"},
+		"a repeated algorithm":         {target + "compression: {algorithms: [Gzip, Gzip]}", "Duplicate"},
+		"a media type with parameters": {target + `compression: {algorithms: [Gzip], contentTypes: ["text/html; a=b"]}`, "contentTypes[0]"},
+		"a limit of zero":              {target + "rateLimits: [{requests: 0, unit: Second}]", "requests"},
+		"a header limit without name":  {target + "rateLimits: [{requests: 1, unit: Second, per: Header}]", "header must be set"},
+		"a header without per":         {target + "rateLimits: [{requests: 1, unit: Second, header: a}]", "header must be set"},
+		"a quote in a header name":     {target + `rateLimits: [{requests: 1, unit: Second, per: Header, header: "a'b"}]`, "rateLimits[0].header"},
+		"a timeout without unit":       {target + `timeouts: {request: "30"}`, "timeouts.request"},
+		"a success among the codes":    {target + "retry: {codes: [200]}", "codes[0]"},
+		"hashing without a key":        {target + "loadBalancer: {type: ConsistentHash}", "hash must be set"},
+		"a cookie without name":        {target + "loadBalancer: {type: ConsistentHash, hash: {source: Cookie}}", "name must be set"},
+		"two kinds of health check":    {target + "healthCheck: {http: {path: /}, grpc: {}}", "exactly one"},
+		"a space in the checked path":  {target + `healthCheck: {http: {path: "/a b"}}`, "http.path"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			unknown, rejection := admit(t, "{apiVersion: config.aether.io/v1, kind: TrafficPolicy, metadata: {name: p, namespace: shop}, spec: {"+tc.spec+"}}")
 			if len(unknown) > 0 || !strings.Contains(rejection, tc.rejection) || (rejection == "") != (tc.rejection == "") {
 				t.Errorf("unknown fields %q and rejection %q, want %q", unknown, rejection, tc.rejection)
 			}

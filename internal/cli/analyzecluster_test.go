@@ -74,6 +74,7 @@ func TestAnalyzeClusterWithLimitedPermissions(t *testing.T) {
 		"/apis/config.aether.io/v1/gatewayparameters": nil,
 		"/apis/config.aether.io/v1/authpolicies":      nil,
 		"/apis/config.aether.io/v1/accesspolicies":    nil,
+		"/apis/config.aether.io/v1/trafficpolicies":   nil,
 		"/apis/config.aether.io/v1/meshconfigs":       {`{"apiVersion":"config.aether.io/v1","kind":"MeshConfig","metadata":{"name":"default","namespace":"default"},"spec":{"proxy":{"traceSampleRate":0.5}}}`},
 	}
 	out, status, err := execute(t, "", "analyze", "-A", "--kubeconfig", apiServer(t, lists))

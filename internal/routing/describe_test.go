@@ -24,6 +24,8 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/hcm"
+	envoyroute "aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
@@ -435,8 +437,12 @@ func describeAction(b *strings.Builder, r *routev3.Route) {
 	if d := a.GetTimeout().AsDuration(); d != 0 {
 		fmt.Fprintf(b, ", within %s", d)
 	}
-	if len(r.GetTypedPerFilterConfig()) > 0 {
+	if r.GetTypedPerFilterConfig()[hcm.CORSFilter] != nil {
 		b.WriteString(", CORS")
+	}
+	policies := r.GetMetadata().GetFilterMetadata()[envoyroute.PolicyMetadata].GetFields()
+	for _, kind := range slices.Sorted(maps.Keys(policies)) {
+		fmt.Fprintf(b, ", %s %s", kind, policies[kind].GetStringValue())
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 	"aether.io/aether/internal/routing/route/udproute"
 	"aether.io/aether/internal/routing/routepolicy"
 	"aether.io/aether/internal/routing/routepolicy/authpolicy"
+	"aether.io/aether/internal/routing/routepolicy/trafficpolicy"
 )
 
 // RouteKinds returns the route kinds that Aether serves. Register a new kind here.
@@ -45,6 +46,7 @@ func optional(k route.Kind) route.Kind {
 func RoutePolicyKinds() routepolicy.Kinds {
 	return routepolicy.Kinds{
 		authpolicy.Kind(),
+		trafficpolicy.Kind(),
 	}
 }
 

@@ -137,6 +137,8 @@ func (g *generator) object(k object.Key) object.Object {
 		return &configv1.AccessPolicy{ObjectMeta: m, Spec: configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{
 			From: []configv1.AccessSource{{Namespace: pick(g, g.namespace(), "not valid")}},
 		}}}}
+	case configv1.KindTrafficPolicy:
+		return g.trafficPolicy(m)
 	case object.BackendTLSPolicy:
 		return g.policy(m)
 	case object.ConfigMap:

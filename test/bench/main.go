@@ -41,10 +41,11 @@ func main() {
 	flag.StringVar(&o.aetherctl, "aetherctl", "bin/aetherctl", "path of aetherctl; the other binaries must be in the same directory")
 	flag.StringVar(&o.envoy, "envoy", os.Getenv("AETHER_ENVOY"), "path of Envoy")
 	flag.IntVar(&o.edits, "edits", 40, "number of timed changes in each measurement")
-	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all; with -baseline: standalone,routes)
+	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all; with -baseline: standalone,routes,policy)
   standalone  propagation of a new route in standalone mode
   collector   request latency while the telemetry collector is up, down or hung
   routes      propagation of a new route on Kubernetes
+  policy      CPU time per request of a route without a policy, next to routes with policies (only with -baseline)
   burst       status writes when many routes are created at once
   rest        the controller's CPU and memory use with many routes
   meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)
@@ -52,7 +53,7 @@ func main() {
   scale       one node and one registrar in a mesh of 1,000 Services and 10,000 pods, and of one tenth`)
 	flag.StringVar(&o.cluster, "cluster", "", "directory of a test cluster with Aether installed (default: start an API server and local processes)")
 	flag.IntVar(&o.writers, "writers", 4, "number of concurrent MeshConfig edits in a storm")
-	flag.StringVar(&o.baseline, "baseline", "", "git revision to compare route propagation with, in alternating rounds")
+	flag.StringVar(&o.baseline, "baseline", "", "git revision to compare with, in alternating rounds")
 	flag.IntVar(&o.routes, "routes", existing, "with -baseline: number of existing routes")
 	flag.IntVar(&o.rounds, "rounds", 4, "with -baseline: number of rounds for each revision")
 	flag.IntVar(&o.proxies, "proxies", 2000, "fleet: number of simulated proxies")
@@ -73,11 +74,15 @@ func runAll(ctx context.Context, o options) error {
 	}
 	all := "standalone,collector,routes,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {
-		all = "standalone,routes"
+		all = "standalone,routes,policy"
 	}
 	for name := range strings.SplitSeq(cmp.Or(o.only, all), ",") {
 		var err error
 		switch {
+		case name == "policy" && o.baseline == "":
+			err = errors.New("-baseline is required")
+		case name == "policy":
+			err = policyCost(ctx, o)
 		case o.baseline != "":
 			err = paired(ctx, name, o)
 		case name == "standalone":

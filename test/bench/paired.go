@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-// contender times one round of new routes on one revision.
+// contender returns the samples of one round on one revision.
 type contender func() ([]time.Duration, error)
 
 // paired compares the route propagation of the baseline revision with that of this tree.
@@ -27,7 +27,7 @@ func paired(ctx context.Context, name string, o options) error {
 	case name == "routes":
 		start = kubernetesContender
 	case name != "standalone":
-		return errors.New("-baseline supports only the standalone and routes benchmarks")
+		return errors.New("-baseline supports only the standalone, routes and policy benchmarks")
 	}
 	dir, err := build.Revision(ctx, ".", o.baseline, os.Stderr)
 	if err != nil {

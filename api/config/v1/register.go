@@ -4,6 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	trafficv1 "aether.io/aether/api/config/v1/traffic"
 )
 
 // GroupName is the API group of Aether's custom resources.
@@ -15,6 +17,7 @@ const (
 	KindGatewayParameters = "GatewayParameters"
 	KindAccessPolicy      = "AccessPolicy"
 	KindAuthPolicy        = "AuthPolicy"
+	KindTrafficPolicy     = "TrafficPolicy"
 )
 
 // MeshConfigName is the required name of a MeshConfig, which limits each namespace to one.
@@ -33,6 +36,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&GatewayParameters{}, &GatewayParametersList{},
 		&AccessPolicy{}, &AccessPolicyList{},
 		&AuthPolicy{}, &AuthPolicyList{},
+		&trafficv1.TrafficPolicy{}, &trafficv1.TrafficPolicyList{},
 	)
 	metav1.AddToGroupVersion(s, GroupVersion())
 	return nil

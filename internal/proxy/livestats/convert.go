@@ -87,12 +87,12 @@ func parseRoute(text string) (kind, name string) {
 	return "HTTPRoute", parts[0] + "/" + parts[1]
 }
 
-// parseCluster parses [tcp/]namespace/name/port[/h2|/tcp|/tls][@gateway][~policy]. It reads from the end, because a
+// parseCluster parses [tcp/]namespace/name/port[/h2|/tcp|/tls][/retry][@gateway][~policy]. It reads from the end, because a
 // namespace can be named "tcp".
 func parseCluster(text string) (service string, port uint16) {
 	text, _, _ = strings.Cut(text, "~")
 	text, _, _ = strings.Cut(text, "@")
-	parts := strings.Split(text, "/")
+	parts := strings.Split(strings.TrimSuffix(text, "/retry"), "/")
 	if last := len(parts) - 1; slices.Contains([]string{"h2", "tcp", "tls"}, parts[last]) {
 		parts = parts[:last]
 	}

@@ -149,8 +149,7 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		}
 	}
 	if k.Policy != (object.Key{}) {
-		m.Tuning, m.Origin = t.tuning(c, k.Policy), append(m.Origin, k.Policy)
-		m.Tuning.HealthCheck.Host = cmp.Or(m.Tuning.HealthCheck.Host, k.Service.Name+"."+k.Service.Namespace+".svc")
+		m.Tuning, m.Origin = t.tune(c, k, port), append(m.Origin, k.Policy)
 	}
 	var err error
 	if m.External = port.External; !m.External.IsZero() {
@@ -185,6 +184,17 @@ func (t *Clusters) endpoints(c *incremental.Node, k key.Service, port backend.Po
 	slices.SortFunc(ends.Origin, object.Key.Compare)
 	ends.Addresses = found.Addresses()
 	return ends, found.EmptyReason(k.Service, port)
+}
+
+// tune returns the settings that a cluster gets from its policy. An external name gets no health checks,
+// because they would bypass the guard against local addresses.
+func (t *Clusters) tune(c *incremental.Node, k key.Service, port backend.Port) envoy.Tuning {
+	out := t.tuning(c, k.Policy)
+	out.HealthCheck.Host = cmp.Or(out.HealthCheck.Host, k.Service.Name+"."+k.Service.Namespace+".svc")
+	if !port.External.IsZero() {
+		out.HealthCheck = envoy.HealthCheck{}
+	}
+	return out
 }
 
 // computeSlice indexes an EndpointSlice by its Service.

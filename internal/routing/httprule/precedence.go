@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/routing/key"
 )
@@ -25,8 +27,9 @@ type Match struct {
 	From        key.Name // the route
 	Hostnames   []string // the route's hostnames in lower case; empty if it inherits them from its listeners
 	Rule, Index int
-	OwnTimeouts bool  // the rule sets a timeout, even if it is zero
 	Footprint   int64 // estimated Envoy memory per virtual host, in bytes
+
+	timeouts *gatewayv1.HTTPRouteTimeouts // nil unless the rule sets a timeout, even one of zero
 }
 
 // Compare orders matches whose routes have equally specific hostnames, as the Gateway API

@@ -73,7 +73,7 @@ func Compile(r Route, resolve Resolver) Set {
 		}
 		for _, m := range matches {
 			m.Created, m.From, m.Hostnames, m.Rule = r.Object.GetCreationTimestamp().Unix(), from, hostnames, i
-			m.OwnTimeouts = m.IdleTimeout != 0
+			m.timeouts = ifSet(rule.Timeouts)
 			if r.Protocol == GRPC {
 				// gRPC clients set their own deadlines, and a watch may be quiet for hours.
 				m.GRPC, m.IdleTimeout = true, wire.Never

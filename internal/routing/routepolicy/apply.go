@@ -130,9 +130,7 @@ func (a *application) apply(m *httprule.Match, policies []effective) {
 			a.addChains(m, e)
 			a.require(e.compiled)
 			m.Default(e.Defaults, a.at.StreamIdleTimeout)
-			if e.Tuned {
-				a.tune(m, e.Policy)
-			}
+			a.selectClusters(m, e)
 		}
 	}
 	m.Footprint = m.Route.Footprint()
@@ -167,12 +165,15 @@ func (a *application) require(of compiled) {
 	}
 }
 
-// tune replaces the clusters of a match's backends with those of a policy. Mirrors keep theirs.
-func (a *application) tune(m *httprule.Match, by object.Key) {
+// selectClusters replaces the clusters of a match's backends with the variants that a policy needs. Mirrors
+// keep theirs.
+func (a *application) selectClusters(m *httprule.Match, e effective) {
 	m.Backends = slices.Clone(m.Backends)
 	for i := range m.Backends {
 		if s, valid := a.clusters[m.Backends[i].Cluster]; valid {
-			s.Policy = by
+			if s.RouteRetry = m.Retry != nil && m.Retry.Backoff > 0; e.Tuned {
+				s.Policy = e.Policy
+			}
 			m.Backends[i].Cluster, a.clusters[s.Cluster()] = s.Cluster(), s
 		}
 	}

@@ -53,9 +53,10 @@ statuses:
     addresses:
       - "IPAddress 127.0.0.1"
     conditions:
-      - "Accepted=True ListenersNotValid: invalid listeners: udp; accepted: https"
+      - "Accepted=True Accepted: every listener is valid; GatewayParameters clients.http3: port 445 does not serve HTTP/3, because a UDP listener has the same port; move that listener"
       - "Programmed=Unknown"
       - "ResolvedRefs=True"
+      - "config.aether.io/Effective=False HTTP3Unavailable: GatewayParameters clients.http3: port 445 does not serve HTTP/3, because a UDP listener has the same port; move that listener"
     listeners:
       https:
         attachedRoutes: 0
@@ -69,18 +70,40 @@ statuses:
       udp:
         attachedRoutes: 0
         conditions:
-          - "Accepted=False UnsupportedProtocol: protocol UDP is not supported"
-          - "Programmed=False Invalid: the listener or its Gateway is not valid"
+          - "Accepted=True"
+          - "Programmed=Unknown"
           - "ResolvedRefs=True"
-        supportedKinds: []
+        supportedKinds:
+          - "UDPRoute"
     live:
-      - "https, port 10445 in SharedPool: Listener infra/taken/445; Listener infra/taken/445/quic; ScopedRouteConfiguration infra/taken/https|*; Secret infra/cert"
+      - "https, port 10445 in SharedPool: Listener infra/taken/445; ScopedRouteConfiguration infra/taken/https|*; Secret infra/cert"
+      - "udp, port 0 in SharedPool: Cluster infra/taken/445/udp; ClusterLoadAssignment infra/taken/445/udp; Listener infra/taken/445/udp"
+  Gateway/infra/younger:
+    addresses:
+      - "IPAddress 127.0.0.1"
+    conditions:
+      - "Accepted=False ListenersNotValid: invalid listeners: udp; accepted: none"
+      - "Programmed=False Invalid: no listener can be programmed"
+      - "ResolvedRefs=True"
+    listeners:
+      udp:
+        attachedRoutes: 0
+        conditions:
+          - "Accepted=False PortUnavailable: port 10443 is already in use by Gateway infra/direct; choose a different port"
+          - "Programmed=False PortUnavailable: port 10443 is already in use by Gateway infra/direct; choose a different port"
+          - "ResolvedRefs=True"
+        supportedKinds:
+          - "UDPRoute"
   GatewayClass/coxswain:
     conditions:
       - "Accepted=True"
       - "SupportedVersion=True"
 worlds:
   SharedPool:
+    Cluster:
+      infra/taken/445/udp: "from Gateway/infra/taken"
+    ClusterLoadAssignment:
+      infra/taken/445/udp: []
     Listener:
       infra/direct/443:
         - "binds 127.0.0.1:10443"
@@ -97,18 +120,19 @@ worlds:
       infra/taken/445:
         - "binds 127.0.0.1:10445"
         - "table infra/taken/https by tls []"
-      infra/taken/445/quic:
+      infra/taken/445/udp:
         - "binds 127.0.0.1:10445"
-        - "table infra/taken/https by  [], QUIC"
     Runtime:
       aether:
         aether.access_log.enabled.infra/direct/80: 0
         aether.access_log.enabled.infra/direct/https: 0
         aether.access_log.enabled.infra/proxied/https: 0
+        aether.access_log.enabled.infra/taken/445/udp: 0
         aether.access_log.enabled.infra/taken/https: 0
         aether.access_log.success_percent.infra/direct/80: 100
         aether.access_log.success_percent.infra/direct/https: 100
         aether.access_log.success_percent.infra/proxied/https: 100
+        aether.access_log.success_percent.infra/taken/445/udp: 100
         aether.access_log.success_percent.infra/taken/https: 100
     ScopedRouteConfiguration:
       "infra/direct/80|*": {}

@@ -66,6 +66,7 @@ var crdFiles = []string{
 	"charts/crds/templates/config.aether.io_gatewayparameters.yaml",
 	"charts/crds/templates/config.aether.io_accesspolicies.yaml",
 	"charts/crds/templates/config.aether.io_authpolicies.yaml",
+	"charts/crds/templates/config.aether.io_trafficpolicies.yaml",
 }
 
 // configuration renders the page of CRD fields.

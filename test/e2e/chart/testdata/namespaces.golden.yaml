@@ -263,6 +263,12 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
 rules:
+  - apiGroups: [config.aether.io]
+    resources: [authpolicies, trafficpolicies]
+    verbs: [get, list, watch]
+  - apiGroups: [config.aether.io]
+    resources: [authpolicies/status, trafficpolicies/status]
+    verbs: [update]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch]

@@ -1,0 +1,221 @@
+package trafficv1
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+)
+
+// TrafficPolicy configures compression, limits, timeouts, retries and load balancing for HTTP and gRPC
+// requests on Gateways. Each rule uses only the most specific policy that targets it.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:resource:path=trafficpolicies,scope=Namespaced
+// +kubebuilder:subresource:status
+// +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
+// +kubebuilder:metadata:labels="gateway.networking.k8s.io/policy=Inherited"
+// +kubebuilder:printcolumn:name="Target",type=string,JSONPath=`.spec.targetRefs[0].name`
+// +kubebuilder:printcolumn:name="Accepted",type=string,JSONPath=`.status.ancestors[0].conditions[?(@.type=="Accepted")].status`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+type TrafficPolicy struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+
+	// Targets of the policy, and the settings for their requests.
+	// +required
+	Spec TrafficPolicySpec `json:"spec"`
+
+	// +optional
+	Status gatewayv1.PolicyStatus `json:"status,omitzero"`
+}
+
+// TrafficPolicyList is a list of TrafficPolicies.
+//
+// +kubebuilder:object:root=true
+type TrafficPolicyList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []TrafficPolicy `json:"items"`
+}
+
+// TrafficPolicySpec holds the targets and settings of a TrafficPolicy. A policy without settings exempts
+// its targets from less specific policies.
+//
+// +kubebuilder:object:generate=true
+type TrafficPolicySpec struct {
+	// Gateways, ListenerSets, HTTPRoutes or GRPCRoutes in the policy's namespace. sectionName selects one
+	// listener or one named rule.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:XValidation:rule="self.group == 'gateway.networking.k8s.io' && self.kind in ['Gateway', 'ListenerSet', 'HTTPRoute', 'GRPCRoute']",message="a target must be a Gateway, ListenerSet, HTTPRoute or GRPCRoute of group gateway.networking.k8s.io"
+	TargetRefs []gatewayv1.LocalPolicyTargetReferenceWithSectionName `json:"targetRefs"`
+
+	// Compression of responses.
+	// +optional
+	Compression *Compression `json:"compression,omitempty"`
+
+	// Limits on the request rate. A request that exceeds any of them gets 429. Each proxy counts separately.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=4
+	RateLimits []RateLimit `json:"rateLimits,omitempty"`
+
+	// Size of the largest request body, in KiB. A larger request gets 413. Default unlimited.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	MaxRequestBodyKiB *int32 `json:"maxRequestBodyKiB,omitempty"`
+
+	// Timeouts for rules that set none.
+	// +optional
+	Timeouts *Timeouts `json:"timeouts,omitempty"`
+
+	// Retries for rules without a retry field. They apply to all methods, including POST.
+	// +optional
+	Retry *Retry `json:"retry,omitempty"`
+
+	// Selection of the endpoint within each backend.
+	// +optional
+	LoadBalancer *LoadBalancer `json:"loadBalancer,omitempty"`
+
+	// Limits on the use of each backend by one proxy. A request that exceeds them gets 503.
+	// +optional
+	CircuitBreaker *CircuitBreaker `json:"circuitBreaker,omitempty"`
+
+	// Probes that each proxy sends to each endpoint.
+	// +optional
+	HealthCheck *HealthCheck `json:"healthCheck,omitempty"`
+}
+
+// Compression configures the compression of responses.
+//
+// +kubebuilder:object:generate=true
+type Compression struct {
+	// Algorithms to offer. The first is used if the client accepts it as much as any other.
+	// +required
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=3
+	Algorithms []CompressionAlgorithm `json:"algorithms"`
+
+	// Smallest Content-Length to compress, in bytes. Default 256.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	MinBytes *int32 `json:"minBytes,omitempty"`
+
+	// Media types to compress, without parameters. Default: common text, JSON, JavaScript, XML, SVG and WebAssembly types.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=127
+	// +kubebuilder:validation:items:Pattern=`^[a-z0-9][a-z0-9.+_-]*/[a-z0-9][a-z0-9.+_-]*$`
+	ContentTypes []string `json:"contentTypes,omitempty"`
+}
+
+// CompressionAlgorithm is a content coding.
+//
+// +kubebuilder:validation:Enum=Gzip;Brotli;Zstd
+type CompressionAlgorithm string
+
+// The values of CompressionAlgorithm.
+const (
+	CompressionGzip   CompressionAlgorithm = "Gzip"
+	CompressionBrotli CompressionAlgorithm = "Brotli"
+	CompressionZstd   CompressionAlgorithm = "Zstd"
+)
+
+// RateLimit is a token bucket that refills continuously.
+//
+// +kubebuilder:object:generate=true
+// +kubebuilder:validation:XValidation:rule="has(self.header) == (has(self.per) && self.per == 'Header')",message="header must be set if and only if per is Header"
+type RateLimit struct {
+	// Number of requests to allow in each unit of time.
+	// +required
+	// +kubebuilder:validation:Minimum=1
+	Requests int32 `json:"requests"`
+
+	// Unit of time.
+	// +required
+	Unit RateLimitUnit `json:"unit"`
+
+	// Number of requests to allow at once after a quiet period. Defaults to requests.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	Burst *int32 `json:"burst,omitempty"`
+
+	// Requests that share the limit: all those of a route, or those of a route that have the same client address
+	// or the same value of a header. Default Route.
+	// +optional
+	Per *RateLimitKey `json:"per,omitempty"`
+
+	// Name of the header. Requests without it share one limit.
+	// +optional
+	Header *KeyName `json:"header,omitempty"`
+}
+
+// RateLimitUnit is the period of a rate limit.
+//
+// +kubebuilder:validation:Enum=Second;Minute;Hour
+type RateLimitUnit string
+
+// The values of RateLimitUnit.
+const (
+	RateLimitSecond RateLimitUnit = "Second"
+	RateLimitMinute RateLimitUnit = "Minute"
+	RateLimitHour   RateLimitUnit = "Hour"
+)
+
+// RateLimitKey selects the requests that share a rate limit.
+//
+// +kubebuilder:validation:Enum=Route;ClientAddress;Header
+type RateLimitKey string
+
+// The values of RateLimitKey.
+const (
+	RateLimitPerRoute         RateLimitKey = "Route"
+	RateLimitPerClientAddress RateLimitKey = "ClientAddress"
+	RateLimitPerHeader        RateLimitKey = "Header"
+)
+
+// KeyName is the name of a header, cookie or query parameter.
+//
+// +kubebuilder:validation:MaxLength=256
+// +kubebuilder:validation:Pattern=`^[A-Za-z0-9_.-]+$`
+type KeyName string
+
+// Timeouts has the meaning of the timeouts of an HTTPRoute rule.
+//
+// +kubebuilder:object:generate=true
+type Timeouts struct {
+	// Time from the end of the request to the end of the response, including retries, such as 30s. 0s disables it.
+	// +optional
+	Request *gatewayv1.Duration `json:"request,omitempty"`
+
+	// Time for one attempt. 0s disables it.
+	// +optional
+	BackendRequest *gatewayv1.Duration `json:"backendRequest,omitempty"`
+}
+
+// Retry has the meaning of the retry field of an HTTPRoute rule.
+//
+// +kubebuilder:object:generate=true
+type Retry struct {
+	// Number of retries after the first attempt. 0 disables all retries. Default 2.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=20
+	Attempts *int32 `json:"attempts,omitempty"`
+
+	// Response statuses to retry. Failed connections, resets and attempts that time out are always retried.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:Minimum=400
+	// +kubebuilder:validation:items:Maximum=599
+	Codes []int32 `json:"codes,omitempty"`
+
+	// Average wait before a retry, such as 100ms. Default none.
+	// +optional
+	Backoff *gatewayv1.Duration `json:"backoff,omitempty"`
+}

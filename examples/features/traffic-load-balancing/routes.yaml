@@ -1,0 +1,23 @@
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: shop
+spec:
+  parentRefs:
+  - name: web
+  hostnames:
+  - shop.example.com
+  rules:
+  - backendRefs: [{name: shop, port: 80}]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: cart
+spec:
+  parentRefs:
+  - name: web
+  hostnames:
+  - cart.example.com
+  rules:
+  - backendRefs: [{name: shop, port: 80}]

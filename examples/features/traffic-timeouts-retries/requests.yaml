@@ -1,0 +1,24 @@
+# A TrafficPolicy supplies timeouts and retries to the rules that set none.
+apiVersion: features.aether.io/v1
+kind: Requests
+requests:
+- name: the timeout of the policy applies
+  send: GET http://shop.example.com/
+  headers: {echo-delay: 20s}
+  expect: {status: 504, backend: none}
+- name: the timeout of a rule wins
+  send: GET http://shop.example.com/report
+  headers: {echo-delay: 900ms}
+  expect: {backend: shop}
+- name: two failures are retried
+  send: POST http://shop.example.com/report
+  headers: {echo-fail: "2"}
+  expect: {backend: shop, copies: {shop: 3}}
+- name: the third failure reaches the client
+  send: GET http://shop.example.com/report
+  headers: {echo-fail: "9"}
+  expect: {status: 503, backend: shop, copies: {shop: 3}}
+statuses:
+- object: TrafficPolicy/default/defaults
+  parent: web
+  conditions: {Accepted: True Accepted}

@@ -1,0 +1,32 @@
+package code
+
+import (
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+)
+
+// routePolicies returns the codes for policies on Gateways and routes.
+func routePolicies() []Code {
+	const accepted, traffic, auth = "Accepted", configv1.KindTrafficPolicy, configv1.KindAuthPolicy
+	return []Code{
+		{
+			ID: "AET3301", Severity: Error, Title: "the target of a policy does not exist",
+			Meaning: "The Gateway, ListenerSet or route does not exist in the policy's namespace, or has no listener or rule with the given name. The policy still applies to its other targets.",
+			Fix:     "Correct the name or sectionName in targetRefs, or move the policy to the namespace of its target.",
+			From:    []Condition{{traffic, accepted, string(gatewayv1.PolicyReasonTargetNotFound)}, {auth, accepted, string(gatewayv1.PolicyReasonTargetNotFound)}},
+		},
+		{
+			ID: "AET3302", Severity: Error, Title: "another policy of the same kind has the same target",
+			Meaning: "Policies are not merged. Only the older one applies to that target. If both have the same creation time, the first by name applies.",
+			Fix:     "Combine the two policies, or give each a different sectionName.",
+			From:    []Condition{{traffic, accepted, string(gatewayv1.PolicyReasonConflicted)}, {auth, accepted, string(gatewayv1.PolicyReasonConflicted)}},
+		},
+		{
+			ID: "AET3303", Severity: Error, Title: "a TrafficPolicy is invalid or cannot apply to its target",
+			Meaning: "The policy has a value that Aether cannot apply, or its target carries no HTTP requests of a Gateway. The policy is ignored, and traffic is served without it.",
+			Fix:     "Correct the field named in the message.",
+			From:    []Condition{{traffic, accepted, ""}},
+		},
+	}
+}
