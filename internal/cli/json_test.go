@@ -106,7 +106,7 @@ func outputs() map[string]any {
 			Listener: &trace.Listener{Object: "Gateway/edge/web", Name: "https", Protocol: "HTTPS", Hostname: "*.example"},
 			Rule:     &trace.Rule{Route: "HTTPRoute/shop/cart", Path: "spec.rules[0].matches[0]", Name: "all", Hostname: "a.example", Match: "PathPrefix /", File: "a.yaml", Line: 7},
 			Filters:  []trace.Filter{{Type: "RequestHeaderModifier", Backend: "shop/cart:80", Detail: "set x-a"}},
-			Policies: []trace.Policy{{Object: "BackendTLSPolicy/shop/cart", Target: "Service/shop/cart", Section: "s", Detail: "d"}},
+			Policies: []trace.Policy{{Object: "BackendTLSPolicy/shop/cart", Target: "Service/shop/cart", Section: "s", Detail: "d", Restricts: true}},
 			Outcomes: []trace.Outcome{
 				{Percent: 50, Backend: "shop/cart:80", Endpoints: 2, Host: "a.example", Path: "/x"},
 				{Percent: 25, Status: 302, GRPCStatus: "UNKNOWN", Location: "https://b.example/"},

@@ -49,6 +49,10 @@ func TestTraceLayer4(t *testing.T) {
 	)
 }
 
+func TestTracePolicies(t *testing.T) {
+	checkTraces(t, "policies", "http://shop.example.com/", "http://shop.example.com/admin", "http://shop.example.com//Admin", "http://shop.example.com/reports")
+}
+
 // checkTraces runs traces on testdata/trace/<name>.yaml, and compares the output with <name>.txt.
 func checkTraces(t *testing.T, name string, commands ...string) {
 	t.Helper()

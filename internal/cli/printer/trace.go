@@ -38,11 +38,24 @@ func Trace(w io.Writer, r *trace.Result, all bool) error {
 	row("Policies", each(r.Policies, func(p trace.Policy) string {
 		return join(": ", join(" on ", p.Object, p.Target)+details(p.Section), p.Detail)
 	})...)
-	row("Result", each(r.Outcomes, func(o trace.Outcome) string { return outcome(o, r.Request.Protocol == "UDP") })...)
+	row("Result", result(r)...)
 	row("Notes", r.Notes...)
 	candidates(&b, r, all)
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+func result(r *trace.Result) []string {
+	var lines []string
+	for _, p := range r.Policies {
+		if p.Restricts {
+			lines = append(lines, "if the request passes "+p.Object+", which the trace does not evaluate:")
+		}
+	}
+	for _, o := range r.Outcomes {
+		lines = append(lines, outcome(o, r.Request.Protocol == "UDP"))
+	}
+	return lines
 }
 
 func outcome(o trace.Outcome, udp bool) string {

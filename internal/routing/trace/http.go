@@ -128,7 +128,9 @@ func (a *attempt) useRule(e *table.Entry, actions []simulate.Action) {
 	a.locateRule(e.Origin, fmt.Sprintf("spec.rules[%d]", e.Rule))
 	rules := a.rulesOf(e)
 	a.Filters = describeFilters(e.Route, rules.backendName)
-	a.addPolicies(rules)
+	if !isPreflight(actions[0]) { // policies do not apply to the preflight requests that the proxy answers
+		a.addPolicies(rules)
+	}
 	a.Outcomes = nil
 	for _, action := range actions {
 		a.addOutcome(a.outcome(rules, action), action.Share)

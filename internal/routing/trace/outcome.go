@@ -8,6 +8,7 @@ import (
 
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
 	"google.golang.org/protobuf/proto"
+	corev1 "k8s.io/api/core/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy/simulate"
@@ -68,6 +69,9 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 			break
 		}
 		o.Host, o.Path = action.Authority, action.Target
+		if strings.HasSuffix(action.Route, "/session") {
+			o.Message = "the request's session selects the backend"
+		}
 		return o
 	case strings.HasSuffix(action.Route, "/preflight"):
 		o.Message = "the proxy answers the CORS preflight request"
@@ -78,6 +82,10 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 	}
 	o.GRPCStatus = a.request.http.GRPCStatus(o.Status)
 	return o
+}
+
+func isPreflight(action simulate.Action) bool {
+	return strings.HasSuffix(strings.TrimSuffix(action.Route, "-refused"), "/preflight")
 }
 
 // backend returns the outcome of forwarding to a Service port, or the reason why that fails.
@@ -95,6 +103,9 @@ func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
 		return Outcome{}, fmt.Sprintf("backend %s has no endpoints: %s", backendName(s), of.EmptyReason)
 	}
 	o.Backend = backendName(s)
+	if in, is := a.in.Objects[service].(*corev1.Service); is && in.Spec.Type == corev1.ServiceTypeExternalName {
+		a.note("%s is the external name %s; requests fail if it has no permitted address", service, in.Spec.ExternalName)
+	}
 	if n, origin := countEndpoints(of); !slices.ContainsFunc(origin, func(k object.Key) bool { return a.in.Stubs[k] }) {
 		o.Endpoints = n
 	}

@@ -19,7 +19,9 @@ import (
 // addPolicies records the policies of a rule, and the others that target it as candidates.
 func (a *attempt) addPolicies(rule selectedRule) {
 	for _, p := range rule.Policies {
-		a.Policies = append(a.Policies, Policy{Object: p.Policy.String(), Target: p.Target.String(), Section: p.Section, Detail: a.settings(p.Policy)})
+		a.Policies = append(a.Policies, Policy{
+			Object: p.Policy.String(), Target: p.Target.String(), Section: p.Section, Detail: a.settings(p.Policy), Restricts: p.Restricts && !p.Denies,
+		})
 	}
 	site := routepolicy.Site{Route: rule.Origin, Listener: key.Section{Parent: a.listener.Parent(), Section: a.listener.Name}, Gateway: a.gateway.Name}
 	targets := site.Targets(rule.set.Section(rule.Rule))

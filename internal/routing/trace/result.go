@@ -56,6 +56,8 @@ type Policy struct {
 	Target  string `json:"target,omitempty"`
 	Section string `json:"section,omitempty"` // the listener or rule of Target
 	Detail  string `json:"detail,omitempty"`
+	// Restricts means that the outcomes apply only to requests that pass the policy's checks.
+	Restricts bool `json:"restricts,omitempty"`
 }
 
 // Outcome is what happens to a share of the requests. Either Backend, Status or Closed is set.

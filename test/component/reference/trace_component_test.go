@@ -55,7 +55,7 @@ func TestTraceAgreesWithEnvoy(t *testing.T) {
 		}
 	}
 	t.Logf("requests in %d sets in both modes: %v", *traceSets, covered)
-	for _, want := range []string{"HTTPRoute", "GRPCRoute", "TLS", "TCP", "rewrite", "redirect", "gRPC status", pool, "200", "403", "404", "421", "500", "503", reference.Closed} {
+	for _, want := range []string{"HTTPRoute", "GRPCRoute", "TLS", "TCP", "session", "rewrite", "redirect", "gRPC status", pool, "200", "401", "403", "404", "421", "500", "503", reference.Closed} {
 		if covered[want] == 0 && *traceSets >= 40 && wrong == 0 {
 			t.Errorf("the generator does not cover %s", want)
 		}
@@ -65,8 +65,12 @@ func TestTraceAgreesWithEnvoy(t *testing.T) {
 // compareTraces sends the requests of a route set, and reports the first one whose trace is wrong.
 func (r *rig) compareTraces(one testCase, covered map[string]int) bool {
 	in := r.translate(one.objects)
-	for _, q := range one.requests {
+	for i := 0; i < len(one.requests); i++ {
+		q := one.requests[i]
 		got := r.observe(q)
+		if cookies := r.client.header.Values("Set-Cookie"); len(cookies) > 0 && !slices.ContainsFunc(q.Headers, func(h reference.Header) bool { return h.Name == "Cookie" }) {
+			one.requests = append(one.requests, withCookies(q, cookies))
+		}
 		result, err := traceRequest(in, one.at, q)
 		if err != nil {
 			r.t.Fatalf("seed %d: %s: %v", one.seed, describe(q), err)
@@ -75,7 +79,11 @@ func (r *rig) compareTraces(one testCase, covered map[string]int) bool {
 			covered[l.Protocol]++
 			got.Seen = "" // the proxy does not interpret the request
 		}
-		if want := predictions(result); !slices.Contains(want, got) {
+		want := predictions(result)
+		if status := denial(in, result, q); status != 0 {
+			want, got.Rule = []observed{deniedResponse(status, q)}, ""
+		}
+		if !slices.Contains(want, got) {
 			text, _ := json.MarshalIndent(result, "", " ")
 			r.t.Errorf("seed %d, %s: %s\nEnvoy: %+v\ntrace: %+v\n%s\n%s", one.seed, one.at.class, describe(q), got, want, text, dump(one.objects...))
 			return false
@@ -83,6 +91,7 @@ func (r *rig) compareTraces(one testCase, covered map[string]int) bool {
 		for what, is := range map[string]bool{
 			strings.Split(got.Outcome, "/")[0]: true,
 			strings.Split(got.Rule, "/")[0]:    got.Rule != "",
+			"session":                          strings.Contains(result.Outcomes[0].Message, "session"),
 			"redirect":                         got.Location != "",
 			"gRPC status":                      got.GRPCStatus != "",
 			"rewrite":                          got.Seen != "" && slices.ContainsFunc(result.Filters, func(f trace.Filter) bool { return f.Type == "URLRewrite" }),
@@ -93,6 +102,17 @@ func (r *rig) compareTraces(one testCase, covered map[string]int) bool {
 		}
 	}
 	return true
+}
+
+// withCookies returns the next request of a client that has received the Set-Cookie headers.
+func withCookies(q reference.Request, set []string) reference.Request {
+	var pairs []string
+	for _, line := range set {
+		pair, _, _ := strings.Cut(line, ";")
+		pairs = append(pairs, pair)
+	}
+	q.Headers = append(slices.Clip(q.Headers), reference.Header{Name: "Cookie", Value: strings.Join(pairs, "; ")})
+	return q
 }
 
 // translate loads a route set as "aetherctl trace --standalone --complete" does.

@@ -10,7 +10,6 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/component/reference"
 )
@@ -21,16 +20,11 @@ const ruleHeader = "X-Rule"
 // generateForTrace extends a route set with the features that the reference does not model: filters,
 // invalid rules, listeners without a certificate, GRPCRoutes, and unusual paths and headers.
 func generateForTrace(seed uint64, at placement) ([]object.Object, []reference.Request) {
-	objects, requests := generate(seed, at)
+	objects, requests := generateProtected(seed, at)
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 63)), placement: at}
 	for _, o := range objects {
 		switch o := o.(type) {
 		case *gatewayv1.HTTPRoute:
-			if o.Name == "r0" { // the policy allows the client, but guards the other spellings of the route's paths
-				p := &configv1.AuthPolicy{TypeMeta: kind("config.aether.io/v1", "AuthPolicy"), ObjectMeta: meta(o.Namespace, "local")}
-				p.Spec = configv1.AuthPolicySpec{TargetRefs: targetRefs(o, nil), ClientIP: &configv1.ClientIPFilter{Allow: []configv1.CIDR{"127.0.0.0/8"}}}
-				objects = append(objects, p)
-			}
 			for i := range o.Spec.Rules {
 				g.addFilters(&o.Spec.Rules[i])
 				o.Spec.Rules[i].Filters = append(o.Spec.Rules[i].Filters, gatewayv1.HTTPRouteFilter{
@@ -80,10 +74,15 @@ func (g *generator) addFilters(rule *gatewayv1.HTTPRouteRule) {
 		rule.Filters = append(rule.Filters, g.rewrite(rule))
 	case n == 8 && len(rule.BackendRefs) > 0:
 		rule.BackendRefs[0].Filters = append(rule.BackendRefs[0].Filters, pick(g, g.redirect(rule), g.rewrite(rule)))
+	case n >= 18 && len(rule.BackendRefs) > 0:
+		rule.BackendRefs[0].Name = "empty"
 	case n == 9:
 		rule.Filters = append(rule.Filters, gatewayv1.HTTPRouteFilter{
 			Type: gatewayv1.HTTPRouteFilterExtensionRef, ExtensionRef: &gatewayv1.LocalObjectReference{Group: "example.com", Kind: "Login", Name: "sso"},
 		})
+	}
+	if len(rule.BackendRefs) > 0 && g.chance(30) {
+		rule.SessionPersistence = &gatewayv1.SessionPersistence{}
 	}
 	if g.chance(25) {
 		rule.Filters = append(rule.Filters, gatewayv1.HTTPRouteFilter{Type: gatewayv1.HTTPRouteFilterCORS, CORS: &gatewayv1.HTTPCORSFilter{
