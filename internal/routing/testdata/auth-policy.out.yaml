@@ -71,13 +71,13 @@ worlds:
       "shop/web/80|*":
         "*":
           - "*|dot-segment: regex (?i).*(?:/|%2f|%5c)\\.\\.?(?:(?:;|/|%2f|%5c).*)? -> 404"
-          - "shop/cart/plaintext/0: prefix /plaintext -> 500"
+          - "shop/cart/plaintext/0: prefix /plaintext -> 500, AuthPolicy shop/plaintext"
           - "shop/cart/plaintext/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+plaintext(?:(?:;|/|%2f|%5c).*)? -> 404"
-          - "shop/cart/no-grant/0: prefix /no-grant -> 500"
+          - "shop/cart/no-grant/0: prefix /no-grant -> 500, AuthPolicy shop/no-grant"
           - "shop/cart/no-grant/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+no-grant(?:(?:;|/|%2f|%5c).*)? -> 404"
-          - "shop/cart/outside/0: prefix /outside -> 500"
+          - "shop/cart/outside/0: prefix /outside -> 500, AuthPolicy shop/outside"
           - "shop/cart/outside/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+outside(?:(?:;|/|%2f|%5c).*)? -> 404"
-          - "shop/cart/login/0: prefix /login -> shop/cart/80, CORS"
+          - "shop/cart/login/0: prefix /login -> shop/cart/80, AuthPolicy shop/login"
           - "shop/cart/login/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+login(?:(?:;|/|%2f|%5c).*)? -> 404"
     Secret:
       authpolicy/shop/login/client-secret: "from AuthPolicy/shop/login"
