@@ -64,12 +64,12 @@ func TestAnalyzeClusterFindsUnsupportedConfiguration(t *testing.T) {
 		},
 		"/apis/example.com/v1/logins":  list("example.com/v1", "Login", `"targetRef":{"kind":"HTTPRoute","name":"web"}`),
 		"/apis/" + api + "/gateways":   list(api, "Gateway", `"gatewayClassName":"coxswain","listeners":[{"name":"a","protocol":"HTTP","port":80}]`),
-		"/apis/" + api + "/httproutes": list(api, "HTTPRoute", `"parentRefs":[{"name":"web"}],"rules":[{"retry":{"attempts":2}}]`),
+		"/apis/" + api + "/httproutes": list(api, "HTTPRoute", `"parentRefs":[{"name":"web"}],"rules":[{"filters":[{"type":"ExternalAuth"}]}]`),
 	}))
 	for text, want := range map[string]bool{
 		"warning AET0009: Login/default/web: spec.targetRef: has no effect on HTTPRoute/default/web": true,
 		"info AET0007: Limit.example.com: cannot be listed":                                          true,
-		"error AET0003: HTTPRoute/default/web: spec.rules[0].retry":                                  true,
+		"error AET0002: HTTPRoute/default/web: spec.rules[0].filters[0].type":                        true,
 		"requests for valid matches get 500":                                                         true,
 		"Database":                                                                                   false,
 	} {
