@@ -1,5 +1,5 @@
 // Package configv1 defines the config.aether.io/v1 API: MeshConfig, whose spec is a protobuf message,
-// GatewayParameters and AccessPolicy. It provides the types, their JSON encoding and deep copies.
+// GatewayParameters and the policies. It provides the types, their JSON encoding and deep copies.
 // MeshConfig validation and inheritance are implemented in internal/model/meshconfig.
 //
 // +groupName=config.aether.io
