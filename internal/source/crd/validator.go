@@ -89,7 +89,7 @@ func (v *Validator) add(data []byte) error {
 	}
 	gk := schema.GroupKind{Group: in.Spec.Group, Kind: in.Spec.Names.Kind}
 	for _, ver := range in.Spec.Versions {
-		if !ver.Served {
+		if !ver.Served && !IsAlphaRoute(gk.WithVersion(ver.Name)) {
 			continue
 		}
 		// The conversion moves a schema shared by all versions to the spec level.

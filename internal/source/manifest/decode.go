@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	kjson "sigs.k8s.io/json"
 
@@ -36,7 +37,7 @@ func NewDecoder(crds *crd.Validator) *Decoder { return &Decoder{crds: crds} }
 
 // Admitted is the result of decoding a document.
 type Admitted struct {
-	Object   object.Object // nil if the document is rejected
+	Object   object.Object // nil if the document is rejected or ignored
 	Content  [32]byte      // hash without metadata; the generation increases when it changes
 	Whole    [32]byte      // hash including metadata
 	Findings []Finding
@@ -45,8 +46,8 @@ type Admitted struct {
 // Decode defaults and validates a document, as an update if old is not nil. The document must have a
 // key and can be decoded only once.
 func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admitted {
-	group := groupOf(doc.content["apiVersion"].(string))
-	k, ok := lookup(group, string(doc.Key.Kind))
+	apiVersion := doc.content["apiVersion"].(string)
+	k, ok := lookup(groupOf(apiVersion), string(doc.Key.Kind))
 	if !ok {
 		return Admitted{Findings: []Finding{{Severity: Refused, Path: "kind", Message: "is not a supported kind"}}}
 	}
@@ -64,12 +65,26 @@ func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admi
 	}
 	doc.explain(r.Findings)
 	if r.rejected() {
+		if old == nil && crd.IsAlphaRoute(schema.FromAPIVersionAndKind(apiVersion, string(k.Kind))) {
+			return Admitted{Findings: ignoreErrors(r.Findings)}
+		}
 		r.Object = nil
 		return r.Admitted
 	}
 	r.Findings = append(r.Findings, doc.pastedWarnings()...)
 	r.finish(meta)
 	return r.Admitted
+}
+
+// ignoreErrors turns the errors of a document into notices, and drops its warnings. The released version ignores
+// alpha routes, so an invalid one must not change the exit code of a command.
+func ignoreErrors(findings []Finding) (notices []Finding) {
+	for _, f := range findings {
+		if f.Severity == Refused {
+			notices = append(notices, Finding{Severity: Ignored, Path: f.Path, Message: f.Message + " (the document is ignored)"})
+		}
+	}
+	return notices
 }
 
 // decoding holds the state of one call to Decode.
@@ -353,7 +368,7 @@ func (r *decoding) finish(meta *metav1.ObjectMeta) {
 	if r.kind.Kind == object.Namespace {
 		metav1.SetMetaDataLabel(meta, corev1.LabelMetadataName, meta.Name)
 	}
-	// Older served versions have the same schema, so they are normalized to the current one.
+	// Older served versions have the same fields, so they are normalized to the current one.
 	r.Object.GetObjectKind().SetGroupVersionKind(r.kind.gvk())
 	delete(r.doc.content, "apiVersion")
 	content, err := json.Marshal(r.doc.content)

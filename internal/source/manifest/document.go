@@ -30,7 +30,7 @@ const (
 	Refused Severity = "Refused"
 	// Warning means that the object takes effect but may not behave as intended.
 	Warning Severity = "Warning"
-	// Ignored means that Aether does not support the document's kind.
+	// Ignored means that Aether does not support the document's kind, or that an alpha route is invalid.
 	Ignored Severity = "Ignored"
 )
 
