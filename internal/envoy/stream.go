@@ -29,8 +29,8 @@ type StreamChain struct {
 }
 
 const (
-	// proxyWait limits how long a missing TCPProxy delays a listener's other filter chains. The affected
-	// chain closes connections until it arrives.
+	// proxyWait limits how long a TCPProxy, which waits for its clusters, delays a listener's other filter
+	// chains. The affected chain closes connections until it arrives.
 	proxyWait = 5 * time.Second
 
 	// optionalHeaderWait is how long a TCP listener waits for an optional PROXY header. The client of a

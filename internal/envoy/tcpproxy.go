@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	tcpv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/tcp_proxy/v3"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -72,6 +73,15 @@ func (t TCPProxy) Resource() (*resource.Resource, error) {
 		return nil, withOrigin(t.Origin, within("TCP proxy "+t.Name, err))
 	}
 	return encode(t.Name, config, t.Origin)
+}
+
+// ClosingProxy returns the ECDS resource of a TCP proxy that closes every connection. It stands in for a
+// missing [TCPProxy].
+func ClosingProxy(name string) (*corev3.TypedExtensionConfig, error) {
+	var p wire.Packer
+	m := &tcpv3.TcpProxy{StatPrefix: "missing", ClusterSpecifier: &tcpv3.TcpProxy_Cluster{Cluster: noCluster}}
+	config := p.Extension(name, m)
+	return config, p.Err()
 }
 
 func (t TCPProxy) clusters() *tcpv3.TcpProxy_WeightedCluster {

@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/structpb"
+
+	"aether.io/aether/internal/envoy"
 )
 
 // Mark adds harmless metadata to an encoded scope, so that Envoy sees it as changed.
@@ -39,7 +41,13 @@ func Empty(k Kind, name string) *anypb.Any {
 		m = &endpointv3.ClusterLoadAssignment{ClusterName: name}
 	case Runtime:
 		m = &runtimev3.Runtime{Name: name}
-	case Clusters, Secrets, Scopes, Filters, Listeners:
+	case Filters: // a removal would stop Envoy's fetch timeout, and leave the listener warming forever
+		closing, err := envoy.ClosingProxy(name)
+		if err != nil {
+			return nil // not expected: only the name varies, and Envoy has accepted it
+		}
+		m = closing
+	case Clusters, Secrets, Scopes, Listeners:
 		return nil
 	}
 	value, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
