@@ -100,8 +100,13 @@ func startPolicyRig(t *testing.T) *policyRig {
 // setPolicy replaces the only policy, and waits until the proxy has acknowledged it.
 func (w *policyRig) setPolicy(t *testing.T, kind, target, settings string) {
 	t.Helper()
-	entry, err := w.Apply(t.Context(), "policy.yaml", fmt.Sprintf(`{apiVersion: config.aether.io/v1, kind: TrafficPolicy, metadata: {name: p},
-  spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: %s, name: %s}], %s}}`, kind, target, settings))
+	w.setNamedPolicy(t, "p", kind, target, settings)
+}
+
+func (w *policyRig) setNamedPolicy(t *testing.T, name, kind, target, settings string) {
+	t.Helper()
+	entry, err := w.Apply(t.Context(), "policy.yaml", fmt.Sprintf(`{apiVersion: config.aether.io/v1, kind: TrafficPolicy, metadata: {name: %s},
+  spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: %s, name: %s}], %s}}`, name, kind, target, settings))
 	if err != nil || entry.State != propagation.Live {
 		t.Fatalf("apply a policy with %s: %v, %v", settings, entry, err)
 	}
@@ -146,6 +151,8 @@ func TestTrafficPolicy(t *testing.T) {
 	t.Run("bodies", w.bodies)
 	t.Run("circuit breaker", w.circuitBreaker)
 	t.Run("health checks", w.healthChecks)
+	t.Run("buckets survive endpoint changes", w.bucketsSurviveEndpointChanges)
+	t.Run("extreme values", w.extremeValues)
 }
 
 func (w *policyRig) changesLoseNoRequest(t *testing.T) {
