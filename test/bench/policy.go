@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,9 +20,13 @@ import (
 )
 
 const (
-	policyRoutes = 20 // all but route 0 have a policy
-	// One sample takes several seconds of CPU, so that the kernel's 10 ms ticks add less than 1% of error.
-	samplesPerRound, requestsPerSample, policyClients = 3, 40_000, 8
+	policyRoutes  = 20 // all but route 0 have a policy
+	policyClients = 8
+
+	// The two revisions take turns in short slices, so that changes in the host's speed affect both equally.
+	slicesPerRound, requestsPerSlice = 40, 320
+
+	wildcardHost = "a.wild.example.com"
 )
 
 const policy = `---
@@ -48,19 +53,85 @@ func policyCost(ctx context.Context, o options) error {
 		return err
 	}
 	defer backend.Close()
-	for _, c := range []struct{ title, scopes, host string }{
-		{"one route scope", "Single", host(0)},
-		{"one scope per host", "PerHost", host(0)},
-		{"one scope per host, second lookup", "PerHost", strings.ToUpper(host(0))},
-	} {
-		side := func(aetherctl string, policies bool) contender {
-			s := policySide{aetherctl: aetherctl, envoy: o.envoy, backend: backend.Port, scopes: c.scopes, host: c.host, policies: policies}
-			return func() ([]time.Duration, error) { return s.round(ctx) }
+	fmt.Printf("policy: requests per second of Envoy's CPU time on a route without a policy, %d rounds of %d requests\n", o.rounds, slicesPerRound*requestsPerSlice)
+	fmt.Printf("  %-8s %-9s %9.9s %9s %11s  %s\n", "scopes", "hostname", o.baseline, "this tree", "added cost", "added cost in each round")
+	for _, scopes := range []string{"Single", "PerHost"} {
+		sides := [2]policySide{
+			{aetherctl: filepath.Join(dir, "bin", "aetherctl"), envoy: o.envoy, backend: backend.Port, scopes: scopes},
+			{aetherctl: o.aetherctl, envoy: o.envoy, backend: backend.Port, scopes: scopes, policies: true},
 		}
-		fmt.Printf("policy: Envoy's CPU time for 1,000 requests to a route without a policy, %s\n", c.title)
-		fmt.Printf("  %-12s %10s %10s %7s\n", "", o.baseline, "this tree", "ratio")
-		if err := alternate([2]contender{side(filepath.Join(dir, "bin", "aetherctl"), false), side(o.aetherctl, true)}, o.rounds); err != nil {
+		cases := []*policyCase{{name: "exact", host: host(0)}, {name: "wildcard", host: wildcardHost}}
+		for range o.rounds {
+			if err := policyRound(ctx, sides, cases); err != nil {
+				return err
+			}
+		}
+		for _, c := range cases {
+			fmt.Printf("  %-8s %s\n", scopes, c)
+		}
+	}
+	return nil
+}
+
+// policyCase holds the measurements for one hostname.
+type policyCase struct {
+	name, host string
+	cpu        [2][]time.Duration // of each slice, for the baseline and for this tree
+}
+
+// addedCost returns the median, over a range of slices, of the CPU time that this tree adds, in percent.
+func (c *policyCase) addedCost(from, to int) float64 {
+	var ratios []float64
+	for i := from; i < to; i++ {
+		ratios = append(ratios, float64(c.cpu[1][i])/float64(c.cpu[0][i]))
+	}
+	slices.Sort(ratios)
+	return 100 * (ratios[len(ratios)/2] - 1)
+}
+
+func (c *policyCase) String() string {
+	rate := func(side int) float64 {
+		return requestsPerSlice / sample{took: slices.Sorted(slices.Values(c.cpu[side]))}.quantile(0.5).Seconds()
+	}
+	var rounds []string
+	for i := 0; i < len(c.cpu[0]); i += slicesPerRound {
+		rounds = append(rounds, fmt.Sprintf("%+.1f%%", c.addedCost(i, i+slicesPerRound)))
+	}
+	return fmt.Sprintf("%-9s %9.0f %9.0f %+10.1f%%  %s", c.name, rate(0), rate(1), c.addedCost(0, len(c.cpu[0])), strings.Join(rounds, " "))
+}
+
+// policyRound starts both revisions and adds one round of slices to each case. Each round has new processes,
+// because an Envoy's speed also depends on its memory layout.
+func policyRound(ctx context.Context, sides [2]policySide, cases []*policyCase) (err error) {
+	work, err := os.MkdirTemp("", "aether-bench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(work)
+	var proxies [2]*policyProxy
+	defer func() {
+		for _, p := range proxies {
+			if p != nil {
+				err = errors.Join(err, p.Stop())
+			}
+		}
+	}()
+	for i, s := range sides {
+		if proxies[i], err = s.start(ctx, filepath.Join(work, fmt.Sprint(i))); err != nil {
 			return err
+		}
+	}
+	for _, c := range cases {
+		for n := -2; n < slicesPerRound; n++ { // the first two slices warm Envoy up
+			for _, i := range []int{n & 1, 1 - n&1} {
+				cpu, err := proxies[i].slice(ctx, c.host)
+				if err != nil {
+					return fmt.Errorf("%w\n%s", err, proxies[i].Dump())
+				}
+				if n >= 0 {
+					c.cpu[i] = append(c.cpu[i], cpu)
+				}
+			}
 		}
 	}
 	return nil
@@ -70,17 +141,12 @@ func policyCost(ctx context.Context, o options) error {
 type policySide struct {
 	aetherctl, envoy string
 	backend          int
-	scopes, host     string
+	scopes           string
 	policies         bool
 }
 
-// round starts a standalone instance and returns its samples.
-func (s policySide) round(ctx context.Context) ([]time.Duration, error) {
-	work, err := os.MkdirTemp("", "aether-bench-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(work)
+// start runs a standalone instance in the directory work, and checks that its policies are in effect.
+func (s policySide) start(ctx context.Context, work string) (*policyProxy, error) {
 	dir := filepath.Join(work, "manifests")
 	if err := s.writeManifests(dir); err != nil {
 		return nil, err
@@ -93,11 +159,14 @@ func (s policySide) round(ctx context.Context) ([]time.Duration, error) {
 	if err != nil {
 		return nil, err
 	}
-	samples, err := s.measure(ctx, in, listenerPort+offset)
-	if err != nil {
-		err = fmt.Errorf("%w\n%s", err, in.Dump())
+	p := &policyProxy{Instance: in, port: listenerPort + offset}
+	if p.pid, err = in.PID("envoy"); err == nil {
+		err = p.checkLimit(ctx, s.policies)
 	}
-	return samples, errors.Join(err, in.Stop())
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%w\n%s", err, in.Dump()), in.Stop())
+	}
+	return p, nil
 }
 
 func (s policySide) writeManifests(dir string) error {
@@ -109,53 +178,61 @@ func (s policySide) writeManifests(dir string) error {
 	for i := 1; s.policies && i < policyRoutes; i++ {
 		fmt.Fprintf(&text, policy, i)
 	}
-	return os.WriteFile(filepath.Join(dir, "gateway.yaml"), []byte(text.String()), 0o600)
+	measured := strings.Replace(route(0), host(0), host(0)+`, "*.wild.example.com"`, 1)
+	return errors.Join(
+		os.WriteFile(filepath.Join(dir, "gateway.yaml"), []byte(text.String()), 0o600),
+		os.WriteFile(filepath.Join(dir, "route-0.yaml"), []byte(measured), 0o600))
 }
 
-func (s policySide) measure(ctx context.Context, in *instance.Instance, port int) ([]time.Duration, error) {
-	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: policyClients}}
-	defer client.CloseIdleConnections()
-	if _, err := await(ctx, client, port, host(1), time.Now(), map[int]int{}); err != nil {
-		return nil, err
+// policyProxy is a running policySide.
+type policyProxy struct {
+	*instance.Instance
+	port, pid int // of Envoy
+}
+
+// checkLimit returns an error unless route 1 has a rate limit exactly if want is true.
+func (p *policyProxy) checkLimit(ctx context.Context, want bool) error {
+	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	if _, err := await(ctx, client, p.port, host(1), time.Now(), map[int]int{}); err != nil {
+		return err
 	}
-	if limited := get(ctx, client, port, host(1)) == http.StatusTooManyRequests; limited != s.policies {
-		return nil, fmt.Errorf("the rate limit of %s is in effect: %t, want %t", host(1), limited, s.policies)
+	if limited := get(ctx, client, p.port, host(1)) == http.StatusTooManyRequests; limited != want {
+		return fmt.Errorf("the rate limit of %s is in effect: %t, want %t", host(1), limited, want)
 	}
-	pid, err := in.PID("envoy")
-	if err != nil {
-		return nil, err
+	return nil
+}
+
+// slice returns Envoy's CPU time for requestsPerSlice requests. It first opens new connections, because their
+// distribution over Envoy's workers affects the result.
+func (p *policyProxy) slice(ctx context.Context, host string) (time.Duration, error) {
+	clients := make([]*http.Client, policyClients)
+	for i := range clients {
+		clients[i] = &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{}}
 	}
-	if _, err := await(ctx, client, port, s.host, time.Now(), map[int]int{}); err != nil {
-		return nil, err
-	}
-	if err := s.load(ctx, client, port, requestsPerSample/10); err != nil { // warm up
-		return nil, err
-	}
-	var samples []time.Duration
-	for range samplesPerRound {
-		before, beforeErr := rig.CPU(pid)
-		loadErr := s.load(ctx, client, port, requestsPerSample)
-		after, afterErr := rig.CPU(pid)
-		if err := errors.Join(beforeErr, loadErr, afterErr); err != nil {
-			return nil, err
+	defer func() {
+		for _, c := range clients {
+			c.CloseIdleConnections()
 		}
-		samples = append(samples, (after-before)*1000/requestsPerSample)
-	}
-	return samples, nil
+	}()
+	connectErr := p.load(ctx, clients, host, 1)
+	before, beforeErr := rig.ThreadCPU(p.pid)
+	loadErr := p.load(ctx, clients, host, requestsPerSlice/policyClients)
+	after, afterErr := rig.ThreadCPU(p.pid)
+	return after - before, errors.Join(connectErr, beforeErr, loadErr, afterErr)
 }
 
-// load sends n requests, all of which must succeed.
-func (s policySide) load(ctx context.Context, client *http.Client, port, n int) error {
-	clients, ctx := errgroup.WithContext(ctx)
-	for range policyClients {
-		clients.Go(func() error {
-			for range n / policyClients {
-				if code := get(ctx, client, port, s.host); code != http.StatusOK {
-					return fmt.Errorf("%s returned %d", s.host, code)
+// load sends n requests with each client, all of which must succeed.
+func (p *policyProxy) load(ctx context.Context, clients []*http.Client, host string, n int) error {
+	group, ctx := errgroup.WithContext(ctx)
+	for _, client := range clients {
+		group.Go(func() error {
+			for range n {
+				if code := get(ctx, client, p.port, host); code != http.StatusOK {
+					return fmt.Errorf("%s returned %d", host, code)
 				}
 			}
 			return nil
 		})
 	}
-	return clients.Wait()
+	return group.Wait()
 }

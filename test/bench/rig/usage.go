@@ -72,6 +72,28 @@ func CPU(pid int) (time.Duration, error) {
 	return time.Duration(user+system) * tick, errors.Join(err1, err2)
 }
 
+// ThreadCPU returns the CPU time that the current threads of a process have used, to the nanosecond.
+func ThreadCPU(pid int) (time.Duration, error) {
+	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	if err != nil {
+		return 0, err
+	}
+	var total time.Duration
+	for _, thread := range threads {
+		path := fmt.Sprintf("/proc/%d/task/%s/schedstat", pid, thread.Name())
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return 0, err
+		}
+		var used time.Duration
+		if _, err := fmt.Sscan(string(text), &used); err != nil {
+			return 0, fmt.Errorf("parse %s: %w", path, err)
+		}
+		total += used
+	}
+	return total, nil
+}
+
 // StatusWrites is how many statuses the controller has tried to write.
 func (r *Rig) StatusWrites(ctx context.Context) (float64, error) {
 	return r.metric(ctx, "aether_status_writes_total")
