@@ -163,7 +163,7 @@ func (w *policyRig) changesLoseNoRequest(t *testing.T) {
 	}
 	defer socket.Close()
 	frames := bufio.NewReader(socket)
-	if resp, err := echo.Upgrade(socket, frames, "GET / HTTP/1.1\r\nhost: echo.example.com\r\n"); err != nil || resp.StatusCode != http.StatusSwitchingProtocols { //nolint:bodyclose // the body is the socket
+	if resp, err := echo.Upgrade(socket, frames, "GET / HTTP/1.1\r\nhost: echo.example.com\r\n"); err != nil || resp.StatusCode != http.StatusSwitchingProtocols {
 		t.Fatalf("open a WebSocket: %v, %v", resp, err)
 	}
 	if _, err := echo.ReadText(frames); err != nil { // the backend first describes the request
