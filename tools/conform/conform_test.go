@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -44,18 +45,22 @@ func TestBackendImagesAreFoundInManifests(t *testing.T) {
 }
 
 func TestSuiteOutputIsParsed(t *testing.T) {
-	failed, passed, err := readResults(strings.NewReader("=== RUN   TestConformance\nconformance: PASS A\n    conformance: PASS no\nconformance: SKIP B\nconformance: FAIL C\n"))
-	if err != nil || !cmp.Equal(passed, []string{"A"}) || !cmp.Equal(failed, []string{"C"}) {
-		t.Errorf("failed %v, passed %v, %v", failed, passed, err)
+	got, err := readResults(strings.NewReader("=== RUN   TestConformance\nconformance: PASS A\n    conformance: PASS no\nconformance: SKIP B\nconformance: FAIL C\n"))
+	want := results{passed: []string{"A"}, skipped: []string{"B"}, failed: []string{"C"}}
+	if err != nil || !cmp.Equal(got, want, cmp.AllowUnexported(results{})) {
+		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }
 
-func TestEveryMeshTestIsRequired(t *testing.T) {
-	if err := checkMeshTests(meshTests); err != nil {
+func TestEveryTestMustRunOnce(t *testing.T) {
+	if err := errors.Join(checkShared(results{skipped: dedicatedTests}), checkDedicated(results{passed: dedicatedTests})); err != nil {
 		t.Error(err)
 	}
-	if err := checkMeshTests(without(meshTests, []string{"MeshPorts"})); err == nil || !strings.HasSuffix(err.Error(), ": MeshPorts") {
+	if err := checkShared(results{skipped: []string{dedicatedTests[0], "MeshPorts"}}); err == nil || !strings.HasSuffix(err.Error(), ": MeshPorts") {
 		t.Errorf("got %v, want an error that names MeshPorts", err)
+	}
+	if err := checkDedicated(results{passed: dedicatedTests[1:]}); err == nil || !strings.HasSuffix(err.Error(), ": "+dedicatedTests[0]) {
+		t.Errorf("got %v, want an error that names %s", err, dedicatedTests[0])
 	}
 }
 

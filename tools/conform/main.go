@@ -1,6 +1,6 @@
 // Command conform runs the Gateway API conformance suite (test/conformance) on the test cluster. It
-// fails if a test fails, if a run leaks objects, or if the report does not match the features that
-// Aether claims. Run it from the repository root.
+// fails if a test fails or does not run, if a run leaks objects, or if the report does not match the
+// features that Aether claims. Run it from the repository root.
 package main
 
 import (
@@ -99,7 +99,7 @@ func (s settings) plan(program, kubeconfig string) []run {
 		r := base
 		r.tests, r.log = "^TestConformance$", filepath.Join(s.out, fmt.Sprintf("run-%d.log", n))
 		if s.only == "" {
-			r.report, r.check = filepath.Join(s.out, "report.yaml"), checkMeshTests
+			r.report, r.check = filepath.Join(s.out, "report.yaml"), checkShared
 		} else {
 			r.tests += "/" + s.only
 		}
@@ -108,7 +108,7 @@ func (s settings) plan(program, kubeconfig string) []run {
 	if s.only != "" {
 		return list
 	}
-	base.tests, base.log = "^TestDedicated$", filepath.Join(s.out, "dedicated.log")
+	base.tests, base.log, base.check = "^TestDedicated$", filepath.Join(s.out, "dedicated.log"), checkDedicated
 	return append(list, base)
 }
 

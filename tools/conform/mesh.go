@@ -3,48 +3,11 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/test/cluster"
 	"aether.io/aether/test/cluster/release"
 )
-
-// meshTests must all pass. They are listed by name because seven of them belong to no profile, so the
-// report would not show that they were skipped.
-var meshTests = []string{
-	"MeshBasic",
-	"MeshConsumerRoute",
-	"MeshFrontend",
-	"MeshFrontendHostname",
-	"MeshGRPCRouteWeight",
-	"MeshHTTPRoute303Redirect",
-	"MeshHTTPRoute307Redirect",
-	"MeshHTTPRoute308Redirect",
-	"MeshHTTPRouteBackendRequestHeaderModifier",
-	"MeshHTTPRouteMatching",
-	"MeshHTTPRouteNamedRule",
-	"MeshHTTPRouteQueryParamMatching",
-	"MeshHTTPRouteRedirectHostAndStatus",
-	"MeshHTTPRouteRedirectPath",
-	"MeshHTTPRouteRedirectPort",
-	"MeshHTTPRouteRequestHeaderModifier",
-	"MeshHTTPRouteRewritePath",
-	"MeshHTTPRouteSchemeRedirect",
-	"MeshHTTPRouteSimpleSameNamespace",
-	"MeshHTTPRouteWeight",
-	"MeshPorts",
-	"MeshTrafficSplit",
-}
-
-// checkMeshTests verifies that passed contains every mesh test.
-func checkMeshTests(passed []string) error {
-	if missing := without(meshTests, passed); len(missing) > 0 {
-		return fmt.Errorf("mesh tests did not run: %s", strings.Join(missing, ", "))
-	}
-	return nil
-}
 
 // meshFeatures returns the features that Aether claims for the mesh.
 func meshFeatures() (names []string) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"time"
 
@@ -38,13 +36,10 @@ func last(p netip.Prefix) netip.Addr {
 type run struct {
 	program, kubeconfig string
 	version             string
-	tests               string                      // value of -test.run
-	check               func(passed []string) error // optional
-	log, report         string                      // file paths; an empty report disables it
+	tests               string              // value of -test.run
+	check               func(results) error // optional
+	log, report         string              // file paths; an empty report disables it
 }
-
-// resultLine matches the line that the suite's hook prints after each test.
-var resultLine = regexp.MustCompile(`^conformance: (PASS|FAIL) (\S+)$`)
 
 // do runs the suite and prints each result as it arrives. The error lists the failed tests.
 func (r run) do(ctx context.Context) error {
@@ -76,34 +71,15 @@ func (r run) do(ctx context.Context) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	failed, passed, err := readResults(io.TeeReader(out, log))
+	got, err := readResults(io.TeeReader(out, log))
 	if err := errors.Join(err, cmd.Wait()); err != nil {
-		return fmt.Errorf("%w; failed: %s; log in %s", err, strings.Join(failed, ", "), r.log)
+		return fmt.Errorf("%w; failed: %s; log in %s", err, strings.Join(got.failed, ", "), r.log)
 	}
-	if len(passed) == 0 {
+	if len(got.passed) == 0 {
 		return fmt.Errorf("no test ran; log in %s", r.log)
 	}
 	if r.check == nil {
 		return nil
 	}
-	return r.check(passed)
-}
-
-// readResults prints and collects the test results in the suite's output.
-func readResults(out io.Reader) (failed, passed []string, err error) {
-	lines := bufio.NewScanner(out)
-	lines.Buffer(nil, 16<<20) // lines can contain whole objects
-	for lines.Scan() {
-		m := resultLine.FindStringSubmatch(lines.Text())
-		switch {
-		case m == nil:
-			continue
-		case m[1] == "FAIL":
-			failed = append(failed, m[2])
-		default:
-			passed = append(passed, m[2])
-		}
-		fmt.Printf("%s %s\n", m[1], m[2])
-	}
-	return failed, passed, lines.Err()
+	return r.check(got)
 }
