@@ -23,7 +23,7 @@ func withExperimentalCRDs(ctx context.Context, c cluster.Cluster, run func() err
 		return err
 	}
 	// The suite reads the features of the class only once.
-	listed := fmt.Sprintf(`--for=jsonpath={.status.supportedFeatures[?(@.name=="%s")].name}`, features.SupportHTTPRouteRetry)
+	listed := fmt.Sprintf(`--for=jsonpath={.status.supportedFeatures[?(@.name==%q)].name}`, features.SupportHTTPRouteRetry)
 	if _, err := c.Kubectl(ctx, "", "wait", "gatewayclass/coxswain", listed, "--timeout=2m"); err != nil {
 		return fmt.Errorf("wait for the features of the experimental channel: %w", err)
 	}
