@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -72,7 +73,8 @@ func NewRequest(in Input) (Request, error) {
 	if r.http.Method = strings.ToUpper(cmp.Or(in.Method, "GET")); !slices.Contains(methods(), r.http.Method) {
 		return Request{}, fmt.Errorf("method %q: proxies do not route it; use a registered HTTP method other than CONNECT", in.Method)
 	}
-	return r, r.setHeaders(in.Headers)
+	headerErr := r.setHeaders(in.Headers)
+	return r, headerErr
 }
 
 func (r Request) isHTTP() bool {
@@ -99,7 +101,8 @@ func (r *Request) setURL(text string) error {
 		return fmt.Errorf("scheme %q is not supported; use http, https, tls, tcp or udp", scheme)
 	}
 	if i := strings.IndexFunc(rest, func(c rune) bool { return c <= ' ' || c > '~' }); i >= 0 {
-		return fmt.Errorf("it contains the character %+q; use percent-encoding in a path, and Punycode in a host", []rune(rest[i:])[0])
+		char, _ := utf8.DecodeRuneInString(rest[i:])
+		return fmt.Errorf("it contains the character %+q; use percent-encoding in a path, and Punycode in a host", char)
 	}
 	rest, _, _ = strings.Cut(rest, "#") // clients do not send the fragment
 	if i := strings.IndexByte(rest, '?'); i >= 0 {

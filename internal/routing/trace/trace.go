@@ -161,7 +161,8 @@ func (t *tracer) try(gw translate.GatewayView) (*attempt, error) {
 	case l != nil && l.Layer4():
 		a.traceLayer4()
 	default:
-		return a, a.traceHTTP()
+		err := a.traceHTTP()
+		return a, err
 	}
 	return a, nil
 }

@@ -224,7 +224,7 @@ func TestHTTP3StreamsSurviveChangesAndDraining(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if resp, err := stream.ReadResponse(); err != nil || resp.StatusCode != http.StatusOK { //nolint:bodyclose // the body is the stream
+	if resp, err := stream.ReadResponse(); err != nil || resp.StatusCode != http.StatusOK {
 		t.Fatalf("the WebSocket did not open: %v, %v", resp, err)
 	}
 	messages := bufio.NewReader(stream)

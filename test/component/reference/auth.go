@@ -2,7 +2,7 @@ package reference
 
 import (
 	"cmp"
-	"crypto/sha1" //nolint:gosec // the htpasswd format requires it
+	"crypto/sha1"
 	"encoding/base64"
 	"net/netip"
 	"net/url"
@@ -81,7 +81,7 @@ func hasClient(ranges []configv1.CIDR) bool {
 func (r Request) htpasswdLine() string {
 	text, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(strings.Join(r.header("Authorization"), ""), "Basic "))
 	user, password, _ := strings.Cut(string(text), ":")
-	sum := sha1.Sum([]byte(password)) //nolint:gosec // see the import
+	sum := sha1.Sum([]byte(password))
 	return user + ":{SHA}" + base64.StdEncoding.EncodeToString(sum[:])
 }
 
