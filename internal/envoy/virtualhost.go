@@ -137,7 +137,7 @@ func (s Scope) narrowestFirst() []VirtualHost {
 
 // encodeRoutes encodes the host's own routes, adding the conditions to each.
 func (v VirtualHost) encodeRoutes(conditions ...HeaderMatch) ([]*routev3.Route, error) {
-	var routes []*routev3.Route
+	routes := route.RequirePolicyFilter(v.Host, v.Routes, conditions)
 	for _, r := range route.WithGuards(v.Host, v.Routes) {
 		r.Headers = append(slices.Clip(r.Headers), conditions...)
 		list, err := r.Encode(route.Host{Name: v.Host, Port: v.Port, Secure: v.Secure})

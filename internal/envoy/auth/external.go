@@ -38,7 +38,7 @@ func (e External) filter() *extauthzv3.ExtAuthz {
 		EnforceResponseHeaderLimits:    true,
 		EnableDynamicMetadataIngestion: wrapperspb.Bool(false),
 		DecoderHeaderMutationRules:     &mutationv3.HeaderMutationRules{DisallowAll: wrapperspb.Bool(true)},
-		DisallowedHeaders:              headerList(hcm.ScopeHeader),
+		DisallowedHeaders:              headerList(hcm.ScopeHeader, hcm.PolicyHeader),
 	}
 	if len(e.IdentityHeaders) > 0 {
 		config.DecoderHeaderMutationRules.AllowExpression = wire.Regex("(?i)" + alternatives(e.IdentityHeaders))

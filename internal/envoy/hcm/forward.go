@@ -18,8 +18,8 @@ const (
 	ifAbsent  = corev3.HeaderValueOption_ADD_IF_ABSENT
 )
 
-// earlyMutation returns the request header changes that run before routing. They overwrite the scope
-// header, and remove forwarding headers unless there are trusted proxies in front.
+// earlyMutation returns the request header changes that run before routing. They set ScopeHeader and
+// PolicyHeader, and remove forwarding headers unless there are trusted proxies in front.
 //
 // The peer is appended to X-Forwarded-For here because Envoy's built-in handling would write its own
 // address for loopback peers, and would use PROXY headers from untrusted peers. Envoy still sets
@@ -29,7 +29,7 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	if c.PerHost {
 		key = ScopeKey(c.Table, authority)
 	}
-	list := []*mutationv3.HeaderMutation{set(ScopeHeader, key, overwrite), removePrefix(envoyHeaders)}
+	list := []*mutationv3.HeaderMutation{set(ScopeHeader, key, overwrite), removePrefix(envoyHeaders), set(PolicyHeader, "1", add)}
 	list = append(list, c.removeAliases()...)
 	action := ifAbsent
 	if c.TrustedHops == 0 {

@@ -25,6 +25,11 @@ const (
 	// it before forwarding.
 	ClientAddressHeader = "x-envoy-external-address"
 
+	// PolicyHeader marks the requests of a connection manager that has the filter [stage.FilterName]. Those of
+	// commit 22fb0a7 lack that filter. A client cannot forge the header there, because they remove all headers
+	// with its prefix. Every scope removes it before forwarding.
+	PolicyHeader = envoyHeaders + "aether-policy"
+
 	// CORSFilter is the name of the filter that adds CORS response headers. Routes configure it
 	// individually.
 	CORSFilter = "envoy.filters.http.cors"

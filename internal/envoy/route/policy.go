@@ -2,13 +2,16 @@ package route
 
 import (
 	"maps"
+	"slices"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/structpb"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/stage"
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -50,6 +53,23 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 		maps.Copy(m.GetTypedPerFilterConfig(), selection)
 	}
 	return nil
+}
+
+// RequirePolicyFilter returns the Envoy routes that must precede the routes of a virtual host. If one of those
+// relies on the filters of a policy to restrict access, requests that meet the conditions get 503 from a
+// connection manager that would not run these filters (ADR 0061).
+func RequirePolicyFilter(host string, routes []Route, conditions []HeaderMatch) []*routev3.Route {
+	if !slices.ContainsFunc(routes, func(r Route) bool { return len(r.Chains) > 0 && r.protector() != object.Key{} }) {
+		return nil
+	}
+	match := &routev3.RouteMatch{
+		PathSpecifier: &routev3.RouteMatch_Prefix{Prefix: ""},
+		Headers:       []*routev3.HeaderMatcher{{Name: hcm.PolicyHeader, HeaderMatchSpecifier: &routev3.HeaderMatcher_PresentMatch{PresentMatch: false}}},
+	}
+	for _, h := range conditions {
+		match.Headers = append(match.Headers, matchHeader(h.Name, wire.String(h.Value, h.Regex)))
+	}
+	return []*routev3.Route{{Name: host + "|outdated-listener", Match: match, Action: Respond(503)}}
 }
 
 // Clusters returns the clusters of the route's valid backends and of all its mirrors.
