@@ -40,6 +40,7 @@ type file struct {
 	template         bool              // that content was a Helm template
 	err              error             // why the file is unreadable; its previous declarations are retained
 	doc              int               // number of the document that caused err, if known
+	policyNote       string            // ends the message of err with its effect on policies that fail closed
 	declarations     []*declaration
 	documentProblems []source.Problem // problems of documents that produced no declaration
 	vanished         bool
@@ -56,6 +57,7 @@ type declaration struct {
 	good       *version // the latest valid version, a stand-in (see fallback), or nil
 	edited     bool     // edited since its problems were last reported
 	positional bool     // the findings may cite lines
+	salvaged   bool     // good is a stand-in for a policy in a file with a syntax error
 }
 
 // version is a valid version of an object.
@@ -79,6 +81,7 @@ type loaded struct {
 	doc       int
 	sum       [sha256.Size]byte
 	documents []manifest.Document
+	salvaged  []manifest.Document // see [manifest.File.Salvaged]
 	admitted  []manifest.Admitted // parallel to documents; zero for those without a key
 	reuse     []*declaration      // parallel to documents; the existing declaration, if unchanged
 	prior     []*declaration      // restored from the saved copy, for a file that is new to the index
@@ -125,7 +128,10 @@ func (x *index) apply(l loaded, t *touched) bool {
 	if l.skip != "" && !f.hasGood() { // a file that declared valid objects is damaged instead
 		l.err, l.documents = nil, []manifest.Document{{Findings: []manifest.Finding{{Severity: manifest.Ignored, Message: l.skip}}}}
 	}
-	f.err, f.doc = l.err, l.doc
+	f.err, f.doc, f.policyNote = l.err, l.doc, ""
+	if l.err != nil {
+		x.closePolicies(f, l.salvaged, t)
+	}
 	if l.err != nil || l.unchanged {
 		return true
 	}
@@ -474,7 +480,7 @@ func (x *index) problemsOf(f *file) []source.Problem {
 		message := f.err.Error()
 		kept := 0
 		for _, c := range f.declarations {
-			if c.good != nil {
+			if c.good != nil && !c.salvaged {
 				kept++
 			}
 		}
@@ -482,7 +488,7 @@ func (x *index) problemsOf(f *file) []source.Problem {
 			message += fmt.Sprintf("; the file's previous content stays in effect (objects: %d)", kept)
 		}
 		// Earlier findings describe content that is no longer in the file.
-		return []source.Problem{{Severity: source.Refused, File: f.path, Document: f.doc, Message: message}}
+		return []source.Problem{{Severity: source.Refused, File: f.path, Document: f.doc, Message: message + f.policyNote}}
 	}
 	for _, c := range f.declarations {
 		for _, finding := range x.findingsOf(c) {

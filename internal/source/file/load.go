@@ -90,7 +90,7 @@ func (f *session) load(ctx context.Context, p string) loaded {
 			return l
 		}
 		parsed := manifest.ParseFile(p, data)
-		l.documents, l.skip, err = parsed.Documents, parsed.Skip, parsed.Err
+		l.documents, l.salvaged, l.skip, err = parsed.Documents, parsed.Salvaged, parsed.Skip, parsed.Err
 	}
 	if syntax, ok := errors.AsType[*manifest.SyntaxError](err); ok {
 		l.doc, err = syntax.Document, syntax.Err

@@ -22,6 +22,9 @@ import (
 type File struct {
 	Documents []Document
 	Err       error // a [*SyntaxError] or ErrEmpty; there are then no documents
+	// Salvaged holds the Key and Raw of each policy that fails closed, if Err is a [*SyntaxError]. Raw may
+	// have only the policy's targets, and the key's name is empty if it could not be read.
+	Salvaged []Document
 	// Skip is set if the file seems to belong to another tool, and says why. Documents and Err matter
 	// then only to a caller that knows the file to have held manifests before.
 	Skip string
@@ -40,6 +43,9 @@ func ParseFile(name string, data []byte) File {
 	var f File
 	f.Documents, f.Err = parse(text)
 	syntax, malformed := errors.AsType[*SyntaxError](f.Err)
+	if malformed {
+		f.Salvaged = salvage(text)
+	}
 	switch {
 	case malformed && unrelated(text),
 		len(f.Documents) > 0 && !slices.ContainsFunc(f.Documents, func(d Document) bool { return resemblesManifest(d.content) }):

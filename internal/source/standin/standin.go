@@ -58,6 +58,9 @@ func New(k object.Key, manifests ...[]byte) (policy object.Object, manifest []by
 	return policy, manifest, nil
 }
 
+// HasTargets reports whether a target can be read from a JSON manifest.
+func HasTargets(manifest []byte) bool { return len(targetsOf(manifest)) > 0 }
+
 // targetsOf tolerates the usual mistakes: the singular field name, a missing list, wrong indentation,
 // wrong letter case and a wrong group. An unreadable sectionName selects the whole object.
 func targetsOf(manifest []byte) (targets []target) {

@@ -70,6 +70,21 @@ func TestAnInvalidAuthPolicyClosesOnlyItsTargets(t *testing.T) {
 	}
 }
 
+func TestASyntaxErrorInAnAuthPolicyClosesItsTargets(t *testing.T) {
+	work := t.TempDir()
+	w := startIn(t, filepath.Join(work, "manifests"), filepath.Join(work, "state"), map[string]string{
+		"all.yaml":    strings.Join([]string{gateway, backend(t, "shop"), route("shop", "shop"), route("admin", "shop")}, "---\n"),
+		"policy.yaml": authPolicy("targetRefs", "clientIP: {allow: [192.0.2.0/24}"),
+	})
+	if status, _ := w.get("admin.example.com"); status != http.StatusInternalServerError {
+		t.Errorf("the target responds with %d, want 500", status)
+	}
+	w.waitForResponse("shop.example.com", http.StatusOK, "shop")
+	w.reportsWithoutSecrets("policy.yaml has a syntax error in document 1")
+	w.write("policy.yaml", authPolicy("targetRefs", "clientIP: {allow: [192.0.2.0/24]}"))
+	w.waitForResponse("admin.example.com", http.StatusForbidden, "")
+}
+
 // reportsWithoutSecrets waits until the policy's status has a message, and checks that no output has a
 // password or its hash.
 func (w *rig) reportsWithoutSecrets(message string) {

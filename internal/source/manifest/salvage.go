@@ -1,0 +1,101 @@
+package manifest
+
+import (
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
+)
+
+// salvage returns the policies that fail closed in a file with a syntax error. See [File.Salvaged].
+func salvage(text []byte) (policies []Document) {
+	for _, c := range split(text) {
+		documents, err := Parse(c.text)
+		if err != nil {
+			documents = scan(c.text)
+		}
+		for i := range documents {
+			if d, _ := routing.Describe(documents[i].Key.Kind); d.FailClosed {
+				policies = append(policies, Document{Key: documents[i].Key, Raw: documents[i].Raw})
+			}
+		}
+	}
+	return policies
+}
+
+var (
+	commentPattern = regexp.MustCompile(`(?m)(?:^|\s)#.*$`)
+	// tokenPattern matches a word, a list item's dash, the start of a mapping or the end of a line.
+	tokenPattern = regexp.MustCompile(`[\w./-]+|[{\n]`)
+)
+
+// outline holds the identifying fields and the targets of a malformed object.
+type outline struct {
+	apiVersion string
+	key        object.Key
+	section    string              // the last of metadata, spec and targetRefs
+	targets    []map[string]string // may include other references, which have no kind of a target
+}
+
+// scan finds objects in malformed YAML or JSON. It ignores indentation and punctuation, and takes the word
+// after a field's name as its value. There are several objects if a document marker is missing.
+func scan(text []byte) (documents []Document) {
+	tokens := tokenPattern.FindAllString(commentPattern.ReplaceAllString(string(text), ""), -1)
+	var o outline
+	for i := 0; i+1 < len(tokens); i++ {
+		switch name, value := tokens[i], tokens[i+1]; name {
+		case "metadata", "spec":
+			o.section = name
+		case "targetRefs", "targetRef":
+			o.section, o.targets = "targetRefs", append(o.targets, map[string]string{})
+		case "-", "{":
+			if o.section == "targetRefs" && len(o.targets[len(o.targets)-1]) > 0 {
+				o.targets = append(o.targets, map[string]string{})
+			}
+		case "apiVersion", "kind", "name", "namespace", "sectionName":
+			if value == "\n" || value == "{" {
+				continue
+			}
+			if name == "apiVersion" && o.apiVersion != "" {
+				documents, o = o.appendTo(documents), outline{}
+			}
+			o.set(name, value)
+			i++
+		}
+	}
+	return o.appendTo(documents)
+}
+
+func (o *outline) set(name, value string) {
+	switch {
+	case name == "apiVersion":
+		o.apiVersion = value
+	case name == "kind" && o.key.Kind == "":
+		o.key.Kind = object.Kind(value)
+	case name == "name" && o.section == "metadata":
+		o.key.Name = cmp.Or(o.key.Name, value)
+	case name == "namespace" && o.section == "metadata":
+		o.key.Namespace = cmp.Or(o.key.Namespace, value)
+	case o.section == "targetRefs":
+		if o.targets[len(o.targets)-1][name] != "" {
+			o.targets = append(o.targets, map[string]string{})
+		}
+		o.targets[len(o.targets)-1][name] = value
+	}
+}
+
+// appendTo appends the object, unless its kind is unknown or belongs to another API group.
+func (o *outline) appendTo(documents []Document) []Document {
+	d, known := routing.Describe(o.key.Kind)
+	raw, err := json.Marshal(map[string][]map[string]string{"targetRefs": o.targets})
+	if !known || err != nil || o.apiVersion != "" && !strings.HasPrefix(o.apiVersion, d.Resource.Group) {
+		return documents
+	}
+	o.key.Namespace = cmp.Or(o.key.Namespace, corev1.NamespaceDefault)
+	return append(documents, Document{Key: o.key, Raw: raw})
+}
