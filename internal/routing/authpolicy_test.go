@@ -60,3 +60,18 @@ func TestAuthPolicyReportsAServiceWithoutEndpoints(t *testing.T) {
 		t.Errorf("Accepted has the message %q", got)
 	}
 }
+
+func TestAuthPolicyReportsTheListenersThatItCannotProtect(t *testing.T) {
+	r := newReplica(t)
+	r.apply(readManifests(t, "testdata/auth-policy-layer4.in.yaml")...)
+	for name, want := range map[string]string{
+		"gateway":  "the policy is attached; the policy does not protect the TLS, TCP and UDP listeners of Gateway shop/web (postgres, shop/extra/dns)",
+		"listener": "the policy is attached",
+		"public":   "the policy is attached",
+	} {
+		status := r.statuses[object.Key{Kind: object.AuthPolicy, Namespace: "shop", Name: name}].Value.(*gatewayv1.PolicyStatus)
+		if got := status.Ancestors[0].Conditions[0]; got.Status != metav1.ConditionTrue || got.Message != want {
+			t.Errorf("%s: Accepted is %s with the message %q, want True and %q", name, got.Status, got.Message, want)
+		}
+	}
+}

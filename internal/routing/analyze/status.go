@@ -132,6 +132,8 @@ func (a *analysis) routePolicy(k object.Key, causes []report.Cause) {
 			return r.From == k && r.Path == cause.Path && (a.stubs[r.To] || a.objects[r.To] == nil && (a.rejected[r.To] || !a.hasAll(r.To.Kind)))
 		}
 		switch {
+		case cause.Type == report.NoEffect:
+			a.report(k, code.AuthPolicyGap, cause.Path, "%s", cause.Message)
 		case slices.Contains(causes[:i], cause), slices.ContainsFunc(a.refs, assumed):
 		case cause.Type == string(gatewayv1.PolicyConditionAccepted) && slices.ContainsFunc(causes, unresolved): // ResolvedRefs explains it
 		default:

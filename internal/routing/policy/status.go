@@ -25,6 +25,7 @@ type Result struct {
 	Message    string               // for Accepted=True
 	Gateways   map[key.Name]Verdict // the Gateways whose traffic the policy affects
 	Unattached []Unattached
+	Gaps       []condition.Problem // parts of the targets that the policy does not cover; they fail no condition
 }
 
 // Verdict holds the problems of a policy on one Gateway.
@@ -82,6 +83,9 @@ func (a *Ancestors) Status(c *incremental.Node, k object.Key, r Result) *gateway
 	gateways := key.Sorted(r.Gateways, func(x, y key.Name) int {
 		return cmp.Or(cmp.Compare(a.created.Get(c, x), a.created.Get(c, y)), x.Compare(y))
 	})
+	for _, gap := range r.Gaps {
+		r.Message += "; " + gap.Message
+	}
 	if more := len(gateways) - MaxAncestors; more > 0 {
 		r.Message += fmt.Sprintf("; %d more Gateways are omitted because status.ancestors is full", more)
 	}

@@ -71,7 +71,7 @@ func (p *Policies) effective(c *incremental.Node, at Site, rule string) []effect
 			k := winner.Object(kind.Kind)
 			if of := p.compiled.Get(c, usage{k, at.Gateway}); of.usable() || kind.FailClosed {
 				applied := route.AppliedPolicy{Policy: k, Target: t.Object, Section: t.Section, Denies: !of.usable()}
-				applied.Restricts = applied.Denies || kind.FailClosed && len(of.Chains) > 0
+				applied.Restricts = kind.restricts(of.Effect)
 				list = append(list, effective{applied, of})
 				break
 			}

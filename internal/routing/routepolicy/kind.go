@@ -51,6 +51,9 @@ type Effect struct {
 
 func (e Effect) usable() bool { return e.Invalid.IsZero() && e.Refs.IsZero() }
 
+// restricts reports whether a policy of the kind limits who may use its targets.
+func (k Kind) restricts(e Effect) bool { return k.FailClosed && (!e.usable() || len(e.Chains) > 0) }
+
 // Policy describes the kind to code that handles all policies alike.
 func (k Kind) Policy() policy.Kind {
 	return policy.Kind{Descriptor: k.Descriptor, References: func(o object.Object) []policy.Reference {

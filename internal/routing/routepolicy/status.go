@@ -18,6 +18,7 @@ import (
 type Location struct {
 	Gateways []key.Name        // the managed Gateways that the target belongs to
 	Problem  condition.Problem // why no policy can apply to the target
+	Layer4   []string          // the target's TLS, TCP and UDP listeners, to which no policy applies
 }
 
 // Evaluate returns the input for a policy's status. A target that has a problem and no Gateway is its own
@@ -39,9 +40,24 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 			}
 			v.Rejected = v.Rejected.And(problem)
 			out.Gateways[gw] = v
+			if len(found.Layer4) > 0 && kind.restricts(p.compiled.Get(c, usage{k, gw}).Effect) {
+				out.Gaps = append(out.Gaps, unprotected(t, found.Layer4).At("%s", targetPath(i)))
+			}
 		}
 	}
 	return out
+}
+
+// maxListeners limits the listeners that a message names.
+const maxListeners = 3
+
+// unprotected describes the layer 4 listeners of a target.
+func unprotected(t policy.Target, listeners []string) condition.Problem {
+	names := strings.Join(listeners[:min(len(listeners), maxListeners)], ", ")
+	if more := len(listeners) - maxListeners; more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	return condition.Problem{Message: fmt.Sprintf("the policy does not protect the TLS, TCP and UDP listeners of %s (%s)", t, names)}
 }
 
 // noteEmptyServices extends a message with the Services that a policy calls and that have no endpoints.

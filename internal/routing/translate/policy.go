@@ -43,6 +43,9 @@ func (tr *Translator) reportPolicies(kind object.Kind, evaluate func(*incrementa
 		for _, v := range result.Verdicts() {
 			s.Causes = append(s.Causes, report.PolicyCauses(v.Rejected, v.Refs)...)
 		}
+		for _, gap := range result.Gaps {
+			s.Causes = append(s.Causes, report.Cause{Path: gap.Field, Type: report.NoEffect, Problem: gap})
+		}
 		tr.putStatus(c, s)
 		return none{}
 	}))

@@ -63,6 +63,15 @@ func (tr *Translator) locateListener(c *incremental.Node, t policy.Target) route
 	out := routepolicy.Location{Gateways: []key.Name{parent.Gateway}}
 	switch i := slices.IndexFunc(parent.Sections, func(s gateway.Section) bool { return s.Name == t.Section }); {
 	case t.Section == "":
+		sections := parent.Sections
+		if t.Object.Kind == object.Gateway { // the policy also applies to its ListenerSets
+			sections = tr.parent.Get(c, parent.Gateway).Sections
+		}
+		for _, s := range sections {
+			if s.Layer4() && s.Accepted() {
+				out.Layer4 = append(out.Layer4, s.ID())
+			}
+		}
 	case i < 0:
 		out.Problem = missingSection(t, "listener")
 	case parent.Sections[i].Layer4():

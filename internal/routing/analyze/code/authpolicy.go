@@ -2,6 +2,9 @@ package code
 
 import "aether.io/aether/internal/model/object"
 
+// AuthPolicyGap is the code for listeners that an AuthPolicy cannot protect.
+const AuthPolicyGap ID = "AET3313"
+
 // authPolicies returns the codes that only AuthPolicies have.
 func authPolicies() []Code {
 	return []Code{
@@ -16,6 +19,11 @@ func authPolicies() []Code {
 			Meaning: "The policy cannot be enforced, so requests to its targets get 500 (UNAVAILABLE for a GRPCRoute).",
 			Fix:     "Create or correct the object named in the message. A Service in another namespace needs a ReferenceGrant from AuthPolicy, and an https URL needs a BackendTLSPolicy.",
 			From:    []Condition{{object.AuthPolicy, "ResolvedRefs", ""}},
+		},
+		{
+			ID: AuthPolicyGap, Severity: Warning, Title: "an AuthPolicy does not protect the TLS, TCP and UDP listeners of its target",
+			Meaning: "An AuthPolicy checks only HTTP and gRPC requests. Every client that reaches the Gateway can use its TLS, TCP and UDP listeners, even if the policy has clientIP.",
+			Fix:     "If those listeners may be open, name each HTTP and HTTPS listener with sectionName. Otherwise move them to another Gateway, and restrict it with service.loadBalancerSourceRanges in GatewayParameters.",
 		},
 	}
 }
