@@ -69,3 +69,21 @@ func TestTheSourceDoesNotStartWithUnreadableAuthPolicies(t *testing.T) {
 		}
 	}
 }
+
+func TestRoutesWaitForTheListOfAuthPolicies(t *testing.T) {
+	k := read(t, object.AuthPolicy).kind
+	in := newBatcher(0, time.Now)
+	w := newCRDWatcher(in, func(kind) {}, func(kind) {})
+	w.kinds[k.crdName()] = []kind{k}
+	in.add(0, "httproutes", "1", []object.Change{{Key: object.Key{Kind: object.HTTPRoute, Namespace: "shop", Name: "admin"}}})
+	if err := w.Replace([]any{establishedCRD(k, "v1")}, ""); err != nil {
+		t.Fatal(err)
+	}
+	if b := in.collect(); b != nil && (b.Synced || len(b.Changes) > 0) {
+		t.Errorf("the batch before the list is %+v", b)
+	}
+	in.listed(0, k.watchKey())
+	if b := in.collect(); b == nil || !b.Synced || len(b.Changes) != 1 {
+		t.Errorf("the batch after the list is %+v", b)
+	}
+}

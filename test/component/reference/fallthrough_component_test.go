@@ -8,6 +8,7 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/component/reference"
 )
@@ -55,45 +56,26 @@ func nestedHosts(at placement, padding int) []object.Object {
 	return objects
 }
 
-// The padded tables are too large for copies of the fallback routes, so they use the merged encoding.
-func TestHostnameFallThrough(t *testing.T) {
+// hostCase is a request, and the backend or status that it must get.
+type hostCase struct{ host, path, want string }
+
+func backendAt(name string) string { return pool + "/" + name + ":80" }
+
+// checkHosts sends each request with several spellings of its host, in both scope modes. The padded tables are too
+// large for copies of the fallback routes, so they use the merged encoding.
+func checkHosts(t *testing.T, objects func(at placement, padding int) []object.Object, cases []hostCase) {
+	t.Helper()
 	r := newRig(t)
 	var groups [][]object.Object
 	var places []placement
 	for slot, padding := range []int{0, 60} {
 		for _, class := range []string{"single", "perhost"} {
 			places = append(places, r.at(slot, class))
-			groups = append(groups, r.admit(nestedHosts(r.at(slot, class), padding)))
+			groups = append(groups, r.admit(objects(r.at(slot, class), padding)))
 		}
 	}
 	r.run(groups...)
-	backend := func(name string) string { return pool + "/" + name + ":80" }
-	for _, c := range []struct{ host, path, want string }{
-		{"w.shop.test", "/a/b/c/d", backend("b3")}, // the hostname outranks a longer prefix
-		{"w.shop.test", "/a/b", backend("b2")},
-		{"w.shop.test", "/a", backend("b1")},
-		{"w.shop.test", "/", backend("b0")},
-		{"W.Shop.TEST", "/a/b/c", backend("b3")},
-		{"W.Shop.TEST", "/", backend("b0")},
-		{"ww.shop.test", "/a/b/c", backend("b2")},
-		{"w-shop.test", "/a/b/c", backend("b1")},
-		{"shop.test", "/a/b/c", backend("b1")},
-		{"w.shop.test.example", "/a/b/c", backend("b0")},
-		{"w.shop.test", "/missing", "500"},
-		{"w.shop.test", "/login", "500"},
-		{"W.shop.test", "/login", "500"},
-		{"x.y.shop.test", "/login", "500"},
-		{"invalid.test", "/a", "404"},
-		{"w.invalid.test", "/a", "404"},
-		{"w.invalid.test", "/a/b", backend("b3")},
-		{"w.tenant.test", "/a/b/c", backend("b5")},
-		{"w.tenant.test", "/a/b", backend("b4")},
-		{"w.tenant.test", "/a", "404"},
-		{"W.Tenant.test", "/", "404"},
-		{"exact.test", "/a/b", backend("b6")},
-		{"exact.test", "/a", "404"},
-		{"EXACT.test", "/", "404"},
-	} {
+	for _, c := range cases {
 		for _, at := range places {
 			for _, suffix := range []string{"", ".", ":80", ".:8080"} {
 				q := reference.Request{Port: at.port, Method: "GET", Host: c.host + suffix, Target: c.path}
@@ -103,4 +85,61 @@ func TestHostnameFallThrough(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestHostnameFallThrough(t *testing.T) {
+	checkHosts(t, nestedHosts, []hostCase{
+		{"w.shop.test", "/a/b/c/d", backendAt("b3")}, // the hostname outranks a longer prefix
+		{"w.shop.test", "/a/b", backendAt("b2")},
+		{"w.shop.test", "/a", backendAt("b1")},
+		{"w.shop.test", "/", backendAt("b0")},
+		{"W.Shop.TEST", "/a/b/c", backendAt("b3")},
+		{"W.Shop.TEST", "/", backendAt("b0")},
+		{"ww.shop.test", "/a/b/c", backendAt("b2")},
+		{"w-shop.test", "/a/b/c", backendAt("b1")},
+		{"shop.test", "/a/b/c", backendAt("b1")},
+		{"w.shop.test.example", "/a/b/c", backendAt("b0")},
+		{"w.shop.test", "/missing", "500"},
+		{"w.shop.test", "/login", "500"},
+		{"W.shop.test", "/login", "500"},
+		{"x.y.shop.test", "/login", "500"},
+		{"invalid.test", "/a", "404"},
+		{"w.invalid.test", "/a", "404"},
+		{"w.invalid.test", "/a/b", backendAt("b3")},
+		{"w.tenant.test", "/a/b/c", backendAt("b5")},
+		{"w.tenant.test", "/a/b", backendAt("b4")},
+		{"w.tenant.test", "/a", "404"},
+		{"W.Tenant.test", "/", "404"},
+		{"exact.test", "/a/b", backendAt("b6")},
+		{"exact.test", "/a", "404"},
+		{"EXACT.test", "/", "404"},
+	})
+}
+
+// The policies deny every request to the route for *.shop.test/a/b, and to the listener for *.tenant.test.
+func TestAuthPolicySurvivesHostnameFallThrough(t *testing.T) {
+	protected := func(at placement, padding int) []object.Object {
+		objects := nestedHosts(at, padding)
+		p := &configv1.AuthPolicy{TypeMeta: kind("config.aether.io/v1", "AuthPolicy"), ObjectMeta: meta(pool, at.prefix)}
+		p.Spec.TargetRefs = append(targetRefs(objects[4], nil), targetRefs(objects[0], new(gatewayv1.SectionName("tenant")))...)
+		p.Spec.ClientIP = &configv1.ClientIPFilter{Deny: []configv1.CIDR{"127.0.0.0/8"}}
+		return append(objects, p)
+	}
+	checkHosts(t, protected, []hostCase{
+		{"x.shop.test", "/a/b/c", "403"},
+		{"w.shop.test", "/a/b", "403"},
+		{"W.Shop.TEST", "/a/b", "403"},
+		{"w.shop.test", "/a/x/../%62", "403"},
+		{"w.shop.test", "/A/b", "404"},
+		{"W.shop.test", "//a/b", "404"},
+		{"w.shop.test", "/a%2Fb", "404"},
+		{"x.shop.test", "/x/..%2Fa/b", "404"},
+		{"w.shop.test", "/a/b/c", backendAt("b3")},
+		{"w.shop.test", "/a", backendAt("b1")},
+		{"shop.test", "/a/b", backendAt("b1")},
+		{"shop.test", "/A/b", backendAt("b0")},
+		{"w.tenant.test", "/a/b/c", "403"},
+		{"W.Tenant.test", "/a/b", "403"},
+		{"exact.test", "/a/b", backendAt("b6")},
+	})
 }
