@@ -154,6 +154,10 @@ filter_chains:
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -547,6 +551,10 @@ filter_chains:
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -947,6 +955,10 @@ filter_chains:
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -1345,6 +1357,10 @@ filter_chains:
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-

@@ -148,6 +148,10 @@ filter_chains:
               key_matcher:
                 prefix: x-envoy-
           - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
+          - append:
               append_action: ADD_IF_ABSENT
               header:
                 key: x-forwarded-host

@@ -219,6 +219,10 @@ filter_chains:
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-

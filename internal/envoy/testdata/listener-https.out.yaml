@@ -149,6 +149,10 @@ filter_chains:
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -533,6 +537,10 @@ filter_chains:
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-

@@ -8,6 +8,7 @@ route_configuration:
   name: shop/web/80|shop.example
   request_headers_to_remove:
   - x-aether-scope
+  - x-envoy-aether-policy
   - x-envoy-external-address
   - x-envoy-force-trace
   typed_per_filter_config:
