@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/retry"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
@@ -164,7 +165,9 @@ func (e *Engine) apply(ctx context.Context) error {
 	e.mu.Unlock()
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(edits)) {
-		if err := e.edit(ctx, name, edits[name]); err != nil {
+		// A conflict is expected when the status of a new class is written at the same time.
+		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return e.edit(ctx, name, edits[name]) })
+		if err != nil {
 			errs = append(errs, fmt.Errorf("update finalizers of GatewayClass %s: %w", name, err))
 		}
 	}

@@ -105,7 +105,7 @@ func newClient(config *rest.Config, kind object.Descriptor, version string) (res
 // Write merges d into the object's status and reports whether an update was needed. It does nothing if
 // the object was deleted or recreated, or if its status already describes a newer generation.
 func (s *Sink) Write(ctx context.Context, d status.Document) (wrote bool, err error) {
-	return s.change(ctx, d.Key, d.UID, func(o object.Object) error {
+	return s.change(ctx, d.Key, d.UID, cached, func(o object.Object) error {
 		if d.UID != "" && o.GetUID() != d.UID || s.observedGeneration(o) > d.Generation && o.GetGeneration() > d.Generation {
 			return nil
 		}
@@ -114,12 +114,12 @@ func (s *Sink) Write(ctx context.Context, d status.Document) (wrote bool, err er
 }
 
 // Remove removes Aether's part of the object's status. An empty UID means that the object was deleted,
-// so there is nothing to do.
+// so there is nothing to do. It reads the latest object, because a cached one may lack the last write.
 func (s *Sink) Remove(ctx context.Context, k object.Key, uid types.UID) error {
 	if uid == "" {
 		return nil
 	}
-	_, err := s.change(ctx, k, uid, func(o object.Object) error {
+	_, err := s.change(ctx, k, uid, latest, func(o object.Object) error {
 		if o.GetUID() == uid {
 			s.clear(o)
 		}
@@ -128,9 +128,16 @@ func (s *Sink) Remove(ctx context.Context, k object.Key, uid types.UID) error {
 	return err
 }
 
+// The resource versions for a read. The API server's cache is cheaper. A stale read from it either
+// causes a conflict or is corrected when the watch delivers the newer object.
+const (
+	cached = "0"
+	latest = ""
+)
+
 // change reads the object with the expected UID, applies edit, and updates the status if the edit
 // changed it. It uses the first API version at which the object exists.
-func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, edit func(object.Object) error) (wrote bool, err error) {
+func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, version string, edit func(object.Object) error) (wrote bool, err error) {
 	clients, known := s.clients[k.Kind]
 	if !known {
 		return false, fmt.Errorf("write status of %s: Aether writes no status for this kind", k)
@@ -138,7 +145,7 @@ func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, edit fun
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	for _, client := range clients {
-		if wrote, err := s.changeWith(ctx, client, k, uid, edit); !apierrors.IsNotFound(err) {
+		if wrote, err := s.changeWith(ctx, client, k, uid, version, edit); !apierrors.IsNotFound(err) {
 			return wrote, err
 		}
 	}
@@ -146,20 +153,17 @@ func (s *Sink) change(ctx context.Context, k object.Key, uid types.UID, edit fun
 }
 
 // changeWith implements change for one API version. It starts over after a conflict.
-func (s *Sink) changeWith(ctx context.Context, client rest.Interface, k object.Key, uid types.UID, edit func(object.Object) error) (wrote bool, err error) {
+func (s *Sink) changeWith(ctx context.Context, client rest.Interface, k object.Key, uid types.UID, version string, edit func(object.Object) error) (wrote bool, err error) {
 	kind, _ := routing.Describe(k.Kind)
 	request := func(r *rest.Request) *rest.Request {
 		return r.NamespaceIfScoped(k.Namespace, k.Kind.Namespaced()).Resource(kind.Resource.Resource).Name(k.Name)
 	}
-	// Read from the API server's cache first, which is cheapest. A stale read either causes a conflict
-	// or is corrected when the watch delivers the newer object.
-	version := "0"
 	for try := 1; ; try++ {
 		now := kind.New()
 		err := read(request(client.Get()).VersionedParams(&metav1.GetOptions{ResourceVersion: version}, metav1.ParameterCodec).Do(ctx), kind, now)
 		missing := apierrors.IsNotFound(err)
-		if version == "0" && (missing || err == nil && uid != "" && now.GetUID() != uid) {
-			version = "" // the cache may be stale
+		if version == cached && (missing || err == nil && uid != "" && now.GetUID() != uid) {
+			version = latest // the cache may be stale
 			continue
 		}
 		if err != nil {
@@ -179,7 +183,7 @@ func (s *Sink) changeWith(ctx context.Context, client rest.Interface, k object.K
 		case !apierrors.IsConflict(err) || try == maxConflicts:
 			return false, fmt.Errorf("write status of %s: %w", k, err)
 		}
-		version = ""
+		version = latest
 	}
 }
 
