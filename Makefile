@@ -96,8 +96,8 @@ test: lint check-generate cross-check demo generator-test unit-and-component ## 
 e2e: cluster-self-test apiserver-test upgrade-test installed-test ## run the Kubernetes tests, including conformance (needs root and Debian)
 
 .PHONY: e2e-full
-e2e-full: e2e ## run e2e and the long scenarios: databases in the mesh, node events, the mesh demo, SPIRE, cert-manager, two clusters, chaos and long-test
-	@$(call on-new-cluster,database-test node-test demo-mesh spire-test)
+e2e-full: e2e ## run e2e and the long scenarios: other ways to install, databases in the mesh, node events, the mesh demo, SPIRE, cert-manager, two clusters, chaos and long-test
+	@$(call on-new-cluster,long-pods-test database-test node-test demo-mesh spire-test)
 	@$(MAKE) cert-manager-test
 	@$(MAKE) multi-cluster-test
 	@$(MAKE) chaos
@@ -226,6 +226,8 @@ PODS_FILES    := $(shell find . -name '*_pods_test.go' -not -path './.build/*')
 CLUSTER_TEST  := GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -vet=off -timeout 30m -tags cluster
 # These packages check that a cluster leaves nothing on the host, so they run one at a time.
 SELF_TESTS    := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
+# This package starts first, so that the others run beside it.
+SLOWEST       := ./test/e2e/kubernetes/
 
 # Runs the given targets on a new cluster with Aether installed, and removes it even if they fail.
 on-new-cluster = trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down cluster-up $(1)
@@ -236,7 +238,7 @@ cluster-self-test: cluster-programs cluster-down ## e2e stage: test the test clu
 
 .PHONY: apiserver-test
 apiserver-test: build cluster-programs envoy ## e2e stage: run the tests that start their own API server
-	$(CLUSTER_TEST) -p 2 -parallel 3 -skip '^TestPods' $(TESTFLAGS) $(filter-out $(SELF_TESTS),$(sort $(dir $(CLUSTER_FILES))))
+	$(CLUSTER_TEST) -p 2 -parallel 3 -skip '^TestPods' $(TESTFLAGS) $(SLOWEST) $(filter-out $(SELF_TESTS) $(SLOWEST),$(sort $(dir $(CLUSTER_FILES))))
 
 .PHONY: upgrade-test
 upgrade-test: build envoy cluster-programs cluster-down ## e2e stage: upgrade from the released revision (removes a running test cluster)
@@ -248,7 +250,11 @@ installed-test: ## e2e stage: run conformance and pods-test on one new test clus
 
 .PHONY: pods-test
 pods-test: cluster-programs ## run the tests that need Aether's pods (after cluster-up)
-	$(CLUSTER_TEST) -p 1 -run '^TestPods' $(TESTFLAGS) $(sort $(dir $(PODS_FILES)))
+	$(CLUSTER_TEST) -p 1 -run '^TestPods' -skip '^TestPodsLong' $(TESTFLAGS) $(sort $(dir $(PODS_FILES)))
+
+.PHONY: long-pods-test
+long-pods-test: cluster-programs ## run the pod tests that are too slow for CI (after cluster-up)
+	$(CLUSTER_TEST) -p 1 -run '^TestPodsLong' $(TESTFLAGS) $(sort $(dir $(PODS_FILES)))
 
 .PHONY: database-test
 database-test: ## run Debian's Redis and PostgreSQL through the mesh (after cluster-up)

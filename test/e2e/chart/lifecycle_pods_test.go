@@ -116,7 +116,7 @@ func previous(r *pods.Rig) release.Release {
 	return rel
 }
 
-func TestPodsReinstallReusesRetainedObjects(t *testing.T) {
+func TestPodsLongReinstallReusesRetainedObjects(t *testing.T) {
 	r, address := serving(t)
 	r.RestoreAfter()
 	const authority = "coxswain-discovery-ca"
@@ -152,7 +152,7 @@ func TestPodsReinstallReusesRetainedObjects(t *testing.T) {
 }
 
 // The output of "helm template" works when applied with kubectl, and Helm can adopt it later.
-func TestPodsRenderedAndApplied(t *testing.T) {
+func TestPodsLongRenderedAndApplied(t *testing.T) {
 	r, address := serving(t)
 	r.RestoreAfter()
 	images, err := r.Images(r.Context())

@@ -154,7 +154,7 @@ func checkWriteScope(r *pods.Rig, since int64, account, class string, namespaces
 
 // The default release is restricted to one namespace and must keep serving while two more are
 // installed. The second release is independent of it, and the third overlaps with the second.
-func TestPodsReleasesOnOneCluster(t *testing.T) {
+func TestPodsLongReleasesOnOneCluster(t *testing.T) {
 	r, address := serving(t)
 	shop := r.NewNamespace("shop")
 	r.Cleanup(func() { // uninstalling leaves the GatewayClasses; this runs after the default release is restored

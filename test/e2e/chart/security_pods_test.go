@@ -103,7 +103,7 @@ func TestPodsAreRestricted(t *testing.T) {
 
 // In CA mode external, the controller does not create a missing CA. It logs that it is waiting and
 // continues once the Secret exists. Proxies keep serving throughout.
-func TestPodsExternalCA(t *testing.T) {
+func TestPodsLongExternalCA(t *testing.T) {
 	r, address := serving(t)
 	r.RestoreAfter()
 	const secret = "coxswain-discovery-ca"

@@ -65,7 +65,7 @@ func TestPodsWebhookRejectsInvalidMeshConfig(t *testing.T) {
 
 // With webhook.certificate=self there is no Secret, and the controller may patch only its own webhook
 // configuration. Switching back to Helm's certificate revokes that permission.
-func TestPodsSelfManagedWebhookCertificate(t *testing.T) {
+func TestPodsLongSelfManagedWebhookCertificate(t *testing.T) {
 	r := pods.New(t)
 	r.RestoreAfter()
 	const config = "validatingwebhookconfigurations.admissionregistration.k8s.io/aether-controller-webhook.aether-system"

@@ -121,7 +121,7 @@ func waitForConnections(r *pods.Rig, address string) string {
 	return address
 }
 
-func TestPodsProxyModeChangeLosesNoRequests(t *testing.T) {
+func TestPodsLongProxyModeChangeLosesNoRequests(t *testing.T) {
 	r := pods.New(t)
 	shortenOverlap(r)
 	r.Backend("shop")
