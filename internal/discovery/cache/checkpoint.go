@@ -37,9 +37,6 @@ func (c *Cache) apply(a *scopeState, d resource.Delta) bool {
 	if !a.Apply(d, c.seq) {
 		return false
 	}
-	if a.isNode() { // no status depends on the progress of a Node scope
-		return true
-	}
 	now := c.cfg.Now()
 	a.checkpoints = append(a.checkpoints, checkpoint{a.Seq(), a.Version(), c.mark, now})
 	// An ACK for a version that was replaced more than a deadline ago comes from a lagging client.

@@ -210,6 +210,36 @@ func TestAgentWithStreamsToTwoReplicas(t *testing.T) {
 	}
 }
 
+// The Applied condition of an AccessPolicy depends on this, whichever replica is the leader.
+func TestEveryReplicaSeesTheProgressOfANode(t *testing.T) {
+	r, pod := newReplicas(t), res(t, "pod", "1")
+	sub := join(t, r.b, node, "agent")
+	r.exchange()
+	observers := map[*cache.Cache]<-chan struct{}{}
+	for _, c := range []*cache.Cache{r.a, r.b} {
+		c.Publish(map[scope.Scope]resource.Delta{node: {Changed: []*resource.Resource{pod}}}, mark(2))
+		events, stop := c.Observe()
+		t.Cleanup(stop)
+		<-events
+		observers[c] = events
+	}
+	snap := next(t, sub)
+	for _, pending := range [][]resource.Name{names(pod), nil} {
+		ack(t, sub, snap, resource.Outcome{Pending: pending})
+		r.a.Merge("b", r.fromB())
+		for c, events := range observers {
+			if v := c.Verdict(node, names(pod), 0); v.IsLive() != (pending == nil) {
+				t.Errorf("pending %v, own stream %t: got the verdict %+v", pending, c == r.b, v)
+			}
+			select {
+			case <-events:
+			default:
+				t.Errorf("pending %v, own stream %t: the ACK did not notify the observer", pending, c == r.b)
+			}
+		}
+	}
+}
+
 func TestScopeKnownOnlyFromAPeerIsNotServed(t *testing.T) {
 	r := newReplicas(t)
 	gateway, _ := scope.Gateway("shop", "web")

@@ -176,19 +176,15 @@ func (s *Subscription) Answer(a snapshot.Response) error {
 		s.waiting = time.Time{}
 		s.signal()
 	}
-	first, rejected := !s.proxy.acked, len(s.proxy.rejected) > 0
+	first := !s.proxy.acked
 	s.proxy.recordAnswer(of, a, s.cache.cfg.Now())
 	if first {
 		s.cache.settle(s.proxy)
 	}
-	if !s.state.isNode() || first || rejected || len(s.proxy.rejected) > 0 {
-		s.cache.report(s.proxy, false)
-	}
+	s.cache.report(s.proxy, false)
 	s.cache.updateLag(s.proxy)
 	s.cache.armPending(s.proxy)
-	if !s.state.isNode() { // no status depends on a Node scope, which changes with every pod
-		s.cache.notifyObservers()
-	}
+	s.cache.notifyObservers()
 	return nil
 }
 
