@@ -21,12 +21,19 @@ func (r *rig) upgrade() {
 	images := func(ctx context.Context) string {
 		return r.field(ctx, "deployments,daemonsets", release.Namespace, "{.items[*].spec.template.spec['initContainers','containers'][*].image}")
 	}
-	was := images(r.Context())
+	was, agents := images(r.Context()), r.incarnations("agent")
 	r.install(shortSVIDs)
 	if now := images(r.Context()); now == was || was == "" {
 		r.Errorf("the upgrade did not change the images: %s", now)
 	}
 	r.waitForTerminatingPods()
+	now := r.incarnations("agent")
+	r.Logf("the agents and their restarts are\n%s\nwere\n%s", now, agents)
+	for line := range strings.Lines(agents) {
+		if name, _, _ := strings.Cut(line, " "); strings.Contains(now, name) {
+			r.Errorf("the upgrade did not replace pod %s", name)
+		}
+	}
 }
 
 // deletePod deletes a pod and returns when it is gone.

@@ -71,6 +71,9 @@ func (r *rig) send() *load {
 		client := r.from("client")
 		start(&l.gateway, "Gateway to a meshed backend", outside, r.address(meshTenant))
 		start(&l.mesh, "HTTP between pods", client, m.ServiceAddress("server", "80"))
+		l.mesh.flows["gRPC between pods"] = traffic.StartWith(r, traffic.Config{
+			Dial: client, Address: m.ServiceAddress("server", "80"), Host: shop, Kinds: []traffic.Kind{traffic.GRPC}, Interval: interval,
+		})
 		l.mesh.flows["TCP between pods"] = traffic.StartWith(r, traffic.Config{
 			Dial: client, Address: m.ServiceAddress("server", "90"), Kinds: []traffic.Kind{traffic.TCP}, Interval: interval,
 		})

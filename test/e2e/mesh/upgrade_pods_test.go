@@ -3,6 +3,7 @@
 package mesh_test
 
 import (
+	"slices"
 	"testing"
 
 	"aether.io/aether/test/framework/traffic"
@@ -14,7 +15,7 @@ func TestPodsAgentsAreReplacedWithoutLoss(t *testing.T) {
 	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
 	client, address := r.from("client"), r.ServiceAddress("server", "80")
 	r.awaitCaller(client, address, r.identity("client"))
-	inner := traffic.StartFrom(t, client, address, "server", allKinds...)
+	inner := traffic.StartFrom(t, client, address, "server", append(slices.Clone(allKinds), traffic.GRPC)...)
 	edge := traffic.Start(t, r.Address("edge"), "shop.example.com", allKinds...)
 	r.progress(inner)
 

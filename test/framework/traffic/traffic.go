@@ -1,6 +1,6 @@
 // Package traffic sends continuous requests and counts failures, so that a test can check that an
-// operation loses no traffic. Its clients use HTTP/1.1 with and without keep-alive, h2c, WebSocket
-// and plain TCP. Like most real clients, KeepAlive retries when a reused connection closes before any
+// operation loses no traffic. Its clients use HTTP/1.1 with and without keep-alive, h2c, WebSocket,
+// gRPC and plain TCP. Like most real clients, KeepAlive retries when a reused connection closes before any
 // response arrives. The other clients never repeat a request that the server may have processed.
 package traffic
 
@@ -17,6 +17,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc"
 )
 
 // Kind is a client's protocol and connection behavior.
@@ -30,11 +32,13 @@ const (
 	WebSocket Kind = "WebSocket"
 	// Once sends non-idempotent requests, so it does not retry.
 	Once Kind = "HTTP/1.1 keep-alive without retries"
+	// GRPC sends unary calls on one grpc-go channel without a retry policy. It needs HTTP/2 up to the server.
+	GRPC Kind = "gRPC"
 	// TCP opens a new [Session] for each message. In the mesh, each one needs a new TLS handshake.
 	TCP Kind = "TCP with a new connection per message"
 )
 
-// Kinds is the default set of clients: all kinds except Once and TCP.
+// Kinds is the default set of clients: all kinds except Once, GRPC and TCP.
 var Kinds = []Kind{KeepAlive, Fresh, HTTP2, WebSocket}
 
 const (
@@ -199,11 +203,15 @@ type client struct {
 	dial          Dial
 	address, host string
 	http          *http.Client
+	grpc          *grpc.ClientConn
 }
 
 func (c *client) close() {
 	if c.http != nil {
 		c.http.CloseIdleConnections()
+	}
+	if c.grpc != nil {
+		_ = c.grpc.Close() // fails only if the channel is already closed
 	}
 }
 
@@ -217,6 +225,9 @@ func (c *client) send(ctx context.Context) error {
 	}
 	if c.kind == TCP {
 		return exchange(ctx, c.dial, c.address)
+	}
+	if c.kind == GRPC {
+		return c.call(ctx)
 	}
 	if c.http == nil {
 		transport := &http.Transport{DisableKeepAlives: c.kind == Fresh, Protocols: &http.Protocols{}}

@@ -70,7 +70,7 @@ func TestFinishCountsRequestsInFlight(t *testing.T) {
 }
 
 func TestEveryKindDetectsStoppedServer(t *testing.T) {
-	for _, kind := range append(slices.Clone(traffic.Kinds), traffic.Once) {
+	for _, kind := range append(slices.Clone(traffic.Kinds), traffic.Once, traffic.GRPC) {
 		t.Run(string(kind), func(t *testing.T) {
 			s := start(t, 0)
 			f := traffic.Start(t, net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port)), "example.com", kind)
