@@ -83,12 +83,12 @@ func (m member) install(root *keypair.Pair, shared *etcd.Server) {
 	m.Helper()
 	ca, user := keypair.Authority(m, m.name, root), shared.User(m.name)
 	m.Kubectl("create", "namespace", release.Namespace)
-	m.System("create", "secret", "generic", "coxswain-discovery-ca",
+	m.System("create", "secret", "generic", "coxswain-discovery-ca", "--type=kubernetes.io/tls",
 		"--from-literal=tls.crt="+string(slices.Concat(ca.CertPEM(), root.CertPEM())), "--from-literal=tls.key="+string(ca.KeyPEM(m)))
 	m.System("create", "secret", "generic", "aether-etcd",
 		"--from-file=ca.crt="+shared.Authority.Pair().CertFile, "--from-file=tls.crt="+user.CertFile, "--from-file=tls.key="+user.KeyFile)
 	m.Release.Args = []string{
-		"--set=discovery.ca.mode=external,controller.replicas=1,sharedProxy.replicas=1,mesh.clusterName=" + m.name,
+		"--set=discovery.ca.mode=external,networkPolicy.enabled=true,controller.replicas=1,sharedProxy.replicas=1,mesh.clusterName=" + m.name,
 		"--set=mesh.registrar.backend=etcd,mesh.registrar.etcd.secretName=aether-etcd,mesh.registrar.etcd.endpoints={" + shared.Endpoint() + "}",
 	}
 	check(m, m.Up(m.Context()))
@@ -104,13 +104,18 @@ func (m member) install(root *keypair.Pair, shared *etcd.Server) {
   selector: {role: server}, ports: [{name: http, port: 80, targetPort: 8080}, {name: greeting, port: 90, targetPort: 9090}]}}`)
 }
 
-// scale sets the number of server pods. Without pods, it waits until the last one is gone.
+// scale sets the number of server pods.
 func (m member) scale(replicas int) {
 	m.Helper()
 	m.Kubectl("scale", "deployment/"+m.name, fmt.Sprint("--replicas=", replicas))
+}
+
+// awaitNoServers waits until the last server pod is gone.
+func (m member) awaitNoServers() {
+	m.Helper()
 	m.Eventually(func(context.Context) string {
-		if names := strings.Fields(m.Kubectl("get", "pods", "--selector=role=server", "--output=name")); len(names) != replicas {
-			return fmt.Sprintf("want %d server pods: %v", replicas, names)
+		if names := strings.Fields(m.Kubectl("get", "pods", "--selector=role=server", "--output=name")); len(names) > 0 {
+			return fmt.Sprintf("want no server pods: %v", names)
 		}
 		return ""
 	})
@@ -179,6 +184,17 @@ func TestFailoverBetweenClusters(t *testing.T) {
 		t.Helper()
 		east.Eventually(func(ctx context.Context) string { return c.reaches(ctx, m.name) })
 	}
+	// move scales the local server, and waits until the calls reach a cluster.
+	move := func(replicas int, to member) {
+		t.Helper()
+		began := time.Now()
+		east.scale(replicas)
+		await(to)
+		t.Logf("calls reached cluster %s %s after scaling to %d local pods", to.name, time.Since(began).Round(10*time.Millisecond), replicas)
+		if replicas == 0 {
+			east.awaitNoServers()
+		}
+	}
 	east.awaitOutput("mesh clusters", "west Current 1 2")
 	await(east)
 
@@ -186,30 +202,26 @@ func TestFailoverBetweenClusters(t *testing.T) {
 		const interval = 50 * time.Millisecond // leaves CPU for two control planes
 		return traffic.StartWith(t, traffic.Config{Dial: c.dial, Address: address, Host: "server", Kinds: kinds, Interval: interval})
 	}
-	flows := []*traffic.Flow{start(c.http, traffic.Once, traffic.Fresh, traffic.HTTP2), start(c.tcp, traffic.TCP)}
+	flows := []*traffic.Flow{start(c.http, traffic.Once, traffic.Fresh, traffic.HTTP2, traffic.GRPC), start(c.tcp, traffic.TCP)}
 	t.Log("the local pods go, the other cluster's registrars restart, and the local pods return")
-	east.scale(0)
-	await(west)
+	move(0, west)
 	west.restartRegistrars()
 	await(west)
-	east.scale(1)
-	await(east)
+	move(1, east)
 
 	t.Log("the registrars restart during an etcd outage, and the local pods go afterwards")
 	shared.Kill()
 	east.restartRegistrars()
 	east.awaitOutput("mesh clusters", "west Stale for")
 	east.awaitOutput("check", "the records of cluster west are stale", "cannot read etcd")
-	east.scale(0)
-	await(west)
+	move(0, west)
 
 	t.Log("etcd returns empty, and changes cross clusters again")
 	check(t, os.RemoveAll(shared.Data))
 	shared.Restart()
 	west.scale(2)
 	east.awaitOutput("mesh clusters", "west Current 1 4")
-	east.scale(1)
-	await(east)
+	move(1, east)
 	for _, flow := range flows {
 		flow.Finish()
 		flow.Stop(t)
