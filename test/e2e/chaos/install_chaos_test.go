@@ -152,7 +152,7 @@ func (r *rig) createMeshTenant() {
 	m := r.mesh()
 	m.Apply(fmt.Sprintf(`{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {%s: "true", %s: %s}}}`, meshTenant, mesh.ManagedLabel, mesh.MTLSLabel, mesh.MTLSStrict))
 	m.Gateway("web", shop, "server")
-	m.Deploy(pods.App{Name: "server", Node: serverNode}, pods.App{Name: "client", Node: clientNode})
+	m.Deploy(pods.App{Name: "server", Node: serverNode, MilliCPU: 100}, pods.App{Name: "client", Node: clientNode})
 	r.waitForCode(r.address(meshTenant), shop, http.StatusOK)
 	r.waitForMeshed("client")
 	r.waitForMeshed("server")

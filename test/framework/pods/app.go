@@ -15,6 +15,7 @@ type App struct {
 	Labels     string // additional pod labels, as YAML flow entries
 	FetchFirst string // a URL that an init container fetches
 	StopDelay  int    // seconds of a preStop hook
+	MilliCPU   int    // CPU request; without one, a busy node can starve the pods for many seconds
 }
 
 // Restricted is the container field that the restricted Pod Security level requires.
@@ -53,19 +54,23 @@ spec:
           ports: [{name: web, containerPort: 8080}]
           readinessProbe: {httpGet: {port: web}, periodSeconds: 1}
           lifecycle: {%[6]s}
+          resources: {%[7]s}
           ` + Restricted + `
 `
 
 // Manifest returns the application's objects as YAML.
 func (a App) Manifest() string {
-	first, hook := "", ""
+	first, hook, resources := "", "", ""
 	if a.FetchFirst != "" {
 		first = fmt.Sprintf("{name: first, image: %s, args: [get, %q], %s}", release.ProbeImage, a.FetchFirst, Restricted)
 	}
 	if a.StopDelay > 0 {
 		hook = fmt.Sprintf("preStop: {sleep: {seconds: %d}}", a.StopDelay)
 	}
-	return fmt.Sprintf(appManifest, a.Name, a.Node, max(a.Replicas, 1), a.Labels, first, hook)
+	if a.MilliCPU > 0 {
+		resources = fmt.Sprintf("requests: {cpu: %dm}", a.MilliCPU)
+	}
+	return fmt.Sprintf(appManifest, a.Name, a.Node, max(a.Replicas, 1), a.Labels, first, hook, resources)
 }
 
 // Deploy creates the applications and waits until their pods are ready.

@@ -21,6 +21,7 @@ spec:
           image: IMAGE
           imagePullPolicy: IfNotPresent
           args: [echo, "8080"]
+          resources: {requests: {cpu: 100m}} # otherwise a busy node starves the backend, and requests time out
           readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 ---
