@@ -253,24 +253,24 @@ func TestSourceAcceptsOnlyAnSVIDForItsOwnKeyAndDomain(t *testing.T) {
 
 func TestSourceRereadsFilesAndGeneratesNewKeyOnEachAttempt(t *testing.T) {
 	c := controller.New(t)
+	c.Answer(func(r *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
+		if r.GetSaToken() != "second" {
+			return nil, status.Error(codes.Unauthenticated, "not accepted")
+		}
+		return c.Issue(c.CA, r, controller.ProxyID, time.Hour), nil
+	})
 	foreign := controller.NewCA(t)
 	controller.WriteBundle(t, c.BundlePath(), foreign.Root)
 	var out log
 	s, issued := run(t, config(c, &out))
 	failure(t, s, func(err error) bool { return errors.Is(err, dial.ErrHandshake) })
 
-	controller.WriteBundle(t, c.BundlePath(), c.CA.Root)
 	if err := os.Remove(c.TokenPath()); err != nil {
 		t.Fatal(err)
 	}
+	controller.WriteBundle(t, c.BundlePath(), c.CA.Root)
 	failure(t, s, func(err error) bool { return errors.Is(err, os.ErrNotExist) })
 
-	c.Answer(func(r *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
-		if r.GetSaToken() == "first" {
-			return nil, status.Error(codes.Unauthenticated, "not accepted")
-		}
-		return c.Issue(c.CA, r, controller.ProxyID, time.Hour), nil
-	})
 	write(t, c.TokenPath(), "first")
 	failure(t, s, func(err error) bool { return status.Code(err) == codes.Unauthenticated })
 	write(t, c.TokenPath(), "second")
