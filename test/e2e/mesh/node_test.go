@@ -40,7 +40,9 @@ func TestMeshSurvivesNodeEvents(t *testing.T) {
 	r.Deploy(app{Name: "client", Node: clientNode})
 	t.Cleanup(func() {
 		r.must(r.Cluster.RemoveNode(context.WithoutCancel(t.Context()), extraNode))
-		r.Kubectl("delete", "pods", "--all-namespaces", "--field-selector=spec.nodeName="+extraNode.Name(), "--force")
+		for _, kubectl := range []func(...string) string{r.Kubectl, r.System} {
+			kubectl("delete", "pods", "--field-selector=spec.nodeName="+extraNode.Name(), "--force", "--ignore-not-found")
+		}
 	})
 	for _, step := range []struct {
 		name string
