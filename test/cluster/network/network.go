@@ -119,7 +119,11 @@ func (n Node) Attach(ctx context.Context, pid int, families ...Family) error {
 			return err
 		}
 	}
-	return nil
+	if !slices.Contains(families, IPv6) {
+		return nil
+	}
+	// The CNI plugin enables forwarding with a node's first pod, but a node without pods also forwards to Services.
+	return run(ctx, "nsenter", "--net", "--target", strconv.Itoa(pid), "sysctl", "-w", "net.ipv6.conf.all.forwarding=1")
 }
 
 // Remove deletes the bridge and the veths if they belong to owner.
