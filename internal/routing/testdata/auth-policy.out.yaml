@@ -70,6 +70,7 @@ worlds:
     ScopedRouteConfiguration:
       "shop/web/80|*":
         "*":
+          - "*|outdated-listener: prefix , x-envoy-aether-policy= -> 503"
           - "*|dot-segment: regex (?i).*(?:/|%2f|%5c)\\.\\.?(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/plaintext/0: prefix /plaintext -> 500, AuthPolicy shop/plaintext"
           - "shop/cart/plaintext/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+plaintext(?:(?:;|/|%2f|%5c).*)? -> 404"

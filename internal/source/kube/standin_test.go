@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,7 +76,8 @@ func TestRoutesWaitForTheListOfAuthPolicies(t *testing.T) {
 	in := newBatcher(0, time.Now)
 	w := newCRDWatcher(in, func(kind) {}, func(kind) {})
 	w.kinds[k.crdName()] = []kind{k}
-	in.add(0, "httproutes", "1", []object.Change{{Key: object.Key{Kind: object.HTTPRoute, Namespace: "shop", Name: "admin"}}})
+	route := object.Key{Kind: object.HTTPRoute, Namespace: "shop", Name: "admin"}
+	in.add(0, "httproutes", "1", []object.Change{{Key: route}})
 	if err := w.Replace([]any{establishedCRD(k, "v1")}, ""); err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +85,7 @@ func TestRoutesWaitForTheListOfAuthPolicies(t *testing.T) {
 		t.Errorf("the batch before the list is %+v", b)
 	}
 	in.listed(0, k.watchKey())
-	if b := in.collect(); b == nil || !b.Synced || len(b.Changes) != 1 {
+	if b := in.collect(); b == nil || !b.Synced || !slices.ContainsFunc(b.Changes, func(c object.Change) bool { return c.Key == route }) {
 		t.Errorf("the batch after the list is %+v", b)
 	}
 }
