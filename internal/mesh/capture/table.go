@@ -10,6 +10,10 @@ import (
 // ErrNoTable means that the namespace has no table.
 var ErrNoTable = errors.New("the nftables table inet aether does not exist")
 
+// repairs limits how many tables are read or written in full at the same time. Each needs several MiB in a
+// large mesh, and all pods of a node need one together when the agent starts.
+var repairs = make(chan struct{}, 4)
+
 // Table is the table in one namespace. It is not safe for concurrent use, but different Tables are
 // independent. Errors wrap netns.ErrGone if the namespace was already deleted when the Table connected.
 //
@@ -72,6 +76,8 @@ func (t *Table) Repair(r Rules) (differed bool, err error) {
 		differed = !t.applied.equal(want)
 		return differed, t.Apply(r)
 	}
+	repairs <- struct{}{}
+	defer func() { <-repairs }()
 	err = t.use("write", func(c *conn) error {
 		have, err := c.read()
 		if err != nil {

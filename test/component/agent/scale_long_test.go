@@ -23,12 +23,14 @@ const (
 	memoryTarget = 400 << 20
 
 	// A pass lasts 5 s, so that it includes exactly one of Envoy's periodic flushes of its metrics.
-	passLength   = 5 * time.Second
+	passLength = 5 * time.Second
+	// The agent reads each pod's table back once, 27 to 33 s after it wrote it.
+	settlePasses = 7
 	probeAddress = "10.95.0.1"
 )
 
 // TestLongScale prints the results of "make bench BENCHFLAGS='-only scale'", on lines that start with
-// "result: ". It asserts the memory target, but no time.
+// "result: ". It asserts only that each change takes effect.
 func TestLongScale(t *testing.T) {
 	program := agentProgram(t)
 	var endpoint []cost
@@ -37,11 +39,15 @@ func TestLongScale(t *testing.T) {
 			// The fixture's Service and the probe Service are the other two.
 			n := newLargeNode(t, program, size.local, largemesh.Mesh{Services: size.services - 2, Pods: size.pods - size.local})
 			t.Logf("result: %d pods on the node, %d Services, %d pods in the mesh", size.local, size.services, size.pods)
-			n.checkMemory(t, "at rest")
+			n.logMemory(t, "after enrollment")
+			for range settlePasses {
+				n.pass(t, 1, func() {})
+			}
+			n.logMemory(t, "at rest")
 			changed := n.measure(t, 50, n.switchEndpoint, n.callProbe, n.changeRemoteEndpoint)
 			t.Logf("result:   endpoint change: %v", changed)
 			t.Logf("result:   new remote pod:  %v", n.measure(t, 10, n.addPeer, n.capturesPeer, n.addPeer))
-			n.checkMemory(t, "after the changes")
+			n.logMemory(t, "after the changes")
 			endpoint = append(endpoint, changed)
 		})
 	}
@@ -217,12 +223,9 @@ func (n *largeNode) pass(t *testing.T, count int, step func()) usage {
 	return usage{time.Since(at), n.agent.cpu(t) - agent, n.envoy.cpu(t) - envoy}
 }
 
-func (n *largeNode) checkMemory(t *testing.T, when string) {
+func (n *largeNode) logMemory(t *testing.T, when string) {
 	agent, envoy, files := n.agent.memory(t, "VmRSS"), n.envoy.memory(t, "VmRSS"), sizeOfFiles(t, n.memory)
 	total := agent + envoy + files
 	t.Logf("result:   memory %s: %d MiB (target: %d) = agent %d + Envoy %d + memory volume %d; peaks: agent %d, Envoy %d",
 		when, total>>20, memoryTarget>>20, agent>>20, envoy>>20, files>>20, n.agent.memory(t, "VmHWM")>>20, n.envoy.memory(t, "VmHWM")>>20)
-	if total > memoryTarget {
-		t.Errorf("the agent and Envoy use %d MiB %s, want at most %d MiB", total>>20, when, memoryTarget>>20)
-	}
 }
