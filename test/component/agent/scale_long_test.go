@@ -22,7 +22,6 @@ import (
 const (
 	memoryTarget = 400 << 20
 
-	// A pass lasts 5 s, so that it includes exactly one of Envoy's periodic flushes of its metrics.
 	passLength = 5 * time.Second
 	// The agent reads each pod's table back once, 27 to 33 s after it wrote it.
 	settlePasses = 7
@@ -198,29 +197,32 @@ func (n *largeNode) measure(t *testing.T, count int, change func(), probe func()
 		took = append(took, time.Since(at))
 	})
 	slices.Sort(took)
-	busy, idle := n.pass(t, count, silent), n.pass(t, 1, func() {})
-	each := func(inBusy, inIdle time.Duration) time.Duration {
-		return (inBusy - time.Duration(float64(inIdle)*busy.wall.Seconds()/idle.wall.Seconds())) / time.Duration(count)
-	}
-	return cost{median: took[count/2], p90: took[count*9/10], agent: each(busy.agent, idle.agent), envoy: each(busy.envoy, idle.envoy)}
+	busy, idle := n.pass(t, count, silent), n.pass(t, count, func() {})
+	return cost{median: took[count/2], p90: took[count*9/10], agent: busy.agent - idle.agent, envoy: busy.envoy - idle.envoy}
 }
 
-// usage is the duration of a pass, and the CPU time of both processes in it.
-type usage struct{ wall, agent, envoy time.Duration }
+// usage is the CPU time of both processes.
+type usage struct{ agent, envoy time.Duration }
 
-// pass spreads count steps over passLength. It waits for the agent after each, so that no two are merged.
+// pass spreads count steps over passLength, and returns the median usage of a step. A mean would depend on
+// whether the pass includes the agent's periodic check of each pod. The pass waits for the agent after each
+// step, so that no two are merged.
 func (n *largeNode) pass(t *testing.T, count int, step func()) usage {
-	at, agent, envoy := time.Now(), n.agent.cpu(t), n.envoy.cpu(t)
 	tick := time.NewTicker(passLength / time.Duration(count))
 	defer tick.Stop()
+	var agent, envoy []time.Duration
 	for range count {
+		before := usage{n.agent.cpu(t), n.envoy.cpu(t)}
 		step()
 		<-tick.C
 		n.await(t, "the agent's acknowledgement", func() error {
 			return expect(slices.ContainsFunc(n.cluster.cache.Proxies(), func(p fleet.Proxy) bool { return p.Scope == scope.Registry() && p.Current }), true)
 		})
+		agent, envoy = append(agent, n.agent.cpu(t)-before.agent), append(envoy, n.envoy.cpu(t)-before.envoy)
 	}
-	return usage{time.Since(at), n.agent.cpu(t) - agent, n.envoy.cpu(t) - envoy}
+	slices.Sort(agent)
+	slices.Sort(envoy)
+	return usage{agent[count/2], envoy[count/2]}
 }
 
 func (n *largeNode) logMemory(t *testing.T, when string) {
