@@ -63,7 +63,9 @@ func TestChecks(t *testing.T) {
 		for _, d := range installedChecks() {
 			want[d.name] = "ok"
 		}
-		want[loadBalancer], want[multiCluster] = "skipped NotApplicable", "skipped NotApplicable"
+		for _, name := range []string{loadBalancer, multiCluster, spire} {
+			want[name] = "skipped NotApplicable"
+		}
 		before := r.writes()
 		if report := r.expect(want, as("reader")); !report.Passed || !report.Complete {
 			r.Errorf("passed %t, complete %t", report.Passed, report.Complete)
@@ -441,6 +443,7 @@ func testLimitedUser(r rig) {
 	for _, name := range []string{kubernetesVersion, installation, controllerPods, controllerReplicas, caRotation} {
 		want[name] = "ok"
 	}
+	want[spire] = "skipped NotApplicable"
 	r.eventually(func() string { _, err := r.try(as("lister")); return strings.TrimPrefix(fmt.Sprint(err), "<nil>") })
 	if r.expect(want, as("lister")).Complete {
 		r.Error("the report is marked as complete")

@@ -116,7 +116,10 @@ func TestMonitoringUsesExportedMetrics(t *testing.T) {
 	rendered := string(must(exec.CommandContext(t.Context(), helm, "template", "../../../charts/aether", "--set", monitoring.Values).Output())(t))
 	queries := monitoring.DashboardQueries(t, rendered)
 	for _, rule := range monitoring.Rules(t, rendered) {
-		queries = append(queries, rule.Expr)
+		// This test's registrar uses the kubernetes backend, which does not export the etcd backend's metrics.
+		if !strings.Contains(rule.Expr, "aether_registrar_etcd_failing") {
+			queries = append(queries, rule.Expr)
+		}
 	}
 
 	pair := keypair.New(t, &x509.Certificate{DNSNames: []string{host}}, nil)
