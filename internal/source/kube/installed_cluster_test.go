@@ -50,6 +50,7 @@ func TestEverySupportedReleaseIsHealthyAndListsItsFeatures(t *testing.T) {
 	recent := []string{"HTTPRoute303RedirectStatusCode", "HTTPRoute307RedirectStatusCode", "HTTPRoute308RedirectStatusCode", "ListenerSet"}
 	tls := []string{"GatewayBackendClientCertificate", "GatewayFrontendClientCertificateValidation", "GatewayFrontendClientCertificateValidationInsecureFallback"}
 	retry := []string{"HTTPRouteRetry", "HTTPRouteRetryBackendTimeout", "HTTPRouteRetryConnectionError"}
+	tlsRoute, tcpAndUDP := []string{"TLSRoute", "TLSRouteModeMixed", "TLSRouteModeTerminate"}, []string{"TCPRoute", "UDPRoute"}
 	for _, c := range []struct {
 		release, channel string
 		omitted          []string
@@ -58,9 +59,9 @@ func TestEverySupportedReleaseIsHealthyAndListsItsFeatures(t *testing.T) {
 		{"v1.2.1", "experimental", slices.Concat(recent, tls, []string{"HTTPRouteCORS", "GatewayAddressEmpty"})},
 		{"v1.3.0", "standard", all},
 		{"v1.3.0", "experimental", slices.Concat(recent, tls)},
-		{"v1.4.1", "standard", slices.Concat(recent, tls, retry, []string{"HTTPRouteCORS"})},
+		{"v1.4.1", "standard", slices.Concat(recent, tls, retry, tlsRoute, tcpAndUDP, []string{"HTTPRouteCORS"})},
 		{"v1.4.1", "experimental", recent},
-		{"v1.5.1", "standard", retry},
+		{"v1.5.1", "standard", slices.Concat(retry, tcpAndUDP)},
 		{"v1.5.1", "experimental", nil},
 		{consts.BundleVersion, "standard", retry},
 		{consts.BundleVersion, "experimental", nil},

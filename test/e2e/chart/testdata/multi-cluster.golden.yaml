@@ -67,7 +67,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
     # The internal ports to which Gateways' ports are mapped.
-    - ports: [{port: 10000, endPort: 32767, protocol: TCP}]
+    - ports: [{port: 10000, endPort: 32767, protocol: TCP}, {port: 10000, endPort: 32767, protocol: UDP}]
     # The ports are numbers, because not every network plugin resolves the port names of a native sidecar.
     - ports: [{port: 8080, protocol: TCP}]
     - ports: [{port: 8082, protocol: TCP}, {port: 8084, protocol: TCP}]
@@ -508,11 +508,17 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+  - apiGroups: [config.aether.io]
+    resources: [authpolicies, trafficpolicies]
+    verbs: [get, list, watch]
+  - apiGroups: [config.aether.io]
+    resources: [authpolicies/status, trafficpolicies/status]
+    verbs: [update]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [backendtlspolicies, httproutes, grpcroutes]
+    resources: [backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch]
   - apiGroups: [gateway.networking.k8s.io]
-    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status]
+    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status, tlsroutes/status, tcproutes/status, udproutes/status]
     verbs: [update]
   - apiGroups: [""]
     resources: [services, secrets, configmaps]
