@@ -19,7 +19,7 @@ import (
 type Settings struct {
 	MeshEnabled bool
 	MeshDomain  string   // empty if no registrar pod exists
-	TrustDomain string   // of the SPIFFE IDs of meshed pods
+	TrustDomain string   // the trust domain in the SPIFFE IDs of meshed pods
 	Watched     []string // empty means all namespaces
 
 	SharedOnly bool // dedicatedGateways.enabled is false

@@ -26,7 +26,7 @@ import (
 // issues the first, which names an endpoint and has an effect only within one cluster. The second holds a
 // [Backend.Pin], and selects an extra route to that backend regardless of the weights.
 type Session struct {
-	Name   string        // of the first token; the second has the suffix "-backend"
+	Name   string        // the first token's name; the second token's name has the suffix "-backend"
 	Header bool          // the tokens are headers instead of cookies, and Name is in lower case
 	MaxAge time.Duration // lifetime of the cookies, rounded up to seconds; 0 keeps them until the browser closes
 }

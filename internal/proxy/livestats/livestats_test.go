@@ -23,7 +23,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type fakeEnvoy struct {
 	mu        sync.Mutex
 	recording bool
-	failures  int // of the next calls to SetRuntime
+	failures  int // how many of the next calls to SetRuntime fail
 }
 
 func (e *fakeEnvoy) Families(context.Context, string) ([]*dto.MetricFamily, error) {

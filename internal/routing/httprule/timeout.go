@@ -42,7 +42,7 @@ func setTimeouts(r *envoy.Route, t *gatewayv1.HTTPRouteTimeouts) condition.Probl
 	return condition.Problem{}
 }
 
-// parseDuration returns 0 if s is nil. what names the value in the problem.
+// parseDuration returns 0 if s is nil. If s is invalid, the problem refers to it by the name in what.
 func parseDuration(s *gatewayv1.Duration, what string) (time.Duration, condition.Problem) {
 	if s == nil {
 		return 0, condition.Problem{}

@@ -63,7 +63,7 @@ func startBackends(t *testing.T, n int) (addresses []string, port int32) {
 // client sends requests without normalizing them and reuses its connections.
 type client struct {
 	open   map[string]*connection
-	header http.Header // of the last response, or nil if there was none
+	header http.Header // the last response's headers, or nil if there was none
 }
 
 type connection struct {

@@ -57,7 +57,7 @@ type Config struct {
 // safe for concurrent use.
 type Backend struct {
 	cfg   Config
-	name  string // of the local cluster
+	name  string // the local cluster's name
 	log   *slog.Logger
 	local *kube.Backend
 	core  coreclient.CoreV1Interface

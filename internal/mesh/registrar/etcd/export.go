@@ -34,7 +34,7 @@ const (
 	maxClusterBytes = 16 << 20  // of all exports of a cluster
 	maxEndpoints    = 2000      // per export, over all ports
 	maxExportBytes  = 512 << 10 // per export
-	maxNameBytes    = 127       // of namespace/name
+	maxNameBytes    = 127       // the maximum length of "namespace/name"
 )
 
 // encodeExport returns the value that publishes a Service. It includes only the enrolled pods of the

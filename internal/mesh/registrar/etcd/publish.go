@@ -41,11 +41,11 @@ type publisher struct {
 	etcd   client
 	prefix string
 
-	uid      string           // of the local cluster
+	uid      string           // the local cluster's UID
 	lease    clientv3.LeaseID // the replica lease
 	renewAt  time.Time
 	repairAt time.Time
-	version  int64             // of the last manifest that this replica wrote
+	version  int64             // the version of the last manifest that this replica wrote
 	written  map[string][]byte // the exports in etcd; nil if they are unknown
 }
 

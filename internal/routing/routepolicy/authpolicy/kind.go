@@ -1,6 +1,6 @@
 // Package authpolicy implements AuthPolicy. It resolves a policy's references and converts its spec to the
 // model of package auth. Sources have validated the spec against the CRD, so this package checks only
-// what the CRD cannot. No problem that it reports contains a value from a Secret.
+// the rules that the CRD cannot express. Its error messages never contain a value from a Secret.
 package authpolicy
 
 import (

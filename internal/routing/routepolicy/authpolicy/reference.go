@@ -33,7 +33,7 @@ func (c *compiler) configMap(path string, ref configv1.AuthObjectReference, entr
 
 // source is an entry of a Secret or ConfigMap.
 type source struct {
-	path        string // of the reference
+	path        string // the reference's field path
 	kind        object.Kind
 	name, entry string
 	reason      string // for ResolvedRefs
