@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -54,9 +55,9 @@ func (g cgroup) oomKilled(t *testing.T) bool {
 	return regexp.MustCompile(`oom_kill [1-9]`).Match(events)
 }
 
-func (g cgroup) logPeak(t *testing.T) {
-	t.Helper()
-	if peak, err := os.ReadFile(filepath.Join(g.dir, g.peak)); err == nil { // absent in older kernels
-		t.Logf("peak memory in bytes: %s", peak)
-	}
+// peakMemory returns the highest memory use in bytes, or 0 if the kernel is too old to report it.
+func (g cgroup) peakMemory() int {
+	text, _ := os.ReadFile(filepath.Join(g.dir, g.peak))
+	peak, _ := strconv.Atoi(strings.TrimSpace(string(text)))
+	return peak
 }

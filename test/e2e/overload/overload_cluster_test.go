@@ -120,7 +120,7 @@ func start(t *testing.T, declared int) gateway {
 	})
 	check(t, err)
 	t.Cleanup(func() {
-		group.logPeak(t)
+		t.Logf("peak memory in bytes: %d", group.peakMemory())
 		if t.Failed() {
 			t.Log(in.Dump())
 		}
@@ -145,8 +145,14 @@ func TestOverload(t *testing.T) {
 	for name, send := range map[string]load{"idle connections": idleConnections, "HTTP1 uploads": slowUploads(false), "HTTP2 uploads": slowUploads(true)} {
 		t.Run(name+" kill an unprotected Envoy", func(t *testing.T) {
 			g := start(t, 0)
+			pid, err := g.PID("envoy")
+			check(t, err)
 			send(t.Context(), g.address, g.tls)
-			eventually(t, "Envoy is OOM-killed", func() bool { return g.oomKilled(t) })
+			// At the limit, the kernel can evict Envoy's code repeatedly instead of killing it. Envoy then
+			// stops answering probes, and aetherctl kills it.
+			eventually(t, "Envoy is killed at its memory limit", func() bool {
+				return g.oomKilled(t) || g.peakMemory() >= memoryLimit*99/100 && !instance.Alive(pid)
+			})
 		})
 		t.Run(name+" are shed", func(t *testing.T) {
 			g := start(t, memoryLimit)
