@@ -20,26 +20,28 @@ import (
 
 const table = "bench/web/8080"
 
-// floor measures the lower bound: it applies routes directly to the xDS server, without a controller.
-func floor(ctx context.Context, envoyPath string, backend, n, edits int) (sample, error) {
+// floor measures the lower bound: it applies ready-made routes directly to the xDS server, without a
+// controller. It does not measure memory.
+func floor(ctx context.Context, envoyPath string, backend, n, edits int) (footprint, error) {
 	work, err := os.MkdirTemp("", "aether-floor-")
 	if err != nil {
-		return sample{}, err
+		return footprint{}, err
 	}
 	defer os.RemoveAll(work)
 	port, err := freeport.Offset(0)
 	if err != nil {
-		return sample{}, err
+		return footprint{}, err
 	}
 	all, err := envoyResources(port, backend, n, false)
 	if err != nil {
-		return sample{}, err
+		return footprint{}, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	began := time.Now()
 	server, stop, err := startEnvoy(ctx, work, envoyPath)
 	if err != nil {
-		return sample{}, err
+		return footprint{}, err
 	}
 	defer stop()
 	var set resource.Set
@@ -47,11 +49,15 @@ func floor(ctx context.Context, envoyPath string, backend, n, edits int) (sample
 		set.Add(r.Name, r.Hash)
 	}
 	if _, err := server.Apply(ctx, resource.Update{Version: set.Version(), Full: true, Changed: all}); err != nil {
-		return sample{}, err
+		return footprint{}, err
 	}
+	if err := awaitStart(ctx, port, n); err != nil {
+		return footprint{}, err
+	}
+	f := footprint{start: time.Since(began)}
 	applied := make(chan error, 1)
 	applied <- nil
-	return measure(ctx, port, n, edits, func(i int) (time.Time, error) {
+	f.newRoute, err = measure(ctx, port, n, edits, func(i int) (time.Time, error) {
 		r, err := scopeOf(i).Resource()
 		if err := errors.Join(err, <-applied); err != nil {
 			return time.Time{}, err
@@ -64,6 +70,7 @@ func floor(ctx context.Context, envoyPath string, backend, n, edits int) (sample
 		}()
 		return at, nil
 	})
+	return f, err
 }
 
 // startEnvoy runs a local xDS server and an Envoy fed by it.
@@ -123,8 +130,15 @@ func envoyResources(port, backend, n int, collector bool) ([]*resource.Resource,
 
 func cluster(i int) string { return fmt.Sprintf("bench/s%d/80", i%services) }
 
+// scopeOf returns the Envoy configuration for twoRules(i).
 func scopeOf(i int) envoy.Scope {
+	rule := func(n int, prefix string) envoy.Route {
+		return envoy.Route{
+			Name: fmt.Sprintf("bench/r%d/%d/0", i, n), Path: envoy.PathMatch{Value: prefix},
+			Backends: []envoy.WeightedBackend{{Cluster: cluster(i + n), Weight: 1}},
+		}
+	}
 	return envoy.Scope{Table: table, Host: host(i), PerHost: true, VirtualHosts: []envoy.VirtualHost{{
-		Host: host(i), Routes: []envoy.Route{{Name: fmt.Sprintf("bench/r%d/0/0", i), Backends: []envoy.WeightedBackend{{Cluster: cluster(i), Weight: 1}}}},
+		Host: host(i), Routes: []envoy.Route{rule(1, "/api"), rule(0, "/")},
 	}}}
 }

@@ -9,6 +9,7 @@ import (
 
 	"aether.io/aether/test/bench/kube"
 	"aether.io/aether/test/bench/rig"
+	"aether.io/aether/test/cluster/build"
 )
 
 // Sizes of the Kubernetes benchmarks.
@@ -30,11 +31,17 @@ func onKubernetes(ctx context.Context, what string, o options) error {
 	}
 	defer stop()
 	switch what {
-	case "routes":
-		if err := kube.NewRoute(ctx, r, os.Stdout, existing, o.edits); err != nil {
+	case "routes", "edits":
+		if err := kube.NewRoute(ctx, r, os.Stdout, o.routes, o.edits); err != nil {
 			return err
 		}
 		return kube.Flips(ctx, r, os.Stdout, 20, 200*time.Millisecond)
+	case "memory":
+		dir, err := build.Revision(ctx, ".", o.baseline, os.Stderr)
+		if err != nil {
+			return err
+		}
+		return kube.Memory(ctx, r, os.Stdout, o.sizes(), kube.Revision{Name: o.baseline, Programs: filepath.Join(dir, "bin")})
 	case "burst":
 		return kube.AtOnce(ctx, r, os.Stdout, atOnce)
 	case "meshconfig":

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,38 +11,30 @@ import (
 	"aether.io/aether/test/bench/kube"
 	"aether.io/aether/test/bench/rig"
 	"aether.io/aether/test/cluster/build"
-	"aether.io/aether/test/framework/instance"
 )
 
 // contender returns the samples of one round on one revision.
 type contender func() ([]time.Duration, error)
 
-// paired compares the route propagation of the baseline revision with that of this tree.
-func paired(ctx context.Context, name string, o options) error {
-	start := standaloneContender
-	switch {
-	case o.cluster != "":
-		return errors.New("-baseline cannot be combined with -cluster")
-	case name == "routes":
-		start = kubernetesContender
-	case name != "standalone":
-		return errors.New("-baseline supports only the standalone, routes and policy benchmarks")
-	}
+// paired compares route propagation on Kubernetes between the baseline revision and this tree. Only this
+// tree has the mesh enabled and policies present.
+func paired(ctx context.Context, o options) error {
 	dir, err := build.Revision(ctx, ".", o.baseline, os.Stderr)
 	if err != nil {
 		return err
 	}
-	baseline, stopBaseline, err := start(ctx, rig.Config{Programs: filepath.Join(dir, "bin"), Envoy: o.envoy, Bind: "127.0.0.2"}, o)
+	baseline, stopBaseline, err := newContender(ctx, rig.Config{Programs: filepath.Join(dir, "bin"), Envoy: o.envoy, Bind: "127.0.0.2"}, o)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", o.baseline, err)
 	}
 	defer stopBaseline()
-	current, stopCurrent, err := start(ctx, rig.Config{Programs: filepath.Dir(o.aetherctl), Envoy: o.envoy, Bind: "127.0.0.3"}, o)
+	current, stopCurrent, err := newContender(ctx, rig.Config{Programs: filepath.Dir(o.aetherctl), Envoy: o.envoy, Bind: "127.0.0.3", Mesh: true}, o)
 	if err != nil {
 		return fmt.Errorf("start this tree: %w", err)
 	}
 	defer stopCurrent()
-	fmt.Printf("%s: new route to first 200, %d existing routes, %d rounds of %d new routes\n", name, o.routes, o.rounds, o.edits)
+	fmt.Printf("routes: new route to first 200 on Kubernetes, %d existing routes, %d rounds of %d new routes; this tree has the mesh and policies\n",
+		o.routes, o.rounds, o.edits)
 	fmt.Printf("  %-12s %10s %10s %7s\n", "", o.baseline, "this tree", "ratio")
 	return alternate([2]contender{baseline, current}, o.rounds)
 }
@@ -75,26 +66,17 @@ func alternate(contenders [2]contender, rounds int) error {
 	return nil
 }
 
-// standaloneContender starts a new standalone instance for each round.
-func standaloneContender(ctx context.Context, config rig.Config, o options) (c contender, stop func(), err error) {
-	backend, err := instance.StartBackend("ok", 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	return func() ([]time.Duration, error) {
-		s, err := wholePath(ctx, filepath.Join(config.Programs, "aetherctl"), config.Envoy, backend.Port, o.routes, o.edits)
-		return s.took, errors.Join(err, s.checkCodes())
-	}, backend.Close, nil
-}
-
-// kubernetesContender uses one API server for all rounds, because creating the existing routes is
+// newContender uses one API server for all rounds, because creating the existing routes is
 // slow. It stays idle during the other contender's rounds.
-func kubernetesContender(ctx context.Context, config rig.Config, o options) (c contender, stop func(), err error) {
+func newContender(ctx context.Context, config rig.Config, o options) (c contender, stop func(), err error) {
 	r, stop, err := system(ctx, "", config)
 	if err != nil {
 		return nil, nil, err
 	}
 	p, err := kube.NewPropagation(ctx, r, o.routes)
+	if err == nil && config.Mesh {
+		err = kube.AddMeshAndPolicies(ctx, r, o.routes)
+	}
 	if err != nil {
 		stop()
 		return nil, nil, err

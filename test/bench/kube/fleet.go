@@ -34,11 +34,12 @@ func Fleet(ctx context.Context, r *rig.Rig, out io.Writer, n int, outage time.Du
 		return err
 	}
 	fmt.Fprintf(out, "%d simulated proxies and one Envoy, %d routes, controller outages of %s (target: all stream within 60s)\n", n, fleetRoutes, outage)
-	fmt.Fprintf(out, "  %-24s %8s %8s %11s %10s %15s %9s\n", "", "half", "all", "bootstraps", "resources", "controller CPU", "peak RSS")
 	before, err := r.Usage(ctx)
 	if err != nil {
 		return err
 	}
+	fmt.Fprintf(out, "  controller memory before they connect: %d MiB\n", before.RSS>>20)
+	fmt.Fprintf(out, "  %-24s %8s %8s %11s %10s %15s %9s\n", "", "half", "all", "bootstraps", "resources", "controller CPU", "peak RSS")
 	started := time.Now()
 	if err := f.Start(ctx); err != nil {
 		return err

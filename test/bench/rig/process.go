@@ -105,7 +105,12 @@ func (r *Rig) processes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.StartController(kubeconfig); err != nil {
+	// All routes are in one namespace, so the largest benchmarks exceed the default quota.
+	flags := []string{"--shared-proxy-memory=4Gi"}
+	if r.c.Mesh {
+		flags = append(flags, "--mesh-enabled")
+	}
+	if err := r.StartController(kubeconfig, flags...); err != nil {
 		return err
 	}
 	return r.StartProxy(ctx)
@@ -140,9 +145,11 @@ func (r *Rig) KillController() error {
 }
 
 // RestartController starts a killed controller again, with the same flags and ports.
-func (r *Rig) RestartController() error {
-	args := r.programs[controller].cmd.Args
-	run, err := r.run(args[0], args[1:]...)
+func (r *Rig) RestartController() error { return r.RestartControllerFrom(r.c.Programs) }
+
+// RestartControllerFrom is like RestartController, but runs the program from another directory.
+func (r *Rig) RestartControllerFrom(programs string) error {
+	run, err := r.run(filepath.Join(programs, controller), r.programs[controller].cmd.Args[1:]...)
 	if err != nil {
 		return err
 	}

@@ -39,6 +39,7 @@ type Config struct {
 	// Bind is the loopback address of Envoy's listeners; the default is 127.0.0.1. Rigs that run at
 	// the same time need different addresses, because they allocate the same ports.
 	Bind string
+	Mesh bool // makes Start enable the mesh in the controller
 }
 
 // Rig is a running benchmark environment.

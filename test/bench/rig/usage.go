@@ -30,15 +30,13 @@ type Usage struct {
 
 // Usage reads the controller's current resource use.
 func (r *Rig) Usage(ctx context.Context) (Usage, error) {
-	proc := fmt.Sprintf("/proc/%d/", r.controller.pid)
 	cpu, err1 := CPU(r.controller.pid)
-	rss, err2 := statusField(proc, "VmRSS:")
-	peak, err3 := statusField(proc, "VmHWM:")
-	m, err4 := r.metrics(ctx)
+	rss, peak, err2 := Memory(r.controller.pid)
+	m, err3 := r.metrics(ctx)
 	return Usage{
 		CPU: cpu, RSS: rss, Peak: peak, Sent: m["coxswain_discovery_sent_bytes_total"], Snapshots: m["coxswain_discovery_snapshots_sent_total"],
 		Resources: m["coxswain_discovery_resources_sent_total"], Bootstraps: m["coxswain_discovery_bootstrap_total"],
-	}, errors.Join(err1, err2, err3, err4)
+	}, errors.Join(err1, err2, err3)
 }
 
 // ServerCPU returns the CPU time that the API server and etcd have used. It needs a rig from Start.
@@ -70,6 +68,14 @@ func CPU(pid int) (time.Duration, error) {
 	system, err2 := strconv.ParseInt(fields[12], 10, 64)
 	const tick = 10 * time.Millisecond // USER_HZ is 100 on every Linux that Go runs on
 	return time.Duration(user+system) * tick, errors.Join(err1, err2)
+}
+
+// Memory returns the current and the peak resident memory of a process, in bytes.
+func Memory(pid int) (current, peak int64, err error) {
+	proc := fmt.Sprintf("/proc/%d/", pid)
+	current, err1 := statusField(proc, "VmRSS:")
+	peak, err2 := statusField(proc, "VmHWM:")
+	return current, peak, errors.Join(err1, err2)
 }
 
 // ThreadCPU returns the CPU time that the current threads of a process have used, to the nanosecond.

@@ -4,6 +4,7 @@ package instance
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,8 @@ type Config struct {
 	Offset    int       // added to listener ports
 	Args      []string  // additional flags
 	Out       io.Writer // optional; receives aetherctl's output line by line
+
+	Timeout time.Duration // replaces StartTimeout unless 0
 }
 
 // Instance is a running "aetherctl standalone" process.
@@ -66,17 +69,18 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	// done is closed only after the last line has been read, so that Output is then complete.
 	go func() { in.read(r, ready); close(in.done) }()
 	go func() { _ = in.cmd.Wait(); _ = w.Close() }()
+	timeout := cmp.Or(c.Timeout, StartTimeout)
 	select {
 	case <-ready:
 		return in, nil
 	case <-in.done:
 		return nil, fmt.Errorf("aetherctl standalone exited with %s:\n%s", in.cmd.ProcessState, in.Output())
-	case <-time.After(StartTimeout):
+	case <-time.After(timeout):
 	case <-ctx.Done():
 	}
 	dump := in.Dump()
 	_ = in.Stop()
-	return nil, fmt.Errorf("not ready after %s:\n%s", StartTimeout, dump)
+	return nil, fmt.Errorf("not ready after %s:\n%s", timeout, dump)
 }
 
 // read collects output until aetherctl exits.
