@@ -1,13 +1,14 @@
 package manifest
 
 import (
-	"encoding/json"
 	"errors"
 	"unicode/utf8"
 
 	goyaml "go.yaml.in/yaml/v2"
 	kjson "sigs.k8s.io/json"
 	"sigs.k8s.io/yaml"
+
+	"aether.io/aether/internal/source/manifest/simpleyaml"
 )
 
 // read returns the document both as JSON and as a decoded value. Line numbers in errors refer to the
@@ -17,7 +18,7 @@ func (c chunk) read() (js []byte, value any, err error) {
 		return nil, nil, err
 	}
 	if value, ok := direct(c.text); ok {
-		if js, err = json.Marshal(value); err == nil {
+		if js, err = marshal(value); err == nil {
 			return js, value, nil
 		}
 	}
@@ -41,6 +42,9 @@ func fromJSON(js []byte) (value any, err error) {
 // in both formats: null, strings, booleans, integers, lists and maps with string keys. For anything
 // else, including errors, it returns false.
 func direct(text []byte) (value any, ok bool) {
+	if fields, ok := simpleyaml.Decode(text); ok {
+		return fields, true
+	}
 	if goyaml.UnmarshalStrict(text, &value) != nil {
 		return nil, false
 	}

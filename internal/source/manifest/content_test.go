@@ -2,6 +2,9 @@ package manifest
 
 import (
 	"encoding/json"
+	"math"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -67,6 +70,29 @@ func TestDirectDecodingMatchesJSON(t *testing.T) {
 		if got := sameAsThroughJSON(t, []byte(text)); got != want {
 			t.Errorf("decoded directly: %t, want %t, of %q", got, want, text)
 		}
+	}
+}
+
+func TestMarshalMatchesLibrary(t *testing.T) {
+	values := []any{
+		nil, true, int64(-1), 1.5, 1e21, "", "é\u2028", []any{}, []any(nil), map[string]any{}, map[string]any(nil),
+		strings.Repeat("long", 1000), map[string]any{"b": []any{int64(1), nil}, "a": map[string]any{"": "c"}, "B": false},
+	}
+	for c := range 256 {
+		text := string([]byte{'a', byte(c)})
+		values = append(values, text, map[string]any{text: text, "a": text})
+	}
+	for _, v := range append(values, slices.Clone(values)) {
+		want, err := json.Marshal(v)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := marshal(v); err != nil || string(got) != string(want) {
+			t.Errorf("got %s (%v), want %s", got, err, want)
+		}
+	}
+	if _, err := marshal(map[string]any{"a": []any{math.NaN()}}); err == nil {
+		t.Error("encoded NaN")
 	}
 }
 

@@ -46,6 +46,7 @@ type Admitted struct {
 // Decode defaults and validates a document, as an update if old is not nil. The document must have a
 // key and can be decoded only once.
 func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admitted {
+	defer func() { doc.content = nil }() // the content is much larger than Raw, and callers keep many documents
 	apiVersion := doc.content["apiVersion"].(string)
 	k, ok := lookup(groupOf(apiVersion), string(doc.Key.Kind))
 	if !ok {
@@ -371,7 +372,7 @@ func (r *decoding) finish(meta *metav1.ObjectMeta) {
 	// Older served versions have the same fields, so they are normalized to the current one.
 	r.Object.GetObjectKind().SetGroupVersionKind(r.kind.gvk())
 	delete(r.doc.content, "apiVersion")
-	content, err := json.Marshal(r.doc.content)
+	content, err := marshal(r.doc.content)
 	if err != nil {
 		r.reject("", err.Error())
 		r.Object = nil

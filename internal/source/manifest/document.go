@@ -53,7 +53,7 @@ type Document struct {
 	Item     string          // the path of the object within its List, such as items[2]
 	Foreign  *foreign.Object // set for an unsupported kind that targets other objects
 
-	content map[string]any // the decoded form of Raw; Decode modifies it
+	content map[string]any // the decoded form of Raw; Decode modifies and then drops it
 	pasted  []pasted
 }
 
