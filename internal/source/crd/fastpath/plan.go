@@ -38,7 +38,7 @@ func (p *planner) node(s *schema) (*node, error) {
 	if err != nil || n.kind == unsupported {
 		return n, err
 	}
-	if n.rules, err = p.rules(s, false); costly(n.rules) {
+	if n.rules, err = p.rules(n); costly(n.rules) {
 		n.kind = unsupported
 	}
 	return n, err
@@ -55,7 +55,7 @@ func (p *planner) root(of *structural.Structural) (*node, error) {
 		return n, err
 	}
 	n.schema = newSchema(model.WithTypeAndObjectMeta(of))
-	if n.rules, err = p.rules(n.schema, true); costly(n.rules) {
+	if n.rules, err = p.rules(n); costly(n.rules) {
 		n.kind = unsupported
 	}
 	return n, err

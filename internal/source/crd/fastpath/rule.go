@@ -65,13 +65,13 @@ func newPlanner() (*planner, error) {
 	return p, nil
 }
 
-// rules compiles the rules declared directly on s.
-func (p *planner) rules(s *schema, root bool) ([]rule, error) {
-	written := s.structural().XValidations
+// rules compiles the rules declared directly on n's schema.
+func (p *planner) rules(n *node) ([]rule, error) {
+	written := n.schema.structural().XValidations
 	if len(written) == 0 {
 		return nil, nil
 	}
-	env, declared, err := p.env(s.structural(), root)
+	env, declared, err := p.env(n.schema.structural(), n.root)
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +95,7 @@ func (p *planner) rules(s *schema, root bool) ([]rule, error) {
 		if err != nil {
 			return nil, fmt.Errorf("estimate the cost of rule %q: %w", r.Rule, err)
 		}
+		n.memo.addRule(ast.NativeRep())
 		out = append(out, rule{planned, cost.Max})
 	}
 	return out, nil
@@ -154,7 +155,26 @@ func (sizes) EstimateCallCost(string, string, *checker.AstNode, []checker.AstNod
 
 // satisfies reports whether v satisfies every rule of n. It returns false if a rule cannot be
 // evaluated, or if the object's worst-case cost exceeds the budget.
-func (w *walk) satisfies(n *node, v any) (ok bool) {
+func (w *walk) satisfies(n *node, v any) bool {
+	for _, r := range n.rules {
+		if w.spent += r.cost; w.spent > celconfig.RuntimeCELCostBudget {
+			return false
+		}
+	}
+	if n.root { // a key can encode only validated values, and the metadata is not validated
+		return w.evaluate(n, v)
+	}
+	if w.key = n.memo.appendKey(w.key[:0], n, v); n.memo.has(w.key) {
+		return true
+	}
+	ok := w.evaluate(n, v)
+	if ok {
+		n.memo.add(w.key)
+	}
+	return ok
+}
+
+func (w *walk) evaluate(n *node, v any) (ok bool) {
 	defer func() {
 		if recover() != nil { // a rule can panic on unexpected input; cel.Program recovers too
 			ok = false
@@ -167,7 +187,7 @@ func (w *walk) satisfies(n *node, v any) (ok bool) {
 	}
 	defer frame.Close()
 	for _, r := range n.rules {
-		if w.spent += r.cost; w.spent > celconfig.RuntimeCELCostBudget || r.Exec(frame) != types.True {
+		if r.Exec(frame) != types.True {
 			return false
 		}
 	}

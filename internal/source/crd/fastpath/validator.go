@@ -21,7 +21,7 @@ import (
 // on one object.
 const MaxValues = 4096
 
-// Validator is the compiled form of one schema. It is immutable and safe for concurrent use.
+// Validator is the compiled form of one schema. It is safe for concurrent use.
 type Validator struct{ root *node }
 
 // New compiles the schema of a resource. It fails if a CEL rule does not compile. Unsupported schema
@@ -41,7 +41,7 @@ func New(s *structural.Structural) (*Validator, error) {
 // Pass reports whether obj is certainly valid and needs no pruning. It applies defaults in place: all
 // of them if it returns true, and possibly some if it returns false.
 func (s *Validator) Pass(obj map[string]any) bool {
-	w := walk{left: MaxValues}
+	w := walk{left: MaxValues, key: make([]byte, 0, 256)}
 	return w.pass(s.root, obj)
 }
 
@@ -80,6 +80,15 @@ type node struct {
 
 	rules  []rule
 	schema *schema // converts values for CEL
+	memo   memo
+}
+
+// field returns the schema of an object's field, or nil if the field is unknown.
+func (n *node) field(name string) *node {
+	if f := n.fields[name]; f != nil {
+		return f
+	}
+	return n.rest
 }
 
 // fieldDefault is the default value of a field.
@@ -93,6 +102,7 @@ type walk struct {
 	left  int    // values left before MaxValues is reached
 	spent uint64 // worst-case cost of the rules evaluated so far
 	self  self
+	key   []byte // reused for each memo key
 }
 
 func (w *walk) pass(n *node, v any) bool {
@@ -135,19 +145,13 @@ func (w *walk) object(n *node, m map[string]any) bool {
 		}
 	}
 	for name, v := range m {
-		f := n.fields[name]
-		switch {
-		case n.root && name == "metadata":
+		if n.root && name == "metadata" {
 			if _, is := v.(map[string]any); !is {
 				return false
 			}
 			continue
-		case f == nil && n.rest == nil:
-			return false
-		case f == nil:
-			f = n.rest
 		}
-		if !w.pass(f, v) {
+		if f := n.field(name); f == nil || !w.pass(f, v) {
 			return false
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	structural "k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
+	kjson "sigs.k8s.io/json"
 	"sigs.k8s.io/yaml"
 )
 
@@ -79,6 +80,71 @@ func TestEachConstraintIsEnforced(t *testing.T) {
 				t.Errorf("%v passes", c.bad)
 			}
 		})
+	}
+}
+
+// In each case, the second value differs from the first only in a part that the rule reads in the named way.
+func TestRememberedValueDoesNotHideAViolation(t *testing.T) {
+	const (
+		item    = `{type: object, properties: {a: {type: string, maxLength: 9}, b: {type: string, maxLength: 9}, namespace: {type: boolean}}}`
+		objects = `type: array, maxItems: 4, items: ` + item
+		texts   = `type: array, maxItems: 4, items: {type: string, maxLength: 9}`
+		labels  = `type: object, maxProperties: 4, additionalProperties: {type: integer}`
+	)
+	for name, c := range map[string]struct{ schema, rule, good, bad string }{
+		"a field":             {objects, `self[0].a == 'x'`, `[{"a": "x"}]`, `[{"a": "y"}]`},
+		"presence":            {objects, `!has(self[0].a)`, `[{}]`, `[{"a": ""}]`},
+		"an escaped field":    {objects, `self[0].__namespace__`, `[{"namespace": true}]`, `[{"namespace": false}]`},
+		"the number of items": {objects, `self.size() == 1`, `[{}]`, `[{}, {}]`},
+		"the order of items":  {objects, `has(self[0].a)`, `[{"a": ""}, {}]`, `[{}, {"a": ""}]`},
+		"a filter":            {objects, `self.filter(i, i.a == 'x').size() == 1`, `[{"a": "x"}]`, `[{"a": "y"}]`},
+		"equal objects":       {objects, `self[0] != self[1]`, `[{"a": "x"}, {"a": "y"}]`, `[{"a": "x"}, {"a": "x"}]`},
+		"equal lists":         {objects, `[self[0]] != [self[1]]`, `[{"a": "x"}, {"a": "y"}]`, `[{"a": "x"}, {"a": "x"}]`},
+		"membership":          {objects, `!(self[0] in [self[1]])`, `[{"a": "x"}, {"a": "y"}]`, `[{"a": "x"}, {"a": "x"}]`},
+		"a dynamic index":     {objects, `dyn(self[0])['b'] == 'x'`, `[{"b": "x"}]`, `[{"b": "y"}]`},
+		"the ends of strings": {texts, `self[0] == 'ab'`, `["ab", "c"]`, `["a", "bc"]`},
+		"the keys of a map":   {labels, `self.all(k, k != 'b')`, `{"a": 1}`, `{"b": 1}`},
+		"the values of a map": {labels, `self['a'] == 1`, `{"a": 1}`, `{"a": 2}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := compileField(t, `{`+c.schema+`, x-kubernetes-validations: [{rule: "`+c.rule+`"}]}`)
+			for range 2 {
+				if !passes(s, decode(t, c.good)) {
+					t.Errorf("%s does not pass", c.good)
+				}
+				if passes(s, decode(t, c.bad)) {
+					t.Errorf("%s passes", c.bad)
+				}
+			}
+		})
+	}
+}
+
+func decode(t *testing.T, text string) (v any) {
+	t.Helper()
+	if err := kjson.UnmarshalCaseSensitivePreserveInts([]byte(text), &v); err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func TestMemoIgnoresUnreadFieldsAndIsBounded(t *testing.T) {
+	s := compileField(t, `{type: array, maxItems: 4, items: {type: object, properties: {read: {type: integer}, unread: {type: integer}}},
+    x-kubernetes-validations: [{rule: "self.filter(i, i.read < 0).size() == 0"}]}`)
+	remembered := func(field string) int {
+		for i := range int64(3 * maxMemoKeys) {
+			item := map[string]any{"read": int64(0)}
+			if item[field] = i; !passes(s, []any{item}) {
+				t.Fatalf("%v does not pass", item)
+			}
+		}
+		return len(s.root.fields["v"].memo.passed)
+	}
+	if n := remembered("unread"); n != 1 {
+		t.Errorf("%d keys for values that differ in a field that no rule reads, want 1", n)
+	}
+	if n := remembered("read"); n > maxMemoKeys {
+		t.Errorf("%d keys, want at most %d", n, maxMemoKeys)
 	}
 }
 
