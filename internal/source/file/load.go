@@ -12,9 +12,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/logkey"
@@ -30,22 +29,24 @@ import (
 func (f *session) loadAll(ctx context.Context, paths []string) []loaded {
 	out := make([]loaded, len(paths))
 	progress := &progress{of: len(paths), onProgress: f.onProgress, every: progressInterval, due: time.Now().Add(progressInterval)}
-	var group errgroup.Group
-	group.SetLimit(runtime.GOMAXPROCS(0))
-	for i, p := range paths {
-		if len(paths) < 4 {
+	if len(paths) < 4 {
+		for i, p := range paths {
 			out[i] = f.load(ctx, p)
-			continue
 		}
-		group.Go(func() error {
-			if ctx.Err() == nil {
-				out[i] = f.load(ctx, p)
+		return out
+	}
+	// A goroutine for each file would have to grow its stack again each time.
+	var workers sync.WaitGroup
+	var taken atomic.Int64
+	for range min(runtime.GOMAXPROCS(0), len(paths)) {
+		workers.Go(func() {
+			for i := taken.Add(1) - 1; i < int64(len(paths)) && ctx.Err() == nil; i = taken.Add(1) - 1 {
+				out[i] = f.load(ctx, paths[i])
 				progress.step(time.Now())
 			}
-			return nil
 		})
 	}
-	_ = group.Wait() // errors are recorded in out
+	workers.Wait()
 	return out
 }
 

@@ -69,6 +69,20 @@ func replaceFile(path string, data []byte) error {
 	return err
 }
 
+// createFile writes a file that does not exist yet. It needs no temporary file, because there is no earlier
+// content to protect, and copies are read only at startup.
+func createFile(path string, data []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	if err = errors.Join(err, f.Close()); err != nil {
+		_ = os.Remove(path) // a partial file would waste space on a full disk
+	}
+	return err
+}
+
 // ReadCopies returns the objects of every saved copy, by manifest path. A missing directory counts as
 // empty.
 func ReadCopies(dir string) (map[string][]byte, error) {

@@ -290,6 +290,9 @@ func (w *Writer) copy(path string, raws [][]byte) error {
 	if err != nil {
 		return err
 	}
+	if createFile(name, data) == nil {
+		return nil
+	}
 	if err := os.MkdirAll(w.copies, 0o700); err != nil {
 		return err
 	}

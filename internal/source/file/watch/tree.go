@@ -179,8 +179,8 @@ func (t *Tree) Take() Changes {
 	for _, p := range seen.Changed {
 		t.watchTarget(p)
 	}
-	clear(t.changed)
-	clear(t.vanished)
+	// A cleared map would keep its largest size, and every later Take would iterate over all of it.
+	t.changed, t.vanished = map[string]bool{}, map[string]bool{}
 	for _, due := range t.waiting {
 		seen.Next = earlier(seen.Next, due)
 	}
