@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"time"
 
 	"go.opentelemetry.io/otel/trace"
 
@@ -19,6 +20,10 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
 )
+
+// standaloneSubscribeWait is how long a stream waits for the manifests to load. The proxy has no other replica
+// to try, so a rejection would only add its backoff to the start. The proxy itself gives up after 30 s.
+const standaloneSubscribeWait = 20 * time.Second
 
 // setupDiscovery creates the servers that proxies connect to: the issuer, which exchanges a token
 // for an SVID, and the configuration stream server.
@@ -54,8 +59,12 @@ func (c *controller) setupDiscovery() (err error) {
 			return err
 		}
 	}
+	var subscribeWait time.Duration // zero selects the default
+	if c.cfg.Standalone != nil {
+		subscribeWait = standaloneSubscribeWait
+	}
 	c.streams, err = server.New(server.Config{
-		TrustDomain: domain, Workloads: workloads, Roster: c.roster,
+		SubscribeWait: subscribeWait, TrustDomain: domain, Workloads: workloads, Roster: c.roster,
 		Authorizer: server.Rule{TrustDomain: domain, ReleaseNamespace: namespace, Gateways: c.pipeline, Mesh: c.cfg.mesh()},
 		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 			sub, err := c.cache.Subscribe(ctx, s, p, have, superseded)
