@@ -126,7 +126,11 @@ func (d *Directory) Run(ctx context.Context, sink func(context.Context, source.B
 	}
 	defer f.close()
 	for {
+		first := !f.synced
 		batch, next, err := f.next(ctx)
+		if first && err == nil {
+			f.writer.Notify() // a large first batch keeps the sink busy on one core, so the writes can use another
+		}
 		if err == nil && batch != nil {
 			err = sink(ctx, *batch)
 		}
