@@ -32,7 +32,7 @@ func (e *Engine) Update(statuses []routing.Status) {
 		en.inherited = !e.synced || en.inherited && !edited
 		en.desired, en.orphan = s, false
 		if en.waitUntil.IsZero() {
-			en.waitUntil = now.Add(e.c.RolloutWait)
+			en.waitUntil = now.Add(e.rolloutWait(s.Key.Kind, len(statuses)))
 		}
 		e.enqueue(en)
 	}

@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -77,7 +78,7 @@ func (in *inputs) compute(proxies Observer, now time.Time) (*Document, phase) {
 		next := v.DeepCopy()
 		d.Status, p = next, in.observeListeners(proxies, conditionLists(next))
 	case *gatewayv1.RouteStatus:
-		next := v.DeepCopy()
+		next := copyConditions(v)
 		d.Status, p = next, in.observeRoute(proxies, next.Parents)
 	case *configv1.MeshConfigStatus:
 		next, r := v.DeepCopy(), in.rollout
@@ -98,6 +99,18 @@ func (in *inputs) compute(proxies Observer, now time.Time) (*Document, phase) {
 	d.Absent = applyAdditions(lists[topLevel], d.UID, in.added)
 	stamp(lists, now, in.written, in.previous)
 	return d, p
+}
+
+// copyConditions returns a route status with its own condition lists, each with capacity for one more. It
+// shares the parent references with s, because the engine keeps both statuses of every route.
+func copyConditions(s *gatewayv1.RouteStatus) *gatewayv1.RouteStatus {
+	parents := slices.Clone(s.Parents)
+	for i := range parents {
+		if list := parents[i].Conditions; list != nil {
+			parents[i].Conditions = append(make([]metav1.Condition, 0, len(list)+1), list...)
+		}
+	}
+	return &gatewayv1.RouteStatus{Parents: parents}
 }
 
 // observeRoute sets the Programmed condition for each parent of a route.

@@ -51,7 +51,17 @@ func (q *queue) add(it item) {
 	}
 }
 
-func (q *queue) remove(en *entry) { delete(q.waiting, en) }
+func (q *queue) remove(en *entry) { q.waiting = without(q.waiting, en) }
+
+// without deletes an entry from a map. It replaces a map that becomes empty, because a map keeps its
+// largest size, and iterating over it costs as much as at that size.
+func without[V any](m map[*entry]V, en *entry) map[*entry]V {
+	if _, has := m[en]; has && len(m) == 1 {
+		return map[*entry]V{}
+	}
+	delete(m, en)
+	return m
+}
 
 func (q *queue) has(en *entry) bool {
 	_, active := q.active[en]
@@ -59,6 +69,21 @@ func (q *queue) has(en *entry) bool {
 }
 
 func (q *queue) size() int { return len(q.waiting) + len(q.active) }
+
+// only reports whether all waiting and active items have the priority p.
+func (q *queue) only(p priority) bool {
+	for _, active := range q.active {
+		if active != p {
+			return false
+		}
+	}
+	for _, it := range q.waiting {
+		if it.priority != p {
+			return false
+		}
+	}
+	return true
+}
 
 // plan sorts the items that are due into a new batch, and returns when to plan again.
 func (q *queue) plan(now time.Time) (next time.Time) {

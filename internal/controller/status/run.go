@@ -146,7 +146,7 @@ func (e *Engine) evaluate(en *entry) (w write, ready bool) {
 		waitUntil = now.Add(e.c.RolloutWait) // a proxy may have fallen behind only briefly
 	}
 	en.phase = p
-	delete(e.unsettled, en)
+	e.unsettled = without(e.unsettled, en)
 	if p != settled && !isMesh {
 		e.unsettled[en] = true
 	}
@@ -160,6 +160,9 @@ func (e *Engine) evaluate(en *entry) (w write, ready bool) {
 		return write{}, false
 	}
 	en.current = w.doc
+	if delete(e.notable, en); w.doc != nil && !isHealthyRoute(w.doc) {
+		e.notable[en] = true
+	}
 	return w, true
 }
 
@@ -186,6 +189,7 @@ func (e *Engine) rejection(en *entry) string {
 func (e *Engine) forgetIfIdle(en *entry) {
 	if en.desired.Value == nil && !e.queue.has(en) {
 		delete(e.entries, en.desired.Key)
+		delete(e.notable, en)
 	}
 }
 

@@ -35,6 +35,24 @@ func sharedLimits() map[priority]*rate.Limiter {
 // sorting by count, this cannot starve MeshConfigs with few proxies.
 const headStart = 10 * time.Second
 
+// isBulk reports whether a kind has priorityBulk.
+func isBulk(k object.Kind) bool {
+	kind, _ := routing.Describe(k)
+	return kind.IsRoute() || kind.IsPolicy()
+}
+
+// statusesPerWait is the number of statuses in one update that Config.RolloutWait allows for.
+const statusesPerWait = 1000
+
+// rolloutWait returns how long a status waits for proxies after an update of n statuses. Envoy needs
+// seconds to load tens of thousands of routes, and with a fixed wait each would be written twice.
+func (e *Engine) rolloutWait(k object.Kind, n int) time.Duration {
+	if n <= statusesPerWait || !isBulk(k) {
+		return e.c.RolloutWait
+	}
+	return max(e.c.RolloutWait, min(e.c.RolloutWait*time.Duration(n)/statusesPerWait, e.c.Grace))
+}
+
 // enqueue queues an object for the next batch. The caller holds mu.
 func (e *Engine) enqueue(en *entry) { e.enqueueAt(en, time.Time{}) }
 
@@ -42,10 +60,10 @@ func (e *Engine) enqueue(en *entry) { e.enqueueAt(en, time.Time{}) }
 // The caller holds mu.
 func (e *Engine) enqueueAt(en *entry, at time.Time) {
 	now, p := e.c.Now(), priorityDirect
-	switch kind, _ := routing.Describe(en.desired.Key.Kind); {
-	case kind.IsRoute(), kind.IsPolicy():
+	switch kind := en.desired.Key.Kind; {
+	case isBulk(kind):
 		p = priorityBulk
-	case kind.Kind == object.MeshConfig && now.Sub(en.rollout.edited) > e.c.Grace:
+	case kind == object.MeshConfig && now.Sub(en.rollout.edited) > e.c.Grace:
 		p = priorityIndirect
 	}
 	e.queue.add(item{entry: en, priority: p, rank: e.rank(en, now), notBefore: at})

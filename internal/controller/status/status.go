@@ -12,7 +12,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -82,7 +81,8 @@ type Config struct {
 	Sink     Sink
 	Pods     Pods // if nil, only connected proxies are counted
 	// RolloutWait is how long a status waits for proxies to respond, so that a typical edit needs
-	// only one write. Further edits do not extend the wait.
+	// only one write. Further edits do not extend the wait. The routes and policies of a very large
+	// update wait longer; see [Engine.rolloutWait].
 	RolloutWait time.Duration
 	// BatchDelay is the delay between an event and its processing. It merges bursts of events and
 	// lets updates to proxies go first.
@@ -119,6 +119,7 @@ type Engine struct {
 	entries       map[object.Key]*entry
 	queue         *queue
 	unsettled     map[*entry]bool // reevaluated when proxies change; excludes MeshConfigs
+	notable       map[*entry]bool // see [Engine.Notable]
 	scopes        map[scope.Scope]*trackedScope
 	quarantined   map[object.Key]string
 	infraProblems map[object.Key]condition.Problem
@@ -175,7 +176,7 @@ func New(c Config) (*Engine, error) {
 	}
 	e := &Engine{
 		c: c, started: c.Now(), wake: make(chan struct{}, 1), writeDone: make(chan struct{}, 1),
-		entries: map[object.Key]*entry{}, queue: newQueue(c.InFlight), unsettled: map[*entry]bool{},
+		entries: map[object.Key]*entry{}, queue: newQueue(c.InFlight), unsettled: map[*entry]bool{}, notable: map[*entry]bool{},
 		scopes: map[scope.Scope]*trackedScope{}, added: map[object.Key]map[string]Addition{},
 		failureLog: rate.NewLimiter(rate.Every(failureLogInterval), 1),
 	}
@@ -189,28 +190,6 @@ func New(c Config) (*Engine, error) {
 		}
 	}
 	return e, nil
-}
-
-// Documents returns the latest statuses sorted by key, including those not yet written.
-func (e *Engine) Documents() []Document {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	var out []Document
-	for _, en := range e.entries {
-		if en.current != nil {
-			out = append(out, *en.current)
-		}
-	}
-	slices.SortFunc(out, func(a, b Document) int { return a.Key.Compare(b.Key) })
-	return out
-}
-
-// Settled reports whether all events have been processed and all resulting writes have succeeded.
-func (e *Engine) Settled() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	outdated := e.proxiesChanged && len(e.unsettled)+len(e.scopes) > 0
-	return e.synced && e.sweepAt.IsZero() && e.queue.size() == 0 && !outdated
 }
 
 func (e *Engine) pending() float64 {
