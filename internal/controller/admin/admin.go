@@ -4,7 +4,6 @@
 package admin
 
 import (
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -37,7 +36,10 @@ type Cache interface {
 // Statuses exposes the current object statuses.
 type Statuses interface {
 	Documents() []status.Document
+	Notable() []status.Document
+	Missing([]object.Key) []object.Key
 	Settled() bool
+	Backlog() int
 }
 
 // Config supplies the API's data. All fields are required.
@@ -73,10 +75,9 @@ func Handler(c Config) http.Handler {
 		inspect.IdentityPath:  func(*http.Request) (any, error) { return a.identity(), nil },
 		inspect.DenialsPath:   func(*http.Request) (any, error) { return c.Denials() },
 		inspect.CAPath:        func(*http.Request) (any, error) { return c.CA(), nil },
-		inspect.StatusPath:    func(*http.Request) (any, error) { return a.documents() },
 		inspect.ConfigPath:    func(*http.Request) (any, error) { return a.config() },
 		inspect.ProblemsPath:  func(*http.Request) (any, error) { return c.Problems(), nil },
-	}, map[string]http.Handler{inspect.MetricsPath: inspect.Metrics(c.Metrics)})
+	}, map[string]http.Handler{inspect.StatusPath: http.HandlerFunc(a.serveStatuses), inspect.MetricsPath: inspect.Metrics(c.Metrics)})
 }
 
 // resources lists the resources of the scope named in the query, or of all scopes.
@@ -110,34 +111,6 @@ func (a *api) identity() inspect.Identity {
 		})
 	}
 	return v
-}
-
-func (a *api) documents() (inspect.Statuses, error) {
-	out := inspect.Statuses{Settled: a.Statuses.Settled(), Documents: []inspect.StatusDocument{}}
-	// An object gets its status before it becomes a candidate. So an object that is a candidate both
-	// before and after reading the statuses, yet has no status, is idle. An object that is being
-	// deleted can briefly look the same.
-	idle := map[object.Key]bool{}
-	for _, k := range a.Candidates() {
-		idle[k] = true
-	}
-	for _, d := range a.Statuses.Documents() {
-		delete(idle, d.Key)
-		text, err := json.Marshal(d.Status)
-		if err != nil {
-			return out, fmt.Errorf("encode status of %s: %w", d.Key, err)
-		}
-		out.Documents = append(out.Documents, inspect.StatusDocument{Kind: string(d.Key.Kind), Namespace: d.Key.Namespace, Name: d.Key.Name, Generation: d.Generation, Status: text})
-	}
-	for _, k := range a.Candidates() {
-		if idle[k] {
-			out.Idle = append(out.Idle, k.String())
-		}
-	}
-	if len(out.Idle) > 0 {
-		out.Parents = a.parents(idle)
-	}
-	return out, nil
 }
 
 // config returns the effective mesh configuration.

@@ -135,12 +135,12 @@ func candidate(k object.Kind) bool {
 	return k == object.Gateway || k == object.ListenerSet || kind.IsRoute()
 }
 
-// Candidates returns the existing Gateways, ListenerSets and routes, sorted. A candidate without a
-// status is not attached to one of Aether's GatewayClasses and has no effect.
+// Candidates returns the existing Gateways, ListenerSets and routes, in no particular order. A candidate
+// without a status is not attached to one of Aether's GatewayClasses and has no effect.
 func (l *Log) Candidates() []object.Key {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.SortedFunc(maps.Keys(l.candidates), object.Key.Compare)
+	return slices.AppendSeq(make([]object.Key, 0, len(l.candidates)), maps.Keys(l.candidates))
 }
 
 // SetRejected records the quarantined objects, and the rejected resources not being bisected.

@@ -29,6 +29,13 @@ const (
 	MetricsPath   = "/metrics"      // both: Prometheus text
 )
 
+// BriefStatusPath is StatusPath for frequent polling. Its response omits routes without problems. While
+// statuses are not settled, it has Backlog in place of Idle and Parents.
+const (
+	BriefStatusPath = StatusPath + "?" + BriefParameter
+	BriefParameter  = "brief"
+)
+
 // Statuses is the status of every object that has one, sorted by kind, namespace, name.
 type Statuses struct {
 	Settled   bool             `json:"settled"` // false while any status is still being computed
@@ -37,6 +44,8 @@ type Statuses struct {
 
 	// Parents lists the parentRefs of each route in Idle, as Kind/namespace/name.
 	Parents map[string][]string `json:"parents,omitempty"`
+	// Backlog is the number of routes and policies that wait for their status, if all other statuses are settled.
+	Backlog int `json:"backlog,omitempty"`
 }
 
 // StatusDocument is one object's status.

@@ -97,7 +97,10 @@ func (n *Printer) watch(ctx context.Context, controller *inspect.Client) error {
 				wait = 0
 			}
 		}
-		statuses := settledStatuses(ctx, controller, wait)
+		statuses := pollStatuses(ctx, controller, wait, statusResponse.stable)
+		if statuses.received && n.omitsProblem(statuses) {
+			statuses = fetchStatuses(ctx, controller, inspect.StatusPath)
+		}
 		stable = statuses.stable()
 		ports, known := boundPorts(ctx, controller)
 		if ctx.Err() != nil {
@@ -118,6 +121,21 @@ func (n *Printer) watch(ctx context.Context, controller *inspect.Client) error {
 		}
 		again.Reset(max(refreshInterval, 100*statuses.took))
 	}
+}
+
+// omitsProblem reports whether a brief response lacks an object with a reported problem. Only the complete
+// response shows whether that object was fixed or deleted.
+func (n *Printer) omitsProblem(brief statusResponse) bool {
+	n.mu.Lock()
+	omitted := maps.Clone(n.problems.printed)
+	n.mu.Unlock()
+	for _, d := range brief.docs {
+		delete(omitted, printer.ObjectName(d))
+	}
+	for _, o := range brief.idle {
+		delete(omitted, o)
+	}
+	return len(omitted) > 0
 }
 
 // reportProblems prints the problems that changed since the last call. The caller must hold mu.

@@ -25,7 +25,7 @@ func (n *Printer) AwaitReady(ctx context.Context) (time.Time, error) {
 	if err := n.awaitProxy(ctx, proxy); err != nil {
 		return time.Time{}, err
 	}
-	statuses := settledStatuses(ctx, controller, settleTimeout)
+	statuses := pollStatuses(ctx, controller, settleTimeout, statusResponse.readyToReport)
 	if ctx.Err() != nil {
 		return time.Time{}, ctx.Err()
 	}
@@ -105,29 +105,48 @@ type statusResponse struct {
 	parents  map[string][]string // the parentRefs of each route in idle
 	received bool                // the controller responded
 	settled  bool                // the controller has finished computing statuses
+	backlog  int                 // see [inspect.Statuses]
 	took     time.Duration       // duration of the last request
 }
 
 // settleTimeout is how long to wait for statuses to settle.
 const settleTimeout = 3 * time.Second
 
-// settledStatuses polls until the statuses are stable or the timeout expires, so that one stuck
+// maxBacklog is the largest number of outstanding route and policy statuses that readiness waits for.
+// Writing more takes seconds and does not affect traffic. Watch reports their problems afterward.
+const maxBacklog = 5000
+
+// pollStatuses polls the brief statuses until done returns true or the timeout expires, so that one stuck
 // Gateway cannot block the output. With a zero timeout it fetches once.
-func settledStatuses(ctx context.Context, controller *inspect.Client, settleTimeout time.Duration) statusResponse {
-	until := time.Now().Add(settleTimeout)
+func pollStatuses(ctx context.Context, controller *inspect.Client, timeout time.Duration, done func(statusResponse) bool) statusResponse {
+	until := time.Now().Add(timeout)
 	var a statusResponse
 	_ = Until(ctx, func() bool { // on cancellation, return the latest response
-		began := time.Now()
-		var now inspect.Statuses
-		if controller.Get(ctx, inspect.StatusPath, &now) == nil {
-			a = statusResponse{docs: now.Documents, idle: now.Idle, parents: now.Parents, received: true, settled: now.Settled, took: time.Since(began)}
+		if now := fetchStatuses(ctx, controller, inspect.BriefStatusPath); now.received {
+			a = now
 		}
-		return a.stable() || !time.Now().Before(until)
+		return done(a) || !time.Now().Before(until)
 	})
 	return a
 }
 
+func fetchStatuses(ctx context.Context, controller *inspect.Client, path string) statusResponse {
+	began := time.Now()
+	var s inspect.Statuses
+	if controller.Get(ctx, path, &s) != nil {
+		return statusResponse{}
+	}
+	return statusResponse{docs: s.Documents, idle: s.Idle, parents: s.Parents, received: true, settled: s.Settled, backlog: s.Backlog, took: time.Since(began)}
+}
+
 // stable reports whether all statuses are computed and no Gateway is pending.
-func (a statusResponse) stable() bool {
-	return a.received && a.settled && !slices.ContainsFunc(printer.Gateways(a.docs), printer.Gateway.Pending)
+func (a statusResponse) stable() bool { return a.settled && a.gatewaysKnown() }
+
+// readyToReport is like stable, but does not wait for a large backlog.
+func (a statusResponse) readyToReport() bool {
+	return (a.settled || a.backlog > maxBacklog) && a.gatewaysKnown()
+}
+
+func (a statusResponse) gatewaysKnown() bool {
+	return a.received && !slices.ContainsFunc(printer.Gateways(a.docs), printer.Gateway.Pending)
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -87,6 +89,69 @@ func TestWatchReportsChangesWithoutEvents(t *testing.T) {
 	await("listening on 127.0.0.1:8080")
 	c.set(`{"conditions":[` + condition("Programmed", "True", "Programmed", "live") + `]}`)
 	await(noListener)
+}
+
+// serve returns a client of a controller whose status page is the result of page.
+func serve(t *testing.T, page func(brief bool) inspect.Statuses) *inspect.Client {
+	t.Helper()
+	log := slog.New(slog.DiscardHandler)
+	server := httptest.NewServer(inspect.Handler(log, &journal.Journal{}, map[string]inspect.Page{
+		inspect.StatusPath: func(r *http.Request) (any, error) { return page(r.URL.Query().Has(inspect.BriefParameter)), nil },
+	}, nil))
+	t.Cleanup(server.Close)
+	return inspect.NewRemoteClient(func(ctx context.Context) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", server.Listener.Addr().String())
+	})
+}
+
+// The brief response omits both a fixed route and a deleted one.
+func TestWatchReportsAFixedRouteButNotADeletedOne(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	fixed := []inspect.StatusDocument{document(t, "HTTPRoute/default/fixed", well)}
+	client := serve(t, func(brief bool) inspect.Statuses {
+		if brief {
+			return inspect.Statuses{Settled: true}
+		}
+		return inspect.Statuses{Settled: true, Documents: fixed}
+	})
+	lines := make(chan string, 16)
+	n := New(Config{Out: sink(lines)})
+	n.problems.printed = map[string]string{"HTTPRoute/default/deleted": "no Service", "HTTPRoute/default/fixed": "no Service"}
+	n.requestRefresh()
+	running.Go(func() { _ = n.watch(ctx, client) }) // returns the cancellation error
+	running.Go(func() { n.Run(ctx) })
+	select {
+	case first := <-lines: // the lines are sorted by object
+		if !strings.Contains(first, "HTTPRoute/default/fixed: status problems resolved") {
+			t.Errorf("printed %q", first)
+		}
+	case <-ctx.Done():
+		t.Fatal("timed out waiting for output")
+	}
+}
+
+func TestReadinessWaitsForGatewaysButNotForALargeBacklog(t *testing.T) {
+	gateway := func(status, reason string) []inspect.StatusDocument {
+		return []inspect.StatusDocument{document(t, "Gateway/default/web", `{"conditions":[`+condition("Programmed", status, reason, "")+`]}`)}
+	}
+	live, pending := gateway("True", "Programmed"), gateway("False", "Pending")
+	for name, c := range map[string]struct {
+		page inspect.Statuses
+		want bool
+	}{
+		"settled":                     {inspect.Statuses{Settled: true, Documents: live}, true},
+		"small backlog":               {inspect.Statuses{Backlog: maxBacklog, Documents: live}, false},
+		"large backlog":               {inspect.Statuses{Backlog: maxBacklog + 1, Documents: live}, true},
+		"large backlog, Gateway down": {inspect.Statuses{Backlog: maxBacklog + 1, Documents: pending}, false},
+	} {
+		client := serve(t, func(bool) inspect.Statuses { return c.page })
+		if got := fetchStatuses(t.Context(), client, inspect.BriefStatusPath).readyToReport(); got != c.want {
+			t.Errorf("%s: ready is %t, want %t", name, got, c.want)
+		}
+	}
 }
 
 // sink sends each write to a channel.
