@@ -161,7 +161,6 @@ type session struct {
 	*Directory
 	tree     *watch.Tree
 	index    *index
-	records  map[object.Key]*state.Record
 	position *state.Position
 	writer   *state.Writer
 	rank     map[object.Kind]int
@@ -196,7 +195,7 @@ func (d *Directory) open() (*session, error) {
 		return nil, err
 	}
 	f := &session{
-		Directory: d, tree: t, index: newIndex(), records: records, position: position,
+		Directory: d, tree: t, index: newIndex(), position: position,
 		writer: state.NewWriter(state.WriterConfig{Journal: d.journal, Copies: d.copies, Records: records, Lines: lines, Log: d.log}),
 		rank:   ranks(), restored: map[string]bool{},
 	}
@@ -291,24 +290,21 @@ func (f *session) emit(replacements []replaced, now time.Time) []object.Change {
 		key := changes[i].Key
 		at := f.position.Advance(key.Kind)
 		v := versions[key]
+		before, known := f.writer.Record(key)
 		if v == nil {
-			if f.records[key] != nil {
-				delete(f.records, key)
+			if known {
 				f.writer.SaveRecord(key, state.Record{Key: key.String(), Gone: true})
 			}
 			continue
 		}
-		r := f.records[key]
-		if r == nil {
-			r = &state.Record{Key: key.String()}
-			f.records[key] = r
+		r := before
+		if !known {
+			r.Key = key.String()
 		}
-		before := *r
-		r.Update(v.content, now)
-		if *r != before {
-			f.writer.SaveRecord(key, *r)
+		if r.Update(v.content, now); r != before {
+			f.writer.SaveRecord(key, r)
 		}
-		changes[i].Object = v.stamped(r, at)
+		changes[i].Object = v.stamped(&r, at)
 	}
 	return changes
 }
@@ -329,9 +325,8 @@ func (v *version) stamped(r *state.Record, at uint64) object.Object {
 
 // forget drops the records and copies of objects deleted while the source was not running.
 func (f *session) forget() {
-	for key := range f.records {
+	for _, key := range f.writer.Keys() {
 		if f.index.live[key] == nil {
-			delete(f.records, key)
 			f.writer.SaveRecord(key, state.Record{Key: key.String(), Gone: true})
 		}
 	}

@@ -82,6 +82,21 @@ func (w *Writer) Fault() error {
 // FaultChanged returns a channel that receives a value when Fault changes.
 func (w *Writer) FaultChanged() <-chan struct{} { return w.faultChanged }
 
+// Record returns an object's latest record, whether or not it has been written.
+func (w *Writer) Record(key object.Key) (r Record, ok bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	r, ok = w.all[key]
+	return r, ok
+}
+
+// Keys returns the objects that have a record.
+func (w *Writer) Keys() []object.Key {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Collect(maps.Keys(w.all))
+}
+
 // SaveRecord queues a record for writing.
 func (w *Writer) SaveRecord(key object.Key, r Record) {
 	w.mu.Lock()
