@@ -22,7 +22,7 @@ func (e *Engine) Update(statuses []routing.Status) {
 	for _, s := range statuses {
 		en := e.entries[s.Key]
 		if en == nil {
-			en = &entry{}
+			en = newEntry(s.Key.Kind)
 			e.entries[s.Key] = en
 		}
 		if s.Key.Kind == object.MeshConfig {
@@ -104,7 +104,8 @@ func (e *Engine) ObserveStored(k object.Key, uid types.UID, ours bool, shows fun
 	e.mu.Lock()
 	en := e.entries[k]
 	if en == nil && ours {
-		en = &entry{orphan: true}
+		en = newEntry(k.Kind)
+		en.orphan = true
 		e.entries[k] = en
 	}
 	var expected []*Document

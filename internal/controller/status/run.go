@@ -109,7 +109,7 @@ func (e *Engine) dispatch(ctx context.Context, writes *sync.WaitGroup) {
 			continue
 		}
 		e.queue.done(en, e.c.Now(), false)
-		if !e.queue.has(en) {
+		if en.rollout != nil && !e.queue.has(en) {
 			en.rollout.minorSince = time.Time{}
 		}
 		if !en.orphan { // a follower keeps orphans, to remove their status if it becomes the leader
@@ -121,7 +121,8 @@ func (e *Engine) dispatch(ctx context.Context, writes *sync.WaitGroup) {
 // evaluate computes an object's status. If the status should wait for proxies, it requeues the
 // object and returns false. The caller holds mu, which is released while the status is computed.
 func (e *Engine) evaluate(en *entry) (w write, ready bool) {
-	for !e.summariesCover(en) {
+	isMesh := en.rollout != nil
+	for isMesh && !e.summariesCover(en) {
 		e.refreshScopes(false)
 	}
 	e.queue.remove(en) // the inputs below include every event so far
@@ -130,7 +131,6 @@ func (e *Engine) evaluate(en *entry) (w write, ready bool) {
 		desired: en.desired, rejection: e.rejection(en), infraProblem: e.infraProblems[k], added: maps.Clone(e.added[k]), partial: e.partial,
 		previous: en.current.forUID(en.desired.UID), written: en.written.forUID(en.desired.UID),
 	}
-	isMesh := k.Kind == object.MeshConfig
 	if isMesh {
 		in.rollout = e.reportRollout(en)
 		en.rollout.counts = in.rollout.counts
@@ -150,7 +150,10 @@ func (e *Engine) evaluate(en *entry) (w write, ready bool) {
 	if p != settled && !isMesh {
 		e.unsettled[en] = true
 	}
-	if waitUntil = later(waitUntil, en.rollout.reconnectBy); p == progressing && now.Before(waitUntil) {
+	if isMesh {
+		waitUntil = later(waitUntil, en.rollout.reconnectBy)
+	}
+	if p == progressing && now.Before(waitUntil) {
 		en.waitUntil = waitUntil
 		e.enqueueAt(en, waitUntil)
 		return write{}, false

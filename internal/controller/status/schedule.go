@@ -89,8 +89,11 @@ func (e *Engine) enqueueMinor(en *entry, c counts) {
 
 // rank applies an object's head start to the time at which it was queued.
 func (e *Engine) rank(en *entry, queued time.Time) time.Time {
+	if en.rollout == nil {
+		return queued
+	}
 	proxies := en.rollout.counts.total
-	if k := en.desired.Key; k.Kind == object.MeshConfig && k.Namespace == e.c.ReleaseNamespace {
+	if en.desired.Key.Namespace == e.c.ReleaseNamespace {
 		proxies = math.MaxInt32
 	}
 	return queued.Add(-time.Duration(bits.Len(uint(proxies))) * headStart)

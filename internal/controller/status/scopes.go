@@ -58,7 +58,7 @@ func (e *Engine) positions(statuses []routing.Status) map[scope.Scope]uint64 {
 // trackRollout records the revision that s introduces in each scope. Call it before replacing
 // en.desired with s. The caller holds mu.
 func (e *Engine) trackRollout(en *entry, s routing.Status, positions map[scope.Scope]uint64, now time.Time) {
-	ro, recreated := &en.rollout, en.desired.UID != s.UID
+	ro, recreated := en.rollout, en.desired.UID != s.UID
 	ro.updated = now
 	if !e.synced {
 		ro.reconnectBy = now.Add(reconnectWait)

@@ -152,12 +152,19 @@ type entry struct {
 
 	phase     phase     // as of the last evaluation
 	waitUntil time.Time // end of Config.RolloutWait; zero if no wait is running
-	rollout   rollout   // used only for MeshConfigs
+	rollout   *rollout  // nil unless the object is a MeshConfig
 
 	failures       int // consecutive failed writes
 	restoreBackoff cooldown
 	minorBackoff   cooldown
 	limit          writeLimit
+}
+
+func newEntry(k object.Kind) *entry {
+	if k == object.MeshConfig {
+		return &entry{rollout: &rollout{}}
+	}
+	return &entry{}
 }
 
 // New returns an Engine, which writes nothing until Run is called.

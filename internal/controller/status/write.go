@@ -49,7 +49,7 @@ func (e *Engine) admit(w *write, p priority) bool {
 			return false
 		}
 		w.restore = true
-	case canCompare && isMinorChange(*en.written, *w.doc, e.added[w.key]):
+	case canCompare && en.rollout != nil && isMinorChange(*en.written, *w.doc, e.added[w.key]):
 		if p != priorityMinor {
 			e.enqueueMinor(en, en.rollout.counts)
 			return false
@@ -60,7 +60,10 @@ func (e *Engine) admit(w *write, p priority) bool {
 		en.minorBackoff.record(now, maxMinorBackoff)
 	}
 	w.forced, w.lost = en.force, en.lost
-	en.inFlight, en.force, en.lost, en.rollout.minorSince = w.doc, false, false, time.Time{}
+	en.inFlight, en.force, en.lost = w.doc, false, false
+	if en.rollout != nil {
+		en.rollout.minorSince = time.Time{}
+	}
 	return true
 }
 
