@@ -75,8 +75,13 @@ func TestDirectDecodingMatchesJSON(t *testing.T) {
 
 func TestMarshalMatchesLibrary(t *testing.T) {
 	values := []any{
-		nil, true, int64(-1), 1.5, 1e21, "", "é\u2028", []any{}, []any(nil), map[string]any{}, map[string]any(nil),
-		strings.Repeat("long", 1000), map[string]any{"b": []any{int64(1), nil}, "a": map[string]any{"": "c"}, "B": false},
+		nil, true, int64(-1), 1.5, 1e21, "", "é\u2028",
+		[]any{},
+		[]any(nil),
+		map[string]any{},
+		map[string]any(nil),
+		strings.Repeat("long", 1000),
+		map[string]any{"b": []any{int64(1), nil}, "a": map[string]any{"": "c"}, "B": false},
 	}
 	for c := range 256 {
 		text := string([]byte{'a', byte(c)})
