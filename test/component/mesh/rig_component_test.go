@@ -44,7 +44,7 @@ const (
 
 // rig is one node. Its methods change the planner's inputs, and sync applies them.
 type rig struct {
-	t        *testing.T
+	t        testing.TB
 	dir      string
 	plane    *dataplane.Plane
 	planner  *plan.Planner
@@ -56,7 +56,7 @@ type rig struct {
 	permissive bool // pods accept plaintext
 }
 
-func newRig(t *testing.T, c plan.Config) *rig {
+func newRig(t testing.TB, c plan.Config) *rig {
 	t.Helper()
 	program := os.Getenv("AETHER_ENVOY")
 	if program == "" {
@@ -103,14 +103,12 @@ func (r *rig) putResource(source plan.Source, encoded *resource.Resource) {
 	}
 }
 
-// sync sends the plan to Envoy, waits until all of it is accepted, and updates the capture rules.
-func (r *rig) sync() {
+// apply sends a change to Envoy, and waits until all resources are accepted.
+func (r *rig) apply(change resource.Delta) resource.Outcome {
 	r.t.Helper()
-	change, err := r.planner.Flush()
-	r.must(err)
 	ctx, cancel := context.WithTimeout(r.t.Context(), deadline)
 	defer cancel()
-	outcome, err := r.plane.Apply(ctx, change.Resources)
+	outcome, err := r.plane.Apply(ctx, change)
 	r.must(err)
 	eventually(r.t, func() error {
 		if len(outcome.Refused) > 0 {
@@ -122,6 +120,15 @@ func (r *rig) sync() {
 		}
 		return nil
 	})
+	return outcome
+}
+
+// sync applies the plan, and updates the capture rules.
+func (r *rig) sync() {
+	r.t.Helper()
+	change, err := r.planner.Flush()
+	r.must(err)
+	outcome := r.apply(change.Resources)
 	sets := plan.SetsOf(r.planner.Destinations())
 	rules := capture.Rules{Destinations: capture.NewDestinations(sets.HTTP, sets.TCP, sets.Pods), Strict: !r.permissive, Slot: r.slot}
 	for _, p := range r.enrolled {
@@ -139,7 +146,7 @@ func (r *rig) sync() {
 	}
 }
 
-func eventually(t *testing.T, check func() error) {
+func eventually(t testing.TB, check func() error) {
 	t.Helper()
 	timeout := time.After(deadline)
 	for err := check(); err != nil; err = check() {
@@ -225,7 +232,7 @@ func (r *rig) setSVID(id string, svid *keypair.Pair) {
 }
 
 // serve starts an echo server in the pod. It names itself after the pod.
-func (p *pod) serve(t *testing.T, port int) (server *echo.Server) {
+func (p *pod) serve(t testing.TB, port int) (server *echo.Server) {
 	t.Helper()
 	err := p.Do(func() (err error) {
 		server, err = echo.Start(t.Context(), echo.Config{Name: p.name, Address: "0.0.0.0", Port: port})

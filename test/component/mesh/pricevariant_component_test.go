@@ -1,0 +1,84 @@
+//go:build component && linux
+
+package mesh_test
+
+import (
+	"fmt"
+	"slices"
+
+	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
+	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
+	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
+	tcpv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/tcp_proxy/v3"
+	earlyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/early_header_mutation/header_mutation/v3"
+	upstreamv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/upstreams/http/v3"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"aether.io/aether/internal/envoy/hcm"
+)
+
+type manager = hcmv3.HttpConnectionManager
+
+func without(part string, edits ...edit) variant { return variant{"without " + part, edits} }
+
+func dropHTTPFilter(name string) edit {
+	return each(func(m *manager) {
+		m.HttpFilters = slices.DeleteFunc(m.HttpFilters, func(f *hcmv3.HttpFilter) bool { return f.GetName() == name })
+	})
+}
+
+func dropEarlyMutations(drop func(*mutationv3.HeaderMutation) bool) edit {
+	return each(func(m *earlyv3.HeaderMutation) { m.Mutations = slices.DeleteFunc(m.Mutations, drop) })
+}
+
+func httpVariants() []variant {
+	list := []variant{
+		without("the AccessPolicy filter", dropHTTPFilter("aether.access")),
+		without("the CORS filter", dropHTTPFilter(hcm.CORSFilter)),
+		without("the filter for idempotent retries", dropHTTPFilter("aether.retry")),
+		without("the retry policies", each(func(m *upstreamv3.HttpProtocolOptions) { m.RetryPolicy = nil }), dropHTTPFilter("aether.retry")),
+		without("saving and restoring headers", dropHTTPFilter("aether.restore"), dropEarlyMutations(func(m *mutationv3.HeaderMutation) bool {
+			return m.GetRemoveOnMatch() == nil && m.GetAppend().GetHeader().GetKey() != hcm.ScopeHeader
+		})),
+		without("removing forged identity headers", dropEarlyMutations(func(m *mutationv3.HeaderMutation) bool { return m.GetRemoveOnMatch() != nil })),
+		without("x-forwarded-client-cert", each(func(m *manager) { m.ForwardClientCertDetails = hcmv3.HttpConnectionManager_SANITIZE })),
+		without("preserving the case of header names", each(func(m *corev3.Http1ProtocolOptions) { m.HeaderKeyFormat = nil })),
+		without("the access loggers", each(func(m *manager) { m.AccessLog = nil })),
+		without("outlier detection", each(func(c *clusterv3.Cluster) { c.OutlierDetection = nil })),
+		without("the idle timeouts of upstream connections", each(func(m *upstreamv3.HttpProtocolOptions) {
+			m.CommonHttpProtocolOptions.IdleTimeout = durationpb.New(0)
+		})),
+	}
+	all := without("all of these")
+	for _, v := range list {
+		all.edits = append(all.edits, v.edits...)
+	}
+	return append(list, all)
+}
+
+func tcpVariants() []variant {
+	return []variant{
+		without("the AccessPolicy gate", each(func(c *listenerv3.FilterChain) {
+			c.Filters = slices.DeleteFunc(c.Filters, func(f *listenerv3.Filter) bool { return f.GetName() == "envoy.filters.network.rbac" })
+		})),
+		without("the access loggers", each(func(m *tcpv3.TcpProxy) { m.AccessLog = nil })),
+	}
+}
+
+func bufferVariants() (list []variant) {
+	for _, kib := range []uint32{64, 128, 256, 512, 1024} {
+		limit := wrapperspb.UInt32(kib << 10)
+		list = append(list, variant{fmt.Sprintf("with buffers of %d KiB", kib), []edit{
+			each(func(c *clusterv3.Cluster) { c.PerConnectionBufferLimitBytes = limit }),
+			each(func(l *listenerv3.Listener) {
+				if l.GetStatPrefix() != "outbound_http" { // its limit is the retry buffer
+					l.PerConnectionBufferLimitBytes = limit
+				}
+			}),
+		}})
+	}
+	return list
+}
