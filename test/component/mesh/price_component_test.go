@@ -11,8 +11,10 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"os"
 	"regexp"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -50,13 +52,42 @@ func BenchmarkPrices(b *testing.B) {
 	}
 }
 
+// BenchmarkStalledStreams prints the memory that both hops hold for a TCP stream whose receiver does not read.
+// Run it with -benchtime 1x.
+func BenchmarkStalledStreams(b *testing.B) {
+	const streams = 8
+	r := newRig(b, plan.Config{})
+	fmt.Printf("%-60s %20s %20s\n", "KiB per stream", "Envoy's heap", "accepted from sender")
+	for _, p := range r.paths(workload{variants: bufferVariants()}) {
+		p.to.Listen(b, fmt.Sprint(":", echoPort))
+		var group errgroup.Group
+		var accepted atomic.Int64
+		before, data := r.heap(), make([]byte, 64<<10)
+		for range streams {
+			conn := p.connect(b)
+			group.Go(func() (err error) {
+				for n := 0; err == nil; accepted.Add(int64(n)) {
+					_ = conn.SetWriteDeadline(time.Now().Add(time.Second))
+					n, err = conn.Write(data)
+				}
+				if errors.Is(err, os.ErrDeadlineExceeded) {
+					return nil
+				}
+				return err
+			})
+		}
+		r.must(group.Wait())
+		fmt.Printf("%-60s %20d %20d\n", p.name, (r.heap()-before)/streams>>10, accepted.Load()/streams>>10)
+	}
+}
+
 // paths returns the mesh's path first, and the paths of the selected variants and baselines after it.
 func (r *rig) paths(w workload) []path {
 	selected, err := regexp.Compile(*onlyVariants)
 	r.must(err)
 	variants := slices.DeleteFunc(w.variants, func(v variant) bool { return !selected.MatchString(v.name) })
 	paths := r.variantPaths(w.http, append([]variant{{name: "mesh"}, {name: "mesh again, to show the noise"}}, variants...))
-	return append(paths, r.minimalPath("two minimal hops in pods with capture rules", w.http, true), r.minimalPath("two minimal hops", w.http, false))
+	return append(paths, r.minimalPath("two minimal hops behind the capture rules", w.http, true), r.minimalPath("two minimal hops", w.http, false))
 }
 
 func (w workload) compare(b *testing.B, cpu func() time.Duration, paths []path) {
@@ -64,11 +95,7 @@ func (w workload) compare(b *testing.B, cpu func() time.Duration, paths []path) 
 	for i, p := range paths {
 		w.serve(b, p.to)
 		for range w.connections {
-			conn, err := p.from.DialContext(b.Context(), "tcp", p.address)
-			if err != nil {
-				b.Fatal(err)
-			}
-			b.Cleanup(func() { _ = conn.Close() })
+			conn := p.connect(b)
 			connections[i] = append(connections[i], bufio.NewReadWriter(bufio.NewReader(conn), bufio.NewWriter(conn)))
 		}
 	}

@@ -4,8 +4,11 @@ package mesh_test
 
 import (
 	"fmt"
+	"net"
+	"net/netip"
 	"path/filepath"
 	"slices"
+	"testing"
 
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
@@ -20,6 +23,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/mesh/capture"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -28,6 +32,16 @@ type path struct {
 	name     string
 	from, to *pod
 	address  string
+}
+
+func (p path) connect(b *testing.B) net.Conn {
+	b.Helper()
+	conn, err := p.from.DialContext(b.Context(), "tcp", p.address)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(func() { _ = conn.Close() })
+	return conn
 }
 
 // variant is a change to the resources of a path.
@@ -109,11 +123,11 @@ func (r *rig) edited(name string, original *resource.Resource, edits []edit) *re
 }
 
 // The resources of a minimal hop. They equal the baseline of BenchmarkMesh in test/e2e/mesh, except that
-// they name the pod's network namespace.
+// they name the pod's network namespace and use another port.
 const (
 	extensions = "type.googleapis.com/envoy.extensions."
 
-	minimalListener = `{"name": %[1]q, "address": {"socket_address": {"address": "0.0.0.0", "port_value": 15080, "network_namespace_filepath": %[2]q}},
+	minimalListener = `{"name": %[1]q, "address": {"socket_address": {"address": "0.0.0.0", "port_value": %[5]d, "network_namespace_filepath": %[2]q}},
 		"filter_chains": [{"transport_socket": %[3]s, "filters": [{"name": "proxy", "typed_config": %[4]s}]}]}`
 	minimalCluster = `{"name": %[1]q, "transport_socket": %[3]s,
 		"upstream_bind_config": {"source_address": {"address": "0.0.0.0", "port_value": 0, "network_namespace_filepath": %[2]q}},
@@ -129,9 +143,13 @@ const (
 		"validation_context": {"trusted_ca": {"inline_string": %q}}}}}`
 )
 
-// minimalPath returns a path through two hand-configured hops with mutual TLS. With rules, both pods also
-// have the mesh's nftables table, so the kernel tracks their connections.
-func (r *rig) minimalPath(name string, http, rules bool) path {
+// minimalPath returns a path through two hand-configured hops with mutual TLS. With captured, both pods
+// have the mesh's nftables table, which redirects the client to the first hop.
+func (r *rig) minimalPath(name string, http, captured bool) path {
+	address := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), mesh.HTTPPort)
+	if captured {
+		address = netip.MustParseAddrPort("198.19.255.1:80")
+	}
 	from, to := r.plainPod("web", "client"), r.plainPod("shop", "server")
 	leaf := r.issue(r.ca, identity("shop", "minimal"))
 	tls := func(kind string) string {
@@ -150,17 +168,15 @@ func (r *rig) minimalPath(name string, http, rules bool) path {
 			r.apply(resource.Delta{Changed: []*resource.Resource{encoded}})
 		}
 		add(&clusterv3.Cluster{}, fmt.Sprintf(minimalCluster, id, p.Path, upstream, to.IP, port))
-		add(&listenerv3.Listener{}, fmt.Sprintf(minimalListener, id, p.Path, downstream, fmt.Sprintf(proxy, id)))
-		eventually(r.t, func() error { return p.CheckListeners(minimalPort) })
-		if rules {
+		add(&listenerv3.Listener{}, fmt.Sprintf(minimalListener, id, p.Path, downstream, fmt.Sprintf(proxy, id), mesh.HTTPPort))
+		eventually(r.t, func() error { return p.CheckListeners(mesh.HTTPPort) })
+		if captured {
 			table := capture.New(p.Namespace)
 			r.t.Cleanup(func() { _ = table.Close() })
-			r.must(table.Apply(capture.Rules{}))
+			r.must(table.Apply(capture.Rules{Destinations: capture.NewDestinations([]netip.AddrPort{address}, nil, nil)}))
 		}
 	}
 	hop(to, tls(`DownstreamTlsContext", "require_client_certificate": true`), minimalPlaintext, echoPort)
-	hop(from, minimalPlaintext, tls(`UpstreamTlsContext"`), minimalPort)
-	return path{name, from, to, fmt.Sprint("127.0.0.1:", minimalPort)}
+	hop(from, minimalPlaintext, tls(`UpstreamTlsContext"`), mesh.HTTPPort)
+	return path{name, from, to, address.String()}
 }
-
-const minimalPort = 15080 // also in minimalListener
