@@ -28,7 +28,7 @@ const (
 
 const (
 	// accessFilter enforces AccessPolicies. Its rules are in the pod's route scope, so a change applies to
-	// the next request and closes no connection.
+	// the next request and closes no connection. The scope of a pod without a policy disables the filter.
 	accessFilter = "aether.access"
 
 	// The dynamic metadata in which the RBAC filter reports its decision.

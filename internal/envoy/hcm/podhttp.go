@@ -162,6 +162,8 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 		}
 		// This filter also makes Envoy select the route, which fails once X-Forwarded-Proto is removed.
 		use(CORSFilter, &corsv3.Cors{})
+		// Without a collector, the route is known before the filters are created, and can enable this one.
+		filters[len(filters)-1].Disabled = !p.Collector
 		restore.ResponseMutations = []*mutationv3.HeaderMutation{remove(mesh.RetriableHeader)}
 	}
 	use("aether.restore", &headersv3.HeaderMutation{Mutations: restore})
@@ -208,9 +210,11 @@ func (p Pod) InboundRoutes(pack *wire.Packer, access *mesh.Access) *routev3.Rout
 		r.Action = forward(ApplicationCluster)
 	}
 	config := MeshRoutes(p.Scope, routes...)
+	var rules wire.Message = &routev3.FilterConfig{Disabled: true}
 	if access.IsRestricted() {
-		config.TypedPerFilterConfig = map[string]*anypb.Any{accessFilter: pack.Pack(accessRules(access.Grants))}
+		rules = accessRules(access.Grants)
 	}
+	config.TypedPerFilterConfig = map[string]*anypb.Any{accessFilter: pack.Pack(rules)}
 	config.RequestHeadersToRemove = append(config.RequestHeadersToRemove, unsampledHeader)
 	config.ResponseHeadersToRemove = []string{mesh.RetriableHeader}
 	return config

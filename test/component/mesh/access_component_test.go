@@ -110,6 +110,12 @@ func TestAccessPolicyOnHTTP(t *testing.T) {
 		}
 		r.awaitMetric("aether_access", denials(admin, to, "http", 5), denials(front, to, "http", 1)) // none was retried
 
+		upgrade := admin.dial(t, cart.address)
+		upgrade.send("GET / HTTP/1.1\r\nHost: cart\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+		if got := upgrade.response(); got.status != http.StatusForbidden {
+			t.Errorf("an upgrade of a denied caller gets status %d", got.status)
+		}
+
 		// Open connections follow each edit.
 		const request = "GET / HTTP/1.1\r\nHost: cart\r\n\r\n"
 		kept := map[*pod]stream{front: front.dial(t, to.address(echoPort)), admin: admin.dial(t, to.address(echoPort))}
@@ -134,6 +140,8 @@ func TestAccessPolicyOnHTTP(t *testing.T) {
 		await(front, http.StatusForbidden)
 		r.setAccess(to, false, nil)
 		await(front, http.StatusOK)
+		r.allow(to, admin.may(echoPort))
+		await(front, http.StatusForbidden)
 	})
 }
 

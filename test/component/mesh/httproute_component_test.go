@@ -40,6 +40,9 @@ spec:
   - matches: [{path: {value: /again}}]
     retry: {codes: [503], attempts: 1}
     backendRefs: [{name: v2, port: 80}]
+  - matches: [{path: {value: /shared}}]
+    filters: [{type: CORS, cors: {allowOrigins: ["https://shop.example"]}}]
+    backendRefs: [{name: v2, port: 80}]
   - matches: [{path: {value: /old}}]
     filters: [{type: RequestRedirect, requestRedirect: {statusCode: 301, port: 8083}}]
 ---
@@ -103,4 +106,27 @@ func TestHTTPRoutesSteerTrafficBetweenPods(t *testing.T) {
 			t.Errorf("%s: redirected to %s, want %s", version, got, want)
 		}
 	}
+}
+
+func TestOnlyRoutesWithACORSFilterAddItsHeaders(t *testing.T) {
+	bothModes(t, func(t *testing.T, r *rig) {
+		from, to := r.pod("web", "front"), r.pod("shop", "v2")
+		to.serve(t, echoPort)
+		cart, v1 := r.service("cart", isTCP), r.service("v1", isHTTP)
+		r.service("v2", isTCP, to.endpoint(echoPort))
+		r.translate(strings.NewReplacer("$CART", cart.GetClusterIps()[0], "$V1", v1.GetClusterIps()[0]).Replace(routeManifests))
+		r.sync()
+		from.client(t, false).reaches(cart.address+"/shared", "v2")
+
+		const origin = "https://shop.example"
+		for path, want := range map[string]string{"/shared": origin, "/new": ""} {
+			for _, upgrade := range []string{"", "Connection: Upgrade\r\nUpgrade: unknown\r\n"} {
+				c := from.dial(t, cart.address)
+				c.send("GET " + path + " HTTP/1.1\r\nHost: cart\r\nOrigin: " + origin + "\r\n" + upgrade + "\r\n")
+				if got := c.response(); got.Backend != "v2" || got.header.Get("access-control-allow-origin") != want {
+					t.Errorf("%s with %q: status %d, headers %v; want the allowed origin %q", path, upgrade, got.status, got.header, want)
+				}
+			}
+		}
+	})
 }
