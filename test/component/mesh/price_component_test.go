@@ -29,7 +29,7 @@ var onlyVariants = flag.String("variants", "", "regular expression that selects 
 // workload is one kind of traffic. A turn performs the given number of operations on each connection.
 type workload struct {
 	name, unit              string
-	http                    bool
+	http, collector         bool
 	connections, operations int
 	operate                 func(*bufio.ReadWriter) error
 	variants                []variant
@@ -40,13 +40,14 @@ type workload struct {
 // load on the machine affects them equally. An iteration gives each one turn: run it with -benchtime 200x.
 func BenchmarkPrices(b *testing.B) {
 	for _, w := range []workload{
-		{"HTTP", "request", isHTTP, 8, 8, request, httpVariants()},
-		{"HTTPBody", "MiB uploaded", isHTTP, 1, 4, upload(1 << 20), bufferVariants()},
-		{"TCPMessage", "round trip", isTCP, 8, 16, echoed(100), tcpVariants()},
-		{"TCPStream", "8 MiB echoed", isTCP, 1, 1, echoed(8 << 20), slices.Concat(tcpVariants(), bufferVariants())},
+		{name: "HTTP", unit: "request", http: true, connections: 8, operations: 8, operate: request, variants: httpVariants()},
+		{name: "HTTPCollector", unit: "request", http: true, collector: true, connections: 8, operations: 8, operate: request, variants: collectorVariants()},
+		{name: "HTTPBody", unit: "MiB uploaded", http: true, connections: 1, operations: 4, operate: upload(1 << 20), variants: bufferVariants()},
+		{name: "TCPMessage", unit: "round trip", connections: 8, operations: 16, operate: echoed(100), variants: tcpVariants()},
+		{name: "TCPStream", unit: "8 MiB echoed", connections: 1, operations: 1, operate: echoed(8 << 20), variants: append(tcpVariants(), bufferVariants()...)},
 	} {
 		b.Run(w.name, func(b *testing.B) {
-			r := newRig(b, plan.Config{AccessLog: "/dev/null"})
+			r := newRig(b, plan.Config{AccessLog: "/dev/null", Collector: w.collector})
 			w.compare(b, r.cpuClock(), r.paths(w))
 		})
 	}

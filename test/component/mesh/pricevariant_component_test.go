@@ -59,6 +59,11 @@ func httpVariants() []variant {
 	return append(list, all)
 }
 
+// collectorVariants prices the parts that a node has once it has a collector, even while tracing is off.
+func collectorVariants() []variant {
+	return []variant{without("the tracer", each(func(m *manager) { m.Tracing = nil }))}
+}
+
 func tcpVariants() []variant {
 	return []variant{
 		without("the AccessPolicy gate", each(func(c *listenerv3.FilterChain) {
