@@ -64,7 +64,7 @@ func (p Pod) inboundProxy(b *builder, cluster, decision string) *listenerv3.Filt
 	side.Decision = decision
 	m := tcpProxy(b, side, inbound, cluster)
 	// By default Envoy would dial the application before the peer has authenticated.
-	m.UpstreamConnectMode, m.MaxEarlyDataBytes = tcpv3.UpstreamConnectMode_ON_DOWNSTREAM_TLS_HANDSHAKE, wrapperspb.UInt32(bufferLimit)
+	m.UpstreamConnectMode, m.MaxEarlyDataBytes = tcpv3.UpstreamConnectMode_ON_DOWNSTREAM_TLS_HANDSHAKE, wrapperspb.UInt32(earlyDataLimit)
 	return b.Filter(tcpProxyFilter, m)
 }
 

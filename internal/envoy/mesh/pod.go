@@ -66,7 +66,12 @@ const (
 )
 
 const (
-	bufferLimit = 64 << 10 // bytes that a connection buffers before it stops reading
+	// bufferLimit is the number of bytes that a connection buffers before its source is paused. It equals the
+	// window of an HTTP/2 stream. Lower limits cost CPU time in bulk transfers, and higher ones cost memory
+	// for each receiver that stalls (BenchmarkPrices and BenchmarkStalledStreams in test/component/mesh).
+	bufferLimit = 256 << 10
+	// earlyDataLimit is the number of bytes that the inbound side reads before the application has accepted.
+	earlyDataLimit = 64 << 10
 
 	// noCluster does not exist. A TCP proxy falls back to it for an unknown destination, such as its own
 	// listener's address, and closes the connection.
