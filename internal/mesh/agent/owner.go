@@ -20,7 +20,7 @@ func (a *agent) setupHandover(ctx context.Context) (err error) {
 	c := a.c
 	a.handover, err = handover.Open(ctx, handover.Config{
 		Pod: c.PodName, Socket: c.CNISocket, StateFile: a.statePath("slot.json"), Timing: c.Termination,
-		Envoy: a.Admin, Facts: a.handoverFacts, Own: a.own, Log: c.Log,
+		Envoy: a.Admin, Facts: a.handoverFacts, Down: a.down, Own: a.own, Log: c.Log,
 	})
 	if err != nil {
 		return err
@@ -59,13 +59,21 @@ func (a *agent) own(ctx context.Context) error {
 
 func (a *agent) handoverFacts(owner bool) handover.Facts {
 	f := a.reconciler.Handover(owner)
-	if s := a.mesh.client.State(); s.State == health.NotReady && f.Down == nil {
-		f.Down = errors.New(s.Reason)
-	}
+	f.Down = cmp.Or(f.Down, a.streamError())
 	if owner {
 		f.Unserved = cmp.Or(f.Unserved, a.pluginError())
 	}
 	return f
+}
+
+func (a *agent) down() error { return cmp.Or(a.reconciler.Down(), a.streamError()) }
+
+// streamError returns why the stream of the Mesh scope is not ready, or nil.
+func (a *agent) streamError() error {
+	if s := a.mesh.client.State(); s.State == health.NotReady {
+		return errors.New(s.Reason)
+	}
+	return nil
 }
 
 // pluginError returns why the owner cannot enroll new pods, or nil.

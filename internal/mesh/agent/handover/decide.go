@@ -65,6 +65,12 @@ func (s *state) isOwner() bool { return !s.ownedSince.IsZero() }
 
 func (s *state) anyPeer(test func(status) bool) bool { return slices.ContainsFunc(s.peers, test) }
 
+// isSettled reports whether the agent serves the node alone and is not stopping. No decision depends on the
+// node's pods then.
+func (s *state) isSettled(peers []status) bool {
+	return s.self.Serving && !s.self.Stopping && len(peers) == 0
+}
+
 // observe records new inputs, and derives the status to publish.
 func (s *state) observe(f Facts, peers []status, now time.Time) {
 	s.facts, s.peers, s.legacy = f, peers, s.legacy && len(peers) == 0

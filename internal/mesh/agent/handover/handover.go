@@ -47,8 +47,11 @@ type Config struct {
 	Timing    Timing
 	Envoy     drain.Envoy
 
-	// Facts returns the state of the agent in its current role.
+	// Facts returns the state of the agent in its current role. It visits every pod, so it is called only
+	// while a decision depends on it.
 	Facts func(owner bool) Facts
+	// Down returns only Facts.Down, and visits no pod.
+	Down func() error
 	// Own runs the components that only the owner may run. They must have stopped when it returns.
 	Own func(ctx context.Context) error
 	Log *slog.Logger
@@ -162,7 +165,11 @@ func (h *Coordinator) step(ctx context.Context) error {
 	s, now := &h.state, time.Now()
 	s.stoppingSince = h.State().StoppingSince
 	s.self.Stopping = !s.stoppingSince.IsZero()
-	s.observe(h.c.Facts(s.isOwner()), h.board.peers(h.slot), now)
+	if peers := h.board.peers(h.slot); s.isSettled(peers) {
+		s.observe(Facts{Down: h.c.Down()}, peers, now)
+	} else {
+		s.observe(h.c.Facts(s.isOwner()), peers, now)
+	}
 	var err error
 	switch wants := s.wantsNode(now); {
 	case wants && !s.isOwner():

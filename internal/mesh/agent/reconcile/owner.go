@@ -124,17 +124,29 @@ func recordedState(b sandbox.Sandbox, now time.Time) lifecycle.State {
 	return lifecycle.Added(now)
 }
 
+// Down returns why Envoy cannot serve at all, or nil.
+func (r *Reconciler) Down() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.down()
+}
+
+func (r *Reconciler) down() error {
+	if why := r.stalled(); why != "" {
+		return errors.New(why)
+	}
+	if !r.loaded {
+		return errors.New("the configuration has not reached Envoy")
+	}
+	return nil
+}
+
 // Handover returns the Reconciler's part of the facts that decide which agent owns the node.
 func (r *Reconciler) Handover(owner bool) handover.Facts {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var f handover.Facts
-	switch why := r.stalled(); {
-	case why != "":
-		f.Down = errors.New(why)
-	case !r.loaded:
-		f.Down = errors.New("the configuration has not reached Envoy")
-	case owner && !r.isOwner():
+	f := handover.Facts{Down: r.down()}
+	if f.Down == nil && owner && !r.isOwner() {
 		f.Unserved = errors.New("the sandbox files have not been read")
 	}
 	var first *pod // a stable choice keeps the message unchanged
