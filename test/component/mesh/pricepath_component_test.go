@@ -123,7 +123,7 @@ func (r *rig) edited(name string, original *resource.Resource, edits []edit) *re
 }
 
 // The resources of a minimal hop. They equal the baseline of BenchmarkMesh in test/e2e/mesh, except that
-// they name the pod's network namespace and use another port.
+// they name the pod's network namespace, use another port, and run with the bootstrap of a node.
 const (
 	extensions = "type.googleapis.com/envoy.extensions."
 
