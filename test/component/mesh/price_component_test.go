@@ -47,7 +47,7 @@ func BenchmarkPrices(b *testing.B) {
 		{name: "TCPStream", unit: "8 MiB echoed", connections: 1, operations: 1, operate: echoed(8 << 20), variants: append(tcpVariants(), bufferVariants()...)},
 	} {
 		b.Run(w.name, func(b *testing.B) {
-			r := newRig(b, plan.Config{AccessLog: "/dev/null", Collector: w.collector})
+			r := newRig(b, plan.Config{AccessLog: "/dev/null", Collector: w.collector, ClientAge: 24 * time.Hour}) // the clients never reconnect
 			w.compare(b, r.cpuClock(), r.paths(w))
 		})
 	}
