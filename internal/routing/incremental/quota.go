@@ -8,95 +8,80 @@ type Quota[G, M, I comparable] struct {
 	limit    int64
 	cost     func(I) int64
 	compare  func(a, b M) int
-	trackers map[G]*tracker[M, I]
+	trackers table[G, tracker[G, M, I]]
 }
 
-type tracker[M, I comparable] struct {
+type tracker[G, M, I comparable] struct {
 	*quota.Tracker[M, I]
-	owners map[M]*Node
-	grants map[M]*grant
-	drop   func()
+	grants table[M, grant[G, M, I]]
+	in     *Quota[G, M, I]
 }
 
-// grant tracks the nodes that depend on whether one member's request is granted.
-type grant struct {
-	readers
-	dropIfUnused func()
+// grant tracks the node that requests quota for one member, and the nodes that depend on the result.
+type grant[G, M, I comparable] struct {
+	requested bool
+	owner     *Node
+	readBy    readers
+	of        *entry[G, tracker[G, M, I]]
 }
 
-func (n *grant) addReader(c *Node) { n.readers[c] = struct{}{} }
+// grantEntry implements dependency and put.
+type grantEntry[G, M, I comparable] struct{ *entry[M, grant[G, M, I]] }
 
-func (n *grant) removeReader(c *Node) {
-	delete(n.readers, c)
-	n.dropIfUnused()
+func (e grantEntry[G, M, I]) readers() *readers { return &e.value.readBy }
+
+func (e grantEntry[G, M, I]) owner() **Node { return &e.value.owner }
+
+func (e grantEntry[G, M, I]) tracker() *tracker[G, M, I] { return &e.value.of.value }
+
+func (e grantEntry[G, M, I]) undo() {
+	if e.value.requested {
+		e.value.requested = false
+		e.invalidate(e.tracker().Remove(e.key))
+		e.dropIfUnused()
+	}
+}
+
+func (e grantEntry[G, M, I]) dropIfUnused() {
+	if a := e.tracker(); !e.value.requested && e.value.readBy.empty() && a.grants.remove(e.entry) && a.grants.empty() {
+		a.in.trackers.remove(e.value.of)
+	}
+}
+
+// invalidate invalidates the readers of this member and of the others.
+func (e grantEntry[G, M, I]) invalidate(others []M) {
+	e.value.readBy.invalidate()
+	for _, m := range others {
+		e.tracker().grants.find(m).value.readBy.invalidate()
+	}
 }
 
 // NewQuota returns an empty Quota. The limit applies to each key separately.
 func NewQuota[G, M, I comparable](limit int64, cost func(I) int64, compare func(a, b M) int) *Quota[G, M, I] {
-	return &Quota[G, M, I]{limit: limit, cost: cost, compare: compare, trackers: map[G]*tracker[M, I]{}}
+	return &Quota[G, M, I]{limit: limit, cost: cost, compare: compare}
 }
 
-func (l *Quota[G, M, I]) tracker(k G) *tracker[M, I] {
-	a := l.trackers[k]
-	if a == nil {
-		a = &tracker[M, I]{
-			Tracker: quota.New[M, I](l.limit, l.cost, l.compare),
-			owners:  map[M]*Node{}, grants: map[M]*grant{},
-			drop: func() { delete(l.trackers, k) },
-		}
-		l.trackers[k] = a
+func (l *Quota[G, M, I]) ensure(k G, m M) grantEntry[G, M, I] {
+	a, added := l.trackers.ensure(k)
+	if added {
+		a.value.Tracker, a.value.in = quota.New[M, I](l.limit, l.cost, l.compare), l
 	}
-	return a
-}
-
-func (a *tracker[M, I]) dropIfUnused() {
-	if a.Len() == 0 && len(a.grants) == 0 {
-		a.drop()
-	}
-}
-
-func (a *tracker[M, I]) invalidate(m M, others []M) {
-	for _, o := range append(others, m) {
-		if n := a.grants[o]; n != nil {
-			n.invalidate()
-		}
-	}
+	e, _ := a.value.grants.ensure(m)
+	e.value.of = a
+	return grantEntry[G, M, I]{e}
 }
 
 // Put requests quota for m under key k until the node is removed or recomputed without this call.
 func (l *Quota[G, M, I]) Put(by *Node, k G, m M, b quota.Request[I]) {
-	type where struct {
-		in *Quota[G, M, I]
-		k  G
-		m  M
-	}
-	a := l.tracker(k)
-	by.puts[where{l, k, m}] = func() {
-		if a.owners[m] != by {
-			return
-		}
-		delete(a.owners, m)
-		a.invalidate(m, a.Remove(m))
-		a.dropIfUnused()
-	}
-	a.owners[m] = by
-	a.invalidate(m, a.Tracker.Put(m, b))
+	e := l.ensure(k, m)
+	e.value.requested = true
+	by.own(e)
+	e.invalidate(e.tracker().Put(m, b))
 }
 
 // Get reports whether m's request under key k is granted, and returns its cost without sharing.
 func (l *Quota[G, M, I]) Get(by *Node, k G, m M) (has bool, alone int64) {
-	a := l.tracker(k)
-	n := a.grants[m]
-	if n == nil {
-		n = &grant{readers: readers{}}
-		n.dropIfUnused = func() {
-			if len(n.readers) == 0 {
-				delete(a.grants, m)
-				a.dropIfUnused()
-			}
-		}
-		a.grants[m] = n
-	}
-	by.read(n)
-	return a.Granted(m), a.UnsharedCost(m)
+	e := l.ensure(k, m)
+	by.read(e)
+	return e.tracker().Granted(m), e.tracker().UnsharedCost(m)
 }

@@ -26,7 +26,6 @@ type Entry struct {
 // Entries holds all input objects.
 type Entries struct {
 	objects incremental.Input[object.Key, Entry]
-	rooted  map[object.Key]struct{}
 	roots   map[object.Kind][]Root[object.Key]
 	grants  incremental.Group[string, string, *gatewayv1.ReferenceGrant] // by namespace
 }
@@ -45,7 +44,7 @@ func (r byName) Unpin(k object.Key) { r.root.Unpin(key.Name{Namespace: k.Namespa
 
 // New returns an empty store and adds the ReferenceGrant index to a graph.
 func New(s *incremental.Graph) *Entries {
-	e := &Entries{rooted: map[object.Key]struct{}{}, roots: map[object.Kind][]Root[object.Key]{}}
+	e := &Entries{roots: map[object.Kind][]Root[object.Key]{}}
 	e.Root(object.ReferenceGrant, incremental.NewCollection(s, e.computeGrant))
 	return e
 }
@@ -64,9 +63,7 @@ func (e *Entries) RootByKey(kind object.Kind, list ...Root[object.Key]) {
 
 // Set stores the entry for k.
 func (e *Entries) Set(k object.Key, entry Entry) {
-	e.objects.Set(k, entry)
-	if _, known := e.rooted[k]; !known {
-		e.rooted[k] = struct{}{}
+	if e.objects.Set(k, entry) {
 		for _, f := range e.roots[k.Kind] {
 			f.Pin(k)
 		}
@@ -75,9 +72,7 @@ func (e *Entries) Set(k object.Key, entry Entry) {
 
 // Delete removes the entry for k.
 func (e *Entries) Delete(k object.Key) {
-	e.objects.Delete(k)
-	if _, known := e.rooted[k]; known {
-		delete(e.rooted, k)
+	if e.objects.Delete(k) {
 		for _, f := range e.roots[k.Kind] {
 			f.Unpin(k)
 		}
