@@ -139,11 +139,15 @@ func (c *Bisector) suspect(r *resource.Resource, before map[object.Key]object.Ob
 		c.unconfirmed[r.Name][k] = c.unconfirmed[r.Name][k].with(old)
 		delete(c.unexplained, r.Name)
 	}
-	for k := range before { // a fallback must not bring back a route that has left r
-		if !slices.Contains(routes, k) {
-			delete(c.unconfirmed[r.Name], k)
-		}
+	present := make(map[object.Key]bool, len(routes))
+	for _, k := range routes {
+		present[k] = true
 	}
+	// A fallback must not bring back a route that has left r.
+	maps.DeleteFunc(c.unconfirmed[r.Name], func(k object.Key, _ history) bool {
+		_, changed := before[k]
+		return changed && !present[k]
+	})
 }
 
 // IsShared reports whether one route could block r for others. That needs a second route, unless r is the

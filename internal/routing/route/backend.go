@@ -1,6 +1,8 @@
 package route
 
 import (
+	"slices"
+
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
@@ -49,6 +51,12 @@ func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, va
 		}
 		return service, problem
 	})
+	// The three lists are equal for most routes, which then retain only one.
+	for _, list := range []*[]key.Service{&out.Weighted, &out.Referenced} {
+		if slices.Equal(*list, out.Backends) {
+			*list = slices.Clip(out.Backends)
+		}
+	}
 	s.variants[variant] = out
 	return out
 }

@@ -3,6 +3,7 @@ package route
 import (
 	"cmp"
 	"slices"
+	"unique"
 
 	"k8s.io/apimachinery/pkg/labels"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -86,7 +87,7 @@ func (b *binding) usesSharedProxies() bool {
 
 // requestQuota requests memory for a route's clusters and for its matches in each virtual host.
 func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compiled route) {
-	request := quota.Request[sharedCluster]{Age: compiled.Created}
+	request := quota.Request[quotaItem]{Age: compiled.Created}
 	hosts, clusters := map[key.Host]none{}, map[key.Service]none{}
 	extras := map[resource.Name]int64{}
 	for _, b := range compiled.Parents {
@@ -116,10 +117,10 @@ func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compile
 		return
 	}
 	for _, s := range key.Sorted(clusters, key.Service.Compare) {
-		request.Items = append(request.Items, sharedCluster{service: s, size: p.config.Clusters.Footprint(c, s)})
+		request.Items = append(request.Items, unique.Make(sharedCluster{service: s, size: p.config.Clusters.Footprint(c, s)}))
 	}
 	for _, n := range key.Sorted(extras, resource.Name.Compare) {
-		request.Items = append(request.Items, sharedCluster{extra: n, size: extras[n]})
+		request.Items = append(request.Items, unique.Make(sharedCluster{extra: n, size: extras[n]}))
 	}
 	p.quota.tracker.Put(c, k.Namespace, k, request)
 }

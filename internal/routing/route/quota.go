@@ -3,6 +3,7 @@ package route
 import (
 	"cmp"
 	"fmt"
+	"unique"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -17,11 +18,11 @@ import (
 type namespaceQuota struct {
 	limit      int64  // bytes; zero means no quota
 	proxy, fix string // for messages
-	tracker    *incremental.Quota[string, object.Key, sharedCluster]
+	tracker    *incremental.Quota[string, object.Key, quotaItem]
 }
 
 func newQuota(limit int64, proxy, fix string) namespaceQuota {
-	size := func(c sharedCluster) int64 { return c.size }
+	size := func(c quotaItem) int64 { return c.Value().size }
 	return namespaceQuota{limit: limit, proxy: proxy, fix: fix, tracker: incremental.NewQuota[string](limit, size, func(a, b object.Key) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
 	})}
@@ -35,6 +36,9 @@ type sharedCluster struct {
 	extra   resource.Name // instead of service, for a cluster or secret of a policy
 	size    int64
 }
+
+// quotaItem is a sharedCluster that is stored once for all routes.
+type quotaItem = unique.Handle[sharedCluster]
 
 // check returns a problem if a route's request exceeds the quota. The message omits the namespace's
 // total usage; otherwise every route change would update the status of all rejected routes.

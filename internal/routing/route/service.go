@@ -2,6 +2,7 @@ package route
 
 import (
 	"cmp"
+	"unique"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -66,7 +67,7 @@ func (p *serviceParents) resolve(c *incremental.Node, k object.Key, b *binding, 
 }
 
 func (p *serviceParents) claim(c *incremental.Node, from *source, compiled route) {
-	request := quota.Request[sharedCluster]{Age: compiled.Created}
+	request := quota.Request[quotaItem]{Age: compiled.Created}
 	ports, clusters := map[key.Service]none{}, map[key.Service]none{}
 	for _, b := range compiled.Parents {
 		if len(b.Ports) == 0 {
@@ -91,7 +92,7 @@ func (p *serviceParents) claim(c *incremental.Node, from *source, compiled route
 		return
 	}
 	for _, s := range key.Sorted(clusters, key.Service.Compare) {
-		request.Items = append(request.Items, sharedCluster{service: s, size: meshClusterSize})
+		request.Items = append(request.Items, unique.Make(sharedCluster{service: s, size: meshClusterSize}))
 	}
 	p.quota.tracker.Put(c, from.key.Namespace, from.key, request)
 }

@@ -26,7 +26,7 @@ func (t *Tables) hostSet(c *incremental.Node, k key.Table, names map[string]stru
 func (s hostSet) fallback(name string) string {
 	for _, pattern := range hostname.Patterns(name) {
 		switch h := s[pattern]; {
-		case pattern != name && len(h.Model.Routes) > 0:
+		case pattern != name && len(h.Routes) > 0:
 			return pattern
 		case h.Final:
 			return ""

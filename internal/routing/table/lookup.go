@@ -34,10 +34,10 @@ func (t *Tables) Lookup(c *incremental.Node, k key.Table, name string) Lookup {
 	}
 	misdirected := t.MisdirectedHosts.All(c, k)[struct{}{}]
 	for _, p := range patterns {
-		if set[p].Model.Host != "" {
+		if set[p].Name != "" {
 			var out Lookup
 			for ; p != ""; p = set.fallback(p) {
-				out.Entries = append(out.Entries, t.entries(c, k, set[p].Model)...)
+				out.Entries = append(out.Entries, t.entries(c, k, set[p].model(k))...)
 			}
 			return out
 		}

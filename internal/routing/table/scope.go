@@ -58,10 +58,10 @@ func (t *Tables) computeDefaultScope(c *incremental.Node, k key.Table) []resourc
 		}
 	}
 	for _, name := range key.Sorted(own, strings.Compare) {
-		h := own[name]
-		h.Model.Fallback = own.fallback(name)
-		m.VirtualHosts = append(m.VirtualHosts, h.Model)
-		m.Origin = append(m.Origin, h.Origin...)
+		v := own[name].model(k)
+		v.Fallback = own.fallback(name)
+		m.VirtualHosts = append(m.VirtualHosts, v)
+		m.Origin = append(m.Origin, own[name].Origin...)
 	}
 	return t.serve(c, how, m)
 }
@@ -76,14 +76,15 @@ func (t *Tables) computeScope(c *incremental.Node, k key.Host) []resource.Name {
 		return t.defaultScope.Get(c, k.Table)
 	}
 	h := t.host.Get(c, k)
-	if h.Model.Host == "" {
+	if h.Name == "" {
 		return nil
 	}
+	v := h.model(k.Table)
 	if !h.Final { // even if no broader host exists, so that this scope does not depend on other hosts
-		h.Model.Fallback = hostname.Any
+		v.Fallback = hostname.Any
 	}
 	return t.serve(c, how, envoy.Scope{
-		Table: k.Table.Name, Host: k.Host, PerHost: true, VirtualHosts: []envoy.VirtualHost{h.Model}, Origin: h.Origin,
+		Table: k.Table.Name, Host: k.Host, PerHost: true, VirtualHosts: []envoy.VirtualHost{v}, Origin: h.Origin,
 	})
 }
 

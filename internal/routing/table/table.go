@@ -87,21 +87,31 @@ func (t *Tables) Scope(c *incremental.Node, k key.Host) []resource.Name { return
 
 // host is a virtual host and the objects that contribute to it.
 type host struct {
-	Model     envoy.VirtualHost
+	Name      string         // empty if the host does not exist
+	Routes    []*envoy.Route // in match order; they point into the contributions
 	Origin    []object.Key
 	Final     bool  // no request falls through to a broader host
 	Footprint int64 // estimated bytes of the routes in Envoy
 }
 
+// model returns the virtual host without a fallback.
+func (h host) model(in key.Table) envoy.VirtualHost {
+	v := envoy.VirtualHost{Host: h.Name, Port: in.Port.Port, Secure: in.Secure(), Routes: make([]envoy.Route, len(h.Routes))}
+	for i, r := range h.Routes {
+		v.Routes[i] = *r
+	}
+	return v
+}
+
 // hostMatch is a match within a virtual host.
 type hostMatch struct {
-	httprule.Match
+	*httprule.Match
 	own string // the route's most specific hostname that covers the virtual host, if any
 }
 
 // compare orders by hostname precedence first, then by match precedence.
 func (p hostMatch) compare(o hostMatch) int {
-	return cmp.Or(hostname.ComparePrecedence(p.own, o.own), p.Match.Compare(o.Match))
+	return cmp.Or(hostname.ComparePrecedence(p.own, o.own), p.Match.Compare(*o.Match))
 }
 
 func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
@@ -109,12 +119,13 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 	if len(all) == 0 {
 		return host{}
 	}
-	out := host{Model: envoy.VirtualHost{Host: k.Host, Port: k.Table.Port.Port, Secure: k.Table.Secure()}}
+	out := host{Name: k.Host}
 	var matches []hostMatch
 	for _, from := range all {
 		out.Origin = append(out.Origin, from.Origin)
 		out.Final = out.Final || from.Final
-		for _, m := range from.Matches {
+		for i := range from.Matches {
+			m := &from.Matches[i]
 			matches = append(matches, hostMatch{Match: m, own: hostname.BestMatch(m.Hostnames, k.Host)})
 			for _, p := range m.Policies {
 				out.Origin = append(out.Origin, p.Policy)
@@ -125,7 +136,7 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 	out.Origin = slices.Compact(out.Origin)
 	slices.SortFunc(matches, hostMatch.compare)
 	for _, m := range matches {
-		out.Model.Routes = append(out.Model.Routes, m.Route)
+		out.Routes = append(out.Routes, &m.Route)
 		out.Footprint += m.Footprint
 		out.Final = out.Final || m.MatchesEverything()
 	}

@@ -219,7 +219,7 @@ func (in *batcher) collect() *source.Batch {
 		b.Mark = resource.Watermark{Epoch: in.epochState.epoch, Positions: maps.Clone(in.applied), Bookmarks: maps.Clone(in.positions)}
 		in.last = b.Mark
 		b.Changes = slices.SortedFunc(maps.Values(in.changes), func(a, b object.Change) int { return a.Key.Compare(b.Key) })
-		clear(in.changes)
+		in.changes = map[object.Key]object.Change{} // a cleared map would keep the size of the largest batch, and its cost to scan
 		in.moved = false
 	}
 	in.reported, in.synced, in.noticed = true, b.Synced, time.Time{}
