@@ -8,27 +8,22 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"syscall"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"aether.io/aether/internal/mesh/agent"
+	"aether.io/aether/internal/process/gcpace"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/process/version"
 	"aether.io/aether/internal/proxy/core"
 )
 
-// gcPercent is the default GOGC. The heap is mostly long-lived configuration, and every node holds a copy.
-const gcPercent = 50
-
 func main() {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	go gcpace.Run(ctx, os.Getenv, nil)
 	err := root().ExecuteContext(ctx)
 	stop()
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aether.io/aether/internal/controller"
+	"aether.io/aether/internal/process/gcpace"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/process/version"
@@ -46,10 +47,12 @@ func root() *cobra.Command {
 			if err := f.check(); err != nil {
 				return err
 			}
-			if err := tuneCollector(os.Getenv); err != nil {
+			if err := limitMemory(os.Getenv); err != nil {
 				return err
 			}
 			tuneBuffers()
+			loaded := make(chan struct{})
+			go gcpace.Run(cmd.Context(), os.Getenv, loaded)
 			p := telemetry.Program{Component: "controller", Namespace: f.common.ReleaseNamespace, Debug: f.debug, Flags: f.common.OTLP}
 			return run.Failed(p.Run(cmd.Context(), cmd.ErrOrStderr(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
 				cfg, err := f.config()
@@ -57,6 +60,7 @@ func root() *cobra.Command {
 					return err
 				}
 				cfg.Log, cfg.Metrics, cfg.Telemetry = log, metrics, exports
+				cfg.OnSynced = func() { close(loaded) }
 				return controller.Run(ctx, cfg)
 			}))
 		},

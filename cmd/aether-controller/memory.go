@@ -10,20 +10,14 @@ import (
 )
 
 const (
-	// gcPercent is the default GOGC. Most of the heap is long-lived configuration, so collecting more
-	// often costs less than letting the heap double.
-	gcPercent = 50
 	// memoryLimitVariable holds the container's memory limit in bytes, from the downward API.
 	memoryLimitVariable = "AETHER_MEMORY_LIMIT"
 	// runtimePercent is the Go runtime's share of that limit. The rest is for code and kernel memory.
 	runtimePercent = 90
 )
 
-// tuneCollector sets the garbage collector's defaults. GOGC and GOMEMLIMIT take precedence.
-func tuneCollector(getenv func(string) string) error {
-	if getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
+// limitMemory derives the runtime's soft memory limit from the container's. GOMEMLIMIT takes precedence.
+func limitMemory(getenv func(string) string) error {
 	text := getenv(memoryLimitVariable)
 	if text == "" || getenv("GOMEMLIMIT") != "" {
 		return nil

@@ -19,9 +19,9 @@ func TestMemoryLimitFollowsTheContainer(t *testing.T) {
 		"not a number":    {container: "1Gi", want: math.MaxInt64, invalid: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := map[string]string{"GOGC": "100", "GOMEMLIMIT": c.explicit, memoryLimitVariable: c.container}
+			env := map[string]string{"GOMEMLIMIT": c.explicit, memoryLimitVariable: c.container}
 			original := debug.SetMemoryLimit(math.MaxInt64)
-			err := tuneCollector(func(name string) string { return env[name] })
+			err := limitMemory(func(name string) string { return env[name] })
 			if got := debug.SetMemoryLimit(original); got != c.want || (err != nil) != c.invalid {
 				t.Errorf("limit %d and error %v, want %d and invalid=%t", got, err, c.want, c.invalid)
 			}

@@ -39,6 +39,8 @@ type Config struct {
 
 	OTLP otlpflag.Flags // OpenTelemetry collector, and the defaults that MeshConfigs inherit
 
+	OnSynced func() // optional; called once, after the source's initial list is applied
+
 	Log       *slog.Logger         // required
 	Metrics   *prometheus.Registry // required
 	Telemetry *telemetry.Telemetry // required

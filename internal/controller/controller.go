@@ -140,8 +140,8 @@ func (c *controller) apply(_ context.Context, b source.Batch) error {
 	c.release.Observe(b.Changes)
 	c.events.Observe(b.Changes)
 	c.exportHealth.Observe(b.Changes, b.Synced)
-	if b.Synced {
-		c.synced.Store(true)
+	if b.Synced && !c.synced.Swap(true) && c.cfg.OnSynced != nil {
+		c.cfg.OnSynced()
 	}
 	if slices.ContainsFunc(b.Changes, func(ch object.Change) bool { return ch.Key.Kind != object.Pod }) {
 		c.streams.Recheck() // disconnect the proxies of Gateways that are no longer dedicated

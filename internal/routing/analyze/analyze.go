@@ -130,6 +130,7 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	for _, k := range slices.Sorted(maps.Keys(c.Unlisted)) {
 		a.findings = append(a.findings, Finding{Code: code.Unlisted, Severity: code.Info, Object: string(k), Message: "cannot be listed: " + c.Unlisted[k]})
 	}
+	a.readReferences()
 	a.compileRoutes()
 	a.addStubs()
 	if err := a.runGraph(); err != nil {
@@ -168,10 +169,16 @@ func newAnalysis(c Config, documents []Document) *analysis {
 	for i := range documents {
 		a.addDocument(&documents[i])
 	}
-	a.routes = a.readRoutes()
-	a.refs = a.references()
 	a.inferMesh()
 	return a
+}
+
+// readReferences sets routes and refs on its first call.
+func (a *analysis) readReferences() {
+	if a.routes == nil {
+		a.routes = a.readRoutes()
+		a.refs = a.references()
+	}
 }
 
 // scopedName identifies a resource within a scope.

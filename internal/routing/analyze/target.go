@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/labels"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -20,12 +21,12 @@ type served map[object.Key][]object.Key
 
 // lintTargets reports objects that target something Aether serves, but have no effect on it.
 func (a *analysis) lintTargets() {
-	ours := a.served()
+	ours := sync.OnceValue(a.served) // it reads every route, and most inputs have no target to check
 	for _, d := range a.foreign {
 		why := fmt.Sprintf("Aether does not implement %s %s", d.Foreign.APIVersion, d.Foreign.Key.Kind)
 		warned := false
 		for _, t := range d.Foreign.Targets {
-			warned = a.reportTarget(d, t, ours, why) || warned
+			warned = a.reportTarget(d, t, ours(), why) || warned
 		}
 		if !warned {
 			a.addProblems(d)
@@ -39,7 +40,7 @@ func (a *analysis) lintTargets() {
 		for i, ref := range policy.Spec.TargetRefs {
 			to := object.Key{Kind: object.Kind(ref.Kind), Namespace: k.Namespace, Name: string(ref.Name)}
 			if ref.Group != "" || to.Kind != object.Service {
-				a.reportTarget(a.documents[k], foreign.Target{Path: fmt.Sprintf("spec.targetRefs[%d]", i), Key: to}, ours, `the target must have kind Service and group ""`)
+				a.reportTarget(a.documents[k], foreign.Target{Path: fmt.Sprintf("spec.targetRefs[%d]", i), Key: to}, ours(), `the target must have kind Service and group ""`)
 			}
 		}
 	}
@@ -99,6 +100,7 @@ func selected[V any](t foreign.Target, candidates map[object.Key]V, objects map[
 // served follows references down from Aether's classes. A parent that incomplete input lacks is
 // assumed to be Aether's, because application manifests rarely include their Gateway.
 func (a *analysis) served() served {
+	a.readReferences()
 	children := map[object.Key][]object.Key{}
 	for _, r := range a.refs {
 		if r.Parent && r.To.Kind != object.Service {

@@ -40,7 +40,7 @@ func (s *Graph) Recompute() {
 // Read calls read with a temporary node that may read every collection, but must not put values. The
 // nodes that were computed only for it are removed afterwards.
 func (s *Graph) Read(read func(*Node)) {
-	c := &Node{graph: s, level: len(s.queue)}
+	c := &Node{graph: s, level: int32(len(s.queue))}
 	read(c)
 	c.detach().dropUnused()
 	s.Recompute()
@@ -65,7 +65,7 @@ func (s *Graph) enqueue(c *Node) {
 	}
 	c.queued = true
 	s.queue[c.level] = append(s.queue[c.level], c)
-	s.low = min(s.low, c.level)
+	s.low = min(s.low, int(c.level))
 }
 
 // sweep removes the nodes that have neither a reader nor a pin.

@@ -9,7 +9,7 @@ type Node struct {
 	graph   *Graph
 	self    computation // nil for the temporary node of [Graph.Read]
 	readBy  readers
-	level   int
+	level   int32
 	pins    int32 // a pinned node is retained even without readers
 	queued  bool
 	dropped bool
