@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
+	"unique"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
@@ -83,8 +84,9 @@ func New(name string, m proto.Message, origin ...object.Key) (*Resource, error) 
 	}
 	origin = slices.Clone(origin)
 	slices.SortFunc(origin, object.Key.Compare)
+	typeURL := unique.Make("type.googleapis.com/" + string(m.ProtoReflect().Descriptor().FullName())).Value() // resources share the string
 	return &Resource{
-		Name:    Name{TypeURL: "type.googleapis.com/" + string(m.ProtoReflect().Descriptor().FullName()), Name: name},
+		Name:    Name{TypeURL: typeURL, Name: name},
 		Hash:    sha256.Sum256(payload),
 		Payload: payload,
 		Origin:  slices.Compact(origin),

@@ -5,7 +5,7 @@ import "reflect"
 // Collection is a set of nodes that one function computes from their keys.
 type Collection[K comparable, V any] struct {
 	graph   *Graph
-	level   int32
+	level   int16
 	compute func(*Node, K) V
 	nodes   table[K, computed[K, V]]
 }
@@ -36,7 +36,7 @@ func (e computedEntry[K, V]) forget() { e.value.in.nodes.remove(e.entry) }
 // collections and the values that those put. Changes are detected with reflect.DeepEqual.
 func NewCollection[K comparable, V any](s *Graph, compute func(*Node, K) V) *Collection[K, V] {
 	s.queue = append(s.queue, nil)
-	return &Collection[K, V]{graph: s, level: int32(len(s.queue) - 1), compute: compute}
+	return &Collection[K, V]{graph: s, level: int16(len(s.queue) - 1), compute: compute}
 }
 
 // Get returns the value for k, computing it if it is new or stale. It panics unless f was created

@@ -40,7 +40,7 @@ func (s *Graph) Recompute() {
 // Read calls read with a temporary node that may read every collection, but must not put values. The
 // nodes that were computed only for it are removed afterwards.
 func (s *Graph) Read(read func(*Node)) {
-	c := &Node{graph: s, level: int32(len(s.queue))}
+	c := &Node{graph: s, level: int16(len(s.queue))}
 	read(c)
 	c.detach().dropUnused()
 	s.Recompute()

@@ -106,6 +106,16 @@ func (g *Group[G, M, V]) All(by *Node, k G) map[M]V {
 	return all
 }
 
+// Get returns member m of group k. Like All, it depends on every member of the group.
+func (g *Group[G, M, V]) Get(by *Node, k G, m M) (v V, exists bool) {
+	of := g.ensure(k)
+	by.read(of)
+	if e := of.value.members.find(m); e != nil {
+		return e.value.value, true
+	}
+	return v, false
+}
+
 // Len returns the size of group k. A change to a member's value does not invalidate the caller.
 func (g *Group[G, M, V]) Len(by *Node, k G) int {
 	of := g.ensure(k)

@@ -9,8 +9,8 @@ type Node struct {
 	graph   *Graph
 	self    computation // nil for the temporary node of [Graph.Read]
 	readBy  readers
-	level   int32
 	pins    int32 // a pinned node is retained even without readers
+	level   int16
 	queued  bool
 	dropped bool
 }

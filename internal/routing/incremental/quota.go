@@ -12,7 +12,7 @@ type Quota[G, M, I comparable] struct {
 }
 
 type tracker[G, M, I comparable] struct {
-	*quota.Tracker[M, I]
+	*quota.Tracker[grantEntry[G, M, I], I]
 	grants table[M, grant[G, M, I]]
 	in     *Quota[G, M, I]
 }
@@ -25,7 +25,8 @@ type grant[G, M, I comparable] struct {
 	of        *entry[G, tracker[G, M, I]]
 }
 
-// grantEntry implements dependency and put.
+// grantEntry implements dependency and put. It also stands for its member in the tracker, because a pointer
+// is smaller than most keys.
 type grantEntry[G, M, I comparable] struct{ *entry[M, grant[G, M, I]] }
 
 func (e grantEntry[G, M, I]) readers() *readers { return &e.value.readBy }
@@ -37,7 +38,7 @@ func (e grantEntry[G, M, I]) tracker() *tracker[G, M, I] { return &e.value.of.va
 func (e grantEntry[G, M, I]) undo() {
 	if e.value.requested {
 		e.value.requested = false
-		e.invalidate(e.tracker().Remove(e.key))
+		e.invalidate(e.tracker().Remove(e))
 		e.dropIfUnused()
 	}
 }
@@ -49,10 +50,10 @@ func (e grantEntry[G, M, I]) dropIfUnused() {
 }
 
 // invalidate invalidates the readers of this member and of the others.
-func (e grantEntry[G, M, I]) invalidate(others []M) {
+func (e grantEntry[G, M, I]) invalidate(others []grantEntry[G, M, I]) {
 	e.value.readBy.invalidate()
-	for _, m := range others {
-		e.tracker().grants.find(m).value.readBy.invalidate()
+	for _, other := range others {
+		other.value.readBy.invalidate()
 	}
 }
 
@@ -64,7 +65,8 @@ func NewQuota[G, M, I comparable](limit int64, cost func(I) int64, compare func(
 func (l *Quota[G, M, I]) ensure(k G, m M) grantEntry[G, M, I] {
 	a, added := l.trackers.ensure(k)
 	if added {
-		a.value.Tracker, a.value.in = quota.New[M, I](l.limit, l.cost, l.compare), l
+		a.value.in = l
+		a.value.Tracker = quota.New(l.limit, l.cost, func(x, y grantEntry[G, M, I]) int { return l.compare(x.key, y.key) })
 	}
 	e, _ := a.value.grants.ensure(m)
 	e.value.of = a
@@ -76,12 +78,12 @@ func (l *Quota[G, M, I]) Put(by *Node, k G, m M, b quota.Request[I]) {
 	e := l.ensure(k, m)
 	e.value.requested = true
 	by.own(e)
-	e.invalidate(e.tracker().Put(m, b))
+	e.invalidate(e.tracker().Put(e, b))
 }
 
 // Get reports whether m's request under key k is granted, and returns its cost without sharing.
 func (l *Quota[G, M, I]) Get(by *Node, k G, m M) (has bool, alone int64) {
 	e := l.ensure(k, m)
 	by.read(e)
-	return e.tracker().Granted(m), e.tracker().UnsharedCost(m)
+	return e.tracker().Granted(e), e.tracker().UnsharedCost(e)
 }

@@ -24,6 +24,9 @@ func (r *Routes) Bindings(c *incremental.Node, k object.Key, gw key.Name) []Bind
 			continue
 		}
 		out := Binding{Attachment: b.Attachment, Parent: b.Parent, Rules: b.Rules.Set}
+		for i := range b.Packed {
+			out.Rules.Matches = append(out.Rules.Matches, b.Packed[i].Unpack())
+		}
 		for _, served := range b.byListener() {
 			out.Backends = append(out.Backends, served.Backends...)
 		}

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/quota"
@@ -47,12 +48,13 @@ func (p *gatewayParents) bind(c *incremental.Node, from *source, b *binding) boo
 	b.Rules.Set = b.Rules.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
 	p.attachToListeners(c, parent, from, b)
 	p.applyPolicies(c, from.key, b, parent)
+	b.Packed, b.Rules.Matches = httprule.Pack(b.Rules.Matches), nil
 	return true
 }
 
 // attachToListeners finds the listeners and hosts that serve a binding.
 func (p *gatewayParents) attachToListeners(c *incremental.Node, parent Parent, from *source, b *binding) {
-	b.Attachment = gateway.Attach(parent.Sections, b.Parent, gateway.Route{Key: from.key, Hostnames: from.spec.Hostnames}, &b.Ref,
+	b.Attachment = gateway.Attach(parent.Sections, b.Parent, gateway.Route{Key: from.key, Hostnames: from.spec.Hostnames}, b.Ref,
 		func(namespace string) labels.Set { return p.config.Entries.NamespaceLabels(c, namespace) },
 		func(port key.Port, host string) string { return p.config.Listener(c, port, host) })
 	if !parent.Served {
@@ -126,7 +128,7 @@ func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compile
 }
 
 func (p *gatewayParents) displaced(c *incremental.Node, k object.Key, index int, b *binding) condition.Problem {
-	problem := p.conflicts.losers.All(c, k)[index]
+	problem, _ := p.conflicts.losers.Get(c, k, index)
 	if b.usesSharedProxies() {
 		problem = cmp.Or(problem, p.quota.check(c, k))
 	}
@@ -137,7 +139,7 @@ func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) 
 	p.register(c, k, b)
 	for _, served := range b.byListener() {
 		for _, h := range served.Hosts {
-			p.config.Serve(c, h, k, served.Set)
+			p.config.Serve(c, h, k, served.Packed, served.Incomplete())
 		}
 	}
 }
@@ -146,19 +148,19 @@ func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) 
 func (p *gatewayParents) register(c *incremental.Node, k object.Key, b *binding) {
 	if b.Rejected.IsZero() {
 		for _, s := range b.Sections {
-			p.Attached.Put(c, key.Section{Parent: b.Parent, Section: s}, k, none{})
+			p.Attached.Add(c, key.Section{Parent: b.Parent, Section: s})
 		}
 		for _, s := range b.Rules.Referenced {
-			p.Uses.Put(c, Use{Gateway: b.Gateway, Service: s}, k, none{})
+			p.Uses.Add(c, Use{Gateway: b.Gateway, Service: s})
 		}
 	}
 	for _, served := range b.byListener() {
 		for _, s := range served.Referenced {
-			p.Uses.Put(c, Use{Gateway: b.Gateway, Service: s}, k, none{})
+			p.Uses.Add(c, Use{Gateway: b.Gateway, Service: s})
 		}
 		for _, s := range b.Scopes {
 			for _, service := range served.Backends {
-				p.Backends.Put(c, key.Scoped[key.Service]{Scope: s, Of: service}, k, none{})
+				p.Backends.Add(c, key.Scoped[key.Service]{Scope: s, Of: service})
 			}
 			for _, r := range served.Resources {
 				p.PolicyResources.Put(c, key.Scoped[resource.Name]{Scope: s, Of: r.Name}, k, r)

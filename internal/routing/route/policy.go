@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/routepolicy"
@@ -14,10 +15,17 @@ import (
 type listenerRules struct {
 	Hosts []key.Host
 	routepolicy.Rules
+	Packed []httprule.PackedMatch // replaces Rules.Matches
 }
 
 // size estimates the bytes of Envoy memory that the rules use in one virtual host.
-func (r listenerRules) size() int64 { return r.Footprint + rules{Set: r.Set}.footprint() }
+func (r listenerRules) size() int64 {
+	size := r.Footprint
+	for i := range r.Packed {
+		size += r.Packed[i].Footprint
+	}
+	return size
+}
 
 // byListener returns the rules of the virtual hosts that serve the binding, with their policies applied.
 func (b *binding) byListener() []listenerRules {
@@ -25,7 +33,7 @@ func (b *binding) byListener() []listenerRules {
 	case len(b.Hosts) == 0:
 		return nil
 	case b.WithPolicies == nil:
-		return []listenerRules{{Hosts: b.Hosts, Rules: routepolicy.Rules{Set: b.Rules.Set}}}
+		return []listenerRules{{Hosts: b.Hosts, Rules: routepolicy.Rules{Set: b.Rules.Set}, Packed: b.Packed}}
 	}
 	return b.WithPolicies
 }
@@ -46,7 +54,9 @@ func (p *gatewayParents) applyPolicies(c *incremental.Node, k object.Key, b *bin
 			at := routepolicy.Site{
 				Route: k, Listener: key.Section{Parent: b.Parent, Section: s.Name}, Gateway: b.Gateway, StreamIdleTimeout: parent.HTTP.StreamIdleTimeout,
 			}
-			b.WithPolicies = append(b.WithPolicies, listenerRules{list, p.config.Policies.Apply(c, at, b.Rules.Set)})
+			served := listenerRules{Hosts: list, Rules: p.config.Policies.Apply(c, at, b.Rules.Set)}
+			served.Packed, served.Matches = httprule.Pack(served.Matches), nil
+			b.WithPolicies = append(b.WithPolicies, served)
 		}
 	}
 }

@@ -38,8 +38,8 @@ type Config struct {
 	Parent func(*incremental.Node, key.Parent) Parent
 	// Listener returns the ID of the listener that receives a port's requests for a host, or "".
 	Listener func(c *incremental.Node, port key.Port, host string) string
-	// Serve adds the matches of a route to a virtual host.
-	Serve func(*incremental.Node, key.Host, object.Key, httprule.Set)
+	// Serve adds the matches of a route to a virtual host. incomplete is the result of [httprule.Set.Incomplete].
+	Serve func(c *incremental.Node, h key.Host, k object.Key, matches []httprule.PackedMatch, incomplete bool)
 	// RouteScope returns the name of the route scope that holds a virtual host, for status.
 	RouteScope func(*incremental.Node, key.Host) []resource.Name
 	// Forward makes a layer 4 route the only one of a host, with the given backends.
@@ -80,12 +80,12 @@ type Use struct {
 // Routes computes the routes of all kinds in two steps. The first step attaches and compiles each
 // route in isolation. The second admits it, depending on the other routes.
 type Routes struct {
-	// Attached holds the accepted routes of each listener.
-	Attached incremental.Group[key.Section, object.Key, none]
-	// Backends holds the routes that need each cluster in each scope.
-	Backends incremental.Group[key.Scoped[key.Service], object.Key, none]
-	// Uses holds the accepted routes that reference each Service port, even if the port is invalid.
-	Uses incremental.Group[Use, object.Key, none]
+	// Attached counts the accepted routes of each listener.
+	Attached incremental.Counter[key.Section]
+	// Backends counts the routes that need each cluster in each scope.
+	Backends incremental.Counter[key.Scoped[key.Service]]
+	// Uses counts the accepted routes that reference each Service port, even if the port is invalid.
+	Uses incremental.Counter[Use]
 	// PolicyResources holds the other resources that the policies of routes need in each scope.
 	PolicyResources incremental.Group[key.Scoped[resource.Name], object.Key, *resource.Resource]
 
@@ -108,7 +108,7 @@ type route struct {
 
 // binding is the result of one parentRef.
 type binding struct {
-	Ref    gatewayv1.ParentReference
+	Ref    *gatewayv1.ParentReference
 	Parent key.Parent
 	Scopes []scope.Scope // the active scope is first
 	Rules  rules
@@ -117,6 +117,8 @@ type binding struct {
 	gateway.Attachment
 	Gateway key.Name
 	Layer4  *forwarding // nil for an HTTP-based kind
+	// Packed replaces Rules.Matches on a Gateway or ListenerSet.
+	Packed []httprule.PackedMatch
 	// WithPolicies is nil if no policy can apply. Read it through byListener.
 	WithPolicies []listenerRules
 
@@ -157,8 +159,9 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 	from := &source{key: k, object: o, kind: kind, spec: kind.Spec(o), variants: map[key.Parent]rules{}}
 	out := route{Generation: o.GetGeneration(), Created: o.GetCreationTimestamp().Unix()}
 	var used []parentKind
-	for _, ref := range from.spec.Parents {
-		to, supported := ParentOf(k.Namespace, &ref)
+	for i := range from.spec.Parents {
+		ref := &from.spec.Parents[i]
+		to, supported := ParentOf(k.Namespace, ref)
 		b := binding{Ref: ref, Parent: to}
 		if kind.Layer4() {
 			b.Layer4 = &forwarding{}

@@ -49,7 +49,7 @@ func newServiceParents(s *incremental.Graph, r *Routes) *serviceParents {
 }
 
 func (p *serviceParents) bind(c *incremental.Node, from *source, b *binding) bool {
-	a := p.mesh.Services.Attach(c, from.key.Namespace, b.Parent.Name, &b.Ref)
+	a := p.mesh.Services.Attach(c, from.key.Namespace, b.Parent.Name, b.Ref)
 	b.Rejected, b.Ports, b.Addresses, b.Scopes = a.Rejected, a.Ports, a.Addresses, []scope.Scope{scope.Mesh()}
 	b.Rules = from.compile(c, p, b, key.Parent{Kind: object.Service, Name: key.Name{Namespace: b.Parent.Namespace}})
 	b.Rules.Set = b.Rules.OnService()

@@ -48,7 +48,7 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 		b := &admitted.Parents[i]
 		unreachable := r.unreachable(c, b)
 		value.Parents = append(value.Parents, gatewayv1.RouteParentStatus{
-			ParentRef:      b.Ref,
+			ParentRef:      *b.Ref,
 			ControllerName: gatewayv1.GatewayController(r.config.ControllerName),
 			Conditions:     condition.WithGeneration(admitted.Generation, b.conditions(unreachable)...),
 		})

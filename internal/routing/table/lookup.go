@@ -52,7 +52,8 @@ func (t *Tables) Lookup(c *incremental.Node, k key.Table, name string) Lookup {
 func (t *Tables) entries(c *incremental.Node, k key.Table, v envoy.VirtualHost) []Entry {
 	byName := map[string]Entry{}
 	for _, from := range t.Routes.All(c, key.Host{Table: k, Host: v.Host}) {
-		for _, m := range from.Matches {
+		for i := range from.Matches {
+			m := from.Matches[i].Unpack()
 			byName[m.Name] = Entry{Match: m, Origin: from.Origin}
 		}
 	}

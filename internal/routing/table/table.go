@@ -24,7 +24,7 @@ const maxSingleHosts = 200
 
 // Contribution holds the matches that one object adds to a virtual host.
 type Contribution struct {
-	Matches []httprule.Match
+	Matches []httprule.PackedMatch
 	// Final keeps the host's unmatched requests from falling through to broader hosts.
 	Final  bool
 	Origin object.Key
@@ -87,8 +87,8 @@ func (t *Tables) Scope(c *incremental.Node, k key.Host) []resource.Name { return
 
 // host is a virtual host and the objects that contribute to it.
 type host struct {
-	Name      string         // empty if the host does not exist
-	Routes    []*envoy.Route // in match order; they point into the contributions
+	Name      string                  // empty if the host does not exist
+	Routes    []*httprule.PackedMatch // in order of precedence; they point into the contributions
 	Origin    []object.Key
 	Final     bool  // no request falls through to a broader host
 	Footprint int64 // estimated bytes of the routes in Envoy
@@ -98,20 +98,20 @@ type host struct {
 func (h host) model(in key.Table) envoy.VirtualHost {
 	v := envoy.VirtualHost{Host: h.Name, Port: in.Port.Port, Secure: in.Secure(), Routes: make([]envoy.Route, len(h.Routes))}
 	for i, r := range h.Routes {
-		v.Routes[i] = *r
+		v.Routes[i] = r.Route()
 	}
 	return v
 }
 
 // hostMatch is a match within a virtual host.
 type hostMatch struct {
-	*httprule.Match
+	*httprule.PackedMatch
 	own string // the route's most specific hostname that covers the virtual host, if any
 }
 
 // compare orders by hostname precedence first, then by match precedence.
 func (p hostMatch) compare(o hostMatch) int {
-	return cmp.Or(hostname.ComparePrecedence(p.own, o.own), p.Match.Compare(*o.Match))
+	return cmp.Or(hostname.ComparePrecedence(p.own, o.own), p.Compare(o.PackedMatch))
 }
 
 func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
@@ -126,8 +126,10 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 		out.Final = out.Final || from.Final
 		for i := range from.Matches {
 			m := &from.Matches[i]
-			matches = append(matches, hostMatch{Match: m, own: hostname.BestMatch(m.Hostnames, k.Host)})
-			for _, p := range m.Policies {
+			matches = append(matches, hostMatch{PackedMatch: m, own: hostname.BestMatch(m.Hostnames, k.Host)})
+			r := m.Route()
+			out.Final = out.Final || r.MatchesEverything()
+			for _, p := range r.Policies {
 				out.Origin = append(out.Origin, p.Policy)
 			}
 		}
@@ -136,9 +138,8 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 	out.Origin = slices.Compact(out.Origin)
 	slices.SortFunc(matches, hostMatch.compare)
 	for _, m := range matches {
-		out.Routes = append(out.Routes, &m.Route)
+		out.Routes = append(out.Routes, m.PackedMatch)
 		out.Footprint += m.Footprint
-		out.Final = out.Final || m.MatchesEverything()
 	}
 	// A named host without routes must exist to return 404. An empty catch-all host can be omitted.
 	if k.Host != hostname.Any || len(matches) > 0 {

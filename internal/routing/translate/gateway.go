@@ -66,6 +66,7 @@ func (tr *Translator) parameters(c *incremental.Node, group gatewayv1.Group, kin
 type resolvedGateway struct {
 	gateway.Gateway
 	Quarantined bool
+	AllowsSets  bool
 }
 
 func (g resolvedGateway) servable() bool {
@@ -128,7 +129,7 @@ func (tr *Translator) computeCandidate(c *incremental.Node, n key.Name) resolved
 	if gateway.AllowsAnySet(o) {
 		sets = gateway.Attached(o, tr.sets.All(c, n), func(namespace string) labels.Set { return tr.entries.NamespaceLabels(c, namespace) })
 	}
-	out := resolvedGateway{Gateway: gateway.Read(o, sets, parameters, invalid, site), Quarantined: e.Quarantined}
+	out := resolvedGateway{Gateway: gateway.Read(o, sets, parameters, invalid, site), Quarantined: e.Quarantined, AllowsSets: gateway.AllowsAnySet(o)}
 	out.OwnParameters = ownParameters
 	if out.servable() && !site.Standalone { // a class's entries are not checked: they may be meant for other Gateways
 		out.Ineffective = own.UnusedNodePort(out.Sections)
@@ -282,7 +283,11 @@ func (tr *Translator) computeParent(c *incremental.Node, n key.Name) parent {
 			continue
 		}
 		tr.ports.Put(c, s.Table.Port, s.ID(), none{})
-		tr.patterns.Put(c, pattern{s.Table.Port, s.Host}, s.ID(), none{})
+		if gw.AllowsSets {
+			tr.patterns.Put(c, pattern{s.Table.Port, s.Host}, s.ID(), none{})
+		} else {
+			tr.portPatterns.Put(c, s.Table.Port, s.Host, s.ID())
+		}
 		if s.Layer4() {
 			continue
 		}

@@ -51,8 +51,17 @@ type pattern struct {
 }
 
 // listenerFor returns the ID of the most specific listener that matches host, or "".
+//
+// On a Gateway that allows ListenerSets, the caller depends on each pattern separately, so that a new ListenerSet
+// recomputes only the routes that it affects. On any other Gateway, one dependency on the port takes less memory.
 func (tr *Translator) listenerFor(c *incremental.Node, port key.Port, host string) string {
-	for _, p := range hostname.Patterns(host) {
+	patterns := hostname.Patterns(host)
+	for _, p := range patterns {
+		if id, exists := tr.portPatterns.Get(c, port, p); exists {
+			return id
+		}
+	}
+	for _, p := range patterns {
 		for id := range tr.patterns.All(c, pattern{port, p}) { // at most one, because duplicate listeners are rejected
 			return id
 		}

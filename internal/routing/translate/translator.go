@@ -85,7 +85,8 @@ type Translator struct {
 	claims       incremental.Group[claim, key.Name, int64]                     // competing Gateways and their creation times
 	sets         incremental.Group[key.Name, key.Name, *gatewayv1.ListenerSet] // by parent Gateway
 	ports        incremental.Group[key.Port, string, none]                     // listener IDs by port
-	patterns     incremental.Group[pattern, string, none]                      // listener ID by port and hostname
+	patterns     incremental.Group[pattern, string, none]                      // listener ID by port and hostname, if the Gateway allows ListenerSets
+	portPatterns incremental.Group[key.Port, string, string]                   // the same for the other Gateways
 	acceptedSets incremental.Group[key.Name, key.Name, none]                   // accepted ListenerSets by Gateway
 	secrets      incremental.Group[key.Scoped[key.Name], string, none]         // tables and clusters by Secret
 	users        incremental.Group[key.Name, route.Use, none]                  // by Service
@@ -154,9 +155,9 @@ func (tr *Translator) addCollections() {
 		Entries: tr.entries, Clusters: tr.clusters, Policies: tr.routePolicies, Parent: tr.routeParent.Get, Listener: tr.listenerFor,
 		Forward: tr.addForward, ForwardResources: tr.forwardResources,
 		RouteScope: func(c *incremental.Node, h key.Host) []resource.Name { return tr.tables.Scope(c, h) },
-		Serve: func(c *incremental.Node, h key.Host, k object.Key, rules httprule.Set) {
+		Serve: func(c *incremental.Node, h key.Host, k object.Key, matches []httprule.PackedMatch, incomplete bool) {
 			// An invalid match could have selected any request, so no request for the host may fall through.
-			tr.tables.Routes.Put(c, h, k, table.Contribution{Matches: rules.Matches, Final: rules.Incomplete(), Origin: k})
+			tr.tables.Routes.Put(c, h, k, table.Contribution{Matches: matches, Final: incomplete, Origin: k})
 		},
 	})
 	tr.tables = table.New(s, tr.tableUsage, tr.putOne)
