@@ -55,6 +55,7 @@ func (s *Graph) next() *Node {
 				return c
 			}
 		}
+		s.queue[s.low] = nil // the queue may have held every node of its level
 	}
 	return nil
 }

@@ -57,10 +57,19 @@ func (c *Node) run() {
 	before := c.detach()
 	c.edges = edges{make([]dependency, 0, len(before.reads)), make([]put, 0, len(before.puts))}
 	changed := c.self.compute()
+	c.edges = edges{compact(c.reads), compact(c.puts)}
 	before.dropUnused()
 	if changed {
 		c.readBy.invalidate()
 	}
+}
+
+// compact returns list without much spare capacity.
+func compact[T any](list []T) []T {
+	if cap(list)-len(list) < 2 {
+		return list
+	}
+	return slices.Clone(list)
 }
 
 // detach removes the node as the reader and as the owner of its values, and returns them. The values stay in
