@@ -2,6 +2,7 @@ package httprule
 
 import (
 	"reflect"
+	"slices"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/routing/key"
@@ -72,4 +73,16 @@ func (p *PackedMatch) Compare(o *PackedMatch) int { return p.withoutRoute().Comp
 
 func (p *PackedMatch) withoutRoute() Match {
 	return Match{Rank: p.rank, Created: p.created, From: p.from, Hostnames: p.Hostnames, Rule: p.rule, Index: p.index, Footprint: p.Footprint}
+}
+
+// PlainSet returns the set, without matches, of valid rules that only send requests to backends.
+func PlainSet(p Protocol, rules int, backends []key.Service) Set {
+	return Set{Protocol: p, Backends: backends, Weighted: backends, rules: rules}
+}
+
+// Plain reports whether [PlainSet] can restore s, and returns the number of rules.
+func (s Set) Plain() (rules int, plain bool) {
+	rules, plain = s.rules, slices.Equal(s.Weighted, s.Backends)
+	s.Protocol, s.Backends, s.Weighted, s.rules = 0, nil, nil, 0
+	return rules, plain && reflect.ValueOf(&s).Elem().IsZero()
 }

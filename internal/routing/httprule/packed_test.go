@@ -56,3 +56,23 @@ func TestPlainMatchSetsEveryExportedField(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyBackendsMakeAPlainSet(t *testing.T) {
+	backends := []key.Service{{Port: 80}, {Port: 81}}
+	if rules, plain := PlainSet(GRPC, 2, backends).Plain(); rules != 2 || !plain {
+		t.Errorf("got %d rules and plain=%t, want 2 and true", rules, plain)
+	}
+	for name, edit := range map[string]func(*Set){
+		"zero weight":  func(s *Set) { s.Weighted = backends[:1] },
+		"invalid rule": func(s *Set) { s.Invalid = []InvalidRule{{}} },
+		"reference":    func(s *Set) { s.Refs.Reason = "BackendNotFound" },
+		"rule name":    func(s *Set) { s.Sections = []string{"a", ""} },
+		"session":      func(s *Set) { s.pinned = backends },
+	} {
+		s := PlainSet(HTTP, 2, backends)
+		edit(&s)
+		if _, plain := s.Plain(); plain {
+			t.Errorf("%s: the set is plain", name)
+		}
+	}
+}

@@ -51,7 +51,7 @@ func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, va
 		}
 		return service, problem
 	})
-	// The three lists are equal for most routes, which then retain only one.
+	// The three lists are often equal, and the route then retains only one.
 	for _, list := range []*[]key.Service{&out.Weighted, &out.Referenced} {
 		if slices.Equal(*list, out.Backends) {
 			*list = slices.Clip(out.Backends)

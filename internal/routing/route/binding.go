@@ -23,7 +23,7 @@ func (r *Routes) Bindings(c *incremental.Node, k object.Key, gw key.Name) []Bind
 		if b.Gateway != gw {
 			continue
 		}
-		out := Binding{Attachment: b.Attachment, Parent: b.Parent, Rules: b.Rules.Set}
+		out := Binding{Attachment: b.Attachment, Parent: b.Parent, Rules: b.rules().Set}
 		for i := range b.Packed {
 			out.Rules.Matches = append(out.Rules.Matches, b.Packed[i].Unpack())
 		}

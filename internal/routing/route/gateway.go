@@ -15,7 +15,6 @@ import (
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
-	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/quota"
@@ -44,11 +43,11 @@ func (p *gatewayParents) bind(c *incremental.Node, from *source, b *binding) boo
 	if !p.config.Clusters.SharesAll(c, b.Gateway) {
 		variant.Name = b.Gateway
 	}
-	b.Rules = from.compile(c, p, b, variant)
-	b.Rules.Set = b.Rules.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
+	*b.Compiled = from.compile(c, p, b, variant)
+	b.Compiled.Set = b.Compiled.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
 	p.attachToListeners(c, parent, from, b)
 	p.applyPolicies(c, from.key, b, parent)
-	b.Packed, b.Rules.Matches = httprule.Pack(b.Rules.Matches), nil
+	b.pack()
 	return true
 }
 
@@ -150,7 +149,7 @@ func (p *gatewayParents) register(c *incremental.Node, k object.Key, b *binding)
 		for _, s := range b.Sections {
 			p.Attached.Add(c, key.Section{Parent: b.Parent, Section: s})
 		}
-		for _, s := range b.Rules.Referenced {
+		for _, s := range b.rules().Referenced {
 			p.Uses.Add(c, Use{Gateway: b.Gateway, Service: s})
 		}
 	}

@@ -112,10 +112,10 @@ func (p *layer4Parents) compile(c *incremental.Node, from *source, b *binding, l
 		b.Layer4.Targets[s.Table] = targets(traffic)
 	}
 	targets(b.Layer4.Traffic) // a route without listeners reports its references too
-	b.Rules.Refs = condition.Combine(invalid)
+	b.Compiled.Refs = condition.Combine(invalid)
 	if len(rules) > 1 { // only v1alpha2 allows that
 		warning := condition.Problemf(ReasonShadowed, "only the first rule receives traffic; move all backendRefs into it")
-		b.Rules.Warnings = append(b.Rules.Warnings, warning.At("spec.rules[1]"))
+		b.Compiled.Warnings = append(b.Compiled.Warnings, warning.At("spec.rules[1]"))
 	}
 }
 
@@ -127,15 +127,15 @@ func (p *layer4Parents) targets(c *incremental.Node, k object.Key, b *binding, r
 		target := Target{Weight: weight(&refs[i])}
 		service, problem := p.cluster(c, k, b, &refs[i], traffic)
 		if service != (key.Service{}) && traffic.UsesBackendTLS() {
-			b.Rules.Referenced = append(b.Rules.Referenced, service.Base())
+			b.Compiled.Referenced = append(b.Compiled.Referenced, service.Base())
 		}
 		if problem.IsZero() {
-			target.Service, b.Rules.Backends = service, append(b.Rules.Backends, service)
+			target.Service, b.Compiled.Backends = service, append(b.Compiled.Backends, service)
 		} else {
 			invalid = append(invalid, problem)
 		}
 		if problem.IsZero() && target.Weight > 0 {
-			b.Rules.Weighted = append(b.Rules.Weighted, service)
+			b.Compiled.Weighted = append(b.Compiled.Weighted, service)
 		}
 		list = append(list, target)
 	}
@@ -210,7 +210,8 @@ func (p *layer4Parents) yield(c *incremental.Node, k object.Key, b *binding) {
 	})
 	if len(lost) > 0 {
 		warning := condition.Problemf(ReasonShadowed, "another route takes precedence for %s; to split the traffic, use one route with weighted backendRefs", report.Abbreviate(lost))
-		b.Rules.Warnings = append(slices.Clip(b.Rules.Warnings), warning.At("spec.parentRefs"))
+		b.Compiled = new(*b.Compiled) // the compiled route is immutable
+		b.Compiled.Warnings = append(slices.Clip(b.Compiled.Warnings), warning.At("spec.parentRefs"))
 	}
 }
 

@@ -33,7 +33,7 @@ func (b *binding) byListener() []listenerRules {
 	case len(b.Hosts) == 0:
 		return nil
 	case b.WithPolicies == nil:
-		return []listenerRules{{Hosts: b.Hosts, Rules: routepolicy.Rules{Set: b.Rules.Set}, Packed: b.Packed}}
+		return []listenerRules{{Hosts: b.Hosts, Rules: routepolicy.Rules{Set: b.rules().Set}, Packed: b.Packed}}
 	}
 	return b.WithPolicies
 }
@@ -54,7 +54,7 @@ func (p *gatewayParents) applyPolicies(c *incremental.Node, k object.Key, b *bin
 			at := routepolicy.Site{
 				Route: k, Listener: key.Section{Parent: b.Parent, Section: s.Name}, Gateway: b.Gateway, StreamIdleTimeout: parent.HTTP.StreamIdleTimeout,
 			}
-			served := listenerRules{Hosts: list, Rules: p.config.Policies.Apply(c, at, b.Rules.Set)}
+			served := listenerRules{Hosts: list, Rules: p.config.Policies.Apply(c, at, b.Compiled.Set)}
 			served.Packed, served.Matches = httprule.Pack(served.Matches), nil
 			b.WithPolicies = append(b.WithPolicies, served)
 		}
@@ -83,7 +83,7 @@ func (r *Routes) PolicyTarget(c *incremental.Node, k object.Key) (PolicyTarget, 
 	}
 	for _, b := range r.admitted.Get(c, k).Parents {
 		if b.Parent.Kind != object.Service && !slices.Contains(out.Gateways, b.Gateway) {
-			out.Gateways, out.Rules = append(out.Gateways, b.Gateway), b.Rules.Sections
+			out.Gateways, out.Rules = append(out.Gateways, b.Gateway), b.rules().Sections
 		}
 	}
 	return out, true

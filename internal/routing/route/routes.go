@@ -111,13 +111,15 @@ type binding struct {
 	Ref    *gatewayv1.ParentReference
 	Parent key.Parent
 	Scopes []scope.Scope // the active scope is first
-	Rules  rules
+	// Compiled holds the rules, unless pack has replaced it with Plain. Read both through rules.
+	Compiled *rules
+	Plain    plainRules
 
 	// The listeners of a Gateway or ListenerSet. Rejected applies to every kind of parent.
 	gateway.Attachment
 	Gateway key.Name
 	Layer4  *forwarding // nil for an HTTP-based kind
-	// Packed replaces Rules.Matches on a Gateway or ListenerSet.
+	// Packed replaces Compiled.Matches on a Gateway or ListenerSet.
 	Packed []httprule.PackedMatch
 	// WithPolicies is nil if no policy can apply. Read it through byListener.
 	WithPolicies []listenerRules
@@ -162,7 +164,7 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 	for i := range from.spec.Parents {
 		ref := &from.spec.Parents[i]
 		to, supported := ParentOf(k.Namespace, ref)
-		b := binding{Ref: ref, Parent: to}
+		b := binding{Ref: ref, Parent: to, Compiled: &rules{}}
 		if kind.Layer4() {
 			b.Layer4 = &forwarding{}
 		}
@@ -170,8 +172,8 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 		if !supported || parents == nil || !parents.bind(c, from, &b) {
 			continue
 		}
-		if b.Rejected.IsZero() && b.Rules.Rejected() {
-			problem := b.Rules.Problem()
+		if own := b.rules(); b.Rejected.IsZero() && own.Rejected() {
+			problem := own.Problem()
 			b.Rejected = condition.Problemf(problem.Reason, "no rule can be served: rule %s", problem.Message)
 		}
 		if entry.Quarantined {

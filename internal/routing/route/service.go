@@ -51,8 +51,8 @@ func newServiceParents(s *incremental.Graph, r *Routes) *serviceParents {
 func (p *serviceParents) bind(c *incremental.Node, from *source, b *binding) bool {
 	a := p.mesh.Services.Attach(c, from.key.Namespace, b.Parent.Name, b.Ref)
 	b.Rejected, b.Ports, b.Addresses, b.Scopes = a.Rejected, a.Ports, a.Addresses, []scope.Scope{scope.Mesh()}
-	b.Rules = from.compile(c, p, b, key.Parent{Kind: object.Service, Name: key.Name{Namespace: b.Parent.Namespace}})
-	b.Rules.Set = b.Rules.OnService()
+	*b.Compiled = from.compile(c, p, b, key.Parent{Kind: object.Service, Name: key.Name{Namespace: b.Parent.Namespace}})
+	b.Compiled.Set = b.Compiled.OnService()
 	return true
 }
 
@@ -73,9 +73,9 @@ func (p *serviceParents) claim(c *incremental.Node, from *source, compiled route
 		if len(b.Ports) == 0 {
 			continue
 		}
-		callers, size := meshroute.Callers(from.key, b.Parent.Name), footprint.Host+b.Rules.footprint()
+		callers, size := meshroute.Callers(from.key, b.Parent.Name), footprint.Host+b.Compiled.footprint()
 		if callers != "" {
-			size += callerMatchSize * int64(len(b.Rules.Matches))
+			size += callerMatchSize * int64(len(b.Compiled.Matches))
 		}
 		for _, port := range b.Ports {
 			p.claims.Put(c, callerPort{port, callers}, from.key, none{})
@@ -84,7 +84,7 @@ func (p *serviceParents) claim(c *incremental.Node, from *source, compiled route
 				request.Own += size * int64(b.Addresses)
 			}
 		}
-		for _, service := range b.Rules.Backends {
+		for _, service := range b.Compiled.Backends {
 			clusters[service] = none{}
 		}
 	}
@@ -130,7 +130,7 @@ func (p *serviceParents) displaced(c *incremental.Node, k object.Key, _ int, b *
 
 func (p *serviceParents) publish(c *incremental.Node, k object.Key, b *binding) {
 	for _, port := range b.Ports {
-		p.mesh.Serve(c, port, k, meshroute.Contribution{Matches: b.Rules.Matches, Backends: b.Rules.Backends})
+		p.mesh.Serve(c, port, k, meshroute.Contribution{Matches: b.Compiled.Matches, Backends: b.Compiled.Backends})
 	}
 }
 

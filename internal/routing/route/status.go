@@ -46,19 +46,20 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 	s := report.Status{Key: k, Generation: entry.Generation, UID: entry.UID, Value: value}
 	for i := range admitted.Parents {
 		b := &admitted.Parents[i]
-		unreachable := r.unreachable(c, b)
+		own := b.rules()
+		unreachable := r.unreachable(c, b, &own)
 		value.Parents = append(value.Parents, gatewayv1.RouteParentStatus{
 			ParentRef:      *b.Ref,
 			ControllerName: gatewayv1.GatewayController(r.config.ControllerName),
-			Conditions:     condition.WithGeneration(admitted.Generation, b.conditions(unreachable)...),
+			Conditions:     condition.WithGeneration(admitted.Generation, b.conditions(&own, unreachable)...),
 		})
 		if required := r.parentKind(b).requiredResources(c, b); len(required) > 0 {
 			s.Requirements = append(s.Requirements, report.Requirement{Scope: b.Scopes[0], Parent: i, Resources: resource.SortNames(required)})
 		}
-		if !b.Rules.Refs.IsZero() || !unreachable.IsZero() {
+		if !own.Refs.IsZero() || !unreachable.IsZero() {
 			s.Causes = r.appendBackendCauses(c, s.Causes, k, o, b)
 		}
-		for _, w := range b.Rules.Warnings {
+		for _, w := range own.Warnings {
 			cause := report.Cause{Path: w.Field, Type: condition.Effective, Problem: w}
 			if b.Rejected.IsZero() && !slices.Contains(s.Causes, cause) {
 				s.Causes = append(s.Causes, cause)
@@ -68,26 +69,26 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 	return s, true
 }
 
-func (b *binding) conditions(unreachable condition.Problem) []metav1.Condition {
+func (b *binding) conditions(own *rules, unreachable condition.Problem) []metav1.Condition {
 	attached := "the route is attached"
 	if len(b.Isolated) > 0 { // the other listener is not named: it may belong to another tenant
 		attached += "; a more specific listener on the same port receives the requests for these hostnames: " + report.Abbreviate(b.Isolated)
 	}
 	list := []metav1.Condition{
 		condition.TrueUnless(b.Rejected, gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, attached),
-		condition.TrueUnless(b.Rules.Refs, gatewayv1.RouteConditionResolvedRefs, gatewayv1.RouteReasonResolvedRefs, "every reference is resolved"),
+		condition.TrueUnless(own.Refs, gatewayv1.RouteConditionResolvedRefs, gatewayv1.RouteReasonResolvedRefs, "every reference is resolved"),
 	}
 	if !b.Rejected.IsZero() {
 		return list
 	}
-	if p := b.Rules.Problem(); !p.IsZero() { // the Gateway API prescribes the message prefix
+	if p := own.Problem(); !p.IsZero() { // the Gateway API prescribes the message prefix
 		list = append(list, condition.True(gatewayv1.RouteConditionPartiallyInvalid, p.Reason, "Dropped Rule "+p.Message))
 	}
 	if !unreachable.IsZero() {
 		list = append(list, condition.False(ConditionEndpoints, unreachable.Reason, unreachable.Message))
 	}
 	var warnings []condition.Problem
-	for _, w := range b.Rules.Warnings {
+	for _, w := range own.Warnings {
 		warnings = append(warnings, condition.Problemf(w.Reason, "%s: %s", w.Field, w.Message))
 	}
 	if p := condition.Combine(warnings); !p.IsZero() {
@@ -97,12 +98,12 @@ func (b *binding) conditions(unreachable condition.Problem) []metav1.Condition {
 }
 
 // unreachable returns the problem for [ConditionEndpoints], if there is one.
-func (r *Routes) unreachable(c *incremental.Node, b *binding) condition.Problem {
+func (r *Routes) unreachable(c *incremental.Node, b *binding, own *rules) condition.Problem {
 	if !b.served() {
 		return condition.Problem{}
 	}
 	var list []condition.Problem
-	for _, service := range b.Rules.Weighted {
+	for _, service := range own.Weighted {
 		if p := r.noEndpoints(c, b, service); !p.IsZero() {
 			list = append(list, p)
 		}
@@ -110,8 +111,8 @@ func (r *Routes) unreachable(c *incremental.Node, b *binding) condition.Problem 
 	if b.Layer4 != nil && b.Layer4.NoWeight {
 		list = append(list, condition.Problemf(ReasonNoWeight, "no backend has a weight above 0, so all traffic is rejected"))
 	}
-	for _, rule := range b.Rules.ZeroWeight {
-		list = append(list, condition.Problemf(ReasonNoWeight, "every backend of rule %s has weight 0, so matching requests get %s", rule.Name, b.Rules.Protocol.InvalidStatus()))
+	for _, rule := range own.ZeroWeight {
+		list = append(list, condition.Problemf(ReasonNoWeight, "every backend of rule %s has weight 0, so matching requests get %s", rule.Name, own.Protocol.InvalidStatus()))
 	}
 	return condition.Combine(list)
 }
@@ -127,7 +128,7 @@ func (r *Routes) noEndpoints(c *incremental.Node, b *binding, k key.Service) con
 	if b.Layer4 != nil {
 		return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so its share of the traffic is rejected: %s", k.Service, k.Port, why)
 	}
-	return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so requests to it get %s: %s", k.Service, k.Port, b.Rules.Protocol.UnavailableStatus(), why)
+	return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so requests to it get %s: %s", k.Service, k.Port, b.rules().Protocol.UnavailableStatus(), why)
 }
 
 // appendBackendCauses attributes backend problems to the fields that cause them. The first parent
