@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	// heapBudget is the heap size, in bytes, at which the percentage starts to fall toward minPercent. It is
-	// a little under half of the controller's default memory limit.
-	heapBudget = 448 << 20
-	minPercent = 20
+	// heapBudget is the heap size in bytes, garbage included, that is exceeded only if the live heap requires it.
+	// With fragmentation, the runtime and the code, it amounts to about 550 MiB of resident memory.
+	heapBudget = 384 << 20
+	// minGarbage is the least garbage, in bytes, that the budget leaves between two collections.
+	minGarbage = 24 << 20
 )
 
 // phase holds the settings for one part of a program's life.
@@ -24,14 +25,15 @@ type phase struct {
 
 var (
 	// Loading the initial configuration allocates several times the memory that it retains.
-	loading = phase{maxPercent: 200, interval: 50 * time.Millisecond}
-	running = phase{maxPercent: 50, interval: time.Second}
+	loading = phase{maxPercent: 100, interval: 50 * time.Millisecond}
+	running = phase{maxPercent: 50, interval: 250 * time.Millisecond}
 )
 
-// percent returns the percentage for a live heap of the given number of bytes.
-func (p phase) percent(live uint64) int {
-	withinBudget := 100*heapBudget/max(int64(live), 1) - 100
-	return int(max(minPercent, min(int64(p.maxPercent), withinBudget)))
+// percent returns the percentage for a live heap of the given number of bytes. A heap that outgrows the
+// budget may add half of the excess in garbage, so that the CPU time of collection stays bounded.
+func (p phase) percent(live int64) int {
+	garbage := max(heapBudget-live, minGarbage, (live-heapBudget)/2)
+	return int(min(int64(p.maxPercent), 100*garbage/max(live, 1)))
 }
 
 // Run adapts the percentage to the live heap until ctx is done. It allows more garbage until loaded is closed,
@@ -47,7 +49,7 @@ func Run(ctx context.Context, getenv func(string) string, loaded <-chan struct{}
 			p = loading
 		}
 		metrics.Read(live)
-		if percent := p.percent(live[0].Value.Uint64()); percent != current {
+		if percent := p.percent(int64(live[0].Value.Uint64())); percent != current {
 			debug.SetGCPercent(percent) // stops the world briefly
 			current = percent
 		}

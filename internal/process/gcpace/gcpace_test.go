@@ -6,12 +6,12 @@ import (
 	"testing/synctest"
 )
 
-func TestPercentFallsAsTheHeapGrows(t *testing.T) {
+func TestPercentIsLowestWhenTheHeapFillsItsBudget(t *testing.T) {
 	for _, c := range []struct {
-		liveMiB          uint64
+		liveMiB          int64
 		loading, running int
 	}{
-		{0, 200, 50}, {100, 200, 50}, {224, 100, 50}, {320, 40, 40}, {448, 20, 20}, {64 << 10, 20, 20},
+		{0, 100, 50}, {100, 100, 50}, {240, 60, 50}, {320, 20, 20}, {400, 6, 6}, {768, 25, 25}, {64 << 10, 49, 49},
 	} {
 		if l, r := loading.percent(c.liveMiB<<20), running.percent(c.liveMiB<<20); l != c.loading || r != c.running {
 			t.Errorf("%d MiB: %d%% while loading and %d%% afterwards, want %d%% and %d%%", c.liveMiB, l, r, c.loading, c.running)
@@ -26,7 +26,7 @@ func TestRunSetsThePercentUnlessGOGCIsSet(t *testing.T) {
 		loads         bool
 		before, after int
 	}{
-		"with a loading phase":    {loads: true, before: 200, after: 50},
+		"with a loading phase":    {loads: true, before: 100, after: 50},
 		"without a loading phase": {before: 50, after: 50},
 		"GOGC wins":               {gogc: "77", loads: true, before: initial, after: initial},
 	} {
