@@ -3,6 +3,7 @@ package route
 import (
 	"cmp"
 	"slices"
+	"unique"
 
 	"k8s.io/apimachinery/pkg/labels"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -42,16 +43,17 @@ func (p *gatewayParents) bind(c *incremental.Node, from *source, b *binding) boo
 	if !p.config.Clusters.SharesAll(c, b.Gateway) {
 		variant.Name = b.Gateway
 	}
-	b.Rules = from.compile(c, p, b, variant)
-	b.Rules.Set = b.Rules.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
+	*b.Compiled = from.compile(c, p, b, variant)
+	b.Compiled.Set = b.Compiled.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
 	p.attachToListeners(c, parent, from, b)
 	p.applyPolicies(c, from.key, b, parent)
+	b.pack()
 	return true
 }
 
 // attachToListeners finds the listeners and hosts that serve a binding.
 func (p *gatewayParents) attachToListeners(c *incremental.Node, parent Parent, from *source, b *binding) {
-	b.Attachment = gateway.Attach(parent.Sections, b.Parent, gateway.Route{Key: from.key, Hostnames: from.spec.Hostnames}, &b.Ref,
+	b.Attachment = gateway.Attach(parent.Sections, b.Parent, gateway.Route{Key: from.key, Hostnames: from.spec.Hostnames}, b.Ref,
 		func(namespace string) labels.Set { return p.config.Entries.NamespaceLabels(c, namespace) },
 		func(port key.Port, host string) string { return p.config.Listener(c, port, host) })
 	if !parent.Served {
@@ -86,7 +88,7 @@ func (b *binding) usesSharedProxies() bool {
 
 // requestQuota requests memory for a route's clusters and for its matches in each virtual host.
 func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compiled route) {
-	request := quota.Request[sharedCluster]{Age: compiled.Created}
+	request := quota.Request[quotaItem]{Age: compiled.Created}
 	hosts, clusters := map[key.Host]none{}, map[key.Service]none{}
 	extras := map[resource.Name]int64{}
 	for _, b := range compiled.Parents {
@@ -116,16 +118,16 @@ func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compile
 		return
 	}
 	for _, s := range key.Sorted(clusters, key.Service.Compare) {
-		request.Items = append(request.Items, sharedCluster{service: s, size: p.config.Clusters.Footprint(c, s)})
+		request.Items = append(request.Items, unique.Make(sharedCluster{service: s, size: p.config.Clusters.Footprint(c, s)}))
 	}
 	for _, n := range key.Sorted(extras, resource.Name.Compare) {
-		request.Items = append(request.Items, sharedCluster{extra: n, size: extras[n]})
+		request.Items = append(request.Items, unique.Make(sharedCluster{extra: n, size: extras[n]}))
 	}
 	p.quota.tracker.Put(c, k.Namespace, k, request)
 }
 
 func (p *gatewayParents) displaced(c *incremental.Node, k object.Key, index int, b *binding) condition.Problem {
-	problem := p.conflicts.losers.All(c, k)[index]
+	problem, _ := p.conflicts.losers.Get(c, k, index)
 	if b.usesSharedProxies() {
 		problem = cmp.Or(problem, p.quota.check(c, k))
 	}
@@ -136,7 +138,7 @@ func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) 
 	p.register(c, k, b)
 	for _, served := range b.byListener() {
 		for _, h := range served.Hosts {
-			p.config.Serve(c, h, k, served.Set)
+			p.config.Serve(c, h, k, served.Packed, served.Incomplete())
 		}
 	}
 }
@@ -145,19 +147,19 @@ func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) 
 func (p *gatewayParents) register(c *incremental.Node, k object.Key, b *binding) {
 	if b.Rejected.IsZero() {
 		for _, s := range b.Sections {
-			p.Attached.Put(c, key.Section{Parent: b.Parent, Section: s}, k, none{})
+			p.Attached.Add(c, key.Section{Parent: b.Parent, Section: s})
 		}
-		for _, s := range b.Rules.Referenced {
-			p.Uses.Put(c, Use{Gateway: b.Gateway, Service: s}, k, none{})
+		for _, s := range b.rules().Referenced {
+			p.Uses.Add(c, Use{Gateway: b.Gateway, Service: s})
 		}
 	}
 	for _, served := range b.byListener() {
 		for _, s := range served.Referenced {
-			p.Uses.Put(c, Use{Gateway: b.Gateway, Service: s}, k, none{})
+			p.Uses.Add(c, Use{Gateway: b.Gateway, Service: s})
 		}
 		for _, s := range b.Scopes {
 			for _, service := range served.Backends {
-				p.Backends.Put(c, key.Scoped[key.Service]{Scope: s, Of: service}, k, none{})
+				p.Backends.Add(c, key.Scoped[key.Service]{Scope: s, Of: service})
 			}
 			for _, r := range served.Resources {
 				p.PolicyResources.Put(c, key.Scoped[resource.Name]{Scope: s, Of: r.Name}, k, r)

@@ -38,8 +38,8 @@ type Config struct {
 	Parent func(*incremental.Node, key.Parent) Parent
 	// Listener returns the ID of the listener that receives a port's requests for a host, or "".
 	Listener func(c *incremental.Node, port key.Port, host string) string
-	// Serve adds the matches of a route to a virtual host.
-	Serve func(*incremental.Node, key.Host, object.Key, httprule.Set)
+	// Serve adds the matches of a route to a virtual host. incomplete is the result of [httprule.Set.Incomplete].
+	Serve func(c *incremental.Node, h key.Host, k object.Key, matches []httprule.PackedMatch, incomplete bool)
 	// RouteScope returns the name of the route scope that holds a virtual host, for status.
 	RouteScope func(*incremental.Node, key.Host) []resource.Name
 	// Forward makes a layer 4 route the only one of a host, with the given backends.
@@ -80,12 +80,12 @@ type Use struct {
 // Routes computes the routes of all kinds in two steps. The first step attaches and compiles each
 // route in isolation. The second admits it, depending on the other routes.
 type Routes struct {
-	// Attached holds the accepted routes of each listener.
-	Attached incremental.Group[key.Section, object.Key, none]
-	// Backends holds the routes that need each cluster in each scope.
-	Backends incremental.Group[key.Scoped[key.Service], object.Key, none]
-	// Uses holds the accepted routes that reference each Service port, even if the port is invalid.
-	Uses incremental.Group[Use, object.Key, none]
+	// Attached counts the accepted routes of each listener.
+	Attached incremental.Counter[key.Section]
+	// Backends counts the routes that need each cluster in each scope.
+	Backends incremental.Counter[key.Scoped[key.Service]]
+	// Uses counts the accepted routes that reference each Service port, even if the port is invalid.
+	Uses incremental.Counter[Use]
 	// PolicyResources holds the other resources that the policies of routes need in each scope.
 	PolicyResources incremental.Group[key.Scoped[resource.Name], object.Key, *resource.Resource]
 
@@ -108,15 +108,19 @@ type route struct {
 
 // binding is the result of one parentRef.
 type binding struct {
-	Ref    gatewayv1.ParentReference
+	Ref    *gatewayv1.ParentReference
 	Parent key.Parent
 	Scopes []scope.Scope // the active scope is first
-	Rules  rules
+	// Compiled holds the rules, unless pack has replaced it with Plain. Read both through rules.
+	Compiled *rules
+	Plain    plainRules
 
 	// The listeners of a Gateway or ListenerSet. Rejected applies to every kind of parent.
 	gateway.Attachment
 	Gateway key.Name
 	Layer4  *forwarding // nil for an HTTP-based kind
+	// Packed replaces Compiled.Matches on a Gateway or ListenerSet.
+	Packed []httprule.PackedMatch
 	// WithPolicies is nil if no policy can apply. Read it through byListener.
 	WithPolicies []listenerRules
 
@@ -157,9 +161,10 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 	from := &source{key: k, object: o, kind: kind, spec: kind.Spec(o), variants: map[key.Parent]rules{}}
 	out := route{Generation: o.GetGeneration(), Created: o.GetCreationTimestamp().Unix()}
 	var used []parentKind
-	for _, ref := range from.spec.Parents {
-		to, supported := ParentOf(k.Namespace, &ref)
-		b := binding{Ref: ref, Parent: to}
+	for i := range from.spec.Parents {
+		ref := &from.spec.Parents[i]
+		to, supported := ParentOf(k.Namespace, ref)
+		b := binding{Ref: ref, Parent: to, Compiled: &rules{}}
 		if kind.Layer4() {
 			b.Layer4 = &forwarding{}
 		}
@@ -167,8 +172,8 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 		if !supported || parents == nil || !parents.bind(c, from, &b) {
 			continue
 		}
-		if b.Rejected.IsZero() && b.Rules.Rejected() {
-			problem := b.Rules.Problem()
+		if own := b.rules(); b.Rejected.IsZero() && own.Rejected() {
+			problem := own.Problem()
 			b.Rejected = condition.Problemf(problem.Reason, "no rule can be served: rule %s", problem.Message)
 		}
 		if entry.Quarantined {

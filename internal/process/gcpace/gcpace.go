@@ -1,0 +1,64 @@
+// Package gcpace sets the garbage collector's target percentage (GOGC) for programs whose heap is mostly
+// long-lived configuration. For such a heap, collecting more often costs less than letting the heap double.
+package gcpace
+
+import (
+	"context"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+const (
+	// heapBudget is the heap size in bytes, garbage included, that is exceeded only if the live heap requires it.
+	// With fragmentation, the runtime and the code, it amounts to about 550 MiB of resident memory.
+	heapBudget = 384 << 20
+	// minGarbage is the least garbage, in bytes, that the budget leaves between two collections.
+	minGarbage = 24 << 20
+)
+
+// phase holds the settings for one part of a program's life.
+type phase struct {
+	maxPercent int
+	interval   time.Duration // between checks of the live heap
+}
+
+var (
+	// Loading the initial configuration allocates several times the memory that it retains.
+	loading = phase{maxPercent: 100, interval: 50 * time.Millisecond}
+	running = phase{maxPercent: 50, interval: 250 * time.Millisecond}
+)
+
+// percent returns the percentage for a live heap of the given number of bytes. A heap that outgrows the
+// budget may add half of the excess in garbage, so that the CPU time of collection stays bounded.
+func (p phase) percent(live int64) int {
+	garbage := max(heapBudget-live, minGarbage, (live-heapBudget)/2)
+	return int(min(int64(p.maxPercent), 100*garbage/max(live, 1)))
+}
+
+// Run adapts the percentage to the live heap until ctx is done. It allows more garbage until loaded is closed,
+// unless loaded is nil. It returns at once if GOGC is set. A memory limit, such as GOMEMLIMIT, still applies.
+func Run(ctx context.Context, getenv func(string) string, loaded <-chan struct{}) {
+	if getenv("GOGC") != "" {
+		return
+	}
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	for current := 0; ; {
+		p := running
+		if loaded != nil {
+			p = loading
+		}
+		metrics.Read(live)
+		if percent := p.percent(int64(live[0].Value.Uint64())); percent != current {
+			debug.SetGCPercent(percent) // stops the world briefly
+			current = percent
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-loaded:
+			loaded = nil
+		case <-time.After(p.interval):
+		}
+	}
+}
