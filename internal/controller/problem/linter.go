@@ -50,6 +50,8 @@ type Linter struct {
 	objects map[object.Key]object.Object
 	foreign map[string][]*foreign.Object // by file
 	stale   bool
+
+	tlsPolicies int // BackendTLSPolicies among the objects
 }
 
 // NewLinter returns a Linter without objects.
@@ -61,11 +63,24 @@ func NewLinter(c LinterConfig) *Linter {
 func (l *Linter) Observe(changes []object.Change) {
 	l.update(func() {
 		for _, c := range changes {
+			if c.Key.Kind == object.BackendTLSPolicy {
+				l.countTLSPolicy(c)
+			}
 			if l.objects[c.Key] = c.Object; c.Object == nil {
 				delete(l.objects, c.Key)
 			}
 		}
 	})
+}
+
+// countTLSPolicy updates tlsPolicies for a change that is about to be applied. The caller holds mu.
+func (l *Linter) countTLSPolicy(c object.Change) {
+	if l.objects[c.Key] != nil {
+		l.tlsPolicies--
+	}
+	if c.Object != nil {
+		l.tlsPolicies++
+	}
 }
 
 // SetForeign replaces the foreign objects of a file.
@@ -116,7 +131,8 @@ func (l *Linter) List() []Entry {
 	return l.warnings
 }
 
-// snapshot returns all objects, if any changed since the last call.
+// snapshot returns the objects to analyze, if any changed since the last call. It returns none if no object
+// can cause a warning, because an analysis reads every route.
 func (l *Linter) snapshot() (documents []analyze.Document, changed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -124,6 +140,9 @@ func (l *Linter) snapshot() (documents []analyze.Document, changed bool) {
 		return nil, false
 	}
 	l.stale = false
+	if len(l.foreign) == 0 && l.tlsPolicies == 0 { // analyze.Warnings reports only on their targets
+		return nil, true
+	}
 	documents = make([]analyze.Document, 0, len(l.objects)+len(l.foreign))
 	for k, o := range l.objects {
 		documents = append(documents, analyze.Document{Key: k, Object: o})

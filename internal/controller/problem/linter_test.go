@@ -48,6 +48,21 @@ func TestLinterWarningLastsUntilPolicyOrTargetIsDeleted(t *testing.T) {
 	}
 }
 
+func TestLinterReportsBackendTLSPolicyWithoutForeignObjects(t *testing.T) {
+	l, route := linterWithPolicy(1)
+	l.SetForeign("policy.yaml", nil)
+	policy := &gatewayv1.BackendTLSPolicy{}
+	policy.Spec.TargetRefs = []gatewayv1.LocalPolicyTargetReferenceWithSectionName{{
+		LocalPolicyTargetReference: gatewayv1.LocalPolicyTargetReference{Group: gatewayv1.GroupName, Kind: "HTTPRoute", Name: gatewayv1.ObjectName(route.Key.Name)},
+	}}
+	key := object.Key{Kind: object.BackendTLSPolicy, Namespace: "shop", Name: "tls"}
+	for i, c := range []object.Change{{Key: key}, {Key: key, Object: policy}, {Key: key, Object: policy}, {Key: key}, {Key: key, Object: policy}} {
+		if l.Observe([]object.Change{c}); (len(l.List()) == 1) != (c.Object != nil) {
+			t.Errorf("after change %d: %v", i, l.List())
+		}
+	}
+}
+
 // BenchmarkLinter measures the work on the propagation path (observe) and in the background (pass).
 func BenchmarkLinter(b *testing.B) {
 	for _, routes := range []int{10, 3000} {
