@@ -41,9 +41,11 @@ func main() {
 	flag.StringVar(&o.aetherctl, "aetherctl", "bin/aetherctl", "path of aetherctl; the other binaries must be in the same directory")
 	flag.StringVar(&o.envoy, "envoy", os.Getenv("AETHER_ENVOY"), "path of Envoy")
 	flag.IntVar(&o.edits, "edits", 40, "number of timed changes in each measurement")
-	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all; with -baseline: standalone,routes,policy)
+	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all but prices; with -baseline: standalone,routes,policy)
   standalone  propagation of a new route in standalone mode
   collector   request latency while the telemetry collector is up, down or hung
+  proxy       requests per second of Envoy's CPU time, against a minimal Envoy configuration
+  prices      instructions per request of each filter and setting (needs valgrind)
   routes      propagation of a new route on Kubernetes
   policy      CPU time per request of a route without a policy, next to routes with policies (only with -baseline)
   burst       status writes when many routes are created at once
@@ -72,7 +74,7 @@ func runAll(ctx context.Context, o options) error {
 	if min(o.edits, o.writers, o.routes, o.rounds, o.proxies) < 1 {
 		return errors.New("-edits, -writers, -routes, -rounds and -proxies must be at least 1")
 	}
-	all := "standalone,collector,routes,burst,rest,meshconfig,fleet,scale"
+	all := "standalone,collector,proxy,routes,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {
 		all = "standalone,routes,policy"
 	}
@@ -83,6 +85,10 @@ func runAll(ctx context.Context, o options) error {
 			err = errors.New("-baseline is required")
 		case name == "policy":
 			err = policyCost(ctx, o)
+		case name == "proxy":
+			err = proxyCost(ctx, o)
+		case name == "prices":
+			err = prices(ctx, o)
 		case o.baseline != "":
 			err = paired(ctx, name, o)
 		case name == "standalone":
