@@ -59,7 +59,9 @@ func statsConfig(mesh bool) *metricsv3.StatsConfig {
 	}
 	var keep []*matcherv3.StringMatcher
 	for _, p := range includedPrefixes() {
-		keep = append(keep, &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: p}})
+		// Envoy compares case-sensitive prefixes that end in a dot whenever it looks a metric up by name, which it
+		// does several times per request. It evaluates all other patterns once per name, and caches the result.
+		keep = append(keep, &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: p}, IgnoreCase: true})
 	}
 	for _, s := range suffixes {
 		keep = append(keep, &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Suffix{Suffix: s}})
