@@ -116,6 +116,29 @@ func replace(kind route.ChangeKind, with string) route.PathChange {
 	return route.PathChange{Kind: kind, Value: with}
 }
 
+// Envoy joins Host headers with a comma. The result can still match a wildcard or, after a port, an exact host.
+func TestSeveralHostHeadersAreRejectedOnEveryRoute(t *testing.T) {
+	f := serveFiltered(t, envoy.Route{Name: "ns/r/0/0", Backends: to("ns/a/80")})
+	for mode, port := range f.ports {
+		for _, hosts := range [][]string{
+			{"Host: f.example", "Host: f.example"},
+			{"Host: f.example:80", "Host: other.example"},
+			{"Host: F.example:80", "Host: other.example"},
+			{"Host: other.example", "Host: x.w.example"},
+			{"Host: other.example,x.w.example"},
+		} {
+			for _, line := range []string{"GET / HTTP/1.1", "POST / HTTP/1.1"} {
+				if got := sendRequest(t, port, append([]string{line}, hosts...)...); got.Status != 403 {
+					t.Errorf("%s, %s, %q: got %d, want 403", mode, line, hosts, got.Status)
+				}
+			}
+		}
+	}
+	if got := f.a.seen(); len(got) > 0 {
+		t.Errorf("the backend received %v", got)
+	}
+}
+
 func TestHeadersAreChanged(t *testing.T) {
 	f := serveFiltered(t,
 		envoy.Route{

@@ -136,9 +136,6 @@ func (s Scope) filterConfig() (map[string]*anypb.Any, error) {
 	}
 	// The fallback filter must run only for requests that matched no route.
 	config[hcm.FallbackFilter], err = wire.Pack(&routev3.FilterConfig{Disabled: true})
-	if s.PerHost {
-		config[hcm.SessionFilter] = config[hcm.FallbackFilter]
-	}
 	return config, err
 }
 

@@ -29,14 +29,14 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	if c.PerHost {
 		key = ScopeKey(c.Table, authority)
 	}
-	list := []*mutationv3.HeaderMutation{set(ScopeHeader, key, overwrite), removePrefix(envoyHeaders), set(PolicyHeader, "1", add)}
-	list = append(list, c.removeAliases()...)
+	// The removals come first, because some of them examine every header.
+	list := append([]*mutationv3.HeaderMutation{removePrefix(envoyHeaders)}, c.removeAliases()...)
 	action := ifAbsent
 	if c.TrustedHops == 0 {
-		action = overwrite
+		action = add // the client's values are already removed
 		list = append(list, removeForwardingHeaders()...)
 	}
-	list = append(list, set("x-forwarded-host", authority, action))
+	list = append(list, set(ScopeHeader, key, overwrite), set(PolicyHeader, "1", add), set("x-forwarded-host", authority, action))
 	if c.Port != 0 {
 		list = append(list, set("x-forwarded-port", strconv.FormatUint(uint64(c.Port), 10), action))
 	}
@@ -53,6 +53,15 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 		Name:        "envoy.http.early_header_mutation.header_mutation",
 		TypedConfig: config,
 	}, err
+}
+
+// forwardedHops returns the position of the client address in X-Forwarded-For, counted from the end, where the
+// appended peer is 1. It returns 0 if that is the connection's remote address, which Envoy need not parse again.
+func (c Config) forwardedHops() uint32 {
+	if c.TrustedHops == 0 && !c.Direct {
+		return 0
+	}
+	return c.TrustedHops + 1
 }
 
 // envoyHeaders is the prefix of headers that would let a client control this Envoy or an upstream one.

@@ -9,6 +9,7 @@ import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	corsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/cors/v3"
+	chainv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/filter_chain/v3"
 	luav3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/lua/v3"
 	routerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/router/v3"
 	sessionv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/stateful_session/v3"
@@ -34,8 +35,7 @@ const (
 	// individually.
 	CORSFilter = "envoy.filters.http.cors"
 
-	// SessionFilter is the name of the filter for session persistence. It exists only for the requests
-	// of routes that configure it, and for those that pass the FallbackFilter.
+	// SessionFilter is the name of the filter for session persistence. Routes configure it individually.
 	SessionFilter = "aether.session"
 
 	managerFilter = "envoy.filters.network.http_connection_manager"
@@ -104,8 +104,8 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		Tracing:                       tracing,
 
 		UseRemoteAddress:             wrapperspb.Bool(true),
-		SkipXffAppend:                true,              // earlyMutation already appended the peer
-		XffNumTrustedHops:            c.TrustedHops + 1, // the appended peer counts as one hop
+		SkipXffAppend:                true, // earlyMutation already appended the peer
+		XffNumTrustedHops:            c.forwardedHops(),
 		InternalAddressConfig:        noInternalAddresses(),
 		NormalizePath:                wrapperspb.Bool(true),
 		MergeSlashes:                 false,
@@ -133,62 +133,44 @@ func noInternalAddresses() *hcmv3.HttpConnectionManager_InternalAddressConfig {
 	}}
 }
 
-// httpFilters returns the HTTP filter chain. In per-host mode, every filter must be enabled by default and
-// harmless for routes that do not configure it. A filter that only routes enable could be bypassed, because
-// the fallback script selects the route after Envoy has built the request's filter chain.
+// httpFilters returns the HTTP filter chain. In per-host mode, a request without a route must pass every filter,
+// so each must be harmless for routes that do not configure it. A filter that only routes enable could be
+// bypassed, because the fallback script selects the route after Envoy has built the request's filter chain.
 func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
+	var p wire.Packer
 	var filters []*hcmv3.HttpFilter
-	add := func(name string, m wire.Message) error {
-		config, err := wire.Pack(m)
-		filters = append(filters, &hcmv3.HttpFilter{
-			Name:       name,
-			ConfigType: &hcmv3.HttpFilter_TypedConfig{TypedConfig: config},
-		})
-		return err
-	}
-	if err := add(guardFilter, guard()); err != nil {
-		return nil, err
-	}
+	use := func(name string, m wire.Message) { filters = append(filters, httpFilter(&p, name, m)) }
+	use(guardFilter, guard(&p))
 	if c.PerHost {
-		if err := add(FallbackFilter, &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)}); err != nil {
-			return nil, err
-		}
+		use(FallbackFilter, &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)})
 	}
-	if err := add(trailerFilter, c.trailers()); err != nil {
-		return nil, err
-	}
+	use(trailerFilter, c.trailers())
 	if c.Collector {
 		sample, err := c.sample()
-		if err != nil {
-			return nil, err
-		}
-		if err := add(sampleFilter, sample); err != nil {
-			return nil, err
-		}
+		p.Check(err)
+		use(sampleFilter, sample)
 	}
-	if err := add(CORSFilter, &corsv3.Cors{}); err != nil {
-		return nil, err
-	}
+	filters = append(filters, c.optional(&p, CORSFilter, &corsv3.Cors{})...)
 	policies, err := stage.Filter()
-	if err != nil {
-		return nil, err
-	}
-	if err := add(stage.FilterName, policies); err != nil {
-		return nil, err
-	}
-	if err := add(SessionFilter, &sessionv3.StatefulSession{}); err != nil {
-		return nil, err
-	}
-	filters[len(filters)-1].Disabled = !c.PerHost // in per-host mode, the scopes disable it
+	p.Check(err)
+	use(stage.FilterName, policies)
+	filters = append(filters, c.optional(&p, SessionFilter, &sessionv3.StatefulSession{})...)
 	retry, err := retryIdempotent()
-	if err != nil {
-		return nil, err
+	p.Check(err)
+	use(retryFilter, retry)
+	use("envoy.filters.http.router", &routerv3.Router{SuppressEnvoyHeaders: true})
+	return filters, p.Err()
+}
+
+// optional returns a filter that Envoy creates only for the routes that configure it. In per-host mode, a copy
+// serves the requests that matched no route. The copy's wrapper is named FallbackFilter, so that scopes need no
+// further entry to disable it.
+func (c Config) optional(p *wire.Packer, name string, m wire.Message) []*hcmv3.HttpFilter {
+	filter := httpFilter(p, name, m)
+	filter.Disabled = true
+	if !c.PerHost {
+		return []*hcmv3.HttpFilter{filter}
 	}
-	if err := add(retryFilter, retry); err != nil {
-		return nil, err
-	}
-	if err := add("envoy.filters.http.router", &routerv3.Router{SuppressEnvoyHeaders: true}); err != nil {
-		return nil, err
-	}
-	return filters, nil
+	wrapper := &chainv3.FilterChainConfig{DefaultFilterChain: &chainv3.FilterChain{Filters: []*corev3.TypedExtensionConfig{p.Extension(name, m)}}}
+	return []*hcmv3.HttpFilter{filter, httpFilter(p, FallbackFilter, wrapper)}
 }

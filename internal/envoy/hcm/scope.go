@@ -18,7 +18,7 @@ const (
 	ScopeHeader = "x-aether-scope"
 
 	// FallbackFilter is the name of the Lua filter that retries a failed scope lookup. Every scope
-	// disables it, so it runs only for requests that matched no route.
+	// disables the filters with this name, so they run only for requests that matched no route.
 	FallbackFilter = "aether.miss"
 
 	// AnyHost is the host part of the scope key when one scope holds all hosts of a table.
@@ -39,23 +39,29 @@ const (
 //
 // The call to handle:metadata() triggers the new lookup; routeName() alone would return the old
 // result. All routes are named, so an empty name means no match. The table name comes from the first
-// part of the scope header, which clients cannot control.
+// part of the scope header, which clients cannot control. The script uses no Lua patterns, because
+// LuaJIT does not compile them.
 const fallbackScript = `function envoy_on_request(handle)
   local headers = handle:headers()
-  local prefix, host = string.match(headers:get("` + ScopeHeader + `") or "", "^([^|]*)|([^:]*)")
-  if prefix == nil then
+  local key = headers:get("` + ScopeHeader + `") or ""
+  local bar = key:find("|", 1, true)
+  if bar == nil then
     return
   end
-  local plain = string.match(string.lower(host), "^(.-)%.?$")
+  local prefix, host = key:sub(1, bar), key:sub(bar + 1, (key:find("` + keyEnd + `", bar, true) or 0) - 1)
+  local plain = host:lower()
+  if plain:sub(-1) == "." then
+    plain = plain:sub(1, -2)
+  end
   if plain ~= host then
-    headers:replace("` + ScopeHeader + `", prefix .. "|" .. plain)
+    headers:replace("` + ScopeHeader + `", prefix .. plain)
     handle:clearRouteCache()
     handle:metadata()
     if handle:streamInfo():routeName() ~= "" then
       return
     end
   end
-  headers:replace("` + ScopeHeader + `", prefix .. "|` + OtherHosts + `")
+  headers:replace("` + ScopeHeader + `", prefix .. "` + OtherHosts + `")
   handle:clearRouteCache()
 end
 `

@@ -289,18 +289,9 @@ filter_chains:
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.http.early_header_mutation.header_mutation.v3.HeaderMutation
           mutations:
-          - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
-              header:
-                key: x-aether-scope
-                value: shop/web/80|*
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
-          - append:
-              header:
-                key: x-envoy-aether-policy
-                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -309,10 +300,17 @@ filter_chains:
           - append:
               append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
+                key: x-aether-scope
+                value: shop/web/80|*
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
+          - append:
+              header:
                 key: x-forwarded-host
                 value: '%REQ(:AUTHORITY)%'
           - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
                 key: x-forwarded-port
                 value: "80"
@@ -335,18 +333,40 @@ filter_chains:
       http_filters:
       - name: aether.guard
         typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
-          rules:
-            action: DENY
-            policies:
-              several-hosts:
-                permissions:
-                - header:
-                    name: :authority
-                    string_match:
-                      contains: ','
-                principals:
-                - any: true
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.guard
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
+              rules:
+                action: DENY
+                policies:
+                  several-hosts:
+                    permissions:
+                    - header:
+                        name: :authority
+                        string_match:
+                          contains: ','
+                    principals:
+                    - any: true
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: authority
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: :authority
+                      value_match:
+                        contains: ','
       - name: aether.trailers
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -437,7 +457,8 @@ filter_chains:
                         header_name: x-aether-scope
                     value_match:
                       prefix: shop/web/80|
-      - name: envoy.filters.http.cors
+      - disabled: true
+        name: envoy.filters.http.cors
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
       - name: aether.policy
@@ -684,7 +705,6 @@ filter_chains:
       upgrade_configs:
       - upgrade_type: websocket
       use_remote_address: true
-      xff_num_trusted_hops: 1
   name: shop/web/80
 name: shop/web/80
 per_connection_buffer_limit_bytes: 32768

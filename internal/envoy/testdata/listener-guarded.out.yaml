@@ -146,18 +146,9 @@ filter_chains:
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.http.early_header_mutation.header_mutation.v3.HeaderMutation
           mutations:
-          - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
-              header:
-                key: x-aether-scope
-                value: shop/web/any|*
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
-          - append:
-              header:
-                key: x-envoy-aether-policy
-                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -166,10 +157,17 @@ filter_chains:
           - append:
               append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
+                key: x-aether-scope
+                value: shop/web/any|*
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
+          - append:
+              header:
                 key: x-forwarded-host
                 value: '%REQ(:AUTHORITY)%'
           - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
                 key: x-forwarded-port
                 value: "443"
@@ -180,18 +178,40 @@ filter_chains:
       http_filters:
       - name: aether.guard
         typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
-          rules:
-            action: DENY
-            policies:
-              several-hosts:
-                permissions:
-                - header:
-                    name: :authority
-                    string_match:
-                      contains: ','
-                principals:
-                - any: true
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.guard
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
+              rules:
+                action: DENY
+                policies:
+                  several-hosts:
+                    permissions:
+                    - header:
+                        name: :authority
+                        string_match:
+                          contains: ','
+                    principals:
+                    - any: true
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: authority
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: :authority
+                      value_match:
+                        contains: ','
       - name: aether.trailers
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -215,7 +235,8 @@ filter_chains:
             - remove: trailer
             - remove: transfer-encoding
             - remove: upgrade
-      - name: envoy.filters.http.cors
+      - disabled: true
+        name: envoy.filters.http.cors
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
       - name: aether.policy
@@ -382,7 +403,6 @@ filter_chains:
       upgrade_configs:
       - upgrade_type: websocket
       use_remote_address: true
-      xff_num_trusted_hops: 1
   name: shop/web/any
   transport_socket:
     name: envoy.transport_sockets.tls
@@ -543,18 +563,9 @@ filter_chains:
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.http.early_header_mutation.header_mutation.v3.HeaderMutation
           mutations:
-          - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
-              header:
-                key: x-aether-scope
-                value: shop/web/any|*
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
-          - append:
-              header:
-                key: x-envoy-aether-policy
-                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -563,10 +574,17 @@ filter_chains:
           - append:
               append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
+                key: x-aether-scope
+                value: shop/web/any|*
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
+          - append:
+              header:
                 key: x-forwarded-host
                 value: '%REQ(:AUTHORITY)%'
           - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
                 key: x-forwarded-port
                 value: "443"
@@ -577,18 +595,40 @@ filter_chains:
       http_filters:
       - name: aether.guard
         typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
-          rules:
-            action: DENY
-            policies:
-              several-hosts:
-                permissions:
-                - header:
-                    name: :authority
-                    string_match:
-                      contains: ','
-                principals:
-                - any: true
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.guard
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
+              rules:
+                action: DENY
+                policies:
+                  several-hosts:
+                    permissions:
+                    - header:
+                        name: :authority
+                        string_match:
+                          contains: ','
+                    principals:
+                    - any: true
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: authority
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: :authority
+                      value_match:
+                        contains: ','
       - name: aether.trailers
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -612,7 +652,8 @@ filter_chains:
             - remove: trailer
             - remove: transfer-encoding
             - remove: upgrade
-      - name: envoy.filters.http.cors
+      - disabled: true
+        name: envoy.filters.http.cors
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
       - name: aether.policy
@@ -947,18 +988,9 @@ filter_chains:
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.http.early_header_mutation.header_mutation.v3.HeaderMutation
           mutations:
-          - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
-              header:
-                key: x-aether-scope
-                value: shop/web/https|*
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
-          - append:
-              header:
-                key: x-envoy-aether-policy
-                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -967,10 +999,17 @@ filter_chains:
           - append:
               append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
+                key: x-aether-scope
+                value: shop/web/https|*
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
+          - append:
+              header:
                 key: x-forwarded-host
                 value: '%REQ(:AUTHORITY)%'
           - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
                 key: x-forwarded-port
                 value: "443"
@@ -981,18 +1020,40 @@ filter_chains:
       http_filters:
       - name: aether.guard
         typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
-          rules:
-            action: DENY
-            policies:
-              several-hosts:
-                permissions:
-                - header:
-                    name: :authority
-                    string_match:
-                      contains: ','
-                principals:
-                - any: true
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.guard
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
+              rules:
+                action: DENY
+                policies:
+                  several-hosts:
+                    permissions:
+                    - header:
+                        name: :authority
+                        string_match:
+                          contains: ','
+                    principals:
+                    - any: true
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: authority
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: :authority
+                      value_match:
+                        contains: ','
       - name: aether.trailers
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -1016,7 +1077,8 @@ filter_chains:
             - remove: trailer
             - remove: transfer-encoding
             - remove: upgrade
-      - name: envoy.filters.http.cors
+      - disabled: true
+        name: envoy.filters.http.cors
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
       - name: aether.policy
@@ -1183,7 +1245,6 @@ filter_chains:
       upgrade_configs:
       - upgrade_type: websocket
       use_remote_address: true
-      xff_num_trusted_hops: 1
   name: shop/web/https
   transport_socket:
     name: envoy.transport_sockets.tls
@@ -1349,18 +1410,9 @@ filter_chains:
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.http.early_header_mutation.header_mutation.v3.HeaderMutation
           mutations:
-          - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
-              header:
-                key: x-aether-scope
-                value: shop/web/https|*
           - remove_on_match:
               key_matcher:
                 prefix: x-envoy-
-          - append:
-              header:
-                key: x-envoy-aether-policy
-                value: "1"
           - remove_on_match:
               key_matcher:
                 prefix: x-forwarded-
@@ -1369,10 +1421,17 @@ filter_chains:
           - append:
               append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
+                key: x-aether-scope
+                value: shop/web/https|*
+          - append:
+              header:
+                key: x-envoy-aether-policy
+                value: "1"
+          - append:
+              header:
                 key: x-forwarded-host
                 value: '%REQ(:AUTHORITY)%'
           - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
                 key: x-forwarded-port
                 value: "443"
@@ -1383,18 +1442,40 @@ filter_chains:
       http_filters:
       - name: aether.guard
         typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
-          rules:
-            action: DENY
-            policies:
-              several-hosts:
-                permissions:
-                - header:
-                    name: :authority
-                    string_match:
-                      contains: ','
-                principals:
-                - any: true
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.guard
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
+              rules:
+                action: DENY
+                policies:
+                  several-hosts:
+                    permissions:
+                    - header:
+                        name: :authority
+                        string_match:
+                          contains: ','
+                    principals:
+                    - any: true
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: authority
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: :authority
+                      value_match:
+                        contains: ','
       - name: aether.trailers
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -1418,7 +1499,8 @@ filter_chains:
             - remove: trailer
             - remove: transfer-encoding
             - remove: upgrade
-      - name: envoy.filters.http.cors
+      - disabled: true
+        name: envoy.filters.http.cors
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
       - name: aether.policy

@@ -139,14 +139,14 @@ filter_chains:
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.http.early_header_mutation.header_mutation.v3.HeaderMutation
           mutations:
+          - remove_on_match:
+              key_matcher:
+                prefix: x-envoy-
           - append:
               append_action: OVERWRITE_IF_EXISTS_OR_ADD
               header:
                 key: x-aether-scope
                 value: shop/web/80|%REQ(:AUTHORITY)%
-          - remove_on_match:
-              key_matcher:
-                prefix: x-envoy-
           - append:
               header:
                 key: x-envoy-aether-policy
@@ -163,18 +163,40 @@ filter_chains:
       http_filters:
       - name: aether.guard
         typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
-          rules:
-            action: DENY
-            policies:
-              several-hosts:
-                permissions:
-                - header:
-                    name: :authority
-                    string_match:
-                      contains: ','
-                principals:
-                - any: true
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.guard
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
+              rules:
+                action: DENY
+                policies:
+                  several-hosts:
+                    permissions:
+                    - header:
+                        name: :authority
+                        string_match:
+                          contains: ','
+                    principals:
+                    - any: true
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: authority
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: :authority
+                      value_match:
+                        contains: ','
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
@@ -182,20 +204,25 @@ filter_chains:
             inline_string: |
               function envoy_on_request(handle)
                 local headers = handle:headers()
-                local prefix, host = string.match(headers:get("x-aether-scope") or "", "^([^|]*)|([^:]*)")
-                if prefix == nil then
+                local key = headers:get("x-aether-scope") or ""
+                local bar = key:find("|", 1, true)
+                if bar == nil then
                   return
                 end
-                local plain = string.match(string.lower(host), "^(.-)%.?$")
+                local prefix, host = key:sub(1, bar), key:sub(bar + 1, (key:find(":", bar, true) or 0) - 1)
+                local plain = host:lower()
+                if plain:sub(-1) == "." then
+                  plain = plain:sub(1, -2)
+                end
                 if plain ~= host then
-                  headers:replace("x-aether-scope", prefix .. "|" .. plain)
+                  headers:replace("x-aether-scope", prefix .. plain)
                   handle:clearRouteCache()
                   handle:metadata()
                   if handle:streamInfo():routeName() ~= "" then
                     return
                   end
                 end
-                headers:replace("x-aether-scope", prefix .. "|*others")
+                headers:replace("x-aether-scope", prefix .. "*others")
                 handle:clearRouteCache()
               end
       - name: aether.trailers
@@ -221,9 +248,18 @@ filter_chains:
             - remove: trailer
             - remove: transfer-encoding
             - remove: upgrade
-      - name: envoy.filters.http.cors
+      - disabled: true
+        name: envoy.filters.http.cors
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
+          default_filter_chain:
+            filters:
+            - name: envoy.filters.http.cors
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
       - name: aether.policy
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -253,9 +289,18 @@ filter_chains:
             - name: aether.policy.content
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-      - name: aether.session
+      - disabled: true
+        name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
+          default_filter_chain:
+            filters:
+            - name: aether.session
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher

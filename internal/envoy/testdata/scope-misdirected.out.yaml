@@ -18,9 +18,6 @@ route_configuration:
     aether.policy:
       '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
       disabled: true
-    aether.session:
-      '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
-      disabled: true
   validate_clusters: false
   virtual_hosts:
   - domains:

@@ -11,6 +11,7 @@ import (
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	statsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/stats/v3"
+	chainv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/filter_chain/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	earlyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/early_header_mutation/header_mutation/v3"
 	upstreamv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/upstreams/http/v3"
@@ -47,10 +48,18 @@ func (c Config) Filters() []Item {
 			continue
 		}
 		items = append(items, setting("filter "+f.GetName(), func(c Config) {
-			c.manager.HttpFilters = slices.DeleteFunc(c.manager.HttpFilters, func(o *hcmv3.HttpFilter) bool { return o.GetName() == f.GetName() })
+			c.manager.HttpFilters = slices.DeleteFunc(c.manager.HttpFilters, func(o *hcmv3.HttpFilter) bool { return filterName(o) == f.GetName() })
 		}))
 	}
 	return items
+}
+
+// filterName returns the name of a filter, or that of its original if it is a copy for the second lookup.
+func filterName(f *hcmv3.HttpFilter) string {
+	if wrapper := (&chainv3.FilterChainConfig{}); f.GetName() == hcm.FallbackFilter && f.GetTypedConfig().UnmarshalTo(wrapper) == nil {
+		return wrapper.GetDefaultFilterChain().GetFilters()[0].GetName()
+	}
+	return f.GetName()
 }
 
 // Items returns every item that a request for the exact host can do without.

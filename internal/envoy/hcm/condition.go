@@ -1,0 +1,43 @@
+package hcm
+
+import (
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
+	matchingv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/common/matching/v3"
+	actionv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/matcher/action/v3"
+	inputv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
+
+	"aether.io/aether/internal/envoy/wire"
+)
+
+type predicate = matchv3.Matcher_MatcherList_Predicate
+
+// onlyIf wraps a filter so that Envoy skips it for requests that do not meet the condition.
+func onlyIf(p *wire.Packer, condition *predicate, name string, filter wire.Message) *matchingv3.ExtensionWithMatcher {
+	skipOthers := &matchv3.Matcher_MatcherList{Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{
+		Predicate: &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: condition}},
+		OnMatch:   &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: p.MatcherExtension("skip", &actionv3.SkipFilter{})}},
+	}}}
+	return &matchingv3.ExtensionWithMatcher{
+		ExtensionConfig: p.Extension(name, filter),
+		XdsMatcher:      &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: skipOthers}},
+	}
+}
+
+// pseudoHeader matches requests by the value of a pseudo-header. name omits the colon.
+func pseudoHeader(p *wire.Packer, name string, value *matchv3.StringMatcher) *predicate {
+	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
+		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
+			Input:   p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: ":" + name}),
+			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: value},
+		},
+	}}
+}
+
+// methodIn matches requests that have one of two or more methods.
+func methodIn(p *wire.Packer, methods ...string) *predicate {
+	list := &matchv3.Matcher_MatcherList_Predicate_PredicateList{}
+	for _, method := range methods {
+		list.Predicate = append(list.Predicate, pseudoHeader(p, "method", &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Exact{Exact: method}}))
+	}
+	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_OrMatcher{OrMatcher: list}}
+}
