@@ -37,10 +37,12 @@ func main() {
 	flag.StringVar(&o.aetherctl, "aetherctl", "bin/aetherctl", "path of aetherctl; the other binaries must be in the same directory")
 	flag.StringVar(&o.envoy, "envoy", os.Getenv("AETHER_ENVOY"), "path of Envoy")
 	flag.IntVar(&o.edits, "edits", 40, "number of timed changes in each measurement")
-	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all but policy; with -baseline: standalone,routes,policy)
+	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all but policy and prices; with -baseline: standalone,routes,policy)
   standalone  start time, memory and propagation of a new route in standalone mode, as the routes grow to -largest
   memory      the controller's memory on Kubernetes, as the routes grow to -largest (not with -cluster)
   collector   request latency while the telemetry collector is up, down or hung
+  proxy       requests per second of Envoy's CPU time, against a minimal Envoy configuration
+  prices      instructions per request of each filter and setting (needs valgrind)
   routes      propagation of a new route on Kubernetes, with the mesh enabled and policies present
   edits       the API server's share of that propagation, and responses while a route is edited (routes runs this with -cluster)
   policy      CPU time per request of a route without a policy, next to routes with policies
@@ -75,7 +77,7 @@ func runAll(ctx context.Context, o options) error {
 	if o.largest < 10 {
 		return errors.New("-largest must be at least 10")
 	}
-	all := "standalone,collector,routes,edits,memory,burst,rest,meshconfig,fleet,scale"
+	all := "standalone,collector,proxy,routes,edits,memory,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {
 		all = "standalone,routes,policy"
 	}
@@ -85,6 +87,10 @@ func runAll(ctx context.Context, o options) error {
 		switch {
 		case name == "policy":
 			err = policyCost(ctx, o)
+		case name == "proxy":
+			err = proxyCost(ctx, o)
+		case name == "prices":
+			err = prices(ctx, o)
 		case name == "routes" && o.cluster == "":
 			err = paired(ctx, o)
 		case name == "standalone":
