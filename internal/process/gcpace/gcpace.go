@@ -13,8 +13,8 @@ const (
 	// heapBudget is the heap size in bytes, garbage included, that is exceeded only if the live heap requires it.
 	// With fragmentation, the runtime and the code, it amounts to about 550 MiB of resident memory.
 	heapBudget = 384 << 20
-	// minGarbage is the least garbage, in bytes, that the budget leaves between two collections.
-	minGarbage = 24 << 20
+	// minPercent bounds the CPU time of collection for a live heap that nearly fills the budget.
+	minPercent = 10
 )
 
 // phase holds the settings for one part of a program's life.
@@ -32,8 +32,8 @@ var (
 // percent returns the percentage for a live heap of the given number of bytes. A heap that outgrows the
 // budget may add half of the excess in garbage, so that the CPU time of collection stays bounded.
 func (p phase) percent(live int64) int {
-	garbage := max(heapBudget-live, minGarbage, (live-heapBudget)/2)
-	return int(min(int64(p.maxPercent), 100*garbage/max(live, 1)))
+	garbage := max(heapBudget-live, (live-heapBudget)/2)
+	return max(minPercent, int(min(int64(p.maxPercent), 100*garbage/max(live, 1))))
 }
 
 // Run adapts the percentage to the live heap until ctx is done. It allows more garbage until loaded is closed,

@@ -11,7 +11,7 @@ func TestPercentIsLowestWhenTheHeapFillsItsBudget(t *testing.T) {
 		liveMiB          int64
 		loading, running int
 	}{
-		{0, 100, 50}, {100, 100, 50}, {240, 60, 50}, {320, 20, 20}, {400, 6, 6}, {768, 25, 25}, {64 << 10, 49, 49},
+		{0, 100, 50}, {100, 100, 50}, {240, 60, 50}, {320, 20, 20}, {400, 10, 10}, {768, 25, 25}, {64 << 10, 49, 49},
 	} {
 		if l, r := loading.percent(c.liveMiB<<20), running.percent(c.liveMiB<<20); l != c.loading || r != c.running {
 			t.Errorf("%d MiB: %d%% while loading and %d%% afterwards, want %d%% and %d%%", c.liveMiB, l, r, c.loading, c.running)
