@@ -128,6 +128,9 @@ func (s Scope) filterConfig() (map[string]*anypb.Any, error) {
 	for _, v := range s.VirtualHosts {
 		for i := range v.Routes {
 			chains.Add(v.Routes[i].Chains, v.Host)
+			for _, h := range v.Routes[i].Headers {
+				chains.Rerouted = chains.Rerouted || hcm.ChangedBySampling(h.Name)
+			}
 		}
 	}
 	config, err := chains.Encode()

@@ -3,6 +3,7 @@ package hcm
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
@@ -78,6 +79,13 @@ const (
 	traceState  = "tracestate"
 	savedPrefix = "x-aether-"
 )
+
+// ChangedBySampling reports whether a request header can differ between the first route lookup and the one
+// that follows sampling. name must be lower case.
+func ChangedBySampling(name string) bool {
+	name = strings.TrimPrefix(name, savedPrefix)
+	return name == traceParent || name == traceState || name == ForceTraceHeader
+}
 
 // sampledParent is the traceparent header that makes the current span the parent of the next.
 const sampledParent = "00-%TRACE_ID%-%SPAN_ID%-01"

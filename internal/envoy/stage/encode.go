@@ -57,6 +57,10 @@ func Select(chains []Chain, host string) (map[string]*anypb.Any, error) {
 
 // Set collects the chains of one route scope. The zero value is empty.
 type Set struct {
+	// Rerouted means that a request can move to another route of the scope after its filters were created.
+	// Every request then passes the stages.
+	Rerouted bool
+
 	instances [count]map[string]*matchv3.Matcher_OnMatch
 	used      bool
 }
@@ -80,6 +84,9 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 	config := map[string]*anypb.Any{FilterName: off}
 	if !s.used {
 		return config, packer.Err()
+	}
+	if s.Rerouted {
+		delete(config, FilterName)
 	}
 	for at := range count {
 		if config[at.filter()] = off; len(s.instances[at]) == 0 {
