@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"aether.io/aether/test/bench/plot"
@@ -74,6 +75,7 @@ func rotate(all []series, d routeDirectory, rounds int) error {
 	for round := range rounds {
 		for i := range all {
 			s := all[(round+i)%len(all)]
+			syscall.Sync() // flush the previous start's files, which would slow this one
 			f, err := s.measure(d)
 			if err != nil {
 				return fmt.Errorf("%s at %d routes: %w", s.name, d.routes, err)
