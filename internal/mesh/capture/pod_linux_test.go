@@ -184,7 +184,8 @@ func expectAlive(t *testing.T, conns ...net.Conn) {
 	}
 }
 
-// addIPv6 gives the pod an address that is usable at once.
+// addIPv6 gives the pod an address that is usable at once. Each test needs its own addresses, because the kernel
+// removes namespaces asynchronously, and the pods of an earlier test may still answer.
 func (p pod) addIPv6(t *testing.T, address string) netip.Addr {
 	t.Helper()
 	ip := netip.MustParseAddr(address)

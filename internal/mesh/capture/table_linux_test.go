@@ -93,8 +93,8 @@ func TestOneSourcePortReachesTwoServices(t *testing.T) {
 
 func TestStrictRefusesPlaintext(t *testing.T) {
 	p, peer, prober := newPod(t), newPod(t), newPod(t)
-	own6, prober6 := p.addIPv6(t, "fd00::1"), prober.addIPv6(t, "fd00::3")
-	peer.addIPv6(t, "fd00::2")
+	own6, prober6 := p.addIPv6(t, "fd00::11"), prober.addIPv6(t, "fd00::13")
+	peer.addIPv6(t, "fd00::12")
 	port6 := func(port uint16) netip.AddrPort { return netip.AddrPortFrom(own6, port) }
 	rules := Rules{
 		Destinations: NewDestinations(ports(peer.port(80)), nil, nil),
