@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
 
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/test/bench/rig"
 )
 
@@ -55,8 +56,7 @@ func Memory(ctx context.Context, r *rig.Rig, out io.Writer, sizes []int, baselin
 		if err := errors.Join(r.KillController(), side.start()); err != nil {
 			return err
 		}
-		// A new route serves only once the restarted controller has loaded all others.
-		if err := g.growTo(ctx, g.routes+1); err != nil {
+		if err := g.awaitRestart(ctx); err != nil {
 			return fmt.Errorf("restart %s: %w", side.name, err)
 		}
 		if err := report(sizes[len(sizes)-1], side.name+", after a restart"); err != nil {
@@ -86,8 +86,26 @@ func (g *growing) growTo(ctx context.Context, n int) error {
 			return err
 		}
 	}
+	return g.awaitServing(ctx)
+}
+
+// awaitRestart adds a route, which serves only once the restarted controller has loaded all others. It then
+// waits for a fixed time instead of for the statuses, because another revision may rewrite all of them.
+func (g *growing) awaitRestart(ctx context.Context) error {
+	if err := g.rig.API.Create(ctx, twoRules(g.routes)); err != nil {
+		return err
+	}
+	g.routes++
+	if err := g.awaitServing(ctx); err != nil {
+		return fmt.Errorf("wait for a new route: %w", err)
+	}
+	return run.Sleep(ctx, 15*time.Second)
+}
+
+// awaitServing waits until the newest route responds with 200.
+func (g *growing) awaitServing(ctx context.Context) error {
 	return wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, 5*time.Minute, true, func(ctx context.Context) (bool, error) {
-		code, _ := g.client.get(ctx, host(n-1))
+		code, _ := g.client.get(ctx, host(g.routes-1))
 		return code == http.StatusOK, nil
 	})
 }
