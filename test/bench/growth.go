@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"aether.io/aether/test/bench/plot"
-	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -26,7 +25,7 @@ type series struct {
 
 // growth compares the baseline revision, this tree and the floor in standalone mode, at each size.
 func growth(ctx context.Context, o options) error {
-	dir, err := build.Revision(ctx, ".", o.baseline, os.Stderr)
+	programs, err := o.baselinePrograms(ctx)
 	if err != nil {
 		return err
 	}
@@ -44,7 +43,7 @@ func growth(ctx context.Context, o options) error {
 		return series{name, func(d routeDirectory) (footprint, error) { return d.measure(ctx, aetherctl, o) }, map[int][]footprint{}}
 	}
 	all := []series{
-		revision(o.baseline, filepath.Join(dir, "bin", "aetherctl")), revision("this tree", o.aetherctl),
+		revision(o.baseline, filepath.Join(programs, "aetherctl")), revision("this tree", o.aetherctl),
 		{"floor", func(d routeDirectory) (footprint, error) { return floor(ctx, o.envoy, backend.Port, d.routes, o.edits) }, map[int][]footprint{}},
 	}
 	fmt.Printf("standalone: routes of two rules; %d rounds, each with %d new routes; times are medians, and memory is the highest peak\n", o.rounds, o.edits)

@@ -9,7 +9,6 @@ import (
 
 	"aether.io/aether/test/bench/kube"
 	"aether.io/aether/test/bench/rig"
-	"aether.io/aether/test/cluster/build"
 )
 
 // Sizes of the Kubernetes benchmarks.
@@ -37,11 +36,11 @@ func onKubernetes(ctx context.Context, what string, o options) error {
 		}
 		return kube.Flips(ctx, r, os.Stdout, 20, 200*time.Millisecond)
 	case "memory":
-		dir, err := build.Revision(ctx, ".", o.baseline, os.Stderr)
+		programs, err := o.baselinePrograms(ctx)
 		if err != nil {
 			return err
 		}
-		return kube.Memory(ctx, r, os.Stdout, o.sizes(), kube.Revision{Name: o.baseline, Programs: filepath.Join(dir, "bin")})
+		return kube.Memory(ctx, r, os.Stdout, o.sizes(), kube.Revision{Name: o.baseline, Programs: programs})
 	case "burst":
 		return kube.AtOnce(ctx, r, os.Stdout, atOnce)
 	case "meshconfig":

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -30,6 +31,12 @@ type options struct {
 	aetherctl, envoy, cluster, only, baseline, plots string
 	edits, writers, routes, largest, rounds, proxies int
 	outage                                           time.Duration
+}
+
+// baselinePrograms builds the baseline revision if needed, and returns the directory of its programs.
+func (o options) baselinePrograms(ctx context.Context) (string, error) {
+	dir, err := build.Revision(ctx, ".", o.baseline, os.Stderr)
+	return filepath.Join(dir, "bin"), err
 }
 
 func main() {

@@ -3,14 +3,12 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"aether.io/aether/test/bench/kube"
 	"aether.io/aether/test/bench/rig"
-	"aether.io/aether/test/cluster/build"
 )
 
 // contender returns the samples of one round on one revision.
@@ -19,11 +17,11 @@ type contender func() ([]time.Duration, error)
 // paired compares route propagation on Kubernetes between the baseline revision and this tree. Only this
 // tree has the mesh enabled and policies present.
 func paired(ctx context.Context, o options) error {
-	dir, err := build.Revision(ctx, ".", o.baseline, os.Stderr)
+	programs, err := o.baselinePrograms(ctx)
 	if err != nil {
 		return err
 	}
-	baseline, stopBaseline, err := newContender(ctx, rig.Config{Programs: filepath.Join(dir, "bin"), Envoy: o.envoy, Bind: "127.0.0.2"}, o)
+	baseline, stopBaseline, err := newContender(ctx, rig.Config{Programs: programs, Envoy: o.envoy, Bind: "127.0.0.2"}, o)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", o.baseline, err)
 	}

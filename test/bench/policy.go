@@ -3,10 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 
-	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -25,7 +23,7 @@ spec:
 // policyCost compares Envoy's CPU time per request on a route without a policy. In this tree, the other
 // routes of the listener have policies. The baseline has none, so it can be older than TrafficPolicy.
 func policyCost(ctx context.Context, o options) error {
-	dir, err := build.Revision(ctx, ".", o.baseline, os.Stderr)
+	programs, err := o.baselinePrograms(ctx)
 	if err != nil {
 		return err
 	}
@@ -37,7 +35,7 @@ func policyCost(ctx context.Context, o options) error {
 	fmt.Printf("policy: requests per second of Envoy's CPU time on a route without a policy, %d rounds of %d requests\n", o.rounds, slicesPerRound*requestsPerSlice)
 	fmt.Printf("  %-8s %-12s %9.9s %9s %11s  %s\n", "scopes", "hostname", o.baseline, "this tree", "added cost", "added cost in each round")
 	for _, scopes := range []string{"Single", "PerHost"} {
-		baseline := gatewaySetup{aetherctl: filepath.Join(dir, "bin", "aetherctl"), envoy: o.envoy, backend: backend.Port, scopes: scopes}
+		baseline := gatewaySetup{aetherctl: filepath.Join(programs, "aetherctl"), envoy: o.envoy, backend: backend.Port, scopes: scopes}
 		tree := gatewaySetup{aetherctl: o.aetherctl, envoy: o.envoy, backend: backend.Port, scopes: scopes, policies: true}
 		cases := hostCases()[:2] // an older revision may lack fall-through
 		for range o.rounds {
