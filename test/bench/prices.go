@@ -21,8 +21,8 @@ type priceRow struct {
 	count      int
 }
 
-// prices prints Envoy's instructions per request for minimalEnvoy and for Aether, and the price of each item
-// of Aether's configuration: the instructions that a request saves if only that item is removed.
+// prices prints Envoy's instructions per request for minimalEnvoy and for Aether. For each item in Aether's
+// configuration, it also prints the instructions that a request saves if only that item is removed.
 func prices(ctx context.Context, o options) error {
 	if err := price.CheckTools(); err != nil {
 		return err

@@ -24,7 +24,7 @@ const (
 // comparison holds the CPU time that two Envoys need for the requests to one hostname.
 type comparison struct {
 	name, host string
-	cpu        [2][]time.Duration // of each slice, for the baseline and for the measured Envoy
+	cpu        [2][]time.Duration // CPU time per slice: the baseline first, then the measured Envoy
 }
 
 // addRound lets both Envoys serve slicesPerRound slices. Each round should have new processes, because an

@@ -8,8 +8,8 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// plainRules stands for rules that have no problem, warning or setting besides their backends. It needs a tenth
-// of their memory.
+// plainRules replaces rules that have no problem, warning or setting besides their backends.
+// It needs a tenth of the memory of those rules.
 type plainRules struct {
 	count    int
 	protocol httprule.Protocol
