@@ -98,8 +98,9 @@ const strictComment = "strict mode"
 
 func inboundRules(m mode) []rule {
 	ipv4, ipv6 := family(unix.NFPROTO_IPV4), family(unix.NFPROTO_IPV6)
+	// Every packet passes this chain, but only the first of a connection can be refused.
+	rules := []rule{newRule("open connections", notSYN(), accept())}
 	// The original destination of a direct connection is the listener itself.
-	var rules []rule
 	for slot := range mesh.Slots {
 		direct := slices.Concat(syn(), portRange(slot.Port(mesh.HTTPPort), slot.Port(mesh.PodPort)), notRedirected(), reset())
 		rules = append(rules,
@@ -152,9 +153,12 @@ func is(load expr.Any, value []byte) []expr.Any {
 	return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: firstWord, Data: value}}
 }
 
+func masked(mask []byte) expr.Any {
+	return &expr.Bitwise{SourceRegister: firstWord, DestRegister: firstWord, Len: uint32(len(mask)), Mask: mask, Xor: make([]byte, len(mask))}
+}
+
 func maskedIs(load expr.Any, mask, value []byte) []expr.Any {
-	and := &expr.Bitwise{SourceRegister: firstWord, DestRegister: firstWord, Len: uint32(len(mask)), Mask: mask, Xor: make([]byte, len(mask))}
-	return append([]expr.Any{load}, is(and, value)...)
+	return append([]expr.Any{load}, is(masked(mask), value)...)
 }
 
 func in(id setID, loads ...expr.Any) []expr.Any {
@@ -170,9 +174,14 @@ func family(protocol byte) []expr.Any { return meta(expr.MetaKeyNFPROTO, []byte{
 func tcp() []expr.Any                 { return meta(expr.MetaKeyL4PROTO, []byte{unix.IPPROTO_TCP}) }
 
 // syn matches the first packet of a TCP connection.
-func syn() []expr.Any {
+func syn() []expr.Any { return compareToSYN(expr.CmpOpEq) }
+
+// notSYN matches every other TCP packet.
+func notSYN() []expr.Any { return compareToSYN(expr.CmpOpNeq) }
+
+func compareToSYN(op expr.CmpOp) []expr.Any {
 	flags := &expr.Payload{DestRegister: firstWord, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1}
-	return append(tcp(), maskedIs(flags, []byte{flagSYN | flagACK}, []byte{flagSYN})...)
+	return append(tcp(), flags, masked([]byte{flagSYN | flagACK}), &expr.Cmp{Op: op, Register: firstWord, Data: []byte{flagSYN}})
 }
 
 func portRange(from, to uint16) []expr.Any {
