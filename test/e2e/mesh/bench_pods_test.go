@@ -29,16 +29,7 @@ const rounds = 5
 // BenchmarkMesh prints the cost of the mesh beside unmeshed pods on the same nodes. Run it with
 // -benchtime 1x.
 func BenchmarkMesh(b *testing.B) {
-	meshed := newRig(b, managed, strict)
-	plain := meshed.sibling("plain")
-	for _, r := range []rig{plain, meshed} {
-		r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "other", Node: serverNode}, app{Name: "client", Node: clientNode})
-	}
-	through := meshed.path()
-	for _, node := range []string{clientNode, serverNode} {
-		through.envoys = append(through.envoys, meshed.Process(release.Namespace, meshed.systemPod("agent", node), "envoy"))
-	}
-	paths := []path{plain.path(), plain.floor(), through}
+	plain, meshed, paths := newComparison(b)
 	fmt.Printf("%-50s %20s %20s %20s\n", "median (90th percentile)", "unmeshed", "two minimal Envoys", "meshed")
 	compare("HTTP latency at 1,000 requests/s (ms)", plain.latencies, paths...)
 	compare("Envoy CPU time per request, 32 connections (µs)", plain.requestCost, paths...)
@@ -48,6 +39,21 @@ func BenchmarkMesh(b *testing.B) {
 	compare("pod creation to application start (ms)", rig.startTimes, plain, meshed)
 	compare("EndpointSlice write to first response (ms)", rig.endpointChanges, plain, meshed)
 	fmt.Printf("%-50s %20.2f %20.2f\n", "agent and Envoy memory per pod (MiB)", plain.memoryPerPod(), meshed.memoryPerPod())
+}
+
+// newComparison deploys the same pods outside and inside the mesh. It returns the unmeshed path, the path
+// through two minimal Envoys and the meshed path, in that order.
+func newComparison(b *testing.B) (plain, meshed rig, paths []path) {
+	meshed = newRig(b, managed, strict)
+	plain = meshed.sibling("plain")
+	for _, r := range []rig{plain, meshed} {
+		r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "other", Node: serverNode}, app{Name: "client", Node: clientNode})
+	}
+	through := meshed.path()
+	for _, node := range []string{clientNode, serverNode} {
+		through.envoys = append(through.envoys, meshed.Process(release.Namespace, meshed.systemPod("agent", node), "envoy"))
+	}
+	return plain, meshed, []path{plain.path(), plain.floor(), through}
 }
 
 // compare measures the subjects in alternating rounds and prints one line.

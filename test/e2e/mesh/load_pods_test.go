@@ -121,8 +121,10 @@ func (r rig) cpuTime(pids []int) (total time.Duration) {
 	return total
 }
 
+// byteRate echoes this number of chunks of this size.
+const chunks, chunk = 256, 1 << 20
+
 func (r rig) byteRate(p path) []float64 {
-	const chunk, chunks = 1 << 20, 256
 	s := r.open(p.dial, p.tcp)
 	defer s.Conn.Close()
 	if err := s.Conn.SetDeadline(time.Now().Add(time.Minute)); err != nil {
