@@ -167,3 +167,28 @@ func BenchmarkRouteEdit(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkFirstBatch translates all objects at once, as the controller does when it starts. Allocation matters as
+// much as time, because garbage collection is frequent near the memory limit.
+func BenchmarkFirstBatch(b *testing.B) {
+	const routes, services = 3000, 10
+	changes := fixture(services)
+	for i := services; i < routes; i++ {
+		r := fixtureRoute(i, 1)
+		r.Spec.ParentRefs[0].SectionName = ptr.To[gatewayv1.SectionName]("http")
+		r.Spec.Rules = append(fixtureRoute(i%services, 1).Spec.Rules, fixtureRoute((i+1)%services, 2).Spec.Rules...)
+		changes = append(changes, change(r, object.HTTPRoute))
+	}
+	config := testConfig()
+	config.SharedMemory = DefaultSharedMemory
+	b.ReportAllocs()
+	for b.Loop() {
+		g, err := New(config)
+		if err != nil {
+			b.Fatal(err)
+		}
+		if d := g.Apply(changes); len(d.Statuses) < routes {
+			b.Fatalf("%d statuses for %d routes", len(d.Statuses), routes)
+		}
+	}
+}

@@ -117,7 +117,8 @@ func Duration(d time.Duration) error {
 
 // Duplicate returns a value that occurs more than once in s, if there is one.
 func Duplicate(s []string) (string, bool) {
-	sorted := slices.Sorted(slices.Values(s))
+	sorted := slices.Clone(s)
+	slices.Sort(sorted)
 	for i := 1; i < len(sorted); i++ {
 		if sorted[i] == sorted[i-1] {
 			return sorted[i], true

@@ -62,69 +62,76 @@ func Chain(length int) int64 { return rounded(length) * 22 / 10 }
 
 func rounded(length int) int64 { return int64((length+step-1)/step) * step }
 
-// messageCosts returns the costs of message types that exceed the default, keyed by unqualified name.
-func messageCosts() map[protoreflect.Name]int64 {
-	return map[protoreflect.Name]int64{
-		"Route":                 1_300,
-		"RouteAction":           300,
-		"RedirectAction":        300,
-		"WeightedCluster":       500,
-		"ClusterWeight":         400,
-		"RequestMirrorPolicy":   250,
-		"HeaderMatcher":         200,
-		"QueryParameterMatcher": 200,
-		"CorsPolicy":            500,
-		"RetryPolicy":           500,
-		"StatefulSession":       500,
+// messageCost returns the cost of a message without its fields, given the unqualified name of its type.
+func messageCost(name protoreflect.Name) int64 {
+	switch name {
+	case "Route":
+		return 1_300
+	case "WeightedCluster", "CorsPolicy", "RetryPolicy", "StatefulSession":
+		return 500
+	case "ClusterWeight":
+		return 400
+	case "RouteAction", "RedirectAction":
+		return 300
+	case "RequestMirrorPolicy":
+		return 250
+	case "HeaderMatcher", "QueryParameterMatcher":
+		return 200
 	}
+	return message
 }
 
 // Route estimates the memory that one Envoy route uses, in bytes.
-func Route(m proto.Message) int64 { return walk(m.ProtoReflect(), messageCosts()) }
+func Route(m proto.Message) int64 { return walk(m.ProtoReflect()) }
 
-func walk(m protoreflect.Message, costs map[protoreflect.Name]int64) int64 {
+// Forward equals [Route] for a route that has only a name, a literal path, a cluster and a timeout.
+func Forward(name, path, cluster string) int64 {
+	messages := messageCost("Route") + messageCost("RouteMatch") + messageCost("RouteAction") + messageCost("Duration")
+	return messages + stringCost(name) + stringCost(path) + stringCost(cluster)
+}
+
+func stringCost(s string) int64 { return text/2 + character*int64(len(s)) }
+
+func walk(m protoreflect.Message) int64 {
 	name := m.Descriptor().Name()
 	if packed, ok := m.Interface().(*anypb.Any); ok {
 		inner, err := packed.UnmarshalNew()
 		if err != nil { // not expected, because this binary packed the message
 			return int64(len(packed.GetValue())) * character
 		}
-		return message + walk(inner.ProtoReflect(), costs)
+		return message + walk(inner.ProtoReflect())
 	}
-	size, ok := costs[name]
-	if !ok {
-		size = message
-	}
+	size := messageCost(name)
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
 		case f.IsMap():
 			v.Map().Range(func(k protoreflect.MapKey, v protoreflect.Value) bool {
 				size += text + character*int64(len(k.String()))
 				if f.MapValue().Message() != nil {
-					size += walk(v.Message(), costs)
+					size += walk(v.Message())
 				}
 				return true
 			})
 		case f.IsList():
 			for i := range v.List().Len() {
-				size += field(f, v.List().Get(i), costs)
+				size += field(f, v.List().Get(i))
 			}
 		case name == "RegexMatcher" && f.Name() == "regex":
 			size += check.Footprint(v.String())
 		default:
-			size += field(f, v, costs)
+			size += field(f, v)
 		}
 		return true
 	})
 	return size
 }
 
-func field(f protoreflect.FieldDescriptor, v protoreflect.Value, costs map[protoreflect.Name]int64) int64 {
+func field(f protoreflect.FieldDescriptor, v protoreflect.Value) int64 {
 	switch {
 	case f.Message() != nil:
-		return walk(v.Message(), costs)
+		return walk(v.Message())
 	case f.Kind() == protoreflect.StringKind:
-		return text/2 + character*int64(len(v.String()))
+		return stringCost(v.String())
 	}
 	return 0
 }

@@ -19,7 +19,11 @@ const maxTimeout = 400_000 * time.Hour
 // Validate returns a *check.InvalidError if Envoy would reject the route. The error has Route set and
 // no Origin. The caller can omit the invalid route and serve the others.
 func (r Route) Validate() error {
-	err := check.Within("route "+r.Name, r.check())
+	err := r.check()
+	if err == nil {
+		return nil
+	}
+	err = check.Within("route "+r.Name, err)
 	if e, ok := errors.AsType[*check.InvalidError](err); ok {
 		e.Route = r.Name
 	}
@@ -45,20 +49,23 @@ func (r Route) check() error {
 	var total uint64
 	for _, b := range r.Backends {
 		total += uint64(b.Weight)
-		place := fmt.Sprintf("backend %q", b.Cluster)
-		if b.Cluster != "" {
-			if err := checkCluster(b.Cluster); err != nil {
-				return check.Within(place, err)
-			}
-		}
-		if err := b.Filters.check(r.Path); err != nil {
-			return check.Within(place, err)
+		if err := b.check(r.Path); err != nil {
+			return check.Within(fmt.Sprintf("backend %q", b.Cluster), err)
 		}
 	}
 	if total > math.MaxUint32 {
 		return check.Invalid("backends", "weights add up to %d, more than %d", total, uint32(math.MaxUint32))
 	}
 	return nil
+}
+
+func (b Backend) check(p PathMatch) error {
+	if b.Cluster != "" {
+		if err := checkCluster(b.Cluster); err != nil {
+			return err
+		}
+	}
+	return b.Filters.check(p)
 }
 
 func (r Route) checkForwarding() error {

@@ -4,6 +4,7 @@
 package route
 
 import (
+	"reflect"
 	"time"
 
 	"aether.io/aether/internal/envoy/stage"
@@ -37,6 +38,18 @@ type Route struct {
 
 	Policies []AppliedPolicy
 	Chains   []stage.Chain // the filters of Policies, at most one chain per stage; CORS preflights skip them
+}
+
+// OnlyForwards reports whether r has nothing but a name, a path and one backend without filters. It uses
+// reflection, so that it covers a field that is added later.
+func (r Route) OnlyForwards() bool {
+	if len(r.Backends) != 1 {
+		return false
+	}
+	backend := r.Backends[0]
+	backend.Cluster, backend.Weight = "", 0
+	r.Name, r.Path, r.Backends = "", PathMatch{}, nil
+	return reflect.ValueOf(&r).Elem().IsZero() && reflect.ValueOf(&backend).Elem().IsZero()
 }
 
 // PathMatch is a condition on the request path. The zero value matches every path.

@@ -85,6 +85,9 @@ func escapeAt(s string) (c byte, is bool) {
 // eitherCase returns a regex that matches path with its percent-escapes in either case (RFC 3986,
 // 6.2.2.1). needed reports whether any escape contains a letter.
 func eitherCase(path string) (expression string, needed bool) {
+	if !strings.Contains(path, "%") {
+		return regexp.QuoteMeta(path), false
+	}
 	var b strings.Builder
 	for i := 0; i < len(path); i++ {
 		if _, is := escapeAt(path[i:]); !is {

@@ -16,7 +16,7 @@ import (
 // than their header changes.
 func (r Route) Encode(vhost Host) ([]*routev3.Route, error) {
 	var list []*routev3.Route
-	shares := r.shares()
+	shares := r.appendShares(make([]share, 0, 1))
 	if r.Session != nil {
 		shares = r.sessionShares(vhost)
 	}
@@ -42,20 +42,19 @@ type share struct {
 	pin         string // if set, the share takes only the sessions with this [Backend.Pin]
 }
 
-// shares splits a route into one share per backend if weighted clusters cannot express it. That is the
+// appendShares appends the route, or one share per backend if weighted clusters cannot express it. That is the
 // case if a backend has its own redirect, rewrite, mirror or CORS filter. It is also the case if an
 // invalid backend must return 500 while a missing cluster returns 503. The upper bounds are
 // cumulative, because Envoy compares them all with the same random value. Weights are accurate to one
 // millionth.
-func (r Route) shares() []share {
+func (r Route) appendShares(list []share) []share {
 	if !r.needsRoutePerBackend() {
-		return []share{{Route: r, below: Million}}
+		return append(list, share{Route: r, below: Million})
 	}
 	var total, sum uint64
 	for _, b := range r.Backends {
 		total += uint64(b.Weight)
 	}
-	var list []share
 	for i, b := range r.Backends {
 		if b.Weight > 0 {
 			from := uint32(sum * Million / total)

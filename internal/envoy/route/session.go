@@ -103,7 +103,7 @@ func (r Route) sessionShares(vhost Host) []share {
 		list = append(list, share{Route: pinned, below: Million, pin: b.Pin})
 		fresh.Backends[i].Response.Add = append(slices.Clip(b.Response.Add), r.pinHeader(b.Pin, vhost))
 	}
-	return append(list, fresh.shares()...)
+	return fresh.appendShares(list)
 }
 
 // matchPin restricts m to requests whose token holds the pin.

@@ -32,25 +32,13 @@ func Pack(matches []Match) []PackedMatch {
 	for i := range matches {
 		m, p := &matches[i], &list[i]
 		*p = PackedMatch{Hostnames: m.Hostnames, Footprint: m.Footprint, rank: m.Rank, created: m.Created, from: m.From, rule: m.Rule, index: m.Index}
-		if onlyForwards(m.Route) {
+		if m.OnlyForwards() {
 			p.name, p.path, p.cluster, p.weight = m.Name, m.Path, m.Backends[0].Cluster, m.Backends[0].Weight
 		} else {
 			p.route = new(m.Route)
 		}
 	}
 	return list
-}
-
-// onlyForwards reports whether r has nothing but a name, a path and one plain backend. It uses reflection,
-// so that a field that is added later cannot be lost.
-func onlyForwards(r envoy.Route) bool {
-	if len(r.Backends) != 1 {
-		return false
-	}
-	backend := r.Backends[0]
-	backend.Cluster, backend.Weight = "", 0
-	r.Name, r.Path, r.Backends = "", envoy.PathMatch{}, nil
-	return reflect.ValueOf(&r).Elem().IsZero() && reflect.ValueOf(&backend).Elem().IsZero()
 }
 
 // Route returns the match's route.

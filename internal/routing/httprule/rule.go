@@ -50,6 +50,11 @@ type Resolver func(*gatewayv1.BackendRef, backend.Use) (key.Service, condition.P
 func Compile(r Route, resolve Resolver) Set {
 	from := key.Name{Namespace: r.Object.GetNamespace(), Name: r.Object.GetName()}
 	set := Set{Protocol: r.Protocol, Sections: sections(r.Rules), rules: len(r.Rules)}
+	var count int
+	for i := range r.Rules {
+		count += len(r.Rules[i].Matchers)
+	}
+	set.Matches = slices.Grow(set.Matches, count)
 	var hostnames []string
 	for _, h := range r.Hostnames {
 		hostnames = append(hostnames, strings.ToLower(string(h)))
@@ -120,19 +125,23 @@ func compileRule(r *Rule, name string, refs *references) ([]Match, condition.Pro
 	matches, invalid := compileMatches(r.Matchers, name)
 	target, problem := compileTarget(r, name, refs)
 	invalid = cmp.Or(invalid, problem)
-	var served []Match
-	for _, m := range matches {
+	withTarget := func(m Match) Match {
 		m.Filters, m.Backends, m.Timeout, m.IdleTimeout = target.Filters, target.Backends, target.Timeout, target.IdleTimeout
 		m.Retry, m.Session = target.Retry, target.Session
+		return m
+	}
+	for _, m := range matches {
+		m = withTarget(m)
 		if err := m.Validate(); err != nil && invalid.IsZero() {
 			invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s", strings.TrimPrefix(err.Error(), "route "+m.Name+": ")).At("%s", invalidField(m.Route))
 		}
-		served = append(served, m)
 	}
-	if !invalid.IsZero() {
-		return matches, invalid
+	if invalid.IsZero() {
+		for i := range matches {
+			matches[i] = withTarget(matches[i])
+		}
 	}
-	return served, invalid
+	return matches, invalid
 }
 
 // invalidField returns the field of a rule that makes r invalid, given that its match is valid.

@@ -1,6 +1,9 @@
 package incremental
 
-import "reflect"
+import (
+	"iter"
+	"reflect"
+)
 
 // Group collects members from many nodes under a key. A member is removed when its node no longer puts
 // it. If two nodes put the same member, the later one owns it. The zero Group is empty.
@@ -104,6 +107,20 @@ func (g *Group[G, M, V]) All(by *Node, k G) map[M]V {
 		all[e.key] = e.value.value
 	}
 	return all
+}
+
+// Each is like All without the copy. The order is unspecified, and the caller must not put into group k
+// while it iterates.
+func (g *Group[G, M, V]) Each(by *Node, k G) iter.Seq2[M, V] {
+	of := g.ensure(k)
+	by.read(of)
+	return func(yield func(M, V) bool) {
+		for e := range of.value.members.all() {
+			if !yield(e.key, e.value.value) {
+				return
+			}
+		}
+	}
 }
 
 // Get returns member m of group k. Like All, it depends on every member of the group.

@@ -34,16 +34,22 @@ type source struct {
 	object   object.Object
 	kind     Kind
 	spec     Spec
-	variants map[key.Parent]rules
+	variants []variant
 }
 
-// compile compiles the route for a binding. Bindings that resolve backends alike pass the same variant,
+// variant holds the rules for the bindings that resolve backends alike.
+type variant struct {
+	id key.Parent
+	rules
+}
+
+// compile compiles the route for a binding. Bindings that resolve backends alike pass the same id,
 // and share a result.
-func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, variant key.Parent) rules {
-	out, cached := s.variants[variant]
-	if cached {
-		return out
+func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, id key.Parent) rules {
+	if i := slices.IndexFunc(s.variants, func(v variant) bool { return v.id == id }); i >= 0 {
+		return s.variants[i].rules
 	}
+	var out rules
 	out.Set = s.kind.Compile(s.object, func(ref *gatewayv1.BackendRef, use backend.Use) (key.Service, condition.Problem) {
 		service, problem := parents.resolve(c, s.key, b, ref, use)
 		if service != (key.Service{}) {
@@ -57,7 +63,7 @@ func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, va
 			*list = slices.Clip(out.Backends)
 		}
 	}
-	s.variants[variant] = out
+	s.variants = append(s.variants, variant{id, out})
 	return out
 }
 

@@ -27,7 +27,7 @@ func (r *Routes) Bindings(c *incremental.Node, k object.Key, gw key.Name) []Bind
 		for i := range b.Packed {
 			out.Rules.Matches = append(out.Rules.Matches, b.Packed[i].Unpack())
 		}
-		for _, served := range b.byListener() {
+		for served := range b.byListener() {
 			out.Backends = append(out.Backends, served.Backends...)
 		}
 		list = append(list, out)

@@ -77,7 +77,7 @@ func newConflicts(s *incremental.Graph, kinds Kinds) *conflicts {
 // detect marks a hostname as contested if more than one kind claims or covers it.
 func (x *conflicts) detect(c *incremental.Node, h listenerHost) none {
 	kinds := map[object.Kind]bool{}
-	for who := range x.claims.All(c, h) {
+	for who := range x.claims.Each(c, h) {
 		kinds[who.route.Kind] = true
 	}
 	for _, w := range h.wildcards() {

@@ -39,11 +39,11 @@ func (p *gatewayParents) bind(c *incremental.Node, from *source, b *binding) boo
 		return false
 	}
 	b.Gateway, b.Scopes = parent.Gateway, parent.Scopes
-	variant := key.Parent{Kind: object.Gateway} // for all Gateways that use only shared clusters
+	id := key.Parent{Kind: object.Gateway} // for all Gateways that use only shared clusters
 	if !p.config.Clusters.SharesAll(c, b.Gateway) {
-		variant.Name = b.Gateway
+		id.Name = b.Gateway
 	}
-	*b.Compiled = from.compile(c, p, b, variant)
+	*b.Compiled = from.compile(c, p, b, id)
 	b.Compiled.Set = b.Compiled.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
 	p.attachToListeners(c, parent, from, b)
 	p.applyPolicies(c, from.key, b, parent)
@@ -95,7 +95,7 @@ func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compile
 		if !b.usesSharedProxies() {
 			continue
 		}
-		for _, served := range b.byListener() {
+		for served := range b.byListener() {
 			size := footprint.Host + served.size()
 			if b.Layer4 != nil {
 				size = b.Layer4.footprint()
@@ -136,7 +136,7 @@ func (p *gatewayParents) displaced(c *incremental.Node, k object.Key, index int,
 
 func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) {
 	p.register(c, k, b)
-	for _, served := range b.byListener() {
+	for served := range b.byListener() {
 		for _, h := range served.Hosts {
 			p.config.Serve(c, h, k, served.Packed, served.Incomplete())
 		}
@@ -153,7 +153,7 @@ func (p *gatewayParents) register(c *incremental.Node, k object.Key, b *binding)
 			p.Uses.Add(c, Use{Gateway: b.Gateway, Service: s})
 		}
 	}
-	for _, served := range b.byListener() {
+	for served := range b.byListener() {
 		for _, s := range served.Referenced {
 			p.Uses.Add(c, Use{Gateway: b.Gateway, Service: s})
 		}
@@ -181,7 +181,7 @@ func (p *gatewayParents) withClusters(c *incremental.Node, b *binding, names []r
 	if len(names) == 0 {
 		return nil
 	}
-	for _, served := range b.byListener() {
+	for served := range b.byListener() {
 		for _, service := range served.Backends {
 			names = append(names, resource.NamesOf(p.config.Clusters.Resources(c, service)...)...)
 		}

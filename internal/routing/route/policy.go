@@ -1,6 +1,7 @@
 package route
 
 import (
+	"iter"
 	"slices"
 
 	"aether.io/aether/internal/model/object"
@@ -28,14 +29,16 @@ func (r listenerRules) size() int64 {
 }
 
 // byListener returns the rules of the virtual hosts that serve the binding, with their policies applied.
-func (b *binding) byListener() []listenerRules {
-	switch {
-	case len(b.Hosts) == 0:
-		return nil
-	case b.WithPolicies == nil:
-		return []listenerRules{{Hosts: b.Hosts, Rules: routepolicy.Rules{Set: b.rules().Set}, Packed: b.Packed}}
+func (b *binding) byListener() iter.Seq[listenerRules] {
+	return func(yield func(listenerRules) bool) {
+		switch {
+		case len(b.Hosts) == 0:
+		case b.WithPolicies == nil:
+			yield(listenerRules{Hosts: b.Hosts, Rules: routepolicy.Rules{Set: b.rules().Set}, Packed: b.Packed})
+		default:
+			slices.Values(b.WithPolicies)(yield)
+		}
 	}
-	return b.WithPolicies
 }
 
 // applyPolicies applies the policies of a route and its parents. Each virtual host belongs to one listener,

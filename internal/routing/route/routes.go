@@ -158,7 +158,7 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 		return route{}
 	}
 	kind, _ := r.config.Kinds.Find(k.Kind)
-	from := &source{key: k, object: o, kind: kind, spec: kind.Spec(o), variants: map[key.Parent]rules{}}
+	from := &source{key: k, object: o, kind: kind, spec: kind.Spec(o)}
 	out := route{Generation: o.GetGeneration(), Created: o.GetCreationTimestamp().Unix()}
 	var used []parentKind
 	for i := range from.spec.Parents {

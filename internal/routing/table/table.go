@@ -115,13 +115,9 @@ func (p hostMatch) compare(o hostMatch) int {
 }
 
 func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
-	all := t.Routes.All(c, k)
-	if len(all) == 0 {
-		return host{}
-	}
 	out := host{Name: k.Host}
 	var matches []hostMatch
-	for _, from := range all {
+	for _, from := range t.Routes.Each(c, k) {
 		out.Origin = append(out.Origin, from.Origin)
 		out.Final = out.Final || from.Final
 		for i := range from.Matches {
@@ -133,6 +129,9 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 				out.Origin = append(out.Origin, p.Policy)
 			}
 		}
+	}
+	if len(out.Origin) == 0 {
+		return host{}
 	}
 	slices.SortFunc(out.Origin, object.Key.Compare)
 	out.Origin = slices.Compact(out.Origin)
