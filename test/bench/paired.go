@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -10,9 +11,6 @@ import (
 	"aether.io/aether/test/bench/kube"
 	"aether.io/aether/test/bench/rig"
 )
-
-// contender returns the samples of one round on one revision.
-type contender func() ([]time.Duration, error)
 
 // paired compares route propagation on Kubernetes between the baseline revision and this tree. Only this
 // tree has the mesh enabled and policies present.
@@ -34,44 +32,44 @@ func paired(ctx context.Context, o options) error {
 	fmt.Printf("routes: new route to first 200 on Kubernetes, %d existing routes, %d rounds of %d new routes; this tree has the mesh and policies\n",
 		o.routes, o.rounds, o.edits)
 	fmt.Printf("  %-12s %10s %10s %7s\n", "", o.baseline, "this tree", "ratio")
-	return alternate([2]contender{baseline, current}, o.rounds)
+	return alternate(ctx, [2]*kube.Propagation{baseline, current}, o)
 }
 
-// alternate runs the contenders in the order AB, BA, AB and so on, so that drift in the host's
-// speed affects both equally. The spread of the per-round ratios shows the noise.
-func alternate(contenders [2]contender, rounds int) error {
-	row := func(label string, a, b time.Duration) {
+// alternate adds one route at a time in the order AB, BA, AB and so on, because the host's speed changes
+// within seconds. The spread of the per-round ratios shows the remaining noise.
+func alternate(ctx context.Context, contenders [2]*kube.Propagation, o options) error {
+	var took [2][]time.Duration
+	row := func(label string, from int, of func(sample) time.Duration) {
+		a, b := of(sample{took: slices.Sorted(slices.Values(took[0][from:]))}), of(sample{took: slices.Sorted(slices.Values(took[1][from:]))})
 		fmt.Printf("  %-12s %10s %10s %7.2f\n", label, round(a), round(b), float64(b)/float64(a))
 	}
-	var total [2]sample
-	for n := range rounds {
-		var median [2]time.Duration
-		for _, i := range []int{n % 2, 1 - n%2} {
-			took, err := contenders[i]()
-			if err != nil {
-				return err
+	median := func(s sample) time.Duration { return s.quantile(0.5) }
+	for r := range o.rounds {
+		for n := range o.edits {
+			for _, i := range []int{n % 2, 1 - n%2} {
+				t, err := contenders[i].AddRoute(ctx)
+				if err != nil {
+					return err
+				}
+				took[i] = append(took[i], t.First.Sub(t.Created))
 			}
-			slices.Sort(took)
-			median[i] = sample{took: took}.quantile(0.5)
-			total[i].took = append(total[i].took, took...)
-			slices.Sort(total[i].took)
 		}
-		row(fmt.Sprintf("round %d p50", n+1), median[0], median[1])
+		row(fmt.Sprintf("round %d p50", r+1), r*o.edits, median)
 	}
-	row("overall p50", total[0].quantile(0.5), total[1].quantile(0.5))
-	row("overall p90", total[0].quantile(0.9), total[1].quantile(0.9))
-	row("overall mean", total[0].mean(), total[1].mean())
-	return nil
+	row("overall p50", 0, median)
+	row("overall p90", 0, func(s sample) time.Duration { return s.quantile(0.9) })
+	row("overall mean", 0, sample.mean)
+	return errors.Join(contenders[0].Finish(ctx), contenders[1].Finish(ctx))
 }
 
 // newContender uses one API server for all rounds, because creating the existing routes is
-// slow. It stays idle during the other contender's rounds.
-func newContender(ctx context.Context, config rig.Config, o options) (c contender, stop func(), err error) {
+// slow.
+func newContender(ctx context.Context, config rig.Config, o options) (p *kube.Propagation, stop func(), err error) {
 	r, stop, err := system(ctx, "", config)
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := kube.NewPropagation(ctx, r, o.routes)
+	p, err = kube.NewPropagation(ctx, r, o.routes)
 	if err == nil && config.Mesh {
 		err = kube.AddMeshAndPolicies(ctx, r, o.routes)
 	}
@@ -79,8 +77,5 @@ func newContender(ctx context.Context, config rig.Config, o options) (c contende
 		stop()
 		return nil, nil, err
 	}
-	return func() ([]time.Duration, error) {
-		result, err := p.AddRoutes(ctx, o.edits)
-		return result.FirstResponse, err
-	}, stop, nil
+	return p, stop, nil
 }

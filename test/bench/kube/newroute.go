@@ -27,7 +27,7 @@ func NewRoute(ctx context.Context, r *rig.Rig, out io.Writer, routes, edits int)
 	if err != nil {
 		return err
 	}
-	result, err := p.AddRoutes(ctx, edits)
+	result, err := p.addWatched(ctx, edits)
 	if err != nil {
 		return err
 	}
@@ -35,45 +35,71 @@ func NewRoute(ctx context.Context, r *rig.Rig, out io.Writer, routes, edits int)
 	for _, line := range []struct {
 		name string
 		took times
-	}{{"watch event", result.watchEvent}, {"first 200 response", result.FirstResponse}, {"watch event to first 200", result.afterWatch}} {
+	}{{"watch event", result.watchEvent}, {"first 200 response", result.firstResponse}, {"watch event to first 200", result.afterWatch}} {
 		fmt.Fprintf(out, "  %-28s  %s\n", line.name, line.took)
 	}
-	fmt.Fprintf(out, "  responses by status code: %v\n", result.codes)
+	fmt.Fprintf(out, "  responses by status code: %v\n", p.codes)
 	return nil
 }
 
 // Propagation times new routes on a Gateway that already has many.
 type Propagation struct {
-	rig     *rig.Rig
-	address string
-	routes  int // created so far
+	rig    *rig.Rig
+	client *client
+	routes int         // created so far
+	codes  map[int]int // of all responses while waiting for a new route
 }
 
-// NewPropagation creates a Gateway with the given number of routes.
+// NewPropagation creates a Gateway with the given number of routes, and waits until they serve.
 func NewPropagation(ctx context.Context, r *rig.Rig, routes int) (*Propagation, error) {
 	address, err := prepare(ctx, r)
+	if err == nil {
+		err = populate(ctx, r, services, routes)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return &Propagation{rig: r, address: address, routes: routes}, populate(ctx, r, services, routes)
+	p := &Propagation{rig: r, client: newClient(address), routes: routes, codes: map[int]int{}}
+	_, err = p.client.until(ctx, host(routes-1), map[int]int{})
+	return p, err
 }
 
-// Latencies holds one measurement for each new route.
-type Latencies struct {
-	FirstResponse []time.Duration // from the create request to the first 200
-	watchEvent    []time.Duration // from the create request to the watch event
-	afterWatch    []time.Duration // from the watch event to the first 200
-	codes         map[int]int
+// Timing holds the times of one new route.
+type Timing struct {
+	name           string
+	Created, First time.Time // the start of the create request, and the first 200
 }
 
-// AddRoutes creates and times n routes, one at a time. It returns once their statuses are written.
-func (p *Propagation) AddRoutes(ctx context.Context, n int) (Latencies, error) {
-	l := Latencies{codes: map[int]int{}}
-	c := newClient(p.address)
-	defer c.CloseIdleConnections()
-	if _, err := c.until(ctx, host(p.routes-1), map[int]int{}); err != nil {
-		return l, err
+// AddRoute creates and times one route.
+func (p *Propagation) AddRoute(ctx context.Context) (Timing, error) {
+	if err := run.Sleep(ctx, 50*time.Millisecond); err != nil { // let the system become idle
+		return Timing{}, err
 	}
+	o := route(p.routes, services)
+	t := Timing{name: o.Name, Created: time.Now()}
+	created := make(chan error, 1)
+	go func() { created <- p.rig.API.Create(ctx, o) }()
+	var err error
+	t.First, err = p.client.until(ctx, host(p.routes), p.codes)
+	p.routes++
+	return t, errors.Join(<-created, err)
+}
+
+// Finish waits until the statuses of the new routes are written. It fails if a request got an unexpected response.
+func (p *Propagation) Finish(ctx context.Context) error {
+	p.client.CloseIdleConnections()
+	return errors.Join(only(p.codes, http.StatusOK, http.StatusNotFound), p.rig.Settled(ctx, gateway, p.routes))
+}
+
+// latencies holds one measurement for each new route.
+type latencies struct {
+	firstResponse times // from the create request to the first 200
+	watchEvent    times // from the create request to the watch event
+	afterWatch    times // from the watch event to the first 200
+}
+
+// addWatched creates and times n routes, while a watch reports them.
+func (p *Propagation) addWatched(ctx context.Context, n int) (l latencies, err error) {
 	w, err := p.rig.API.Watch(ctx, route(0, services))
 	if err != nil {
 		return l, err
@@ -82,27 +108,19 @@ func (p *Propagation) AddRoutes(ctx context.Context, n int) (Latencies, error) {
 	seen := make(chan added, n)
 	go arrivals(w, seen) // ends with the watch
 	for range n {
-		if err := run.Sleep(ctx, 50*time.Millisecond); err != nil { // let the system become idle
-			return l, err
-		}
-		o := route(p.routes, services)
-		began := time.Now()
-		created := make(chan error, 1)
-		go func() { created <- p.rig.API.Create(ctx, o) }()
-		first, err := c.until(ctx, host(p.routes), l.codes)
-		if err := errors.Join(<-created, err); err != nil {
-			return l, err
-		}
-		p.routes++
-		watched, err := await(ctx, seen, o.Name)
+		t, err := p.AddRoute(ctx)
 		if err != nil {
 			return l, err
 		}
-		l.FirstResponse = append(l.FirstResponse, first.Sub(began))
-		l.watchEvent = append(l.watchEvent, watched.Sub(began))
-		l.afterWatch = append(l.afterWatch, first.Sub(watched))
+		watched, err := await(ctx, seen, t.name)
+		if err != nil {
+			return l, err
+		}
+		l.firstResponse = append(l.firstResponse, t.First.Sub(t.Created))
+		l.watchEvent = append(l.watchEvent, watched.Sub(t.Created))
+		l.afterWatch = append(l.afterWatch, t.First.Sub(watched))
 	}
-	return l, errors.Join(only(l.codes, http.StatusOK, http.StatusNotFound), p.rig.Settled(ctx, gateway, p.routes))
+	return l, p.Finish(ctx)
 }
 
 // added records when a watch reported a new object.
