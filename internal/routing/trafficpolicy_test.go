@@ -119,3 +119,20 @@ func TestExternalNamesGetNoHealthChecks(t *testing.T) {
 		t.Errorf("a Service has %d health checks and an external name has %d, want 1 and 0", internal, external)
 	}
 }
+
+// Every node costs memory, so a route must not gain any from the policy of another route.
+func TestPolicyAddsNoNodesToOtherRoutes(t *testing.T) {
+	const routes = 300
+	p := &trafficv1.TrafficPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "limit"}, Spec: trafficv1.TrafficPolicySpec{
+		TargetRefs: []gatewayv1.LocalPolicyTargetReferenceWithSectionName{{LocalPolicyTargetReference: gatewayv1.LocalPolicyTargetReference{
+			Group: gatewayv1.GroupName, Kind: "HTTPRoute", Name: "r7",
+		}}},
+		RateLimits: []trafficv1.RateLimit{{Requests: 1, Unit: trafficv1.RateLimitHour}},
+	}}
+	without, with := newReplica(t), newReplica(t)
+	without.apply(fixture(routes)...)
+	with.apply(append(fixture(routes), change(p, configv1.KindTrafficPolicy))...)
+	if added := with.graph.translator.Runs() - without.graph.translator.Runs(); added <= 0 || added >= routes {
+		t.Errorf("a policy for one of %d routes added %d nodes", routes, added)
+	}
+}

@@ -44,7 +44,7 @@ func (b *binding) byListener() iter.Seq[listenerRules] {
 // applyPolicies applies the policies of a route and its parents. Each virtual host belongs to one listener,
 // even where listeners share a route table.
 func (p *gatewayParents) applyPolicies(c *incremental.Node, k object.Key, b *binding, parent Parent) {
-	if len(b.Hosts) == 0 || !p.config.Policies.Exist(c, k.Namespace, b.Parent.Namespace, b.Gateway.Namespace) {
+	if len(b.Hosts) == 0 || !p.config.Policies.Reach(c, k, b.Parent, b.Gateway) {
 		return
 	}
 	hosts := map[string][]key.Host{}

@@ -47,9 +47,16 @@ type Rules struct {
 	Footprint int64
 }
 
-// Exist reports whether one of the namespaces has a policy.
-func (p *Policies) Exist(c *incremental.Node, namespaces ...string) bool {
-	return slices.ContainsFunc(namespaces, func(n string) bool { return p.present.Get(c, n) })
+// Reach reports whether a policy targets a route, its parent or that parent's Gateway, or one of their sections.
+// If none does, [Policies.Apply] would change nothing.
+func (p *Policies) Reach(c *incremental.Node, route object.Key, parent key.Parent, gateway key.Name) bool {
+	return p.targetRoute(c, route) || p.targetParent.Get(c, parent.Object(parent.Kind)) || p.targetParent.Get(c, gateway.Object(object.Gateway))
+}
+
+// targetRoute reports whether a policy targets a route or one of its rules. It adds nothing to the graph for
+// the routes of a namespace without policies.
+func (p *Policies) targetRoute(c *incremental.Node, route object.Key) bool {
+	return p.present.Get(c, route.Namespace) && p.byTarget.Len(c, route) > 0
 }
 
 // effective is the policy of one kind that applies to a rule.
@@ -61,9 +68,13 @@ type effective struct {
 // effective returns the most specific policy of each kind. It passes over an unusable policy, unless
 // its kind fails closed.
 func (p *Policies) effective(c *incremental.Node, at Site, rule string) []effective {
+	targets := at.Targets(rule)
+	if !p.targetRoute(c, at.Route) { // each lookup of a target is a node in the graph
+		targets = slices.DeleteFunc(targets, func(t policy.Target) bool { return t.Object == at.Route })
+	}
 	var list []effective
 	for _, kind := range p.config.Kinds {
-		for _, t := range at.Targets(rule) {
+		for _, t := range targets {
 			winner := p.indexes[kind.Kind].Winner(c, t)
 			if winner == (key.Name{}) {
 				continue

@@ -44,9 +44,12 @@ type Policies struct {
 	indexes map[object.Kind]*policy.Index
 
 	byNamespace incremental.Group[string, object.Key, none]
-	// present lets the routes of a namespace without policies depend on one value instead of all their targets.
-	present  *incremental.Collection[string, bool]
-	compiled *incremental.Collection[usage, compiled]
+	byTarget    incremental.Group[object.Key, object.Key, none] // the policies that target an object or its sections
+	// present and targetParent report whether a key of those groups has a policy. Many routes read them, and
+	// are not recomputed for each further policy.
+	present      *incremental.Collection[string, bool]
+	targetParent *incremental.Collection[object.Key, bool]
+	compiled     *incremental.Collection[usage, compiled]
 }
 
 type none = struct{}
@@ -72,6 +75,7 @@ func New(s *incremental.Graph, c Config) *Policies {
 		p.indexes[k.Kind] = policy.NewIndex(s)
 	}
 	p.present = incremental.NewCollection(s, func(c *incremental.Node, namespace string) bool { return p.byNamespace.Len(c, namespace) > 0 })
+	p.targetParent = incremental.NewCollection(s, func(c *incremental.Node, k object.Key) bool { return p.byTarget.Len(c, k) > 0 })
 	p.compiled = incremental.NewCollection(s, p.compile)
 	return p
 }
@@ -84,6 +88,7 @@ func (p *Policies) attach(c *incremental.Node, k object.Key) none {
 	}
 	p.byNamespace.Put(c, k.Namespace, k, none{})
 	for _, t := range p.config.Kinds.find(k.Kind).ResolveTargets(o) {
+		p.byTarget.Put(c, t.Object, k, none{})
 		p.indexes[k.Kind].Attach(c, t, key.Name{Namespace: k.Namespace, Name: k.Name}, o.GetCreationTimestamp().Unix())
 	}
 	return none{}
