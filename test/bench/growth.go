@@ -50,6 +50,9 @@ func growth(ctx context.Context, o options) error {
 	fmt.Printf("  %6s %-10s %8s %9s %10s %9s %14s %9s %9s  %s\n", "routes", "", "start", "statuses", "new route", "p90", "controller", "proxy", "Envoy", "start in each round")
 	for _, n := range o.sizes() {
 		d, err := newRouteDirectory(filepath.Join(work, fmt.Sprint(n)), backend.Port, n)
+		if err == nil && o.gatewayPolicy {
+			err = os.WriteFile(filepath.Join(d.path, "policy.yaml"), []byte(gatewayPolicy), 0o600)
+		}
 		if err != nil {
 			return err
 		}

@@ -31,6 +31,7 @@ type options struct {
 	aetherctl, envoy, cluster, only, baseline, plots string
 	edits, writers, routes, largest, rounds, proxies int
 	outage                                           time.Duration
+	gatewayPolicy                                    bool
 }
 
 // baselinePrograms builds the baseline revision if needed, and returns the directory of its programs.
@@ -64,6 +65,7 @@ func main() {
 	flag.IntVar(&o.routes, "routes", existing, "routes, edits: number of existing routes")
 	flag.IntVar(&o.largest, "largest", 30000, "standalone, memory: largest number of routes")
 	flag.StringVar(&o.plots, "plots", "", "standalone: directory for SVG plots of the results (default: no plots)")
+	flag.BoolVar(&o.gatewayPolicy, "gateway-policy", false, "standalone: attach a rate limit to the Gateway, which the released revision and the floor lack")
 	flag.IntVar(&o.rounds, "rounds", 4, "number of alternating rounds for each side of a comparison")
 	flag.IntVar(&o.proxies, "proxies", 2000, "fleet: number of simulated proxies")
 	flag.DurationVar(&o.outage, "outage", 5*time.Second, "fleet: time between killing and restarting the controller")

@@ -53,6 +53,15 @@ spec:
   listeners: [{name: http, protocol: HTTP, port: 8080}]
 `
 
+// gatewayPolicy applies to every route, with a limit that no benchmark reaches.
+const gatewayPolicy = `apiVersion: config.aether.io/v1
+kind: TrafficPolicy
+metadata: {name: web}
+spec:
+  targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: web}]
+  rateLimits: [{requests: 10000, unit: Second}]
+`
+
 const service = `---
 apiVersion: v1
 kind: Service
