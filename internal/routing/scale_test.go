@@ -176,7 +176,7 @@ func BenchmarkFirstBatch(b *testing.B) {
 	for i := services; i < routes; i++ {
 		r := fixtureRoute(i, 1)
 		r.Spec.ParentRefs[0].SectionName = ptr.To[gatewayv1.SectionName]("http")
-		r.Spec.Rules = append(fixtureRoute(i%services, 1).Spec.Rules, fixtureRoute((i+1)%services, 2).Spec.Rules...)
+		r.Spec.Rules = []gatewayv1.HTTPRouteRule{fixtureRoute(i%services, 1).Spec.Rules[0], fixtureRoute((i+1)%services, 2).Spec.Rules[0]}
 		changes = append(changes, change(r, object.HTTPRoute))
 	}
 	config := testConfig()
