@@ -47,6 +47,9 @@ func growth(ctx context.Context, o options) error {
 		{"floor", func(d routeDirectory) (footprint, error) { return floor(ctx, o.envoy, backend.Port, d.routes, o.edits) }, map[int][]footprint{}},
 	}
 	fmt.Printf("standalone: routes of two rules; %d rounds, each with %d new routes; times are medians, and memory is the highest peak\n", o.rounds, o.edits)
+	if o.gatewayPolicy {
+		fmt.Println("  every route has a rate limit, except in the floor and in revisions without policies")
+	}
 	fmt.Printf("  %6s %-10s %8s %9s %10s %9s %14s %9s %9s  %s\n", "routes", "", "start", "statuses", "new route", "p90", "controller", "proxy", "Envoy", "start in each round")
 	for _, n := range o.sizes() {
 		d, err := newRouteDirectory(filepath.Join(work, fmt.Sprint(n)), backend.Port, n)

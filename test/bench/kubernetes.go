@@ -50,7 +50,7 @@ func onKubernetes(ctx context.Context, what string, o options) error {
 	case "rest":
 		return kube.AtRest(ctx, r, os.Stdout, atRest, resting)
 	}
-	return fmt.Errorf("unknown benchmark: see -help for the values of -only")
+	return fmt.Errorf("%q is not a Kubernetes benchmark", what)
 }
 
 // system attaches to the test cluster in the given directory. If cluster is empty, it starts a

@@ -91,29 +91,38 @@ func runAll(ctx context.Context, o options) error {
 		all = "standalone,routes,policy"
 	}
 	o.baseline = cmp.Or(o.baseline, build.Released[:7])
-	for name := range strings.SplitSeq(cmp.Or(o.only, all), ",") {
-		var err error
-		switch {
-		case name == "policy":
-			err = policyCost(ctx, o)
-		case name == "proxy":
-			err = proxyCost(ctx, o)
-		case name == "prices":
-			err = prices(ctx, o)
-		case name == "routes" && o.cluster == "":
-			err = paired(ctx, o)
-		case name == "standalone":
-			err = growth(ctx, o)
-		case name == "collector":
-			err = withCollectors(ctx, o.envoy)
-		case name == "scale":
-			err = scale(ctx, o)
-		default:
-			err = onKubernetes(ctx, name, o)
+	names, known := strings.Split(cmp.Or(o.only, all), ","), benchmarks(o)
+	for _, name := range names {
+		if known[name] == nil {
+			return fmt.Errorf("-only: unknown benchmark %q; see -help for the names", name)
 		}
-		if err != nil {
+	}
+	if o.plots != "" {
+		if err := os.MkdirAll(o.plots, 0o750); err != nil {
+			return fmt.Errorf("-plots: %w", err)
+		}
+	}
+	for _, name := range names {
+		if err := known[name](ctx, o); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
 	return nil
+}
+
+type benchmark func(context.Context, options) error
+
+// benchmarks returns the benchmarks by their names in -only.
+func benchmarks(o options) map[string]benchmark {
+	all := map[string]benchmark{
+		"standalone": growth, "proxy": proxyCost, "prices": prices, "policy": policyCost, "scale": scale,
+		"collector": func(ctx context.Context, o options) error { return withCollectors(ctx, o.envoy) },
+	}
+	for _, name := range []string{"routes", "edits", "memory", "burst", "rest", "meshconfig", "fleet"} {
+		all[name] = func(ctx context.Context, o options) error { return onKubernetes(ctx, name, o) }
+	}
+	if o.cluster == "" {
+		all["routes"] = paired
+	}
+	return all
 }

@@ -14,8 +14,6 @@ import (
 	"aether.io/aether/test/framework/instance"
 )
 
-const proxyRounds = 3
-
 // minimalEnvoy is a hand-written configuration for the measured routes. Every setting that it omits has
 // Envoy's default. The arguments are the ports of the listener and of the backend.
 const minimalEnvoy = `static_resources:
@@ -57,12 +55,12 @@ func proxyCost(ctx context.Context, o options) error {
 		return err
 	}
 	defer backend.Close()
-	fmt.Printf("proxy: requests per second of Envoy's CPU time, %d rounds of %d requests\n", proxyRounds, slicesPerRound*requestsPerSlice)
+	fmt.Printf("proxy: requests per second of Envoy's CPU time, %d rounds of %d requests\n", o.rounds, slicesPerRound*requestsPerSlice)
 	fmt.Printf("  %-8s %-12s %9s %9s %11s  %s\n", "scopes", "hostname", "minimal", "Aether", "ratio", "ratio in each round")
 	for _, scopes := range []string{"Single", "PerHost"} {
 		aether := gatewaySetup{aetherctl: o.aetherctl, envoy: o.envoy, backend: backend.Port, scopes: scopes}
 		cases := hostCases()
-		for range proxyRounds {
+		for range o.rounds {
 			err := runMinimal(ctx, o.envoy, backend.Port, func(e runningEnvoy) error { return aether.compare(ctx, e, cases) })
 			if err != nil {
 				return err
