@@ -47,7 +47,7 @@ type Propagation struct {
 	rig    *rig.Rig
 	client *client
 	routes int         // created so far
-	codes  map[int]int // of all responses while waiting for a new route
+	codes  map[int]int // counts the status codes that polling for new routes received
 }
 
 // NewPropagation creates a Gateway with the given number of routes, and waits until they serve.
