@@ -24,11 +24,6 @@ OWN   := .build/tools
 ENVOY_VERSION := $(shell sed -n 's/^const Version = "\(.*\)"/\1/p' internal/cli/envoycache/pin.go)
 export AETHER_ENVOY ?= $(CACHE)/envoy/$(ENVOY_VERSION)/envoy
 
-VERSION  := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-REVISION := $(shell git rev-parse HEAD 2>/dev/null)
-VERSION_PKG := aether.io/aether/internal/process/version
-LDFLAGS  := -s -w -X $(VERSION_PKG).number=$(VERSION) -X $(VERSION_PKG).revision=$(REVISION)
-
 # The programs that use Linux network namespaces are not built for other systems.
 PORTABLE  := $(filter-out aether-agent aether-cni,$(notdir $(wildcard cmd/*)))
 COMMANDS  := $(if $(filter linux,$(or $(GOOS),$(shell $(GO) env GOHOSTOS))),$(notdir $(wildcard cmd/*)),$(PORTABLE))
@@ -62,21 +57,12 @@ endif
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-19s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
+include $(wildcard tools/make/*.mk)
+
 .PHONY: build
 build: $(EMBEDDED) ## build the programs into bin/ (GOOS and GOARCH cross-compile)
 	@mkdir -p bin && echo "building $(addprefix bin/,$(COMMANDS))"
 	@GOOS=$(GOOS) GOARCH=$(GOARCH) $(GO) build -ldflags '$(LDFLAGS)' -o bin/ $(addprefix ./cmd/,$(COMMANDS))
-
-DIST    := dist
-RELEASE := $(GO) run ./tools/release -out '$(DIST)' -platforms '$(PLATFORMS)' -version '$(VERSION)' -revision '$(REVISION)' -ldflags '$(LDFLAGS)'
-
-.PHONY: images
-images: $(EMBEDDED) ## write container images and Helm values to dist/images/ (REGISTRY=host/path pushes; PLATFORMS=linux/arm64)
-	@$(RELEASE) -registry '$(REGISTRY)' images
-
-.PHONY: dist
-dist: $(EMBEDDED) ## write program archives, packaged charts and checksums to dist/ (PLATFORMS, VERSION)
-	@$(RELEASE) dist
 
 .PHONY: demo
 demo: build envoy ## run a guided demo in standalone mode (KEEP=1 keeps it running)
