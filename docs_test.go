@@ -96,7 +96,7 @@ func TestDocumentedTestsExist(t *testing.T) {
 	})
 	span, name := regexp.MustCompile("`[^`\n]+`"), regexp.MustCompile(`\bTest[A-Z]\w*(?:…|\.\.\.|\*)?`)
 	found := 0
-	for _, pattern := range []string{"docs/guides/*.md", "docs/reference/*.md"} {
+	for _, pattern := range []string{"docs/contributing/*.md", "docs/guides/*.md", "docs/reference/*.md"} {
 		pages, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)

@@ -1,6 +1,6 @@
 # A CA for Aether that cert-manager issues and renews. Install the chart with
 # discovery.ca.mode=external, and change both namespaces if the release is not in aether-system.
-# See docs/guides/certificates.md.
+# See docs/guides/external-ca.md.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

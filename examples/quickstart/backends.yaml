@@ -1,5 +1,5 @@
 # In standalone mode, selectors have no effect, so each Service needs an EndpointSlice. These backends
-# use local ports 18081 and 18082. See docs/guides/getting-started.md to start them.
+# use local ports 18081 and 18082. See docs/quickstart/standalone.md to start them.
 apiVersion: v1
 kind: Service
 metadata:

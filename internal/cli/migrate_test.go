@@ -13,7 +13,7 @@ import (
 
 func readMigrationGuide(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/guides/migrate.md")
+	text, err := os.ReadFile("../../docs/reference/migration.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -73,7 +73,7 @@ This table shows which Gateway API features Aether's GatewayClass lists in ` + "
 A class omits the features that the [installed CRDs lack](gateway-api-versions.md#features-that-need-newer-crds), and lists
 GatewayInfrastructure only if its own parameters select [dedicated proxies](gatewayparameters.md#shared-and-dedicated).
 Features of the experimental channel are marked. The [retry backoff](httproute.md#retries) deviates from the specification.
-The Mesh features need the [service mesh](../guides/mesh.md), and a GatewayClass does not list them.
+The Mesh features need the [service mesh](../quickstart/mesh.md), and a GatewayClass does not list them.
 
 | Feature | Supported | Examples |
 |---|---|---|

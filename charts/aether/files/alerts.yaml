@@ -1,5 +1,5 @@
 # Prometheus alerts. templates/monitoring.yaml replaces the ${…} placeholders. The PodMonitors add the
-# labels job and release_namespace. docs/guides/monitoring.md describes the alerts.
+# labels job and release_namespace. docs/reference/alerts.md describes the alerts.
 - alert: AetherControllerDown
   expr: absent(up{${RELEASE}, job="aether-controller"} == 1)
   for: 5m

@@ -41,7 +41,7 @@ func checkGatewayClass(f *facts, v *verdict) {
 		case c.Spec.ControllerName != ControllerName:
 			v.fail("belongs to controller %s", c.Spec.ControllerName).about(name).fix("choose another name in the Helm value gatewayClass.name")
 		case c.DeletionTimestamp != nil:
-			v.warn("is being deleted, and waits for its Gateways").about(name).fix(`see "Recover a deleted GatewayClass" in docs/guides/upgrade.md`)
+			v.warn("is being deleted, and waits for its Gateways").about(name).fix(`see "Recover a deleted GatewayClass" in docs/operations/upgrade.md`)
 		case accepted == nil || accepted.Status == metav1.ConditionUnknown:
 			v.fail("has not been accepted yet").about(name).fix(`only the leader writes status: run "aetherctl status"`).
 				causedBy(append([]string{rbac}, controllerFailures()...)...)
@@ -66,7 +66,7 @@ func lacksAddress(s corev1.Service) bool {
 }
 
 func checkLoadBalancers(f *facts, v *verdict) {
-	const fix = "install a load balancer provider or fix its error (docs/guides/platforms.md), or choose another Service type in GatewayParameters"
+	const fix = "install a load balancer provider or fix its error (docs/operations/platforms.md), or choose another Service type in GatewayParameters"
 	v.known(f.balancers.err)
 	for _, s := range filter(f.balancers.value, lacksAddress) {
 		name := "Service " + s.Namespace + "/" + s.Name + " of Gateway " + s.Annotations[infra.GatewayAnnotation]

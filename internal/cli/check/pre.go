@@ -58,7 +58,7 @@ func checkPlannedClass(f *facts, v *verdict) {
 	case c.Spec.ControllerName != ControllerName:
 		v.fail("GatewayClass %s belongs to controller %s", c.Name, c.Spec.ControllerName).fix("choose another name in the Helm value gatewayClass.name, and pass it as --gateway-class")
 	case c.DeletionTimestamp != nil:
-		v.warn("GatewayClass %s is being deleted", c.Name).fix(`see "Recover a deleted GatewayClass" in docs/guides/upgrade.md`)
+		v.warn("GatewayClass %s is being deleted", c.Name).fix(`see "Recover a deleted GatewayClass" in docs/operations/upgrade.md`)
 	case c.Annotations[helmNamespaceAnnotation] != f.namespace:
 		v.warn("GatewayClass %s exists, and Helm will not adopt it", c.Name).fix("set gatewayClass.create=false, or pass --take-ownership to helm install")
 	}

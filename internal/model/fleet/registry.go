@@ -58,7 +58,7 @@ func (r Registry) Problems() (out []RegistryProblem) {
 	for _, c := range r.Clusters {
 		add(c.NameConflict, true, "give each cluster its own mesh.clusterName", "two clusters are named %s, and only the first is published", c.Name)
 		add(c.Stale(), false, "restore etcd, or run aetherctl check in cluster "+c.Name, "the records of cluster %s are stale: %s", c.Name, c.StaleReason)
-		add(c.Invalid > 0, true, "use one trust domain in all clusters, and stay within the limits in docs/guides/multi-cluster.md",
+		add(c.Invalid > 0, true, "use one trust domain in all clusters, and stay within the limits in docs/reference/multi-cluster.md",
 			"exports of cluster %s are ignored (%d): %s", c.Name, c.Invalid, c.FirstInvalid)
 		add(c.Overlapping > 0, true, "give each cluster its own pod CIDRs",
 			"cluster %s exports addresses that are already in use (Services: %d)", c.Name, c.Overlapping)

@@ -34,7 +34,7 @@ func TestAlertsFireAsSpecified(t *testing.T) {
 	}
 	monitoring.CheckRules(t, dir, rules)
 	monitoring.Promtool(t, dir, "test", "rules", file)
-	guide, err := os.ReadFile("../../../docs/guides/monitoring.md")
+	guide, err := os.ReadFile("../../../docs/reference/alerts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestAlertsFireAsSpecified(t *testing.T) {
 			t.Errorf("%s lacks a summary, a first step or a severity", r.Alert)
 		}
 		if !strings.Contains(string(text), `alertname="`+r.Alert+`"`) || !strings.Contains(string(guide), "`"+r.Alert+"`") {
-			t.Errorf("%s is missing from %s or from the monitoring guide", r.Alert, file)
+			t.Errorf("%s is missing from %s or from docs/reference/alerts.md", r.Alert, file)
 		}
 	}
 }

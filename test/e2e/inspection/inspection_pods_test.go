@@ -92,10 +92,10 @@ subjects: [{kind: ServiceAccount, name: %[4]s, namespace: %[5]s}]
 	return file
 }
 
-// documentedRules returns the RBAC rules from the troubleshooting guide.
+// documentedRules returns the RBAC rules from the inspection reference.
 func documentedRules(r *pods.Rig) string {
 	r.Helper()
-	text, err := os.ReadFile(filepath.Join(r.Root, "docs/guides/troubleshooting.md"))
+	text, err := os.ReadFile(filepath.Join(r.Root, "docs/reference/inspection.md"))
 	if err != nil {
 		r.Fatal(err)
 	}

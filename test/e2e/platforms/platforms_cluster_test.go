@@ -28,7 +28,7 @@ func check(t *testing.T, err error) {
 // examples returns the guide's YAML blocks that contain marker.
 func examples(t *testing.T, marker string) (out []string) {
 	t.Helper()
-	page, err := os.ReadFile(root + "/docs/guides/platforms.md")
+	page, err := os.ReadFile(root + "/docs/operations/platforms.md")
 	check(t, err)
 	for _, m := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
 		if strings.Contains(m[1], marker) {
