@@ -61,7 +61,7 @@ func main() {
   scale       one node and one registrar in a mesh of 1,000 Services and 10,000 pods, and of one tenth`)
 	flag.StringVar(&o.cluster, "cluster", "", "directory of a test cluster with Aether installed (default: start an API server and local processes)")
 	flag.IntVar(&o.writers, "writers", 4, "number of concurrent MeshConfig edits in a storm")
-	flag.StringVar(&o.baseline, "baseline", "", "git revision to compare with (default: the released revision)")
+	flag.StringVar(&o.baseline, "baseline", "", "released version or git revision to compare with (default: the first release)")
 	flag.IntVar(&o.routes, "routes", existing, "routes, edits: number of existing routes")
 	flag.IntVar(&o.largest, "largest", 30000, "standalone, memory: largest number of routes")
 	flag.StringVar(&o.plots, "plots", "", "standalone: directory for SVG plots of the results (default: no plots)")
@@ -90,7 +90,7 @@ func runAll(ctx context.Context, o options) error {
 	if o.baseline != "" {
 		all = "standalone,routes,policy"
 	}
-	o.baseline = cmp.Or(o.baseline, build.Released[:7])
+	o.baseline = cmp.Or(o.baseline, build.FirstRelease().Version)
 	names, known := strings.Split(cmp.Or(o.only, all), ","), benchmarks(o)
 	for _, name := range names {
 		if known[name] == nil {

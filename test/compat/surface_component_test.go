@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 
 func released(t *testing.T) tree {
 	t.Helper()
-	dir := must(build.Revision(t.Context(), current.root, build.Released, t.Output()))(t)
+	dir := must(build.Revision(t.Context(), current.root, build.FirstRelease().Version, t.Output()))(t)
 	return tree{root: dir, bin: filepath.Join(dir, "bin")}
 }
 
@@ -75,7 +75,7 @@ var extractors = map[string]func(*testing.T, tree) names{
 }
 
 func recordPath(category string) string {
-	return filepath.Join("testdata", build.Released[:7], category+".txt")
+	return filepath.Join("testdata", build.FirstRelease().Commit[:7], category+".txt")
 }
 
 // missing returns the recorded names of a category that are not in have.

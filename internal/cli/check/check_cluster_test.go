@@ -92,7 +92,7 @@ func TestChecks(t *testing.T) {
 func TestReleasedVersion(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	r.tree = must(build.Revision(t.Context(), root, build.Released, t.Output()))(r)
+	r.tree = must(build.Revision(t.Context(), root, build.FirstRelease().Version, t.Output()))(r)
 	r.programs = r.tree + "/bin"
 	r.kubectl("", "apply", "--server-side", "-f", root+"/internal/source/crd/gateway-api", "-f", r.tree+"/charts/crds/templates")
 	r.expect(outcome{gatewayAPICRDs: "ok", aetherCRDs: "warning … is older than aetherctl"}, planning(Plan{}))

@@ -10,7 +10,7 @@ import (
 
 func TestRevisionReportsMissingHistory(t *testing.T) {
 	t.Setenv("AETHER_CACHE", t.TempDir())
-	if _, err := Revision(t.Context(), t.TempDir(), Released, io.Discard); !errors.Is(err, ErrNoRevision) {
+	if _, err := Revision(t.Context(), t.TempDir(), LatestRelease().Version, io.Discard); !errors.Is(err, ErrNoRevision) {
 		t.Errorf("got %v, want ErrNoRevision", err)
 	}
 }

@@ -111,7 +111,7 @@ func programs(ctx context.Context, withSPIRE bool) error {
 	return nil
 }
 
-// componentPrograms builds the collector and the released revision ahead of the component tests, so
+// componentPrograms builds the collector and the released versions ahead of the component tests, so
 // that the builds do not count toward test timeouts.
 func componentPrograms(ctx context.Context) error {
 	cache, err := build.Cache()
@@ -121,8 +121,12 @@ func componentPrograms(ctx context.Context) error {
 	if _, err := build.Collector(".").Make(ctx, cache, os.Stderr); err != nil {
 		return err
 	}
-	_, err = build.Revision(ctx, ".", build.Released, os.Stderr)
-	return err
+	for _, r := range build.Releases() {
+		if _, err := build.Revision(ctx, ".", r.Version, os.Stderr); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // linkHelm builds Helm, links it into the cluster's directory and returns its path.

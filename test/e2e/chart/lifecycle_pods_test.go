@@ -66,7 +66,7 @@ func TestPodsProxyRestartLosesNoRequests(t *testing.T) {
 	flow.Stop(t)
 }
 
-// The released commit has no mesh, so the test first disables it, with the backends enrolled.
+// Version 0.1.0 has no mesh, so the test first disables it, with the backends enrolled.
 func TestPodsUpgradeAndRollbackLoseNoRequests(t *testing.T) {
 	r, address := serving(t)
 	original := r.Release
@@ -100,10 +100,10 @@ func TestPodsUpgradeAndRollbackLoseNoRequests(t *testing.T) {
 	flow.Stop(t)
 }
 
-// previous returns a release with the charts and binaries of the last released commit.
+// previous returns a release with the charts and binaries of version 0.1.0.
 func previous(r *pods.Rig) release.Release {
 	r.Helper()
-	dir, err := build.Revision(r.Context(), r.Root, build.Released, r.Output())
+	dir, err := build.Revision(r.Context(), r.Root, build.FirstRelease().Version, r.Output())
 	if err != nil {
 		r.Fatal(err)
 	}

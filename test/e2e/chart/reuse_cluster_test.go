@@ -34,7 +34,7 @@ spec:
 // With --reuse-values, Helm renders this chart with the released chart's defaults, so every newer value is absent.
 func TestUpgradeReusesValuesOfReleasedChart(t *testing.T) {
 	s, old := newSeedRig(t), t.TempDir()
-	export := exec.CommandContext(t.Context(), "sh", "-ec", `git -C ../../.. archive "$1" charts/aether | tar -x -C "$2"`, "sh", build.Released, old)
+	export := exec.CommandContext(t.Context(), "sh", "-ec", `git -C ../../.. archive "$1" charts/aether | tar -x -C "$2"`, "sh", build.FirstRelease().Commit, old)
 	if out, err := export.CombinedOutput(); err != nil {
 		t.Fatalf("export the released chart (a shallow clone needs git fetch --unshallow): %v\n%s", err, out)
 	}

@@ -64,7 +64,7 @@ func newCluster(t *testing.T, families ...network.Family) testCluster {
 	check(t, err)
 	probe, err := build.Tool(root, "probe")
 	check(t, err)
-	releasedRoot, err := build.Revision(t.Context(), root, build.Released, t.Output())
+	releasedRoot, err := build.Revision(t.Context(), root, build.FirstRelease().Version, t.Output())
 	check(t, err)
 
 	config := cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 1, Families: families, Out: t.Output()}

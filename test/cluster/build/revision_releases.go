@@ -1,0 +1,21 @@
+package build
+
+// Release is a released version. This tree must keep its public names and open its stored state.
+type Release struct{ Version, Commit string }
+
+// Releases returns all releases, oldest first. After adding one, run "make compat-test RECORD=1".
+func Releases() []Release {
+	return []Release{
+		{"0.1.0", "22fb0a7140f7c104fabc56fa144ad983b4342b4a"},
+		{"0.2.0", "5b0885e8570c2b068bb75113e4229c29c8ea784d"},
+	}
+}
+
+// FirstRelease returns the oldest release. It has no mesh and no policies.
+func FirstRelease() Release { return Releases()[0] }
+
+// LatestRelease returns the newest release.
+func LatestRelease() Release {
+	all := Releases()
+	return all[len(all)-1]
+}
