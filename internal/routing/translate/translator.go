@@ -1,7 +1,19 @@
 // Package translate assembles the routing graph. It computes Gateways and listeners, and connects them
-// to the collections of the packages shown in brackets:
+// to the collections of the packages shown in brackets. An arrow leads to what a collection determines:
 //
-// # DIAGRAM
+//	class, set ─► candidate ─► gateway, owner ─► parent ─┬─► listener ─► envoyListener, tcpProxy ─► resources
+//	                                                     │      └─► Secrets [credential] ─────────► resources
+//	                                                     ├─► runtime layers [rtds] ───────────────► resources
+//	                                                     └─► routeParent, which routes attach to
+//
+//	routeParent, listener ───┬─► [route] ─┬─► hosts, route scopes [table] ────────────────────────► resources
+//	[routepolicy] ───────────┤            ├─► layer 4 targets, for envoyListener and tcpProxy
+//	Services [meshroute] ────┘            ├─► routes of Service ports [meshroute] ────────────────► resources
+//	                                      └─► backends [cluster] ─┬───────────────────────────────► resources
+//	                                                              └─► CA bundles [backendtls] ────► resources
+//
+//	namespaces, pods, AccessPolicies [workload] ──────────────────────────────────────────────────► resources
+//	gateway, owner ───────────────────────────────────────────────────────────────────────────────► infrastructure
 //
 // All collections read objects from package store. The status collections come last, because they read
 // the others. Call Set and Delete to change objects, then Recompute, then Drain.
