@@ -27,7 +27,7 @@ const (
 	ClientAddressHeader = "x-envoy-external-address"
 
 	// PolicyHeader marks the requests of a connection manager that has the filter [stage.FilterName]. Those of
-	// commit 22fb0a7 lack that filter. A client cannot forge the header there, because they remove all headers
+	// version 0.1.0 lack that filter. A client cannot forge the header there, because they remove all headers
 	// with its prefix. Every scope removes it before forwarding.
 	PolicyHeader = envoyHeaders + "aether-policy"
 
