@@ -1,6 +1,8 @@
 package aether_test
 
 import (
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -85,7 +87,7 @@ func TestReferenceCoversCustomNames(t *testing.T) {
 	}
 }
 
-// Guides and reference pages cite tests as evidence, so each cited test must exist.
+// Pages cite tests as evidence, so each cited test must exist.
 func TestDocumentedTestsExist(t *testing.T) {
 	defined := map[string]bool{}
 	definition := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
@@ -96,21 +98,11 @@ func TestDocumentedTestsExist(t *testing.T) {
 	})
 	span, name := regexp.MustCompile("`[^`\n]+`"), regexp.MustCompile(`\bTest[A-Z]\w*(?:…|\.\.\.|\*)?`)
 	found := 0
-	for _, pattern := range []string{"docs/contributing/*.md", "docs/guides/*.md", "docs/reference/*.md"} {
-		pages, err := filepath.Glob(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, page := range pages {
-			data, err := os.ReadFile(page)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, test := range name.FindAllString(strings.Join(span.FindAllString(string(data), -1), ""), -1) {
-				isPrefix := strings.TrimRight(test, "….*") != test // such as TestPods…
-				if found++; !isPrefix && !defined[test] {
-					t.Errorf("%s names %s, which no test file defines", page, test)
-				}
+	for page, text := range documents(t, "docs", ".md") {
+		for _, test := range name.FindAllString(strings.Join(span.FindAllString(text, -1), ""), -1) {
+			isPrefix := strings.TrimRight(test, "….*") != test // such as TestPods…
+			if found++; !isPrefix && !defined[test] {
+				t.Errorf("%s names %s, which no test file defines", page, test)
 			}
 		}
 	}
@@ -121,45 +113,113 @@ func TestDocumentedTestsExist(t *testing.T) {
 
 func TestDocumentLinksResolve(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#]*)(?:#([^)]*))?\)`)
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "examples/*.md", "test/*/README.md"} {
-		files, err := filepath.Glob(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, file := range files {
-			data, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
+	pages := documents(t, ".", ".md")
+	for page, text := range pages {
+		for _, m := range link.FindAllStringSubmatch(text, -1) {
+			if strings.Contains(m[1], "://") {
+				continue
 			}
-			for _, m := range link.FindAllStringSubmatch(string(data), -1) {
-				if strings.Contains(m[1], "://") {
-					continue
-				}
-				target := file
-				if m[1] != "" {
-					target = filepath.Join(filepath.Dir(file), m[1])
-				}
-				if _, err := os.Stat(target); err != nil {
-					t.Errorf("%s links to %s, which does not exist", file, m[1])
-				} else if m[2] != "" && !slices.Contains(anchors(t, target), m[2]) {
-					t.Errorf("%s links to %s, which has no heading %s", file, target, m[2])
-				}
+			target := page
+			if m[1] != "" {
+				target = filepath.Join(filepath.Dir(page), m[1])
+			}
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s links to %s, which does not exist", page, m[1])
+			} else if m[2] != "" && !slices.Contains(anchors(pages[target]), m[2]) {
+				t.Errorf("%s links to %s, which has no heading %s", page, target, m[2])
 			}
 		}
 	}
 }
 
-// anchors returns the link anchors of a page's headings.
-func anchors(t *testing.T, page string) []string {
+// Messages and comments send their readers to pages, which must still exist after a move.
+func TestPagesNamedInCodeExist(t *testing.T) {
+	path := regexp.MustCompile(`\bdocs/[a-z0-9/-]+\.md\b`)
+	found := 0
+	for file, text := range documents(t, ".", ".go", ".yaml", ".yml", ".tpl", ".txt", ".mk") {
+		for _, page := range path.FindAllString(text, -1) {
+			found++
+			if _, err := os.Stat(page); err != nil {
+				t.Errorf("%s names %s, which does not exist", file, page)
+			}
+		}
+	}
+	if found < 20 {
+		t.Fatalf("found only %d paths; check the pattern", found)
+	}
+}
+
+// Users know versions. They can look up neither a commit nor the goals that the project had.
+func TestUserPagesNameVersions(t *testing.T) {
+	pages := documents(t, "docs", ".md", ".svg")
+	maps.Copy(pages, documents(t, "README.md", ".md"))
+	maps.Copy(pages, documents(t, "examples", ".md"))
+	contributors := regexp.MustCompile(`^docs/(adr|architecture|contributing)/`)
+	for page, text := range pages {
+		if found := projectHistory(text); len(found) > 0 && !contributors.MatchString(page) {
+			t.Errorf("%s has %q: name a version, and state the present", page, found)
+		}
+	}
+}
+
+func TestProjectHistory(t *testing.T) {
+	for text, want := range map[string]bool{
+		"Upgrade from `22fb0a7`":                          true,
+		"as in 0.1.0+5b0885e8":                            true,
+		"Controllers of commit `0a1b2c3d` ignore it":      true,
+		"a sizing table and the missed\ntargets":          true,
+		"Six targets were missed":                         true,
+		"| **Missed** by 3% |":                            true,
+		"the Original requirements":                       true,
+		"Controllers of version 0.1.0 ignore it":          false,
+		"Proxies have missed the ACK deadline":            false,
+		"the directory shop-6f1d0c2a and 1000000 entries": false,
+	} {
+		if found := projectHistory(text); (len(found) > 0) != want {
+			t.Errorf("projectHistory(%q) = %q", text, found)
+		}
+	}
+}
+
+// projectHistory returns the commits and past goals that a text names. Output has many other hashes, so
+// a commit counts only if it was released or is called one.
+func projectHistory(text string) []string {
+	return regexp.MustCompile(`(?i)22fb0a7|5b0885e|\b(commit|revision)\W+[0-9a-f]{7,40}\b|`+
+		`missed\s+targets?|targets?\s+(\w+\s+)?missed|missed\W+by\s+\d|original\s+requirements?`).FindAllString(text, -1)
+}
+
+// documents returns the files below root that have one of the extensions, by path. It skips build output.
+func documents(t *testing.T, root string, extensions ...string) map[string]string {
 	t.Helper()
-	data, err := os.ReadFile(page)
+	out := map[string]string{}
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && slices.Contains([]string{".build", ".git", "bin", "dist"}, path):
+			return filepath.SkipDir
+		case d.IsDir() || !slices.Contains(extensions, filepath.Ext(path)):
+			return nil
+		}
+		data, err := os.ReadFile(path)
+		out[path] = string(data)
+		return err
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	if len(out) == 0 {
+		t.Fatalf("%s has no %s file", root, extensions)
+	}
+	return out
+}
+
+// anchors returns the link anchors of a page's headings.
+func anchors(page string) []string {
 	var out []string
-	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(string(data), -1) {
-		plain := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(m[1]), "")
-		out = append(out, strings.ReplaceAll(plain, " ", "-"))
+	punctuation := regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
+		out = append(out, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
 	}
 	return out
 }
