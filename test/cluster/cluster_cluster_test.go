@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/image"
 	"aether.io/aether/test/cluster/network"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -113,20 +114,17 @@ func (r *rig) answers() string {
 	r.kubectl("", "wait", "--for=jsonpath={.status.loadBalancer.ingress[0].ip}", "service/answer", "--timeout=60s")
 	address := r.kubectl("", "get", "service", "answer", "-o", "jsonpath={.status.loadBalancer.ingress[0].ip}")
 	client := &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	deadline := time.After(time.Minute)
-	for {
+	var text []byte
+	wait.For(r, address+" answers", func() error {
 		resp, err := client.Get("http://" + address)
-		if err == nil {
-			text, _ := io.ReadAll(resp.Body)
-			_ = resp.Body.Close()
-			return string(text)
+		if err != nil {
+			return err
 		}
-		select {
-		case <-deadline:
-			r.Fatalf("no answer from %s: %v", address, err)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+		text, _ = io.ReadAll(resp.Body)
+		_ = resp.Body.Close()
+		return nil
+	})
+	return string(text)
 }
 
 // footprint describes the host state that a cluster could leave changed.

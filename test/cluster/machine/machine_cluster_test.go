@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"aether.io/aether/test/cluster/supervise"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -36,20 +36,6 @@ mkdir -p /sys/fs/cgroup/pids/inner
 hostname > /var/lib/ready
 exec sleep 86399
 `
-
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.After(30 * time.Second)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("gave up waiting until %s", what)
-		case <-tick.C:
-		}
-	}
-}
 
 func read(path string) string {
 	text, _ := os.ReadFile(path)
@@ -76,7 +62,7 @@ func start(t *testing.T, m Machine, name string) {
 	if err := m.Start(t.Context(), spec, func(int) error { return nil }); err != nil {
 		t.Fatalf("%v\n%s", err, read(m.Log("machine")))
 	}
-	await(t, "the program runs with all it starts: "+read(m.Log("messy"))+read(m.Log("machine")), func() bool {
+	wait.Until(t, "the program runs with all it starts: "+read(m.Log("messy"))+read(m.Log("machine")), func() bool {
 		return read(m.Host("/var/lib/ready")) == name && len(sleepers()) == 3
 	})
 }
@@ -120,7 +106,7 @@ func TestMachineLeavesNothingBehind(t *testing.T) {
 	if err := p.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the kernel has killed the other processes", func() bool { return len(sleepers()) == 0 })
+	wait.Until(t, "the kernel has killed the other processes", func() bool { return len(sleepers()) == 0 })
 	if err := os.Remove(m.Host("/var/lib/ready")); err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +152,7 @@ func TestKillStopAndStartProgram(t *testing.T) {
 	if err := m.KillProgram(t.Context(), "messy"); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "it is started again", func() bool { return status().Starts > 1 })
+	wait.Until(t, "it is started again", func() bool { return status().Starts > 1 })
 	if err := m.StopProgram(t.Context(), "messy"); err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +162,7 @@ func TestKillStopAndStartProgram(t *testing.T) {
 	if err := m.StartProgram(t.Context(), "messy"); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "it runs", func() bool { return status().PID != 0 })
+	wait.Until(t, "it runs", func() bool { return status().PID != 0 })
 	if err := m.StopProgram(t.Context(), "other"); err == nil {
 		t.Error("stopping an unknown program succeeded")
 	}

@@ -7,25 +7,17 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func await(t *testing.T, g *Group, what string, ok func([]Status) bool) {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok(g.Status()) {
-		select {
-		case <-deadline:
-			t.Fatalf("not %s: %+v", what, g.Status())
-		case <-tick.C:
-		}
-	}
+	wait.For(t, what, func() error { s := g.Status(); return wait.Expect(ok(s), "got %+v", s) })
 }
 
 func TestProgramRestartsUntilStopped(t *testing.T) {

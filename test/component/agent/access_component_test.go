@@ -11,6 +11,7 @@ import (
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/test/framework/must"
 )
 
 func forbidden(err error) error {
@@ -34,7 +35,7 @@ func TestAccessPolicy(t *testing.T) {
 	}
 	applied := func() bool {
 		record := resource.Name{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: "web"}
-		return c.cache.Verdict(must(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive()
+		return c.cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive()
 	}
 	awaitApplied := func() {
 		t.Helper()
@@ -44,9 +45,9 @@ func TestAccessPolicy(t *testing.T) {
 	// A new pod has its policy when ADD returns.
 	c.schedule("client", func(*meshv1.Workload) {})
 	c.schedule("web", allow("other"))
-	check(t, r.add(t, "client", r.client, timeout))
-	check(t, r.add(t, "web", r.web, timeout))
-	check(t, strict(r.web))
+	must.NoError(t, r.add(t, "client", r.client, timeout))
+	must.NoError(t, r.add(t, "web", r.web, timeout))
+	must.NoError(t, strict(r.web))
 	c.schedule("client", running(r.client))
 	c.schedule("web", running(r.web))
 	r.await(t, "a denial", func() error { return forbidden(r.meshed()) })
@@ -59,7 +60,7 @@ func TestAccessPolicy(t *testing.T) {
 	r.await(t, "the agent to receive the policy", func() error {
 		return expect(r.pods()["web"].Access.Grants[0].Principal, identityOf(namespace, "client").String())
 	})
-	check(t, expect(applied(), false))
+	must.NoError(t, expect(applied(), false))
 	r.startEnvoy()
 	awaitApplied()
 	r.await(t, "an allowed request", r.meshed)

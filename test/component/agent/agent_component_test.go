@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
 
@@ -100,7 +101,7 @@ func addressOf(pod *netns.Pod, port uint16) string { return netip.AddrPortFrom(p
 
 // serveClusterIP does kube-proxy's job: it forwards the connections that are not captured.
 func (r *rig) serveClusterIP() {
-	l := must(new(net.ListenConfig).Listen(r.t.Context(), "tcp", serviceAddress()))
+	l := must.OrPanic(new(net.ListenConfig).Listen(r.t.Context(), "tcp", serviceAddress()))
 	r.t.Cleanup(func() { _ = l.Close() })
 	pipe := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from)
@@ -190,16 +191,16 @@ func (r *rig) newPods(t *testing.T) {
 	for name, pod := range map[string]*netns.Pod{"client": r.client, "web": r.web} {
 		r.cluster.schedule(name, func(*meshv1.Workload) {})
 		began := time.Now()
-		check(t, r.add(t, name, pod, timeout))
+		must.NoError(t, r.add(t, name, pod, timeout))
 		t.Logf("ADD took %s", time.Since(began))
-		check(t, errors.Join(expect(r.cluster.reason(name), mesh.ReasonEnrolled), strict(pod), plaintext(addressOf(pod, probePort))))
+		must.NoError(t, errors.Join(expect(r.cluster.reason(name), mesh.ReasonEnrolled), strict(pod), plaintext(addressOf(pod, probePort))))
 		r.cluster.schedule(name, running(pod))
 	}
 	r.await(t, "a request to the Service", r.meshed)
 	r.await(t, "a request to the pod", func() error { return callAs("client", clientIn(r.client, false), addressOf(r.web, appPort)) })
 
 	funcs, args := r.plugin(t, "web", r.web, timeout)
-	check(t, errors.Join(funcs.Add(args), funcs.Check(args)))
+	must.NoError(t, errors.Join(funcs.Add(args), funcs.Check(args)))
 }
 
 func (r *rig) endpointChange(t *testing.T) {
@@ -217,8 +218,8 @@ func (r *rig) waitingPods(t *testing.T) {
 		t.Errorf("ADD of an unknown pod returned %v", err)
 	}
 	r.cluster.schedule("late", func(w *meshv1.Workload) { w.Exclusion = string(mesh.OptedOut) })
-	check(t, r.add(t, "late", pod, timeout))
-	check(t, errors.Join(plaintext(addressOf(pod, appPort)), expect(r.cluster.reason("late"), "")))
+	must.NoError(t, r.add(t, "late", pod, timeout))
+	must.NoError(t, errors.Join(plaintext(addressOf(pod, appPort)), expect(r.cluster.reason("late"), "")))
 }
 
 func (r *rig) runningPod(t *testing.T) {
@@ -232,7 +233,7 @@ func (r *rig) runningPod(t *testing.T) {
 	r.awaitReason(t, "running", mesh.ReasonEnrolledWhileRunning)
 	r.await(t, "strict mode", func() error { return strict(pod) })
 	stop()
-	check(t, callAs("running", clientIn(pod, false), serviceAddress()))
+	must.NoError(t, callAs("running", clientIn(pod, false), serviceAddress()))
 }
 
 func (r *rig) failedPods(t *testing.T) {
@@ -244,20 +245,20 @@ func (r *rig) failedPods(t *testing.T) {
 	r.cluster.schedule("conflict", running(pod))
 	r.awaitReason(t, "conflict", lifecycle.ReasonListenerRejected)
 	r.awaitHealth(t, health.Degraded, agent.ResourcesRejected)
-	check(t, errors.Join(plaintext(addressOf(pod, appPort)), r.meshed(), taken.Close()))
+	must.NoError(t, errors.Join(plaintext(addressOf(pod, appPort)), r.meshed(), taken.Close()))
 	r.awaitReason(t, "conflict", mesh.ReasonEnrolledWhileRunning)
 	r.awaitHealth(t, health.Ready, "")
 }
 
 func (r *rig) rejectedRoute(t *testing.T) {
 	name := mesh.ScopeName(netip.MustParseAddrPort(serviceAddress()))
-	invalid := must(resource.New(name, &routev3.ScopedRouteConfiguration{Name: name}))
+	invalid := must.OrPanic(resource.New(name, &routev3.ScopedRouteConfiguration{Name: name}))
 	r.cluster.edit(func() { r.cluster.extra = []*resource.Resource{invalid} })
 	r.await(t, "the NACK", func() error {
 		refused := r.cluster.subscriber().Refused
 		return expect(len(refused) == 1 && refused[0].Name == invalid.Name, true)
 	})
-	check(t, r.meshed())
+	must.NoError(t, r.meshed())
 	r.cluster.edit(func() { r.cluster.extra = nil })
 	r.await(t, "the ACK", func() error { p := r.cluster.subscriber(); return expect(p.Current && len(p.Refused) == 0, true) })
 }
@@ -265,9 +266,9 @@ func (r *rig) rejectedRoute(t *testing.T) {
 func (r *rig) agentRestart(t *testing.T) {
 	// The controller has access logs off. Only a restarted agent uses the file, until it has a stream.
 	logged := func() bool { text, _ := os.ReadFile(r.config.AccessLog); return len(text) > 0 }
-	check(t, errors.Join(os.WriteFile(r.config.MeshConfigPath, []byte("proxy: {accessLogsEnabled: true}"), 0o600), expect(logged(), false)))
+	must.NoError(t, errors.Join(os.WriteFile(r.config.MeshConfigPath, []byte("proxy: {accessLogsEnabled: true}"), 0o600), expect(logged(), false)))
 	invalid := filepath.Join(filepath.Dir(r.config.MeshConfigPath), "ns.other.yaml")
-	check(t, os.WriteFile(invalid, []byte("proxy: {traceSampleRate: 7}"), 0o600))
+	must.NoError(t, os.WriteFile(invalid, []byte("proxy: {traceSampleRate: 7}"), 0o600))
 
 	kept := clientIn(r.client, true)
 	stop := r.sustain(t, r.meshed, func() error { return callAs("client", kept, serviceAddress()) }, func() error { return strict(r.web) })
@@ -280,7 +281,7 @@ func (r *rig) agentRestart(t *testing.T) {
 	r.stopServers = r.cluster.serve()
 	r.awaitHealth(t, health.Degraded, agent.InvalidMeshConfig)
 	stop()
-	check(t, os.Remove(invalid))
+	must.NoError(t, os.Remove(invalid))
 }
 
 func (r *rig) envoyRestart(t *testing.T) {
@@ -298,7 +299,7 @@ func (r *rig) podReplacement(t *testing.T) {
 	// As after a reboot, one sandbox disappears, and an unrelated one has its address.
 	old := r.newPod()
 	r.cluster.schedule("rebooted", running(old))
-	check(t, r.add(t, "rebooted", old, timeout))
+	must.NoError(t, r.add(t, "rebooted", old, timeout))
 	stop := r.sustain(t, func() error { return strict(r.web) }, func() error {
 		rules, err := table.Read()
 		if err != nil { // a read fails if the table changes meanwhile
@@ -309,8 +310,10 @@ func (r *rig) podReplacement(t *testing.T) {
 	r.stopAgent()
 	r.stopEnvoy()
 	unrelated := filepath.Join(r.config.NetnsDir, "unrelated")
-	check(t, errors.Join(os.RemoveAll(r.memory), os.WriteFile(unrelated, nil, 0o600), syscall.Mount(old.Path, unrelated, "", syscall.MS_BIND, "")))
-	defer func() { check(t, errors.Join(syscall.Unmount(unrelated, syscall.MNT_DETACH), os.Remove(unrelated))) }()
+	must.NoError(t, errors.Join(os.RemoveAll(r.memory), os.WriteFile(unrelated, nil, 0o600), syscall.Mount(old.Path, unrelated, "", syscall.MS_BIND, "")))
+	defer func() {
+		must.NoError(t, errors.Join(syscall.Unmount(unrelated, syscall.MNT_DETACH), os.Remove(unrelated)))
+	}()
 	old.Delete()
 	r.startAgent()
 	r.startEnvoy()
@@ -319,7 +322,7 @@ func (r *rig) podReplacement(t *testing.T) {
 	stop()
 	r.awaitReason(t, "rebooted", lifecycle.ReasonNamespaceNotFound)
 	r.cluster.edit(func() { delete(r.cluster.pods, "rebooted") })
-	check(t, errors.Join(expect(r.cluster.reason("web"), mesh.ReasonEnrolled), expect(r.cluster.reason("running"), mesh.ReasonEnrolledWhileRunning)))
+	must.NoError(t, errors.Join(expect(r.cluster.reason("web"), mesh.ReasonEnrolled), expect(r.cluster.reason("running"), mesh.ReasonEnrolledWhileRunning)))
 }
 
 func (r *rig) leaveAndRejoin(t *testing.T) {
@@ -335,12 +338,12 @@ func (r *rig) leaveAndRejoin(t *testing.T) {
 		r.await(t, "the drain", func() error {
 			return errors.Join(expect(r.pods()["client"].State, lifecycle.Draining), expect(r.pods()["web"].State, lifecycle.Draining))
 		})
-		check(t, errors.Join(expect(r.cluster.reason("web"), ""), plaintext(addressOf(r.web, appPort))))
+		must.NoError(t, errors.Join(expect(r.cluster.reason("web"), ""), plaintext(addressOf(r.web, appPort))))
 	}
 	awaitDraining()
 	r.cluster.edit(func() { r.cluster.managed = true })
 	r.await(t, "strict mode", func() error { return strict(r.web) })
-	check(t, r.meshed())
+	must.NoError(t, r.meshed())
 
 	awaitDraining()
 	stopTunnel()
@@ -348,8 +351,8 @@ func (r *rig) leaveAndRejoin(t *testing.T) {
 	store := sandbox.Store{Dir: r.config.RegistryDir}
 	r.await(t, "all state to be removed", func() error {
 		files, _, err := store.List()
-		keys := must(os.ReadDir(filepath.Join(r.config.LastGoodDir, "svids")))
-		return errors.Join(err, expect(len(r.pods()), 0), expect(len(files), 0), expect(len(keys), 0), expect(len(must(store.Managed())), 0))
+		keys := must.OrPanic(os.ReadDir(filepath.Join(r.config.LastGoodDir, "svids")))
+		return errors.Join(err, expect(len(r.pods()), 0), expect(len(files), 0), expect(len(keys), 0), expect(len(must.OrPanic(store.Managed())), 0))
 	})
 	stop()
 	table := capture.New(r.client.Namespace)
@@ -364,22 +367,22 @@ func (r *rig) leaveAndRejoin(t *testing.T) {
 
 func (r *rig) deletion(t *testing.T) {
 	inbound := mesh.Slot(1).Port(mesh.InboundPort) // the agent's pod has been replaced
-	check(t, r.client.CheckListeners(inbound))
+	must.NoError(t, r.client.CheckListeners(inbound))
 	released := func(pod *netns.Pod) {
 		t.Helper()
 		r.await(t, "the listeners to close", func() error { return expect(pod.CheckListeners(inbound) != nil, true) })
 	}
 	pod := r.newPod()
-	check(t, r.add(t, "client", pod, timeout))
-	check(t, errors.Join(callAs("client", clientIn(pod, false), serviceAddress()), expect(r.cluster.reason("client"), mesh.ReasonEnrolled)))
+	must.NoError(t, r.add(t, "client", pod, timeout))
+	must.NoError(t, errors.Join(callAs("client", clientIn(pod, false), serviceAddress()), expect(r.cluster.reason("client"), mesh.ReasonEnrolled)))
 	released(r.client)
 
 	// A deleted pod is served until its sandbox is.
 	r.cluster.edit(func() { delete(r.cluster.pods, "client") })
 	r.await(t, "the deletion", func() error { return expect(r.pods()["client"].Condition, lifecycle.Condition{}) })
-	check(t, callAs("client", clientIn(pod, false), serviceAddress()))
+	must.NoError(t, callAs("client", clientIn(pod, false), serviceAddress()))
 	funcs, args := r.plugin(t, "client", pod, timeout)
-	check(t, funcs.Del(args))
+	must.NoError(t, funcs.Del(args))
 	released(pod)
 	r.await(t, "the pod to be forgotten", func() error { return expect(r.pods()["client"].UID, "") })
 }

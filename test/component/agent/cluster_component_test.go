@@ -33,6 +33,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
 	"aether.io/aether/internal/process/atomicfile"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
 
@@ -87,8 +88,8 @@ func newCluster(t *testing.T) *cluster {
 	c.ca.set(first, first, first)
 	c.mount(first)
 	token := attest.NewToken()
-	check(t, os.WriteFile(c.token, []byte(token.Reveal()), 0o600))
-	check(t, attest.WriteTokenFile(c.tokens, []attest.Entry{{Token: token, Identity: svid.Workload{
+	must.NoError(t, os.WriteFile(c.token, []byte(token.Reveal()), 0o600))
+	must.NoError(t, attest.WriteTokenFile(c.tokens, []attest.Entry{{Token: token, Identity: svid.Workload{
 		Namespace: release, ServiceAccount: svid.AgentAccount, Pod: svid.Pod{Name: agentPod, UID: "agent-uid", Node: nodeName},
 	}}}))
 	start(t, c.cache.Run)
@@ -100,12 +101,12 @@ func newCluster(t *testing.T) *cluster {
 
 // pushRoots sends the trusted roots to all scopes.
 func (c *cluster) pushRoots() {
-	c.cache.Share(must(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: c.ca.Roots().DER()})))
+	c.cache.Share(must.OrPanic(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: c.ca.Roots().DER()})))
 }
 
 // mount writes the trust bundle file, as the kubelet does.
 func (c *cluster) mount(cas ...*ca.Authority) {
-	check(c.t, atomicfile.Write(c.bundle, rootsOf(cas...).PEM(), 0o600))
+	must.NoError(c.t, atomicfile.Write(c.bundle, rootsOf(cas...).PEM(), 0o600))
 }
 
 type allowAll struct{}
@@ -117,14 +118,14 @@ func (c *cluster) serve() (stop func()) {
 	controller := identityOf(release, svid.ControllerAccount)
 	domain := controller.TrustDomain()
 	listen := func(address string) net.Listener {
-		return must(new(net.ListenConfig).Listen(c.t.Context(), "tcp", address))
+		return must.OrPanic(new(net.ListenConfig).Listen(c.t.Context(), "tcp", address))
 	}
 	streams := func(address string, id spiffeid.ID, config server.Config) func() {
 		config.TrustDomain = domain
 		config.Subscribe = func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 			return c.cache.Subscribe(ctx, s, p, have, superseded)
 		}
-		s, l := must(server.New(config)), listen(address)
+		s, l := must.OrPanic(server.New(config)), listen(address)
 		if id == controller {
 			c.streams = s
 		}
@@ -133,7 +134,7 @@ func (c *cluster) serve() (stop func()) {
 		})
 		return c.stopStreams[address]
 	}
-	issuer, l := must(bootstrap.New(bootstrap.Config{
+	issuer, l := must.OrPanic(bootstrap.New(bootstrap.Config{
 		Attester: attest.NewTokenFile(c.tokens), Allow: bootstrap.AllowList{ReleaseNamespace: release, Mesh: true}, CA: c.ca, TrustDomain: domain,
 	})), listen(bootstrapAddress)
 	stops := []func(){
@@ -160,7 +161,7 @@ func (c *cluster) Issue(ctx context.Context, _ fleet.Peer, req *discoveryv1.Issu
 	if w == nil || !c.managed || w.GetExclusion() != "" {
 		return nil, status.Error(codes.FailedPrecondition, "the pod does not belong in the mesh")
 	}
-	issued, err := c.ca.Sign(ctx, svid.Request{ID: identityOf(namespace, w.GetName()), PublicKey: must(svid.ParseCSR(req.GetCsrDer()))})
+	issued, err := c.ca.Sign(ctx, svid.Request{ID: identityOf(namespace, w.GetName()), PublicKey: must.OrPanic(svid.ParseCSR(req.GetCsrDer()))})
 	return &discoveryv1.IssueWorkloadResponse{SvidChainDer: issued.Chain}, err
 }
 
@@ -211,10 +212,10 @@ func (c *cluster) edit(change func()) {
 }
 
 func (c *cluster) records() map[scope.Scope][]*resource.Resource {
-	node := must(scope.Node(nodeName))
+	node := must.OrPanic(scope.Node(nodeName))
 	out := map[scope.Scope][]*resource.Resource{scope.Mesh(): slices.Clone(c.extra), node: nil}
 	add := func(s scope.Scope, name string, m proto.Message) {
-		out[s] = append(out[s], must(resource.New(name, m)))
+		out[s] = append(out[s], must.OrPanic(resource.New(name, m)))
 	}
 	settings := &meshv1.Settings{}
 	if c.managed {

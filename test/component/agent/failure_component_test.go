@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/mesh/agent"
 	"aether.io/aether/internal/mesh/cni"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
 
@@ -65,9 +66,9 @@ func (r *rig) controllerDown(t *testing.T) {
 	r.awaitHealth(t, health.Degraded, health.Disconnected)
 	pod := r.newPod()
 	r.cluster.schedule("new", func(*meshv1.Workload) {})
-	check(t, r.addFails(t, "new", pod, "the controller's record of the pod"))
+	must.NoError(t, r.addFails(t, "new", pod, "the controller's record of the pod"))
 	r.restartServers(t)
-	check(t, errors.Join(r.add(t, "new", pod, timeout), callAs("new", clientIn(pod, false), serviceAddress())))
+	must.NoError(t, errors.Join(r.add(t, "new", pod, timeout), callAs("new", clientIn(pod, false), serviceAddress())))
 	stop()
 }
 
@@ -78,7 +79,7 @@ func (r *rig) registrarDown(t *testing.T) {
 	r.cluster.edit(func() { r.cluster.unready = true })
 	pod := r.newPod()
 	r.cluster.schedule("newer", func(*meshv1.Workload) {})
-	check(t, errors.Join(r.add(t, "newer", pod, timeout), callAs("newer", clientIn(pod, false), serviceAddress())))
+	must.NoError(t, errors.Join(r.add(t, "newer", pod, timeout), callAs("newer", clientIn(pod, false), serviceAddress())))
 	stop()
 
 	r.restartServers(t)
@@ -95,10 +96,10 @@ func (r *rig) envoyDown(t *testing.T) {
 		func() error { _, err := get(clientIn(r.client, false), outside); return err },
 		func() error { return plaintext(addressOf(r.web, probePort)) },
 	)
-	open := must(r.client.DialContext(t.Context(), "tcp", addressOf(r.web, appPort)))
+	open := must.OrPanic(r.client.DialContext(t.Context(), "tcp", addressOf(r.web, appPort)))
 	defer open.Close()
 	r.stopEnvoy()
-	check(t, open.SetDeadline(time.Now().Add(timeout)))
+	must.NoError(t, open.SetDeadline(time.Now().Add(timeout)))
 	if _, err := open.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("reading from an open mesh connection returned %v, want it to be cut", err)
 	}
@@ -114,7 +115,7 @@ func (r *rig) envoyDown(t *testing.T) {
 func (r *rig) powerOff(t *testing.T) {
 	r.stopAgent()
 	r.stopEnvoy()
-	check(t, errors.Join(os.RemoveAll(r.memory), os.RemoveAll(filepath.Dir(r.config.CNISocket))))
+	must.NoError(t, errors.Join(os.RemoveAll(r.memory), os.RemoveAll(filepath.Dir(r.config.CNISocket))))
 	r.client.Delete()
 	r.web.Delete()
 	r.client, r.web = r.newPod(), r.newPod()
@@ -130,10 +131,10 @@ func (r *rig) hasPlugin() error {
 
 func (r *rig) rebootWithPlugin(t *testing.T) {
 	r.powerOff(t)
-	check(t, errors.Join(r.hasPlugin(), r.addFails(t, "web", r.web, "aether-agent is not running")))
+	must.NoError(t, errors.Join(r.hasPlugin(), r.addFails(t, "web", r.web, "aether-agent is not running")))
 	funcs, args := r.plugin(t, agentPod, r.newPod(), time.Second)
 	args.Args = "K8S_POD_NAMESPACE=" + release
-	check(t, funcs.Add(args)) // the agent's own pod
+	must.NoError(t, funcs.Add(args)) // the agent's own pod
 
 	r.startAgent()
 	r.startEnvoy()
@@ -144,10 +145,10 @@ func (r *rig) rebootWithPlugin(t *testing.T) {
 func (r *rig) rebootWithoutPlugin(t *testing.T) {
 	for range 2 {
 		r.powerOff(t)
-		check(t, os.WriteFile(r.conflist(), []byte(`{"name": "pods", "cniVersion": "1.0.0", "plugins": [{"type": "ptp"}]}`), 0o600))
+		must.NoError(t, os.WriteFile(r.conflist(), []byte(`{"name": "pods", "cniVersion": "1.0.0", "plugins": [{"type": "ptp"}]}`), 0o600))
 		r.cluster.schedule("client", running(r.client))
 		r.cluster.schedule("web", running(r.web))
-		check(t, plaintext(addressOf(r.web, appPort)))
+		must.NoError(t, plaintext(addressOf(r.web, appPort)))
 
 		r.startAgent()
 		r.startEnvoy()

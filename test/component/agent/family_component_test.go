@@ -10,6 +10,7 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
 
@@ -35,5 +36,5 @@ func (r *rig) ipv6Pods(t *testing.T) {
 			callAs("client", clientIn(r.client, false), addressOf(dual, appPort)),
 		)
 	})
-	check(t, plaintext(addressOf(single, probePort))) // from the pod's default gateway
+	must.NoError(t, plaintext(addressOf(single, probePort))) // from the pod's default gateway
 }

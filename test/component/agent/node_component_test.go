@@ -30,7 +30,9 @@ import (
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/proxy/core"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -41,20 +43,6 @@ const (
 func TestMain(m *testing.M) {
 	netns.Main()
 	os.Exit(m.Run())
-}
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // start runs a component until stop is called or the test ends.
@@ -83,13 +71,13 @@ type node struct {
 }
 
 func newNode(t *testing.T, c *cluster) *node {
-	root := must(os.MkdirTemp("", "ae")) //nolint:usetesting // Unix socket paths are limited to 107 bytes
+	root := must.OrPanic(os.MkdirTemp("", "ae")) //nolint:usetesting // Unix socket paths are limited to 107 bytes
 	t.Cleanup(func() { _ = os.RemoveAll(root) })
 	in := func(name string) string { return filepath.Join(root, name) }
 	for _, dir := range []string{"bin", "conf", "netns", "etc"} {
-		check(t, os.Mkdir(in(dir), 0o700))
+		must.NoError(t, os.Mkdir(in(dir), 0o700))
 	}
-	check(t, errors.Join(
+	must.NoError(t, errors.Join(
 		os.WriteFile(in("aether-cni"), []byte("plugin"), 0o600), os.WriteFile(in("bin/ptp"), nil, 0o600),
 		os.WriteFile(in("conf/10-pods.conflist"), []byte(`{"name": "pods", "cniVersion": "1.0.0", "plugins": [{"type": "ptp"}]}`), 0o600),
 	))
@@ -143,17 +131,11 @@ func (n *node) startEnvoy() {
 // await polls until probe succeeds.
 func (n *node) await(t *testing.T, what string, probe func() error) {
 	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(timeout); ; <-tick.C {
-		err := probe()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s: %v\npods: %+v\nhealth: %+v", what, err, n.pods(), n.health())
-		}
-	}
+	wait.For(t, what, probe, wait.Dump(n.dump))
+}
+
+func (n *node) dump() string {
+	return fmt.Sprintf("pods: %+v\nhealth: %+v", n.pods(), n.health())
 }
 
 func expect[T comparable](got, want T) error {
@@ -165,7 +147,7 @@ func expect[T comparable](got, want T) error {
 
 // health returns the zero State if the agent does not answer.
 func (n *node) health() (s health.State) {
-	req := must(http.NewRequestWithContext(context.Background(), http.MethodGet, "http://"+n.config.HealthAddress+inspect.ReadyPath, http.NoBody))
+	req := must.OrPanic(http.NewRequestWithContext(context.Background(), http.MethodGet, "http://"+n.config.HealthAddress+inspect.ReadyPath, http.NoBody))
 	req.Close = true
 	if resp, err := new(http.Client).Do(req); err == nil {
 		defer resp.Body.Close()
@@ -191,8 +173,8 @@ func (n *node) pods() map[string]reconcile.Pod {
 }
 
 // plugin returns the real CNI plugin and its arguments for a pod's sandbox.
-func (n *node) plugin(t *testing.T, name string, pod *netns.Pod, wait time.Duration) (skel.CNIFuncs, *skel.CmdArgs) {
-	return cni.Plugin{Stdout: io.Discard, Stderr: t.Output(), AddTimeout: wait}.Funcs(t.Context()), &skel.CmdArgs{
+func (n *node) plugin(t *testing.T, name string, pod *netns.Pod, limit time.Duration) (skel.CNIFuncs, *skel.CmdArgs) {
+	return cni.Plugin{Stdout: io.Discard, Stderr: t.Output(), AddTimeout: limit}.Funcs(t.Context()), &skel.CmdArgs{
 		ContainerID: "sandbox-" + filepath.Base(pod.Path), Netns: pod.Path, IfName: "eth0",
 		Args: fmt.Sprintf("K8S_POD_NAMESPACE=%s;K8S_POD_NAME=%s;K8S_POD_UID=%[2]s", namespace, name),
 		StdinData: fmt.Appendf(nil, `{"cniVersion": "1.0.0", "name": "pods", "type": "aether-cni", "release": %q, "socket": %q, "registryDir": %q,
@@ -200,8 +182,8 @@ func (n *node) plugin(t *testing.T, name string, pod *netns.Pod, wait time.Durat
 	}
 }
 
-func (n *node) add(t *testing.T, name string, pod *netns.Pod, wait time.Duration) error {
-	funcs, args := n.plugin(t, name, pod, wait)
+func (n *node) add(t *testing.T, name string, pod *netns.Pod, limit time.Duration) error {
+	funcs, args := n.plugin(t, name, pod, limit)
 	return funcs.Add(args)
 }
 
@@ -209,7 +191,7 @@ func (n *node) add(t *testing.T, name string, pod *netns.Pod, wait time.Duration
 func get(client *http.Client, target string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	resp, err := client.Do(must(http.NewRequestWithContext(ctx, http.MethodGet, "http://"+target, http.NoBody)))
+	resp, err := client.Do(must.OrPanic(http.NewRequestWithContext(ctx, http.MethodGet, "http://"+target, http.NoBody)))
 	if err != nil {
 		return "", err
 	}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // agentProgram returns the binary in AETHER_AGENT, or else builds one.
@@ -33,13 +35,13 @@ func agentProgram(t *testing.T) string {
 type process struct{ pid int }
 
 func startProcess(t *testing.T, program string, args ...string) *process {
-	log := must(os.Create(filepath.Join(t.TempDir(), "log")))
+	log := must.OrPanic(os.Create(filepath.Join(t.TempDir(), "log")))
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	check(t, cmd.Start())
+	must.NoError(t, cmd.Start())
 	t.Cleanup(func() {
 		_, _ = cmd.Wait(), log.Close()
-		if text := must(os.ReadFile(log.Name())); t.Failed() {
+		if text := must.OrPanic(os.ReadFile(log.Name())); t.Failed() {
 			t.Logf("the end of the log of %s:\n%s", program, text[max(0, len(text)-4000):])
 		}
 	})
@@ -73,21 +75,21 @@ func (n *node) startProcesses(t *testing.T, program string) (agent, envoy *proce
 func (p *process) cpu(t *testing.T) time.Duration {
 	const schedClock = 2 // CPUCLOCK_SCHED, as in clock_getcpuclockid(3)
 	var now unix.Timespec
-	check(t, unix.ClockGettime(int32(^p.pid<<3|schedClock), &now))
+	must.NoError(t, unix.ClockGettime(int32(^p.pid<<3|schedClock), &now))
 	return time.Duration(now.Nano())
 }
 
 // memory returns a field of /proc/PID/status in bytes.
 func (p *process) memory(t *testing.T, field string) int64 {
-	_, rest, ok := strings.Cut(string(must(os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid)))), field+":")
+	_, rest, ok := strings.Cut(string(must.OrPanic(os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid)))), field+":")
 	if !ok {
 		t.Fatalf("process %d has exited", p.pid)
 	}
-	return must(strconv.ParseInt(strings.Fields(rest)[0], 10, 64)) << 10
+	return must.OrPanic(strconv.ParseInt(strings.Fields(rest)[0], 10, 64)) << 10
 }
 
 func sizeOfFiles(t *testing.T, dir string) (size int64) {
-	check(t, filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
+	must.NoError(t, filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

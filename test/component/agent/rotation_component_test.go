@@ -21,6 +21,7 @@ import (
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/test/framework/must"
 )
 
 // newCA returns a CA that issues two-minute SVIDs.
@@ -28,7 +29,7 @@ func newCA(t *testing.T) *ca.Authority { return newCAWithTTL(t, 2*time.Minute) }
 
 func newCAWithTTL(t *testing.T, ttl time.Duration) *ca.Authority {
 	dir := t.TempDir()
-	a := must(ca.New(ca.Config{
+	a := must.OrPanic(ca.New(ca.Config{
 		Store: ca.FileStore{Dir: dir + "/ca"}, Publisher: ca.BundleFile{Path: dir + "/ca.crt"},
 		TrustDomain: identityOf(release, "x").TrustDomain(), SVIDTTL: ttl,
 	}))
@@ -136,7 +137,7 @@ func (r *rig) rotation(t *testing.T) {
 	c.pushRoots()
 	r.awaitReport(t, next, both, next.Roots())
 	stop()
-	check(t, expect(dials.Load(), 2))
+	must.NoError(t, expect(dials.Load(), 2))
 	kept.CloseIdleConnections()
 }
 
@@ -154,7 +155,7 @@ func (r *rig) missedRotation(t *testing.T) {
 	stop()
 	c.mount(next)
 	r.awaitReport(t, next, next.Roots(), next.Roots())
-	check(t, callAs("client", clientIn(r.client, false), serviceAddress()))
+	must.NoError(t, callAs("client", clientIn(r.client, false), serviceAddress()))
 	_, err := get(clientIn(r.client, false), addressOf(r.web, probePort)) // needs a new handshake
-	check(t, err)
+	must.NoError(t, err)
 }

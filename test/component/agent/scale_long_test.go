@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/test/framework/largemesh"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -107,16 +108,14 @@ func newLargeNode(t *testing.T, program string, pods int, remote largemesh.Mesh)
 
 // awaitEnrollment waits longer than await, because all pods join at once.
 func (n *largeNode) awaitEnrollment(t *testing.T) {
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.Now().Add(10 * timeout)
-	for i := range n.local {
-		for ; n.cluster.reason(localName(i)) == ""; <-tick.C {
-			if time.Now().After(deadline) {
-				t.Fatalf("pod %s is not enrolled: %+v\nhealth: %+v", localName(i), n.pods()[localName(i)], n.health())
+	wait.For(t, "all pods are enrolled", func() error {
+		for i := range n.local {
+			if n.cluster.reason(localName(i)) == "" {
+				return fmt.Errorf("pod %s is not", localName(i))
 			}
 		}
-	}
+		return nil
+	}, wait.Timeout(10*timeout), wait.Dump(n.dump))
 }
 
 func (n *largeNode) publish(records ...*resource.Resource) {

@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/mesh/agent"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 	"aether.io/aether/test/framework/spireagent"
 )
@@ -84,7 +85,7 @@ func (r spireRig) handshake() error {
 func (r spireRig) entries(t *testing.T) {
 	r.spire.Register(spireagent.ID(namespace, "client"), "k8s:ns:"+namespace, "k8s:sa:client")
 	r.schedule("client")
-	check(t, r.add(t, "client", r.client, timeout))
+	must.NoError(t, r.add(t, "client", r.client, timeout))
 
 	r.schedule("web")
 	added := make(chan error, 1)
@@ -92,10 +93,10 @@ func (r spireRig) entries(t *testing.T) {
 	r.awaitReason(t, "web", mesh.ReasonNoRegistrationEntry)
 	r.spire.Register("spiffe://"+spireagent.TrustDomain+"/web", "k8s:pod-name:web")
 	r.awaitReason(t, "web", mesh.ReasonUnexpectedSPIFFEID)
-	check(t, expect(len(added), 0))
+	must.NoError(t, expect(len(added), 0))
 	r.spire.Unregister("k8s:pod-name:web")
 	r.spire.Register(spireagent.ID(namespace, "web"), "k8s:pod-uid:web")
-	check(t, errors.Join(<-added, expect(r.cluster.reason("web"), mesh.ReasonEnrolled)))
+	must.NoError(t, errors.Join(<-added, expect(r.cluster.reason("web"), mesh.ReasonEnrolled)))
 
 	for name, pod := range map[string]*netns.Pod{"client": r.client, "web": r.web} {
 		r.cluster.schedule(name, running(pod))
@@ -130,7 +131,7 @@ func (r spireRig) bundleRotation(t *testing.T) {
 
 	// A rotation of the built-in CA waits until its roots are reported, and no other issuer is.
 	s := r.cluster.subscriber().Status
-	check(t, expect(fmt.Sprint(s.PushedRoots, len(s.WorkloadIssuers)), fmt.Sprint(r.cluster.ca.Roots().Fingerprints(), 0)))
+	must.NoError(t, expect(fmt.Sprint(s.PushedRoots, len(s.WorkloadIssuers)), fmt.Sprint(r.cluster.ca.Roots().Fingerprints(), 0)))
 }
 
 func (r spireRig) outage(t *testing.T) {
@@ -153,7 +154,7 @@ func (r spireRig) deletedEntry(t *testing.T) {
 	}{"client": {r.client, "k8s:sa:client"}, "web": {r.web, "k8s:pod-uid:web"}} {
 		r.spire.Unregister(c.selector)
 		r.awaitReason(t, name, mesh.ReasonNoRegistrationEntry)
-		check(t, strict(c.pod))
+		must.NoError(t, strict(c.pod))
 		r.await(t, "requests to fail", func() error {
 			_, err := get(clientIn(r.client, false), serviceAddress())
 			return expect(err != nil, true)
@@ -162,7 +163,7 @@ func (r spireRig) deletedEntry(t *testing.T) {
 		r.awaitReason(t, name, mesh.ReasonEnrolled)
 		r.await(t, "a request to the Service", r.request)
 		r.await(t, "a request to the pod", r.handshake)
-		check(t, plaintext(addressOf(c.pod, appPort)))
+		must.NoError(t, plaintext(addressOf(c.pod, appPort)))
 	}
 }
 
@@ -178,7 +179,7 @@ func (r spireRig) handover(t *testing.T) {
 	r.await(t, "the policy", func() error { return errors.Join(denied(), closed()) })
 	kept := clientIn(r.client, true) // its connection stays with the first Envoy
 	defer kept.CloseIdleConnections()
-	check(t, r.call(kept))
+	must.NoError(t, r.call(kept))
 	kept.Transport.(*http.Transport).DialContext = refuseToDial
 
 	stop := r.sustain(t, r.request, r.handshake, denied, closed)
@@ -186,10 +187,10 @@ func (r spireRig) handover(t *testing.T) {
 	r.successor.startAgent()
 	r.successor.startEnvoy()
 	r.successor.awaitHealth(t, health.NotReady, agent.SPIREUnavailable)
-	check(t, usesSlot(0, r.client, r.web))
+	must.NoError(t, usesSlot(0, r.client, r.web))
 	r.spire.Start()
 	r.successor.awaitHealth(t, health.Ready, "")
-	check(t, usesSlot(1, r.client, r.web))
+	must.NoError(t, usesSlot(1, r.client, r.web))
 	stop()
 
 	allow("other")
@@ -203,7 +204,7 @@ func (r spireRig) secrets() (roots int, issuers []string, err error) {
 	}}}
 	dump, err := get(admin, "envoy/config_dump?resource=dynamic_active_secrets")
 	for _, m := range regexp.MustCompile(`"inline_bytes": "([^"]+)"`).FindAllStringSubmatch(dump, -1) {
-		bundle, notPEM := svid.ParseBundle(must(base64.StdEncoding.DecodeString(m[1])))
+		bundle, notPEM := svid.ParseBundle(must.OrPanic(base64.StdEncoding.DecodeString(m[1])))
 		if notPEM != nil {
 			continue // a redacted key
 		}

@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/proxy/drain"
 	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
 
@@ -53,7 +54,7 @@ func TestUpgrade(t *testing.T) {
 	u.awaitHealth(t, health.Ready, "")
 	u.newPods(t)
 	u.idle, u.tunnel = clientIn(u.client, true), clientIn(u.client, true)
-	check(t, errors.Join(post(u.idle, serviceAddress())(), post(u.tunnel, addressOf(u.web, probePort))()))
+	must.NoError(t, errors.Join(post(u.idle, serviceAddress())(), post(u.tunnel, addressOf(u.web, probePort))()))
 	for _, client := range []*http.Client{u.idle, u.tunnel} {
 		client.Transport.(*http.Transport).DialContext = refuseToDial
 	}
@@ -89,13 +90,13 @@ func (u *upgrade) createAgents(first *node) {
 		c.EnvoyBootstrapPath, c.LastGoodDir = in("envoy.json"), in("last-good")
 		c.Termination = handover.Timing{Drain: time.Hour, Successor: time.Hour}
 		token := attest.NewToken()
-		check(n.t, errors.Join(os.MkdirAll(in(""), 0o700), os.WriteFile(c.TokenPath, []byte(token.Reveal()), 0o600)))
+		must.NoError(n.t, errors.Join(os.MkdirAll(in(""), 0o700), os.WriteFile(c.TokenPath, []byte(token.Reveal()), 0o600)))
 		tokens = append(tokens, attest.Entry{Token: token, Identity: svid.Workload{
 			Namespace: release, ServiceAccount: svid.AgentAccount, Pod: svid.Pod{Name: name, UID: name, Node: nodeName},
 		}})
 		u.agents[i] = n
 	}
-	check(first.t, attest.WriteTokenFile(u.cluster.tokens, tokens))
+	must.NoError(first.t, attest.WriteTokenFile(u.cluster.tokens, tokens))
 	u.agents[1].config.Termination.Drain = 4 * time.Second // pooled connections stay open for a minute
 	u.node = u.agents[0]
 }
@@ -105,7 +106,7 @@ func post(client *http.Client, address string) func() error {
 	return func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
-		resp, err := client.Do(must(http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address, strings.NewReader("order"))))
+		resp, err := client.Do(must.OrPanic(http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address, strings.NewReader("order"))))
 		if err != nil {
 			return err
 		}
@@ -126,7 +127,7 @@ func (n *node) terminate() <-chan error {
 func (n *node) exit(t *testing.T, drained <-chan error) {
 	t.Helper()
 	n.await(t, "the end of the drain", func() error { return expect(len(drained), 1) })
-	check(t, <-drained)
+	must.NoError(t, <-drained)
 	n.stopEnvoy()
 	n.stopAgent()
 }
@@ -151,9 +152,9 @@ func (u *upgrade) startPod(t *testing.T, name string) *netns.Pod {
 	t.Helper()
 	pod := u.newPod()
 	u.cluster.schedule(name, func(*meshv1.Workload) {})
-	check(t, u.add(t, name, pod, timeout))
+	must.NoError(t, u.add(t, name, pod, timeout))
 	u.cluster.schedule(name, running(pod))
-	check(t, errors.Join(callAs(name, clientIn(pod, false), serviceAddress()), strict(pod)))
+	must.NoError(t, errors.Join(callAs(name, clientIn(pod, false), serviceAddress()), strict(pod)))
 	return pod
 }
 
@@ -167,11 +168,11 @@ func (u *upgrade) blockedSuccessor(t *testing.T) {
 		return errors.Join(expect(s.State+" "+s.Reason, health.NotReady+" "+agent.AwaitingHandover), failsWith(s.Checks, "pod shop/web", "Address already in use"))
 	})
 	late := u.startPod(t, "late")
-	check(t, errors.Join(usesSlot(0, u.client, u.web, late), taken.Close()))
+	must.NoError(t, errors.Join(usesSlot(0, u.client, u.web, late), taken.Close()))
 
 	next.awaitHealth(t, health.Ready, "")
-	check(t, errors.Join(usesSlot(1, u.client, u.web, late), strict(late), expect(u.health().State, health.Ready)))
-	check(t, errors.Join(expect(u.cluster.reason("web"), mesh.ReasonEnrolled), expect(u.cluster.reason("late"), mesh.ReasonEnrolled)))
+	must.NoError(t, errors.Join(usesSlot(1, u.client, u.web, late), strict(late), expect(u.health().State, health.Ready)))
+	must.NoError(t, errors.Join(expect(u.cluster.reason("web"), mesh.ReasonEnrolled), expect(u.cluster.reason("late"), mesh.ReasonEnrolled)))
 }
 
 // failsWith returns an error unless the reason of one check contains all the texts.
@@ -190,7 +191,7 @@ func (u *upgrade) failedSuccessor(t *testing.T) {
 	pod := u.startPod(t, "meanwhile")
 	u.agents[1].startAgent()
 	u.agents[1].awaitHealth(t, health.Ready, "")
-	check(t, usesSlot(1, u.client, u.web, pod))
+	must.NoError(t, usesSlot(1, u.client, u.web, pod))
 }
 
 func (u *upgrade) undoneRollout(t *testing.T) {
@@ -209,11 +210,11 @@ func (u *upgrade) replacement(t *testing.T) {
 	u.awaitSlot(t, 2)
 
 	pod := u.startPod(t, "during")
-	check(t, usesSlot(2, pod))
+	must.NoError(t, usesSlot(2, pod))
 	u.await(t, "the old Envoy to listen in the new pod", func() error { return pod.CheckListeners(mesh.InboundPort) })
 	u.cluster.edit(func() { delete(u.cluster.pods, "during") })
 	funcs, args := u.plugin(t, "during", pod, timeout)
-	check(t, funcs.Del(args))
+	must.NoError(t, funcs.Del(args))
 	for _, slot := range []mesh.Slot{0, 2} {
 		u.await(t, "the listeners of the deleted pod to close", func() error { return expect(pod.CheckListeners(slot.Port(mesh.InboundPort)) != nil, true) })
 	}
@@ -227,7 +228,7 @@ func (u *upgrade) drainingEnvoy(t *testing.T) {
 		return errors.Join(err, expect(counters["server.live"], 0))
 	})
 	// The idle connection is answered once more, and then closed.
-	check(t, post(u.idle, serviceAddress())())
+	must.NoError(t, post(u.idle, serviceAddress())())
 	if err := post(u.idle, serviceAddress())(); !errors.Is(err, errDial) {
 		t.Errorf("the second request on the idle connection returned %v, want a new connection", err)
 	}
@@ -235,14 +236,14 @@ func (u *upgrade) drainingEnvoy(t *testing.T) {
 	before := u.envoyResources(t)
 	u.cluster.edit(func() { u.cluster.unready = true })
 	u.await(t, "the endpoint change to reach the old Envoy", func() error { return expect(u.envoyResources(t) != before, true) })
-	check(t, errors.Join(post(u.tunnel, addressOf(u.web, probePort))(), expect(len(u.firstDrained), 0)))
+	must.NoError(t, errors.Join(post(u.tunnel, addressOf(u.web, probePort))(), expect(len(u.firstDrained), 0)))
 }
 
 // envoyResources returns a description of the resources that an agent serves to its Envoy.
 func (n *node) envoyResources(t *testing.T) string {
 	var all []inspect.Resource
-	check(t, n.inspect.Get(t.Context(), inspect.ResourcesPath, &all))
-	return string(must(json.Marshal(all)))
+	must.NoError(t, n.inspect.Get(t.Context(), inspect.ResourcesPath, &all))
+	return string(must.OrPanic(json.Marshal(all)))
 }
 
 func (u *upgrade) removal(t *testing.T) {
@@ -250,7 +251,7 @@ func (u *upgrade) removal(t *testing.T) {
 	u.awaitReason(t, "web", "")
 	u.agents[2].exit(t, u.agents[2].terminate())
 	u.exit(t, u.firstDrained)
-	check(t, handover.Remove(u.config.CNISocket))
+	must.NoError(t, handover.Remove(u.config.CNISocket))
 }
 
 var errDial = errors.New("the client opens another connection")

@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/framework/authserver"
+	"aether.io/aether/test/framework/must"
 )
 
 // annHash is the hash of the password "example".
@@ -124,7 +125,7 @@ func testIdentityHeaders(t *testing.T, r *rig) {
 		protected("jwt", fmt.Sprintf(`jwt: {providers: [{issuer: login, keys: {inline: '%s'}}],
   claimHeaders: [{claim: role, header: X-Role}, {claim: sub, header: X-User}]}`, login.keys(t))))
 	for host, authorization := range map[string]string{"http": "Key ann", "GRPC": "Key ann", "jwt": "Bearer " + login.token(t, claims{"sub": "ann"})} {
-		req := must(http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+host+".test/", io.MultiReader(strings.NewReader("body"))))(t)
+		req := must.Get(http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+host+".test/", io.MultiReader(strings.NewReader("body"))))(t)
 		req.Header = http.Header{"Authorization": {authorization}, "X-Role": {"a", "b"}, "X_role": {"c"}, "X-User": {"root"}, "Connection": {"x-user"}}
 		req.Trailer = http.Header{"X-Role": {"d"}, "Checksum": {"e"}}
 		got := r.do(t, req)
@@ -143,7 +144,7 @@ func testUpgradesAndPreflights(t *testing.T, r *rig) {
 		t.Error("a script cannot read the denial, because it has no CORS headers")
 	}
 	for host, want := range map[string]int{"cors": 200, "plain": 401} {
-		req := must(http.NewRequestWithContext(t.Context(), http.MethodOptions, "http://"+host+".test/", http.NoBody))(t)
+		req := must.Get(http.NewRequestWithContext(t.Context(), http.MethodOptions, "http://"+host+".test/", http.NoBody))(t)
 		req.Header = http.Header{"Origin": {"https://app.test"}, "Access-Control-Request-Method": {"GET"}}
 		if got := r.do(t, req); got.status != want || got.seen.Method != "" {
 			t.Errorf("preflight to %s: status %d, want %d; the backend saw %+v", host, got.status, want, got.seen)
@@ -200,7 +201,7 @@ func (r *rig) hammer(t *testing.T, allowed map[string][]int) (stop func()) {
 func testConfigurationDump(t *testing.T, r *rig) {
 	r.apply(t, secret("dump", ".htpasswd", "carol:{SHA}"+annHash), protected("dump", `basic: {secretRef: {name: dump}, realm: Dumped}`))
 	r.login(t, "dump-login", "")
-	dump := must(r.plane.Admin(t.Context(), "/config_dump"))(t)
+	dump := must.Get(r.plane.Admin(t.Context(), "/config_dump"))(t)
 	for _, visible := range []string{"Dumped", "authpolicy/default/dump-login/client-secret"} {
 		if !strings.Contains(dump, visible) {
 			t.Fatalf("the dump lacks %q, so it does not show the policies", visible)

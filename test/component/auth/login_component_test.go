@@ -15,6 +15,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/framework/authserver"
+	"aether.io/aether/test/framework/must"
 )
 
 func oidc(name, fields string) string {
@@ -27,7 +28,7 @@ func oidc(name, fields string) string {
 // login protects the host <name>.test with a new provider.
 func (r *rig) login(t *testing.T, name, fields string) *authserver.Provider {
 	t.Helper()
-	provider := must(authserver.NewProvider("login.test"))(t)
+	provider := must.Get(authserver.NewProvider("login.test"))(t)
 	// The provider reads the client's credentials only from the body.
 	basicOnly := http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if id, password, _ := req.BasicAuth(); req.ParseForm() == nil {

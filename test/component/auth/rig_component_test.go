@@ -29,6 +29,8 @@ import (
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const waitTimeout = time.Minute
@@ -70,9 +72,9 @@ func newRig(t *testing.T) *rig {
 		t.Fatal("AETHER_ENVOY is not set: run make component")
 	}
 	r := &rig{
-		server: must(admit.New())(t), port: must(freeport.Offset(0))(t),
-		graph: must(routing.New(routing.Config{ControllerName: "example.com/ours", ReleaseNamespace: "aether-system", Address: "127.0.0.1"}))(t),
-		plane: must(dataplane.Start(t.Context(), dataplane.Config{Envoy: path, Log: os.Stderr}))(t),
+		server: must.Get(admit.New())(t), port: must.Get(freeport.Offset(0))(t),
+		graph: must.Get(routing.New(routing.Config{ControllerName: "example.com/ours", ReleaseNamespace: "aether-system", Address: "127.0.0.1"}))(t),
+		plane: must.Get(dataplane.Start(t.Context(), dataplane.Config{Envoy: path, Log: os.Stderr}))(t),
 	}
 	r.client = &http.Client{
 		Timeout:       waitTimeout,
@@ -91,16 +93,6 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
-func must[T any](v T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return v
-	}
-}
-
 // apply creates or replaces the objects of the manifests, and waits until Envoy's worker serves them.
 func (r *rig) apply(t *testing.T, manifests ...string) {
 	t.Helper()
@@ -113,14 +105,14 @@ func (r *rig) apply(t *testing.T, manifests ...string) {
 
 func (r *rig) change(t *testing.T, manifest string) object.Change {
 	t.Helper()
-	o := must(r.server.JSON(t.Context(), must(yaml.YAMLToJSON([]byte(manifest)))(t)))(t)
+	o := must.Get(r.server.JSON(t.Context(), must.Get(yaml.YAMLToJSON([]byte(manifest)))(t)))(t)
 	return object.Change{Key: admit.Key(o), Object: o}
 }
 
 func (r *rig) update(t *testing.T, changes ...object.Change) {
 	t.Helper()
 	send := func(changes ...object.Change) {
-		outcome := must(r.plane.Apply(t.Context(), r.graph.Apply(changes).Resources[scope.SharedPool()]))(t)
+		outcome := must.Get(r.plane.Apply(t.Context(), r.graph.Apply(changes).Resources[scope.SharedPool()]))(t)
 		if len(outcome.Refused) > 0 {
 			t.Fatalf("Envoy rejected %v", outcome.Refused)
 		}
@@ -129,28 +121,16 @@ func (r *rig) update(t *testing.T, changes ...object.Change) {
 	r.serial++ // the worker applies updates in order
 	path := fmt.Sprint("/", r.serial)
 	send(r.change(t, route("barrier", path)))
-	eventually(t, "the update is live", func() bool {
+	wait.Until(t, "the update is live", func() bool {
 		resp, err := r.client.Get("http://barrier.test" + path)
 		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 	})
 }
 
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	deadline := time.After(waitTimeout)
-	for tick := time.Tick(5 * time.Millisecond); !done(); {
-		select {
-		case <-tick:
-		case <-deadline:
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
-}
-
 // service starts a server and returns the manifests of its Service. A nil handler echoes requests.
 func service(t *testing.T, name string, handler http.Handler) string {
 	t.Helper()
-	s := must(echo.Start(t.Context(), echo.Config{Name: name, Handler: handler}))(t)
+	s := must.Get(echo.Start(t.Context(), echo.Config{Name: name, Handler: handler}))(t)
 	t.Cleanup(s.Close)
 	return fmt.Sprintf(`{apiVersion: v1, kind: Service, metadata: {name: %[1]s}, spec: {ports: [{port: 80}]}}
 ---
@@ -205,7 +185,7 @@ type headers = map[string]string
 
 func (r *rig) get(t *testing.T, url string, fields headers) response {
 	t.Helper()
-	req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody))(t)
+	req := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody))(t)
 	for name, value := range fields {
 		req.Header[name] = []string{value}
 	}
@@ -219,7 +199,7 @@ func (r *rig) do(t *testing.T, req *http.Request) response {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	out, body := response{status: resp.StatusCode, header: resp.Header}, must(io.ReadAll(resp.Body))(t)
+	out, body := response{status: resp.StatusCode, header: resp.Header}, must.Get(io.ReadAll(resp.Body))(t)
 	if resp.Header.Get(echo.BackendHeader) != "" {
 		if err := json.Unmarshal(body, &out.seen); err != nil {
 			t.Fatal(err)
@@ -249,20 +229,20 @@ type claims = map[string]any
 func newIssuer(t *testing.T, name string) issuer {
 	t.Helper()
 	_, key, err := ed25519.GenerateKey(nil)
-	return must(issuer{name, key}, err)(t)
+	return must.Get(issuer{name, key}, err)(t)
 }
 
 func (i issuer) keys(t *testing.T) string {
 	t.Helper()
-	return string(must(json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: i.key.Public()}}}))(t))
+	return string(must.Get(json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: i.key.Public()}}}))(t))
 }
 
 func (i issuer) token(t *testing.T, fields claims) string {
 	t.Helper()
 	all := claims{"iss": i.name}
 	maps.Copy(all, fields)
-	signer := must(jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: i.key}, nil))(t)
-	return must(jwt.Signed(signer).Claims(all).Serialize())(t)
+	signer := must.Get(jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: i.key}, nil))(t)
+	return must.Get(jwt.Signed(signer).Claims(all).Serialize())(t)
 }
 
 func (i issuer) bearer(t *testing.T, fields claims) headers {

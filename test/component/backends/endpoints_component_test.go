@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // slice returns an IPv4 EndpointSlice manifest. endpoints is a YAML fragment.
@@ -101,10 +103,10 @@ func (w *rig) traffic(host string) *traffic {
 			}
 		})
 	}
-	w.eventually("the clients of "+host+" have a first response", func() (bool, string) {
+	wait.For(w.t, "the clients of "+host+" have a first response", func() error {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		return len(f.counts) > 0, "no response"
+		return wait.Expect(len(f.counts) > 0, "no response")
 	})
 	return f
 }
@@ -147,9 +149,9 @@ func TestEndpointChangesLoseNoRequests(t *testing.T) {
 	for step := range 60 {
 		i := (step + 1) % len(servers)
 		w.write("a.yaml", only(i))
-		w.eventually(fmt.Sprintf("backend for step %d is %d", step, i), func() (bool, string) {
+		wait.For(w.t, fmt.Sprintf("backend for step %d is %d", step, i), func() error {
 			_, got := w.request(port, "a", "/")
-			return got.Backend == fmt.Sprint(i), got.Backend
+			return wait.Expect(got.Backend == fmt.Sprint(i), "got %s", got.Backend)
 		})
 	}
 	if counts := f.end(); len(counts) != 1 || counts[200] == 0 {
@@ -228,9 +230,9 @@ func TestBackendTLSPolicyChangesUnderTraffic(t *testing.T) {
 
 	// New connections fail once the server's CA is removed from the bundle.
 	w.write("ca.yaml", configMap("ours", next))
-	w.eventually("the server is no longer trusted", func() (bool, string) {
+	wait.For(w.t, "the server is no longer trusted", func() error {
 		code, _ := w.request(port, "a", "/close")
-		return code == 503, fmt.Sprint(code)
+		return wait.Expect(code == 503, "got %v", code)
 	})
 	// Without a CA bundle, the backend is invalid.
 	w.remove("ca.yaml")

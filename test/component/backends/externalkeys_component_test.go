@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 // remoteKeys returns a route for the host <name>.example.com, whose AuthPolicy fetches keys from a Service.
@@ -65,15 +66,15 @@ func TestKeysFromExternalNames(t *testing.T) {
 	w := startExternal(t, manifests, ca)
 
 	await := func(at int, name string, status int) {
-		w.eventually(fmt.Sprintf("%s answers %d", name, status), func() (bool, string) {
+		wait.For(w.t, fmt.Sprintf("%s answers %d", name, status), func() error {
 			req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, w.url(at), http.NoBody)
 			req.Host, req.Header = name+".example.com", http.Header{"Authorization": {"Bearer " + token}}
 			resp, err := w.client.Do(req)
 			if err != nil {
-				return false, err.Error()
+				return err
 			}
 			defer resp.Body.Close()
-			return resp.StatusCode == status, resp.Status
+			return wait.Expect(resp.StatusCode == status, "got %s", resp.Status)
 		})
 	}
 	for _, name := range slices.Sorted(maps.Keys(want)) {

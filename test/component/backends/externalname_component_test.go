@@ -21,6 +21,7 @@ import (
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 // The ports are fixed, because the tests have their own network namespace.
@@ -158,12 +159,12 @@ func startExternal(t *testing.T, manifests string, ca *keypair.Pair) *rig {
 // awaitExternal waits for a response with the status, and returns the request as the backend saw it, if one did.
 func (w *rig) awaitExternal(at int, host string, status int) (got echo.Seen) {
 	w.t.Helper()
-	w.eventually(fmt.Sprintf("%s answers %d", host, status), func() (bool, string) {
+	wait.For(w.t, fmt.Sprintf("%s answers %d", host, status), func() error {
 		code, body := w.Get(w.t.Context(), w.client, at, host, "/")
 		if json.Unmarshal([]byte(body), &got) == nil && got.Backend == "local" {
 			w.t.Fatalf("%s reached a loopback address", host)
 		}
-		return code == status, fmt.Sprint(code, " ", body)
+		return wait.Expect(code == status, "got %v %v", code, body)
 	})
 	return got
 }

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestFailover(t *testing.T) {
@@ -65,9 +67,9 @@ func silentEndpoint(timeout string) scenario {
 		w.apply(name, application(name, "http", "timeouts: {"+timeout+": 3s}", startPod(t, countBody).port, silent.port))
 		w.untilHealthy(name+"/80", 1, func() { w.expect(w.newRequest(http.MethodPost, name, "/", 1<<20), 200) })
 		silent.dropPackets(t, false)
-		w.eventually("the recovered endpoint gets a request", func() (bool, string) {
+		wait.For(w.t, "the recovered endpoint gets a request", func() error {
 			w.expect(w.newRequest(http.MethodGet, name, "/", 0), 200)
-			return silent.requests.Load() > 0, "no request"
+			return wait.Expect(silent.requests.Load() > 0, "no request")
 		})
 	}
 }
@@ -178,7 +180,7 @@ func closedUnderRequest(protocol string) scenario {
 				t.Errorf("%s was sent %d times, want %d", method, n, want.attempts)
 			}
 		}
-		w.eventually("the mirror gets a request", func() (bool, string) { return mirror.requests.Load() > 0, "no request" })
+		wait.For(w.t, "the mirror gets a request", func() error { return wait.Expect(mirror.requests.Load() > 0, "no request") })
 	}
 }
 
@@ -186,7 +188,7 @@ func idleConnectionIsClosed(t *testing.T, w *rig) {
 	p := startPod(t, countBody)
 	w.apply("idle", application("idle", "http", "", p.port))
 	w.expect(w.newRequest(http.MethodPost, "idle", "/", 1), 200)
-	w.eventually("the proxy closes the connection", func() (bool, string) { return p.closed.Load() > 0, "open" })
+	wait.For(w.t, "the proxy closes the connection", func() error { return wait.Expect(p.closed.Load() > 0, "open") })
 }
 
 // backendDelay exceeds the default connect timeout for plaintext.

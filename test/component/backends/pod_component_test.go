@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"aether.io/aether/internal/controller/propagation"
+	"aether.io/aether/test/framework/wait"
 )
 
 // pod is an HTTP/1.1 and HTTP/2 backend whose network can fail.
@@ -193,9 +194,9 @@ func (w *rig) healthy(cluster string) int {
 // untilHealthy calls send until the cluster has n endpoints that are not ejected.
 func (w *rig) untilHealthy(cluster string, n int, send func()) {
 	w.t.Helper()
-	w.eventually(fmt.Sprintf("%s has %d healthy endpoints", cluster, n), func() (bool, string) {
+	wait.For(w.t, fmt.Sprintf("%s has %d healthy endpoints", cluster, n), func() error {
 		send()
 		got := w.healthy(cluster)
-		return got == n, strconv.Itoa(got)
+		return wait.Expect(got == n, "got %d", got)
 	})
 }

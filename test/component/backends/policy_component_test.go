@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/test/framework/echo"
 	clients "aether.io/aether/test/framework/traffic"
+	"aether.io/aether/test/framework/wait"
 )
 
 // The Gateway trusts X-Forwarded-For, so that a test can have several client addresses.
@@ -135,11 +136,9 @@ func (w *policyRig) send(t *testing.T, host, path string, body io.Reader, header
 // until waits for a result of get that starts with want. Envoy's workers apply an update after its ACK.
 func (w *policyRig) until(t *testing.T, want string, get func() string) {
 	t.Helper()
-	in := *w.rig
-	in.t = t
-	in.eventually("the result starts with "+want, func() (bool, string) {
+	wait.For(t, "the result starts with "+want, func() error {
 		got := get()
-		return strings.HasPrefix(got, want), got
+		return wait.Expect(strings.HasPrefix(got, want), "got %s", got)
 	})
 }
 

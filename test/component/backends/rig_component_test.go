@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -161,32 +162,14 @@ func (w *rig) request(at int, host, path string) (int, seen) {
 
 func (w *rig) url(at int) string { return fmt.Sprintf("http://127.0.0.1:%d", at+w.offset) }
 
-// eventually polls until ok returns true. On timeout it fails with ok's last description.
-func (w *rig) eventually(what string, ok func() (bool, string)) {
-	w.t.Helper()
-	deadline := time.Now().Add(waitTimeout)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		done, last := ok()
-		if done {
-			return
-		}
-		if time.Now().After(deadline) {
-			w.t.Fatalf("timed out waiting until %s; last seen: %s", what, last)
-		}
-		<-tick.C
-	}
-}
-
 // waitForCode waits until requests for host return the status code.
 func (w *rig) waitForCode(at int, host string, code int) seen {
 	w.t.Helper()
 	var last seen
-	w.eventually(fmt.Sprintf("%s at %d answers %d", host, at, code), func() (bool, string) {
+	wait.For(w.t, fmt.Sprintf("%s at %d answers %d", host, at, code), func() error {
 		var c int
 		c, last = w.request(at, host, "/")
-		return c == code, fmt.Sprintf("%d %+v", c, last)
+		return wait.Expect(c == code, "%d %+v", c, last)
 	})
 	return last
 }
@@ -209,16 +192,16 @@ func (w *rig) remove(name string) {
 func (w *rig) waitForStatus(kind, name string, texts ...string) {
 	w.t.Helper()
 	path := filepath.Join(w.State.Status(), kind, "default", name+".yaml")
-	w.eventually(fmt.Sprintf("the status of %s %s contains %q", kind, name, texts), func() (bool, string) {
+	wait.For(w.t, fmt.Sprintf("the status of %s %s contains %q", kind, name, texts), func() error {
 		data, err := os.ReadFile(path)
 		if err != nil {
-			return false, err.Error()
+			return err
 		}
 		for _, text := range texts {
 			if !strings.Contains(string(data), text) {
-				return false, string(data)
+				return fmt.Errorf("got %s", data)
 			}
 		}
-		return true, ""
+		return nil
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"net/http/cookiejar"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // sessionRoutes returns routes with session persistence to the Services stable and canary.
@@ -111,13 +113,13 @@ func TestSessionsSurviveARollout(t *testing.T) {
 	sessions := map[*session]string{}
 	for _, host := range []string{"cookie", "header", "grpc"} {
 		reached := map[string]bool{}
-		w.eventually("new sessions reach every endpoint", func() (bool, string) {
+		wait.For(w.t, "new sessions reach every endpoint", func() error {
 			s := w.newSession(host)
 			if pod, _ := s.visit(); !reached[pod] {
 				reached[pod], sessions[s] = true, pod
 				s.expectToStay(pod)
 			}
-			return len(reached) == 4, fmt.Sprint(host, reached)
+			return wait.Expect(len(reached) == 4, "got %v %v", host, reached)
 		})
 	}
 

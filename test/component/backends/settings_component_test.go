@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // parameterized returns both Gateways. Only "web" refers to the object that [parameters] returns.
@@ -71,9 +73,9 @@ func lostNode(protocol string) scenario {
 		defer w.client.CloseIdleConnections()
 		w.apply(name, application(name, protocol, "", startPod(t, countBody).port, lost.port))
 		get := func() { w.expect(w.newRequest(http.MethodGet, name, "/", 0), 200) }
-		w.eventually("the endpoint has a pooled connection", func() (bool, string) {
+		wait.For(w.t, "the endpoint has a pooled connection", func() error {
 			get()
-			return lost.requests.Load() > 0, "no request"
+			return wait.Expect(lost.requests.Load() > 0, "no request")
 		})
 		lost.dropPackets(t, true)
 		w.untilHealthy(name+"/80@default/web", 1, get)

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // All cases share one instance, with one Service per case.
@@ -138,9 +140,9 @@ func TestBackendClientCertificateIsPerGateway(t *testing.T) {
 	w.waitForCode(otherPort, "plain", 200)
 
 	w.write("client.yaml", ours.client("client", "renewed"))
-	w.eventually("new connections present the new certificate", func() (bool, string) {
+	wait.For(w.t, "new connections present the new certificate", func() error {
 		_, got := w.request(otherPort, "asks", "/close")
-		return got.Client == "renewed", got.Client
+		return wait.Expect(got.Client == "renewed", "got %s", got.Client)
 	})
 
 	w.remove("client.yaml")

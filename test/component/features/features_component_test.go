@@ -24,6 +24,7 @@ import (
 	"aether.io/aether/test/component/features/stage"
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/wait"
 )
 
 var (
@@ -307,17 +308,17 @@ func (m *mode) accessLogDifferences(t *testing.T, r *example.Request, from int64
 	t.Helper()
 	_, _, authority, _ := r.Target()
 	var line map[string]any
-	m.eventually(t, "the access log has a line for "+authority, func() (bool, string) {
+	wait.For(t, m.scopes+": the access log has a line for "+authority, func() error {
 		text, err := os.ReadFile(m.in.State.Log("access"))
 		if err != nil || int64(len(text)) < from {
-			return false, fmt.Sprint(err)
+			return fmt.Errorf("read %d bytes, error %w", len(text), err)
 		}
 		for l := range bytes.SplitSeq(text[from:], []byte("\n")) {
 			if json.Unmarshal(l, &line) == nil && line["host"] == authority {
-				return true, ""
+				return nil
 			}
 		}
-		return false, string(text[from:])
+		return fmt.Errorf("got %s", text[from:])
 	})
 	got := map[string]string{}
 	for key, value := range line {

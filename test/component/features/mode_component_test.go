@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/test/component/features/example"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/wait"
 )
 
 // file holds all manifests of the current example, so that replacing it switches examples atomically.
@@ -107,33 +108,14 @@ func (m *mode) noProblems(t *testing.T) {
 // expectStatuses waits until statuses are as expected.
 func (m *mode) expectStatuses(t *testing.T, x *fixture, without []string) {
 	t.Helper()
-	m.eventually(t, "statuses are as expected", func() (bool, string) {
+	wait.For(t, m.scopes+": statuses are as expected", func() error {
 		var all inspect.Statuses
 		if err := m.client.Get(t.Context(), inspect.StatusPath, &all); err != nil {
-			return false, err.Error()
+			return err
 		}
 		diffs := statusDifferences(x, without, all.Documents)
-		return all.Settled && len(diffs) == 0, fmt.Sprintf("settled: %t\n  %s", all.Settled, strings.Join(diffs, "\n  "))
+		return wait.Expect(all.Settled && len(diffs) == 0, "settled: %t\n  %s", all.Settled, strings.Join(diffs, "\n  "))
 	})
-}
-
-// eventually polls until ok returns true. On timeout it reports ok's last description.
-func (m *mode) eventually(t *testing.T, what string, ok func() (bool, string)) {
-	t.Helper()
-	deadline := time.Now().Add(waitTimeout)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		done, seen := ok()
-		if done {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Errorf("%s: timed out waiting until %s: %s", m.scopes, what, seen)
-			return
-		}
-		<-tick.C
-	}
 }
 
 // waitTimeout limits the wait for statuses, mirrored requests and access log entries.

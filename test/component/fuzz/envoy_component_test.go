@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/wait"
 )
 
 const waitTimeout = time.Minute
@@ -102,27 +103,21 @@ func (r *rig) try(objects []object.Object) error {
 // waitForControl waits until the control route returns 200. Its listener is recreated after Envoy has
 // run another scope.
 func (r *rig) waitForControl() error {
-	deadline := time.NewTimer(waitTimeout)
-	defer deadline.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	defer cancel()
+	return wait.Poll(ctx, func(context.Context) error {
+		select {
+		case <-r.plane.Exited():
+			return wait.Stop(dataplane.ErrExited)
+		default:
+		}
 		got := 0
 		if resp, err := r.client.Get(fmt.Sprintf("http://127.0.0.1:%d/", r.port)); err == nil {
 			got = resp.StatusCode
 			_ = resp.Body.Close()
 		}
-		if got == http.StatusOK {
-			return nil
-		}
-		select {
-		case <-deadline.C:
-			return fmt.Errorf("the control route answers %d", got)
-		case <-r.plane.Exited():
-			return dataplane.ErrExited
-		case <-tick.C:
-		}
-	}
+		return wait.Expect(got == http.StatusOK, "the control route answers %d", got)
+	})
 }
 
 func TestEnvoyAcceptsAllAdmittedObjects(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/test/framework/wait"
 )
 
 func (r *rig) expect(host, path, want string) string {
@@ -26,7 +27,7 @@ func (r *rig) expect(host, path, want string) string {
 // reach waits until a request gets the wanted result. Envoy's workers apply an update after its ACK.
 func (r *rig) reach(host, want string) {
 	r.t.Helper()
-	r.eventually(want, func() string { return r.post(host, "/") })
+	wait.Contains(r.t, want, func() string { return r.post(host, "/") })
 }
 
 func TestGatewayReachesEnrolledPods(t *testing.T) {
@@ -39,13 +40,13 @@ func TestGatewayReachesEnrolledPods(t *testing.T) {
 		r.reach("mixed", want)
 	}
 	r.reach("grpc", a.meshed("h2"))
-	r.eventually("101 first frame", func() string {
+	wait.Contains(r.t, "101 first frame", func() string {
 		return do(t.Context(), &http.Client{Transport: r.client.Transport}, http.MethodGet, fmt.Sprint("http://127.0.0.1:", r.port), "pair", "Connection", "Upgrade", "Upgrade", "websocket")
 	})
 
 	// The certificate has an identity that only other clusters accept.
 	r.reach("wrong", "503 ")
-	r.eventually("true", func() string { return fmt.Sprint(impostor.handshakes.Load() > 0) })
+	wait.Contains(r.t, "true", func() string { return fmt.Sprint(impostor.handshakes.Load() > 0) })
 	if n := impostor.requests.Load(); n > 0 {
 		t.Errorf("a server with the wrong identity got %d requests", n)
 	}
@@ -63,7 +64,7 @@ func TestGatewayReachesEnrolledPods(t *testing.T) {
 	// A request that the application never received goes to another endpoint.
 	a.retriable.Store(true)
 	before = a.requests.Load()
-	r.eventually("true", func() string {
+	wait.Contains(r.t, "true", func() string {
 		r.expect("pair", "/", b.meshed("http/1.1"))
 		return fmt.Sprint(a.requests.Load() > before+3)
 	})
@@ -121,10 +122,10 @@ func TestProxySuppliesItsOwnSVID(t *testing.T) {
 		text, _, _ := strings.Cut(r.post("cart", "/serial"), ".")
 		return text
 	}
-	r.eventually("200 serial", serial)
+	wait.Contains(r.t, "200 serial", serial)
 	first := serial()
 	r.streams.Renew("test", func(fleet.Peer) bool { return true })
-	r.eventually("true 200 serial", func() string { now := serial(); return fmt.Sprint(now != first, " ", now) })
+	wait.Contains(r.t, "true 200 serial", func() string { now := serial(); return fmt.Sprint(now != first, " ", now) })
 	renewed := serial()
 	r.apply(service("other", "http", a)) // the versions still agree
 	if got := r.page(r.config.InspectSocket, "/v1/resources"); !strings.Contains(got, "shop/other/80") || strings.Contains(got, envoy.ProxySVIDName) {
@@ -136,9 +137,9 @@ func TestProxySuppliesItsOwnSVID(t *testing.T) {
 	r.stopStreams()
 	r.stopProxy()
 	r.startProxy()
-	r.eventually("aether_xds_envoy_connected 1", func() string { return r.page(r.config.InspectSocket, "/metrics") })
-	r.eventually(renewed, serial)
+	wait.Contains(r.t, "aether_xds_envoy_connected 1", func() string { return r.page(r.config.InspectSocket, "/metrics") })
+	wait.Contains(r.t, renewed, serial)
 	r.stopEnvoy()
 	r.startEnvoy()
-	r.eventually(renewed, serial)
+	wait.Contains(r.t, renewed, serial)
 }

@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
 )
 
 // pod is a backend on its own loopback address. It serves plaintext on its target port and mutual TLS on
@@ -45,7 +46,7 @@ func (r *rig) startPod(name, account string) *pod {
 	r.t.Cleanup(func() { _ = s.Close() })
 	for _, port := range []int{p.port, mesh.InboundPort} {
 		l, err := new(net.ListenConfig).Listen(r.t.Context(), "tcp", fmt.Sprint(p.ip, ":", port))
-		r.check(err)
+		must.NoError(r.t, err)
 		if port == mesh.InboundPort {
 			l = tls.NewListener(l, config)
 		}

@@ -5,6 +5,8 @@ package gatewaymesh_test
 import (
 	"fmt"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestTrafficPolicyKeepsMutualTLS(t *testing.T) {
@@ -29,7 +31,7 @@ func TestTrafficPolicyKeepsMutualTLS(t *testing.T) {
 	// The policy's retries include the requests that the application never received.
 	r.apply(policy("loadBalancer: {type: RoundRobin}, retry: {attempts: 1}"))
 	before := b.requests.Load()
-	r.eventually("true", func() string {
+	wait.Contains(r.t, "true", func() string {
 		r.post("pair", "/")
 		return fmt.Sprint(b.requests.Load() > before+3)
 	})

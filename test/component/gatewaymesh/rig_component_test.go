@@ -41,7 +41,9 @@ import (
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/spireagent"
+	"aether.io/aether/test/framework/wait"
 )
 
 const timeout = time.Minute
@@ -84,12 +86,12 @@ func startWith(t *testing.T, spire *spireagent.Agent) *rig {
 	r.client = &http.Client{Timeout: timeout, Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
 	t.Cleanup(r.client.CloseIdleConnections)
 	dir, err := os.MkdirTemp("", "ae") //nolint:usetesting // Unix socket paths are limited to 107 bytes
-	r.check(err)
+	must.NoError(r.t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	r.graph, err = routing.New(routing.Config{
 		ControllerName: "aether", ReleaseNamespace: "aether-system", Address: "127.0.0.1", Mesh: true, TrustDomain: domain,
 	})
-	r.check(err)
+	must.NoError(r.t, err)
 	r.config = proxy.Config{Scope: scope.SharedPool(), Drain: drain.Timing{Timeout: time.Second}, Config: core.Config{
 		BootstrapEndpoint: r.ca.Bootstrap.Endpoint(), TokenPath: r.ca.TokenPath(), BundlePath: r.ca.BundlePath(),
 		TrustDomain: spiffeid.RequireTrustDomainFromString(controller.TrustDomain), ServerID: spiffeid.RequireFromString(controller.ServerID),
@@ -109,13 +111,6 @@ func startWith(t *testing.T, spire *spireagent.Agent) *rig {
 	return r
 }
 
-func (r *rig) check(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-}
-
 // background runs a component until the test ends or stop is called.
 func (r *rig) background(run func(context.Context) error) (stop func()) {
 	ctx, cancel := context.WithCancel(r.t.Context())
@@ -133,10 +128,10 @@ func (r *rig) background(run func(context.Context) error) (stop func()) {
 func (r *rig) startStreams() {
 	c := r.config
 	own, err := identity.New(identity.Config{Endpoint: c.BootstrapEndpoint, TokenPath: c.TokenPath, BundlePath: c.BundlePath, TrustDomain: c.TrustDomain, ServerID: c.ServerID})
-	r.check(err)
+	must.NoError(r.t, err)
 	r.ca.Answer(r.ca.AnswerForPod(controller.ServerID, "", time.Hour))
 	r.background(own.Run)
-	r.eventually("true", func() string { return fmt.Sprint(own.Current() != nil, own.Failure()) })
+	wait.Contains(r.t, "true", func() string { return fmt.Sprint(own.Current() != nil, own.Failure()) })
 	r.ca.Answer(r.ca.AnswerForPod(controller.ProxyID, c.PodName, time.Hour))
 
 	r.streams, err = server.New(server.Config{
@@ -145,9 +140,9 @@ func (r *rig) startStreams() {
 			return r.cache.Subscribe(ctx, s, p, have, superseded)
 		},
 	})
-	r.check(err)
+	must.NoError(r.t, err)
 	l, err := new(net.ListenConfig).Listen(r.t.Context(), "tcp", fmt.Sprint("127.0.0.1:", freeport.One(r.t)))
-	r.check(err)
+	must.NoError(r.t, err)
 	r.config.DiscoveryEndpoint = "https://" + l.Addr().String()
 	r.stopStreams = r.background(func(ctx context.Context) error { return r.streams.Serve(ctx, l, own.ServerTLS()) })
 }
@@ -157,9 +152,9 @@ func (r *rig) startProxy() {
 	var err error
 	c.Metrics = prometheus.NewRegistry()
 	c.Telemetry, err = telemetry.New(telemetry.Config{Service: "aether-proxy"})
-	r.check(err)
+	must.NoError(r.t, err)
 	r.stopProxy = r.background(func(ctx context.Context) error { return proxy.Run(ctx, c) })
-	r.eventually("200 ", func() string { return r.page(c.InspectSocket, "/v1/resources") })
+	wait.Contains(r.t, "200 ", func() string { return r.page(c.InspectSocket, "/v1/resources") })
 }
 
 func (r *rig) startEnvoy() {
@@ -180,37 +175,22 @@ func (r *rig) apply(manifests ...string) {
 	var changes []object.Change
 	for document := range strings.SplitSeq(strings.Join(manifests, "\n---\n"), "\n---\n") {
 		var meta metav1.TypeMeta
-		r.check(yaml.Unmarshal([]byte(document), &meta))
+		must.NoError(r.t, yaml.Unmarshal([]byte(document), &meta))
 		kind, known := routing.Describe(object.Kind(meta.Kind))
 		if !known {
 			kind = routing.PodKind()
 		}
 		o := kind.New()
-		r.check(yaml.UnmarshalStrict([]byte(document), o))
+		must.NoError(r.t, yaml.UnmarshalStrict([]byte(document), o))
 		changes = append(changes, object.Change{Key: object.Key{Kind: kind.Kind, Namespace: o.GetNamespace(), Name: o.GetName()}, Object: o})
 	}
 	r.cache.Publish(r.graph.Apply(changes).Resources, resource.Watermark{})
-	r.eventually(r.cache.Version(scope.SharedPool())+" [] []", func() string {
+	wait.Contains(r.t, r.cache.Version(scope.SharedPool())+" [] []", func() string {
 		for _, p := range r.cache.Proxies() {
 			return fmt.Sprint(p.Version, " ", p.Pending, " ", p.Refused)
 		}
 		return "no proxy"
 	})
-}
-
-// eventually waits until the result of get contains want.
-func (r *rig) eventually(want string, get func() string) {
-	r.t.Helper()
-	deadline := time.Now().Add(timeout)
-	for range time.Tick(2 * time.Millisecond) {
-		got := get()
-		if strings.Contains(got, want) {
-			return
-		}
-		if time.Now().After(deadline) {
-			r.t.Fatalf("timed out waiting for %q; last seen: %s", want, got)
-		}
-	}
 }
 
 // post sends a request that Envoy may retry only if no backend received it. It claims a client identity.

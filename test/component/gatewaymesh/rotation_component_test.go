@@ -16,6 +16,8 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/test/framework/controller"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // push publishes roots, and waits until the proxy reports exactly those.
@@ -23,9 +25,9 @@ func (r *rig) push(roots ...*x509.Certificate) {
 	r.t.Helper()
 	bundle := svid.NewBundle(roots...)
 	trust, err := resource.New("trust", &discoveryv1.TrustBundle{RootsDer: bundle.DER()})
-	r.check(err)
+	must.NoError(r.t, err)
 	r.cache.Share(trust)
-	r.eventually(fmt.Sprint(bundle.Fingerprints()), func() string { return fmt.Sprint(r.cache.Proxies()[0].Status.PushedRoots) })
+	wait.Contains(r.t, fmt.Sprint(bundle.Fingerprints()), func() string { return fmt.Sprint(r.cache.Proxies()[0].Status.PushedRoots) })
 }
 
 func TestCARotationLosesNoRequest(t *testing.T) {
@@ -56,7 +58,7 @@ func TestCARotationLosesNoRequest(t *testing.T) {
 		r.certify(a, "a", issuer, trusted...)
 		r.certify(b, "b", issuer, trusted...)
 		goal := a.requests.Load() + 10
-		r.eventually("true", func() string { return fmt.Sprint(a.requests.Load() >= goal || t.Failed()) })
+		wait.Contains(r.t, "true", func() string { return fmt.Sprint(a.requests.Load() >= goal || t.Failed()) })
 	}
 
 	controller.WriteBundle(t, r.ca.BundlePath(), old.Root, next.Root) // never refreshed again
@@ -65,7 +67,7 @@ func TestCARotationLosesNoRequest(t *testing.T) {
 	certify(next, old, next) // at once, because the report means that Envoy trusts the new root
 	r.ca.Answer(issuer.AnswerForPod(controller.ProxyID, r.config.PodName, 2*time.Minute))
 	r.streams.Renew("test", func(fleet.Peer) bool { return true })
-	r.eventually(fmt.Sprintf("%x [%[1]x]", next.Root.SubjectKeyId), func() string {
+	wait.Contains(r.t, fmt.Sprintf("%x [%[1]x]", next.Root.SubjectKeyId), func() string {
 		s := r.cache.Proxies()[0].Status
 		return fmt.Sprint(s.IssuerKeyID, " ", s.WorkloadIssuers)
 	})
@@ -82,5 +84,5 @@ func TestCARotationLosesNoRequest(t *testing.T) {
 	}
 
 	r.certify(a, "a", old, next)
-	r.eventually("503 ", func() string { return r.post("fresh", "/serial") })
+	wait.Contains(r.t, "503 ", func() string { return r.post("fresh", "/serial") })
 }

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/proxy"
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/spireagent"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestProxyGetsItsSVIDFromSPIRE(t *testing.T) {
@@ -38,13 +39,13 @@ func TestProxyGetsItsSVIDFromSPIRE(t *testing.T) {
 	r.apply(a.manifest("True"), plain.manifest("False"), service("cart", "http", a), service("plain", "http", plain))
 	r.reach("plain", plain.plain())
 	r.reach("cart", "503 ")
-	r.eventually(proxy.AwaitingMeshSVID, health)
-	r.eventually("create one for "+id, health)
+	wait.Contains(r.t, proxy.AwaitingMeshSVID, health)
+	wait.Contains(r.t, "create one for "+id, health)
 	spire.Register("spiffe://"+spireagent.TrustDomain+"/other", spireagent.Caller)
-	r.eventually("SPIRE gives the proxy only", health)
+	wait.Contains(r.t, "SPIRE gives the proxy only", health)
 	spire.Register(id, spireagent.Caller)
 	r.reach("cart", "200 a got order from "+id)
-	r.eventually(`"Ready"`, health)
+	wait.Contains(r.t, `"Ready"`, health)
 
 	spire.Prepare()
 	spire.Taint()
@@ -52,8 +53,8 @@ func TestProxyGetsItsSVIDFromSPIRE(t *testing.T) {
 	r.expect("cart", "/serial", "200 serial")
 	spire.Activate()
 	certify()
-	r.eventually("200 serial", handshake)
-	r.eventually("200 serial", handshake)
+	wait.Contains(r.t, "200 serial", handshake)
+	wait.Contains(r.t, "200 serial", handshake)
 	for _, p := range r.cache.Proxies() { // a rotation of the built-in CA must not wait for SPIRE's certificates
 		if s := p.Status; len(s.WorkloadIssuers) > 0 {
 			t.Errorf("the proxy reports the issuers %v", s.WorkloadIssuers)
@@ -63,15 +64,15 @@ func TestProxyGetsItsSVIDFromSPIRE(t *testing.T) {
 	spire.Stop()
 	r.stopProxy()
 	r.startProxy()
-	r.eventually("the SPIRE agent does not answer", health)
-	r.eventually(`"Ready"`, health)
+	wait.Contains(r.t, "the SPIRE agent does not answer", health)
+	wait.Contains(r.t, `"Ready"`, health)
 	r.expect("cart", "/serial", "200 serial")
 	r.expect("cart", "/serial", "200 serial")
 	spire.Start()
-	r.eventually("false", func() string { return fmt.Sprint(strings.Contains(health(), "SPIRE agent")) })
+	wait.Contains(r.t, "false", func() string { return fmt.Sprint(strings.Contains(health(), "SPIRE agent")) })
 
 	spire.Unregister(spireagent.Caller)
-	r.eventually("503 ", handshake)
+	wait.Contains(r.t, "503 ", handshake)
 	r.expect("plain", "/", plain.plain())
-	r.eventually(`"Ready"`, health)
+	wait.Contains(r.t, `"Ready"`, health)
 }

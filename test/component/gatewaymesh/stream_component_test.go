@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/wait"
 )
 
 // The streams carry HTTP, so that the pods can report how they were reached.
@@ -38,12 +39,12 @@ func TestStreamsReachEnrolledPods(t *testing.T) {
 	}
 	r.apply(a.manifest("False"), impostor.manifest("True"), service("db", "postgresql", a), service("wrong", "postgresql", impostor), route("db"),
 		fmt.Sprintf(`{kind: Gateway, metadata: {namespace: shop, name: edge}, spec: {gatewayClassName: aether, listeners: [{name: tcp, protocol: TCP, port: %d}]}}`, port))
-	r.eventually(a.plain(), post)
+	wait.Contains(r.t, a.plain(), post)
 	r.apply(a.manifest("True"))
-	r.eventually(a.meshed(""), post)
+	wait.Contains(r.t, a.meshed(""), post)
 
 	r.apply(route("wrong"))
-	r.eventually("true", func() string { post(); return fmt.Sprint(impostor.handshakes.Load() > 0) })
+	wait.Contains(r.t, "true", func() string { post(); return fmt.Sprint(impostor.handshakes.Load() > 0) })
 	if n := impostor.requests.Load(); n > 0 {
 		t.Errorf("a server with the wrong identity got %d requests", n)
 	}

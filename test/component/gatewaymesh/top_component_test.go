@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // recorded returns the request counters on the proxy's inspection page, without their values.
 func (r *rig) recorded(c *inspect.Client) string {
 	var traffic inspect.Traffic
-	r.check(c.Get(r.t.Context(), inspect.TrafficPath, &traffic))
+	must.NoError(r.t, c.Get(r.t.Context(), inspect.TrafficPath, &traffic))
 	var lines []string
 	for _, s := range traffic.Series {
 		if s.Count > 0 {
@@ -40,7 +42,7 @@ shop/web "shop/mixed" shop/mixed:80 failed=false "mTLS"
 shop/web "shop/mixed" shop/mixed:80 failed=false "plaintext"
 shop/web "shop/wrong" shop/wrong:80 failed=true ""`
 	check := func() {
-		r.eventually("<"+want+">", func() string {
+		wait.Contains(r.t, "<"+want+">", func() string {
 			for _, host := range []string{"mixed", "wrong", "unknown"} {
 				r.post(host, "/")
 			}

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestUnaryCalls(t *testing.T) {
@@ -28,7 +29,7 @@ func TestUnaryCalls(t *testing.T) {
 	t.Run("metadata selects the backend and its filters", func(t *testing.T) {
 		var header metadata.MD
 		got, err := client.UnaryCall(metadata.AppendToOutgoingContext(deadline(t), "track", "canary"), &pb.SimpleRequest{}, grpc.Header(&header))
-		check(t, err)
+		must.NoError(t, err)
 		if got.ServerId != "canary" || got.Username != "new-cart" || !slices.Equal(header["x-track"], []string{"canary"}) {
 			t.Errorf("got %v with header %v", got, header)
 		}
@@ -44,7 +45,7 @@ func TestUnaryCalls(t *testing.T) {
 		for range 600 {
 			var trailer metadata.MD
 			_, err := client.EmptyCall(deadline(t), &pb.Empty{}, grpc.Trailer(&trailer))
-			check(t, err)
+			must.NoError(t, err)
 			count[trailer["server"][0]]++
 		}
 		if n := count["canary"]; n < 80 || n > 220 { // more than six standard deviations
@@ -55,7 +56,7 @@ func TestUnaryCalls(t *testing.T) {
 		g.addRoute(t, "mirror", "web", `{backendRefs: [{name: stable, port: 80}], filters: [{type: RequestMirror, requestMirror: {backendRef: {name: canary, port: 80}}}]}`)
 		ctx := deadline(t)
 		got, err := g.dial(t, "mirror.test", 8080, insecure.NewCredentials()).UnaryCall(ctx, &pb.SimpleRequest{Payload: &pb.Payload{Body: []byte("copy")}})
-		check(t, err)
+		must.NoError(t, err)
 		select {
 		case body := <-g.canary.calls:
 			if body != "copy" || got.ServerId != "stable" {
@@ -98,10 +99,10 @@ kind: HTTPRoute
 metadata: {name: default}
 spec: {parentRefs: [{name: web}], rules: [{backendRefs: [{name: missing, port: 80}]}]}
 `)
-		check(t, err)
+		must.NoError(t, err)
 		client := g.dial(t, "partial.test", 8080, insecure.NewCredentials())
 		_, err = client.UnaryCall(deadline(t), &pb.SimpleRequest{})
-		check(t, err)
+		must.NoError(t, err)
 		if _, err = client.EmptyCall(deadline(t), &pb.Empty{}); status.Code(err) != codes.Unknown {
 			t.Errorf("got %v, want the HTTPRoute's status 500 as code Unknown", err)
 		}
@@ -125,7 +126,7 @@ spec:
   gatewayClassName: coxswain
   listeners: [{name: https, protocol: HTTPS, port: 8443, tls: {certificateRefs: [{name: tls}]}}]
 `, leaf.CertPEM(), leaf.KeyPEM(t)))
-	check(t, err)
+	must.NoError(t, err)
 	g.addRoute(t, "tls", "secure", `{backendRefs: [{name: canary, port: 80}]}`)
 
 	const messages, size = 8, 1 << 20 // each message exceeds the HTTP/2 stream window
@@ -137,7 +138,7 @@ spec:
 			stream, err := client.StreamingOutputCall(deadline(t), &pb.StreamingOutputCallRequest{
 				ResponseParameters: slices.Repeat([]*pb.ResponseParameters{{Size: size}}, messages),
 			})
-			check(t, err)
+			must.NoError(t, err)
 			for range messages {
 				if got, err := stream.Recv(); len(got.GetPayload().GetBody()) != size {
 					t.Fatalf("got %d bytes and error %v", len(got.GetPayload().GetBody()), err)
@@ -149,9 +150,9 @@ spec:
 		})
 		t.Run(name+" client stream", func(t *testing.T) {
 			stream, err := client.StreamingInputCall(deadline(t))
-			check(t, err)
+			must.NoError(t, err)
 			for range messages {
-				check(t, stream.Send(&pb.StreamingInputCallRequest{Payload: &pb.Payload{Body: make([]byte, size)}}))
+				must.NoError(t, stream.Send(&pb.StreamingInputCallRequest{Payload: &pb.Payload{Body: make([]byte, size)}}))
 			}
 			if got, err := stream.CloseAndRecv(); got.GetAggregatedPayloadSize() != messages*size {
 				t.Errorf("got %v and error %v", got, err)
@@ -159,16 +160,16 @@ spec:
 		})
 		t.Run(name+" bidirectional stream survives route changes", func(t *testing.T) {
 			stream, err := client.FullDuplexCall(deadline(t))
-			check(t, err)
+			must.NoError(t, err)
 			for i := range 3 { // each reply arrives before the next request, so nothing is buffered
 				text := fmt.Sprintf("%s-%d", name, i)
-				check(t, stream.Send(&pb.StreamingOutputCallRequest{Payload: &pb.Payload{Body: []byte(text)}}))
+				must.NoError(t, stream.Send(&pb.StreamingOutputCallRequest{Payload: &pb.Payload{Body: []byte(text)}}))
 				if got, err := stream.Recv(); string(got.GetPayload().GetBody()) != text {
 					t.Fatalf("got %v and error %v, want %q", got, err, text)
 				}
 				g.addRoute(t, text, map[string]string{"h2c": "web", "tls": "secure"}[name], "{}")
 			}
-			check(t, stream.CloseSend())
+			must.NoError(t, stream.CloseSend())
 			if _, err := stream.Recv(); !errors.Is(err, io.EOF) {
 				t.Errorf("the stream ended with %v", err)
 			}

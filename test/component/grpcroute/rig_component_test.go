@@ -25,6 +25,7 @@ import (
 
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
 )
 
 const example = "../../../examples/features/grpc-route"
@@ -49,7 +50,7 @@ type server struct {
 func startServer(t *testing.T, name string) *server {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
+	must.NoError(t, err)
 	s := &server{name: name, port: strconv.Itoa(l.Addr().(*net.TCPAddr).Port), calls: make(chan string, 8)}
 	g := grpc.NewServer()
 	pb.RegisterTestServiceServer(g, s)
@@ -118,22 +119,22 @@ func startGateway(t *testing.T) *gateway {
 	ports := strings.NewReplacer("18081", startServer(t, "stable").port, "18082", g.canary.port)
 	for _, name := range []string{"gateway.yaml", "backends.yaml", "route.yaml"} {
 		text, err := os.ReadFile(filepath.Join(example, name))
-		check(t, err)
-		check(t, os.WriteFile(filepath.Join(dir, name), []byte(ports.Replace(string(text))), 0o600))
+		must.NoError(t, err)
+		must.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(ports.Replace(string(text))), 0o600))
 	}
 	var err error
 	g.offset, err = freeport.Offset(8080, 8443)
-	check(t, err)
+	must.NoError(t, err)
 	g.Instance, err = instance.Start(t.Context(), instance.Config{
 		Aetherctl: filepath.Join(programs, "aetherctl"), Envoy: os.Getenv("AETHER_ENVOY"),
 		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Offset: g.offset,
 	})
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(g.Dump())
 		}
-		check(t, g.Stop())
+		must.NoError(t, g.Stop())
 	})
 	return g
 }
@@ -142,7 +143,7 @@ func (g *gateway) dial(t *testing.T, host string, port int, creds credentials.Tr
 	t.Helper()
 	conn, err := grpc.NewClient(fmt.Sprintf("127.0.0.1:%d", port+g.offset), grpc.WithAuthority(fmt.Sprintf("%s:%d", host, port)),
 		grpc.WithTransportCredentials(creds), grpc.WithDefaultCallOptions(grpc.WaitForReady(true)))
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
 	return pb.NewTestServiceClient(conn)
 }
@@ -155,18 +156,11 @@ kind: GRPCRoute
 metadata: {name: %s}
 spec: {parentRefs: [{name: %s}], hostnames: [%[1]s.test], rules: [%[3]s]}
 `, name, parent, rules))
-	check(t, err)
+	must.NoError(t, err)
 }
 
 func deadline(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	return ctx
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

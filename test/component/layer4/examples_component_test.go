@@ -18,6 +18,8 @@ import (
 
 	"aether.io/aether/test/cluster/image"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // debian holds programs from Debian packages that are unpacked but not installed.
@@ -29,7 +31,7 @@ type debian struct {
 func unpack(t *testing.T, packages image.Debian) debian {
 	t.Helper()
 	img, err := packages.Unpack(t.Context(), t.TempDir())
-	check(t, err)
+	must.NoError(t, err)
 	dirs := map[string]bool{}
 	for _, file := range img.Files {
 		dirs[filepath.Dir(file)] = true
@@ -45,7 +47,7 @@ func (d debian) command(t *testing.T, program string, args ...string) *exec.Cmd 
 
 func background(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
-	check(t, cmd.Start())
+	must.NoError(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // killed when the test's context ends
 }
 
@@ -53,12 +55,12 @@ func background(t *testing.T, cmd *exec.Cmd) {
 func startExample(t *testing.T, name string, listener, backend int) (r rig, port, target int) {
 	t.Helper()
 	paths, err := filepath.Glob("../../../examples/features/" + name + "/*.yaml")
-	check(t, err)
+	must.NoError(t, err)
 	port, target = freeport.One(t), freeport.One(t)
 	files := map[string]string{}
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
-		check(t, err)
+		must.NoError(t, err)
 		files[filepath.Base(path)] = strings.ReplaceAll(string(text), strconv.Itoa(backend), strconv.Itoa(target))
 	}
 	return start(t, files, port-listener), port, target
@@ -73,7 +75,7 @@ func TestLongRedisExample(t *testing.T) {
 	}
 	await := func(want string, args ...string) {
 		t.Helper()
-		eventually(t, func() error {
+		wait.For(t, "Redis answers", func() error {
 			if out, _ := cli(args...).Output(); strings.Join(strings.Fields(string(out)), " ") != want { // the output shows a failure
 				return fmt.Errorf("redis-cli %v: got %q, want %q", args, out, want)
 			}
@@ -86,12 +88,12 @@ func TestLongRedisExample(t *testing.T) {
 	// A subscription outlives a change of the route's backends.
 	subscriber := cli("subscribe", "orders")
 	messages, err := subscriber.StdoutPipe()
-	check(t, err)
+	must.NoError(t, err)
 	background(t, subscriber)
 	await("orders 1", "pubsub", "numsub", "orders")
 	r.apply(t, "route", service("renamed", "TCP", target), route("TCPRoute", "redis", "edge/redis", "renamed"))
 	benchmark := redis.command(t, "/usr/bin/redis-benchmark", "-p", strconv.Itoa(port), "-q", "-t", "incr", "-n", "5000", "-c", "20")
-	check(t, benchmark.Run())
+	must.NoError(t, benchmark.Run())
 	await("5000", "get", "counter:__rand_int__")
 	await("1", "publish", "orders", "pears")
 	for lines := bufio.NewScanner(messages); lines.Text() != "pears"; {
@@ -120,7 +122,7 @@ func TestLongDNSExample(t *testing.T) {
 		networks = append(networks, network)
 		return new(net.Dialer).DialContext(ctx, network, fmt.Sprint("127.0.0.1:", port))
 	}}
-	eventually(t, func() error {
+	wait.For(t, "the name resolves", func() error {
 		networks = nil
 		got, err := resolver.LookupNetIP(t.Context(), "ip4", "shop.example.com.")
 		if err == nil && fmt.Sprint(got, networks) != "[192.0.2.7] [udp]" {
@@ -130,7 +132,7 @@ func TestLongDNSExample(t *testing.T) {
 	})
 	networks = nil
 	texts, err := resolver.LookupTXT(t.Context(), "large.example.com.")
-	check(t, err)
+	must.NoError(t, err)
 	if len(texts) != records || fmt.Sprint(networks) != "[udp tcp]" {
 		t.Errorf("got %d records over %v, want %d over UDP and then TCP", len(texts), networks, records)
 	}

@@ -13,17 +13,19 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // A listener can outlive its TCP proxy, for example if Envoy has rejected the listener's next version. Envoy starts
 // no worker until all of its first listeners are warm.
 func TestMissingProxyDoesNotBlockStartup(t *testing.T) {
 	plane, err := dataplane.Start(t.Context(), dataplane.Config{Envoy: os.Getenv("AETHER_ENVOY")})
-	check(t, err)
-	t.Cleanup(func() { check(t, plane.Close()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, plane.Close()) })
 	apply := func(r *resource.Resource, err error) {
 		t.Helper()
-		check(t, err)
+		must.NoError(t, err)
 		outcome, err := plane.Apply(t.Context(), resource.Delta{Changed: []*resource.Resource{r}})
 		if err != nil || len(outcome.Refused) > 0 {
 			t.Fatalf("apply %s: %v, rejected: %v", r.Name, err, outcome.Refused)
@@ -31,7 +33,7 @@ func TestMissingProxyDoesNotBlockStartup(t *testing.T) {
 	}
 	shows := func(page, want string) {
 		t.Helper()
-		eventually(t, func() error {
+		wait.For(t, "the admin page changes", func() error {
 			if got, err := plane.Admin(t.Context(), page); err != nil || !strings.Contains(got, want) {
 				return fmt.Errorf("%s lacks %q: %.500s (error: %w)", page, want, got, err)
 			}

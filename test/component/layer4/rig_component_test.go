@@ -15,6 +15,8 @@ import (
 
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const timeout = time.Minute
@@ -42,18 +44,18 @@ func start(t *testing.T, files map[string]string, offset int) rig {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
-		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		must.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	in, err := instance.Start(t.Context(), instance.Config{
 		Aetherctl: filepath.Join(programs, "aetherctl"), Envoy: os.Getenv("AETHER_ENVOY"),
 		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Offset: offset, Args: []string{"--drain", "1s"},
 	})
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(in.Dump())
 		}
-		check(t, in.Stop())
+		must.NoError(t, in.Stop())
 	})
 	return rig{in}
 }
@@ -78,7 +80,7 @@ func (r rig) apply(t *testing.T, name string, documents ...string) {
 		documents = []string{"{apiVersion: v1, kind: ConfigMap, metadata: {name: " + name + "}}"}
 	}
 	change, err := r.Apply(t.Context(), name+".yaml", file(documents...))
-	check(t, err)
+	must.NoError(t, err)
 	if change.State != propagation.Live && change.State != propagation.NoEffect {
 		t.Fatalf("the change is not live: %s", change)
 	}
@@ -87,7 +89,7 @@ func (r rig) apply(t *testing.T, name string, documents ...string) {
 // logged waits for an access log entry that has all the given fields.
 func (r rig) logged(t *testing.T, want map[string]string) {
 	t.Helper()
-	eventually(t, func() error {
+	wait.For(t, "the access log has the entry", func() error {
 		text, _ := os.ReadFile(r.State.Log("access")) // the file may not exist yet
 		for line := range strings.Lines(string(text)) {
 			var entry map[string]json.RawMessage
@@ -145,25 +147,4 @@ func service(name, protocol string, ports ...int) string {
   addressType: IPv4, ports: [{port: %[3]d, protocol: %[2]s}], endpoints: [{addresses: [127.0.0.1]}]}`, name, protocol, port)
 	}
 	return text
-}
-
-func eventually(t *testing.T, try func() error) {
-	t.Helper()
-	deadline := time.Now().Add(timeout)
-	for range time.Tick(5 * time.Millisecond) {
-		err := try()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -14,6 +14,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // server is a backend that speaks first, as a MySQL or SMTP server does. It sends its name, echoes its
@@ -28,7 +31,7 @@ type server struct {
 func startServer(t *testing.T, name string, certificate *tls.Certificate) *server {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 	s := &server{name: name, port: l.Addr().(*net.TCPAddr).Port}
 	if certificate != nil {
@@ -98,7 +101,7 @@ func (c client) result(t *testing.T) string {
 // await waits until a new connection has the given result.
 func (c client) await(t *testing.T, want string) {
 	t.Helper()
-	eventually(t, func() error {
+	wait.For(t, "the connection has the result", func() error {
 		if got := c.result(t); got != want {
 			return fmt.Errorf("a connection to port %d: got %s, want %s", c.port, got, want)
 		}
@@ -109,7 +112,7 @@ func (c client) await(t *testing.T, want string) {
 // hold waits until a new connection reaches a server, and leaves it open.
 func (c client) hold(t *testing.T, server string) (s *stream) {
 	t.Helper()
-	eventually(t, func() (err error) {
+	wait.For(t, "a connection reaches the server", func() (err error) {
 		if s, err = c.open(t); err == nil && s.server != server {
 			return errors.Join(fmt.Errorf("reached %s, want %s", s.server, server), s.Close())
 		}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
 )
 
 func (r rig) testChanges(t *testing.T) {
@@ -49,7 +50,7 @@ func (r rig) testChanges(t *testing.T) {
 	}
 
 	// A server can still respond after the client has closed its side.
-	check(t, held[0].Conn.(*net.TCPConn).CloseWrite())
+	must.NoError(t, held[0].Conn.(*net.TCPConn).CloseWrite())
 	if got, err := held[0].line(); got != "bye" {
 		t.Errorf("after a half-close: got %q, %v", got, err)
 	}
@@ -118,18 +119,18 @@ func (r rig) testRestarts(t *testing.T) {
 		_, err := r.Write("restarts.yaml", file(
 			gateway("restarts", listener("tcp", "TCP", c.port)), before.service(), after.service(), route("TCPRoute", "restarts", "restarts/tcp", backend),
 		))
-		check(t, err)
+		must.NoError(t, err)
 	}
 	apply("before")
 	held := c.hold(t, "before")
 	_, err := r.Signal("proxy", syscall.SIGKILL)
-	check(t, err)
+	must.NoError(t, err)
 	apply("after")
 	c.await(t, "after")
 	held.expectOpen(t)
 
 	_, err = r.Signal("envoy", syscall.SIGKILL)
-	check(t, err)
+	must.NoError(t, err)
 	held.awaitClose(t)
 	c.await(t, "after")
 }

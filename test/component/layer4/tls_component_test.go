@@ -11,6 +11,7 @@ import (
 
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/wait"
 )
 
 type authority struct{ *keypair.Pair }
@@ -73,7 +74,7 @@ func (r rig) testTermination(t *testing.T) {
 
 	renewed := ca.issue(t, "safe.test")
 	r.apply(t, "termination-secret", secret(t, "safe", renewed))
-	eventually(t, func() error {
+	wait.For(t, "the certificate is renewed", func() error {
 		s := known("safe.test").hold(t, "safe")
 		defer s.Close()
 		if got := s.Conn.(*tls.Conn).ConnectionState().PeerCertificates[0]; !got.Equal(renewed.Cert) {

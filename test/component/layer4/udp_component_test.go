@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // responder answers each datagram with its name, the sender's address and the payload.
@@ -23,7 +25,7 @@ type responder struct {
 func startResponder(t *testing.T, name string) *responder {
 	t.Helper()
 	c, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	r := &responder{name: name, port: c.LocalAddr().(*net.UDPAddr).Port}
 	go func() {
@@ -46,7 +48,7 @@ type session struct{ net.Conn }
 func openSession(t *testing.T, port int) session {
 	t.Helper()
 	c, err := new(net.Dialer).DialContext(t.Context(), "udp", fmt.Sprint("127.0.0.1:", port))
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	return session{c}
 }
@@ -67,7 +69,7 @@ func (s session) ask(payload string, wait time.Duration) string {
 // "ping", which includes the address of Envoy's socket for that session.
 func awaitSession(t *testing.T, port int, name string) (s session, response string) {
 	t.Helper()
-	eventually(t, func() error {
+	wait.For(t, "a session is answered", func() error {
 		s = openSession(t, port)
 		if response = s.ask("ping", 200*time.Millisecond); !strings.HasPrefix(response, name+" ") {
 			return fmt.Errorf("got %q, want a response from %s", response, name)
@@ -99,7 +101,7 @@ func (r rig) testUDP(t *testing.T) {
 		fmt.Fprint(openSession(t, port), "count")
 	}
 	// Each of Envoy's workers has its own round robin.
-	eventually(t, func() error {
+	wait.For(t, "the sessions are spread", func() error {
 		for _, to := range []*responder{one, two, three} {
 			if n := to.counted.Load(); n < 18 || n > 32 {
 				return fmt.Errorf("%s received %d of 100 sessions, want about 25", to.name, n)

@@ -34,6 +34,7 @@ import (
 	"aether.io/aether/test/framework/admit"
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/wait"
 )
 
 const waitTimeout = time.Minute
@@ -290,24 +291,13 @@ func get(c *http.Client, host string) (string, http.Header, error) {
 // eventually polls until the function returns want. Any error is compared as "an error".
 func (w *rig) eventually(what, want string, observe func() (string, error)) {
 	w.t.Helper()
-	deadline := time.NewTimer(waitTimeout)
-	defer deadline.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	wait.For(w.t, what, func() error {
 		got, err := observe()
 		if err != nil {
 			got = "an error"
 		}
-		if got == want {
-			return
-		}
-		select {
-		case <-deadline.C:
-			w.t.Fatalf("%s: want %q, last seen %q (%v)", what, want, got, err)
-		case <-tick.C:
-		}
-	}
+		return wait.Expect(got == want, "got %q (%v), want %q", got, err, want)
+	})
 }
 
 // serverSerial returns the serial number of the certificate that the listener presents.

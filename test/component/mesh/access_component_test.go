@@ -20,6 +20,8 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const dbPort = 3306
@@ -32,7 +34,7 @@ func (r *rig) setAccess(p *pod, restricted bool, grants []mesh.Grant) {
 	r.t.Helper()
 	slices.SortFunc(grants, mesh.Grant.Compare)
 	p.plan.Access = p.plan.Access.Next(restricted, grants)
-	r.must(r.planner.SetPod(p.plan))
+	must.NoError(r.t, r.planner.SetPod(p.plan))
 	r.sync()
 }
 
@@ -68,9 +70,9 @@ func (s session) isCut() {
 
 func (r *rig) awaitMetric(filter string, lines ...string) {
 	r.t.Helper()
-	eventually(r.t, func() error {
+	wait.For(r.t, "the metrics appear", func() error {
 		page, err := r.plane.Admin(r.t.Context(), "/stats/prometheus?filter="+filter)
-		r.must(err)
+		must.NoError(r.t, err)
 		for _, want := range lines {
 			if !strings.Contains(page, want+"\n") {
 				return fmt.Errorf("want %s in:\n%s", want, page)
@@ -121,7 +123,7 @@ func TestAccessPolicyOnHTTP(t *testing.T) {
 		kept := map[*pod]stream{front: front.dial(t, to.address(echoPort)), admin: admin.dial(t, to.address(echoPort))}
 		await := func(from *pod, status int) {
 			t.Helper()
-			eventually(t, func() error {
+			wait.For(t, "the policy applies", func() error {
 				kept[from].send(request)
 				if got := kept[from].response(); got.closing {
 					t.Fatalf("Envoy closes the connection of %s", from.name)
@@ -161,9 +163,9 @@ func TestAccessPolicyOnTCP(t *testing.T) {
 	other.client(t, false).expect(http.StatusForbidden, http.MethodGet, web.address, "")
 	r.awaitMetric("aether_access", denials(other, to, "tcp", 2), denials(api, to, "tcp", 1))
 	want := []string{"HTTP/1.1 8080 " + other.identity, "tcp 3306 " + other.identity, "tcp 3306 " + other.identity, "tcp 3307 " + api.identity}
-	eventually(t, func() error {
+	wait.For(t, "the denials are logged", func() error {
 		text, err := os.ReadFile(file)
-		r.must(err)
+		must.NoError(r.t, err)
 		var got []string
 		for line := range bytes.Lines(text) {
 			var e map[string]any
@@ -196,7 +198,7 @@ func TestAccessPolicyOnTCP(t *testing.T) {
 		t.Errorf("Envoy opened %d connections to the application for denied callers", n)
 	}
 	_, err := io.WriteString(dial(api.identity, mesh.ALPNTCP, apiHint), "hello")
-	r.must(err)
+	must.NoError(r.t, err)
 	accept(t, listener).receive("hello")
 	api.connect(t, db.address, listener).works()
 	api.connect(t, to.address(dbPort), listener).works()
@@ -211,7 +213,7 @@ func TestAccessPolicyEditsEndOnlyTheConnectionsOfRemovedGrants(t *testing.T) {
 	// Envoy counts a chain as draining once its workers have the new listener, which follows the runtime.
 	draining := func(n int) {
 		t.Helper()
-		eventually(t, func() error {
+		wait.For(t, "filter chains drain", func() error {
 			if got := r.stat("listener_manager.total_filter_chains_draining"); got != n {
 				return fmt.Errorf("%d filter chains are draining, want %d", got, n)
 			}

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestClientsOfARecreatedServiceReconnect(t *testing.T) {
@@ -42,7 +44,7 @@ func TestClientsOfARecreatedServiceReconnect(t *testing.T) {
 	recreated := r.service("cart", isHTTP, to.endpoint(echoPort))
 	r.sync()
 	for _, c := range clients {
-		eventually(t, func() error {
+		wait.For(t, "the connection is closed", func() error {
 			if got, err := c.try(http.MethodGet, cart.address, ""); !errors.Is(err, errRedial) {
 				return fmt.Errorf("the client keeps its connection: status %d, error %w", got.status, err)
 			}
@@ -78,9 +80,9 @@ func TestTheAgeOfAConnectionCutsNoStream(t *testing.T) {
 	go func() { _ = server.Serve(h2) }()
 	t.Cleanup(func() { _ = server.Close() })
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+watch.address, http.NoBody)
-	r.must(err)
+	must.NoError(r.t, err)
 	resp, err := from.client(t, true).RoundTrip(req)
-	r.must(err)
+	must.NoError(r.t, err)
 	defer resp.Body.Close()
 
 	const upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
@@ -100,7 +102,7 @@ func TestTheAgeOfAConnectionCutsNoStream(t *testing.T) {
 	last := from.dial(t, cart.address)
 	last.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00")
 	_, err = io.ReadAll(last.in)
-	r.must(err)
+	must.NoError(r.t, err)
 
 	close(aged)
 	if got, err := read(resp); err != nil || got.body != "still open" {

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/wait"
 )
 
 // versions maps each HTTP version to whether it is HTTP/2.
@@ -102,7 +103,7 @@ func (c client) backends(target string, n int) map[string]int {
 // reaches waits until requests go to the backend. Workers learn of a change shortly after Envoy accepts it.
 func (c client) reaches(target, backend string) {
 	c.t.Helper()
-	eventually(c.t, func() error {
+	wait.For(c.t, "the backend answers", func() error {
 		if r, err := c.try(http.MethodGet, target, ""); r.Backend != backend {
 			return fmt.Errorf("%s reaches %q, want %q; status %d, error %w", target, r.Backend, backend, r.status, err)
 		}

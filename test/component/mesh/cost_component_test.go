@@ -9,17 +9,18 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/must"
 )
 
 // heap returns the bytes that Envoy has allocated.
 func (r *rig) heap() int {
 	r.t.Helper()
 	page, err := r.plane.Admin(r.t.Context(), "/memory")
-	r.must(err)
+	must.NoError(r.t, err)
 	var memory struct {
 		Allocated int `json:"allocated,string"`
 	}
-	r.must(json.Unmarshal([]byte(page), &memory))
+	must.NoError(r.t, json.Unmarshal([]byte(page), &memory))
 	return memory.Allocated
 }
 

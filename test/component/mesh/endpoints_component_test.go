@@ -16,6 +16,8 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestOnlyEnrolledEndpointsGetTLS(t *testing.T) {
@@ -53,7 +55,7 @@ func TestChangesOfAServiceTakeEffect(t *testing.T) {
 	r.enroll(to, identity("shop", "cart"))
 	r.setEndpoints(cart, to.endpoint(echoPort))
 	r.sync()
-	eventually(t, func() error {
+	wait.For(t, "the endpoint uses mTLS", func() error {
 		if got := c.get(cart.address).caller(); got != from.identity {
 			return fmt.Errorf("after the endpoint was enrolled, the caller is %q", got)
 		}
@@ -108,7 +110,7 @@ func TestUnsentRequestsAreRetried(t *testing.T) {
 			s := r.service(fmt.Sprint(dead.name, "-", h2), isHTTP, live.endpoint(echoPort), dead.endpoint(echoPort))
 			r.sync()
 			cluster := "cluster." + mesh.HTTPCluster("shop", s.GetName(), 80)
-			eventually(t, func() error {
+			wait.For(t, "a request is retried", func() error {
 				if got := c.expect(http.StatusOK, http.MethodPost, s.address, body); got.BodyBytes != int64(len(body)) {
 					t.Fatalf("%s: the application received %d bytes", version, got.BodyBytes)
 				}
@@ -154,7 +156,7 @@ func TestOnlyIdempotentRequestsAreRepeatedAfterAReset(t *testing.T) {
 		drop := func() {
 			app := accept(t, listener)
 			app.head()
-			r.must(app.Close())
+			must.NoError(r.t, app.Close())
 		}
 		drop()
 		if want == http.StatusOK {
@@ -199,13 +201,13 @@ func TestNoRequestIsLostInARollout(t *testing.T) {
 		next, nextServer := start(i)
 		r.setEndpoints(cart, old.endpoint(echoPort), next.endpoint(echoPort))
 		r.sync()
-		eventually(t, func() error {
+		wait.For(t, "the next pod answers", func() error {
 			if got := c.get(cart.address).header.Get(echo.BackendHeader); got != next.name {
 				return fmt.Errorf("requests reach %s, want %s", got, next.name)
 			}
 			return nil
 		})
-		r.must(server.Shutdown(t.Context()))
+		must.NoError(r.t, server.Shutdown(t.Context()))
 		for range 20 {
 			c.expect(http.StatusOK, http.MethodPost, cart.address, "x")
 		}
@@ -213,7 +215,7 @@ func TestNoRequestIsLostInARollout(t *testing.T) {
 		r.sync()
 		old, server = next, nextServer
 	}
-	r.must(stop())
+	must.NoError(r.t, stop())
 }
 
 func TestNoRequestIsLostWhenTheOnlyEndpointJoinsOrLeaves(t *testing.T) {
@@ -233,14 +235,14 @@ func TestNoRequestIsLostWhenTheOnlyEndpointJoinsOrLeaves(t *testing.T) {
 		}
 		r.setEndpoints(cart, endpoint)
 		r.sync()
-		eventually(t, func() error {
+		wait.For(t, "the caller changes", func() error {
 			if got := c.get(cart.address).caller(); got != caller {
 				return fmt.Errorf("the caller is %q, want %q", got, caller)
 			}
 			return nil
 		})
 	}
-	r.must(stop())
+	must.NoError(r.t, stop())
 }
 
 // setRoutes attaches routes to a Service, as the controller does.
@@ -252,7 +254,7 @@ func (r *rig) setRoutes(s service, backends []string, callers ...envoy.CallerRou
 	}
 	own := mesh.HTTPCluster("shop", s.GetName(), 80)
 	scope, err := envoy.ServiceScope{Address: netip.MustParseAddrPort(s.address), Cluster: own, Callers: callers}.Resource()
-	r.must(err)
+	must.NoError(r.t, err)
 	r.put(plan.Mesh, own, routed)
 	r.putResource(plan.Mesh, scope)
 }
@@ -288,7 +290,7 @@ func TestRoutes(t *testing.T) {
 				id := path + caller.name
 				caller.client(t, versions[version]).expect(http.StatusOK, http.MethodPost, cart.address+path, "body",
 					echo.IDHeader, id, "x-aether-mirror-secret", "client/"+front.identity)
-				eventually(t, func() error {
+				wait.For(t, "the request is mirrored", func() error {
 					seen := mirror.Requests(id)
 					if len(seen) != 1 || (reply{Seen: seen[0]}).caller() != caller.identity || seen[0].Protocol != version ||
 						seen[0].Body != "body" || strings.Contains(fmt.Sprint(seen[0].Headers), "x-aether") {

@@ -19,6 +19,8 @@ import (
 	"aether.io/aether/internal/mesh/lostpeer"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestAnExpiredSVIDStopsTrafficUntilItIsRenewed(t *testing.T) {
@@ -27,7 +29,7 @@ func TestAnExpiredSVIDStopsTrafficUntilItIsRenewed(t *testing.T) {
 	to.serve(t, echoPort)
 	cart := r.service("cart", isHTTP, to.endpoint(echoPort))
 	uri, err := url.Parse(to.identity)
-	r.must(err)
+	must.NoError(r.t, err)
 	r.setSVID(to.identity, keypair.New(t, &x509.Certificate{
 		URIs: []*url.URL{uri}, KeyUsage: x509.KeyUsageDigitalSignature, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(-time.Minute),
 	}, r.ca))
@@ -49,7 +51,7 @@ func TestADeadEndpointIsEjectedWithoutAnUpdate(t *testing.T) {
 	cart := r.service("cart", isHTTP, live.endpoint(echoPort), dead.endpoint(echoPort))
 	r.sync()
 	c := from.client(t, false)
-	eventually(t, func() error {
+	wait.For(t, "the endpoint is ejected", func() error {
 		if c.get(cart.address); r.stat("cluster.shop/cart/80.outlier_detection.ejections_enforced_total") == 0 {
 			return errors.New("the dead endpoint was not ejected")
 		}
@@ -63,11 +65,11 @@ func TestADestinationOutsideTheSetsGetsPlaintext(t *testing.T) {
 	to.serve(t, echoPort)
 	r.permissive = true
 	r.sync()
-	r.must(from.table.Apply(capture.Rules{})) // the caller's node has not learned of the destination yet
+	must.NoError(r.t, from.table.Apply(capture.Rules{})) // the caller's node has not learned of the destination yet
 	if from.client(t, false).get(to.address(echoPort)); r.stat("listener.inbound.downstream_cx_total") != 0 {
 		t.Error("the connection went through Envoy")
 	}
-	r.must(to.table.Apply(capture.Rules{Strict: true}))
+	must.NoError(r.t, to.table.Apply(capture.Rules{Strict: true}))
 	if _, err := from.client(t, false).try(http.MethodGet, to.address(echoPort), ""); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("a strict pod answered with %v, want a refused connection", err)
 	}
@@ -102,7 +104,7 @@ func TestOnlyStreamsToALostPeerAreClosed(t *testing.T) {
 	}
 	closeLost := func(p *pod, silence time.Duration) int {
 		n, err := lostpeer.Close(p.Namespace, []netip.Addr{p.IP}, silence)
-		r.must(err)
+		must.NoError(r.t, err)
 		return n
 	}
 	uncaptured, _ := connect(outside)
@@ -110,12 +112,12 @@ func TestOnlyStreamsToALostPeerAreClosed(t *testing.T) {
 	writer, reader := connect(slow)
 	written := fill(t, writer)
 
-	r.must(errors.Join(outside.Disconnect(), lost.Disconnect()))
+	must.NoError(r.t, errors.Join(outside.Disconnect(), lost.Disconnect()))
 	uncaptured.send("question")
 	client.send("question")
 	server.send("notification")
 	for _, p := range []*pod{from, lost} {
-		eventually(t, func() error {
+		wait.For(t, "lost connections are closed", func() error {
 			if n := closeLost(p, time.Hour); n > 0 {
 				t.Fatalf("%d connections of %s were closed early", n, p.name)
 			}

@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
 
@@ -172,7 +173,7 @@ func TestNoRequestIsLostWhenAServiceGainsOrLosesAFamily(t *testing.T) {
 		r.sync()
 		c.get(cart.address)
 	}
-	r.must(stop())
+	must.NoError(r.t, stop())
 }
 
 // The runtime applies a pod's sysctls after the CNI plugins have reported its addresses.
@@ -180,7 +181,7 @@ func TestPodThatDisablesIPv6KeepsIPv4(t *testing.T) {
 	r := newRig(t, plan.Config{})
 	from, to := r.podWith(netns.DualStack, "front"), r.podWith(netns.DualStack, "cart")
 	for _, p := range []*pod{from, to} {
-		r.must(p.Do(func() error { return os.WriteFile("/proc/sys/net/ipv6/conf/all/disable_ipv6", []byte("1"), 0o600) }))
+		must.NoError(r.t, p.Do(func() error { return os.WriteFile("/proc/sys/net/ipv6/conf/all/disable_ipv6", []byte("1"), 0o600) }))
 	}
 	to.serveAt(t, to.IP)
 	cart, _ := r.serviceWith(netns.DualStack, "cart", isHTTP, to.endpoint(echoPort), to.endpoint6())

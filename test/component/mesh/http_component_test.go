@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestRequestsArriveUnchanged(t *testing.T) {
@@ -153,7 +154,7 @@ func TestGRPC(t *testing.T) {
 			grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 				return from.DialContext(ctx, "tcp", address)
 			}))
-		r.must(err)
+		must.NoError(r.t, err)
 		t.Cleanup(func() { _ = conn.Close() })
 		c := healthv1.NewHealthClient(conn)
 		for range 20 {
@@ -163,7 +164,7 @@ func TestGRPC(t *testing.T) {
 		}
 		state.SetServingStatus("", healthv1.HealthCheckResponse_SERVING)
 		watch, err := c.Watch(t.Context(), &healthv1.HealthCheckRequest{})
-		r.must(err)
+		must.NoError(r.t, err)
 		for _, want := range []healthv1.HealthCheckResponse_ServingStatus{healthv1.HealthCheckResponse_SERVING, healthv1.HealthCheckResponse_NOT_SERVING} {
 			if got, err := watch.Recv(); got.GetStatus() != want {
 				t.Fatalf("%s: the stream returned %v and %v, want %v", address, got, err, want)

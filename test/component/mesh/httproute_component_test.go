@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/test/framework/must"
 )
 
 // routeManifests attaches routes to a Service port that does not declare HTTP, and a consumer route to one
@@ -58,14 +59,14 @@ spec:
 func (r *rig) translate(manifests string) {
 	r.t.Helper()
 	graph, err := routing.New(routing.Config{ControllerName: "example.org/test", ReleaseNamespace: "aether-system", Address: "127.0.0.1", Mesh: true, TrustDomain: "example.org"})
-	r.must(err)
+	must.NoError(r.t, err)
 	var changes []object.Change
 	for document := range strings.SplitSeq(manifests, "\n---\n") {
 		var meta metav1.TypeMeta
-		r.must(yaml.Unmarshal([]byte(document), &meta))
+		must.NoError(r.t, yaml.Unmarshal([]byte(document), &meta))
 		kind, _ := routing.Describe(object.Kind(meta.Kind))
 		o := kind.New()
-		r.must(yaml.UnmarshalStrict([]byte(document), o))
+		must.NoError(r.t, yaml.UnmarshalStrict([]byte(document), o))
 		changes = append(changes, object.Change{Key: object.Key{Kind: kind.Kind, Namespace: o.GetNamespace(), Name: o.GetName()}, Object: o})
 	}
 	for _, changed := range graph.Apply(changes).Resources[scope.Mesh()].Changed {

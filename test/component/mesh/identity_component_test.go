@@ -13,6 +13,8 @@ import (
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestAPodNeverUsesAnothersIdentity(t *testing.T) {
@@ -92,8 +94,8 @@ func TestInboundAdmitsOnlyTheTrustDomain(t *testing.T) {
 	if n := r.stat("cluster.aether-application.upstream_cx_total"); n != 0 {
 		t.Errorf("Envoy opened %d connections to the application", n)
 	}
-	r.must(request(valid, "8080", "http/1.1"))
-	r.must(request(valid, "8080", mesh.ALPNTCP))
+	must.NoError(r.t, request(valid, "8080", "http/1.1"))
+	must.NoError(r.t, request(valid, "8080", mesh.ALPNTCP))
 }
 
 func TestAFirstCallSucceedsWithoutTheAgent(t *testing.T) {
@@ -104,7 +106,7 @@ func TestAFirstCallSucceedsWithoutTheAgent(t *testing.T) {
 	r.sync()
 	from := r.pod("web", "front")
 	r.sync()
-	eventually(t, func() error {
+	wait.For(t, "the secret is active", func() error {
 		page, err := r.plane.Admin(t.Context(), "/config_dump?resource=dynamic_active_secrets&mask=name")
 		if !strings.Contains(page, "client/"+from.identity) {
 			return fmt.Errorf("secrets: %s, error %w", page, err)

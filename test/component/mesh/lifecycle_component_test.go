@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestALeavingPodKeepsItsConnectionsUntilTheyEnd(t *testing.T) {
@@ -26,10 +28,10 @@ func TestALeavingPodKeepsItsConnectionsUntilTheyEnd(t *testing.T) {
 
 	for _, p := range r.enrolled {
 		p.plan.Leaving = true
-		r.must(r.planner.SetPod(p.plan))
+		must.NoError(r.t, r.planner.SetPod(p.plan))
 	}
 	r.sync()
-	eventually(t, func() error {
+	wait.For(t, "the listener drains", func() error {
 		web.send(request)
 		got := web.response()
 		if got.Backend != "cart" {
@@ -46,7 +48,7 @@ func TestALeavingPodKeepsItsConnectionsUntilTheyEnd(t *testing.T) {
 	// The pods join again while their old listeners drain.
 	for _, p := range r.enrolled {
 		p.plan.Leaving = false
-		r.must(r.planner.SetPod(p.plan))
+		must.NoError(r.t, r.planner.SetPod(p.plan))
 	}
 	r.sync()
 	from.client(t, false).reaches(cart.address, "cart")

@@ -22,6 +22,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/must"
 )
 
 var onlyVariants = flag.String("variants", "", "regular expression that selects the rows of BenchmarkPrices")
@@ -77,7 +78,7 @@ func BenchmarkStalledStreams(b *testing.B) {
 				return err
 			})
 		}
-		r.must(group.Wait())
+		must.NoError(r.t, group.Wait())
 		fmt.Printf("%-60s %20d %20d\n", p.name, (r.heap()-before)/streams>>10, accepted.Load()/streams>>10)
 	}
 }
@@ -85,7 +86,7 @@ func BenchmarkStalledStreams(b *testing.B) {
 // paths returns the mesh's path first, and the paths of the selected variants and baselines after it.
 func (r *rig) paths(w workload) []path {
 	selected, err := regexp.Compile(*onlyVariants)
-	r.must(err)
+	must.NoError(r.t, err)
 	variants := slices.DeleteFunc(w.variants, func(v variant) bool { return !selected.MatchString(v.name) })
 	paths := r.variantPaths(w.http, append([]variant{{name: "mesh"}, {name: "mesh again, to show the noise"}}, variants...))
 	return append(paths, r.minimalPath("two minimal hops behind the capture rules", w.http, true), r.minimalPath("two minimal hops", w.http, false))
@@ -201,16 +202,16 @@ func echoed(size int) func(*bufio.ReadWriter) error {
 func (r *rig) cpuClock() func() time.Duration {
 	r.sync()
 	conn, err := new(net.Dialer).DialContext(r.t.Context(), "unix", r.plane.AdminSocket())
-	r.must(err)
+	must.NoError(r.t, err)
 	defer conn.Close()
 	file, err := conn.(*net.UnixConn).File()
-	r.must(err)
+	must.NoError(r.t, err)
 	defer file.Close()
 	envoy, err := unix.GetsockoptUcred(int(file.Fd()), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	r.must(err)
+	must.NoError(r.t, err)
 	return func() time.Duration {
 		var now unix.Timespec
-		r.must(unix.ClockGettime(^envoy.Pid<<3|2, &now)) // the ID that clock_getcpuclockid(3) returns
+		must.NoError(r.t, unix.ClockGettime(^envoy.Pid<<3|2, &now)) // the ID that clock_getcpuclockid(3) returns
 		return time.Duration(now.Nano())
 	}
 }

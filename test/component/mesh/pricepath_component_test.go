@@ -25,6 +25,8 @@ import (
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // path is a client pod, a server pod, and the address at which the client reaches the server.
@@ -108,8 +110,8 @@ func renameApplication(name string) []edit {
 
 func (r *rig) edited(name string, original *resource.Resource, edits []edit) *resource.Resource {
 	root, err := original.Any().UnmarshalNew()
-	r.must(err)
-	r.must(protorange.Range(root.ProtoReflect(), func(p protopath.Values) error {
+	must.NoError(r.t, err)
+	must.NoError(r.t, protorange.Range(root.ProtoReflect(), func(p protopath.Values) error {
 		if m, ok := p.Index(-1).Value.Interface().(protoreflect.Message); ok {
 			for _, apply := range edits {
 				apply(m.Interface())
@@ -118,7 +120,7 @@ func (r *rig) edited(name string, original *resource.Resource, edits []edit) *re
 		return nil
 	}))
 	result, err := resource.New(name, root)
-	r.must(err)
+	must.NoError(r.t, err)
 	return result
 }
 
@@ -162,18 +164,18 @@ func (r *rig) minimalPath(name string, http, captured bool) path {
 	hop := func(p *pod, downstream, upstream string, port int) {
 		id := "minimal-" + filepath.Base(p.Path)
 		add := func(m proto.Message, text string) {
-			r.must(protojson.Unmarshal([]byte(text), m))
+			must.NoError(r.t, protojson.Unmarshal([]byte(text), m))
 			encoded, err := resource.New(id, m)
-			r.must(err)
+			must.NoError(r.t, err)
 			r.apply(resource.Delta{Changed: []*resource.Resource{encoded}})
 		}
 		add(&clusterv3.Cluster{}, fmt.Sprintf(minimalCluster, id, p.Path, upstream, to.IP, port))
 		add(&listenerv3.Listener{}, fmt.Sprintf(minimalListener, id, p.Path, downstream, fmt.Sprintf(proxy, id), mesh.HTTPPort))
-		eventually(r.t, func() error { return p.CheckListeners(mesh.HTTPPort) })
+		wait.For(r.t, "the pod has its listener", func() error { return p.CheckListeners(mesh.HTTPPort) })
 		if captured {
 			table := capture.New(p.Namespace)
 			r.t.Cleanup(func() { _ = table.Close() })
-			r.must(table.Apply(capture.Rules{Destinations: capture.NewDestinations([]netip.AddrPort{address}, nil, nil)}))
+			must.NoError(r.t, table.Apply(capture.Rules{Destinations: capture.NewDestinations([]netip.AddrPort{address}, nil, nil)}))
 		}
 	}
 	hop(to, tls(`DownstreamTlsContext", "require_client_certificate": true`), minimalPlaintext, echoPort)

@@ -15,7 +15,9 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 // Each pod has its own identity, so every change also replaces the Envoy cluster.
@@ -35,7 +37,7 @@ func TestFailoverToAnotherClusterLosesNoRequest(t *testing.T) {
 		}
 		r.sync()
 		for _, s := range services {
-			eventually(t, func() error {
+			wait.For(t, "requests move", func() error {
 				if got := c.backends(s.address, 5); got[want] != 5 {
 					return fmt.Errorf("%s: requests by backend: %v, want only %s", s.GetName(), got, want)
 				}
@@ -65,7 +67,7 @@ func TestFailoverToAnotherClusterLosesNoRequest(t *testing.T) {
 		expect("local", local.endpoint(echoPort))
 	}
 	cancel()
-	r.must(errors.Join(stopHTTP(), connections.Wait()))
+	must.NoError(r.t, errors.Join(stopHTTP(), connections.Wait()))
 }
 
 // The last local pod stops before its endpoint is removed.
@@ -87,7 +89,7 @@ func TestRetriesReachAnotherCluster(t *testing.T) {
 	r.setEndpoints(cart)
 	r.sync()
 	c := from.client(t, false)
-	eventually(t, func() error {
+	wait.For(t, "requests stay local", func() error {
 		if got, err := c.try(http.MethodGet, cart.address, ""); got.status != http.StatusServiceUnavailable {
 			return fmt.Errorf("with internalTrafficPolicy Local: status %d, error %w", got.status, err)
 		}
@@ -115,7 +117,7 @@ func TestFailoverKeepsTheFamilyAndFollowsAccessPolicies(t *testing.T) {
 		}
 		r.sync()
 		for address, want := range map[string]string{web4.address: want + "/4", tcp4.address: want + "/4", web6.address: want + "/6", tcp6.address: want + "/6"} {
-			eventually(t, func() error {
+			wait.For(t, "requests move", func() error {
 				if got := from.spread(t, address, 5); got[want] != 5 {
 					return fmt.Errorf("%s: requests by backend: %v, want only %s", address, got, want)
 				}

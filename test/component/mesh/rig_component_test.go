@@ -28,7 +28,9 @@ import (
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -65,34 +67,27 @@ func newRig(t testing.TB, c plan.Config) *rig {
 	c.Node = node
 	r := &rig{t: t, dir: t.TempDir(), planner: plan.New(c), slot: c.Slot, ca: keypair.Authority(t, "mesh", nil)}
 	log, err := os.Create(filepath.Join(t.TempDir(), "envoy.log"))
-	r.must(err)
+	must.NoError(r.t, err)
 	r.plane, err = dataplane.Start(t.Context(), dataplane.Config{
 		Envoy: program, Log: log, Mesh: true, Args: []string{"--drain-strategy", "immediate", "--file-flush-interval-msec", "20"},
 	})
-	r.must(err)
+	must.NoError(r.t, err)
 	t.Cleanup(func() {
-		r.must(r.plane.Close())
+		must.NoError(r.t, r.plane.Close())
 		if text, _ := os.ReadFile(log.Name()); t.Failed() {
 			t.Logf("Envoy's log:\n%s", text)
 		}
 		_ = log.Close()
 	})
-	r.must(r.planner.SetRoots(r.ca.CertPEM()))
+	must.NoError(r.t, r.planner.SetRoots(r.ca.CertPEM()))
 	r.put(plan.Mesh, "mesh", &meshv1.Settings{ManagedNamespaces: []string{"shop", "web"}})
 	return r
-}
-
-func (r *rig) must(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
 }
 
 func (r *rig) put(source plan.Source, name string, record proto.Message) {
 	r.t.Helper()
 	encoded, err := resource.New(name, record)
-	r.must(err)
+	must.NoError(r.t, err)
 	r.putResource(source, encoded)
 }
 
@@ -109,8 +104,8 @@ func (r *rig) apply(change resource.Delta) resource.Outcome {
 	ctx, cancel := context.WithTimeout(r.t.Context(), deadline)
 	defer cancel()
 	outcome, err := r.plane.Apply(ctx, change)
-	r.must(err)
-	eventually(r.t, func() error {
+	must.NoError(r.t, err)
+	wait.For(r.t, "Envoy applies the configuration", func() error {
 		if len(outcome.Refused) > 0 {
 			r.t.Fatalf("Envoy rejected %s: %s", outcome.Refused[0].Name, outcome.Refused[0].Detail)
 		}
@@ -127,7 +122,7 @@ func (r *rig) apply(change resource.Delta) resource.Outcome {
 func (r *rig) sync() {
 	r.t.Helper()
 	change, err := r.planner.Flush()
-	r.must(err)
+	must.NoError(r.t, err)
 	outcome := r.apply(change.Resources)
 	sets := plan.SetsOf(r.planner.Destinations())
 	rules := capture.Rules{Destinations: capture.NewDestinations(sets.HTTP, sets.TCP, sets.Pods), Strict: !r.permissive, Slot: r.slot}
@@ -135,25 +130,13 @@ func (r *rig) sync() {
 		if !r.planner.Accepted(r.planner.PodNeeds(p.plan.Sandbox), outcome) {
 			r.t.Fatalf("pod %s lacks one of %v", p.name, r.planner.PodNeeds(p.plan.Sandbox))
 		}
-		eventually(r.t, func() error {
+		wait.For(r.t, "the pod has its listeners", func() error {
 			return p.CheckListeners(r.slot.Port(mesh.TCPPort), r.slot.Port(mesh.PodPort), r.slot.Port(mesh.InboundPort))
 		})
 		if rules.IPv6 = p.IPv6.IsValid(); p.plan.Leaving {
-			r.must(p.table.Apply(capture.Rules{}))
+			must.NoError(r.t, p.table.Apply(capture.Rules{}))
 		} else {
-			r.must(p.table.Apply(rules))
-		}
-	}
-}
-
-func eventually(t testing.TB, check func() error) {
-	t.Helper()
-	timeout := time.After(deadline)
-	for err := check(); err != nil; err = check() {
-		select {
-		case <-timeout:
-			t.Fatal(err)
-		case <-time.After(5 * time.Millisecond):
+			must.NoError(r.t, p.table.Apply(rules))
 		}
 	}
 }
@@ -162,7 +145,7 @@ func eventually(t testing.TB, check func() error) {
 func (r *rig) stat(name string) int {
 	r.t.Helper()
 	page, err := r.plane.Admin(r.t.Context(), "/stats?filter=^"+url.QueryEscape(name)+"$")
-	r.must(err)
+	must.NoError(r.t, err)
 	n, _ := strconv.Atoi(strings.TrimSpace(strings.TrimPrefix(page, name+":")))
 	return n
 }
@@ -202,7 +185,7 @@ func (r *rig) enroll(p *pod, id string) {
 		r.put(plan.Registry, p.IPv6.String(), &meshv1.Peer{Ip: p.IPv6.String(), Namespace: p.namespace, Name: p.name, Identity: id, Node: node})
 	}
 	r.setSVID(id, r.issue(r.ca, id))
-	r.must(r.planner.SetPod(p.plan))
+	must.NoError(r.t, r.planner.SetPod(p.plan))
 	r.put(plan.Registry, p.IP.String(), &meshv1.Peer{Ip: p.IP.String(), Namespace: p.namespace, Name: p.name, Identity: id, Node: node})
 	r.enrolled = append(r.enrolled, p)
 }
@@ -219,7 +202,7 @@ func (r *rig) remove(p *pod) {
 func (r *rig) issue(ca *keypair.Pair, id string) *keypair.Pair {
 	r.t.Helper()
 	uri, err := url.Parse(id)
-	r.must(err)
+	must.NoError(r.t, err)
 	return keypair.New(r.t, &x509.Certificate{
 		URIs: []*url.URL{uri}, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
@@ -228,7 +211,7 @@ func (r *rig) issue(ca *keypair.Pair, id string) *keypair.Pair {
 
 func (r *rig) setSVID(id string, svid *keypair.Pair) {
 	r.t.Helper()
-	r.must(r.planner.SetSVID(id, svid.CertPEM(), svid.KeyPEM(r.t)))
+	must.NoError(r.t, r.planner.SetSVID(id, svid.CertPEM(), svid.KeyPEM(r.t)))
 }
 
 // serve starts an echo server in the pod. It names itself after the pod.

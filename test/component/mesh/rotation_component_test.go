@@ -9,6 +9,7 @@ import (
 
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
 )
 
 // All CAs have the same subject, as those of cert-manager do. Each step changes one secret, so that the
@@ -48,7 +49,7 @@ func TestRotatingTheCAKeepsConnections(t *testing.T) {
 		{"an intermediate below a trusted CA that is not self-signed", anchor, below},
 	} {
 		t.Log("rotating to", next.name)
-		r.must(r.planner.SetRoots(slices.Concat(trusted.CertPEM(), next.trusted.CertPEM())))
+		must.NoError(r.t, r.planner.SetRoots(slices.Concat(trusted.CertPEM(), next.trusted.CertPEM())))
 		step()
 		for _, p := range []*pod{to, from} {
 			svid := r.issue(next.issuer, p.identity)
@@ -56,11 +57,11 @@ func TestRotatingTheCAKeepsConnections(t *testing.T) {
 			if next.issuer != next.trusted {
 				chain = append(chain, next.issuer.CertPEM()...)
 			}
-			r.must(r.planner.SetSVID(p.identity, chain, svid.KeyPEM(t)))
+			must.NoError(r.t, r.planner.SetSVID(p.identity, chain, svid.KeyPEM(t)))
 			step()
 		}
 		trusted = next.trusted
-		r.must(r.planner.SetRoots(trusted.CertPEM()))
+		must.NoError(r.t, r.planner.SetRoots(trusted.CertPEM()))
 		step()
 	}
 	for _, stat := range []string{
@@ -76,7 +77,7 @@ func TestRotatingTheCAKeepsConnections(t *testing.T) {
 func TestARetiredRootVerifiesNoPeer(t *testing.T) {
 	r := newRig(t, plan.Config{})
 	next := keypair.Authority(t, "mesh", nil)
-	r.must(r.planner.SetRoots(slices.Concat(r.ca.CertPEM(), next.CertPEM())))
+	must.NoError(r.t, r.planner.SetRoots(slices.Concat(r.ca.CertPEM(), next.CertPEM())))
 	renewed, stale := r.pod("shop", "renewed"), r.pod("shop", "stale")
 	r.setSVID(renewed.identity, r.issue(next, renewed.identity))
 	r.sync()
@@ -87,7 +88,7 @@ func TestARetiredRootVerifiesNoPeer(t *testing.T) {
 		accept(t, listener).receive("before")
 	}
 
-	r.must(r.planner.SetRoots(next.CertPEM()))
+	must.NoError(r.t, r.planner.SetRoots(next.CertPEM()))
 	r.sync()
 	for _, d := range directions {
 		d[0].dial(t, d[1].address(3306)).ends()

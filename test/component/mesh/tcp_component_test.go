@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestTCPServerSpeaksFirstAndEachSideClosesAlone(t *testing.T) {
@@ -42,11 +43,11 @@ func TestTCPServerSpeaksFirstAndEachSideClosesAlone(t *testing.T) {
 					first, second = c, app
 				}
 				first.send("question")
-				r.must(first.Conn.(*net.TCPConn).CloseWrite())
+				must.NoError(r.t, first.Conn.(*net.TCPConn).CloseWrite())
 				second.receive("question")
 				second.ends()
 				second.send("answer")
-				r.must(second.Close())
+				must.NoError(r.t, second.Close())
 				first.receive("answer")
 				first.ends()
 			}
@@ -73,7 +74,7 @@ func TestEnvoysOwnPortsDoNotLoop(t *testing.T) {
 	for _, port := range []uint16{18001, 18002, 18003, 18008} {
 		from.dial(t, to.address(port)).ends()
 	}
-	r.must(from.table.Delete()) // its rules refuse direct connections before they reach Envoy
+	must.NoError(r.t, from.table.Delete()) // its rules refuse direct connections before they reach Envoy
 	from.client(t, false).expect(http.StatusNotFound, http.MethodGet, "127.0.0.1:18001", "")
 	from.dial(t, "127.0.0.1:18002").ends()
 	from.dial(t, "127.0.0.1:18003").ends()

@@ -18,6 +18,8 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/test/framework/collector"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -56,8 +58,8 @@ func TestAccessLogs(t *testing.T) {
 		&meshv1.Telemetry{Namespace: "web", AccessLogsEnabled: true, AccessLogSuccessSampleRate: 100},
 		&meshv1.Telemetry{Namespace: "shop", AccessLogsEnabled: true, AccessLogSuccessSampleRate: 100})
 	c.get(cart.address + "/all?secret=1")
-	r.must(from.dial(t, db.address).Close())
-	r.must(accept(t, listener).Close())
+	must.NoError(r.t, from.dial(t, db.address).Close())
+	must.NoError(r.t, accept(t, listener).Close())
 
 	both := from.identity + " " + to.identity
 	want := []string{
@@ -67,9 +69,9 @@ func TestAccessLogs(t *testing.T) {
 		"outbound HTTP/1.1 /failed " + both + " front cart cart.shop.aether.internal",
 		"outbound tcp <nil> " + both + " front cart db.shop.aether.internal",
 	}
-	eventually(t, func() error {
+	wait.For(t, "the requests are logged", func() error {
 		text, err := os.ReadFile(file)
-		r.must(err)
+		must.NoError(r.t, err)
 		var got []string
 		for line := range bytes.Lines(text) {
 			var e map[string]any
@@ -101,13 +103,13 @@ func TestPodMetrics(t *testing.T) {
 	tcp.send("hello")
 	app := accept(t, listener)
 	app.receive("hello")
-	r.must(tcp.Close())
-	r.must(app.Close())
+	must.NoError(r.t, tcp.Close())
+	must.NoError(r.t, app.Close())
 
 	const pods = `source_pod="front",source_namespace="web",destination_pod="cart",destination_namespace="shop"`
-	eventually(t, func() error {
+	wait.For(t, "the metrics appear", func() error {
 		page, err := r.plane.Admin(t.Context(), "/stats/prometheus?filter=aether_pod.*_total")
-		r.must(err)
+		must.NoError(r.t, err)
 		for _, want := range []string{
 			`envoy_aether_pod_requests_total{code="200",` + pods + `,cluster="shop/cart/80"} 1`,
 			`envoy_aether_pod_connections_total{` + pods + `,cluster="pods"} 1`,
@@ -125,7 +127,7 @@ func TestTracesAndLogsReachTheCollector(t *testing.T) {
 	otel := collector.Start(t, collector.Config{})
 	r := newRig(t, plan.Config{Collector: true})
 	cluster, err := envoy.Collector{Host: otel.Host, Port: uint32(otel.Port)}.Resource()
-	r.must(err)
+	must.NoError(r.t, err)
 	r.putResource(plan.Mesh, cluster)
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -152,7 +154,7 @@ func TestTracesAndLogsReachTheCollector(t *testing.T) {
 
 	spans := map[string]collector.Span{}
 	want := []string{"/inbound-only inbound", "/joined inbound", "/joined outbound", "/started inbound", "/started outbound"}
-	eventually(t, func() error {
+	wait.For(t, "spans and logs arrive", func() error {
 		for _, s := range otel.Spans(t) {
 			spans[s.Attributes["url.path"]+" "+s.Attributes["aether.direction"]] = s
 		}

@@ -19,6 +19,8 @@ import (
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/internal/proxy/livestats"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // recorder is a source without a connection.
@@ -84,11 +86,11 @@ func TestTopReportsKnownTraffic(t *testing.T) {
 	source := recorder{livestats.New(admin, slog.New(slog.DiscardHandler))}
 	listeners := r.stat("listener_manager.listener_modified")
 	first, err := source.Read(t.Context())
-	r.must(err)
+	must.NoError(r.t, err)
 	if slices.ContainsFunc(first.Series, func(s inspect.Series) bool { return s.Open == 0 }) {
 		t.Errorf("Envoy recorded more than open connections before the first reading: %+v", first.Series)
 	}
-	eventually(t, func() error { // the worker receives the runtime key after the admin API has answered
+	wait.For(t, "the runtime key applies", func() error { // the worker receives the runtime key after the admin API has answered
 		c.get(legacy.address)
 		if now, err := source.Read(t.Context()); err != nil || !slices.ContainsFunc(now.Series, func(s inspect.Series) bool { return s.Count > 0 }) {
 			return fmt.Errorf("no request is recorded: %+v, %w", now, err)
@@ -96,7 +98,7 @@ func TestTopReportsKnownTraffic(t *testing.T) {
 		return nil
 	})
 	baseline, err := source.Read(t.Context())
-	r.must(err)
+	must.NoError(r.t, err)
 
 	for range 16 {
 		c.get(cart.address + "/new")
@@ -113,8 +115,8 @@ func TestTopReportsKnownTraffic(t *testing.T) {
 	one.client(t, false).get(legacy.address)
 	connect(one.address(3306))
 	client, app := connect(db.address)
-	r.must(client.Close())
-	r.must(app.Close())
+	must.NoError(r.t, client.Close())
+	must.NoError(r.t, app.Close())
 	front.dial(t, down.address).ends()
 
 	const want = `route "": 1 requests, 1 failed []
@@ -125,7 +127,7 @@ service web/front > shop/v2:80: 20 requests, 2 failed [mTLS]
 tcp web/front > shop/db: 1 open, 1 opened, 0 failed [mTLS]
 tcp web/front > shop/down: 0 open, 0 opened, 1 failed [plaintext]
 tcp web/front > shop/v1: 1 open, 1 opened, 0 failed [mTLS]`
-	eventually(t, func() error {
+	wait.For(t, "the report is complete", func() error {
 		report := since(t, baseline, source)
 		if got := summary(report); got != want {
 			return fmt.Errorf("got\n%s\nwant\n%s", got, want)
@@ -143,7 +145,7 @@ tcp web/front > shop/v1: 1 open, 1 opened, 0 failed [mTLS]`
 	}
 	var page bytes.Buffer
 	_, err = admin.Prometheus(t.Context(), &page, 1<<26)
-	r.must(err)
+	must.NoError(r.t, err)
 	if text := page.String(); strings.Contains(text, "aether_top") || !strings.Contains(text, "envoy_server_live") {
 		t.Errorf("want /metrics to have Envoy's metrics except those of top:\n%s", text)
 	}

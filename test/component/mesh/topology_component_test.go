@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/test/framework/wait"
 )
 
 func sortedKeys(counts map[string]int) []string { return slices.Sorted(maps.Keys(counts)) }
@@ -37,7 +38,7 @@ func TestServiceFieldsApplyToHTTPAndTCPAndRouteBackends(t *testing.T) {
 		r.setEndpoints(tcp, local, near, far)
 		r.sync()
 		for _, s := range []service{web, tcp, parent} {
-			eventually(t, func() error {
+			wait.For(t, "the topology applies", func() error {
 				if got := sortedKeys(from.spread(t, s.address, 12)); !slices.Equal(got, want) {
 					return fmt.Errorf("%s: Service %s reaches %v, want %v", step, s.GetName(), got, want)
 				}

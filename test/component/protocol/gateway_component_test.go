@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/test/framework/echo"
@@ -116,18 +115,6 @@ func (g *testGateway) get(t *testing.T, path string, headers ...string) (*http.R
 	var seen echo.Seen
 	_ = json.Unmarshal([]byte(body), &seen) // the proxy's own responses are not JSON
 	return resp, seen
-}
-
-// await polls until ok returns true.
-func (g *testGateway) await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.After(waitTimeout); !ok(); {
-		select {
-		case <-deadline:
-			t.Fatalf("timed out waiting for %s\n%s", what, g.in.Dump())
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
 }
 
 // plainClient returns a client for HTTP/1.1, or for HTTP/2 with prior knowledge.

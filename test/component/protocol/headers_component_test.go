@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/test/framework/wait"
 )
 
 const redirectFilter = "filters: [{type: RequestRedirect, requestRedirect: {scheme: https}}]"
@@ -21,10 +22,10 @@ func TestUnderscoreSetting(t *testing.T) {
 	}
 	switchTo := func(action string, status int) {
 		g.configure(t, "headersWithUnderscores: "+action)
-		g.await(t, action, func() bool {
+		wait.Until(t, action, func() bool {
 			resp, _ := g.get(t, "/", "shop_region: eu")
 			return resp.StatusCode == status
-		})
+		}, wait.Dump(g.in.Dump))
 	}
 	switchTo("Allow", http.StatusFound)
 	_, seen := g.get(t, "/", "session_id: 7", "X_Forwarded_For: spoofed", "X-Forwarded_Host: spoofed", "X_Real-IP: spoofed",
@@ -57,7 +58,7 @@ func TestRequestHeaderLimitCanBeRaised(t *testing.T) {
 	expect(false, 1, 62<<10)
 	expect(false, 110, 1)
 	g.configure(t, "maxHeadersKiB: 300")
-	g.await(t, "the new limit", func() bool { return served(false, 1, 62<<10) })
+	wait.Until(t, "the new limit", func() bool { return served(false, 1, 62<<10) }, wait.Dump(g.in.Dump))
 	expect(true, 1, 250<<10)
 	expect(true, 450, 600)
 	expect(false, 2, 155<<10)

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strconv"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // keepaliveMinutes opens a connection and returns the keepalive timer of Envoy's end, rounded up. It
@@ -45,7 +47,7 @@ func TestTCPKeepaliveChangesOnALiveGateway(t *testing.T) {
 		{"tcpKeepalive: {idleSeconds: 0}", 0},
 	} {
 		g.configure(t, step.clients)
-		g.await(t, step.clients, func() bool { return g.keepaliveMinutes(t) == step.minutes })
+		wait.Until(t, step.clients, func() bool { return g.keepaliveMinutes(t) == step.minutes }, wait.Dump(g.in.Dump))
 		if resp, _ := g.get(t, "/"); resp.StatusCode != http.StatusOK {
 			t.Errorf("%s: got %s", step.clients, resp.Status)
 		}

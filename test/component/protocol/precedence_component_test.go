@@ -17,11 +17,7 @@ func namedManifests(name, host string, port int) string {
 
 // nextSecond waits for the next second, because creation timestamps have one-second resolution.
 func nextSecond() {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for before := time.Now().Unix(); time.Now().Unix() == before; {
-		<-tick.C
-	}
+	<-time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 }
 
 func TestRouteTiesAreBrokenByAgeThenName(t *testing.T) {

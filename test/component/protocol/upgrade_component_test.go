@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // acceptUpgrades switches to any requested protocol and echoes its data. Other requests get 426.
@@ -54,7 +56,7 @@ func TestOnlyListedUpgradesAreTunneled(t *testing.T) {
 			list = append(list, string(rune('a'+len(list)))+strings.Repeat("k", 63))
 		}
 		g.configure(t, "upgrades: ["+strings.Join(list, ", ")+"]")
-		g.await(t, "the upgrade", func() bool { return try("SPDY/3.1") == http.StatusSwitchingProtocols })
+		wait.Until(t, "the upgrade", func() bool { return try("SPDY/3.1") == http.StatusSwitchingProtocols }, wait.Dump(g.in.Dump))
 		for protocol, want := range map[string]int{"spdy/3.1": 101, "vpn-control": 101, "websocket": 101, "SPDY/3": 426, "h2c": 426, "TLS/1.2": 426} {
 			if got := try(protocol); got != want {
 				t.Errorf("%s: got %d, want %d", protocol, got, want)

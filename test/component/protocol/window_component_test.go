@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/net/http2"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // windowsKiB returns the stream and connection windows that the Gateway advertises.
@@ -42,7 +44,7 @@ func TestAdvertisedHTTP2Windows(t *testing.T) {
 		t.Errorf("by default: got %v KiB, want %v", got, want)
 	}
 	g.configure(t, "http2: {streamWindowKiB: 64, connectionWindowKiB: 512}")
-	g.await(t, "the new windows", func() bool { return g.windowsKiB(t) == [2]uint32{64, 512} })
+	wait.Until(t, "the new windows", func() bool { return g.windowsKiB(t) == [2]uint32{64, 512} }, wait.Dump(g.in.Dump))
 }
 
 // BenchmarkUpload sends 8 MiB on a new connection with a round trip of 80 ms. The relay has no TCP

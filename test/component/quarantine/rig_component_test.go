@@ -54,12 +54,13 @@ import (
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
-	release     = "aether-system"
-	poison      = "/poison"
-	waitTimeout = 30 * time.Second
+	release = "aether-system"
+	poison  = "/poison"
 )
 
 // poisoned is a routing graph that compiles any route with the poison path into a resource that Envoy
@@ -160,17 +161,10 @@ type rig struct {
 	objects       map[object.Key]object.Object
 }
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 // Identities of the controller and the proxy.
 var (
-	td  = must(svid.ParseTrustDomain("cluster.local"))
-	id  = must(svid.ControllerID(td, release))
+	td  = must.OrPanic(svid.ParseTrustDomain("cluster.local"))
+	id  = must.OrPanic(svid.ControllerID(td, release))
 	pod = svid.Pod{Name: "proxy", UID: "uid", Node: "node"}
 )
 
@@ -185,7 +179,7 @@ func start(t *testing.T) *rig {
 		t: t, dir: t.TempDir(), statuses: &statusSink{docs: map[object.Key]status.Document{}}, objects: map[object.Key]object.Object{},
 		client: &http.Client{Timeout: 5 * time.Second},
 	}
-	r.port = must(freeport.Offset(0))
+	r.port = must.OrPanic(freeport.Offset(0))
 	token := attest.NewToken()
 	if err := errors.Join(
 		attest.WriteTokenFile(r.at("tokens.json"), []attest.Entry{{Token: token, Identity: attest.Identity{Namespace: release, ServiceAccount: svid.SharedProxyAccount, Pod: pod}}}),
@@ -195,11 +189,11 @@ func start(t *testing.T) *rig {
 	}
 	r.controller()
 	t.Cleanup(func() { r.stop() })
-	local := must(xds.New(xds.Config{Socket: r.at("xds.sock"), AdminSocket: r.at("admin.sock"), StateDir: r.at("last-good")}))
-	source := must(identity.New(identity.Config{
+	local := must.OrPanic(xds.New(xds.Config{Socket: r.at("xds.sock"), AdminSocket: r.at("admin.sock"), StateDir: r.at("last-good")}))
+	source := must.OrPanic(identity.New(identity.Config{
 		Endpoint: "https://" + r.bootstrapAddr, TokenPath: r.at("token"), BundlePath: r.at("ca.crt"), TrustDomain: td, ServerID: id,
 	}))
-	stream := must(client.New(client.Config{Endpoint: "https://" + r.streamAddr, Identity: source, Applier: local, Scope: scope.SharedPool(), NodeID: pod.Name}))
+	stream := must.OrPanic(client.New(client.Config{Endpoint: "https://" + r.streamAddr, Identity: source, Applier: local, Scope: scope.SharedPool(), NodeID: pod.Name}))
 	t.Cleanup(r.run(local.Run, source.Run, stream.Run))
 	r.envoy(path, r.dir)
 	return r
@@ -209,15 +203,15 @@ func (r *rig) at(name string) string { return filepath.Join(r.dir, name) }
 
 // controller starts a controller with the persisted state and addresses of the previous one, if any.
 func (r *rig) controller() {
-	authority := must(ca.New(ca.Config{Store: ca.FileStore{Dir: r.at("ca")}, Publisher: ca.BundleFile{Path: r.at("ca.crt")}, TrustDomain: td}))
+	authority := must.OrPanic(ca.New(ca.Config{Store: ca.FileStore{Dir: r.at("ca")}, Publisher: ca.BundleFile{Path: r.at("ca.crt")}, TrustDomain: td}))
 	w := cache.New(cache.Config{})
-	statuses := must(status.New(status.Config{Observer: w, Sink: r.statuses}))
-	graph := must(routing.New(routing.Config{ControllerName: "config.aether.io/gateway-controller", ReleaseNamespace: release, Address: "127.0.0.1", PortOffset: uint32(r.port)}))
-	p := must(pipeline.New(pipeline.Config{
+	statuses := must.OrPanic(status.New(status.Config{Observer: w, Sink: r.statuses}))
+	graph := must.OrPanic(routing.New(routing.Config{ControllerName: "config.aether.io/gateway-controller", ReleaseNamespace: release, Address: "127.0.0.1", PortOffset: uint32(r.port)}))
+	p := must.OrPanic(pipeline.New(pipeline.Config{
 		Graph: poisoned{graph, &r.probes}, Cache: w, Statuses: statuses, Recorder: nopRecorder{}, Store: store.File{Path: r.at("convictions.json")},
 	}))
-	issuer := must(bootstrap.New(bootstrap.Config{Attester: attest.NewTokenFile(r.at("tokens.json")), Allow: bootstrap.AllowList{ReleaseNamespace: release}, CA: authority, TrustDomain: td}))
-	streams := must(server.New(server.Config{
+	issuer := must.OrPanic(bootstrap.New(bootstrap.Config{Attester: attest.NewTokenFile(r.at("tokens.json")), Allow: bootstrap.AllowList{ReleaseNamespace: release}, CA: authority, TrustDomain: td}))
+	streams := must.OrPanic(server.New(server.Config{
 		TrustDomain: td, Authorizer: server.Rule{TrustDomain: td, ReleaseNamespace: release, Gateways: p},
 		Subscribe: func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
 			return w.Subscribe(ctx, s, p, have, superseded)
@@ -227,7 +221,7 @@ func (r *rig) controller() {
 		r.t.Fatal(err)
 	}
 	r.pipeline = p
-	streamListener, bootListener := must(net.Listen("tcp", or(r.streamAddr, "127.0.0.1:0"))), must(net.Listen("tcp", or(r.bootstrapAddr, "127.0.0.1:0")))
+	streamListener, bootListener := must.OrPanic(net.Listen("tcp", or(r.streamAddr, "127.0.0.1:0"))), must.OrPanic(net.Listen("tcp", or(r.bootstrapAddr, "127.0.0.1:0")))
 	r.streamAddr, r.bootstrapAddr = streamListener.Addr().String(), bootListener.Addr().String()
 	ready := func(serve func(context.Context) error) func(context.Context) error {
 		return func(ctx context.Context) error {
@@ -281,7 +275,7 @@ func (r *rig) run(parts ...func(context.Context) error) (stop func()) {
 
 func (r *rig) envoy(path, dir string) {
 	r.t.Helper()
-	text := must(envoyboot.New(envoyboot.Config{NodeID: "proxy", Cluster: "test", XDSSocket: filepath.Join(dir, "xds.sock"), AdminSocket: filepath.Join(dir, "admin.sock")}))
+	text := must.OrPanic(envoyboot.New(envoyboot.Config{NodeID: "proxy", Cluster: "test", XDSSocket: filepath.Join(dir, "xds.sock"), AdminSocket: filepath.Join(dir, "admin.sock")}))
 	file := filepath.Join(dir, "bootstrap.json")
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		r.t.Fatal(err)
@@ -365,7 +359,7 @@ spec:
 }
 
 func (r *rig) get(host string) string {
-	req := must(http.NewRequestWithContext(r.t.Context(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/", r.port+1), http.NoBody))
+	req := must.OrPanic(http.NewRequestWithContext(r.t.Context(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/", r.port+1), http.NoBody))
 	req.Host = host
 	resp, err := r.client.Do(req)
 	if err != nil {
@@ -377,21 +371,13 @@ func (r *rig) get(host string) string {
 	return fmt.Sprintf("%d %s", resp.StatusCode, b.String()[strings.LastIndex(b.String(), "\n")+1:])
 }
 
+// eventually waits until the result of got starts with want.
 func (r *rig) eventually(what, want string, got func() string) {
 	r.t.Helper()
-	deadline := time.Now().Add(waitTimeout)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	wait.For(r.t, what, func() error {
 		seen := got()
-		if strings.HasPrefix(seen, want) {
-			return
-		}
-		if time.Now().After(deadline) {
-			r.t.Fatalf("timed out waiting until %s is %q; last seen %q", what, want, seen)
-		}
-		<-tick.C
-	}
+		return wait.Expect(strings.HasPrefix(seen, want), "got %q, want %q", seen, want)
+	})
 }
 
 func (r *rig) waitForResponse(name, want string) {

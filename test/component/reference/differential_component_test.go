@@ -17,7 +17,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -31,6 +30,7 @@ import (
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/wait"
 )
 
 var (
@@ -161,26 +161,7 @@ func (r *rig) barrier() []object.Object {
 func (r *rig) passBarrier() {
 	r.t.Helper()
 	q := reference.Request{Port: r.port, Method: "GET", Target: "/", Host: "barrier", Headers: []reference.Header{{Name: "Batch", Value: fmt.Sprint(r.batch)}}}
-	r.await("the barrier", pool+"/b0:80", func() string { return r.client.send(q) })
-}
-
-func (r *rig) await(what, want string, got func() string) {
-	r.t.Helper()
-	deadline := time.NewTimer(waitTimeout)
-	defer deadline.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		seen := got()
-		if seen == want {
-			return
-		}
-		select {
-		case <-deadline.C:
-			r.t.Fatalf("timed out waiting until %s answers %q; it answers %q", what, want, seen)
-		case <-tick.C:
-		}
-	}
+	wait.Equal(r.t, "the barrier", pool+"/b0:80", func() string { return r.client.send(q) })
 }
 
 // at returns the placement for a slot and GatewayClass.

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 const passwordHash = "w0mcJylzCn+AfvuGdqkty2+KP48="
@@ -94,9 +96,9 @@ func (w *rig) reportsWithoutSecrets(message string) {
 		return string(out)
 	}
 	var status string
-	w.eventually("the status explains the failure", func() (bool, string) {
+	wait.For(w.t, "the status explains the failure", func() error {
 		status = run("status", "authpolicies", "-o", "json")
-		return strings.Contains(status, message), status
+		return wait.Expect(strings.Contains(status, message), "got %s", status)
 	})
 	all := status + run("status") + run("get", "resources", "-o", "json") + w.Dump()
 	if strings.Contains(all, "hunter2") || strings.Contains(all, passwordHash) {

@@ -19,25 +19,21 @@ import (
 	"time"
 
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // smallDisk returns a state directory and functions that simulate a full disk and undo it. As root it
 // mounts a small tmpfs. Otherwise it makes the directories read-only, which fails the same writes.
 func smallDisk(t *testing.T) (state string, fill, free func()) {
 	t.Helper()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	base := t.TempDir()
 	state = filepath.Join(base, "state")
 	if os.Geteuid() != 0 {
 		chmod := func(mode os.FileMode) func() {
 			return func() {
 				for _, dir := range []string{".", "source", "last-good", "status", "trust-bundle", "discovery-token", "envoy", "last-good-proxy", "pids"} {
-					must(os.Chmod(filepath.Join(state, dir), mode))
+					must.NoError(t, os.Chmod(filepath.Join(state, dir), mode))
 				}
 			}
 		}
@@ -47,21 +43,21 @@ func smallDisk(t *testing.T) (state string, fill, free func()) {
 	if err := syscall.Mount("aether-test", base, "tmpfs", 0, "size=8m,mode=0700"); err != nil {
 		t.Fatalf("mount tmpfs (run with CAP_SYS_ADMIN or as a non-root user): %v", err)
 	}
-	t.Cleanup(func() { must(syscall.Unmount(base, syscall.MNT_DETACH)) })
+	t.Cleanup(func() { must.NoError(t, syscall.Unmount(base, syscall.MNT_DETACH)) })
 	ballast := filepath.Join(base, "ballast")
 	fill = func() {
 		f, err := os.OpenFile(ballast, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-		must(err)
+		must.NoError(t, err)
 		defer f.Close()
 		for block := make([]byte, 64<<10); len(block) > 0; { // halve the block until no byte fits
 			if _, err := f.Write(block); errors.Is(err, syscall.ENOSPC) {
 				block = block[:len(block)/2]
 			} else {
-				must(err)
+				must.NoError(t, err)
 			}
 		}
 	}
-	return state, fill, func() { must(os.Remove(ballast)) }
+	return state, fill, func() { must.NoError(t, os.Remove(ballast)) }
 }
 
 func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
@@ -78,13 +74,8 @@ func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
 	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	w.write("two.yaml", route("two", "a"))
 	w.waitForResponse("two.example.com", http.StatusOK, "a")
-	w.eventually("status names the unwritable file", func() (bool, string) {
-		out := w.aetherctl("status")
-		return strings.Contains(out, "position.json"), out
-	})
-	w.eventually("the output names the unwritable file", func() (bool, string) {
-		return strings.Contains(w.Output(), "position.json"), w.Output()
-	})
+	wait.Contains(w.t, "position.json", func() string { return w.aetherctl("status") })
+	wait.Contains(w.t, "position.json", w.Output)
 	for _, program := range []string{"aether-controller", "aether-proxy", filepath.Base(envoy)} {
 		w.kill(program)
 		name := "after-" + program
@@ -94,9 +85,9 @@ func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
 	w.write("three.yaml", route("three", "a"))
 	w.waitForResponse("three.example.com", http.StatusOK, "a")
 	free()
-	w.eventually("status reports no write errors", func() (bool, string) {
+	wait.For(w.t, "status reports no write errors", func() error {
 		out := w.aetherctl("status")
-		return !strings.Contains(out, "position.json") && !strings.Contains(out, "last-good"), out
+		return wait.Expect(!strings.Contains(out, "position.json") && !strings.Contains(out, "last-good"), "got %s", out)
 	})
 	w.conditionBecomes("httproute/default/three.yaml", "config.aether.io/Programmed", "True")
 	if err := w.Kill(); err != nil {
@@ -153,11 +144,11 @@ func TestCorruptCAIsReportedUntilFixed(t *testing.T) {
 		if err := os.WriteFile(key, c.text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		w.eventually(fmt.Sprintf("status reports the CA problem: %v", c.shown), func() (bool, string) {
+		wait.For(w.t, fmt.Sprintf("status reports the CA problem: %v", c.shown), func() error {
 			out := w.aetherctl("status")
-			return strings.Contains(out, w.State.CA()) == c.shown, out
+			return wait.Expect(strings.Contains(out, w.State.CA()) == c.shown, "got %s", out)
 		})
-		w.eventually("the output reports the CA's state", func() (bool, string) { return strings.Contains(w.Output(), c.reported), w.Output() })
+		wait.Contains(w.t, c.reported, w.Output)
 	}
 }
 
@@ -198,24 +189,19 @@ func TestRemovedStateDirectoryLosesNoRequests(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a")})
 	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	w.write("route.yaml", "a: [") // the route now depends on its last known good version
-	w.eventually("the file is rejected", func() (bool, string) {
-		out := w.aetherctl("status")
-		return strings.Contains(out, "route.yaml"), out
-	})
+	wait.Contains(w.t, "route.yaml", func() string { return w.aetherctl("status") })
 	stop := w.startTraffic("one.example.com")
 	w.whilePaused(func() { // RemoveAll fails if a file is created concurrently
 		if err := os.RemoveAll(w.State.Root()); err != nil {
 			t.Fatal(err)
 		}
 	})
-	w.eventually("the output reports the removal", func() (bool, string) {
-		return strings.Contains(w.Output(), "was removed and has been recreated"), w.Output()
-	})
+	wait.Contains(w.t, "was removed and has been recreated", w.Output)
 	w.conditionBecomes("httproute/default/one.yaml", "config.aether.io/Programmed", "True")
 	w.write("two.yaml", route("two", "a"))
 	w.waitForResponse("two.example.com", http.StatusOK, "a")
 	for _, path := range []string{w.State.Ready(), w.State.Settings(), w.State.TrustBundle(), w.State.Bootstrap(), filepath.Join(w.State.Root(), "source", "position.json")} {
-		w.eventually(path+" is recreated", func() (bool, string) { _, err := os.Stat(path); return err == nil, fmt.Sprint(err) })
+		wait.For(w.t, path+" is recreated", func() error { _, err := os.Stat(path); return err })
 	}
 	if _, err := w.Signal("controller", syscall.SIGKILL); err != nil {
 		t.Fatal(err)

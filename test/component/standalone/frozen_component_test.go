@@ -3,7 +3,6 @@
 package standalone_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -11,10 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
-
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/wait"
 )
 
 func startShop(t *testing.T) *rig {
@@ -35,15 +33,10 @@ func (w *rig) freeze(name string) int {
 	return pid
 }
 
-// waitForExit waits longer than eventually does, because a restart is delayed on purpose.
+// waitForExit has a long timeout, because a restart is delayed on purpose.
 func (w *rig) waitForExit(exited func() bool) {
 	w.t.Helper()
-	err := wait.PollUntilContextTimeout(w.t.Context(), 100*time.Millisecond, 3*time.Minute, true, func(context.Context) (bool, error) {
-		return exited(), nil
-	})
-	if err != nil {
-		w.t.Fatalf("Envoy is still running: %v", err)
-	}
+	wait.Until(w.t, "Envoy exits", exited, wait.Timeout(3*time.Minute))
 }
 
 func TestOnlyFrozenEnvoyIsRestarted(t *testing.T) {
@@ -57,10 +50,7 @@ func TestOnlyFrozenEnvoyIsRestarted(t *testing.T) {
 	healthy.freeze("proxy")
 
 	pid := frozen.freeze("envoy")
-	frozen.eventually("the proxy reports the frozen Envoy", func() (bool, string) {
-		out := frozen.aetherctl("get", "proxies", "-o", "json")
-		return strings.Contains(out, health.EnvoyUnresponsive), out
-	})
+	wait.Contains(frozen.t, health.EnvoyUnresponsive, func() string { return frozen.aetherctl("get", "proxies", "-o", "json") })
 	frozen.waitForExit(func() bool { return !instance.Alive(pid) })
 	frozen.waitForResponse("shop.example.com", http.StatusOK, "shop")
 	if want := fmt.Sprintf("Envoy (pid %d) has stopped answering", pid); !strings.Contains(frozen.Output(), want) {

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -21,6 +20,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/test/framework/wait"
 )
 
 // private is a Gateway that requests dedicated proxies, which standalone mode does not provide.
@@ -131,10 +131,7 @@ func TestStandaloneIssuesNoDedicatedProxyIdentity(t *testing.T) {
 			w := start(t, map[string]string{"gateway.yaml": gateway, "private.yaml": private})
 			w.conditionBecomes("gateway/default/private.yaml", "Programmed", "True")
 			unauthorized := w.join(account, "private-2")
-			w.eventually("the rejection is recorded", func() (bool, string) {
-				out := w.aetherctl("get", "identity")
-				return strings.Contains(out, "NotAllowed"), out
-			})
+			wait.Contains(w.t, "NotAllowed", func() string { return w.aetherctl("get", "identity") })
 			if got := unauthorized.Held().Resources; len(got) != 0 {
 				t.Fatalf("an unauthorized client received %d resources", len(got))
 			}

@@ -3,11 +3,14 @@
 package standalone_test
 
 import (
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // withParameters is the gateway manifest with a reference to the GatewayParameters "own".
@@ -23,14 +26,14 @@ spec: {mode: Dedicated}
 // waitForGatewayStatus waits until the Gateway's status contains all the strings.
 func (w *rig) waitForGatewayStatus(words ...string) {
 	w.t.Helper()
-	w.eventually("the Gateway's status contains "+strings.Join(words, ", "), func() (bool, string) {
+	wait.For(w.t, "the Gateway's status contains "+strings.Join(words, ", "), func() error {
 		out := w.aetherctl("status", "gateway", "web")
 		for _, s := range words {
 			if !strings.Contains(out, s) {
-				return false, out
+				return errors.New(out)
 			}
 		}
-		return true, out
+		return nil
 	})
 }
 

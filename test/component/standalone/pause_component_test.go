@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // whilePaused runs f while the supervisor, controller and proxy are suspended, so that they cannot
@@ -16,9 +18,9 @@ import (
 func (w *rig) whilePaused(f func()) {
 	w.t.Helper()
 	// The ready file is the last startup write and can appear after "ready" is printed.
-	w.eventually("the ready file exists", func() (bool, string) {
+	wait.For(w.t, "the ready file exists", func() error {
 		_, err := os.Stat(w.State.Ready())
-		return err == nil, fmt.Sprint(err)
+		return err
 	})
 	pids := []int{w.Supervisor()}
 	for _, name := range []string{"controller", "proxy"} {
@@ -39,27 +41,27 @@ func (w *rig) whilePaused(f func()) {
 		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 			w.t.Fatalf("suspend process %d: %v", pid, err)
 		}
-		w.eventually(fmt.Sprintf("process %d is suspended", pid), func() (bool, string) { return suspended(pid) })
+		wait.For(w.t, fmt.Sprintf("process %d is suspended", pid), func() error { return suspended(pid) })
 	}
 	f()
 }
 
-// suspended reports whether all threads of a process have stopped, and if not, why. SIGSTOP is
+// suspended returns an error unless all threads of a process have stopped. SIGSTOP is
 // asynchronous, and a thread completes a file operation in progress before it stops.
-func suspended(pid int) (bool, string) {
+func suspended(pid int) error {
 	dir := fmt.Sprintf("/proc/%d/task", pid)
 	threads, err := os.ReadDir(dir)
 	if err != nil {
-		return false, err.Error()
+		return err
 	}
 	for _, thread := range threads {
 		stat, err := os.ReadFile(filepath.Join(dir, thread.Name(), "stat"))
 		if err != nil {
-			return false, err.Error()
+			return err
 		}
 		if _, state, _ := strings.Cut(string(stat), ") "); !strings.HasPrefix(state, "T") {
-			return false, string(stat)
+			return fmt.Errorf("got %s", stat)
 		}
 	}
-	return true, ""
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestCARotationLosesNoRequests(t *testing.T) {
@@ -31,11 +32,11 @@ func TestCARotationLosesNoRequests(t *testing.T) {
 		if after.KeyID == before.KeyID || len(after.Roots) != 1 || flag == "--wait" && len(after.Cuts) > 0 {
 			t.Errorf("ca rotate %s: status %+v", flag, after)
 		}
-		w.eventually("the proxy and its trust bundle use only the new CA", func() (bool, string) {
+		wait.For(w.t, "the proxy and its trust bundle use only the new CA", func() error {
 			text, _ := os.ReadFile(w.State.TrustBundle())
 			bundle, _ := svid.ParseBundle(text)
 			proxies := w.aetherctl("get", "proxies", "-o", "json")
-			return slices.Equal(bundle.Fingerprints(), after.Roots) && strings.Contains(proxies, after.KeyID), proxies
+			return wait.Expect(slices.Equal(bundle.Fingerprints(), after.Roots) && strings.Contains(proxies, after.KeyID), "got %s", proxies)
 		})
 	}
 	before := status()

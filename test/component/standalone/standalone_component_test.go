@@ -22,6 +22,7 @@ import (
 
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -140,29 +141,11 @@ func (w *rig) get(host string) (int, string) {
 	return w.Get(w.t.Context(), w.client, port, host, "/")
 }
 
-// eventually polls until ok returns true. On timeout it fails with ok's last description.
-func (w *rig) eventually(what string, ok func() (bool, string)) {
-	w.t.Helper()
-	deadline := time.Now().Add(waitTimeout)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		done, seen := ok()
-		if done {
-			return
-		}
-		if time.Now().After(deadline) {
-			w.t.Fatalf("timed out waiting until %s; last seen: %s", what, seen)
-		}
-		<-tick.C
-	}
-}
-
 func (w *rig) waitForResponse(host string, code int, body string) {
 	w.t.Helper()
-	w.eventually(fmt.Sprintf("%s answers %d %q", host, code, body), func() (bool, string) {
+	wait.For(w.t, fmt.Sprintf("%s answers %d %q", host, code, body), func() error {
 		c, b := w.get(host)
-		return c == code && (body == "" || b == body), fmt.Sprintf("%d %q", c, b)
+		return wait.Expect(c == code && (body == "" || b == body), "%d %q", c, b)
 	})
 }
 
@@ -213,9 +196,9 @@ func (w *rig) condition(path, kind string) string {
 
 func (w *rig) conditionBecomes(path, kind, want string) {
 	w.t.Helper()
-	w.eventually(path+" has "+kind+" "+want, func() (bool, string) {
+	wait.For(w.t, path+" has "+kind+" "+want, func() error {
 		got := w.condition(path, kind)
-		return strings.HasPrefix(got, want), got
+		return wait.Expect(strings.HasPrefix(got, want), "got %s", got)
 	})
 }
 
@@ -238,9 +221,9 @@ func TestManifestsBecomeTrafficAndStatus(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.waitForResponse("two.example.com", http.StatusNotFound, "")
-	w.eventually("the status of the deleted route is gone", func() (bool, string) {
+	wait.For(w.t, "the status of the deleted route is gone", func() error {
 		_, err := os.Stat(filepath.Join(w.State.Status(), "httproute/default/two.yaml"))
-		return os.IsNotExist(err), fmt.Sprint(err)
+		return wait.Expect(os.IsNotExist(err), "got %v", err)
 	})
 }
 
@@ -253,17 +236,14 @@ func TestBrokenManifestIsReportedAndKeepsLastGood(t *testing.T) {
 		"an unknown version": strings.Replace(route("one", "a"), "networking.k8s.io/v1", "networking.k8s.io/v9", 1),
 	} {
 		w.write("route.yaml", text)
-		w.eventually("the problem is shown: "+name, func() (bool, string) {
-			out := w.aetherctl("status")
-			return strings.Contains(out, "route.yaml"), out
-		})
+		wait.Contains(w.t, "route.yaml", func() string { return w.aetherctl("status") })
 		if code, _ := w.get("one.example.com"); code != http.StatusOK {
 			t.Errorf("%s: the route answers %d, want its last good version's 200", name, code)
 		}
 		w.write("route.yaml", route("one", "a"))
-		w.eventually("the problem is gone: "+name, func() (bool, string) {
+		wait.For(w.t, "the problem is gone: "+name, func() error {
 			out := w.aetherctl("status")
-			return !strings.Contains(out, "route.yaml"), out
+			return wait.Expect(!strings.Contains(out, "route.yaml"), "got %s", out)
 		})
 	}
 }
@@ -290,9 +270,9 @@ func (w *rig) killAndAwaitRestart(name string) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.eventually(name+" has restarted", func() (bool, string) {
+	wait.For(w.t, name+" has restarted", func() error {
 		pid, err := w.PID(name)
-		return err == nil && pid != old, fmt.Sprint(pid, err)
+		return wait.Expect(err == nil && pid != old, "got %v %v", pid, err)
 	})
 }
 
@@ -340,7 +320,7 @@ func TestChildrenExitWithSupervisor(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, pid := range pids {
-				w.eventually("process is gone", func() (bool, string) { return !instance.Alive(pid), fmt.Sprint(pid) })
+				wait.For(w.t, "process is gone", func() error { return wait.Expect(!instance.Alive(pid), "got %v", pid) })
 			}
 			// A new instance must be able to reuse the state directory.
 			again := startIn(t, w.Dir, w.State.Root(), nil)
@@ -375,11 +355,11 @@ func TestAccessLogsFollowTheMeshConfigLive(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway, "a.yaml": backend(t, "a"), "route.yaml": route("one", "a"), "mesh.yaml": mesh("false")})
 	w.waitForResponse("one.example.com", http.StatusOK, "a")
 	w.write("mesh.yaml", mesh("true"))
-	w.eventually("a request is logged as JSON", func() (bool, string) {
+	wait.For(w.t, "a request is logged as JSON", func() error {
 		w.get("one.example.com")
 		text, err := os.ReadFile(w.State.Log("access"))
 		line, _, found := bytes.Cut(text, []byte("\n"))
-		return err == nil && found && json.Valid(line) && bytes.Contains(line, []byte("one.example.com")), string(text)
+		return wait.Expect(err == nil && found && json.Valid(line) && bytes.Contains(line, []byte("one.example.com")), "got %s", text)
 	})
 	w.conditionBecomes("meshconfig/aether-system/default.yaml", "Applied", "True")
 }
@@ -396,10 +376,7 @@ func TestInspectionCommands(t *testing.T) {
 		"get identity":                 {"cluster.local", "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy", "issued"},
 	} {
 		for _, s := range want {
-			w.eventually(fmt.Sprintf("aetherctl %s prints %q", args, s), func() (bool, string) {
-				out := w.aetherctl(strings.Fields(args)...)
-				return strings.Contains(out, s), out
-			})
+			wait.Contains(w.t, s, func() string { return w.aetherctl(strings.Fields(args)...) })
 		}
 		var v any
 		if err := json.Unmarshal([]byte(w.aetherctl(append(strings.Fields(args), "-o", "json")...)), &v); err != nil {

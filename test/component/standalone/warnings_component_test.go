@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestUnsupportedConfigurationFailsTheStatusCheck(t *testing.T) {
@@ -20,14 +22,14 @@ func TestUnsupportedConfigurationFailsTheStatusCheck(t *testing.T) {
 	})
 	check := func(passes bool, want string, args ...string) {
 		t.Helper()
-		w.eventually("status --check shows "+want, func() (bool, string) {
+		wait.For(w.t, "status --check shows "+want, func() error {
 			out, err := exec.Command(filepath.Join(binaries, "aetherctl"), append([]string{"status", "--check", "--state-dir", w.State.Root()}, args...)...).CombinedOutput()
-			return (err == nil) == passes && strings.Contains(string(out), want), string(out)
+			return wait.Expect((err == nil) == passes && strings.Contains(string(out), want), "got %s", out)
 		})
 	}
 	printed := func(want string) {
 		t.Helper()
-		w.eventually("the output shows "+want, func() (bool, string) { return strings.Contains(w.Output(), want), w.Output() })
+		wait.Contains(w.t, want, w.Output)
 	}
 	check(true, "LoginPolicy is not a supported kind")
 

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"aether.io/aether/test/framework/collector"
 	"aether.io/aether/test/framework/freeport"
@@ -18,8 +17,7 @@ import (
 )
 
 const (
-	port        = 8080
-	waitTimeout = 60 * time.Second // metrics are sent every 10 s
+	port = 8080
 )
 
 var (
@@ -88,27 +86,6 @@ func start(t *testing.T, endpoint string, files map[string]string, flags ...stri
 }
 
 func endpoint(c *collector.Collector) string { return fmt.Sprintf("%s:%d", c.Host, c.Port) }
-
-// await polls the function until it returns an empty string. On timeout it fails with the last string
-// returned.
-func await(t *testing.T, what string, check func() string) {
-	t.Helper()
-	deadline := time.NewTimer(waitTimeout)
-	defer deadline.Stop()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		why := check()
-		if why == "" {
-			return
-		}
-		select {
-		case <-deadline.C:
-			t.Fatalf("timed out waiting for %s: %s", what, why)
-		case <-tick.C:
-		}
-	}
-}
 
 // indent indents text for use in a YAML block scalar.
 func indent(text string) string {

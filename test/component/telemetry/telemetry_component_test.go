@@ -3,6 +3,7 @@
 package telemetry_test
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"testing"
 
 	"aether.io/aether/test/framework/collector"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -28,8 +30,8 @@ func fromProgram(r collector.Attributes, program string) bool {
 	return r["service.name"] == program && r["service.namespace"] == "aether-system" && r["service.version"] != "" && r["service.instance.id"] != ""
 }
 
-// missingMetrics lists the expected controller and proxy metrics that have not arrived.
-func missingMetrics(t *testing.T, c *collector.Collector) string {
+// checkMetrics reports the expected controller and proxy metrics that have not arrived.
+func checkMetrics(t *testing.T, c *collector.Collector) error {
 	t.Helper()
 	all := c.Metrics(t)
 	var out []string
@@ -38,7 +40,7 @@ func missingMetrics(t *testing.T, c *collector.Collector) string {
 			out = append(out, name+" of "+program)
 		}
 	}
-	return strings.Join(out, ", ")
+	return wait.Expect(len(out) == 0, "missing: %s", strings.Join(out, ", "))
 }
 
 // linkedTrace returns the ID of a trace in which the proxy's client span is the parent of the controller's
@@ -73,40 +75,40 @@ func spanNames(t *testing.T, c *collector.Collector) string {
 func TestControllerAndProxyExportTelemetry(t *testing.T) {
 	c := collector.Start(t, collector.Config{})
 	start(t, endpoint(c), map[string]string{"web.yaml": gateway})
-	await(t, "controller and proxy metrics", func() string { return missingMetrics(t, c) })
+	wait.For(t, "controller and proxy metrics", func() error { return checkMetrics(t, c) })
 	for _, name := range []string{bootstrap, opening} {
-		await(t, "a trace from proxy to controller: "+name, func() string {
+		wait.For(t, "a trace from proxy to controller: "+name, func() error {
 			if linkedTrace(t, c, name) == "" {
-				return "received spans: " + spanNames(t, c)
+				return errors.New("received spans: " + spanNames(t, c))
 			}
-			return ""
+			return nil
 		})
 	}
-	await(t, "the controller's push and apply spans", func() string {
+	wait.For(t, "the controller's push and apply spans", func() error {
 		names := spanNames(t, c)
 		for _, want := range []string{"aether-controller push", "aether-controller apply changes"} {
 			if !strings.Contains(names, want) {
-				return "no " + want + " among " + names
+				return errors.New("no " + want + " among " + names)
 			}
 		}
-		return ""
+		return nil
 	})
 	trace := linkedTrace(t, c, bootstrap)
-	await(t, "the SVID log record with its trace ID", func() string {
+	wait.For(t, "the SVID log record with its trace ID", func() error {
 		for _, l := range c.Logs(t) {
 			if fromProgram(l.Resource, "aether-controller") && string(l.Body["stringValue"]) == `"SVID issued"` && l.Severity == "INFO" && l.TraceID == trace && l.SpanID != "" {
-				return ""
+				return nil
 			}
 		}
-		return fmt.Sprintf("no such record with trace %s among %v", trace, c.Logs(t))
+		return fmt.Errorf("no such record with trace %s among %v", trace, c.Logs(t))
 	})
-	await(t, "a log record from the proxy", func() string {
+	wait.For(t, "a log record from the proxy", func() error {
 		for _, l := range c.Logs(t) {
 			if fromProgram(l.Resource, "aether-proxy") && string(l.Body["stringValue"]) == `"stream established"` {
-				return ""
+				return nil
 			}
 		}
-		return "there is none"
+		return errors.New("there is none")
 	})
 	for _, r := range c.Received(t) {
 		if strings.Contains(fmt.Sprint(r), "PRIVATE KEY") {
@@ -125,12 +127,12 @@ func TestCollectorIsVerifiedWithCAFromConfigMap(t *testing.T) {
 	if _, err := in.Write("ca.yaml", ca); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "controller and proxy metrics over TLS", func() string { return missingMetrics(t, c) })
-	await(t, "any span", func() string {
+	wait.For(t, "controller and proxy metrics over TLS", func() error { return checkMetrics(t, c) })
+	wait.For(t, "any span", func() error {
 		if len(c.Spans(t)) == 0 {
-			return "none"
+			return errors.New("none")
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -148,18 +150,18 @@ func TestExportRecoversFromHangingCollector(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	await(t, "both processes to log the export failure", func() string {
+	wait.For(t, "both processes to log the export failure", func() error {
 		for name := range pids {
 			text, err := os.ReadFile(in.State.Log(name))
 			if err != nil || !strings.Contains(string(text), exportFailed) {
-				return fmt.Sprintf("%s has not logged it (%v)", name, err)
+				return fmt.Errorf("%s has not logged it (%w)", name, err)
 			}
 		}
-		return ""
+		return nil
 	})
 	_ = l.Close()
 	c := collector.Start(t, collector.Config{Port: uint16(number)})
-	await(t, "controller and proxy metrics", func() string { return missingMetrics(t, c) })
+	wait.For(t, "controller and proxy metrics", func() error { return checkMetrics(t, c) })
 	for name, pid := range pids {
 		if now, err := in.PID(name); err != nil || now != pid {
 			t.Errorf("%s restarted: PID changed from %d to %d (%v)", name, pid, now, err)

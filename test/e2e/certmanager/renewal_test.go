@@ -26,6 +26,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	pages "aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/bench/kube"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/traffic"
 )
 
@@ -44,9 +45,9 @@ func TestCertManagerIssuesAndRenewsTheCA(t *testing.T) {
 	r.kubectl("wait", "--for=condition=Ready", "--timeout="+timeout.String(), "certificate/"+certificate)
 	r.eventually("the controller is Ready", r.readiness)
 
-	r.must(r.StartProxy(t.Context()))
+	must.NoError(r.t, r.StartProxy(t.Context()))
 	address, host, err := kube.Serve(t.Context(), r.Rig)
-	r.must(err)
+	must.NoError(r.t, err)
 	flow := traffic.Start(t, address, host, traffic.KeepAlive, traffic.Fresh, traffic.HTTP2, traffic.Once)
 	current := r.issued(authority{})
 	r.awaitOnly(current)
@@ -68,14 +69,14 @@ func TestCertManagerIssuesAndRenewsTheCA(t *testing.T) {
 	current = r.rotateRoot(current, r.renew)
 
 	t.Log("restart the controller and add a proxy")
-	r.must(r.KillController())
-	r.must(r.RestartController())
-	r.must(r.Simulate(t.Context(), 1, func(int, resource.Update) {}))
+	must.NoError(r.t, r.KillController())
+	must.NoError(r.t, r.RestartController())
+	must.NoError(r.t, r.Simulate(t.Context(), 1, func(int, resource.Update) {}))
 	r.awaitOnly(current)
 
 	flow.Stop(t)
 	log, err := os.ReadFile(filepath.Join(r.dir, "aether-controller.log"))
-	r.must(err)
+	must.NoError(r.t, err)
 	for line := range strings.Lines(string(log)) {
 		if strings.Contains(line, "forbidden") {
 			t.Errorf("the chart lacks an RBAC permission: %s", line)
@@ -92,13 +93,13 @@ type authority struct {
 func (r *rig) secret(name string) authority {
 	r.t.Helper()
 	s, err := r.API.Core.Secrets(namespace).Get(r.t.Context(), name, metav1.GetOptions{})
-	r.must(err)
+	must.NoError(r.t, err)
 	block, _ := pem.Decode(s.Data["tls.crt"])
 	if block == nil {
 		r.t.Fatalf("Secret %s has no certificate in tls.crt", name)
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
-	r.must(err)
+	must.NoError(r.t, err)
 	return authority{keyID: hex.EncodeToString(cert.SubjectKeyId), issuer: hex.EncodeToString(cert.AuthorityKeyId), root: svid.NewBundle(cert).Fingerprints()[0]}
 }
 
@@ -124,13 +125,13 @@ func (r *rig) issued(old authority) (next authority) {
 // proxy and then the kubelet, and checks that the rotation waits for each.
 func (r *rig) rotateRoot(old authority, change func()) authority {
 	r.t.Helper()
-	r.must(r.Signal("aether-proxy", syscall.SIGSTOP)) // Envoy keeps serving
+	must.NoError(r.t, r.Signal("aether-proxy", syscall.SIGSTOP)) // Envoy keeps serving
 	change()
 	next := r.issued(old)
 	r.awaitHeld(ca.StepPrepare, old, old)
-	r.must(r.Signal("aether-proxy", syscall.SIGCONT))
+	must.NoError(r.t, r.Signal("aether-proxy", syscall.SIGCONT))
 	r.awaitHeld(ca.StepSign, next, old)
-	r.must(r.MountBundle(r.t.Context()))
+	must.NoError(r.t, r.MountBundle(r.t.Context()))
 	r.awaitRetired(next)
 	return next
 }
@@ -172,7 +173,7 @@ func (r *rig) awaitOnly(want authority) {
 		if s.Step != ca.StepIdle || s.KeyID != want.keyID || s.ServerKeyID != want.keyID || !slices.Equal(s.Roots, only) || len(s.Cuts) > 0 || s.Error != "" {
 			return errors.Join(fmt.Errorf("the CA status is %+v, want %+v", s, want), err)
 		}
-		r.must(r.MountBundle(r.t.Context()))
+		must.NoError(r.t, r.MountBundle(r.t.Context()))
 		proxies, err := inspect[[]fleet.Proxy](r, pages.ProxiesPath)
 		if !slices.ContainsFunc(proxies, func(p fleet.Proxy) bool { return p.ID == "proxy-1" }) || slices.ContainsFunc(proxies, func(p fleet.Proxy) bool {
 			return !p.Current || p.Status.IssuerKeyID != want.keyID || !slices.Equal(p.Status.MountedRoots, only) || !slices.Equal(p.Status.PushedRoots, only)

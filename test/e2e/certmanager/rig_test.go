@@ -4,7 +4,6 @@ package certmanager_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,13 +17,14 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	benchrig "aether.io/aether/test/bench/rig"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -51,12 +51,12 @@ func newRig(t *testing.T) *rig {
 	r := &rig{t: t}
 	var err error
 	r.cache, err = build.Cache()
-	r.must(err)
+	must.NoError(r.t, err)
 	r.dir, err = os.MkdirTemp("", "ac") //nolint:usetesting // Unix socket paths must be short
-	r.must(err)
+	must.NoError(r.t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(r.dir) })
 	r.Rig, err = benchrig.Open(t.Context(), benchrig.Config{Programs: filepath.Join(root, "bin"), Envoy: envoy, Dir: r.dir})
-	r.must(err)
+	must.NoError(r.t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(r.Logs())
@@ -65,9 +65,9 @@ func newRig(t *testing.T) *rig {
 	})
 	r.startCertManager()
 	port, err := freeport.Range(1)
-	r.must(err)
+	must.NoError(r.t, err)
 	r.health = fmt.Sprintf("127.0.0.1:%d", port)
-	r.must(r.StartController(r.chartAccount(), "--discovery-ca-mode=external", "--discovery-ca-bundle-refresh=1s", "--health-probe-bind-address="+r.health))
+	must.NoError(r.t, r.StartController(r.chartAccount(), "--discovery-ca-mode=external", "--discovery-ca-bundle-refresh=1s", "--health-probe-bind-address="+r.health))
 	return r
 }
 
@@ -75,13 +75,13 @@ func newRig(t *testing.T) *rig {
 func (r *rig) startCertManager() {
 	program := build.CertManager(root)
 	path, err := program.Make(r.t.Context(), r.cache, r.t.Output())
-	r.must(err)
+	must.NoError(r.t, err)
 	var module struct{ Dir string }
-	r.must(json.Unmarshal(r.output("go", "-C", program.Dir, "mod", "download", "-json", "github.com/cert-manager/cert-manager"), &module))
+	must.NoError(r.t, json.Unmarshal(r.output("go", "-C", program.Dir, "mod", "download", "-json", "github.com/cert-manager/cert-manager"), &module))
 	crds := filepath.Join(module.Dir, "deploy/crds")
 	r.kubectl("apply", "--server-side", "-f", crds)
 	r.kubectl("wait", "--for=condition=Established", "--timeout="+timeout.String(), "-f", crds)
-	r.must(r.Run(path, r.Server().Kubeconfig))
+	must.NoError(r.t, r.Run(path, r.Server().Kubeconfig))
 }
 
 var rbacKind = regexp.MustCompile(`(?m)^kind: (ServiceAccount|(Cluster)?Role(Binding)?)$`)
@@ -90,7 +90,7 @@ var rbacKind = regexp.MustCompile(`(?m)^kind: (ServiceAccount|(Cluster)?Role(Bin
 // ServiceAccount.
 func (r *rig) chartAccount() string {
 	helm, err := build.Helm(root).Find(r.cache)
-	r.must(err)
+	must.NoError(r.t, err)
 	rendered := r.output(helm, "template", "aether", filepath.Join(root, "charts/aether"), "--namespace", namespace, "--set", "discovery.ca.mode=external")
 	var rbac strings.Builder
 	for document := range strings.SplitSeq(string(rendered), "\n---\n") {
@@ -99,19 +99,19 @@ func (r *rig) chartAccount() string {
 		}
 	}
 	_, err = r.Kubectl(r.t.Context(), rbac.String(), "apply", "--server-side", "-f", "-")
-	r.must(err)
+	must.NoError(r.t, err)
 	config, err := clientcmd.LoadFromFile(r.Server().Kubeconfig)
-	r.must(err)
+	must.NoError(r.t, err)
 	config.AuthInfos[config.Contexts[config.CurrentContext].AuthInfo] = &clientcmdapi.AuthInfo{Token: r.kubectl("create", "token", "aether-controller")}
 	path := filepath.Join(r.dir, "controller.kubeconfig")
-	r.must(clientcmd.WriteToFile(*config, path))
+	must.NoError(r.t, clientcmd.WriteToFile(*config, path))
 	return path
 }
 
 // readiness returns nil if the controller is Ready, and otherwise the text of its probe.
 func (r *rig) readiness() error {
 	req, err := http.NewRequestWithContext(r.t.Context(), http.MethodGet, "http://"+r.health+"/readyz", http.NoBody)
-	r.must(err)
+	must.NoError(r.t, err)
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return err
@@ -136,20 +136,14 @@ func inspect[T any](r *rig, path string) (page T, err error) {
 // eventually waits until check returns nil, and fails the test with its last error on timeout.
 func (r *rig) eventually(what string, check func() error) {
 	r.t.Helper()
-	var last error
-	if wait.PollUntilContextTimeout(r.t.Context(), 100*time.Millisecond, timeout, true, func(context.Context) (bool, error) {
-		last = check()
-		return last == nil, nil
-	}) != nil {
-		r.t.Fatalf("timed out waiting until %s: %v", what, last)
-	}
+	wait.For(r.t, what, check, wait.Timeout(timeout))
 	r.t.Log(time.Now().Format(time.TimeOnly), what)
 }
 
 func (r *rig) kubectl(args ...string) string {
 	r.t.Helper()
 	out, err := r.Kubectl(r.t.Context(), "", append([]string{"--namespace", namespace}, args...)...)
-	r.must(err)
+	must.NoError(r.t, err)
 	return strings.TrimSpace(out)
 }
 
@@ -163,11 +157,4 @@ func (r *rig) output(name string, args ...string) []byte {
 		r.t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
 	}
 	return out
-}
-
-func (r *rig) must(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
 }

@@ -14,6 +14,8 @@ import (
 
 	"aether.io/aether/test/cluster/process"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -53,7 +55,7 @@ const leaderMetric = "aether_leader"
 func (r *rig) leader(replicas []controller, metrics ...string) (leader controller) {
 	r.Helper()
 	metrics = append(metrics, leaderMetric)
-	r.within(waitTimeout, 50*time.Millisecond, "a replica reports "+strings.Join(metrics, " and "), func(ctx context.Context) error {
+	wait.ForContext(r, "a replica reports "+strings.Join(metrics, " and "), func(ctx context.Context) error {
 		for _, leader = range replicas {
 			if !slices.ContainsFunc(metrics, func(name string) bool {
 				value, err := r.metric(ctx, leader.address, name)
@@ -63,13 +65,13 @@ func (r *rig) leader(replicas []controller, metrics ...string) (leader controlle
 			}
 		}
 		return errors.New("none does")
-	})
+	}, wait.Timeout(waitTimeout), wait.Pause(50*time.Millisecond), wait.Dump(timestamp))
 	return leader
 }
 
 func (r *rig) killController(c controller, when string) {
 	r.Helper()
-	r.check(syscall.Kill(c.pid, syscall.SIGKILL))
+	must.NoError(r, syscall.Kill(c.pid, syscall.SIGKILL))
 	r.Logf("%s killed the leader %s %s", timestamp(), c.pod, when)
 }
 
@@ -111,7 +113,7 @@ func (r *rig) deleteControllers() {
 	before := map[string]float64{}
 	for _, proxy := range r.pods("shared-proxy") {
 		n, err := r.metric(r.Context(), proxy, reconnects)
-		r.check(err)
+		must.NoError(r, err)
 		before[proxy] = n
 	}
 	r.kubectl("", "delete", "pods", "--namespace="+release.Namespace, selector("controller"), "--timeout="+waitTimeout.String())

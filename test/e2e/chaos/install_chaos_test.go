@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
 )
 
@@ -55,7 +56,7 @@ var (
 func (r *rig) withValues(rel release.Release, values string) release.Release {
 	r.Helper()
 	file := filepath.Join(r.TempDir(), "values.yaml")
-	r.check(os.WriteFile(file, []byte(values), 0o600))
+	must.NoError(r, os.WriteFile(file, []byte(values), 0o600))
 	rel.Values = append(slices.Clone(rel.Values), file)
 	return rel
 }
@@ -69,7 +70,7 @@ func (r *rig) releaseWith(s settings) release.Release {
 // install installs or upgrades to the working tree.
 func (r *rig) install(s settings) {
 	r.Helper()
-	r.check(r.releaseWith(s).Up(r.Context()))
+	must.NoError(r, r.releaseWith(s).Up(r.Context()))
 	r.installed = &s
 }
 
@@ -84,7 +85,7 @@ func (r *rig) installPrevious(s settings) {
 	old.Root, old.Programs = dir, filepath.Join(dir, "bin")
 	_, err = os.Stat(filepath.Join(old.Programs, "aether-agent"))
 	old.Mesh = err == nil
-	r.check(old.Up(r.Context()))
+	must.NoError(r, old.Up(r.Context()))
 }
 
 // configure applies the settings and waits until all SVIDs have the new lifetime.
@@ -130,7 +131,7 @@ func (r *rig) checkLifetimes(ctx context.Context, pod string, lifetime time.Dura
 func (r *rig) createTenant(name string) {
 	r.Helper()
 	manifest, err := os.ReadFile("testdata/tenant.yaml")
-	r.check(err)
+	must.NoError(r, err)
 	r.kubectl(strings.NewReplacer("NAMESPACE", name, "IMAGE", release.ProbeImage).Replace(string(manifest)), "apply", "-f", "-")
 	r.kubectl("", "rollout", "status", "--namespace="+name, "deployment/backend", "--timeout="+waitTimeout.String())
 	r.waitForCode(r.address(name), shop, http.StatusOK)
@@ -145,7 +146,7 @@ func (r *rig) mesh() *pods.Rig { return pods.In(r.T, r.current, meshTenant) }
 func (r *rig) createMeshTenant() {
 	r.Helper()
 	installed, err := r.current.MeshInstalled(r.Context())
-	r.check(err)
+	must.NoError(r, err)
 	if r.meshed || !installed {
 		return
 	}

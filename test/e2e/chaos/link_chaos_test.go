@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/must"
 )
 
 // The nftables rules of a link fault, for a server's pod. They cover the ports of the controller and of the
@@ -32,7 +33,7 @@ func (r *rig) breakLink(rules string) {
 	for _, component := range []string{"controller", "registrar"} {
 		for pod := range r.pods(component) {
 			pid := r.mesh().Process(release.Namespace, pod, "aether-"+component)
-			r.check(nft(pid, "table inet chaos {\n"+rules+"\n}"))
+			must.NoError(r, nft(pid, "table inet chaos {\n"+rules+"\n}"))
 			defer func() { //nolint:gocritic // all rules stay until the function returns
 				if err := nft(pid, "delete table inet chaos"); err != nil {
 					r.Errorf("restore the link of pod %s: %v", pod, err)

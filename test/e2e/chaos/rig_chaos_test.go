@@ -21,6 +21,8 @@ import (
 	"aether.io/aether/test/cluster/machine"
 	"aether.io/aether/test/cluster/network"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // waitTimeout limits each wait, excluding the duration of the fault itself.
@@ -60,37 +62,30 @@ func (r *rig) on(t *testing.T) *rig {
 	return &s
 }
 
-func (r *rig) check(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
-}
-
 // newRig starts a cluster with two nodes. It reuses a cluster that -keep has left running.
 func newRig(t *testing.T) *rig {
 	t.Helper()
 	r := &rig{T: t, state: &state{}}
 	root, err := build.Root(".")
-	r.check(err)
+	must.NoError(r, err)
 	cache, err := build.Cache()
-	r.check(err)
+	must.NoError(r, err)
 	config := cluster.Config{Root: root, Dir: filepath.Join(root, ".build/cluster"), Nodes: 2, KubeletSync: kubeletSync, Out: os.Stderr}
 	c, err := cluster.In(config.Dir)
-	r.check(err)
+	must.NoError(r, err)
 	if !*keep {
-		t.Cleanup(func() { r.check(c.Down(context.Background())) })
+		t.Cleanup(func() { must.NoError(r, c.Down(context.Background())) })
 	}
-	r.check(cluster.Up(t.Context(), config))
+	must.NoError(r, cluster.Up(t.Context(), config))
 	helm, err := build.Helm(root).Find(cache)
-	r.check(err)
+	must.NoError(r, err)
 	probe, err := build.Tool(root, "probe")
-	r.check(err)
+	must.NoError(r, err)
 	r.current, err = release.New(release.Config{
 		Cluster: c, Root: root, Programs: filepath.Join(root, "bin"), Probe: probe, Helm: helm, Mesh: true,
 		Envoy: os.Getenv("AETHER_ENVOY"), Values: []string{filepath.Join(root, "test/e2e/chaos/testdata/values.yaml")}, Out: os.Stderr,
 	})
-	r.check(err)
+	must.NoError(r, err)
 	return r
 }
 
@@ -100,7 +95,7 @@ func (r *rig) node() machine.Machine { return r.current.Cluster.Node(network.Nod
 func (r *rig) kubectl(input string, args ...string) string {
 	r.Helper()
 	out, err := r.current.Cluster.Kubectl(r.Context(), input, args...)
-	r.check(err)
+	must.NoError(r, err)
 	return strings.TrimSpace(out)
 }
 
@@ -135,31 +130,7 @@ func (r *rig) field(ctx context.Context, object, namespace, path string) string 
 // eventually polls the function until it returns nil.
 func (r *rig) eventually(what string, check func(context.Context) error) {
 	r.Helper()
-	r.within(waitTimeout, 250*time.Millisecond, what, check)
-}
-
-// within is like eventually, with another limit and polling period.
-func (r *rig) within(limit, period time.Duration, what string, check func(context.Context) error) {
-	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), limit)
-	defer cancel()
-	tick := time.NewTicker(period)
-	defer tick.Stop()
-	var last error // prefers a real error to one caused by the deadline
-	for {
-		err := check(ctx)
-		if err == nil {
-			return
-		}
-		if ctx.Err() == nil || last == nil {
-			last = err
-		}
-		select {
-		case <-ctx.Done():
-			r.Fatalf("%s %s: timed out after %s: %v", timestamp(), what, limit, last)
-		case <-tick.C:
-		}
-	}
+	wait.ForContext(r, what, check, wait.Timeout(waitTimeout), wait.Dump(timestamp))
 }
 
 // want returns an error if the strings differ.

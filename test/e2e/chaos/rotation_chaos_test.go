@@ -14,6 +14,8 @@ import (
 
 	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -60,12 +62,12 @@ func (r *rig) roots() (out []string) {
 func (r *rig) rotation(start func()) {
 	r.Helper()
 	before, err := r.caStatus(r.Context())
-	r.check(errors.Join(err, want(before.Step, "idle")))
+	must.NoError(r, errors.Join(err, want(before.Step, "idle")))
 	oldRoots := r.roots()
 	r.whileJoining(func() {
 		start()
 		var step string
-		r.within(rotationTimeout, time.Second, "the rotation ends", func(ctx context.Context) error {
+		wait.ForContext(r, "the rotation ends", func(ctx context.Context) error {
 			now, err := r.caStatus(ctx)
 			if err != nil {
 				return err
@@ -81,7 +83,7 @@ func (r *rig) rotation(start func()) {
 				r.Errorf("the rotation did not wait for every client: %s", now.Cuts)
 			}
 			return nil
-		})
+		}, wait.Timeout(rotationTimeout), wait.Pause(time.Second), wait.Dump(timestamp))
 		r.eventually("only the new root is trusted", func(context.Context) error {
 			if roots := r.roots(); len(roots) != 1 || slices.Contains(oldRoots, roots[0]) {
 				return fmt.Errorf("the trust bundle is %s and was %s", roots, oldRoots)
@@ -99,7 +101,7 @@ func (r *rig) rotate() {
 func (r *rig) replaceCA() {
 	ca := keypair.Authority(r, "external CA", nil)
 	patch, err := json.Marshal(map[string]map[string][]byte{"data": {"tls.crt": ca.CertPEM(), "tls.key": ca.KeyPEM(r)}})
-	r.check(err)
+	must.NoError(r, err)
 	r.rotation(func() {
 		r.kubectl(string(patch), "patch", "secret", caSecret, "--namespace="+release.Namespace, "--type=merge", "--patch-file=/dev/stdin")
 	})
@@ -117,7 +119,7 @@ func (r *rig) rotateAndKill() {
 		var stderr strings.Builder
 		cmd := r.mesh().AetherctlCommand(r.Context(), "ca", "rotate")
 		cmd.Stderr = &stderr
-		r.check(cmd.Start())
+		must.NoError(r, cmd.Start())
 		for _, step := range []string{"prepare", "sign", "switch"} {
 			inStep := `coxswain_discovery_ca_rotation_step{step="` + step + `"}`
 			leader := r.leader(replicas, inStep)

@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/must"
 )
 
 // skewed returns the installed release with a controller of the next wire version.
@@ -28,7 +29,7 @@ func (r *rig) buildSkewed() {
 	rel := r.skewed()
 	original := filepath.Join(rel.Root, "internal/discovery/discovery.go")
 	source, err := os.ReadFile(original)
-	r.check(err)
+	must.NoError(r, err)
 	declaration := func(version int) string { return fmt.Sprintf("const WireVersion = %d\n", version) }
 	changed := strings.Replace(string(source), declaration(discovery.WireVersion), declaration(discovery.WireVersion+1), 1)
 	if changed == string(source) {
@@ -36,14 +37,14 @@ func (r *rig) buildSkewed() {
 	}
 	replacement, overlay := filepath.Join(r.TempDir(), "discovery.go"), filepath.Join(r.TempDir(), "overlay.json")
 	text, err := json.Marshal(map[string]map[string]string{"Replace": {original: replacement}})
-	r.check(errors.Join(err, os.WriteFile(replacement, []byte(changed), 0o600), os.WriteFile(overlay, text, 0o600)))
+	must.NoError(r, errors.Join(err, os.WriteFile(replacement, []byte(changed), 0o600), os.WriteFile(overlay, text, 0o600)))
 
-	r.check(errors.Join(os.RemoveAll(rel.Programs), os.CopyFS(rel.Programs, os.DirFS(r.current.Programs))))
+	must.NoError(r, errors.Join(os.RemoveAll(rel.Programs), os.CopyFS(rel.Programs, os.DirFS(r.current.Programs))))
 	cmd := exec.CommandContext(r.Context(), "go", "build", "-C", rel.Root, "-overlay", overlay, "-o", rel.Programs+"/", "./cmd/aether-controller")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		r.Fatalf("build the controller: %v\n%s", err, out)
 	}
-	r.check(rel.Load(r.Context()))
+	must.NoError(r, rel.Load(r.Context()))
 }
 
 // skew upgrades only the controller to another wire version, and rolls the release back. The clients must
@@ -52,10 +53,10 @@ func (r *rig) buildSkewed() {
 func (r *rig) skew() {
 	rel, installed := r.skewed(), r.installed
 	r.installed = nil // if the rollback is not reached, the next scenario installs again
-	r.check(rel.Install(r.Context(), release.Name, filepath.Join(rel.Root, "charts/aether")))
+	must.NoError(r, rel.Install(r.Context(), release.Name, filepath.Join(rel.Root, "charts/aether")))
 	r.waitForClients(`"state":"Degraded","reason":"` + health.WireVersionMismatch + `"`)
 	r.hold(installed.svidTTL)
 	_, err := rel.Helm(r.Context(), "rollback", release.Name, "--wait", "--timeout="+release.Timeout.String())
-	r.check(err)
+	must.NoError(r, err)
 	r.installed = installed
 }

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strconv"
 	"testing"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // layer4AndPolicies has one route of each layer 4 kind, and one policy of each kind for the HTTPRoute shop.
@@ -75,6 +77,6 @@ func TestLayer4RoutesAndPoliciesGetStatus(t *testing.T) {
 
 	const service = "default-web-coxswain"
 	r.waitForField("service/"+namespace+"/"+service, "{.spec.ports[?(@.port==53)].protocol}", "UDP")
-	port := must(strconv.Atoi(r.jsonpath("service", namespace, service, "{.spec.ports[?(@.port==80)].targetPort}")))(t)
+	port := must.Get(strconv.Atoi(r.jsonpath("service", namespace, service, "{.spec.ports[?(@.port==80)].targetPort}")))(t)
 	r.eventually("the AuthPolicy denies the request", func(ctx context.Context) bool { return r.get(ctx, port, host) == http.StatusForbidden })
 }

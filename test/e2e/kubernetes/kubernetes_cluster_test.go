@@ -29,6 +29,7 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -282,17 +283,8 @@ func (r *rig) amend(bootstrap string) string {
 
 func (r *rig) eventually(what string, is func(context.Context) bool) {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !is(ctx) {
-		select {
-		case <-ctx.Done():
-			r.Fatalf("%s: timed out after %s\n%s", what, waitTimeout, r.state())
-		case <-tick.C:
-		}
-	}
+	check := func(ctx context.Context) error { return wait.Expect(is(ctx), "the condition is false") }
+	wait.ForContext(r, what, check, wait.Timeout(waitTimeout), wait.Dump(r.state))
 }
 
 func (r *rig) state() string {

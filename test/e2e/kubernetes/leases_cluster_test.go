@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/controller/ownership"
+	"aether.io/aether/test/framework/must"
 )
 
 // tenantCluster gives the user "tenant" every permission in one namespace. Like some clusters, it also lets
@@ -73,8 +74,8 @@ func TestLeasesOfOtherUsersDoNotBlockAnInstallation(t *testing.T) {
 	r.kubectl(imitatedRelease, "create", "--as=tenant", "-f", "-")
 	tenant := rest.CopyConfig(r.server.Config)
 	tenant.Impersonate.UserName = "tenant"
-	leases := must(coordinationclient.NewForConfig(tenant))(t).Leases("tenant")
-	must(leases.Create(t.Context(), heldLease("coxswain", 0), metav1.CreateOptions{}))(t)
+	leases := must.Get(coordinationclient.NewForConfig(tenant))(t).Leases("tenant")
+	must.Get(leases.Create(t.Context(), heldLease("coxswain", 0), metav1.CreateOptions{}))(t)
 	var writers sync.WaitGroup
 	for writer := range 20 { // 1,000 Leases, 20 of them with 1 MiB
 		writers.Go(func() {
@@ -101,8 +102,8 @@ func TestLeasesOfOtherUsersDoNotBlockAnInstallation(t *testing.T) {
 	if !strings.Contains(r.kubectl("", "get", "--raw=/metrics"), clusterWide) {
 		t.Errorf("the API server's metrics do not show such a list as %s", clusterWide)
 	}
-	api := must(ownership.NewAPI(r.server.Config, "aether-controller"))(t)
-	if got := must(api.Namespaces(t.Context()))(t); len(got) != 1 || got[0] != namespace {
+	api := must.Get(ownership.NewAPI(r.server.Config, "aether-controller"))(t)
+	if got := must.Get(api.Namespaces(t.Context()))(t); len(got) != 1 || got[0] != namespace {
 		t.Errorf("release namespaces: %v", got)
 	}
 }

@@ -26,6 +26,8 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 var (
@@ -37,12 +39,12 @@ var (
 // unrelated ConfigMaps and Secrets at startup and after a relist. Run it with -benchtime=1x.
 func BenchmarkUnrelatedObjects(b *testing.B) {
 	rigs.Add(1) // makes TestMain remove the programs
-	program := filepath.Join(must(programs())(b), controllerProgram)
+	program := filepath.Join(must.Get(programs())(b), controllerProgram)
 	for name, start := range map[string]func(testing.TB) *apiserver.Server{"List": apiserver.StartOldest, "WatchList": apiserver.Start} {
 		b.Run(name, func(b *testing.B) {
 			server := start(b)
-			kubectl := func(args ...string) { must(server.Kubectl(b.Context(), "", args...))(b) }
-			for _, file := range append(must(build.GatewayAPI(b.Context(), consts.BundleVersion, "standard"))(b), "../../../charts/crds/templates") {
+			kubectl := func(args ...string) { must.Get(server.Kubectl(b.Context(), "", args...))(b) }
+			for _, file := range append(must.Get(build.GatewayAPI(b.Context(), consts.BundleVersion, "standard"))(b), "../../../charts/crds/templates") {
 				if !strings.Contains(file, "tlsroutes") { // Kubernetes 1.30 rejects it
 					kubectl("apply", "--server-side", "-f", file)
 				}
@@ -50,7 +52,7 @@ func BenchmarkUnrelatedObjects(b *testing.B) {
 			kubectl("create", "namespace", namespace)
 			measure := func(stage string) *measured {
 				analyze := analyzeCluster(b, server)
-				must(analyze.Output())(b)
+				must.Get(analyze.Output())(b)
 				// An upper bound: Linux includes the peak of the parent process.
 				b.ReportMetric(float64(analyze.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1024, "analyze-"+stage+"-MiB")
 				if *baselineController != "" {
@@ -65,9 +67,9 @@ func BenchmarkUnrelatedObjects(b *testing.B) {
 			// A restarted API server cannot resume watches from before its latest write.
 			_ = c.cmd.Process.Signal(syscall.SIGSTOP)
 			kubectl("create", "namespace", "later")
-			must(0, server.Stop(apiserver.APIServer))(b)
-			must(0, server.StartAll())(b)
-			must(0, server.Ready(b.Context()))(b)
+			must.NoError(b, server.Stop(apiserver.APIServer))
+			must.NoError(b, server.StartAll())
+			must.NoError(b, server.Ready(b.Context()))
 			_ = c.cmd.Process.Signal(syscall.SIGCONT)
 			c.report(b, "relist", `(?s)lists_total{kind="ConfigMap"} [2-9].*lists_total{kind="Secret"} [2-9]`)
 			b.ReportMetric(0, "ns/op")
@@ -77,7 +79,7 @@ func BenchmarkUnrelatedObjects(b *testing.B) {
 
 // createUnrelated spreads the data evenly over unused entries, annotations, CA bundles and TLS Secrets.
 func createUnrelated(b *testing.B, server *apiserver.Server) {
-	core := must(coreclient.NewForConfig(server.Config))(b)
+	core := must.Get(coreclient.NewForConfig(server.Config))(b)
 	var group errgroup.Group
 	group.SetLimit(16)
 	for i := range *unrelatedObjects {
@@ -124,27 +126,26 @@ func startMeasured(b *testing.B, server *apiserver.Server, program, stage string
 	c.report(b, stage, `\naether_source_synced 1`)
 	b.ReportMetric(time.Since(began).Seconds(), stage+"-s")
 	stat := strings.Fields(c.proc(b, "stat")) // utime and stime are in hundredths of a second
-	b.ReportMetric(float64(must(strconv.Atoi(stat[13]))(b)+must(strconv.Atoi(stat[14]))(b))/100, stage+"-cpu-s")
+	b.ReportMetric(float64(must.Get(strconv.Atoi(stat[13]))(b)+must.Get(strconv.Atoi(stat[14]))(b))/100, stage+"-cpu-s")
 	return c
 }
 
 // report waits until the metrics match a pattern, and reports the peak RSS so far.
 func (c *measured) report(b *testing.B, stage, pattern string) {
-	var metrics []byte
-	done, deadline := regexp.MustCompile(pattern), time.Now().Add(2*waitTimeout)
-	for tick := time.Tick(200 * time.Millisecond); !done.Match(metrics); <-tick {
-		if time.Now().After(deadline) {
-			b.Fatalf("%s: the metrics do not match %s:\n%s", stage, pattern, metrics)
+	done := regexp.MustCompile(pattern)
+	wait.For(b, stage, func() error {
+		resp, err := http.Get("http://" + c.metrics + "/metrics")
+		if err != nil {
+			return err
 		}
-		if resp, err := http.Get("http://" + c.metrics + "/metrics"); err == nil {
-			metrics, _ = io.ReadAll(resp.Body)
-			resp.Body.Close()
-		}
-	}
+		defer resp.Body.Close()
+		metrics, _ := io.ReadAll(resp.Body)
+		return wait.Expect(done.Match(metrics), "the metrics do not match %s:\n%s", pattern, metrics)
+	}, wait.Timeout(2*waitTimeout))
 	_, peak, _ := strings.Cut(c.proc(b, "status"), "VmHWM:")
-	b.ReportMetric(must(strconv.ParseFloat(strings.Fields(peak)[0], 64))(b)/1024, stage+"-MiB")
+	b.ReportMetric(must.Get(strconv.ParseFloat(strings.Fields(peak)[0], 64))(b)/1024, stage+"-MiB")
 }
 
 func (c *measured) proc(b *testing.B, file string) string {
-	return string(must(os.ReadFile(fmt.Sprintf("/proc/%d/%s", c.cmd.Process.Pid, file)))(b))
+	return string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/%s", c.cmd.Process.Pid, file)))(b))
 }

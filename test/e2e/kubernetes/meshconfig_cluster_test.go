@@ -9,13 +9,13 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	benchrig "aether.io/aether/test/bench/rig"
+	"aether.io/aether/test/framework/wait"
 )
 
 const meshConfig = `
@@ -43,19 +43,10 @@ func TestMeshConfigIsAppliedAfterProxiesAcknowledge(t *testing.T) {
 	}
 	waitForStatus := func(namespace, want string) {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-		defer cancel()
-		for {
+		wait.ForContext(t, "the status of the MeshConfig in "+namespace, func(ctx context.Context) error {
 			got, err := r.Kubectl(ctx, "", "get", "meshconfig", "default", "-n", namespace, "-o", "jsonpath="+applied)
-			if err == nil && got == want {
-				return
-			}
-			select {
-			case <-ctx.Done():
-				t.Fatalf("MeshConfig in %s has status %q (%v), want %q\n%s", namespace, got, err, want, kubectl("", "get", "meshconfig", "-A", "-o", "yaml"))
-			case <-time.After(50 * time.Millisecond):
-			}
-		}
+			return wait.Expect(err == nil && got == want, "got %q (%v), want %q", got, err, want)
+		}, wait.Timeout(waitTimeout), wait.Dump(func() string { return kubectl("", "get", "meshconfig", "-A", "-o", "yaml") }))
 	}
 	if err := r.API.Create(t.Context(), &gatewayv1.Gateway{ObjectMeta: metav1.ObjectMeta{Namespace: benchrig.Namespace, Name: "web"}, Spec: gatewayv1.GatewaySpec{
 		GatewayClassName: "coxswain", Listeners: []gatewayv1.Listener{{Name: "http", Port: 80, Protocol: gatewayv1.HTTPProtocolType}},

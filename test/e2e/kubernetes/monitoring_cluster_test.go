@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/monitoring"
+	"aether.io/aether/test/framework/must"
 )
 
 var (
@@ -79,7 +80,7 @@ func unexported(queries []string, pages map[string]string) (missing []string) {
 func (r *rig) startMeshPrograms() (registrar, agent int) {
 	r.Helper()
 	compile := exec.CommandContext(r.Context(), "go", "build", "-buildvcs=false", "-o", r.dir, "./cmd/aether-registrar", "./cmd/aether-agent")
-	compile.Dir = must(build.Root("."))(r)
+	compile.Dir = must.Get(build.Root("."))(r)
 	if out, err := compile.CombinedOutput(); err != nil {
 		r.Fatalf("build: %v\n%s", err, out)
 	}
@@ -112,8 +113,8 @@ func (r *rig) startMeshPrograms() (registrar, agent int) {
 // Each selector in the alerts and the dashboard must match a series of the running programs.
 func TestMonitoringUsesExportedMetrics(t *testing.T) {
 	r := newRig(t)
-	helm := must(build.Helm("../../..").Find(must(build.Cache())(t)))(t)
-	rendered := string(must(exec.CommandContext(t.Context(), helm, "template", "../../../charts/aether", "--set", monitoring.Values).Output())(t))
+	helm := must.Get(build.Helm("../../..").Find(must.Get(build.Cache())(t)))(t)
+	rendered := string(must.Get(exec.CommandContext(t.Context(), helm, "template", "../../../charts/aether", "--set", monitoring.Values).Output())(t))
 	queries := monitoring.DashboardQueries(t, rendered)
 	for _, rule := range monitoring.Rules(t, rendered) {
 		// This test's registrar uses the kubernetes backend, which does not export the etcd backend's metrics.

@@ -31,6 +31,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/audit"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
 )
 
 // grantedObjects is a Gateway and a route in namespace edge, with their certificate and backend in
@@ -139,7 +140,7 @@ func TestOldestKubernetesAndGatewayAPI(t *testing.T) {
 		r.kubectl("", "delete", strings.ToLower(kind), "shop")
 	}
 	r.kubectl("", "delete", "gateway", "mutual")
-	findings := string(must(analyzeCluster(t, r.server).Output())(t))
+	findings := string(must.Get(analyzeCluster(t, r.server).Output())(t))
 	if !strings.Contains(findings, "protocol example.com/sctp") || regexp.MustCompile(`ReferenceGrant|BackendTLSPolicy|cannot be listed`).MatchString(findings) {
 		t.Errorf("want a finding about the SCTP listener, and none about older API versions:\n%s", findings)
 	}
@@ -164,20 +165,9 @@ func TestOldestKubernetesAndGatewayAPI(t *testing.T) {
 	r.checkNoAlarms()
 }
 
-// must returns a function that yields v, or fails the test if err is set.
-func must[T any](v T, err error) func(testing.TB) T {
-	return func(t testing.TB) T {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return v
-	}
-}
-
 func analyzeCluster(t testing.TB, server *apiserver.Server) *exec.Cmd {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(must(programs())(t), "aetherctl"),
+	cmd := exec.CommandContext(t.Context(), filepath.Join(must.Get(programs())(t), "aetherctl"),
 		"analyze", "-A", "--fail-on=never", "--otel-enabled=false", "--kubeconfig", server.Kubeconfig)
 	cmd.Stderr = t.Output()
 	return cmd
@@ -185,7 +175,7 @@ func analyzeCluster(t testing.TB, server *apiserver.Server) *exec.Cmd {
 
 func (r *rig) applyGatewayAPI(release, channel string) {
 	r.Helper()
-	r.kubectl("", "apply", "--server-side", "-f", strings.Join(must(build.GatewayAPI(r.Context(), release, channel))(r), ","))
+	r.kubectl("", "apply", "--server-side", "-f", strings.Join(must.Get(build.GatewayAPI(r.Context(), release, channel))(r), ","))
 	r.kubectl("", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")
 }
 
@@ -193,8 +183,8 @@ func (r *rig) applyGatewayAPI(release, channel string) {
 func (r *rig) shell(script string) {
 	r.Helper()
 	cmd := exec.CommandContext(r.Context(), "sh", "-ec", script)
-	cmd.Dir = must(build.Root("."))(r)
-	helm := must(build.Helm(cmd.Dir).Find(must(build.Cache())(r)))(r)
+	cmd.Dir = must.Get(build.Root("."))(r)
+	helm := must.Get(build.Helm(cmd.Dir).Find(must.Get(build.Cache())(r)))(r)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+r.server.Kubeconfig,
 		"PATH="+filepath.Dir(r.server.Kubernetes.Path("kubectl"))+":"+filepath.Dir(helm)+":"+os.Getenv("PATH"))
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -204,7 +194,7 @@ func (r *rig) shell(script string) {
 
 func (r *rig) installGuideCRDStep() string {
 	r.Helper()
-	for i, block := range strings.Split(string(must(os.ReadFile("../../../docs/quickstart/kubernetes.md"))(r)), "```") {
+	for i, block := range strings.Split(string(must.Get(os.ReadFile("../../../docs/quickstart/kubernetes.md"))(r)), "```") {
 		if _, script, _ := strings.Cut(block, "\n"); i%2 == 1 && strings.Contains(script, "referencegrants") {
 			return script
 		}
@@ -216,7 +206,7 @@ func (r *rig) installGuideCRDStep() string {
 // controllerKubeconfig returns a kubeconfig with the permissions of the chart's ServiceAccount.
 func (r *rig) controllerKubeconfig() string {
 	r.Helper()
-	config := must(clientcmd.LoadFromFile(r.server.Kubeconfig))(r)
+	config := must.Get(clientcmd.LoadFromFile(r.server.Kubeconfig))(r)
 	for _, user := range config.AuthInfos {
 		user.Impersonate = "system:serviceaccount:" + namespace + ":aether-controller"
 	}
@@ -237,7 +227,7 @@ func (r *rig) createBeyondBudget(ca *keypair.Pair) {
 		if i == 59 {
 			name = "roots"
 		}
-		must(r.core.ConfigMaps("default").Create(r.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: data}, metav1.CreateOptions{}))(r)
+		must.Get(r.core.ConfigMaps("default").Create(r.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: data}, metav1.CreateOptions{}))(r)
 	}
 }
 
@@ -246,7 +236,7 @@ func (r *rig) serveTLS(pair *keypair.Pair) string {
 	r.Helper()
 	ip, _, _ := net.SplitHostPort(r.backend.Listener.Addr().String())
 	server := &httptest.Server{
-		Listener: must(net.Listen("tcp", net.JoinHostPort(ip, "0")))(r), Config: &http.Server{Handler: r.backend.Config.Handler},
+		Listener: must.Get(net.Listen("tcp", net.JoinHostPort(ip, "0")))(r), Config: &http.Server{Handler: r.backend.Config.Handler},
 		TLS: &tls.Config{Certificates: []tls.Certificate{*pair.TLS()}},
 	}
 	server.StartTLS()
@@ -307,12 +297,12 @@ func (r *rig) waitForField(object, path, want string) {
 func (r *rig) checkNoAlarms() {
 	r.Helper()
 	alarm := regexp.MustCompile(`WARN|ERROR|unknown field|^[WE]\d{4} `)
-	for line := range strings.Lines(string(must(os.ReadFile(filepath.Join(r.dir, controllerProgram+".log")))(r))) {
+	for line := range strings.Lines(string(must.Get(os.ReadFile(filepath.Join(r.dir, controllerProgram+".log")))(r))) {
 		if alarm.MatchString(line) {
 			r.Errorf("the controller logged: %s", line)
 		}
 	}
-	for _, w := range must(audit.Since(r.server.AuditLog, 0))(r) {
+	for _, w := range must.Get(audit.Since(r.server.AuditLog, 0))(r) {
 		if code := w.Response.Code; w.Program() == controllerProgram && (code == http.StatusForbidden || code == http.StatusUnprocessableEntity) {
 			r.Errorf("%s failed with %d", w, code)
 		}

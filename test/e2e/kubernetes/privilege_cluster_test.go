@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
+	"aether.io/aether/test/framework/must"
 )
 
 const sharedAndDedicated = `
@@ -86,7 +87,7 @@ kind: Pod
 metadata: {name: %s, namespace: default, ownerReferences: %s, labels: %s}
 spec: %s`, name, owner("ReplicaSet"), labels, spec), "create", "-f", "-")
 	token := r.kubectl("", "create", "token", name, "--audience=coxswain-discovery", "--bound-object-kind=Pod", "--bound-object-name="+name)
-	csr := must(x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(r)))(r)
+	csr := must.Get(x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, must.Get(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(r)))(r)
 	return func() codes.Code {
 		ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
 		defer cancel()
@@ -160,7 +161,7 @@ func TestDisablingDedicatedGatewaysRemovesWorkloadPermissions(t *testing.T) {
 	r.waitForField("gateway/default/old", `{.status.addresses[*].value} {.status.conditions[?(@.type=="Programmed")].status}`, "192.0.2.7 True")
 	r.kubectl("", "delete", "gateway", "web")
 	r.kubectl("", "wait", "--for=delete", "--timeout=2m", "service/default-web-coxswain", "--namespace="+namespace)
-	if text := string(must(os.ReadFile(log))(t)); strings.Contains(text, "forbidden") {
+	if text := string(must.Get(os.ReadFile(log))(t)); strings.Contains(text, "forbidden") {
 		t.Errorf("the controller was denied a request:\n%s", text)
 	}
 
@@ -168,7 +169,7 @@ func TestDisablingDedicatedGatewaysRemovesWorkloadPermissions(t *testing.T) {
 		"run", "controller", "--namespace=" + namespace, "--image=i", `--overrides={"spec":{"serviceAccountName":"aether-controller"}}`,
 		"--labels=app.kubernetes.io/name=aether,app.kubernetes.io/component=controller", "--",
 	}, flags...)...)
-	if findings := string(must(analyzeCluster(t, r.server).Output())(t)); !strings.Contains(findings, "AET1110: Gateway/default/new: spec.infrastructure.parametersRef") {
+	if findings := string(must.Get(analyzeCluster(t, r.server).Output())(t)); !strings.Contains(findings, "AET1110: Gateway/default/new: spec.infrastructure.parametersRef") {
 		t.Errorf("aetherctl analyze does not report the dedicated Gateway:\n%s", findings)
 	}
 }

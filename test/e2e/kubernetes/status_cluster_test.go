@@ -8,13 +8,13 @@ import (
 	"os/exec"
 	"slices"
 	"testing"
-	"time"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/test/bench/kube"
 	benchrig "aether.io/aether/test/bench/rig"
 	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -90,15 +90,8 @@ func TestStatusWritesAreCoalescedAndPreserveOtherControllers(t *testing.T) {
 	if err := r.API.PutStatus(t.Context(), route); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-	defer cancel()
-	for both := false; !both; {
+	wait.ForContext(t, "the route's status has the entries of both controllers", func(ctx context.Context) error {
 		of := read(ctx)
-		both = slices.Contains(of, ourController) && slices.Contains(of, "example.com/controller")
-		select {
-		case <-ctx.Done():
-			t.Fatalf("entries of the route's status are %v", of)
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
+		return wait.Expect(slices.Contains(of, ourController) && slices.Contains(of, "example.com/controller"), "got %v", of)
+	}, wait.Timeout(waitTimeout))
 }

@@ -21,6 +21,7 @@ import (
 
 	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/framework/traffic"
+	"aether.io/aether/test/framework/wait"
 )
 
 // rounds is how often each measurement alternates between the things that it compares.
@@ -152,15 +153,12 @@ func (r rig) endpointChanges() (samples []float64) {
 // awaitServer polls address every millisecond until the named pod responds.
 func (r rig) awaitServer(dial traffic.Dial, address, pod string) {
 	transport := &http.Transport{DialContext: dial, DisableKeepAlives: true}
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); <-time.After(time.Millisecond) {
+	wait.Equal(r, "the pod at "+address, pod, func() string {
 		ctx, cancel := context.WithTimeout(r.Context(), time.Second)
+		defer cancel()
 		got, _ := get(ctx, transport, address) // a new Service refuses connections at first
-		cancel()
-		if got == pod {
-			return
-		}
-	}
-	r.Fatalf("pod %s does not respond at %s", pod, address)
+		return got
+	}, wait.Pause(time.Millisecond))
 }
 
 const manyPods = 40

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/network"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
 )
 
@@ -106,36 +107,30 @@ func (m strictMesh) checkFamily(service, parent, pod string) {
 // newFamilyCluster starts a two-node cluster with the mesh, which is removed when the test ends.
 func newFamilyCluster(t *testing.T, families []network.Family) release.Release {
 	t.Helper()
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	root, err := build.Root(".")
-	check(err)
+	must.NoError(t, err)
 	cache, err := build.Cache()
-	check(err)
+	must.NoError(t, err)
 	helm, err := build.Helm(root).Find(cache)
-	check(err)
+	must.NoError(t, err)
 	probe, err := build.Tool(root, "probe")
-	check(err)
+	must.NoError(t, err)
 	config := cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 2, Families: families, Out: t.Output()}
 	c, err := cluster.In(config.Dir)
-	check(err)
+	must.NoError(t, err)
 	rel, err := release.New(release.Config{
 		Cluster: c, Root: root, Programs: filepath.Join(root, "bin"), Probe: probe, Helm: helm,
 		Envoy: os.Getenv("AETHER_ENVOY"), Mesh: true, Out: t.Output(),
 	})
-	check(err)
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())
 		if t.Failed() {
 			t.Log(rel.State(ctx), rel.StateIn(ctx, "shop"))
 		}
-		check(c.Down(ctx))
+		must.NoError(t, c.Down(ctx))
 	})
-	check(cluster.Up(t.Context(), config))
-	check(rel.Up(t.Context()))
+	must.NoError(t, cluster.Up(t.Context(), config))
+	must.NoError(t, rel.Up(t.Context()))
 	return rel
 }

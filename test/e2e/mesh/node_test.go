@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/test/cluster"
 	"aether.io/aether/test/cluster/network"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/traffic"
 )
 
@@ -39,7 +40,7 @@ func TestMeshSurvivesNodeEvents(t *testing.T) {
 	r.install("mesh.cni.ownConfig=false")
 	r.Deploy(app{Name: "client", Node: clientNode})
 	t.Cleanup(func() {
-		r.must(r.Cluster.RemoveNode(context.WithoutCancel(t.Context()), extraNode))
+		must.NoError(r, r.Cluster.RemoveNode(context.WithoutCancel(t.Context()), extraNode))
 		for _, kubectl := range []func(...string) string{r.Kubectl, r.System} {
 			kubectl("delete", "pods", "--field-selector=spec.nodeName="+extraNode.Name(), "--force", "--ignore-not-found")
 		}
@@ -61,16 +62,9 @@ func TestMeshSurvivesNodeEvents(t *testing.T) {
 	}
 }
 
-func (r *nodeRig) must(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
-}
-
 func (r *nodeRig) install(value string) {
 	r.Helper()
-	r.must(r.Install(r.Context(), release.Name, filepath.Join(r.Root, "charts/aether"), "--set", "mesh.startupTaint.enabled=true,"+value))
+	must.NoError(r, r.Install(r.Context(), release.Name, filepath.Join(r.Root, "charts/aether"), "--set", "mesh.startupTaint.enabled=true,"+value))
 }
 
 // primary returns the node's conflist without the plugin.
@@ -78,7 +72,7 @@ func (r *nodeRig) primary() string {
 	r.Helper()
 	machine := r.Cluster.Node(extraNode)
 	spec, err := machine.Spec()
-	r.must(err)
+	must.NoError(r, err)
 	return spec.Files[machine.Overlay(conflist)]
 }
 
@@ -86,10 +80,10 @@ func (r *nodeRig) primary() string {
 func (r *nodeRig) onNode(script, input string) string {
 	r.Helper()
 	cmd, err := r.Cluster.Node(extraNode).Exec(r.Context(), "sh", "-ec", script)
-	r.must(err)
+	must.NoError(r, err)
 	cmd.Stdin, cmd.Stderr = strings.NewReader(input), r.Output()
 	out, err := cmd.Output()
-	r.must(err)
+	must.NoError(r, err)
 	return string(out)
 }
 
@@ -134,7 +128,7 @@ func (r *nodeRig) replaceServer() {
 
 // The agent cannot start until the test loads its image.
 func (r *nodeRig) newNode() {
-	r.must(r.Cluster.AddNode(r.Context(), r.Root, extraNode, startupTaint+":NoSchedule"))
+	must.NoError(r, r.Cluster.AddNode(r.Context(), r.Root, extraNode, startupTaint+":NoSchedule"))
 	r.Apply(app{Name: "server", Node: extraNode.Name()}.Manifest())
 	r.awaitText("the server's scheduling status", "untolerated taint", func() string {
 		return r.Kubectl("get", "pods", "--selector=app=server", `--output=jsonpath={.items[*].status.conditions[?(@.type=="PodScheduled")].message}`)
@@ -142,9 +136,9 @@ func (r *nodeRig) newNode() {
 	if taints := r.Kubectl("get", "node", extraNode.Name(), "--output=jsonpath={.spec.taints}"); !strings.Contains(taints, startupTaint) {
 		r.Fatalf("the node has the taints %s before its agent has started", taints)
 	}
-	r.must(r.Load(r.Context()))
+	must.NoError(r, r.Load(r.Context()))
 	_, err := r.Images(r.Context()) // adds the controller's digest
-	r.must(err)
+	must.NoError(r, err)
 	r.System("delete", "pod", r.systemPod("agent", extraNode.Name()), waitFlag) // skips the backoff of the image pull
 	r.Kubectl("rollout", "status", "deployment/server", waitFlag)
 	r.expectProtected()
@@ -172,11 +166,11 @@ func (r *nodeRig) reboot(rewrite bool) {
 	r.Helper()
 	container := func() string { return r.PodField("server", ".status.containerStatuses[0].containerID") }
 	old, machine := container(), r.Cluster.Node(extraNode)
-	r.must(machine.Stop(r.Context()))
+	must.NoError(r, machine.Stop(r.Context()))
 	if rewrite {
-		r.must(os.WriteFile(machine.Overlay(conflist), []byte(r.primary()), 0o600))
+		must.NoError(r, os.WriteFile(machine.Overlay(conflist), []byte(r.primary()), 0o600))
 	}
-	r.must(r.Cluster.Reboot(r.Context(), extraNode))
+	must.NoError(r, r.Cluster.Reboot(r.Context(), extraNode))
 	r.Eventually(func(context.Context) string {
 		if now := container(); now == old || now == "" {
 			return "the server has not started again"

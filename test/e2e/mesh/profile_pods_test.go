@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // samplePeriod is the CPU time that one sample of perf stands for.
@@ -69,17 +71,17 @@ func (r rig) startPerf(pids []int) (stop func() map[string]time.Duration) {
 		"--count", strconv.FormatInt(samplePeriod.Nanoseconds(), 10), "--pid", strings.Join(list, ","), "--", "sh", "-c", "echo; cat")
 	record.Stderr = os.Stderr
 	in, err := record.StdinPipe()
-	r.must(err)
+	must.NoError(r, err)
 	out, err := record.StdoutPipe()
-	r.must(err)
-	r.must(record.Start())
+	must.NoError(r, err)
+	must.NoError(r, record.Start())
 	_, err = out.Read(make([]byte, 1))
-	r.must(err)
+	must.NoError(r, err)
 	return func() map[string]time.Duration {
-		r.must(in.Close())
-		r.must(record.Wait())
+		must.NoError(r, in.Close())
+		must.NoError(r, record.Wait())
 		report, err := exec.CommandContext(r.Context(), "perf", "script", "--input", file, "--fields", "ip,sym,dso").Output()
-		r.must(err)
+		must.NoError(r, err)
 		spent := map[string]time.Duration{inEnvoy: 0, inNetfilter: 0, inKernel: 0}
 		for line := range strings.Lines(string(report)) {
 			spent[partOf(line)] += samplePeriod
@@ -97,11 +99,4 @@ func partOf(sample string) string {
 		return inNetfilter
 	}
 	return inKernel
-}
-
-func (r rig) must(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
 }

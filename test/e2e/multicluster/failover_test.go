@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
 	"aether.io/aether/test/framework/traffic"
 )
@@ -29,13 +30,6 @@ import (
 func TestMain(m *testing.M) {
 	cluster.Main()
 	os.Exit(m.Run())
-}
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // member is the namespace shop of one cluster.
@@ -48,29 +42,29 @@ type member struct {
 func startCluster(t *testing.T, name, beside string) member {
 	t.Helper()
 	root, err := build.Root(".")
-	check(t, err)
+	must.NoError(t, err)
 	cache, err := build.Cache()
-	check(t, err)
+	must.NoError(t, err)
 	helm, err := build.Helm(root).Find(cache)
-	check(t, err)
+	must.NoError(t, err)
 	probe, err := build.Tool(root, "probe")
-	check(t, err)
+	must.NoError(t, err)
 	config := cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 1, Beside: beside, Out: t.Output()}
 	c, err := cluster.In(config.Dir)
-	check(t, err)
+	must.NoError(t, err)
 	r, err := release.New(release.Config{
 		Cluster: c, Root: root, Programs: filepath.Join(root, "bin"), Probe: probe, Helm: helm,
 		Envoy: os.Getenv("AETHER_ENVOY"), Mesh: true, Out: t.Output(),
 	})
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())
 		if t.Failed() {
 			t.Log(name, r.State(ctx), r.StateIn(ctx, "shop"))
 		}
-		check(t, c.Down(ctx))
+		must.NoError(t, c.Down(ctx))
 	})
-	check(t, cluster.Up(t.Context(), config))
+	must.NoError(t, cluster.Up(t.Context(), config))
 	node := network.Node(1)
 	if beside != "" {
 		node = cluster.SecondNode
@@ -91,7 +85,7 @@ func (m member) install(root *keypair.Pair, shared *etcd.Server) {
 		"--set=discovery.ca.mode=external,networkPolicy.enabled=true,controller.replicas=1,sharedProxy.replicas=1,mesh.clusterName=" + m.name,
 		"--set=mesh.registrar.backend=etcd,mesh.registrar.etcd.secretName=aether-etcd,mesh.registrar.etcd.endpoints={" + shared.Endpoint() + "}",
 	}
-	check(m, m.Up(m.Context()))
+	must.NoError(m, m.Up(m.Context()))
 	m.Kubectl("create", "namespace", m.Namespace)
 	m.Kubectl("label", "namespace", m.Namespace, mesh.ManagedLabel+"=true", mesh.MTLSLabel+"="+mesh.MTLSStrict)
 	m.Apply(`{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: server}, spec: {
@@ -217,7 +211,7 @@ func TestFailoverBetweenClusters(t *testing.T) {
 	move(0, west)
 
 	t.Log("etcd returns empty, and changes cross clusters again")
-	check(t, os.RemoveAll(shared.Data))
+	must.NoError(t, os.RemoveAll(shared.Data))
 	shared.Restart()
 	west.scale(2)
 	east.awaitOutput("mesh clusters", "west Current 1 4")

@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // cgroup is a memory cgroup that exists for one test.
@@ -21,7 +24,7 @@ type cgroup struct {
 func newCgroup(t *testing.T, limit int) cgroup {
 	t.Helper()
 	own, err := os.ReadFile("/proc/self/cgroup")
-	check(t, err)
+	must.NoError(t, err)
 	g := cgroup{dir: "/sys/fs/cgroup", events: "memory.events", peak: "memory.peak"}
 	limitFile, swapFile := "memory.max", "memory.swap.max"
 	if v1 := regexp.MustCompile(`:memory:(.*)`).FindSubmatch(own); v1 != nil {
@@ -34,8 +37,8 @@ func newCgroup(t *testing.T, limit int) cgroup {
 	if g.dir, err = os.MkdirTemp(g.dir, "aether-overload-"); err != nil { //nolint:usetesting // it is a cgroup
 		t.Fatalf("create a cgroup, which needs root: %v", err)
 	}
-	t.Cleanup(func() { eventually(t, "the cgroup is removed", func() bool { return os.Remove(g.dir) == nil }) })
-	check(t, os.WriteFile(filepath.Join(g.dir, limitFile), []byte(strconv.Itoa(limit)), 0o600))
+	t.Cleanup(func() { wait.Until(t, "the cgroup is removed", func() bool { return os.Remove(g.dir) == nil }) })
+	must.NoError(t, os.WriteFile(filepath.Join(g.dir, limitFile), []byte(strconv.Itoa(limit)), 0o600))
 	_ = os.WriteFile(filepath.Join(g.dir, swapFile), []byte("0"), 0o600) // absent without swap support
 	return g
 }
@@ -44,14 +47,14 @@ func newCgroup(t *testing.T, limit int) cgroup {
 func (g cgroup) wrap(t *testing.T, program string) string {
 	t.Helper()
 	script := filepath.Join(t.TempDir(), filepath.Base(program))
-	check(t, os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh -e\necho $$ >%q/cgroup.procs\nexec %q \"$@\"\n", g.dir, program), 0o700))
+	must.NoError(t, os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh -e\necho $$ >%q/cgroup.procs\nexec %q \"$@\"\n", g.dir, program), 0o700))
 	return script
 }
 
 func (g cgroup) oomKilled(t *testing.T) bool {
 	t.Helper()
 	events, err := os.ReadFile(filepath.Join(g.dir, g.events))
-	check(t, err)
+	must.NoError(t, err)
 	return regexp.MustCompile(`oom_kill [1-9]`).Match(events)
 }
 

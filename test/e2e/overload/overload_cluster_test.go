@@ -5,7 +5,6 @@
 package overload_test
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -18,12 +17,12 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
-
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -78,22 +77,6 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// eventually also works during test cleanup.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	ctx := context.WithoutCancel(t.Context())
-	if wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, waitTimeout, true, func(context.Context) (bool, error) { return ok(), nil }) != nil {
-		t.Fatalf("timed out waiting until %s", what)
-	}
-}
-
 // gateway is an instance with an HTTPS listener, whose Envoy runs in a cgroup.
 type gateway struct {
 	*instance.Instance
@@ -111,23 +94,23 @@ func start(t *testing.T, declared int) gateway {
 	pair := keypair.New(t, &x509.Certificate{DNSNames: []string{host}}, ca)
 	port, dir := freeport.One(t), t.TempDir()
 	text := fmt.Appendf(nil, manifests, port, pair.CertPEM(), pair.KeyPEM(t), backend.Listener.Addr().(*net.TCPAddr).Port)
-	check(t, os.WriteFile(filepath.Join(dir, "all.yaml"), text, 0o600))
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "all.yaml"), text, 0o600))
 
 	group := newCgroup(t, memoryLimit)
 	in, err := instance.Start(t.Context(), instance.Config{
 		Aetherctl: filepath.Join(programs, "aetherctl"), Envoy: group.wrap(t, os.Getenv("AETHER_ENVOY")),
 		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Args: []string{"--drain=0", fmt.Sprint("--envoy-memory-limit=", declared)},
 	})
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		t.Logf("peak memory in bytes: %d", group.peakMemory())
 		if t.Failed() {
 			t.Log(in.Dump())
 		}
-		check(t, in.Stop())
+		must.NoError(t, in.Stop())
 	})
 	g := gateway{in, group, fmt.Sprint("127.0.0.1:", port), &tls.Config{RootCAs: ca.Pool(), ServerName: host, CurvePreferences: []tls.CurveID{tls.X25519}}}
-	eventually(t, "the gateway serves", g.serves)
+	wait.Until(t, "the gateway serves", g.serves)
 	return g
 }
 
@@ -146,26 +129,26 @@ func TestOverload(t *testing.T) {
 		t.Run(name+" kill an unprotected Envoy", func(t *testing.T) {
 			g := start(t, 0)
 			pid, err := g.PID("envoy")
-			check(t, err)
+			must.NoError(t, err)
 			send(t.Context(), g.address, g.tls)
 			// At the limit, the kernel can evict Envoy's code repeatedly instead of killing it. Envoy then
 			// stops answering probes, and aetherctl kills it.
-			eventually(t, "Envoy is killed at its memory limit", func() bool {
+			wait.Until(t, "Envoy is killed at its memory limit", func() bool {
 				return g.oomKilled(t) || g.peakMemory() >= memoryLimit*99/100 && !instance.Alive(pid)
 			})
 		})
 		t.Run(name+" are shed", func(t *testing.T) {
 			g := start(t, memoryLimit)
 			pid, err := g.PID("envoy")
-			check(t, err)
+			must.NoError(t, err)
 			send(t.Context(), g.address, g.tls)
-			eventually(t, "the gateway recovers while the clients hold on", g.serves)
+			wait.Until(t, "the gateway recovers while the clients hold on", g.serves)
 			if g.oomKilled(t) || !instance.Alive(pid) {
 				t.Fatalf("Envoy exited; OOM-killed: %t", g.oomKilled(t))
 			}
 			admin := envoyadmin.New(g.State.AdminSocket())
 			defer admin.Close()
-			eventually(t, "metrics show the overload", func() bool {
+			wait.Until(t, "metrics show the overload", func() bool {
 				shed, _ := admin.Counters(t.Context(), `overload.*(count|reject|close)$`)
 				t.Log(shed)
 				return len(shed) > 0

@@ -14,22 +14,16 @@ import (
 
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/admit"
+	"aether.io/aether/test/framework/must"
 )
 
 const root = "../../.."
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // examples returns the guide's YAML blocks that contain marker.
 func examples(t *testing.T, marker string) (out []string) {
 	t.Helper()
 	page, err := os.ReadFile(root + "/docs/operations/platforms.md")
-	check(t, err)
+	must.NoError(t, err)
 	for _, m := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
 		if strings.Contains(m[1], marker) {
 			out = append(out, m[1])
@@ -43,10 +37,10 @@ func examples(t *testing.T, marker string) (out []string) {
 
 func TestGuideParametersAreValid(t *testing.T) {
 	server, err := admit.New()
-	check(t, err)
+	must.NoError(t, err)
 	for _, text := range examples(t, "kind: GatewayParameters") {
 		raw, err := yaml.YAMLToJSONStrict([]byte(text))
-		check(t, err)
+		must.NoError(t, err)
 		if _, findings, err := server.Find(t.Context(), raw); err != nil || len(findings) > 0 {
 			t.Errorf("%v, %v in:\n%s", findings, err, text)
 		}
@@ -56,9 +50,9 @@ func TestGuideParametersAreValid(t *testing.T) {
 // The chart's schema rejects unknown values.
 func TestGuideValuesRender(t *testing.T) {
 	cache, err := build.Cache()
-	check(t, err)
+	must.NoError(t, err)
 	helm, err := build.Helm(root).Find(cache)
-	check(t, err)
+	must.NoError(t, err)
 	for _, text := range examples(t, "# Helm values") {
 		cmd := exec.CommandContext(t.Context(), helm, "template", "aether", root+"/charts/aether", "--namespace=aether-system", "--values=-")
 		cmd.Stdin = strings.NewReader(text)

@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/test/cluster"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
 	"aether.io/aether/test/framework/traffic"
 )
@@ -83,15 +84,15 @@ func TestLongProxyPodLifecycle(t *testing.T) {
 
 	t.Log("a frozen Envoy is restarted despite its 10-minute grace period; an Envoy without a control plane is not")
 	r.System("scale", "deployment/aether-controller", "--replicas=0")
-	check(t, syscall.Kill(shared.pid(sidecar), syscall.SIGSTOP))
+	must.NoError(t, syscall.Kill(shared.pid(sidecar), syscall.SIGSTOP))
 	shared.await(envoy+".ready", "false")
-	check(t, syscall.Kill(dedicated.pid(envoy), syscall.SIGSTOP))
+	must.NoError(t, syscall.Kill(dedicated.pid(envoy), syscall.SIGSTOP))
 	dedicated.await(sidecar+".ready", "false")
 	if state := dedicated.page("8082", "/readyz"); !strings.Contains(state, "EnvoyUnresponsive") {
 		t.Errorf("/readyz with a frozen Envoy: %s", state)
 	}
 	dedicated.await(envoy+".restartCount", "1")
-	check(t, syscall.Kill(shared.pid(sidecar), syscall.SIGCONT))
+	must.NoError(t, syscall.Kill(shared.pid(sidecar), syscall.SIGCONT))
 	r.Address("own")
 	r.Address("web")
 	restarted := traffic.Start(t, dedicatedAddress, host, traffic.KeepAlive)
@@ -112,43 +113,36 @@ func TestLongProxyPodLifecycle(t *testing.T) {
 	restarted.Stop(t)
 }
 
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func install(t *testing.T) *pods.Rig {
 	t.Helper()
 	root, err := build.Root(".")
-	check(t, err)
+	must.NoError(t, err)
 	cache, err := build.Cache()
-	check(t, err)
+	must.NoError(t, err)
 	helm, err := build.Helm(root).Find(cache)
-	check(t, err)
+	must.NoError(t, err)
 	probe, err := build.Tool(root, "probe")
-	check(t, err)
+	must.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "values.yaml")
-	check(t, os.WriteFile(file, []byte(values), 0o600))
+	must.NoError(t, os.WriteFile(file, []byte(values), 0o600))
 
 	config := cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 1, Out: t.Output()}
 	c, err := cluster.In(config.Dir)
-	check(t, err)
+	must.NoError(t, err)
 	rel, err := release.New(release.Config{
 		Cluster: c, Root: root, Programs: filepath.Join(root, "bin"), Probe: probe, Helm: helm,
 		Envoy: os.Getenv("AETHER_ENVOY"), Values: []string{file}, Out: t.Output(),
 	})
-	check(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())
 		if t.Failed() {
 			t.Log(rel.State(ctx), rel.StateIn(ctx, "default"))
 		}
-		check(t, c.Down(ctx))
+		must.NoError(t, c.Down(ctx))
 	})
-	check(t, cluster.Up(t.Context(), config))
-	check(t, rel.Up(t.Context()))
+	must.NoError(t, cluster.Up(t.Context(), config))
+	must.NoError(t, rel.Up(t.Context()))
 	return &pods.Rig{TB: t, Release: rel, Namespace: "default", Class: "coxswain"}
 }
 
@@ -177,10 +171,10 @@ func (p pod) page(port, path string) string {
 	p.Helper()
 	client := http.Client{Timeout: pods.Timeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	resp, err := client.Get("http://" + net.JoinHostPort(p.get(".status.podIP"), port) + path)
-	check(p, err)
+	must.NoError(p, err)
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	check(p, err)
+	must.NoError(p, err)
 	return string(text)
 }
 
@@ -192,7 +186,7 @@ func (p pod) pid(container string) int {
 	for _, dir := range processes {
 		if groups, _ := os.ReadFile(dir + "/cgroup"); id != "" && strings.Contains(string(groups), id) {
 			pid, err := strconv.Atoi(filepath.Base(dir))
-			check(p, err)
+			must.NoError(p, err)
 			return pid
 		}
 	}

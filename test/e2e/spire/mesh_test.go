@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/cluster/spire"
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
 	"aether.io/aether/test/framework/traffic"
 )
@@ -57,7 +58,7 @@ type meshRig struct {
 
 func TestMesh(t *testing.T) {
 	r := &meshRig{rig: newRig(t), callers: map[string]traffic.Config{}}
-	r.must(r.RegisterAether(t.Context()))
+	must.NoError(r, r.RegisterAether(t.Context()))
 	r.use(t.Context())
 	r.WaitForRollout("coxswain-shared-proxy", "shared-proxy")
 	r.System("rollout", "status", "daemonset/aether-agent", "--timeout="+pods.Timeout.String())
@@ -85,13 +86,6 @@ func TestMesh(t *testing.T) {
 		}) {
 			return
 		}
-	}
-}
-
-func (r *meshRig) must(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
 	}
 }
 
@@ -149,7 +143,7 @@ func forwardedCertificate(ctx context.Context, c traffic.Config) (string, error)
 func (r *meshRig) entries(t *testing.T) {
 	ctx := t.Context()
 	r.client = spire.Entry{Namespace: r.Namespace, ServiceAccount: "client"}
-	r.must(r.Register(ctx, r.client))
+	must.NoError(r, r.Register(ctx, r.client))
 	r.Deploy(pods.App{Name: "client", Node: "node-1"})
 
 	server := pods.App{Name: "server", Node: "node-2"}
@@ -158,13 +152,13 @@ func (r *meshRig) entries(t *testing.T) {
 	r.server = spire.Entry{Namespace: r.Namespace, ServiceAccount: "server", PodUID: r.PodField("server", ".metadata.uid")}
 	other := r.server
 	other.Path = "/other"
-	r.must(r.Register(ctx, other))
+	must.NoError(r, r.Register(ctx, other))
 	r.awaitFailure(mesh.ReasonUnexpectedSPIFFEID)
 	if phase := r.PodField("server", ".status.phase"); phase != "Pending" {
 		t.Errorf("a pod without an SVID is %s, want Pending", phase)
 	}
-	r.must(r.Unregister(ctx, other))
-	r.must(r.Register(ctx, r.server))
+	must.NoError(r, r.Unregister(ctx, other))
+	must.NoError(r, r.Register(ctx, r.server))
 	r.Deploy(server)
 
 	r.callers[r.client.ID()] = traffic.Config{Dial: r.DialFrom(r.PodField("client", ".metadata.name")), Address: r.ServiceAddress("server", "80"), Host: "server", Interval: interval}
@@ -183,7 +177,7 @@ func (r *meshRig) gateways(t *testing.T) {
 		}
 		return ""
 	})
-	r.must(r.Register(t.Context(), own))
+	must.NoError(r, r.Register(t.Context(), own))
 	shared := spire.Entry{Namespace: release.Namespace, ServiceAccount: svid.SharedProxyAccount}
 	r.callers[shared.ID()] = traffic.Config{Address: r.Address("edge"), Host: host, Interval: interval}
 	r.callers[own.ID()] = traffic.Config{Address: r.Address("own"), Host: host, Interval: interval}
@@ -253,10 +247,10 @@ func (r *meshRig) rotation(t *testing.T) {
 		flows = append(flows, traffic.StartWith(t, c))
 	}
 	id, err := r.Prepare(t.Context())
-	r.must(err)
+	must.NoError(r, err)
 	r.awaitLogs("agent", "aether-agent", `"trust bundle from SPIRE"`, 2)
-	r.must(r.Activate(t.Context(), id))
-	r.must(r.Taint(t.Context()))
+	must.NoError(r, r.Activate(t.Context(), id))
+	must.NoError(r, r.Taint(t.Context()))
 	// The first SVID of the new CA arrives at once. At the third, all SVIDs of the old CA have expired.
 	for times := 1; times <= 3; times++ {
 		r.awaitLogs("agent", "aether-agent", id, times)
@@ -271,7 +265,7 @@ func (r *meshRig) rotation(t *testing.T) {
 
 func (r *meshRig) deletedEntry(t *testing.T) {
 	ctx := t.Context()
-	r.must(r.Unregister(ctx, r.server))
+	must.NoError(r, r.Unregister(ctx, r.server))
 	r.awaitFailure(mesh.ReasonNoRegistrationEntry)
 	for id, c := range r.callers {
 		r.Eventually(func(ctx context.Context) string {
@@ -286,8 +280,8 @@ func (r *meshRig) deletedEntry(t *testing.T) {
 	}
 	// The outage in the next step takes longer than ttl.
 	r.client.TTL, r.server.TTL = time.Hour, time.Hour
-	r.must(r.Register(ctx, r.client))
-	r.must(r.Register(ctx, r.server))
+	must.NoError(r, r.Register(ctx, r.client))
+	must.NoError(r, r.Register(ctx, r.server))
 	r.awaitCallers()
 }
 
@@ -302,17 +296,17 @@ func (r *meshRig) outage(t *testing.T) {
 		})
 	}
 	flows := []*traffic.Flow{traffic.StartWith(t, r.toPod()), traffic.StartWith(t, r.callers[r.client.ID()])}
-	r.must(r.Agents(ctx, false))
+	must.NoError(r, r.Agents(ctx, false))
 	for _, pod := range r.componentPods("agent") {
 		restarts := []string{"get", "pod", pod, `--output=jsonpath={.status.initContainerStatuses[?(@.name=="aether-agent")]['restartCount','ready']}`}
 		var before int
 		_, err := fmt.Sscan(r.System(restarts...), &before)
-		r.must(err)
-		r.must(syscall.Kill(r.Process(release.Namespace, pod, "aether-agent"), syscall.SIGKILL))
+		must.NoError(r, err)
+		must.NoError(r, syscall.Kill(r.Process(release.Namespace, pod, "aether-agent"), syscall.SIGKILL))
 		r.awaitOutput(fmt.Sprint(before+1, " true"), r.System, restarts...)
 	}
-	r.must(r.toPod().Send(ctx, traffic.Once))
-	r.must(r.Agents(ctx, true))
+	must.NoError(r, r.toPod().Send(ctx, traffic.Once))
+	must.NoError(r, r.Agents(ctx, true))
 	r.awaitCallers()
 	for _, flow := range flows {
 		flow.Finish()
@@ -327,6 +321,6 @@ func (r *meshRig) svidLifetime(pod string) time.Duration {
 	_, value, _ := strings.Cut(metrics, "\naether_agent_svid_earliest_expiry_timestamp_seconds ")
 	var expiry float64
 	_, err := fmt.Sscan(value, &expiry)
-	r.must(err)
+	must.NoError(r, err)
 	return time.Until(time.Unix(int64(expiry), 0))
 }

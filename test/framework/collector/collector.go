@@ -4,7 +4,9 @@ package collector
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -12,14 +14,13 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
 
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/wait"
 )
 
 // startTimeout limits the wait for the collector to start listening.
-const startTimeout = 30 * time.Second
 
 // Config configures the collector's listener.
 type Config struct {
@@ -106,23 +107,18 @@ func (c *Collector) path(name string) string { return filepath.Join(c.dir, name)
 
 func (c *Collector) await(t *testing.T) {
 	t.Helper()
-	deadline := time.Now().Add(startTimeout)
-	var d net.Dialer
-	for {
-		conn, err := d.DialContext(t.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", c.Port))
-		if err == nil {
-			_ = conn.Close()
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the collector is not listening: %v", err)
-		}
+	wait.ForContext(t, "the collector listens", func(ctx context.Context) error {
 		select {
 		case <-c.done:
-			t.Fatal("the collector exited during startup")
-		case <-time.After(20 * time.Millisecond):
+			return wait.Stop(errors.New("it exited during startup"))
+		default:
 		}
-	}
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", c.Port))
+		if err == nil {
+			_ = conn.Close()
+		}
+		return err
+	})
 }
 
 func find(t *testing.T) string {

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/test/cluster"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/wait"
 )
 
 // Timeout is the timeout for each wait in a test.
@@ -139,21 +140,10 @@ func (r *Rig) Apply(manifest string) {
 // the last string returned.
 func (r *Rig) Eventually(check func(context.Context) string) {
 	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), Timeout)
-	defer cancel()
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	wait.ForContext(r, "wait for the cluster", func(ctx context.Context) error {
 		problem := check(ctx)
-		if problem == "" {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			r.Fatalf("after %s: %s", Timeout, problem)
-		case <-tick.C:
-		}
-	}
+		return wait.Expect(problem == "", "%s", problem)
+	}, wait.Timeout(Timeout))
 }
 
 const backend = `

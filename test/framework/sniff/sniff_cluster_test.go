@@ -12,32 +12,28 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // Two network namespaces talk through a bridge in a third, as the test cluster's nodes do.
 func TestCaptureSeesTrafficThatABridgeForwards(t *testing.T) {
 	runtime.LockOSThread() // never unlocked, so the thread and its namespaces end with the test
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	ip := func(commands ...string) {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "ip", "-batch", "-")
 		cmd.Stdin, cmd.Stderr = strings.NewReader(strings.Join(commands, "\n")+"\n"), t.Output()
-		must(cmd.Run())
+		must.NoError(t, cmd.Run())
 	}
 	var namespaces [3]int // client, server, bridge
 	for n := range namespaces {
-		must(unix.Unshare(unix.CLONE_NEWNET))
+		must.NoError(t, unix.Unshare(unix.CLONE_NEWNET))
 		fd, err := unix.Open("/proc/thread-self/ns/net", unix.O_RDONLY, 0) // inherited by ip
-		must(err)
+		must.NoError(t, err)
 		t.Cleanup(func() { _ = unix.Close(fd) })
 		namespaces[n] = fd
 	}
-	enter := func(n int) { must(unix.Setns(namespaces[n], unix.CLONE_NEWNET)) }
+	enter := func(n int) { must.NoError(t, unix.Setns(namespaces[n], unix.CLONE_NEWNET)) }
 	ip("link add br0 up type bridge")
 	for n := range 2 {
 		enter(2)
@@ -47,7 +43,7 @@ func TestCaptureSeesTrafficThatABridgeForwards(t *testing.T) {
 		ip("address add 198.18.0."+strconv.Itoa(n+1)+"/24 dev eth0", "link set eth0 up")
 	}
 	listener, err := net.Listen("tcp", "198.18.0.2:8080")
-	must(err)
+	must.NoError(t, err)
 	defer listener.Close()
 
 	enter(2)
@@ -55,20 +51,20 @@ func TestCaptureSeesTrafficThatABridgeForwards(t *testing.T) {
 		t.Errorf("capture on a missing interface: %v", err)
 	}
 	capture, err := Start("br0")
-	must(err)
+	must.NoError(t, err)
 	enter(0)
 	client, err := net.DialTimeout("tcp", "198.18.0.2:8080", time.Minute)
-	must(err)
+	must.NoError(t, err)
 	defer client.Close()
 	server, err := listener.Accept()
-	must(err)
+	must.NoError(t, err)
 	defer server.Close()
 	_, err = client.Write([]byte("marker"))
-	must(err)
+	must.NoError(t, err)
 	_, err = server.Read(make([]byte, 1))
-	must(err)
+	must.NoError(t, err)
 	packets, err := capture.Stop()
-	must(err)
+	must.NoError(t, err)
 
 	if got := len(packets.OnPort(8080).Containing("marker")); got == 0 {
 		t.Errorf("none of %d packets holds the marker", len(packets))

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/traffic"
+	"aether.io/aether/test/framework/wait"
 )
 
 // recorder records a failure without failing the real test.
@@ -35,13 +35,9 @@ func start(t *testing.T, port int) *echo.Server {
 func TestHealthyServerLosesNoRequests(t *testing.T) {
 	s := start(t, 0)
 	f := traffic.Start(t, net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port)), "example.com")
-	for deadline := time.After(time.Minute); len(f.Counts()) < len(traffic.Kinds); {
-		select {
-		case <-deadline:
-			t.Fatalf("timed out; requests so far: %v", f.Counts())
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
+	wait.For(t, "every kind sends a request", func() error {
+		return wait.Expect(len(f.Counts()) >= len(traffic.Kinds), "got %v", f.Counts())
+	})
 	f.Stop(t)
 }
 
@@ -75,13 +71,7 @@ func TestEveryKindDetectsStoppedServer(t *testing.T) {
 			s := start(t, 0)
 			f := traffic.Start(t, net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port)), "example.com", kind)
 			s.Close()
-			for deadline := time.After(time.Minute); f.Losses() == 0; {
-				select {
-				case <-deadline:
-					t.Fatal("the client counted no failed request")
-				case <-time.After(10 * time.Millisecond):
-				}
-			}
+			wait.Until(t, "the client counts a failed request", func() bool { return f.Losses() > 0 })
 			r := &recorder{TB: t}
 			if f.Stop(r); !r.failed {
 				t.Error("Stop did not fail the test")

@@ -6,6 +6,7 @@
 package wait
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,10 @@ const (
 // Poll calls check, the first time at once, until it returns nil or an error from Stop, or until ctx is done.
 // It returns the last error. It prefers an earlier error to one that the end of ctx may have caused.
 func Poll(ctx context.Context, check func(context.Context) error) error {
+	return poll(ctx, check, 0)
+}
+
+func poll(ctx context.Context, check func(context.Context) error, fixedPause time.Duration) error {
 	var last error
 	for start := time.Now(); ; {
 		began := time.Now()
@@ -42,7 +47,7 @@ func Poll(ctx context.Context, check func(context.Context) error) error {
 		select {
 		case <-ctx.Done():
 			return last
-		case <-time.After(pause):
+		case <-time.After(cmp.Or(fixedPause, pause)):
 		}
 	}
 }
@@ -68,11 +73,15 @@ type Option func(*options)
 
 type options struct {
 	timeout time.Duration
+	pause   time.Duration
 	dump    func() string
 }
 
 // Timeout replaces DefaultTimeout.
 func Timeout(d time.Duration) Option { return func(o *options) { o.timeout = d } }
+
+// Pause sets a fixed pause between checks, for a wait that takes samples or looks for a brief state.
+func Pause(d time.Duration) Option { return func(o *options) { o.pause = d } }
 
 // Dump adds the result of dump, such as a log, to the message of a failed wait.
 func Dump(dump func() string) Option { return func(o *options) { o.dump = dump } }
@@ -87,7 +96,7 @@ func ForContext(t testing.TB, what string, check func(context.Context) error, op
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), o.timeout) // t.Context ends before cleanup
 	defer cancel()
 	start := time.Now()
-	if err := Poll(ctx, check); err != nil {
+	if err := poll(ctx, check, o.pause); err != nil {
 		t.Fatalf("%s: gave up after %s: %v\n%s", what, time.Since(start).Round(time.Millisecond), err, o.dump())
 	}
 }

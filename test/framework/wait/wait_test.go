@@ -88,6 +88,16 @@ func TestWaitEndsPromptlyWithFewChecks(t *testing.T) {
 	}
 }
 
+func TestFixedPauseDoesNotGrow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start, checks := time.Now(), 0
+		wait.Equal(t, "checks", 101, func() int { checks++; return checks }, wait.Pause(5*time.Millisecond))
+		if took := time.Since(start); took != 500*time.Millisecond {
+			t.Errorf("100 pauses took %s, want 500ms", took)
+		}
+	})
+}
+
 func TestPollReturnsTheErrorOfTheCheck(t *testing.T) {
 	if err := wait.Poll(t.Context(), func(context.Context) error { return wait.Stop(io.EOF) }); !errors.Is(err, io.EOF) {
 		t.Errorf("after Stop: %v, want EOF", err)
