@@ -4,7 +4,12 @@ package version
 import (
 	"cmp"
 	"runtime/debug"
+	"strings"
 )
+
+// Base is the version that this source tree is, or will be, released as. The Makefile reads this line,
+// and a test checks that the charts have the same version.
+const Base = "0.3.0"
 
 // These are variables only so that the linker can set them with -X. They are empty in a plain go build
 // and in tests.
@@ -15,7 +20,7 @@ var (
 
 // Build describes a build. Unknown fields are empty.
 type Build struct {
-	Version  string `json:"version"`            // v1.2.3, v1.2.3-4-gabc, a Go pseudo-version, or dev
+	Version  string `json:"version"`            // 1.2.3, or 1.2.3-dev.g<commit> before its release
 	Revision string `json:"revision,omitempty"` // 40-digit Git commit, with -dirty for a modified tree
 	Go       string `json:"go,omitempty"`       // the toolchain: go1.26.8
 }
@@ -33,10 +38,11 @@ func Get() Build {
 	}
 }
 
-// moduleVersion returns the version that the go command derived from the Git tag or commit.
+// moduleVersion returns the version that the go command derived from a Git tag. Without a tag, the go
+// command reports no version or a pseudo-version of v0.0.0, which tells users nothing.
 func moduleVersion(m debug.Module) string {
-	if m.Version == "" || m.Version == "(devel)" {
-		return "dev"
+	if m.Version == "" || m.Version == "(devel)" || strings.HasPrefix(m.Version, "v0.0.0-") {
+		return Base + "-dev"
 	}
 	return m.Version
 }

@@ -7,13 +7,15 @@ import (
 )
 
 func TestGetWithoutLinkerFlags(t *testing.T) {
-	if got := Get(); got.Version != "dev" || got.Go != runtime.Version() {
+	if got := Get(); got.Version != Base+"-dev" || got.Go != runtime.Version() {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestModuleVersion(t *testing.T) {
-	for stamp, want := range map[string]string{"": "dev", "(devel)": "dev", "v1.2.3+dirty": "v1.2.3+dirty"} {
+	for stamp, want := range map[string]string{
+		"": Base + "-dev", "(devel)": Base + "-dev", "v0.0.0-20260102030405-0123456789ab": Base + "-dev", "v1.2.3+dirty": "v1.2.3+dirty",
+	} {
 		if got := moduleVersion(debug.Module{Version: stamp}); got != want {
 			t.Errorf("%q: got %q, want %q", stamp, got, want)
 		}

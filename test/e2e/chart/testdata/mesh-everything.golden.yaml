@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -58,8 +58,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -89,8 +89,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -125,8 +125,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -155,8 +155,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -178,8 +178,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -201,8 +201,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -225,8 +225,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -240,8 +240,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -255,8 +255,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -270,8 +270,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -287,8 +287,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -316,7 +316,7 @@ data:
         - name: registry
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.1.0"
+          image: "aether.io/aether-proxy:0.3.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -473,8 +473,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -555,8 +555,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -603,8 +603,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -624,8 +624,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -640,8 +640,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -655,8 +655,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -671,8 +671,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -687,8 +687,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -705,8 +705,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -743,8 +743,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -765,8 +765,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -782,8 +782,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: shop
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -799,8 +799,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -816,8 +816,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -834,8 +834,8 @@ metadata:
   name: aether-registrar:aether-system
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -851,8 +851,8 @@ metadata:
   name: aether-registrar:aether-system
   namespace: shop
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -868,8 +868,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -891,8 +891,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -912,8 +912,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -933,8 +933,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1189,8 +1189,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1212,7 +1212,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 246b2c503fd11794f1b32335c3b295c7ef1b25c6efa3ad0ed4b198b2d7bf5913
+        checksum/proxy-template: 0d066a850c5884e20e7b44b2985525eceb476e24bfe6797b351b0e385c65cdad
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1244,7 +1244,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.1.0"
+          image: "aether.io/aether-controller:0.3.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -1341,8 +1341,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1477,8 +1477,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1523,7 +1523,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.1.0"
+          image: "aether.io/aether-proxy:0.3.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -1679,8 +1679,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1717,8 +1717,8 @@ kind: GatewayClass
 metadata:
   name: coxswain
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1734,8 +1734,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1757,8 +1757,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
 automountServiceAccountToken: false
 ---
 # Source: aether/templates/mesh-removal.yaml
@@ -1775,8 +1775,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
 rules:
   - apiGroups: [""]
     resources: [pods]
@@ -1799,8 +1799,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
 rules:
   # Skip the nodes that are unreachable.
   - apiGroups: [""]
@@ -1821,8 +1821,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal-nodes:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1842,8 +1842,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -1881,8 +1881,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-mesh-removal}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1902,8 +1902,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1923,8 +1923,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1940,8 +1940,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: aether-0.1.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: aether-0.3.0
   annotations:
     helm.sh/hook: pre-delete
     # A failed Job stays, because its log names the problem.

@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -29,8 +29,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -53,8 +53,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -68,8 +68,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -85,8 +85,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -112,7 +112,7 @@ data:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.1.0"
+          image: "aether.io/aether-proxy:0.3.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -256,8 +256,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -365,8 +365,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -383,8 +383,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -421,8 +421,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -443,8 +443,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -460,8 +460,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -478,8 +478,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -501,8 +501,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -522,8 +522,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -545,7 +545,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 1ecbe2ff34a0e2a6e2752ccd54576bc1baabfc2dbc62b5f0afba682899cad370
+        checksum/proxy-template: 14d127d15b809eee88a3bccba8de4ba39c86738b220a560fe5234d66842a6fd5
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -569,7 +569,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.1.0"
+          image: "aether.io/aether-controller:0.3.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -654,8 +654,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -698,7 +698,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.1.0"
+          image: "aether.io/aether-proxy:0.3.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -841,8 +841,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -876,8 +876,8 @@ kind: GatewayClass
 metadata:
   name: coxswain
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -893,8 +893,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.1.0
-    app.kubernetes.io/version: "0.1.0"
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
