@@ -2,7 +2,9 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -15,9 +17,39 @@ import (
 
 var chartVersionLines = regexp.MustCompile(`(?m)^(version|appVersion):.*\n?`)
 
-// chart packages the Helm chart in dir, without its Go files. The appVersion becomes the image tag.
-func (r release) chart(dir string) (artifact, error) {
-	files, err := archive.ReadDir(filepath.Join(r.root, dir))
+// chart is the Chart.yaml of a Helm chart in the source tree.
+type chart struct {
+	Name       string `json:"name"`
+	Version    string `json:"version"`
+	AppVersion string `json:"appVersion"`
+	dir        string // relative to the root
+}
+
+// charts returns the charts of the source tree.
+func (r release) charts() ([]chart, error) {
+	tree := os.DirFS(r.root)
+	files, err := fs.Glob(tree, "charts/*/Chart.yaml")
+	if err != nil {
+		return nil, err
+	}
+	var charts []chart
+	for _, file := range files {
+		text, err := fs.ReadFile(tree, file)
+		if err != nil {
+			return nil, err
+		}
+		c := chart{dir: path.Dir(file)}
+		if err := yaml.Unmarshal(text, &c); err != nil {
+			return nil, fmt.Errorf("parse %s: %w", file, err)
+		}
+		charts = append(charts, c)
+	}
+	return charts, nil
+}
+
+// packageChart packages a chart without its Go files. The appVersion becomes the image tag.
+func (r release) packageChart(c chart) (artifact, error) {
+	files, err := archive.ReadDir(filepath.Join(r.root, c.dir))
 	if err != nil {
 		return artifact{}, err
 	}
@@ -25,17 +57,10 @@ func (r release) chart(dir string) (artifact, error) {
 	if files["LICENSE"], err = archive.Read(filepath.Join(r.root, "LICENSE")); err != nil {
 		return artifact{}, err
 	}
-	var metadata struct {
-		Name    string `json:"name"`
-		Version string `json:"version"`
-	}
-	text := files["Chart.yaml"].Data
-	if err := yaml.Unmarshal(text, &metadata); err != nil {
-		return artifact{}, fmt.Errorf("parse Chart.yaml: %w", err)
-	}
-	packaged := chartVersion(metadata.Version, r.version)
-	files["Chart.yaml"] = archive.Regular(fmt.Appendf(chartVersionLines.ReplaceAll(text, nil), "\nversion: %q\nappVersion: %q\n", packaged, r.version))
-	return artifact{metadata.Name + "-" + packaged + ".tgz", files.In(metadata.Name).TarGzip}, nil
+	packaged := chartVersion(c.Version, r.version)
+	text := chartVersionLines.ReplaceAll(files["Chart.yaml"].Data, nil)
+	files["Chart.yaml"] = archive.Regular(fmt.Appendf(text, "\nversion: %q\nappVersion: %q\n", packaged, r.version))
+	return artifact{name: c.Name + "-" + packaged + ".tgz", encode: files.In(c.Name).TarGzip}, nil
 }
 
 // chartVersion returns the version of a packaged chart. Helm requires SemVer, so any other build

@@ -3,25 +3,21 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
-	"os"
-	"path"
 	"path/filepath"
+	"slices"
 
 	"aether.io/aether/internal/packaging/archive"
 	"aether.io/aether/internal/packaging/compile"
 )
 
-const checksumsFile = "SHA256SUMS"
-
 // artifact is a file to distribute.
 type artifact struct {
-	name   string
-	encode func(io.Writer) error
+	name     string
+	encode   func(io.Writer) error
+	binaries []string // local paths of the programs in it
 }
 
 // dist writes the packaged charts, an archive for each target, and their checksums.
@@ -29,25 +25,39 @@ func (r release) dist(ctx context.Context) error {
 	if err := r.invalidate(checksumsFile); err != nil {
 		return err
 	}
-	var checksums []byte
+	var names []string
+	err := r.writeArchives(ctx, func(a artifact) error {
+		names = append(names, a.name)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.writeChecksums(names)
+}
+
+// writeArchives writes the packaged charts and an archive for each target, and calls written after each.
+func (r release) writeArchives(ctx context.Context, written func(artifact) error) error {
 	add := func(a artifact) error {
 		var data bytes.Buffer
 		if err := a.encode(&data); err != nil {
 			return fmt.Errorf("encode %s: %w", a.name, err)
 		}
-		checksums = fmt.Appendf(checksums, "%x  %s\n", sha256.Sum256(data.Bytes()), a.name)
-		return r.write(a.name, data.Bytes())
+		if err := r.write(a.name, data.Bytes()); err != nil {
+			return err
+		}
+		return written(a)
 	}
-	charts, err := fs.Glob(os.DirFS(r.root), "charts/*/Chart.yaml")
+	charts, err := r.charts()
 	if err != nil {
 		return err
 	}
-	for _, metadata := range charts {
-		chart, err := r.chart(path.Dir(metadata))
+	for _, c := range charts {
+		packaged, err := r.packageChart(c)
 		if err != nil {
-			return fmt.Errorf("package %s: %w", path.Dir(metadata), err)
+			return fmt.Errorf("package %s: %w", c.dir, err)
 		}
-		if err := add(chart); err != nil {
+		if err := add(packaged); err != nil {
 			return err
 		}
 	}
@@ -60,7 +70,7 @@ func (r release) dist(ctx context.Context) error {
 			return err
 		}
 	}
-	return r.write(checksumsFile, checksums)
+	return nil
 }
 
 // programArchive returns an archive of one directory with a target's binaries, their licenses and the
@@ -83,8 +93,9 @@ func (r release) programArchive(ctx context.Context, target compile.Target) (art
 		maps.Copy(files, example.In(dir))
 	}
 	name := fmt.Sprintf("aether-%s-%s-%s", r.version, target.OS, target.Arch)
+	paths := slices.Sorted(maps.Values(binaries))
 	if target.OS == "windows" {
-		return artifact{name + ".zip", files.In(name).Zip}, nil
+		return artifact{name + ".zip", files.In(name).Zip, paths}, nil
 	}
-	return artifact{name + ".tar.gz", files.In(name).TarGzip}, nil
+	return artifact{name + ".tar.gz", files.In(name).TarGzip, paths}, nil
 }

@@ -1,7 +1,8 @@
-// Command release builds Aether's release artifacts. Run it as "make images" or "make dist".
+// Command release builds Aether's release artifacts. Run it as "make images", "make dist" or "make release".
 //
 //	release [flags] images   write or push container images, and write Helm values that select them
 //	release [flags] dist     write program archives, packaged charts and checksums
+//	release [flags] release  check that the tree is ready, then do both, with SBOMs, in one directory
 package main
 
 import (
@@ -51,14 +52,14 @@ func run(ctx context.Context, args []string, progress io.Writer) error {
 	flags.StringVar(&r.version, "version", "dev", "image tag and chart appVersion")
 	flags.StringVar(&r.revision, "revision", "", "Git commit, for the image labels")
 	flags.StringVar(&r.ldflags, "ldflags", "", "flags for the Go linker")
-	flags.StringVar(&r.registry, "registry", "", "images: push to HOST[:PORT][/PATH] instead of writing archives")
+	flags.StringVar(&r.registry, "registry", "", "push images to HOST[:PORT][/PATH] instead of writing archives")
 	platforms := flags.String("platforms", "", "subset of "+allPlatforms+" (default: all)")
 	err := flags.Parse(args)
 	if err != nil {
 		return err
 	}
 	if !versionPattern.MatchString(r.version) || len(r.version) > maxVersionLength {
-		return fmt.Errorf("VERSION %q: use at most %d letters, digits, dots and hyphens, such as v1.2.3", r.version, maxVersionLength)
+		return fmt.Errorf("VERSION %q: use at most %d letters, digits, dots and hyphens, such as 1.2.3", r.version, maxVersionLength)
 	}
 	if r.targets, err = parseTargets(r.root, *platforms); err != nil {
 		return err
@@ -68,8 +69,10 @@ func run(ctx context.Context, args []string, progress io.Writer) error {
 		return r.images(ctx)
 	case "dist":
 		return r.dist(ctx)
+	case "release":
+		return r.complete(ctx)
 	default:
-		return errors.New("want images or dist")
+		return errors.New("want images, dist or release")
 	}
 }
 

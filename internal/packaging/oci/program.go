@@ -17,6 +17,9 @@ const DefaultRegistry = "aether.io"
 // RootsPath is the location of the system CA certificates in an image.
 const RootsPath = "/etc/ssl/certs/ca-certificates.crt"
 
+// RootsModule is the Go module that provides the CA certificates.
+const RootsModule = "golang.org/x/crypto/x509roots/fallback"
+
 // The CNI plugin has no image of its own. The agent installs it on the node from the agent's image.
 const (
 	agent  = "aether-agent"
@@ -29,6 +32,9 @@ const binDir = "/usr/local/bin/"
 func WithImages(programs []string) []string {
 	return slices.DeleteFunc(slices.Clone(programs), func(program string) bool { return program == plugin })
 }
+
+// RunsWithEnvoy reports whether the program's pods also run the Envoy image.
+func RunsWithEnvoy(program string) bool { return program == agent || program == "aether-proxy" }
 
 // Program is a build of one of Aether's programs.
 type Program struct {
