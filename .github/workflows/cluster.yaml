@@ -1,0 +1,62 @@
+# This workflow has not been run on GitHub. It has only been checked with actionlint.
+# It runs one make target that needs the test cluster. The other workflows call it.
+name: Test cluster
+
+on:
+  workflow_call:
+    inputs:
+      target:
+        description: The make target
+        type: string
+        required: true
+      minutes:
+        description: The time limit
+        type: number
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  make:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.minutes }}
+    # The tests need root and Debian 12's packages. A container also keeps them away from the runner's
+    # containerd, and from Docker's firewall rules, which drop forwarded packets.
+    container:
+      image: buildpack-deps:bookworm # has git, make and a C compiler
+      # Nodes create namespaces and cgroups, and leave orphans to reap. They mount overlays whose upper
+      # directories can be in /tmp, so /tmp must not be on the container's own overlay.
+      options: --privileged --cgroupns=host --init --volume /tmp --sysctl net.ipv6.conf.all.disable_ipv6=0
+    steps:
+      - name: Install Debian packages
+        run: apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends python3-pip iproute2 nftables zstd
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # the upgrade tests build earlier releases
+          persist-credentials: false
+      - name: Trust the checkout, which belongs to the runner's user
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+          cache: false # its cache has one key for all jobs, which compile different packages
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: actions/cache@v5
+        with:
+          path: |
+            ~/.cache/go-build
+            ~/.cache/aether
+          key: debian-${{ inputs.target }}-${{ hashFiles('**/go.mod', 'internal/cli/envoycache/pin.go', 'test/cluster/build/*.go') }}
+      - run: make "$TARGET"
+        env:
+          TARGET: ${{ inputs.target }}
+      - name: Keep the conformance report
+        if: ${{ !cancelled() && hashFiles('.build/conformance/report.yaml') != '' }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: conformance-${{ inputs.target }}
+          path: .build/conformance/report.yaml
+          include-hidden-files: true
